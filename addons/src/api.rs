@@ -48,20 +48,23 @@ pub struct Api {
 impl Api {
     /// Loads the kubeconfig. Sends no request.
     pub async fn new(mut connection: Connection) -> Result<Self> {
-        let unusable = |error| match error {
+        let kubeconfig_error = |error| match error {
             // The parser quotes the file, which holds credentials.
             KubeconfigError::Parse(_) => Error::new(Code::AddonAccessDenied, "failed to parse the kubeconfig"),
             other => Error::new(Code::AddonAccessDenied, other),
         };
-        let file =
-            connection.kubeconfig.as_ref().map_or_else(Kubeconfig::read, Kubeconfig::read_from).map_err(unusable)?;
+        let file = connection
+            .kubeconfig
+            .as_ref()
+            .map_or_else(Kubeconfig::read, Kubeconfig::read_from)
+            .map_err(kubeconfig_error)?;
         // Pin the context, so that helm uses the same cluster even if the current context changes meanwhile.
         connection.context = connection.context.or_else(|| file.current_context.clone());
         if has_proxy(&file, connection.context.as_ref()).unwrap_or_default() {
             return Err(Error::new(Code::AddonAccessDenied, "proxy-url in the kubeconfig is not supported"));
         }
         let options = KubeConfigOptions { context: connection.context.clone(), ..KubeConfigOptions::default() };
-        let mut config = Config::from_custom_kubeconfig(file, &options).await.map_err(unusable)?;
+        let mut config = Config::from_custom_kubeconfig(file, &options).await.map_err(kubeconfig_error)?;
         config.connect_timeout = Some(CONNECT_TIMEOUT);
         config.default_retry = false;
         let url = &config.cluster_url;
@@ -83,11 +86,11 @@ impl Api {
 
     /// Returns the object as it would be stored, or `None` if its namespace or CRD does not exist.
     pub(crate) async fn dry_run(&self, object: &Object, conflicts: Conflicts) -> Result<Option<Value>> {
-        self.patch(object, &params(conflicts).dry_run()).await
+        self.patch(object, &patch_params(conflicts).dry_run()).await
     }
 
     pub(crate) async fn apply(&self, object: &Object, conflicts: Conflicts) -> Result<()> {
-        self.patch(object, &params(conflicts)).await?.map(drop).ok_or_else(|| missing_parent(object))
+        self.patch(object, &patch_params(conflicts)).await?.map(drop).ok_or_else(|| missing_parent_error(object))
     }
 
     async fn patch(&self, object: &Object, params: &PatchParams) -> Result<Option<Value>> {
@@ -129,7 +132,7 @@ impl Api {
         Ok(self.send(|| collection("v1", "Pod", namespace).list(&params)).await?.unwrap_or_default())
     }
 
-    async fn send_for(&self, object: &Object, build: impl Fn(&Request) -> Built) -> Result<Option<Value>> {
+    async fn send_for(&self, object: &Object, build: impl Fn(&Request) -> BuiltRequest) -> Result<Option<Value>> {
         let request = collection(text(&object.body["apiVersion"]), &object.id.kind, object.id.namespace.as_deref());
         self.send(|| build(&request)).await.map_err(|error| {
             let data = object.body["data"].as_object().filter(|_| object.is_sensitive());
@@ -139,7 +142,7 @@ impl Api {
     }
 
     /// Returns `None` for 404.
-    async fn send(&self, build: impl Fn() -> Built) -> Result<Option<Value>> {
+    async fn send(&self, build: impl Fn() -> BuiltRequest) -> Result<Option<Value>> {
         let mut delays = RETRY_DELAYS_MS.into_iter();
         loop {
             let response = self.client.request(build().map_err(Error::invalid)?);
@@ -157,14 +160,14 @@ impl Api {
     }
 }
 
-type Built = Result<http::Request<Vec<u8>>, request::Error>;
+type BuiltRequest = Result<http::Request<Vec<u8>>, request::Error>;
 
 /// Runs requests concurrently. Results keep their order, and the first error cancels the rest.
 pub(crate) async fn concurrently<T>(requests: impl Iterator<Item = impl Future<Output = Result<T>>>) -> Result<Vec<T>> {
     stream::iter(requests).buffered(CONCURRENCY).try_collect().await
 }
 
-pub(crate) fn missing_parent(object: &Object) -> Error {
+pub(crate) fn missing_parent_error(object: &Object) -> Error {
     let message = match &object.id.namespace {
         Some(namespace) => format!("namespace {namespace} does not exist; add it to `extra_namespaces`"),
         None => "the API server does not serve this kind".into(),
@@ -178,7 +181,7 @@ fn has_proxy(file: &Kubeconfig, context: Option<&String>) -> Option<bool> {
     Some(!cluster.proxy_url.as_ref()?.is_empty())
 }
 
-fn params(conflicts: Conflicts) -> PatchParams {
+fn patch_params(conflicts: Conflicts) -> PatchParams {
     PatchParams { force: conflicts == Conflicts::Force, ..PatchParams::apply(MANAGER).validation_strict() }
 }
 
@@ -200,10 +203,10 @@ fn classify(server: &str, error: kube::Error) -> Error {
             };
             Error::new(code, status.message)
         }
-        kube::Error::Auth(error) => credentials_failed(&error),
+        kube::Error::Auth(error) => credentials_error(&error),
         other => {
             if let Some(error) = sources(&other).find_map(|cause| cause.downcast_ref()) {
-                return credentials_failed(error);
+                return credentials_error(error);
             }
             let cause = sources(&other).last().map_or_else(|| other.to_string(), ToString::to_string);
             Error::new(Code::AddonApiUnreachable, format!("request to {server} failed: {cause}"))
@@ -211,7 +214,7 @@ fn classify(server: &str, error: kube::Error) -> Error {
     }
 }
 
-fn credentials_failed(error: &AuthError) -> Error {
+fn credentials_error(error: &AuthError) -> Error {
     match error {
         // The full error has the plugin's environment and standard output.
         AuthError::AuthExecRun { out, .. } => {

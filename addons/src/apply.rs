@@ -43,7 +43,7 @@ fn batch(change: &Change) -> Option<Batch> {
 }
 
 async fn execute(api: &Api, helm: &Helm, plan: &Plan, change: &Change) -> Result<()> {
-    let locate = |error: Error| error.at(&change.addon, &change.object);
+    let add_context = |error: Error| error.at(&change.addon, &change.object);
     match &change.action {
         Action::Create(desired) | Action::Update { desired, .. } | Action::Reset(desired) => {
             if let Some(definition) = plan.definitions.iter().find(|crd| crd.contains(&desired.id)) {
@@ -55,9 +55,9 @@ async fn execute(api: &Api, helm: &Helm, plan: &Plan, change: &Change) -> Result
         Action::Install { chart, revision } => {
             // Charts may contain custom resources of the add-ons.
             wait(api, &plan.definitions, CRD_TIMEOUT, &|_| ()).await?;
-            helm.upgrade(chart, *revision, plan.conflicts).await.map_err(locate)
+            helm.upgrade(chart, *revision, plan.conflicts).await.map_err(add_context)
         }
-        Action::Uninstall => helm.uninstall(&change.object).await.map_err(locate),
+        Action::Uninstall => helm.uninstall(&change.object).await.map_err(add_context),
         Action::Keep { .. } => Ok(()),
     }
 }

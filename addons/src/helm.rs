@@ -44,7 +44,7 @@ impl Helm {
 
     /// Installs or upgrades a release and waits for it. On failure, helm rolls back.
     pub(crate) async fn upgrade(&self, chart: &Chart, revision: u64, conflicts: Conflicts) -> Result<()> {
-        let deadline = Timestamp::now().checked_add(self.limit()).unwrap_or(Timestamp::MAX);
+        let deadline = Timestamp::now().checked_add(self.process_timeout()).unwrap_or(Timestamp::MAX);
         let mut command = self.command();
         command.args(["upgrade", "--install", "--create-namespace", "--reset-values", "--values=-"]);
         command.args(match (self.check_version().await?, conflicts) {
@@ -63,12 +63,12 @@ impl Helm {
             command.arg(format!("--repo={}", chart.repo));
             chart.name.clone()
         };
-        self.run(command.args(select(&chart.id())).arg(reference), Some(&chart.values)).await.map(drop)
+        self.run(command.args(release_args(&chart.id())).arg(reference), Some(&chart.values)).await.map(drop)
     }
 
     pub(crate) async fn uninstall(&self, release: &Id) -> Result<()> {
         let timeout = format!("--timeout={}s", self.timeout.as_secs());
-        self.run(self.command().args(["uninstall", "--ignore-not-found", &timeout]).args(select(release)), None)
+        self.run(self.command().args(["uninstall", "--ignore-not-found", &timeout]).args(release_args(release)), None)
             .await
             .map(drop)
     }
@@ -76,14 +76,14 @@ impl Helm {
     /// Returns whether uninstalling the release could destroy user data. Returns `true` if its manifest cannot be
     /// parsed.
     pub(crate) async fn may_hold_data(&self, release: &Id) -> Result<bool> {
-        let manifest = self.run(self.command().args(["get", "manifest"]).args(select(release)), None).await?;
+        let manifest = self.run(self.command().args(["get", "manifest"]).args(release_args(release)), None).await?;
         let Ok(objects) = serde_saphyr::from_multiple::<Value>(&manifest) else { return Ok(true) };
         Ok(objects.iter().any(|body| !body.is_null() && Id::of(body).may_hold_data()))
     }
 
     /// Returns the timeout for a whole helm process. Helm applies its own timeout separately to hooks, the rollout and
     /// a rollback.
-    fn limit(&self) -> Duration {
+    fn process_timeout(&self) -> Duration {
         self.timeout.saturating_mul(4).saturating_add(Duration::from_mins(1))
     }
 
@@ -110,7 +110,8 @@ impl Helm {
                 let _ = stdin.write_all(text::json_for_yaml(values).as_bytes()).await;
             }
         };
-        let finished = tokio::time::timeout(self.limit(), async { tokio::join!(feed, child.wait_with_output()).1 });
+        let finished =
+            tokio::time::timeout(self.process_timeout(), async { tokio::join!(feed, child.wait_with_output()).1 });
         let output =
             finished.await.map_err(|_| Error::new(Code::HelmFailed, "helm timed out"))?.map_err(unavailable)?;
         if output.status.success() {
@@ -122,7 +123,7 @@ impl Helm {
 }
 
 /// Returns the helm arguments that name a release. They include `--`, so no flag may follow them.
-fn select(release: &Id) -> [String; 3] {
+fn release_args(release: &Id) -> [String; 3] {
     [format!("--namespace={}", release.namespace.as_deref().unwrap_or_default()), "--".into(), release.name.clone()]
 }
 

@@ -49,12 +49,12 @@ impl Inventory {
     }
 
     pub(crate) fn including(&self, objects: &[Object]) -> Self {
-        let mut wider = self.clone();
+        let mut extended = self.clone();
         for object in objects {
-            wider.kinds.insert((text(&object.body["apiVersion"]).into(), object.id.kind.clone()));
-            wider.namespaces.extend(object.id.namespace.clone().filter(|name| name != NAMESPACE));
+            extended.kinds.insert((text(&object.body["apiVersion"]).into(), object.id.kind.clone()));
+            extended.namespaces.extend(object.id.namespace.clone().filter(|name| name != NAMESPACE));
         }
-        wider
+        extended
     }
 
     pub(crate) fn parent(&self) -> Object {

@@ -2,7 +2,7 @@
 //!
 //! Desired objects go through a strict server-side dry run, so invalid fields and conflicts fail before the first write.
 
-use crate::api::{concurrently, missing_parent};
+use crate::api::{concurrently, missing_parent_error};
 use crate::certificate::Certificate;
 use crate::error::Result;
 use crate::inventory::{self, Inventory, PART_OF};
@@ -94,7 +94,7 @@ fn by_id(bodies: Vec<Option<Value>>) -> BTreeMap<Id, Value> {
 async fn dry_run(api: &Api, objects: &[Object], conflicts: Conflicts) -> Result<BTreeMap<Id, Value>> {
     let requests = objects.iter().map(|object| async move {
         match api.dry_run(object, conflicts).await? {
-            None if !objects.iter().any(|parent| parent.contains(&object.id)) => Err(missing_parent(object)),
+            None if !objects.iter().any(|parent| parent.contains(&object.id)) => Err(missing_parent_error(object)),
             result => Ok(result),
         }
     });

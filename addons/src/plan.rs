@@ -156,10 +156,10 @@ pub fn plan(observed: &Observed) -> Result<Plan> {
         plan.inventory = (inventory != observed.inventory).then(|| inventory.parent());
         plan.definitions = objects.iter().filter(|object| object.id.kind == crate::object::CRD).cloned().collect();
         plan.changes
-            .extend(objects.iter().filter_map(|object| Some(Change::of(object, for_object(observed, object)?))));
+            .extend(objects.iter().filter_map(|object| Some(Change::of(object, plan_object(observed, object)?))));
         plan.unchanged = objects.len() - plan.changes.len();
         for chart in &observed.desired.charts {
-            let actions = for_chart(observed, chart).map_err(|error| error.at(chart::ADDON, &chart.id()))?;
+            let actions = plan_chart(observed, chart).map_err(|error| error.at(chart::ADDON, &chart.id()))?;
             plan.unchanged += usize::from(actions.is_empty());
             plan.changes.extend(actions.into_iter().map(|action| Change::of_release(chart.id(), action)));
         }
@@ -170,7 +170,7 @@ pub fn plan(observed: &Observed) -> Result<Plan> {
     Ok(plan)
 }
 
-fn for_object(observed: &Observed, object: &Object) -> Option<Action> {
+fn plan_object(observed: &Observed, object: &Object) -> Option<Action> {
     let (Some(live), Some(dry_run)) = (observed.live.get(&object.id), observed.dry_runs.get(&object.id)) else {
         return Some(Action::Create(object.clone()));
     };
@@ -179,7 +179,7 @@ fn for_object(observed: &Observed, object: &Object) -> Option<Action> {
     differs.then(|| Action::Update { desired: object.clone(), fields })
 }
 
-fn for_chart(observed: &Observed, chart: &Chart) -> Result<Vec<Action>> {
+fn plan_chart(observed: &Observed, chart: &Chart) -> Result<Vec<Action>> {
     let install = |revision| Action::Install { chart: chart.clone(), revision };
     let Some(release) = observed.releases.get(&chart.id()) else { return Ok(vec![install(1)]) };
     if !release.is_ours() && observed.conflicts == Conflicts::Fail {

@@ -11,8 +11,8 @@ use serde_json::Value;
 use std::fmt;
 use std::time::{Duration, Instant};
 
-const FIRST_POLL: Duration = Duration::from_millis(50);
-const SLOWEST_POLL: Duration = Duration::from_secs(2);
+const INITIAL_POLL_INTERVAL: Duration = Duration::from_millis(50);
+const MAX_POLL_INTERVAL: Duration = Duration::from_secs(2);
 
 /// The readiness of one object or release.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -47,7 +47,7 @@ pub async fn status(api: &Api, input: &Input) -> Result<Vec<Readiness>> {
 
 /// Waits until all objects are ready. Reports those that are not, and each later change of their state.
 pub async fn wait(api: &Api, objects: &[Object], timeout: Duration, progress: &dyn Fn(&Readiness)) -> Result<()> {
-    let (start, mut delay) = (Instant::now(), FIRST_POLL);
+    let (start, mut delay) = (Instant::now(), INITIAL_POLL_INTERVAL);
     let mut pending: Vec<(&Object, Option<String>)> = objects.iter().map(|object| (object, None)).collect();
     loop {
         let states = concurrently(pending.iter().map(|(object, _)| check(api, object))).await?;
@@ -66,7 +66,7 @@ pub async fn wait(api: &Api, objects: &[Object], timeout: Duration, progress: &d
             return Err(Error::new(Code::AddonNotReady, format!("not ready after {timeout:?}:\n  {list}")));
         };
         tokio::time::sleep(delay.min(remaining)).await;
-        delay = SLOWEST_POLL.min(delay * 2);
+        delay = MAX_POLL_INTERVAL.min(delay * 2);
     }
 }
 
@@ -106,14 +106,14 @@ pub fn waiting_for(live: &Value) -> Option<String> {
             count("desiredNumberScheduled"),
             ["currentNumberScheduled", "updatedNumberScheduled", "numberAvailable"].map(count),
         ),
-        "APIService" => unmet(live, "Available").map(|reason| format!("not available ({reason})")),
-        CRD => unmet(live, "Established").map(|reason| format!("not established ({reason})")),
+        "APIService" => unmet_condition(live, "Available").map(|reason| format!("not available ({reason})")),
+        CRD => unmet_condition(live, "Established").map(|reason| format!("not established ({reason})")),
         _ => None,
     }
 }
 
 /// The reason why a condition is not true.
-fn unmet<'a>(live: &'a Value, name: &str) -> Option<&'a str> {
+fn unmet_condition<'a>(live: &'a Value, name: &str) -> Option<&'a str> {
     match items(&live["status"]["conditions"]).iter().find(|condition| condition["type"] == name) {
         Some(condition) => (condition["status"] != "True").then(|| text(&condition["reason"])),
         None => Some("Pending"),
@@ -124,7 +124,11 @@ fn pod_problem(pod: &Value) -> Option<String> {
     let lists = ["initContainerStatuses", "containerStatuses"];
     let mut containers = lists.into_iter().flat_map(|list| items(&pod["status"][list]));
     let reason = containers.find_map(|container| container["state"]["waiting"]["reason"].as_str());
-    Some(format!("; Pod {}: {}", text(&pod["metadata"]["name"]), reason.or_else(|| unmet(pod, "PodScheduled"))?))
+    Some(format!(
+        "; Pod {}: {}",
+        text(&pod["metadata"]["name"]),
+        reason.or_else(|| unmet_condition(pod, "PodScheduled"))?
+    ))
 }
 
 #[cfg(test)]

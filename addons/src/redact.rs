@@ -9,7 +9,7 @@ const MIN_SUBSTRING_BYTES: usize = 6;
 /// Replaces every string and number in `secrets`, whether verbatim, quoted, base64-encoded or split into lines.
 pub(crate) fn redact(message: &str, secrets: &Value) -> String {
     let mut hidden = vec![false; message.len()];
-    for form in forms(secrets).iter().filter(|form| !form.is_empty()) {
+    for form in encodings(secrets).iter().filter(|form| !form.is_empty()) {
         for (start, _) in message.match_indices(form.as_str()) {
             let end = start + form.len();
             let is_inside_word =
@@ -30,10 +30,10 @@ pub(crate) fn redact(message: &str, secrets: &Value) -> String {
     text
 }
 
-fn forms(value: &Value) -> Vec<String> {
+fn encodings(value: &Value) -> Vec<String> {
     match value {
-        Value::Object(fields) => fields.values().flat_map(forms).collect(),
-        Value::Array(items) => items.iter().flat_map(forms).collect(),
+        Value::Object(fields) => fields.values().flat_map(encodings).collect(),
+        Value::Array(items) => items.iter().flat_map(encodings).collect(),
         Value::String(text) => {
             let quoted = json!(text).to_string();
             let encoded = [base64(text), quoted[1..quoted.len() - 1].to_owned()];

@@ -76,7 +76,7 @@ fn expand(addon: &Addon, values: &Values<'_>) -> Result<Vec<Object>> {
     let mut objects = Vec::new();
     for document in &documents {
         let bodies =
-            template::document(document, &|name| values.get(name)).map_err(|error| match Id::of(document) {
+            template::expand_document(document, &|name| values.get(name)).map_err(|error| match Id::of(document) {
                 id if id.name.contains("${") => error.context(id.kind),
                 id => error.context(id),
             })?;

@@ -18,7 +18,7 @@ use serde_json::{Map, Value};
 pub(crate) type Lookup<'a> = &'a dyn Fn(&str) -> Result<Value>;
 
 /// Expands one document into zero or more objects.
-pub(crate) fn document(template: &Value, lookup: Lookup<'_>) -> Result<Vec<Value>> {
+pub(crate) fn expand_document(template: &Value, lookup: Lookup<'_>) -> Result<Vec<Value>> {
     let items = match template.get("$each").map(|list| expand(list, lookup)).transpose()? {
         None => vec![Value::Null],
         Some(Value::Array(items)) => items,
@@ -26,14 +26,14 @@ pub(crate) fn document(template: &Value, lookup: Lookup<'_>) -> Result<Vec<Value
     };
     without_nulls(items.iter().map(|item| {
         expand(template, &|name| match name.strip_prefix("item.") {
-            Some(field) => item.get(field).cloned().ok_or_else(|| unknown(name)),
+            Some(field) => item.get(field).cloned().ok_or_else(|| unknown_placeholder_error(name)),
             None if name == "item" => Ok(item.clone()),
             None => lookup(name),
         })
     }))
 }
 
-pub(crate) fn unknown(name: &str) -> Error {
+pub(crate) fn unknown_placeholder_error(name: &str) -> Error {
     Error::invalid(format!("unknown placeholder {name:?}"))
 }
 
@@ -78,7 +78,7 @@ fn expand(template: &Value, lookup: Lookup<'_>) -> Result<Value> {
 pub(crate) fn interpolate(template: &str, lookup: Lookup<'_>) -> Result<Value> {
     let (mut text, mut rest) = (String::new(), template);
     while let Some((before, tail)) = rest.split_once("${") {
-        let (name, after) = tail.split_once('}').ok_or_else(|| unknown(tail))?;
+        let (name, after) = tail.split_once('}').ok_or_else(|| unknown_placeholder_error(tail))?;
         let value = lookup(name)?;
         if name.len() + "${}".len() == template.len() {
             return Ok(value);
@@ -97,7 +97,7 @@ mod tests {
 
     fn run(template: &Value) -> Result<Vec<Value>> {
         let values = json!({"text": "${off}", "off": false, "map": {"$if": false}});
-        document(template, &|name| values.get(name).cloned().ok_or_else(|| unknown(name)))
+        expand_document(template, &|name| values.get(name).cloned().ok_or_else(|| unknown_placeholder_error(name)))
     }
 
     #[test]

@@ -34,7 +34,9 @@ impl Values<'_> {
             ("enabled", addon) => self.is_enabled(addon).into(),
             ("image", key) => {
                 let image = self.addons.iter().find_map(|addon| addon.images.get(key));
-                template::interpolate(image.ok_or_else(|| template::unknown(name))?, &|name| self.get(name))?
+                template::interpolate(image.ok_or_else(|| template::unknown_placeholder_error(name))?, &|name| {
+                    self.get(name)
+                })?
             }
             ("facts", key) => aws::fact(input, key)?,
             ("pod_role", addon) if self.is_enabled("kube2iam") => iam::pod_role(input, addon)?.into(),
@@ -75,7 +77,7 @@ impl Values<'_> {
             ("tls", "certificate") => self.certificate.map(|pair| base64(&pair.pem)).into(),
             ("tls", "key") => self.certificate.map(|pair| base64(&pair.key_pem)).into(),
             ("tls", "missing") => self.certificate.is_none().then_some(true).into(),
-            _ => return Err(template::unknown(name)),
+            _ => return Err(template::unknown_placeholder_error(name)),
         })
     }
 

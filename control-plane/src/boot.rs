@@ -19,7 +19,7 @@ pub(crate) use containerd::check_containerd;
 pub use error::{BootError, Cause};
 
 use crate::code::Code;
-use crate::controller::{Controller, FOLDER};
+use crate::controller::{CONFIG_DIR, Controller};
 use crate::progress::Progress;
 use crate::registration::{Registrar, RegistrationError};
 use crate::restart::RestartLock;
@@ -27,7 +27,7 @@ use crate::systemd;
 use crate::tree::Owners;
 use camino::{Utf8Path, Utf8PathBuf};
 use clap::ValueEnum;
-use e2d_pki::cluster::Trust;
+use e2d_pki::cluster::ClusterCa;
 use jiff::Timestamp;
 use plan::Resource;
 use std::fmt;
@@ -96,13 +96,13 @@ impl Boot<'_> {
 
     /// Runs a step and returns the changes it made. Waits are reported on standard error.
     pub async fn run(&self, step: Step, now: Timestamp) -> Result<Vec<Change>, BootError> {
-        let failed = |source| BootError { step, source };
-        let ca = self.ca_path(Trust::Kubernetes);
+        let step_error = |source| BootError { step, source };
+        let ca = self.ca_path(ClusterCa::Kubernetes);
         let mut lock = RestartLock::new(self.controller, self.root, &ca);
         let mut applied = Vec::new();
         for resource in plan::resources(self.controller, self.root, step) {
-            for change in self.changes_once_registered(&resource, now).await.map_err(failed)? {
-                apply::change(self, &change, &mut lock, now).await.map_err(failed)?;
+            for change in self.changes_once_registered(&resource, now).await.map_err(step_error)? {
+                apply::change(self, &change, &mut lock, now).await.map_err(step_error)?;
                 applied.push(change);
             }
         }
@@ -172,10 +172,10 @@ impl Boot<'_> {
     }
 
     fn config_dir(&self) -> Utf8PathBuf {
-        self.root.join(FOLDER)
+        self.root.join(CONFIG_DIR)
     }
 
-    fn ca_path(&self, trust: Trust) -> Utf8PathBuf {
+    fn ca_path(&self, trust: ClusterCa) -> Utf8PathBuf {
         trust.files(&self.config_dir()).certificate
     }
 }

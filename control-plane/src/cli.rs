@@ -136,7 +136,7 @@ pub fn parse(arguments: impl IntoIterator<Item = OsString>) -> Result<Cli, Failu
 
 impl Cli {
     /// Runs the command.
-    pub fn carry_out(self) -> Result<(), Failure> {
+    pub fn execute(self) -> Result<(), Failure> {
         let outcome = match self.verb {
             Verb::Init(args) => args.run(),
             Verb::Template(args) => args.run(),
@@ -149,18 +149,18 @@ impl Cli {
             Verb::Up(args) => args.run(),
             Verb::Outputs(args) => args.run(),
             Verb::Down(args) => args.run(),
-            Verb::Config(args) => args.carry_out(),
-            Verb::Secrets(args) => args.carry_out(),
-            Verb::Kubeconfig(args) => args.carry_out(),
-            Verb::Boot(args) => args.carry_out(),
+            Verb::Config(args) => args.execute(),
+            Verb::Secrets(args) => args.execute(),
+            Verb::Kubeconfig(args) => args.execute(),
+            Verb::Boot(args) => args.execute(),
             Verb::Join(args) => args.run(),
             Verb::Token(command) => command.run(),
             Verb::NodeController(args) => args.run(),
             Verb::Dns(args) => args.run(),
             Verb::HostDns(args) => args.run(),
-            Verb::Addons(args) => args.carry_out(),
+            Verb::Addons(args) => args.execute(),
             Verb::Advertise(args) => args.run(),
-            Verb::Local(args) => args.carry_out(),
+            Verb::Local(args) => args.execute(),
             Verb::Watchdog(command) => command.run(),
             Verb::Installer(args) => args.run(),
             Verb::RouteFailover(args) => args.run(),
@@ -168,7 +168,7 @@ impl Cli {
             Verb::Datadog => datadog::run(),
             Verb::Completions { shell } => generate::completions(shell),
             Verb::Version { output } => version::print("control-plane", output),
-            Verb::Generate(what) => what.carry_out(),
+            Verb::Generate(what) => what.execute(),
         };
         outcome.map_err(|failure| failure.reason(Code::SystemError))
     }

@@ -65,7 +65,7 @@ impl<'a> StackClient<'a> {
     }
 
     /// Describes the stack, after following any operation that an earlier run started.
-    pub(crate) async fn settled(&self) -> Result<Option<Stack>> {
+    pub(crate) async fn wait_until_settled(&self) -> Result<Option<Stack>> {
         loop {
             match self.target.aws.stack(&self.name).await? {
                 Some(stack) if state::is_busy(&stack) => {

@@ -364,10 +364,10 @@ impl ClusterFile {
     #[must_use]
     pub fn environment(&self) -> Option<String> {
         let Self { namespace, region, purpose, phase, sysenv, .. } = self;
-        let made = || {
+        let from_parts = || {
             Some([namespace.as_deref()?, "aws", region.as_deref()?, purpose.as_deref()?, phase.as_deref()?].join("-"))
         };
-        sysenv.clone().or_else(made)
+        sysenv.clone().or_else(from_parts)
     }
 
     /// Returns the DNS name of a cluster's API endpoint, or `None` without an environment name or `public_base_domain`.
@@ -375,8 +375,8 @@ impl ClusterFile {
     pub fn endpoint(&self, cluster: &Cluster) -> Option<String> {
         let (environment, domain) = (self.environment()?, self.public_base_domain.as_deref()?);
         let name = cluster.name.as_deref().filter(|name| *name != environment);
-        let inner = name.map(|name| format!("{name}.")).unwrap_or_default();
-        Some(format!("controller.{inner}{environment}.{domain}"))
+        let prefix = name.map(|name| format!("{name}.")).unwrap_or_default();
+        Some(format!("controller.{prefix}{environment}.{domain}"))
     }
 
     /// Returns a cluster's name, which defaults to the environment name, or `None` if neither is set.

@@ -8,7 +8,7 @@ use jiff::Timestamp;
 
 /// Former name of [`crate::restart`].
 pub mod turn {
-    pub use crate::restart::NotYet;
+    pub use crate::restart::RestartTimeoutError;
 }
 
 /// Former name of [`crate::systemd`].

@@ -18,9 +18,9 @@ mod scheduler;
 mod secrets;
 mod watchdog;
 
-pub use crate::tree::FOLDER;
+pub use crate::tree::CONFIG_DIR;
 pub use aws::AwsResources;
-pub use secrets::{MissingSecret, SharedSecrets};
+pub use secrets::{SecretReadError, SharedSecrets};
 
 use crate::cluster::Cluster;
 use crate::machine::Machine;
@@ -29,8 +29,8 @@ use crate::tree::{File, Private};
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_pki::Host;
 use e2d_pki::cluster as certificates;
-use e2d_pki::cluster::{Trust, Wanted};
-use e2d_pki::kubeconfig::{Authority, Credential, Kubeconfig};
+use e2d_pki::cluster::{ClusterCa, DesiredCertificate};
+use e2d_pki::kubeconfig::{CaBundle, Credential, Kubeconfig};
 use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use zeroize::Zeroizing;
@@ -77,7 +77,7 @@ pub struct Controller {
 impl Controller {
     /// Returns the leaf certificates that this controller needs.
     #[must_use]
-    pub fn leaves(&self) -> Vec<Wanted> {
+    pub fn leaves(&self) -> Vec<DesiredCertificate> {
         let endpoint = self.endpoint.iter().flat_map(|name| [name.clone(), format!("{}.{name}", self.machine.zone)]);
         certificates::Controller {
             node: self.machine.node.clone(),
@@ -128,7 +128,7 @@ impl Controller {
     /// The kubeconfig for a metrics agent. `boot` does not run that agent.
     fn monitoring_kubeconfig(&self) -> File {
         File {
-            path: format!("{FOLDER}/controller-monitoring.yaml").into(),
+            path: format!("{CONFIG_DIR}/controller-monitoring.yaml").into(),
             text: self.kubeconfig("controller-monitoring", "pki/controller-monitoring"),
             private: Private::ToRoot,
         }
@@ -136,29 +136,29 @@ impl Controller {
 
     /// Returns the loopback URL at which this machine's components reach its API server.
     #[must_use]
-    pub fn own_api(&self) -> String {
+    pub fn local_api_url(&self) -> String {
         format!("https://{}", SocketAddr::new(Ipv4Addr::LOCALHOST.into(), self.cluster.api_port))
     }
 
     /// Returns the path of a file in the configuration directory, as generated flags and files refer to it.
     fn path(&self, relative: &str) -> Utf8PathBuf {
-        self.root.join(FOLDER).join(relative)
+        self.root.join(CONFIG_DIR).join(relative)
     }
 
-    fn authority(&self, trust: Trust) -> Utf8PathBuf {
+    fn ca_path(&self, trust: ClusterCa) -> Utf8PathBuf {
         self.path(&format!("{}.crt", trust.stem()))
     }
 
     /// Returns a component's kubeconfig for the local API server. It refers to the certificate and key by path, so the
     /// component reloads them when they change.
     fn kubeconfig(&self, user: &str, stem: &str) -> Zeroizing<String> {
-        let [certificate, key] = ["crt", "key"].map(|ending| self.path(&format!("{stem}.{ending}")));
-        let authority = self.authority(Trust::Kubernetes);
+        let [certificate, key] = ["crt", "key"].map(|extension| self.path(&format!("{stem}.{extension}")));
+        let ca = self.ca_path(ClusterCa::Kubernetes);
         let credential = Credential::Files { certificate: &certificate, key: &key };
         Kubeconfig {
             cluster: &self.name,
-            server: &self.own_api(),
-            authority: Authority::File(&authority),
+            server: &self.local_api_url(),
+            authority: CaBundle::File(&ca),
             user,
             credential,
         }
@@ -167,7 +167,7 @@ impl Controller {
 
     /// Adds the flags that the scheduler and the controller manager share. They serve health and metrics on loopback,
     /// and delegate authentication and authorization to the API server.
-    fn serve_locally(&self, flags: Flags, stem: &str, kubeconfig: &Utf8Path) -> Flags {
+    fn with_local_serving_flags(&self, flags: Flags, stem: &str, kubeconfig: &Utf8Path) -> Flags {
         flags
             .set("bind-address", Ipv4Addr::LOCALHOST)
             .set("kubeconfig", kubeconfig)

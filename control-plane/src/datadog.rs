@@ -17,7 +17,7 @@ pub(crate) use spec::Spec;
 use crate::code::Code;
 use anyhow::{Result, anyhow};
 use camino::Utf8Path;
-use e2d_pki::vault::Vault;
+use e2d_pki::vault::SecretStore;
 use e2d_terminal::output;
 use observe::Account;
 use render::Credentials;
@@ -41,7 +41,7 @@ pub(crate) async fn setup(spec: Option<&Spec>, root: &Utf8Path, is_dry_run: bool
 }
 
 /// Writes the agent's configuration and restarts it if necessary. Fails while the configuration is incomplete.
-pub(crate) async fn configure(spec: &Spec, store: &dyn Vault) -> Result<()> {
+pub(crate) async fn configure(spec: &Spec, store: &dyn SecretStore) -> Result<()> {
     let api_key = observe::key(store, "DD_API_KEY").await?;
     let api_key = api_key.ok_or_else(|| anyhow!("{}/DD_API_KEY does not exist", spec.secrets))?;
     let mut credentials = Credentials { api_key, ..observe::certificates(spec)? };

@@ -3,7 +3,7 @@
 use crate::boot::BootError;
 use crate::cluster::FileError;
 use crate::code::Code;
-use crate::controller::MissingSecret;
+use crate::controller::SecretReadError;
 use control_plane_aws::{AwsError, ErrorKind};
 use control_plane_stack::Error as StackError;
 use e2d_netns::NetworkError;
@@ -102,7 +102,7 @@ impl Code {
     pub fn of(error: &anyhow::Error) -> Self {
         (error.downcast_ref::<Coded>().map(|error| error.code))
             .or_else(|| error.downcast_ref::<BootError>().map(|error| error.source.code()))
-            .or_else(|| error.downcast_ref().map(MissingSecret::code))
+            .or_else(|| error.downcast_ref().map(SecretReadError::code))
             .or_else(|| error.downcast_ref().map(Self::of_secrets))
             .or_else(|| error.is::<FileError>().then_some(Self::InvalidClusterFile))
             .or_else(|| error.is::<NetworkError>().then_some(Self::LocalNetworkFailed))

@@ -9,7 +9,7 @@ use crate::code::Code;
 use crate::process;
 use crate::service::Service;
 use anyhow::{Context, Result, ensure};
-use e2d_pki::cluster::Program;
+use e2d_pki::cluster::Component;
 use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::Path;
@@ -39,7 +39,7 @@ pub(crate) fn service(cluster: &Cluster, domains: &[String]) -> Option<Service> 
         arguments.push("--link-stub".into());
     }
     // Like the kubelet, the relay serves only its own machine and needs no restart lock.
-    Some(Service { program: Program::Kubelet, ..Service::daemon("kube-host-dns", arguments) })
+    Some(Service { program: Component::Kubelet, ..Service::daemon("kube-host-dns", arguments) })
 }
 
 /// The domains that a host sends to cluster DNS. `api` is the API server's name or URL.

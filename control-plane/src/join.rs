@@ -15,7 +15,7 @@ use crate::{probe, systemd};
 use anyhow::{Result, ensure};
 use camino::Utf8Path;
 use e2d_pki::Owner;
-use e2d_pki::cluster::Program;
+use e2d_pki::cluster::Component;
 use e2d_terminal::exit::Exit;
 use std::time::Duration;
 
@@ -37,7 +37,7 @@ pub(crate) struct Join<'a> {
 struct CurrentUser;
 
 impl Owners for CurrentUser {
-    fn of(&self, _: Program) -> Option<Owner> {
+    fn of(&self, _: Component) -> Option<Owner> {
         None
     }
 }

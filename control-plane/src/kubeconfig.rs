@@ -7,9 +7,9 @@ use crate::error::Coded;
 use crate::input::yaml::Node;
 use anyhow::{Context as _, Result, bail, ensure};
 use camino::Utf8Path;
-use e2d_pki::cluster::{Trust, administrator};
-use e2d_pki::issue::is_good;
-use e2d_pki::kubeconfig::{Authority, Credential, Kubeconfig, inline};
+use e2d_pki::cluster::{ClusterCa, administrator};
+use e2d_pki::issue::is_up_to_date;
+use e2d_pki::kubeconfig::{CaBundle, Credential, Kubeconfig, inline_credential};
 use e2d_pki::{Exposure, Owner};
 use e2d_terminal::output;
 use jiff::Timestamp;
@@ -34,22 +34,22 @@ pub(crate) struct Endpoint<'a> {
 impl Endpoint<'_> {
     /// Renders a cluster-admin kubeconfig. Reuses the certificate in the file `existing` until it is due for renewal.
     pub(crate) fn admin(&self, secrets: &SharedSecrets, existing: Option<&Utf8Path>) -> Result<Zeroizing<String>> {
-        let ca = secrets.authority(Trust::Kubernetes).map_err(|error| coded(Code::InvalidClusterCa, &error))?;
+        let ca = secrets.ca(ClusterCa::Kubernetes).map_err(|error| coded(Code::InvalidClusterCa, &error))?;
         let user = format!("kubernetes-admin@{}", self.name);
         let environment = self.file.environment().unwrap_or_else(|| self.name.into());
         let (leaf, now) = (administrator(&environment, self.cluster.key_type.into()), Timestamp::now());
         let mut kept = None;
         if let Some(path) = existing {
-            let pair = read(path)?.and_then(|text| inline(&parse(&text).ok()?.into(), &user));
-            let exposure = Exposure::of(path.metadata().map_or(0, |metadata| metadata.mode()));
+            let pair = read(path)?.and_then(|text| inline_credential(&parse(&text).ok()?.into(), &user));
+            let exposure = Exposure::from_mode(path.metadata().map_or(0, |metadata| metadata.mode()));
             if exposure == Exposure::World {
                 output::note(&format!(
                     "{path} was world-readable; issuing a new key. Also rotate any other credentials in the file"
                 ));
             }
-            kept = pair.filter(|pair| is_good(&leaf, pair, exposure, ca.certificate(), now));
+            kept = pair.filter(|pair| is_up_to_date(&leaf, pair, exposure, ca.certificate(), now));
         }
-        let pair = kept.map_or_else(|| ca.lend(&leaf, now), Ok);
+        let pair = kept.map_or_else(|| ca.issue_in_memory(&leaf, now), Ok);
         let (certificate, key) = &pair.map_err(|error| coded(Code::CertificateNotIssued, &error))?;
         self.render(&secrets.get(CA_BUNDLE), &user, Credential::Inline { certificate, key })
     }
@@ -60,7 +60,7 @@ impl Endpoint<'_> {
     }
 
     fn render(&self, ca_bundle: &str, user: &str, credential: Credential<'_>) -> Result<Zeroizing<String>> {
-        let authority = Authority::Inline(ca_bundle);
+        let authority = CaBundle::Inline(ca_bundle);
         let text = Kubeconfig { cluster: self.name, server: &self.server, authority, user, credential }.to_yaml();
         let Some(name) = self.tls_server_name else { return Ok(text) };
         let mut config: Value = serde_saphyr::from_str(&text)?;
@@ -129,7 +129,7 @@ fn merge(existing: &str, new: &str) -> Result<Zeroizing<String>> {
 mod tests {
     use super::*;
 
-    fn of(cluster: &str, token: &str) -> String {
+    fn kubeconfig(cluster: &str, token: &str) -> String {
         format!(
             "apiVersion: v1\nkind: Config\ncurrent-context: {cluster}\nclusters: []\n\
              users:\n- name: {cluster}\n  user: {{token: {token}}}\n"
@@ -149,15 +149,18 @@ mod tests {
     /// S22: merging replaces only the entries with the same name, and rejects a file that is not a kubeconfig.
     #[test]
     fn merging_keeps_the_entries_of_other_clusters() {
-        let both = merge(&format!("{}preferences: {{colors: true}}\n", of("other", "precious")), &of("own", "1"));
-        let again: Value = serde_saphyr::from_str(&merge(&both.unwrap(), &of("own", "2")).unwrap()).unwrap();
+        let both = merge(
+            &format!("{}preferences: {{colors: true}}\n", kubeconfig("other", "precious")),
+            &kubeconfig("own", "1"),
+        );
+        let merged: Value = serde_saphyr::from_str(&merge(&both.unwrap(), &kubeconfig("own", "2")).unwrap()).unwrap();
         let users = serde_json::json!([
             {"name": "other", "user": {"token": "precious"}}, {"name": "own", "user": {"token": 2}}
         ]);
-        assert_eq!((&again["users"], &again["current-context"]), (&users, &"own".into()));
-        assert_eq!(again["preferences"]["colors"], true);
+        assert_eq!((&merged["users"], &merged["current-context"]), (&users, &"own".into()));
+        assert_eq!(merged["preferences"]["colors"], true);
         for other in ["", "nonsense", "kind: Pod", "- 1"] {
-            assert!(merge(other, &of("own", "1")).is_err(), "{other:?}");
+            assert!(merge(other, &kubeconfig("own", "1")).is_err(), "{other:?}");
         }
     }
 }

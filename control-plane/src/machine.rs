@@ -25,20 +25,23 @@ pub struct Machine {
 }
 
 /// The prefix of controllers' Node names, which end with the instance ID.
-const STACK: &str = "k8s-controllers";
+const CONTROLLER_PREFIX: &str = "k8s-controllers";
 
 impl Machine {
     /// Converts an EC2 identity. Tags such as `thunder:service` become labels such as `thunder/service`.
     #[must_use]
-    pub fn of(identity: Identity, tag_namespace: &str, tag_separator: &str) -> Self {
+    pub fn from_ec2(identity: Identity, tag_namespace: &str, tag_separator: &str) -> Self {
         let label = |(name, value): (&String, &String)| {
             let name = name.strip_prefix(tag_namespace)?.strip_prefix(tag_separator)?;
             // The kubelet refuses to start with an invalid label.
-            [name, value.as_str()].into_iter().all(is_part).then(|| (format!("{tag_namespace}/{name}"), value.clone()))
+            [name, value.as_str()]
+                .into_iter()
+                .all(is_label_part)
+                .then(|| (format!("{tag_namespace}/{name}"), value.clone()))
         };
         Self {
             labels: identity.tags.iter().filter_map(label).collect(),
-            node: format!("{STACK}-{}", identity.instance_id),
+            node: format!("{CONTROLLER_PREFIX}-{}", identity.instance_id),
             address: identity.private_ip,
             zone: identity.availability_zone,
             region: identity.region,
@@ -49,11 +52,11 @@ impl Machine {
 
 /// Whether a Node name has the prefix that is reserved for controllers.
 pub(crate) fn is_controller_name(node: &str) -> bool {
-    node.strip_prefix(STACK).is_some_and(|rest| rest.starts_with('-'))
+    node.strip_prefix(CONTROLLER_PREFIX).is_some_and(|rest| rest.starts_with('-'))
 }
 
 /// Whether `text` is a valid label name or non-empty label value (Kubernetes: `IsValidLabelValue`).
-pub(crate) fn is_part(text: &str) -> bool {
+pub(crate) fn is_label_part(text: &str) -> bool {
     let inner = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte);
     let is_end = |byte: Option<&u8>| byte.is_some_and(u8::is_ascii_alphanumeric);
     let bytes = text.as_bytes();
@@ -62,7 +65,7 @@ pub(crate) fn is_part(text: &str) -> bool {
 
 /// Whether `key` is a valid key of a label, annotation or taint.
 pub(crate) fn is_label_key(key: &str) -> bool {
-    key.split_once('/').map_or_else(|| is_part(key), |(prefix, name)| is_domain(prefix) && is_part(name))
+    key.split_once('/').map_or_else(|| is_label_part(key), |(prefix, name)| is_domain(prefix) && is_label_part(name))
 }
 
 /// An EC2 instance.

@@ -59,7 +59,7 @@ impl Package {
         let written = fs_err::File::create(path).and_then(|file| archive(&self.binaries, BufWriter::new(file)));
         if written.map_err(Failure::failed)? != (self.sha256.clone(), self.size) {
             let error = Code::ChecksumMismatch.error("e2d or control-plane changed while it was being packaged");
-            return Err(Failure::advise(error, "rerun the command").reason(Code::ChecksumMismatch));
+            return Err(Failure::failed_with_hint(error, "rerun the command").reason(Code::ChecksumMismatch));
         }
         Ok(())
     }
@@ -93,9 +93,9 @@ fn locate(name: &str, directory: Option<&Utf8Path>) -> Result<Utf8PathBuf, Failu
     };
     let found = candidates.into_iter().filter(|path| path.is_file()).find_map(|path| path.try_into().ok());
     found.ok_or_else(|| {
-        let place = directory.map_or("this binary's directory or PATH", Utf8Path::as_str);
+        let searched = directory.map_or("this binary's directory or PATH", Utf8Path::as_str);
         let hint = "install both e2d and control-plane, or pass --package with a directory that has both";
-        refused(Code::PackageNotFound, format!("cannot find {name} in {place}"), hint)
+        refused(Code::PackageNotFound, format!("cannot find {name} in {searched}"), hint)
     })
 }
 
@@ -105,7 +105,7 @@ fn refused(code: Code, message: String, hint: &str) -> Failure {
 
 /// Writes the archive, and returns its checksum and size.
 fn archive(binaries: &[Binary], inner: impl Write) -> io::Result<(String, u64)> {
-    let mut output = Measured { inner, digest: Context::new(&SHA256), size: 0 };
+    let mut output = HashingWriter { inner, digest: Context::new(&SHA256), size: 0 };
     for Binary { name, path, .. } in binaries {
         let file = fs_err::File::open(path)?;
         tar::append(&mut output, &format!("usr/bin/{name}"), 0o755, file.metadata()?.len(), file)?;
@@ -118,13 +118,13 @@ fn archive(binaries: &[Binary], inner: impl Write) -> io::Result<(String, u64)> 
     Ok((hex::encode(output.digest.finish()), output.size))
 }
 
-struct Measured<W> {
+struct HashingWriter<W> {
     inner: W,
     digest: Context,
     size: u64,
 }
 
-impl<W: Write> Write for Measured<W> {
+impl<W: Write> Write for HashingWriter<W> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         self.inner.write_all(bytes)?;
         self.digest.update(bytes);

@@ -5,12 +5,12 @@
 
 use control_plane_services::PoolKey;
 use e2d_pki::cluster::secrets::{self, GOSSIP_KEY, SecretsError};
-use e2d_pki::vault::Vault;
+use e2d_pki::vault::SecretStore;
 
 pub(crate) const NAME: &str = "services/gossip.key";
 
 /// Stores the default key unless there is an entry. Returns whether it did.
-pub(crate) async fn create(store: &dyn Vault) -> Result<bool, SecretsError> {
+pub(crate) async fn create(store: &dyn SecretStore) -> Result<bool, SecretsError> {
     if store.read(NAME).await?.is_some() {
         return Ok(false);
     }
@@ -20,8 +20,8 @@ pub(crate) async fn create(store: &dyn Vault) -> Result<bool, SecretsError> {
 
 /// Like [`secrets::copy`], and also copies the pool key if the source has one.
 pub(crate) async fn copy_with_secrets(
-    from: &dyn Vault,
-    to: &dyn Vault,
+    from: &dyn SecretStore,
+    to: &dyn SecretStore,
     replace: bool,
 ) -> Result<Vec<(String, bool)>, SecretsError> {
     let current = to.read(NAME).await?;
@@ -42,12 +42,12 @@ mod tests {
     use super::*;
     use crate::code::Code;
     use crate::controller::SharedSecrets;
-    use e2d_pki::vault::Folder;
+    use e2d_pki::vault::DirectorySecretStore;
     use tempfile::TempDir;
 
-    async fn store_without_pool_key() -> (TempDir, Folder) {
+    async fn store_without_pool_key() -> (TempDir, DirectorySecretStore) {
         let directory = tempfile::tempdir().unwrap();
-        let store = Folder(directory.path().to_owned().try_into().unwrap());
+        let store = DirectorySecretStore(directory.path().to_owned().try_into().unwrap());
         for (name, is_private) in secrets::names() {
             store.create(&name, format!("key1 {}=\n", "A".repeat(43)).as_bytes(), is_private).await.unwrap();
         }

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use tokio::net::TcpStream;
 use tokio::time::{sleep, timeout};
 
-const POLL: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// How often seeds are resolved while one of them is a member; otherwise, at every poll.
 const RESOLVE_INTERVAL: Duration = Duration::from_secs(15);
 /// How many consecutive polls must find a problem. A seed that has just started looks like one with another key.
@@ -46,7 +46,7 @@ pub(crate) async fn follow_seeds(pool: Pool, seeds: Vec<Seed>) {
         let addresses: Vec<_> = known.filter(|address| *address != pool.address()).collect();
         pool.set_seeds(addresses.clone()).await;
         let resolved_at = Instant::now();
-        sleep(POLL).await;
+        sleep(POLL_INTERVAL).await;
 
         let is_joined = pool.has_any(&addresses);
         if is_joined && !was_joined {
@@ -57,7 +57,7 @@ pub(crate) async fn follow_seeds(pool: Pool, seeds: Vec<Seed>) {
         }
         was_joined = is_joined;
         while pool.has_any(&addresses) && resolved_at.elapsed() < RESOLVE_INTERVAL {
-            sleep(POLL).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
 }
@@ -65,7 +65,8 @@ pub(crate) async fn follow_seeds(pool: Pool, seeds: Vec<Seed>) {
 /// Explains why no seed is a pool member. A member accepts any TCP connection but ignores gossip with the wrong key, so
 /// a successful connection suggests a key mismatch.
 async fn diagnose(pool: &Pool, seeds: &[Resolved], addresses: &[SocketAddr]) -> Option<Problem> {
-    let connections = join_all(addresses.iter().map(|address| timeout(POLL, TcpStream::connect(*address)))).await;
+    let connections =
+        join_all(addresses.iter().map(|address| timeout(POLL_INTERVAL, TcpStream::connect(*address)))).await;
     let mut causes: Vec<String> = seeds.iter().filter_map(|seed| seed.error.clone()).collect();
     for (address, connection) in addresses.iter().zip(connections) {
         match connection {
@@ -118,6 +119,6 @@ pub(crate) async fn report_wrong_keys(pool: Pool) {
             ));
             reported += dropped;
         }
-        sleep(if dropped > 0 { REPEAT_INTERVAL } else { POLL }).await;
+        sleep(if dropped > 0 { REPEAT_INTERVAL } else { POLL_INTERVAL }).await;
     }
 }

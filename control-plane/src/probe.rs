@@ -14,11 +14,11 @@ use tokio::process::Command;
 /// How long a component may take to answer a probe.
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Probes a component on this machine. `authority` is the CA file for an HTTPS probe.
-pub async fn is_ready(ready: &Ready, authority: &Utf8Path) -> bool {
+/// Probes a component on this machine. `ca` is the CA file for an HTTPS probe.
+pub async fn is_ready(ready: &Ready, ca: &Utf8Path) -> bool {
     match ready {
-        Ready::Http { port, path } => answers(&format!("http://127.0.0.1:{port}"), path, authority).await,
-        Ready::Https { port, path } => answers(&format!("https://127.0.0.1:{port}"), path, authority).await,
+        Ready::Http { port, path } => is_healthy(&format!("http://127.0.0.1:{port}"), path, ca).await,
+        Ready::Https { port, path } => is_healthy(&format!("https://127.0.0.1:{port}"), path, ca).await,
         Ready::Socket { path } => UnixStream::connect(path).await.is_ok(),
         Ready::Unit { name } => {
             let status = Command::new("systemctl").args(["is-active", "--quiet", name]).status().await;
@@ -28,7 +28,7 @@ pub async fn is_ready(ready: &Ready, authority: &Utf8Path) -> bool {
 }
 
 /// Whether an anonymous GET of `path` succeeds.
-pub(crate) async fn answers(server: &str, path: &str, ca: &Utf8Path) -> bool {
+pub(crate) async fn is_healthy(server: &str, path: &str, ca: &Utf8Path) -> bool {
     get(server, path, ca, TIMEOUT).await.is_ok_and(|(status, _)| status.is_success())
 }
 

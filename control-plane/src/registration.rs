@@ -4,11 +4,11 @@
 //! signs a ten-minute certificate with the root-only CA key and keeps it in memory. No component has that access.
 
 use crate::code::Code;
-use crate::controller::{Controller, FOLDER};
+use crate::controller::{CONFIG_DIR, Controller};
 use camino::Utf8Path;
-use e2d_pki::cluster::{MASTERS, Trust};
-use e2d_pki::kubeconfig::{Authority as Trusted, Credential, Kubeconfig};
-use e2d_pki::{Attribute, Authority, AuthorityError, KeyType, Leaf, LoadError, Name, Usage};
+use e2d_pki::cluster::{ClusterCa, MASTERS_GROUP};
+use e2d_pki::kubeconfig::{CaBundle as Trusted, Credential, Kubeconfig};
+use e2d_pki::{Attribute, Ca, CaError, KeyType, Leaf, LoadError, Name, Usage};
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::Node;
 use kube::api::{Api, ApiResource, DynamicObject, GroupVersionKind, Patch, PatchParams, ValidationDirective};
@@ -20,7 +20,7 @@ use std::fmt;
 use std::time::Duration;
 
 /// The components' RBAC manifests, in a form that `kubectl apply` also accepts.
-pub const RIGHTS: &str = include_str!("registration.yaml");
+pub const RBAC_MANIFESTS: &str = include_str!("registration.yaml");
 /// The field manager for server-side apply.
 const FIELD_MANAGER: &str = "control-plane";
 const CERTIFICATE_LIFETIME: SignedDuration = SignedDuration::from_mins(10);
@@ -34,7 +34,7 @@ pub enum RegistrationError {
     Authority(#[from] LoadError),
     /// The admin certificate could not be issued.
     #[error(transparent)]
-    Issue(#[from] AuthorityError),
+    Issue(#[from] CaError),
     /// The client configuration is invalid.
     #[error("cannot configure the Kubernetes API client")]
     Client(#[from] KubeconfigError),
@@ -93,7 +93,7 @@ pub struct Registrar(Client);
 impl Registrar {
     /// Creates a client from the CA under `root`.
     pub async fn new(controller: &Controller, root: &Utf8Path, now: Timestamp) -> Result<Self, RegistrationError> {
-        Self::connect(&controller.name, &controller.own_api(), root, now).await
+        Self::connect(&controller.name, &controller.local_api_url(), root, now).await
     }
 
     /// Like [`Self::new`], given only the cluster's name and the local API server's URL.
@@ -103,14 +103,14 @@ impl Registrar {
         root: &Utf8Path,
         now: Timestamp,
     ) -> Result<Self, RegistrationError> {
-        let authority = Authority::load(&Trust::Kubernetes.files(&root.join(FOLDER)))?;
-        let name = Name::new("control-plane-boot").with(Attribute::Organization, MASTERS);
-        let leaf = Leaf::new("boot", name, Usage::Client).with_key(KeyType::EcdsaP256);
-        let (certificate, key) = authority.lend(&Leaf { life: CERTIFICATE_LIFETIME, ..leaf }, now)?;
+        let ca = Ca::load(&ClusterCa::Kubernetes.files(&root.join(CONFIG_DIR)))?;
+        let name = Name::new("control-plane-boot").with(Attribute::Organization, MASTERS_GROUP);
+        let leaf = Leaf::new("boot", name, Usage::Client).with_key_type(KeyType::EcdsaP256);
+        let (certificate, key) = ca.issue_in_memory(&Leaf { life: CERTIFICATE_LIFETIME, ..leaf }, now)?;
         let text = Kubeconfig {
             cluster,
             server,
-            authority: Trusted::Inline(&authority.certificate_pem()),
+            authority: Trusted::Inline(&ca.certificate_pem()),
             user: "control-plane-boot",
             credential: Credential::Inline { certificate: &certificate, key: &key },
         }
@@ -129,7 +129,7 @@ impl Registrar {
         self.0
     }
 
-    /// Returns each object of [`RIGHTS`] with its current state in the cluster, if it exists.
+    /// Returns each object of [`RBAC_MANIFESTS`] with its current state in the cluster, if it exists.
     pub(crate) async fn observe_rbac(&self) -> Result<Vec<(Value, Option<Value>)>, RegistrationError> {
         let mut objects = Vec::new();
         for desired in rbac_objects() {
@@ -183,7 +183,7 @@ pub(crate) fn api_error(object: &str, source: kube::Error) -> RegistrationError 
 
 fn rbac_objects() -> Vec<Value> {
     // A unit test checks that the manifests parse.
-    serde_saphyr::from_multiple(RIGHTS).unwrap_or_default()
+    serde_saphyr::from_multiple(RBAC_MANIFESTS).unwrap_or_default()
 }
 
 fn kind_and_name(object: &Value) -> String {
@@ -196,6 +196,6 @@ mod tests {
 
     #[test]
     fn all_rbac_manifests_parse() {
-        assert_eq!(rbac_objects().len(), RIGHTS.matches("\nkind: ").count());
+        assert_eq!(rbac_objects().len(), RBAC_MANIFESTS.matches("\nkind: ").count());
     }
 }

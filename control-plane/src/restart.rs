@@ -13,7 +13,7 @@ use crate::progress::Progress;
 use crate::registration::{Registrar, RegistrationError, api_error};
 use crate::service::Service;
 use camino::Utf8Path;
-use e2d_pki::cluster::Program;
+use e2d_pki::cluster::Component;
 use e2d_support::error::chain;
 use e2d_terminal::output;
 use jiff::Timestamp;
@@ -36,12 +36,12 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// A restart did not become safe within 15 minutes. The component was not restarted.
 #[derive(Debug, thiserror::Error)]
 #[error("timed out after {ACQUIRE_TIMEOUT:?} waiting to restart {component}: {blocker}")]
-pub struct NotYet {
+pub struct RestartTimeoutError {
     component: &'static str,
     blocker: Blocker,
 }
 
-impl NotYet {
+impl RestartTimeoutError {
     /// Returns the reason code of the condition that last blocked the restart.
     #[must_use]
     pub fn code(&self) -> Code {
@@ -67,19 +67,19 @@ impl<'a> RestartLock<'a> {
     }
 
     /// Waits until it is safe to restart `service`. Once acquired, the lock also covers the later components.
-    pub(crate) async fn acquire(&mut self, service: &Service) -> Result<(), NotYet> {
+    pub(crate) async fn acquire(&mut self, service: &Service) -> Result<(), RestartTimeoutError> {
         let request = Request {
             address: self.controller.machine.address,
             controllers: self.controller.controllers.clone(),
             api_port: self.controller.cluster.api_port,
-            stops_etcd: service.program == Program::E2d,
+            stops_etcd: service.program == Component::E2d,
         };
         let mut progress = Progress::start();
         while !self.is_acquired {
             match self.try_acquire(&request).await {
                 Ok(()) => self.is_acquired = true,
                 Err(blocker) if progress.elapsed() > ACQUIRE_TIMEOUT => {
-                    return Err(NotYet { component: service.name, blocker });
+                    return Err(RestartTimeoutError { component: service.name, blocker });
                 }
                 Err(blocker) => {
                     progress.report(blocker.code(), &format!("waiting to restart {}: {blocker}", service.name));
@@ -109,7 +109,7 @@ impl<'a> RestartLock<'a> {
                 Decision::Restart => return Ok(()),
                 Decision::ReadEtcdStatus => observed.etcd_status = Some(self.etcd_status().await),
                 Decision::ProbeApiServer(server) => {
-                    let is_ready = probe::answers(&format!("https://{server}"), "/readyz", self.ca).await;
+                    let is_ready = probe::is_healthy(&format!("https://{server}"), "/readyz", self.ca).await;
                     observed.api_servers.insert(server, is_ready);
                 }
                 Decision::Wait(blocker) => {
@@ -133,7 +133,7 @@ impl<'a> RestartLock<'a> {
             Ok(Some(holder)) => LeaseState::HeldBy(holder),
             Err(error) => LeaseState::Failed {
                 error: chain(&error),
-                is_api_ready: probe::answers(&self.controller.own_api(), "/readyz", self.ca).await,
+                is_api_ready: probe::is_healthy(&self.controller.local_api_url(), "/readyz", self.ca).await,
             },
         };
         self.api_down_since =

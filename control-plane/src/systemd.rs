@@ -6,7 +6,7 @@ use crate::child_log;
 use crate::code::Code;
 use crate::probe;
 use crate::progress::Progress;
-use crate::restart::NotYet;
+use crate::restart::RestartTimeoutError;
 use crate::service::Service;
 use camino::Utf8Path;
 use rustix::time::{ClockId, clock_gettime};
@@ -56,7 +56,7 @@ pub enum UnitError {
     Deaf(&'static str),
     /// A restart did not become safe in time.
     #[error(transparent)]
-    NotYet(#[from] NotYet),
+    NotYet(#[from] RestartTimeoutError),
     /// The readiness check did not pass in time.
     #[error("{0} is not ready after {READY_TIMEOUT:?}; see `journalctl --unit {0}`")]
     Late(&'static str),
@@ -109,7 +109,7 @@ impl UnitState {
 impl Process {
     /// Whether it was started with the service's current environment file.
     pub(crate) fn has_environment(&self, service: &Service) -> bool {
-        service.told().iter().all(|(name, value)| self.environment.contains(&format!("{name}={value}")))
+        service.unit_environment().iter().all(|(name, value)| self.environment.contains(&format!("{name}={value}")))
     }
 
     /// Whether it has all of the service's arguments. A drop-in may add more.

@@ -5,7 +5,7 @@
 
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_pki::Owner;
-use e2d_pki::cluster::Program;
+use e2d_pki::cluster::Component;
 use std::fmt;
 use std::fs::Permissions;
 use std::io;
@@ -16,7 +16,7 @@ use zeroize::Zeroizing;
 pub use crate::compat::plan;
 
 /// The Kubernetes configuration directory, relative to the root.
-pub const FOLDER: &str = "etc/kubernetes";
+pub const CONFIG_DIR: &str = "etc/kubernetes";
 
 /// Who may read a file besides root.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -24,7 +24,7 @@ pub enum Private {
     /// World-readable.
     No,
     /// Readable only by this component's user, which owns the file.
-    To(Program),
+    To(Component),
     /// Readable only by root.
     ToRoot,
 }
@@ -53,7 +53,7 @@ pub enum Difference {
 /// Maps each component to the UID and GID that own its files.
 pub trait Owners {
     /// Returns the owner of a component's files. `None` leaves them owned by the user who writes them.
-    fn of(&self, program: Program) -> Option<Owner>;
+    fn of(&self, program: Component) -> Option<Owner>;
 }
 
 impl File {
@@ -69,7 +69,7 @@ impl File {
     fn owner(&self, owners: &dyn Owners) -> Option<Owner> {
         match self.private {
             Private::To(program) => owners.of(program),
-            Private::No | Private::ToRoot => owners.of(Program::Kubelet),
+            Private::No | Private::ToRoot => owners.of(Component::Kubelet),
         }
     }
 }
@@ -77,7 +77,7 @@ impl File {
 /// Compares a file with the disk under `root`. Returns `None` if it is up to date.
 pub fn diff(root: &Utf8Path, file: &File, owners: &dyn Owners) -> io::Result<Option<Difference>> {
     let path = root.join(&file.path);
-    if !folders(root, file).all(|folder| is_open(&folder)) {
+    if !parent_dirs(root, file).all(|dir| is_world_readable(&dir)) {
         return Ok(Some(if path.exists() { Difference::Access } else { Difference::Missing }));
     }
     let metadata = match std::fs::metadata(&path) {
@@ -97,27 +97,27 @@ pub fn diff(root: &Utf8Path, file: &File, owners: &dyn Owners) -> io::Result<Opt
 /// Writes the file under `root`, and creates its parent directories.
 pub fn apply(root: &Utf8Path, file: &File, owners: &dyn Owners) -> io::Result<()> {
     let path = root.join(&file.path);
-    if let Some(folder) = path.parent() {
-        std::fs::create_dir_all(folder)?;
+    if let Some(dir) = path.parent() {
+        std::fs::create_dir_all(dir)?;
     }
-    for folder in folders(root, file).filter(|folder| !is_open(folder)) {
-        std::fs::set_permissions(folder, Permissions::from_mode(0o755))?;
+    for dir in parent_dirs(root, file).filter(|dir| !is_world_readable(dir)) {
+        std::fs::set_permissions(dir, Permissions::from_mode(0o755))?;
     }
     e2d_pki::write_file(&path, file.text.as_bytes(), file.mode(), file.owner(owners))
 }
 
 /// Lists a file's parent directories, up to `etc/kubernetes`. Components run as different users, so these must be
 /// world-readable regardless of the umask at their creation.
-fn folders(root: &Utf8Path, file: &File) -> impl Iterator<Item = Utf8PathBuf> {
-    let own = root.join(FOLDER);
+fn parent_dirs(root: &Utf8Path, file: &File) -> impl Iterator<Item = Utf8PathBuf> {
+    let config_dir = root.join(CONFIG_DIR);
     let path = root.join(&file.path);
-    let above: Vec<Utf8PathBuf> =
-        path.ancestors().skip(1).take_while(|folder| folder.starts_with(&own)).map(Into::into).collect();
-    above.into_iter()
+    let parents: Vec<Utf8PathBuf> =
+        path.ancestors().skip(1).take_while(|dir| dir.starts_with(&config_dir)).map(Into::into).collect();
+    parents.into_iter()
 }
 
-fn is_open(folder: &Utf8Path) -> bool {
-    std::fs::metadata(folder).is_ok_and(|metadata| metadata.mode() & 0o755 == 0o755)
+fn is_world_readable(dir: &Utf8Path) -> bool {
+    std::fs::metadata(dir).is_ok_and(|metadata| metadata.mode() & 0o755 == 0o755)
 }
 
 /// Omits the content, which may be secret.

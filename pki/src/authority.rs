@@ -23,13 +23,13 @@ use x509_parser::parse_x509_certificate;
 use zeroize::Zeroizing;
 
 mod files;
-pub use files::{AuthorityFiles, Existing, LoadError, SaveError, Saved};
+pub use files::{CaFiles, IfExists, InitOutcome, LoadError, SaveError};
 
 /// The lifetime of a CA certificate: ten 365-day years.
-pub const AUTHORITY_LIFE: SignedDuration = SignedDuration::from_hours(10 * 365 * 24);
+pub const CA_LIFETIME: SignedDuration = SignedDuration::from_hours(10 * 365 * 24);
 
 /// A CA certificate and its private key.
-pub struct Authority {
+pub struct Ca {
     certificate: Certificate,
     key: PrivateKey,
     /// The issuer name and key ID for issued certificates. rcgen takes these parameters instead of the CA certificate.
@@ -38,7 +38,7 @@ pub struct Authority {
 
 /// An error creating, parsing or signing with a CA. No file was written.
 #[derive(Debug, thiserror::Error)]
-pub enum AuthorityError {
+pub enum CaError {
     /// The private key cannot be parsed or generated.
     #[error("invalid CA private key")]
     Key(#[from] KeyError),
@@ -73,7 +73,7 @@ pub enum AuthorityError {
     },
 }
 
-impl Authority {
+impl Ca {
     /// Returns the subject that Go e2d gave its CA, with the locality and state in their correct attributes.
     #[must_use]
     pub fn default_name() -> Name {
@@ -84,28 +84,27 @@ impl Authority {
             .with(Attribute::Organization, "Critical Stack")
     }
 
-    /// Creates a self-signed CA with a new key. It is valid for [`AUTHORITY_LIFE`] and can sign leaf certificates but
+    /// Creates a self-signed CA with a new key. It is valid for [`CA_LIFETIME`] and can sign leaf certificates but
     /// not intermediate CAs.
-    pub fn create(name: &Name, key_type: KeyType, now: Timestamp) -> Result<Self, AuthorityError> {
+    pub fn create(name: &Name, key_type: KeyType, now: Timestamp) -> Result<Self, CaError> {
         Self::with_key(name, PrivateKey::generate(key_type)?, now)
     }
 
-    pub(crate) fn with_key(name: &Name, key: PrivateKey, now: Timestamp) -> Result<Self, AuthorityError> {
+    pub(crate) fn with_key(name: &Name, key: PrivateKey, now: Timestamp) -> Result<Self, CaError> {
         let mut params = CertificateParams::default();
         params.distinguished_name = name.to_rcgen()?;
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
         params.serial_number = Some(random_serial()?);
-        let validity = Validity::from(now, BACKDATED, AUTHORITY_LIFE).ok_or(AuthorityError::Clock(now))?;
+        let validity = Validity::from(now, BACKDATED, CA_LIFETIME).ok_or(CaError::Clock(now))?;
         validity.write_to(&mut params);
-        let written =
-            params.self_signed(&key).map_err(|source| AuthorityError::Write { name: name.to_string(), source })?;
-        Self::new(Certificate::parse(written.der().clone())?, key)
+        let signed = params.self_signed(&key).map_err(|source| CaError::Write { name: name.to_string(), source })?;
+        Self::new(Certificate::parse(signed.der().clone())?, key)
     }
 
     /// Parses a CA from PEM. If `certificate` is a bundle, as during a CA rotation, uses the certificate that matches
     /// the key.
-    pub fn from_pem(certificate: &[u8], key: &[u8]) -> Result<Self, AuthorityError> {
+    pub fn from_pem(certificate: &[u8], key: &[u8]) -> Result<Self, CaError> {
         let key = PrivateKey::from_pem(key)?;
         let candidates = pem::certificates(certificate)?;
         let candidates = candidates.into_iter().map(Certificate::parse).collect::<Result<Vec<_>, _>>()?;
@@ -113,30 +112,30 @@ impl Authority {
         let public = key.public_key_info();
         match candidates.into_iter().find(|candidate| candidate.public_key_info() == public) {
             Some(certificate) => Self::new(certificate, key),
-            None => Err(AuthorityError::Mismatch(subjects.join(" or "))),
+            None => Err(CaError::Mismatch(subjects.join(" or "))),
         }
     }
 
     /// The caller must have checked that `certificate` matches `key`.
-    fn new(certificate: Certificate, key: PrivateKey) -> Result<Self, AuthorityError> {
+    fn new(certificate: Certificate, key: PrivateKey) -> Result<Self, CaError> {
         let subject = certificate.subject.to_string();
         let may_sign = certificate.key_usages.is_empty() || certificate.key_usages.contains(&"keyCertSign");
         if !certificate.is_authority || !may_sign {
-            return Err(AuthorityError::NotAnAuthority(subject));
+            return Err(CaError::NotAnAuthority(subject));
         }
-        let unrepeatable = || AuthorityError::Subject(subject.clone());
+        let unsupported_subject = || CaError::Subject(subject.clone());
         let mut issuer = CertificateParams::default();
-        issuer.distinguished_name = repeat_subject(certificate.der()).ok_or_else(unrepeatable)?;
+        issuer.distinguished_name = copy_subject(certificate.der()).ok_or_else(unsupported_subject)?;
         if let Some(id) = key_id(certificate.der()) {
             issuer.key_identifier_method = KeyIdMethod::PreSpecified(id);
         }
-        let authority = Self { certificate, key, issuer };
+        let ca = Self { certificate, key, issuer };
         // rcgen keeps only one attribute of each type, so sign a trial certificate and compare its issuer with the CA's
         // subject.
-        let trial = authority.issuer.self_signed(&authority.key);
-        let trial = trial.map_err(|source| AuthorityError::Write { name: subject.clone(), source })?;
+        let trial = ca.issuer.self_signed(&ca.key);
+        let trial = trial.map_err(|source| CaError::Write { name: subject.clone(), source })?;
         let trial = Certificate::parse(trial.der().clone())?;
-        if trial.issuer_der() == authority.certificate.subject_der() { Ok(authority) } else { Err(unrepeatable()) }
+        if trial.issuer_der() == ca.certificate.subject_der() { Ok(ca) } else { Err(unsupported_subject()) }
     }
 
     #[must_use]
@@ -151,9 +150,9 @@ impl Authority {
 
     /// Generates a key and issues a certificate for it without writing files. Returns both as PEM. The certificate is
     /// backdated by one hour.
-    pub fn lend(&self, leaf: &Leaf, now: Timestamp) -> Result<(String, Zeroizing<String>), AuthorityError> {
+    pub fn issue_in_memory(&self, leaf: &Leaf, now: Timestamp) -> Result<(String, Zeroizing<String>), CaError> {
         let key = PrivateKey::generate(leaf.key_type)?;
-        let validity = Validity::from(now, BACKDATED, leaf.life).ok_or(AuthorityError::Clock(now))?;
+        let validity = Validity::from(now, BACKDATED, leaf.life).ok_or(CaError::Clock(now))?;
         let certificate = self.issue(leaf, &key, validity)?;
         Ok((pem::encode("CERTIFICATE", certificate.der()).to_string(), key.to_pem()?))
     }
@@ -164,8 +163,8 @@ impl Authority {
     }
 
     /// Signs a certificate for `key` as specified by `leaf` and `validity`, with a random 128-bit serial number.
-    pub fn issue(&self, leaf: &Leaf, key: &PrivateKey, validity: Validity) -> Result<Certificate, AuthorityError> {
-        let failed = |source| AuthorityError::Write { name: leaf.subject.to_string(), source };
+    pub fn issue(&self, leaf: &Leaf, key: &PrivateKey, validity: Validity) -> Result<Certificate, CaError> {
+        let failed = |source| CaError::Write { name: leaf.subject.to_string(), source };
         let mut params = CertificateParams::default();
         params.distinguished_name = leaf.subject.to_rcgen()?;
         params.is_ca = IsCa::ExplicitNoCa;
@@ -175,10 +174,10 @@ impl Authority {
             // Needed for RSA key exchange in the oldest TLS 1.2 cipher suites, which etcd still offers.
             params.key_usages.push(KeyUsagePurpose::KeyEncipherment);
         }
-        if leaf.usage.serves() {
+        if leaf.usage.includes_server() {
             params.extended_key_usages.push(ExtendedKeyUsagePurpose::ServerAuth);
         }
-        if leaf.usage.connects() {
+        if leaf.usage.includes_client() {
             params.extended_key_usages.push(ExtendedKeyUsagePurpose::ClientAuth);
         }
         for host in &leaf.hosts {
@@ -190,12 +189,12 @@ impl Authority {
         params.serial_number = Some(random_serial()?);
         validity.write_to(&mut params);
         let issuer = Issuer::from_params(&self.issuer, &self.key);
-        let written = params.signed_by(key, &issuer).map_err(failed)?;
-        Ok(Certificate::parse(written.der().clone())?)
+        let signed = params.signed_by(key, &issuer).map_err(failed)?;
+        Ok(Certificate::parse(signed.der().clone())?)
     }
 }
 
-impl fmt::Debug for Authority {
+impl fmt::Debug for Ca {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { certificate, key, issuer: _ } = self;
         f.debug_struct("Authority").field("certificate", certificate).field("key", key).finish_non_exhaustive()
@@ -221,7 +220,7 @@ fn key_id(der: &CertificateDer<'_>) -> Option<Vec<u8>> {
 
 /// Copies a certificate's subject, preserving each attribute's ASN.1 string type. Returns `None` if rcgen cannot write
 /// one of the types.
-fn repeat_subject(der: &CertificateDer<'_>) -> Option<DistinguishedName> {
+fn copy_subject(der: &CertificateDer<'_>) -> Option<DistinguishedName> {
     let (_, parsed) = parse_x509_certificate(der).ok()?;
     let mut name = DistinguishedName::new();
     for attribute in parsed.subject().iter_attributes() {

@@ -62,8 +62,8 @@ mod tests {
         #[test]
         fn decode_then_encode_round_trips(text in "[A-Za-z0-9+/]{0,40}") {
             if let Some(bytes) = decode(text.as_bytes()) {
-                let again = encode(&bytes);
-                prop_assert_eq!(again.trim_end_matches('='), text);
+                let encoded = encode(&bytes);
+                prop_assert_eq!(encoded.trim_end_matches('='), text);
             }
         }
     }

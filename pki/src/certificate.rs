@@ -86,8 +86,8 @@ impl Certificate {
         let (hosts, other_names) = alternative_names(&parsed);
         let certificate = Self {
             version: parsed.version().0.saturating_add(1),
-            subject: Name::of(parsed.subject()),
-            issuer: Name::of(parsed.issuer()),
+            subject: Name::from_x509(parsed.subject()),
+            issuer: Name::from_x509(parsed.issuer()),
             hosts,
             other_names,
             key_usages: key_usages(&parsed),
@@ -131,14 +131,14 @@ impl Certificate {
 
     /// Returns whether this certificate's issuer equals the given CA's subject, compared byte for byte as verifiers do.
     #[must_use]
-    pub fn names_as_issuer(&self, authority: &Self) -> bool {
-        self.issuer_der == authority.subject_der
+    pub fn has_issuer(&self, ca: &Self) -> bool {
+        self.issuer_der == ca.subject_der
     }
 
     /// Returns whether the issuer equals the subject.
     #[must_use]
     pub fn is_self_issued(&self) -> bool {
-        self.names_as_issuer(self)
+        self.has_issuer(self)
     }
 
     pub(crate) fn subject_der(&self) -> &[u8] {
@@ -255,19 +255,19 @@ fn without_leading_zero(number: &[u8]) -> &[u8] {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{Authority, KeyType};
+    use crate::{Ca, KeyType};
     use proptest::prelude::*;
     use std::sync::LazyLock;
 
-    static REAL: LazyLock<Vec<u8>> = LazyLock::new(|| {
+    static VALID_DER: LazyLock<Vec<u8>> = LazyLock::new(|| {
         let now = Timestamp::from_second(1_800_000_000).unwrap();
-        let authority = Authority::create(&Authority::default_name(), KeyType::EcdsaP256, now).unwrap();
+        let authority = Ca::create(&Ca::default_name(), KeyType::EcdsaP256, now).unwrap();
         authority.certificate().der().to_vec()
     });
 
     #[test]
     fn trailing_bytes_are_rejected() {
-        let mut der = REAL.clone();
+        let mut der = VALID_DER.clone();
         Certificate::parse(der.clone().into()).unwrap();
         der.push(0);
         assert_eq!(Certificate::parse(der.into()).unwrap_err(), CertificateError);
@@ -288,7 +288,7 @@ mod tests {
             cut in 0_usize..600,
         ) {
             let _ = Certificate::parse(noise.into());
-            let mut der = REAL.clone();
+            let mut der = VALID_DER.clone();
             for (at, value) in flips {
                 let at = at % der.len();
                 der[at] = value;

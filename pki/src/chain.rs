@@ -18,12 +18,12 @@ pub(crate) fn provider() -> Arc<CryptoProvider> {
 }
 
 /// Builds a root store from CA certificates. Fails if any of them is unusable.
-pub(crate) fn trust<'a>(
-    authorities: impl IntoIterator<Item = &'a CertificateDer<'static>>,
+pub(crate) fn root_store<'a>(
+    cas: impl IntoIterator<Item = &'a CertificateDer<'static>>,
 ) -> Result<Arc<RootCertStore>, rustls::Error> {
     let mut roots = RootCertStore::empty();
-    for authority in authorities {
-        roots.add(authority.clone())?;
+    for ca in cas {
+        roots.add(ca.clone())?;
     }
     Ok(Arc::new(roots))
 }
@@ -37,12 +37,12 @@ pub(crate) fn verify(
     at: Timestamp,
 ) -> Result<(), rustls::Error> {
     let provider = provider();
-    if usage.serves() {
+    if usage.includes_server() {
         let algorithms = provider.signature_verification_algorithms.all;
         let parsed = ParsedCertificate::try_from(leaf)?;
         verify_server_cert_signed_by_trust_anchor(&parsed, roots, intermediates, unix_time(at), algorithms)?;
     }
-    if usage.connects() {
+    if usage.includes_client() {
         let verifier = WebPkiClientVerifier::builder_with_provider(Arc::clone(roots), provider)
             .build()
             .map_err(|error| rustls::Error::General(error.to_string()))?;

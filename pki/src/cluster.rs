@@ -7,7 +7,7 @@
 
 pub mod secrets;
 
-use crate::authority::AuthorityFiles;
+use crate::authority::CaFiles;
 use crate::host::Host;
 use crate::key::KeyType;
 use crate::leaf::{Leaf, Usage};
@@ -18,17 +18,17 @@ use std::collections::BTreeSet;
 use std::net::IpAddr;
 
 /// The administrator's group. The API server grants it full access regardless of RBAC.
-pub const MASTERS: &str = "system:masters";
+pub const MASTERS_GROUP: &str = "system:masters";
 /// The only common name that extension API servers accept as an authenticating proxy (`--requestheader-allowed-names`).
-pub const AGGREGATOR: &str = "kube-apiserver-proxy";
+pub const AGGREGATOR_NAME: &str = "kube-apiserver-proxy";
 /// The user that the API server authenticates as to kubelets.
 pub const KUBELET_CLIENT: &str = "kube-apiserver-kubelet-client";
 /// The paths of the service account signing key and its public key, relative to the cluster directory.
-pub const SERVICE_ACCOUNT: [&str; 2] = ["pki/service_account.key", "pki/service_account.pem"];
+pub const SERVICE_ACCOUNT_KEY_FILES: [&str; 2] = ["pki/service_account.key", "pki/service_account.pem"];
 
 /// One of a cluster's three CAs. Each is trusted only for its own purpose.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Trust {
+pub enum ClusterCa {
     /// Trusted by etcd and its clients.
     Etcd,
     /// Trusted by the API server and its clients.
@@ -37,7 +37,7 @@ pub enum Trust {
     Aggregation,
 }
 
-impl Trust {
+impl ClusterCa {
     pub const ALL: [Self; 3] = [Self::Etcd, Self::Kubernetes, Self::Aggregation];
 
     /// Returns the path of the CA's files without `.crt` or `.key`, relative to the cluster directory
@@ -53,9 +53,9 @@ impl Trust {
 
     /// Returns the paths of the CA's files under the given cluster directory.
     #[must_use]
-    pub fn files(self, folder: &Utf8Path) -> AuthorityFiles {
-        let file = |ending| folder.join(format!("{}.{ending}", self.stem()));
-        AuthorityFiles { certificate: file("crt"), key: file("key") }
+    pub fn files(self, dir: &Utf8Path) -> CaFiles {
+        let file = |extension| dir.join(format!("{}.{extension}", self.stem()));
+        CaFiles { certificate: file("crt"), key: file("key") }
     }
 
     /// Returns the CA's subject. `environment` identifies the cluster's AWS account and region.
@@ -66,7 +66,7 @@ impl Trust {
             Self::Kubernetes => ("Kubernetes Cluster ", " Root CA 1"),
             Self::Aggregation => ("Kubernetes Cluster ", " Proxy Root CA 1"),
         };
-        let cluster = shorten(cluster, crate::LONGEST_VALUE - prefix.len() - suffix.len());
+        let cluster = shorten(cluster, crate::MAX_ATTRIBUTE_LENGTH - prefix.len() - suffix.len());
         subject(&format!("{prefix}{cluster}{suffix}"), "Thunder", environment)
     }
 }
@@ -92,13 +92,13 @@ fn subject(common_name: &str, organization: &str, environment: &str) -> Name {
 /// new key, in the last quarter of that.
 #[must_use]
 pub fn administrator(environment: &str, key_type: KeyType) -> Leaf {
-    let name = subject("kubernetes-admin", MASTERS, environment);
+    let name = subject("kubernetes-admin", MASTERS_GROUP, environment);
     Leaf { key_type, renew_in_last: 4, keeps_key: false, ..Leaf::new("admin", name, Usage::Client) }
 }
 
 /// A component that runs on a controller. Each can read only its own private keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Program {
+pub enum Component {
     /// e2d and its etcd.
     E2d,
     ApiServer,
@@ -118,10 +118,10 @@ pub enum Program {
 /// A certificate that a controller needs, with its issuing CA and the component that uses it. `leaf.stem` is relative
 /// to the cluster directory.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Wanted {
-    pub issuer: Trust,
+pub struct DesiredCertificate {
+    pub issuer: ClusterCa,
     /// The component that uses the certificate.
-    pub program: Program,
+    pub program: Component,
     pub leaf: Leaf,
 }
 
@@ -144,7 +144,7 @@ pub struct Controller {
     pub key_type: KeyType,
 }
 
-impl Program {
+impl Component {
     /// Returns the Unix user that runs the component and owns its keys.
     #[must_use]
     pub fn user(self) -> &'static str {
@@ -164,22 +164,26 @@ impl Program {
 impl Controller {
     /// Returns all leaf certificates that this controller needs.
     #[must_use]
-    pub fn leaves(&self) -> Vec<Wanted> {
-        use Program::{ApiServer, Authenticator, ControllerManager, E2d, Kubelet, Lifecycle, Monitoring, Scheduler};
-        use Trust::{Aggregation, Etcd, Kubernetes};
+    pub fn leaves(&self) -> Vec<DesiredCertificate> {
+        use ClusterCa::{Aggregation, Etcd, Kubernetes};
+        use Component::{ApiServer, Authenticator, ControllerManager, E2d, Kubelet, Lifecycle, Monitoring, Scheduler};
         let Self { node, zone, .. } = self;
         let hosts: BTreeSet<Host> = self.hosts.union(&self.endpoints).cloned().collect();
         let api: BTreeSet<Host> = hosts.iter().cloned().chain(self.service_names()).collect();
         let in_zone = format!("thunder:zone:{zone}");
-        let wanted = |issuer, program, leaf: Leaf| Wanted { issuer, program, leaf: leaf.with_key(self.key_type) };
+        let desired = |issuer, program, leaf: Leaf| DesiredCertificate {
+            issuer,
+            program,
+            leaf: leaf.with_key_type(self.key_type),
+        };
         let client = |issuer, program, stem: &str, user: &str, group: &str| {
             let name = Name::new(user).with(Attribute::Organization, group);
-            wanted(issuer, program, Leaf::new(stem, name, Usage::Client))
+            desired(issuer, program, Leaf::new(stem, name, Usage::Client))
         };
         let server = |issuer, program, stem: &str, name: Name, usage, hosts: &BTreeSet<Host>| {
-            wanted(issuer, program, Leaf::new(stem, name, usage).serving(hosts))
+            desired(issuer, program, Leaf::new(stem, name, usage).with_hosts(hosts))
         };
-        let both = |program, stem: &str, user: &str| {
+        let server_and_client = |program, stem: &str, user: &str| {
             let name = Name::new(user).with(Attribute::Organization, &in_zone);
             server(Kubernetes, program, stem, name, Usage::ServerAndClient, &BTreeSet::new())
         };
@@ -192,7 +196,7 @@ impl Controller {
             client(Etcd, ApiServer, "pki/etcd-apiserver", "kube-apiserver", "masters"),
             server(Kubernetes, ApiServer, "pki/apiserver", api_name, Usage::Server, &api),
             client(Kubernetes, ApiServer, "pki/apiserver-kubelet-client", KUBELET_CLIENT, "kube-apiserver"),
-            client(Aggregation, ApiServer, "pki/proxy", AGGREGATOR, "masters"),
+            client(Aggregation, ApiServer, "pki/proxy", AGGREGATOR_NAME, "masters"),
             client(
                 Kubernetes,
                 Authenticator,
@@ -201,8 +205,8 @@ impl Controller {
                 "aws-iam-authenticator",
             ),
             // These two also serve health and metrics endpoints on loopback.
-            both(ControllerManager, "pki/controller-manager", "system:kube-controller-manager"),
-            both(Scheduler, "pki/scheduler", "system:kube-scheduler"),
+            server_and_client(ControllerManager, "pki/controller-manager", "system:kube-controller-manager"),
+            server_and_client(Scheduler, "pki/scheduler", "system:kube-scheduler"),
             client(
                 Kubernetes,
                 Lifecycle,
@@ -218,7 +222,7 @@ impl Controller {
                 "thunder:controller-monitoring",
                 "thunder:controller-monitoring",
             ),
-            client(Kubernetes, Program::Dns, "pki/dns", &format!("control-plane:dns-{zone}"), "control-plane:dns"),
+            client(Kubernetes, Component::Dns, "pki/dns", &format!("control-plane:dns-{zone}"), "control-plane:dns"),
         ]
     }
 

@@ -10,12 +10,12 @@ use std::os::unix::fs::MetadataExt;
 use zeroize::Zeroizing;
 
 /// The size limit for reads, far above any CA bundle.
-pub const LARGEST_FILE_BYTES: u64 = 1024 * 1024;
+pub const MAX_FILE_BYTES: u64 = 1024 * 1024;
 
 /// The mode of a file with a private key.
-pub(crate) const SECRET: u32 = 0o600;
+pub(crate) const SECRET_MODE: u32 = 0o600;
 /// The mode of a file with a certificate.
-pub(crate) const PUBLIC: u32 = 0o644;
+pub(crate) const PUBLIC_MODE: u32 = 0o644;
 
 /// An error reading a key or certificate file.
 #[derive(Debug, thiserror::Error)]
@@ -25,8 +25,8 @@ pub enum ReadError {
     /// The path is a directory, device or pipe.
     #[error("{0} is not a regular file")]
     NotAFile(Utf8PathBuf),
-    /// Larger than [`LARGEST_FILE_BYTES`].
-    #[error("{0} is larger than {LARGEST_FILE_BYTES} bytes")]
+    /// Larger than [`MAX_FILE_BYTES`].
+    #[error("{0} is larger than {MAX_FILE_BYTES} bytes")]
     TooLarge(Utf8PathBuf),
     /// Any other I/O error.
     #[error("cannot read {path}")]
@@ -50,7 +50,7 @@ pub(crate) struct Content {
 }
 
 /// Returns a file's owner and permission bits, or `None` if it is missing or inaccessible.
-pub(crate) fn access(path: &Utf8Path) -> Option<(Owner, u32)> {
+pub(crate) fn owner_and_mode(path: &Utf8Path) -> Option<(Owner, u32)> {
     let metadata = std::fs::metadata(path).ok()?;
     Some((Owner { uid: metadata.uid(), gid: metadata.gid() }, metadata.mode() & 0o7777))
 }
@@ -67,7 +67,7 @@ pub(crate) fn read(path: &Utf8Path) -> Result<Content, ReadError> {
     }
     let file = File::open(path).map_err(failed)?;
     let metadata = file.metadata().map_err(failed)?;
-    if metadata.len() > LARGEST_FILE_BYTES {
+    if metadata.len() > MAX_FILE_BYTES {
         return Err(ReadError::TooLarge(path.into()));
     }
     // The spare byte prevents a reallocation, which would leave a copy in freed memory.
@@ -96,7 +96,7 @@ mod tests {
         assert_eq!(error(&dir), format!("{dir} is not a regular file"));
         assert_eq!(error("/dev/zero".into()), "/dev/zero is not a regular file");
         let large = dir.join("large");
-        File::create(&large).unwrap().set_len(LARGEST_FILE_BYTES + 1).unwrap();
+        File::create(&large).unwrap().set_len(MAX_FILE_BYTES + 1).unwrap();
         assert_eq!(error(&large), format!("{large} is larger than 1048576 bytes"));
     }
 }

@@ -15,7 +15,7 @@
 //! | anything beyond printable ASCII and whitespace | raw | `head -c 32 /dev/urandom` |
 //!
 //! Surrounding whitespace and line breaks in text are ignored. Any other text is rejected, as is a key with fewer
-//! than [`LEAST_VARIETY`] distinct bytes, which was probably typed. A passphrase that is valid base64 cannot be
+//! than [`MIN_DISTINCT_BYTES`] distinct bytes, which was probably typed. A passphrase that is valid base64 cannot be
 //! distinguished from random bytes.
 //!
 //! Key IDs, encryption and replay protection are in the gossip crate.
@@ -33,21 +33,21 @@ use zeroize::Zeroizing;
 
 pub const SECRET_BYTES: usize = 32;
 /// The minimum size of a key file's content after decoding.
-pub const LEAST_BYTES: usize = 32;
+pub const MIN_KEY_BYTES: usize = 32;
 /// The maximum size of a key file before decoding.
-pub const MOST_BYTES: usize = 4096;
+pub const MAX_KEY_FILE_BYTES: usize = 4096;
 /// The minimum number of distinct byte values in a decoded key. The probability that 32 random bytes have fewer is
 /// below 10^-12.
-pub const LEAST_VARIETY: usize = 16;
+pub const MIN_DISTINCT_BYTES: usize = 16;
 
-pub const LEAST_CHARACTERS: usize = 16;
+pub const MIN_PASSPHRASE_CHARS: usize = 16;
 
 /// The HKDF label for a secret derived from a CA key. Changing it changes the secret, which partitions gossip between
 /// old and new nodes.
-const AUTHORITY_LABEL: &[u8] = b"e2d gossip secret of an authority key, version 1";
+const CA_KEY_LABEL: &[u8] = b"e2d gossip secret of an authority key, version 1";
 /// The HKDF label for a secret derived from a key file. It must not change either, and differs from the CA label so
 /// that the two sources never yield the same secret.
-const FILE_LABEL: &[u8] = b"e2d gossip secret of a key file, version 1";
+const KEY_FILE_LABEL: &[u8] = b"e2d gossip secret of a key file, version 1";
 
 /// A 32-byte secret. `Debug` does not print it, and it does not implement `PartialEq`.
 #[derive(Clone)]
@@ -75,9 +75,9 @@ pub enum SecretError {
     Key { path: Utf8PathBuf, source: KeyError },
     /// The key file's content is invalid.
     #[error("invalid key file {path}")]
-    Material { path: Utf8PathBuf, source: MaterialError },
+    Material { path: Utf8PathBuf, source: KeyMaterialError },
     /// The file does not contain a valid passphrase.
-    #[error("invalid passphrase file {0}: expected one line of at least {LEAST_CHARACTERS} characters")]
+    #[error("invalid passphrase file {0}: expected one line of at least {MIN_PASSPHRASE_CHARS} characters")]
     NoPassphrase(Utf8PathBuf),
     /// The current and previous sources of a key rotation yield the same secret.
     #[error("{0} and {1} yield the same secret; key rotation needs two different keys")]
@@ -86,17 +86,17 @@ pub enum SecretError {
 
 /// The reason that a key file's content is rejected. It never includes the content.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum MaterialError {
-    /// Larger than [`MOST_BYTES`].
-    #[error("key file is larger than {MOST_BYTES} bytes")]
+pub enum KeyMaterialError {
+    /// Larger than [`MAX_KEY_FILE_BYTES`].
+    #[error("key file is larger than {MAX_KEY_FILE_BYTES} bytes")]
     TooLarge,
     /// Text that is neither hex nor base64.
     #[error("key is neither hex nor base64; generate one with `openssl rand -base64 32`")]
     NotEncoded,
-    /// Shorter than [`LEAST_BYTES`] after decoding.
-    #[error("key has only {0} bytes, expected at least {LEAST_BYTES}; generate one with `openssl rand -base64 32`")]
+    /// Shorter than [`MIN_KEY_BYTES`] after decoding.
+    #[error("key has only {0} bytes, expected at least {MIN_KEY_BYTES}; generate one with `openssl rand -base64 32`")]
     TooShort(usize),
-    /// Fewer than [`LEAST_VARIETY`] distinct byte values.
+    /// Fewer than [`MIN_DISTINCT_BYTES`] distinct byte values.
     #[error("key is not random (only {0} distinct byte values); generate one with `openssl rand -base64 32`")]
     NotRandom(usize),
     /// The file is PEM, such as a private key or certificate.
@@ -140,33 +140,33 @@ impl GossipSecret {
     /// Derives the secret from a file. Rejects a world-accessible file.
     pub fn load(source: &SecretSource) -> Result<Self, SecretError> {
         let path = source.path();
-        let content = unexposed(path)?;
+        let content = read_private_file(path)?;
         match source {
             SecretSource::AuthorityKey(_) => {
-                Self::of_authority_key(&content).map_err(|source| SecretError::Key { path: path.into(), source })
+                Self::from_ca_key(&content).map_err(|source| SecretError::Key { path: path.into(), source })
             }
             SecretSource::KeyFile(_) => {
-                Self::of_key_file(&content).map_err(|source| SecretError::Material { path: path.into(), source })
+                Self::from_key_file(&content).map_err(|source| SecretError::Material { path: path.into(), source })
             }
         }
     }
 
     /// Derives the secret from a CA private key in PEM.
-    pub fn of_authority_key(pem: &[u8]) -> Result<Self, KeyError> {
-        let numbers = PrivateKey::from_pem(pem)?.secret()?;
-        Self::derive(&numbers, AUTHORITY_LABEL).ok_or(KeyError::Library)
+    pub fn from_ca_key(pem: &[u8]) -> Result<Self, KeyError> {
+        let numbers = PrivateKey::from_pem(pem)?.canonical_bytes()?;
+        Self::derive(&numbers, CA_KEY_LABEL).ok_or(KeyError::Library)
     }
 
     /// Derives the secret from the content of a key file.
-    pub fn of_key_file(content: &[u8]) -> Result<Self, MaterialError> {
-        Self::derive(&material(content)?, FILE_LABEL).ok_or(MaterialError::NotEncoded)
+    pub fn from_key_file(content: &[u8]) -> Result<Self, KeyMaterialError> {
+        Self::derive(&parse_key_material(content)?, KEY_FILE_LABEL).ok_or(KeyMaterialError::NotEncoded)
     }
 
     fn derive(material: &[u8], label: &[u8]) -> Option<Self> {
         let mut secret = Zeroizing::new([0; SECRET_BYTES]);
         let extracted = Salt::new(HKDF_SHA256, &[]).extract(material);
         let info = [label];
-        extracted.expand(&info, Length).ok()?.fill(secret.as_mut_slice()).ok()?;
+        extracted.expand(&info, SecretLength).ok()?.fill(secret.as_mut_slice()).ok()?;
         Some(Self(secret))
     }
 
@@ -176,9 +176,9 @@ impl GossipSecret {
     }
 }
 
-struct Length;
+struct SecretLength;
 
-impl KeyType for Length {
+impl KeyType for SecretLength {
     fn len(&self) -> usize {
         SECRET_BYTES
     }
@@ -186,58 +186,58 @@ impl KeyType for Length {
 
 /// Loads and validates the random bytes of a key file, for uses other than gossip. The caller must derive keys from
 /// them with its own labels. Rejects a world-accessible file.
-pub fn load_material(path: &Utf8Path) -> Result<Zeroizing<Vec<u8>>, SecretError> {
-    material(&unexposed(path)?).map_err(|source| SecretError::Material { path: path.into(), source })
+pub fn load_key_material(path: &Utf8Path) -> Result<Zeroizing<Vec<u8>>, SecretError> {
+    parse_key_material(&read_private_file(path)?).map_err(|source| SecretError::Material { path: path.into(), source })
 }
 
 /// Loads a CA private key as the DER stored in its file, which is what Go e2d derived its keys from. Rejects a
 /// world-accessible file.
-pub fn load_authority_der(path: &Utf8Path) -> Result<Zeroizing<Vec<u8>>, SecretError> {
-    let der = pem::private_key(&unexposed(path)?);
+pub fn load_ca_key_der(path: &Utf8Path) -> Result<Zeroizing<Vec<u8>>, SecretError> {
+    let der = pem::private_key(&read_private_file(path)?);
     let der = der.map_err(|error| SecretError::Key { path: path.into(), source: error.into() })?;
     Ok(Zeroizing::new(der.secret_der().to_vec()))
 }
 
-/// Loads a passphrase, which must be one line of at least `LEAST_CHARACTERS` characters. Rejects a world-accessible
+/// Loads a passphrase, which must be one line of at least `MIN_PASSPHRASE_CHARS` characters. Rejects a world-accessible
 /// file.
 pub fn load_passphrase(path: &Utf8Path) -> Result<SecretString, SecretError> {
-    let content = unexposed(path)?;
-    let words = std::str::from_utf8(&content).map(str::trim).unwrap_or_default();
-    let is_line = !words.chars().any(char::is_control) && words.chars().count() >= LEAST_CHARACTERS;
-    if is_line { Ok(words.into()) } else { Err(SecretError::NoPassphrase(path.into())) }
+    let content = read_private_file(path)?;
+    let passphrase = std::str::from_utf8(&content).map(str::trim).unwrap_or_default();
+    let is_line = !passphrase.chars().any(char::is_control) && passphrase.chars().count() >= MIN_PASSPHRASE_CHARS;
+    if is_line { Ok(passphrase.into()) } else { Err(SecretError::NoPassphrase(path.into())) }
 }
 
 /// Reads a file, and rejects it if it is world-accessible.
-fn unexposed(path: &Utf8Path) -> Result<Zeroizing<Vec<u8>>, SecretError> {
+fn read_private_file(path: &Utf8Path) -> Result<Zeroizing<Vec<u8>>, SecretError> {
     let content = durable::read(path)?;
-    if Exposure::of(content.mode) == Exposure::World {
+    if Exposure::from_mode(content.mode) == Exposure::World {
         return Err(SecretError::Exposed { path: path.into(), mode: content.mode });
     }
     Ok(content.bytes)
 }
 
 /// Decodes a key file's content, and rejects it if it is too short or does not look random.
-fn material(content: &[u8]) -> Result<Zeroizing<Vec<u8>>, MaterialError> {
+fn parse_key_material(content: &[u8]) -> Result<Zeroizing<Vec<u8>>, KeyMaterialError> {
     let material = decode(content)?;
-    if material.len() < LEAST_BYTES {
-        return Err(MaterialError::TooShort(material.len()));
+    if material.len() < MIN_KEY_BYTES {
+        return Err(KeyMaterialError::TooShort(material.len()));
     }
-    let variety = variety(&material);
-    if variety < LEAST_VARIETY {
-        return Err(MaterialError::NotRandom(variety));
+    let distinct = count_distinct_bytes(&material);
+    if distinct < MIN_DISTINCT_BYTES {
+        return Err(KeyMaterialError::NotRandom(distinct));
     }
     Ok(material)
 }
 
-fn decode(content: &[u8]) -> Result<Zeroizing<Vec<u8>>, MaterialError> {
-    if content.len() > MOST_BYTES {
-        return Err(MaterialError::TooLarge);
+fn decode(content: &[u8]) -> Result<Zeroizing<Vec<u8>>, KeyMaterialError> {
+    if content.len() > MAX_KEY_FILE_BYTES {
+        return Err(KeyMaterialError::TooLarge);
     }
     if !content.iter().all(|byte| byte.is_ascii_graphic() || byte.is_ascii_whitespace()) {
         return Ok(Zeroizing::new(content.to_vec()));
     }
     if content.starts_with(b"-----BEGIN ") {
-        return Err(MaterialError::Pem);
+        return Err(KeyMaterialError::Pem);
     }
     let text: Zeroizing<Vec<u8>> = {
         let mut text = Zeroizing::new(Vec::with_capacity(content.len()));
@@ -247,13 +247,13 @@ fn decode(content: &[u8]) -> Result<Zeroizing<Vec<u8>>, MaterialError> {
     };
     if text.len().is_multiple_of(2) && text.iter().all(u8::is_ascii_hexdigit) {
         let mut bytes = Zeroizing::new(vec![0; text.len() / 2]);
-        hex::decode_to_slice(text.as_slice(), &mut bytes).map_err(|_| MaterialError::NotEncoded)?;
+        hex::decode_to_slice(text.as_slice(), &mut bytes).map_err(|_| KeyMaterialError::NotEncoded)?;
         return Ok(bytes);
     }
-    base64::decode(&text).ok_or(MaterialError::NotEncoded)
+    base64::decode(&text).ok_or(KeyMaterialError::NotEncoded)
 }
 
-fn variety(bytes: &[u8]) -> usize {
+fn count_distinct_bytes(bytes: &[u8]) -> usize {
     let mut seen = [false; 256];
     for byte in bytes {
         seen[usize::from(*byte)] = true;
@@ -272,8 +272,8 @@ mod tests {
     use super::*;
     use proptest::prelude::*;
 
-    fn refusal(content: impl AsRef<[u8]>) -> MaterialError {
-        GossipSecret::of_key_file(content.as_ref()).unwrap_err()
+    fn key_file_error(content: impl AsRef<[u8]>) -> KeyMaterialError {
+        GossipSecret::from_key_file(content.as_ref()).unwrap_err()
     }
 
     /// This test and the next pin the key derivation, because changing it would partition gossip in every cluster. Both
@@ -281,7 +281,7 @@ mod tests {
     #[test]
     fn key_file_secret_matches_the_known_answer() {
         let content: Vec<u8> = (128..160).collect();
-        let secret = GossipSecret::of_key_file(&content).unwrap();
+        let secret = GossipSecret::from_key_file(&content).unwrap();
         assert_eq!(hex::encode(secret.expose()), "3edcc0a954f9f7d360371e2539966de307acd524ad89a7b35c715319dd27a1d9");
     }
 
@@ -291,38 +291,41 @@ mod tests {
         let key = "-----BEGIN PRIVATE KEY-----\n\
             MEECAQAwEwYHKoZIzj0CAQYIKoZIzj0DAQcEJzAlAgEBBCDJr6nYRbp1FmtcIVdn\n\
             sdaTTlDD2zbomxJ7imIrEg9nIQ==\n-----END PRIVATE KEY-----\n";
-        let secret = GossipSecret::of_authority_key(key.as_bytes()).unwrap();
+        let secret = GossipSecret::from_ca_key(key.as_bytes()).unwrap();
         assert_eq!(hex::encode(secret.expose()), "1d7ef05291ad521d29f6e83f59ea5cd5ab598cd7615f0280327be58ba3dadb86");
     }
 
     #[test]
     fn each_invalid_key_file_has_a_specific_error() {
-        assert_eq!(refusal(""), MaterialError::TooShort(0));
-        assert_eq!(refusal("0123456789abcdef"), MaterialError::TooShort(8));
-        assert_eq!(refusal("c2hvcnQ="), MaterialError::TooShort(5));
-        assert_eq!(refusal("correct horse battery staple, for all of us"), MaterialError::NotEncoded);
-        assert_eq!(refusal("00".repeat(64)), MaterialError::NotRandom(1));
-        assert_eq!(refusal("0123456789abcdef".repeat(8)), MaterialError::NotRandom(8));
-        assert_eq!(refusal([0xff; 64]), MaterialError::NotRandom(1));
-        assert_eq!(refusal("A".repeat(MOST_BYTES + 1)), MaterialError::TooLarge);
-        assert_eq!(refusal("-----BEGIN PRIVATE KEY-----\nAAEC\n-----END PRIVATE KEY-----\n"), MaterialError::Pem);
+        assert_eq!(key_file_error(""), KeyMaterialError::TooShort(0));
+        assert_eq!(key_file_error("0123456789abcdef"), KeyMaterialError::TooShort(8));
+        assert_eq!(key_file_error("c2hvcnQ="), KeyMaterialError::TooShort(5));
+        assert_eq!(key_file_error("correct horse battery staple, for all of us"), KeyMaterialError::NotEncoded);
+        assert_eq!(key_file_error("00".repeat(64)), KeyMaterialError::NotRandom(1));
+        assert_eq!(key_file_error("0123456789abcdef".repeat(8)), KeyMaterialError::NotRandom(8));
+        assert_eq!(key_file_error([0xff; 64]), KeyMaterialError::NotRandom(1));
+        assert_eq!(key_file_error("A".repeat(MAX_KEY_FILE_BYTES + 1)), KeyMaterialError::TooLarge);
+        assert_eq!(
+            key_file_error("-----BEGIN PRIVATE KEY-----\nAAEC\n-----END PRIVATE KEY-----\n"),
+            KeyMaterialError::Pem
+        );
     }
 
     proptest! {
         /// S22. Also checks that a secret is never all zeros.
         #[test]
         fn arbitrary_key_files_never_panic(content: Vec<u8>) {
-            if let Ok(secret) = GossipSecret::of_key_file(&content) {
+            if let Ok(secret) = GossipSecret::from_key_file(&content) {
                 prop_assert_ne!(*secret.expose(), [0; SECRET_BYTES]);
             }
         }
 
         #[test]
         fn flipping_any_key_bit_changes_the_secret(mut content in proptest::collection::vec(128_u8..=255, 64..100), bit in 0_usize..512) {
-            prop_assume!(variety(&content) > LEAST_VARIETY + 1);
-            let before = *GossipSecret::of_key_file(&content).unwrap().expose();
+            prop_assume!(count_distinct_bytes(&content) > MIN_DISTINCT_BYTES + 1);
+            let before = *GossipSecret::from_key_file(&content).unwrap().expose();
             content[bit / 8] ^= 1 << (bit % 8);
-            prop_assert_ne!(*GossipSecret::of_key_file(&content).unwrap().expose(), before);
+            prop_assert_ne!(*GossipSecret::from_key_file(&content).unwrap().expose(), before);
         }
     }
 }

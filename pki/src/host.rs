@@ -10,8 +10,8 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::str::FromStr;
 
 /// The maximum length of a DNS name in characters, without the trailing dot (RFC 1035, section 2.3.4).
-const LONGEST_DNS_NAME: usize = 253;
-const LONGEST_LABEL: usize = 63;
+const MAX_DNS_NAME_LENGTH: usize = 253;
+const MAX_LABEL_LENGTH: usize = 63;
 
 /// A DNS name or IP address for a SAN.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -45,7 +45,7 @@ impl Host {
 
     /// Parses a comma-separated list, as given to `--hosts`. Ignores surrounding whitespace and empty entries. IPv6
     /// addresses may be in brackets.
-    pub fn list(text: &str) -> Result<BTreeSet<Self>, HostError> {
+    pub fn parse_list(text: &str) -> Result<BTreeSet<Self>, HostError> {
         text.split(',').map(str::trim).filter(|part| !part.is_empty()).map(str::parse).collect()
     }
 }
@@ -75,13 +75,15 @@ fn is_dns_name(name: &str) -> bool {
     let labels = name.strip_prefix("*.").unwrap_or(name);
     let is_label = |label: &str| {
         let inner = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'-' || byte == b'_';
-        (1..=LONGEST_LABEL).contains(&label.len())
+        (1..=MAX_LABEL_LENGTH).contains(&label.len())
             && label.bytes().all(inner)
             && !label.starts_with('-')
             && !label.ends_with('-')
     };
     let last = labels.rsplit('.').next().unwrap_or_default();
-    name.len() <= LONGEST_DNS_NAME && labels.split('.').all(is_label) && !last.bytes().all(|byte| byte.is_ascii_digit())
+    name.len() <= MAX_DNS_NAME_LENGTH
+        && labels.split('.').all(is_label)
+        && !last.bytes().all(|byte| byte.is_ascii_digit())
 }
 
 impl fmt::Display for Host {
@@ -108,7 +110,8 @@ mod tests {
     #[test]
     fn host_list_is_normalized_and_deduplicated() {
         let hosts =
-            Host::list("etcd.Example.com, 10.0.0.1,[fd00::1],,etcd.example.com.,::ffff:10.0.0.1,FD00:0::1").unwrap();
+            Host::parse_list("etcd.Example.com, 10.0.0.1,[fd00::1],,etcd.example.com.,::ffff:10.0.0.1,FD00:0::1")
+                .unwrap();
         let shown: Vec<String> = hosts.iter().map(ToString::to_string).collect();
         assert_eq!(shown, ["etcd.example.com", "10.0.0.1", "fd00::1"]);
     }

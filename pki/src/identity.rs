@@ -38,9 +38,9 @@ pub struct IdentityFiles {
 pub struct Identity {
     certificate: Certificate,
     warnings: Vec<Warning>,
-    pub(crate) certified: Arc<CertifiedKey>,
-    pub(crate) for_servers: Arc<dyn ServerCertVerifier>,
-    pub(crate) for_clients: Arc<dyn ClientCertVerifier>,
+    pub(crate) certified_key: Arc<CertifiedKey>,
+    pub(crate) server_verifier: Arc<dyn ServerCertVerifier>,
+    pub(crate) client_verifier: Arc<dyn ClientCertVerifier>,
 }
 
 /// A problem that does not prevent loading the identity, but that an operator should check.
@@ -123,9 +123,9 @@ impl Identity {
     /// Loads and validates an identity. If a renewal was interrupted, uses the certificate that matches the key.
     pub fn load(files: &IdentityFiles, now: Timestamp) -> Result<Self, IdentityError> {
         let paths = Paths { certificate: files.certificate.clone(), key: files.key.clone() };
-        let pair = pair::read(&paths, pair::belongs)?;
+        let pair = pair::read(&paths, pair::key_matches)?;
         let mut warnings = Vec::new();
-        match Exposure::of(pair.key.mode) {
+        match Exposure::from_mode(pair.key.mode) {
             Exposure::World => return Err(IdentityError::Exposed { path: paths.key, mode: pair.key.mode }),
             Exposure::Group => {
                 warnings.push(Warning::GroupCanReachKey { path: paths.key.clone(), mode: pair.key.mode });
@@ -135,23 +135,24 @@ impl Identity {
         if pair.interrupted {
             warnings.push(Warning::Interrupted { path: paths.certificate.clone() });
         }
-        let in_key = |source| IdentityError::Pem { path: files.key.clone(), source };
-        let key = pem::private_key(&pair.key.bytes).map_err(in_key)?;
+        let key_error = |source| IdentityError::Pem { path: files.key.clone(), source };
+        let key = pem::private_key(&pair.key.bytes).map_err(key_error)?;
         let signing = rustls::crypto::aws_lc_rs::sign::any_supported_type(&key)
             .map_err(|_| IdentityError::Key(files.key.clone()))?;
-        let (certificate, chain) = own_certificate(&files.certificate, &pair.certificate.bytes, now)?;
+        let (certificate, chain) = parse_own_certificate(&files.certificate, &pair.certificate.bytes, now)?;
         if pair::public_key_info(&key).as_deref() != Some(certificate.public_key_info()) {
             return Err(IdentityError::Mismatch { certificate: paths.certificate, key: paths.key });
         }
-        let roots = authorities(&files.authorities, now, &mut warnings)?;
+        let roots = load_root_store(&files.authorities, now, &mut warnings)?;
         let tls = |source| IdentityError::Tls { path: files.certificate.clone(), source };
-        let prepared = |error: rustls::client::VerifierBuilderError| tls(rustls::Error::General(error.to_string()));
-        let for_servers = WebPkiServerVerifier::builder_with_provider(Arc::clone(&roots), chain::provider());
-        let for_clients = WebPkiClientVerifier::builder_with_provider(roots, chain::provider());
+        let verifier_error =
+            |error: rustls::client::VerifierBuilderError| tls(rustls::Error::General(error.to_string()));
+        let server_verifier = WebPkiServerVerifier::builder_with_provider(Arc::clone(&roots), chain::provider());
+        let client_verifier = WebPkiClientVerifier::builder_with_provider(roots, chain::provider());
         Ok(Self {
-            for_servers: for_servers.build().map_err(prepared)?,
-            for_clients: for_clients.build().map_err(prepared)?,
-            certified: Arc::new(CertifiedKey::new(chain, signing)),
+            server_verifier: server_verifier.build().map_err(verifier_error)?,
+            client_verifier: client_verifier.build().map_err(verifier_error)?,
+            certified_key: Arc::new(CertifiedKey::new(chain, signing)),
             certificate,
             warnings,
         })
@@ -160,13 +161,13 @@ impl Identity {
     /// Verifies this identity's certificate as a peer with the same CAs would: for every purpose in `usage` and, as a
     /// server, for the address `host`. The name is checked last, so a name mismatch implies that all other checks
     /// passed.
-    pub fn is_accepted(&self, usage: Usage, host: IpAddr, now: Timestamp) -> Result<(), rustls::Error> {
-        let Some((leaf, intermediates)) = self.certified.cert.split_first() else { return Ok(()) };
-        if usage.connects() {
-            self.for_clients.verify_client_cert(leaf, intermediates, unix_time(now))?;
+    pub fn verify_own_certificate(&self, usage: Usage, host: IpAddr, now: Timestamp) -> Result<(), rustls::Error> {
+        let Some((leaf, intermediates)) = self.certified_key.cert.split_first() else { return Ok(()) };
+        if usage.includes_client() {
+            self.client_verifier.verify_client_cert(leaf, intermediates, unix_time(now))?;
         }
-        if usage.serves() {
-            self.for_servers.verify_server_cert(leaf, intermediates, &host.into(), &[], unix_time(now))?;
+        if usage.includes_server() {
+            self.server_verifier.verify_server_cert(leaf, intermediates, &host.into(), &[], unix_time(now))?;
         }
         Ok(())
     }
@@ -182,7 +183,7 @@ impl Identity {
     }
 }
 
-fn own_certificate(
+fn parse_own_certificate(
     path: &Utf8Path,
     text: &[u8],
     now: Timestamp,
@@ -190,8 +191,8 @@ fn own_certificate(
     let unusable = |source| IdentityError::Pem { path: path.into(), source };
     let chain = pem::certificates(text).map_err(unusable)?;
     let leaf = chain.first().cloned().ok_or_else(|| unusable(PemError::NoCertificate))?;
-    let damaged = |source| IdentityError::Certificate { path: path.into(), source };
-    let certificate = Certificate::parse(leaf).map_err(damaged)?;
+    let malformed = |source| IdentityError::Certificate { path: path.into(), source };
+    let certificate = Certificate::parse(leaf).map_err(malformed)?;
     if certificate.version != 3 {
         return Err(IdentityError::Version { path: path.into(), version: certificate.version });
     }
@@ -201,7 +202,7 @@ fn own_certificate(
 
 fn check_dates(path: &Utf8Path, validity: Validity, now: Timestamp) -> Result<(), IdentityError> {
     let path = path.into();
-    if validity.holds_at(now) {
+    if validity.is_valid_at(now) {
         Ok(())
     } else if now < validity.not_before {
         Err(IdentityError::NotYetValid { path, validity, now })
@@ -212,7 +213,7 @@ fn check_dates(path: &Utf8Path, validity: Validity, now: Timestamp) -> Result<()
 
 /// Loads the trusted CAs. Unlike etcd and openssl, webpki does not check a trust anchor's validity period, so this
 /// function does. It skips CAs that are expired or not yet valid, and fails if none remains.
-fn authorities(
+fn load_root_store(
     files: &[Utf8PathBuf],
     now: Timestamp,
     warnings: &mut Vec<Warning>,
@@ -223,29 +224,25 @@ fn authorities(
         let found =
             pem::certificates(&text.bytes).map_err(|source| IdentityError::Pem { path: path.clone(), source })?;
         for der in found {
-            let damaged = |source| IdentityError::Certificate { path: path.clone(), source };
-            let authority = Certificate::parse(der).map_err(damaged)?;
-            if !authority.is_authority {
-                let subject = authority.subject.to_string();
+            let malformed = |source| IdentityError::Certificate { path: path.clone(), source };
+            let ca = Certificate::parse(der).map_err(malformed)?;
+            if !ca.is_authority {
+                let subject = ca.subject.to_string();
                 return Err(IdentityError::NotAnAuthority { path: path.clone(), subject });
             }
-            let list = if authority.validity.holds_at(now) { &mut valid } else { &mut invalid };
-            list.push((path, authority));
+            let list = if ca.validity.is_valid_at(now) { &mut valid } else { &mut invalid };
+            list.push((path, ca));
         }
     }
     if valid.is_empty() {
-        let (path, authority) = invalid.first().ok_or(IdentityError::NoAuthority)?;
-        check_dates(path, authority.validity, now)?;
+        let (path, ca) = invalid.first().ok_or(IdentityError::NoAuthority)?;
+        check_dates(path, ca.validity, now)?;
     }
     warnings.extend(
-        invalid.iter().map(|(path, authority)| Warning::AuthorityNotValid {
-            path: (*path).clone(),
-            validity: authority.validity,
-        }),
+        invalid.iter().map(|(path, ca)| Warning::AuthorityNotValid { path: (*path).clone(), validity: ca.validity }),
     );
     let path = files.first().cloned().unwrap_or_default();
-    chain::trust(valid.iter().map(|(_, authority)| authority.der()))
-        .map_err(|source| IdentityError::Tls { path, source })
+    chain::root_store(valid.iter().map(|(_, ca)| ca.der())).map_err(|source| IdentityError::Tls { path, source })
 }
 
 impl fmt::Debug for Identity {

@@ -8,7 +8,7 @@ mod render;
 pub(crate) mod walk;
 
 pub use problems::{Problem, problems};
-pub use render::{FORMAT, blocks, json, table};
+pub use render::{JSON_FORMAT_VERSION, blocks, json, table};
 
 use crate::certificate::Certificate;
 use crate::chain;
@@ -94,71 +94,83 @@ pub enum Verdict {
 }
 
 /// The certificates and key that could be parsed from one file.
-struct Read {
+struct ParsedFile {
     path: Utf8PathBuf,
     mode: Option<u32>,
     certificates: Vec<Certificate>,
     /// The `SubjectPublicKeyInfo` of the file's private key.
-    key: Option<Vec<u8>>,
+    public_key: Option<Vec<u8>>,
     holds_key: bool,
     /// Why the file could not be read or parsed.
-    why: Option<String>,
+    error: Option<String>,
 }
 
 /// Inspects files and directories. A directory is searched for `.crt`, `.cer`, `.cert`, `.pem` and `.key` files, up to
 /// four levels deep and 1000 files in total.
 #[must_use]
 pub fn inspect(paths: &[Utf8PathBuf], now: Timestamp) -> Inspection {
-    let mut read = Vec::new();
+    let mut parsed = Vec::new();
     for entry in walk::files(paths) {
-        read.push(match entry {
-            Ok(path) => look(&path),
-            Err((path, why)) => {
-                Read { path, mode: None, certificates: vec![], key: None, holds_key: false, why: Some(why) }
-            }
+        parsed.push(match entry {
+            Ok(path) => parse_file(&path),
+            Err((path, why)) => ParsedFile {
+                path,
+                mode: None,
+                certificates: vec![],
+                public_key: None,
+                holds_key: false,
+                error: Some(why),
+            },
         });
     }
-    let files = read.iter().map(|file| report(file, &read, now)).collect();
+    let files = parsed.iter().map(|file| report(file, &parsed, now)).collect();
     Inspection { files }
 }
 
-fn look(path: &Utf8Path) -> Read {
-    let mut read = Read { path: path.into(), mode: None, certificates: vec![], key: None, holds_key: false, why: None };
+fn parse_file(path: &Utf8Path) -> ParsedFile {
+    let mut parsed = ParsedFile {
+        path: path.into(),
+        mode: None,
+        certificates: vec![],
+        public_key: None,
+        holds_key: false,
+        error: None,
+    };
     let content = match durable::read(path) {
         Ok(content) => content,
         Err(error) => {
             let cause = std::error::Error::source(&error).map(|cause| format!(": {cause}")).unwrap_or_default();
-            read.why = Some(format!("{error}{cause}"));
-            return read;
+            parsed.error = Some(format!("{error}{cause}"));
+            return parsed;
         }
     };
-    read.mode = Some(content.mode);
-    read.holds_key = pem::mentions_private_key(&content.bytes);
-    if read.holds_key {
+    parsed.mode = Some(content.mode);
+    parsed.holds_key = pem::has_private_key_marker(&content.bytes);
+    if parsed.holds_key {
         match pem::private_key(&content.bytes) {
-            Ok(key) => read.key = pair::public_key_info(&key),
-            Err(error) => read.why = Some(error.to_string()),
+            Ok(key) => parsed.public_key = pair::public_key_info(&key),
+            Err(error) => parsed.error = Some(error.to_string()),
         }
-        if read.key.is_none() && read.why.is_none() {
-            read.why = Some("private key is corrupt or of an unsupported type".into());
+        if parsed.public_key.is_none() && parsed.error.is_none() {
+            parsed.error = Some("private key is corrupt or of an unsupported type".into());
         }
     }
     match pem::certificates(&content.bytes) {
         Ok(chain) => {
             for der in chain {
                 match Certificate::parse(der) {
-                    Ok(certificate) => read.certificates.push(certificate),
-                    Err(error) => read.why = Some(error.to_string()),
+                    Ok(certificate) => parsed.certificates.push(certificate),
+                    Err(error) => parsed.error = Some(error.to_string()),
                 }
             }
         }
-        Err(_) if read.holds_key => {}
-        Err(error) => read.why = Some(error.to_string()),
+        Err(_) if parsed.holds_key => {}
+        Err(error) => parsed.error = Some(error.to_string()),
     }
-    read
+    parsed
 }
 
-fn report(file: &Read, all: &[Read], now: Timestamp) -> FileReport {
+fn report(file: &ParsedFile, all: &[ParsedFile], now: Timestamp) -> FileReport {
     let content = if !file.certificates.is_empty() {
         let report = |(index, certificate): (usize, &Certificate)| CertificateReport {
             private_key: private_key_of(certificate, file, all),
@@ -166,34 +178,36 @@ fn report(file: &Read, all: &[Read], now: Timestamp) -> FileReport {
             certificate: certificate.clone(),
         };
         Content::Certificates { certificates: file.certificates.iter().enumerate().map(report).collect() }
-    } else if let Some(key) = &file.key {
-        let belongs = |other: &&Read| other.certificates.first().is_some_and(|leaf| leaf.public_key_info() == key);
-        Content::PrivateKey { certificates: all.iter().filter(belongs).map(|other| other.path.clone()).collect() }
+    } else if let Some(key) = &file.public_key {
+        let matches_key =
+            |other: &&ParsedFile| other.certificates.first().is_some_and(|leaf| leaf.public_key_info() == key);
+        Content::PrivateKey { certificates: all.iter().filter(matches_key).map(|other| other.path.clone()).collect() }
     } else {
-        let why = file.why.clone().unwrap_or_else(|| "no certificate or private key found".into());
+        let why = file.error.clone().unwrap_or_else(|| "no certificate or private key found".into());
         if file.holds_key { Content::UnusableKey { why } } else { Content::Unknown { why } }
     };
-    let exposure = file.mode.filter(|_| file.holds_key).map(Exposure::of).filter(|reach| *reach != Exposure::Owner);
+    let exposure =
+        file.mode.filter(|_| file.holds_key).map(Exposure::from_mode).filter(|reach| *reach != Exposure::Owner);
     FileReport { path: file.path.clone(), mode: file.mode, content, exposure }
 }
 
-fn private_key_of(certificate: &Certificate, file: &Read, all: &[Read]) -> PrivateKeyFile {
-    let belongs = |other: &&Read| other.key.as_deref() == Some(certificate.public_key_info());
-    if let Some(found) = all.iter().find(belongs) {
+fn private_key_of(certificate: &Certificate, file: &ParsedFile, all: &[ParsedFile]) -> PrivateKeyFile {
+    let matches_key = |other: &&ParsedFile| other.public_key.as_deref() == Some(certificate.public_key_info());
+    if let Some(found) = all.iter().find(matches_key) {
         return PrivateKeyFile::Found(found.path.clone());
     }
-    let beside = file.path.with_extension("key");
-    match all.iter().find(|other| other.path == beside && other.holds_key) {
+    let sibling = file.path.with_extension("key");
+    match all.iter().find(|other| other.path == sibling && other.holds_key) {
         Some(other) => PrivateKeyFile::Another(other.path.clone()),
         None => PrivateKeyFile::Absent,
     }
 }
 
-fn verdict(certificate: &Certificate, intermediates: &[Certificate], all: &[Read], now: Timestamp) -> Verdict {
+fn verdict(certificate: &Certificate, intermediates: &[Certificate], all: &[ParsedFile], now: Timestamp) -> Verdict {
     if now < certificate.validity.not_before {
         return Verdict::NotYetValid;
     }
-    if !certificate.validity.holds_at(now) {
+    if !certificate.validity.is_valid_at(now) {
         return Verdict::Expired;
     }
     if certificate.is_authority && certificate.is_self_issued() {
@@ -203,35 +217,35 @@ fn verdict(certificate: &Certificate, intermediates: &[Certificate], all: &[Read
         return Verdict::Refused("key usage allows neither server nor client authentication".into());
     };
     let intermediate_ders: Vec<_> = intermediates.iter().map(|other| other.der().clone()).collect();
-    let mut named = false;
-    let mut refusal = None;
-    for (path, authority) in authorities(all) {
-        let is_issuer_of = |leaf: &Certificate| leaf.names_as_issuer(authority);
+    let mut issuer_found = false;
+    let mut rejection = None;
+    for (path, ca) in ca_certificates(all) {
+        let is_issuer_of = |leaf: &Certificate| leaf.has_issuer(ca);
         if !is_issuer_of(certificate) && !intermediates.iter().any(is_issuer_of) {
             continue;
         }
-        named = true;
-        let accepted = chain::trust([authority.der()])
+        issuer_found = true;
+        let accepted = chain::root_store([ca.der()])
             .and_then(|roots| chain::verify(certificate.der(), &intermediate_ders, &roots, usage, now));
         match accepted {
-            Ok(()) if authority.validity.holds_at(now) => return Verdict::Trusted(path.into()),
-            Ok(()) => refusal = Some(Verdict::AuthorityNotValid(path.into())),
-            Err(error) => refusal = refusal.or_else(|| Some(Verdict::Refused(explain(certificate, &error)))),
+            Ok(()) if ca.validity.is_valid_at(now) => return Verdict::Trusted(path.into()),
+            Ok(()) => rejection = Some(Verdict::AuthorityNotValid(path.into())),
+            Err(error) => rejection = rejection.or_else(|| Some(Verdict::Refused(describe_error(certificate, &error)))),
         }
     }
-    match refusal {
-        Some(refusal) => refusal,
-        None if named => Verdict::Refused("signature does not match the issuing CA".into()),
+    match rejection {
+        Some(rejection) => rejection,
+        None if issuer_found => Verdict::Refused("signature does not match the issuing CA".into()),
         None => Verdict::AuthorityAbsent,
     }
 }
 
-fn authorities(all: &[Read]) -> impl Iterator<Item = (&Utf8Path, &Certificate)> {
+fn ca_certificates(all: &[ParsedFile]) -> impl Iterator<Item = (&Utf8Path, &Certificate)> {
     let certificates = all.iter().flat_map(|file| file.certificates.iter().map(|one| (file.path.as_path(), one)));
     certificates.filter(|(_, certificate)| certificate.is_authority)
 }
 
-fn explain(certificate: &Certificate, error: &rustls::Error) -> String {
+fn describe_error(certificate: &Certificate, error: &rustls::Error) -> String {
     match certificate.version {
         3 => error.to_string(),
         version => format!("X.509 version {version}: strict verifiers require version 3"),

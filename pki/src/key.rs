@@ -81,7 +81,7 @@ impl PrivateKey {
     /// PKCS#8.
     pub fn to_pem(&self) -> Result<Zeroizing<String>, KeyError> {
         match &self.0 {
-            Kind::Rsa(_) => Ok(pem::encode("RSA PRIVATE KEY", &self.secret()?)),
+            Kind::Rsa(_) => Ok(pem::encode("RSA PRIVATE KEY", &self.canonical_bytes()?)),
             Kind::Ecdsa(pair) => {
                 let der = pair.to_pkcs8v1().map_err(|_| KeyError::Library)?;
                 Ok(pem::encode("PRIVATE KEY", der.as_ref()))
@@ -100,7 +100,7 @@ impl PrivateKey {
 
     /// Returns the key material in a canonical form that does not depend on the file format: the DER of `RSAPrivateKey`
     /// (RFC 8017, appendix A.1.2), or the P-256 scalar as 32 big-endian bytes.
-    pub(crate) fn secret(&self) -> Result<Zeroizing<Vec<u8>>, KeyError> {
+    pub(crate) fn canonical_bytes(&self) -> Result<Zeroizing<Vec<u8>>, KeyError> {
         match &self.0 {
             Kind::Rsa(pair) => {
                 let pkcs8 = pair.as_der().map_err(|_| KeyError::Library)?;
@@ -192,11 +192,11 @@ mod tests {
             let key = PrivateKey::generate(key_type).unwrap();
             let text = key.to_pem().unwrap();
             assert!(text.starts_with(label), "{}", &text[..40]);
-            let again = PrivateKey::from_pem(text.as_bytes()).unwrap();
-            assert_eq!(again.public_key_info(), key.public_key_info());
-            assert_eq!(again.secret().unwrap(), key.secret().unwrap());
+            let parsed = PrivateKey::from_pem(text.as_bytes()).unwrap();
+            assert_eq!(parsed.public_key_info(), key.public_key_info());
+            assert_eq!(parsed.canonical_bytes().unwrap(), key.canonical_bytes().unwrap());
             // S19.
-            assert_eq!(format!("{again:?}"), name);
+            assert_eq!(format!("{parsed:?}"), name);
         }
     }
 

@@ -27,7 +27,7 @@ pub enum Credential<'a> {
 
 /// The CA bundle that the client uses to verify the API server.
 #[derive(Clone, Copy, Debug)]
-pub enum Authority<'a> {
+pub enum CaBundle<'a> {
     /// The path of a PEM file.
     File(&'a Utf8Path),
     /// PEM certificates embedded in the kubeconfig.
@@ -41,7 +41,7 @@ pub struct Kubeconfig<'a> {
     /// The API server's URL, `https://HOST:PORT`.
     pub server: &'a str,
     /// The CA bundle that verifies the API server.
-    pub authority: Authority<'a>,
+    pub authority: CaBundle<'a>,
     /// The name of the user entry. It has no meaning outside this file.
     pub user: &'a str,
     pub credential: Credential<'a>,
@@ -68,8 +68,8 @@ impl Kubeconfig<'_> {
         line(1, "cluster", "");
         line(2, "server", &quoted(server));
         match authority {
-            Authority::File(path) => line(2, "certificate-authority", &quoted(path.as_str())),
-            Authority::Inline(pem) => line(2, "certificate-authority-data", &base64::encode(pem.as_bytes())),
+            CaBundle::File(path) => line(2, "certificate-authority", &quoted(path.as_str())),
+            CaBundle::Inline(pem) => line(2, "certificate-authority-data", &base64::encode(pem.as_bytes())),
         }
         line(0, "contexts", "");
         line(0, "- name", &cluster);
@@ -106,7 +106,7 @@ impl Kubeconfig<'_> {
 
 /// Returns the PEM certificate and key that [`Credential::Inline`] embedded in a kubeconfig for `user`.
 #[must_use]
-pub fn inline(kubeconfig: &Value, user: &str) -> Option<(String, Zeroizing<String>)> {
+pub fn inline_credential(kubeconfig: &Value, user: &str) -> Option<(String, Zeroizing<String>)> {
     let entry = kubeconfig["users"].as_array()?.iter().find(|entry| entry["name"] == user)?;
     let read = |key: &str| {
         let text = base64::decode(entry["user"][key].as_str()?.as_bytes())?;

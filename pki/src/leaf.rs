@@ -11,7 +11,7 @@ use jiff::SignedDuration;
 use std::collections::BTreeSet;
 
 /// The default lifetime of a leaf certificate: 365 days from issuance.
-pub const LEAF_LIFE: SignedDuration = SignedDuration::from_hours(365 * 24);
+pub const LEAF_LIFETIME: SignedDuration = SignedDuration::from_hours(365 * 24);
 /// How far a certificate's `not_before` is backdated, to tolerate slow clocks.
 pub const BACKDATED: SignedDuration = SignedDuration::from_hours(1);
 
@@ -35,11 +35,11 @@ impl Usage {
         }
     }
 
-    pub(crate) fn serves(self) -> bool {
+    pub(crate) fn includes_server(self) -> bool {
         self != Self::Client
     }
 
-    pub(crate) fn connects(self) -> bool {
+    pub(crate) fn includes_client(self) -> bool {
         self != Self::Server
     }
 }
@@ -75,7 +75,7 @@ impl Leaf {
             usage,
             hosts: BTreeSet::new(),
             key_type: KeyType::default(),
-            life: LEAF_LIFE,
+            life: LEAF_LIFETIME,
             renew_in_last: 3,
             keeps_key: true,
         }
@@ -83,7 +83,7 @@ impl Leaf {
 
     /// Sets the SANs to `hosts` and the loopback names (`localhost`, `127.0.0.1`, `::1`).
     #[must_use]
-    pub fn serving(mut self, hosts: &BTreeSet<Host>) -> Self {
+    pub fn with_hosts(mut self, hosts: &BTreeSet<Host>) -> Self {
         self.hosts = hosts.iter().cloned().chain(Host::loopback()).collect();
         self
     }
@@ -91,7 +91,7 @@ impl Leaf {
     /// Returns a specification that reproduces an existing certificate, or `None` if it has SANs or usages that a
     /// `Leaf` cannot express.
     #[must_use]
-    pub fn like(stem: &str, found: &Certificate) -> Option<Self> {
+    pub fn from_certificate(stem: &str, found: &Certificate) -> Option<Self> {
         let usage = match found.usage()? {
             // Legacy client certificates have neither extended key usages nor SANs.
             _ if found.extended_usages.is_empty() && found.hosts.is_empty() => Usage::Client,
@@ -100,12 +100,12 @@ impl Leaf {
         let key_type = if found.key.starts_with("ECDSA") { KeyType::EcdsaP256 } else { KeyType::Rsa2048 };
         let leaf = Self { hosts: found.hosts.clone(), ..Self::new(stem, found.subject.clone(), usage) };
         let has_no_other_usage = found.extended_usages.is_empty() || found.extended_usages == usage.extended();
-        (found.other_names == 0 && has_no_other_usage).then(|| leaf.with_key(key_type))
+        (found.other_names == 0 && has_no_other_usage).then(|| leaf.with_key_type(key_type))
     }
 
     /// Sets the type for a newly generated key.
     #[must_use]
-    pub fn with_key(self, key_type: KeyType) -> Self {
+    pub fn with_key_type(self, key_type: KeyType) -> Self {
         Self { key_type, ..self }
     }
 
@@ -150,9 +150,9 @@ pub fn etcd(hosts: &BTreeSet<Host>, key_type: KeyType, client: Role) -> Vec<Leaf
         None => name("etcd client"),
     };
     let leaves = [
-        Leaf::new("server", name("etcd server"), Usage::ServerAndClient).serving(hosts),
-        Leaf::new("peer", name("etcd peer"), Usage::ServerAndClient).serving(hosts),
+        Leaf::new("server", name("etcd server"), Usage::ServerAndClient).with_hosts(hosts),
+        Leaf::new("peer", name("etcd peer"), Usage::ServerAndClient).with_hosts(hosts),
         Leaf::new("client", client_name, Usage::Client),
     ];
-    leaves.into_iter().map(|leaf| leaf.with_key(key_type)).collect()
+    leaves.into_iter().map(|leaf| leaf.with_key_type(key_type)).collect()
 }

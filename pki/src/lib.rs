@@ -2,7 +2,7 @@
 //!
 //! | item | purpose |
 //! |---|---|
-//! | [`Authority`] | creates, loads and saves CAs |
+//! | [`Ca`] | creates, loads and saves CAs |
 //! | [`Leaf`], [`leaf::etcd`] | specify the certificates that a component needs |
 //! | [`cluster`] | lists the certificates of a Kubernetes control plane |
 //! | [`issue`] | issues certificates that are missing, wrong or due for renewal |
@@ -20,7 +20,7 @@
 //! is never taken from process-wide state.
 //!
 //! The crate does not discover host addresses, log or spawn tasks. To renew automatically, call [`issue::run`] at the
-//! plan's `wake_at`, then [`tls::Live::reload`].
+//! plan's `wake_at`, then [`tls::LiveIdentity::reload`].
 
 mod authority;
 mod base64;
@@ -48,17 +48,17 @@ mod throwaway;
 pub mod tls;
 pub mod vault;
 
-pub use authority::{AUTHORITY_LIFE, Authority, AuthorityError, AuthorityFiles, Existing, LoadError, SaveError, Saved};
+pub use authority::{CA_LIFETIME, Ca, CaError, CaFiles, IfExists, InitOutcome, LoadError, SaveError};
 pub use certificate::{Certificate, CertificateError, ExtendedUsage};
 pub use clock::Validity;
-pub use durable::{LARGEST_FILE_BYTES, Owner, ReadError, write as write_file};
+pub use durable::{MAX_FILE_BYTES, Owner, ReadError, write as write_file};
 pub use gossip::{GossipSecret, GossipSecrets, SecretSource};
 pub use host::{Host, HostError};
 pub use identity::{Identity, IdentityError, IdentityFiles, Warning};
 pub use key::{KeyError, KeyType, PrivateKey};
 pub use leaf::{Leaf, Usage};
-pub use name::{Attribute, LONGEST_VALUE, Name, NameError};
+pub use name::{Attribute, MAX_ATTRIBUTE_LENGTH, Name, NameError};
 pub use pem::PemError;
 pub use permission::Exposure;
 pub use role::Role;
-pub use throwaway::{THROWAWAY_LIFE, Throwaway};
+pub use throwaway::{THROWAWAY_LIFETIME, Throwaway};

@@ -1,7 +1,7 @@
 //! Distinguished names of subjects and issuers.
 //!
 //! Desired and parsed names share one type so that they can be compared. Comparison is by text, not encoding.
-//! [`crate::Authority`] ensures that an issuer name matches the CA's subject byte for byte.
+//! [`crate::Ca`] ensures that an issuer name matches the CA's subject byte for byte.
 
 use rcgen::string::PrintableString;
 use rcgen::{DistinguishedName, DnType, DnValue};
@@ -13,7 +13,7 @@ use x509_parser::x509::X509Name;
 
 /// The maximum length of an attribute value in characters (`ub-common-name` and others in RFC 5280, appendix A.1). The
 /// RFC allows 128 for localities and states, but one limit is enough here.
-pub const LONGEST_VALUE: usize = 64;
+pub const MAX_ATTRIBUTE_LENGTH: usize = 64;
 
 /// The type of a distinguished name attribute.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -55,8 +55,8 @@ pub struct Name(Vec<(Attribute, String)>);
 /// A name that cannot be encoded in a certificate.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum NameError {
-    /// Empty, longer than [`LONGEST_VALUE`], or with control characters.
-    #[error("invalid {attribute}={value:?}: expected 1 to {LONGEST_VALUE} characters and no control characters")]
+    /// Empty, longer than [`MAX_ATTRIBUTE_LENGTH`], or with control characters.
+    #[error("invalid {attribute}={value:?}: expected 1 to {MAX_ATTRIBUTE_LENGTH} characters and no control characters")]
     Value { attribute: String, value: String },
     /// The country is not two uppercase letters.
     #[error("invalid C={0:?}: expected a country code of two uppercase letters")]
@@ -85,14 +85,14 @@ impl Name {
     }
 
     /// Returns all values of an attribute.
-    pub fn all(&self, attribute: &Attribute) -> impl Iterator<Item = &str> {
+    pub fn values(&self, attribute: &Attribute) -> impl Iterator<Item = &str> {
         self.0.iter().filter(move |(kind, _)| kind == attribute).map(|(_, value)| value.as_str())
     }
 
     /// Returns the `CN`, or an empty string if there is none.
     #[must_use]
     pub fn common_name(&self) -> &str {
-        self.all(&Attribute::CommonName).next().unwrap_or_default()
+        self.values(&Attribute::CommonName).next().unwrap_or_default()
     }
 
     /// Returns the name for the next CA in a rotation: `… Root CA 1` becomes `… Root CA 2`.
@@ -112,7 +112,7 @@ impl Name {
     /// Validates the name and converts it for rcgen. Values are UTF-8, except the country, which RFC 5280 requires to
     /// be a `PrintableString`.
     pub(crate) fn to_rcgen(&self) -> Result<DistinguishedName, NameError> {
-        let mut written = DistinguishedName::new();
+        let mut encoded = DistinguishedName::new();
         for (attribute, value) in &self.0 {
             let kind = match attribute {
                 Attribute::Country => DnType::CountryName,
@@ -123,10 +123,10 @@ impl Name {
                 Attribute::CommonName => DnType::CommonName,
                 Attribute::Other(oid) => return Err(NameError::Unknown(oid.clone())),
             };
-            if value.is_empty() || value.chars().count() > LONGEST_VALUE || value.chars().any(char::is_control) {
+            if value.is_empty() || value.chars().count() > MAX_ATTRIBUTE_LENGTH || value.chars().any(char::is_control) {
                 return Err(NameError::Value { attribute: attribute.to_string(), value: value.clone() });
             }
-            if written.get(&kind).is_some() {
+            if encoded.get(&kind).is_some() {
                 return Err(NameError::Twice(attribute.to_string()));
             }
             let wrong_country = || NameError::Country(value.clone());
@@ -138,23 +138,23 @@ impl Name {
             } else {
                 DnValue::Utf8String(value.clone())
             };
-            written.push(kind, value);
+            encoded.push(kind, value);
         }
-        Ok(written)
+        Ok(encoded)
     }
 
     /// Converts a name parsed from a certificate. Values that are not text become `#` and their bytes in hex.
-    pub(crate) fn of(name: &X509Name<'_>) -> Self {
+    pub(crate) fn from_x509(name: &X509Name<'_>) -> Self {
         let attributes = name.iter_attributes().map(|attribute| {
             let value =
                 attribute.as_str().map_or_else(|_| format!("#{}", hex::encode(attribute.as_slice())), str::to_owned);
-            (kind(attribute.attr_type()), value)
+            (attribute_from_oid(attribute.attr_type()), value)
         });
         Self(attributes.collect())
     }
 }
 
-fn kind(oid: &Oid<'_>) -> Attribute {
+fn attribute_from_oid(oid: &Oid<'_>) -> Attribute {
     [
         (oid_registry::OID_X509_COUNTRY_NAME, Attribute::Country),
         (oid_registry::OID_X509_STATE_OR_PROVINCE_NAME, Attribute::State),
@@ -213,7 +213,7 @@ mod tests {
         let name = Name::new("etcd server").with(Attribute::Country, "US").with(Attribute::Organization, "etcd");
         assert_eq!(name.to_string(), "C=US, O=etcd, CN=etcd server");
         assert_eq!(name.common_name(), "etcd server");
-        assert_eq!(name.all(&Attribute::Organization).collect::<Vec<_>>(), ["etcd"]);
+        assert_eq!(name.values(&Attribute::Organization).collect::<Vec<_>>(), ["etcd"]);
     }
 
     #[test]

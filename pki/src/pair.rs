@@ -5,7 +5,7 @@
 //! the old pair. A crash after it leaves the new key and the `.next` certificate: [`read`] returns that pair, and
 //! [`finish`] completes the rename without needing the CA.
 
-use crate::durable::{self, Content, Owner, PUBLIC, ReadError};
+use crate::durable::{self, Content, Owner, PUBLIC_MODE, ReadError};
 use camino::{Utf8Path, Utf8PathBuf};
 use rustls_pki_types::CertificateDer;
 use std::io;
@@ -27,7 +27,7 @@ impl Step<'_> {
         }
     }
 
-    pub(crate) fn carry_out(&self, owner: Option<Owner>) -> io::Result<()> {
+    pub(crate) fn apply(&self, owner: Option<Owner>) -> io::Result<()> {
         match self {
             Self::Write { path, bytes, mode } => durable::write(path, bytes, *mode, owner),
             Self::Rename { from, to } => durable::rename(from, to),
@@ -37,10 +37,10 @@ impl Step<'_> {
 
 /// Returns the steps that replace the pair at `paths` with `key` and `certificate`, both PEM. The key file gets `mode`.
 pub(crate) fn steps<'a>(paths: &Paths, key: &'a [u8], mode: u32, certificate: &'a [u8]) -> [Step<'a>; 4] {
-    let (next_key, next_certificate) = (next(&paths.key), next(&paths.certificate));
+    let (next_key, next_certificate) = (next_path(&paths.key), next_path(&paths.certificate));
     [
         Step::Write { path: next_key.clone(), bytes: key, mode },
-        Step::Write { path: next_certificate.clone(), bytes: certificate, mode: PUBLIC },
+        Step::Write { path: next_certificate.clone(), bytes: certificate, mode: PUBLIC_MODE },
         Step::Rename { from: next_key, to: paths.key.clone() },
         Step::Rename { from: next_certificate, to: paths.certificate.clone() },
     ]
@@ -48,10 +48,10 @@ pub(crate) fn steps<'a>(paths: &Paths, key: &'a [u8], mode: u32, certificate: &'
 
 /// Returns the step that completes an interrupted replacement.
 pub(crate) fn finish(paths: &Paths) -> Step<'static> {
-    Step::Rename { from: next(&paths.certificate), to: paths.certificate.clone() }
+    Step::Rename { from: next_path(&paths.certificate), to: paths.certificate.clone() }
 }
 
-fn next(path: &Utf8Path) -> Utf8PathBuf {
+fn next_path(path: &Utf8Path) -> Utf8PathBuf {
     Utf8PathBuf::from(format!("{path}.next"))
 }
 
@@ -63,8 +63,8 @@ pub(crate) struct Paths {
 }
 
 impl Paths {
-    pub(crate) fn of_stem(folder: &Utf8Path, stem: &str) -> Self {
-        Self { certificate: folder.join(format!("{stem}.crt")), key: folder.join(format!("{stem}.key")) }
+    pub(crate) fn from_stem(dir: &Utf8Path, stem: &str) -> Self {
+        Self { certificate: dir.join(format!("{stem}.crt")), key: dir.join(format!("{stem}.key")) }
     }
 }
 
@@ -80,29 +80,29 @@ pub(crate) struct Pair {
 ///
 /// If neither the certificate nor its `.next` file matches the key, reads the files once more, because they may have
 /// been replaced between the two reads. If they still do not match, returns them anyway for the caller to report.
-pub(crate) fn read(paths: &Paths, belongs: impl Fn(&[u8], &[u8]) -> bool) -> Result<Pair, ReadError> {
-    let mut pair = read_once(paths, &belongs)?;
-    if !belongs(&pair.certificate.bytes, &pair.key.bytes) {
-        pair = read_once(paths, &belongs)?;
+pub(crate) fn read(paths: &Paths, is_match: impl Fn(&[u8], &[u8]) -> bool) -> Result<Pair, ReadError> {
+    let mut pair = read_once(paths, &is_match)?;
+    if !is_match(&pair.certificate.bytes, &pair.key.bytes) {
+        pair = read_once(paths, &is_match)?;
     }
     Ok(pair)
 }
 
-fn read_once(paths: &Paths, belongs: impl Fn(&[u8], &[u8]) -> bool) -> Result<Pair, ReadError> {
+fn read_once(paths: &Paths, is_match: impl Fn(&[u8], &[u8]) -> bool) -> Result<Pair, ReadError> {
     let key = durable::read(&paths.key)?;
     let certificate = durable::read(&paths.certificate);
-    if certificate.as_ref().is_ok_and(|certificate| belongs(&certificate.bytes, &key.bytes)) {
+    if certificate.as_ref().is_ok_and(|certificate| is_match(&certificate.bytes, &key.bytes)) {
         return Ok(Pair { key, certificate: certificate?, interrupted: false });
     }
-    match durable::read(&next(&paths.certificate)) {
-        Ok(waiting) if belongs(&waiting.bytes, &key.bytes) => Ok(Pair { key, certificate: waiting, interrupted: true }),
+    match durable::read(&next_path(&paths.certificate)) {
+        Ok(staged) if is_match(&staged.bytes, &key.bytes) => Ok(Pair { key, certificate: staged, interrupted: true }),
         _ => Ok(Pair { key, certificate: certificate?, interrupted: false }),
     }
 }
 
 /// Returns whether the first certificate in PEM input matches a PEM private key. Accepts any key type that rustls
 /// supports.
-pub(crate) fn belongs(certificate: &[u8], key: &[u8]) -> bool {
+pub(crate) fn key_matches(certificate: &[u8], key: &[u8]) -> bool {
     use crate::pem;
     let public = pem::private_key(key).ok().and_then(|key| public_key_info(&key));
     let leaf: Option<CertificateDer<'_>> =

@@ -80,7 +80,7 @@ pub(crate) fn private_key(text: &[u8]) -> Result<Zeroizing<PrivateKeyDer<'static
 }
 
 /// Returns whether the input has a private key marker, even if the key cannot be parsed.
-pub(crate) fn mentions_private_key(text: &[u8]) -> bool {
+pub(crate) fn has_private_key_marker(text: &[u8]) -> bool {
     contains(text, b"PRIVATE KEY-----")
 }
 

@@ -21,7 +21,7 @@ pub enum Exposure {
 impl Exposure {
     /// Classifies a file's permission bits.
     #[must_use]
-    pub fn of(mode: u32) -> Self {
+    pub fn from_mode(mode: u32) -> Self {
         if mode & 0o007 != 0 {
             Self::World
         } else if mode & 0o070 != 0 {
@@ -38,8 +38,8 @@ mod tests {
 
     #[test]
     fn widest_permission_determines_exposure() {
-        assert_eq!([0o600, 0o400, 0o4700].map(Exposure::of), [Exposure::Owner; 3]);
-        assert_eq!([0o640, 0o660, 0o610].map(Exposure::of), [Exposure::Group; 3]);
-        assert_eq!([0o644, 0o666, 0o602, 0o604, 0o601].map(Exposure::of), [Exposure::World; 5]);
+        assert_eq!([0o600, 0o400, 0o4700].map(Exposure::from_mode), [Exposure::Owner; 3]);
+        assert_eq!([0o640, 0o660, 0o610].map(Exposure::from_mode), [Exposure::Group; 3]);
+        assert_eq!([0o644, 0o666, 0o602, 0o604, 0o601].map(Exposure::from_mode), [Exposure::World; 5]);
     }
 }

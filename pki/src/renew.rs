@@ -4,7 +4,7 @@
 //! whose CA has been rotated out. Certificates from other CAs are skipped. A replaced key keeps its owner and mode,
 //! so its service can still read it.
 
-use crate::authority::{Authority, AuthorityFiles, LoadError};
+use crate::authority::{Ca, CaFiles, LoadError};
 use crate::certificate::Certificate;
 use crate::durable;
 use crate::inspect::walk;
@@ -17,31 +17,31 @@ use jiff::{SignedDuration, Timestamp};
 
 /// A certificate that cannot be renewed here is reported as due this long before expiry, or in the last tenth of its
 /// lifetime if that is shorter. Its own issuer should have renewed it by then.
-const LAST_CALL: SignedDuration = SignedDuration::from_hours(14 * 24);
+const EXPIRY_WARNING_WINDOW: SignedDuration = SignedDuration::from_hours(14 * 24);
 
 /// A CA with its key, and all certificates in its bundle. During a rotation, these include the previous CA.
 #[derive(Debug)]
 pub struct Issuer {
-    authority: Authority,
+    ca: Ca,
     trusted: Vec<Certificate>,
 }
 
 impl Issuer {
-    pub fn load(files: &AuthorityFiles) -> Result<Self, LoadError> {
-        let authority = Authority::load(files)?;
+    pub fn load(files: &CaFiles) -> Result<Self, LoadError> {
+        let ca = Ca::load(files)?;
         let text = durable::read(&files.certificate)?;
         let trusted = pem::certificates(&text.bytes).unwrap_or_default().into_iter().map(Certificate::parse);
-        Ok(Self { authority, trusted: trusted.filter_map(Result::ok).collect() })
+        Ok(Self { ca, trusted: trusted.filter_map(Result::ok).collect() })
     }
 
-    fn issued(&self, leaf: &Certificate) -> bool {
-        self.trusted.iter().any(|authority| was_issued_by(leaf, authority))
+    fn has_issued(&self, leaf: &Certificate) -> bool {
+        self.trusted.iter().any(|ca| was_issued_by(leaf, ca))
     }
 }
 
 /// The CAs and leaf certificates found in a set of directories.
 #[derive(Debug, Default)]
-pub struct Found {
+pub struct Inventory {
     /// The CAs whose private keys are present.
     pub issuers: Vec<Issuer>,
     /// The paths of non-CA certificates that have a key file next to them.
@@ -54,8 +54,8 @@ pub struct Found {
 
 /// Searches files and directories as [`crate::inspect`] does. Read-only.
 #[must_use]
-pub fn find(paths: &[Utf8PathBuf]) -> Found {
-    let mut found = Found::default();
+pub fn find(paths: &[Utf8PathBuf]) -> Inventory {
+    let mut found = Inventory::default();
     for entry in walk::files(paths) {
         let certificate = match entry {
             Ok(path) if !path.exists() => {
@@ -64,8 +64,8 @@ pub fn find(paths: &[Utf8PathBuf]) -> Found {
             }
             Ok(path) if path.extension() == Some("crt") => path,
             Ok(_) => continue,
-            Err(unseen) => {
-                found.unseen.push(unseen);
+            Err(skipped) => {
+                found.unseen.push(skipped);
                 continue;
             }
         };
@@ -74,7 +74,7 @@ pub fn find(paths: &[Utf8PathBuf]) -> Found {
             continue;
         }
         if read_certificate(&certificate).is_ok_and(|first| first.is_authority) {
-            match Issuer::load(&AuthorityFiles { certificate, key }) {
+            match Issuer::load(&CaFiles { certificate, key }) {
                 Ok(issuer) => found.issuers.push(issuer),
                 Err(error) => found.unusable.push(error),
             }
@@ -87,7 +87,7 @@ pub fn find(paths: &[Utf8PathBuf]) -> Found {
 
 /// The renewal result for one certificate.
 #[derive(Debug)]
-pub enum State {
+pub enum RenewalResult {
     /// The certificate is up to date or was renewed.
     Seen(Outcome),
     /// The certificate was skipped.
@@ -102,58 +102,58 @@ pub enum State {
 
 /// Renews the certificates that are due. `leaves` has the paths of certificates, each with its key file next to it.
 #[must_use]
-pub fn run(leaves: &[Utf8PathBuf], issuers: &[Issuer], now: Timestamp) -> Vec<(Utf8PathBuf, State)> {
+pub fn run(leaves: &[Utf8PathBuf], issuers: &[Issuer], now: Timestamp) -> Vec<(Utf8PathBuf, RenewalResult)> {
     leaves.iter().map(|leaf| (leaf.clone(), renew(leaf, issuers, now))).collect()
 }
 
 /// Returns the earliest time at which one of the certificates becomes due.
 #[must_use]
-pub fn wake_at(states: &[(Utf8PathBuf, State)]) -> Option<Timestamp> {
+pub fn wake_at(states: &[(Utf8PathBuf, RenewalResult)]) -> Option<Timestamp> {
     let next = states.iter().filter_map(|(_, state)| match state {
-        State::Seen(outcome) => outcome.plan.wake_at,
-        State::Left { .. } | State::Failed(_) => None,
+        RenewalResult::Seen(outcome) => outcome.plan.wake_at,
+        RenewalResult::Left { .. } | RenewalResult::Failed(_) => None,
     });
     next.min()
 }
 
-fn renew(path: &Utf8Path, issuers: &[Issuer], now: Timestamp) -> State {
+fn renew(path: &Utf8Path, issuers: &[Issuer], now: Timestamp) -> RenewalResult {
     let certificate = match read_certificate(path) {
         Ok(certificate) => certificate,
-        Err(why) => return State::Left { why, is_due: true },
+        Err(why) => return RenewalResult::Left { why, is_due: true },
     };
-    let last_call = LAST_CALL.min(certificate.validity.life() / 10);
+    let warning_window = EXPIRY_WARNING_WINDOW.min(certificate.validity.lifetime() / 10);
     let not_before = certificate.validity.not_before;
-    let left = |why| {
+    let skipped = |why| {
         if now < not_before {
-            State::Left { why: format!("not valid before {not_before}; {why}"), is_due: true }
+            RenewalResult::Left { why: format!("not valid before {not_before}; {why}"), is_due: true }
         } else {
-            State::Left { why, is_due: now + last_call >= certificate.validity.not_after }
+            RenewalResult::Left { why, is_due: now + warning_window >= certificate.validity.not_after }
         }
     };
     if certificate.version != 3 {
         // Verifiers reject other versions, so the issuer cannot be determined.
-        return left(format!("X.509 version {} cannot be renewed; issue a new certificate", certificate.version));
+        return skipped(format!("X.509 version {} cannot be renewed; issue a new certificate", certificate.version));
     }
-    let Some(issuer) = issuers.iter().find(|issuer| issuer.issued(&certificate)) else {
-        return left(format!("no CA key found for issuer {}", certificate.issuer));
+    let Some(issuer) = issuers.iter().find(|issuer| issuer.has_issued(&certificate)) else {
+        return skipped(format!("no CA key found for issuer {}", certificate.issuer));
     };
     let stem = path.file_stem().unwrap_or_default();
-    let Some(leaf) = Leaf::like(stem, &certificate) else {
-        return left("certificate has fields that e2d cannot reissue".into());
+    let Some(leaf) = Leaf::from_certificate(stem, &certificate) else {
+        return skipped("certificate has fields that e2d cannot reissue".into());
     };
-    match issue::run(durable::parent_dir(path), &[leaf], &issuer.authority, None, now) {
+    match issue::run(durable::parent_dir(path), &[leaf], &issuer.ca, None, now) {
         Ok(outcome) => match outcome.plan.report.first() {
-            Some((_, Verdict::Unknown(why))) => left(why.clone()),
-            _ => State::Seen(outcome),
+            Some((_, Verdict::Unknown(why))) => skipped(why.clone()),
+            _ => RenewalResult::Seen(outcome),
         },
-        Err(error) => State::Failed(error),
+        Err(error) => RenewalResult::Failed(error),
     }
 }
 
 /// Reads the certificate of a pair. After an interrupted replacement, reads the new one.
 fn read_certificate(path: &Utf8Path) -> Result<Certificate, String> {
     let paths = Paths { certificate: path.into(), key: path.with_extension("key") };
-    let pair = pair::read(&paths, pair::belongs).map_err(|error| error.to_string())?;
+    let pair = pair::read(&paths, pair::key_matches).map_err(|error| error.to_string())?;
     let chain = pem::certificates(&pair.certificate.bytes).map_err(|error| format!("{path}: {error}"))?;
     let first = chain.into_iter().next().ok_or_else(|| format!("{path} is empty"))?;
     Certificate::parse(first).map_err(|error| format!("{path}: {error}"))

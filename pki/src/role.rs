@@ -37,7 +37,7 @@ impl Role {
     /// Returns the highest role that the name's organizations grant. The caller must have verified the certificate.
     #[must_use]
     pub fn of_name(name: &Name) -> Self {
-        let roles = name.all(&Attribute::Organization).map(|organization| match organization {
+        let roles = name.values(&Attribute::Organization).map(|organization| match organization {
             OPERATE => Self::Operate,
             READ => Self::Read,
             _ => Self::None,

@@ -10,9 +10,9 @@
 //! and progress is derived from the files. Steps can therefore be interrupted and repeated, and a premature step is
 //! rejected.
 
-use crate::authority::{Authority, AuthorityFiles, Existing, LoadError, SaveError};
+use crate::authority::{Ca, CaFiles, IfExists, LoadError, SaveError};
 use crate::certificate::{Certificate, CertificateError};
-use crate::durable::{self, PUBLIC, ReadError};
+use crate::durable::{self, PUBLIC_MODE, ReadError};
 use crate::key::KeyType;
 use crate::name::Name;
 use crate::pem::{self, PemError};
@@ -59,46 +59,46 @@ pub enum RotateError {
 }
 
 /// Applies one rotation step to the CA in `files`. Returns `false` if the step had already been applied.
-pub fn step(files: &AuthorityFiles, step: Step, key_type: KeyType, now: Timestamp) -> Result<bool, RotateError> {
+pub fn step(files: &CaFiles, step: Step, key_type: KeyType, now: Timestamp) -> Result<bool, RotateError> {
     let rotation = Rotation::load(files)?;
     match step {
         Step::Trust => rotation.trust(key_type, now),
         Step::Issue => rotation.issue(),
-        Step::Drop => rotation.drop_former(),
+        Step::Drop => rotation.drop_predecessor(),
     }
 }
 
 struct Rotation<'a> {
-    files: &'a AuthorityFiles,
+    files: &'a CaFiles,
     /// The CA whose key is installed, or the old CA if the key file is missing.
     current: Certificate,
     trusted: Vec<CertificateDer<'static>>,
-    next_files: AuthorityFiles,
+    next_files: CaFiles,
     /// The certificate of the staged CA, if there is one.
     next: Option<CertificateDer<'static>>,
 }
 
 impl<'a> Rotation<'a> {
-    fn load(files: &'a AuthorityFiles) -> Result<Self, RotateError> {
-        let beside = |path: &Utf8PathBuf| {
+    fn load(files: &'a CaFiles) -> Result<Self, RotateError> {
+        let staged_path = |path: &Utf8PathBuf| {
             let name =
                 format!("{}-next.{}", path.file_stem().unwrap_or_default(), path.extension().unwrap_or_default());
             path.with_file_name(name)
         };
-        let next_files = AuthorityFiles { certificate: beside(&files.certificate), key: beside(&files.key) };
-        let trusted = read(&files.certificate)?;
-        let next = match read(&next_files.certificate) {
+        let next_files = CaFiles { certificate: staged_path(&files.certificate), key: staged_path(&files.key) };
+        let trusted = read_bundle(&files.certificate)?;
+        let next = match read_bundle(&next_files.certificate) {
             Ok(next) => next.into_iter().next(),
             Err(RotateError::Read(ReadError::Missing(_))) => None,
             Err(error) => return Err(error),
         };
-        let current = match Authority::load(files) {
-            Ok(authority) => authority.certificate().clone(),
+        let current = match Ca::load(files) {
+            Ok(ca) => ca.certificate().clone(),
             // The CA key is lost, which is a reason to rotate. Identify the CA from the bundle.
             Err(LoadError::Read(ReadError::Missing(path))) if path == files.key => {
                 let mut others = trusted.iter().filter(|one| next.as_ref() != Some(one));
-                let former = match (others.next(), others.next()) {
-                    (Some(former), None) => former.clone(),
+                let previous = match (others.next(), others.next()) {
+                    (Some(previous), None) => previous.clone(),
                     (None, _) => return Err(RotateError::OutOfOrder("no CA certificate to rotate")),
                     (Some(_), Some(_)) => {
                         return Err(RotateError::OutOfOrder(
@@ -106,7 +106,7 @@ impl<'a> Rotation<'a> {
                         ));
                     }
                 };
-                Certificate::parse(former)
+                Certificate::parse(previous)
                     .map_err(|source| RotateError::Certificate { path: files.certificate.clone(), source })?
             }
             Err(error) => return Err(error.into()),
@@ -116,109 +116,110 @@ impl<'a> Rotation<'a> {
 
     /// Returns whether the new CA's key is installed. If the staged files are absent, as in a copy of the cluster's
     /// secrets, infers this from the bundle.
-    fn has_moved(&self) -> bool {
+    fn is_new_key_installed(&self) -> bool {
         match &self.next {
             Some(next) => next == self.current.der(),
-            None => self.has_former() && !self.has_successor(),
+            None => self.has_predecessor() && !self.has_successor(),
         }
     }
 
-    fn has_former(&self) -> bool {
-        self.trusted.iter().any(|one| self.is_former(one))
+    fn has_predecessor(&self) -> bool {
+        self.trusted.iter().any(|one| self.is_predecessor(one))
     }
 
     fn has_successor(&self) -> bool {
         let name = self.current.subject.successor();
         self.trusted
             .iter()
-            .any(|one| self.place(one) > self.place(self.current.der()) && subject(one).as_ref() == Some(&name))
+            .any(|one| self.position(one) > self.position(self.current.der()) && subject(one).as_ref() == Some(&name))
     }
 
     /// Returns whether a certificate is the CA that the current one replaced. The bundle may also hold unrelated CAs,
     /// which rotation ignores.
-    fn is_former(&self, one: &CertificateDer<'static>) -> bool {
-        let name = subject(one).map(|name| name.successor());
-        self.place(one) < self.place(self.current.der()) && name.as_ref() == Some(&self.current.subject)
+    fn is_predecessor(&self, certificate: &CertificateDer<'static>) -> bool {
+        let name = subject(certificate).map(|name| name.successor());
+        self.position(certificate) < self.position(self.current.der()) && name.as_ref() == Some(&self.current.subject)
     }
 
     /// Returns whether a certificate is from an earlier attempt at this rotation, whose staged key was lost. It must be
     /// dropped, because that key could be anywhere.
-    fn is_abandoned(&self, one: &CertificateDer<'static>) -> bool {
-        self.place(one) < self.place(self.current.der()) && subject(one).as_ref() == Some(&self.current.subject)
+    fn is_abandoned(&self, certificate: &CertificateDer<'static>) -> bool {
+        self.position(certificate) < self.position(self.current.der())
+            && subject(certificate).as_ref() == Some(&self.current.subject)
     }
 
     /// Returns a certificate's index in the bundle. New CAs are appended.
-    fn place(&self, one: &CertificateDer<'_>) -> Option<usize> {
-        self.trusted.iter().position(|other| other == one)
+    fn position(&self, certificate: &CertificateDer<'_>) -> Option<usize> {
+        self.trusted.iter().position(|other| other == certificate)
     }
 
     fn trust(mut self, key_type: KeyType, now: Timestamp) -> Result<bool, RotateError> {
-        if self.has_moved() {
-            if self.has_former() {
+        if self.is_new_key_installed() {
+            if self.has_predecessor() {
                 return Err(RotateError::OutOfOrder(
                     "the previous CA rotation is unfinished; run the `drop` step first",
                 ));
             }
             // The previous rotation finished, except for removing its staged files.
-            self.tidy()?;
+            self.remove_staged_files()?;
             self.next = None;
         }
         let next = if self.next.is_some() {
-            Authority::load(&self.next_files)?
+            Ca::load(&self.next_files)?
         } else {
             let name = self.current.subject.successor();
-            Authority::init(&self.next_files, &name, key_type, Existing::Keep, None, now)?.0
+            Ca::init(&self.next_files, &name, key_type, IfExists::Keep, None, now)?.0
         };
         if self.trusted.contains(next.certificate().der()) {
             return Ok(false);
         }
         let all: Vec<_> = self.trusted.iter().chain([next.certificate().der()]).collect();
-        self.write_trusted(&all)?;
+        self.write_bundle(&all)?;
         Ok(true)
     }
 
     fn issue(self) -> Result<bool, RotateError> {
-        if self.has_moved() {
+        if self.is_new_key_installed() {
             return Ok(false);
         }
         if !self.next.as_ref().is_some_and(|next| self.trusted.contains(next)) {
             return Err(RotateError::OutOfOrder("no new CA is trusted yet; run the `trust` step first"));
         }
-        let next = Authority::load(&self.next_files)?;
+        let next = Ca::load(&self.next_files)?;
         let key =
             next.key_pem().map_err(|source| SaveError::ExistingKey { path: self.next_files.key.clone(), source })?;
-        let (owner, mode) = durable::access(&self.files.key).unzip();
-        let written = durable::write(&self.files.key, key.as_bytes(), mode.unwrap_or(durable::SECRET), owner);
+        let (owner, mode) = durable::owner_and_mode(&self.files.key).unzip();
+        let written = durable::write(&self.files.key, key.as_bytes(), mode.unwrap_or(durable::SECRET_MODE), owner);
         written.map_err(|source| RotateError::Write { path: self.files.key.clone(), source })?;
         Ok(true)
     }
 
-    fn drop_former(self) -> Result<bool, RotateError> {
-        if !self.has_moved() {
+    fn drop_predecessor(self) -> Result<bool, RotateError> {
+        if !self.is_new_key_installed() {
             return if self.next.is_none() && !self.has_successor() {
                 Ok(false)
             } else {
                 Err(RotateError::OutOfOrder("the new CA is not issuing certificates yet; run the `issue` step first"))
             };
         }
-        if self.has_former() {
-            let is_over = |one: &CertificateDer<'static>| self.is_former(one) || self.is_abandoned(one);
-            self.write_trusted(&self.trusted.iter().filter(|one| !is_over(one)).collect::<Vec<_>>())?;
+        if self.has_predecessor() {
+            let is_obsolete = |one: &CertificateDer<'static>| self.is_predecessor(one) || self.is_abandoned(one);
+            self.write_bundle(&self.trusted.iter().filter(|one| !is_obsolete(one)).collect::<Vec<_>>())?;
         }
-        self.tidy()?;
+        self.remove_staged_files()?;
         Ok(true)
     }
 
-    fn write_trusted(&self, certificates: &[&CertificateDer<'_>]) -> Result<(), RotateError> {
+    fn write_bundle(&self, certificates: &[&CertificateDer<'_>]) -> Result<(), RotateError> {
         let text: String = certificates.iter().map(|one| pem::encode("CERTIFICATE", one).to_string()).collect();
         let path = &self.files.certificate;
-        let owner = durable::access(path).map(|(owner, _)| owner);
-        durable::write(path, text.as_bytes(), PUBLIC, owner)
+        let owner = durable::owner_and_mode(path).map(|(owner, _)| owner);
+        durable::write(path, text.as_bytes(), PUBLIC_MODE, owner)
             .map_err(|source| RotateError::Write { path: path.clone(), source })
     }
 
     /// Removes the staged CA's files. The certificate is removed last, because it marks their presence.
-    fn tidy(&self) -> Result<(), RotateError> {
+    fn remove_staged_files(&self) -> Result<(), RotateError> {
         for path in [&self.next_files.key, &self.next_files.certificate] {
             match std::fs::remove_file(path) {
                 Err(source) if source.kind() != io::ErrorKind::NotFound => {
@@ -231,11 +232,11 @@ impl<'a> Rotation<'a> {
     }
 }
 
-fn subject(one: &CertificateDer<'static>) -> Option<Name> {
-    Certificate::parse(one.clone()).ok().map(|one| one.subject)
+fn subject(der: &CertificateDer<'static>) -> Option<Name> {
+    Certificate::parse(der.clone()).ok().map(|der| der.subject)
 }
 
-fn read(path: &Utf8PathBuf) -> Result<Vec<CertificateDer<'static>>, RotateError> {
+fn read_bundle(path: &Utf8PathBuf) -> Result<Vec<CertificateDer<'static>>, RotateError> {
     let text = durable::read(path)?;
     pem::certificates(&text.bytes).map_err(|source| RotateError::Pem { path: path.clone(), source })
 }

@@ -3,7 +3,7 @@
 //!
 //! The CA key is discarded before anything is returned, so no second certificate can be issued for that etcd.
 
-use crate::authority::{Authority, AuthorityError};
+use crate::authority::{Ca, CaError};
 use crate::key::KeyType;
 use crate::leaf::{Leaf, Usage};
 use crate::name::Name;
@@ -13,7 +13,7 @@ use std::fmt;
 use zeroize::Zeroizing;
 
 /// The leaf's lifetime: longer than any restore, but short enough that a forgotten certificate soon expires.
-pub const THROWAWAY_LIFE: SignedDuration = SignedDuration::from_hours(7 * 24);
+pub const THROWAWAY_LIFETIME: SignedDuration = SignedDuration::from_hours(7 * 24);
 
 /// A single-use CA certificate and its only leaf, which both client and server use. All fields are PEM.
 pub struct Throwaway {
@@ -26,13 +26,13 @@ pub struct Throwaway {
 }
 
 impl Throwaway {
-    /// Generates the CA and its leaf. The leaf is valid from an hour before `now` until [`THROWAWAY_LIFE`] after it.
-    pub fn make(now: Timestamp) -> Result<Self, AuthorityError> {
-        let authority = Authority::create(&Name::new("e2d throw-away authority"), KeyType::EcdsaP256, now)?;
-        let leaf = Leaf::new("gated", Name::new("e2d gated etcd"), Usage::ServerAndClient).serving(&BTreeSet::new());
-        let leaf = Leaf { life: THROWAWAY_LIFE, key_type: KeyType::EcdsaP256, ..leaf };
-        let (certificate, key) = authority.lend(&leaf, now)?;
-        Ok(Self { authority: authority.certificate_pem(), certificate, key })
+    /// Generates the CA and its leaf. The leaf is valid from an hour before `now` until [`THROWAWAY_LIFETIME`] after it.
+    pub fn generate(now: Timestamp) -> Result<Self, CaError> {
+        let ca = Ca::create(&Name::new("e2d throw-away authority"), KeyType::EcdsaP256, now)?;
+        let leaf = Leaf::new("gated", Name::new("e2d gated etcd"), Usage::ServerAndClient).with_hosts(&BTreeSet::new());
+        let leaf = Leaf { life: THROWAWAY_LIFETIME, key_type: KeyType::EcdsaP256, ..leaf };
+        let (certificate, key) = ca.issue_in_memory(&leaf, now)?;
+        Ok(Self { authority: ca.certificate_pem(), certificate, key })
     }
 }
 

@@ -1,6 +1,6 @@
 //! Mutual TLS (1.2 or 1.3) with live reload of certificates and CAs.
 //!
-//! Each handshake reads the current [`Live`] identity, so a reload needs no restart and drops no connection. Session
+//! Each handshake reads the current [`LiveIdentity`] identity, so a reload needs no restart and drops no connection. Session
 //! resumption is off: a resumed session is not verified again and could outlive trust in its CA.
 //!
 //! Revocation is not supported. Leaf certificates last one year, and CAs can be rotated.
@@ -20,9 +20,9 @@ use std::sync::{Arc, PoisonError, RwLock};
 
 /// An identity that can be replaced while servers and clients are using it.
 #[derive(Debug)]
-pub struct Live(RwLock<Arc<Identity>>);
+pub struct LiveIdentity(RwLock<Arc<Identity>>);
 
-impl Live {
+impl LiveIdentity {
     #[must_use]
     pub fn new(identity: Identity) -> Arc<Self> {
         Arc::new(Self(RwLock::new(Arc::new(identity))))
@@ -50,11 +50,11 @@ impl Live {
 
 /// Returns a server configuration that requires a client certificate. The caller adds ALPN protocols. Outside tests,
 /// `clock` is [`rustls::time_provider::DefaultTimeProvider`].
-pub fn server_config(live: &Arc<Live>, clock: Arc<dyn TimeProvider>) -> Result<ServerConfig, Error> {
+pub fn server_config(live: &Arc<LiveIdentity>, clock: Arc<dyn TimeProvider>) -> Result<ServerConfig, Error> {
     let mut config = ServerConfig::builder_with_details(chain::provider(), clock)
         .with_safe_default_protocol_versions()?
-        .with_client_cert_verifier(Arc::new(Now(Arc::clone(live))))
-        .with_cert_resolver(Arc::new(Now(Arc::clone(live))));
+        .with_client_cert_verifier(Arc::new(CurrentIdentity(Arc::clone(live))))
+        .with_cert_resolver(Arc::new(CurrentIdentity(Arc::clone(live))));
     config.session_storage = Arc::new(NoServerSessionStorage {});
     config.send_tls13_tickets = 0;
     Ok(config)
@@ -62,30 +62,30 @@ pub fn server_config(live: &Arc<Live>, clock: Arc<dyn TimeProvider>) -> Result<S
 
 /// Returns a client configuration that presents the identity's certificate. The caller adds ALPN protocols. See
 /// [`server_config`] for `clock`.
-pub fn client_config(live: &Arc<Live>, clock: Arc<dyn TimeProvider>) -> Result<ClientConfig, Error> {
+pub fn client_config(live: &Arc<LiveIdentity>, clock: Arc<dyn TimeProvider>) -> Result<ClientConfig, Error> {
     let mut config = ClientConfig::builder_with_details(chain::provider(), clock)
         .with_safe_default_protocol_versions()?
         // rustls marks every custom verifier as dangerous. This one delegates to webpki.
         .dangerous()
-        .with_custom_certificate_verifier(Arc::new(Now(Arc::clone(live))))
-        .with_client_cert_resolver(Arc::new(Now(Arc::clone(live))));
+        .with_custom_certificate_verifier(Arc::new(CurrentIdentity(Arc::clone(live))))
+        .with_client_cert_resolver(Arc::new(CurrentIdentity(Arc::clone(live))));
     config.resumption = Resumption::disabled();
     Ok(config)
 }
 
 /// Implements rustls's certificate resolvers and verifiers by delegating to the current identity.
 #[derive(Debug)]
-struct Now(Arc<Live>);
+struct CurrentIdentity(Arc<LiveIdentity>);
 
-impl ResolvesServerCert for Now {
+impl ResolvesServerCert for CurrentIdentity {
     fn resolve(&self, _: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
-        Some(Arc::clone(&self.0.current().certified))
+        Some(Arc::clone(&self.0.current().certified_key))
     }
 }
 
-impl ResolvesClientCert for Now {
+impl ResolvesClientCert for CurrentIdentity {
     fn resolve(&self, _: &[&[u8]], _: &[SignatureScheme]) -> Option<Arc<CertifiedKey>> {
-        Some(Arc::clone(&self.0.current().certified))
+        Some(Arc::clone(&self.0.current().certified_key))
     }
 
     fn has_certs(&self) -> bool {
@@ -93,7 +93,7 @@ impl ResolvesClientCert for Now {
     }
 }
 
-impl ClientCertVerifier for Now {
+impl ClientCertVerifier for CurrentIdentity {
     /// Sends no CA hints: the borrowed slice would have to outlive a reload, and a client with one certificate needs
     /// none.
     fn root_hint_subjects(&self) -> &[DistinguishedName] {
@@ -106,7 +106,7 @@ impl ClientCertVerifier for Now {
         intermediates: &[CertificateDer<'_>],
         now: UnixTime,
     ) -> Result<ClientCertVerified, Error> {
-        self.0.current().for_clients.verify_client_cert(end_entity, intermediates, now)
+        self.0.current().client_verifier.verify_client_cert(end_entity, intermediates, now)
     }
 
     fn verify_tls12_signature(
@@ -115,7 +115,7 @@ impl ClientCertVerifier for Now {
         cert: &CertificateDer<'_>,
         dss: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        self.0.current().for_clients.verify_tls12_signature(message, cert, dss)
+        self.0.current().client_verifier.verify_tls12_signature(message, cert, dss)
     }
 
     fn verify_tls13_signature(
@@ -124,15 +124,15 @@ impl ClientCertVerifier for Now {
         cert: &CertificateDer<'_>,
         dss: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        self.0.current().for_clients.verify_tls13_signature(message, cert, dss)
+        self.0.current().client_verifier.verify_tls13_signature(message, cert, dss)
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.0.current().for_clients.supported_verify_schemes()
+        self.0.current().client_verifier.supported_verify_schemes()
     }
 }
 
-impl ServerCertVerifier for Now {
+impl ServerCertVerifier for CurrentIdentity {
     fn verify_server_cert(
         &self,
         end_entity: &CertificateDer<'_>,
@@ -142,7 +142,7 @@ impl ServerCertVerifier for Now {
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
         let current = self.0.current();
-        current.for_servers.verify_server_cert(end_entity, intermediates, server_name, ocsp_response, now)
+        current.server_verifier.verify_server_cert(end_entity, intermediates, server_name, ocsp_response, now)
     }
 
     fn verify_tls12_signature(
@@ -151,7 +151,7 @@ impl ServerCertVerifier for Now {
         cert: &CertificateDer<'_>,
         dss: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        self.0.current().for_servers.verify_tls12_signature(message, cert, dss)
+        self.0.current().server_verifier.verify_tls12_signature(message, cert, dss)
     }
 
     fn verify_tls13_signature(
@@ -160,10 +160,10 @@ impl ServerCertVerifier for Now {
         cert: &CertificateDer<'_>,
         dss: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        self.0.current().for_servers.verify_tls13_signature(message, cert, dss)
+        self.0.current().server_verifier.verify_tls13_signature(message, cert, dss)
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.0.current().for_servers.supported_verify_schemes()
+        self.0.current().server_verifier.supported_verify_schemes()
     }
 }

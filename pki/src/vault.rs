@@ -1,9 +1,9 @@
 //! The secret store interface, for CA keys and other secrets that cannot be regenerated.
 //!
-//! It holds small values under names such as `pki/ca.key`. [`Vault::create`] never overwrites, so machines that
-//! populate a store concurrently end up with the same secrets. [`Vault::replace`] is for operator commands.
+//! It holds small values under names such as `pki/ca.key`. [`SecretStore::create`] never overwrites, so machines that
+//! populate a store concurrently end up with the same secrets. [`SecretStore::replace`] is for operator commands.
 
-use crate::durable::{self, PUBLIC, ReadError, SECRET};
+use crate::durable::{self, PUBLIC_MODE, ReadError, SECRET_MODE};
 use camino::Utf8PathBuf;
 use std::error::Error;
 use std::io;
@@ -16,7 +16,7 @@ pub type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 /// A failed read or write of a secret.
 #[derive(Debug, thiserror::Error)]
 #[error("cannot {} secret {name}", if *.writing { "write" } else { "read" })]
-pub struct VaultError {
+pub struct SecretStoreError {
     /// The secret's name.
     pub name: String,
     /// Whether the operation was a write. A failed write may still have taken effect.
@@ -25,24 +25,34 @@ pub struct VaultError {
 }
 
 /// A store of named secrets.
-pub trait Vault: Send + Sync {
+pub trait SecretStore: Send + Sync {
     /// Reads a secret. Returns `None` only if the store was reached and has no secret of this name.
-    fn read<'a>(&'a self, name: &'a str) -> BoxFuture<'a, Result<Option<Zeroizing<Vec<u8>>>, VaultError>>;
+    fn read<'a>(&'a self, name: &'a str) -> BoxFuture<'a, Result<Option<Zeroizing<Vec<u8>>>, SecretStoreError>>;
 
     /// Stores a secret unless it exists, in which case it returns `false` and changes nothing. A value that is not
     /// `private`, such as a certificate, may be world-readable.
-    fn create<'a>(&'a self, name: &'a str, value: &'a [u8], private: bool) -> BoxFuture<'a, Result<bool, VaultError>>;
+    fn create<'a>(
+        &'a self,
+        name: &'a str,
+        value: &'a [u8],
+        private: bool,
+    ) -> BoxFuture<'a, Result<bool, SecretStoreError>>;
 
     /// Stores a secret, overwriting any existing value.
-    fn replace<'a>(&'a self, name: &'a str, value: &'a [u8], private: bool) -> BoxFuture<'a, Result<(), VaultError>>;
+    fn replace<'a>(
+        &'a self,
+        name: &'a str,
+        value: &'a [u8],
+        private: bool,
+    ) -> BoxFuture<'a, Result<(), SecretStoreError>>;
 }
 
 /// A secret store with one file per secret, named after it. Suits a single machine or an offline copy.
 #[derive(Clone, Debug)]
-pub struct Folder(pub Utf8PathBuf);
+pub struct DirectorySecretStore(pub Utf8PathBuf);
 
-impl Folder {
-    fn read_now(&self, name: &str) -> Result<Option<Zeroizing<Vec<u8>>>, ReadError> {
+impl DirectorySecretStore {
+    fn read_blocking(&self, name: &str) -> Result<Option<Zeroizing<Vec<u8>>>, ReadError> {
         match durable::read(&self.0.join(name)) {
             Ok(content) => Ok(Some(content.bytes)),
             Err(ReadError::Missing(_)) => Ok(None),
@@ -50,43 +60,54 @@ impl Folder {
         }
     }
 
-    fn create_now(&self, name: &str, value: &[u8], private: bool) -> io::Result<bool> {
+    fn create_blocking(&self, name: &str, value: &[u8], private: bool) -> io::Result<bool> {
         let path = self.0.join(name);
-        let folder = durable::parent_dir(&path);
-        std::fs::create_dir_all(folder)?;
+        let dir = durable::parent_dir(&path);
+        std::fs::create_dir_all(dir)?;
         // Concurrent writers of one secret would use the same temporary file.
-        let _lock = durable::lock(folder)?;
-        match durable::create(&path, value, if private { SECRET } else { PUBLIC }, None) {
+        let _lock = durable::lock(dir)?;
+        match durable::create(&path, value, if private { SECRET_MODE } else { PUBLIC_MODE }, None) {
             Ok(()) => Ok(true),
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists => Ok(false),
             Err(error) => Err(error),
         }
     }
 
-    fn replace_now(&self, name: &str, value: &[u8], private: bool) -> io::Result<()> {
+    fn replace_blocking(&self, name: &str, value: &[u8], private: bool) -> io::Result<()> {
         let path = self.0.join(name);
         std::fs::create_dir_all(durable::parent_dir(&path))?;
-        durable::write(&path, value, if private { SECRET } else { PUBLIC }, None)
+        durable::write(&path, value, if private { SECRET_MODE } else { PUBLIC_MODE }, None)
     }
 }
 
-impl Vault for Folder {
-    fn read<'a>(&'a self, name: &'a str) -> BoxFuture<'a, Result<Option<Zeroizing<Vec<u8>>>, VaultError>> {
-        let read = self.read_now(name);
-        let read = read.map_err(|source| VaultError { name: name.into(), writing: false, source: source.into() });
+impl SecretStore for DirectorySecretStore {
+    fn read<'a>(&'a self, name: &'a str) -> BoxFuture<'a, Result<Option<Zeroizing<Vec<u8>>>, SecretStoreError>> {
+        let read = self.read_blocking(name);
+        let read = read.map_err(|source| SecretStoreError { name: name.into(), writing: false, source: source.into() });
         Box::pin(std::future::ready(read))
     }
 
-    fn create<'a>(&'a self, name: &'a str, value: &'a [u8], private: bool) -> BoxFuture<'a, Result<bool, VaultError>> {
-        let created = self.create_now(name, value, private);
-        let created = created.map_err(|source| VaultError { name: name.into(), writing: true, source: source.into() });
+    fn create<'a>(
+        &'a self,
+        name: &'a str,
+        value: &'a [u8],
+        private: bool,
+    ) -> BoxFuture<'a, Result<bool, SecretStoreError>> {
+        let created = self.create_blocking(name, value, private);
+        let created =
+            created.map_err(|source| SecretStoreError { name: name.into(), writing: true, source: source.into() });
         Box::pin(std::future::ready(created))
     }
 
-    fn replace<'a>(&'a self, name: &'a str, value: &'a [u8], private: bool) -> BoxFuture<'a, Result<(), VaultError>> {
-        let replaced = self.replace_now(name, value, private);
+    fn replace<'a>(
+        &'a self,
+        name: &'a str,
+        value: &'a [u8],
+        private: bool,
+    ) -> BoxFuture<'a, Result<(), SecretStoreError>> {
+        let replaced = self.replace_blocking(name, value, private);
         let replaced =
-            replaced.map_err(|source| VaultError { name: name.into(), writing: true, source: source.into() });
+            replaced.map_err(|source| SecretStoreError { name: name.into(), writing: true, source: source.into() });
         Box::pin(std::future::ready(replaced))
     }
 }

@@ -90,11 +90,11 @@ pub(crate) fn run(
     let mut command = tokio::process::Command::new(workspace.target.join("release/e2d-bench"));
     command.args(arguments).env("E2D_TEST_PARTS", workspace.parts()).current_dir(&workspace.root);
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-    runtime.block_on(patiently(command))
+    runtime.block_on(run_to_completion(command))
 }
 
 /// Runs `e2d-bench` and waits for it to exit, even after a signal, so that it can clean up.
-async fn patiently(mut command: tokio::process::Command) -> Result<ExitCode> {
+async fn run_to_completion(mut command: tokio::process::Command) -> Result<ExitCode> {
     let mut interrupt = signal(SignalKind::interrupt())?;
     let mut terminate = signal(SignalKind::terminate())?;
     let mut child = command.spawn().context("cannot start e2d-bench")?;

@@ -25,25 +25,25 @@ use tree::Tree;
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Finding {
     /// A path, followed by `:LINE` if the line is known.
-    place: String,
-    what: String,
+    location: String,
+    message: String,
     /// A warning is printed but does not fail the check.
     warning: bool,
 }
 
 impl Finding {
-    fn new(place: impl Into<String>, what: impl Into<String>) -> Self {
-        Self { place: place.into(), what: what.into(), warning: false }
+    fn new(location: impl Into<String>, message: impl Into<String>) -> Self {
+        Self { location: location.into(), message: message.into(), warning: false }
     }
 
-    fn warning(place: impl Into<String>, what: impl Into<String>) -> Self {
-        Self { warning: true, ..Self::new(place, what) }
+    fn warning(location: impl Into<String>, message: impl Into<String>) -> Self {
+        Self { warning: true, ..Self::new(location, message) }
     }
 }
 
 impl fmt::Display for Finding {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}: {}", self.place, self.what)
+        write!(f, "{}: {}", self.location, self.message)
     }
 }
 
@@ -62,34 +62,34 @@ pub(crate) fn failures(workspace: &Workspace) -> Result<Vec<&'static str>> {
     parts::ensure(workspace, &[Part::Protoc, Part::Systemd, Part::CargoDeny])?;
     let tree = Tree::read(&workspace.root)?;
     let mut failed = Vec::new();
-    let mut judge = |name, outcome: Result<Vec<Finding>>| {
-        if !is_well(name, outcome) {
+    let mut record = |name, outcome: Result<Vec<Finding>>| {
+        if !report(name, outcome) {
             failed.push(name);
         }
     };
-    judge("arrows", Ok(arrows::check(workspace)));
-    judge("sizes", Ok(sizes::check(&tree)));
-    judge("modules", Ok(modules::check(&tree)));
-    judge("words", Ok(words::check(&tree)));
-    judge("promises", Ok(promises::check(&tree)));
-    judge("reason codes", Ok(codes::check(&tree)));
-    judge("test tiers", Ok(tiers::check(&tree)));
-    judge("shellcheck", linters::shellcheck(workspace, &tree));
-    judge("cfn-lint", linters::cfn_lint(workspace, &tree));
-    judge("systemd unit", says(&mut Command::new(workspace.root.join("deploy/systemd/test.sh"))));
-    judge("format", says(cargo().args(["fmt", "--all", "--", "--check", "--files-with-diff"])));
-    judge("dependencies", says(parts::deny(workspace).args(["check", "bans", "licenses", "sources"])));
-    judge("clippy", says(&mut compile(&["clippy", "--all-targets"], &["--", "--deny", "warnings"])));
+    record("arrows", Ok(arrows::check(workspace)));
+    record("sizes", Ok(sizes::check(&tree)));
+    record("modules", Ok(modules::check(&tree)));
+    record("words", Ok(words::check(&tree)));
+    record("promises", Ok(promises::check(&tree)));
+    record("reason codes", Ok(codes::check(&tree)));
+    record("test tiers", Ok(tiers::check(&tree)));
+    record("shellcheck", linters::shellcheck(workspace, &tree));
+    record("cfn-lint", linters::cfn_lint(workspace, &tree));
+    record("systemd unit", run_tool(&mut Command::new(workspace.root.join("deploy/systemd/test.sh"))));
+    record("format", run_tool(cargo().args(["fmt", "--all", "--", "--check", "--files-with-diff"])));
+    record("dependencies", run_tool(parts::deny(workspace).args(["check", "bans", "licenses", "sources"])));
+    record("clippy", run_tool(&mut compile(&["clippy", "--all-targets"], &["--", "--deny", "warnings"])));
     // `--examples` activates the features of dev-dependencies, so that rustdoc reuses what clippy has checked.
     let targets = ["--lib", "--examples", "--bin", "xtask", "--bin", "e2d-bench"];
-    judge("documentation", says(compile(&["doc", "--no-deps"], &targets).env("RUSTDOCFLAGS", "--deny warnings")));
+    record("documentation", run_tool(compile(&["doc", "--no-deps"], &targets).env("RUSTDOCFLAGS", "--deny warnings")));
     Ok(failed)
 }
 
 /// Returns a cargo command for the whole workspace, with `--locked` in CI.
-fn compile(verb: &[&str], rest: &[&str]) -> Command {
+fn compile(subcommand: &[&str], rest: &[&str]) -> Command {
     let mut command = cargo();
-    command.args(verb).args(["--quiet", "--workspace"]);
+    command.args(subcommand).args(["--quiet", "--workspace"]);
     if is_ci() {
         command.arg("--locked");
     }
@@ -98,17 +98,17 @@ fn compile(verb: &[&str], rest: &[&str]) -> Command {
 }
 
 /// Runs an external checker, which prints its own findings.
-fn says(command: &mut Command) -> Result<Vec<Finding>> {
+fn run_tool(command: &mut Command) -> Result<Vec<Finding>> {
     program::run(command).map(|()| Vec::new())
 }
 
 /// Prints a check's findings and result, and returns whether it passed.
-fn is_well(name: &str, outcome: Result<Vec<Finding>>) -> bool {
+fn report(name: &str, outcome: Result<Vec<Finding>>) -> bool {
     let findings = outcome.unwrap_or_else(|error| vec![Finding::new(name, format!("{error:#}"))]);
     for finding in &findings {
         out::note(&format!("{}: {finding}", if finding.warning { "warning" } else { "error" }));
     }
-    let well = findings.iter().all(|finding| finding.warning);
-    out::data(&format!("{:4} {name}", if well { "ok" } else { "FAIL" }));
-    well
+    let passed = findings.iter().all(|finding| finding.warning);
+    out::data(&format!("{:4} {name}", if passed { "ok" } else { "FAIL" }));
+    passed
 }

@@ -40,9 +40,9 @@ pub(crate) fn run(workspace: &Workspace) -> ExitCode {
         });
     });
     step("test", &mut || test::tier(workspace, false, &[]));
-    step("sim", &mut || sim::worlds(workspace, SEEDS));
-    for (name, time, well) in times {
-        out::data(&format!("{:4} {name:6} {:>5} s", if well { "ok" } else { "FAIL" }, time.as_secs()));
+    step("sim", &mut || sim::run_seeds(workspace, SEEDS));
+    for (name, time, passed) in times {
+        out::data(&format!("{:4} {name:6} {:>5} s", if passed { "ok" } else { "FAIL" }, time.as_secs()));
     }
     tally.print();
     if tally.failed == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE }

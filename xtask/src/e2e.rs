@@ -8,7 +8,7 @@ use anyhow::{Result, bail};
 use std::process::ExitCode;
 
 /// The nextest filter for the fault tests, which take minutes and run on one etcd version at a time.
-const LONG_STORIES: &str = "faults::";
+const FAULT_TESTS: &str = "faults::";
 
 pub(crate) fn run(workspace: &Workspace, suite: &str, all_versions: bool, all_minors: bool) -> Result<ExitCode> {
     let package = format!("e2d-tests-{suite}");
@@ -22,7 +22,7 @@ pub(crate) fn run(workspace: &Workspace, suite: &str, all_versions: bool, all_mi
     let mut tally = test::selected(workspace, selection.clone(), versions)?;
     for &fault_tests in versions.etcd.iter().filter(|version| **version != EtcdVersion::DEFAULT) {
         let mut long = selection.clone();
-        long.restrict(&format!("test({LONG_STORIES})"));
+        long.restrict(&format!("test({FAULT_TESTS})"));
         tally += test::selected(workspace, long, Versions { fault_tests, ..versions })?;
     }
     for (kubernetes, name) in MINORS.into_iter().skip(1).filter(|_| all_minors) {

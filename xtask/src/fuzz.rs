@@ -13,7 +13,7 @@ use std::process::{Command, ExitCode};
 const PACKAGE: &str = "e2d-fuzz";
 /// Returns the host's target triple. With an explicit `--target`, cargo does not instrument build scripts and
 /// procedural macros.
-fn platform() -> String {
+fn target_triple() -> String {
     format!("{}-unknown-linux-gnu", std::env::consts::ARCH)
 }
 
@@ -31,21 +31,21 @@ const FLAGS: [&str; 8] = [
 /// Fuzzes one target for `seconds`. Fails if libFuzzer finds a crash.
 pub(crate) fn run(workspace: &Workspace, target: &str, seconds: u32) -> Result<ExitCode> {
     let package = workspace.package(PACKAGE).with_context(|| format!("there is no package {PACKAGE}"))?;
-    let corpus = package.folder().join("corpora").join(target);
+    let corpus = package.dir().join("corpora").join(target);
     if !corpus.is_dir() {
-        let known: Vec<String> = package.folder().join("corpora").read_dir_utf8()?.filter_map(name).collect();
+        let known: Vec<String> = package.dir().join("corpora").read_dir_utf8()?.filter_map(name).collect();
         anyhow::bail!("no target is called {target}; there are {}", known.join(", "));
     }
     parts::ensure(workspace, &[Part::Protoc])?;
     let built = workspace.target.join("fuzz");
     program::run(&mut build(&built))?;
-    let learned = built.join("learned").join(target);
-    std::fs::create_dir_all(&learned)?;
-    out::note(&format!("working corpus: {learned}; crashes are saved in {corpus}"));
-    let mut fuzz = Command::new(built.join(platform()).join("debug/fuzz"));
+    let working_corpus = built.join("learned").join(target);
+    std::fs::create_dir_all(&working_corpus)?;
+    out::note(&format!("working corpus: {working_corpus}; crashes are saved in {corpus}"));
+    let mut fuzz = Command::new(built.join(target_triple()).join("debug/fuzz"));
     fuzz.env("E2D_FUZZ_TARGET", target).arg(format!("-max_total_time={seconds}"));
     fuzz.args(["-rss_limit_mb=1024", "-malloc_limit_mb=256", "-timeout=10", "-print_final_stats=1"]);
-    fuzz.arg(format!("-artifact_prefix={corpus}/")).args([learned, corpus]);
+    fuzz.arg(format!("-artifact_prefix={corpus}/")).args([working_corpus, corpus]);
     program::run(&mut fuzz)?;
     Ok(ExitCode::SUCCESS)
 }
@@ -56,7 +56,17 @@ fn name(entry: std::io::Result<camino::Utf8DirEntry>) -> Option<String> {
 
 fn build(into: &camino::Utf8Path) -> Command {
     let mut build = cargo();
-    build.args(["build", "--package", PACKAGE, "--features", "libfuzzer", "--bin", "fuzz", "--target", &platform()]);
+    build.args([
+        "build",
+        "--package",
+        PACKAGE,
+        "--features",
+        "libfuzzer",
+        "--bin",
+        "fuzz",
+        "--target",
+        &target_triple(),
+    ]);
     build.env("CARGO_TARGET_DIR", into).env("CARGO_ENCODED_RUSTFLAGS", FLAGS.join("\u{1f}"));
     build
 }

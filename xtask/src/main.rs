@@ -33,11 +33,11 @@ use workspace::Workspace;
 #[command(name = "cargo xtask", bin_name = "cargo xtask", arg_required_else_help = true)]
 struct Arguments {
     #[command(subcommand)]
-    verb: Verb,
+    verb: Task,
 }
 
 #[derive(Subcommand)]
-enum Verb {
+enum Task {
     /// Installs what is missing, builds e2d and runs it: one node, or three with a live table.
     Up {
         /// Number of nodes.
@@ -135,23 +135,23 @@ fn main() -> ExitCode {
     }
 }
 
-fn run(verb: Verb) -> Result<ExitCode> {
+fn run(verb: Task) -> Result<ExitCode> {
     let workspace = Workspace::find()?;
     match verb {
-        Verb::Up { aws: true, .. } => up::aws::run(&workspace),
-        Verb::Up { control_plane: true, .. } => up::aws::run_control_plane(&workspace),
-        Verb::Up { nodes, etcd, keep, .. } => up::run(&workspace, nodes.parse()?, etcd, keep),
-        Verb::Parts { names } => Ok(parts::run(&workspace, &names)),
-        Verb::Package { binaries } => package::run(&workspace, binaries.as_deref()),
-        Verb::Test { all, select } => test::run(&workspace, all, &select),
-        Verb::Check => check::run(&workspace),
-        Verb::Fix => fix::run(&workspace),
-        Verb::Sim { arguments } => sim::run(&workspace, &arguments),
-        Verb::Fuzz { target, seconds } => fuzz::run(&workspace, &target, seconds),
-        Verb::E2e { suite, all_versions, all_minors } => e2e::run(&workspace, &suite, all_versions, all_minors),
-        Verb::Bench { names, runs, previous, record } => {
+        Task::Up { aws: true, .. } => up::aws::run(&workspace),
+        Task::Up { control_plane: true, .. } => up::aws::run_control_plane(&workspace),
+        Task::Up { nodes, etcd, keep, .. } => up::run(&workspace, nodes.parse()?, etcd, keep),
+        Task::Parts { names } => Ok(parts::run(&workspace, &names)),
+        Task::Package { binaries } => package::run(&workspace, binaries.as_deref()),
+        Task::Test { all, select } => test::run(&workspace, all, &select),
+        Task::Check => check::run(&workspace),
+        Task::Fix => fix::run(&workspace),
+        Task::Sim { arguments } => sim::run(&workspace, &arguments),
+        Task::Fuzz { target, seconds } => fuzz::run(&workspace, &target, seconds),
+        Task::E2e { suite, all_versions, all_minors } => e2e::run(&workspace, &suite, all_versions, all_minors),
+        Task::Bench { names, runs, previous, record } => {
             bench::run(&workspace, &names, runs, previous.as_deref(), record)
         }
-        Verb::Ci => Ok(ci::run(&workspace)),
+        Task::Ci => Ok(ci::run(&workspace)),
     }
 }

@@ -121,7 +121,7 @@ pub(crate) struct Installed {
     pub(crate) version: String,
     pub(crate) path: String,
     /// What uses the part, or the command to use it with.
-    pub(crate) starts: &'static str,
+    pub(crate) usage: &'static str,
 }
 
 /// The parts of the default test tier that are slow to install and do not use apt.
@@ -135,13 +135,18 @@ pub(crate) fn ensure(workspace: &Workspace, parts: &[Part]) -> Result<Vec<Instal
 
 /// Installs one part if it is missing.
 pub(crate) fn install(workspace: &Workspace, part: Part) -> Result<Installed> {
-    let built = |name: &str, package: &str, starts: &'static str| {
+    let built = |name: &str, package: &str, usage: &'static str| {
         let path = golang::build(workspace, name, &[(name, package)])?.join(name);
-        Ok(Installed { name: name.into(), version: number(&read_build(&path)?), path: path.into(), starts })
+        Ok(Installed {
+            name: name.into(),
+            version: parse_version(&read_go_build_info(&path)?),
+            path: path.into(),
+            usage,
+        })
     };
     match part {
         Part::Protoc => {
-            debian::install("protoc", has_own_types, &["protobuf-compiler", "libprotobuf-dev"])?;
+            debian::install("protoc", has_well_known_types, &["protobuf-compiler", "libprotobuf-dev"])?;
             on_path("protoc", &["--version"], "called by the build of the etcd client")
         }
         Part::Iproute2 => {
@@ -223,13 +228,13 @@ pub(crate) fn install(workspace: &Workspace, part: Part) -> Result<Installed> {
 }
 
 /// Whether `protoc` finds Protobuf's well-known types, which Debian ships in a separate package.
-fn has_own_types() -> bool {
+fn has_well_known_types() -> bool {
     let compiles = || -> Result<()> {
-        let folder = tempfile::tempdir()?;
-        let file = folder.path().join("probe.proto");
+        let dir = tempfile::tempdir()?;
+        let file = dir.path().join("probe.proto");
         fs_err::write(&file, "syntax = \"proto3\";\nimport \"google/protobuf/descriptor.proto\";\n")?;
         let mut protoc = Command::new("protoc");
-        protoc.arg("--proto_path").arg(folder.path()).arg("--descriptor_set_out").arg(folder.path().join("probe"));
+        protoc.arg("--proto_path").arg(dir.path()).arg("--descriptor_set_out").arg(dir.path().join("probe"));
         program::read(protoc.arg(&file)).map(drop)
     };
     compiles().is_ok()
@@ -237,21 +242,21 @@ fn has_own_types() -> bool {
 
 /// Returns the main module's line from a Go binary's build information. A binary that was built from a module does not
 /// report its own version.
-fn read_build(path: &camino::Utf8Path) -> Result<String> {
+fn read_go_build_info(path: &camino::Utf8Path) -> Result<String> {
     let text = program::read(Command::new("go").args(["version", "-m", path.as_str()]))?;
     let module = text.lines().find(|line| line.trim_start().starts_with("mod"));
     Ok(module.unwrap_or_default().to_owned())
 }
 
 /// Describes a system binary. `version` holds the arguments that make it print its version.
-fn on_path(program: &str, version: &[&str], starts: &'static str) -> Result<Installed> {
+fn on_path(program: &str, version: &[&str], usage: &'static str) -> Result<Installed> {
     let path = program::find(program).with_context(|| format!("{program} is not in PATH"))?;
     let text = program::read(Command::new(&path).args(version))?;
-    Ok(Installed { name: program.into(), version: number(&text), path: path.into(), starts })
+    Ok(Installed { name: program.into(), version: parse_version(&text), path: path.into(), usage })
 }
 
 /// Returns the first word of `text` that looks like a version.
-fn number(text: &str) -> String {
+fn parse_version(text: &str) -> String {
     let words = text.split(|c: char| c.is_whitespace() || matches!(c, ',' | '(' | ')' | '-' | '~'));
     let plain = words.map(|word| word.strip_prefix('v').unwrap_or(word));
     let mut versions = plain.filter(|word| word.starts_with(|c: char| c.is_ascii_digit()) && word.contains('.'));
@@ -291,7 +296,7 @@ fn table(rows: &[Installed]) -> Vec<String> {
     let path = width(|row| &row.path, "PATH");
     let line = |a: &str, b: &str, c: &str, d: &str| format!("{a:name$}  {b:version$}  {c:path$}  {d}");
     let head = line("NAME", "VERSION", "PATH", "USAGE");
-    let body = rows.iter().map(|row| line(&row.name, &row.version, &row.path, row.starts));
+    let body = rows.iter().map(|row| line(&row.name, &row.version, &row.path, row.usage));
     std::iter::once(head).chain(body).collect()
 }
 
@@ -310,7 +315,7 @@ mod tests {
             ("no version here", "unknown"),
         ];
         for (text, version) in printed {
-            assert_eq!(number(text), version, "{text}");
+            assert_eq!(parse_version(text), version, "{text}");
         }
     }
 
@@ -320,7 +325,7 @@ mod tests {
             name: name.into(),
             version: version.into(),
             path: "/p".into(),
-            starts: "by hand",
+            usage: "by hand",
         };
         let lines = table(&[row("etcd-3.6", "3.6.16"), row("nft", "1")]);
         assert_eq!(lines[0], "NAME      VERSION  PATH  USAGE");

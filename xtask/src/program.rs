@@ -14,44 +14,45 @@ pub(crate) fn cargo() -> Command {
 /// Searches `PATH`, `/usr/sbin` and `/sbin` for a binary.
 pub(crate) fn find(name: &str) -> Option<Utf8PathBuf> {
     let path = std::env::var_os("PATH").unwrap_or_default();
-    let folders = std::env::split_paths(&path).chain(["/usr/sbin".into(), "/sbin".into()]);
-    folders.map(|folder| folder.join(name)).find(|file| file.is_file()).and_then(|file| file.try_into().ok())
+    let dirs = std::env::split_paths(&path).chain(["/usr/sbin".into(), "/sbin".into()]);
+    dirs.map(|dir| dir.join(name)).find(|file| file.is_file()).and_then(|file| file.try_into().ok())
 }
 
 /// Prints a command line and runs it, with its output going to the terminal. Fails if the command does.
 pub(crate) fn run(command: &mut Command) -> Result<()> {
-    out::note(&format!("$ {}", line(command)));
-    let status = command.status().with_context(|| format!("cannot start `{}`", line(command)))?;
+    out::note(&format!("$ {}", command_line(command)));
+    let status = command.status().with_context(|| format!("cannot start `{}`", command_line(command)))?;
     if !status.success() {
-        bail!("`{}` failed: {status}", line(command));
+        bail!("`{}` failed: {status}", command_line(command));
     }
     Ok(())
 }
 
 /// Runs a command and returns its stdout, which must be UTF-8. If the command fails, the error includes its stderr.
 pub(crate) fn read(command: &mut Command) -> Result<String> {
-    let output = command.stdin(Stdio::null()).output().with_context(|| format!("cannot start `{}`", line(command)))?;
+    let output =
+        command.stdin(Stdio::null()).output().with_context(|| format!("cannot start `{}`", command_line(command)))?;
     if !output.status.success() {
-        let said = String::from_utf8_lossy(&output.stderr);
-        bail!("`{}` failed: {}\n{}", line(command), output.status, said.trim());
+        let stderr = String::from_utf8_lossy(&output.stderr);
+        bail!("`{}` failed: {}\n{}", command_line(command), output.status, stderr.trim());
     }
-    String::from_utf8(output.stdout).with_context(|| format!("`{}` did not print text", line(command)))
+    String::from_utf8(output.stdout).with_context(|| format!("`{}` did not print text", command_line(command)))
 }
 
 /// Prints a command line and runs it, both showing and capturing its output. Returns whether it succeeded, and its
 /// stdout followed by its stderr. A non-zero exit status is not an error.
-pub(crate) fn watch(command: &mut Command) -> Result<(bool, String)> {
-    out::note(&format!("$ {}", line(command)));
+pub(crate) fn run_and_capture(command: &mut Command) -> Result<(bool, String)> {
+    out::note(&format!("$ {}", command_line(command)));
     let mut child = command
         .stdin(Stdio::null())
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
         .spawn()
-        .with_context(|| format!("cannot start `{}`", line(command)))?;
+        .with_context(|| format!("cannot start `{}`", command_line(command)))?;
     let (stdout, stderr) = (child.stdout.take(), child.stderr.take());
     let (first, second) = std::thread::scope(|scope| {
-        let reader = scope.spawn(|| stdout.map(|stream| copy(stream, std::io::stdout())));
-        let second = stderr.map(|stream| copy(stream, std::io::stderr()));
+        let reader = scope.spawn(|| stdout.map(|stream| tee(stream, std::io::stdout())));
+        let second = stderr.map(|stream| tee(stream, std::io::stderr()));
         (reader.join().unwrap_or_default(), second)
     });
     let status = child.wait()?;
@@ -59,7 +60,7 @@ pub(crate) fn watch(command: &mut Command) -> Result<(bool, String)> {
 }
 
 /// Copies `from` to `to` line by line, and returns the copied text.
-fn copy(from: impl Read, mut to: impl Write) -> String {
+fn tee(from: impl Read, mut to: impl Write) -> String {
     let mut all = String::new();
     for line in BufReader::new(from).split(b'\n').map_while(Result::ok) {
         let line = String::from_utf8_lossy(&line);
@@ -71,7 +72,7 @@ fn copy(from: impl Read, mut to: impl Write) -> String {
 }
 
 /// Formats a command as it would be typed in a shell.
-pub(crate) fn line(command: &Command) -> String {
+pub(crate) fn command_line(command: &Command) -> String {
     let words = std::iter::once(command.get_program()).chain(command.get_args());
     let words = words.map(|word| word.to_string_lossy()).enumerate().map(|(index, word)| match word.rsplit_once('/') {
         Some((_, name)) if index == 0 => name.to_owned(),
@@ -89,12 +90,12 @@ mod tests {
     fn a_command_is_shown_as_it_would_be_typed() {
         let mut command = Command::new("/usr/bin/go");
         command.args(["build", "-ldflags", "-s -w"]);
-        assert_eq!(line(&command), "go build -ldflags '-s -w'");
+        assert_eq!(command_line(&command), "go build -ldflags '-s -w'");
     }
 
     #[test]
     fn a_failed_command_yields_its_output_and_status() {
-        let (ok, text) = watch(Command::new("sh").args(["-c", "echo one; echo two >&2; exit 3"])).unwrap();
+        let (ok, text) = run_and_capture(Command::new("sh").args(["-c", "echo one; echo two >&2; exit 3"])).unwrap();
         assert_eq!((ok, text.as_str()), (false, "one\ntwo\n"));
         let error = read(Command::new("sh").args(["-c", "echo why >&2; exit 3"])).unwrap_err().to_string();
         assert!(error.ends_with("exit status: 3\nwhy"), "{error}");

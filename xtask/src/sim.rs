@@ -16,10 +16,10 @@ pub(crate) fn run(workspace: &Workspace, arguments: &[String]) -> Result<ExitCod
 }
 
 /// Runs the simulator with this many seeds, and returns how many passed and failed.
-pub(crate) fn worlds(workspace: &Workspace, seeds: u32) -> Result<Tally> {
+pub(crate) fn run_seeds(workspace: &Workspace, seeds: u32) -> Result<Tally> {
     parts::ensure(workspace, &[Part::Protoc])?;
-    let (ok, text) = program::watch(command(workspace)?.args(["--seeds", &seeds.to_string()]))?;
-    let mut tally = Tally::of_closing_line(&text).context("the simulator printed no summary")?;
+    let (ok, text) = program::run_and_capture(command(workspace)?.args(["--seeds", &seeds.to_string()]))?;
+    let mut tally = Tally::from_summary_line(&text).context("the simulator printed no summary")?;
     if !ok && tally.failed == 0 {
         tally.failed = 1;
     }

@@ -17,7 +17,7 @@ impl Tally {
     /// * Cargo: `test result: FAILED. 3 passed; 1 failed; 0 ignored; …`.
     ///
     /// An indented cargo line is ignored, because it is the output of a test that nextest has already counted.
-    pub(crate) fn of(text: &str) -> Self {
+    pub(crate) fn from_output(text: &str) -> Self {
         let mut tally = Self::default();
         for line in text.lines().map(without_colour) {
             let counts =
@@ -28,20 +28,20 @@ impl Tally {
                 } else {
                     continue;
                 };
-            tally += Self::of_counts(counts);
+            tally += Self::from_counts(counts);
         }
         tally
     }
 
     /// Parses the last line of the form `3 passed, 1 failed`, which is the summary format of the simulator and of
     /// xtask.
-    pub(crate) fn of_closing_line(text: &str) -> Option<Self> {
+    pub(crate) fn from_summary_line(text: &str) -> Option<Self> {
         let is_plain = |line: &&str| line.ends_with(" failed") && line.split_once(" passed, ").is_some();
-        text.lines().rev().find(is_plain).map(Self::of_counts)
+        text.lines().rev().find(is_plain).map(Self::from_counts)
     }
 
     /// Adds up `3 passed (1 slow), 1 failed, 2 timed out` and the like.
-    fn of_counts(counts: &str) -> Self {
+    fn from_counts(counts: &str) -> Self {
         let mut tally = Self::default();
         for part in counts.split([',', ';']) {
             let Some((number, what)) = part.trim().split_once(' ') else { continue };
@@ -90,24 +90,24 @@ test result: ok. 3 passed; 0 failed; 0 ignored; 0 measured; 0 filtered out; fini
 test result: FAILED. 0 passed; 2 failed; 0 ignored; 0 measured; 0 filtered out; finished in 0.00s
     test result: FAILED. 0 passed; 1 failed; 0 ignored; 0 measured; 0 filtered out; finished in 0.00s
         PASS [   0.010s] e2d-core 1 passed";
-        assert_eq!(Tally::of(text), Tally { passed: 11, failed: 5 });
+        assert_eq!(Tally::from_output(text), Tally { passed: 11, failed: 5 });
     }
 
     #[test]
     fn colour_sequences_are_ignored() {
         let text = "\u{1b}[32;1m     Summary\u{1b}[0m [   0.100s] \u{1b}[1m2\u{1b}[0m tests run: \u{1b}[1m2\u{1b}[0m \u{1b}[32;1mpassed\u{1b}[0m, 0 skipped";
-        assert_eq!(Tally::of(text), Tally { passed: 2, failed: 0 });
+        assert_eq!(Tally::from_output(text), Tally { passed: 2, failed: 0 });
     }
 
     #[test]
     fn the_last_summary_line_is_used() {
         let text = "seed 7: 1 passed, 0 failed\n198 passed, 2 failed\n";
-        assert_eq!(Tally::of_closing_line(text), Some(Tally { passed: 198, failed: 2 }));
-        assert_eq!(Tally::of_closing_line("seed 7 failed"), None);
+        assert_eq!(Tally::from_summary_line(text), Some(Tally { passed: 198, failed: 2 }));
+        assert_eq!(Tally::from_summary_line("seed 7 failed"), None);
     }
 
     #[test]
     fn output_without_a_summary_counts_no_tests() {
-        assert_eq!(Tally::of("error: could not compile `e2d`"), Tally::default());
+        assert_eq!(Tally::from_output("error: could not compile `e2d`"), Tally::default());
     }
 }

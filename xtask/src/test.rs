@@ -157,7 +157,7 @@ fn with_environment<'a>(workspace: &Workspace, command: &'a mut Command) -> &'a 
 
 /// Runs a test runner and counts its results. A runner that fails without a failed test counts as one failure.
 fn count(runner: &mut Command) -> Result<Tally> {
-    let (ok, text) = program::watch(runner)?;
-    let tally = Tally::of(&text);
+    let (ok, text) = program::run_and_capture(runner)?;
+    let tally = Tally::from_output(&text);
     Ok(Tally { failed: tally.failed.max(u64::from(!ok)), ..tally })
 }

@@ -20,13 +20,13 @@ use std::time::Duration;
 use tokio::signal::unix::{SignalKind, signal};
 
 /// How often the nodes are polled and the table is redrawn.
-const TICK: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Settings that all nodes of this run share.
-pub(super) struct Setting {
+pub(super) struct Config {
     e2d: Utf8PathBuf,
     etcd: Utf8PathBuf,
-    folder: Utf8PathBuf,
+    dir: Utf8PathBuf,
     nodes: u8,
 }
 
@@ -35,71 +35,71 @@ pub(crate) fn run(workspace: &Workspace, nodes: u8, etcd: Option<EtcdVersion>, k
     let installed = parts::ensure(workspace, &[Part::Protoc, version.part()])?;
     let etcd = installed.last().context("no etcd is installed")?;
     compile(&["--package", "e2d", "--no-default-features"])?;
-    let setting = Setting {
+    let config = Config {
         e2d: workspace.target.join("debug/e2d"),
         etcd: etcd.path.clone().into(),
-        folder: workspace.target.join("up"),
+        dir: workspace.target.join("up"),
         nodes,
     };
     out::note(&format!("etcd {} from {}", etcd.version, etcd.path));
-    prepare(&setting.folder, keep)?;
+    prepare(&config.dir, keep)?;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-    runtime.block_on(supervise(&setting))
+    runtime.block_on(supervise(&config))
 }
 
 /// Creates the state directory and the shared backup store in it. Deletes the previous run's state unless `keep` is
 /// set.
-fn prepare(folder: &Utf8Path, keep: bool) -> Result<()> {
-    let left = node::processes_of(folder);
-    if !left.is_empty() {
-        let pids: Vec<String> = left.iter().map(ToString::to_string).collect();
-        bail!("another run's processes still use {folder}; stop them first: kill {}", pids.join(" "));
+fn prepare(dir: &Utf8Path, keep: bool) -> Result<()> {
+    let leftover = node::processes_of(dir);
+    if !leftover.is_empty() {
+        let pids: Vec<String> = leftover.iter().map(ToString::to_string).collect();
+        bail!("another run's processes still use {dir}; stop them first: kill {}", pids.join(" "));
     }
-    if !keep && folder.exists() {
-        fs_err::remove_dir_all(folder)?;
+    if !keep && dir.exists() {
+        fs_err::remove_dir_all(dir)?;
     }
     // The store's directory must exist: e2d does not treat a missing store as an empty one.
-    fs_err::create_dir_all(folder.join("store"))?;
+    fs_err::create_dir_all(dir.join("store"))?;
     Ok(())
 }
 
 /// Starts the nodes, supervises them until SIGINT or SIGTERM, and then stops them.
-async fn supervise(setting: &Setting) -> Result<ExitCode> {
+async fn supervise(config: &Config) -> Result<ExitCode> {
     let mut interrupt = signal(SignalKind::interrupt())?;
     let mut terminate = signal(SignalKind::terminate())?;
-    let mut nodes: Vec<Node> = (1..=setting.nodes).map(|number| Node::new(setting, number)).collect();
+    let mut nodes: Vec<Node> = (1..=config.nodes).map(|number| Node::new(config, number)).collect();
     let mut screen = Screen::new();
-    let mut ticks = tokio::time::interval(TICK);
+    let mut ticks = tokio::time::interval(POLL_INTERVAL);
     ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     let mut outcome = Ok(());
-    let tend = async {
+    let poll_loop = async {
         loop {
             ticks.tick().await;
             for node in &mut nodes {
-                node.tend()?;
+                node.ensure_running()?;
             }
             for node in &mut nodes {
-                node.look().await;
+                node.poll_status().await;
             }
-            screen.draw(setting, &nodes);
+            screen.draw(config, &nodes);
         }
     };
     tokio::select! {
-        failed = tend => outcome = failed,
+        failed = poll_loop => outcome = failed,
         _ = interrupt.recv() => {}
         _ = terminate.recv() => {}
     }
     out::note("\nstopping all nodes, the last one first; Ctrl-C again kills them");
-    let in_order = async {
+    let graceful_stop = async {
         for node in nodes.iter_mut().rev() {
             node.stop().await;
         }
     };
-    let again = tokio::select! {
-        () = in_order => false,
+    let interrupted_again = tokio::select! {
+        () = graceful_stop => false,
         _ = interrupt.recv() => true,
     };
-    if again {
+    if interrupted_again {
         nodes.iter_mut().for_each(Node::kill);
     }
     outcome.map(|()| ExitCode::SUCCESS)
@@ -116,9 +116,9 @@ impl Screen {
         Self { in_place: std::io::stdout().is_terminal(), last: String::new() }
     }
 
-    fn draw(&mut self, setting: &Setting, nodes: &[Node]) {
+    fn draw(&mut self, config: &Config, nodes: &[Node]) {
         let rows: Vec<table::Row<'_>> = nodes.iter().map(Node::row).collect();
-        let text = format!("{}\n{}", table::render(&rows), hints(setting, nodes));
+        let text = format!("{}\n{}", table::render(&rows), hints(config, nodes));
         if self.in_place {
             // Move the cursor home, overwrite each line, and clear the rest of the screen.
             let lines = text.replace('\n', "\u{1b}[K\n");
@@ -131,20 +131,20 @@ impl Screen {
 }
 
 /// Returns example commands to run in another terminal.
-fn hints(setting: &Setting, nodes: &[Node]) -> String {
+fn hints(config: &Config, nodes: &[Node]) -> String {
     let endpoints: Vec<String> = nodes.iter().map(Node::endpoint).collect();
     let mut hints = vec![
         "In another terminal:".to_owned(),
-        format!("  write a key         {}/etcdctl --endpoints={} put k v", setting.etcd, endpoints.join(",")),
+        format!("  write a key         {}/etcdctl --endpoints={} put k v", config.etcd, endpoints.join(",")),
     ];
     if let Some(node) = nodes.last() {
-        let folder = node.data_dir();
-        hints.push(format!("  show status         {} status --data-dir {folder}", setting.e2d));
+        let data_dir = node.data_dir();
+        hints.push(format!("  show status         {} status --data-dir {data_dir}", config.e2d));
         if let (Some(e2d), Some(etcd)) = (node.pid(), node.etcd_pid()) {
             hints.push(format!("  kill an etcd        kill -9 {etcd}"));
             hints.push(format!("  kill an e2d         kill -9 {e2d}"));
-            if setting.nodes > 1 {
-                hints.push(format!("  lose a whole disk   kill -9 {e2d} {etcd}; rm -r {folder}"));
+            if config.nodes > 1 {
+                hints.push(format!("  lose a whole disk   kill -9 {e2d} {etcd}; rm -r {data_dir}"));
             }
         }
         hints.push(format!("  read its log        tail -f {}", node.log()));

@@ -47,13 +47,14 @@ impl Workspace {
     /// Reads the workspace with `cargo metadata`. Fails unless xtask was started by cargo.
     pub(crate) fn find() -> Result<Self> {
         // Read the variable at run time, because checkouts that share a target directory may share one build of xtask.
-        let own = std::env::var("CARGO_MANIFEST_DIR").context("start this as `cargo xtask`")?;
-        let text = program::read(cargo().args(["metadata", "--no-deps", "--format-version", "1"]).current_dir(own))?;
+        let manifest_dir = std::env::var("CARGO_MANIFEST_DIR").context("start this as `cargo xtask`")?;
+        let text =
+            program::read(cargo().args(["metadata", "--no-deps", "--format-version", "1"]).current_dir(manifest_dir))?;
         let metadata: Metadata = serde_json::from_str(&text).context("cannot read what cargo metadata printed")?;
         Ok(Self {
             root: metadata.workspace_root,
             target: metadata.target_directory,
-            cache: cache_folder(|name| std::env::var(name).ok())?,
+            cache: cache_dir(|name| std::env::var(name).ok())?,
             packages: metadata.packages,
         })
     }
@@ -74,12 +75,12 @@ impl Workspace {
 }
 
 impl Package {
-    pub(crate) fn folder(&self) -> &Utf8Path {
+    pub(crate) fn dir(&self) -> &Utf8Path {
         self.manifest_path.parent().unwrap_or(&self.manifest_path)
     }
 }
 
-fn cache_folder(variable: impl Fn(&str) -> Option<String>) -> Result<Utf8PathBuf> {
+fn cache_dir(variable: impl Fn(&str) -> Option<String>) -> Result<Utf8PathBuf> {
     let set = |name: &str| variable(name).filter(|value| !value.is_empty()).map(Utf8PathBuf::from);
     set("E2D_CACHE")
         .or_else(|| set("XDG_CACHE_HOME").map(|cache| cache.join("e2d")))
@@ -99,13 +100,13 @@ mod tests {
 
     #[test]
     fn cache_dir_prefers_e2d_cache_then_xdg_then_home() {
-        let folder = |set: &[(&str, &str)]| {
-            cache_folder(|name| set.iter().find(|(key, _)| *key == name).map(|(_, value)| (*value).to_owned()))
+        let resolve = |set: &[(&str, &str)]| {
+            cache_dir(|name| set.iter().find(|(key, _)| *key == name).map(|(_, value)| (*value).to_owned()))
         };
         let all = [("HOME", "/h"), ("XDG_CACHE_HOME", "/x"), ("E2D_CACHE", "/c")];
-        assert_eq!(folder(&all).unwrap(), "/c");
-        assert_eq!(folder(&all[..2]).unwrap(), "/x/e2d");
-        assert_eq!(folder(&[("HOME", "/h"), ("E2D_CACHE", "")]).unwrap(), "/h/.cache/e2d");
-        assert!(folder(&[]).is_err());
+        assert_eq!(resolve(&all).unwrap(), "/c");
+        assert_eq!(resolve(&all[..2]).unwrap(), "/x/e2d");
+        assert_eq!(resolve(&[("HOME", "/h"), ("E2D_CACHE", "")]).unwrap(), "/h/.cache/e2d");
+        assert!(resolve(&[]).is_err());
     }
 }

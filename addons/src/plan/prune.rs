@@ -21,13 +21,13 @@ pub(super) fn changes(observed: &Observed) -> Vec<Change> {
     let mut stale: Vec<&Object> = observed.members.iter().filter(|member| !desired.contains(&member.id)).collect();
     stale.sort_by_key(|object| Reverse(object.phase()));
     for object in stale {
-        let actions = for_member(object, &desired, deletes_data);
+        let actions = plan_member(object, &desired, deletes_data);
         changes.extend(actions.into_iter().map(|action| Change::of(object, action)));
     }
     changes
 }
 
-fn for_member(object: &Object, desired: &BTreeSet<Id>, deletes_data: bool) -> Vec<Action> {
+fn plan_member(object: &Object, desired: &BTreeSet<Id>, deletes_data: bool) -> Vec<Action> {
     let metadata = &object.body["metadata"];
     let Some(owned) = owned_fields(&object.body).filter(|_| metadata["deletionTimestamp"].is_null()) else {
         return Vec::new();

@@ -5,7 +5,7 @@ use crate::{Error, Input, syntax, template};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
-pub(super) fn missing(fact: &str) -> Error {
+pub(super) fn missing_fact_error(fact: &str) -> Error {
     Error::invalid(format!(
         "fact `{fact}` is not set; pass it with --facts FILE, preview with `render --placeholders`, or set \
          `addons.aws: false` outside AWS"
@@ -14,7 +14,8 @@ pub(super) fn missing(fact: &str) -> Error {
 
 /// Returns a required fact.
 pub(super) fn fact(input: &Input, name: &str) -> Result<Value> {
-    let value = Some(json!(input.facts)[name].take()).filter(template::is_set).ok_or_else(|| missing(name))?;
+    let value =
+        Some(json!(input.facts)[name].take()).filter(template::is_set).ok_or_else(|| missing_fact_error(name))?;
     let items = value.as_array().map_or(std::slice::from_ref(&value), Vec::as_slice);
     for text in items.iter().filter_map(Value::as_str) {
         let (is_valid, expected) = match name {
@@ -69,7 +70,7 @@ pub(super) fn cni_registry(input: &Input) -> Result<String> {
         "us-gov-east-1" => ("151742754352", ""),
         "us-gov-west-1" => ("013241004608", ""),
         "cn-northwest-1" => ("961992271922", ".cn"),
-        _ => return Err(missing("cni_registry")),
+        _ => return Err(missing_fact_error("cni_registry")),
     };
     Ok(format!("{account}.dkr.ecr.{region}.amazonaws.com{suffix}"))
 }

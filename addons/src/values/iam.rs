@@ -1,6 +1,6 @@
 //! IAM role mappings: who may authenticate to the cluster, and which roles Pods may assume.
 
-use super::aws::missing;
+use super::aws::missing_fact_error;
 use crate::error::Result;
 use crate::{Error, Input, syntax};
 use serde_json::{Value, json};
@@ -18,7 +18,7 @@ pub(super) fn map_roles(input: &Input) -> Result<String> {
         mappings.push(json!({"rolearn": arn, "username": format!("{prefix}{{{{SessionName}}}}"), "groups": groups}));
         Ok(())
     };
-    let bootstrap = facts.bootstrap_role_arn.as_ref().ok_or_else(|| missing("bootstrap_role_arn"))?;
+    let bootstrap = facts.bootstrap_role_arn.as_ref().ok_or_else(|| missing_fact_error("bootstrap_role_arn"))?;
     map("bootstrap_role_arn", bootstrap, "system:node:", &["system:bootstrappers", "system:nodes"])?;
     if let Some(arn) = &facts.sso_admin_role_arn {
         map("sso_admin_role_arn", arn, "sso-admin-", &["system:masters"])?;
@@ -59,7 +59,7 @@ pub(super) fn bindings(input: &Input) -> Value {
 
 pub(super) fn pod_role<'a>(input: &'a Input, addon: &str) -> Result<&'a str> {
     let field = format!("addon_role_arns.{addon}");
-    syntax::role_arn(&field, input.facts.addon_role_arns.get(addon).ok_or_else(|| missing(&field))?)
+    syntax::role_arn(&field, input.facts.addon_role_arns.get(addon).ok_or_else(|| missing_fact_error(&field))?)
 }
 
 /// The roles that Pods in `kube-system` may assume, as a JSON list.

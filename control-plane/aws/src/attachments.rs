@@ -90,11 +90,11 @@ async fn lookup<T, F: Future<Output = Result<Vec<T>, AwsError>>>(
     one: impl Fn(String) -> F,
 ) -> Result<Partial<T>, AwsError> {
     let mut partial = Partial { found: Vec::new(), unresolved: BTreeMap::new() };
-    match bounded(action, Box::pin(all)).await {
+    match with_timeout(action, Box::pin(all)).await {
         Err(error) if matches!(error.kind, ErrorKind::Unreachable | ErrorKind::Other) => {}
         complete => return Ok(Partial { found: complete?, ..partial }),
     }
-    let requests: Vec<_> = ids.iter().map(|id| bounded(action, Box::pin(one(id.clone())))).collect();
+    let requests: Vec<_> = ids.iter().map(|id| with_timeout(action, Box::pin(one(id.clone())))).collect();
     for (id, result) in ids.iter().zip(join_all(requests).await) {
         match result {
             Ok(found) => partial.found.extend(found),
@@ -104,7 +104,10 @@ async fn lookup<T, F: Future<Output = Result<Vec<T>, AwsError>>>(
     Ok(partial)
 }
 
-async fn bounded<T>(action: &'static str, request: impl Future<Output = Result<T, AwsError>>) -> Result<T, AwsError> {
+async fn with_timeout<T>(
+    action: &'static str,
+    request: impl Future<Output = Result<T, AwsError>>,
+) -> Result<T, AwsError> {
     tokio::time::timeout(LOOKUP_TIMEOUT, request).await.unwrap_or_else(|_| {
         let message = format!("no attempt succeeded within {}s", LOOKUP_TIMEOUT.as_secs());
         Err(AwsError { kind: ErrorKind::Unreachable, ..AwsError::other(action, message) })

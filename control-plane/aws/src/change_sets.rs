@@ -98,7 +98,7 @@ impl Aws {
             match text(page.status()).as_str() {
                 "CREATE_PENDING" | "CREATE_IN_PROGRESS" => return Ok(ChangeSet::Pending),
                 "CREATE_COMPLETE" => {}
-                _ => return Ok(failure(text(page.status_reason))),
+                _ => return Ok(classify_failure(text(page.status_reason))),
             }
             changes.extend(page.changes().iter().filter_map(types::Change::resource_change).map(resource_change));
             token = page.next_token;
@@ -130,7 +130,7 @@ impl Aws {
 }
 
 /// An empty change set is reported as a failure, which only its text identifies.
-fn failure(reason: String) -> ChangeSet {
+fn classify_failure(reason: String) -> ChangeSet {
     let is_empty = reason.contains("didn't contain changes") || reason.contains("No updates are to be performed");
     if is_empty { ChangeSet::Unchanged } else { ChangeSet::Failed(reason) }
 }

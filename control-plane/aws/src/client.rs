@@ -2,7 +2,7 @@
 
 use crate::error::{Action as _, AwsError};
 use crate::http::{self, Overrides, S3Settings, Settings};
-use crate::written::Written;
+use crate::written::RecentWrites;
 use aws_config::timeout::TimeoutConfig;
 use aws_config::{Region, SdkConfig};
 use std::time::Duration;
@@ -17,7 +17,7 @@ const MAX_ATTEMPTS: u32 = 6;
 pub struct Aws {
     config: SdkConfig,
     warnings: Vec<String>,
-    pub(crate) written: Written,
+    pub(crate) written: RecentWrites,
 }
 
 /// The IAM identity behind the credentials.
@@ -41,7 +41,7 @@ impl Aws {
         let overrides =
             Overrides { region, endpoint: None, timeouts: timeouts.build(), default_attempts: MAX_ATTEMPTS };
         let config = Box::pin(settings.sdk_config(overrides)).await;
-        Self { config, warnings: settings.problems(), written: Written::default() }
+        Self { config, warnings: settings.problems(), written: RecentWrites::default() }
     }
 
     /// Describes each AWS setting that is ignored because of its value.

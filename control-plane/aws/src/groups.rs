@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 /// The most instances that one `SetInstanceProtection` request accepts.
-const PROTECTION_BATCH: usize = 50;
+const PROTECTION_BATCH_SIZE: usize = 50;
 
 /// The capacity settings of a group.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -135,7 +135,7 @@ impl Aws {
 
     /// Removes the scale-in protection of instances.
     pub async fn unprotect(&self, group: &str, instances: &[String]) -> Result<(), AwsError> {
-        for batch in instances.chunks(PROTECTION_BATCH) {
+        for batch in instances.chunks(PROTECTION_BATCH_SIZE) {
             let request = self.autoscaling().set_instance_protection().auto_scaling_group_name(group);
             let request = request.set_instance_ids(Some(batch.to_vec())).protected_from_scale_in(false);
             request.send().await.action("autoscaling:SetInstanceProtection")?;

@@ -7,10 +7,10 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 use tokio::sync::OnceCell;
 
-const DOCUMENT: &str = "/latest/dynamic/instance-identity/document";
+const DOCUMENT_PATH: &str = "/latest/dynamic/instance-identity/document";
 /// Lists the tag names; each value is at a subpath. Exists only if tags in instance metadata are enabled.
-const TAGS: &str = "/latest/meta-data/tags/instance";
-const TARGET_STATE: &str = "/latest/meta-data/autoscaling/target-lifecycle-state";
+const TAGS_PATH: &str = "/latest/meta-data/tags/instance";
+const TARGET_STATE_PATH: &str = "/latest/meta-data/autoscaling/target-lifecycle-state";
 
 /// An EC2 instance's identity document and tags.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
@@ -45,7 +45,7 @@ pub enum IdentityError {
     Disabled,
 }
 
-fn refused(error: ImdsError) -> IdentityError {
+fn request_error(error: ImdsError) -> IdentityError {
     IdentityError::Ask(Box::new(error))
 }
 
@@ -61,7 +61,7 @@ impl Metadata {
 
     /// Returns whether Auto Scaling is terminating this instance.
     pub async fn is_terminating(&self) -> Result<bool, IdentityError> {
-        Ok(get_or_empty(self.client().await?, TARGET_STATE).await?.trim().ends_with("Terminated"))
+        Ok(get_or_empty(self.client().await?, TARGET_STATE_PATH).await?.trim().ends_with("Terminated"))
     }
 }
 
@@ -69,20 +69,20 @@ async fn get_or_empty(client: &Client, path: &str) -> Result<String, IdentityErr
     match client.get(path).await {
         Ok(text) => Ok(text.as_ref().to_owned()),
         Err(ImdsError::ErrorResponse(error)) if error.response().status().as_u16() == 404 => Ok(String::new()),
-        Err(error) => Err(refused(error)),
+        Err(error) => Err(request_error(error)),
     }
 }
 
 impl Identity {
     /// Reads the identity and tags from instance metadata. Outside EC2, this takes a few seconds to fail.
-    pub async fn ask() -> Result<Self, IdentityError> {
+    pub async fn fetch() -> Result<Self, IdentityError> {
         let metadata = Metadata::default();
         let client = metadata.client().await?;
-        let document = client.get(DOCUMENT).await.map_err(refused)?;
+        let document = client.get(DOCUMENT_PATH).await.map_err(request_error)?;
         let identity: Self = serde_json::from_str(document.as_ref())?;
         let mut tags = BTreeMap::new();
-        for name in get_or_empty(client, TAGS).await?.lines() {
-            let value = client.get(format!("{TAGS}/{name}")).await.map_err(refused)?;
+        for name in get_or_empty(client, TAGS_PATH).await?.lines() {
+            let value = client.get(format!("{TAGS_PATH}/{name}")).await.map_err(request_error)?;
             tags.insert(name.to_owned(), value.as_ref().to_owned());
         }
         Ok(Self { tags, ..identity })

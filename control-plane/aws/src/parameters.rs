@@ -6,12 +6,12 @@
 use crate::client::Aws;
 use crate::error::{Action as _, AwsError, ErrorKind, optional};
 use crate::http::for_service;
-use crate::written::Written;
+use crate::written::RecentWrites;
 use aws_config::SdkConfig;
 use aws_sdk_ssm::Client;
 use aws_sdk_ssm::types::{ParameterStringFilter, ParameterTier, ParameterType};
 use e2d_pki::cluster::secrets::names;
-use e2d_pki::vault::{BoxFuture, Vault, VaultError};
+use e2d_pki::vault::{BoxFuture, SecretStore, SecretStoreError};
 use std::collections::BTreeMap;
 use std::time::Duration;
 use zeroize::Zeroizing;
@@ -29,31 +29,31 @@ pub struct Parameters {
     client: Client,
     path: String,
     key: Option<String>,
-    written: Written,
+    written: RecentWrites,
 }
 
 impl Aws {
     /// Returns the secret store under a path. Its reads reflect all earlier writes through this client.
     #[must_use]
     pub fn secret_store(&self, path: &str) -> Parameters {
-        Parameters { written: self.written.clone(), ..Parameters::of(self.config(), path) }
+        Parameters { written: self.written.clone(), ..Parameters::from_config(self.config(), path) }
     }
 }
 
 impl Parameters {
     /// Uses the SDK's default region and credentials.
     pub async fn connect(path: &str) -> Self {
-        Self::of(Aws::connect(None).await.config(), path)
+        Self::from_config(Aws::connect(None).await.config(), path)
     }
 
     /// Uses the given region and credentials.
     #[must_use]
-    pub fn of(config: &SdkConfig, path: &str) -> Self {
+    pub fn from_config(config: &SdkConfig, path: &str) -> Self {
         Self {
             client: Client::new(&for_service(config, "SSM")),
             path: path.trim_end_matches('/').into(),
             key: None,
-            written: Written::default(),
+            written: RecentWrites::default(),
         }
     }
 
@@ -70,7 +70,7 @@ impl Parameters {
         let (current, mut changed) = (self.keys().await?, Vec::new());
         for (name, is_private) in names().chain([(POOL_KEY.into(), true)]) {
             if is_private
-                && current.get(&self.name(&name)).is_some_and(|current| current != key)
+                && current.get(&self.full_name(&name)).is_some_and(|current| current != key)
                 && let Some(value) = self.get(&name).await?
             {
                 self.put(&name, &value, true, true).await?;
@@ -80,14 +80,15 @@ impl Parameters {
         Ok(changed)
     }
 
-    fn name(&self, name: &str) -> String {
-        format!("{}/{name}", self.path)
+    fn full_name(&self, full_name: &str) -> String {
+        format!("{}/{full_name}", self.path)
     }
 
     /// Returns the KMS key of each encrypted parameter, by full name.
     pub async fn keys(&self) -> Result<BTreeMap<String, String>, AwsError> {
         const ACTION: &str = "ssm:DescribeParameters";
-        let filter = ParameterStringFilter::builder().key("Name").option("BeginsWith").values(self.name("")).build();
+        let filter =
+            ParameterStringFilter::builder().key("Name").option("BeginsWith").values(self.full_name("")).build();
         let filter = filter.map_err(|error| AwsError::other(ACTION, error))?;
         let request = self.client.describe_parameters().parameter_filters(filter).max_results(50);
         let pages =
@@ -103,7 +104,7 @@ impl Parameters {
         }
         match self.keys().await {
             Ok(mut keys) => {
-                Ok(keys.remove(&self.name(name)).or_else(|| keys.into_values().find(|key| key != DEFAULT_KEY)))
+                Ok(keys.remove(&self.full_name(name)).or_else(|| keys.into_values().find(|key| key != DEFAULT_KEY)))
             }
             // Only a store that `up` manages is known to have its own key, so others work without the permission.
             Err(error) if error.kind == ErrorKind::Denied => match self.get(MANAGED_MARKER).await {
@@ -117,7 +118,7 @@ impl Parameters {
 
     async fn get(&self, name: &str) -> Result<Option<Zeroizing<Vec<u8>>>, AwsError> {
         const ACTION: &str = "ssm:GetParameter";
-        let name = self.name(name);
+        let name = self.full_name(name);
         let request = self.client.get_parameter().name(&name).with_decryption(true);
         let get = || async {
             let result = retry(|| async { request.clone().send().await.action(ACTION) }).await;
@@ -131,7 +132,7 @@ impl Parameters {
     async fn put(&self, name: &str, value: &[u8], private: bool, replace: bool) -> Result<bool, AwsError> {
         const ACTION: &str = "ssm:PutParameter";
         let value = str::from_utf8(value).map_err(|error| AwsError::other(ACTION, error))?;
-        let request = self.client.put_parameter().name(self.name(name)).value(value).overwrite(replace);
+        let request = self.client.put_parameter().name(self.full_name(name)).value(value).overwrite(replace);
         // During a CA rotation, the bundle exceeds the standard tier's 4 KB.
         let request = request.tier(ParameterTier::IntelligentTiering);
         let request = if private {
@@ -142,7 +143,7 @@ impl Parameters {
         let result = retry(|| async { request.clone().send().await.action(ACTION) }).await;
         let written = optional(result, "ParameterAlreadyExists")?;
         // The loser of a race reads the winner's value next.
-        self.written.record(&self.name(name), written.as_ref().map_or(1, |written| written.version));
+        self.written.record(&self.full_name(name), written.as_ref().map_or(1, |written| written.version));
         Ok(written.is_some())
     }
 }
@@ -161,19 +162,32 @@ async fn retry<T, F: Future<Output = Result<T, AwsError>>>(send: impl Fn() -> F)
     }
 }
 
-impl Vault for Parameters {
-    fn read<'a>(&'a self, name: &'a str) -> BoxFuture<'a, Result<Option<Zeroizing<Vec<u8>>>, VaultError>> {
-        let failed = |error: AwsError| VaultError { name: self.name(name), writing: false, source: error.into() };
-        Box::pin(async move { self.get(name).await.map_err(failed) })
+impl SecretStore for Parameters {
+    fn read<'a>(&'a self, name: &'a str) -> BoxFuture<'a, Result<Option<Zeroizing<Vec<u8>>>, SecretStoreError>> {
+        let to_error =
+            |error: AwsError| SecretStoreError { name: self.full_name(name), writing: false, source: error.into() };
+        Box::pin(async move { self.get(name).await.map_err(to_error) })
     }
 
-    fn create<'a>(&'a self, name: &'a str, value: &'a [u8], private: bool) -> BoxFuture<'a, Result<bool, VaultError>> {
-        let failed = |error: AwsError| VaultError { name: self.name(name), writing: true, source: error.into() };
-        Box::pin(async move { self.put(name, value, private, false).await.map_err(failed) })
+    fn create<'a>(
+        &'a self,
+        name: &'a str,
+        value: &'a [u8],
+        private: bool,
+    ) -> BoxFuture<'a, Result<bool, SecretStoreError>> {
+        let to_error =
+            |error: AwsError| SecretStoreError { name: self.full_name(name), writing: true, source: error.into() };
+        Box::pin(async move { self.put(name, value, private, false).await.map_err(to_error) })
     }
 
-    fn replace<'a>(&'a self, name: &'a str, value: &'a [u8], private: bool) -> BoxFuture<'a, Result<(), VaultError>> {
-        let failed = |error: AwsError| VaultError { name: self.name(name), writing: true, source: error.into() };
-        Box::pin(async move { self.put(name, value, private, true).await.map(drop).map_err(failed) })
+    fn replace<'a>(
+        &'a self,
+        name: &'a str,
+        value: &'a [u8],
+        private: bool,
+    ) -> BoxFuture<'a, Result<(), SecretStoreError>> {
+        let to_error =
+            |error: AwsError| SecretStoreError { name: self.full_name(name), writing: true, source: error.into() };
+        Box::pin(async move { self.put(name, value, private, true).await.map(drop).map_err(to_error) })
     }
 }

@@ -8,7 +8,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 /// How long after a write a read is repeated until it reflects that write.
-const PROPAGATION: Duration = Duration::from_mins(1);
+const PROPAGATION_TIMEOUT: Duration = Duration::from_mins(1);
 const FIRST_DELAY: Duration = Duration::from_millis(100);
 const MAX_DELAY: Duration = Duration::from_secs(2);
 
@@ -20,9 +20,9 @@ struct Write {
 
 /// The recent writes of a client and its clones, by full parameter name.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Written(Arc<Mutex<BTreeMap<String, Write>>>);
+pub(crate) struct RecentWrites(Arc<Mutex<BTreeMap<String, Write>>>);
 
-impl Written {
+impl RecentWrites {
     /// Records that a parameter exists with at least this version.
     pub(crate) fn record(&self, name: &str, version: i64) {
         let mut writes = self.writes();
@@ -51,8 +51,9 @@ impl Written {
             };
             match expected.iter().find(|(name, write)| !is_visible(name, write)) {
                 None => return Ok(found),
-                Some((name, write)) if write.at.elapsed() >= PROPAGATION => {
-                    let message = format!("{name} was written {}s ago, but is not visible", PROPAGATION.as_secs());
+                Some((name, write)) if write.at.elapsed() >= PROPAGATION_TIMEOUT => {
+                    let message =
+                        format!("{name} was written {}s ago, but is not visible", PROPAGATION_TIMEOUT.as_secs());
                     return Err(AwsError { kind: ErrorKind::Unreachable, ..AwsError::other(action, message) });
                 }
                 Some(_) => {}
@@ -64,7 +65,7 @@ impl Written {
 
     fn writes(&self) -> MutexGuard<'_, BTreeMap<String, Write>> {
         let mut writes = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        writes.retain(|_, write| write.at.elapsed() < PROPAGATION);
+        writes.retain(|_, write| write.at.elapsed() < PROPAGATION_TIMEOUT);
         writes
     }
 }

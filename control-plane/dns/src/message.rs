@@ -42,7 +42,7 @@ pub(crate) fn respond(
     } else {
         lookup(&question.name, question.query_type)
     };
-    fit(&request, answer, transport)
+    encode_truncated(&request, answer, transport)
 }
 
 /// Checks the counts first, because the parser allocates for as many records as the header claims.
@@ -63,7 +63,7 @@ fn reject(request: &Metadata, code: ResponseCode) -> Option<Vec<u8>> {
 }
 
 /// Encodes as much of the answer as the transport allows.
-fn fit(request: &MessageRequest, mut answer: Answer, transport: Transport) -> Option<Vec<u8>> {
+fn encode_truncated(request: &MessageRequest, mut answer: Answer, transport: Transport) -> Option<Vec<u8>> {
     let limit = match transport {
         Transport::Udp => request.edns.as_ref().map_or(0, Edns::max_payload).clamp(MIN_UDP_BYTES, MAX_UDP_BYTES),
         Transport::Tcp => u16::MAX,

@@ -11,7 +11,7 @@ use tokio::task::{AbortHandle, JoinSet};
 pub(crate) const MAX_CONNECTIONS: usize = 256;
 /// The time for one query and its response, including the idle time before them.
 const EXCHANGE_TIMEOUT: Duration = Duration::from_secs(15);
-const ACCEPT_RETRY: Duration = Duration::from_millis(100);
+const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(100);
 
 /// Serves TCP connections. At the limit, closes the oldest one, so that idle clients cannot lock out new ones.
 pub(crate) async fn serve<R>(
@@ -24,7 +24,7 @@ where
     let (mut tasks, mut open) = (JoinSet::new(), VecDeque::<AbortHandle>::new());
     loop {
         let Ok((mut stream, _)) = listener.accept().await else {
-            tokio::time::sleep(ACCEPT_RETRY).await;
+            tokio::time::sleep(ACCEPT_RETRY_DELAY).await;
             continue;
         };
         while tasks.try_join_next().is_some() {}

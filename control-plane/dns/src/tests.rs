@@ -10,7 +10,7 @@ use hickory_server::proto::op::{Message, MessageType, OpCode, Query};
 use hickory_server::proto::rr::Name;
 use std::net::{Ipv4Addr, SocketAddr};
 
-fn unsynced() -> Zones {
+fn unsynced_zones() -> Zones {
     Zones::new(&["Prod.test.", "cluster.local"].map(|domain| domain.parse().unwrap()))
 }
 
@@ -22,7 +22,7 @@ fn zones(count: u32) -> Zones {
     }
     let db = ["10.1.0.1:80", "10.1.0.1:81", "[fd00::]:82"].map(|instance| instance.parse().unwrap());
     let many: Vec<SocketAddr> = (0..count).map(|index| (Ipv4Addr::from(0x0a02_0000 + index), 80).into()).collect();
-    let mut zones = unsynced();
+    let mut zones = unsynced_zones();
     zones.nodes = Some(nodes);
     zones.services = Services::new([("db", &db[..]), ("down", &[]), ("many", &many)], true);
     zones
@@ -41,6 +41,6 @@ fn exchange(zones: &Zones, query: &[u8], transport: Transport) -> Option<Vec<u8>
     respond(query, transport, |name, kind| zones.answer(name, kind))
 }
 
-fn ask(zones: &Zones, query: &Message, transport: Transport) -> Message {
+fn resolve(zones: &Zones, query: &Message, transport: Transport) -> Message {
     Message::from_vec(&exchange(zones, &query.to_vec().unwrap(), transport).unwrap()).unwrap()
 }

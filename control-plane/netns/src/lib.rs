@@ -16,7 +16,7 @@
 mod namespace;
 mod network;
 
-pub use namespace::{Door, Namespace};
+pub use namespace::{Namespace, NamespaceHandle};
 pub use network::Network;
 
 use std::io;

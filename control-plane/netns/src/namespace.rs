@@ -13,7 +13,7 @@ use std::os::fd::AsFd;
 use std::process::{Command, Stdio};
 
 /// The directory in which `ip netns` keeps named namespaces.
-const FOLDER: &str = "/run/netns";
+const NETNS_DIR: &str = "/run/netns";
 /// This crate's namespaces are named `<PREFIX><owner PID>-<suffix>`.
 const PREFIX: &str = "e2d";
 
@@ -62,20 +62,20 @@ impl Namespace {
     /// # Panics
     ///
     /// If the closure panics.
-    pub fn inside<T: Send>(&self, story: impl FnOnce() -> T + Send) -> Result<T, NetworkError> {
-        let door = self.door()?;
+    pub fn inside<T: Send>(&self, task: impl FnOnce() -> T + Send) -> Result<T, NetworkError> {
+        let handle = self.handle()?;
         std::thread::scope(|scope| {
-            let thread = scope.spawn(|| door.enter().map(|()| story()));
+            let thread = scope.spawn(|| handle.enter().map(|()| task()));
             thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
         })
     }
 
     /// Returns an owned handle, with which a thread that outlives this borrow can enter the namespace. Fails if the
     /// namespace no longer exists.
-    pub fn door(&self) -> Result<Door, NetworkError> {
+    pub fn handle(&self) -> Result<NamespaceHandle, NetworkError> {
         let file = File::open(self.path());
         let file = file.map_err(|source| NetworkError::Enter { name: self.name.clone(), source })?;
-        Ok(Door { name: self.name.clone(), file })
+        Ok(NamespaceHandle { name: self.name.clone(), file })
     }
 
     /// Sends SIGKILL to every process inside, and returns how many there were.
@@ -89,24 +89,24 @@ impl Namespace {
     }
 
     /// Atomically applies an nftables ruleset in this namespace.
-    pub(crate) fn filter(&self, ruleset: &str) -> Result<(), NetworkError> {
+    pub(crate) fn apply_ruleset(&self, ruleset: &str) -> Result<(), NetworkError> {
         let enter = format!("--net={}", self.path());
         run(&["nsenter", &enter, "--", "nft", "-f", "-"], ruleset)
     }
 
     fn path(&self) -> String {
-        format!("{FOLDER}/{}", self.name)
+        format!("{NETNS_DIR}/{}", self.name)
     }
 }
 
 /// An open handle to a network namespace.
 #[derive(Debug)]
-pub struct Door {
+pub struct NamespaceHandle {
     name: String,
     file: File,
 }
 
-impl Door {
+impl NamespaceHandle {
     /// Moves the calling thread into the namespace permanently. Processes that it starts afterwards are in the
     /// namespace too, but an existing runtime keeps its sockets outside. On error, the thread does not move.
     pub fn enter(&self) -> Result<(), NetworkError> {
@@ -124,7 +124,7 @@ impl Drop for Namespace {
 
 /// Removes the namespaces whose owner process has exited.
 pub(crate) fn sweep() {
-    let Ok(entries) = std::fs::read_dir(FOLDER) else {
+    let Ok(entries) = std::fs::read_dir(NETNS_DIR) else {
         return; // No namespace has been created on this host.
     };
     for entry in entries.flatten() {
@@ -178,8 +178,8 @@ fn run(command: &[&str], input: &str) -> Result<(), NetworkError> {
     }
     let output = child.wait_with_output().map_err(missing)?;
     if !output.status.success() {
-        let said = String::from_utf8_lossy(&output.stderr).trim().to_owned();
-        return Err(NetworkError::Failed { command: line, said });
+        let stderr = String::from_utf8_lossy(&output.stderr).trim().to_owned();
+        return Err(NetworkError::Failed { command: line, said: stderr });
     }
     Ok(())
 }

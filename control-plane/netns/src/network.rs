@@ -66,11 +66,11 @@ impl Network {
     /// and [`Network::node`] and the `cut` methods do not accept its number.
     pub fn attach(&self, number: u8) -> Result<Namespace, NetworkError> {
         let machine = Namespace::new(&format!("{}-n{number}", self.id), address(number))?;
-        let plug = format!("n{number}");
+        let veth = format!("n{number}");
         // Create the veth pair in the hub with its peer directly in the machine, so neither end is ever in the host's
         // namespace.
-        self.hub.ip(&["link", "add", &plug, "type", "veth", "peer", "name", "eth0", "netns", machine.name()])?;
-        self.hub.ip(&["link", "set", &plug, "master", "wire", "up"])?;
+        self.hub.ip(&["link", "add", &veth, "type", "veth", "peer", "name", "eth0", "netns", machine.name()])?;
+        self.hub.ip(&["link", "set", &veth, "master", "wire", "up"])?;
         machine.ip(&["addr", "add", &format!("{}/24", machine.address()), "dev", "eth0"])?;
         machine.ip(&["link", "set", "eth0", "up"])?;
         machine.ip(&["route", "add", "default", "via", &self.hub.address().to_string()])?;
@@ -90,23 +90,23 @@ impl Network {
 
     /// Drops all packets between two machines.
     pub fn cut(&self, a: u8, b: u8) -> Result<(), NetworkError> {
-        self.change(|cuts| cuts.extend([Cut { to: a, from: b, port: None }, Cut { to: b, from: a, port: None }]))
+        self.update_cuts(|cuts| cuts.extend([Cut { to: a, from: b, port: None }, Cut { to: b, from: a, port: None }]))
     }
 
     /// Drops all packets from one machine to another, leaving the reverse direction open.
     pub fn cut_one_way(&self, from: u8, to: u8) -> Result<(), NetworkError> {
-        self.change(|cuts| cuts.extend([Cut { to, from, port: None }]))
+        self.update_cuts(|cuts| cuts.extend([Cut { to, from, port: None }]))
     }
 
     /// Drops packets to TCP or UDP `port` between two machines, in both directions.
     pub fn cut_port(&self, a: u8, b: u8, port: u16) -> Result<(), NetworkError> {
         let port = Some(port);
-        self.change(|cuts| cuts.extend([Cut { to: a, from: b, port }, Cut { to: b, from: a, port }]))
+        self.update_cuts(|cuts| cuts.extend([Cut { to: a, from: b, port }, Cut { to: b, from: a, port }]))
     }
 
     /// Drops packets from one machine to TCP or UDP `port` on another.
     pub fn cut_port_one_way(&self, from: u8, to: u8, port: u16) -> Result<(), NetworkError> {
-        self.change(|cuts| cuts.extend([Cut { to, from, port: Some(port) }]))
+        self.update_cuts(|cuts| cuts.extend([Cut { to, from, port: Some(port) }]))
     }
 
     /// Partitions a machine from all other machines. The hub can still reach it, so that a test can observe it.
@@ -115,26 +115,26 @@ impl Network {
         let both = others.flat_map(|other| {
             [Cut { to: number, from: other, port: None }, Cut { to: other, from: number, port: None }]
         });
-        self.change(|cuts| cuts.extend(both))
+        self.update_cuts(|cuts| cuts.extend(both))
     }
 
     /// Removes all cuts between two machines, in both directions and on all ports.
     pub fn heal(&self, a: u8, b: u8) -> Result<(), NetworkError> {
-        self.change(|cuts| cuts.retain(|cut| (cut.to, cut.from) != (a, b) && (cut.to, cut.from) != (b, a)))
+        self.update_cuts(|cuts| cuts.retain(|cut| (cut.to, cut.from) != (a, b) && (cut.to, cut.from) != (b, a)))
     }
 
     /// Removes all cuts.
     pub fn heal_all(&self) -> Result<(), NetworkError> {
-        self.change(BTreeSet::clear)
+        self.update_cuts(BTreeSet::clear)
     }
 
     /// Modifies the set of cuts, and updates the nftables rules of the affected machines.
-    fn change(&self, change: impl FnOnce(&mut BTreeSet<Cut>)) -> Result<(), NetworkError> {
+    fn update_cuts(&self, update_cuts: impl FnOnce(&mut BTreeSet<Cut>)) -> Result<(), NetworkError> {
         let mut cuts = self.cuts.lock().unwrap_or_else(PoisonError::into_inner);
         let before = cuts.clone();
-        change(&mut cuts);
+        update_cuts(&mut cuts);
         let touched: BTreeSet<u8> = before.symmetric_difference(&cuts).map(|cut| cut.to).collect();
-        touched.into_iter().try_for_each(|number| self.node(number).filter(&ruleset(number, &cuts)))
+        touched.into_iter().try_for_each(|number| self.node(number).apply_ruleset(&ruleset(number, &cuts)))
     }
 }
 

@@ -14,11 +14,11 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 
 // With these defaults, a service that hangs is withdrawn within 3 s.
-const INTERVAL: Duration = Duration::from_secs(1);
-const TIMEOUT: Duration = Duration::from_secs(1);
-const FAILURES: u8 = 2;
+const DEFAULT_INTERVAL: Duration = Duration::from_secs(1);
+const DEFAULT_TIMEOUT: Duration = Duration::from_secs(1);
+const DEFAULT_FAILURES: u8 = 2;
 
-const DURATIONS: RangeInclusive<Duration> = Duration::from_millis(100)..=Duration::from_hours(1);
+const VALID_DURATIONS: RangeInclusive<Duration> = Duration::from_millis(100)..=Duration::from_hours(1);
 
 const INVALID_COMMAND: &str = "`command` must list a binary and its arguments, such as [sh, -c, 'test -e /run/ready']";
 
@@ -60,7 +60,12 @@ fn command<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Vec<Stri
 
 impl Default for Check {
     fn default() -> Self {
-        Self { probe: Probe::Tcp(None), interval: INTERVAL, timeout: TIMEOUT, failures: FAILURES }
+        Self {
+            probe: Probe::Tcp(None),
+            interval: DEFAULT_INTERVAL,
+            timeout: DEFAULT_TIMEOUT,
+            failures: DEFAULT_FAILURES,
+        }
     }
 }
 
@@ -85,9 +90,9 @@ impl TryFrom<Fields> for Check {
         };
         Ok(Self {
             probe,
-            interval: fields.interval.map_or(Ok(INTERVAL), |text| duration("interval", &text))?,
-            timeout: fields.timeout.map_or(Ok(TIMEOUT), |text| duration("timeout", &text))?,
-            failures: fields.failures.map_or(FAILURES, NonZeroU8::get),
+            interval: fields.interval.map_or(Ok(DEFAULT_INTERVAL), |text| duration("interval", &text))?,
+            timeout: fields.timeout.map_or(Ok(DEFAULT_TIMEOUT), |text| duration("timeout", &text))?,
+            failures: fields.failures.map_or(DEFAULT_FAILURES, NonZeroU8::get),
         })
     }
 }
@@ -104,7 +109,7 @@ fn http_probe(text: &str) -> Option<Probe> {
 
 fn duration(field: &str, text: &str) -> Result<Duration, String> {
     let parsed = text.parse::<SignedDuration>().ok().and_then(|signed| Duration::try_from(signed).ok());
-    let valid = parsed.filter(|duration| DURATIONS.contains(duration));
+    let valid = parsed.filter(|duration| VALID_DURATIONS.contains(duration));
     valid.ok_or_else(|| format!("`{field}` is {text:?}; expected a duration from 100ms to 1h, such as 5s"))
 }
 

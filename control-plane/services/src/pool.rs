@@ -5,7 +5,7 @@ use crate::catalog::Catalog;
 use crate::key::PoolKey;
 use aws_lc_rs::digest::{SHA256, digest};
 use e2d_core::id::{BootId, NodeId};
-use e2d_gossip::{Gossip, Rejection, Settings, ShellSettings, StartError, State, Timing};
+use e2d_gossip::{Gossip, Rejection, Settings, StartError, State, Timing, TransportSettings};
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -27,7 +27,7 @@ pub const TIMING: Timing = Timing {
 
 /// Time from reaching the pool until the catalog counts as synced. Advertisers retry an unreachable seed about every 2
 /// s.
-const SYNC_TIME: Duration = Duration::from_secs(3);
+const SYNC_DELAY: Duration = Duration::from_secs(3);
 
 /// A running member of the pool. It stops when the last clone is dropped.
 #[derive(Clone)]
@@ -42,10 +42,10 @@ impl Pool {
         let mut random = [0; 8];
         aws_lc_rs::rand::fill(&mut random).map_err(|_| StartError::Random)?;
         let boot = BootId(u64::from_ne_bytes(random).max(1));
-        let node = if address.port() == 0 { NodeId(boot.0) } else { node_at(address) };
+        let node = if address.port() == 0 { NodeId(boot.0) } else { node_id_for(address) };
         let engine = Settings { node, boot, addr: address, keys: key.0.clone(), timing: TIMING };
         let epoch = Instant::now();
-        let (gossip, _queries) = Gossip::start(ShellSettings { engine, listen: address, epoch }).await?;
+        let (gossip, _queries) = Gossip::start(TransportSettings { engine, listen: address, epoch }).await?;
         Ok(Self { gossip, has_seeds: Arc::default() })
     }
 
@@ -58,7 +58,7 @@ impl Pool {
     /// Replaces the addresses that are contacted until they are members. Omit this member's own.
     pub async fn set_seeds(&self, seeds: Vec<SocketAddr>) {
         self.has_seeds.store(!seeds.is_empty(), Ordering::Relaxed);
-        self.gossip.seeds(seeds).await;
+        self.gossip.set_seeds(seeds).await;
     }
 
     /// Returns whether a live member has one of these addresses.
@@ -91,7 +91,7 @@ impl Pool {
                 let (view, now) = (views.borrow_and_update().clone(), Instant::now());
                 let is_alone = view.peers.iter().all(|status| status.state == State::Down);
                 let is_isolated = is_alone && has_seeds.load(Ordering::Relaxed);
-                synced_at = if is_isolated { None } else { synced_at.or(Some(now + SYNC_TIME)) };
+                synced_at = if is_isolated { None } else { synced_at.or(Some(now + SYNC_DELAY)) };
                 let is_synced = synced_at.is_some_and(|at| at <= now);
                 let catalog = Catalog::new(&view.peers, &view.items, is_synced);
                 if **sender.borrow() != catalog {
@@ -114,7 +114,7 @@ impl Pool {
 
 /// Derives a node ID from the address, so that it is stable without a disk. With random IDs, a crash-looping advertiser
 /// would fill every member's item table.
-fn node_at(address: SocketAddr) -> NodeId {
+fn node_id_for(address: SocketAddr) -> NodeId {
     let hash = digest(&SHA256, address.to_string().as_bytes());
     NodeId(u64::from_be_bytes(std::array::from_fn(|index| hash.as_ref()[index])))
 }

@@ -90,8 +90,8 @@ impl TryFrom<Vec<Service>> for Services {
 
     fn try_from(services: Vec<Service>) -> Result<Self, ServiceError> {
         let mut seen = BTreeSet::new();
-        if let Some(twin) = services.iter().find(|service| !seen.insert((&service.name, service.port))) {
-            return Err(ServiceError::Duplicate(twin.name.clone(), twin.port));
+        if let Some(duplicate) = services.iter().find(|service| !seen.insert((&service.name, service.port))) {
+            return Err(ServiceError::Duplicate(duplicate.name.clone(), duplicate.port));
         }
         match services.len() {
             0 => Err(ServiceError::Empty),

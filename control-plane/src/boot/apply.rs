@@ -1,13 +1,13 @@
 //! Performs one planned change.
 
 use super::{Boot, Cause, Change, ServiceAction, plan};
-use crate::controller::FOLDER;
+use crate::controller::CONFIG_DIR;
 use crate::restart::RestartLock;
 use crate::systemd::{self, UnitError, systemctl};
 use crate::tree::{self, Owners};
 use camino::Utf8Path;
-use e2d_pki::cluster::Trust;
-use e2d_pki::{Authority, issue};
+use e2d_pki::cluster::ClusterCa;
+use e2d_pki::{Ca, issue};
 use jiff::Timestamp;
 use std::os::unix::fs::chown;
 
@@ -23,7 +23,7 @@ pub(super) async fn change(
     match change {
         Change::IssueCertificate(wanted, _) => {
             let directory = boot.config_dir();
-            let ca = Authority::load(&wanted.issuer.files(&directory))?;
+            let ca = Ca::load(&wanted.issuer.files(&directory))?;
             let owner = boot.owners.of(wanted.program);
             // The renewal timer writes the same files, so `run` checks them again under the directory lock.
             let outcome = issue::run(&directory, std::slice::from_ref(&wanted.leaf), &ca, owner, now)?;
@@ -60,7 +60,7 @@ pub(crate) async fn host_change(root: &Utf8Path, owners: &dyn Owners, change: &C
                 }
                 ServiceAction::Wait => None,
             };
-            let ca = Trust::Kubernetes.files(&root.join(FOLDER)).certificate;
+            let ca = ClusterCa::Kubernetes.files(&root.join(CONFIG_DIR)).certificate;
             systemd::wait_until_ready(service, &ca, old_pid, *restarts).await?;
         }
         Change::IssueCertificate(..) | Change::Api(_) => {}

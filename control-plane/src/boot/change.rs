@@ -6,7 +6,7 @@ use crate::registration::Update;
 use crate::service::Service;
 use crate::tree::{Difference, File};
 use camino::Utf8PathBuf;
-use e2d_pki::cluster::{Program, Wanted};
+use e2d_pki::cluster::{Component, DesiredCertificate};
 use e2d_pki::{Owner, issue};
 use std::fmt;
 
@@ -21,9 +21,9 @@ pub enum Change {
     /// Restart a DNS resolver, without waiting for it.
     RestartResolver(&'static str),
     /// Issue a certificate, or finish an interrupted replacement.
-    IssueCertificate(Box<Wanted>, issue::Action),
+    IssueCertificate(Box<DesiredCertificate>, issue::Action),
     /// Make a component's user the owner of its private key.
-    ChownKey(Utf8PathBuf, Program, Owner),
+    ChownKey(Utf8PathBuf, Component, Owner),
     /// Enable a systemd unit.
     EnableUnit(&'static str),
     /// Start a systemd timer.

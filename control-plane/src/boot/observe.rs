@@ -7,17 +7,17 @@ use crate::probe;
 use crate::service::Service;
 use crate::tree::{self, Difference, File};
 use camino::Utf8Path;
-use e2d_pki::cluster::{Trust, Wanted};
-use e2d_pki::issue::{self, Found};
-use e2d_pki::{Authority, Certificate, Owner};
+use e2d_pki::cluster::{ClusterCa, DesiredCertificate};
+use e2d_pki::issue::{self, LeafState};
+use e2d_pki::{Ca, Certificate, Owner};
 use std::collections::BTreeMap;
 use std::os::unix::fs::MetadataExt;
 use std::time::Duration;
 
 /// Reads the PEM bundle of an installed CA. Returns `None` unless the CA loads with its key.
-pub(super) fn ca_bundle(boot: &Boot<'_>, trust: Trust) -> Option<String> {
+pub(super) fn ca_bundle(boot: &Boot<'_>, trust: ClusterCa) -> Option<String> {
     let files = trust.files(&boot.config_dir());
-    Authority::load(&files).ok()?;
+    Ca::load(&files).ok()?;
     Some(std::fs::read_to_string(&files.certificate).unwrap_or_default())
 }
 
@@ -38,9 +38,12 @@ pub(crate) fn resolver_config_age(root: &Utf8Path, files: &[File]) -> Option<Dur
 }
 
 /// Reads the issuing CA's certificate and the files at a leaf's path.
-pub(super) fn certificate(boot: &Boot<'_>, wanted: &Wanted) -> Result<(Certificate, BTreeMap<String, Found>), Cause> {
+pub(super) fn certificate(
+    boot: &Boot<'_>,
+    wanted: &DesiredCertificate,
+) -> Result<(Certificate, BTreeMap<String, LeafState>), Cause> {
     let directory = boot.config_dir();
-    let ca = Authority::load(&wanted.issuer.files(&directory))?.certificate().clone();
+    let ca = Ca::load(&wanted.issuer.files(&directory))?.certificate().clone();
     let found = issue::observe(&directory, std::slice::from_ref(&wanted.leaf), &ca);
     Ok((ca, found))
 }
@@ -50,5 +53,5 @@ pub(super) fn owner(path: &Utf8Path) -> Option<Owner> {
 }
 
 pub(super) async fn is_ready(boot: &Boot<'_>, service: &Service) -> bool {
-    probe::is_ready(&service.ready, &boot.ca_path(Trust::Kubernetes)).await
+    probe::is_ready(&service.ready, &boot.ca_path(ClusterCa::Kubernetes)).await
 }

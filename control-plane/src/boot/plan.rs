@@ -5,14 +5,14 @@ mod tests;
 
 use super::{Cause, Change, RestartReason, ServiceAction, Step};
 use crate::controller::host::RESOLVERS;
-use crate::controller::{Controller, FOLDER};
+use crate::controller::{CONFIG_DIR, Controller};
 use crate::registration::Update;
 use crate::service::Service;
 use crate::systemd::{UnitError, UnitState};
 use crate::tree::{Difference, File};
 use camino::{Utf8Path, Utf8PathBuf};
-use e2d_pki::cluster::{Program, Trust, Wanted};
-use e2d_pki::issue::{self, Found, Verdict};
+use e2d_pki::cluster::{ClusterCa, Component, DesiredCertificate};
+use e2d_pki::issue::{self, LeafState, Verdict};
 use e2d_pki::{Certificate, Owner};
 use jiff::Timestamp;
 use serde_json::Value;
@@ -28,16 +28,16 @@ const ROLE_LABELS: [&str; 2] = ["node-role.kubernetes.io/control-plane", "node-r
 pub(super) enum Resource {
     /// A precondition: the installed CA, if any, is in the secret store's PEM bundle.
     Ca {
-        trust: Trust,
+        trust: ClusterCa,
         bundle: String,
     },
     File(File),
     Hostname,
     Resolver(&'static str),
-    Certificate(Box<Wanted>),
+    Certificate(Box<DesiredCertificate>),
     KeyOwner {
         path: Utf8PathBuf,
-        program: Program,
+        program: Component,
     },
     /// A precondition: no drop-in erases the generated containerd settings.
     ContainerdConfig,
@@ -52,7 +52,7 @@ pub(super) fn resources(controller: &Controller, root: &Utf8Path, step: Step) ->
     let mut resources = Vec::new();
     match step {
         Step::Secrets => {
-            for trust in Trust::ALL {
+            for trust in ClusterCa::ALL {
                 let bundle = controller.secrets.get(&format!("{}.crt", trust.stem())).as_str().to_owned();
                 resources.push(Resource::Ca { trust, bundle });
             }
@@ -62,7 +62,7 @@ pub(super) fn resources(controller: &Controller, root: &Utf8Path, step: Step) ->
             let mut leaves = controller.leaves();
             leaves.sort_by_key(|wanted| (wanted.issuer, wanted.program));
             for wanted in leaves {
-                let path = root.join(FOLDER).join(format!("{}.key", wanted.leaf.stem));
+                let path = root.join(CONFIG_DIR).join(format!("{}.key", wanted.leaf.stem));
                 let owner = Resource::KeyOwner { path, program: wanted.program };
                 resources.extend([Resource::Certificate(Box::new(wanted)), owner]);
             }
@@ -118,8 +118,8 @@ pub(crate) fn resolver(name: &'static str, unit: &UnitState, config_age: Option<
 
 /// Issues a certificate that is missing, wrong or due for renewal.
 pub(super) fn certificate(
-    wanted: &Wanted,
-    found: &BTreeMap<String, Found>,
+    wanted: &DesiredCertificate,
+    found: &BTreeMap<String, LeafState>,
     ca: &Certificate,
     now: Timestamp,
 ) -> Result<Vec<Change>, Cause> {
@@ -140,7 +140,7 @@ pub(super) fn check_replaceable(plan: &issue::Plan) -> Result<(), Cause> {
 /// Corrects a key's owner. On a disk prepared with `--root`, all keys belong to the user who wrote them.
 pub(super) fn key_owner(
     path: &Utf8Path,
-    program: Program,
+    program: Component,
     desired: Option<Owner>,
     observed: Option<Owner>,
 ) -> Option<Change> {
@@ -155,7 +155,7 @@ pub(super) fn timer(name: &'static str, unit: &UnitState) -> Result<Vec<Change>,
 
 pub(crate) fn service(service: &Service, unit: &UnitState, is_ready: bool) -> Result<Vec<Change>, UnitError> {
     // The kubelet and containerd serve only their own Node.
-    let needs_lock = service.program != Program::Kubelet;
+    let needs_lock = service.program != Component::Kubelet;
     let action = match &unit.process {
         None => Some(ServiceAction::Start),
         Some(process) => {

@@ -1,7 +1,7 @@
 //! `control-plane boot`: resolves the inputs, runs each step and prints its changes.
 
 use super::config::read_cluster_file;
-use super::vault::VaultPlace;
+use super::vault::SecretStoreLocation;
 use crate::boot::{Boot, BootError, Change, Step};
 use crate::cluster::{Cluster, ClusterFile};
 use crate::code::Code;
@@ -15,7 +15,7 @@ use camino::{Utf8Path, Utf8PathBuf};
 use clap::Args;
 use control_plane_aws::Identity;
 use e2d_pki::Owner;
-use e2d_pki::cluster::Program;
+use e2d_pki::cluster::Component;
 use e2d_terminal::exit::{Exit, Failure};
 use e2d_terminal::{output, stray};
 use jiff::Timestamp;
@@ -48,7 +48,7 @@ pub struct BootArgs {
     pub controllers: Vec<IpAddr>,
     /// Secret store: a directory, or `ssm:/PATH` for AWS Systems Manager Parameter Store
     #[arg(long, value_name = "STORE")]
-    pub secrets: VaultPlace,
+    pub secrets: SecretStoreLocation,
     /// Backup store URL for e2d, such as `s3://BUCKET/PREFIX/`
     #[arg(long, value_name = "URL")]
     pub backups: Option<String>,
@@ -66,27 +66,27 @@ pub struct BootArgs {
 }
 
 /// The default machine file.
-pub(super) const MACHINE: &str = "/etc/kubernetes/machine.yaml";
+pub(super) const DEFAULT_MACHINE_FILE: &str = "/etc/kubernetes/machine.yaml";
 
 /// A failed preflight check. Nothing was changed.
 #[derive(Debug, thiserror::Error)]
-enum Refusal {
+enum PreflightError {
     #[error("cannot load machine file {path}")]
-    Machine { path: Utf8PathBuf, source: Box<dyn std::error::Error + Send + Sync> },
+    InvalidMachineFile { path: Utf8PathBuf, source: Box<dyn std::error::Error + Send + Sync> },
     #[error("{0} defines more than one cluster")]
-    Several(Utf8PathBuf),
+    MultipleClusters(Utf8PathBuf),
     #[error("{file} has no cluster named {name:?}")]
-    Unknown { file: Utf8PathBuf, name: String },
+    UnknownCluster { file: Utf8PathBuf, name: String },
     #[error("invalid controller configuration: {}", .0.join("; "))]
-    Problems(Vec<String>),
+    InvalidController(Vec<String>),
     #[error("cannot find system user {0}")]
-    NoUser(&'static str, #[source] Option<io::Error>),
+    UserNotFound(&'static str, #[source] Option<io::Error>),
 }
 
 impl BootArgs {
-    pub(super) fn carry_out(self) -> Result<(), Failure> {
+    pub(super) fn execute(self) -> Result<(), Failure> {
         let file = read_cluster_file(&self.file)?;
-        let (name, cluster) = pick(&self.file, &file, self.cluster.as_deref())?;
+        let (name, cluster) = select_cluster(&self.file, &file, self.cluster.as_deref())?;
         if let Some(stray) = self.backups.as_deref().and_then(stray::find) {
             output::note(&format!("warning: {}: --backups {stray}; {}", Code::SuspiciousValue, stray.fix()));
         }
@@ -110,7 +110,7 @@ impl BootArgs {
         let problems = controller.problems();
         if !problems.is_empty() {
             let hint = "check --controllers, the machine file and the cluster file; nothing was changed";
-            let failure = Failure::with_hint(Exit::BadConfiguration, Refusal::Problems(problems), hint);
+            let failure = Failure::with_hint(Exit::BadConfiguration, PreflightError::InvalidController(problems), hint);
             return Err(failure.reason(Code::InvalidControllerConfig));
         }
         let users = if self.root == "/" { Users::look_up()? } else { Users::default() };
@@ -129,7 +129,7 @@ impl BootArgs {
             let changes = match if self.plan { boot.preview(*step, now).await } else { boot.run(*step, now).await } {
                 Ok(changes) => changes.iter().map(Change::to_string).collect(),
                 Err(_) if self.plan && !is_converged => vec!["unknown until earlier steps are applied".into()],
-                Err(error) => return Err(stopped(error)),
+                Err(error) => return Err(boot_failure(error)),
             };
             is_converged &= changes.is_empty();
             if changes.is_empty() {
@@ -154,41 +154,42 @@ impl BootArgs {
 
 /// Reads the machine file, or EC2 instance metadata if there is none.
 pub(super) async fn machine(given: Option<&Utf8Path>, file: &ClusterFile) -> Result<Machine, Failure> {
-    let path = given.unwrap_or(MACHINE.into()).to_owned();
+    let path = given.unwrap_or(DEFAULT_MACHINE_FILE.into()).to_owned();
     if given.is_none() && !path.exists() {
-        let identity = Identity::ask().await;
+        let identity = Identity::fetch().await;
         let identity = identity.map_err(|error| {
-            let hint = format!("outside EC2, create {MACHINE} with node, address, zone and region");
-            Failure::advise(error, hint).reason(Code::InstanceIdentityUnavailable)
+            let hint = format!("outside EC2, create {DEFAULT_MACHINE_FILE} with node, address, zone and region");
+            Failure::failed_with_hint(error, hint).reason(Code::InstanceIdentityUnavailable)
         })?;
-        return Ok(Machine::of(identity, &file.tag_namespace, &file.tag_separator));
+        return Ok(Machine::from_ec2(identity, &file.tag_namespace, &file.tag_separator));
     }
-    let unknown = |source| Refusal::Machine { path: path.clone(), source };
-    let text = input::load(&path).map_err(|error| unknown(error.into()));
-    let machine = text.and_then(|text| yaml::parse(&text).map_err(|error| unknown(error.into())));
+    let invalid = |source| PreflightError::InvalidMachineFile { path: path.clone(), source };
+    let text = input::load(&path).map_err(|error| invalid(error.into()));
+    let machine = text.and_then(|text| yaml::parse(&text).map_err(|error| invalid(error.into())));
     machine.map_err(|error| {
         let hint = "the file must set node, address, zone and region";
         Failure::with_hint(Exit::BadConfiguration, error, hint).reason(Code::InvalidMachineFile)
     })
 }
 
-fn stopped(error: BootError) -> Failure {
+fn boot_failure(error: BootError) -> Failure {
     let code = error.source.code();
-    Failure::advise(error, "later steps were skipped; fix the cause and rerun `control-plane boot`").reason(code)
+    Failure::failed_with_hint(error, "later steps were skipped; fix the cause and rerun `control-plane boot`")
+        .reason(code)
 }
 
-pub(super) fn pick<'a>(
+pub(super) fn select_cluster<'a>(
     path: &Utf8Path,
     file: &'a ClusterFile,
     name: Option<&str>,
 ) -> Result<(String, &'a Cluster), Failure> {
     let named = || file.clusters.iter().filter_map(|cluster| Some((file.name(cluster)?, cluster)));
     let found = match (name, &file.clusters[..]) {
-        (None, [_]) => named().next().ok_or_else(|| Refusal::Several(path.into())),
-        (None, _) => Err(Refusal::Several(path.into())),
+        (None, [_]) => named().next().ok_or_else(|| PreflightError::MultipleClusters(path.into())),
+        (None, _) => Err(PreflightError::MultipleClusters(path.into())),
         (Some(name), _) => named()
             .find(|(known, _)| known == name)
-            .ok_or_else(|| Refusal::Unknown { file: path.into(), name: name.into() }),
+            .ok_or_else(|| PreflightError::UnknownCluster { file: path.into(), name: name.into() }),
     };
     found.map_err(|error| {
         let known: Vec<String> = named().map(|(name, _)| name).collect();
@@ -199,36 +200,37 @@ pub(super) fn pick<'a>(
 
 /// The UID and GID of each component's system user.
 #[derive(Default)]
-struct Users(BTreeMap<Program, Owner>);
+struct Users(BTreeMap<Component, Owner>);
 
 impl Users {
     fn look_up() -> Result<Self, Failure> {
         let programs = [
-            Program::E2d,
-            Program::ApiServer,
-            Program::ControllerManager,
-            Program::Scheduler,
-            Program::Authenticator,
-            Program::Kubelet,
-            Program::Monitoring,
-            Program::Lifecycle,
-            Program::Dns,
+            Component::E2d,
+            Component::ApiServer,
+            Component::ControllerManager,
+            Component::Scheduler,
+            Component::Authenticator,
+            Component::Kubelet,
+            Component::Monitoring,
+            Component::Lifecycle,
+            Component::Dns,
         ];
-        let look = |program: Program| {
+        let look_up_user = |program: Component| {
             let name = program.user();
-            let found = User::from_name(name).map_err(|error| Refusal::NoUser(name, Some(error.into())))?;
-            let user = found.ok_or(Refusal::NoUser(name, None))?;
+            let found =
+                User::from_name(name).map_err(|error| PreflightError::UserNotFound(name, Some(error.into())))?;
+            let user = found.ok_or(PreflightError::UserNotFound(name, None))?;
             Ok((program, Owner { uid: user.uid.as_raw(), gid: user.gid.as_raw() }))
         };
-        let users: Result<_, Refusal> = programs.into_iter().map(look).collect();
+        let users: Result<_, PreflightError> = programs.into_iter().map(look_up_user).collect();
         users.map(Self).map_err(|error| {
-            Failure::advise(error, "create it with `systemd-sysusers`").reason(Code::SystemUserNotFound)
+            Failure::failed_with_hint(error, "create it with `systemd-sysusers`").reason(Code::SystemUserNotFound)
         })
     }
 }
 
 impl Owners for Users {
-    fn of(&self, program: Program) -> Option<Owner> {
+    fn of(&self, program: Component) -> Option<Owner> {
         self.0.get(&program).copied()
     }
 }

@@ -57,7 +57,7 @@ pub struct CheckArgs {
 impl CheckArgs {
     fn run(&self) -> Result<(), Failure> {
         let path = &self.input.file;
-        let (file, mut warnings) = cluster::read_with_warnings(path).map_err(refused)?;
+        let (file, mut warnings) = cluster::read_with_warnings(path).map_err(cluster_file_failure)?;
         let mut names = Vec::new();
         for cluster in &file.clusters {
             let name = file.name(cluster).unwrap_or_default();
@@ -90,7 +90,7 @@ fn deployment_problems(file: &ClusterFile, cluster: &Cluster) -> impl Iterator<I
 }
 
 impl ConfigArgs {
-    pub(super) fn carry_out(self) -> Result<(), Failure> {
+    pub(super) fn execute(self) -> Result<(), Failure> {
         match self.verb {
             ConfigVerb::Check(args) => args.run(),
             ConfigVerb::Show(args) => {
@@ -111,7 +111,7 @@ impl FileArgs {
 
 /// Reads a cluster file and prints its warnings. They never stop a command, because a deployed stack may have the value.
 pub(super) fn read_cluster_file(path: &Utf8Path) -> Result<ClusterFile, Failure> {
-    let (file, warnings) = cluster::read_with_warnings(path).map_err(refused)?;
+    let (file, warnings) = cluster::read_with_warnings(path).map_err(cluster_file_failure)?;
     warn(path, &warnings);
     Ok(file)
 }
@@ -123,7 +123,7 @@ pub(super) fn warn(path: &Utf8Path, warnings: &[String]) {
 }
 
 /// Converts a cluster file error to a failure with exit code 78, because a retry cannot fix it.
-pub(super) fn refused(error: FileError) -> Failure {
+pub(super) fn cluster_file_failure(error: FileError) -> Failure {
     Failure::with_hint(Exit::BadConfiguration, error, "`control-plane config schema` describes every field")
         .reason(Code::InvalidClusterFile)
 }

@@ -1,11 +1,11 @@
 //! The command behind `configure-datadog.service`.
 
-use super::vault::VaultPlace;
+use super::vault::SecretStoreLocation;
 use crate::code::Code;
 use crate::datadog::{self, Spec};
 use anyhow::{Context, Result};
 use control_plane_aws::{Aws, Parameters};
-use e2d_pki::vault::{Folder, Vault};
+use e2d_pki::vault::{DirectorySecretStore, SecretStore};
 use e2d_terminal::exit::Failure;
 
 pub(super) fn run() -> Result<(), Failure> {
@@ -17,10 +17,10 @@ pub(super) fn run() -> Result<(), Failure> {
 
 async fn configure() -> Result<()> {
     let spec = Spec::read()?;
-    let store: Box<dyn Vault> = match spec.secrets.parse()? {
-        VaultPlace::Folder(directory) => Box::new(Folder(directory)),
-        VaultPlace::Parameters(path) => {
-            Box::new(Parameters::of(Aws::connect(Some(&spec.machine.region)).await.config(), &path))
+    let store: Box<dyn SecretStore> = match spec.secrets.parse()? {
+        SecretStoreLocation::Folder(directory) => Box::new(DirectorySecretStore(directory)),
+        SecretStoreLocation::Parameters(path) => {
+            Box::new(Parameters::from_config(Aws::connect(Some(&spec.machine.region)).await.config(), &path))
         }
     };
     Box::pin(datadog::configure(&spec, &*store)).await

@@ -21,7 +21,7 @@ pub enum Generate {
 }
 
 impl Generate {
-    pub(super) fn carry_out(self) -> Result<(), Failure> {
+    pub(super) fn execute(self) -> Result<(), Failure> {
         match self {
             Self::Cli => output::print(&reference::markdown(Cli::command())),
             Self::Man { dir } => {

@@ -1,6 +1,6 @@
 //! `control-plane init`: writes a starter cluster file.
 
-use super::config::refused;
+use super::config::cluster_file_failure;
 use super::template::failure;
 use crate::cluster;
 use crate::code::Code;
@@ -38,14 +38,14 @@ pub struct InitArgs {
 impl InitArgs {
     pub(super) fn run(self) -> Result<(), Failure> {
         let (path, text) = (&self.file, self.starter());
-        let (file, _) = cluster::from_text(&text, path).map_err(refused)?;
+        let (file, _) = cluster::from_text(&text, path).map_err(cluster_file_failure)?;
         file.clusters.iter().try_for_each(|cluster| file.stack(cluster).map(drop)).map_err(failure)?;
         durable::create(path, text.as_bytes(), 0o644, None).map_err(|error| {
             let (code, message) = match error.kind() {
                 ErrorKind::AlreadyExists => (Code::ClusterFileExists, format!("{path} already exists")),
                 _ => (Code::SystemError, format!("cannot write {path}: {error}")),
             };
-            Failure::advise(code.error(message), "pass another path with --file").reason(code)
+            Failure::failed_with_hint(code.error(message), "pass another path with --file").reason(code)
         })?;
         let edit = if self.subnet_ids.is_empty() { "set `subnet_ids` in it, then " } else { "" };
         let plan = format!("control-plane plan --file {path}");

@@ -1,6 +1,6 @@
 //! `control-plane installer`: writes the install script and its inputs, for an image build or a worker.
 
-use super::boot::pick;
+use super::boot::select_cluster;
 use super::config::read_cluster_file;
 use crate::code::Code;
 use crate::package::Package;
@@ -44,7 +44,7 @@ pub struct InstallerArgs {
 impl InstallerArgs {
     pub(super) fn run(self) -> Result<(), Failure> {
         let file = read_cluster_file(&self.file)?;
-        let (_, cluster) = pick(&self.file, &file, self.cluster.as_deref())?;
+        let (_, cluster) = select_cluster(&self.file, &file, self.cluster.as_deref())?;
         let role = if self.worker { Role::Worker } else { Role::Controller };
         let architecture = if self.arm64 { Architecture::Arm64 } else { Architecture::Amd64 };
         let package = Package::assemble(self.package.as_deref(), architecture)?;

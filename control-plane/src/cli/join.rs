@@ -2,9 +2,9 @@
 
 mod values;
 
-use super::boot::{self, MACHINE};
+use super::boot::{self, DEFAULT_MACHINE_FILE};
 use super::config::read_cluster_file;
-use super::vault::VaultPlace;
+use super::vault::SecretStoreLocation;
 use crate::cluster::ClusterFile;
 use crate::code::Code;
 use crate::controller::kubelet::Taint;
@@ -49,7 +49,7 @@ pub struct JoinArgs {
     ca_file: Utf8PathBuf,
     /// Secret store to read the CA certificate from: a directory or `ssm:/PATH`
     #[arg(long, value_name = "STORE", conflicts_with = "ca_file")]
-    secrets: Option<VaultPlace>,
+    secrets: Option<SecretStoreLocation>,
     /// Authenticate with the bootstrap token in this file
     #[arg(long, value_name = "FILE")]
     token_file: Option<Utf8PathBuf>,
@@ -110,7 +110,7 @@ impl JoinArgs {
     }
 
     async fn worker(&self, file: &ClusterFile) -> Result<Worker, Failure> {
-        let (cluster_name, cluster) = boot::pick(&self.file, file, self.cluster.as_deref())?;
+        let (cluster_name, cluster) = boot::select_cluster(&self.file, file, self.cluster.as_deref())?;
         let endpoint = || Some(format!("https://{}:{}", file.endpoint(cluster)?, cluster.api_port));
         let server = self.server.clone().or_else(endpoint).ok_or_else(|| {
             invalid(Code::ApiEndpointUnknown, format!("cluster {cluster_name} has no DNS endpoint"), "pass --server")
@@ -134,7 +134,7 @@ impl JoinArgs {
     async fn machine(&self, file: &ClusterFile) -> Result<(Machine, Option<u16>), Failure> {
         let mut max_pods = self.max_pods;
         let mut machine = boot::machine(self.machine.as_deref(), file).await?;
-        let has_file = self.machine.is_some() || Utf8Path::new(MACHINE).exists();
+        let has_file = self.machine.is_some() || Utf8Path::new(DEFAULT_MACHINE_FILE).exists();
         if let Some(instance) = machine.instance.as_ref().filter(|_| !has_file) {
             machine.node = format!("k8s-agents-{}-{}", self.node_group, instance.id);
             if max_pods.is_none() {

@@ -1,9 +1,9 @@
 //! `control-plane kubeconfig`: writes a kubeconfig, or merges a cluster into an existing one.
 
-use super::boot::pick;
+use super::boot::select_cluster;
 use super::config::read_cluster_file;
 use super::failed;
-use super::vault::VaultPlace;
+use super::vault::SecretStoreLocation;
 use crate::code::Code;
 use crate::kubeconfig::{self, CA_BUNDLE, Endpoint};
 use anyhow::anyhow;
@@ -25,7 +25,7 @@ use e2d_terminal::output;
 pub struct KubeconfigArgs {
     /// Secret store: a directory (such as /etc/kubernetes on a controller), or `ssm:/PATH`
     #[arg(long, value_name = "STORE")]
-    pub secrets: VaultPlace,
+    pub secrets: SecretStoreLocation,
     /// File to write; entries for other clusters are kept
     #[arg(long, value_name = "FILE", default_value = "kubeconfig")]
     pub output: Utf8PathBuf,
@@ -50,17 +50,18 @@ pub struct KubeconfigArgs {
 }
 
 impl KubeconfigArgs {
-    pub(super) fn carry_out(self) -> Result<(), Failure> {
+    pub(super) fn execute(self) -> Result<(), Failure> {
         let file = read_cluster_file(&self.file)?;
-        let (name, cluster) = pick(&self.file, &file, self.cluster.as_deref())?;
-        let known = || file.endpoint(cluster).map(|endpoint| format!("https://{endpoint}:{}", cluster.api_port));
+        let (name, cluster) = select_cluster(&self.file, &file, self.cluster.as_deref())?;
+        let default_server =
+            || file.endpoint(cluster).map(|endpoint| format!("https://{endpoint}:{}", cluster.api_port));
         if self.aws && !cluster.enable_iam_authenticator {
             let error = anyhow!("IAM authentication is disabled for cluster {name}");
             let hint = "set `enable_iam_authenticator: true` and rerun `control-plane boot` on each controller";
             let failure = Failure::boxed(Exit::Failed, error.into(), Some(hint.into()));
             return Err(failure.reason(Code::IamAuthenticatorDisabled));
         }
-        let server = self.server.or_else(known).ok_or_else(|| {
+        let server = self.server.or_else(default_server).ok_or_else(|| {
             let error = anyhow!("cluster {name} has no public DNS name");
             Failure::boxed(Exit::Usage, error.into(), Some("pass --server https://ADDRESS:PORT".into()))
                 .reason(Code::ApiEndpointUnknown)

@@ -1,7 +1,7 @@
 //! `control-plane local`: arguments and output of the local control plane commands.
 
 use super::failed;
-use crate::local::place::{PICTURE, Picture, Place, Setting};
+use crate::local::place::{ClusterStatus, Options, STATUS_FILE, StateDir};
 use crate::local::{commands, session, supervisor};
 use camino::Utf8PathBuf;
 use clap::{Args, Subcommand};
@@ -77,30 +77,30 @@ pub struct StatusArgs {
 }
 
 impl LocalArgs {
-    pub(super) fn carry_out(self) -> Result<(), Failure> {
-        let place =
-            Place(camino::absolute_utf8(self.folder.unwrap_or_else(default_directory)).map_err(Failure::failed)?);
+    pub(super) fn execute(self) -> Result<(), Failure> {
+        let state_dir =
+            StateDir(camino::absolute_utf8(self.folder.unwrap_or_else(default_directory)).map_err(Failure::failed)?);
         let outcome = match self.verb {
-            LocalVerb::Up(args) => args.setting().and_then(|setting| commands::up(&place, Some(&setting))),
-            LocalVerb::Status(args) => return args.carry_out(&place),
+            LocalVerb::Up(args) => args.setting().and_then(|setting| commands::up(&state_dir, Some(&setting))),
+            LocalVerb::Status(args) => return args.execute(&state_dir),
             LocalVerb::Kubeconfig => {
                 // Print the path before writing the file. Otherwise a failure would leave `KUBECONFIG=$(...)` empty,
                 // and kubectl would fall back to another cluster.
-                output::print(&format!("{}\n", place.kubeconfig()))?;
-                commands::write_kubeconfig(&place)
+                output::print(&format!("{}\n", state_dir.kubeconfig()))?;
+                commands::write_kubeconfig(&state_dir)
             }
-            LocalVerb::Kill { number } => commands::kill(&place, number),
-            LocalVerb::Pause => commands::pause(&place),
-            LocalVerb::Resume => commands::up(&place, None),
-            LocalVerb::Down { delete: true } => commands::delete(&place),
-            LocalVerb::Down { delete: false } => commands::down(&place).map(|keeps_disks| {
+            LocalVerb::Kill { number } => commands::kill(&state_dir, number),
+            LocalVerb::Pause => commands::pause(&state_dir),
+            LocalVerb::Resume => commands::up(&state_dir, None),
+            LocalVerb::Down { delete: true } => commands::delete(&state_dir),
+            LocalVerb::Down { delete: false } => commands::down(&state_dir).map(|keeps_disks| {
                 if keeps_disks {
                     output::note(
                         "no final snapshot was saved; the disks are kept for the next `control-plane local up`",
                     );
                 }
             }),
-            LocalVerb::Tend => supervisor::run(&place),
+            LocalVerb::Tend => supervisor::run(&state_dir),
         };
         outcome.map_err(failed)
     }
@@ -108,15 +108,15 @@ impl LocalArgs {
 
 /// The state directory to use without `--folder`.
 pub(super) fn default_directory() -> Utf8PathBuf {
-    let set = |name: &str| std::env::var(name).ok().filter(|value| !value.is_empty()).map(Utf8PathBuf::from);
-    let state = set("XDG_STATE_HOME").or_else(|| set("HOME").map(|home| home.join(".local/state")));
+    let env_path = |name: &str| std::env::var(name).ok().filter(|value| !value.is_empty()).map(Utf8PathBuf::from);
+    let state = env_path("XDG_STATE_HOME").or_else(|| env_path("HOME").map(|home| home.join(".local/state")));
     state.unwrap_or_default().join("control-plane")
 }
 
 impl UpArgs {
-    fn setting(self) -> anyhow::Result<Setting> {
+    fn setting(self) -> anyhow::Result<Options> {
         let absolute = |path: Utf8PathBuf| camino::absolute_utf8(path);
-        Ok(Setting {
+        Ok(Options {
             controllers: self.controllers.parse()?,
             port: self.port,
             programs: self.programs.into_iter().map(absolute).collect::<Result<_, _>>()?,
@@ -126,28 +126,28 @@ impl UpArgs {
 }
 
 impl StatusArgs {
-    fn carry_out(&self, place: &Place) -> Result<(), Failure> {
-        let is_running = commands::is_running(place).map_err(failed)?;
-        let picture: Option<Picture> = place.read(PICTURE).map_err(Failure::failed)?;
-        let picture = picture.filter(|_| is_running).unwrap_or_default();
+    fn execute(&self, state_dir: &StateDir) -> Result<(), Failure> {
+        let is_running = commands::is_running(state_dir).map_err(failed)?;
+        let status: Option<ClusterStatus> = state_dir.read(STATUS_FILE).map_err(Failure::failed)?;
+        let status = status.filter(|_| is_running).unwrap_or_default();
         if self.output == Format::Json {
-            return output::print(&output::json(&picture)?);
+            return output::print(&output::json(&status)?);
         }
         let mut table = Table::new(&["CONTROLLER", "ADDRESS", "COMPONENT", "STATE", "PID", "RESTARTS", "MEMORY"]);
-        for controller in &picture.controllers {
+        for controller in &status.controllers {
             let head = [controller.number.to_string(), controller.address.to_string()];
-            if let Some(trouble) = &controller.trouble {
-                table.row(head.clone().into_iter().chain(["-".into(), trouble.clone()]));
+            if let Some(error) = &controller.trouble {
+                table.row(head.clone().into_iter().chain(["-".into(), error.clone()]));
             }
-            for program in &controller.programs {
-                let state = match (program.is_ready, program.pid) {
+            for component in &controller.programs {
+                let state = match (component.is_ready, component.pid) {
                     (true, _) => "ready",
                     (false, Some(_)) => "starting",
                     (false, None) => "waiting",
                 };
-                let pid = program.pid.map(|pid| pid.to_string()).unwrap_or_default();
-                let memory = program.pid.map(|pid| format!("{} MB", memory_megabytes(pid))).unwrap_or_default();
-                let rest = [program.name.clone(), state.into(), pid, program.restarts.to_string(), memory];
+                let pid = component.pid.map(|pid| pid.to_string()).unwrap_or_default();
+                let memory = component.pid.map(|pid| format!("{} MB", memory_megabytes(pid))).unwrap_or_default();
+                let rest = [component.name.clone(), state.into(), pid, component.restarts.to_string(), memory];
                 table.row(head.clone().into_iter().chain(rest));
             }
         }
@@ -157,8 +157,8 @@ impl StatusArgs {
 
 /// Returns the total resident memory of a component and the processes that it started.
 fn memory_megabytes(pid: u32) -> u64 {
-    let own = session::processes(&[pid]).into_iter();
-    let kilobytes = own.filter_map(|pid| {
+    let pids = session::processes(&[pid]).into_iter();
+    let kilobytes = pids.filter_map(|pid| {
         let status = fs_err::read_to_string(format!("/proc/{pid}/status")).ok()?;
         let line = status.lines().find(|line| line.starts_with("VmRSS:"))?;
         line.split_whitespace().nth(1)?.parse::<u64>().ok()

@@ -1,7 +1,7 @@
 //! `control-plane outputs`: prints a deployed cluster's outputs under the Pulumi module's names.
 
 use super::target::TargetArgs;
-use crate::controller::MissingSecret;
+use crate::controller::SecretReadError;
 use crate::deployed::Deployed;
 use crate::discovery;
 use crate::kubeconfig::CA_BUNDLE;
@@ -53,7 +53,7 @@ impl OutputsArgs {
         }
         let endpoint = deployed.endpoint();
         let ca = target.aws.parameter(&format!("{}/{CA_BUNDLE}", target.names.secrets_path())).await?;
-        let ca = ca.ok_or_else(|| MissingSecret::NoSecret(CA_BUNDLE.into()))?;
+        let ca = ca.ok_or_else(|| SecretReadError::NoSecret(CA_BUNDLE.into()))?;
         let iam = endpoint.iam(&ca, Some(&outputs.admin_role_arn), None)?;
         value["iam_kubeconfig"] = json!(target.cluster.enable_iam_authenticator.then_some(iam.as_str()));
         value["admin_kubeconfig"] = if self.show_secrets {

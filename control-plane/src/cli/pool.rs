@@ -14,7 +14,7 @@ use zeroize::Zeroizing;
 pub(super) fn read_key(path: &Utf8Path) -> Result<PoolKey, Failure> {
     let read = || -> Result<PoolKey> {
         let key = PoolKey::parse(Zeroizing::new(input::load(path)?).as_bytes())?;
-        ensure!(Exposure::of(path.metadata()?.mode()) != Exposure::World, "the file is world-accessible");
+        ensure!(Exposure::from_mode(path.metadata()?.mode()) != Exposure::World, "the file is world-accessible");
         Ok(key)
     };
     read().with_context(|| format!("cannot use pool key {path}")).map_err(|error| {
@@ -27,7 +27,7 @@ pub(super) fn read_key(path: &Utf8Path) -> Result<PoolKey, Failure> {
 pub(super) async fn join(address: SocketAddr, key: &PoolKey, seeds: Vec<Seed>) -> Result<Pool, Failure> {
     let pool = Pool::join(address, key).await.map_err(|error| {
         let hint = format!("check that this machine has address {} and port {} is free", address.ip(), address.port());
-        Failure::advise(error, hint).reason(Code::PoolListenFailed)
+        Failure::failed_with_hint(error, hint).reason(Code::PoolListenFailed)
     })?;
     tokio::spawn(pool_monitor::follow_seeds(pool.clone(), seeds));
     tokio::spawn(pool_monitor::report_wrong_keys(pool.clone()));

@@ -1,16 +1,16 @@
 //! `control-plane secrets`: generates the secrets that all controllers share, or copies them between stores.
 
-use super::boot::pick;
+use super::boot::select_cluster;
 use super::config::read_cluster_file;
-use super::vault::VaultPlace;
+use super::vault::SecretStoreLocation;
 use crate::code::Code;
 use crate::pool_key;
 use camino::Utf8PathBuf;
 use clap::Args;
 use clap::error::ErrorKind;
 use control_plane_aws::Parameters;
-use e2d_pki::cluster::secrets::{self, Owner, SecretsError};
-use e2d_pki::vault::Vault;
+use e2d_pki::cluster::secrets::{self, ClusterIdentity, SecretsError};
+use e2d_pki::vault::SecretStore;
 use e2d_terminal::exit::Failure;
 use e2d_terminal::output::{self, Table};
 use jiff::Timestamp;
@@ -25,10 +25,10 @@ use jiff::Timestamp;
 pub struct SecretsArgs {
     /// Secret store to write to: a directory, or `ssm:/PATH` for AWS Systems Manager Parameter Store
     #[arg(value_name = "STORE")]
-    pub vault: VaultPlace,
+    pub vault: SecretStoreLocation,
     /// Copy the secrets from this store instead of generating them
     #[arg(long, value_name = "STORE")]
-    pub from: Option<VaultPlace>,
+    pub from: Option<SecretStoreLocation>,
     /// Overwrite secrets that differ from the source
     #[arg(long, requires = "from")]
     pub replace: bool,
@@ -45,11 +45,11 @@ pub struct SecretsArgs {
 }
 
 impl SecretsArgs {
-    pub(super) fn carry_out(self) -> Result<(), Failure> {
+    pub(super) fn execute(self) -> Result<(), Failure> {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(Failure::failed)?;
         let mut table = Table::new(&["SECRET", "RESULT"]);
-        for (name, what) in runtime.block_on(self.update())? {
-            table.row([name, what.into()]);
+        for (name, result) in runtime.block_on(self.update())? {
+            table.row([name, result.into()]);
         }
         output::print(&table.text())
     }
@@ -57,7 +57,7 @@ impl SecretsArgs {
     async fn update(&self) -> Result<Vec<(String, &'static str)>, Failure> {
         let Some(key) = &self.kms_key else {
             let results = self.populate(&*self.vault.open().await).await?;
-            if let VaultPlace::Parameters(path) = &self.vault
+            if let SecretStoreLocation::Parameters(path) = &self.vault
                 && !results.is_empty()
                 && let Err(error) = Parameters::connect(path).await.keys().await
             {
@@ -67,7 +67,7 @@ impl SecretsArgs {
             }
             return Ok(results);
         };
-        let VaultPlace::Parameters(path) = &self.vault else {
+        let SecretStoreLocation::Parameters(path) = &self.vault else {
             let message = "--kms-key requires a store of the form ssm:/PATH\n";
             return Err(Failure::Usage(clap::Error::raw(ErrorKind::ArgumentConflict, message)));
         };
@@ -78,21 +78,21 @@ impl SecretsArgs {
         Ok(results)
     }
 
-    async fn populate(&self, vault: &dyn Vault) -> Result<Vec<(String, &'static str)>, Failure> {
+    async fn populate(&self, store: &dyn SecretStore) -> Result<Vec<(String, &'static str)>, Failure> {
         if let Some(from) = &self.from {
-            let copied = pool_key::copy_with_secrets(&*from.open().await, vault, self.replace).await.map_err(failed)?;
+            let copied = pool_key::copy_with_secrets(&*from.open().await, store, self.replace).await.map_err(failed)?;
             return Ok(copied
                 .into_iter()
                 .map(|(name, is_new)| (name, if is_new { "copied" } else { "replaced" }))
                 .collect());
         }
         let file = read_cluster_file(&self.file)?;
-        let (name, cluster) = pick(&self.file, &file, self.cluster.as_deref())?;
+        let (name, cluster) = select_cluster(&self.file, &file, self.cluster.as_deref())?;
         let environment = file.environment().unwrap_or_else(|| name.clone());
-        let owner = Owner { cluster: &name, environment: &environment, key_type: cluster.key_type.into() };
-        let mut made = secrets::complete(vault, owner, Timestamp::now()).await.map_err(failed)?;
-        made.extend(pool_key::create(vault).await.map_err(failed)?.then(|| pool_key::NAME.into()));
-        Ok(made.into_iter().map(|name| (name, "created")).collect())
+        let owner = ClusterIdentity { cluster: &name, environment: &environment, key_type: cluster.key_type.into() };
+        let mut created = secrets::create_missing(store, owner, Timestamp::now()).await.map_err(failed)?;
+        created.extend(pool_key::create(store).await.map_err(failed)?.then(|| pool_key::NAME.into()));
+        Ok(created.into_iter().map(|name| (name, "created")).collect())
     }
 }
 
@@ -103,5 +103,5 @@ fn failed(error: SecretsError) -> Failure {
         SecretsError::Lost(_) => "restore it with `e2d pki restore`",
         _ => return Failure::failed(error).reason(code),
     };
-    Failure::advise(error, hint).reason(code)
+    Failure::failed_with_hint(error, hint).reason(code)
 }

@@ -1,6 +1,6 @@
 //! Arguments shared by the commands that operate on a cluster in AWS.
 
-use super::boot::pick;
+use super::boot::select_cluster;
 use super::config::read_cluster_file;
 use super::failed;
 use crate::cluster::{Cluster, ClusterFile};
@@ -28,7 +28,7 @@ impl TargetArgs {
     /// Reads the cluster file and selects the cluster.
     pub(super) fn read(&self) -> Result<(ClusterFile, Cluster), Failure> {
         let file = read_cluster_file(&self.file)?;
-        let cluster = pick(&self.file, &file, self.cluster.as_deref())?.1.clone();
+        let cluster = select_cluster(&self.file, &file, self.cluster.as_deref())?.1.clone();
         Ok((file, cluster))
     }
 

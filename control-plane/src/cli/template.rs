@@ -1,6 +1,6 @@
 //! `control-plane template`: prints a CloudFormation template without contacting AWS.
 
-use super::boot::pick;
+use super::boot::select_cluster;
 use super::config::read_cluster_file;
 use crate::cluster::ClusterFile;
 use crate::code::Code;
@@ -45,7 +45,7 @@ enum Stack {
 impl TemplateArgs {
     pub(super) fn run(self) -> Result<(), Failure> {
         let file = read_cluster_file(&self.file)?;
-        let (_, cluster) = pick(&self.file, &file, self.cluster.as_deref())?;
+        let (_, cluster) = select_cluster(&self.file, &file, self.cluster.as_deref())?;
         let config = file.stack(cluster).map_err(failure)?;
         let facts = match &self.facts {
             Some(path) => with_overrides(read_facts(path)?, &file).map_err(failure)?,

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 const TIMEOUT: Duration = Duration::from_mins(10);
 /// How long a new change set may be reported as not found. If it is still missing, the execution of another change set
 /// has deleted it.
-const PROPAGATION: Duration = Duration::from_secs(30);
+const PROPAGATION_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A change set with a unique name, so that concurrent and interrupted runs do not collide.
 pub(super) struct Proposal<'a> {
@@ -46,7 +46,9 @@ impl<'a> Proposal<'a> {
         let created = Instant::now();
         loop {
             let state = match target.aws.change_set(stack, name).await {
-                Err(error) if error.is("ChangeSetNotFound") && created.elapsed() < PROPAGATION => ChangeSet::Pending,
+                Err(error) if error.is("ChangeSetNotFound") && created.elapsed() < PROPAGATION_TIMEOUT => {
+                    ChangeSet::Pending
+                }
                 state => state?,
             };
             match state {

@@ -8,11 +8,11 @@ use std::fmt;
 const HOST_BITS: std::ops::RangeInclusive<u8> = 6..=20;
 
 /// The syntax of a lowercase DNS label (RFC 1123), for error messages.
-const LABEL: &str = "1-63 characters of a-z, 0-9 and '-', alphanumeric at both ends";
+const LABEL_SYNTAX: &str = "1-63 characters of a-z, 0-9 and '-', alphanumeric at both ends";
 /// A DNS name has at most 253 characters, and `kubernetes.default.svc.` or a zone is prepended to these domains.
-const LONGEST_DOMAIN: usize = 253 - "kubernetes.default.svc.".len();
+const MAX_DOMAIN_LENGTH: usize = 253 - "kubernetes.default.svc.".len();
 /// The longest backup retention that e2d supports.
-const MOST_DAYS: u32 = 365;
+const MAX_RETENTION_DAYS: u32 = 365;
 const KUBERNETES_MINORS: [&str; 3] = ["1.34", "1.35", "1.36"];
 
 /// A validation error in a cluster file.
@@ -37,48 +37,49 @@ pub(super) fn problems(file: &ClusterFile) -> Vec<Problem> {
     if file.clusters.is_empty() {
         found.push(Problem { cluster: String::new(), what: "`clusters` is empty; define at least one cluster".into() });
     }
-    found.extend(of_environment(file).into_iter().map(|what| Problem { cluster: String::new(), what }));
+    found.extend(environment_problems(file).into_iter().map(|what| Problem { cluster: String::new(), what }));
     for (index, cluster) in file.clusters.iter().enumerate() {
         let name = file.name(cluster).unwrap_or_else(|| format!("cluster {}", index + 1));
-        let mut whats = of_cluster(file, cluster);
-        whats.extend(of_controllers(cluster));
-        whats.extend(cluster.datadog_problem());
+        let mut messages = cluster_problems(file, cluster);
+        messages.extend(controller_problems(cluster));
+        messages.extend(cluster.datadog_problem());
         if !names.insert(name.clone()) {
-            whats.push("duplicate cluster name".into());
+            messages.push("duplicate cluster name".into());
         }
         for other in &file.clusters[..index] {
             let (own, theirs) = (cluster.service_cidr, other.service_cidr);
             if own.contains(&theirs) || theirs.contains(&own) {
-                whats.push(format!("service_cidr {own} overlaps {theirs} of another cluster"));
+                messages.push(format!("service_cidr {own} overlaps {theirs} of another cluster"));
             }
         }
-        found.extend(whats.into_iter().map(|what| Problem { cluster: name.clone(), what }));
+        found.extend(messages.into_iter().map(|what| Problem { cluster: name.clone(), what }));
     }
     found
 }
 
-fn of_environment(file: &ClusterFile) -> Vec<String> {
+fn environment_problems(file: &ClusterFile) -> Vec<String> {
     let environment = file.environment();
-    let mut whats = Vec::new();
+    let mut messages = Vec::new();
     if let Some(name) = environment.filter(|name| !is_label(name)) {
-        whats.push(format!("environment name {name:?} must be a DNS label ({LABEL})"));
+        messages.push(format!("environment name {name:?} must be a DNS label ({LABEL_SYNTAX})"));
     }
     if !is_domain(&file.tag_namespace) {
-        whats.push(format!("tag_namespace {:?} must be a DNS name (each label: {LABEL})", file.tag_namespace));
+        messages
+            .push(format!("tag_namespace {:?} must be a DNS name (each label: {LABEL_SYNTAX})", file.tag_namespace));
     }
-    if file.e2d_snapshot_retention_time.is_some_and(|days| !(1..=MOST_DAYS).contains(&days)) {
-        whats.push(format!("e2d_snapshot_retention_time must be between 1 and {MOST_DAYS} days"));
+    if file.e2d_snapshot_retention_time.is_some_and(|days| !(1..=MAX_RETENTION_DAYS).contains(&days)) {
+        messages.push(format!("e2d_snapshot_retention_time must be between 1 and {MAX_RETENTION_DAYS} days"));
     }
-    whats
+    messages
 }
 
-fn of_cluster(file: &ClusterFile, cluster: &Cluster) -> Vec<String> {
-    let mut whats = Vec::new();
+fn cluster_problems(file: &ClusterFile, cluster: &Cluster) -> Vec<String> {
+    let mut messages = Vec::new();
     let endpoint = file.endpoint(cluster);
-    for (what, name) in [("cluster_domain", &cluster.cluster_domain), ("API endpoint", &endpoint)] {
+    for (field, name) in [("cluster_domain", &cluster.cluster_domain), ("API endpoint", &endpoint)] {
         if let Some(name) = name.as_ref().filter(|name| !is_domain(name)) {
-            whats.push(format!(
-                "{what} {name:?} must be a DNS name of at most {LONGEST_DOMAIN} characters (each label: {LABEL})"
+            messages.push(format!(
+                "{field} {name:?} must be a DNS name of at most {MAX_DOMAIN_LENGTH} characters (each label: {LABEL_SYNTAX})"
             ));
         }
     }
@@ -87,62 +88,62 @@ fn of_cluster(file: &ClusterFile, cluster: &Cluster) -> Vec<String> {
             let ClusterFile { namespace, region, purpose, phase, .. } = file;
             let parts = [("namespace", namespace), ("region", region), ("purpose", purpose), ("phase", phase)];
             let missing: Vec<_> = parts.iter().filter(|(_, value)| value.is_none()).map(|(key, _)| *key).collect();
-            whats.push(format!("`name` is required, because the default name needs `{}`", missing.join("`, `")));
+            messages.push(format!("`name` is required, because the default name needs `{}`", missing.join("`, `")));
         }
         Some(name) if !is_label(&name) => {
-            whats.push(format!("name {name:?} must be a DNS label ({LABEL})"));
+            messages.push(format!("name {name:?} must be a DNS label ({LABEL_SYNTAX})"));
         }
         Some(_) => {}
     }
     if let Some(mirror) = cluster.mirror().filter(|mirror| !is_url(mirror)) {
-        whats.push(format!("docker_registry_cache {mirror:?} must be an http or https URL"));
+        messages.push(format!("docker_registry_cache {mirror:?} must be an http or https URL"));
     }
     for (at, issuer) in cluster.service_account_issuers.iter().enumerate() {
-        if !is_url(issuer) && !is_plain(issuer) {
-            whats.push(format!(
+        if !is_url(issuer) && !is_plain_issuer(issuer) {
+            messages.push(format!(
                 "service_account_issuers entry {issuer:?} must be an http or https URL, or a plain name"
             ));
         }
         if cluster.service_account_issuers[..at].contains(issuer) {
-            whats.push(format!("service_account_issuers lists {issuer} twice"));
+            messages.push(format!("service_account_issuers lists {issuer} twice"));
         }
     }
     if !cluster.addons.is_default() {
-        whats.extend(addons::catalog(&cluster.addons).err().map(|error| error.to_string()));
+        messages.extend(addons::catalog(&cluster.addons).err().map(|error| error.to_string()));
     }
     let cidr = cluster.service_cidr;
     if cidr.trunc() != cidr {
-        whats.push(format!("service_cidr {cidr} has host bits set; did you mean {}?", cidr.trunc()));
+        messages.push(format!("service_cidr {cidr} has host bits set; did you mean {}?", cidr.trunc()));
     }
     let host_bits = cidr.max_prefix_len() - cidr.prefix_len();
     if !HOST_BITS.contains(&host_bits) {
         let [smallest, largest] = [HOST_BITS.start(), HOST_BITS.end()].map(|bits| cidr.max_prefix_len() - bits);
-        whats.push(format!("service_cidr {cidr} must be between /{largest} and /{smallest}"));
+        messages.push(format!("service_cidr {cidr} must be between /{largest} and /{smallest}"));
     } else if cluster.coredns_clusterip_index < 2 || cluster.dns_address().is_none() {
         let index = cluster.coredns_clusterip_index;
-        whats.push(format!("coredns_clusterip_index {index} must be at least 2 and within {cidr}"));
+        messages.push(format!("coredns_clusterip_index {index} must be at least 2 and within {cidr}"));
     }
-    whats
+    messages
 }
 
-fn of_controllers(cluster: &Cluster) -> Vec<String> {
-    let mut whats = Vec::new();
+fn controller_problems(cluster: &Cluster) -> Vec<String> {
+    let mut messages = Vec::new();
     let count = cluster.controller_count;
     if ![1, 3, 5].contains(&count) {
-        whats.push(format!("controller_count {count} must be 1, 3 or 5"));
+        messages.push(format!("controller_count {count} must be 1, 3 or 5"));
     }
     let version = cluster.kubernetes_version();
     let (minor, patch) = version.rsplit_once('.').unwrap_or_default();
     if !KUBERNETES_MINORS.contains(&minor) || patch.is_empty() || !patch.bytes().all(|byte| byte.is_ascii_digit()) {
         let (minors, example) = (KUBERNETES_MINORS.join(", "), addons::KUBERNETES_VERSION);
-        whats.push(format!("kubernetes_version {version:?} must be a patch release of {minors}, such as {example}"));
+        messages.push(format!("kubernetes_version {version:?} must be a patch release of {minors}, such as {example}"));
     }
-    whats
+    messages
 }
 
 /// Returns whether `name` is a lowercase DNS name that is short enough to have subdomains.
 pub(crate) fn is_domain(name: &str) -> bool {
-    name.len() <= LONGEST_DOMAIN && name.split('.').all(is_label)
+    name.len() <= MAX_DOMAIN_LENGTH && name.split('.').all(is_label)
 }
 
 pub(super) fn is_url(text: &str) -> bool {
@@ -154,11 +155,11 @@ pub(super) fn is_url(text: &str) -> bool {
 
 /// Returns whether `text` is a valid non-URL service account issuer, like the legacy issuer name. The API server
 /// accepts those only without a colon.
-fn is_plain(text: &str) -> bool {
+fn is_plain_issuer(text: &str) -> bool {
     !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-._/".contains(&byte))
 }
 
 fn is_label(name: &str) -> bool {
-    let inner = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
-    (1..=63).contains(&name.len()) && name.bytes().all(inner) && !name.starts_with('-') && !name.ends_with('-')
+    let is_allowed = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
+    (1..=63).contains(&name.len()) && name.bytes().all(is_allowed) && !name.starts_with('-') && !name.ends_with('-')
 }

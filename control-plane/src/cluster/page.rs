@@ -48,25 +48,26 @@ fn section(page: &mut String, name: &str, schema: &Value, types: &Value) {
         let _ = writeln!(
             page,
             "| `{field}` | {} | {default} | {} |",
-            kind(property, types),
+            describe_type(property, types),
             line(&property["description"])
         );
     }
 }
 
 /// Describes a field's type: a JSON type, the values of an enum, or a link to the type's section.
-fn kind(property: &Value, types: &Value) -> String {
+fn describe_type(property: &Value, types: &Value) -> String {
     if let Some(name) = property["$ref"].as_str().and_then(|path| path.rsplit('/').next()) {
-        let words = types[name]["oneOf"].as_array().into_iter().flatten().filter_map(|word| word["const"].as_str());
-        let words: Vec<String> = words.map(|word| format!("`{word}`")).collect();
-        return if words.is_empty() { format!("[{name}](#{})", name.to_lowercase()) } else { words.join(" or ") };
+        let variants =
+            types[name]["oneOf"].as_array().into_iter().flatten().filter_map(|variant| variant["const"].as_str());
+        let variants: Vec<String> = variants.map(|variant| format!("`{variant}`")).collect();
+        return if variants.is_empty() { format!("[{name}](#{})", name.to_lowercase()) } else { variants.join(" or ") };
     }
     let kinds = match &property["type"] {
         Value::Array(kinds) => kinds.iter().filter_map(Value::as_str).find(|kind| *kind != "null"),
         kind => kind.as_str(),
     };
     match kinds {
-        Some("array") => format!("list of {}", kind(&property["items"], types)),
+        Some("array") => format!("list of {}", describe_type(&property["items"], types)),
         Some("object") => "map".into(),
         Some(kind) => kind.into(),
         None => "any".into(),

@@ -5,7 +5,7 @@
 
 use super::check::is_url;
 use super::{Cluster, ClusterFile, ssh_key};
-use crate::machine::{is_label_key, is_part};
+use crate::machine::{is_label_key, is_label_part};
 use e2d_terminal::stray;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
@@ -164,7 +164,7 @@ impl Warnings {
         }
         match value.as_str() {
             None => self.add(path, "has a value that is not text; quote it"),
-            Some(text) if is_label && !text.is_empty() && !is_part(text) => {
+            Some(text) if is_label && !text.is_empty() && !is_label_part(text) => {
                 self.add(path, format!("has an invalid label value; use {NAME_SYNTAX}"));
             }
             Some(_) => {}

@@ -1,11 +1,11 @@
 //! kube-apiserver flags, and its authentication, audit and encryption configuration.
 
 use super::authenticator::WEBHOOK;
-use super::{CIPHER_SUITES, Controller, FOLDER, yaml};
+use super::{CIPHER_SUITES, CONFIG_DIR, Controller, yaml};
 use crate::service::{Flags, Ready, Service};
 use crate::tree::{File, Private};
-use e2d_pki::cluster::secrets::{ENCRYPTION_KEYS, encryption_keys};
-use e2d_pki::cluster::{AGGREGATOR, Program, SERVICE_ACCOUNT, Trust};
+use e2d_pki::cluster::secrets::{ENCRYPTION_KEYS, parse_encryption_keys};
+use e2d_pki::cluster::{AGGREGATOR_NAME, ClusterCa, Component, SERVICE_ACCOUNT_KEY_FILES};
 use serde_json::json;
 use zeroize::Zeroizing;
 
@@ -24,7 +24,7 @@ impl Controller {
             flags.set(certificate, self.path(&format!("{stem}.crt"))).set(key, self.path(&format!("{stem}.key")))
         };
         let log = self.root.join("var/log/kubernetes/apiserver.audit.log");
-        let [signing_key, verifying_key] = SERVICE_ACCOUNT;
+        let [signing_key, verifying_key] = SERVICE_ACCOUNT_KEY_FILES;
         let flags = Flags::default()
             .set("advertise-address", self.machine.address)
             .set("secure-port", port)
@@ -36,23 +36,23 @@ impl Controller {
             .set("audit-policy-file", self.path(AUDIT_POLICY))
             .set("authentication-config", self.path(AUTHENTICATION))
             .set("authorization-mode", "Node,RBAC")
-            .set("client-ca-file", self.authority(Trust::Kubernetes))
+            .set("client-ca-file", self.ca_path(ClusterCa::Kubernetes))
             .set("enable-admission-plugins", "NodeRestriction")
             // Webhooks must be reachable before kube-proxy runs on a new controller.
             .set("enable-aggregator-routing", true)
             .set("enable-bootstrap-token-auth", true)
             .set("encryption-provider-config", self.path(ENCRYPTION))
             .set("etcd-servers", ETCD)
-            .set("etcd-cafile", self.authority(Trust::Etcd));
+            .set("etcd-cafile", self.ca_path(ClusterCa::Etcd));
         let flags = pair(flags, ["etcd-certfile", "etcd-keyfile"], "pki/etcd-apiserver")
             .set("goaway-chance", "0.001")
-            .set("kubelet-certificate-authority", self.authority(Trust::Kubernetes))
+            .set("kubelet-certificate-authority", self.ca_path(ClusterCa::Kubernetes))
             .set("kubelet-preferred-address-types", "InternalIP,InternalDNS,Hostname,ExternalIP");
         let flags = pair(flags, ["kubelet-client-certificate", "kubelet-client-key"], "pki/apiserver-kubelet-client")
             .set("profiling", false);
         let flags = pair(flags, ["proxy-client-cert-file", "proxy-client-key-file"], "pki/proxy")
-            .set("requestheader-allowed-names", AGGREGATOR)
-            .set("requestheader-client-ca-file", self.authority(Trust::Aggregation))
+            .set("requestheader-allowed-names", AGGREGATOR_NAME)
+            .set("requestheader-client-ca-file", self.ca_path(ClusterCa::Aggregation))
             .set("requestheader-extra-headers-prefix", "X-Remote-Extra-")
             .set("requestheader-group-headers", "X-Remote-Group")
             .set("requestheader-username-headers", "X-Remote-User")
@@ -81,20 +81,20 @@ impl Controller {
                 .set("authentication-token-webhook-version", "v1"),
             None => flags,
         };
-        let mut configuration = self.trusted(&Trust::ALL);
-        configuration.push(File::public(format!("{FOLDER}/{AUDIT_POLICY}"), audit_policy()));
-        configuration.push(self.service_accounts());
+        let mut configuration = self.ca_files(&ClusterCa::ALL);
+        configuration.push(File::public(format!("{CONFIG_DIR}/{AUDIT_POLICY}"), audit_policy()));
+        configuration.push(self.service_account_public_key());
         configuration.extend(webhook);
         // No automatic reload: new keys take effect by a rolling restart, so a bad key stops at one API server.
         configuration.push(File {
-            path: format!("{FOLDER}/{ENCRYPTION}").into(),
+            path: format!("{CONFIG_DIR}/{ENCRYPTION}").into(),
             text: encryption(&self.secrets.get(ENCRYPTION_KEYS)),
-            private: Private::To(Program::ApiServer),
+            private: Private::To(Component::ApiServer),
         });
         Service {
             name: "kube-apiserver",
             binary: "kube-apiserver",
-            program: Program::ApiServer,
+            program: Component::ApiServer,
             arguments: flags.into_arguments(),
             environment: [].into(),
             configuration,
@@ -104,7 +104,7 @@ impl Controller {
 
     /// Returns the files that the API server reloads without a restart.
     pub(super) fn api_server_files() -> [File; 1] {
-        [File::public(format!("{FOLDER}/{AUTHENTICATION}"), authentication())]
+        [File::public(format!("{CONFIG_DIR}/{AUTHENTICATION}"), authentication())]
     }
 }
 
@@ -151,7 +151,7 @@ fn encryption(keys: &str) -> Zeroizing<String> {
     text.push_str("apiVersion: apiserver.config.k8s.io/v1\nkind: EncryptionConfiguration\nresources:\n");
     text.push_str("- resources: [secrets]\n  providers:\n  - secretbox:\n      keys:\n");
     // The keys were validated when they were read from the secret store.
-    for (name, key) in encryption_keys(keys).unwrap_or_default() {
+    for (name, key) in parse_encryption_keys(keys).unwrap_or_default() {
         // Quote the name, or YAML would parse an all-digit name as a number.
         for part in ["      - name: \"", name, "\"\n        secret: ", key, "\n"] {
             text.push_str(part);

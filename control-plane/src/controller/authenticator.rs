@@ -1,10 +1,10 @@
 //! Configuration of aws-iam-authenticator, the webhook that maps AWS IAM identities to Kubernetes users.
 
-use super::{Controller, FOLDER, yaml};
+use super::{CONFIG_DIR, Controller, yaml};
 use crate::service::{Flags, Ready, Service};
 use crate::tree::{File, Private};
 use camino::Utf8PathBuf;
-use e2d_pki::cluster::{Program, Trust};
+use e2d_pki::cluster::{ClusterCa, Component};
 use serde_json::json;
 use std::net::Ipv4Addr;
 
@@ -27,15 +27,15 @@ impl Controller {
             .set("port", PORT)
             .set("state-dir", self.authenticator_state());
         let text = self.kubeconfig("aws-iam-authenticator", "pki/aws-iam-authenticator");
-        let private = Private::To(Program::Authenticator);
-        let kubeconfig = File { path: format!("{FOLDER}/{KUBECONFIG}").into(), text, private };
+        let private = Private::To(Component::Authenticator);
+        let kubeconfig = File { path: format!("{CONFIG_DIR}/{KUBECONFIG}").into(), text, private };
         self.cluster.enable_iam_authenticator.then(|| Service {
             name: "aws-iam-authenticator",
             binary: "aws-iam-authenticator",
-            program: Program::Authenticator,
+            program: Component::Authenticator,
             arguments: ["server".into()].into_iter().chain(flags.into_arguments()).collect(),
             environment: [].into(),
-            configuration: self.trusted(&[Trust::Kubernetes]).into_iter().chain([kubeconfig]).collect(),
+            configuration: self.ca_files(&[ClusterCa::Kubernetes]).into_iter().chain([kubeconfig]).collect(),
             ready: Ready::Http { port: HEALTH_PORT, path: "/healthz" },
         })
     }
@@ -57,7 +57,7 @@ impl Controller {
             "contexts": [{"name": "webhook", "context": {"cluster": "authenticator", "user": "kube-apiserver"}}],
             "current-context": "webhook",
         }));
-        self.cluster.enable_iam_authenticator.then(|| File::public(format!("{FOLDER}/{WEBHOOK}"), text))
+        self.cluster.enable_iam_authenticator.then(|| File::public(format!("{CONFIG_DIR}/{WEBHOOK}"), text))
     }
 }
 

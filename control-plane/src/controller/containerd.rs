@@ -6,7 +6,7 @@ use crate::cluster::{CgroupDriver, Cluster};
 use crate::service::{Ready, Service};
 use crate::tree::File;
 use camino::{Utf8Path, Utf8PathBuf};
-use e2d_pki::cluster::Program;
+use e2d_pki::cluster::Component;
 
 pub(crate) const CONFIG: &str = "etc/containerd/config.toml";
 pub(crate) const REGISTRY_HOSTS: &str = "etc/containerd/certs.d";
@@ -25,7 +25,7 @@ pub(crate) fn service(cluster: &Cluster, root: &Utf8Path) -> Service {
     Service {
         name: "containerd",
         binary: "containerd",
-        program: Program::Kubelet,
+        program: Component::Kubelet,
         arguments: Vec::new(),
         environment: [].into(),
         configuration,

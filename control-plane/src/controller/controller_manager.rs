@@ -1,9 +1,9 @@
 //! kube-controller-manager flags and kubeconfig.
 
-use super::{Controller, FOLDER};
+use super::{CONFIG_DIR, Controller};
 use crate::service::{Flags, Ready, Service};
 use crate::tree::{File, Private};
-use e2d_pki::cluster::{Program, Trust};
+use e2d_pki::cluster::{ClusterCa, Component};
 
 const KUBECONFIG: &str = "kube-controller-manager.yaml";
 const STEM: &str = "pki/controller-manager";
@@ -16,33 +16,33 @@ const ISSUER: &str = "controller-manager/ca.crt";
 
 impl Controller {
     pub(super) fn controller_manager(&self) -> Service {
-        let authority = self.authority(Trust::Kubernetes);
-        let [authority_key, service_account] = KEYS;
-        let flags = self.serve_locally(Flags::default(), STEM, &self.path(KUBECONFIG));
+        let ca = self.ca_path(ClusterCa::Kubernetes);
+        let [ca_key, service_account] = KEYS;
+        let flags = self.with_local_serving_flags(Flags::default(), STEM, &self.path(KUBECONFIG));
         let flags = flags
             .set("secure-port", PORT)
-            .set("client-ca-file", &authority)
+            .set("client-ca-file", &ca)
             .set("cluster-name", &self.name)
             .set("cluster-signing-cert-file", self.path(ISSUER))
-            .set("cluster-signing-key-file", self.path(authority_key))
+            .set("cluster-signing-key-file", self.path(ca_key))
             .set("cluster-signing-duration", "8760h")
             .set("controllers", "*,bootstrapsigner,tokencleaner")
-            .set("root-ca-file", &authority)
+            .set("root-ca-file", &ca)
             .set("service-account-private-key-file", self.path(service_account))
             .set("use-service-account-credentials", true);
         let text = self.kubeconfig("kube-controller-manager", STEM);
-        let private = Private::To(Program::ControllerManager);
-        let kubeconfig = File { path: format!("{FOLDER}/{KUBECONFIG}").into(), text, private };
+        let private = Private::To(Component::ControllerManager);
+        let kubeconfig = File { path: format!("{CONFIG_DIR}/{KUBECONFIG}").into(), text, private };
         Service {
             name: "kube-controller-manager",
             binary: "kube-controller-manager",
-            program: Program::ControllerManager,
+            program: Component::ControllerManager,
             arguments: flags.into_arguments(),
             environment: [].into(),
             configuration: self
-                .trusted(&[Trust::Kubernetes])
+                .ca_files(&[ClusterCa::Kubernetes])
                 .into_iter()
-                .chain([self.issuer(), self.service_accounts(), kubeconfig])
+                .chain([self.issuer(), self.service_account_public_key(), kubeconfig])
                 .collect(),
             ready: Ready::Https { port: PORT, path: "/healthz" },
         }
@@ -50,7 +50,7 @@ impl Controller {
 
     fn issuer(&self) -> File {
         // A CA certificate that does not match its key is reported when the leaf certificates are issued.
-        let certificate = self.secrets.authority(Trust::Kubernetes).map(|authority| authority.certificate_pem());
-        File::public(format!("{FOLDER}/{ISSUER}"), certificate.unwrap_or_default())
+        let certificate = self.secrets.ca(ClusterCa::Kubernetes).map(|ca| ca.certificate_pem());
+        File::public(format!("{CONFIG_DIR}/{ISSUER}"), certificate.unwrap_or_default())
     }
 }

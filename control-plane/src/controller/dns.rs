@@ -1,10 +1,10 @@
 //! Flags, kubeconfig and pool key of the DNS server for Nodes and advertised services.
 
-use super::{Controller, FOLDER};
+use super::{CONFIG_DIR, Controller};
 use crate::service::{Flags, Service};
 use crate::tree::{File, Private};
 use crate::{host_dns, pool_key};
-use e2d_pki::cluster::{Program, Trust};
+use e2d_pki::cluster::{ClusterCa, Component};
 use std::net::{IpAddr, SocketAddr};
 
 const KUBECONFIG: &str = "dns.yaml";
@@ -20,12 +20,16 @@ impl Controller {
             .set("key-file", self.path(pool_key::NAME))
             .set("seeds", self.controllers.iter().map(gossip).collect::<Vec<_>>().join(","));
         let files = [(KUBECONFIG, self.kubeconfig("dns", "pki/dns")), (pool_key::NAME, self.secrets.pool_key())].map(
-            |(name, text)| File { path: format!("{FOLDER}/{name}").into(), text, private: Private::To(Program::Dns) },
+            |(name, text)| File {
+                path: format!("{CONFIG_DIR}/{name}").into(),
+                text,
+                private: Private::To(Component::Dns),
+            },
         );
         let arguments = ["dns".into()].into_iter().chain(flags.into_arguments()).collect();
         Service {
-            program: Program::Dns,
-            configuration: self.trusted(&[Trust::Kubernetes]).into_iter().chain(files).collect(),
+            program: Component::Dns,
+            configuration: self.ca_files(&[ClusterCa::Kubernetes]).into_iter().chain(files).collect(),
             ..Service::daemon("kube-controller-dns", arguments)
         }
     }

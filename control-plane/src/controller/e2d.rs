@@ -3,7 +3,7 @@
 use super::Controller;
 use crate::service::{Ready, Service};
 use e2d_pki::cluster::secrets::GOSSIP_KEY;
-use e2d_pki::cluster::{Program, Trust};
+use e2d_pki::cluster::{ClusterCa, Component};
 use std::collections::BTreeMap;
 
 const METRICS_PORT: u16 = 7982;
@@ -18,7 +18,7 @@ impl Controller {
             ("E2D_DATA_DIR", self.root.join("var/lib/etcd/data").into_string()),
             ("E2D_REQUIRED_CLUSTER_SIZE", addresses.len().to_string()),
             ("E2D_BOOTSTRAP_ADDRS", addresses.join(",")),
-            ("E2D_CA_CERT", self.authority(Trust::Etcd).into_string()),
+            ("E2D_CA_CERT", self.ca_path(ClusterCa::Etcd).into_string()),
             ("E2D_GOSSIP_KEY_FILE", file(GOSSIP_KEY)),
             ("E2D_SERVER_CERT", file("etcd/pki/server.crt")),
             ("E2D_SERVER_KEY", file("etcd/pki/server.key")),
@@ -35,10 +35,10 @@ impl Controller {
         Service {
             name: "e2d",
             binary: "e2d",
-            program: Program::E2d,
+            program: Component::E2d,
             arguments: vec!["run".into()],
             environment: environment.into_iter().map(|(name, value)| (name.to_owned(), value)).collect(),
-            configuration: self.trusted(&[Trust::Etcd]),
+            configuration: self.ca_files(&[ClusterCa::Etcd]),
             ready: Ready::Http { port: METRICS_PORT, path: "/readyz" },
         }
     }

@@ -1,12 +1,12 @@
 //! Kubelet flags, configuration and Node labels, for controllers and workers.
 
-use super::{CIPHER_SUITES, Controller, FOLDER, containerd, yaml};
+use super::{CIPHER_SUITES, CONFIG_DIR, Controller, containerd, yaml};
 use crate::cluster::{CgroupDriver, Cluster};
 use crate::machine::{Instance, Machine};
 use crate::service::{Flags, Ready, Service};
 use crate::tree::{File, Private};
 use camino::{Utf8Path, Utf8PathBuf};
-use e2d_pki::cluster::{Program, Trust};
+use e2d_pki::cluster::{ClusterCa, Component};
 use serde::Serialize;
 use serde_json::json;
 use zeroize::Zeroizing;
@@ -16,7 +16,7 @@ const CONFIG: &str = "kubelet/config.yaml";
 const HEALTH_PORT: u16 = 10248;
 /// The image credential provider configuration.
 const REGISTRIES: &str = "kubelet/registries.yaml";
-const REGISTRY_LOGIN: &str = "ecr-credential-provider";
+const ECR_CREDENTIAL_PROVIDER: &str = "ecr-credential-provider";
 
 /// A taint that the kubelet sets when it registers its Node.
 #[derive(Clone, Debug, Serialize)]
@@ -57,7 +57,7 @@ impl Controller {
         let mut taints = vec![taint("control-plane", "")];
         taints.extend(cluster.legacy_master_taint.then(|| taint("master", "true")));
         let kubelet = Kubelet { cluster, machine, root, taints: &taints, role: Role::Controller };
-        kubelet.service(self.trusted(&[Trust::Kubernetes]), self.kubeconfig(&machine.node, "pki/kubelet"))
+        kubelet.service(self.ca_files(&[ClusterCa::Kubernetes]), self.kubeconfig(&machine.node, "pki/kubelet"))
     }
 
     pub(crate) fn labels(&self) -> impl Iterator<Item = (String, String)> {
@@ -69,7 +69,7 @@ impl Controller {
 fn labels(machine: &Machine) -> impl Iterator<Item = (String, String)> {
     let Machine { zone, region, instance, labels, .. } = machine;
     // Existing Pods and volumes may still select the deprecated names.
-    let place = [
+    let topology = [
         ("topology.kubernetes.io/zone", zone),
         ("topology.kubernetes.io/region", region),
         ("failure-domain.beta.kubernetes.io/zone", zone),
@@ -82,7 +82,7 @@ fn labels(machine: &Machine) -> impl Iterator<Item = (String, String)> {
             ("beta.kubernetes.io/instance-type", kind),
         ]
     });
-    let known = place.into_iter().chain(instance).map(|(name, value)| (name.to_owned(), value.clone()));
+    let known = topology.into_iter().chain(instance).map(|(name, value)| (name.to_owned(), value.clone()));
     known.chain(labels.clone())
 }
 
@@ -90,17 +90,17 @@ impl Kubelet<'_> {
     pub(crate) fn service(&self, ca: Vec<File>, kubeconfig: Zeroizing<String>) -> Service {
         let mut configuration = ca;
         if self.machine.instance.is_some() {
-            configuration.push(File::public(format!("{FOLDER}/{REGISTRIES}"), registries()));
+            configuration.push(File::public(format!("{CONFIG_DIR}/{REGISTRIES}"), registries()));
         }
         configuration.extend([(CONFIG, self.config().into()), (KUBECONFIG, kubeconfig)].map(|(name, text)| File {
-            path: format!("{FOLDER}/{name}").into(),
+            path: format!("{CONFIG_DIR}/{name}").into(),
             text,
             private: Private::ToRoot,
         }));
         Service {
             name: "kubelet",
             binary: "kubelet",
-            program: Program::Kubelet,
+            program: Component::Kubelet,
             arguments: self.flags().into_arguments(),
             environment: [].into(),
             configuration,
@@ -109,7 +109,7 @@ impl Kubelet<'_> {
     }
 
     fn path(&self, relative: &str) -> Utf8PathBuf {
-        self.root.join(FOLDER).join(relative)
+        self.root.join(CONFIG_DIR).join(relative)
     }
 
     fn flags(&self) -> Flags {
@@ -197,7 +197,7 @@ fn registries() -> String {
         "apiVersion": "kubelet.config.k8s.io/v1",
         "kind": "CredentialProviderConfig",
         "providers": [{
-            "name": REGISTRY_LOGIN,
+            "name": ECR_CREDENTIAL_PROVIDER,
             "apiVersion": "credentialprovider.kubelet.k8s.io/v1",
             "matchImages": ["*.dkr.ecr.*.amazonaws.com", "*.dkr.ecr.*.amazonaws.com.cn", "*.dkr.ecr-fips.*.amazonaws.com"],
             "defaultCacheDuration": "12h",

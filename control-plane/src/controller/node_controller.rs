@@ -1,9 +1,9 @@
 //! Flags and kubeconfig of the node controller.
 
-use super::{Controller, FOLDER};
+use super::{CONFIG_DIR, Controller};
 use crate::service::{Flags, Service};
 use crate::tree::{File, Private};
-use e2d_pki::cluster::{Program, Trust};
+use e2d_pki::cluster::{ClusterCa, Component};
 
 /// The certificate and its group keep the name of the component that the Pulumi module ran in this role.
 pub(super) const IDENTITY: &str = "cloud-lifecycle-controller";
@@ -22,14 +22,14 @@ impl Controller {
             flags = flags.set("instance-id", &instance.id).set("region", &self.machine.region);
         }
         let kubeconfig = File {
-            path: format!("{FOLDER}/{IDENTITY}.yaml").into(),
+            path: format!("{CONFIG_DIR}/{IDENTITY}.yaml").into(),
             text: self.kubeconfig(IDENTITY, &format!("pki/{IDENTITY}")),
-            private: Private::To(Program::Lifecycle),
+            private: Private::To(Component::Lifecycle),
         };
         let arguments = ["node-controller".into()].into_iter().chain(flags.into_arguments()).collect();
         Service {
-            program: Program::Lifecycle,
-            configuration: self.trusted(&[Trust::Kubernetes]).into_iter().chain([kubeconfig]).collect(),
+            program: Component::Lifecycle,
+            configuration: self.ca_files(&[ClusterCa::Kubernetes]).into_iter().chain([kubeconfig]).collect(),
             ..Service::daemon("kube-node-controller", arguments)
         }
     }

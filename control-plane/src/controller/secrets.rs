@@ -1,15 +1,15 @@
 //! Reads the cluster's shared secrets and lays them out as files, each private key readable only by its user.
 
-use super::{Controller, FOLDER};
+use super::{CONFIG_DIR, Controller};
 use crate::code::Code;
 use crate::controller::controller_manager::KEYS;
 use crate::pool_key;
 use crate::tree::{File, Private};
 use control_plane_services::{KeyError, PoolKey};
-use e2d_pki::cluster::secrets::{ENCRYPTION_KEYS, GOSSIP_KEY, encryption_keys, names};
-use e2d_pki::cluster::{Program, SERVICE_ACCOUNT, Trust};
-use e2d_pki::vault::{Vault, VaultError};
-use e2d_pki::{Authority, AuthorityError};
+use e2d_pki::cluster::secrets::{ENCRYPTION_KEYS, GOSSIP_KEY, names, parse_encryption_keys};
+use e2d_pki::cluster::{ClusterCa, Component, SERVICE_ACCOUNT_KEY_FILES};
+use e2d_pki::vault::{SecretStore, SecretStoreError};
+use e2d_pki::{Ca, CaError};
 use std::collections::BTreeMap;
 use std::fmt;
 use zeroize::Zeroizing;
@@ -20,10 +20,10 @@ pub struct SharedSecrets(BTreeMap<String, Zeroizing<String>>);
 
 /// Why the cluster's secrets could not be read.
 #[derive(Debug, thiserror::Error)]
-pub enum MissingSecret {
+pub enum SecretReadError {
     /// A request to the secret store failed.
     #[error(transparent)]
-    Vault(#[from] VaultError),
+    Vault(#[from] SecretStoreError),
     /// This line of the API server's Secret encryption keys is invalid.
     #[error("line {0} of {ENCRYPTION_KEYS} is invalid: expected a unique name, a space and a base64 32-byte key")]
     EncryptionKey(usize),
@@ -35,7 +35,7 @@ pub enum MissingSecret {
     PoolKey(#[from] KeyError),
 }
 
-impl MissingSecret {
+impl SecretReadError {
     /// Returns the reason code.
     #[must_use]
     pub fn code(&self) -> Code {
@@ -50,13 +50,13 @@ impl MissingSecret {
 
 impl SharedSecrets {
     /// Reads all required secrets, and validates the encryption keys.
-    pub async fn read(vault: &dyn Vault) -> Result<Self, MissingSecret> {
+    pub async fn read(store: &dyn SecretStore) -> Result<Self, SecretReadError> {
         let mut shared = Self::default();
         for (name, _) in names() {
-            let value = vault.read(&name).await?.ok_or_else(|| MissingSecret::NoSecret(name.clone()))?;
+            let value = store.read(&name).await?.ok_or_else(|| SecretReadError::NoSecret(name.clone()))?;
             shared.0.insert(name, Zeroizing::new(String::from_utf8_lossy(&value).into_owned()));
         }
-        encryption_keys(&shared.get(ENCRYPTION_KEYS)).map_err(MissingSecret::EncryptionKey)?;
+        parse_encryption_keys(&shared.get(ENCRYPTION_KEYS)).map_err(SecretReadError::EncryptionKey)?;
         Ok(shared)
     }
 
@@ -66,13 +66,13 @@ impl SharedSecrets {
     /// because the default key may have been revoked.
     pub(crate) async fn add_pool_key(
         &mut self,
-        vault: &dyn Vault,
+        store: &dyn SecretStore,
         installed: Option<Zeroizing<String>>,
-    ) -> Result<(), MissingSecret> {
+    ) -> Result<(), SecretReadError> {
         let isolated = || PoolKey::derive(&Zeroizing::new(["isolated:", &self.get(GOSSIP_KEY)].concat()));
         let fallback = installed.unwrap_or_else(isolated);
         self.0.insert(pool_key::NAME.into(), fallback);
-        let Some(key) = vault.read(pool_key::NAME).await? else {
+        let Some(key) = store.read(pool_key::NAME).await? else {
             self.0.remove(pool_key::NAME);
             return Ok(());
         };
@@ -87,9 +87,9 @@ impl SharedSecrets {
     }
 
     /// Loads one of the cluster's CAs with its private key.
-    pub fn authority(&self, trust: Trust) -> Result<Authority, AuthorityError> {
-        let [certificate, key] = ["crt", "key"].map(|ending| self.get(&format!("{}.{ending}", trust.stem())));
-        Authority::from_pem(certificate.as_bytes(), key.as_bytes())
+    pub fn ca(&self, trust: ClusterCa) -> Result<Ca, CaError> {
+        let [certificate, key] = ["crt", "key"].map(|extension| self.get(&format!("{}.{extension}", trust.stem())));
+        Ca::from_pem(certificate.as_bytes(), key.as_bytes())
     }
 
     pub(crate) fn get(&self, name: &str) -> Zeroizing<String> {
@@ -110,39 +110,39 @@ impl Controller {
     #[must_use]
     pub fn secret_files(&self) -> Vec<File> {
         let shared = &self.secrets;
-        let file = |name: &str, text, private| File { path: format!("{FOLDER}/{name}").into(), text, private };
+        let file = |name: &str, text, private| File { path: format!("{CONFIG_DIR}/{name}").into(), text, private };
         // The files keep their names from the secret store, so the store can be repopulated from any controller's
         // configuration directory.
         let own = names().map(|(name, is_private)| {
             let private = match is_private {
-                true if name == SERVICE_ACCOUNT[0] => Private::To(Program::ApiServer),
-                true if name == GOSSIP_KEY => Private::To(Program::E2d),
+                true if name == SERVICE_ACCOUNT_KEY_FILES[0] => Private::To(Component::ApiServer),
+                true if name == GOSSIP_KEY => Private::To(Component::E2d),
                 true => Private::ToRoot,
                 false => Private::No,
             };
             file(&name, shared.get(&name), private)
         });
         let mut files: Vec<File> = own.collect();
-        let [authority, service_account] = KEYS;
-        let to_manager = Private::To(Program::ControllerManager);
-        files.push(file(authority, shared.get(&format!("{}.key", Trust::Kubernetes.stem())), to_manager));
-        files.push(file(service_account, shared.get(SERVICE_ACCOUNT[0]), to_manager));
+        let [ca_key, service_account] = KEYS;
+        let to_manager = Private::To(Component::ControllerManager);
+        files.push(file(ca_key, shared.get(&format!("{}.key", ClusterCa::Kubernetes.stem())), to_manager));
+        files.push(file(service_account, shared.get(SERVICE_ACCOUNT_KEY_FILES[0]), to_manager));
         files
     }
 
     /// Returns the public key file that verifies service account tokens. Components read the signing and verifying keys
     /// only at startup.
-    pub(super) fn service_accounts(&self) -> File {
-        let [_, public] = SERVICE_ACCOUNT;
-        File { path: format!("{FOLDER}/{public}").into(), text: self.secrets.get(public), private: Private::No }
+    pub(super) fn service_account_public_key(&self) -> File {
+        let [_, public] = SERVICE_ACCOUNT_KEY_FILES;
+        File { path: format!("{CONFIG_DIR}/{public}").into(), text: self.secrets.get(public), private: Private::No }
     }
 
     /// Returns the certificate files of these CAs, for components that read them only at startup.
-    pub(super) fn trusted(&self, authorities: &[Trust]) -> Vec<File> {
-        let file = |trust: &Trust| {
+    pub(super) fn ca_files(&self, cas: &[ClusterCa]) -> Vec<File> {
+        let file = |trust: &ClusterCa| {
             let name = format!("{}.crt", trust.stem());
-            File { path: format!("{FOLDER}/{name}").into(), text: self.secrets.get(&name), private: Private::No }
+            File { path: format!("{CONFIG_DIR}/{name}").into(), text: self.secrets.get(&name), private: Private::No }
         };
-        authorities.iter().map(file).collect()
+        cas.iter().map(file).collect()
     }
 }

@@ -6,7 +6,7 @@ use super::spec::{Role, Spec};
 use crate::client;
 use crate::registration::Registrar;
 use anyhow::{Context, Result, anyhow};
-use e2d_pki::vault::Vault;
+use e2d_pki::vault::SecretStore;
 use jiff::Timestamp;
 use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::{Secret, Service};
@@ -20,7 +20,11 @@ const SECRET: &str = "datadog";
 const CLUSTER_AGENT_PORT: u16 = 5005;
 
 /// Adds the credentials that the cluster holds. Returns a description of anything that does not exist yet.
-pub(super) async fn complete(spec: &Spec, store: &dyn Vault, credentials: &mut Credentials) -> Result<Option<String>> {
+pub(super) async fn complete(
+    spec: &Spec,
+    store: &dyn SecretStore,
+    credentials: &mut Credentials,
+) -> Result<Option<String>> {
     let missing = |object| format!("{object} is missing in {NAMESPACE}; run `control-plane addons apply`");
     if let Role::Worker { kubelet_kubeconfig } = &spec.role {
         let secrets = Api::<Secret>::namespaced(client::connect(kubelet_kubeconfig).await?, NAMESPACE);

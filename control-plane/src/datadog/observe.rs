@@ -4,12 +4,12 @@ use super::plan::{AGENT, Agent, Host, TIMER, Unit};
 use super::render::{AUDIT_LOG, CHECK_FILE, CHECKS, Configuration, Credentials, FILES, Secret};
 use super::spec::{self, Spec};
 use crate::systemd;
-use crate::tree::{self, FOLDER, Owners};
+use crate::tree::{self, CONFIG_DIR, Owners};
 use anyhow::{Context, Result, ensure};
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_pki::Owner;
-use e2d_pki::cluster::Program;
-use e2d_pki::vault::Vault;
+use e2d_pki::cluster::Component;
+use e2d_pki::vault::SecretStore;
 use nix::unistd::User;
 use std::os::unix::fs::MetadataExt as _;
 
@@ -27,8 +27,8 @@ impl Account {
 }
 
 impl Owners for Account {
-    fn of(&self, program: Program) -> Option<Owner> {
-        self.0.filter(|_| program == Program::Monitoring)
+    fn of(&self, program: Component) -> Option<Owner> {
+        self.0.filter(|_| program == Component::Monitoring)
     }
 }
 
@@ -62,7 +62,7 @@ pub(super) async fn agent(spec: &Spec, desired: &Configuration, account: Account
 }
 
 /// Reads a Datadog key. Errors never include its value.
-pub(super) async fn key(store: &dyn Vault, name: &str) -> Result<Option<Secret>> {
+pub(super) async fn key(store: &dyn SecretStore, name: &str) -> Result<Option<Secret>> {
     let Some(bytes) = store.read(name).await? else { return Ok(None) };
     let key = str::from_utf8(&bytes).unwrap_or_default().trim_start_matches('\u{feff}').trim();
     let is_valid = !key.is_empty() && key.chars().all(|c| c.is_ascii_alphanumeric() || "_-".contains(c));
@@ -71,7 +71,7 @@ pub(super) async fn key(store: &dyn Vault, name: &str) -> Result<Option<Secret>>
 }
 
 pub(super) fn certificates(spec: &Spec) -> Result<Credentials> {
-    let read = |name: &str| fs_err::read_to_string(format!("/{FOLDER}/pki/{name}")).map(Secret::new);
+    let read = |name: &str| fs_err::read_to_string(format!("/{CONFIG_DIR}/pki/{name}")).map(Secret::new);
     let mut credentials = Credentials { ca: read("ca.crt")?, ..Credentials::default() };
     if spec.is_controller() {
         credentials.certificate = Some((read("controller-monitoring.crt")?, read("controller-monitoring.key")?));

@@ -3,7 +3,7 @@
 use super::spec::Spec;
 use crate::tree::{File, Private};
 use aws_lc_rs::digest::{Context, SHA256};
-use e2d_pki::cluster::Program;
+use e2d_pki::cluster::Component;
 use serde_json::{Value, json};
 use std::net::SocketAddr;
 use zeroize::Zeroizing;
@@ -190,5 +190,5 @@ fn document(path: &str, value: &Value) -> File {
 }
 
 fn private(path: &str, text: Secret) -> File {
-    File { path: path.trim_start_matches('/').into(), text, private: Private::To(Program::Monitoring) }
+    File { path: path.trim_start_matches('/').into(), text, private: Private::To(Component::Monitoring) }
 }

@@ -41,7 +41,7 @@ impl Spec {
             machine: controller.machine.clone(),
             cluster: controller.name.clone(),
             site: controller.cluster.addons.datadog_site.clone(),
-            server: controller.own_api(),
+            server: controller.local_api_url(),
             role: Role::Controller { forward_audit_logs: controller.cluster.dd_forward_audit_logs },
         })
     }

@@ -4,7 +4,7 @@ use super::plan::Agent;
 use super::render::Configuration;
 use super::*;
 use crate::tree::{self, Private};
-use e2d_pki::vault::Folder;
+use e2d_pki::vault::DirectorySecretStore;
 use k8s_openapi::api::core::v1::Secret;
 use serde_json::json;
 
@@ -109,7 +109,7 @@ async fn disabling_removes_only_a_configuration_that_was_enabled_here() {
 #[tokio::test]
 async fn keys_are_trimmed_and_never_quoted_in_errors() {
     let directory = tempfile::tempdir().unwrap();
-    let store = Folder(Utf8Path::from_path(directory.path()).unwrap().into());
+    let store = DirectorySecretStore(Utf8Path::from_path(directory.path()).unwrap().into());
     let read = async |text: &str| {
         std::fs::write(store.0.join("KEY"), text).unwrap();
         observe::key(&store, "KEY").await

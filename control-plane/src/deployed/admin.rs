@@ -5,8 +5,8 @@ use crate::controller::SharedSecrets;
 use crate::kubeconfig::CA_BUNDLE;
 use anyhow::{Context as _, Result};
 use control_plane_stack::Outputs;
-use e2d_pki::cluster::{MASTERS, Trust};
-use e2d_pki::kubeconfig::{Authority, Credential, Kubeconfig};
+use e2d_pki::cluster::{ClusterCa, MASTERS_GROUP};
+use e2d_pki::kubeconfig::{CaBundle, Credential, Kubeconfig};
 use e2d_pki::{Attribute, KeyType, Leaf, Name, Usage};
 use e2d_support::error::sources;
 use e2d_terminal::exit::Exit;
@@ -41,15 +41,15 @@ impl Admin {
     pub(crate) const SERVER_NAME: &str = "kubernetes";
 
     pub(crate) async fn new(outputs: &Outputs, secrets: &SharedSecrets) -> Result<Self> {
-        let ca = secrets.authority(Trust::Kubernetes);
+        let ca = secrets.ca(ClusterCa::Kubernetes);
         let ca = ca.context(Code::InvalidClusterCa.error("cannot load the cluster CA"))?;
-        let subject = Name::new(USER).with(Attribute::Organization, MASTERS);
-        let leaf = Leaf::new("operator", subject, Usage::Client).with_key(KeyType::EcdsaP256);
-        let (certificate, key) = ca.lend(&Leaf { life: CERTIFICATE_LIFETIME, ..leaf }, Timestamp::now())?;
+        let subject = Name::new(USER).with(Attribute::Organization, MASTERS_GROUP);
+        let leaf = Leaf::new("operator", subject, Usage::Client).with_key_type(KeyType::EcdsaP256);
+        let (certificate, key) = ca.issue_in_memory(&Leaf { life: CERTIFICATE_LIFETIME, ..leaf }, Timestamp::now())?;
         let kubeconfig = Kubeconfig {
             cluster: &outputs.name,
             server: &format!("https://{}", outputs.endpoint),
-            authority: Authority::Inline(&secrets.get(CA_BUNDLE)),
+            authority: CaBundle::Inline(&secrets.get(CA_BUNDLE)),
             user: USER,
             credential: Credential::Inline { certificate: &certificate, key: &key },
         };

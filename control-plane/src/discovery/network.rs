@@ -25,7 +25,7 @@ impl Network {
         let (subnets, tables) = (aws.subnets(&[in_vpc]).await?, aws.subnet_routing(&vpc.id).await?);
         let in_use = current.into_iter().flat_map(|outputs| &outputs.controllers).map(|one| one.subnet_id.clone());
         let layout = Layout { vpc: &vpc.id, names, subnets, tables, in_use: in_use.collect() };
-        let placement = layout.place(&file.subnet_ids, &file.pod_subnet_ids)?;
+        let placement = layout.assign(&file.subnet_ids, &file.pod_subnet_ids)?;
         let mut default_security_groups = aws.security_group_ids(&[in_vpc, (&service, "DefaultSecurityGroup")]).await?;
         default_security_groups.sort();
         let prefix_lists = find_prefix_lists(target).await?;
@@ -40,12 +40,12 @@ impl Network {
 
 async fn find_vpc(target: &Target, current: Option<&Outputs>) -> Result<Vpc> {
     let Target { aws, file, names, account, .. } = target;
-    let place = format!("in account {account}, {}", names.region);
+    let location = format!("in account {account}, {}", names.region);
     let id = match (&file.vpc_id, file.subnet_ids.first()) {
         (Some(id), _) => Some(id.clone()),
         (None, Some(id)) => {
             let subnet = aws.subnets(&[("subnet-id", id)]).await?.pop();
-            Some(subnet.ok_or_else(|| not_found(format!("subnet {id} does not exist {place}")))?.vpc_id)
+            Some(subnet.ok_or_else(|| not_found(format!("subnet {id} does not exist {location}")))?.vpc_id)
         }
         (None, None) => current.map(|outputs| outputs.vpc_id.clone()),
     };
@@ -56,7 +56,7 @@ async fn find_vpc(target: &Target, current: Option<&Outputs>) -> Result<Vpc> {
     };
     let [vpc] = <[Vpc; 1]>::try_from(aws.vpcs(&filters).await?).map_err(|found| {
         let filters: Vec<String> = filters.iter().map(|(name, value)| format!("{name}={value}")).collect();
-        not_found(format!("expected one VPC with {} {place}; found {}", filters.join(" and "), found.len()))
+        not_found(format!("expected one VPC with {} {location}; found {}", filters.join(" and "), found.len()))
     })?;
     Ok(vpc)
 }

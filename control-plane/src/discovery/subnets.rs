@@ -32,7 +32,7 @@ pub(crate) struct Placement {
 }
 
 impl Layout<'_> {
-    pub(super) fn place(mut self, subnet_ids: &[String], pod_subnet_ids: &[String]) -> Result<Placement, Coded> {
+    pub(super) fn assign(mut self, subnet_ids: &[String], pod_subnet_ids: &[String]) -> Result<Placement, Coded> {
         self.subnets.sort_by_key(|subnet| (!self.in_use.contains(&subnet.id), subnet.id.clone()));
         let is_default = |subnet: &Subnet| self.role(subnet) == Some("private") || self.in_use.contains(&subnet.id);
         let controllers = self.select(subnet_ids, is_default)?;
@@ -112,7 +112,7 @@ mod tests {
         ["s5", "b", "prod", "private"],
     ];
 
-    fn place(subnet_ids: &[&str], in_use: &[&str]) -> Result<Placement, Coded> {
+    fn assign_subnets(subnet_ids: &[&str], in_use: &[&str]) -> Result<Placement, Coded> {
         let strings = |ids: &[&str]| ids.iter().map(ToString::to_string).collect::<Vec<_>>();
         let names = &Names { environment: "dev".into(), tag_prefix: "t:".into(), ..Names::default() };
         let subnets = SUBNETS.map(|subnet| {
@@ -127,7 +127,7 @@ mod tests {
             table("prod", &["s5"]),
         ];
         let layout = Layout { vpc: "vpc-1", names, subnets: subnets.into(), tables, in_use: strings(in_use) };
-        layout.place(&strings(subnet_ids), &[])
+        layout.assign(&strings(subnet_ids), &[])
     }
 
     fn candidates(placement: &Placement) -> Vec<(&str, bool)> {
@@ -136,7 +136,7 @@ mod tests {
 
     #[test]
     fn tags_select_only_this_environment() {
-        let placement = place(&[], &[]).unwrap();
+        let placement = assign_subnets(&[], &[]).unwrap();
         assert_eq!(candidates(&placement), [("s1", false), ("s4", false)]);
         assert_eq!([&placement.pod_subnets["a"], &placement.pod_subnets["b"]], ["s2", "s4"]);
         assert_eq!(placement.route_tables["a"], ["igw", "main"]);
@@ -145,15 +145,15 @@ mod tests {
 
     #[test]
     fn explicit_ids_override_tags_and_must_exist() {
-        let placement = place(&["s5", "s3"], &[]).unwrap();
+        let placement = assign_subnets(&["s5", "s3"], &[]).unwrap();
         assert_eq!(candidates(&placement), [("s3", true), ("s5", false)]);
         assert_eq!(placement.isolated, ["s5".to_owned()].into());
-        assert_eq!(place(&["s9"], &[]).unwrap_err().to_string(), "subnet s9 does not exist in vpc-1");
+        assert_eq!(assign_subnets(&["s9"], &[]).unwrap_err().to_string(), "subnet s9 does not exist in vpc-1");
     }
 
     #[test]
     fn a_subnet_in_use_stays_selected_without_its_tags() {
-        let placement = place(&[], &["s5"]).unwrap();
+        let placement = assign_subnets(&[], &["s5"]).unwrap();
         assert_eq!(candidates(&placement)[0].0, "s5");
         assert_eq!(placement.pod_subnets["b"], "s5");
     }

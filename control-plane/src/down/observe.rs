@@ -13,7 +13,7 @@ pub(super) async fn observe(target: &Target, timeout: Duration) -> Result<Observ
     let Target { aws, names, account, .. } = target;
     let mut observed = Observed { bucket: target.bucket(), ..Observed::default() };
     for layer in Layer::ALL {
-        observed.stacks[layer as usize] = StackClient::new(target, layer, timeout).settled().await?;
+        observed.stacks[layer as usize] = StackClient::new(target, layer, timeout).wait_until_settled().await?;
     }
     observed.has_bucket = observed.output(Layer::Backups, "Bucket") == Some(&observed.bucket)
         && aws.bucket_exists(&observed.bucket, account).await?;

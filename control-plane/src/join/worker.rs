@@ -4,7 +4,7 @@ use crate::cluster::{Cluster, is_domain};
 use crate::controller::kubelet::{Kubelet, Role, Taint};
 use crate::controller::{containerd, host};
 use crate::host_dns;
-use crate::machine::{Machine, is_controller_name, is_part};
+use crate::machine::{Machine, is_controller_name, is_label_part};
 use crate::service::Service;
 use crate::token::Token;
 use crate::tree::File;
@@ -51,7 +51,7 @@ impl Worker {
         if is_controller_name(node) {
             problems.push(format!("node name {node:?} is reserved for controllers"));
         }
-        if !is_part(zone) || !is_part(region) {
+        if !is_label_part(zone) || !is_label_part(region) {
             problems.push(format!("zone {zone:?} and region {region:?} must be valid label values"));
         }
         if self.cluster.service_cidr.contains(address) {

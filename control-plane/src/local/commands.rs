@@ -2,16 +2,18 @@
 //! reporting progress on standard error. [`Code::of`] gives the reason code of their errors.
 
 use super::crash;
-use super::place::{ControllerPicture, ORDER, Order, PICTURE, Picture, Place, SETTING, Setting};
-use super::supervisor::{PROGRAMS, find_binary, load_cluster};
+use super::place::{
+    ClusterStatus, ControllerStatus, DESIRED_STATE_FILE, DesiredState, OPTIONS_FILE, Options, STATUS_FILE, StateDir,
+};
+use super::supervisor::{BINARIES, find_binary, load_cluster};
 use crate::child_log;
 use crate::code::Code;
 use crate::progress::Progress;
 use anyhow::{Context, Result, bail};
 use camino::{Utf8Path, Utf8PathBuf};
-use e2d_pki::cluster::{Trust, administrator};
-use e2d_pki::kubeconfig::{Authority as Trusted, Credential, Kubeconfig};
-use e2d_pki::{Authority, issue};
+use e2d_pki::cluster::{ClusterCa, administrator};
+use e2d_pki::kubeconfig::{CaBundle as Trusted, Credential, Kubeconfig};
+use e2d_pki::{Ca, issue};
 use e2d_terminal::output;
 use jiff::Timestamp;
 use std::os::unix::process::CommandExt;
@@ -21,7 +23,7 @@ use std::time::Duration;
 
 /// The number of restarts that counts as a crash loop.
 const CRASH_LOOP_RESTARTS: u32 = 5;
-const TICK: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// How long a control plane may take to be ready.
 const READY_TIMEOUT: Duration = Duration::from_mins(3);
 /// How long an `e2d` command may take.
@@ -31,102 +33,102 @@ const TIMED_OUT: i32 = 124;
 /// How long a graceful stop may take.
 const STOP_TIMEOUT: Duration = Duration::from_mins(2);
 
-/// Starts a control plane with `setting`, or with its saved options, and waits until it is ready.
-pub fn up(place: &Place, setting: Option<&Setting>) -> Result<()> {
-    match (setting, place.read::<Setting>(SETTING)?) {
-        (None, _) => drop(place.setting()?),
+/// Starts a control plane with `options`, or with its saved options, and waits until it is ready.
+pub fn up(dir: &StateDir, options: Option<&Options>) -> Result<()> {
+    match (options, dir.read::<Options>(OPTIONS_FILE)?) {
+        (None, _) => drop(dir.options()?),
         // `down --delete` removes the whole directory.
-        (Some(_), None) if place.0.read_dir().is_ok_and(|mut entries| entries.next().is_some()) => {
-            let message = format!("{} contains other files; pass a new or empty directory as --folder", place.0);
+        (Some(_), None) if dir.0.read_dir().is_ok_and(|mut entries| entries.next().is_some()) => {
+            let message = format!("{} contains other files; pass a new or empty directory as --folder", dir.0);
             bail!(Code::StateDirectoryNotEmpty.error(message))
         }
-        (Some(setting), Some(previous)) if *setting != previous && is_running(place)? => {
+        (Some(options), Some(previous)) if *options != previous && is_running(dir)? => {
             bail!(Code::LocalClusterAlreadyRunning.error(format!(
                 "a control plane with different options is running in {}; stop it with `control-plane local down`",
-                place.0
+                dir.0
             )))
         }
-        (Some(setting), Some(previous)) if setting.controllers != previous.controllers && place.has_disks() => {
+        (Some(options), Some(previous)) if options.controllers != previous.controllers && dir.has_disks() => {
             bail!(Code::ControllerCountMismatch.error(format!(
                 "{} has the disks of a {}-controller cluster; before resizing, save a final snapshot with \
                  `control-plane local resume` and `control-plane local down`",
-                place.0, previous.controllers
+                dir.0, previous.controllers
             )))
         }
-        (Some(setting), _) => {
-            fs_err::create_dir_all(&place.0)?;
-            place.write(SETTING, setting)?;
+        (Some(options), _) => {
+            fs_err::create_dir_all(&dir.0)?;
+            dir.write(OPTIONS_FILE, options)?;
         }
     }
-    for directory in [place.vault(), place.backups(), place.0.join("logs")] {
+    for directory in [dir.secret_store(), dir.backups(), dir.0.join("logs")] {
         fs_err::create_dir_all(directory)?;
     }
-    output::note(&format!("starting the control plane in {}", place.0));
-    place.write(ORDER, &Order::Up)?;
-    if is_running(place)? {
+    output::note(&format!("starting the control plane in {}", dir.0));
+    dir.write(DESIRED_STATE_FILE, &DesiredState::Up)?;
+    if is_running(dir)? {
         // An interrupted pause leaves etcd paused. If it is not paused, the command fails harmlessly.
-        let _ = run_e2d(place, &["resume"]);
+        let _ = run_e2d(dir, &["resume"]);
     } else {
         // Discard the previous supervisor's status.
-        place.write(PICTURE, &Picture::default())?;
-        start_supervisor(place)?;
+        dir.write(STATUS_FILE, &ClusterStatus::default())?;
+        start_supervisor(dir)?;
     }
-    wait_until_ready(place)?;
-    write_kubeconfig(place)?;
-    output::note(&format!("control plane is ready; use it with: export KUBECONFIG={}", place.kubeconfig()));
+    wait_until_ready(dir)?;
+    write_kubeconfig(dir)?;
+    output::note(&format!("control plane is ready; use it with: export KUBECONFIG={}", dir.kubeconfig()));
     Ok(())
 }
 
 /// Returns whether the supervisor is running.
-pub fn is_running(place: &Place) -> Result<bool> {
-    match fs_err::File::open(place.lock()) {
+pub fn is_running(dir: &StateDir) -> Result<bool> {
+    match fs_err::File::open(dir.lock()) {
         Ok(file) => Ok(file.file().try_lock().is_err()),
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(false),
         Err(error) => Err(error.into()),
     }
 }
 
-fn require_running(place: &Place) -> Result<()> {
-    if !is_running(place)? {
+fn require_running(dir: &StateDir) -> Result<()> {
+    if !is_running(dir)? {
         let message = "the control plane is not running; start it with `control-plane local resume`";
         bail!(Code::LocalClusterNotRunning.error(message));
     }
     Ok(())
 }
 
-fn supervisor_log(place: &Place) -> Utf8PathBuf {
-    place.0.join("logs/supervisor.log")
+fn supervisor_log(dir: &StateDir) -> Utf8PathBuf {
+    dir.0.join("logs/supervisor.log")
 }
 
 /// Starts the supervisor in its own session, so that it outlives this command and its terminal.
-fn start_supervisor(place: &Place) -> Result<()> {
+fn start_supervisor(dir: &StateDir) -> Result<()> {
     // Truncate the log, so that old errors are not reported again.
-    let log = fs_err::File::create(supervisor_log(place))?.into_parts().0;
+    let log = fs_err::File::create(supervisor_log(dir))?.into_parts().0;
     let mut supervisor = Command::new("setsid");
-    supervisor.arg(std::env::current_exe()?).args(["local", "tend", "--folder", place.0.as_str()]);
+    supervisor.arg(std::env::current_exe()?).args(["local", "tend", "--folder", dir.0.as_str()]);
     supervisor.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log).process_group(0);
     supervisor.spawn().context(Code::LocalSupervisorFailed.error("cannot run setsid; install util-linux"))?;
     Ok(())
 }
 
-fn wait_until_ready(place: &Place) -> Result<()> {
+fn wait_until_ready(dir: &StateDir) -> Result<()> {
     let mut progress = Progress::start();
     // Earlier restarts do not count towards a crash loop.
-    let previous: Picture = place.read(PICTURE)?.unwrap_or_default();
+    let previous: ClusterStatus = dir.read(STATUS_FILE)?.unwrap_or_default();
     loop {
-        std::thread::sleep(TICK);
-        let status: Picture = place.read(PICTURE)?.unwrap_or_default();
-        let is_running = is_running(place)?;
+        std::thread::sleep(POLL_INTERVAL);
+        let status: ClusterStatus = dir.read(STATUS_FILE)?.unwrap_or_default();
+        let is_running = is_running(dir)?;
         if is_running && status.is_ready() {
             return Ok(());
         }
-        if !is_running && progress.elapsed() > 10 * TICK {
-            let log = fs_err::read_to_string(supervisor_log(place))?;
+        if !is_running && progress.elapsed() > 10 * POLL_INTERVAL {
+            let log = fs_err::read_to_string(supervisor_log(dir))?;
             let cause = child_log::cause(&log).unwrap_or_else(|| "it logged no error".into());
             bail!(Code::LocalSupervisorFailed.error(format!("the supervisor exited: {cause}")));
         }
         if let Some((number, program)) = crash_looping(&status, &previous) {
-            let log = place.log(number, program);
+            let log = dir.log(number, program);
             let cause = crash::describe(&log)?;
             bail!(Code::ComponentCrashLooping.error(format!(
                 "{program} on controller {number} is crash-looping and will be retried (see {log}): {cause}"
@@ -136,7 +138,7 @@ fn wait_until_ready(place: &Place) -> Result<()> {
         if progress.elapsed() > READY_TIMEOUT {
             bail!(Code::ComponentNotReady.error(format!(
                 "timed out after {READY_TIMEOUT:?} {waiting}; see `control-plane local status` and {}",
-                place.0.join("logs")
+                dir.0.join("logs")
             )));
         }
         progress.report(Code::ComponentNotReady, &waiting);
@@ -144,7 +146,7 @@ fn wait_until_ready(place: &Place) -> Result<()> {
 }
 
 /// Names the next startup stage of the first controller that is not ready.
-fn pending(status: &Picture) -> String {
+fn pending(status: &ClusterStatus) -> String {
     let stage = status.controllers.iter().find_map(|controller| {
         let stage = match controller.programs.iter().find(|program| !program.is_ready) {
             Some(program) => program.name.as_str(),
@@ -159,58 +161,58 @@ fn pending(status: &Picture) -> String {
 }
 
 /// Finds a component that has been crash-looping since `previous`.
-fn crash_looping<'a>(status: &'a Picture, previous: &Picture) -> Option<(u8, &'a str)> {
+fn crash_looping<'a>(status: &'a ClusterStatus, previous: &ClusterStatus) -> Option<(u8, &'a str)> {
     let before = |number: u8, name: &str| {
-        let known = previous.programs().find(|(of, program)| *of == number && program.name == name);
+        let known = previous.components().find(|(of, program)| *of == number && program.name == name);
         known.map_or(0, |(_, program)| program.restarts)
     };
-    let (number, program) = status.programs().find(|(number, program)| {
+    let (number, program) = status.components().find(|(number, program)| {
         !program.is_ready && program.restarts >= before(*number, &program.name) + CRASH_LOOP_RESTARTS
     })?;
     Some((number, &program.name))
 }
 
 /// Writes the admin kubeconfig. Its one-year certificate is reissued with a new key in its last quarter.
-pub fn write_kubeconfig(place: &Place) -> Result<()> {
-    let setting = place.setting()?;
-    let (name, cluster) = load_cluster(&setting)?;
-    let authority = Authority::load(&Trust::Kubernetes.files(&place.vault()))?;
+pub fn write_kubeconfig(dir: &StateDir) -> Result<()> {
+    let options = dir.options()?;
+    let (name, cluster) = load_cluster(&options)?;
+    let ca = Ca::load(&ClusterCa::Kubernetes.files(&dir.secret_store()))?;
     let leaf = administrator("local", cluster.key_type.into());
-    issue::run(&place.0, &[leaf], &authority, None, Timestamp::now())?;
-    let [certificate, key] = ["admin.crt", "admin.key"].map(|file| fs_err::read_to_string(place.0.join(file)));
+    issue::run(&dir.0, &[leaf], &ca, None, Timestamp::now())?;
+    let [certificate, key] = ["admin.crt", "admin.key"].map(|file| fs_err::read_to_string(dir.0.join(file)));
     let key = zeroize::Zeroizing::new(key?);
     let text = Kubeconfig {
         cluster: &name,
-        server: &format!("https://127.0.0.1:{}", setting.port),
-        authority: Trusted::Inline(&authority.certificate_pem()),
+        server: &format!("https://127.0.0.1:{}", options.port),
+        authority: Trusted::Inline(&ca.certificate_pem()),
         user: "kubernetes-admin",
         credential: Credential::Inline { certificate: &certificate?, key: &key },
     }
     .to_yaml();
-    Ok(e2d_pki::write_file(&place.kubeconfig(), text.as_bytes(), 0o600, None)?)
+    Ok(e2d_pki::write_file(&dir.kubeconfig(), text.as_bytes(), 0o600, None)?)
 }
 
 /// Kills a controller and deletes its disk, like an instance termination. The supervisor replaces it.
-pub fn kill(place: &Place, number: u8) -> Result<()> {
-    let setting = place.setting()?;
-    if !(1..=setting.controllers).contains(&number) {
-        let message = format!("controller {number} does not exist; the cluster size is {}", setting.controllers);
+pub fn kill(dir: &StateDir, number: u8) -> Result<()> {
+    let options = dir.options()?;
+    if !(1..=options.controllers).contains(&number) {
+        let message = format!("controller {number} does not exist; the cluster size is {}", options.controllers);
         bail!(Code::ControllerNotFound.error(message));
     }
-    require_running(place)?;
-    let kill_request = place.death(number);
+    require_running(dir)?;
+    let kill_request = dir.kill_request(number);
     fs_err::File::create(&kill_request)?;
     wait_until_stopped(&format!("controller {number}"), || Ok(!kill_request.exists()))
 }
 
 /// Saves a final snapshot, stops all controllers and deletes their disks.
-pub fn pause(place: &Place) -> Result<()> {
-    place.setting()?;
-    require_running(place)?;
+pub fn pause(dir: &StateDir) -> Result<()> {
+    dir.options()?;
+    require_running(dir)?;
     // A controller that starts during the pause would resume the cluster.
-    wait_until_ready(place)?;
-    pause_etcd(place)?;
-    stop(place, Order::Gone)?;
+    wait_until_ready(dir)?;
+    pause_etcd(dir)?;
+    stop(dir, DesiredState::Gone)?;
     output::note("control plane is paused; start it again with `control-plane local resume`");
     Ok(())
 }
@@ -218,27 +220,26 @@ pub fn pause(place: &Place) -> Result<()> {
 /// Stops all controllers, and returns whether their disks were kept.
 ///
 /// The disks are deleted only after a final snapshot. The next start may then use a different number of controllers.
-pub fn down(place: &Place) -> Result<bool> {
-    let status: Picture = place.read(PICTURE)?.unwrap_or_default();
-    let has_e2d =
-        |one: &ControllerPicture| one.programs.iter().any(|program| program.name == "e2d" && program.is_ready);
+pub fn down(dir: &StateDir) -> Result<bool> {
+    let status: ClusterStatus = dir.read(STATUS_FILE)?.unwrap_or_default();
+    let has_e2d = |one: &ControllerStatus| one.programs.iter().any(|program| program.name == "e2d" && program.is_ready);
     // A controller that starts during the pause would resume the cluster.
-    let may_pause = is_running(place)? && !status.controllers.is_empty() && status.controllers.iter().all(has_e2d);
-    let is_paused = may_pause && pause_etcd(place).is_ok();
-    stop(place, if is_paused { Order::Gone } else { Order::Off })?;
-    Ok(place.has_disks())
+    let may_pause = is_running(dir)? && !status.controllers.is_empty() && status.controllers.iter().all(has_e2d);
+    let is_paused = may_pause && pause_etcd(dir).is_ok();
+    stop(dir, if is_paused { DesiredState::Gone } else { DesiredState::Off })?;
+    Ok(dir.has_disks())
 }
 
-fn pause_etcd(place: &Place) -> Result<()> {
+fn pause_etcd(dir: &StateDir) -> Result<()> {
     output::note(&format!("{}: waiting for e2d to save the final snapshot", Code::EtcdPausing));
-    run_e2d(place, &["pause", "--yes"])
+    run_e2d(dir, &["pause", "--yes"])
 }
 
 /// Runs an `e2d` command against the first controller.
-fn run_e2d(place: &Place, arguments: &[&str]) -> Result<()> {
-    let data = place.disk(1).join("var/lib/etcd/data");
+fn run_e2d(dir: &StateDir, arguments: &[&str]) -> Result<()> {
+    let data = dir.disk(1).join("var/lib/etcd/data");
     let mut e2d = Command::new("timeout");
-    e2d.arg(COMMAND_TIMEOUT.as_secs().to_string()).arg(find_binary(&place.setting()?.programs, "e2d")?);
+    e2d.arg(COMMAND_TIMEOUT.as_secs().to_string()).arg(find_binary(&dir.options()?.programs, "e2d")?);
     let output = e2d.args(arguments).args(["--data-dir", data.as_str()]).stdin(Stdio::null()).output()?;
     if !output.status.success() {
         let cause = match output.status.code() {
@@ -251,14 +252,14 @@ fn run_e2d(place: &Place, arguments: &[&str]) -> Result<()> {
     Ok(())
 }
 
-/// Stops all controllers. `Order::Gone` also deletes their disks.
-fn stop(place: &Place, desired: Order) -> Result<()> {
-    place.setting()?;
-    place.write(ORDER, &desired)?;
-    let disks = place.disks();
-    wait_until_stopped("all controllers", || Ok(!is_running(place)? && !is_used(&disks)))?;
+/// Stops all controllers. `DesiredState::Gone` also deletes their disks.
+fn stop(dir: &StateDir, desired: DesiredState) -> Result<()> {
+    dir.options()?;
+    dir.write(DESIRED_STATE_FILE, &desired)?;
+    let disks = dir.disks();
+    wait_until_stopped("all controllers", || Ok(!is_running(dir)? && !is_used(&disks)))?;
     // A supervisor that crashed leaves the disks behind.
-    if desired == Order::Gone && disks.exists() { Ok(fs_err::remove_dir_all(disks)?) } else { Ok(()) }
+    if desired == DesiredState::Gone && disks.exists() { Ok(fs_err::remove_dir_all(disks)?) } else { Ok(()) }
 }
 
 /// Whether a running component has a path under `directory` in its arguments or environment.
@@ -269,7 +270,7 @@ fn is_used(directory: &Utf8Path) -> bool {
     };
     let is_ours = |process: &Path| {
         let program = std::fs::read_link(process.join("exe")).unwrap_or_default();
-        program.file_name().is_some_and(|name| PROGRAMS.iter().chain(&["etcd"]).any(|known| name == *known))
+        program.file_name().is_some_and(|name| BINARIES.iter().chain(&["etcd"]).any(|known| name == *known))
     };
     let mut processes = std::fs::read_dir("/proc").into_iter().flatten().flatten().map(|entry| entry.path());
     processes.any(|one| {
@@ -278,9 +279,9 @@ fn is_used(directory: &Utf8Path) -> bool {
 }
 
 /// Stops all controllers and deletes the state directory.
-pub fn delete(place: &Place) -> Result<()> {
-    stop(place, Order::Gone)?;
-    Ok(fs_err::remove_dir_all(&place.0)?)
+pub fn delete(dir: &StateDir) -> Result<()> {
+    stop(dir, DesiredState::Gone)?;
+    Ok(fs_err::remove_dir_all(&dir.0)?)
 }
 
 fn wait_until_stopped(what: &str, is_stopped: impl Fn() -> Result<bool>) -> Result<()> {
@@ -294,6 +295,6 @@ fn wait_until_stopped(what: &str, is_stopped: impl Fn() -> Result<bool>) -> Resu
         if progress.elapsed() > STOP_TIMEOUT {
             bail!(Code::ControllersStopping.error(format!("timed out after {STOP_TIMEOUT:?} {waiting}")));
         }
-        std::thread::sleep(TICK);
+        std::thread::sleep(POLL_INTERVAL);
     }
 }

@@ -10,11 +10,11 @@ use std::net::IpAddr;
 
 /// The state directory of a local control plane.
 #[derive(Clone, Debug)]
-pub struct Place(pub Utf8PathBuf);
+pub struct StateDir(pub Utf8PathBuf);
 
 /// The options of `local up`, saved for later commands.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Setting {
+pub struct Options {
     /// The number of controllers: 1 or 3.
     pub controllers: u8,
     /// The loopback port of the Kubernetes API.
@@ -28,7 +28,7 @@ pub struct Setting {
 /// The desired state, which commands write and the supervisor reads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Order {
+pub enum DesiredState {
     /// All controllers run.
     Up,
     /// All controllers are stopped, and their disks are kept.
@@ -39,12 +39,12 @@ pub enum Order {
 
 /// The status that the supervisor publishes.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Picture {
-    pub controllers: Vec<ControllerPicture>,
+pub struct ClusterStatus {
+    pub controllers: Vec<ControllerStatus>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ControllerPicture {
+pub struct ControllerStatus {
     /// The controller's number, starting at 1.
     pub number: u8,
     pub address: IpAddr,
@@ -53,11 +53,11 @@ pub struct ControllerPicture {
     /// Whether boot has applied the components' RBAC objects.
     pub has_rights: bool,
     /// The controller's components. Empty while it is stopped.
-    pub programs: Vec<ProgramPicture>,
+    pub programs: Vec<ComponentStatus>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ProgramPicture {
+pub struct ComponentStatus {
     pub name: String,
     /// `None` unless the component is running.
     pub pid: Option<u32>,
@@ -66,9 +66,9 @@ pub struct ProgramPicture {
     pub restarts: u32,
 }
 
-impl Picture {
+impl ClusterStatus {
     /// Iterates over all components, each with the number of its controller.
-    pub fn programs(&self) -> impl Iterator<Item = (u8, &ProgramPicture)> {
+    pub fn components(&self) -> impl Iterator<Item = (u8, &ComponentStatus)> {
         self.controllers
             .iter()
             .flat_map(|controller| controller.programs.iter().map(|program| (controller.number, program)))
@@ -77,7 +77,7 @@ impl Picture {
     /// Whether every controller has applied RBAC and all of its components are ready.
     #[must_use]
     pub fn is_ready(&self) -> bool {
-        let is_ready = |controller: &ControllerPicture| {
+        let is_ready = |controller: &ControllerStatus| {
             controller.has_rights
                 && !controller.programs.is_empty()
                 && controller.programs.iter().all(|program| program.is_ready)
@@ -86,10 +86,10 @@ impl Picture {
     }
 }
 
-impl Place {
+impl StateDir {
     /// The directory of the cluster's secret store.
     #[must_use]
-    pub fn vault(&self) -> Utf8PathBuf {
+    pub fn secret_store(&self) -> Utf8PathBuf {
         self.0.join("vault")
     }
 
@@ -137,15 +137,15 @@ impl Place {
 
     /// A marker file that asks the supervisor to kill a controller. The supervisor removes it afterwards.
     #[must_use]
-    pub fn death(&self, number: u8) -> Utf8PathBuf {
+    pub fn kill_request(&self, number: u8) -> Utf8PathBuf {
         self.0.join(format!("kill-{number}"))
     }
 
     /// Reads the saved options.
     ///
     /// Their file marks a directory as a state directory, so commands call this before they change or delete anything.
-    pub fn setting(&self) -> anyhow::Result<Setting> {
-        self.read(SETTING)?.with_context(|| {
+    pub fn options(&self) -> anyhow::Result<Options> {
+        self.read(OPTIONS_FILE)?.with_context(|| {
             let message = format!("no local control plane in {}; create one with `control-plane local up`", self.0);
             Code::LocalClusterNotFound.error(message)
         })
@@ -167,8 +167,8 @@ impl Place {
 }
 
 /// The file that holds the options of `local up`.
-pub const SETTING: &str = "setting.json";
+pub const OPTIONS_FILE: &str = "setting.json";
 /// The file that holds the desired state.
-pub const ORDER: &str = "order.json";
+pub const DESIRED_STATE_FILE: &str = "order.json";
 /// The file that holds the supervisor's status.
-pub const PICTURE: &str = "picture.json";
+pub const STATUS_FILE: &str = "picture.json";

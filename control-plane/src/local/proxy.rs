@@ -1,6 +1,6 @@
 //! A TCP load balancer from a loopback port to the ready API servers.
 
-use e2d_netns::{Door, NetworkError};
+use e2d_netns::{NamespaceHandle, NetworkError};
 use std::collections::BTreeMap;
 use std::io;
 use std::net::SocketAddr;
@@ -15,9 +15,9 @@ const CONNECT_TIMEOUT: Duration = Duration::from_millis(200);
 
 /// The API servers that are ready, by the number of their controller.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Serving(Arc<Mutex<BTreeMap<u8, SocketAddr>>>);
+pub(super) struct Backends(Arc<Mutex<BTreeMap<u8, SocketAddr>>>);
 
-impl Serving {
+impl Backends {
     /// Adds a controller's API server, or removes it with `None`.
     pub(super) fn set(&self, number: u8, address: Option<SocketAddr>) {
         let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
@@ -35,7 +35,11 @@ impl Serving {
 /// Starts the proxy on a thread that lives as long as the process.
 ///
 /// It listens in the caller's network namespace and connects from `namespace`.
-pub(super) fn open(port: u16, namespace: Door, serving: Serving) -> io::Result<JoinHandle<Result<(), NetworkError>>> {
+pub(super) fn open(
+    port: u16,
+    namespace: NamespaceHandle,
+    backends: Backends,
+) -> io::Result<JoinHandle<Result<(), NetworkError>>> {
     let listener = std::net::TcpListener::bind(("127.0.0.1", port))?;
     listener.set_nonblocking(true)?;
     std::thread::Builder::new().name("proxy".into()).spawn(move || {
@@ -52,7 +56,7 @@ pub(super) fn open(port: u16, namespace: Door, serving: Serving) -> io::Result<J
                         continue;
                     };
                     sequence += 1;
-                    tokio::spawn(forward(client, serving.all(), sequence));
+                    tokio::spawn(forward(client, backends.all(), sequence));
                 }
             });
         }

@@ -7,19 +7,19 @@ use nix::unistd::{Pid, getsid};
 pub(crate) fn processes(leaders: &[u32]) -> Vec<u32> {
     let Ok(entries) = fs_err::read_dir("/proc") else { return Vec::new() };
     let pids = entries.filter_map(|entry| entry.ok()?.file_name().to_str()?.parse::<u32>().ok());
-    let is_of_them =
-        |pid: &u32| getsid(Some(own(*pid))).is_ok_and(|leader| leaders.iter().any(|one| own(*one) == leader));
-    pids.filter(is_of_them).collect()
+    let is_in_session =
+        |pid: &u32| getsid(Some(to_pid(*pid))).is_ok_and(|leader| leaders.iter().any(|one| to_pid(*one) == leader));
+    pids.filter(is_in_session).collect()
 }
 
 /// Sends a signal to all processes in the sessions with these leaders.
 pub(super) fn signal(leaders: &[u32], signal: Signal) {
     for pid in processes(leaders) {
         // The process may have exited since it was listed.
-        let _ = kill(own(pid), signal);
+        let _ = kill(to_pid(pid), signal);
     }
 }
 
-fn own(pid: u32) -> Pid {
+fn to_pid(pid: u32) -> Pid {
     Pid::from_raw(pid.cast_signed())
 }

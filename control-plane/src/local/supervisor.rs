@@ -1,64 +1,64 @@
 //! The background process that runs all controllers of a local control plane.
 
 use super::machine::Machine;
-use super::place::{ControllerPicture, ORDER, Order, PICTURE, Picture, Place, Setting};
-use super::proxy::{self, Serving};
+use super::place::{ClusterStatus, ControllerStatus, DESIRED_STATE_FILE, DesiredState, Options, STATUS_FILE, StateDir};
+use super::proxy::{self, Backends};
 use crate::cluster::{self, Cluster, ClusterFile};
 use crate::code::Code;
 use crate::controller::{Controller, SharedSecrets};
 use crate::machine::Machine as Identity;
 use anyhow::{Context, Result, bail};
 use camino::{Utf8Path, Utf8PathBuf};
-use e2d_netns::{Door, Network};
+use e2d_netns::{NamespaceHandle, Network};
 use e2d_pki::cluster::secrets;
-use e2d_pki::vault::Folder;
+use e2d_pki::vault::DirectorySecretStore;
 use jiff::Timestamp;
 use std::net::{IpAddr, Ipv4Addr};
 use std::time::Duration;
 use tokio::sync::watch;
 
 /// The binaries that every local controller needs.
-pub(super) const PROGRAMS: [&str; 4] = ["e2d", "kube-apiserver", "kube-controller-manager", "kube-scheduler"];
+pub(super) const BINARIES: [&str; 4] = ["e2d", "kube-apiserver", "kube-controller-manager", "kube-scheduler"];
 /// Interval for reading the desired state and writing the status.
-const TICK: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// The port of the API server on each controller.
 const API_PORT: u16 = 6443;
 
 /// Supervises the control plane in a state directory until it is stopped.
 ///
 /// Fails if another supervisor is running, a binary is missing, or the network cannot be set up.
-pub fn run(place: &Place) -> Result<()> {
-    let lock = fs_err::File::create(place.lock())?;
+pub fn run(dir: &StateDir) -> Result<()> {
+    let lock = fs_err::File::create(dir.lock())?;
     if lock.file().try_lock().is_err() {
-        bail!(Code::LocalClusterAlreadyRunning.error(format!("another supervisor is running in {}", place.0)));
+        bail!(Code::LocalClusterAlreadyRunning.error(format!("another supervisor is running in {}", dir.0)));
     }
-    let setting = place.setting()?;
+    let options = dir.options()?;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-    let (name, mut cluster) = load_cluster(&setting)?;
+    let (name, mut cluster) = load_cluster(&options)?;
     // Local controllers have no AWS identity.
     cluster.enable_iam_authenticator = false;
-    if setting.controllers == 1 {
+    if options.controllers == 1 {
         // There is no proxy in front of a single controller.
-        cluster.api_port = setting.port;
+        cluster.api_port = options.port;
     }
-    let vault = Folder(place.vault());
-    let owner = secrets::Owner { cluster: &name, environment: "local", key_type: cluster.key_type.into() };
-    runtime.block_on(secrets::complete(&vault, owner, Timestamp::now()))?;
-    let secrets = runtime.block_on(SharedSecrets::read(&vault))?;
-    let programs = find(&setting.programs)?;
-    let directories = setting.programs.iter().map(|directory| directory.as_str().to_owned());
+    let store = DirectorySecretStore(dir.secret_store());
+    let owner = secrets::ClusterIdentity { cluster: &name, environment: "local", key_type: cluster.key_type.into() };
+    runtime.block_on(secrets::create_missing(&store, owner, Timestamp::now()))?;
+    let secrets = runtime.block_on(SharedSecrets::read(&store))?;
+    let binaries = find_binaries(&options.programs)?;
+    let directories = options.programs.iter().map(|directory| directory.as_str().to_owned());
     let path = directories.chain(std::env::var("PATH")).collect::<Vec<_>>().join(":");
-    let network = if setting.controllers > 1 { Some(Network::new(setting.controllers)?) } else { None };
+    let network = if options.controllers > 1 { Some(Network::new(options.controllers)?) } else { None };
     let addresses: Vec<IpAddr> = match &network {
-        Some(network) => (1..=setting.controllers).map(|number| network.node(number).address().into()).collect(),
+        Some(network) => (1..=options.controllers).map(|number| network.node(number).address().into()).collect(),
         None => vec![own_address()?],
     };
-    let serving = Serving::default();
+    let backends = Backends::default();
     if let Some(network) = &network {
-        proxy::open(setting.port, network.node(Network::HUB).door()?, serving.clone())
-            .with_context(|| Code::LocalNetworkFailed.error(format!("cannot listen on port {}", setting.port)))?;
+        proxy::open(options.port, network.node(Network::HUB).handle()?, backends.clone())
+            .with_context(|| Code::LocalNetworkFailed.error(format!("cannot listen on port {}", options.port)))?;
     }
-    let (requests, desired) = watch::channel(Order::Up);
+    let (requests, desired) = watch::channel(DesiredState::Up);
     let mut statuses = Vec::new();
     for (number, address) in (1..).zip(&addresses) {
         let controller = Controller {
@@ -77,85 +77,85 @@ pub fn run(place: &Place) -> Result<()> {
             },
             controllers: addresses.iter().copied().collect(),
             secrets: secrets.clone(),
-            backups: Some(format!("file://{}/", place.backups())),
+            backups: Some(format!("file://{}/", dir.backups())),
             retention_days: None,
             aws: crate::controller::AwsResources::default(),
-            root: place.disk(number),
+            root: dir.disk(number),
         };
         let machine = Machine {
             number,
-            place: place.clone(),
+            dir: dir.clone(),
             controller,
-            programs: programs.clone(),
+            binaries: binaries.clone(),
             path: path.clone(),
-            serving: serving.clone(),
+            backends: backends.clone(),
         };
-        let namespace = network.as_ref().map(|network| network.node(number).door()).transpose()?;
+        let namespace = network.as_ref().map(|network| network.node(number).handle()).transpose()?;
         statuses.push(start(machine, namespace, desired.clone())?);
     }
-    runtime.block_on(watch(place, &requests, &statuses))
+    runtime.block_on(watch(dir, &requests, &statuses))
 }
 
 /// Relays the desired state to the controllers and publishes their status, until they have stopped on request.
 async fn watch(
-    place: &Place,
-    requests: &watch::Sender<Order>,
-    statuses: &[watch::Receiver<ControllerPicture>],
+    dir: &StateDir,
+    requests: &watch::Sender<DesiredState>,
+    statuses: &[watch::Receiver<ControllerStatus>],
 ) -> Result<()> {
     let mut previous = None;
     loop {
         if let Some(dead) = statuses.iter().position(|status| status.has_changed().is_err()) {
             bail!(Code::LocalSupervisorFailed.error(format!("the thread of controller {} exited", dead + 1)));
         }
-        let desired = place.read(ORDER)?.unwrap_or(Order::Up);
+        let desired = dir.read(DESIRED_STATE_FILE)?.unwrap_or(DesiredState::Up);
         requests.send_if_modified(|current| std::mem::replace(current, desired) != desired);
-        let status = Picture { controllers: statuses.iter().map(|status| status.borrow().clone()).collect() };
+        let status = ClusterStatus { controllers: statuses.iter().map(|status| status.borrow().clone()).collect() };
         let is_stopped = status.controllers.iter().all(|controller| controller.programs.is_empty());
         if previous.as_ref() != Some(&status) {
-            place.write(PICTURE, &status)?;
+            dir.write(STATUS_FILE, &status)?;
         }
         for controller in status.controllers.iter().filter(|controller| controller.programs.is_empty()) {
-            let kill_request = place.death(controller.number);
-            if kill_request.exists() && !place.disk(controller.number).exists() {
+            let kill_request = dir.kill_request(controller.number);
+            if kill_request.exists() && !dir.disk(controller.number).exists() {
                 fs_err::remove_file(kill_request)?;
             }
         }
         previous = Some(status);
-        let is_as_wanted = match desired {
-            Order::Up => false,
-            Order::Off => true,
-            Order::Gone => (1..).zip(statuses).all(|(number, _)| !place.disk(number).exists()),
+        let is_converged = match desired {
+            DesiredState::Up => false,
+            DesiredState::Off => true,
+            DesiredState::Gone => (1..).zip(statuses).all(|(number, _)| !dir.disk(number).exists()),
         };
-        if is_stopped && is_as_wanted {
+        if is_stopped && is_converged {
             return Ok(());
         }
-        tokio::time::sleep(TICK).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 
 /// Starts the thread of a controller.
 fn start(
     machine: Machine,
-    namespace: Option<Door>,
-    desired: watch::Receiver<Order>,
-) -> Result<watch::Receiver<ControllerPicture>> {
+    namespace: Option<NamespaceHandle>,
+    desired: watch::Receiver<DesiredState>,
+) -> Result<watch::Receiver<ControllerStatus>> {
     let (number, address) = (machine.number, machine.controller.machine.address);
-    let nothing = ControllerPicture { number, address, trouble: None, has_rights: false, programs: Vec::new() };
-    let (statuses, status) = watch::channel(nothing);
+    let initial = ControllerStatus { number, address, trouble: None, has_rights: false, programs: Vec::new() };
+    let (statuses, status) = watch::channel(initial);
     std::thread::Builder::new().name(format!("controller-{number}")).spawn(move || -> Result<()> {
         if let Some(namespace) = namespace {
             namespace.enter()?;
         }
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-        runtime.block_on(machine.tend(desired, statuses));
+        runtime.block_on(machine.run(desired, statuses));
         Ok(())
     })?;
     Ok(status)
 }
 
 /// Loads the name and configuration of the first cluster.
-pub(super) fn load_cluster(setting: &Setting) -> Result<(String, Cluster)> {
-    let file = match &setting.file {
+pub(super) fn load_cluster(options: &Options) -> Result<(String, Cluster)> {
+    let file = match &options.file {
         Some(path) => cluster::read(path)?,
         None => ClusterFile::local(API_PORT),
     };
@@ -164,15 +164,15 @@ pub(super) fn load_cluster(setting: &Setting) -> Result<(String, Cluster)> {
 }
 
 /// Locates all required binaries.
-fn find(directories: &[Utf8PathBuf]) -> Result<Vec<(&'static str, Utf8PathBuf)>> {
-    PROGRAMS.into_iter().map(|name| Ok((name, find_binary(directories, name)?))).collect()
+fn find_binaries(directories: &[Utf8PathBuf]) -> Result<Vec<(&'static str, Utf8PathBuf)>> {
+    BINARIES.into_iter().map(|name| Ok((name, find_binary(directories, name)?))).collect()
 }
 
 /// Locates a binary in `directories`, then in `PATH`.
 pub(super) fn find_binary(directories: &[Utf8PathBuf], name: &str) -> Result<Utf8PathBuf> {
     let path = std::env::var("PATH").unwrap_or_default();
-    let places = directories.iter().map(Utf8PathBuf::as_path).chain(path.split(':').map(Utf8Path::new));
-    let found = places.map(|directory| directory.join(name)).find(|program| program.is_file());
+    let search_path = directories.iter().map(Utf8PathBuf::as_path).chain(path.split(':').map(Utf8Path::new));
+    let found = search_path.map(|directory| directory.join(name)).find(|program| program.is_file());
     found.with_context(|| Code::ComponentBinaryNotFound.error(format!("{name} not found in --programs or PATH")))
 }
 

@@ -1,12 +1,12 @@
 //! Supervises one component as systemd would: starts it, probes its readiness and restarts it when it exits.
 
 use super::crash::EXIT_MARKER;
-use super::place::ProgramPicture;
+use super::place::ComponentStatus;
 use super::session;
 use crate::probe;
 use crate::service::Service;
 use camino::Utf8PathBuf;
-use e2d_pki::cluster::Program;
+use e2d_pki::cluster::Component;
 use nix::sys::signal::Signal;
 use std::io::{self, Write as _};
 use std::process::Stdio;
@@ -14,20 +14,20 @@ use std::time::{Duration, Instant};
 use tokio::process::{Child, Command};
 
 /// The delay before a restart, as in the component's systemd unit.
-const RESTART_AFTER: Duration = Duration::from_secs(1);
+const RESTART_DELAY: Duration = Duration::from_secs(1);
 /// How long a successful readiness probe stays valid.
-const READY_FOR: Duration = Duration::from_secs(1);
+const PROBE_INTERVAL: Duration = Duration::from_secs(1);
 
 /// One supervised component.
 pub(super) struct Unit {
     service: Service,
-    program: Utf8PathBuf,
+    binary: Utf8PathBuf,
     log: Utf8PathBuf,
-    authority: Utf8PathBuf,
+    ca: Utf8PathBuf,
     child: Option<Child>,
-    ended: Option<Instant>,
+    exited_at: Option<Instant>,
     /// The time of the last readiness probe, if it succeeded.
-    ready: Option<Instant>,
+    ready_at: Option<Instant>,
     was_ready: bool,
     restarts: u32,
     /// The leaders of all sessions that may still have processes. What an earlier run left behind, such as etcd after a
@@ -36,22 +36,33 @@ pub(super) struct Unit {
 }
 
 impl Unit {
-    /// Creates a stopped unit. Its output goes to `log`, and `authority` is the CA file for an HTTPS readiness probe.
-    pub(super) fn new(service: Service, program: Utf8PathBuf, log: Utf8PathBuf, authority: Utf8PathBuf) -> Self {
+    /// Creates a stopped unit. Its output goes to `log`, and `ca` is the CA file for an HTTPS readiness probe.
+    pub(super) fn new(service: Service, binary: Utf8PathBuf, log: Utf8PathBuf, ca: Utf8PathBuf) -> Self {
         let (child, ended, sessions) = (None, None, Vec::new());
-        Self { service, program, log, authority, child, ended, ready: None, was_ready: false, restarts: 0, sessions }
+        Self {
+            service,
+            binary,
+            log,
+            ca,
+            child,
+            exited_at: ended,
+            ready_at: None,
+            was_ready: false,
+            restarts: 0,
+            sessions,
+        }
     }
 
     pub(super) fn name(&self) -> &'static str {
         self.service.name
     }
 
-    pub(super) fn program(&self) -> Program {
+    pub(super) fn program(&self) -> Component {
         self.service.program
     }
 
     pub(super) fn is_ready(&self) -> bool {
-        self.ready.is_some()
+        self.ready_at.is_some()
     }
 
     /// Whether the component has ever been ready, which allows the next one to start.
@@ -59,18 +70,18 @@ impl Unit {
         self.was_ready
     }
 
-    pub(super) fn picture(&self) -> ProgramPicture {
+    pub(super) fn status(&self) -> ComponentStatus {
         let pid = self.child.as_ref().and_then(Child::id);
-        ProgramPicture { name: self.name().into(), pid, is_ready: self.is_ready(), restarts: self.restarts }
+        ComponentStatus { name: self.name().into(), pid, is_ready: self.is_ready(), restarts: self.restarts }
     }
 
     /// Probes the component if it is running. Otherwise starts it, once the restart delay has passed.
-    pub(super) async fn tend(&mut self) -> io::Result<()> {
+    pub(super) async fn supervise(&mut self) -> io::Result<()> {
         if let Some(child) = &mut self.child {
             let Some(status) = child.try_wait()? else {
-                if self.ready.is_none_or(|ready| ready.elapsed() >= READY_FOR) {
-                    let is_ready = probe::is_ready(&self.service.ready, &self.authority).await;
-                    self.ready = is_ready.then(Instant::now);
+                if self.ready_at.is_none_or(|ready| ready.elapsed() >= PROBE_INTERVAL) {
+                    let is_ready = probe::is_ready(&self.service.ready, &self.ca).await;
+                    self.ready_at = is_ready.then(Instant::now);
                     self.was_ready |= is_ready;
                 }
                 return Ok(());
@@ -78,10 +89,10 @@ impl Unit {
             // A full disk must not prevent the restart.
             let log = fs_err::OpenOptions::new().append(true).open(&self.log);
             let _ = log.and_then(|mut log| writeln!(log, "\n{EXIT_MARKER}{status}"));
-            (self.child, self.ended, self.ready) = (None, Some(Instant::now()), None);
+            (self.child, self.exited_at, self.ready_at) = (None, Some(Instant::now()), None);
             self.restarts += 1;
         }
-        if self.ended.is_none_or(|ended| ended.elapsed() >= RESTART_AFTER) {
+        if self.exited_at.is_none_or(|ended| ended.elapsed() >= RESTART_DELAY) {
             self.start()?;
         }
         Ok(())
@@ -91,10 +102,10 @@ impl Unit {
         let log = fs_err::OpenOptions::new().create(true).append(true).open(&self.log)?.into_parts().0;
         // When the supervisor dies, e2d stops gracefully. The other components are killed, because they are slow to
         // stop without etcd. Each gets its own session, which identifies all of its descendants.
-        let signal = if self.service.program == Program::E2d { "TERM" } else { "KILL" };
+        let signal = if self.service.program == Component::E2d { "TERM" } else { "KILL" };
         let child = Command::new("setpriv")
             .args(["--pdeathsig", signal, "setsid"])
-            .arg(&self.program)
+            .arg(&self.binary)
             .args(&self.service.arguments)
             // As under systemd, the component inherits no environment variables.
             .env_clear()
@@ -121,7 +132,7 @@ impl Unit {
     }
 
     /// Whether the component and all of its descendants have exited.
-    pub(super) fn is_over(&mut self) -> bool {
+    pub(super) fn has_exited(&mut self) -> bool {
         let is_over = self.child.as_mut().is_none_or(|child| child.try_wait().is_ok_and(|status| status.is_some()));
         is_over && session::processes(&self.sessions).is_empty()
     }

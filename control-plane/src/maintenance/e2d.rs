@@ -6,7 +6,7 @@ use crate::controller::SharedSecrets;
 use crate::operation::Snapshot;
 use anyhow::{Context as _, Result, anyhow};
 use control_plane_stack::Outputs;
-use e2d_pki::cluster::Trust;
+use e2d_pki::cluster::ClusterCa;
 use e2d_pki::{Attribute, KeyType, Leaf, Name, Role, Usage};
 use futures_util::future::select_ok;
 use hyper_util::rt::TokioIo;
@@ -97,11 +97,11 @@ impl E2d {
 fn tls_config(secrets: &SharedSecrets) -> Result<ClientConfig> {
     let role = Role::Operate.organization().unwrap_or_default();
     let subject = Name::new("control-plane-operator").with(Attribute::Organization, role);
-    let leaf = Leaf::new("operator", subject, Usage::Client).with_key(KeyType::EcdsaP256);
+    let leaf = Leaf::new("operator", subject, Usage::Client).with_key_type(KeyType::EcdsaP256);
     let leaf = Leaf { life: CERTIFICATE_LIFETIME, ..leaf };
-    let (certificate, key) = secrets.authority(Trust::Etcd)?.lend(&leaf, Timestamp::now())?;
+    let (certificate, key) = secrets.ca(ClusterCa::Etcd)?.issue_in_memory(&leaf, Timestamp::now())?;
     let mut roots = RootCertStore::empty();
-    for root in CertificateDer::pem_slice_iter(secrets.get(&format!("{}.crt", Trust::Etcd.stem())).as_bytes()) {
+    for root in CertificateDer::pem_slice_iter(secrets.get(&format!("{}.crt", ClusterCa::Etcd.stem())).as_bytes()) {
         roots.add(root?)?;
     }
     let chain = CertificateDer::pem_slice_iter(certificate.as_bytes()).collect::<Result<_, _>>()?;

@@ -155,10 +155,10 @@ fn serving_peers(status: &Value, stops_etcd: bool) -> Result<Vec<String>, Blocke
         return Err(Blocker::TwoMembers);
     }
     let host = |member: &Value| {
-        let is_open = |peer: &Value| {
+        let is_serving = |peer: &Value| {
             peer["client_url"] == member["client_url"] && peer["alive"] == true && peer["etcd"] == "open"
         };
-        let uri = member["client_url"].as_str().filter(|_| peers.iter().any(is_open))?.parse::<http::Uri>().ok()?;
+        let uri = member["client_url"].as_str().filter(|_| peers.iter().any(is_serving))?.parse::<http::Uri>().ok()?;
         uri.host().map(Into::into)
     };
     let not_ready = |member: &Value| Blocker::MemberNotReady(member["peer_url"].as_str().unwrap_or_default().into());

@@ -14,7 +14,7 @@ pub(super) const ROUND_TIMEOUT: Duration = Duration::from_secs(2);
 const DOWN_AFTER: usize = 7;
 /// Additional rounds to wait for each healthy controller that is earlier in the failover order, in case it cannot reach
 /// EC2.
-const TURN: usize = 10;
+const TAKEOVER_DELAY: usize = 10;
 /// How long after a round this controller may still change a route. Peers need longer than this to count it as down.
 const ROUND_VALIDITY: Duration = Duration::from_secs(3);
 /// How long a controller must have been healthy to take its routes back from a healthy peer.
@@ -90,7 +90,7 @@ impl Liveness {
             Hop::Controller(holder) => holder,
         };
         let Some(since) = self.healthy_since.filter(|_| holder != self.own) else { return false };
-        let fails_over = self.missed[holder] >= DOWN_AFTER + TURN * self.ahead_in_line(home);
+        let fails_over = self.missed[holder] >= DOWN_AFTER + TAKEOVER_DELAY * self.ahead_in_line(home);
         let fails_back = home == self.own && round.at.duration_since(since) >= FAILBACK_AFTER;
         fails_over || fails_back
     }

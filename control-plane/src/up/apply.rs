@@ -14,7 +14,7 @@ use crate::pool_key;
 use crate::progress;
 use anyhow::{Context as _, Result};
 use camino::Utf8PathBuf;
-use e2d_pki::cluster::secrets::{self, Owner};
+use e2d_pki::cluster::secrets::{self, ClusterIdentity};
 use jiff::Timestamp;
 use std::time::Duration;
 
@@ -68,8 +68,8 @@ async fn wait_until_visible(target: &Target, layer: Layer) -> Result<()> {
 
 async fn create_secrets(target: &Target) -> Result<()> {
     let key_type = target.cluster.key_type.into();
-    let owner = Owner { cluster: &target.name, environment: &target.names.environment, key_type };
-    secrets::complete(&target.secret_store(), owner, Timestamp::now()).await?;
+    let owner = ClusterIdentity { cluster: &target.name, environment: &target.names.environment, key_type };
+    secrets::create_missing(&target.secret_store(), owner, Timestamp::now()).await?;
     Ok(())
 }
 

@@ -23,7 +23,7 @@ impl Survey {
         let (bucket, start) = (target.bucket(), request.options.start);
         let (mut observed, mut deployed) = (Observed { bucket, start, ..Observed::default() }, None);
         for layer in Layer::ALL {
-            let stack = request.stack(layer).settled().await?;
+            let stack = request.stack(layer).wait_until_settled().await?;
             observed.stacks[layer as usize] = StackState::of(stack.as_ref());
             if layer == Layer::Controllers && observed.state(layer).is_deployed() {
                 deployed = stack.map(|stack| Deployed::new(target, stack)).transpose()?;

@@ -33,7 +33,7 @@ async fn local_api_server(address: SocketAddr, peers: &[SocketAddr], ca: &Utf8Pa
 
 async fn ready_peer(peers: &[SocketAddr], ca: &Utf8Path) -> Option<SocketAddr> {
     for peer in peers {
-        if probe::answers(&format!("https://{peer}"), READYZ, ca).await {
+        if probe::is_healthy(&format!("https://{peer}"), READYZ, ca).await {
             return Some(*peer);
         }
     }

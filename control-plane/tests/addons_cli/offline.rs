@@ -187,7 +187,7 @@ fn a_bad_value_names_the_addon_and_object() {
     let patch = |merge| json!([{"object": "IngressClass traefik", "merge": merge}]);
     let (corefile, auth) =
         ("coredns: ConfigMap kube-system/coredns", "iam-authenticator: ConfigMap kube-system/aws-auth");
-    for (path, value, place) in [
+    for (path, value, location) in [
         ("coredns_domains", json!([{"sysenv": AWKWARD, "resolver": "10.1.0.10"}]), corefile),
         ("coredns_domains", json!([{"sysenv": "tools", "resolver": "10.1.0.10"}]), corefile),
         ("coredns_domains", json!([{"sysenv": "node.tools", "resolver": "10.1.0.10"}]), corefile),
@@ -212,8 +212,8 @@ fn a_bad_value_names_the_addon_and_object() {
         ("facts.pod_subnets", json!({"eu-west-1a": "subnet-1"}), "aws-vpc-cni: ENIConfig"),
         ("facts.addon_role_arns", json!({}), "ebs-csi: Deployment kube-system/ebs-csi-controller"),
     ] {
-        let project = project.only(place.split_once(':').unwrap().0).with("addons.enabled.kube2iam", true);
-        project.with(path, value).check("render", 78, &[&format!("AddonConfigInvalid: add-on {place}")]);
+        let project = project.only(location.split_once(':').unwrap().0).with("addons.enabled.kube2iam", true);
+        project.with(path, value).check("render", 78, &[&format!("AddonConfigInvalid: add-on {location}")]);
     }
     project.with("addons.enabled.treafik", false).check("list", 78, &["InvalidClusterFile", "treafik"]);
     project.with("addons.images.traefik", "traefik").check("list", 78, &["InvalidClusterFile", "add-on traefik"]);

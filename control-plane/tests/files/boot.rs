@@ -8,26 +8,26 @@ use control_plane::controller::{Controller, SharedSecrets};
 use control_plane::machine::Machine;
 use control_plane::tree::Owners;
 use e2d_pki::cluster::secrets;
-use e2d_pki::cluster::{Program, Wanted};
-use e2d_pki::vault::Folder;
+use e2d_pki::cluster::{Component, DesiredCertificate};
+use e2d_pki::vault::DirectorySecretStore;
 use e2d_pki::{KeyType, Owner};
 use jiff::Timestamp;
 use std::collections::BTreeMap;
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
 
 /// Gives each non-root component a distinct UID and GID.
-struct Numbers;
+struct DistinctOwners;
 
-impl Owners for Numbers {
-    fn of(&self, program: Program) -> Option<Owner> {
+impl Owners for DistinctOwners {
+    fn of(&self, program: Component) -> Option<Owner> {
         let id = if program.user() == "root" { 0 } else { 1000 + program as u32 };
         Some(Owner { uid: id, gid: id })
     }
 }
 
-struct Bench {
+struct Fixture {
     _guard: tempfile::TempDir,
-    folder: Utf8PathBuf,
+    dir: Utf8PathBuf,
     controller: Controller,
 }
 
@@ -35,14 +35,14 @@ fn now() -> Timestamp {
     "2026-12-22T12:00:00Z".parse().unwrap()
 }
 
-impl Bench {
+impl Fixture {
     async fn new() -> Self {
         let guard = tempfile::tempdir().unwrap();
-        let folder = Utf8PathBuf::try_from(guard.path().to_owned()).unwrap();
-        let owner = secrets::Owner { cluster: "local", environment: "local", key_type: KeyType::EcdsaP256 };
-        let vault = Folder(folder.join("vault"));
-        secrets::complete(&vault, owner, now()).await.unwrap();
-        let secrets = SharedSecrets::read(&vault).await.unwrap();
+        let dir = Utf8PathBuf::try_from(guard.path().to_owned()).unwrap();
+        let owner = secrets::ClusterIdentity { cluster: "local", environment: "local", key_type: KeyType::EcdsaP256 };
+        let store = DirectorySecretStore(dir.join("vault"));
+        secrets::create_missing(&store, owner, now()).await.unwrap();
+        let secrets = SharedSecrets::read(&store).await.unwrap();
         let address = "10.77.0.1".parse().unwrap();
         let machine = Machine {
             node: "n1".into(),
@@ -66,16 +66,16 @@ impl Bench {
             aws: control_plane::controller::AwsResources::default(),
             root: "/".into(),
         };
-        Self { _guard: guard, folder, controller }
+        Self { _guard: guard, dir, controller }
     }
 
     fn root(&self) -> Utf8PathBuf {
-        self.folder.join("root")
+        self.dir.join("root")
     }
 
     async fn apply(&self, step: Step) -> Result<Vec<String>, Cause> {
         let root = self.root();
-        let boot = Boot { controller: &self.controller, root: &root, owners: &Numbers };
+        let boot = Boot { controller: &self.controller, root: &root, owners: &DistinctOwners };
         let planned = boot.plan(step, now()).await.map_err(|error| error.source)?;
         let done = boot.apply(step, now()).await.map_err(|error| error.source)?;
         assert_eq!(planned.len(), done.len(), "{planned:?} {done:?}");
@@ -84,10 +84,10 @@ impl Bench {
     }
 
     async fn boot(&self) -> usize {
-        self.take(&Step::DISK).await
+        self.apply_steps(&Step::DISK).await
     }
 
-    async fn take(&self, steps: &[Step]) -> usize {
+    async fn apply_steps(&self, steps: &[Step]) -> usize {
         let mut changes = 0;
         for step in steps.iter().copied() {
             changes += self.apply(step).await.unwrap().len();
@@ -97,9 +97,9 @@ impl Bench {
 }
 
 /// Reads all files under a directory, recursively.
-fn files(folder: &Utf8Path) -> BTreeMap<Utf8PathBuf, Vec<u8>> {
+fn files(dir: &Utf8Path) -> BTreeMap<Utf8PathBuf, Vec<u8>> {
     let mut found = BTreeMap::new();
-    for entry in folder.read_dir_utf8().unwrap().map(Result::unwrap) {
+    for entry in dir.read_dir_utf8().unwrap().map(Result::unwrap) {
         if entry.path().is_dir() {
             found.extend(files(entry.path()));
         } else {
@@ -113,34 +113,34 @@ fn files(folder: &Utf8Path) -> BTreeMap<Utf8PathBuf, Vec<u8>> {
 /// is touched.
 #[tokio::test]
 async fn boot_is_idempotent_and_repairs_drift() {
-    let bench = Bench::new().await;
-    assert!(bench.boot().await > 30);
-    let first = files(&bench.root());
-    assert_eq!(bench.boot().await, 0);
-    assert_eq!(files(&bench.root()), first);
-    let key_of = |wanted: &Wanted| bench.root().join(format!("etc/kubernetes/{}.key", wanted.leaf.stem));
+    let fixture = Fixture::new().await;
+    assert!(fixture.boot().await > 30);
+    let first = files(&fixture.root());
+    assert_eq!(fixture.boot().await, 0);
+    assert_eq!(files(&fixture.root()), first);
+    let key_of = |wanted: &DesiredCertificate| fixture.root().join(format!("etc/kubernetes/{}.key", wanted.leaf.stem));
     for path in first
         .keys()
-        .filter(|path| !bench.controller.leaves().iter().any(|leaf| path.file_stem() == key_of(leaf).file_stem()))
+        .filter(|path| !fixture.controller.leaves().iter().any(|leaf| path.file_stem() == key_of(leaf).file_stem()))
     {
         // Leaf certificates and their keys belong to a separate boot step, and are skipped here.
-        let mend = async || bench.take(&[Step::Secrets, Step::Files]).await;
+        let repair = async || fixture.apply_steps(&[Step::Secrets, Step::Files]).await;
         std::fs::remove_file(path).unwrap();
-        assert_eq!(mend().await, 1, "{path}");
+        assert_eq!(repair().await, 1, "{path}");
         std::fs::write(path, "changed").unwrap();
-        assert_eq!(mend().await, 1, "{path}");
+        assert_eq!(repair().await, 1, "{path}");
         std::fs::set_permissions(path, PermissionsExt::from_mode(0o666)).unwrap();
-        assert_eq!(mend().await, 1, "{path}");
-        assert_eq!(files(&bench.root()), first, "{path}");
+        assert_eq!(repair().await, 1, "{path}");
+        assert_eq!(files(&fixture.root()), first, "{path}");
     }
 }
 
 /// S19: a private key is readable only by its owner.
 #[tokio::test]
 async fn private_keys_are_readable_only_by_their_owner() {
-    let bench = Bench::new().await;
-    bench.boot().await;
-    for (path, bytes) in files(&bench.root()) {
+    let fixture = Fixture::new().await;
+    fixture.boot().await;
+    for (path, bytes) in files(&fixture.root()) {
         let text = String::from_utf8_lossy(&bytes);
         let metadata = std::fs::metadata(&path).unwrap();
         let is_secret = text.contains("PRIVATE KEY")
@@ -150,44 +150,44 @@ async fn private_keys_are_readable_only_by_their_owner() {
             assert_eq!(metadata.mode() & 0o777, 0o600, "{path}");
         }
     }
-    let owner = |path: &str| std::fs::metadata(bench.root().join("etc/kubernetes").join(path)).unwrap().uid();
+    let owner = |path: &str| std::fs::metadata(fixture.root().join("etc/kubernetes").join(path)).unwrap().uid();
     assert_eq!([owner("pki/ca.key"), owner("etcd/pki/ca.key"), owner("pki/kubelet.key")], [0; 3]);
-    assert_eq!(owner("pki/scheduler.key"), 1000 + Program::Scheduler as u32);
-    assert_eq!(owner("encryption.yaml"), 1000 + Program::ApiServer as u32);
-    assert_eq!(owner("controller-manager/ca.key"), 1000 + Program::ControllerManager as u32);
+    assert_eq!(owner("pki/scheduler.key"), 1000 + Component::Scheduler as u32);
+    assert_eq!(owner("encryption.yaml"), 1000 + Component::ApiServer as u32);
+    assert_eq!(owner("controller-manager/ca.key"), 1000 + Component::ControllerManager as u32);
 }
 
 /// A disk image that was written on another machine lacks the components' users, so boot must correct the owner of each
 /// key.
 #[tokio::test]
 async fn boot_corrects_the_owner_of_a_key() {
-    let bench = Bench::new().await;
-    bench.boot().await;
-    let key = bench.root().join("etc/kubernetes/pki/scheduler.key");
+    let fixture = Fixture::new().await;
+    fixture.boot().await;
+    let key = fixture.root().join("etc/kubernetes/pki/scheduler.key");
     std::os::unix::fs::chown(&key, Some(0), Some(0)).unwrap();
-    assert_eq!(bench.boot().await, 1);
-    assert_eq!(std::fs::metadata(&key).unwrap().uid(), 1000 + Program::Scheduler as u32);
+    assert_eq!(fixture.boot().await, 1);
+    assert_eq!(std::fs::metadata(&key).unwrap().uid(), 1000 + Component::Scheduler as u32);
 }
 
 /// S7, S22: another cluster's secrets never replace the installed ones.
 #[tokio::test]
 async fn another_clusters_secrets_are_refused() {
-    let (mut bench, other) = (Bench::new().await, Bench::new().await);
-    bench.boot().await;
-    let before = files(&bench.root());
-    bench.controller.secrets = other.controller.secrets;
-    let error = bench.apply(Step::Secrets).await.unwrap_err();
+    let (mut fixture, other) = (Fixture::new().await, Fixture::new().await);
+    fixture.boot().await;
+    let before = files(&fixture.root());
+    fixture.controller.secrets = other.controller.secrets;
+    let error = fixture.apply(Step::Secrets).await.unwrap_err();
     assert_eq!(error.code(), Code::ClusterCaMismatch);
     assert!(error.to_string().contains("etcd/pki/ca.crt"), "{error}");
-    assert_eq!(files(&bench.root()), before);
+    assert_eq!(files(&fixture.root()), before);
 }
 
 /// A copy between secret stores is all or nothing, and overwrites different secrets only on request.
 #[tokio::test]
 async fn copying_secrets_is_all_or_nothing() {
-    let (bench, other) = (Bench::new().await, Bench::new().await);
+    let (fixture, other) = (Fixture::new().await, Fixture::new().await);
     let [one, two, new] =
-        [bench.folder.join("vault"), other.folder.join("vault"), bench.folder.join("new")].map(Folder);
+        [fixture.dir.join("vault"), other.dir.join("vault"), fixture.dir.join("new")].map(DirectorySecretStore);
     assert_eq!(secrets::copy(&one, &new, false).await.unwrap().len(), secrets::names().count());
     assert_eq!(files(&one.0).into_values().collect::<Vec<_>>(), files(&new.0).into_values().collect::<Vec<_>>());
     assert!(secrets::copy(&one, &new, false).await.unwrap().is_empty());
@@ -202,10 +202,10 @@ async fn copying_secrets_is_all_or_nothing() {
 /// S22: the error names a missing secret, before anything is written.
 #[tokio::test]
 async fn a_missing_secret_is_named() {
-    let bench = Bench::new().await;
-    let vault = bench.folder.join("vault");
-    std::fs::remove_file(vault.join("pki/ca.key")).unwrap();
-    let error = SharedSecrets::read(&Folder(vault)).await.unwrap_err();
+    let fixture = Fixture::new().await;
+    let store = fixture.dir.join("vault");
+    std::fs::remove_file(store.join("pki/ca.key")).unwrap();
+    let error = SharedSecrets::read(&DirectorySecretStore(store)).await.unwrap_err();
     assert_eq!(error.code(), Code::SecretNotFound);
     assert!(error.to_string().contains("pki/ca.key"), "{error}");
 }

@@ -2,14 +2,14 @@
 
 use camino::Utf8PathBuf;
 use control_plane::cluster::{self, ClusterFile};
-use e2d_pki::cluster::Trust;
-use e2d_pki::{Authority, KeyType};
+use e2d_pki::cluster::ClusterCa;
+use e2d_pki::{Ca, KeyType};
 use std::collections::BTreeSet;
 use std::error::Error;
 
 fn read(text: &str) -> Result<ClusterFile, String> {
-    let folder = tempfile::tempdir().unwrap();
-    let path = Utf8PathBuf::try_from(folder.path().join("clusters.yaml")).unwrap();
+    let dir = tempfile::tempdir().unwrap();
+    let path = Utf8PathBuf::try_from(dir.path().join("clusters.yaml")).unwrap();
     std::fs::write(&path, text).unwrap();
     cluster::read(&path).map_err(|error| {
         let source = error.source().map(|source| format!(": {source}")).unwrap_or_default();
@@ -17,11 +17,11 @@ fn read(text: &str) -> Result<ClusterFile, String> {
     })
 }
 
-const GOOD: &str = "clusters:\n- name: prod\n  service_cidr: 10.96.0.0/16\n";
+const MINIMAL: &str = "clusters:\n- name: prod\n  service_cidr: 10.96.0.0/16\n";
 
 #[test]
 fn a_name_and_a_service_cidr_are_enough() {
-    let file = read(GOOD).unwrap();
+    let file = read(MINIMAL).unwrap();
     let cluster = &file.clusters[0];
     assert_eq!(file.name(cluster).as_deref(), Some("prod"));
     assert_eq!(cluster.api_address().unwrap().to_string(), "10.96.0.1");
@@ -33,7 +33,8 @@ fn a_name_and_a_service_cidr_are_enough() {
 #[test]
 fn a_legacy_service_account_issuer_is_accepted() {
     let file =
-        read(&format!("{GOOD}  service_account_issuers: [kubernetes/serviceaccount, 'https://a.example'] \n")).unwrap();
+        read(&format!("{MINIMAL}  service_account_issuers: [kubernetes/serviceaccount, 'https://a.example'] \n"))
+            .unwrap();
     assert_eq!(file.clusters[0].service_account_issuers, ["kubernetes/serviceaccount", "https://a.example"]);
 }
 
@@ -126,13 +127,13 @@ fn long_cluster_names_get_distinct_valid_ca_names() {
     let file = read(&example.replace("us-east-1", "ap-southeast-2")).unwrap();
     let names = [file.name(&file.clusters[0]).unwrap(), "a".repeat(63), "a".repeat(62) + "b"];
     let mut subjects = BTreeSet::new();
-    for subject in names.iter().flat_map(|name| Trust::ALL.map(|trust| trust.name(name, "test"))) {
-        Authority::create(&subject, KeyType::EcdsaP256, "2026-01-01T00:00:00Z".parse().unwrap()).unwrap();
+    for subject in names.iter().flat_map(|name| ClusterCa::ALL.map(|trust| trust.name(name, "test"))) {
+        Ca::create(&subject, KeyType::EcdsaP256, "2026-01-01T00:00:00Z".parse().unwrap()).unwrap();
         assert!(subjects.insert(subject.to_string()), "{subject}");
     }
     let fits = "a".repeat(29);
     let unchanged = format!("Kubernetes Cluster {fits} Proxy Root CA 1");
-    assert_eq!(Trust::Aggregation.name(&fits, "test").common_name(), unchanged);
+    assert_eq!(ClusterCa::Aggregation.name(&fits, "test").common_name(), unchanged);
 }
 
 /// S22: each error names the mistake and the valid values.
@@ -150,21 +151,21 @@ fn errors_name_the_mistake_and_the_fix() {
             cluster("  cgroup_driver: sytemd\n"),
             "line 4 (cgroup_driver): unknown value `sytemd`; did you mean `systemd`?",
         ),
-        (GOOD.replace("/16", "/33"), "line 3 (service_cidr): invalid IP address syntax"),
-        (GOOD.replace("10.96.0.0/16", "10.96.0.7/16"), "did you mean 10.96.0.0/16?"),
-        (GOOD.replace("/16", "/8"), "must be between /12 and /26"),
-        (GOOD.replace("/16", "/30"), "must be between /12 and /26"),
+        (MINIMAL.replace("/16", "/33"), "line 3 (service_cidr): invalid IP address syntax"),
+        (MINIMAL.replace("10.96.0.0/16", "10.96.0.7/16"), "did you mean 10.96.0.0/16?"),
+        (MINIMAL.replace("/16", "/8"), "must be between /12 and /26"),
+        (MINIMAL.replace("/16", "/30"), "must be between /12 and /26"),
         (cluster("  coredns_clusterip_index: 1\n"), "coredns_clusterip_index 1 must be at least 2"),
         (cluster("  coredns_clusterip_index: 70000\n"), "within 10.96.0.0/16"),
-        (GOOD.replace("prod", "Prod"), "name \"Prod\" must be a DNS label"),
+        (MINIMAL.replace("prod", "Prod"), "name \"Prod\" must be a DNS label"),
         (cluster("  cluster_domain: prod thunder\n"), "cluster_domain \"prod thunder\" must be a DNS name"),
-        (format!("{GOOD}tag_namespace: a_b\n"), "tag_namespace \"a_b\" must be a DNS name"),
-        (format!("{GOOD}public_base_domain: example..com\nsysenv: prod\n"), "API endpoint"),
-        (format!("{GOOD}sysenv: Prod\n"), "environment name \"Prod\" must be a DNS label"),
-        (format!("{GOOD}e2d_snapshot_retention_time: 400\n"), "between 1 and 365 days"),
-        (GOOD.replace("prod", &"p".repeat(64)), "1-63 characters"),
-        (GOOD.replace("- name: prod\n ", "-") + "namespace: a\nregion: b\nphase: c\n", "name needs `purpose`"),
-        (GOOD.replace("- name: prod\n ", "-"), "`name` is required"),
+        (format!("{MINIMAL}tag_namespace: a_b\n"), "tag_namespace \"a_b\" must be a DNS name"),
+        (format!("{MINIMAL}public_base_domain: example..com\nsysenv: prod\n"), "API endpoint"),
+        (format!("{MINIMAL}sysenv: Prod\n"), "environment name \"Prod\" must be a DNS label"),
+        (format!("{MINIMAL}e2d_snapshot_retention_time: 400\n"), "between 1 and 365 days"),
+        (MINIMAL.replace("prod", &"p".repeat(64)), "1-63 characters"),
+        (MINIMAL.replace("- name: prod\n ", "-") + "namespace: a\nregion: b\nphase: c\n", "name needs `purpose`"),
+        (MINIMAL.replace("- name: prod\n ", "-"), "`name` is required"),
         (cluster("- name: prod\n  service_cidr: 10.97.0.0/16\n"), "duplicate cluster name"),
         (cluster("- name: other\n  service_cidr: 10.96.128.0/17\n"), "overlap"),
         ("config:\n  k8s-controler:clusters: []\n".into(), "unknown key `k8s-controler:clusters`"),

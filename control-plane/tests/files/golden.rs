@@ -4,24 +4,24 @@ use control_plane::cluster;
 use control_plane::controller::{Controller, SharedSecrets};
 use control_plane::machine::{Instance, Machine};
 use e2d_pki::cluster::secrets::{ENCRYPTION_KEYS, names};
-use e2d_pki::vault::{Folder, Vault as _};
+use e2d_pki::vault::{DirectorySecretStore, SecretStore as _};
 
 /// Creates placeholder secrets, each containing its own name.
-async fn secrets(folder: &camino::Utf8Path) -> SharedSecrets {
-    let vault = Folder(folder.join("vault"));
+async fn secrets(dir: &camino::Utf8Path) -> SharedSecrets {
+    let store = DirectorySecretStore(dir.join("vault"));
     for (name, is_private) in names() {
         let text = if name == ENCRYPTION_KEYS { format!("key1 {}=\n", "A".repeat(43)) } else { format!("({name})\n") };
-        vault.create(&name, text.as_bytes(), is_private).await.unwrap();
+        store.create(&name, text.as_bytes(), is_private).await.unwrap();
     }
-    SharedSecrets::read(&vault).await.unwrap()
+    SharedSecrets::read(&store).await.unwrap()
 }
 
 #[tokio::test]
 async fn controller_files_match_the_snapshot() {
     let guard = tempfile::tempdir().unwrap();
-    let folder = camino::Utf8Path::from_path(guard.path()).unwrap();
-    std::fs::write(folder.join("clusters.yaml"), include_str!("../../../docs/reference/clusters.yaml")).unwrap();
-    let file = cluster::read(&folder.join("clusters.yaml")).unwrap();
+    let dir = camino::Utf8Path::from_path(guard.path()).unwrap();
+    std::fs::write(dir.join("clusters.yaml"), include_str!("../../../docs/reference/clusters.yaml")).unwrap();
+    let file = cluster::read(&dir.join("clusters.yaml")).unwrap();
     let cluster = file.clusters[1].clone();
     let controller = Controller {
         name: file.name(&cluster).unwrap(),
@@ -38,7 +38,7 @@ async fn controller_files_match_the_snapshot() {
             labels: [("thunder/service".into(), "k8s-controllers".into())].into(),
         },
         controllers: ["10.1.1.3", "10.1.2.3", "10.1.3.3"].map(|address| address.parse().unwrap()).into(),
-        secrets: secrets(folder).await,
+        secrets: secrets(dir).await,
         backups: Some("s3://backups/tools/".into()),
         retention_days: file.e2d_snapshot_retention_time,
         aws: control_plane::controller::AwsResources::default(),

@@ -5,8 +5,10 @@ use control_plane::cli::Cli;
 
 fn help(command: &mut Command) -> String {
     let mut text = format!("{}\n", command.render_long_help());
-    for verb in command.get_subcommands_mut().filter(|verb| !verb.is_hide_set() && verb.get_name() != "help") {
-        text += &help(verb);
+    for subcommand in
+        command.get_subcommands_mut().filter(|subcommand| !subcommand.is_hide_set() && subcommand.get_name() != "help")
+    {
+        text += &help(subcommand);
     }
     text
 }

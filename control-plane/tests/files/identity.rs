@@ -43,28 +43,25 @@ fn serve(document: &'static str) -> SocketAddr {
     address
 }
 
-fn boot(folder: &Utf8Path, service: SocketAddr) -> Output {
-    let program = || Command::new(env!("CARGO_BIN_EXE_control-plane"));
-    std::fs::write(
-        folder.join("clusters.yaml"),
-        "clusters: [{name: prod, service_cidr: 10.96.0.0/16, key_type: ecdsa}]",
-    )
-    .unwrap();
-    assert!(program().args(["secrets", "vault"]).current_dir(folder).output().unwrap().status.success());
+fn boot(dir: &Utf8Path, service: SocketAddr) -> Output {
+    let command = || Command::new(env!("CARGO_BIN_EXE_control-plane"));
+    std::fs::write(dir.join("clusters.yaml"), "clusters: [{name: prod, service_cidr: 10.96.0.0/16, key_type: ecdsa}]")
+        .unwrap();
+    assert!(command().args(["secrets", "vault"]).current_dir(dir).output().unwrap().status.success());
     let arguments = "boot --file clusters.yaml --secrets vault --controllers 10.1.2.3 --root disk";
-    let mut boot = program();
-    boot.args(arguments.split(' ')).current_dir(folder).env_clear();
+    let mut boot = command();
+    boot.args(arguments.split(' ')).current_dir(dir).env_clear();
     boot.env("AWS_EC2_METADATA_SERVICE_ENDPOINT", format!("http://{service}")).output().unwrap()
 }
 
 /// Without a machine file, the Node name, zone and address come from `IMDSv2`.
 #[test]
 fn boot_reads_the_machine_identity_from_imds() {
-    let folder = tempfile::tempdir().unwrap();
-    let folder = Utf8Path::from_path(folder.path()).unwrap();
-    let booted = boot(folder, serve(DOCUMENT));
+    let dir = tempfile::tempdir().unwrap();
+    let dir = Utf8Path::from_path(dir.path()).unwrap();
+    let booted = boot(dir, serve(DOCUMENT));
     assert!(booted.status.success(), "{booted:?}");
-    let read = |name: &str| std::fs::read_to_string(folder.join("disk/etc/kubernetes").join(name)).unwrap();
+    let read = |name: &str| std::fs::read_to_string(dir.join("disk/etc/kubernetes").join(name)).unwrap();
     let kubelet = read("kubelet.env");
     for flag in [
         "--hostname-override=k8s-controllers-i-0abc",
@@ -82,11 +79,11 @@ fn boot_reads_the_machine_identity_from_imds() {
 /// S22: the error names the invalid document, and nothing is written.
 #[test]
 fn an_invalid_identity_document_is_refused() {
-    let folder = tempfile::tempdir().unwrap();
-    let folder = Utf8Path::from_path(folder.path()).unwrap();
-    let booted = boot(folder, serve("<html>proxy</html>"));
-    let said = String::from_utf8_lossy(&booted.stderr).into_owned();
-    assert!(!booted.status.success() && said.contains("InstanceIdentityUnavailable"), "{said}");
-    assert!(said.contains("invalid identity document"), "{said}");
-    assert!(!folder.join("disk").exists());
+    let dir = tempfile::tempdir().unwrap();
+    let dir = Utf8Path::from_path(dir.path()).unwrap();
+    let booted = boot(dir, serve("<html>proxy</html>"));
+    let stderr = String::from_utf8_lossy(&booted.stderr).into_owned();
+    assert!(!booted.status.success() && stderr.contains("InstanceIdentityUnavailable"), "{stderr}");
+    assert!(stderr.contains("invalid identity document"), "{stderr}");
+    assert!(!dir.join("disk").exists());
 }

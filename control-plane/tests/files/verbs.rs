@@ -8,12 +8,12 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::process::Command;
 
 /// Runs `control-plane`, and returns its exit code, standard output and standard error.
-fn control_plane(folder: &Utf8Path, arguments: &str, variables: &[(&str, &str)]) -> Result<(i32, String, String)> {
-    let mut program = Command::new(env!("CARGO_BIN_EXE_control-plane"));
-    let program = program.args(arguments.split(' ')).current_dir(folder).env_clear().envs(variables.iter().copied());
-    let output = program.output()?;
-    let [said, complained] = [output.stdout, output.stderr].map(|text| String::from_utf8_lossy(&text).into_owned());
-    Ok((output.status.code().context("it was killed")?, said, complained))
+fn control_plane(dir: &Utf8Path, arguments: &str, variables: &[(&str, &str)]) -> Result<(i32, String, String)> {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_control-plane"));
+    let command = command.args(arguments.split(' ')).current_dir(dir).env_clear().envs(variables.iter().copied());
+    let output = command.output()?;
+    let [stdout, stderr] = [output.stdout, output.stderr].map(|text| String::from_utf8_lossy(&text).into_owned());
+    Ok((output.status.code().context("it was killed")?, stdout, stderr))
 }
 
 /// S22: `config check` reports an invalid file through its exit code, and the output of `config show` is a valid
@@ -31,18 +31,18 @@ fn config_commands_check_and_print_the_cluster_file() -> Result<()> {
     ensure!(call("config show")?.1 == shown);
     let schema: serde_json::Value = serde_json::from_str(&call("config schema")?.1)?;
     ensure!(schema["properties"]["clusters"]["type"] == "array", "{schema}");
-    for (verb, committed) in [
+    for (command, committed) in [
         ("config schema", include_str!("../../../docs/reference/clusters.schema.json")),
         ("config reference", include_str!("../../../docs/reference/clusters.md")),
         ("generate cli", include_str!("../../../docs/reference/control-plane.md")),
     ] {
-        ensure!(call(verb)?.1 == committed, "`{verb}` prints something else now: cargo xtask fix");
+        ensure!(call(command)?.1 == committed, "`{command}` prints something else now: cargo xtask fix");
     }
 
     write("clusters: [{name: prod, service_cdir: 10.96.0.0/16}]")?;
-    let (code, said, complained) = call("config check")?;
-    ensure!(code == 78 && said.is_empty() && complained.starts_with("error: InvalidClusterFile: "), "{complained}");
-    ensure!(complained.contains("did you mean `service_cidr`?"), "{complained}");
+    let (code, stdout, stderr) = call("config check")?;
+    ensure!(code == 78 && stdout.is_empty() && stderr.starts_with("error: InvalidClusterFile: "), "{stderr}");
+    ensure!(stderr.contains("did you mean `service_cidr`?"), "{stderr}");
     scratch.passed(&LogGate::new())
 }
 
@@ -83,10 +83,10 @@ fn boot_refuses_an_invalid_controller_config() -> Result<()> {
         write("machine.yaml", machine)?;
         write("vault/pki/encryption.keys", keys)?;
         let boot = "boot --file clusters.yaml --machine machine.yaml --secrets vault --root disk --controllers";
-        let (code, _, complained) = control_plane(scratch.path(), &format!("{boot} {controllers}"), &[])?;
-        let is_explained = complained.contains(reason) && complained.contains(expected);
+        let (code, _, stderr) = control_plane(scratch.path(), &format!("{boot} {controllers}"), &[])?;
+        let is_explained = stderr.contains(reason) && stderr.contains(expected);
         let is_refused = code != 0 && is_explained && !scratch.path().join("disk").exists();
-        ensure!(if expected.is_empty() { code == 0 } else { is_refused }, "{expected}: {code}, {complained}");
+        ensure!(if expected.is_empty() { code == 0 } else { is_refused }, "{expected}: {code}, {stderr}");
     }
     scratch.passed(&LogGate::new())
 }
@@ -100,32 +100,29 @@ fn an_iam_kubeconfig_never_contains_an_admin_key() -> Result<()> {
         scratch.path().join("clusters.yaml"),
         "clusters: [{name: other, service_cidr: 10.97.0.0/16}, {name: prod, service_cidr: 10.96.0.0/16, key_type: ecdsa}]",
     )?;
-    let (code, _, complained) = call("secrets vault")?;
-    ensure!(
-        code == 78 && complained.contains("ClusterNotSelected") && complained.contains("--cluster"),
-        "{code}: {complained}"
-    );
+    let (code, _, stderr) = call("secrets vault")?;
+    ensure!(code == 78 && stderr.contains("ClusterNotSelected") && stderr.contains("--cluster"), "{code}: {stderr}");
     ensure!(call("secrets vault --cluster prod")?.0 == 0);
     let kubeconfig = "kubeconfig --secrets vault --cluster prod --server https://10.1.2.3";
     let file = scratch.path().join("kubeconfig");
     let key = || -> Result<String> {
         ensure!(call(kubeconfig)?.0 == 0);
-        let said: serde_json::Value = serde_saphyr::from_str(&fs_err::read_to_string(&file)?)?;
-        Ok(said["users"][0]["user"]["client-key-data"].as_str().context("there is no key")?.to_owned())
+        let config: serde_json::Value = serde_saphyr::from_str(&fs_err::read_to_string(&file)?)?;
+        Ok(config["users"][0]["user"]["client-key-data"].as_str().context("there is no key")?.to_owned())
     };
     let first = key()?;
     ensure!(key()? == first, "it did not stay");
     // Any local user may have read the key, so it must be replaced.
     fs_err::set_permissions(&file, Permissions::from_mode(0o644))?;
     ensure!(key()? != first, "it stayed");
-    let (code, _, complained) = call(&format!("{kubeconfig} --aws"))?;
-    ensure!(code == 1 && complained.contains("KubeconfigExists"), "{code}: {complained}");
+    let (code, _, stderr) = call(&format!("{kubeconfig} --aws"))?;
+    ensure!(code == 1 && stderr.contains("KubeconfigExists"), "{code}: {stderr}");
     let role = "arn:aws:iam::123456789012:role/admins";
     ensure!(call(&format!("{kubeconfig} --aws --role {role} --profile work --output new/everybody"))?.0 == 0);
-    let everybody = fs_err::read_to_string(scratch.path().join("new/everybody"))?;
-    let asks = format!(r#"["token", "-i", "prod", "-r", "{role}"]"#);
-    ensure!(!everybody.contains("client-key") && everybody.contains(&asks), "{everybody}");
-    ensure!(everybody.contains(r#"{name: AWS_PROFILE, value: "work"}"#), "{everybody}");
+    let shared = fs_err::read_to_string(scratch.path().join("new/everybody"))?;
+    let exec_args = format!(r#"["token", "-i", "prod", "-r", "{role}"]"#);
+    ensure!(!shared.contains("client-key") && shared.contains(&exec_args), "{shared}");
+    ensure!(shared.contains(r#"{name: AWS_PROFILE, value: "work"}"#), "{shared}");
     scratch.passed(&LogGate::new())
 }
 
@@ -147,16 +144,16 @@ fn boot_reads_secrets_from_parameter_store_on_moto() -> Result<()> {
     write("machine.yaml", "{node: n1, address: 10.1.2.3, zone: a, region: here}")?;
     let boot = "boot --file clusters.yaml --machine machine.yaml --controllers 10.1.2.3 --root disk --secrets";
 
-    let (code, _, complained) = call(&format!("{boot} ssm:/prod"))?;
-    ensure!(code == 1 && complained.contains("SecretNotFound"), "{code}: {complained}");
-    let (code, made, complained) = call("secrets ssm:/prod")?;
-    ensure!(code == 0 && made.contains("pki/ca.key") && made.contains("created"), "{code}: {complained}");
+    let (code, _, stderr) = call(&format!("{boot} ssm:/prod"))?;
+    ensure!(code == 1 && stderr.contains("SecretNotFound"), "{code}: {stderr}");
+    let (code, stdout, stderr) = call("secrets ssm:/prod")?;
+    ensure!(code == 0 && stdout.contains("pki/ca.key") && stdout.contains("created"), "{code}: {stderr}");
     ensure!(!call("secrets ssm:/prod")?.1.contains("pki/ca.key"));
-    let (code, _, complained) = call(&format!("{boot} ssm:/prod"))?;
-    ensure!(code == 0, "{code}: {complained}");
+    let (code, _, stderr) = call(&format!("{boot} ssm:/prod"))?;
+    ensure!(code == 0, "{code}: {stderr}");
     call("secrets copy --from ssm:/prod")?;
     for name in ["pki/ca.key", "pki/service_account.key", "pki/encryption.keys"] {
-        let [kept, written] = ["copy", "disk/etc/kubernetes"].map(|folder| scratch.path().join(folder).join(name));
+        let [kept, written] = ["copy", "disk/etc/kubernetes"].map(|dir| scratch.path().join(dir).join(name));
         ensure!(fs_err::read(kept)? == fs_err::read(written)?, "{name}");
     }
     drop(moto);

@@ -1,7 +1,7 @@
 //! `control-plane join --root`: generated files, idempotence and bad input.
 
 use crate::ec2::Ec2;
-use e2d_pki::{Authority, KeyType, Name};
+use e2d_pki::{Ca, KeyType, Name};
 use serde_json::{Value, json};
 use std::os::unix::fs::MetadataExt;
 use std::process::Command;
@@ -13,7 +13,7 @@ const ROLE: &str = "arn:aws:iam::123456789012:role/bootstrap";
 struct Worker(TempDir);
 
 fn new_ca() -> String {
-    Authority::create(&Name::new("test"), KeyType::EcdsaP256, jiff::Timestamp::now()).unwrap().certificate_pem()
+    Ca::create(&Name::new("test"), KeyType::EcdsaP256, jiff::Timestamp::now()).unwrap().certificate_pem()
 }
 
 fn machine(node: &str) -> String {

@@ -112,12 +112,12 @@ impl Profiles<'_> {
         profile.get("sso_start_url").or_else(|| profile.get("sso_region"))?;
         let name = profile.get("sso_session")?;
         let session = self.files.sso_session(name)?;
-        let agreed = |key| session.get(key).filter(|value| profile.get(key).is_none_or(|own| own == *value));
+        let consistent = |key| session.get(key).filter(|value| profile.get(key).is_none_or(|own| own == *value));
         let builder = SsoCredentialsProvider::builder()
             .configure(self.providers)
             .session_name(name)
-            .start_url(agreed("sso_start_url")?)
-            .region(Region::new(agreed("sso_region")?.to_owned()))
+            .start_url(consistent("sso_start_url")?)
+            .region(Region::new(consistent("sso_region")?.to_owned()))
             .account_id(profile.get("sso_account_id")?)
             .role_name(profile.get("sso_role_name")?);
         Some(SharedCredentialsProvider::new(builder.build()))

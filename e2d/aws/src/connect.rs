@@ -1,6 +1,6 @@
 //! Resolves the endpoint and credentials the same way as the AWS tools.
 
-use crate::Login;
+use crate::AwsOptions;
 use crate::retry::retry_up_to;
 use aws_config::retry::RetryConfig;
 use aws_config::timeout::TimeoutConfig;
@@ -14,50 +14,50 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 use tokio::sync::watch;
 
-const CONNECT_WITHIN: Duration = Duration::from_secs(5);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// The time allowed from the start of a small request to the start of its response. Without it, a silently broken
 /// connection would hang forever.
-const ANSWER_WITHIN: Duration = Duration::from_secs(10);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(10);
 /// The lowest upload bandwidth that the timeouts allow for.
-const LEAST_BYTES_PER_SECOND: u64 = 64 * 1024;
+const MIN_BYTES_PER_SECOND: u64 = 64 * 1024;
 /// The region used if none is configured or detected. S3-compatible servers ignore it.
-const REGION: Region = Region::from_static("us-east-1");
+const DEFAULT_REGION: Region = Region::from_static("us-east-1");
 /// The shortest time between a failed region lookup and the next.
 const LOOKUP_INTERVAL: Duration = Duration::from_secs(5);
 
 /// The resolved region, endpoint and credentials.
-pub(super) struct Site {
+pub(super) struct ResolvedConfig {
     pub(super) config: SdkConfig,
     /// When the region lookup failed, if the region is only the default.
     guessed_at: Option<Instant>,
 }
 
-struct Made<C> {
+struct ClientState<C> {
     client: C,
     max_attempts: Option<u32>,
     guessed_at: Option<Instant>,
 }
 
-type Pending<C> = watch::Receiver<Option<Made<C>>>;
+type PendingClient<C> = watch::Receiver<Option<ClientState<C>>>;
 
-type Build<C> = Arc<dyn Fn(&Site) -> C + Send + Sync>;
+type Build<C> = Arc<dyn Fn(&ResolvedConfig) -> C + Send + Sync>;
 
 /// A lazily created client for one AWS service.
 pub(super) struct Connection<C> {
-    login: Login,
+    options: AwsOptions,
     build: Build<C>,
-    made: Mutex<Option<Pending<C>>>,
+    state: Mutex<Option<PendingClient<C>>>,
 }
 
 impl<C: Clone + Send + Sync + 'static> Connection<C> {
-    pub(super) fn new(login: Login, build: Build<C>) -> Self {
-        Self { login, build, made: Mutex::new(None) }
+    pub(super) fn new(options: AwsOptions, build: Build<C>) -> Self {
+        Self { options, build, state: Mutex::new(None) }
     }
 
     /// Returns the client. It is created in a separate task so that the work survives a timeout of the first caller:
     /// outside AWS, the region lookup takes seconds.
     pub(super) async fn client(&self) -> C {
-        self.read(|made| made.client.clone()).await
+        self.read(|state| state.client.clone()).await
     }
 
     /// Retries transient failures, as often as the `max_attempts` setting allows.
@@ -66,16 +66,16 @@ impl<C: Clone + Send + Sync + 'static> Connection<C> {
         is_transient: impl Fn(&E) -> bool,
         attempt: impl Fn() -> F,
     ) -> Result<T, E> {
-        retry_up_to(self.read(|made| made.max_attempts).await, is_transient, attempt).await
+        retry_up_to(self.read(|state| state.max_attempts).await, is_transient, attempt).await
     }
 
-    async fn read<T>(&self, field: impl FnOnce(&Made<C>) -> T) -> T {
-        let mut made =
-            self.made.lock().unwrap_or_else(PoisonError::into_inner).get_or_insert_with(|| self.make()).clone();
-        if let Ok(client) = made.wait_for(Option::is_some).await
-            && let Some(made) = &*client
+    async fn read<T>(&self, field: impl FnOnce(&ClientState<C>) -> T) -> T {
+        let mut receiver =
+            self.state.lock().unwrap_or_else(PoisonError::into_inner).get_or_insert_with(|| self.spawn_init()).clone();
+        if let Ok(client) = receiver.wait_for(Option::is_some).await
+            && let Some(receiver) = &*client
         {
-            return field(made);
+            return field(receiver);
         }
         // The task was cancelled because the runtime is shutting down, which will cancel this future too.
         std::future::pending().await
@@ -83,34 +83,38 @@ impl<C: Clone + Send + Sync + 'static> Connection<C> {
 
     /// Makes the next request repeat a region lookup that failed. Call it when a request fails.
     pub(super) fn forget_guessed_region(&self) {
-        self.made.lock().unwrap_or_else(PoisonError::into_inner).take_if(|made| {
-            let guessed_at = made.borrow().as_ref().and_then(|made| made.guessed_at);
+        self.state.lock().unwrap_or_else(PoisonError::into_inner).take_if(|state| {
+            let guessed_at = state.borrow().as_ref().and_then(|state| state.guessed_at);
             guessed_at.is_some_and(|at| at.elapsed() >= LOOKUP_INTERVAL)
         });
     }
 
-    fn make(&self) -> Pending<C> {
-        let (done, made) = watch::channel(None);
-        let (login, build) = (self.login.clone(), self.build.clone());
+    fn spawn_init(&self) -> PendingClient<C> {
+        let (sender, receiver) = watch::channel(None);
+        let (options, build) = (self.options.clone(), self.build.clone());
         tokio::spawn(async move {
-            let site = connect(&login).await;
-            let max_attempts = http::max_attempts(&site.config);
-            done.send_replace(Some(Made { client: build(&site), max_attempts, guessed_at: site.guessed_at }));
+            let resolved = resolve_config(&options).await;
+            let max_attempts = http::max_attempts(&resolved.config);
+            sender.send_replace(Some(ClientState {
+                client: build(&resolved),
+                max_attempts,
+                guessed_at: resolved.guessed_at,
+            }));
         });
-        made
+        receiver
     }
 }
 
-async fn connect(login: &Login) -> Site {
+async fn resolve_config(options: &AwsOptions) -> ResolvedConfig {
     let settings = Settings::load().await;
     // With another S3 server, this is probably not an EC2 instance, and the lookup in IMDS would take seconds.
-    let is_elsewhere = login.endpoint.is_some() || settings.has_endpoint_variable("S3");
-    let region = settings.region(!is_elsewhere).await;
-    let guessed_at = (region.is_none() && !is_elsewhere).then(Instant::now);
-    let config = configure(&settings, login, region.unwrap_or(REGION)).await;
+    let has_custom_endpoint = options.endpoint.is_some() || settings.has_endpoint_variable("S3");
+    let region = settings.region(!has_custom_endpoint).await;
+    let guessed_at = (region.is_none() && !has_custom_endpoint).then(Instant::now);
+    let config = configure(&settings, options, region.unwrap_or(DEFAULT_REGION)).await;
     // See `crate::retry`. The credential providers keep their retries, and the adaptive mode its rate limiter.
     let retries = config.retry_config().cloned().unwrap_or_else(RetryConfig::standard).with_max_attempts(1);
-    Site { config: config.into_builder().retry_config(retries).build(), guessed_at }
+    ResolvedConfig { config: config.into_builder().retry_config(retries).build(), guessed_at }
 }
 
 /// Returns an HTTP client that never uses a proxy, for IMDS.
@@ -123,21 +127,21 @@ pub fn direct_http_client() -> SharedHttpClient {
 ///
 /// It has e2d's TLS stack and timeouts and the SDK's standard retries, and honours `HTTPS_PROXY`, `NO_PROXY` and
 /// the SDK's endpoint and credential variables.
-pub async fn sdk_config(login: &Login, region: &str) -> SdkConfig {
-    configure(&Settings::load().await, login, Region::new(region.to_owned())).await
+pub async fn sdk_config(options: &AwsOptions, region: &str) -> SdkConfig {
+    configure(&Settings::load().await, options, Region::new(region.to_owned())).await
 }
 
-async fn configure(settings: &Settings, login: &Login, region: Region) -> SdkConfig {
+async fn configure(settings: &Settings, options: &AwsOptions, region: Region) -> SdkConfig {
     let overrides = Overrides {
         region: Some(region),
-        endpoint: login.endpoint.clone(),
-        timeouts: patience(ANSWER_WITHIN),
+        endpoint: options.endpoint.clone(),
+        timeouts: request_timeouts(RESPONSE_TIMEOUT),
         default_attempts: RetryConfig::standard().max_attempts(),
     };
     let config = Box::pin(settings.sdk_config(overrides)).await;
-    let provider = if let Some((id, secret)) = &login.key {
+    let provider = if let Some((id, secret)) = &options.key {
         SharedCredentialsProvider::new(Credentials::new(id, secret.expose_secret(), None, None, "configuration"))
-    } else if let Some(role) = web_identity(login) {
+    } else if let Some(role) = web_identity(options) {
         let provider = WebIdentityTokenCredentialsProvider::builder().configure(&http::provider_config(&config));
         SharedCredentialsProvider::new(provider.static_configuration(role).build())
     } else {
@@ -148,21 +152,21 @@ async fn configure(settings: &Settings, login: &Login, region: Region) -> SdkCon
 
 /// Returns the response timeout for an attempt during which it and any concurrent requests upload `sent_bytes` in
 /// total.
-pub(super) fn answered_within(sent_bytes: u64) -> Duration {
-    ANSWER_WITHIN + Duration::from_secs(sent_bytes / LEAST_BYTES_PER_SECOND)
+pub(super) fn response_timeout(sent_bytes: u64) -> Duration {
+    RESPONSE_TIMEOUT + Duration::from_secs(sent_bytes / MIN_BYTES_PER_SECOND)
 }
 
 /// Returns timeouts that fail an attempt if its response has not started in time. Reading the body has no limit as long
 /// as data keeps arriving.
-pub(super) fn patience(answered_within: Duration) -> TimeoutConfig {
-    TimeoutConfig::builder().connect_timeout(CONNECT_WITHIN).read_timeout(answered_within).build()
+pub(super) fn request_timeouts(read_timeout: Duration) -> TimeoutConfig {
+    TimeoutConfig::builder().connect_timeout(CONNECT_TIMEOUT).read_timeout(read_timeout).build()
 }
 
 /// Returns the web identity from the environment, if the options override its session name.
-fn web_identity(login: &Login) -> Option<StaticConfiguration> {
+fn web_identity(options: &AwsOptions) -> Option<StaticConfiguration> {
     Some(StaticConfiguration {
         web_identity_token_file: variable("AWS_WEB_IDENTITY_TOKEN_FILE")?.into(),
         role_arn: variable("AWS_ROLE_ARN")?,
-        session_name: login.session.clone()?,
+        session_name: options.session.clone()?,
     })
 }

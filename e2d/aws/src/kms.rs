@@ -1,7 +1,7 @@
 //! A master key that never leaves AWS KMS.
 
-use crate::Login;
-use crate::connect::{Connection, Site};
+use crate::AwsOptions;
+use crate::connect::{Connection, ResolvedConfig};
 use crate::retry::is_transient;
 use aws_sdk_kms::Client;
 use aws_sdk_kms::config::{Builder, Region};
@@ -19,7 +19,7 @@ use zeroize::Zeroizing;
 const WRAPPING: &str = "aws-kms";
 /// The encryption context of every request. It lets a key policy distinguish backups from other uses.
 const CONTEXT: (&str, &str) = ("purpose", "e2d archive");
-const MOST_CHARACTERS: usize = 200;
+const MAX_ARN_LENGTH: usize = 200;
 
 /// The input is not the ARN of a KMS key or alias.
 #[derive(Debug, thiserror::Error)]
@@ -37,14 +37,14 @@ impl KmsArn {
     /// Parses `arn:PARTITION:kms:REGION:ACCOUNT:key/ID`, or the same with `alias/NAME` as the last part.
     pub fn new(text: &str) -> Result<Self, InvalidArn> {
         let parts: Vec<&str> = text.split(':').collect();
-        let is_word = |part: &&str| !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_graphic());
+        let is_printable = |part: &&str| !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_graphic());
         let is_key = |key: &str| {
             let name = key.strip_prefix("key/").or_else(|| key.strip_prefix("alias/"));
             name.is_some_and(|name| !name.is_empty())
         };
         match parts.as_slice() {
             ["arn", _, "kms", region, _, key]
-                if parts.iter().all(is_word) && is_key(key) && text.len() <= MOST_CHARACTERS =>
+                if parts.iter().all(is_printable) && is_key(key) && text.len() <= MAX_ARN_LENGTH =>
             {
                 Ok(Self { arn: text.to_owned(), region: (*region).to_owned() })
             }
@@ -74,12 +74,12 @@ impl fmt::Debug for KmsKey {
 impl KmsKey {
     /// Creates a client for the key. The endpoint and credentials are resolved as for [`crate::S3Store`].
     #[must_use]
-    pub fn new(arn: KmsArn, login: Login) -> Self {
+    pub fn new(arn: KmsArn, options: AwsOptions) -> Self {
         let region = Region::new(arn.region.clone());
-        let build = move |site: &Site| {
-            Client::from_conf(Builder::from(&for_service(&site.config, "KMS")).region(region.clone()).build())
+        let build = move |resolved: &ResolvedConfig| {
+            Client::from_conf(Builder::from(&for_service(&resolved.config, "KMS")).region(region.clone()).build())
         };
-        Self { arn, connection: Connection::new(login, Arc::new(build)) }
+        Self { arn, connection: Connection::new(options, Arc::new(build)) }
     }
 
     /// Classifies the failure of a request that needs the IAM action `action`.

@@ -14,5 +14,5 @@ pub use aws_sdk_s3::config::SharedHttpClient;
 pub use connect::{direct_http_client, sdk_config};
 pub use e2d_aws_http::{Settings, for_service, max_attempts};
 pub use kms::{InvalidArn, KmsArn, KmsKey};
-pub use login::Login;
+pub use login::AwsOptions;
 pub use s3::{Bucket, InvalidBucket, InvalidSse, S3Store, Sse};

@@ -5,7 +5,7 @@ use secrecy::{ExposeSecret as _, SecretString};
 /// Overrides for the endpoint and credentials that the standard AWS chain resolves from environment variables, shared
 /// files and the instance role.
 #[derive(Clone, Debug, Default)]
-pub struct Login {
+pub struct AwsOptions {
     /// The server's URL, such as `http://127.0.0.1:9000`.
     pub endpoint: Option<String>,
     /// An access key ID and its secret. They take precedence over all other credentials.
@@ -14,17 +14,17 @@ pub struct Login {
     pub session: Option<String>,
 }
 
-impl PartialEq for Login {
+impl PartialEq for AwsOptions {
     fn eq(&self, other: &Self) -> bool {
-        fn shown(login: &Login) -> (Option<&str>, Option<(&str, &str)>, Option<&str>) {
-            let key = login.key.as_ref().map(|(id, secret)| (id.as_str(), secret.expose_secret()));
-            (login.endpoint.as_deref(), key, login.session.as_deref())
+        fn fields(options: &AwsOptions) -> (Option<&str>, Option<(&str, &str)>, Option<&str>) {
+            let key = options.key.as_ref().map(|(id, secret)| (id.as_str(), secret.expose_secret()));
+            (options.endpoint.as_deref(), key, options.session.as_deref())
         }
-        shown(self) == shown(other)
+        fields(self) == fields(other)
     }
 }
 
-impl Eq for Login {}
+impl Eq for AwsOptions {}
 
 #[cfg(test)]
 mod tests {
@@ -33,8 +33,8 @@ mod tests {
     /// S19.
     #[test]
     fn debug_output_hides_the_secret_key() {
-        let login = |secret: &str| Login { key: Some(("AKIA".into(), secret.into())), ..Login::default() };
-        assert!(!format!("{:?}", login("hidden")).contains("hidden"));
-        assert!(login("hidden") == login("hidden") && login("hidden") != login("other"));
+        let options = |secret: &str| AwsOptions { key: Some(("AKIA".into(), secret.into())), ..AwsOptions::default() };
+        assert!(!format!("{:?}", options("hidden")).contains("hidden"));
+        assert!(options("hidden") == options("hidden") && options("hidden") != options("other"));
     }
 }

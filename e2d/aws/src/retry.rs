@@ -16,7 +16,7 @@ const FIRST_DELAY: Duration = Duration::from_millis(50);
 const DEADLINE: Duration = Duration::from_secs(15);
 
 /// Retries transient failures with exponential backoff. Returns the last error.
-pub(crate) async fn retry<T, E: Error, F: Future<Output = Result<T, E>>>(
+pub(crate) async fn retry_transient<T, E: Error, F: Future<Output = Result<T, E>>>(
     is_transient: impl Fn(&E) -> bool,
     attempt: impl Fn() -> F,
 ) -> Result<T, E> {

@@ -22,9 +22,9 @@ mod upload;
 pub use bucket::{Bucket, InvalidBucket};
 pub use sse::{InvalidSse, Sse};
 
-use crate::Login;
-use crate::connect::{Connection, Site, answered_within, patience};
-use answer::{DELETE, GET, LIST, PUT, REPLACE, is_missing, to_read, to_write};
+use crate::AwsOptions;
+use crate::connect::{Connection, ResolvedConfig, request_timeouts, response_timeout};
+use answer::{DELETE, GET, LIST, PUT, REPLACE, is_missing, read_error, write_error};
 use aws_sdk_s3::Client;
 use aws_sdk_s3::config::{Builder, Config, ResponseChecksumValidation};
 use aws_sdk_s3::error::ProvideErrorMetadata as _;
@@ -41,7 +41,7 @@ use tokio::io::{AsyncRead, AsyncReadExt as _};
 use tokio::sync::OnceCell;
 
 /// Larger than any S3 object, for which the limit is 5 TiB.
-const BEYOND_ANY_BYTES: u64 = 1 << 50;
+const UNBOUNDED_BYTES: u64 = 1 << 50;
 
 /// The backup store for an `s3://` URL. Constructing it sends no request.
 pub struct S3Store {
@@ -51,7 +51,7 @@ pub struct S3Store {
     redirected: Mutex<Option<Client>>,
     sse: Option<Sse>,
     /// Set once the server has passed the conditional write probe.
-    is_sound: OnceCell<()>,
+    conditions_verified: OnceCell<()>,
 }
 
 impl fmt::Debug for S3Store {
@@ -65,16 +65,16 @@ impl S3Store {
     /// `AWS_ENDPOINT_URL` and `AWS_REGION`, the shared configuration files and the instance role. That happens on the
     /// first request, so code that does not need the store never waits for it (S17).
     #[must_use]
-    pub fn new(bucket: Bucket, login: Login) -> Self {
-        let build = |site: &Site| {
-            let S3Settings { path_style, dual_stack, accelerate } = S3Settings::of(&site.config);
-            let config = Builder::from(&for_service(&site.config, "S3"));
+    pub fn new(bucket: Bucket, options: AwsOptions) -> Self {
+        let build = |resolved: &ResolvedConfig| {
+            let S3Settings { path_style, dual_stack, accelerate } = S3Settings::of(&resolved.config);
+            let config = Builder::from(&for_service(&resolved.config, "S3"));
             Client::from_conf(
                 config.force_path_style(path_style).use_dual_stack(dual_stack).accelerate(accelerate).build(),
             )
         };
-        let connection = Connection::new(login, Arc::new(build));
-        Self { bucket, connection, redirected: Mutex::new(None), sse: None, is_sound: OnceCell::new() }
+        let connection = Connection::new(options, Arc::new(build));
+        Self { bucket, connection, redirected: Mutex::new(None), sse: None, conditions_verified: OnceCell::new() }
     }
 
     /// Requests server-side encryption on every upload. With `None`, the bucket's default applies.
@@ -89,18 +89,18 @@ impl S3Store {
     }
 
     /// Returns an object's key including the store's prefix.
-    fn full(&self, key: &str) -> String {
+    fn full_key(&self, key: &str) -> String {
         format!("{}{key}", self.bucket.prefix)
     }
 
     /// Reads a small object, body included, without retries.
     async fn get_once(&self, key: &str, limit_bytes: usize) -> Result<Option<Object>, StoreError> {
         let url = || self.url(key);
-        let get = |s3: Client| s3.get_object().bucket(&self.bucket.name).key(self.full(key)).send();
+        let get = |s3: Client| s3.get_object().bucket(&self.bucket.name).key(self.full_key(key)).send();
         let found = match self.send_once(get).await {
             Ok(found) => found,
             Err(error) if is_missing(&error) => return Ok(None),
-            Err(error) => return Err(to_read(GET, url(), error)),
+            Err(error) => return Err(read_error(GET, url(), error)),
         };
         let size_bytes = found.content_length.unwrap_or_default().unsigned_abs();
         let too_large =
@@ -108,7 +108,7 @@ impl S3Store {
         if size_bytes > limit_bytes as u64 {
             return Err(too_large(size_bytes));
         }
-        let version = found.e_tag.map(Version).ok_or_else(|| unversioned(url()))?;
+        let version = found.e_tag.map(Version).ok_or_else(|| missing_etag(url()))?;
         let mut bytes = Vec::new();
         let mut body = found.body.into_async_read().take(limit_bytes as u64 + 1);
         let read = body.read_to_end(&mut bytes).await;
@@ -121,16 +121,16 @@ impl S3Store {
 
     /// Probes the server's support for conditional writes, unless it has already passed. Call it before relying on a
     /// condition.
-    async fn sound(&self) -> Result<(), StoreError> {
-        self.is_sound.get_or_try_init(|| conditions::probe(self)).await.copied()
+    async fn verify_conditional_writes(&self) -> Result<(), StoreError> {
+        self.conditions_verified.get_or_try_init(|| conditions::probe(self)).await.copied()
     }
 
     /// Writes a small object with a condition, without retries and without first probing that the server enforces
     /// conditions.
-    async fn put_at_once(&self, key: &str, bytes: &[u8], condition: &Condition) -> Result<Version, StoreError> {
+    async fn put_once(&self, key: &str, bytes: &[u8], condition: &Condition) -> Result<Version, StoreError> {
         let url = || self.url(key);
         let put = |s3: Client| {
-            let put = s3.put_object().bucket(&self.bucket.name).key(self.full(key));
+            let put = s3.put_object().bucket(&self.bucket.name).key(self.full_key(key));
             let put = match self.sse.clone() {
                 Some(Sse { algorithm, key }) => put.server_side_encryption(algorithm).set_ssekms_key_id(key),
                 None => put,
@@ -139,34 +139,34 @@ impl S3Store {
                 Condition::Absent => put.if_none_match("*"),
                 Condition::Matches(version) => put.if_match(&version.0),
             };
-            let patience = Config::builder().timeout_config(patience(answered_within(bytes.len() as u64)));
-            put.body(ByteStream::from(bytes.to_vec())).customize().config_override(patience).send()
+            let overrides = Config::builder().timeout_config(request_timeouts(response_timeout(bytes.len() as u64)));
+            put.body(ByteStream::from(bytes.to_vec())).customize().config_override(overrides).send()
         };
         let action = if *condition == Condition::Absent { PUT } else { REPLACE };
-        let put = self.send_once(put).await.map_err(|error| to_write(action, url(), error))?;
-        put.e_tag.map(Version).ok_or_else(|| unversioned(url()))
+        let put = self.send_once(put).await.map_err(|error| write_error(action, url(), error))?;
+        put.e_tag.map(Version).ok_or_else(|| missing_etag(url()))
     }
 
-    async fn delete_at_once(&self, key: &str) -> Result<(), StoreError> {
-        match self.send(|s3| s3.delete_object().bucket(&self.bucket.name).key(self.full(key)).send()).await {
-            Err(error) if !is_missing(&error) => Err(to_write(DELETE, self.url(key), error)),
+    async fn delete_object(&self, key: &str) -> Result<(), StoreError> {
+        match self.send(|s3| s3.delete_object().bucket(&self.bucket.name).key(self.full_key(key)).send()).await {
+            Err(error) if !is_missing(&error) => Err(write_error(DELETE, self.url(key), error)),
             _ => Ok(()),
         }
     }
 
     /// Returns an object's size, or `None` if it does not exist.
     async fn size_bytes(&self, key: &Key) -> Result<Option<u64>, StoreError> {
-        match self.send(|s3| s3.head_object().bucket(&self.bucket.name).key(self.full(key.as_str())).send()).await {
+        match self.send(|s3| s3.head_object().bucket(&self.bucket.name).key(self.full_key(key.as_str())).send()).await {
             Ok(head) => Ok(Some(head.content_length.unwrap_or_default().unsigned_abs())),
             // A 404 means that the object is missing and not the bucket, because the caller has just had a response
             // from the bucket.
             Err(error) if error.raw_response().is_some_and(|raw| raw.status().as_u16() == 404) => Ok(None),
-            Err(error) => Err(to_read(GET, self.url(key.as_str()), error)),
+            Err(error) => Err(read_error(GET, self.url(key.as_str()), error)),
         }
     }
 }
 
-fn unversioned(object: String) -> StoreError {
+fn missing_etag(object: String) -> StoreError {
     StoreError::Malformed { object, source: "S3 response has no ETag".into() }
 }
 
@@ -192,8 +192,8 @@ impl Store for S3Store {
         condition: Condition,
     ) -> BoxFuture<'a, Result<Version, StoreError>> {
         Box::pin(async move {
-            self.sound().await?;
-            self.put_at_once(key.as_str(), bytes, &condition).await
+            self.verify_conditional_writes().await?;
+            self.put_once(key.as_str(), bytes, &condition).await
         })
     }
 
@@ -204,16 +204,17 @@ impl Store for S3Store {
         limit: usize,
     ) -> BoxFuture<'a, Result<Page, StoreError>> {
         Box::pin(async move {
-            let after = after.map(|key| self.full(key.as_str()));
-            let mut goes_on_by: Option<String> = None;
-            let most = i32::try_from(limit.min(LIST_LIMIT)).unwrap_or(i32::MAX);
+            let after = after.map(|key| self.full_key(key.as_str()));
+            let mut continuation_token: Option<String> = None;
+            let max_keys = i32::try_from(limit.min(LIST_LIMIT)).unwrap_or(i32::MAX);
             loop {
                 let list = |s3: Client| {
                     let list = s3.list_objects_v2().bucket(&self.bucket.name);
-                    let list = list.prefix(self.full(prefix.as_str())).set_start_after(after.clone());
-                    list.set_continuation_token(goes_on_by.clone()).max_keys(most).send()
+                    let list = list.prefix(self.full_key(prefix.as_str())).set_start_after(after.clone());
+                    list.set_continuation_token(continuation_token.clone()).max_keys(max_keys).send()
                 };
-                let listed = self.send(list).await.map_err(|error| to_read(LIST, self.url(prefix.as_str()), error))?;
+                let listed =
+                    self.send(list).await.map_err(|error| read_error(LIST, self.url(prefix.as_str()), error))?;
                 let entry = |object: &aws_sdk_s3::types::Object| {
                     let key = object.key.as_ref()?.strip_prefix(&self.bucket.prefix)?;
                     let size_bytes = object.size.unwrap_or_default().unsigned_abs();
@@ -227,11 +228,11 @@ impl Store for S3Store {
                 }
                 // The page is empty or has no valid backup store keys, so fetch the next one.
                 let next = listed.next_continuation_token;
-                if next.is_none() || next == goes_on_by {
+                if next.is_none() || next == continuation_token {
                     let source = "truncated S3 listing has no new continuation token".into();
                     return Err(StoreError::Malformed { object: self.url(prefix.as_str()), source });
                 }
-                goes_on_by = next;
+                continuation_token = next;
             }
         })
     }
@@ -245,17 +246,17 @@ impl Store for S3Store {
     }
 
     fn patience(&self, bytes: u64) -> Duration {
-        upload::taken_within(bytes)
+        upload::progress_timeout(bytes)
     }
 
     fn get_stream<'a>(&'a self, key: &'a Key, span: Span) -> BoxFuture<'a, Result<Option<Download>, StoreError>> {
         Box::pin(async move {
-            let first = span.start_bytes.min(BEYOND_ANY_BYTES);
-            let length = span.length_bytes.unwrap_or(BEYOND_ANY_BYTES);
+            let first = span.start_bytes.min(UNBOUNDED_BYTES);
+            let length = span.length_bytes.unwrap_or(UNBOUNDED_BYTES);
             // An HTTP range cannot be empty. For length 0, request one byte and read none of it.
             let last = first.saturating_add(length.max(1) - 1);
             let get = |s3: Client| {
-                let get = s3.get_object().bucket(&self.bucket.name).key(self.full(key.as_str()));
+                let get = s3.get_object().bucket(&self.bucket.name).key(self.full_key(key.as_str()));
                 let get = if span == Span::ALL { get } else { get.range(format!("bytes={first}-{last}")) };
                 // Streamed objects carry e2d's own digests. The SDK cannot validate the checksum of a multipart object,
                 // and would log that on every download.
@@ -270,7 +271,7 @@ impl Store for S3Store {
                     let size = self.size_bytes(key).await?;
                     return Ok(size.map(|size_bytes| Download { size_bytes, body: Box::new(tokio::io::empty()) }));
                 }
-                Err(error) => return Err(to_read(GET, self.url(key.as_str()), error)),
+                Err(error) => return Err(read_error(GET, self.url(key.as_str()), error)),
             };
             let sent = found.content_length.unwrap_or_default().unsigned_abs();
             let size_bytes = found.content_range.as_deref().and_then(total_bytes).unwrap_or(sent);
@@ -279,7 +280,7 @@ impl Store for S3Store {
     }
 
     fn delete<'a>(&'a self, key: &'a Key) -> BoxFuture<'a, Result<(), StoreError>> {
-        Box::pin(self.delete_at_once(key.as_str()))
+        Box::pin(self.delete_object(key.as_str()))
     }
 
     fn delete_batch<'a>(&'a self, keys: &'a [Key]) -> BoxFuture<'a, Result<bool, StoreError>> {

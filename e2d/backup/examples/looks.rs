@@ -4,11 +4,13 @@
 //! for that long in each mode. Run it under `strace -fc` to count system calls.
 
 use camino::Utf8Path;
-use e2d_backup::archive::{ArchiveName, Check, Compression, Extent, FORMAT, Found, Manifest, Outcome as Verdict, Part};
+use e2d_backup::archive::{
+    Check, Compression, DatabaseSummary, Extent, FORMAT, Manifest, Outcome as Verdict, Part, SnapshotName,
+};
 use e2d_backup::catalogue::{self, Reader};
 use e2d_backup::keys::Keys;
-use e2d_backup::store::{Base, FolderStore, Store};
-use e2d_core::id::{ArchiveId, ClusterId, Digest, Epoch, LineageId, MemberId, NodeId, Nonce, Revision};
+use e2d_backup::store::{DirectoryStore, RootPolicy, Store};
+use e2d_core::id::{ClusterId, Digest, Epoch, LineageId, MemberId, NodeId, Nonce, Revision, SnapshotId};
 use jiff::Timestamp;
 use std::error::Error;
 use std::io::{self, Write as _};
@@ -16,42 +18,44 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 /// Maximum number of snapshots that the reader tracks.
-const MAX_ARCHIVES: usize = 5000;
+const MAX_SNAPSHOTS: usize = 5000;
 
 type Outcome<T> = Result<T, Box<dyn Error>>;
 
 #[tokio::main]
 async fn main() -> Outcome<()> {
-    let words: Vec<String> = std::env::args().skip(1).collect();
-    let [folder, archives, seconds] = words.as_slice() else { return Err("usage: looks DIR SNAPSHOTS SECONDS".into()) };
-    let (folder, within) = (Utf8Path::new(folder), Duration::from_secs(seconds.parse()?));
-    for revision in 1..=archives.parse()? {
-        fill(folder, revision)?;
+    let arguments: Vec<String> = std::env::args().skip(1).collect();
+    let [dir, snapshots, seconds] = arguments.as_slice() else {
+        return Err("usage: looks DIR SNAPSHOTS SECONDS".into());
+    };
+    let (dir, duration) = (Utf8Path::new(dir), Duration::from_secs(seconds.parse()?));
+    for revision in 1..=snapshots.parse()? {
+        write_snapshot(dir, revision)?;
     }
-    let store: Arc<dyn Store> = Arc::new(FolderStore::new(folder, Base::MustExist));
-    let (mut looks, start) = (0_u32, Cost::now()?);
-    while start.at.elapsed() < within {
+    let store: Arc<dyn Store> = Arc::new(DirectoryStore::new(dir, RootPolicy::MustExist));
+    let (mut polls, start) = (0_u32, Usage::now()?);
+    while start.at.elapsed() < duration {
         catalogue::read(&store, &Keys::default()).await?;
-        looks += 1;
+        polls += 1;
     }
-    report("anew", looks, &start)?;
-    let mut reader = Reader::new(store, Keys::default(), MAX_ARCHIVES);
+    report("anew", polls, &start)?;
+    let mut reader = Reader::new(store, Keys::default(), MAX_SNAPSHOTS);
     reader.read().await?;
-    let (mut looks, start) = (0_u32, Cost::now()?);
-    while start.at.elapsed() < within {
+    let (mut polls, start) = (0_u32, Usage::now()?);
+    while start.at.elapsed() < duration {
         reader.read().await?;
-        looks += 1;
+        polls += 1;
     }
-    report("again", looks, &start)
+    report("again", polls, &start)
 }
 
 /// A sample of the wall clock and of this process's CPU time.
-struct Cost {
+struct Usage {
     at: Instant,
     cpu_ms: f64,
 }
 
-impl Cost {
+impl Usage {
     fn now() -> Outcome<Self> {
         let usage = std::fs::read_to_string("/proc/self/stat")?;
         // `utime` and `stime`, in hundredths of a second: fields 14 and 15 of proc_pid_stat(5). The command name may
@@ -62,22 +66,22 @@ impl Cost {
     }
 }
 
-fn report(how: &str, looks: u32, start: &Cost) -> Outcome<()> {
-    let (end, n) = (Cost::now()?, f64::from(looks));
+fn report(mode: &str, polls: u32, start: &Usage) -> Outcome<()> {
+    let (end, n) = (Usage::now()?, f64::from(polls));
     let usage = std::fs::read_to_string("/proc/self/status")?;
     let resident = usage.lines().find_map(|line| line.strip_prefix("VmRSS:")).unwrap_or_default();
     let wall = (end.at - start.at).as_secs_f64() * 1000.0 / n;
     let cpu = (end.cpu_ms - start.cpu_ms) / n;
     writeln!(
         io::stdout(),
-        "{how}: {looks} polls, {wall:.1} ms each, {cpu:.1} ms of CPU each, resident {}",
+        "{mode}: {polls} polls, {wall:.1} ms each, {cpu:.1} ms of CPU each, resident {}",
         resident.trim()
     )?;
     Ok(())
 }
 
 /// Writes a tiny snapshot and its verification result.
-fn fill(folder: &Utf8Path, revision: i64) -> Outcome<()> {
+fn write_snapshot(dir: &Utf8Path, revision: i64) -> Outcome<()> {
     let extent = Extent { size_bytes: 512, sha256: Digest([0; 32]) };
     let manifest = Manifest {
         format: FORMAT,
@@ -100,7 +104,7 @@ fn fill(folder: &Utf8Path, revision: i64) -> Outcome<()> {
         parent: None,
     };
     let bytes = manifest.encode();
-    let found = Found {
+    let found = DatabaseSummary {
         revision: Revision(revision),
         compact_revision: Revision(0),
         keys: 1,
@@ -111,7 +115,7 @@ fn fill(folder: &Utf8Path, revision: i64) -> Outcome<()> {
     };
     let check = Check {
         format: FORMAT,
-        archive: ArchiveId(Digest::of(&bytes)),
+        archive: SnapshotId(Digest::of(&bytes)),
         epoch: Epoch(1),
         nonce: Nonce(1),
         checked_at: Timestamp::now(),
@@ -119,10 +123,10 @@ fn fill(folder: &Utf8Path, revision: i64) -> Outcome<()> {
         outcome: Verdict::Sound(found),
         drill: None,
     };
-    let name: ArchiveName = manifest.name();
-    let file = |part: Part| folder.join(name.key(part).as_str());
-    if let Some(above) = file(Part::Data).parent() {
-        std::fs::create_dir_all(above)?;
+    let name: SnapshotName = manifest.name();
+    let file = |part: Part| dir.join(name.key(part).as_str());
+    if let Some(parent) = file(Part::Data).parent() {
+        std::fs::create_dir_all(parent)?;
     }
     std::fs::write(file(Part::Data), [0; 512])?;
     std::fs::write(file(Part::Manifest), bytes)?;

@@ -11,10 +11,10 @@
 //! `fetch` read the result. Each step is a separate process, so it has its own peak memory.
 
 use camino::Utf8Path;
-use e2d_backup::archive::{self, Compression, SnapshotForm, Statement};
+use e2d_backup::archive::{self, Compression, SnapshotForm, SnapshotMetadata};
 use e2d_backup::catalogue;
 use e2d_backup::keys::Keys;
-use e2d_backup::store::{Base, FolderStore, Store};
+use e2d_backup::store::{DirectoryStore, RootPolicy, Store};
 use e2d_core::id::{ClusterId, Digest, Epoch, LineageId, MemberId, NodeId, Nonce, Revision};
 use jiff::Timestamp;
 use std::error::Error;
@@ -30,15 +30,15 @@ type Outcome<T> = Result<T, Box<dyn Error>>;
 #[tokio::main]
 async fn main() -> Outcome<()> {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
-    let [step, folder, rest @ ..] = arguments.as_slice() else {
+    let [step, dir, rest @ ..] = arguments.as_slice() else {
         return Err("usage: throughput write|check|fetch|stream DIR [ARGUMENT]".into());
     };
-    let store: Arc<dyn Store> = Arc::new(FolderStore::new(folder.as_str(), Base::Create));
+    let store: Arc<dyn Store> = Arc::new(DirectoryStore::new(dir.as_str(), RootPolicy::Create));
     let start = Instant::now();
     let bytes = match (step.as_str(), rest) {
         ("write", [file]) => write(&*store, &mut tokio::fs::File::open(file).await?).await?,
-        ("stream", [mib]) => write(&*store, &mut Stream::new(mib.parse::<u64>()? << 20)).await?,
-        ("check", []) => check(&store, Utf8Path::new(folder)).await?,
+        ("stream", [mib]) => write(&*store, &mut SyntheticSnapshot::new(mib.parse::<u64>()? << 20)).await?,
+        ("check", []) => check(&store, Utf8Path::new(dir)).await?,
         ("fetch", [file]) => fetch(&store, Utf8Path::new(file)).await?,
         _ => return Err("usage: throughput write|check|fetch|stream DIR [ARGUMENT]".into()),
     };
@@ -46,7 +46,7 @@ async fn main() -> Outcome<()> {
 }
 
 async fn write(store: &dyn Store, source: &mut (dyn AsyncRead + Send + Unpin)) -> Outcome<u64> {
-    let statement = Statement {
+    let metadata = SnapshotMetadata {
         lineage: LineageId(1),
         epoch: Epoch(1),
         nonce: Nonce(1),
@@ -60,29 +60,29 @@ async fn write(store: &dyn Store, source: &mut (dyn AsyncRead + Send + Unpin)) -
         sealed: false,
         created_at: Timestamp::now(),
     };
-    let archive =
-        archive::write(store, &Keys::default(), &statement, SnapshotForm::WithDigest, Compression::default(), source)
+    let snapshot =
+        archive::write(store, &Keys::default(), &metadata, SnapshotForm::WithDigest, Compression::default(), source)
             .await?;
-    Ok(archive.manifest.plain.size_bytes)
+    Ok(snapshot.manifest.plain.size_bytes)
 }
 
-async fn only(store: &Arc<dyn Store>) -> Outcome<archive::Archive> {
+async fn only_snapshot(store: &Arc<dyn Store>) -> Outcome<archive::StoredSnapshot> {
     let mut contents = catalogue::read(store, &Keys::default()).await?;
     Ok(contents.archives.pop().ok_or("no snapshot found")?.archive)
 }
 
-async fn check(store: &Arc<dyn Store>, folder: &Utf8Path) -> Outcome<u64> {
-    let archive = only(store).await?;
+async fn check(store: &Arc<dyn Store>, dir: &Utf8Path) -> Outcome<u64> {
+    let snapshot = only_snapshot(store).await?;
     let check =
-        archive::check(&**store, &Keys::default(), &archive, folder, NodeId(1), Nonce(2), Timestamp::now()).await?;
+        archive::check(&**store, &Keys::default(), &snapshot, dir, NodeId(1), Nonce(2), Timestamp::now()).await?;
     writeln!(io::stdout(), "{:?}", check.outcome)?;
-    Ok(archive.manifest.plain.size_bytes)
+    Ok(snapshot.manifest.plain.size_bytes)
 }
 
 async fn fetch(store: &Arc<dyn Store>, file: &Utf8Path) -> Outcome<u64> {
-    let archive = only(store).await?;
-    archive::fetch(&**store, &Keys::default(), &archive, SnapshotForm::WithDigest, file).await?;
-    Ok(archive.manifest.plain.size_bytes)
+    let snapshot = only_snapshot(store).await?;
+    archive::fetch(&**store, &Keys::default(), &snapshot, SnapshotForm::WithDigest, file).await?;
+    Ok(snapshot.manifest.plain.size_bytes)
 }
 
 fn report(step: &str, bytes: u64, start: Instant) -> Outcome<()> {
@@ -106,7 +106,7 @@ fn report(step: &str, bytes: u64, start: Instant) -> Outcome<()> {
 }
 
 /// A synthetic etcd snapshot stream: pages of repetitive text, followed by the SHA-256 trailer.
-struct Stream {
+struct SyntheticSnapshot {
     left_bytes: u64,
     state: u64,
     first: bool,
@@ -114,7 +114,7 @@ struct Stream {
     page: Vec<u8>,
 }
 
-impl Stream {
+impl SyntheticSnapshot {
     fn new(size_bytes: u64) -> Self {
         let context = aws_lc_rs::digest::Context::new(&aws_lc_rs::digest::SHA256);
         Self { left_bytes: size_bytes, state: 1, first: true, context, page: Vec::new() }
@@ -144,7 +144,7 @@ impl Stream {
     }
 }
 
-impl AsyncRead for Stream {
+impl AsyncRead for SyntheticSnapshot {
     fn poll_read(mut self: Pin<&mut Self>, _: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         if self.page.is_empty() && self.left_bytes > 0 {
             self.next_page();

@@ -22,7 +22,8 @@ mod write;
 
 pub(crate) use check::MAX_CHECK_BYTES;
 pub use check::{
-    Check, CheckError, Drill, DrillResult, Found, Outcome, Took, check, mark_damaged, read_back, record, record_drill,
+    Check, CheckError, DatabaseSummary, Drill, DrillResult, DrillTimings, Outcome, check, mark_damaged, read_back,
+    record_check, record_drill,
 };
 pub use decode::{DecodeError, decode};
 pub use encode::{EncodeError, Encoded, SnapshotForm, encode};
@@ -30,27 +31,27 @@ pub(crate) use encode::{fill, is_database};
 pub use manifest::{
     Codec, Compression, Encryption, Extent, FORMAT, MAX_MANIFEST_BYTES, Manifest, ManifestError, SCHEME, WrappedKey,
 };
-pub use name::{ArchiveName, FOLDER, Part};
-pub(crate) use read::bring;
-pub use read::{FetchError, fetch, fetch_for_now};
-pub(crate) use unnamed::Unnamed;
-pub use unnamed::clear_hidden;
-pub use write::{Statement, WriteError, write};
+pub use name::{PREFIX, Part, SnapshotName};
+pub(crate) use read::fetch_to_temp;
+pub use read::{FetchError, fetch, fetch_for_restore};
+pub(crate) use unnamed::TempFile;
+pub use unnamed::remove_stale_temp_files;
+pub use write::{SnapshotMetadata, WriteError, write};
 
-use e2d_core::id::ArchiveId;
+use e2d_core::id::SnapshotId;
 
 /// A stored snapshot, identified by its parsed manifest.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Archive {
+pub struct StoredSnapshot {
     /// The SHA-256 of the manifest's stored bytes.
-    pub id: ArchiveId,
+    pub id: SnapshotId,
     pub manifest: Manifest,
 }
 
-impl Archive {
+impl StoredSnapshot {
     /// Returns the name that the snapshot's object keys derive from.
     #[must_use]
-    pub fn name(&self) -> ArchiveName {
+    pub fn name(&self) -> SnapshotName {
         self.manifest.name()
     }
 }

@@ -4,10 +4,10 @@
 //! older e2d must not drop it.
 
 use crate::archive::Outcome;
-use crate::catalogue::{Contents, Listed};
+use crate::catalogue::{Contents, ListedSnapshot};
 use crate::store::{Condition, Disposition, Key, Store, StoreError};
 use e2d_core::auth::{AuthRecord, AuthState};
-use e2d_core::id::{ArchiveId, Epoch, LineageId};
+use e2d_core::id::{Epoch, LineageId, SnapshotId};
 use std::collections::{BTreeMap, BTreeSet};
 
 const MAX_BYTES: usize = 64 * 1024;
@@ -17,7 +17,7 @@ const RETRIES: usize = 5;
 const UNKNOWN: Epoch = Epoch(u64::MAX);
 
 fn key(lineage: LineageId) -> Key {
-    Key::known(format!("auth/{lineage}.json"))
+    Key::trusted(format!("auth/{lineage}.json"))
 }
 
 /// Fails closed: a record that cannot be parsed means that authentication is enabled.
@@ -41,7 +41,7 @@ pub async fn record(store: &dyn Store, lineage: LineageId, epoch: Epoch, state: 
 }
 
 /// Lets nodes restore one snapshot without authentication.
-pub async fn allow(store: &dyn Store, lineage: LineageId, snapshot: ArchiveId) -> Result<(), StoreError> {
+pub async fn allow(store: &dyn Store, lineage: LineageId, snapshot: SnapshotId) -> Result<(), StoreError> {
     let allowed = |mut record: AuthRecord| record.allowed.insert(snapshot).then_some(record);
     update(store, lineage, |stored| stored.and_then(allowed)).await.map(drop)
 }
@@ -65,8 +65,8 @@ async fn update(
 
 /// Returns the auth state of each verified snapshot.
 #[must_use]
-pub fn states(contents: &Contents) -> BTreeMap<ArchiveId, AuthState> {
-    let state = |listed: &Listed| match &listed.verified.as_ref()?.outcome {
+pub fn states(contents: &Contents) -> BTreeMap<SnapshotId, AuthState> {
+    let state = |listed: &ListedSnapshot| match &listed.verified.as_ref()?.outcome {
         Outcome::Sound(found) => Some((listed.archive.id, found.auth.unwrap_or_default())),
         Outcome::Damaged { .. } => None,
     };
@@ -81,7 +81,7 @@ mod tests {
     #[tokio::test]
     async fn a_damaged_record_blocks_restores_until_a_node_rewrites_it() {
         let (store, lineage, off) = (MemoryStore::new(), LineageId(7), AuthState { revision: 5, enabled: false });
-        store.plant(key(lineage), "{");
+        store.insert(key(lineage), "{");
         assert!(read(&store, lineage).await.unwrap().unwrap().is_ahead_of(Epoch(9), off));
         assert!(record(&store, lineage, Epoch(1), off).await.unwrap());
         assert_eq!(read(&store, lineage).await.unwrap().unwrap().state, off);

@@ -91,12 +91,12 @@ impl<R: Read + Seek> Bolt<R> {
     /// Returns the top-level buckets by name.
     ///
     /// Marks each page that it reads in `reached`, and fails if one was already marked.
-    pub fn buckets(&mut self, reached: &mut Reached) -> Result<BTreeMap<Vec<u8>, Bucket>, BoltError> {
+    pub fn buckets(&mut self, reached: &mut ReachedPages) -> Result<BTreeMap<Vec<u8>, Bucket>, BoltError> {
         let values = self.bucket_values(reached)?;
         values.into_iter().map(|(name, value)| Ok((name, Bucket::parse(&value)?))).collect()
     }
 
-    fn bucket_values(&mut self, reached: &mut Reached) -> Result<BTreeMap<Vec<u8>, Vec<u8>>, BoltError> {
+    fn bucket_values(&mut self, reached: &mut ReachedPages) -> Result<BTreeMap<Vec<u8>, Vec<u8>>, BoltError> {
         let mut buckets = BTreeMap::new();
         let mut cursor = Cursor::new(Bucket(Root::Page(self.meta.root)));
         let mut value = Vec::new();
@@ -119,11 +119,11 @@ impl Bucket {
     /// Parses a bucket's value in its parent: the root page ID and a sequence number, followed by an inline page if the
     /// ID is 0.
     fn parse(value: &[u8]) -> Result<Self, BoltError> {
-        let wrong = BoltError::Page { page: 0, what: "bucket has no root page" };
-        let Some((root, rest)) = value.split_first_chunk::<8>() else { return Err(wrong) };
+        let invalid = BoltError::Page { page: 0, what: "bucket has no root page" };
+        let Some((root, rest)) = value.split_first_chunk::<8>() else { return Err(invalid) };
         match (u64::from_le_bytes(*root), rest.get(8..)) {
             (0, Some(page)) if !page.is_empty() => Ok(Self(Root::Inline(page.to_vec()))),
-            (0, _) | (_, None) => Err(wrong),
+            (0, _) | (_, None) => Err(invalid),
             (root, Some(_)) => Ok(Self(Root::Page(root))),
         }
     }
@@ -131,15 +131,15 @@ impl Bucket {
 
 /// A bitmap of the pages visited so far, to detect cycles and shared pages.
 #[derive(Clone, Debug)]
-pub struct Reached {
+pub struct ReachedPages {
     bits: Vec<u64>,
     pages: u64,
 }
 
-impl Reached {
+impl ReachedPages {
     /// Creates an empty bitmap for a file.
     #[must_use]
-    pub fn none(meta: &Meta) -> Self {
+    pub fn new(meta: &Meta) -> Self {
         // `Bolt::open` has checked the page count against the file size, which bounds this allocation.
         Self { bits: vec![0; (meta.pages / 64 + 1) as usize], pages: meta.pages }
     }

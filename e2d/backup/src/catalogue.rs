@@ -11,32 +11,32 @@ mod reader;
 
 pub use reader::Reader;
 
-use crate::archive::{Archive, ArchiveName, Check, Drill};
+use crate::archive::{Check, Drill, SnapshotName, StoredSnapshot};
 use crate::keys::Keys;
 use crate::segment::Stream;
 use crate::store::{Entry, Key, Store, StoreError};
-use e2d_core::id::{ArchiveId, Epoch, LineageId, Revision};
-use e2d_core::observe::Others;
+use e2d_core::id::{Epoch, LineageId, Revision, SnapshotId};
+use e2d_core::observe::OtherBackups;
 use objects::Objects;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// Maximum number of snapshots in one catalogue read. Retention keeps about 300.
-pub(crate) const MAX_ARCHIVES: usize = 20_000;
+pub(crate) const MAX_SNAPSHOTS: usize = 20_000;
 /// Maximum number of unusable snapshots to skip when searching for the newest usable one.
-const MOST_PASSED_OVER: usize = 16;
+const MAX_SKIPPED: usize = 16;
 
 /// The backups in a store.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Contents {
     /// Snapshots with a valid manifest and data of the right size, sorted by ascending epoch and revision.
-    pub archives: Vec<Listed>,
+    pub archives: Vec<ListedSnapshot>,
     /// Snapshots that have a manifest but cannot be restored.
-    pub damaged: Vec<Damaged>,
+    pub damaged: Vec<DamagedSnapshot>,
     /// Snapshots that this version or this user cannot read. They may be intact.
-    pub unreadable: Vec<Unreadable>,
+    pub unreadable: Vec<UnreadableSnapshot>,
     /// Snapshots without a manifest: uploads in progress, or left by a crashed writer.
-    pub incomplete: Vec<ArchiveName>,
+    pub incomplete: Vec<SnapshotName>,
     /// The number of older snapshots omitted because of the reader's limit.
     pub left_out: usize,
     /// Go e2d's backups, up to 1000.
@@ -44,14 +44,14 @@ pub struct Contents {
     /// Unrecognized objects under the snapshot prefix, up to 1000.
     pub foreign: Vec<Key>,
     /// The revisions that deltas cover, starting from the newest snapshots of the most recent etcd clusters.
-    pub ways: BTreeMap<Stream, Way>,
+    pub ways: BTreeMap<Stream, DeltaRange>,
     /// Whether the store has deltas but no snapshot.
     pub has_only_segments: bool,
 }
 
 /// A range of revisions that deltas cover without a gap.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Way {
+pub struct DeltaRange {
     /// The revision of the snapshot that the range starts from.
     pub from: Revision,
     /// The last revision covered.
@@ -62,8 +62,8 @@ pub struct Way {
 
 /// A restorable snapshot and its verification status.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Listed {
-    pub archive: Archive,
+pub struct ListedSnapshot {
+    pub archive: StoredSnapshot,
     /// The latest verification result, which is *sound*. `None` if there is none or a restore drill failed (S15).
     pub verified: Option<Check>,
     /// The latest restore drill of this snapshot.
@@ -72,7 +72,7 @@ pub struct Listed {
     pub unread: Option<String>,
 }
 
-impl Listed {
+impl ListedSnapshot {
     /// Returns the delta stream that continues this snapshot.
     #[must_use]
     pub fn stream(&self) -> Stream {
@@ -82,17 +82,17 @@ impl Listed {
 
 /// A snapshot that has a manifest but cannot be restored.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Damaged {
-    pub name: ArchiveName,
+pub struct DamagedSnapshot {
+    pub name: SnapshotName,
     /// The snapshot, if its manifest is valid. It can then be verified again.
-    pub archive: Option<Box<Archive>>,
+    pub archive: Option<Box<StoredSnapshot>>,
     pub reason: String,
 }
 
 /// A snapshot that this version or this user cannot read.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Unreadable {
-    pub name: ArchiveName,
+pub struct UnreadableSnapshot {
+    pub name: SnapshotName,
     /// `None` if the manifest cannot be read either.
     pub lineage: Option<LineageId>,
     pub reason: String,
@@ -102,14 +102,14 @@ impl Contents {
     /// Classifies everything other than restorable snapshots: unusable or partial backups, Go e2d's backups, and
     /// unrecognized objects under the snapshot prefix.
     #[must_use]
-    pub fn others(&self) -> Others {
+    pub fn others(&self) -> OtherBackups {
         let remains = self.damaged.iter().map(|damaged| damaged.name);
         let remains =
             remains.chain(self.unreadable.iter().map(|other| other.name)).chain(self.incomplete.iter().copied());
-        let remains = remains.map(|name| if name.epoch == Epoch(0) { Others::Old } else { Others::Ours });
+        let remains = remains.map(|name| if name.epoch == Epoch(0) { OtherBackups::Old } else { OtherBackups::Ours });
         let is_lost = !self.foreign.is_empty() || self.left_out > 0 || self.has_only_segments;
-        let old = if self.old.is_empty() { Others::Nothing } else { Others::Old };
-        remains.max().unwrap_or_default().max(if is_lost { Others::Ours } else { old })
+        let old = if self.old.is_empty() { OtherBackups::Nothing } else { OtherBackups::Old };
+        remains.max().unwrap_or_default().max(if is_lost { OtherBackups::Ours } else { old })
     }
 
     /// Returns the latest revision that can be restored from a snapshot and its deltas.
@@ -118,17 +118,17 @@ impl Contents {
     /// remaining ones. For older snapshots this returns their own revision. So it does for the snapshot of a sealed
     /// disk, which no delta continues.
     #[must_use]
-    pub fn reaches(&self, listed: &Listed) -> Revision {
+    pub fn reachable_revision(&self, listed: &ListedSnapshot) -> Revision {
         let own = listed.revision();
         if listed.archive.manifest.sealed {
             return own;
         }
-        let way = self.ways.get(&listed.stream()).filter(|way| way.from <= own);
-        way.map_or(own, |way| way.reaches.max(own))
+        let range = self.ways.get(&listed.stream()).filter(|range| range.from <= own);
+        range.map_or(own, |range| range.reaches.max(own))
     }
 
     #[must_use]
-    pub fn find(&self, id: ArchiveId) -> Option<&Listed> {
+    pub fn find(&self, id: SnapshotId) -> Option<&ListedSnapshot> {
         self.archives.iter().find(|listed| listed.archive.id == id)
     }
 }
@@ -136,7 +136,7 @@ impl Contents {
 /// Reads the catalogue once. Fetches each snapshot's manifest and verification result, 16 snapshots at a time, for the
 /// newest 20,000 snapshots.
 pub async fn read(store: &Arc<dyn Store>, keys: &Keys) -> Result<Contents, StoreError> {
-    Reader::new(store.clone(), keys.clone(), MAX_ARCHIVES).read().await
+    Reader::new(store.clone(), keys.clone(), MAX_SNAPSHOTS).read().await
 }
 
 /// Returns the newest restorable snapshot of an epoch, verified or not, and this lineage's newer damaged ones, newest
@@ -148,21 +148,21 @@ pub async fn newest(
     keys: &Keys,
     lineage: LineageId,
     epoch: Epoch,
-) -> Result<(Option<Listed>, Vec<Damaged>), StoreError> {
-    let found = list::archives(store, &ArchiveName::folder(epoch), MOST_PASSED_OVER + 1).await?;
+) -> Result<(Option<ListedSnapshot>, Vec<DamagedSnapshot>), StoreError> {
+    let found = list::snapshots(store, &SnapshotName::epoch_prefix(epoch), MAX_SKIPPED + 1).await?;
     let mut contents = Contents::default();
     let mut newest = None;
     for (name, parts) in found.named.iter().rev() {
         let mut objects = Objects::default();
-        if let Some(wanted) = objects.wanted(parts) {
+        if let Some(wanted) = objects.pending_reads(parts) {
             objects = Objects::read(store, *name, wanted).await?;
         }
-        objects.sort_into(&mut contents, keys, *name, parts);
+        objects.classify_into(&mut contents, keys, *name, parts);
         newest = contents.archives.pop().filter(|listed| listed.archive.manifest.lineage == lineage);
         if newest.is_some() {
             break;
         }
     }
-    let is_ours = |damaged: &Damaged| damaged.archive.as_ref().is_some_and(|of| of.manifest.lineage == lineage);
+    let is_ours = |damaged: &DamagedSnapshot| damaged.archive.as_ref().is_some_and(|of| of.manifest.lineage == lineage);
     Ok((newest, contents.damaged.into_iter().filter(is_ours).collect()))
 }

@@ -6,24 +6,24 @@
 //! Every newer snapshot that was skipped is returned with the reason, so the caller's policy can verify it first,
 //! wait for an operator or continue (S15).
 
-use crate::archive::ArchiveName;
-use crate::catalogue::{Contents, Listed};
-use e2d_core::id::{ArchiveId, Epoch, LineageId, Revision};
+use crate::archive::SnapshotName;
+use crate::catalogue::{Contents, ListedSnapshot};
+use e2d_core::id::{Epoch, LineageId, Revision, SnapshotId};
 use e2d_core::lineage::is_fenced;
 use std::fmt;
 
 /// The criteria for selecting a snapshot to restore.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Wanted {
+pub struct SelectionCriteria {
     pub lineage: LineageId,
     /// The epoch that the restore ends. Its snapshots are preferred to those of older epochs.
     pub epoch: Epoch,
     /// The revisions at which earlier epochs were restored ([`e2d_core::lineage::Lineage::bounds`]). A snapshot of an
     /// older epoch beyond its bound is not part of this cluster's history (S16).
     pub bounds: Vec<(Epoch, Revision)>,
-    /// The snapshots that the lineage object references ([`e2d_core::lineage::Lineage::named`]), if that object exists.
+    /// The snapshots that the lineage object references ([`e2d_core::lineage::Lineage::referenced_snapshots`]), if that object exists.
     /// A snapshot of a sealed disk is eligible only if it is among them.
-    pub named: Option<Vec<ArchiveId>>,
+    pub named: Option<Vec<SnapshotId>>,
     /// Whether an unverified snapshot may be selected as a last resort.
     pub trust: Trust,
 }
@@ -40,22 +40,22 @@ pub enum Trust {
 /// The result of selecting a snapshot.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Choice<'a> {
-    pub chosen: Option<&'a Listed>,
+    pub chosen: Option<&'a ListedSnapshot>,
     /// Skipped snapshots that are newer than the selected one, newest first. Includes all if none was selected.
-    pub passed_over: Vec<PassedOver>,
+    pub passed_over: Vec<SkippedSnapshot>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct PassedOver {
-    pub name: ArchiveName,
+pub struct SkippedSnapshot {
+    pub name: SnapshotName,
     /// `None` for a damaged, unreadable or incomplete snapshot.
-    pub id: Option<ArchiveId>,
-    pub why: Why,
+    pub id: Option<SnapshotId>,
+    pub why: SkipReason,
 }
 
 /// Why a snapshot was not selected.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Why {
+pub enum SkipReason {
     OtherLineage(LineageId),
     /// It was taken in a later epoch than the one that the restore ends.
     LaterEpoch,
@@ -77,7 +77,7 @@ pub enum Why {
     Incomplete,
 }
 
-impl fmt::Display for Why {
+impl fmt::Display for SkipReason {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::OtherLineage(lineage) => write!(f, "belongs to lineage {lineage}"),
@@ -95,9 +95,9 @@ impl fmt::Display for Why {
 }
 
 /// The sort key of a snapshot: its epoch, its best known revision, and its name.
-type Rank = (Epoch, Revision, ArchiveName);
+type Rank = (Epoch, Revision, SnapshotName);
 
-impl Listed {
+impl ListedSnapshot {
     /// Returns the exact revision if the snapshot is verified, and otherwise the manifest's lower bound.
     #[must_use]
     pub fn revision(&self) -> Revision {
@@ -114,51 +114,55 @@ impl Listed {
     }
 }
 
-impl Wanted {
+impl SelectionCriteria {
     /// Returns the reason if a snapshot is not part of this cluster's history.
-    fn excludes(&self, listed: &Listed) -> Option<Why> {
+    fn exclusion_reason(&self, listed: &ListedSnapshot) -> Option<SkipReason> {
         let manifest = &listed.archive.manifest;
         if manifest.lineage != self.lineage {
-            return Some(Why::OtherLineage(manifest.lineage));
+            return Some(SkipReason::OtherLineage(manifest.lineage));
         }
         if manifest.epoch > self.epoch {
-            return Some(Why::LaterEpoch);
+            return Some(SkipReason::LaterEpoch);
         }
         if manifest.sealed && self.named.as_ref().is_some_and(|named| !named.contains(&listed.archive.id)) {
-            return Some(Why::Outlived);
+            return Some(SkipReason::Outlived);
         }
         let fenced = || is_fenced(&self.bounds, manifest.epoch, listed.revision());
-        (manifest.epoch < self.epoch && fenced()).then_some(Why::Fenced)
+        (manifest.epoch < self.epoch && fenced()).then_some(SkipReason::Fenced)
     }
 }
 
 /// Selects the newest eligible snapshot.
 #[must_use]
-pub fn choose<'a>(contents: &'a Contents, wanted: &Wanted) -> Choice<'a> {
-    let mut ranked: Vec<(Rank, &Listed)> = contents.archives.iter().map(|listed| (listed.rank(), listed)).collect();
+pub fn choose<'a>(contents: &'a Contents, criteria: &SelectionCriteria) -> Choice<'a> {
+    let mut ranked: Vec<(Rank, &ListedSnapshot)> =
+        contents.archives.iter().map(|listed| (listed.rank(), listed)).collect();
     // Snapshots of one revision can differ in their users and roles.
     ranked.sort_unstable_by_key(|&((epoch, revision, name), listed)| {
         std::cmp::Reverse((epoch, revision, listed.archive.manifest.raft_index, name))
     });
-    let acceptable = || ranked.iter().filter(|(_, listed)| wanted.excludes(listed).is_none());
+    let acceptable = || ranked.iter().filter(|(_, listed)| criteria.exclusion_reason(listed).is_none());
     let verified = acceptable().find(|(_, listed)| listed.verified.is_some());
-    let chosen = match wanted.trust {
+    let chosen = match criteria.trust {
         Trust::Verified => verified,
         Trust::PreferVerified => verified.or_else(|| acceptable().next()),
     };
 
     let listed =
         ranked.iter().filter(|(_, listed)| chosen.is_none_or(|(_, chosen)| chosen != listed)).map(|(rank, listed)| {
-            let failed = || listed.drill.as_ref()?.fault().map(|reason| Why::Failed(reason.to_owned()));
-            let unverified = || failed().or(listed.unread.clone().map(Why::Unread)).unwrap_or(Why::Unverified);
-            let why = wanted.excludes(listed).unwrap_or_else(unverified);
-            (*rank, PassedOver { name: rank.2, id: Some(listed.archive.id), why })
+            let failed = || listed.drill.as_ref()?.failure_reason().map(|reason| SkipReason::Failed(reason.to_owned()));
+            let unverified =
+                || failed().or(listed.unread.clone().map(SkipReason::Unread)).unwrap_or(SkipReason::Unverified);
+            let why = criteria.exclusion_reason(listed).unwrap_or_else(unverified);
+            (*rank, SkippedSnapshot { name: rank.2, id: Some(listed.archive.id), why })
         });
-    let by_name = |name: ArchiveName, why| ((name.epoch, name.revision, name), PassedOver { name, id: None, why });
-    let damaged = contents.damaged.iter().map(|bad| by_name(bad.name, Why::Damaged(bad.reason.clone())));
-    let unreadable = contents.unreadable.iter().map(|bad| by_name(bad.name, Why::Unreadable(bad.reason.clone())));
-    let incomplete = contents.incomplete.iter().map(|name| by_name(*name, Why::Incomplete));
-    let mut others: Vec<(Rank, PassedOver)> = listed.chain(damaged).chain(unreadable).chain(incomplete).collect();
+    let by_name =
+        |name: SnapshotName, why| ((name.epoch, name.revision, name), SkippedSnapshot { name, id: None, why });
+    let damaged = contents.damaged.iter().map(|bad| by_name(bad.name, SkipReason::Damaged(bad.reason.clone())));
+    let unreadable =
+        contents.unreadable.iter().map(|bad| by_name(bad.name, SkipReason::Unreadable(bad.reason.clone())));
+    let incomplete = contents.incomplete.iter().map(|name| by_name(*name, SkipReason::Incomplete));
+    let mut others: Vec<(Rank, SkippedSnapshot)> = listed.chain(damaged).chain(unreadable).chain(incomplete).collect();
     others.retain(|(rank, _)| chosen.is_none_or(|(chosen, _)| rank > chosen));
     others.sort_unstable_by_key(|(rank, _)| std::cmp::Reverse(*rank));
     Choice {
@@ -170,17 +174,17 @@ pub fn choose<'a>(contents: &'a Contents, wanted: &Wanted) -> Choice<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::archive::{Archive, Check, Compression, Extent, FORMAT, Found, Manifest, Outcome};
-    use crate::catalogue::{Damaged, Unreadable};
+    use crate::archive::{Check, Compression, DatabaseSummary, Extent, FORMAT, Manifest, Outcome, StoredSnapshot};
+    use crate::catalogue::{DamagedSnapshot, UnreadableSnapshot};
     use e2d_core::id::{ClusterId, Digest, MemberId, NodeId, Nonce};
     use jiff::Timestamp;
     use proptest::prelude::*;
 
     const OURS: LineageId = LineageId(1);
-    const WANTED: Wanted =
-        Wanted { lineage: OURS, epoch: Epoch(2), bounds: vec![], named: None, trust: Trust::Verified };
+    const WANTED: SelectionCriteria =
+        SelectionCriteria { lineage: OURS, epoch: Epoch(2), bounds: vec![], named: None, trust: Trust::Verified };
 
-    fn listed(epoch: u64, claimed: i64, found: Option<i64>) -> Listed {
+    fn listed(epoch: u64, claimed: i64, found: Option<i64>) -> ListedSnapshot {
         let extent = Extent { size_bytes: 512, sha256: Digest([0; 32]) };
         let manifest = Manifest {
             format: FORMAT,
@@ -202,7 +206,7 @@ mod tests {
             encryption: None,
             parent: None,
         };
-        let id = ArchiveId(Digest::of(&manifest.encode()));
+        let id = SnapshotId(Digest::of(&manifest.encode()));
         let verified = found.map(|revision| Check {
             format: 1,
             archive: id,
@@ -210,7 +214,7 @@ mod tests {
             nonce: Nonce(2),
             checked_at: Timestamp::UNIX_EPOCH,
             by: NodeId(1),
-            outcome: Outcome::Sound(Found {
+            outcome: Outcome::Sound(DatabaseSummary {
                 revision: Revision(revision),
                 compact_revision: Revision(0),
                 keys: 1,
@@ -221,14 +225,14 @@ mod tests {
             }),
             drill: None,
         });
-        Listed { archive: Archive { id, manifest }, verified, drill: None, unread: None }
+        ListedSnapshot { archive: StoredSnapshot { id, manifest }, verified, drill: None, unread: None }
     }
 
-    fn contents(archives: Vec<Listed>) -> Contents {
-        Contents { archives, ..Contents::default() }
+    fn contents(snapshots: Vec<ListedSnapshot>) -> Contents {
+        Contents { archives: snapshots, ..Contents::default() }
     }
 
-    type Summary = (Option<(u64, i64)>, Vec<(i64, Why)>);
+    type Summary = (Option<(u64, i64)>, Vec<(i64, SkipReason)>);
 
     fn summary(choice: &Choice<'_>) -> Summary {
         let chosen = choice.chosen.map(|listed| (listed.archive.manifest.epoch.0, listed.archive.manifest.revision.0));
@@ -247,41 +251,48 @@ mod tests {
     /// S15: a newer snapshot is never skipped silently.
     #[test]
     fn every_skipped_newer_snapshot_has_a_reason() {
-        let name = |epoch, revision| ArchiveName { epoch: Epoch(epoch), revision: Revision(revision), nonce: Nonce(9) };
+        let name =
+            |epoch, revision| SnapshotName { epoch: Epoch(epoch), revision: Revision(revision), nonce: Nonce(9) };
         let mut all = contents(vec![listed(2, 10, Some(10)), listed(2, 50, None), listed(3, 5, Some(5))]);
         all.damaged = vec![
-            Damaged { name: name(2, 60), archive: None, reason: "cut off".to_owned() },
-            Damaged { name: name(2, 1), archive: None, reason: "old and of no interest".to_owned() },
+            DamagedSnapshot { name: name(2, 60), archive: None, reason: "cut off".to_owned() },
+            DamagedSnapshot { name: name(2, 1), archive: None, reason: "old and of no interest".to_owned() },
         ];
-        all.unreadable = vec![Unreadable { name: name(2, 70), lineage: None, reason: "format 2".to_owned() }];
+        all.unreadable = vec![UnreadableSnapshot { name: name(2, 70), lineage: None, reason: "format 2".to_owned() }];
         all.incomplete = vec![name(2, 80)];
         let expected = vec![
-            (5, Why::LaterEpoch),
-            (80, Why::Incomplete),
-            (70, Why::Unreadable("format 2".to_owned())),
-            (60, Why::Damaged("cut off".to_owned())),
-            (50, Why::Unverified),
+            (5, SkipReason::LaterEpoch),
+            (80, SkipReason::Incomplete),
+            (70, SkipReason::Unreadable("format 2".to_owned())),
+            (60, SkipReason::Damaged("cut off".to_owned())),
+            (50, SkipReason::Unverified),
         ];
         assert_eq!(summary(&choose(&all, &WANTED)), (Some((2, 10)), expected));
     }
 
     #[test]
     fn unverified_snapshot_is_only_an_opt_in_fallback() {
-        let prefer = Wanted { trust: Trust::PreferVerified, ..WANTED };
+        let prefer = SelectionCriteria { trust: Trust::PreferVerified, ..WANTED };
         let none = contents(vec![listed(2, 10, None), listed(2, 20, None)]);
-        assert_eq!(summary(&choose(&none, &WANTED)), (None, vec![(20, Why::Unverified), (10, Why::Unverified)]));
+        assert_eq!(
+            summary(&choose(&none, &WANTED)),
+            (None, vec![(20, SkipReason::Unverified), (10, SkipReason::Unverified)])
+        );
         assert_eq!(summary(&choose(&none, &prefer)), (Some((2, 20)), vec![]));
         let one = contents(vec![listed(2, 10, Some(10)), listed(2, 20, None)]);
-        assert_eq!(summary(&choose(&one, &prefer)), (Some((2, 10)), vec![(20, Why::Unverified)]));
+        assert_eq!(summary(&choose(&one, &prefer)), (Some((2, 10)), vec![(20, SkipReason::Unverified)]));
     }
 
     /// S16: a stale writer of an ended epoch cannot affect a restore.
     #[test]
     fn fenced_snapshots_of_older_epochs_are_skipped() {
         let all = contents(vec![listed(1, 100, Some(100)), listed(1, 120, Some(120)), listed(2, 5, None)]);
-        let wanted = Wanted { bounds: vec![(Epoch(1), Revision(100))], ..WANTED };
+        let wanted = SelectionCriteria { bounds: vec![(Epoch(1), Revision(100))], ..WANTED };
         let (chosen, passed_over) = summary(&choose(&all, &wanted));
-        assert_eq!((chosen, passed_over), (Some((1, 100)), vec![(5, Why::Unverified), (120, Why::Fenced)]));
+        assert_eq!(
+            (chosen, passed_over),
+            (Some((1, 100)), vec![(5, SkipReason::Unverified), (120, SkipReason::Fenced)])
+        );
         // Without a restore bound, all snapshots of older epochs are eligible.
         assert_eq!(summary(&choose(&all, &WANTED)).0, Some((1, 120)));
     }
@@ -291,7 +302,7 @@ mod tests {
         let mut other = listed(2, 99, Some(99));
         other.archive.manifest.lineage = LineageId(7);
         let all = contents(vec![other, listed(2, 10, Some(10))]);
-        let expected = (Some((2, 10)), vec![(99, Why::OtherLineage(LineageId(7)))]);
+        let expected = (Some((2, 10)), vec![(99, SkipReason::OtherLineage(LineageId(7)))]);
         assert_eq!(summary(&choose(&all, &WANTED)), expected);
     }
 
@@ -299,19 +310,19 @@ mod tests {
         /// S7: the selection does not depend on the listing order, and every newer snapshot is reported.
         #[test]
         fn selection_is_independent_of_listing_order(
-            archives in prop::collection::vec((1_u64..4, 1_i64..50, prop::option::of(0_i64..5)), 0..12),
+            snapshots in prop::collection::vec((1_u64..4, 1_i64..50, prop::option::of(0_i64..5)), 0..12),
             seed in any::<prop::sample::Index>(),
             base in prop::option::of((1_u64..3, 1_i64..50)),
         ) {
-            let archives: Vec<Listed> =
-                archives.into_iter().map(|(epoch, claimed, more)| listed(epoch, claimed, more.map(|more| claimed + more))).collect();
-            let mut turned = archives.clone();
-            let by = if turned.is_empty() { 0 } else { seed.index(turned.len()) };
-            turned.rotate_left(by);
-            turned.reverse();
+            let snapshots: Vec<ListedSnapshot> =
+                snapshots.into_iter().map(|(epoch, claimed, more)| listed(epoch, claimed, more.map(|more| claimed + more))).collect();
+            let mut reordered = snapshots.clone();
+            let by = if reordered.is_empty() { 0 } else { seed.index(reordered.len()) };
+            reordered.rotate_left(by);
+            reordered.reverse();
             let bounds = base.map(|(epoch, revision)| (Epoch(epoch), Revision(revision)));
-            let wanted = Wanted { bounds: bounds.into_iter().collect(), ..WANTED };
-            let (one, other) = (contents(archives), contents(turned));
+            let wanted = SelectionCriteria { bounds: bounds.into_iter().collect(), ..WANTED };
+            let (one, other) = (contents(snapshots), contents(reordered));
             let (one_choice, other_choice) = (choose(&one, &wanted), choose(&other, &wanted));
             let revision = |choice: &Choice<'_>| choice.chosen.map(|listed| (listed.archive.manifest.epoch, listed.revision()));
             prop_assert_eq!(revision(&one_choice), revision(&other_choice));

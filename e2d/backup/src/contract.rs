@@ -44,27 +44,27 @@ macro_rules! properties {
 }
 
 pub const PROPERTIES: &[Property] = properties![
-    small::an_empty_store_says_so,
-    small::what_was_put_comes_back,
-    small::only_one_can_create,
-    small::only_what_was_read_is_replaced,
-    small::what_is_too_large_is_not_read,
-    small::deleting_is_final_and_repeatable,
-    small::odd_keys_are_kept_apart,
+    small::empty_store_reads_as_empty,
+    small::put_then_get_round_trips,
+    small::second_create_conflicts,
+    small::replace_requires_the_current_version,
+    small::get_rejects_an_object_over_the_limit,
+    small::delete_is_permanent_and_idempotent,
+    small::keys_with_special_characters_stay_distinct,
     races::of_many_creators_one_wins,
     races::of_many_replacers_one_wins,
     races::no_increment_is_lost,
     races::a_stream_and_a_put_race_fairly,
     races::a_deleted_object_is_not_replaced,
-    listing::lists_are_sorted_and_complete_page_by_page,
-    listing::prefixes_are_texts_and_not_folders,
-    listing::lists_follow_every_write,
-    listing::a_list_tells_the_states_of_an_object_apart,
-    large::a_large_object_comes_back_in_any_part,
-    large::a_stream_only_creates,
+    listing::paginated_listing_is_sorted_and_complete,
+    listing::prefixes_match_strings_not_directories,
+    listing::listing_reflects_every_write_and_delete,
+    listing::listing_stamp_changes_only_on_write,
+    large::large_object_supports_range_reads,
+    large::put_stream_does_not_overwrite,
     large::a_failing_source_leaves_nothing,
     large::a_cancelled_stream_leaves_nothing,
-    large::an_empty_stream_is_an_empty_object,
+    large::empty_stream_creates_an_empty_object,
 ];
 
 /// Checks every property against its own empty store, and reports all violations.
@@ -74,13 +74,13 @@ pub async fn check<F>(mut empty: impl FnMut() -> F) -> Result<(), Violation>
 where
     F: Future<Output = Handles>,
 {
-    let mut broken = Vec::new();
+    let mut violations = Vec::new();
     for property in PROPERTIES {
         if let Err(Violation(what)) = (property.check)(empty().await).await {
-            broken.push(format!("{}: {what}", property.name));
+            violations.push(format!("{}: {what}", property.name));
         }
     }
-    if broken.is_empty() { Ok(()) } else { Err(Violation(broken.join("\n"))) }
+    if violations.is_empty() { Ok(()) } else { Err(Violation(violations.join("\n"))) }
 }
 
 fn ensure(holds: bool, what: impl FnOnce() -> String) -> Result<(), Violation> {
@@ -92,28 +92,28 @@ fn key(text: &str) -> Result<Key, Violation> {
 }
 
 /// Converts a store error into a violation.
-fn done<T>(what: &str, result: Result<T, StoreError>) -> Result<T, Violation> {
+fn expect_ok<T>(what: &str, result: Result<T, StoreError>) -> Result<T, Violation> {
     result.map_err(|error| Violation(format!("{what}: {error:?}")))
 }
 
 /// Requires that a conditional write failed its precondition.
-fn refused<T: fmt::Debug>(what: &str, result: &Result<T, StoreError>) -> Result<(), Violation> {
+fn expect_conflict<T: fmt::Debug>(what: &str, result: &Result<T, StoreError>) -> Result<(), Violation> {
     ensure(matches!(result, Err(StoreError::Conflict { .. })), || {
         format!("{what}: expected a conflict, got {result:?}")
     })
 }
 
 async fn get(store: &Arc<dyn Store>, key: &Key) -> Result<Option<Object>, Violation> {
-    done("get", store.get(key, 1 << 20).await)
+    expect_ok("get", store.get(key, 1 << 20).await)
 }
 
 async fn create(store: &Arc<dyn Store>, key: &Key, bytes: &[u8]) -> Result<Version, Violation> {
-    done("put with Absent", store.put(key, bytes, Condition::Absent).await)
+    expect_ok("put with Absent", store.put(key, bytes, Condition::Absent).await)
 }
 
 async fn list_all(store: &Arc<dyn Store>, prefix: &str) -> Result<Vec<Entry>, Violation> {
     let prefix = Prefix::new(prefix).map_err(|error| Violation(error.to_string()))?;
-    let page = done("list", store.list(&prefix, None, 1000).await)?;
+    let page = expect_ok("list", store.list(&prefix, None, 1000).await)?;
     ensure(!page.more, || format!("listing is truncated at {} entries", page.entries.len()))?;
     Ok(page.entries)
 }

@@ -18,7 +18,7 @@ pub use latest::Latest;
 pub use record::{KeyValue, Position, Record};
 pub use since::Since;
 
-use crate::bolt::{Bolt, BoltError, Bucket, Reached};
+use crate::bolt::{Bolt, BoltError, Bucket, ReachedPages};
 use e2d_core::id::Revision;
 use std::collections::BTreeMap;
 use std::io::{Read, Seek};
@@ -61,7 +61,7 @@ pub struct Database<R> {
     keyspace: Bucket,
     buckets: BTreeMap<Vec<u8>, Bucket>,
     /// The pages of the top-level bucket list.
-    reached: Reached,
+    reached: ReachedPages,
 }
 
 impl<R: Read + Seek> Database<R> {
@@ -69,7 +69,7 @@ impl<R: Read + Seek> Database<R> {
     /// [`crate::archive`].
     pub fn open(file: R) -> Result<Self, DatabaseError> {
         let mut bolt = Bolt::open(file)?;
-        let mut reached = Reached::none(bolt.meta());
+        let mut reached = ReachedPages::new(bolt.meta());
         let buckets = bolt.buckets(&mut reached)?;
         let keyspace = buckets.get(b"key".as_slice()).cloned().ok_or(DatabaseError::NotEtcd("key"))?;
         if !buckets.contains_key(b"meta".as_slice()) {

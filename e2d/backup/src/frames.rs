@@ -13,7 +13,7 @@ use std::io::{self, Read, Write};
 /// The plaintext size of every frame except the last.
 pub(crate) const FRAME_BYTES: usize = 64 * 1024;
 const TAG_BYTES: usize = 16;
-const SEALED_BYTES: usize = FRAME_BYTES + TAG_BYTES;
+const CIPHERTEXT_BYTES: usize = FRAME_BYTES + TAG_BYTES;
 const _: () = assert!(MAX_TAG_LEN == TAG_BYTES);
 
 /// Generates each frame's nonce. 64 bits of the counter are enough for any object.
@@ -31,16 +31,16 @@ impl Counter {
 }
 
 /// A writer that encrypts its input. The output cannot be decrypted unless [`Self::finish`] writes the last frame.
-pub(crate) struct Sealer<W> {
+pub(crate) struct Encryptor<W> {
     key: LessSafeKey,
     counter: Counter,
     frame: Vec<u8>,
     sink: W,
 }
 
-impl<W: Write> Sealer<W> {
+impl<W: Write> Encryptor<W> {
     pub(crate) fn new(key: LessSafeKey, sink: W) -> Self {
-        Self { key, counter: Counter::default(), frame: Vec::with_capacity(SEALED_BYTES), sink }
+        Self { key, counter: Counter::default(), frame: Vec::with_capacity(CIPHERTEXT_BYTES), sink }
     }
 
     /// Writes the last frame.
@@ -59,7 +59,7 @@ impl<W: Write> Sealer<W> {
     }
 }
 
-impl<W: Write> Write for Sealer<W> {
+impl<W: Write> Write for Encryptor<W> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         // Hold back a full frame until more data arrives, because it may be the last.
         if self.frame.len() == FRAME_BYTES && !bytes.is_empty() {
@@ -76,61 +76,61 @@ impl<W: Write> Write for Sealer<W> {
 }
 
 /// A reader that decrypts its source. It yields no byte of a frame until the whole frame is authenticated.
-pub(crate) struct Opener<R> {
+pub(crate) struct Decryptor<R> {
     key: LessSafeKey,
     counter: Counter,
     source: R,
     /// The ciphertext of the next frame, read ahead to detect the last one.
     next: Vec<u8>,
     frame: Vec<u8>,
-    given: usize,
-    is_over: bool,
+    position: usize,
+    is_last: bool,
 }
 
-impl<R: Read> Opener<R> {
+impl<R: Read> Decryptor<R> {
     pub(crate) fn new(key: LessSafeKey, source: R) -> Self {
         let (next, frame) = (Vec::new(), Vec::new());
-        Self { key, counter: Counter::default(), source, next, frame, given: 0, is_over: false }
+        Self { key, counter: Counter::default(), source, next, frame, position: 0, is_last: false }
     }
 
     /// Decrypts the next frame. It is the last one if no data follows it.
-    fn open(&mut self) -> io::Result<()> {
+    fn decrypt_next(&mut self) -> io::Result<()> {
         if self.counter.0 == 0 {
-            self.next = self.fetch()?;
+            self.next = self.read_ciphertext()?;
         }
-        let following = self.fetch()?;
-        self.is_over = following.is_empty();
+        let following = self.read_ciphertext()?;
+        self.is_last = following.is_empty();
         let number = self.counter.0;
-        let nonce = self.counter.next(self.is_over)?;
+        let nonce = self.counter.next(self.is_last)?;
         self.frame = std::mem::replace(&mut self.next, following);
         let opened = self.key.open_in_place(nonce, Aad::empty(), &mut self.frame).map(|plain| plain.len());
-        let bad = |_| io::Error::new(io::ErrorKind::InvalidData, Unsealed { number });
+        let bad = |_| io::Error::new(io::ErrorKind::InvalidData, FrameAuthError { number });
         self.frame.truncate(opened.map_err(bad)?);
-        self.given = 0;
+        self.position = 0;
         Ok(())
     }
 
-    fn fetch(&mut self) -> io::Result<Vec<u8>> {
-        let mut sealed = Vec::with_capacity(SEALED_BYTES);
-        self.source.by_ref().take(SEALED_BYTES as u64).read_to_end(&mut sealed)?;
+    fn read_ciphertext(&mut self) -> io::Result<Vec<u8>> {
+        let mut sealed = Vec::with_capacity(CIPHERTEXT_BYTES);
+        self.source.by_ref().take(CIPHERTEXT_BYTES as u64).read_to_end(&mut sealed)?;
         Ok(sealed)
     }
 }
 
-impl<R: Read> Read for Opener<R> {
+impl<R: Read> Read for Decryptor<R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        while self.given == self.frame.len() && !self.is_over {
-            self.open()?;
+        while self.position == self.frame.len() && !self.is_last {
+            self.decrypt_next()?;
         }
-        let read = (&self.frame[self.given..]).read(buffer)?;
-        self.given += read;
+        let read = (&self.frame[self.position..]).read(buffer)?;
+        self.position += read;
         Ok(read)
     }
 }
 
 #[derive(Debug, thiserror::Error)]
 #[error("encrypted frame {number} failed authentication")]
-pub(crate) struct Unsealed {
+pub(crate) struct FrameAuthError {
     number: u64,
 }
 
@@ -145,14 +145,14 @@ mod tests {
     }
 
     fn seal(plain: &[u8]) -> Vec<u8> {
-        let mut sealer = Sealer::new(key(7), Vec::new());
+        let mut sealer = Encryptor::new(key(7), Vec::new());
         sealer.write_all(plain).unwrap();
         sealer.finish().unwrap()
     }
 
     fn open(sealed: &[u8], byte: u8) -> io::Result<Vec<u8>> {
         let mut plain = Vec::new();
-        Opener::new(key(byte), sealed).read_to_end(&mut plain).map(|_| plain)
+        Decryptor::new(key(byte), sealed).read_to_end(&mut plain).map(|_| plain)
     }
 
     fn pattern(length: usize) -> Vec<u8> {
@@ -173,7 +173,7 @@ mod tests {
     #[test]
     fn tampered_frame_sequence_fails_to_decrypt() {
         let sealed = seal(&pattern(3 * FRAME_BYTES));
-        let frame = |n: usize| &sealed[n * SEALED_BYTES..(n + 1) * SEALED_BYTES];
+        let frame = |n: usize| &sealed[n * CIPHERTEXT_BYTES..(n + 1) * CIPHERTEXT_BYTES];
         assert!(open(&sealed, 8).is_err());
         for wrong in [
             [frame(1), frame(0), frame(2)].concat(),

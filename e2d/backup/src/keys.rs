@@ -10,7 +10,7 @@ mod passphrase;
 pub use file::FileKey;
 pub use passphrase::Passphrase;
 
-use crate::archive::{Archive, ArchiveName, MAX_MANIFEST_BYTES, Manifest, Part, WrappedKey};
+use crate::archive::{MAX_MANIFEST_BYTES, Manifest, Part, SnapshotName, StoredSnapshot, WrappedKey};
 use crate::store::{BoxFuture, Condition, Disposition, Key, Store, StoreError, Version, put_once};
 use aws_lc_rs::aead::{AES_256_GCM, LessSafeKey, UnboundKey};
 use aws_lc_rs::hkdf::{HKDF_SHA256, KeyType, Salt};
@@ -72,12 +72,12 @@ pub enum MasterKeyError {
 
 /// The location of a wrapped data key in the backup store.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct KeyPlace {
+pub struct KeyLocation {
     object: Key,
     epoch: Epoch,
 }
 
-impl KeyPlace {
+impl KeyLocation {
     /// `epoch` is that of the backups that the key encrypts.
     pub(crate) fn new(object: Key, epoch: Epoch) -> Self {
         Self { object, epoch }
@@ -88,13 +88,13 @@ impl KeyPlace {
     }
 }
 
-impl From<ArchiveName> for KeyPlace {
-    fn from(name: ArchiveName) -> Self {
+impl From<SnapshotName> for KeyLocation {
+    fn from(name: SnapshotName) -> Self {
         Self { object: name.key(Part::Key), epoch: name.epoch }
     }
 }
 
-impl fmt::Display for KeyPlace {
+impl fmt::Display for KeyLocation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "data key {}", self.object)
     }
@@ -104,23 +104,23 @@ impl fmt::Display for KeyPlace {
 #[derive(Debug, thiserror::Error)]
 pub enum KeyError {
     #[error("cannot read or write {place}")]
-    Store { place: KeyPlace, source: StoreError },
+    Store { place: KeyLocation, source: StoreError },
     /// The backup is encrypted, but its data key does not exist.
     #[error("{place} is missing from the backup store")]
-    Missing { place: KeyPlace },
+    Missing { place: KeyLocation },
     #[error("cannot parse {place}")]
-    Malformed { place: KeyPlace },
+    Malformed { place: KeyLocation },
     /// No configured master key has the required ID.
     #[error("{place} is encrypted with master key {master}, which is not configured")]
     Unknown {
-        place: KeyPlace,
+        place: KeyLocation,
         /// The missing master key's ID.
         master: String,
     },
     /// A master key with the required ID is configured, but using it failed.
     #[error("cannot encrypt or decrypt {place} with master key {master}")]
     Master {
-        place: KeyPlace,
+        place: KeyLocation,
         /// The master key's ID.
         master: String,
         source: MasterKeyError,
@@ -157,7 +157,7 @@ impl Keys {
     /// Turns encryption off but keeps the keys for decryption. New backups are unencrypted, and unencrypted ones are
     /// accepted.
     #[must_use]
-    pub fn only_to_open(self) -> Self {
+    pub fn decrypt_only(self) -> Self {
         Self { encrypts: false, ..self }
     }
 
@@ -169,7 +169,7 @@ impl Keys {
 
     /// Returns the ID of the master key that wraps new data keys, if there is one.
     #[must_use]
-    pub fn first(&self) -> Option<String> {
+    pub fn primary_id(&self) -> Option<String> {
         self.masters.first().map(|master| master.id())
     }
 
@@ -179,55 +179,68 @@ impl Keys {
     }
 
     /// Generates a data key and stores it wrapped. Returns `None` if encryption is off.
-    pub(crate) async fn make(&self, store: &dyn Store, place: KeyPlace) -> Result<Option<DataKey>, KeyError> {
+    pub(crate) async fn create_data_key(
+        &self,
+        store: &dyn Store,
+        location: KeyLocation,
+    ) -> Result<Option<DataKey>, KeyError> {
         let Some(master) = self.masters.first().filter(|_| self.encrypts) else { return Ok(None) };
-        let failed = |source| KeyError::Master { place: place.clone(), master: master.id(), source };
+        let failed = |source| KeyError::Master { place: location.clone(), master: master.id(), source };
         let key = DataKey::random().map_err(failed)?;
-        let bytes = wrap_under(&**master, &place, &key).await?;
-        match put_once(store, &place.object, &bytes).await {
+        let bytes = encode_key_object(&**master, &location, &key).await?;
+        match put_once(store, &location.object, &bytes).await {
             Ok(()) => Ok(Some(key)),
-            Err(source) => Err(KeyError::Store { place, source }),
+            Err(source) => Err(KeyError::Store { place: location, source }),
         }
     }
 
     /// Loads a snapshot's data key. Returns `None` if the snapshot is not encrypted.
-    pub(crate) async fn open(&self, store: &dyn Store, archive: &Archive) -> Result<Option<DataKey>, KeyError> {
-        let Some(encryption) = &archive.manifest.encryption else { return Ok(None) };
-        let (key, ..) = self.unwrap(store, &archive.name().into(), Some(encryption.data_key_id)).await?;
-        Ok(Some(key.of(&archive.manifest)))
+    pub(crate) async fn load_snapshot_key(
+        &self,
+        store: &dyn Store,
+        snapshot: &StoredSnapshot,
+    ) -> Result<Option<DataKey>, KeyError> {
+        let Some(encryption) = &snapshot.manifest.encryption else { return Ok(None) };
+        let (key, ..) = self.unwrap(store, &snapshot.name().into(), Some(encryption.data_key_id)).await?;
+        Ok(Some(key.bind_to(&snapshot.manifest)))
     }
 
     /// Loads a data key that has no manifest, such as a delta writer's.
-    pub(crate) async fn find(&self, store: &dyn Store, place: &KeyPlace) -> Result<DataKey, KeyError> {
-        Ok(self.unwrap(store, place, None).await?.0)
+    pub(crate) async fn load_data_key(&self, store: &dyn Store, location: &KeyLocation) -> Result<DataKey, KeyError> {
+        Ok(self.unwrap(store, location, None).await?.0)
     }
 
     /// Rewraps a snapshot's data key with the first master key, unless it already uses that key.
     ///
     /// The snapshot's data and manifest do not change. Fails if no master key can unwrap the data key, or if the store
     /// rejects the write. The stored key is then unchanged.
-    pub async fn rewrap(&self, store: &dyn Store, archive: &Archive) -> Result<Rewrapped, KeyError> {
-        match &archive.manifest.encryption {
+    pub async fn rewrap(&self, store: &dyn Store, snapshot: &StoredSnapshot) -> Result<Rewrapped, KeyError> {
+        match &snapshot.manifest.encryption {
             None => Ok(Rewrapped::InClear),
-            Some(encryption) => self.rewrap_at(store, &archive.name().into(), Some(encryption.data_key_id)).await,
+            Some(encryption) => self.rewrap_at(store, &snapshot.name().into(), Some(encryption.data_key_id)).await,
         }
     }
 
-    /// Like [`Self::rewrap`], for a data key that has no manifest, such as those that [`crate::segment::key_places`]
+    /// Like [`Self::rewrap`], for a data key that has no manifest, such as those that [`crate::segment::key_locations`]
     /// lists.
-    pub async fn rewrap_place(&self, store: &dyn Store, place: &KeyPlace) -> Result<Rewrapped, KeyError> {
-        self.rewrap_at(store, place, None).await
+    pub async fn rewrap_data_key(&self, store: &dyn Store, location: &KeyLocation) -> Result<Rewrapped, KeyError> {
+        self.rewrap_at(store, location, None).await
     }
 
-    async fn rewrap_at(&self, store: &dyn Store, place: &KeyPlace, id: Option<Digest>) -> Result<Rewrapped, KeyError> {
+    async fn rewrap_at(
+        &self,
+        store: &dyn Store,
+        location: &KeyLocation,
+        id: Option<Digest>,
+    ) -> Result<Rewrapped, KeyError> {
         let Some(first) = self.masters.first() else { return Ok(Rewrapped::InClear) };
-        let (key, version, by) = self.unwrap(store, place, id).await?;
-        if by == 0 {
+        let (key, version, master_index) = self.unwrap(store, location, id).await?;
+        if master_index == 0 {
             return Ok(Rewrapped::AsItWas);
         }
-        let bytes = wrap_under(&**first, place, &key).await?;
-        let stored = store.put(&place.object, &bytes, Condition::Matches(version)).await;
-        stored.map_err(|source| KeyError::Store { place: place.clone(), source })?;
+        let bytes = encode_key_object(&**first, location, &key).await?;
+        let stored = store.put(&location.object, &bytes, Condition::Matches(version)).await;
+        stored.map_err(|source| KeyError::Store { place: location.clone(), source })?;
         Ok(Rewrapped::Done)
     }
 
@@ -236,17 +249,17 @@ impl Keys {
     async fn unwrap(
         &self,
         store: &dyn Store,
-        place: &KeyPlace,
+        location: &KeyLocation,
         id: Option<Digest>,
     ) -> Result<(DataKey, Version, usize), KeyError> {
-        let failed = |source| KeyError::Store { place: place.clone(), source };
-        let malformed = || KeyError::Malformed { place: place.clone() };
-        let found = store.get(&place.object, MAX_MANIFEST_BYTES).await.map_err(failed)?;
-        let found = found.ok_or_else(|| KeyError::Missing { place: place.clone() })?;
+        let failed = |source| KeyError::Store { place: location.clone(), source };
+        let malformed = || KeyError::Malformed { place: location.clone() };
+        let found = store.get(&location.object, MAX_MANIFEST_BYTES).await.map_err(failed)?;
+        let found = found.ok_or_else(|| KeyError::Missing { place: location.clone() })?;
         let wrapped = WrappedKey::decode(&found.bytes).ok_or_else(malformed)?;
         let (bytes, id) = (wrapped.bytes().ok_or_else(malformed)?, id.unwrap_or(wrapped.data_key_id));
-        let name = wrapped.master();
-        let mut why = KeyError::Unknown { place: place.clone(), master: name.to_owned() };
+        let name = wrapped.master_id();
+        let mut error = KeyError::Unknown { place: location.clone(), master: name.to_owned() };
         // All passphrases have the same ID, so try every key that matches.
         for (at, master) in self.masters.iter().enumerate() {
             if !master.may_be(name) {
@@ -259,14 +272,16 @@ impl Keys {
             };
             // A key that could not be tried may be the right one, so a mismatch must not hide its error.
             let is_more_relevant = match source {
-                MasterKeyError::Unfit => master.id() == name && matches!(why, KeyError::Unknown { .. }),
-                MasterKeyError::Refused(_) | MasterKeyError::Unreachable(_) => why.disposition() != Disposition::Retry,
+                MasterKeyError::Unfit => master.id() == name && matches!(error, KeyError::Unknown { .. }),
+                MasterKeyError::Refused(_) | MasterKeyError::Unreachable(_) => {
+                    error.disposition() != Disposition::Retry
+                }
             };
             if is_more_relevant {
-                why = KeyError::Master { place: place.clone(), master: name.to_owned(), source };
+                error = KeyError::Master { place: location.clone(), master: name.to_owned(), source };
             }
         }
-        Err(why)
+        Err(error)
     }
 }
 
@@ -282,23 +297,23 @@ pub enum Rewrapped {
 }
 
 /// Wraps a data key and returns the content of its `.key` object.
-async fn wrap_under(master: &dyn MasterKey, place: &KeyPlace, key: &DataKey) -> Result<Vec<u8>, KeyError> {
-    let failed = |source| KeyError::Master { place: place.clone(), master: master.id(), source };
+async fn encode_key_object(master: &dyn MasterKey, location: &KeyLocation, key: &DataKey) -> Result<Vec<u8>, KeyError> {
+    let failed = |source| KeyError::Master { place: location.clone(), master: master.id(), source };
     let wrapped = master.wrap(&key.secret).await.map_err(failed)?;
     let nonce = Nonce(u128::from_be_bytes(random().map_err(failed)?));
-    Ok(WrappedKey::new(place.epoch, nonce, key.id(), master.id(), &wrapped).encode())
+    Ok(WrappedKey::new(location.epoch, nonce, key.id(), master.id(), &wrapped).encode())
 }
 
 /// The key that encrypts one snapshot or one writer's deltas. Only this crate generates them.
 pub struct DataKey {
     secret: Secret,
     /// Manifest fields that are mixed into the frame key, so that decryption fails with a different manifest.
-    said: String,
+    context: String,
 }
 
 impl From<Secret> for DataKey {
     fn from(secret: Secret) -> Self {
-        Self { secret, said: String::new() }
+        Self { secret, context: String::new() }
     }
 }
 
@@ -308,8 +323,8 @@ impl DataKey {
     }
 
     /// Binds the key to a snapshot's manifest.
-    pub(crate) fn of(self, manifest: &Manifest) -> Self {
-        Self { said: manifest.statement(), ..self }
+    pub(crate) fn bind_to(self, manifest: &Manifest) -> Self {
+        Self { context: manifest.key_context(), ..self }
     }
 
     /// Returns an ID that is a cryptographic commitment to the key.
@@ -318,12 +333,12 @@ impl DataKey {
     }
 
     /// Derives the key for a snapshot's frames.
-    pub(crate) fn frames(&self) -> Option<LessSafeKey> {
-        self.frames_of(format!("e2d archive frames 1 {}", self.said).as_bytes())
+    pub(crate) fn frame_key(&self) -> Option<LessSafeKey> {
+        self.frame_key_for(format!("e2d archive frames 1 {}", self.context).as_bytes())
     }
 
     /// Derives the key for one object's frames. `label` must be unique to the object.
-    pub(crate) fn frames_of(&self, label: &[u8]) -> Option<LessSafeKey> {
+    pub(crate) fn frame_key_for(&self, label: &[u8]) -> Option<LessSafeKey> {
         let key = derive(self.secret.as_slice(), label);
         UnboundKey::new(&AES_256_GCM, key.as_slice()).ok().map(LessSafeKey::new)
     }

@@ -11,10 +11,10 @@ pub const MAX_BYTES: usize = 256 * 1024;
 
 /// Reads the lineage object. `None` means that the store was reached and has none.
 pub async fn read(store: &dyn Store) -> Result<Option<Object>, StoreError> {
-    store.get(&Key::known(KEY), MAX_BYTES).await
+    store.get(&Key::trusted(KEY), MAX_BYTES).await
 }
 
 /// Writes the lineage object if the condition holds.
 pub async fn write(store: &dyn Store, bytes: &[u8], condition: Condition) -> Result<Version, StoreError> {
-    store.put(&Key::known(KEY), bytes, condition).await
+    store.put(&Key::trusted(KEY), bytes, condition).await
 }

@@ -12,7 +12,7 @@ const MAX_BYTES: usize = 256 * 1024;
 const RETRIES: usize = 8;
 
 fn key(stream: Stream) -> Key {
-    Key::known(format!("{PREFIX}{}-{}.json", stream.epoch, stream.cluster))
+    Key::trusted(format!("{PREFIX}{}-{}.json", stream.epoch, stream.cluster))
 }
 
 /// Reads the record, writes the result of `change` if there is one, and returns what the store then holds.
@@ -52,7 +52,7 @@ mod tests {
     #[tokio::test]
     async fn a_malformed_record_is_replaced_despite_a_lost_reply() {
         let store = MemoryStore::new();
-        store.plant(key(STREAM), "{");
+        store.insert(key(STREAM), "{");
         store.fail(Fault::LostReply { written: true }, 1);
         update(&store, STREAM, shut_down).await.unwrap();
         assert_eq!(update(&store, STREAM, |_| None).await.unwrap().shutdowns, [NodeId(7)].into());
@@ -63,7 +63,7 @@ mod tests {
         let store = MemoryStore::new();
         let text = r#"{"challenges": [{"by": "0000000000000001", "suspects": ["0000000000000002"],
             "answered": ["0000000000000002"]}], "shutdowns": ["0000000000000003"], "later": 1}"#;
-        store.plant(Key::known("liveness/2-000000000000000c.json"), text);
+        store.insert(Key::trusted("liveness/2-000000000000000c.json"), text);
         let record = update(&store, STREAM, |_| None).await.unwrap();
         assert_eq!(record.challenge_by(NodeId(1)).unwrap().answered, [NodeId(2)].into());
         assert_eq!(record.shutdowns, [NodeId(3)].into());

@@ -1,13 +1,13 @@
 //! Imports backups made by Go e2d, `etcdctl snapshot save` or other etcd backup tools.
 //!
-//! A backup is a bbolt file with an optional SHA-256 trailer, optionally encrypted ([`OldKey`]) and then optionally
+//! A backup is a bbolt file with an optional SHA-256 trailer, optionally encrypted ([`LegacyKey`]) and then optionally
 //! compressed or put in tar or zip archives.
 //! The format is detected from the content. Input is untrusted: it goes through an unnamed file in bounded
 //! memory, declared sizes are not relied on, and nothing is used until all checks pass.
 //!
-//! [`OldShelf`] finds the backup that Go e2d would restore, [`read`] extracts it, and [`OldBackup::archive`] stores
+//! [`LegacyStore`] finds the backup that Go e2d would restore, [`read`] extracts it, and [`ExtractedBackup::write_snapshot`] stores
 //! it as a snapshot. That snapshot has epoch 0, which no cluster uses, and a new lineage, which the restored cluster
-//! adopts. [`OldShelf::put`] exports in the other direction.
+//! adopts. [`LegacyStore::put`] exports in the other direction.
 
 mod format;
 mod lzw;
@@ -15,10 +15,10 @@ mod sealed;
 mod shelf;
 mod unpack;
 
-pub use sealed::OldKey;
-pub use shelf::{FindError, OldShelf, PutError};
+pub use sealed::LegacyKey;
+pub use shelf::{FindError, LegacyStore, PutError};
 
-use crate::archive::{self, Archive, Compression, SnapshotForm, Statement, Unnamed, WriteError};
+use crate::archive::{self, Compression, SnapshotForm, SnapshotMetadata, StoredSnapshot, TempFile, WriteError};
 use crate::database::{DatabaseError, Facts};
 use crate::keys::Keys;
 use crate::pipe::{self, PumpError};
@@ -31,7 +31,7 @@ use tokio::io::AsyncRead;
 
 /// A backup cannot be imported. Nothing is left on the local disk.
 #[derive(Debug, thiserror::Error)]
-pub enum OldError {
+pub enum BackupImportError {
     #[error("cannot read the backup")]
     Source(#[source] io::Error),
     /// The compression, archive or encryption layer is corrupt.
@@ -71,8 +71,8 @@ pub enum OldError {
 
 /// Another tool's backup, extracted to a temporary file that is deleted on drop.
 #[derive(Debug)]
-pub struct OldBackup {
-    unnamed: Unnamed,
+pub struct ExtractedBackup {
+    temp_file: TempFile,
     /// The database's metadata.
     pub facts: Facts,
 }
@@ -80,32 +80,32 @@ pub struct OldBackup {
 /// Extracts and validates a backup. `scratch` needs enough disk space for a temporary copy of the database.
 pub async fn read(
     source: &mut (dyn AsyncRead + Send + Unpin),
-    key: Option<&OldKey>,
+    key: Option<&LegacyKey>,
     scratch: &Utf8Path,
-) -> Result<OldBackup, OldError> {
+) -> Result<ExtractedBackup, BackupImportError> {
     let (feed, packed) = pipe::into_thread();
-    let (key, folder) = (key.cloned(), scratch.to_owned());
-    let thread = tokio::task::spawn_blocking(move || unpack::unpack(packed, key.as_ref(), &folder));
+    let (key, dir) = (key.cloned(), scratch.to_owned());
+    let thread = tokio::task::spawn_blocking(move || unpack::unpack(packed, key.as_ref(), &dir));
     let pumped = feed.pump(source).await;
-    let unpacked = thread.await.unwrap_or_else(|lost| Err(OldError::Source(lost.into())));
+    let unpacked = thread.await.unwrap_or_else(|lost| Err(BackupImportError::Source(lost.into())));
     match pumped {
-        Err(PumpError::Source(error)) => Err(OldError::Source(error)),
+        Err(PumpError::Source(error)) => Err(BackupImportError::Source(error)),
         Ok(()) | Err(PumpError::Reader) => unpacked,
     }
 }
 
-impl OldBackup {
+impl ExtractedBackup {
     /// Stores the backup as a snapshot of epoch 0. `lineage` and `nonce` must be fresh.
-    pub async fn archive(
+    pub async fn write_snapshot(
         &mut self,
         store: &dyn Store,
         keys: &Keys,
         lineage: LineageId,
         nonce: Nonce,
         now: Timestamp,
-    ) -> Result<Archive, WriteError> {
+    ) -> Result<StoredSnapshot, WriteError> {
         let Facts { revision, raft_index, raft_term, cluster_version, .. } = &self.facts;
-        let statement = Statement {
+        let metadata = SnapshotMetadata {
             lineage,
             epoch: Epoch(0),
             nonce,
@@ -120,9 +120,9 @@ impl OldBackup {
             sealed: false,
             created_at: now,
         };
-        let file = self.unnamed.file();
-        let again = file.rewind().and_then(|()| file.try_clone());
-        let mut source = tokio::fs::File::from_std(again.map_err(archive::EncodeError::Source)?);
-        archive::write(store, keys, &statement, SnapshotForm::Bare, Compression::default(), &mut source).await
+        let file = self.temp_file.file();
+        let rewound = file.rewind().and_then(|()| file.try_clone());
+        let mut source = tokio::fs::File::from_std(rewound.map_err(archive::EncodeError::Source)?);
+        archive::write(store, keys, &metadata, SnapshotForm::Bare, Compression::default(), &mut source).await
     }
 }

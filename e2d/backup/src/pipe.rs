@@ -16,7 +16,7 @@ pub(crate) const CHUNK_BYTES: usize = 256 * 1024;
 /// The channel capacity, in chunks.
 const DEPTH: usize = 4;
 
-enum Piece {
+enum Message {
     Chunk(Bytes),
     End,
 }
@@ -40,7 +40,7 @@ pub(crate) fn into_thread() -> (TaskWriter, ThreadReader) {
 
 /// The writing end in a blocking thread. Must not be used in asynchronous code.
 pub(crate) struct ThreadWriter {
-    sender: mpsc::Sender<Piece>,
+    sender: mpsc::Sender<Message>,
     chunk: BytesMut,
 }
 
@@ -48,7 +48,7 @@ impl ThreadWriter {
     /// Flushes the buffer and sends EOF.
     pub(crate) fn finish(mut self) -> io::Result<()> {
         self.flush()?;
-        self.sender.blocking_send(Piece::End).map_err(|_| broken())
+        self.sender.blocking_send(Message::End).map_err(|_| broken())
     }
 }
 
@@ -67,13 +67,13 @@ impl Write for ThreadWriter {
             return Ok(());
         }
         let chunk = std::mem::replace(&mut self.chunk, BytesMut::with_capacity(CHUNK_BYTES));
-        self.sender.blocking_send(Piece::Chunk(chunk.freeze())).map_err(|_| broken())
+        self.sender.blocking_send(Message::Chunk(chunk.freeze())).map_err(|_| broken())
     }
 }
 
 /// The reading end in asynchronous code.
 pub(crate) struct TaskReader {
-    receiver: mpsc::Receiver<Piece>,
+    receiver: mpsc::Receiver<Message>,
     chunk: Bytes,
     ended: bool,
 }
@@ -82,8 +82,8 @@ impl AsyncRead for TaskReader {
     fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         while self.chunk.is_empty() && !self.ended {
             match ready!(self.receiver.poll_recv(cx)) {
-                Some(Piece::Chunk(chunk)) => self.chunk = chunk,
-                Some(Piece::End) => self.ended = true,
+                Some(Message::Chunk(chunk)) => self.chunk = chunk,
+                Some(Message::End) => self.ended = true,
                 None => return Poll::Ready(Err(broken())),
             }
         }
@@ -95,17 +95,17 @@ impl AsyncRead for TaskReader {
 
 /// The writing end in asynchronous code.
 pub(crate) struct TaskWriter {
-    sender: mpsc::Sender<Piece>,
+    sender: mpsc::Sender<Message>,
 }
 
 impl TaskWriter {
     pub(crate) async fn send(&mut self, chunk: Bytes) -> io::Result<()> {
-        self.sender.send(Piece::Chunk(chunk)).await.map_err(|_| broken())
+        self.sender.send(Message::Chunk(chunk)).await.map_err(|_| broken())
     }
 
     /// Sends EOF.
     pub(crate) async fn finish(self) -> io::Result<()> {
-        self.sender.send(Piece::End).await.map_err(|_| broken())
+        self.sender.send(Message::End).await.map_err(|_| broken())
     }
 
     /// Copies a source into the pipe, and then sends EOF. Sends no EOF if the source fails.
@@ -136,7 +136,7 @@ pub(crate) enum PumpError {
 
 /// The reading end in a blocking thread. Must not be used in asynchronous code.
 pub(crate) struct ThreadReader {
-    receiver: mpsc::Receiver<Piece>,
+    receiver: mpsc::Receiver<Message>,
     chunk: Bytes,
     ended: bool,
 }
@@ -145,8 +145,8 @@ impl Read for ThreadReader {
     fn read(&mut self, buf: &mut [u8]) -> io::Result<usize> {
         while self.chunk.is_empty() && !self.ended {
             match self.receiver.blocking_recv() {
-                Some(Piece::Chunk(chunk)) => self.chunk = chunk,
-                Some(Piece::End) => self.ended = true,
+                Some(Message::Chunk(chunk)) => self.chunk = chunk,
+                Some(Message::End) => self.ended = true,
                 None => return Err(broken()),
             }
         }

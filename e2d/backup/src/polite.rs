@@ -6,7 +6,7 @@
 const NICE: i32 = 10;
 
 /// Runs `work` on a new low-priority thread, and waits for it.
-pub(crate) fn politely<T: Send>(work: impl FnOnce() -> T + Send) -> T {
+pub(crate) fn at_low_priority<T: Send>(work: impl FnOnce() -> T + Send) -> T {
     let thread = || {
         // On Linux the nice value is per thread. If setting it fails, run the work anyway.
         let nice = rustix::process::getpriority_process(None).map_or(NICE, |nice| nice.max(NICE));
@@ -25,7 +25,7 @@ mod tests {
     fn only_the_worker_thread_is_reniced() {
         let nice = || rustix::process::getpriority_process(None).unwrap();
         let before = nice();
-        assert_eq!(politely(nice), before.max(NICE));
+        assert_eq!(at_low_priority(nice), before.max(NICE));
         assert_eq!(nice(), before);
     }
 }

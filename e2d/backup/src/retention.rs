@@ -10,40 +10,40 @@ mod scan;
 
 pub use pruner::Pruner;
 
-use crate::archive::{Archive, ArchiveName, Part};
-use crate::catalogue::{Contents, Listed};
+use crate::archive::{Part, SnapshotName, StoredSnapshot};
+use crate::catalogue::{Contents, ListedSnapshot};
 use crate::lineage;
-use crate::segment::{SegmentName, Stream, key_places};
+use crate::segment::{DeltaName, Stream, key_locations};
 use crate::store::{Key, LIST_LIMIT, Store, StoreError};
-use e2d_core::id::{ArchiveId, Epoch, Revision};
+use e2d_core::id::{Epoch, Revision, SnapshotId};
 use e2d_core::lineage::Lineage;
-use e2d_core::retention::{Kept, Recorded, Rules, is_over, superfluous};
+use e2d_core::retention::{DeltaEntry, Rules, SnapshotEntry, expired_snapshots, is_delta_expired};
 use jiff::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use tokio::task::JoinSet;
 
 /// The number of concurrent delete requests.
-const AT_ONCE: usize = 16;
+const CONCURRENCY: usize = 16;
 /// The number of deltas deleted between two checks of the lineage object.
-const BETWEEN_LOOKS: usize = LIST_LIMIT;
+const DELETE_BATCH_SIZE: usize = LIST_LIMIT;
 
 type Cursors = BTreeMap<Stream, scan::Cursor>;
 
 /// The backups that no retention rule keeps.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Superfluous {
+pub struct PrunableBackups {
     /// Snapshots, oldest first.
-    pub archives: Vec<ArchiveName>,
+    pub archives: Vec<SnapshotName>,
     /// Incomplete snapshots left by crashed writers.
-    pub remains: Vec<ArchiveName>,
+    pub remains: Vec<SnapshotName>,
     /// Deltas, oldest first.
-    pub segments: Vec<SegmentName>,
+    pub segments: Vec<DeltaName>,
     /// Data keys that no remaining delta uses.
     keys: Vec<Key>,
 }
 
-impl Superfluous {
+impl PrunableBackups {
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.archives.is_empty() && self.remains.is_empty() && self.segments.is_empty() && self.keys.is_empty()
@@ -57,7 +57,7 @@ pub async fn find(
     lineage: &Lineage,
     now: Timestamp,
     rules: &Rules,
-) -> Result<Superfluous, StoreError> {
+) -> Result<PrunableBackups, StoreError> {
     find_from(store, contents, lineage, now, rules, &mut Cursors::new()).await
 }
 
@@ -69,55 +69,65 @@ async fn find_from(
     now: Timestamp,
     rules: &Rules,
     cursors: &mut Cursors,
-) -> Result<Superfluous, StoreError> {
+) -> Result<PrunableBackups, StoreError> {
     let now = now.as_second();
-    let archives = kept(contents, lineage);
-    let gone: BTreeSet<ArchiveId> = superfluous(&archives, lineage, now, rules).into_iter().collect();
+    let snapshots = retention_candidates(contents, lineage);
+    let expired: BTreeSet<SnapshotId> = expired_snapshots(&snapshots, lineage, now, rules).into_iter().collect();
     // Keep a snapshot whose verification result is unreadable, because it may be sound.
     let named = contents.archives.iter().filter(|listed| listed.unread.is_none()).map(|listed| &listed.archive);
     let damaged = contents.damaged.iter().filter_map(|damaged| damaged.archive.as_deref());
-    let named = named.chain(damaged).filter(|archive| gone.contains(&archive.id));
-    let mut found = Superfluous { archives: named.map(Archive::name).collect(), ..Superfluous::default() };
+    let named = named.chain(damaged).filter(|snapshot| expired.contains(&snapshot.id));
+    let mut found =
+        PrunableBackups { archives: named.map(StoredSnapshot::name).collect(), ..PrunableBackups::default() };
     found.archives.sort_unstable();
 
     let past = lineage.history.iter().map(|past| Stream { epoch: past.epoch, cluster: past.cluster_id });
     let current = Stream { epoch: lineage.epoch, cluster: lineage.cluster_id() };
     let ours: BTreeSet<Stream> = past.chain([current]).collect();
-    let recent = now.saturating_sub_unsigned(rules.everything().as_secs())..=now;
-    let is_expired = |&SegmentName { stream, follows, last, written_at, .. }: &SegmentName| {
-        is_over(&Recorded { epoch: stream.epoch, follows, last, written_at }, &archives, lineage, now, rules)
+    let recent = now.saturating_sub_unsigned(rules.keep_all_age().as_secs())..=now;
+    let is_expired = |&DeltaName { stream, follows, last, written_at, .. }: &DeltaName| {
+        is_delta_expired(
+            &DeltaEntry { epoch: stream.epoch, follows, last, written_at },
+            &snapshots,
+            lineage,
+            now,
+            rules,
+        )
     };
-    let places = key_places(store).await?;
+    let locations = key_locations(store).await?;
     cursors.retain(|stream, _| ours.contains(stream));
     for stream in ours {
         let cursor = cursors.entry(stream).or_default();
         // A data key is deleted only after a fresh listing of its stream.
-        if stream == current || !cursor.is_empty || places.iter().any(|(owner, _)| *owner == stream) {
+        if stream == current || !cursor.is_empty || locations.iter().any(|(owner, _)| *owner == stream) {
             found.segments.extend(cursor.scan(store, stream, &recent, &is_expired).await?);
         }
     }
     // Keep the current stream's keys: a new writer may not have uploaded its first delta yet.
     let is_unused = |stream: &Stream| *stream != current && cursors.get(stream).is_some_and(|cursor| cursor.is_empty);
-    found.keys = places.into_iter().filter(|(stream, _)| is_unused(stream)).map(|(_, place)| place.object()).collect();
-    found.remains = remains(contents, &archives, lineage);
+    found.keys =
+        locations.into_iter().filter(|(stream, _)| is_unused(stream)).map(|(_, location)| location.object()).collect();
+    found.remains = abandoned_uploads(contents, &snapshots, lineage);
     Ok(found)
 }
 
-fn kept(contents: &Contents, lineage: &Lineage) -> Vec<Kept> {
+fn retention_candidates(contents: &Contents, lineage: &Lineage) -> Vec<SnapshotEntry> {
     let good =
         contents.archives.iter().map(|listed| (&listed.archive, listed.revision(), listed.verified.is_some(), false));
     let damaged = contents.damaged.iter().filter_map(|damaged| damaged.archive.as_deref());
-    let damaged = damaged.map(|archive| (archive, archive.manifest.revision, false, true));
-    let ours = good.chain(damaged).filter(|(archive, ..)| archive.manifest.lineage == lineage.lineage);
-    let counts = |archive: &Archive| !archive.manifest.sealed || lineage.named().any(|named| named == archive.id);
+    let damaged = damaged.map(|snapshot| (snapshot, snapshot.manifest.revision, false, true));
+    let ours = good.chain(damaged).filter(|(snapshot, ..)| snapshot.manifest.lineage == lineage.lineage);
+    let counts = |snapshot: &StoredSnapshot| {
+        !snapshot.manifest.sealed || lineage.referenced_snapshots().any(|named| named == snapshot.id)
+    };
     // A sealed disk's snapshot is not part of the cluster's history once the epoch resumes.
-    ours.map(|(archive, revision, verified, damaged)| Kept {
-        id: archive.id,
-        epoch: archive.manifest.epoch,
+    ours.map(|(snapshot, revision, verified, damaged)| SnapshotEntry {
+        id: snapshot.id,
+        epoch: snapshot.manifest.epoch,
         revision,
-        taken_at: archive.manifest.created_at.as_second(),
-        verified: verified && counts(archive),
-        unusable: damaged || !counts(archive),
+        taken_at: snapshot.manifest.created_at.as_second(),
+        verified: verified && counts(snapshot),
+        unusable: damaged || !counts(snapshot),
     })
     .collect()
 }
@@ -125,12 +135,12 @@ fn kept(contents: &Contents, lineage: &Lineage) -> Vec<Kept> {
 /// Returns the incomplete snapshots that are abandoned. An upload may still be in progress, unless three newer
 /// snapshots have been verified. Returns none if another lineage shares the store, because data without a manifest has
 /// no known owner.
-fn remains(contents: &Contents, archives: &[Kept], lineage: &Lineage) -> Vec<ArchiveName> {
-    let is_anothers = |listed: &Listed| listed.archive.manifest.lineage != lineage.lineage;
+fn abandoned_uploads(contents: &Contents, snapshots: &[SnapshotEntry], lineage: &Lineage) -> Vec<SnapshotName> {
+    let is_other_lineage = |listed: &ListedSnapshot| listed.archive.manifest.lineage != lineage.lineage;
     let mut verified: Vec<(Epoch, Revision)> =
-        archives.iter().filter(|kept| kept.verified).map(|kept| (kept.epoch, kept.revision)).collect();
+        snapshots.iter().filter(|kept| kept.verified).map(|kept| (kept.epoch, kept.revision)).collect();
     verified.sort_unstable();
-    let Some(third) = verified.iter().rev().nth(2).filter(|_| !contents.archives.iter().any(is_anothers)) else {
+    let Some(third) = verified.iter().rev().nth(2).filter(|_| !contents.archives.iter().any(is_other_lineage)) else {
         return Vec::new();
     };
     contents.incomplete.iter().copied().filter(|name| (name.epoch, name.revision) < *third).collect()
@@ -140,26 +150,26 @@ fn remains(contents: &Contents, archives: &[Kept], lineage: &Lineage) -> Vec<Arc
 ///
 /// Stops with a conflict if that object changes, because a new operator request may need one of them. After an error or
 /// cancellation, the next run finds the remaining ones again.
-pub async fn delete(store: &Arc<dyn Store>, found: &Superfluous, lineage: &Lineage) -> Result<(), StoreError> {
+pub async fn delete(store: &Arc<dyn Store>, found: &PrunableBackups, lineage: &Lineage) -> Result<(), StoreError> {
     for name in found.archives.iter().chain(&found.remains) {
-        stands(&**store, lineage).await?;
+        ensure_lineage_unchanged(&**store, lineage).await?;
         // Delete the manifest last, so that a partly deleted snapshot still shows its lineage and is listed as damaged.
         for part in [Part::Check, Part::Data, Part::EncryptedData, Part::Key, Part::Manifest] {
             store.delete(&name.key(part)).await?;
         }
     }
-    let keys: Vec<Key> = found.segments.iter().map(SegmentName::key).chain(found.keys.iter().cloned()).collect();
-    for some in keys.chunks(BETWEEN_LOOKS) {
-        stands(&**store, lineage).await?;
-        if !store.delete_batch(some).await? {
-            delete_all(store, some).await?;
+    let keys: Vec<Key> = found.segments.iter().map(DeltaName::key).chain(found.keys.iter().cloned()).collect();
+    for batch in keys.chunks(DELETE_BATCH_SIZE) {
+        ensure_lineage_unchanged(&**store, lineage).await?;
+        if !store.delete_batch(batch).await? {
+            delete_all(store, batch).await?;
         }
     }
     Ok(())
 }
 
 /// Fails with a conflict if the lineage object has changed since it was read.
-async fn stands(store: &dyn Store, lineage: &Lineage) -> Result<(), StoreError> {
+async fn ensure_lineage_unchanged(store: &dyn Store, lineage: &Lineage) -> Result<(), StoreError> {
     let object = lineage::read(store).await?;
     let stored = object.and_then(|object| Lineage::decode(&object.bytes).ok());
     match stored {
@@ -172,7 +182,7 @@ async fn delete_all(store: &Arc<dyn Store>, keys: &[Key]) -> Result<(), StoreErr
     let mut keys = keys.iter().cloned();
     let mut deleting = JoinSet::new();
     loop {
-        while deleting.len() < AT_ONCE
+        while deleting.len() < CONCURRENCY
             && let Some(key) = keys.next()
         {
             let store = store.clone();
@@ -181,8 +191,8 @@ async fn delete_all(store: &Arc<dyn Store>, keys: &[Key]) -> Result<(), StoreErr
         match deleting.join_next().await {
             None => return Ok(()),
             Some(Ok(deleted)) => deleted?,
-            Some(Err(lost)) => {
-                return Err(StoreError::Unreachable { object: store.describe(), source: lost.into() });
+            Some(Err(error)) => {
+                return Err(StoreError::Unreachable { object: store.describe(), source: error.into() });
             }
         }
     }

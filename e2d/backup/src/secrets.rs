@@ -5,18 +5,18 @@
 //! regardless of the snapshot settings. This module never deletes these objects, and retention does not apply to
 //! them.
 
-use crate::frames::{Opener, Sealer};
-use crate::keys::{DataKey, KeyError, KeyPlace, Keys};
-use crate::store::{Disposition, Key, Store, StoreError, each, put_once};
+use crate::frames::{Decryptor, Encryptor};
+use crate::keys::{DataKey, KeyError, KeyLocation, Keys};
+use crate::store::{Disposition, Key, Store, StoreError, for_each_entry, put_once};
 use e2d_core::id::{Epoch, Nonce};
 use jiff::Timestamp;
 use std::collections::BTreeMap;
 use std::io::{self, Read as _};
 use zeroize::Zeroizing;
 
-const FOLDER: &str = "secrets/";
-const OBJECT: &str = ".enc";
-const DATA_KEY: &str = ".key";
+const PREFIX: &str = "secrets/";
+const OBJECT_SUFFIX: &str = ".enc";
+const DATA_KEY_SUFFIX: &str = ".key";
 /// Maximum size of a secrets object. A cluster's secrets are about 20 kB.
 const MAX_BYTES: usize = 1 << 20;
 /// Secrets belong to the whole lineage, not to one epoch.
@@ -51,7 +51,7 @@ impl SecretsError {
 }
 
 /// Saves an encrypted copy of the secrets, and returns its object key. `nonce` must be fresh.
-pub async fn keep(
+pub async fn save(
     store: &dyn Store,
     keys: &Keys,
     secrets: &Secrets,
@@ -60,12 +60,13 @@ pub async fn keep(
 ) -> Result<Key, SecretsError> {
     // The newest copy is found by name, so this one must sort last even if the clock was set back.
     let mut second = now.as_second().max(0);
-    let second_of = |key: &Key| key.as_str().strip_prefix(FOLDER)?.get(..12)?.parse::<i64>().ok();
-    each(store, FOLDER, None, |entry| second = second.max(second_of(&entry.key).map_or(0, |last| last + 1))).await?;
-    let name = format!("{FOLDER}{second:012}-{nonce}");
-    let data_key = keys.make(store, place(&name)).await?.ok_or(SecretsError::InClear)?;
-    let object = Key::known(format!("{name}{OBJECT}"));
-    let sealed = seal(&data_key, &object, secrets)
+    let second_of = |key: &Key| key.as_str().strip_prefix(PREFIX)?.get(..12)?.parse::<i64>().ok();
+    for_each_entry(store, PREFIX, None, |entry| second = second.max(second_of(&entry.key).map_or(0, |last| last + 1)))
+        .await?;
+    let name = format!("{PREFIX}{second:012}-{nonce}");
+    let data_key = keys.create_data_key(store, key_location(&name)).await?.ok_or(SecretsError::InClear)?;
+    let object = Key::trusted(format!("{name}{OBJECT_SUFFIX}"));
+    let sealed = encrypt(&data_key, &object, secrets)
         .map_err(|source| SecretsError::Damaged { object: object.to_string(), source })?;
     put_once(store, &object, &sealed).await?;
     Ok(object)
@@ -73,7 +74,7 @@ pub async fn keep(
 
 /// A decrypted backup of the secrets.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Kept {
+pub struct SecretsBackup {
     pub secrets: Secrets,
     /// Newer backups that were skipped because their master keys are not configured.
     pub passed_over: Vec<Key>,
@@ -82,58 +83,64 @@ pub struct Kept {
 /// Reads the newest backup that the configured master keys can decrypt.
 ///
 /// Returns `None` if there is no backup. Fails if backups exist but all use other master keys.
-pub async fn newest(store: &dyn Store, keys: &Keys) -> Result<Option<Kept>, SecretsError> {
+pub async fn newest(store: &dyn Store, keys: &Keys) -> Result<Option<SecretsBackup>, SecretsError> {
     let mut objects = Vec::new();
-    each(store, FOLDER, None, |entry| objects.extend(Some(entry.key).filter(|key| key.as_str().ends_with(OBJECT))))
-        .await?;
-    let (mut passed_over, mut refusal) = (Vec::new(), None);
+    for_each_entry(store, PREFIX, None, |entry| {
+        objects.extend(Some(entry.key).filter(|key| key.as_str().ends_with(OBJECT_SUFFIX)))
+    })
+    .await?;
+    let (mut passed_over, mut key_error) = (Vec::new(), None);
     // Keys sort by time, so this goes from newest to oldest.
     for object in objects.into_iter().rev() {
-        let data_key = match keys.find(store, &place(object.as_str().trim_end_matches(OBJECT))).await {
-            Ok(data_key) => data_key,
-            Err(error @ KeyError::Unknown { .. }) => {
-                refusal.get_or_insert(error);
-                passed_over.push(object);
-                continue;
-            }
-            Err(error) => return Err(error.into()),
-        };
+        let data_key =
+            match keys.load_data_key(store, &key_location(object.as_str().trim_end_matches(OBJECT_SUFFIX))).await {
+                Ok(data_key) => data_key,
+                Err(error @ KeyError::Unknown { .. }) => {
+                    key_error.get_or_insert(error);
+                    passed_over.push(object);
+                    continue;
+                }
+                Err(error) => return Err(error.into()),
+            };
         let Some(found) = store.get(&object, MAX_BYTES).await? else { continue };
-        let secrets = open(&data_key, &object, &found.bytes)
+        let secrets = decrypt(&data_key, &object, &found.bytes)
             .map_err(|source| SecretsError::Damaged { object: object.to_string(), source })?;
-        return Ok(Some(Kept { secrets, passed_over }));
+        return Ok(Some(SecretsBackup { secrets, passed_over }));
     }
-    refusal.map_or(Ok(None), |error| Err(error.into()))
+    key_error.map_or(Ok(None), |error| Err(error.into()))
 }
 
 /// Lists the data keys of all secrets backups.
-pub async fn key_places(store: &dyn Store) -> Result<Vec<KeyPlace>, StoreError> {
+pub async fn key_locations(store: &dyn Store) -> Result<Vec<KeyLocation>, StoreError> {
     let mut found = Vec::new();
-    each(store, FOLDER, None, |entry| found.extend(entry.key.as_str().strip_suffix(DATA_KEY).map(place))).await?;
+    for_each_entry(store, PREFIX, None, |entry| {
+        found.extend(entry.key.as_str().strip_suffix(DATA_KEY_SUFFIX).map(key_location))
+    })
+    .await?;
     Ok(found)
 }
 
-fn place(name: &str) -> KeyPlace {
-    KeyPlace::new(Key::known(format!("{name}{DATA_KEY}")), EPOCH)
+fn key_location(name: &str) -> KeyLocation {
+    KeyLocation::new(Key::trusted(format!("{name}{DATA_KEY_SUFFIX}")), EPOCH)
 }
 
 fn label(object: &Key) -> Vec<u8> {
     format!("e2d secrets frames 1 {object}").into_bytes()
 }
 
-fn seal(key: &DataKey, object: &Key, secrets: &Secrets) -> io::Result<Vec<u8>> {
-    let key = key.frames_of(&label(object)).ok_or(io::ErrorKind::InvalidInput)?;
+fn encrypt(key: &DataKey, object: &Key, secrets: &Secrets) -> io::Result<Vec<u8>> {
+    let key = key.frame_key_for(&label(object)).ok_or(io::ErrorKind::InvalidInput)?;
     let texts: BTreeMap<&str, &str> = secrets.iter().map(|(name, text)| (name.as_str(), text.as_str())).collect();
-    let mut sealer = Sealer::new(key, Vec::new());
+    let mut sealer = Encryptor::new(key, Vec::new());
     serde_json::to_writer(&mut sealer, &texts)?;
     sealer.finish()
 }
 
-fn open(key: &DataKey, object: &Key, sealed: &[u8]) -> io::Result<Secrets> {
-    let key = key.frames_of(&label(object)).ok_or(io::ErrorKind::InvalidInput)?;
+fn decrypt(key: &DataKey, object: &Key, sealed: &[u8]) -> io::Result<Secrets> {
+    let key = key.frame_key_for(&label(object)).ok_or(io::ErrorKind::InvalidInput)?;
     // Preallocate, because reallocation would leave a copy of the plaintext that is not zeroized.
     let mut text = Zeroizing::new(Vec::with_capacity(sealed.len() + 1));
-    Opener::new(key, sealed).read_to_end(&mut text)?;
+    Decryptor::new(key, sealed).read_to_end(&mut text)?;
     let texts: BTreeMap<String, String> = serde_json::from_slice(&text)?;
     Ok(texts.into_iter().map(|(name, text)| (name, Zeroizing::new(text))).collect())
 }
@@ -159,25 +166,25 @@ mod tests {
         let (store, now) = (MemoryStore::new(), Timestamp::UNIX_EPOCH);
         assert!(newest(&store, &keys(1)).await.unwrap().is_none());
         let later = now + jiff::SignedDuration::from_secs(1);
-        keep(&store, &keys(1), &secrets("old"), Nonce(2), later).await.unwrap();
+        save(&store, &keys(1), &secrets("old"), Nonce(2), later).await.unwrap();
         // The clock was set back in between.
-        let object = keep(&store, &keys(1), &secrets("new"), Nonce(1), now).await.unwrap();
+        let object = save(&store, &keys(1), &secrets("new"), Nonce(1), now).await.unwrap();
         let found = async |byte| newest(&store, &keys(byte)).await.map(|found| found.unwrap());
-        let alone = Kept { secrets: secrets("new"), passed_over: vec![] };
+        let alone = SecretsBackup { secrets: secrets("new"), passed_over: vec![] };
         assert_eq!(found(1).await.unwrap(), alone);
         assert!(matches!(found(2).await, Err(SecretsError::Key(_))));
-        for none in [Keys::default(), keys(1).only_to_open()] {
-            let kept = keep(&store, &none, &secrets("new"), Nonce(3), later).await;
+        for none in [Keys::default(), keys(1).decrypt_only()] {
+            let kept = save(&store, &none, &secrets("new"), Nonce(3), later).await;
             assert!(matches!(kept, Err(SecretsError::InClear)));
         }
-        for place in key_places(&store).await.unwrap() {
+        for location in key_locations(&store).await.unwrap() {
             let both = Keys::new(vec![Arc::new(FileKey::new(&[2; 32])), Arc::new(FileKey::new(&[1; 32]))]);
-            both.rewrap_place(&store, &place).await.unwrap();
+            both.rewrap_data_key(&store, &location).await.unwrap();
         }
         assert_eq!(found(2).await.unwrap(), alone);
         // A backup saved under the wrong master key does not hide older ones.
-        let mistake = keep(&store, &keys(3), &secrets("new"), Nonce(4), later).await.unwrap();
-        assert_eq!(found(2).await.unwrap(), Kept { passed_over: vec![mistake], ..alone });
+        let mistake = save(&store, &keys(3), &secrets("new"), Nonce(4), later).await.unwrap();
+        assert_eq!(found(2).await.unwrap(), SecretsBackup { passed_over: vec![mistake], ..alone });
 
         let found = store.get(&object, MAX_BYTES).await.unwrap().unwrap();
         assert!(!found.bytes.windows(3).any(|part| part == b"new"));

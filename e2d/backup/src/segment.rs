@@ -20,26 +20,26 @@ mod write;
 
 pub use chain::Chain;
 pub use compare::{Compared, compare};
-pub use content::{SegmentError, read};
-pub use joint::{End, Joint, end};
-pub use name::{SegmentName, Stream, all_segments, key_places, list, usable};
+pub use content::{DeltaError, read};
+pub use joint::{ChainEnd, RevisionDigest, find_chain_end};
+pub use name::{DeltaName, Stream, all_deltas, key_locations, list, list_usable};
 pub use replay::{ReplayError, replay};
-pub use write::{Packed, WriteError, Writer};
+pub use write::{EncodedDelta, WriteError, Writer};
 
 use crate::database::{Lease, Record};
 use e2d_core::id::{Digest, Revision};
 
 /// The key prefix of all deltas.
-pub const FOLDER: &str = "segments/";
+pub const PREFIX: &str = "segments/";
 /// Maximum uncompressed size of a delta. etcd advises against transactions over 10 MiB.
 pub const MAX_BYTES: usize = 128 * 1024 * 1024;
 
 /// The changes of a range of consecutive revisions.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Segment {
+pub struct Delta {
     /// The revision just before the delta's first.
     pub follows: Revision,
-    /// The digest of that revision's puts: see [`Joint`].
+    /// The digest of that revision's puts: see [`RevisionDigest`].
     pub joint: Digest,
     /// The leases that the delta's keys are attached to.
     pub leases: Vec<Lease>,
@@ -47,7 +47,7 @@ pub struct Segment {
     pub records: Vec<Record>,
 }
 
-impl Segment {
+impl Delta {
     /// Returns the delta's last revision.
     #[must_use]
     pub fn last(&self) -> Revision {

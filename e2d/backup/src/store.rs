@@ -22,11 +22,11 @@ mod memory;
 mod once;
 mod rules;
 
-pub use again::again;
-pub(crate) use each::{each, next_page};
+pub use again::with_retries;
+pub(crate) use each::{for_each_entry, next_page};
 pub use error::{Disposition, StoreError};
-pub use folder::{Base, FolderStore};
-pub use key::{InvalidKey, Key, Prefix};
+pub use folder::{DirectoryStore, RootPolicy};
+pub use key::{InvalidKeyError, Key, Prefix};
 pub use memory::{Fault, MemoryStore};
 pub(crate) use once::put_once;
 pub use rules::{RuleMode, RuleReport};

@@ -4,18 +4,18 @@
 
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_backup::archive::{
-    self, Archive, ArchiveName, CheckError, Compression, EncodeError, FetchError, Manifest, Outcome, Part,
-    SnapshotForm, Statement, WriteError,
+    self, CheckError, Compression, EncodeError, FetchError, Manifest, Outcome, Part, SnapshotForm, SnapshotMetadata,
+    SnapshotName, StoredSnapshot, WriteError,
 };
 use e2d_backup::catalogue::{self, Contents};
-use e2d_backup::choice::{Trust, Wanted, choose};
+use e2d_backup::choice::{SelectionCriteria, Trust, choose};
 use e2d_backup::keys::{FileKey, Keys};
 use e2d_backup::store::{
-    Base, BoxFuture, Condition, Disposition, Download, Fault, FolderStore, Key, MemoryStore, Object, Page, Prefix,
-    Span, Store, StoreError, Version,
+    BoxFuture, Condition, DirectoryStore, Disposition, Download, Fault, Key, MemoryStore, Object, Page, Prefix,
+    RootPolicy, Span, Store, StoreError, Version,
 };
-use e2d_core::id::{ArchiveId, ClusterId, Digest, Epoch, LineageId, MemberId, NodeId, Nonce, Revision};
-use e2d_core::observe::Others;
+use e2d_core::id::{ClusterId, Digest, Epoch, LineageId, MemberId, NodeId, Nonce, Revision, SnapshotId};
+use e2d_core::observe::OtherBackups;
 use jiff::Timestamp;
 use std::io;
 use std::os::unix::fs::MetadataExt as _;
@@ -31,7 +31,7 @@ fn data(path: &str) -> Vec<u8> {
     std::fs::read(format!("{}/tests/data/{path}", env!("CARGO_MANIFEST_DIR"))).unwrap()
 }
 
-fn snapshot() -> Vec<u8> {
+fn etcd_snapshot() -> Vec<u8> {
     data("etcd-3.6/snap.db")
 }
 
@@ -39,8 +39,8 @@ fn now() -> Timestamp {
     "2026-11-22T09:28:37Z".parse().unwrap()
 }
 
-fn statement(epoch: u64, revision: i64, nonce: u128) -> Statement {
-    Statement {
+fn metadata(epoch: u64, revision: i64, nonce: u128) -> SnapshotMetadata {
+    SnapshotMetadata {
         lineage: LINEAGE,
         epoch: Epoch(epoch),
         nonce: Nonce(nonce),
@@ -56,19 +56,18 @@ fn statement(epoch: u64, revision: i64, nonce: u128) -> Statement {
     }
 }
 
-async fn try_write(store: &MemoryStore, bytes: &[u8], nonce: u128) -> Result<Archive, WriteError> {
-    archive::write(store, &Keys::default(), &statement(1, 14, nonce), FORM, Compression::default(), &mut { bytes })
-        .await
+async fn try_write(store: &MemoryStore, bytes: &[u8], nonce: u128) -> Result<StoredSnapshot, WriteError> {
+    archive::write(store, &Keys::default(), &metadata(1, 14, nonce), FORM, Compression::default(), &mut { bytes }).await
 }
 
-async fn write(store: &MemoryStore) -> Archive {
-    try_write(store, &snapshot(), 1).await.unwrap()
+async fn write(store: &MemoryStore) -> StoredSnapshot {
+    try_write(store, &etcd_snapshot(), 1).await.unwrap()
 }
 
-async fn check(store: &MemoryStore, archive: &Archive) -> Result<Outcome, CheckError> {
-    let folder = Folder::new();
-    let result = archive::check(store, &Keys::default(), archive, &folder.path, NodeId(0xe), Nonce(9), now()).await;
-    assert_eq!(folder.names(), Vec::<String>::new(), "a check left something on the disk");
+async fn check(store: &MemoryStore, snapshot: &StoredSnapshot) -> Result<Outcome, CheckError> {
+    let dir = ScratchDir::new();
+    let result = archive::check(store, &Keys::default(), snapshot, &dir.path, NodeId(0xe), Nonce(9), now()).await;
+    assert_eq!(dir.names(), Vec::<String>::new(), "a check left something on the disk");
     result.map(|check| check.outcome)
 }
 
@@ -86,12 +85,12 @@ async fn contents(store: &MemoryStore) -> Contents {
     catalogue::read(&store, &Keys::default()).await.unwrap()
 }
 
-struct Folder {
+struct ScratchDir {
     _temp: tempfile::TempDir,
     path: Utf8PathBuf,
 }
 
-impl Folder {
+impl ScratchDir {
     fn new() -> Self {
         let temp = tempfile::tempdir().unwrap();
         let path = Utf8Path::from_path(temp.path()).unwrap().to_owned();
@@ -106,32 +105,38 @@ impl Folder {
 
 #[tokio::test]
 async fn snapshot_round_trips_through_the_store() {
-    let (store, folder) = (MemoryStore::new(), Folder::new());
+    let (store, dir) = (MemoryStore::new(), ScratchDir::new());
     let written = write(&store).await;
-    for (form, name, expected) in
-        [(FORM, "with.db", snapshot()), (SnapshotForm::Bare, "bare.db", snapshot()[..snapshot().len() - 32].to_vec())]
-    {
-        let path = folder.path.join(name);
+    for (form, name, expected) in [
+        (FORM, "with.db", etcd_snapshot()),
+        (SnapshotForm::Bare, "bare.db", etcd_snapshot()[..etcd_snapshot().len() - 32].to_vec()),
+    ] {
+        let path = dir.path.join(name);
         archive::fetch(&store, &Keys::default(), &written, form, &path).await.unwrap();
         assert!(std::fs::read(&path).unwrap() == expected, "{form:?}");
         assert_eq!(std::fs::metadata(&path).unwrap().mode() & 0o777, 0o600);
     }
-    let error =
-        archive::fetch(&store, &Keys::default(), &written, FORM, &folder.path.join("with.db")).await.unwrap_err();
+    let error = archive::fetch(&store, &Keys::default(), &written, FORM, &dir.path.join("with.db")).await.unwrap_err();
     assert!(matches!(error, FetchError::File { .. }), "overwritten: {error:?}");
-    assert_eq!(folder.names().len(), 2);
+    assert_eq!(dir.names().len(), 2);
 }
 
 /// S16: all of a writer's objects are under its own epoch's prefix.
 #[tokio::test]
 async fn snapshot_objects_stay_under_their_epoch_prefix() {
     let store = MemoryStore::new();
-    let written =
-        archive::write(&store, &Keys::default(), &statement(7, 14, 1), FORM, Compression::default(), &mut &*snapshot())
-            .await;
+    let written = archive::write(
+        &store,
+        &Keys::default(),
+        &metadata(7, 14, 1),
+        FORM,
+        Compression::default(),
+        &mut &*etcd_snapshot(),
+    )
+    .await;
     check(&store, &written.unwrap()).await.unwrap();
     let stem = "archives/00000000000000000007/00000000000000000014-00000000000000000000000000000001";
-    assert_eq!(keys(&store).await, [".check", ".db.zst", ".manifest"].map(|ending| format!("{stem}{ending}")));
+    assert_eq!(keys(&store).await, [".check", ".db.zst", ".manifest"].map(|suffix| format!("{stem}{suffix}")));
 }
 
 #[tokio::test]
@@ -140,11 +145,11 @@ async fn manifest_matches_the_stored_data() {
     let written = write(&store).await;
     let bytes = object(&store, &written.name().key(Part::Manifest)).await;
     assert_eq!(Manifest::decode(&bytes).unwrap(), written);
-    assert_eq!(written.id, ArchiveId(Digest::of(&bytes)));
+    assert_eq!(written.id, SnapshotId(Digest::of(&bytes)));
     let stored = object(&store, &written.name().key(Part::Data)).await;
     assert_eq!(written.manifest.stored.size_bytes, stored.len() as u64);
     assert_eq!(written.manifest.stored.sha256, Digest::of(&stored));
-    let snapshot = snapshot();
+    let snapshot = etcd_snapshot();
     let (plain, digest) = snapshot.split_at(snapshot.len() - 32);
     assert_eq!(written.manifest.plain.size_bytes, plain.len() as u64);
     assert_eq!(written.manifest.plain.sha256.0, digest);
@@ -156,9 +161,15 @@ async fn manifest_matches_the_stored_data() {
 #[tokio::test]
 async fn verification_records_the_exact_revision_and_key_count() {
     let store = MemoryStore::new();
-    let written =
-        archive::write(&store, &Keys::default(), &statement(1, 10, 1), FORM, Compression::default(), &mut &*snapshot())
-            .await;
+    let written = archive::write(
+        &store,
+        &Keys::default(),
+        &metadata(1, 10, 1),
+        FORM,
+        Compression::default(),
+        &mut &*etcd_snapshot(),
+    )
+    .await;
     let written = written.unwrap();
     assert_eq!(contents(&store).await.archives[0].verified, None);
     let Outcome::Sound(found) = check(&store, &written).await.unwrap() else { panic!("not sound") };
@@ -174,9 +185,15 @@ async fn verification_records_the_exact_revision_and_key_count() {
 #[tokio::test]
 async fn database_below_the_manifest_revision_is_damaged() {
     let store = MemoryStore::new();
-    let written =
-        archive::write(&store, &Keys::default(), &statement(1, 15, 1), FORM, Compression::default(), &mut &*snapshot())
-            .await;
+    let written = archive::write(
+        &store,
+        &Keys::default(),
+        &metadata(1, 15, 1),
+        FORM,
+        Compression::default(),
+        &mut &*etcd_snapshot(),
+    )
+    .await;
     let Outcome::Damaged { reason } = check(&store, &written.unwrap()).await.unwrap() else { panic!("sound") };
     assert_eq!(reason, "revision mismatch: database has 14, manifest has 15");
     assert_eq!(contents(&store).await.damaged[0].reason, reason);
@@ -187,7 +204,7 @@ async fn database_below_the_manifest_revision_is_damaged() {
 #[tokio::test]
 async fn verification_detects_corruption_that_predates_the_upload() {
     let store = MemoryStore::new();
-    let mut bytes = snapshot();
+    let mut bytes = etcd_snapshot();
     bytes.truncate(bytes.len() - 32);
     let pages = bytes.len() / 4096;
     for page in 2..pages {
@@ -206,7 +223,7 @@ type Case<'a> = (&'a [u8], fn(&EncodeError) -> bool);
 #[tokio::test]
 async fn invalid_snapshot_stream_leaves_no_objects() {
     let store = MemoryStore::new();
-    let good = snapshot();
+    let good = etcd_snapshot();
     let mut flipped = good.clone();
     flipped[50_000] ^= 1;
     let bare = &good[..good.len() - 32];
@@ -244,13 +261,12 @@ impl AsyncRead for Broken<'_> {
 #[tokio::test]
 async fn interrupted_snapshot_stream_leaves_no_objects() {
     let store = MemoryStore::new();
-    let (good, encrypts) = (snapshot(), Keys::new(vec![Arc::new(FileKey::new(&[1; 32]))]));
+    let (good, encrypts) = (etcd_snapshot(), Keys::new(vec![Arc::new(FileKey::new(&[1; 32]))]));
     for (length, with) in
         [(0, Keys::default()), (100, encrypts), (50_000, Keys::default()), (good.len(), Keys::default())]
     {
         let mut source = Broken(&good[..length]);
-        let result =
-            archive::write(&store, &with, &statement(1, 1, 1), FORM, Compression::default(), &mut source).await;
+        let result = archive::write(&store, &with, &metadata(1, 1, 1), FORM, Compression::default(), &mut source).await;
         let Err(WriteError::Snapshot(EncodeError::Source(error))) = &result else { panic!("{length}: {result:?}") };
         assert_eq!(error.to_string(), "etcd went away");
         assert_eq!(keys(&store).await, Vec::<String>::new());
@@ -263,14 +279,14 @@ async fn snapshot_without_a_manifest_is_incomplete() {
     let store = MemoryStore::new();
     for (fault, disposition) in [(Fault::Down, Disposition::Retry), (Fault::Denied, Disposition::Wait)] {
         store.fail_on(".manifest", fault, usize::MAX);
-        let error = try_write(&store, &snapshot(), disposition as u128).await.unwrap_err();
+        let error = try_write(&store, &etcd_snapshot(), disposition as u128).await.unwrap_err();
         assert!(matches!(&error, WriteError::Manifest(_)) && error.disposition() == disposition, "{error:?}");
     }
     store.heal();
     let listed = contents(&store).await;
     assert_eq!((listed.archives.len(), listed.incomplete.len()), (0, 2));
     // The partial uploads still block bootstrap.
-    assert_eq!(listed.others(), Others::Ours);
+    assert_eq!(listed.others(), OtherBackups::Ours);
 }
 
 #[tokio::test]
@@ -278,7 +294,7 @@ async fn store_failure_during_upload_is_reported_as_the_cause() {
     for fault in [Fault::Down, Fault::Denied, Fault::Full, Fault::LostReply { written: true }] {
         let store = MemoryStore::new();
         store.fail_on(".zst", fault, usize::MAX);
-        let error = try_write(&store, &snapshot(), 1).await.unwrap_err();
+        let error = try_write(&store, &etcd_snapshot(), 1).await.unwrap_err();
         let WriteError::Data(error) = &error else { panic!("{fault:?}: {error:?}") };
         assert_eq!(matches!(error, StoreError::Ambiguous { .. }), fault == Fault::LostReply { written: true });
         store.heal();
@@ -300,10 +316,10 @@ impl AsyncRead for Stalled<'_> {
 /// A stalled snapshot keeps a transaction open in etcd, so a store failure must abort it promptly.
 #[tokio::test]
 async fn store_failure_aborts_a_stalled_snapshot_stream() {
-    let store = FolderStore::new("/nonexistent/share", Base::MustExist);
+    let store = DirectoryStore::new("/nonexistent/share", RootPolicy::MustExist);
     for length in [0, 100_000] {
-        let bytes = snapshot();
-        let (mut source, statement) = (Stalled(&bytes[..length]), statement(1, 14, 1));
+        let bytes = etcd_snapshot();
+        let (mut source, statement) = (Stalled(&bytes[..length]), metadata(1, 14, 1));
         let none = Keys::default();
         let write = archive::write(&store, &none, &statement, FORM, Compression::default(), &mut source);
         let result = tokio::time::timeout(std::time::Duration::from_secs(30), write).await.unwrap();
@@ -315,7 +331,7 @@ async fn store_failure_aborts_a_stalled_snapshot_stream() {
 #[tokio::test]
 async fn invalid_data_aborts_a_stalled_snapshot_stream() {
     let (store, zeros) = (MemoryStore::new(), vec![0; 1 << 20]);
-    let (mut source, statement) = (Stalled(&zeros), statement(1, 14, 1));
+    let (mut source, statement) = (Stalled(&zeros), metadata(1, 14, 1));
     let none = Keys::default();
     let write = archive::write(&store, &none, &statement, FORM, Compression::default(), &mut source);
     let result = tokio::time::timeout(std::time::Duration::from_secs(30), write).await.unwrap();
@@ -332,7 +348,7 @@ async fn manifest_write_recovers_from_a_lost_reply() {
     }
     let store = MemoryStore::new();
     store.fail_on(".manifest", Fault::LostReply { written: false }, usize::MAX);
-    let error = try_write(&store, &snapshot(), 1).await.unwrap_err();
+    let error = try_write(&store, &etcd_snapshot(), 1).await.unwrap_err();
     assert_eq!(error.disposition(), Disposition::LookAgain, "{error:?}");
 }
 
@@ -341,30 +357,29 @@ async fn manifest_write_recovers_from_a_lost_reply() {
 async fn duplicate_snapshot_name_conflicts_and_keeps_the_first() {
     let store = MemoryStore::new();
     let written = write(&store).await;
-    let error = try_write(&store, &snapshot(), 1).await.unwrap_err();
+    let error = try_write(&store, &etcd_snapshot(), 1).await.unwrap_err();
     assert!(matches!(&error, WriteError::Data(StoreError::Conflict { .. })), "{error:?}");
     assert_eq!(contents(&store).await.archives[0].archive, written);
 }
 
 #[tokio::test]
 async fn interrupted_download_resumes_at_its_offset() {
-    let (store, folder) = (MemoryStore::new(), Folder::new());
+    let (store, dir) = (MemoryStore::new(), ScratchDir::new());
     let written = write(&store).await;
     store.fail(Fault::CutDownload { after_bytes: 100 }, usize::MAX);
-    let path = folder.path.join("snap.db");
+    let path = dir.path.join("snap.db");
     archive::fetch(&store, &Keys::default(), &written, FORM, &path).await.unwrap();
-    assert!(std::fs::read(&path).unwrap() == snapshot());
+    assert!(std::fs::read(&path).unwrap() == etcd_snapshot());
     // A brief store outage is retried too.
     store.fail_on(".zst", Fault::Down, 2);
-    archive::fetch(&store, &Keys::default(), &written, FORM, &folder.path.join("later.db")).await.unwrap();
-    std::fs::remove_file(folder.path.join("later.db")).unwrap();
+    archive::fetch(&store, &Keys::default(), &written, FORM, &dir.path.join("later.db")).await.unwrap();
+    std::fs::remove_file(dir.path.join("later.db")).unwrap();
 
     store.fail(Fault::CutDownload { after_bytes: 0 }, usize::MAX);
-    let error =
-        archive::fetch(&store, &Keys::default(), &written, FORM, &folder.path.join("other.db")).await.unwrap_err();
+    let error = archive::fetch(&store, &Keys::default(), &written, FORM, &dir.path.join("other.db")).await.unwrap_err();
     assert!(matches!(error, FetchError::Broken { read_bytes: 0, .. }), "{error:?}");
     assert!(!error.is_damage() && error.disposition() == Disposition::Retry);
-    assert_eq!(folder.names(), ["snap.db"]);
+    assert_eq!(dir.names(), ["snap.db"]);
 }
 
 /// S15 S2: a failure to read a snapshot is not evidence that it is corrupt.
@@ -392,9 +407,9 @@ async fn verification_stores_no_result_after_an_io_error() {
 async fn verification_result_write_recovers_from_a_lost_reply() {
     for written in [true, false] {
         let store = MemoryStore::new();
-        let archive = write(&store).await;
+        let snapshot = write(&store).await;
         store.fail_on(".check", Fault::LostReply { written }, 1);
-        check(&store, &archive).await.unwrap();
+        check(&store, &snapshot).await.unwrap();
         assert!(contents(&store).await.archives[0].verified.is_some());
     }
 }
@@ -402,18 +417,17 @@ async fn verification_result_write_recovers_from_a_lost_reply() {
 /// S22: a malicious manifest cannot fill the disk.
 #[tokio::test]
 async fn fetch_fails_early_if_the_database_cannot_fit() {
-    let (store, folder) = (MemoryStore::new(), Folder::new());
+    let (store, dir) = (MemoryStore::new(), ScratchDir::new());
     let mut written = write(&store).await;
     written.manifest.plain.size_bytes = 1 << 60;
-    let error =
-        archive::fetch(&store, &Keys::default(), &written, FORM, &folder.path.join("snap.db")).await.unwrap_err();
+    let error = archive::fetch(&store, &Keys::default(), &written, FORM, &dir.path.join("snap.db")).await.unwrap_err();
     assert!(matches!(error, FetchError::NoSpace { needed_bytes, .. } if needed_bytes > 1 << 60), "{error:?}");
-    assert!(folder.names().is_empty() && error.disposition() == Disposition::Wait);
+    assert!(dir.names().is_empty() && error.disposition() == Disposition::Wait);
 }
 
 #[tokio::test]
 async fn corrupt_data_fails_fetch_and_is_marked_damaged() {
-    let (store, folder) = (MemoryStore::new(), Folder::new());
+    let (store, dir) = (MemoryStore::new(), ScratchDir::new());
     let written = write(&store).await;
     let key = written.name().key(Part::Data);
     let good = object(&store, &key).await;
@@ -422,17 +436,16 @@ async fn corrupt_data_fails_fetch_and_is_marked_damaged() {
     for (bytes, what) in
         [(flipped, "snapshot checksum mismatch"), (good[..1000].to_vec(), "snapshot size mismatch: found 1000 bytes")]
     {
-        store.plant(key.clone(), bytes);
+        store.insert(key.clone(), bytes);
         let error =
-            archive::fetch(&store, &Keys::default(), &written, FORM, &folder.path.join("snap.db")).await.unwrap_err();
+            archive::fetch(&store, &Keys::default(), &written, FORM, &dir.path.join("snap.db")).await.unwrap_err();
         assert!(error.is_damage() && error.disposition() == Disposition::Fatal, "{error:?}");
-        assert!(folder.names().is_empty());
+        assert!(dir.names().is_empty());
         let Outcome::Damaged { reason } = check(&store, &written).await.unwrap() else { panic!("sound") };
         assert!(reason.contains(what), "{reason}");
     }
     store.delete(&key).await.unwrap();
-    let error =
-        archive::fetch(&store, &Keys::default(), &written, FORM, &folder.path.join("snap.db")).await.unwrap_err();
+    let error = archive::fetch(&store, &Keys::default(), &written, FORM, &dir.path.join("snap.db")).await.unwrap_err();
     assert!(matches!(error, FetchError::NoData { .. }) && error.is_damage());
 }
 
@@ -442,37 +455,41 @@ async fn catalogue_classifies_every_kind_of_object() {
     let store = MemoryStore::new();
     assert_eq!(contents(&store).await, Contents::default());
     let key = |text: &str| Key::new(text).unwrap();
-    store.plant(key("lineage"), "{}");
-    assert_eq!(contents(&store).await.others(), Others::Nothing);
+    store.insert(key("lineage"), "{}");
+    assert_eq!(contents(&store).await.others(), OtherBackups::Nothing);
 
-    store.plant(key("etcd.snapshot.1795339717"), "old");
-    store.plant(key("etcd.snapshot.LATEST"), "{}");
+    store.insert(key("etcd.snapshot.1795339717"), "old");
+    store.insert(key("etcd.snapshot.LATEST"), "{}");
     assert_eq!(contents(&store).await.old.len(), 2);
-    assert_eq!(contents(&store).await.others(), Others::Old);
+    assert_eq!(contents(&store).await.others(), OtherBackups::Old);
 
     let good = write(&store).await;
     check(&store, &good).await.unwrap();
-    let unverified = try_write(&store, &snapshot(), 2).await.unwrap();
+    let unverified = try_write(&store, &etcd_snapshot(), 2).await.unwrap();
     let manifest = object(&store, &good.name().key(Part::Manifest)).await;
     let text = String::from_utf8(manifest.clone()).unwrap();
-    let name = |nonce| ArchiveName { epoch: Epoch(1), revision: Revision(14), nonce: Nonce(nonce) };
-    let plant = |nonce, bytes: &[u8], data: bool| {
-        store.plant(name(nonce).key(Part::Manifest), bytes.to_vec());
+    let name = |nonce| SnapshotName { epoch: Epoch(1), revision: Revision(14), nonce: Nonce(nonce) };
+    let insert = |nonce, bytes: &[u8], data: bool| {
+        store.insert(name(nonce).key(Part::Manifest), bytes.to_vec());
         if data {
-            store.plant(name(nonce).key(Part::Data), vec![0; 9]);
+            store.insert(name(nonce).key(Part::Data), vec![0; 9]);
         }
     };
-    plant(0x10, b"half a mani", true);
-    plant(0x11, &manifest, true);
-    plant(
+    insert(0x10, b"half a mani", true);
+    insert(0x11, &manifest, true);
+    insert(
         0x12,
         text.replace("\"nonce\": \"00000000000000000000000000000001", "\"nonce\": \"00000000000000000000000000000012")
             .as_bytes(),
         true,
     );
-    plant(0x13, text.replace("00000000000000000000000000000001", "00000000000000000000000000000013").as_bytes(), false);
-    plant(0x14, &vec![b' '; 70_000], true);
-    plant(0x15, text.replace("\"format\": 1", "\"format\": 2").as_bytes(), true);
+    insert(
+        0x13,
+        text.replace("00000000000000000000000000000001", "00000000000000000000000000000013").as_bytes(),
+        false,
+    );
+    insert(0x14, &vec![b' '; 70_000], true);
+    insert(0x15, text.replace("\"format\": 1", "\"format\": 2").as_bytes(), true);
     let encrypted = text.replace(
         "\"encryption\": null",
         &format!(
@@ -480,13 +497,13 @@ async fn catalogue_classifies_every_kind_of_object() {
             Digest([1; 32])
         ),
     );
-    plant(
+    insert(
         0x16,
         encrypted.replace("00000000000000000000000000000001", "00000000000000000000000000000016").as_bytes(),
         true,
     );
-    store.plant(name(0x17).key(Part::Data), "half");
-    store.plant(key("archives/notes.txt"), "what is this?");
+    store.insert(name(0x17).key(Part::Data), "half");
+    store.insert(key("archives/notes.txt"), "what is this?");
 
     let all = contents(&store).await;
     let listed: Vec<_> = all.archives.iter().map(|listed| (listed.archive.id, listed.verified.is_some())).collect();
@@ -506,9 +523,10 @@ async fn catalogue_classifies_every_kind_of_object() {
         "{unreadable:?}"
     );
     assert_eq!((all.incomplete.as_slice(), all.foreign.len()), ([name(0x17)].as_slice(), 1));
-    assert_eq!((all.others(), all.find(good.id).is_some()), (Others::Ours, true));
+    assert_eq!((all.others(), all.find(good.id).is_some()), (OtherBackups::Ours, true));
 
-    let wanted = Wanted { lineage: LINEAGE, epoch: Epoch(1), bounds: vec![], named: None, trust: Trust::Verified };
+    let wanted =
+        SelectionCriteria { lineage: LINEAGE, epoch: Epoch(1), bounds: vec![], named: None, trust: Trust::Verified };
     let choice = choose(&all, &wanted);
     assert_eq!(choice.chosen.unwrap().archive.id, good.id);
     assert_eq!(choice.passed_over.len(), 9);
@@ -518,10 +536,10 @@ async fn catalogue_classifies_every_kind_of_object() {
 #[tokio::test]
 async fn store_failure_fails_the_catalogue_read() {
     let memory = MemoryStore::new();
-    let archive = write(&memory).await;
-    check(&memory, &archive).await.unwrap();
+    let snapshot = write(&memory).await;
+    check(&memory, &snapshot).await.unwrap();
     let store: Arc<dyn Store> = Arc::new(memory.clone());
-    for (ending, faults) in [
+    for (suffix, faults) in [
         ("", [Fault::Down, Fault::Denied].as_slice()),
         ("archives/", &[Fault::Down, Fault::Denied]),
         (".manifest", &[Fault::Down]),
@@ -529,17 +547,17 @@ async fn store_failure_fails_the_catalogue_read() {
         ("etcd.snapshot", &[Fault::Down, Fault::Denied]),
     ] {
         for fault in faults {
-            memory.fail_on(ending, *fault, 1);
+            memory.fail_on(suffix, *fault, 1);
             let error = catalogue::read(&store, &Keys::default()).await.unwrap_err();
-            assert_ne!(error.disposition(), Disposition::Fatal, "{ending}: {error:?}");
+            assert_ne!(error.disposition(), Disposition::Fatal, "{suffix}: {error:?}");
         }
     }
-    let forbidding: Arc<dyn Store> = Arc::new(OddStore(memory, Odd::Forbidding));
-    let error = catalogue::read(&forbidding, &Keys::default()).await.unwrap_err();
+    let denying: Arc<dyn Store> = Arc::new(QuirkyStore(memory, Quirk::DeniesReads));
+    let error = catalogue::read(&denying, &Keys::default()).await.unwrap_err();
     assert!(matches!(error, StoreError::Denied { .. }), "an access that ended is no matter of single objects: {error}");
-    for ending in ["archives/", "segments/", "etcd.snapshot"] {
+    for suffix in ["archives/", "segments/", "etcd.snapshot"] {
         let empty = MemoryStore::new();
-        empty.fail_on(ending, Fault::Down, usize::MAX);
+        empty.fail_on(suffix, Fault::Down, usize::MAX);
         let empty: Arc<dyn Store> = Arc::new(empty);
         catalogue::read(&empty, &Keys::default()).await.unwrap_err();
     }
@@ -547,25 +565,25 @@ async fn store_failure_fails_the_catalogue_read() {
 
 /// A way in which a store misbehaves.
 #[derive(Clone, Copy, Debug)]
-enum Odd {
+enum Quirk {
     /// Listings omit data objects, as if those were written after the listing had passed their keys.
-    Overtaken,
+    OmitsData,
     /// Every listing restarts from the first key, and claims to have more pages.
     Endless,
     /// Listings succeed, but reads are denied.
-    Forbidding,
+    DeniesReads,
 }
 
 #[derive(Debug)]
-struct OddStore(MemoryStore, Odd);
+struct QuirkyStore(MemoryStore, Quirk);
 
-impl Store for OddStore {
+impl Store for QuirkyStore {
     fn describe(&self) -> String {
         self.0.describe()
     }
 
     fn get<'a>(&'a self, key: &'a Key, limit_bytes: usize) -> BoxFuture<'a, Result<Option<Object>, StoreError>> {
-        if let Odd::Forbidding = self.1 {
+        if let Quirk::DeniesReads = self.1 {
             let object = key.to_string();
             return Box::pin(async { Err(StoreError::Denied { object, source: "the key has expired".into() }) });
         }
@@ -589,13 +607,13 @@ impl Store for OddStore {
     ) -> BoxFuture<'a, Result<Page, StoreError>> {
         Box::pin(async move {
             match self.1 {
-                Odd::Overtaken => {
+                Quirk::OmitsData => {
                     let mut page = self.0.list(prefix, after, limit).await?;
                     page.entries.retain(|entry| !entry.key.as_str().contains(".db.zst"));
                     Ok(page)
                 }
-                Odd::Forbidding => self.0.list(prefix, after, limit).await,
-                Odd::Endless => Ok(Page { more: true, ..self.0.list(prefix, None, limit).await? }),
+                Quirk::DeniesReads => self.0.list(prefix, after, limit).await,
+                Quirk::Endless => Ok(Page { more: true, ..self.0.list(prefix, None, limit).await? }),
             }
         })
     }
@@ -622,7 +640,7 @@ impl Store for OddStore {
 async fn snapshot_written_during_a_listing_is_not_damaged() {
     let memory = MemoryStore::new();
     let written = write(&memory).await;
-    let store: Arc<dyn Store> = Arc::new(OddStore(memory, Odd::Overtaken));
+    let store: Arc<dyn Store> = Arc::new(QuirkyStore(memory, Quirk::OmitsData));
     let listed = catalogue::read(&store, &Keys::default()).await.unwrap();
     assert!(listed.find(written.id).is_some(), "{:?}", listed.damaged);
 }
@@ -633,7 +651,7 @@ async fn endless_pagination_is_reported_as_malformed() {
     let (empty, full) = (MemoryStore::new(), MemoryStore::new());
     write(&full).await;
     for memory in [empty, full] {
-        let store: Arc<dyn Store> = Arc::new(OddStore(memory, Odd::Endless));
+        let store: Arc<dyn Store> = Arc::new(QuirkyStore(memory, Quirk::Endless));
         let error = catalogue::read(&store, &Keys::default()).await.unwrap_err();
         assert!(matches!(error, StoreError::Malformed { .. }), "{error:?}");
     }
@@ -642,34 +660,36 @@ async fn endless_pagination_is_reported_as_malformed() {
 /// Writes, verifies, selects and fetches a snapshot on a real file system.
 #[tokio::test]
 async fn snapshot_round_trips_through_a_directory_store() {
-    let (folder, out) = (Folder::new(), Folder::new());
-    let store: Arc<dyn Store> = Arc::new(FolderStore::new(folder.path.clone(), Base::MustExist));
+    let (dir, out) = (ScratchDir::new(), ScratchDir::new());
+    let store: Arc<dyn Store> = Arc::new(DirectoryStore::new(dir.path.clone(), RootPolicy::MustExist));
     let compression = Compression { level: 3, window_log: Some(22), ..Compression::default() };
-    let written = archive::write(&*store, &Keys::default(), &statement(1, 14, 1), FORM, compression, &mut &*snapshot())
-        .await
-        .unwrap();
+    let written =
+        archive::write(&*store, &Keys::default(), &metadata(1, 14, 1), FORM, compression, &mut &*etcd_snapshot())
+            .await
+            .unwrap();
     let check =
         archive::check(&*store, &Keys::default(), &written, &out.path, NodeId(0xe), Nonce(9), now()).await.unwrap();
     assert!(matches!(check.outcome, Outcome::Sound(_)));
     let listed = catalogue::read(&store, &Keys::default()).await.unwrap();
-    let wanted = Wanted { lineage: LINEAGE, epoch: Epoch(1), bounds: vec![], named: None, trust: Trust::Verified };
+    let wanted =
+        SelectionCriteria { lineage: LINEAGE, epoch: Epoch(1), bounds: vec![], named: None, trust: Trust::Verified };
     let chosen = choose(&listed, &wanted).chosen.unwrap();
     archive::fetch(&*store, &Keys::default(), &chosen.archive, FORM, &out.path.join("snap.db")).await.unwrap();
-    assert!(std::fs::read(out.path.join("snap.db")).unwrap() == snapshot());
+    assert!(std::fs::read(out.path.join("snap.db")).unwrap() == etcd_snapshot());
 }
 
 /// A result copied from another snapshot, or in an unknown format, leaves the snapshot unverified.
 #[tokio::test]
 async fn mismatched_verification_result_is_ignored() {
     let store = MemoryStore::new();
-    let (one, other) = (write(&store).await, try_write(&store, &snapshot(), 2).await.unwrap());
+    let (one, other) = (write(&store).await, try_write(&store, &etcd_snapshot(), 2).await.unwrap());
     check(&store, &one).await.unwrap();
     let record = object(&store, &one.name().key(Part::Check)).await;
-    store.plant(other.name().key(Part::Check), record);
+    store.insert(other.name().key(Part::Check), record);
     let listed = contents(&store).await;
     assert!(listed.find(one.id).unwrap().verified.is_some());
     assert!(listed.find(other.id).unwrap().verified.is_none());
-    store.plant(one.name().key(Part::Check), "{\"format\": 2}");
+    store.insert(one.name().key(Part::Check), "{\"format\": 2}");
     assert!(contents(&store).await.find(one.id).unwrap().verified.is_none());
 }
 
@@ -683,7 +703,7 @@ async fn lineage_object_uses_compare_and_swap_and_reports_errors() {
     let found = lineage::read(&store).await.unwrap().unwrap();
     assert_eq!((found.bytes.as_slice(), &found.version), (b"one".as_slice(), &first));
     lineage::write(&store, b"two", Condition::Matches(first)).await.unwrap();
-    store.plant(Key::new(lineage::KEY).unwrap(), vec![0; lineage::MAX_BYTES + 1]);
+    store.insert(Key::new(lineage::KEY).unwrap(), vec![0; lineage::MAX_BYTES + 1]);
     assert!(matches!(lineage::read(&store).await, Err(StoreError::TooLarge { .. })));
     store.fail(Fault::Down, 1);
     assert!(matches!(lineage::read(&store).await, Err(StoreError::Unreachable { .. })));

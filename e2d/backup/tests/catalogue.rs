@@ -3,21 +3,21 @@
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 use e2d_backup::archive::{
-    self, Archive, ArchiveName, Check, Compression, Drill, DrillResult, Extent, FORMAT, Found, Manifest, Outcome, Part,
-    Took,
+    self, Check, Compression, DatabaseSummary, Drill, DrillResult, DrillTimings, Extent, FORMAT, Manifest, Outcome,
+    Part, SnapshotName, StoredSnapshot,
 };
 use e2d_backup::catalogue::{self, Contents, Reader};
-use e2d_backup::choice::{Trust, Wanted, Why, choose};
+use e2d_backup::choice::{SelectionCriteria, SkipReason, Trust, choose};
 use e2d_backup::keys::Keys;
-use e2d_backup::segment::{SegmentName, Stream};
+use e2d_backup::segment::{DeltaName, Stream};
 use e2d_backup::store::{
     BoxFuture, Condition, Download, Fault, Key, MemoryStore, Object, Page, Prefix, Span, Store, StoreError, Version,
 };
 use e2d_backup::{lineage, retention};
-use e2d_core::id::{ArchiveId, ClusterId, Digest, Epoch, LineageId, MemberId, NodeId, Nonce, Revision};
+use e2d_core::id::{ClusterId, Digest, Epoch, LineageId, MemberId, NodeId, Nonce, Revision, SnapshotId};
 use e2d_core::layout::Layout;
-use e2d_core::lineage::{Claim, ClaimKind, Lineage, LineageState, Past};
-use e2d_core::observe::Others;
+use e2d_core::lineage::{Claim, ClaimKind, Lineage, LineageState, PastEpoch};
+use e2d_core::observe::OtherBackups;
 use e2d_core::retention::Rules;
 use jiff::Timestamp;
 use std::sync::{Arc, Mutex};
@@ -25,8 +25,8 @@ use std::time::Duration;
 use tokio::io::AsyncRead;
 
 const LINEAGE: LineageId = LineageId(0xabc);
-const WANTED: Wanted =
-    Wanted { lineage: LINEAGE, epoch: Epoch(1), bounds: vec![], named: None, trust: Trust::Verified };
+const WANTED: SelectionCriteria =
+    SelectionCriteria { lineage: LINEAGE, epoch: Epoch(1), bounds: vec![], named: None, trust: Trust::Verified };
 
 fn manifest(revision: i64) -> Manifest {
     let extent = Extent { size_bytes: 512, sha256: Digest([0; 32]) };
@@ -53,23 +53,23 @@ fn manifest(revision: i64) -> Manifest {
 }
 
 /// Inserts a snapshot with a valid manifest and dummy data of the right size.
-fn plant(store: &MemoryStore, revision: i64) -> Archive {
-    plant_as(store, manifest(revision))
+fn insert_snapshot(store: &MemoryStore, revision: i64) -> StoredSnapshot {
+    insert_with_manifest(store, manifest(revision))
 }
 
-fn plant_as(store: &MemoryStore, manifest: Manifest) -> Archive {
+fn insert_with_manifest(store: &MemoryStore, manifest: Manifest) -> StoredSnapshot {
     let bytes = manifest.encode();
-    let archive = Archive { id: ArchiveId(Digest::of(&bytes)), manifest };
-    store.plant(archive.name().key(Part::Data), vec![0; 512]);
-    store.plant(archive.name().key(Part::Manifest), bytes);
-    archive
+    let snapshot = StoredSnapshot { id: SnapshotId(Digest::of(&bytes)), manifest };
+    store.insert(snapshot.name().key(Part::Data), vec![0; 512]);
+    store.insert(snapshot.name().key(Part::Manifest), bytes);
+    snapshot
 }
 
 /// Inserts a verification result.
-fn record(store: &MemoryStore, archive: &Archive, outcome: Outcome) {
+fn insert_check(store: &MemoryStore, snapshot: &StoredSnapshot, outcome: Outcome) {
     let check = Check {
         format: FORMAT,
-        archive: archive.id,
+        archive: snapshot.id,
         epoch: Epoch(1),
         nonce: Nonce(9),
         checked_at: Timestamp::UNIX_EPOCH,
@@ -77,11 +77,11 @@ fn record(store: &MemoryStore, archive: &Archive, outcome: Outcome) {
         outcome,
         drill: None,
     };
-    store.plant(archive.name().key(Part::Check), serde_json::to_vec(&check).unwrap());
+    store.insert(snapshot.name().key(Part::Check), serde_json::to_vec(&check).unwrap());
 }
 
 fn sound(revision: i64) -> Outcome {
-    Outcome::Sound(Found {
+    Outcome::Sound(DatabaseSummary {
         revision: Revision(revision),
         compact_revision: Revision(0),
         keys: 1,
@@ -92,10 +92,10 @@ fn sound(revision: i64) -> Outcome {
     })
 }
 
-fn verified(store: &MemoryStore, revision: i64) -> Archive {
-    let archive = plant(store, revision);
-    record(store, &archive, sound(revision));
-    archive
+fn insert_verified(store: &MemoryStore, revision: i64) -> StoredSnapshot {
+    let snapshot = insert_snapshot(store, revision);
+    insert_check(store, &snapshot, sound(revision));
+    snapshot
 }
 
 async fn contents(memory: &MemoryStore) -> Contents {
@@ -109,7 +109,7 @@ async fn contents(memory: &MemoryStore) -> Contents {
 async fn unreadable_verification_result_affects_only_its_snapshot() {
     for (fault, why) in [(Fault::Denied, "access denied"), (Fault::Spoilt, "Input/output error")] {
         let memory = MemoryStore::new();
-        let (older, newer) = (verified(&memory, 10), verified(&memory, 20));
+        let (older, newer) = (insert_verified(&memory, 10), insert_verified(&memory, 20));
         memory.fail_on(newer.name().key(Part::Check).as_str(), fault, usize::MAX);
         let all = contents(&memory).await;
         assert!(all.find(older.id).unwrap().verified.is_some());
@@ -119,7 +119,7 @@ async fn unreadable_verification_result_affects_only_its_snapshot() {
         assert!(reason.contains(".check: ") && reason.contains(why), "{reason}");
         let choice = choose(&all, &WANTED);
         assert_eq!(choice.chosen.unwrap().archive.id, older.id);
-        assert_eq!(choice.passed_over[0].why, Why::Unread(reason.clone()));
+        assert_eq!(choice.passed_over[0].why, SkipReason::Unread(reason.clone()));
     }
 }
 
@@ -127,46 +127,49 @@ async fn unreadable_verification_result_affects_only_its_snapshot() {
 #[tokio::test]
 async fn failed_drill_makes_a_snapshot_unverified() {
     let memory = MemoryStore::new();
-    let (older, newer) = (verified(&memory, 10), verified(&memory, 20));
-    let drilled = async |archive: &Archive, result| {
+    let (older, newer) = (insert_verified(&memory, 10), insert_verified(&memory, 20));
+    let drilled = async |snapshot: &StoredSnapshot, result| {
         let drill = Drill { ended_at: Timestamp::UNIX_EPOCH, by: NodeId(1), revision: Revision(25), result };
-        archive::record_drill(&memory, archive, &drill, Nonce(7)).await.unwrap()
+        archive::record_drill(&memory, snapshot, &drill, Nonce(7)).await.unwrap()
     };
     assert!(drilled(&newer, DrillResult::Failed { reason: "it differs".to_owned() }).await);
-    archive::record(&memory, &newer, sound(20), NodeId(1), Nonce(8), Timestamp::UNIX_EPOCH).await.unwrap();
+    archive::record_check(&memory, &newer, sound(20), NodeId(1), Nonce(8), Timestamp::UNIX_EPOCH).await.unwrap();
     let all = contents(&memory).await;
     let choice = choose(&all, &WANTED);
     assert_eq!(choice.chosen.unwrap().archive.id, older.id);
-    assert_eq!(choice.passed_over[0].why, Why::Failed("it differs".to_owned()));
-    assert!(drilled(&newer, DrillResult::Equal(Took::default())).await);
+    assert_eq!(choice.passed_over[0].why, SkipReason::Failed("it differs".to_owned()));
+    assert!(drilled(&newer, DrillResult::Equal(DrillTimings::default())).await);
     assert_eq!(choose(&contents(&memory).await, &WANTED).chosen.unwrap().archive.id, newer.id);
-    assert!(!drilled(&plant(&memory, 30), DrillResult::Equal(Took::default())).await, "nobody has read it back");
+    assert!(
+        !drilled(&insert_snapshot(&memory, 30), DrillResult::Equal(DrillTimings::default())).await,
+        "nobody has read it back"
+    );
 }
 
 /// S2: a snapshot that this user cannot read still counts as an existing backup.
 #[tokio::test]
 async fn snapshot_with_an_unreadable_manifest_is_still_listed() {
     let memory = MemoryStore::new();
-    let (older, newer) = (verified(&memory, 10), verified(&memory, 20));
+    let (older, newer) = (insert_verified(&memory, 10), insert_verified(&memory, 20));
     memory.fail_on(newer.name().key(Part::Manifest).as_str(), Fault::Denied, usize::MAX);
     let all = contents(&memory).await;
     assert!(all.find(newer.id).is_none() && all.find(older.id).unwrap().verified.is_some());
     assert_eq!(all.unreadable[0].name, newer.name());
-    assert_eq!(all.others(), Others::Ours);
-    assert!(matches!(choose(&all, &WANTED).passed_over[0].why, Why::Unreadable(_)));
+    assert_eq!(all.others(), OtherBackups::Ours);
+    assert!(matches!(choose(&all, &WANTED).passed_over[0].why, SkipReason::Unreadable(_)));
 
     let only = MemoryStore::new();
-    let archive = verified(&only, 10);
-    only.fail_on(archive.name().key(Part::Manifest).as_str(), Fault::Denied, usize::MAX);
+    let snapshot = insert_verified(&only, 10);
+    only.fail_on(snapshot.name().key(Part::Manifest).as_str(), Fault::Denied, usize::MAX);
     let all = contents(&only).await;
-    assert_eq!((all.archives.len(), all.others()), (0, Others::Ours), "{all:?}");
+    assert_eq!((all.archives.len(), all.others()), (0, OtherBackups::Ours), "{all:?}");
 }
 
 /// A store that records the keys that were read, and the start key of each listing.
 #[derive(Debug)]
-struct Counting(MemoryStore, Arc<Mutex<Vec<Key>>>, Mutex<Vec<Option<Key>>>);
+struct RecordingStore(MemoryStore, Arc<Mutex<Vec<Key>>>, Mutex<Vec<Option<Key>>>);
 
-impl Store for Counting {
+impl Store for RecordingStore {
     fn describe(&self) -> String {
         self.0.describe()
     }
@@ -214,21 +217,21 @@ impl Store for Counting {
 }
 
 /// A catalogue reader on a store that records its reads.
-struct Looker {
+struct Poller {
     memory: MemoryStore,
     read: Arc<Mutex<Vec<Key>>>,
     reader: Reader,
 }
 
-impl Looker {
+impl Poller {
     fn new(keep: usize) -> Self {
         let (memory, read) = (MemoryStore::new(), Arc::default());
-        let store = Arc::new(Counting(memory.clone(), Arc::clone(&read), Mutex::default()));
+        let store = Arc::new(RecordingStore(memory.clone(), Arc::clone(&read), Mutex::default()));
         Self { memory, read, reader: Reader::new(store, Keys::default(), keep) }
     }
 
     /// Reads the catalogue, and returns it with the keys of the objects that were fetched.
-    async fn look(&mut self) -> (Contents, Vec<Key>) {
+    async fn poll(&mut self) -> (Contents, Vec<Key>) {
         let contents = self.reader.read().await.unwrap();
         // The cached result must equal an uncached read.
         if contents.left_out == 0 {
@@ -243,87 +246,87 @@ impl Looker {
 /// A manifest is read once, and a verification result again only after it is replaced.
 #[tokio::test]
 async fn poll_reads_only_new_or_changed_objects() {
-    let mut looker = Looker::new(100);
-    let archives: Vec<Archive> = (1..=20).map(|revision| verified(&looker.memory, revision)).collect();
-    let (first, read) = looker.look().await;
+    let mut poller = Poller::new(100);
+    let snapshots: Vec<StoredSnapshot> = (1..=20).map(|revision| insert_verified(&poller.memory, revision)).collect();
+    let (first, read) = poller.poll().await;
     assert_eq!((first.archives.len(), read.len()), (20, 40));
-    assert_eq!(looker.look().await, (first, vec![]));
+    assert_eq!(poller.poll().await, (first, vec![]));
 
-    let new = plant(&looker.memory, 21);
-    let (contents, read) = looker.look().await;
+    let new = insert_snapshot(&poller.memory, 21);
+    let (contents, read) = poller.poll().await;
     assert_eq!((contents.archives.len(), read), (21, vec![new.name().key(Part::Manifest)]));
     // The size is the same, so only the listing's stamp reveals the change.
-    let check = archives[3].name().key(Part::Check);
-    record(&looker.memory, &archives[3], sound(5));
-    let (contents, read) = looker.look().await;
+    let check = snapshots[3].name().key(Part::Check);
+    insert_check(&poller.memory, &snapshots[3], sound(5));
+    let (contents, read) = poller.poll().await;
     assert_eq!(read, vec![check.clone()]);
-    assert_eq!(contents.find(archives[3].id).unwrap().revision(), Revision(5));
-    record(&looker.memory, &archives[3], Outcome::Damaged { reason: "spoilt".to_owned() });
-    let (contents, read) = looker.look().await;
+    assert_eq!(contents.find(snapshots[3].id).unwrap().revision(), Revision(5));
+    insert_check(&poller.memory, &snapshots[3], Outcome::Damaged { reason: "spoilt".to_owned() });
+    let (contents, read) = poller.poll().await;
     assert_eq!((contents.damaged.len(), read), (1, vec![check.clone()]));
-    looker.memory.delete(&check).await.unwrap();
-    let (contents, read) = looker.look().await;
-    assert_eq!((contents.find(archives[3].id).unwrap().verified.as_ref(), read), (None, vec![]));
+    poller.memory.delete(&check).await.unwrap();
+    let (contents, read) = poller.poll().await;
+    assert_eq!((contents.find(snapshots[3].id).unwrap().verified.as_ref(), read), (None, vec![]));
 
     // Manifests should never change, but one that does is read again.
-    let manifest = archives[7].name().key(Part::Manifest);
-    let before = looker.memory.get(&manifest, 9999).await.unwrap().unwrap().bytes;
-    looker.memory.plant(manifest.clone(), vec![b' '; before.len()]);
-    let (contents, read) = looker.look().await;
+    let manifest = snapshots[7].name().key(Part::Manifest);
+    let before = poller.memory.get(&manifest, 9999).await.unwrap().unwrap().bytes;
+    poller.memory.insert(manifest.clone(), vec![b' '; before.len()]);
+    let (contents, read) = poller.poll().await;
     assert_eq!((contents.damaged.len(), contents.archives.len(), read), (1, 20, vec![manifest.clone()]));
-    looker.memory.delete(&manifest).await.unwrap();
-    let (contents, read) = looker.look().await;
-    assert_eq!((contents.incomplete, read), (vec![archives[7].name()], vec![]));
-    looker.memory.plant(manifest.clone(), before);
-    let (contents, read) = looker.look().await;
+    poller.memory.delete(&manifest).await.unwrap();
+    let (contents, read) = poller.poll().await;
+    assert_eq!((contents.incomplete, read), (vec![snapshots[7].name()], vec![]));
+    poller.memory.insert(manifest.clone(), before);
+    let (contents, read) = poller.poll().await;
     assert_eq!((contents.archives.len(), contents.damaged.len(), read), (21, 0, vec![manifest]));
     // An upload that failed during a store outage may leave only its data key.
     for part in [Part::Manifest, Part::Data] {
-        looker.memory.delete(&archives[8].name().key(part)).await.unwrap();
+        poller.memory.delete(&snapshots[8].name().key(part)).await.unwrap();
     }
-    looker.memory.plant(archives[8].name().key(Part::Key), vec![0; 64]);
-    assert_eq!(looker.look().await.0.incomplete, [archives[8].name()]);
+    poller.memory.insert(snapshots[8].name().key(Part::Key), vec![0; 64]);
+    assert_eq!(poller.poll().await.0.incomplete, [snapshots[8].name()]);
 }
 
-fn check_of(archive: &Archive) -> Key {
-    archive.name().key(Part::Check)
+fn check_of(snapshot: &StoredSnapshot) -> Key {
+    snapshot.name().key(Part::Check)
 }
 
 /// A failed read is not cached, either as missing or as unchanged.
 #[tokio::test]
 async fn failed_read_is_retried_on_the_next_poll() {
-    let mut looker = Looker::new(100);
-    let archives: Vec<Archive> = (1..=3).map(|revision| verified(&looker.memory, revision)).collect();
-    looker.memory.fail_on(check_of(&archives[1]).as_str(), Fault::Denied, 2);
-    assert!(looker.look().await.0.find(archives[1].id).unwrap().unread.is_some());
-    let (contents, read) = looker.look().await;
-    assert!(contents.find(archives[1].id).unwrap().verified.is_some());
-    assert_eq!(read, [check_of(&archives[1])]);
+    let mut poller = Poller::new(100);
+    let snapshots: Vec<StoredSnapshot> = (1..=3).map(|revision| insert_verified(&poller.memory, revision)).collect();
+    poller.memory.fail_on(check_of(&snapshots[1]).as_str(), Fault::Denied, 2);
+    assert!(poller.poll().await.0.find(snapshots[1].id).unwrap().unread.is_some());
+    let (contents, read) = poller.poll().await;
+    assert!(contents.find(snapshots[1].id).unwrap().verified.is_some());
+    assert_eq!(read, [check_of(&snapshots[1])]);
 
-    let new = verified(&looker.memory, 4);
-    looker.memory.fail_on(check_of(&new).as_str(), Fault::Down, 1);
-    let error = looker.reader.read().await.unwrap_err();
+    let new = insert_verified(&poller.memory, 4);
+    poller.memory.fail_on(check_of(&new).as_str(), Fault::Down, 1);
+    let error = poller.reader.read().await.unwrap_err();
     assert!(matches!(error, StoreError::Unreachable { .. }), "{error:?}");
-    let (contents, _) = looker.look().await;
+    let (contents, _) = poller.poll().await;
     assert!(contents.find(new.id).unwrap().verified.is_some());
-    assert_eq!(looker.look().await.1, []);
+    assert_eq!(poller.poll().await.1, []);
 }
 
 /// S2 S22: above the reader's limit, the newest snapshots are listed and the rest are counted.
 #[tokio::test]
 async fn reader_over_its_limit_keeps_the_newest_snapshots() {
-    let mut looker = Looker::new(3);
+    let mut poller = Poller::new(3);
     for revision in 1..=5 {
-        verified(&looker.memory, revision);
+        insert_verified(&poller.memory, revision);
     }
-    let (contents, read) = looker.look().await;
+    let (contents, read) = poller.poll().await;
     let revisions = |contents: &Contents| -> Vec<i64> {
         contents.archives.iter().map(|listed| listed.archive.manifest.revision.0).collect()
     };
     assert_eq!((revisions(&contents), contents.left_out, read.len()), (vec![3, 4, 5], 2, 6));
-    assert_eq!(contents.others(), Others::Ours);
-    let newest = verified(&looker.memory, 6);
-    let (contents, read) = looker.look().await;
+    assert_eq!(contents.others(), OtherBackups::Ours);
+    let newest = insert_verified(&poller.memory, 6);
+    let (contents, read) = poller.poll().await;
     assert_eq!((revisions(&contents), contents.left_out), (vec![4, 5, 6], 3));
     assert_eq!(read, [check_of(&newest), newest.name().key(Part::Manifest)]);
     assert_eq!(choose(&contents, &WANTED).chosen.unwrap().archive.id, newest.id);
@@ -333,24 +336,24 @@ async fn reader_over_its_limit_keeps_the_newest_snapshots() {
 #[tokio::test]
 async fn newest_snapshot_of_an_epoch_needs_few_reads() {
     let (memory, read) = (MemoryStore::new(), Arc::default());
-    let store = Counting(memory.clone(), Arc::clone(&read), Mutex::default());
+    let store = RecordingStore(memory.clone(), Arc::clone(&read), Mutex::default());
     let newest = async |epoch| {
         let (found, damaged) = catalogue::newest(&store, &Keys::default(), LINEAGE, Epoch(epoch)).await.unwrap();
-        let revision = |archive: &Archive| archive.manifest.revision.0;
+        let revision = |snapshot: &StoredSnapshot| snapshot.manifest.revision.0;
         let damaged: Vec<i64> = damaged.iter().filter_map(|damaged| damaged.archive.as_deref().map(revision)).collect();
         (found.map(|listed| (revision(&listed.archive), listed.verified.is_some())), damaged)
     };
     assert_eq!(newest(1).await, (None, vec![]));
     for revision in 1..=9 {
-        verified(&memory, revision);
+        insert_verified(&memory, revision);
     }
     assert_eq!((newest(1).await.0, newest(2).await.0), (Some((9, true)), None));
     assert_eq!(read.lock().unwrap().len(), 2, "one manifest and one record");
-    plant(&memory, 10);
+    insert_snapshot(&memory, 10);
     assert_eq!(newest(1).await, (Some((10, false)), vec![]));
     // Add one damaged snapshot and one without a manifest.
-    let (damaged, half) = (plant(&memory, 11), plant(&memory, 12));
-    record(&memory, &damaged, Outcome::Damaged { reason: "spoilt".to_owned() });
+    let (damaged, half) = (insert_snapshot(&memory, 11), insert_snapshot(&memory, 12));
+    insert_check(&memory, &damaged, Outcome::Damaged { reason: "spoilt".to_owned() });
     memory.delete(&half.name().key(Part::Manifest)).await.unwrap();
     assert_eq!(newest(1).await, (Some((10, false)), vec![11]));
     // Another lineage sees none of these snapshots.
@@ -358,11 +361,11 @@ async fn newest_snapshot_of_an_epoch_needs_few_reads() {
     assert_eq!(another, (None, vec![]));
 }
 
-fn segment(store: &MemoryStore, cluster: u64, (follows, last): (i64, i64)) -> Key {
+fn insert_delta(store: &MemoryStore, cluster: u64, (follows, last): (i64, i64)) -> Key {
     let stream = Stream { epoch: Epoch(1), cluster: ClusterId(cluster) };
     let (follows, last) = (Revision(follows), Revision(last));
-    let name = SegmentName { stream, last, follows, written_at: 0, writer: Nonce(1), encrypted: false };
-    store.plant(name.key(), b"never read here".to_vec());
+    let name = DeltaName { stream, last, follows, written_at: 0, writer: Nonce(1), encrypted: false };
+    store.insert(name.key(), b"never read here".to_vec());
     name.key()
 }
 
@@ -372,21 +375,21 @@ async fn deltas_extend_the_newest_verified_snapshot() {
     let store = MemoryStore::new();
     let mut reader = Reader::new(Arc::new(store.clone()), Keys::default(), 100);
     let reaches = |contents: &Contents| -> Vec<i64> {
-        contents.archives.iter().map(|listed| contents.reaches(listed).0).collect()
+        contents.archives.iter().map(|listed| contents.reachable_revision(listed).0).collect()
     };
-    segment(&store, 0xc, (3, 12));
+    insert_delta(&store, 0xc, (3, 12));
     let before = reader.read().await.unwrap();
-    assert_eq!(before.others(), Others::Ours, "segments alone are a past too");
-    verified(&store, 10);
+    assert_eq!(before.others(), OtherBackups::Ours, "segments alone are a past too");
+    insert_verified(&store, 10);
     for (follows, last) in [(12, 20), (25, 30)] {
-        segment(&store, 0xc, (follows, last));
+        insert_delta(&store, 0xc, (follows, last));
     }
-    segment(&store, 0xd, (20, 25));
+    insert_delta(&store, 0xd, (20, 25));
     assert_eq!(reaches(&reader.read().await.unwrap()), [20]);
-    segment(&store, 0xc, (18, 22));
-    plant(&store, 21);
+    insert_delta(&store, 0xc, (18, 22));
+    insert_snapshot(&store, 21);
     assert_eq!(reaches(&reader.read().await.unwrap()), [22, 22], "one that nobody has read back is no new beginning");
-    verified(&store, 27);
+    insert_verified(&store, 27);
     assert_eq!(reaches(&reader.read().await.unwrap()), [10, 21, 30]);
 }
 
@@ -395,26 +398,26 @@ async fn deltas_extend_the_newest_verified_snapshot() {
 async fn deleted_deltas_are_detected_by_a_rescan() {
     let store = MemoryStore::new();
     let mut reader = Reader::new(Arc::new(store.clone()), Keys::default(), 100);
-    verified(&store, 10);
-    let (first, second) = (segment(&store, 0xc, (10, 15)), segment(&store, 0xc, (15, 20)));
+    insert_verified(&store, 10);
+    let (first, second) = (insert_delta(&store, 0xc, (10, 15)), insert_delta(&store, 0xc, (15, 20)));
     let mut reaches = async || {
         let contents = reader.read().await.unwrap();
-        contents.reaches(&contents.archives[0]).0
+        contents.reachable_revision(&contents.archives[0]).0
     };
     assert_eq!(reaches().await, 20);
     store.delete(&second).await.unwrap();
     store.delete(&first).await.unwrap();
-    segment(&store, 0xc, (20, 25));
+    insert_delta(&store, 0xc, (20, 25));
     tokio::time::advance(Duration::from_secs(61)).await;
     assert_eq!(reaches().await, 10);
 }
 
 /// Inserts a verified snapshot that was taken `hours` ago.
-fn aged(store: &MemoryStore, lineage: LineageId, revision: i64, hours: i64) -> Archive {
+fn insert_aged(store: &MemoryStore, lineage: LineageId, revision: i64, hours: i64) -> StoredSnapshot {
     let created_at = Timestamp::from_second(NOW - hours * 3600).unwrap();
-    let archive = plant_as(store, Manifest { lineage, created_at, ..manifest(revision) });
-    record(store, &archive, sound(revision));
-    archive
+    let snapshot = insert_with_manifest(store, Manifest { lineage, created_at, ..manifest(revision) });
+    insert_check(store, &snapshot, sound(revision));
+    snapshot
 }
 
 const NOW: i64 = 1_800_000_000;
@@ -430,7 +433,7 @@ fn lineage() -> Lineage {
         evidence: vec![],
         adopted: Some(ClusterId(0xc)),
     };
-    let past = Past { epoch: Epoch(1), kind: ClaimKind::Adopt, cluster_id: ClusterId(0xb), source: None };
+    let past = PastEpoch { epoch: Epoch(1), kind: ClaimKind::Adopt, cluster_id: ClusterId(0xb), source: None };
     Lineage {
         format: 1,
         lineage: LINEAGE,
@@ -454,16 +457,16 @@ fn lineage() -> Lineage {
 async fn pruning_deletes_only_this_lineages_expired_backups() {
     let store = MemoryStore::new();
     // Two snapshots from two years ago, and the three newest.
-    let old = [10, 11].map(|revision| aged(&store, LINEAGE, revision, 2 * 365 * 24 + revision));
-    let newest = [20, 21, 22].map(|revision| aged(&store, LINEAGE, revision, 9000 - revision));
-    let theirs = aged(&store, LineageId(0xdef), 5, 99_999);
-    let half = ArchiveName { epoch: Epoch(1), revision: Revision(4), nonce: Nonce(4) };
-    store.plant(half.key(Part::Data), "half of a database");
+    let old = [10, 11].map(|revision| insert_aged(&store, LINEAGE, revision, 2 * 365 * 24 + revision));
+    let newest = [20, 21, 22].map(|revision| insert_aged(&store, LINEAGE, revision, 9000 - revision));
+    let theirs = insert_aged(&store, LineageId(0xdef), 5, 99_999);
+    let half = SnapshotName { epoch: Epoch(1), revision: Revision(4), nonce: Nonce(4) };
+    store.insert(half.key(Part::Data), "half of a database");
     let stream = |cluster| Stream { epoch: Epoch(1), cluster: ClusterId(cluster) };
     for cluster in [0xb, 0xc, 0xd] {
-        segment(&store, cluster, (11, 12));
-        segment(&store, cluster, (30, 31));
-        store.plant(Key::new(format!("keys/{:020}/{}/{}.key", 1, ClusterId(cluster), Nonce(1))).unwrap(), "a key");
+        insert_delta(&store, cluster, (11, 12));
+        insert_delta(&store, cluster, (30, 31));
+        store.insert(Key::new(format!("keys/{:020}/{}/{}.key", 1, ClusterId(cluster), Nonce(1))).unwrap(), "a key");
     }
     let shared: Arc<dyn Store> = Arc::new(store.clone());
     let now = Timestamp::from_second(NOW).unwrap();
@@ -472,27 +475,27 @@ async fn pruning_deletes_only_this_lineages_expired_backups() {
         retention::find(&*shared, &contents, &lineage(), now, &Rules::default()).await.unwrap()
     };
     let found = find().await;
-    assert_eq!(found.archives, old.each_ref().map(Archive::name));
+    assert_eq!(found.archives, old.each_ref().map(StoredSnapshot::name));
     assert!(found.remains.is_empty(), "whose that is nobody can tell beside another lineage");
-    let over: Vec<_> = found.segments.iter().map(|name| (name.stream, name.last.0)).collect();
-    assert_eq!(over, [(stream(0xb), 12), (stream(0xc), 12)], "31 leads on from the newest archive");
+    let expired: Vec<_> = found.segments.iter().map(|name| (name.stream, name.last.0)).collect();
+    assert_eq!(expired, [(stream(0xb), 12), (stream(0xc), 12)], "31 leads on from the newest archive");
 
-    let planted = |seq| {
+    let store_lineage = |seq| {
         let object = Lineage { seq, nonce: Nonce(seq.into()), ..lineage() };
-        store.plant(Key::new(lineage::KEY).unwrap(), object.encode(""));
+        store.insert(Key::new(lineage::KEY).unwrap(), object.encode(""));
     };
     // The lineage object has changed, as after an operator request.
-    planted(6);
+    store_lineage(6);
     let (before, refused) = (find().await, retention::delete(&shared, &find().await, &lineage()).await);
     assert!(matches!(refused, Err(StoreError::Conflict { .. })) && find().await == before, "{refused:?}");
-    planted(5);
+    store_lineage(5);
     for crash in [".check", ".db.zst", ".db.zst.enc", ".key", ".manifest", ".zst", ""] {
         store.fail_on(crash, Fault::LostReply { written: true }, usize::from(!crash.is_empty()));
         let done = retention::delete(&shared, &find().await, &lineage()).await;
         assert_eq!(done.is_ok(), crash.is_empty(), "after {crash:?}");
         let contents = catalogue::read(&shared, &Keys::default()).await.unwrap();
-        for archive in newest.iter().chain([&theirs]) {
-            assert!(contents.find(archive.id).is_some_and(|listed| listed.verified.is_some()), "after {crash:?}");
+        for snapshot in newest.iter().chain([&theirs]) {
+            assert!(contents.find(snapshot.id).is_some_and(|listed| listed.verified.is_some()), "after {crash:?}");
         }
     }
     assert!(find().await.is_empty());
@@ -503,16 +506,19 @@ async fn pruning_deletes_only_this_lineages_expired_backups() {
 #[tokio::test]
 async fn older_snapshots_reach_the_end_once_newer_ones_are_marked_damaged() {
     let store = MemoryStore::new();
-    let snapshots = [10, 20, 30, 40, 50].map(|revision| verified(&store, revision));
+    let snapshots = [10, 20, 30, 40, 50].map(|revision| insert_verified(&store, revision));
     // Revisions 16 to 20 are missing.
     for range in [(10, 15), (20, 33), (33, 50), (50, 55)] {
-        segment(&store, 0xc, range);
+        insert_delta(&store, 0xc, range);
     }
     let mut reader = Reader::new(Arc::new(store.clone()), Keys::default(), 100);
     let expected: [&[i64]; 5] = [&[10, 20, 30, 40, 55], &[10, 55, 55, 55], &[10, 55, 55], &[10, 55], &[15]];
     for (newest, expected) in snapshots.iter().rev().zip(expected) {
         let contents = reader.read().await.unwrap();
-        assert_eq!(contents.archives.iter().map(|listed| contents.reaches(listed).0).collect::<Vec<_>>(), expected);
+        assert_eq!(
+            contents.archives.iter().map(|listed| contents.reachable_revision(listed).0).collect::<Vec<_>>(),
+            expected
+        );
         assert_eq!(contents.damaged.len(), snapshots.len() - expected.len());
         let error = std::io::Error::other("checksum mismatch");
         archive::mark_damaged(&store, newest, &error, NodeId(1), Nonce(2), Timestamp::UNIX_EPOCH).await.unwrap();
@@ -520,48 +526,52 @@ async fn older_snapshots_reach_the_end_once_newer_ones_are_marked_damaged() {
 }
 
 /// Inserts one delta of a cluster that writes one revision a second.
-fn delta(store: &MemoryStore, epoch: u64, second: i64) -> Key {
+fn insert_delta_at(store: &MemoryStore, epoch: u64, second: i64) -> Key {
     let stream = Stream { epoch: Epoch(epoch), cluster: ClusterId(0xc) };
     let (follows, last) = (Revision(second - 1), Revision(second));
-    let name = SegmentName { stream, last, follows, written_at: second, writer: Nonce(1), encrypted: false };
-    store.plant(name.key(), "never read here");
+    let name = DeltaName { stream, last, follows, written_at: second, writer: Nonce(1), encrypted: false };
+    store.insert(name.key(), "never read here");
     name.key()
 }
 
 /// An hour in a busy cluster's third epoch, with a read every five minutes.
 #[tokio::test(start_paused = true)]
 async fn polling_lists_from_a_cursor() {
-    let store = Arc::new(Counting(MemoryStore::new(), Arc::default(), Mutex::default()));
+    let store = Arc::new(RecordingStore(MemoryStore::new(), Arc::default(), Mutex::default()));
     for epoch in 1..=3 {
-        record(&store.0, &plant_as(&store.0, Manifest { epoch: Epoch(epoch), ..manifest(1) }), sound(1));
+        insert_check(
+            &store.0,
+            &insert_with_manifest(&store.0, Manifest { epoch: Epoch(epoch), ..manifest(1) }),
+            sound(1),
+        );
     }
     let mut reader = Reader::new(store.clone(), Keys::default(), 100);
     reader.read().await.unwrap();
     store.2.lock().unwrap().clear();
     for second in 2..=3600 {
-        delta(&store.0, 3, second);
+        insert_delta_at(&store.0, 3, second);
         if second % 300 == 0 {
             tokio::time::advance(Duration::from_mins(5)).await;
             let contents = reader.read().await.unwrap();
-            assert_eq!(contents.reaches(&contents.archives[2]), Revision(second));
+            assert_eq!(contents.reachable_revision(&contents.archives[2]), Revision(second));
         }
     }
     assert_eq!(store.2.lock().unwrap().len(), 28);
 
-    store.delete(&delta(&store.0, 3, 100)).await.unwrap();
+    store.delete(&insert_delta_at(&store.0, 3, 100)).await.unwrap();
     tokio::time::advance(Duration::from_mins(30)).await;
     let contents = reader.read().await.unwrap();
-    assert_eq!(contents.reaches(&contents.archives[2]), Revision(99), "a rescan finds the gap");
+    assert_eq!(contents.reachable_revision(&contents.archives[2]), Revision(99), "a rescan finds the gap");
 }
 
 /// S14: hourly runs skip the delete markers before the expired deltas and the recent deltas after them.
 #[tokio::test]
 async fn pruning_lists_from_a_cursor() {
-    let store = Arc::new(Counting(MemoryStore::new(), Arc::default(), Mutex::default()));
+    let store = Arc::new(RecordingStore(MemoryStore::new(), Arc::default(), Mutex::default()));
     let shared: Arc<dyn Store> = store.clone();
-    store.0.plant(Key::new(lineage::KEY).unwrap(), lineage().encode(""));
-    let deltas: Vec<Key> = (1..=20_000).map(|second| delta(&store.0, 1, second)).collect();
-    verified(&store.0, 20_000);
+    store.0.insert(Key::new(lineage::KEY).unwrap(), lineage().encode(""));
+    let deltas: Vec<Key> = (1..=20_000).map(|second| insert_delta_at(&store.0, 1, second)).collect();
+    insert_verified(&store.0, 20_000);
     let mut pruner = retention::Pruner::default();
     let mut prune = async |hours: i64| {
         store.1.lock().unwrap().clear();
@@ -578,6 +588,6 @@ async fn pruning_lists_from_a_cursor() {
     assert_eq!(lists[..3], [None, None, Some(deltas[3599].clone())], "snapshots, keys, deltas");
     assert_eq!(lists.len(), 7);
     assert!(store.1.lock().unwrap().iter().all(|key| key.as_str() == lineage::KEY), "manifests are cached");
-    let left = e2d_backup::segment::all_segments(&store.0).await.unwrap();
+    let left = e2d_backup::segment::all_deltas(&store.0).await.unwrap();
     assert!(left.iter().map(|name| name.last.0).eq(7201..=20_000));
 }

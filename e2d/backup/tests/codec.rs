@@ -3,10 +3,10 @@
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 use e2d_backup::archive::{
-    Archive, Check, Codec, Compression, DecodeError, EncodeError, Encoded, Manifest, ManifestError, Outcome,
-    SnapshotForm, WrappedKey, decode, encode,
+    Check, Codec, Compression, DecodeError, EncodeError, Encoded, Manifest, ManifestError, Outcome, SnapshotForm,
+    StoredSnapshot, WrappedKey, decode, encode,
 };
-use e2d_core::id::{ArchiveId, Digest};
+use e2d_core::id::{Digest, SnapshotId};
 use proptest::prelude::*;
 use std::io::{self, Read, Write};
 
@@ -43,9 +43,9 @@ fn unpacked(stored: &[u8], manifest: &Manifest) -> Result<Vec<u8>, DecodeError> 
 }
 
 /// A reader that returns only a few bytes per call.
-struct Dribble<'a>(&'a [u8], usize);
+struct ShortReader<'a>(&'a [u8], usize);
 
-impl Read for Dribble<'_> {
+impl Read for ShortReader<'_> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let size = self.1.min(buffer.len());
         (&mut self.0).take(size as u64).read(buffer)
@@ -67,12 +67,12 @@ proptest! {
         let compression = Compression { codec: Codec::Zstd, level, window_log: window };
         let snapshot = with_digest(&database);
         for (form, bytes) in [(SnapshotForm::WithDigest, &snapshot), (SnapshotForm::Bare, &database)] {
-            let (encoded, stored) = encode(&mut Dribble(bytes, step), form, compression, None, Vec::new()).unwrap();
+            let (encoded, stored) = encode(&mut ShortReader(bytes, step), form, compression, None, Vec::new()).unwrap();
             prop_assert_eq!(encoded.plain.size_bytes, database.len() as u64);
             prop_assert_eq!(encoded.plain.sha256, Digest::of(&database));
             prop_assert_eq!(encoded.stored.sha256, Digest::of(&stored));
             let mut plain = Vec::new();
-            decode(Dribble(&stored, step), &manifest(encoded), None, &mut plain).unwrap();
+            decode(ShortReader(&stored, step), &manifest(encoded), None, &mut plain).unwrap();
             prop_assert!(plain == database);
         }
     }
@@ -148,8 +148,8 @@ fn flipped_manifest_bit_changes_the_snapshot_id() {
     for bit in 0..GOLDEN.len() * 8 {
         let mut bytes = GOLDEN.to_vec();
         bytes[bit / 8] ^= 1 << (bit % 8);
-        if let Ok(archive) = Manifest::decode(&bytes) {
-            assert_ne!(archive.id, original.id, "bit {bit}");
+        if let Ok(snapshot) = Manifest::decode(&bytes) {
+            assert_ne!(snapshot.id, original.id, "bit {bit}");
         }
     }
 }
@@ -157,9 +157,9 @@ fn flipped_manifest_bit_changes_the_snapshot_id() {
 /// The golden file is format 1 as released. Its bytes, ID and object key must never change.
 #[test]
 fn manifest_v1_format_is_stable() {
-    let Archive { id, manifest } = Manifest::decode(GOLDEN).unwrap();
+    let StoredSnapshot { id, manifest } = Manifest::decode(GOLDEN).unwrap();
     assert_eq!(String::from_utf8(manifest.encode()).unwrap(), String::from_utf8(GOLDEN.to_vec()).unwrap());
-    assert_eq!(id, ArchiveId("05acd0bd7aa81bc1797865526ad17d456300a03daf9ea3c1a3b8bec4c79f6b83".parse().unwrap()));
+    assert_eq!(id, SnapshotId("05acd0bd7aa81bc1797865526ad17d456300a03daf9ea3c1a3b8bec4c79f6b83".parse().unwrap()));
     assert_eq!(
         manifest.name().to_string(),
         "archives/00000000000000000003/00000000001000000014-0f0e0d0c0b0a09080706050403020100"
@@ -188,7 +188,7 @@ fn verification_result_v1_format_is_stable() {
     }
 }
 
-fn edited(from: &str, to: &str) -> Result<Archive, ManifestError> {
+fn edited(from: &str, to: &str) -> Result<StoredSnapshot, ManifestError> {
     let text = String::from_utf8(GOLDEN.to_vec()).unwrap();
     assert!(text.contains(from), "{from}");
     Manifest::decode(text.replace(from, to).as_bytes())
@@ -247,7 +247,7 @@ fn decoding_an_encrypted_snapshot_requires_its_key() {
         "\"encryption\": {{\"scheme\": \"aes-256-gcm-stream\", \"frame_bytes\": 65536, \"data_key_id\": \"{}\"}}",
         Digest([1; 32])
     );
-    let Archive { manifest, .. } = edited("\"encryption\": null", &encryption).unwrap();
+    let StoredSnapshot { manifest, .. } = edited("\"encryption\": null", &encryption).unwrap();
     let error = unpacked(b"whatever", &manifest).unwrap_err();
     assert_eq!(error.to_string(), "cannot decrypt the snapshot (encrypted with aes-256-gcm-stream)");
     assert!(!error.is_damage());
@@ -268,7 +268,7 @@ impl Write for Counter {
     }
 }
 
-fn lying(stored: &[u8], plain_bytes: u64) -> Manifest {
+fn forged_manifest(stored: &[u8], plain_bytes: u64) -> Manifest {
     let mut manifest = golden();
     manifest.stored.size_bytes = stored.len() as u64;
     manifest.stored.sha256 = Digest::of(stored);
@@ -282,7 +282,7 @@ fn decompression_bomb_stops_at_the_manifest_size() {
     let stored = zstd::encode_all(io::repeat(0).take(200 << 20), 1).unwrap();
     assert!(stored.len() < 100_000);
     let mut written = Counter::default();
-    let error = decode(stored.as_slice(), &lying(&stored, 1 << 20), None, &mut written).unwrap_err();
+    let error = decode(stored.as_slice(), &forged_manifest(&stored, 1 << 20), None, &mut written).unwrap_err();
     assert!(matches!(error, DecodeError::PlainSize { expected_bytes: 1_048_576, .. }), "{error:?}");
     assert!(written.0 <= 1 << 20, "{} bytes were written", written.0);
 }
@@ -293,7 +293,7 @@ fn oversized_zstd_window_is_rejected() {
     encoder.window_log(27).unwrap();
     io::copy(&mut io::repeat(1).take(1 << 20), &mut encoder).unwrap();
     let stored = encoder.finish().unwrap();
-    let error = unpacked(&stored, &lying(&stored, 1 << 20)).unwrap_err();
+    let error = unpacked(&stored, &forged_manifest(&stored, 1 << 20)).unwrap_err();
     assert!(matches!(error, DecodeError::Compression(_)), "{error:?}");
 }
 

@@ -3,12 +3,12 @@
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 use camino::{Utf8Path, Utf8PathBuf};
-use e2d_backup::archive::{self, Archive, Compression, Part, SnapshotForm, Statement};
+use e2d_backup::archive::{self, Compression, Part, SnapshotForm, SnapshotMetadata, StoredSnapshot};
 use e2d_backup::catalogue;
-use e2d_backup::choice::{Trust, Wanted, choose};
+use e2d_backup::choice::{SelectionCriteria, Trust, choose};
 use e2d_backup::database::{Database, KeyValue, Position, Record};
 use e2d_backup::keys::{FileKey, Keys};
-use e2d_backup::segment::{self, Joint, Segment, Stream, Writer, replay};
+use e2d_backup::segment::{self, Delta, RevisionDigest, Stream, Writer, replay};
 use e2d_backup::store::{Condition, Key, MemoryStore, Prefix, Store};
 use e2d_core::id::{ClusterId, Epoch, LineageId, MemberId, NodeId, Nonce, Revision};
 use jiff::Timestamp;
@@ -20,16 +20,16 @@ use std::sync::atomic::AtomicU64;
 
 const STREAM: Stream = Stream { epoch: Epoch(1), cluster: ClusterId(0xc) };
 const LINEAGE: LineageId = LineageId(0xabc);
-const STEP: i64 = 10;
+const REVISIONS_PER_DELTA: i64 = 10;
 /// The number of offsets at which each object is corrupted, one at a time, including its first and last byte.
-const PLACES: usize = 6;
+const CORRUPTED_OFFSETS: usize = 6;
 
 /// A store with two snapshots, each followed by a delta, and a directory to restore into.
-struct Shelf {
+struct Fixture {
     store: Arc<dyn Store>,
     keys: Keys,
-    folder: tempfile::TempDir,
-    archives: Vec<Archive>,
+    dir: tempfile::TempDir,
+    snapshots: Vec<StoredSnapshot>,
     /// Every record ever written, to compare restores against.
     history: Vec<Record>,
 }
@@ -49,37 +49,37 @@ fn changes(after: Revision) -> Vec<Record> {
         let value = KeyValue { key, create_revision, mod_revision, version, value, lease: 0 }.encode_to_vec();
         Record { position: Position { revision: Revision(revision), change: 0 }, deletion: false, value }
     };
-    (1..=STEP).map(put).collect()
+    (1..=REVISIONS_PER_DELTA).map(put).collect()
 }
 
-impl Shelf {
+impl Fixture {
     async fn new() -> Self {
-        let (store, folder) = (Arc::new(MemoryStore::new()), tempfile::tempdir().unwrap());
+        let (store, dir) = (Arc::new(MemoryStore::new()), tempfile::tempdir().unwrap());
         let keys = Keys::new(vec![Arc::new(FileKey::new(&[1; 32]))]);
-        let mut shelf = Self { store, keys, folder, archives: vec![], history: vec![] };
-        let path = shelf.path("db");
+        let mut fixture = Self { store, keys, dir, snapshots: vec![], history: vec![] };
+        let path = fixture.path("db");
         let snapshot = std::fs::read(format!("{}/tests/data/etcd-3.6/snap.db", env!("CARGO_MANIFEST_DIR"))).unwrap();
         std::fs::write(&path, &snapshot[..snapshot.len() - 32]).unwrap();
-        shelf.history = records(&path);
+        fixture.history = records(&path);
         for nonce in [1, 2] {
-            let at = shelf.end();
-            shelf.archive(&path, at, nonce).await;
-            shelf.record(at).await;
-            replay(&shelf.store, &shelf.keys, STREAM, &path, shelf.end(), &AtomicU64::new(0)).await.unwrap();
+            let at = fixture.end();
+            fixture.write_snapshot(&path, at, nonce).await;
+            fixture.write_delta(at).await;
+            replay(&fixture.store, &fixture.keys, STREAM, &path, fixture.end(), &AtomicU64::new(0)).await.unwrap();
         }
-        shelf
+        fixture
     }
 
     fn path(&self, name: &str) -> Utf8PathBuf {
-        Utf8Path::from_path(self.folder.path()).unwrap().join(name)
+        Utf8Path::from_path(self.dir.path()).unwrap().join(name)
     }
 
     fn end(&self) -> Revision {
         self.history.last().unwrap().position.revision
     }
 
-    async fn archive(&mut self, database: &Utf8Path, revision: Revision, nonce: u128) {
-        let statement = Statement {
+    async fn write_snapshot(&mut self, database: &Utf8Path, revision: Revision, nonce: u128) {
+        let metadata = SnapshotMetadata {
             lineage: LINEAGE,
             epoch: STREAM.epoch,
             nonce: Nonce(nonce),
@@ -95,41 +95,46 @@ impl Shelf {
         };
         let bytes = std::fs::read(database).unwrap();
         let (form, how) = (SnapshotForm::Bare, Compression::default());
-        let archive = archive::write(&*self.store, &self.keys, &statement, form, how, &mut &*bytes).await.unwrap();
-        self.archives.push(archive);
-        self.read_back().await;
+        let snapshot = archive::write(&*self.store, &self.keys, &metadata, form, how, &mut &*bytes).await.unwrap();
+        self.snapshots.push(snapshot);
+        self.verify_all().await;
     }
 
     /// Verifies every snapshot, as a node does after an upload and an operator does after a failed restore.
-    async fn read_back(&self) {
-        let folder = Utf8Path::from_path(self.folder.path()).unwrap();
-        for archive in &self.archives {
+    async fn verify_all(&self) {
+        let dir = Utf8Path::from_path(self.dir.path()).unwrap();
+        for snapshot in &self.snapshots {
             let (now, nonce) = (Timestamp::UNIX_EPOCH, Nonce(9));
-            let _ = archive::check(&*self.store, &self.keys, archive, folder, NodeId(0xe), nonce, now).await;
+            let _ = archive::check(&*self.store, &self.keys, snapshot, dir, NodeId(0xe), nonce, now).await;
         }
     }
 
-    async fn record(&mut self, follows: Revision) {
-        let mut joint = Joint::at(follows);
-        self.history.iter().filter(|record| record.position.revision == follows).for_each(|record| joint.note(record));
+    async fn write_delta(&mut self, follows: Revision) {
+        let mut joint = RevisionDigest::at(follows);
+        self.history.iter().filter(|record| record.position.revision == follows).for_each(|record| joint.add(record));
         let records = changes(follows);
         self.history.extend(records.iter().cloned());
         let writer = Writer::new(self.store.clone(), &self.keys, STREAM, Nonce(follows.0 as u128)).await.unwrap();
-        let segment = Segment { follows, joint: joint.digest(), leases: vec![], records };
-        writer.put(&writer.pack(segment, Timestamp::UNIX_EPOCH).await.unwrap()).await.unwrap();
+        let delta = Delta { follows, joint: joint.digest(), leases: vec![], records };
+        writer.put(&writer.pack(delta, Timestamp::UNIX_EPOCH).await.unwrap()).await.unwrap();
     }
 
     /// Restores the newest backup as a node with an empty disk would, checks the records, and returns the revision
     /// reached.
     async fn restore(&self) -> Result<Revision, Box<dyn Error>> {
         let contents = catalogue::read(&self.store, &self.keys).await?;
-        let wanted =
-            Wanted { lineage: LINEAGE, epoch: STREAM.epoch, bounds: vec![], named: None, trust: Trust::PreferVerified };
+        let wanted = SelectionCriteria {
+            lineage: LINEAGE,
+            epoch: STREAM.epoch,
+            bounds: vec![],
+            named: None,
+            trust: Trust::PreferVerified,
+        };
         let chosen = choose(&contents, &wanted).chosen.ok_or("there is nothing")?;
         let path = self.path("restored");
         let _ = std::fs::remove_file(&path);
-        archive::fetch_for_now(&*self.store, &self.keys, &chosen.archive, &path, &AtomicU64::new(0)).await?;
-        let to = contents.reaches(chosen);
+        archive::fetch_for_restore(&*self.store, &self.keys, &chosen.archive, &path, &AtomicU64::new(0)).await?;
+        let to = contents.reachable_revision(chosen);
         let reached = replay(&self.store, &self.keys, STREAM, &path, to, &AtomicU64::new(0)).await?;
         let expected = self.history.iter().filter(|record| record.position.revision <= reached);
         assert!(records(&path).iter().eq(expected), "something else was restored than was there");
@@ -151,51 +156,52 @@ impl Shelf {
 /// the same revision.
 #[tokio::test]
 async fn corrupt_object_never_restores_wrong_data() {
-    let shelf = Shelf::new().await;
-    let end = shelf.end();
-    assert_eq!(shelf.restore().await.unwrap(), end);
-    let objects = shelf.store.list(&Prefix::default(), None, 100).await.unwrap().entries;
+    let fixture = Fixture::new().await;
+    let end = fixture.end();
+    assert_eq!(fixture.restore().await.unwrap(), end);
+    let objects = fixture.store.list(&Prefix::default(), None, 100).await.unwrap().entries;
     // Two snapshots of four objects each, and two deltas with one data key each.
     assert_eq!(objects.len(), 12, "{objects:?}");
     for object in objects {
         let last = object.size_bytes as usize - 1;
-        let flips = (0..PLACES).map(|n| (n * last / (PLACES - 1), None));
+        let flips = (0..CORRUPTED_OFFSETS).map(|n| (n * last / (CORRUPTED_OFFSETS - 1), None));
         for (at, length) in flips.chain([(0, Some(last)), (0, Some(0)), (0, Some(last + 2))]) {
             let what = format!("{} at {at}, {length:?}", object.key);
-            let before = shelf.change(&object.key, |bytes| match length {
+            let before = fixture.change(&object.key, |bytes| match length {
                 Some(length) => bytes.resize(length, 0),
                 None => bytes[at] ^= 1,
             });
             let before = before.await;
-            match shelf.restore().await {
+            match fixture.restore().await {
                 Ok(reached) => assert_eq!(reached, end, "{what}: less than there was, in silence"),
                 Err(error) => assert!(!error.to_string().is_empty()),
             }
             if object.key.as_str().starts_with("archives/") {
-                shelf.read_back().await;
-                assert_eq!(shelf.restore().await.unwrap(), end, "{what}");
+                fixture.verify_all().await;
+                assert_eq!(fixture.restore().await.unwrap(), end, "{what}");
             }
-            shelf.change(&object.key, |bytes| *bytes = before).await;
+            fixture.change(&object.key, |bytes| *bytes = before).await;
         }
     }
-    shelf.read_back().await;
-    assert_eq!(shelf.restore().await.unwrap(), end, "all is as it was");
+    fixture.verify_all().await;
+    assert_eq!(fixture.restore().await.unwrap(), end, "all is as it was");
 }
 
 /// S15: a verification result with a lower revision than the manifest's is ignored, so the deltas after the snapshot
 /// still apply.
 #[tokio::test]
 async fn impossible_verification_result_is_ignored() {
-    let shelf = Shelf::new().await;
+    let fixture = Fixture::new().await;
     // Simulate pruning of the older snapshot and its delta.
-    let [older, newer] = &shelf.archives[..] else { unreachable!() };
-    shelf.store.delete(&older.name().key(Part::Manifest)).await.unwrap();
-    let segments = segment::list(&*shelf.store, STREAM, older.manifest.revision).await.unwrap();
-    shelf.store.delete(&segments[0].key()).await.unwrap();
-    assert_eq!(shelf.restore().await.unwrap(), shelf.end());
-    let lie = |bytes: &mut Vec<u8>| *bytes = String::from_utf8_lossy(bytes).replace(": 24,", ": 23,").into_bytes();
-    let before = shelf.change(&newer.name().key(Part::Check), lie).await;
+    let [older, newer] = &fixture.snapshots[..] else { unreachable!() };
+    fixture.store.delete(&older.name().key(Part::Manifest)).await.unwrap();
+    let deltas = segment::list(&*fixture.store, STREAM, older.manifest.revision).await.unwrap();
+    fixture.store.delete(&deltas[0].key()).await.unwrap();
+    assert_eq!(fixture.restore().await.unwrap(), fixture.end());
+    let lower_revision =
+        |bytes: &mut Vec<u8>| *bytes = String::from_utf8_lossy(bytes).replace(": 24,", ": 23,").into_bytes();
+    let before = fixture.change(&newer.name().key(Part::Check), lower_revision).await;
     assert_eq!(newer.manifest.revision, Revision(24));
     assert!(String::from_utf8_lossy(&before).contains(": 24,"));
-    assert_eq!(shelf.restore().await.unwrap(), shelf.end());
+    assert_eq!(fixture.restore().await.unwrap(), fixture.end());
 }

@@ -19,8 +19,8 @@ fn data(path: &str) -> Vec<u8> {
     std::fs::read(format!("{}/tests/data/{path}", env!("CARGO_MANIFEST_DIR"))).unwrap()
 }
 
-fn expected(folder: &str) -> serde_json::Value {
-    serde_json::from_slice(&data(&format!("{folder}/expected.json"))).unwrap()
+fn expected(dir: &str) -> serde_json::Value {
+    serde_json::from_slice(&data(&format!("{dir}/expected.json"))).unwrap()
 }
 
 fn open(path: &str) -> Database<Cursor<Vec<u8>>> {
@@ -60,30 +60,30 @@ fn latest(database: &mut Database<Cursor<Vec<u8>>>, at: Option<Revision>) -> BTr
 
 #[test]
 fn parsed_keys_match_etcds_responses() {
-    for (folder, file) in [
+    for (dir, file) in [
         ("old-plain", "etcd.snapshot.1795339717"),
         ("old-etcdctl", "snap.db"),
         ("etcd-3.4", "snap.db"),
         ("etcd-3.6", "snap.db"),
     ] {
-        let (expected, mut database) = (expected(folder), open(&format!("{folder}/{file}")));
+        let (expected, mut database) = (expected(dir), open(&format!("{dir}/{file}")));
         let kvs = keys(&expected["kvs"]);
         let facts = database.facts().unwrap();
-        assert_eq!(facts.revision.0, expected["revision"].as_i64().unwrap(), "{folder}");
-        assert_eq!(facts.keys, kvs.len() as u64, "{folder}");
-        assert!(latest(&mut database, None) == kvs, "{folder}");
-        assert!(facts.changes >= facts.keys && facts.in_use_bytes <= facts.size_bytes, "{folder}: {facts:?}");
+        assert_eq!(facts.revision.0, expected["revision"].as_i64().unwrap(), "{dir}");
+        assert_eq!(facts.keys, kvs.len() as u64, "{dir}");
+        assert!(latest(&mut database, None) == kvs, "{dir}");
+        assert!(facts.changes >= facts.keys && facts.in_use_bytes <= facts.size_bytes, "{dir}: {facts:?}");
     }
 }
 
-fn facts_of(folder: &str) -> (Facts, serde_json::Value) {
-    (open(&format!("{folder}/snap.db")).facts().unwrap(), expected(folder))
+fn facts_of(dir: &str) -> (Facts, serde_json::Value) {
+    (open(&format!("{dir}/snap.db")).facts().unwrap(), expected(dir))
 }
 
 #[test]
 fn parsed_members_leases_and_metadata_match_etcds_responses() {
-    for folder in ["etcd-3.4", "etcd-3.6"] {
-        let (facts, expected) = facts_of(folder);
+    for dir in ["etcd-3.4", "etcd-3.6"] {
+        let (facts, expected) = facts_of(dir);
         assert_eq!(facts.compact_revision.0, expected["compact_revision"].as_i64().unwrap());
         assert!(facts.raft_index > 1 && facts.raft_index <= expected["raft_index"].as_u64().unwrap(), "{facts:?}");
         let members = expected["members"].as_array().unwrap();
@@ -95,7 +95,7 @@ fn parsed_members_leases_and_metadata_match_etcds_responses() {
             assert_eq!(serde_json::json!(found.peer_urls), member["peerURLs"]);
             assert_eq!(found.is_learner, member["isLearner"].as_bool().unwrap_or_default());
         }
-        let leases = open(&format!("{folder}/snap.db")).leases().unwrap();
+        let leases = open(&format!("{dir}/snap.db")).leases().unwrap();
         let mut leases: Vec<i64> = leases.iter().map(|lease| lease.id).collect();
         leases.sort_unstable();
         assert_eq!(serde_json::json!(leases), expected["leases"]);
@@ -123,15 +123,15 @@ fn version_specific_fields_are_read_only_where_stored() {
 
 #[test]
 fn keys_can_be_read_at_an_older_revision() {
-    for folder in ["etcd-3.4", "etcd-3.6"] {
-        let (expected, mut database) = (expected(folder), open(&format!("{folder}/snap.db")));
+    for dir in ["etcd-3.4", "etcd-3.6"] {
+        let (expected, mut database) = (expected(dir), open(&format!("{dir}/snap.db")));
         let at = Revision(expected["older_revision"].as_i64().unwrap());
         let older = expected["older_kvs"].as_array().unwrap().iter();
         let older: BTreeMap<_, _> =
             older.map(|kv| (base64(kv[0].as_str().unwrap()), kv[1].as_i64().unwrap())).collect();
         let found: BTreeMap<_, _> =
             latest(&mut database, Some(at)).into_iter().map(|(key, kv)| (key, kv.mod_revision)).collect();
-        assert_eq!(found, older, "{folder}");
+        assert_eq!(found, older, "{dir}");
         assert_ne!(found.len(), 0);
     }
 }
@@ -167,9 +167,9 @@ fn revision_is_at_least_the_compacted_revision() {
         let mut bytes = data("etcd-3.6/snap.db");
         // A value directly follows its key in a page. Other matches are stale copies in free pages.
         let key = [name.as_bytes(), &0_i64.to_be_bytes()[..4]].concat();
-        let places: Vec<usize> = (0..bytes.len() - key.len()).filter(|at| bytes[*at..].starts_with(&key)).collect();
-        for place in places {
-            bytes[place + name.len()..place + name.len() + 8].copy_from_slice(&99_i64.to_be_bytes());
+        let offsets: Vec<usize> = (0..bytes.len() - key.len()).filter(|at| bytes[*at..].starts_with(&key)).collect();
+        for offset in offsets {
+            bytes[offset + name.len()..offset + name.len() + 8].copy_from_slice(&99_i64.to_be_bytes());
         }
         let facts = read(bytes.clone()).unwrap();
         assert_eq!((facts.revision, facts.compact_revision), (Revision(99), Revision(99)), "{name}");
@@ -214,7 +214,7 @@ fn read(bytes: Vec<u8>) -> Result<Facts, DatabaseError> {
     Database::open(Cursor::new(bytes))?.facts()
 }
 
-fn rule(bytes: Vec<u8>) -> &'static str {
+fn violated_rule(bytes: Vec<u8>) -> &'static str {
     match read(bytes).unwrap_err() {
         DatabaseError::Bolt(BoltError::Page { what, .. }) => what,
         other => panic!("{other:?}"),
@@ -233,27 +233,27 @@ fn each_kind_of_page_corruption_has_its_own_error() {
         bytes[at..at + new.len()].copy_from_slice(new);
         bytes
     };
-    assert_eq!(rule(with(leaf, &[0xff])), "page ID mismatch");
-    assert_eq!(rule(with(leaf + 8, &[16])), "invalid page type");
-    assert_eq!(rule(with(leaf + 10, &[0xff, 0xff])), "element count exceeds the page size");
-    assert_eq!(rule(with(branch + 10, &[0, 0])), "branch page has no children");
-    assert_eq!(rule(with(leaf + 12, &[0xff, 0xff])), "overflow pages extend past the end of the file");
-    assert_eq!(rule(with(leaf + 16 + 4, &[0, 0, 0, 1])), "key is out of bounds");
-    assert_eq!(rule(with(leaf + 16 + 12, &[0, 0, 0, 1])), "value is out of bounds");
+    assert_eq!(violated_rule(with(leaf, &[0xff])), "page ID mismatch");
+    assert_eq!(violated_rule(with(leaf + 8, &[16])), "invalid page type");
+    assert_eq!(violated_rule(with(leaf + 10, &[0xff, 0xff])), "element count exceeds the page size");
+    assert_eq!(violated_rule(with(branch + 10, &[0, 0])), "branch page has no children");
+    assert_eq!(violated_rule(with(leaf + 12, &[0xff, 0xff])), "overflow pages extend past the end of the file");
+    assert_eq!(violated_rule(with(leaf + 16 + 4, &[0, 0, 0, 1])), "key is out of bounds");
+    assert_eq!(violated_rule(with(leaf + 16 + 12, &[0, 0, 0, 1])), "value is out of bounds");
     // Point the branch's second child at its first child, and then its first child at the branch itself.
     let first_child: [u8; 8] = good[branch + 24..branch + 32].try_into().unwrap();
-    assert_eq!(rule(with(branch + 40, &first_child)), "page is referenced twice");
-    assert_eq!(rule(with(branch + 24, &((branch / PAGE) as u64).to_le_bytes())), "page is referenced twice");
-    assert_eq!(rule(with(branch + 24, &u64::MAX.to_le_bytes())), "page is out of bounds");
-    assert_eq!(rule(with(branch + 24, &1_u64.to_le_bytes())), "page is out of bounds");
+    assert_eq!(violated_rule(with(branch + 40, &first_child)), "page is referenced twice");
+    assert_eq!(violated_rule(with(branch + 24, &((branch / PAGE) as u64).to_le_bytes())), "page is referenced twice");
+    assert_eq!(violated_rule(with(branch + 24, &u64::MAX.to_le_bytes())), "page is out of bounds");
+    assert_eq!(violated_rule(with(branch + 24, &1_u64.to_le_bytes())), "page is out of bounds");
     // Swap the first two children.
     let mut swapped = with(branch + 24, &good[branch + 40..branch + 48]);
     swapped[branch + 40..branch + 48].copy_from_slice(&first_child);
-    assert_eq!(rule(swapped), "keys out of order");
+    assert_eq!(violated_rule(swapped), "keys out of order");
     // Raise the separator above the second child's first key. The keys are still sorted, but a lookup would miss them.
     let second = branch + 32;
     let key = second + u32::from_le_bytes(good[second..second + 4].try_into().unwrap()) as usize;
-    assert_eq!(rule(with(key + 16, &[good[key + 16] + 1])), "keys out of order");
+    assert_eq!(violated_rule(with(key + 16, &[good[key + 16] + 1])), "keys out of order");
 }
 
 proptest! {
@@ -274,8 +274,8 @@ proptest! {
             // Target page headers and first elements, where corruption misleads the parser. Skip the meta pages, which
             // have checksums.
             let at = if headers { (at / PAGE).max(2) * PAGE + at % 64 } else { at };
-            if let Some(place) = bytes.get_mut(at) {
-                *place = byte;
+            if let Some(target) = bytes.get_mut(at) {
+                *target = byte;
             }
         }
         if let Some(cut) = cut {

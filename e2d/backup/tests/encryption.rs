@@ -4,18 +4,18 @@
 
 use camino::Utf8Path;
 use e2d_backup::archive::{
-    self, Archive, Compression, FetchError, Manifest, Outcome, Part, SnapshotForm, Statement, WrappedKey,
+    self, Compression, FetchError, Manifest, Outcome, Part, SnapshotForm, SnapshotMetadata, StoredSnapshot, WrappedKey,
 };
 use e2d_backup::catalogue::{self, Contents};
 use e2d_backup::keys::{FileKey, KeyError, Keys, MasterKey, MasterKeyError, Passphrase, Rewrapped};
 use e2d_backup::store::{Condition, MemoryStore, Store};
-use e2d_core::id::{ArchiveId, ClusterId, Digest, Epoch, LineageId, MemberId, NodeId, Nonce, Revision};
+use e2d_core::id::{ClusterId, Digest, Epoch, LineageId, MemberId, NodeId, Nonce, Revision, SnapshotId};
 use jiff::Timestamp;
 use std::sync::Arc;
 
 const FORM: SnapshotForm = SnapshotForm::WithDigest;
 
-fn snapshot() -> Vec<u8> {
+fn etcd_snapshot() -> Vec<u8> {
     std::fs::read(format!("{}/tests/data/etcd-3.6/snap.db", env!("CARGO_MANIFEST_DIR"))).unwrap()
 }
 
@@ -23,16 +23,16 @@ fn file(secret: u8) -> Arc<dyn MasterKey> {
     Arc::new(FileKey::new(&[secret; 32]))
 }
 
-fn passphrase(words: &str) -> Arc<dyn MasterKey> {
-    Arc::new(Passphrase::new(words.into()).unwrap())
+fn passphrase(text: &str) -> Arc<dyn MasterKey> {
+    Arc::new(Passphrase::new(text.into()).unwrap())
 }
 
 fn keys(masters: &[Arc<dyn MasterKey>]) -> Keys {
     Keys::new(masters.to_vec())
 }
 
-async fn write(store: &MemoryStore, keys: &Keys, nonce: u128) -> Archive {
-    let statement = Statement {
+async fn write(store: &MemoryStore, keys: &Keys, nonce: u128) -> StoredSnapshot {
+    let metadata = SnapshotMetadata {
         lineage: LineageId(0xabc),
         epoch: Epoch(1),
         nonce: Nonce(nonce),
@@ -46,14 +46,14 @@ async fn write(store: &MemoryStore, keys: &Keys, nonce: u128) -> Archive {
         sealed: false,
         created_at: Timestamp::UNIX_EPOCH,
     };
-    let written = archive::write(store, keys, &statement, FORM, Compression::default(), &mut &*snapshot()).await;
+    let written = archive::write(store, keys, &metadata, FORM, Compression::default(), &mut &*etcd_snapshot()).await;
     written.unwrap()
 }
 
-async fn fetch(store: &MemoryStore, keys: &Keys, archive: &Archive) -> Result<Vec<u8>, FetchError> {
+async fn fetch(store: &MemoryStore, keys: &Keys, snapshot: &StoredSnapshot) -> Result<Vec<u8>, FetchError> {
     let temp = tempfile::tempdir().unwrap();
     let path = Utf8Path::from_path(temp.path()).unwrap().join("snap.db");
-    archive::fetch(store, keys, archive, FORM, &path).await?;
+    archive::fetch(store, keys, snapshot, FORM, &path).await?;
     Ok(std::fs::read(path).unwrap())
 }
 
@@ -62,8 +62,8 @@ async fn contents(store: &MemoryStore, keys: &Keys) -> Contents {
     catalogue::read(&store, keys).await.unwrap()
 }
 
-async fn change(store: &MemoryStore, archive: &Archive, part: Part, change: impl FnOnce(&mut Vec<u8>)) {
-    let key = archive.name().key(part);
+async fn change(store: &MemoryStore, snapshot: &StoredSnapshot, part: Part, change: impl FnOnce(&mut Vec<u8>)) {
+    let key = snapshot.name().key(part);
     let mut found = store.get(&key, 1 << 20).await.unwrap().unwrap();
     change(&mut found.bytes);
     store.put(&key, &found.bytes, Condition::Matches(found.version)).await.unwrap();
@@ -75,7 +75,7 @@ async fn encrypted_snapshot_round_trips_with_its_master_key() {
     for master in [file(1), passphrase("correct horse battery staple")] {
         let (store, keys) = (MemoryStore::new(), keys(&[master]));
         let written = write(&store, &keys, 1).await;
-        assert!(fetch(&store, &keys, &written).await.unwrap() == snapshot());
+        assert!(fetch(&store, &keys, &written).await.unwrap() == etcd_snapshot());
         let temp = tempfile::tempdir().unwrap();
         let outcome = archive::read_back(&store, &keys, &written, Utf8Path::from_path(temp.path()).unwrap()).await;
         assert!(matches!(outcome, Ok(Outcome::Sound(_))), "{outcome:?}");
@@ -100,13 +100,13 @@ async fn missing_master_key_is_named_in_the_error() {
     for other in [Keys::default(), keys(&[file(2)]), keys(&[passphrase("guess")])] {
         let found = contents(&store, &other).await;
         assert!(found.archives.is_empty() && found.unreadable.len() == 2, "{found:?}");
-        assert!(found.unreadable.iter().all(|closed| closed.reason.contains(&id)), "{found:?}");
+        assert!(found.unreadable.iter().all(|unreadable| unreadable.reason.contains(&id)), "{found:?}");
         let error = fetch(&store, &other, &written).await.unwrap_err();
         assert!(matches!(&error, FetchError::Key(KeyError::Unknown { master, .. }) if *master == id), "{error:?}");
         assert!(!error.is_damage());
     }
-    let (store, words) = (MemoryStore::new(), keys(&[passphrase("right")]));
-    let written = write(&store, &words, 1).await;
+    let (store, right_keys) = (MemoryStore::new(), keys(&[passphrase("right")]));
+    let written = write(&store, &right_keys, 1).await;
     let error = fetch(&store, &keys(&[passphrase("wrong")]), &written).await.unwrap_err();
     assert!(
         matches!(error, FetchError::Key(KeyError::Master { source: MasterKeyError::Unfit, .. })),
@@ -127,8 +127,8 @@ async fn modified_manifest_fails_decryption() {
     for change in changes {
         let mut manifest = written.manifest.clone();
         change(&mut manifest);
-        let archive = Archive { id: ArchiveId(Digest::of(&manifest.encode())), manifest };
-        let error = fetch(&store, &keys, &archive).await.unwrap_err();
+        let snapshot = StoredSnapshot { id: SnapshotId(Digest::of(&manifest.encode())), manifest };
+        let error = fetch(&store, &keys, &snapshot).await.unwrap_err();
         assert!(error.is_damage(), "{error:?}");
     }
     assert!(fetch(&store, &keys, &written).await.is_ok());
@@ -142,7 +142,7 @@ async fn previous_master_key_still_decrypts_during_rotation() {
     let both = keys(&[file(2), file(1)]);
     let new = write(&store, &both, 2).await;
     for archive in [&old, &new] {
-        assert!(fetch(&store, &both, archive).await.unwrap() == snapshot());
+        assert!(fetch(&store, &both, archive).await.unwrap() == etcd_snapshot());
     }
     assert!(fetch(&store, &keys(&[file(2)]), &new).await.is_ok());
     assert_eq!(contents(&store, &both).await.archives.len(), 2);
@@ -163,10 +163,10 @@ async fn unencrypted_snapshot_is_rejected_when_encryption_is_on() {
 async fn tampering_with_encrypted_data_is_detected() {
     let keys = keys(&[file(1)]);
     let changes: [fn(&mut Vec<u8>); 3] = [|data| data[100] ^= 1, |data| data.truncate(500), |data| data.push(0)];
-    for spoil in changes {
+    for tamper in changes {
         let store = MemoryStore::new();
         let written = write(&store, &keys, 1).await;
-        change(&store, &written, Part::EncryptedData, spoil).await;
+        change(&store, &written, Part::EncryptedData, tamper).await;
         assert!(fetch(&store, &keys, &written).await.unwrap_err().is_damage());
     }
     // An attacker with write access substitutes another snapshot's data, and forges the checksums.
@@ -187,22 +187,22 @@ async fn tampering_with_encrypted_data_is_detected() {
 /// S22: a missing or malformed data key is reported, and an excessive scrypt cost is rejected without being tried.
 #[tokio::test]
 async fn invalid_or_missing_key_object_is_reported() {
-    let (store, words) = (MemoryStore::new(), keys(&[passphrase("right")]));
-    let written = write(&store, &words, 1).await;
+    let (store, right_keys) = (MemoryStore::new(), keys(&[passphrase("right")]));
+    let written = write(&store, &right_keys, 1).await;
     change(&store, &written, Part::Key, |bytes| {
         let mut key: WrappedKey = serde_json::from_slice(bytes).unwrap();
         key.wrapping = key.wrapping.replace("scrypt-15", "scrypt-40");
         *bytes = serde_json::to_vec(&key).unwrap();
     })
     .await;
-    let error = fetch(&store, &words, &written).await.unwrap_err();
+    let error = fetch(&store, &right_keys, &written).await.unwrap_err();
     assert!(matches!(error, FetchError::Key(KeyError::Master { .. })), "{error:?}");
     change(&store, &written, Part::Key, |bytes| *bytes = b"{}".to_vec()).await;
-    assert!(contents(&store, &words).await.unreadable[0].reason.contains("cannot parse the data key"));
+    assert!(contents(&store, &right_keys).await.unreadable[0].reason.contains("cannot parse the data key"));
     store.delete(&written.name().key(Part::Key)).await.unwrap();
-    let error = fetch(&store, &words, &written).await.unwrap_err();
+    let error = fetch(&store, &right_keys, &written).await.unwrap_err();
     assert!(matches!(error, FetchError::Key(KeyError::Missing { .. })), "{error:?}");
-    assert!(contents(&store, &words).await.unreadable[0].reason.contains("missing from the backup store"));
+    assert!(contents(&store, &right_keys).await.unreadable[0].reason.contains("missing from the backup store"));
 }
 
 /// S15: after rewrapping, the new master key alone decrypts everything, and the snapshots themselves are unchanged.
@@ -216,14 +216,14 @@ async fn rewrap_rotates_the_master_key() {
         assert!(only.rewrap(&store, &archive).await.is_err(), "without the key that it is under");
         assert!(fetch(&store, &keys(std::slice::from_ref(&former)), &archive).await.is_ok());
         let both = keys(&[new, former.clone()]);
-        let mut came_to = Vec::new();
+        let mut results = Vec::new();
         for archive in [&archive, &archive, &plain] {
-            came_to.push(both.rewrap(&store, archive).await.unwrap());
+            results.push(both.rewrap(&store, archive).await.unwrap());
         }
-        assert_eq!(came_to, [Rewrapped::Done, Rewrapped::AsItWas, Rewrapped::InClear]);
-        assert!(fetch(&store, &only, &archive).await.unwrap() == snapshot());
+        assert_eq!(results, [Rewrapped::Done, Rewrapped::AsItWas, Rewrapped::InClear]);
+        assert!(fetch(&store, &only, &archive).await.unwrap() == etcd_snapshot());
         assert!(fetch(&store, &keys(&[former]), &archive).await.is_err(), "the former key opens it for ever");
-        assert_eq!(contents(&store, &only.only_to_open()).await.archives.len(), 2);
+        assert_eq!(contents(&store, &only.decrypt_only()).await.archives.len(), 2);
     }
 }
 

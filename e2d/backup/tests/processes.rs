@@ -4,7 +4,7 @@
 
 #![expect(clippy::unwrap_used, clippy::panic, reason = "a test that cannot go on has failed")]
 
-use e2d_backup::store::{Base, Condition, FolderStore, Key, Prefix, Store, StoreError};
+use e2d_backup::store::{Condition, DirectoryStore, Key, Prefix, RootPolicy, Store, StoreError};
 use std::path::{Path, PathBuf};
 use std::pin::Pin;
 use std::process::{Child, Command, Stdio};
@@ -12,8 +12,8 @@ use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
 use tokio::io::{AsyncRead, ReadBuf};
 
-const FOLDER: &str = "E2D_TEST_RACE_FOLDER";
-const ROLE: &str = "E2D_TEST_RACE_ROLE";
+const DIR_VARIABLE: &str = "E2D_TEST_RACE_FOLDER";
+const ROLE_VARIABLE: &str = "E2D_TEST_RACE_ROLE";
 const RACERS: usize = 4;
 const ROUNDS: usize = 40;
 
@@ -25,10 +25,10 @@ fn key(text: &str) -> Key {
 struct Racer(Child);
 
 impl Racer {
-    fn start(folder: &Path, role: &str) -> Self {
+    fn start(dir: &Path, role: &str) -> Self {
         let child = Command::new(std::env::current_exe().unwrap())
             .args(["--exact", "of_several_processes_one_wins_every_time"])
-            .envs([(FOLDER, folder.as_os_str()), (ROLE, role.as_ref())])
+            .envs([(DIR_VARIABLE, dir.as_os_str()), (ROLE_VARIABLE, role.as_ref())])
             .stdout(Stdio::null())
             .spawn();
         Self(child.unwrap())
@@ -50,19 +50,19 @@ fn wait_until(what: &str, mut holds: impl FnMut() -> bool) {
     }
 }
 
-fn store(folder: &Path) -> FolderStore {
-    FolderStore::new(folder.to_str().unwrap(), Base::MustExist)
+fn store(dir: &Path) -> DirectoryStore {
+    DirectoryStore::new(dir.to_str().unwrap(), RootPolicy::MustExist)
 }
 
 /// Races to create each round's object, and then increments the counter by compare-and-swap.
-async fn race(folder: &Path, store: &FolderStore) {
+async fn race(dir: &Path, store: &DirectoryStore) {
     let me = std::process::id().to_string();
-    std::fs::write(folder.join(format!(".ready-{me}")), "").unwrap();
-    wait_until("the start", || folder.join(".go").exists());
+    std::fs::write(dir.join(format!(".ready-{me}")), "").unwrap();
+    wait_until("the start", || dir.join(".go").exists());
     for round in 0..ROUNDS {
         match store.put(&key(&format!("rounds/{round}")), me.as_bytes(), Condition::Absent).await {
             Ok(_) => {
-                std::fs::write(folder.join(format!(".won-{round}-{me}")), "").unwrap();
+                std::fs::write(dir.join(format!(".won-{round}-{me}")), "").unwrap();
             }
             Err(StoreError::Conflict { .. }) => {}
             Err(error) => panic!("{error:?}"),
@@ -91,10 +91,10 @@ impl AsyncRead for Endless {
 }
 
 /// The entry point of a subprocess.
-async fn racer(folder: &Path) {
-    let store = store(folder);
-    match std::env::var(ROLE).unwrap().as_str() {
-        "race" => race(folder, &store).await,
+async fn racer(dir: &Path) {
+    let store = store(dir);
+    match std::env::var(ROLE_VARIABLE).unwrap().as_str() {
+        "race" => race(dir, &store).await,
         _ => drop(store.put_stream(&key("archives/1/endless"), &mut Endless).await),
     }
 }
@@ -102,28 +102,28 @@ async fn racer(folder: &Path) {
 /// S1: only one process can claim a new epoch.
 #[tokio::test]
 async fn of_several_processes_one_wins_every_time() {
-    if let Some(folder) = std::env::var_os(FOLDER).map(PathBuf::from) {
-        return racer(&folder).await;
+    if let Some(dir) = std::env::var_os(DIR_VARIABLE).map(PathBuf::from) {
+        return racer(&dir).await;
     }
     let temp = tempfile::tempdir().unwrap();
-    let folder = temp.path();
-    store(folder).put(&key("counter"), b"0", Condition::Absent).await.unwrap();
-    let mut racers: Vec<Racer> = (0..RACERS).map(|_| Racer::start(folder, "race")).collect();
-    let ready = || std::fs::read_dir(folder).unwrap().filter(|e| name(e).starts_with(".ready-")).count();
+    let dir = temp.path();
+    store(dir).put(&key("counter"), b"0", Condition::Absent).await.unwrap();
+    let mut racers: Vec<Racer> = (0..RACERS).map(|_| Racer::start(dir, "race")).collect();
+    let ready = || std::fs::read_dir(dir).unwrap().filter(|e| name(e).starts_with(".ready-")).count();
     wait_until("all racers", || ready() == RACERS);
-    std::fs::write(folder.join(".go"), "").unwrap();
+    std::fs::write(dir.join(".go"), "").unwrap();
     for racer in &mut racers {
         assert!(racer.0.wait().unwrap().success());
     }
     for round in 0..ROUNDS {
-        let won: Vec<String> = std::fs::read_dir(folder)
+        let won: Vec<String> = std::fs::read_dir(dir)
             .unwrap()
             .filter_map(|entry| name(&entry).strip_prefix(&format!(".won-{round}-")).map(str::to_owned))
             .collect();
-        let found = store(folder).get(&key(&format!("rounds/{round}")), 99).await.unwrap().unwrap();
+        let found = store(dir).get(&key(&format!("rounds/{round}")), 99).await.unwrap().unwrap();
         assert_eq!(won, [String::from_utf8(found.bytes).unwrap()], "round {round}");
     }
-    let count = store(folder).get(&key("counter"), 99).await.unwrap().unwrap();
+    let count = store(dir).get(&key("counter"), 99).await.unwrap().unwrap();
     assert_eq!(String::from_utf8(count.bytes).unwrap(), (RACERS * ROUNDS).to_string());
 }
 
@@ -135,19 +135,19 @@ fn name(entry: &std::io::Result<std::fs::DirEntry>) -> String {
 #[tokio::test]
 async fn killed_writer_leaves_no_partial_object() {
     let temp = tempfile::tempdir().unwrap();
-    let folder = temp.path();
-    let state = folder.join(".e2d-store");
+    let dir = temp.path();
+    let state = dir.join(".e2d-store");
     let parts = || -> Vec<u64> {
         let entries = std::fs::read_dir(&state).into_iter().flatten();
         let parts = entries.filter(|entry| name(entry).contains(".part"));
         parts.map(|entry| entry.unwrap().metadata().unwrap().len()).collect()
     };
-    let writer = Racer::start(folder, "stream");
+    let writer = Racer::start(dir, "stream");
     wait_until("a part of an object", || parts().iter().any(|size| *size > 1 << 20));
     drop(writer);
 
     assert_eq!(parts().len(), 1);
-    let store = store(folder);
+    let store = store(dir);
     assert_eq!(store.get(&key("archives/1/endless"), 9).await.unwrap(), None);
     assert!(store.list(&Prefix::default(), None, 9).await.unwrap().entries.is_empty());
     store.put_stream(&key("archives/1/endless"), &mut b"whole".as_slice()).await.unwrap();

@@ -5,7 +5,7 @@
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_backup::database::{Database, KeyValue, Lease, Position, Record};
 use e2d_backup::keys::{FileKey, Keys, MasterKey, Rewrapped};
-use e2d_backup::segment::{self, Joint, ReplayError, Segment, SegmentError, SegmentName, Stream, Writer, replay};
+use e2d_backup::segment::{self, Delta, DeltaError, DeltaName, ReplayError, RevisionDigest, Stream, Writer, replay};
 use e2d_backup::store::{Fault, Key, MemoryStore, Store};
 use e2d_core::id::{ClusterId, Digest, Epoch, Nonce, Revision};
 use jiff::Timestamp;
@@ -28,18 +28,18 @@ fn open(path: &Utf8Path) -> Database<File> {
 
 /// A copy of a real database, without its SHA-256 trailer.
 struct Base {
-    _folder: tempfile::TempDir,
+    _dir: tempfile::TempDir,
     path: Utf8PathBuf,
     last: Revision,
 }
 
 fn base() -> Base {
-    let folder = tempfile::tempdir().unwrap();
-    let path = Utf8Path::from_path(folder.path()).unwrap().join("db");
+    let dir = tempfile::tempdir().unwrap();
+    let path = Utf8Path::from_path(dir.path()).unwrap().join("db");
     let snapshot = std::fs::read(format!("{}/tests/data/etcd-3.6/snap.db", env!("CARGO_MANIFEST_DIR"))).unwrap();
     std::fs::write(&path, &snapshot[..snapshot.len() - 32]).unwrap();
     let (_, last) = open(&path).revisions().unwrap();
-    Base { _folder: folder, path, last }
+    Base { _dir: dir, path, last }
 }
 
 /// Generates the records after a revision: transactions of one to three puts or deletes.
@@ -65,27 +65,27 @@ fn history(after: Revision, revisions: i64) -> Vec<Record> {
     records
 }
 
-fn joint(records: impl IntoIterator<Item = Record>, at: Revision) -> Digest {
-    let mut joint = Joint::at(at);
-    records.into_iter().filter(|record| record.position.revision == at).for_each(|record| joint.note(&record));
+fn revision_digest(records: impl IntoIterator<Item = Record>, at: Revision) -> Digest {
+    let mut joint = RevisionDigest::at(at);
+    records.into_iter().filter(|record| record.position.revision == at).for_each(|record| joint.add(&record));
     joint.digest()
 }
 
 /// Builds the delta between two revisions.
-fn segment(base: &Base, all: &[Record], (follows, last): (Revision, Revision)) -> Arc<Segment> {
+fn make_delta(base: &Base, all: &[Record], (follows, last): (Revision, Revision)) -> Arc<Delta> {
     let before = open(&base.path).since(follows).unwrap().map(Result::unwrap).collect::<Vec<_>>();
-    let joint = joint(before.into_iter().chain(all.to_vec()), follows);
+    let joint = revision_digest(before.into_iter().chain(all.to_vec()), follows);
     let is_in = |record: &&Record| record.position.revision > follows && record.position.revision <= last;
     let records: Vec<Record> = all.iter().filter(is_in).cloned().collect();
     let leases = (1..5).map(|id| Lease { id, ttl_seconds: 60 + id }).collect();
-    Arc::new(Segment { follows, joint, leases, records })
+    Arc::new(Delta { follows, joint, leases, records })
 }
 
-async fn write(store: &Arc<dyn Store>, keys: &Keys, segments: &[Arc<Segment>]) -> Vec<SegmentName> {
+async fn write(store: &Arc<dyn Store>, keys: &Keys, deltas: &[Arc<Delta>]) -> Vec<DeltaName> {
     let writer = Writer::new(store.clone(), keys, STREAM, Nonce(rand())).await.unwrap();
     let mut names = Vec::new();
-    for segment in segments {
-        let packed = writer.pack(Segment::clone(segment), Timestamp::UNIX_EPOCH).await.unwrap();
+    for delta in deltas {
+        let packed = writer.pack(Delta::clone(delta), Timestamp::UNIX_EPOCH).await.unwrap();
         names.push(writer.put(&packed).await.unwrap());
     }
     names
@@ -95,7 +95,7 @@ fn rand() -> u128 {
     std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap().as_nanos()
 }
 
-async fn add(store: &Arc<dyn Store>, keys: &Keys, base: &Base, wanted: i64) -> Result<Revision, ReplayError> {
+async fn replay_to(store: &Arc<dyn Store>, keys: &Keys, base: &Base, wanted: i64) -> Result<Revision, ReplayError> {
     replay(store, keys, STREAM, &base.path, Revision(wanted), &AtomicU64::new(0)).await
 }
 
@@ -103,14 +103,14 @@ async fn add(store: &Arc<dyn Store>, keys: &Keys, base: &Base, wanted: i64) -> R
 async fn compared(theirs: impl Fn(&mut Vec<Record>), cuts: &[(i64, i64)]) -> (Option<i64>, i64) {
     let (base, keys) = (base(), keys(1));
     let delta = |records: &[Record], (follows, last): (i64, i64)| {
-        segment(&base, records, (Revision(base.last.0 + follows), Revision(base.last.0 + last)))
+        make_delta(&base, records, (Revision(base.last.0 + follows), Revision(base.last.0 + last)))
     };
     let (own, store): (Arc<dyn Store>, Arc<dyn Store>) = (Arc::new(MemoryStore::new()), Arc::new(MemoryStore::new()));
     let mut records = history(base.last, 30);
     write(&own, &keys, &[delta(&records, (0, 20))]).await;
     theirs(&mut records);
     write(&store, &keys, &cuts.iter().map(|cut| delta(&records, *cut)).collect::<Vec<_>>()).await;
-    add(&own, &keys, &base, base.last.0 + 20).await.unwrap();
+    replay_to(&own, &keys, &base, base.last.0 + 20).await.unwrap();
     let found = segment::compare(&store, &keys, STREAM, &base.path, base.last).await.unwrap();
     (found.conflict.map(|revision| revision.0 - base.last.0), found.last_delta.0 - base.last.0)
 }
@@ -144,9 +144,9 @@ async fn a_comparison_skips_deltas_whose_key_is_missing() {
     let (base, keys) = (base(), keys(1));
     let store: Arc<dyn Store> = Arc::new(MemoryStore::new());
     let (all, end) = (history(base.last, 10), Revision(base.last.0 + 10));
-    write(&store, &keys, &[segment(&base, &all, (base.last, end))]).await;
-    add(&store, &keys, &base, end.0).await.unwrap();
-    let (_, key) = segment::key_places(&*store).await.unwrap().remove(0);
+    write(&store, &keys, &[make_delta(&base, &all, (base.last, end))]).await;
+    replay_to(&store, &keys, &base, end.0).await.unwrap();
+    let (_, key) = segment::key_locations(&*store).await.unwrap().remove(0);
     store.delete(&Key::new(key.to_string().trim_start_matches("data key ")).unwrap()).await.unwrap();
     let found = segment::compare(&store, &keys, STREAM, &base.path, base.last).await.unwrap();
     assert_eq!((found.conflict, found.last_delta), (None, end));
@@ -169,17 +169,17 @@ proptest! {
             let store: Arc<dyn Store> = Arc::new(MemoryStore::new());
             let all = history(base.last, revisions);
             let end = base.last.0 + revisions;
-            for of_one in cuts.chunks(6).chain([&[][..]]) {
-                let mut cuts: Vec<i64> = of_one.iter().map(|cut| base.last.0 + cut.index(revisions as usize).cast_signed() as i64).collect();
+            for writer_cuts in cuts.chunks(6).chain([&[][..]]) {
+                let mut cuts: Vec<i64> = writer_cuts.iter().map(|cut| base.last.0 + cut.index(revisions as usize).cast_signed() as i64).collect();
                 cuts.extend([base.last.0, end]);
                 cuts.sort_unstable();
                 cuts.dedup();
-                let portions = cuts.windows(2).map(|cut| segment(&base, &all, (Revision(cut[0]), Revision(cut[1]))));
-                write(&store, &keys, &portions.collect::<Vec<_>>()).await;
+                let deltas = cuts.windows(2).map(|cut| make_delta(&base, &all, (Revision(cut[0]), Revision(cut[1]))));
+                write(&store, &keys, &deltas.collect::<Vec<_>>()).await;
             }
             let wanted = base.last.0 + stop.min(revisions);
             let mut before: Vec<Record> = open(&base.path).since(Revision(0)).unwrap().map(Result::unwrap).collect();
-            add(&store, &keys, &base, wanted).await.unwrap();
+            replay_to(&store, &keys, &base, wanted).await.unwrap();
             before.extend(all.into_iter().filter(|record| record.position.revision.0 <= wanted));
             let mut after = open(&base.path);
             let records: Vec<Record> = after.since(Revision(0)).unwrap().map(Result::unwrap).collect();
@@ -199,14 +199,14 @@ proptest! {
 async fn missing_delta_is_reported_as_a_gap() {
     let (base, store) = (base(), Arc::new(MemoryStore::new()) as Arc<dyn Store>);
     let (all, at) = (history(base.last, 30), |n: i64| Revision(base.last.0 + n));
-    let three = [(0, 10), (10, 20), (20, 30)].map(|(from, to)| segment(&base, &all, (at(from), at(to))));
+    let three = [(0, 10), (10, 20), (20, 30)].map(|(from, to)| make_delta(&base, &all, (at(from), at(to))));
     let names = write(&store, &Keys::default(), &three).await;
     store.delete(&names[1].key()).await.unwrap();
-    match add(&store, &Keys::default(), &base, at(30).0).await {
+    match replay_to(&store, &Keys::default(), &base, at(30).0).await {
         Err(ReplayError::Gap { reaches, .. }) => assert_eq!(reaches, at(10)),
         other => assert!(other.is_err(), "{other:?}"),
     }
-    assert_eq!(add(&store, &Keys::default(), &base, at(10).0).await.unwrap(), at(10));
+    assert_eq!(replay_to(&store, &Keys::default(), &base, at(10).0).await.unwrap(), at(10));
 }
 
 /// S15: another writer's deltas replace a corrupt one. If none can, the error gives the last reachable revision, which
@@ -216,21 +216,21 @@ async fn corrupt_delta_is_bypassed_through_another_chain() {
     let (base, memory) = (base(), MemoryStore::new());
     let store: Arc<dyn Store> = Arc::new(memory.clone());
     let (all, at) = (history(base.last, 30), |n: i64| Revision(base.last.0 + n));
-    let portions = |cuts: &[i64]| -> Vec<Arc<Segment>> {
-        cuts.windows(2).map(|cut| segment(&base, &all, (at(cut[0]), at(cut[1])))).collect()
+    let deltas = |cuts: &[i64]| -> Vec<Arc<Delta>> {
+        cuts.windows(2).map(|cut| make_delta(&base, &all, (at(cut[0]), at(cut[1])))).collect()
     };
-    let first = write(&store, &Keys::default(), &portions(&[0, 10, 20, 30])).await;
-    let second = write(&store, &Keys::default(), &portions(&[0, 15, 30])).await;
-    memory.plant(second[1].key(), b"rubbish".as_slice());
+    let first = write(&store, &Keys::default(), &deltas(&[0, 10, 20, 30])).await;
+    let second = write(&store, &Keys::default(), &deltas(&[0, 15, 30])).await;
+    memory.insert(second[1].key(), b"rubbish".as_slice());
     let of_two = self::base();
-    assert_eq!(add(&store, &Keys::default(), &of_two, at(30).0).await.unwrap(), at(30));
+    assert_eq!(replay_to(&store, &Keys::default(), &of_two, at(30).0).await.unwrap(), at(30));
     let added: Vec<Record> = open(&of_two.path).since(at(1)).unwrap().map(Result::unwrap).collect();
     assert!(added == all);
 
-    memory.plant(first[2].key(), b"rubbish".as_slice());
-    let error = add(&store, &Keys::default(), &base, at(30).0).await.unwrap_err();
+    memory.insert(first[2].key(), b"rubbish".as_slice());
+    let error = replay_to(&store, &Keys::default(), &base, at(30).0).await.unwrap_err();
     assert!(error.is_damage() && error.to_string().contains(&format!("--revision {}`", at(20))), "{error:?}");
-    assert_eq!(add(&store, &Keys::default(), &base, at(20).0).await.unwrap(), at(20));
+    assert_eq!(replay_to(&store, &Keys::default(), &base, at(20).0).await.unwrap(), at(20));
 }
 
 /// S3 S17: a restore reads thousands of deltas, so one transient error must not fail it.
@@ -239,12 +239,12 @@ async fn delta_and_key_downloads_are_retried() {
     let (base, memory) = (base(), MemoryStore::new());
     let store: Arc<dyn Store> = Arc::new(memory.clone());
     let (all, end) = (history(base.last, 10), Revision(base.last.0 + 10));
-    let name = write(&store, &keys(1), &[segment(&base, &all, (base.last, end))]).await[0];
-    let (_, key) = segment::key_places(&*store).await.unwrap().remove(0);
+    let name = write(&store, &keys(1), &[make_delta(&base, &all, (base.last, end))]).await[0];
+    let (_, key) = segment::key_locations(&*store).await.unwrap().remove(0);
     for object in [name.key().to_string(), key.to_string().rsplit('/').next().unwrap().to_owned()] {
         memory.fail_on(&object, Fault::Down, 2);
-        let again = self::base();
-        assert_eq!(add(&store, &keys(1), &again, end.0).await.unwrap(), end, "{object}");
+        let copy = self::base();
+        assert_eq!(replay_to(&store, &keys(1), &copy, end.0).await.unwrap(), end, "{object}");
     }
 }
 
@@ -256,7 +256,7 @@ async fn delta_upload_is_idempotent() {
     let all = history(base.last, 10);
     let writer = Writer::new(store.clone(), &keys(1), STREAM, Nonce(rand())).await.unwrap();
     let end = Revision(base.last.0 + 10);
-    let whole = Segment::clone(&segment(&base, &all, (base.last, end)));
+    let whole = Delta::clone(&make_delta(&base, &all, (base.last, end)));
     let packed = writer.pack(whole, Timestamp::UNIX_EPOCH).await.unwrap();
     for written in [false, true] {
         memory.fail(Fault::LostReply { written }, 9);
@@ -266,7 +266,7 @@ async fn delta_upload_is_idempotent() {
     memory.fail(Fault::Down, 1);
     assert!(writer.put(&packed).await.is_err());
     writer.put(&packed).await.unwrap();
-    assert_eq!(add(&store, &keys(1), &base, end.0).await.unwrap(), end);
+    assert_eq!(replay_to(&store, &keys(1), &base, end.0).await.unwrap(), end);
 }
 
 /// S15: after a cluster rolls back and reuses revision numbers, its new deltas do not continue the old chain, whether
@@ -283,11 +283,11 @@ async fn replay_rejects_a_diverged_history() {
             kv.key.push(b'!');
             record.value = kv.encode_to_vec();
         }
-        let ours = segment(&base, &first, (base.last, at(10)));
-        write(&store, &Keys::default(), &[ours, segment(&base, &other, (at(follows), at(30)))]).await;
-        let outcome = add(&store, &Keys::default(), &base, at(30).0).await;
+        let ours = make_delta(&base, &first, (base.last, at(10)));
+        write(&store, &Keys::default(), &[ours, make_delta(&base, &other, (at(follows), at(30)))]).await;
+        let outcome = replay_to(&store, &Keys::default(), &base, at(30).0).await;
         assert!(
-            matches!(outcome, Err(ReplayError::Gap { source: Some(SegmentError::Parted { at: there, .. }), .. }) if there == at(10)),
+            matches!(outcome, Err(ReplayError::Gap { source: Some(DeltaError::Parted { at: there, .. }), .. }) if there == at(10)),
             "{reason}: {outcome:?}"
         );
     }
@@ -299,23 +299,23 @@ async fn replay_rejects_a_diverged_history() {
 async fn deltas_are_encrypted_like_snapshots() {
     let (base, store) = (base(), Arc::new(MemoryStore::new()) as Arc<dyn Store>);
     let (all, end) = (history(base.last, 10), base.last.0 + 10);
-    let whole = segment(&base, &all, (base.last, Revision(end)));
+    let whole = make_delta(&base, &all, (base.last, Revision(end)));
     let name = write(&store, &keys(1), std::slice::from_ref(&whole)).await[0];
     let stored = store.get(&name.key(), 1 << 20).await.unwrap().unwrap().bytes;
     assert!(!stored.windows(6).any(|window| window == b"/later") && zstd::decode_all(&*stored).is_err());
     for other in [keys(2), Keys::default()] {
-        let outcome = add(&store, &other, &base, end).await;
-        assert!(matches!(outcome, Err(ReplayError::Gap { source: Some(SegmentError::Key { .. }), .. })), "{outcome:?}");
+        let outcome = replay_to(&store, &other, &base, end).await;
+        assert!(matches!(outcome, Err(ReplayError::Gap { source: Some(DeltaError::Key { .. }), .. })), "{outcome:?}");
     }
     let masters: Vec<Arc<dyn MasterKey>> = vec![Arc::new(FileKey::new(&[2; 32])), Arc::new(FileKey::new(&[1; 32]))];
-    let places = segment::key_places(&*store).await.unwrap();
-    assert_eq!(places.len(), 1);
-    assert_eq!(Keys::new(masters).rewrap_place(&*store, &places[0].1).await.unwrap(), Rewrapped::Done);
-    assert_eq!(add(&store, &keys(2), &base, end).await.unwrap().0, end);
+    let locations = segment::key_locations(&*store).await.unwrap();
+    assert_eq!(locations.len(), 1);
+    assert_eq!(Keys::new(masters).rewrap_data_key(&*store, &locations[0].1).await.unwrap(), Rewrapped::Done);
+    assert_eq!(replay_to(&store, &keys(2), &base, end).await.unwrap().0, end);
 
     let (base, store) = (self::base(), Arc::new(MemoryStore::new()) as Arc<dyn Store>);
     write(&store, &Keys::default(), &[whole]).await;
-    let outcome = add(&store, &keys(1), &base, end).await;
+    let outcome = replay_to(&store, &keys(1), &base, end).await;
     assert!(matches!(outcome, Err(ReplayError::Gap { reaches, .. }) if reaches == base.last), "{outcome:?}");
 }
 
@@ -325,9 +325,10 @@ async fn deltas_are_encrypted_like_snapshots() {
 async fn chain_end_ignores_unencrypted_deltas_when_encrypting() {
     let store = Arc::new(MemoryStore::new()) as Arc<dyn Store>;
     let records = history(Revision(8), 7);
-    let clear = Segment { follows: Revision(8), joint: Joint::at(Revision(8)).digest(), leases: vec![], records };
+    let clear =
+        Delta { follows: Revision(8), joint: RevisionDigest::at(Revision(8)).digest(), leases: vec![], records };
     write(&store, &Keys::default(), &[Arc::new(clear)]).await;
-    let end = async |keys: Keys| segment::end(&*store, &keys, STREAM, Revision(10)).await.unwrap();
+    let end = async |keys: Keys| segment::find_chain_end(&*store, &keys, STREAM, Revision(10)).await.unwrap();
     assert_eq!(end(Keys::default()).await.revision, Revision(15));
-    assert_eq!(end(keys(1)).await, segment::End { revision: Revision(10), joint: None });
+    assert_eq!(end(keys(1)).await, segment::ChainEnd { revision: Revision(10), joint: None });
 }

@@ -7,12 +7,12 @@ mod message;
 pub use crate::kind::Kind;
 
 use crate::code::Code;
-use crate::id::{ArchiveId, Epoch, MemberId, NodeId, Revision};
+use crate::id::{Epoch, MemberId, NodeId, Revision, SnapshotId};
 use crate::lineage::{Lineage, LineageState, Source};
-use crate::memory::{Identity, Phase, Place, Recall, State};
+use crate::memory::{Identity, Membership, Phase, SavedClusterState, State};
 use crate::observe::{Gate, Version};
 use crate::rollout::Step;
-use crate::safety::{Death, Evidence, Obsolete};
+use crate::safety::{Evidence, Obsolete, Removable};
 use crate::version::Release;
 use std::net::SocketAddr;
 
@@ -31,7 +31,7 @@ pub struct Launch {
     /// `--name`
     pub name: String,
     /// The cluster and member IDs that etcd must have.
-    pub place: Place,
+    pub place: Membership,
     /// Whether etcd bootstraps or joins.
     pub cluster: Cluster,
     /// `--initial-cluster`: name and peer URL.
@@ -53,7 +53,7 @@ pub enum Action {
     /// Persist this node's own state in the `state` file.
     Remember(Box<State>),
     /// Persist the last known cluster state in the `seen` file.
-    Recall(Box<Recall>),
+    Recall(Box<SavedClusterState>),
     /// Send the startup check to the last known members until they answer.
     Interview {
         /// The start counter, which is already persisted.
@@ -80,7 +80,7 @@ pub enum Action {
     /// Write the restore marker and delete the volatile prefix in one transaction.
     MarkRestored {
         /// The restored snapshot, which the marker names.
-        archive: ArchiveId,
+        archive: SnapshotId,
     },
     /// Add a learner.
     AddLearner {
@@ -92,7 +92,7 @@ pub enum Action {
     /// Promote a learner to voter.
     Promote { member: MemberId },
     /// Remove a member.
-    Remove(Evidence<Death>),
+    Remove(Evidence<Removable>),
     /// Disarm the CORRUPT alarm.
     Disarm,
     /// Import and verify the latest Go e2d backup in the store.
@@ -120,11 +120,11 @@ pub enum Action {
     /// Take and verify the final snapshot of this sealed disk, including entries not known to be committed.
     Conserve,
     /// Before a restore, verify a snapshot that is newer than all verified ones.
-    ReadBack { archive: ArchiveId },
+    ReadBack { archive: SnapshotId },
     /// Delete expired backups.
     Prune,
     /// Run a restore drill: restore a snapshot and its deltas into a private etcd, and compare it with the cluster.
-    Drill { archive: ArchiveId },
+    Drill { archive: SnapshotId },
     /// Exit with code 78, because operator action is required.
     Refuse { why: Refusal },
     /// Prepare etcd for a version change.
@@ -137,7 +137,7 @@ pub enum Action {
     /// Compare a final snapshot, record by record, with the deltas of its epoch.
     CompareDeltas {
         /// The final snapshot.
-        snapshot: ArchiveId,
+        snapshot: SnapshotId,
         /// Revisions up to this one are known to agree.
         after: Revision,
         /// The last revision of the deltas in the store view, which may list deltas that have since been deleted.
@@ -254,7 +254,7 @@ impl Action {
     /// Returns whether a hold blocks this action. A hold blocks cluster changes and discarding data, but not running a
     /// member on its own data.
     #[must_use]
-    pub fn is_held(&self) -> bool {
+    pub fn is_blocked_by_hold(&self) -> bool {
         match self {
             Self::WriteLineage { lineage, .. } => lineage.state == LineageState::Forming,
             Self::Restore { .. }

@@ -3,7 +3,7 @@
 //! Users, roles and `auth enable` are outside the keyspace: they change no revision and are in no delta. An older
 //! snapshot plus deltas would therefore serve current data without authentication.
 
-use crate::id::{ArchiveId, Epoch};
+use crate::id::{Epoch, SnapshotId};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -26,7 +26,7 @@ pub struct AuthRecord {
     pub state: AuthState,
     /// Snapshots without authentication that an operator chose to restore. The next state clears them.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    pub allowed: BTreeSet<ArchiveId>,
+    pub allowed: BTreeSet<SnapshotId>,
 }
 
 impl AuthRecord {
@@ -69,7 +69,7 @@ pub struct AuthView {
     /// The auth state recorded for the lineage.
     pub record: Option<AuthRecord>,
     /// The auth state in each verified snapshot. It is the default value if an older e2d verified the snapshot.
-    pub snapshots: BTreeMap<ArchiveId, AuthState>,
+    pub snapshots: BTreeMap<SnapshotId, AuthState>,
     /// Whether this node has etcd credentials.
     pub has_credentials: bool,
 }
@@ -78,7 +78,7 @@ impl AuthView {
     /// Returns why a snapshot of `epoch` must not be restored. An unverified snapshot passes; the restore action
     /// verifies it and checks again.
     #[must_use]
-    pub fn veto(&self, snapshot: ArchiveId, epoch: Epoch) -> Option<AuthVeto> {
+    pub fn veto(&self, snapshot: SnapshotId, epoch: Epoch) -> Option<AuthVeto> {
         let state = *self.snapshots.get(&snapshot)?;
         if state.enabled {
             return (!self.has_credentials).then_some(AuthVeto::NoCredentials);
@@ -109,7 +109,7 @@ mod tests {
 
     #[test]
     fn a_snapshot_without_auth_must_be_newer_than_the_record_or_allowed() {
-        let id = ArchiveId(Digest([1; 32]));
+        let id = SnapshotId(Digest([1; 32]));
         let view = |snapshot| AuthView {
             record: AuthRecord::advance(None, Epoch(2), state(4, true)),
             snapshots: [(id, snapshot)].into(),

@@ -7,7 +7,7 @@
 pub use crate::observe::{Cloud, InstanceState};
 
 use crate::code::Code;
-use crate::lineage::Recorded;
+use crate::lineage::StoredMember;
 use crate::observe::{Unproved, World};
 use crate::safety;
 use std::collections::{BTreeMap, BTreeSet};
@@ -31,8 +31,8 @@ pub struct Listing {
 }
 
 impl World {
-    /// Applies the result of a query for [`safety::doubted_machines`].
-    pub fn see_instances(&mut self, result: Result<Listing, String>) {
+    /// Applies the result of a query for [`safety::suspect_instances`].
+    pub fn observe_instances(&mut self, result: Result<Listing, String>) {
         let mut previous = std::mem::take(&mut self.cloud.unproved);
         if self.now.since(self.cloud.listed_at) > MAX_QUERY_GAP {
             previous.clear();
@@ -58,7 +58,7 @@ impl World {
             let unproved = match listing.states.get(&id) {
                 Some(InstanceState::Terminated) => None,
                 Some(state) => Some(Unproved::Listed(state.clone())),
-                None => self.judge_absence(&id, previous.get(&id)),
+                None => self.check_absence(&id, previous.get(&id)),
             };
             match unproved {
                 Some(why) => drop(self.cloud.unproved.insert(id, why)),
@@ -66,11 +66,11 @@ impl World {
             }
         }
         self.cloud.listed_at = self.now;
-        self.end_machines(terminated);
+        self.observe_terminated(terminated);
     }
 
     /// Returns `None` if the absence of `id` proves that it was terminated.
-    fn judge_absence(&self, id: &str, previous: Option<&Unproved>) -> Option<Unproved> {
+    fn check_absence(&self, id: &str, previous: Option<&Unproved>) -> Option<Unproved> {
         let recorded = member_on(self, id).and_then(|member| member.launch.as_ref());
         let (Some(recorded), Some(own)) = (recorded, &self.me.launch) else { return Some(Unproved::NoLaunchInfo) };
         if !recorded.shares_region(own) {
@@ -82,7 +82,7 @@ impl World {
     }
 }
 
-fn member_on<'a>(world: &'a World, id: &str) -> Option<&'a Recorded> {
+fn member_on<'a>(world: &'a World, id: &str) -> Option<&'a StoredMember> {
     world.lineage()?.members.iter().find(|member| member.instance.as_deref() == Some(id))
 }
 
@@ -95,8 +95,8 @@ pub fn explain(world: &World) -> Vec<String> {
 /// Returns the lines of [`explain`] with their reason codes.
 #[must_use]
 pub fn waits(world: &World) -> Vec<(Code, String)> {
-    let doubted = safety::doubted_machines(world);
-    let line = |member: &Recorded| {
+    let doubted = safety::suspect_instances(world);
+    let line = |member: &StoredMember| {
         let id = member.instance.as_ref()?;
         let (code, why) = if doubted.contains(id) {
             describe(world, id, member)?
@@ -111,11 +111,11 @@ pub fn waits(world: &World) -> Vec<(Code, String)> {
     world.lineage().into_iter().flat_map(|lineage| &lineage.members).filter_map(line).collect()
 }
 
-fn describe(world: &World, id: &str, member: &Recorded) -> Option<(Code, String)> {
+fn describe(world: &World, id: &str, member: &StoredMember) -> Option<(Code, String)> {
     if let Some(error) = &world.cloud.error {
         return Some((Code::InstanceLookupFailed, format!("cannot be checked: {error}")));
     }
-    let has_quorum = world.serves() || world.words().any(|(_, word)| word.serves());
+    let has_quorum = world.serves() || world.peer_states().any(|(_, peer_state)| peer_state.serves());
     let command = if has_quorum { "members remove" } else { "recover --lost" };
     let next = format!("If it is permanently gone: `e2d {command} {}`", member.member);
     Some(match world.cloud.unproved.get(id)? {

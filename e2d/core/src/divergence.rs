@@ -10,7 +10,7 @@ mod report;
 pub use report::HashReport;
 
 use crate::id::{MemberId, NodeId, Nonce, Revision};
-use crate::observe::{Accord, Gate, World};
+use crate::observe::{Gate, HashAgreement, World};
 use crate::time::Moment;
 use comparison::Comparison;
 use std::time::Duration;
@@ -22,11 +22,11 @@ const PAUSE_FACTOR: u32 = 200;
 /// Replaces `PAUSE_FACTOR` while a mismatch is being confirmed.
 const RECHECK_FACTOR: u32 = 2;
 /// The interval between rounds while a mismatch is being confirmed.
-const RECHECK_AFTER: Duration = Duration::from_secs(2);
+const RECHECK_INTERVAL: Duration = Duration::from_secs(2);
 /// The delay after a failed hash. If the revision was compacted, a later round hashes a newer one.
-const RETRY_AFTER: Duration = Duration::from_secs(30);
+const RETRY_DELAY: Duration = Duration::from_secs(30);
 
-/// A request to hash the local keyspace. The caller passes the result to [`Detector::hashed`].
+/// A request to hash the local keyspace. The caller passes the result to [`Detector::on_hashed`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct HashRequest {
     /// The nonce of the epoch's claim, which identifies the cluster.
@@ -74,18 +74,18 @@ impl Detector {
     /// `interval` is the normal time between rounds. `round` is a fresh random ID, used if a round starts.
     pub fn poll(&mut self, world: &mut World, interval: Duration, round: u64) -> Poll {
         let mut poll = Poll::default();
-        let (Some(place), Some(status)) = (world.state.place, world.status().copied()) else { return poll };
+        let (Some(membership), Some(status)) = (world.state.place, world.status().copied()) else { return poll };
         if !world.serves() || world.runs() != Some(Gate::Open) || status.learner {
             return poll;
         }
-        let claim = place.claim;
+        let claim = membership.claim;
         let request = if world.leads() {
-            (poll.matched, poll.mismatched) = self.compare(world, place.member);
+            (poll.matched, poll.mismatched) = self.compare(world, membership.member);
             let request = HashRequest { claim, round, revision: status.revision };
-            self.starts_round(world, place.member, request, interval).then_some(request)
+            self.should_start_round(world, membership.member, request, interval).then_some(request)
         } else {
-            self.comparison.forget();
-            world.etcd.accord = Accord { alarm: world.etcd.accord.alarm, ..Accord::default() };
+            self.comparison.reset();
+            world.etcd.accord = HashAgreement { alarm: world.etcd.accord.alarm, ..HashAgreement::default() };
             leader_node(world)
                 .and_then(|node| self.comparison.received(node))
                 .filter(|leader| leader.claim == claim && leader.revision <= status.revision)
@@ -98,18 +98,18 @@ impl Detector {
     }
 
     /// Completes the pending request; `None` means that hashing failed.
-    pub fn hashed(&mut self, world: &World, interval: Duration, report: Option<HashReport>, took: Duration) {
+    pub fn on_hashed(&mut self, world: &World, interval: Duration, report: Option<HashReport>, took: Duration) {
         self.is_hashing = false;
         self.hashed_at = world.now;
         match report {
             Some(_) => self.comparison.mine = report,
-            None => self.retry_at = world.now + RETRY_AFTER,
+            None => self.retry_at = world.now + RETRY_DELAY,
         }
         self.schedule(world, interval, took);
     }
 
     /// Records the state of the CORRUPT alarm as queried at `at`. Returns whether it is newly raised.
-    pub fn see_alarm(&mut self, world: &mut World, alarm: bool, at: Moment) -> bool {
+    pub fn observe_alarm(&mut self, world: &mut World, alarm: bool, at: Moment) -> bool {
         if at <= self.disarmed_at {
             return false;
         }
@@ -118,37 +118,37 @@ impl Detector {
         if is_new {
             // Hashes from before the alarm must not disarm it.
             self.comparison = Comparison::default();
-            world.etcd.accord = Accord { alarm, ..Accord::default() };
+            world.etcd.accord = HashAgreement { alarm, ..HashAgreement::default() };
             self.next_round_at = world.now;
         }
         is_new
     }
 
     /// Records that this node disarmed the CORRUPT alarm.
-    pub fn disarmed(&mut self, world: &mut World) {
+    pub fn on_disarmed(&mut self, world: &mut World) {
         world.etcd.accord.alarm = false;
         self.disarmed_at = world.now;
     }
 
     fn compare(&mut self, world: &mut World, own: MemberId) -> (u64, u64) {
         let (others, voters) = voters(world, own);
-        let was_suspicious = self.comparison.is_suspicious();
+        let was_suspicious = self.comparison.has_mismatch();
         let counts = self.comparison.compare(own, &others, voters);
-        if !was_suspicious && self.comparison.is_suspicious() {
-            self.next_round_at = world.now + RECHECK_AFTER;
+        if !was_suspicious && self.comparison.has_mismatch() {
+            self.next_round_at = world.now + RECHECK_INTERVAL;
         }
-        world.etcd.accord = self.comparison.accord(own, &others, voters, world.etcd.accord.alarm);
+        world.etcd.accord = self.comparison.agreement(own, &others, voters, world.etcd.accord.alarm);
         counts
     }
 
-    fn starts_round(&mut self, world: &World, own: MemberId, next: HashRequest, interval: Duration) -> bool {
+    fn should_start_round(&mut self, world: &World, own: MemberId, next: HashRequest, interval: Duration) -> bool {
         if self.next_round_at == Moment::default() {
             self.schedule(world, interval, Duration::ZERO);
         }
         if world.now < self.next_round_at {
             return false;
         }
-        if self.is_in_doubt(world) {
+        if self.has_unresolved_mismatch(world) {
             // A new round would discard the answer of a slow member.
             let is_answered = self.comparison.is_answered(&voters(world, own).0);
             return is_answered || world.now.since(self.hashed_at) >= HASH_TIMEOUT;
@@ -161,14 +161,17 @@ impl Detector {
     }
 
     /// Returns whether e2d or etcd saw a mismatch, and the hashes have not all matched since.
-    fn is_in_doubt(&self, world: &World) -> bool {
-        let accord = &world.etcd.accord;
-        self.comparison.is_suspicious() || (accord.alarm && !accord.is_whole)
+    fn has_unresolved_mismatch(&self, world: &World) -> bool {
+        let agreement = &world.etcd.accord;
+        self.comparison.has_mismatch() || (agreement.alarm && !agreement.is_whole)
     }
 
     fn schedule(&mut self, world: &World, interval: Duration, took: Duration) {
-        let (minimum, factor) =
-            if self.is_in_doubt(world) { (RECHECK_AFTER, RECHECK_FACTOR) } else { (interval, PAUSE_FACTOR) };
+        let (minimum, factor) = if self.has_unresolved_mismatch(world) {
+            (RECHECK_INTERVAL, RECHECK_FACTOR)
+        } else {
+            (interval, PAUSE_FACTOR)
+        };
         self.next_round_at = world.now + minimum.max(took * factor);
     }
 }

@@ -9,12 +9,12 @@ use serde::{Deserialize, Serialize};
 use std::fmt;
 
 /// The maximum length of a requester's name, in characters.
-pub const MAX_BY: usize = 200;
+pub const MAX_REQUESTER_CHARS: usize = 200;
 
 /// The step that follows once the epoch is paused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Next {
+pub enum AfterPause {
     /// Stay paused until the next request.
     Rest,
     /// Resume the epoch in place if a majority of its disks is available. Otherwise start a new epoch from the latest
@@ -26,8 +26,8 @@ pub enum Next {
 
 /// A pause, resume, recovery or restore request, as stored in the lineage object.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Ending {
-    pub next: Next,
+pub struct EpochEndRequest {
+    pub next: AfterPause,
     /// The members that the requester declared permanently lost. No node has proved their loss.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub lost: Vec<MemberId>,
@@ -39,12 +39,12 @@ pub struct Ending {
     pub automatic: bool,
 }
 
-impl fmt::Display for Ending {
+impl fmt::Display for EpochEndRequest {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.next {
-            Next::Rest => write!(f, "paused by {}", self.by),
-            Next::GoOn => write!(f, "{} requested a restart from the latest surviving data", self.by),
-            Next::Restore(source) => {
+            AfterPause::Rest => write!(f, "paused by {}", self.by),
+            AfterPause::GoOn => write!(f, "{} requested a restart from the latest surviving data", self.by),
+            AfterPause::Restore(source) => {
                 write!(
                     f,
                     "{} requested a restore of snapshot {} at revision {}",

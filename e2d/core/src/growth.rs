@@ -4,15 +4,15 @@
 //! later half of those hours with the earlier half.
 
 use crate::time::Moment;
-use crate::word::Space;
+use crate::word::DatabaseSize;
 use std::collections::VecDeque;
 use std::time::Duration;
 
 const HOUR: Duration = Duration::from_hours(1);
 /// The number of hourly samples to keep: one week, so that each weekday counts once.
-const MOST: usize = 7 * 24;
+const MAX_SAMPLES: usize = 7 * 24;
 /// The number of hourly samples that a forecast needs.
-const LEAST: usize = 6;
+const MIN_SAMPLES: usize = 6;
 /// Maximum forecast horizon.
 const HORIZON: Duration = Duration::from_hours(24 * 365);
 
@@ -24,13 +24,13 @@ pub struct Growth {
 
 impl Growth {
     /// Records the current in-use size. Returns whether this completes an hourly sample.
-    pub fn note(&mut self, now: Moment, used_bytes: u64) -> bool {
+    pub fn record(&mut self, now: Moment, used_bytes: u64) -> bool {
         if let Some((_, lowest)) = self.hours.back_mut().filter(|(since, _)| now.since(*since) < HOUR) {
             *lowest = used_bytes.min(*lowest);
             return false;
         }
         self.hours.push_back((now, used_bytes));
-        if self.hours.len() > MOST + 1 {
+        if self.hours.len() > MAX_SAMPLES + 1 {
             self.hours.pop_front();
         }
         self.hours.len() > 1
@@ -39,10 +39,10 @@ impl Growth {
     /// Returns the time until the database reaches its quota at the current growth rate. Returns `None` if there are
     /// too few samples, no quota or no growth, or if the result is beyond the forecast horizon.
     #[must_use]
-    pub fn time_left(&self, space: Space) -> Option<Duration> {
+    pub fn time_left(&self, space: DatabaseSize) -> Option<Duration> {
         // The latest sample is still incomplete.
         let half = self.hours.len().saturating_sub(1) / 2;
-        if half < LEAST / 2 || space.quota_bytes == 0 {
+        if half < MIN_SAMPLES / 2 || space.quota_bytes == 0 {
             return None;
         }
         let sum = |from: usize| {
@@ -65,19 +65,19 @@ mod tests {
 
     /// Simulates a 1 GB database that grows by `per_hour` bytes an hour. It also accumulates 100 MB of history each
     /// hour, which is then compacted.
-    fn grown(hours: u64, per_hour: i64) -> (Growth, Space) {
+    fn simulate(hours: u64, per_hour: i64) -> (Growth, DatabaseSize) {
         let mut growth = Growth::default();
         let mut used_bytes = 0;
         for minute in 0..=hours * 60 {
             let lasting = GB.saturating_add_signed(per_hour * minute.cast_signed() / 60);
             used_bytes = lasting + minute % 60 * 100_000_000 / 60;
-            growth.note(Moment::default() + Duration::from_mins(minute), used_bytes);
+            growth.record(Moment::default() + Duration::from_mins(minute), used_bytes);
         }
-        (growth, Space { file_bytes: 2 * GB, used_bytes, quota_bytes: 8 * GB })
+        (growth, DatabaseSize { file_bytes: 2 * GB, used_bytes, quota_bytes: 8 * GB })
     }
 
     fn days_left(hours: u64, per_hour: i64) -> Option<u64> {
-        let (growth, space) = grown(hours, per_hour);
+        let (growth, space) = simulate(hours, per_hour);
         growth.time_left(space).map(|left| left.as_secs() / 86_400)
     }
 
@@ -94,14 +94,14 @@ mod tests {
         assert_eq!(days_left(48, 0), None, "history alone comes and goes");
         assert_eq!(days_left(48, -10_000_000), None, "it shrinks");
         assert_eq!(days_left(48, 10_000), None, "years away");
-        let (growth, space) = grown(48, 10_000_000);
-        assert_eq!(growth.time_left(Space { quota_bytes: 0, ..space }), None, "without a quota");
-        assert_eq!(growth.time_left(Space { used_bytes: 9 * GB, ..space }), Some(Duration::ZERO), "it is over");
+        let (growth, space) = simulate(48, 10_000_000);
+        assert_eq!(growth.time_left(DatabaseSize { quota_bytes: 0, ..space }), None, "without a quota");
+        assert_eq!(growth.time_left(DatabaseSize { used_bytes: 9 * GB, ..space }), Some(Duration::ZERO), "it is over");
     }
 
     #[test]
     fn sample_count_is_bounded() {
-        let (growth, _) = grown(24 * 90, 1);
-        assert_eq!(growth.hours.len(), MOST + 1);
+        let (growth, _) = simulate(24 * 90, 1);
+        assert_eq!(growth.hours.len(), MAX_SAMPLES + 1);
     }
 }

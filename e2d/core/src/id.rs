@@ -217,9 +217,9 @@ impl FromStr for Digest {
 /// Identifies a snapshot by the SHA-256 of its manifest, so that an ID always refers to the same content.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
-pub struct ArchiveId(pub Digest);
+pub struct SnapshotId(pub Digest);
 
-impl fmt::Display for ArchiveId {
+impl fmt::Display for SnapshotId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.0.fmt(f)
     }

@@ -4,23 +4,23 @@
 //! once. Both decisions preserve quorum in that case. A terminating instance never waits for its own replacement.
 
 use crate::code::Code;
-use crate::ending::Next;
+use crate::ending::AfterPause;
 use crate::id::NodeId;
-use crate::lineage::{LineageState, Recorded};
+use crate::lineage::{LineageState, StoredMember};
 use crate::memory::Phase;
 use crate::observe::{Gate, World};
 use crate::query::{deltas, health, roster};
 use crate::quorum;
-use crate::word::{Departure, Word};
+use crate::word::{Departure, NodeState};
 use std::fmt;
 use std::time::Duration;
 
 /// How long a termination notice takes to reach the other nodes, including their own polling of IMDS.
-const ANNOUNCE_FOR: Duration = Duration::from_secs(2);
+const ANNOUNCE_DELAY: Duration = Duration::from_secs(2);
 /// How long termination waits for the first snapshot of an epoch.
-const FIRST_SNAPSHOT_WITHIN: Duration = Duration::from_mins(10);
+const FIRST_SNAPSHOT_TIMEOUT: Duration = Duration::from_mins(10);
 /// How long termination waits for another member's replacement to boot.
-const REPLACEMENT_WITHIN: Duration = Duration::from_mins(3);
+const REPLACEMENT_TIMEOUT: Duration = Duration::from_mins(3);
 
 /// A new instance's progress towards joining the cluster.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -74,17 +74,19 @@ impl fmt::Display for Delay {
 #[must_use]
 pub fn readiness(world: &World) -> Readiness {
     let is_paused = world.lineage().is_some_and(|lineage| {
-        lineage.state == LineageState::Paused && lineage.ending.as_ref().is_some_and(|ending| ending.next == Next::Rest)
+        lineage.state == LineageState::Paused
+            && lineage.ending.as_ref().is_some_and(|request| request.next == AfterPause::Rest)
     });
     let is_spare = world.state.phase == Phase::Empty
         && world.store_view().is_some() == world.policy.has_store
-        && health::other_voters(world, |word| word.departure == Departure::Staying) >= world.size();
+        && health::other_voters(world, |peer_state| peer_state.departure == Departure::Staying) >= world.size();
     if is_serving_voter(world) || is_spare || (is_paused && !world.policy.resumes) {
         return Readiness::Ready;
     }
     let is_failing = world.failures.values().any(|failure| failure.count >= 3) || world.trouble.is_some();
-    let has_cluster = world.state.phase != Phase::Empty || world.words().any(|(_, word)| word.serves());
-    let awaits_restore = world.stored().is_some() && !world.cloud.has_unreachable_member();
+    let has_cluster =
+        world.state.phase != Phase::Empty || world.peer_states().any(|(_, peer_state)| peer_state.serves());
+    let awaits_restore = world.stored_lineage().is_some() && !world.cloud.has_unreachable_member();
     if (has_cluster || awaits_restore) && !is_failing { Readiness::Starting } else { Readiness::Searching }
 }
 
@@ -92,8 +94,9 @@ pub fn readiness(world: &World) -> Readiness {
 #[must_use]
 pub fn unhealthy_instances(world: &World) -> Vec<&str> {
     let is_spare = world.state.phase == Phase::Empty && health::other_voters(world, |_| true) > 0;
-    let is_down =
-        |member: &&Recorded| world.words().any(|(node, word)| Some(node) == member.node && !word.serves_clients());
+    let is_down = |member: &&StoredMember| {
+        world.peer_states().any(|(node, peer_state)| Some(node) == member.node && !peer_state.serves_clients())
+    };
     health::voters(world).filter(|_| is_spare).filter(is_down).filter_map(|member| member.instance.as_deref()).collect()
 }
 
@@ -109,15 +112,17 @@ pub fn delay(world: &World) -> Option<Delay> {
         return None;
     }
     let elapsed = world.now.since(notice.at);
-    if lacks_snapshot(world) && elapsed < FIRST_SNAPSHOT_WITHIN {
+    if lacks_snapshot(world) && elapsed < FIRST_SNAPSHOT_TIMEOUT {
         return Some(Delay::FirstSnapshot);
     }
-    let has_successor = world.words().any(|(node, word)| {
-        word.departure == Departure::Staying && !is_voter(node) && !roster::is_drained(world, node, &word.former)
+    let has_successor = world.peer_states().any(|(node, peer_state)| {
+        peer_state.departure == Departure::Staying
+            && !is_voter(node)
+            && !roster::is_drained(world, node, &peer_state.former)
     });
     // When the group scales to zero, no voter stays and there is no quorum to keep.
     let has_survivor = departures(world).any(|departure| departure == Departure::Staying);
-    let waits_for_survivor = has_survivor && elapsed < REPLACEMENT_WITHIN;
+    let waits_for_survivor = has_survivor && elapsed < REPLACEMENT_TIMEOUT;
     let has_reason_to_wait = if world.serves() {
         has_successor || waits_for_survivor
     } else {
@@ -125,29 +130,30 @@ pub fn delay(world: &World) -> Option<Delay> {
         let others = departures(world).filter(|departure| *departure != Departure::Stopping).count();
         waits_for_survivor && quorum::reached(others + 1, health::voters(world).count())
     };
-    if !has_reason_to_wait || health::full_strength(world) == 1 {
+    if !has_reason_to_wait || health::expected_voters(world) == 1 {
         return None;
     }
     // A voter that has just reconnected still has its state from before the partition here, and vice versa.
     let has_just_changed =
-        world.visible().any(|(node, peer)| is_voter(node) && world.now.since(peer.steady_since) < ANNOUNCE_FOR);
-    if elapsed < ANNOUNCE_FOR || has_just_changed {
+        world.live_peers().any(|(node, peer)| is_voter(node) && world.now.since(peer.steady_since) < ANNOUNCE_DELAY);
+    if elapsed < ANNOUNCE_DELAY || has_just_changed {
         return Some(Delay::Announcing);
     }
-    let is_earlier = |(node, word): &(NodeId, &Word)| {
-        Some(*node) < world.node() && is_voter(*node) && word.departure == Departure::Queued
+    let is_earlier = |(node, peer_state): &(NodeId, &NodeState)| {
+        Some(*node) < world.node() && is_voter(*node) && peer_state.departure == Departure::Queued
     };
-    if let Some((node, _)) = world.words().find(is_earlier) {
+    if let Some((node, _)) = world.peer_states().find(is_earlier) {
         return Some(Delay::Turn(node));
     }
     // A member that was just removed still serves, and is still in the saved member list.
-    let is_listed = |word: &Word| {
-        let id = word.place.map(|place| place.member);
+    let is_listed = |peer_state: &NodeState| {
+        let id = peer_state.place.map(|membership| membership.member);
         world.members().is_none_or(|members| members.iter().any(|member| Some(member.id) == id))
     };
-    let remaining = health::other_voters(world, |word| word.departure != Departure::Stopping && is_listed(word));
+    let remaining =
+        health::other_voters(world, |peer_state| peer_state.departure != Departure::Stopping && is_listed(peer_state));
     // Without a successor the cluster may never return to full strength, so a quorum is enough.
-    let strength = health::full_strength(world);
+    let strength = health::expected_voters(world);
     let may_stop = if has_successor { remaining + 1 >= strength } else { quorum::reached(remaining, strength) };
     (!may_stop).then_some(Delay::Replacement)
 }
@@ -156,7 +162,10 @@ pub fn delay(world: &World) -> Option<Delay> {
 /// them on.
 #[must_use]
 pub fn lacks_snapshot(world: &World) -> bool {
-    world.policy.has_store && world.policy.records_changes && is_serving_voter(world) && deltas::rest(world).is_none()
+    world.policy.has_store
+        && world.policy.records_changes
+        && is_serving_voter(world)
+        && deltas::stream_to_flush(world).is_none()
 }
 
 /// Lists what each other voter last announced. One that is down or unreachable may return, and so counts as staying

@@ -7,8 +7,8 @@
 pub use crate::source::Source;
 
 use crate::code::Code;
-use crate::ending::Ending;
-use crate::id::{ArchiveId, ClusterId, Epoch, LineageId, MemberId, NodeId, Nonce, Revision};
+use crate::ending::EpochEndRequest;
+use crate::id::{ClusterId, Epoch, LineageId, MemberId, NodeId, Nonce, Revision, SnapshotId};
 use crate::layout::Layout;
 use crate::raftid;
 use crate::rollout::Target;
@@ -20,7 +20,7 @@ pub const FORMAT: u32 = 1;
 /// The size limit for reading the object. With five members and a full history, it is about 4 kB.
 pub const MAX_SIZE_BYTES: usize = 256 * 1024;
 /// How many past epochs the object lists.
-const HISTORY: usize = 32;
+const MAX_HISTORY: usize = 32;
 
 /// The state of the current epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -87,7 +87,7 @@ impl fmt::Display for ClaimKind {
 
 /// An initial member of an epoch's etcd cluster.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub struct Founder {
+pub struct InitialMember {
     pub node: NodeId,
     /// Its etcd member name: a label followed by the node ID.
     pub name: String,
@@ -103,7 +103,7 @@ pub struct Claim {
     pub by: NodeId,
     pub kind: ClaimKind,
     /// All initial members of the new cluster, in a fixed order.
-    pub founders: Vec<Founder>,
+    pub founders: Vec<InitialMember>,
     /// The restore point; `None` for a bootstrap.
     pub source: Option<Source>,
     /// The human-readable justification for the claim, with one line for each stored member that it replaces.
@@ -132,7 +132,7 @@ impl LaunchInfo {
 
 /// An entry in the lineage object's member list.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Recorded {
+pub struct StoredMember {
     /// `None` for a member that e2d does not manage yet.
     pub node: Option<NodeId>,
     pub member: MemberId,
@@ -159,7 +159,7 @@ pub struct Recorded {
 /// The snapshot that holds a paused epoch's data.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Pinned {
-    pub archive: ArchiveId,
+    pub archive: SnapshotId,
     /// The epoch that the snapshot was taken in.
     pub epoch: Epoch,
     pub revision: Revision,
@@ -167,7 +167,7 @@ pub struct Pinned {
 
 /// An earlier epoch of the lineage.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Past {
+pub struct PastEpoch {
     pub epoch: Epoch,
     /// How the epoch began.
     pub kind: ClaimKind,
@@ -202,14 +202,14 @@ pub struct Lineage {
     pub claim: Claim,
     /// The stored member list. These members must be lost or sealed before another epoch may begin. While the epoch is
     /// `forming`, it is still the previous epoch's list.
-    pub members: Vec<Recorded>,
+    pub members: Vec<StoredMember>,
     /// The pause, resume, recovery or restore request in progress. It stays until an epoch is live again.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub ending: Option<Ending>,
+    pub ending: Option<EpochEndRequest>,
     /// The snapshot of all data that the disks held when the epoch was paused.
     pub pinned: Option<Pinned>,
     /// Up to 32 earlier epochs, oldest first.
-    pub history: Vec<Past>,
+    pub history: Vec<PastEpoch>,
     /// The size and the drained nodes that operators have requested.
     #[serde(default, skip_serializing_if = "Layout::is_unset")]
     pub layout: Layout,
@@ -244,8 +244,8 @@ impl Lineage {
 
     /// Returns an initial member's etcd member ID, which derives from its peer URL.
     #[must_use]
-    pub fn founder_member(&self, founder: &Founder) -> MemberId {
-        raftid::founder(&[&founder.peer_url], &self.token())
+    pub fn initial_member_id(&self, initial_member: &InitialMember) -> MemberId {
+        raftid::initial_member_id(&[&initial_member.peer_url], &self.token())
     }
 
     /// Returns the ID of the epoch's etcd cluster.
@@ -254,19 +254,19 @@ impl Lineage {
         if let Some(adopted) = self.claim.adopted {
             return adopted;
         }
-        let members: Vec<MemberId> = self.claim.founders.iter().map(|f| self.founder_member(f)).collect();
-        raftid::cluster(&members)
+        let members: Vec<MemberId> = self.claim.founders.iter().map(|f| self.initial_member_id(f)).collect();
+        raftid::cluster_id(&members)
     }
 
     /// Returns the claim's entry for `node`, if it is an initial member.
     #[must_use]
-    pub fn founder(&self, node: NodeId) -> Option<&Founder> {
-        self.claim.founders.iter().find(|founder| founder.node == node)
+    pub fn initial_member(&self, node: NodeId) -> Option<&InitialMember> {
+        self.claim.founders.iter().find(|initial_member| initial_member.node == node)
     }
 
     /// Returns the entry for `node` in the stored member list.
     #[must_use]
-    pub fn recorded(&self, node: NodeId) -> Option<&Recorded> {
+    pub fn stored_member(&self, node: NodeId) -> Option<&StoredMember> {
         self.members.iter().find(|member| member.node == Some(node))
     }
 
@@ -284,12 +284,12 @@ impl Lineage {
 
     /// Ends the current epoch and begins the next one with `claim`.
     #[must_use]
-    pub fn succeed(&self, nonce: Nonce, claim: Claim) -> Self {
+    pub fn next_epoch(&self, nonce: Nonce, claim: Claim) -> Self {
         let (kind, source) = (self.claim.kind, self.claim.source);
-        let past = Past { epoch: self.epoch, kind, cluster_id: self.cluster_id(), source };
+        let past = PastEpoch { epoch: self.epoch, kind, cluster_id: self.cluster_id(), source };
         let mut history = self.history.clone();
         history.push(past);
-        history.drain(..history.len().saturating_sub(HISTORY));
+        history.drain(..history.len().saturating_sub(MAX_HISTORY));
         let etcd = self.etcd.as_ref().map(|target| Box::new(target.for_restore()));
         Self { epoch: self.epoch.next(), state: LineageState::Forming, claim, history, etcd, ..self.next(nonce) }
     }
@@ -304,13 +304,13 @@ impl Lineage {
     /// Returns the last revision of each earlier epoch that is part of this epoch's history. `found` returns the
     /// revision that verification found in a snapshot, which may be higher than the claimed one.
     #[must_use]
-    pub fn bounds(&self, found: impl Fn(ArchiveId) -> Option<Revision>) -> Vec<(Epoch, Revision)> {
+    pub fn bounds(&self, found: impl Fn(SnapshotId) -> Option<Revision>) -> Vec<(Epoch, Revision)> {
         let bound = |source: Source| source.revision.max(found(source.archive).unwrap_or_default());
         self.sources().map(|source| (source.epoch, bound(source))).collect()
     }
 
     /// Returns the snapshots that this and earlier epochs were restored from, and the pinned snapshot.
-    pub fn named(&self) -> impl Iterator<Item = ArchiveId> {
+    pub fn referenced_snapshots(&self) -> impl Iterator<Item = SnapshotId> {
         let past = self.history.iter().filter_map(|past| past.source);
         let sources = self.claim.source.into_iter().chain(past).map(|source| source.archive);
         sources.chain(self.pinned.map(|pinned| pinned.archive))
@@ -369,11 +369,11 @@ impl Lineage {
             return Err(DecodeError::UnknownFormat(format));
         }
         let object: Object = serde_json::from_slice(bytes).map_err(malformed)?;
-        object.lineage.check(object.cluster_id)?;
+        object.lineage.validate(object.cluster_id)?;
         Ok((object.lineage, object.owner))
     }
 
-    fn check(&self, cluster_id: ClusterId) -> Result<(), DecodeError> {
+    fn validate(&self, cluster_id: ClusterId) -> Result<(), DecodeError> {
         let wrong = |what| Err(DecodeError::Inconsistent(what));
         if self.epoch == Epoch(0) || self.seq == 0 {
             return wrong("`epoch` and `seq` must be at least 1");
@@ -404,7 +404,7 @@ pub(crate) mod tests {
     use crate::id::Digest;
 
     pub(crate) fn example() -> Lineage {
-        let founder = |n: u64| Founder {
+        let initial_member = |n: u64| InitialMember {
             node: NodeId(n),
             name: format!("host{n}-{}", NodeId(n)),
             peer_url: format!("https://10.0.0.{n}:2380"),
@@ -413,7 +413,7 @@ pub(crate) mod tests {
             nonce: Nonce(0x11),
             by: NodeId(1),
             kind: ClaimKind::Birth,
-            founders: vec![founder(1), founder(2), founder(3)],
+            founders: vec![initial_member(1), initial_member(2), initial_member(3)],
             source: None,
             evidence: vec![],
             adopted: None,
@@ -470,18 +470,18 @@ pub(crate) mod tests {
             nonce: Nonce(0x33),
             kind: ClaimKind::Restore,
             source: Some(Source {
-                archive: ArchiveId(Digest::of(b"x")),
+                archive: SnapshotId(Digest::of(b"x")),
                 epoch: Epoch(1),
                 revision: Revision(7),
                 bump: 1_000_000_000,
             }),
             ..first.claim.clone()
         };
-        let second = first.succeed(Nonce(5), claim);
+        let second = first.next_epoch(Nonce(5), claim);
         assert_ne!(first.cluster_id(), second.cluster_id());
         for (a, b) in first.claim.founders.iter().zip(&second.claim.founders) {
             assert_eq!(a.peer_url, b.peer_url);
-            assert_ne!(first.founder_member(a), second.founder_member(b));
+            assert_ne!(first.initial_member_id(a), second.initial_member_id(b));
         }
         assert_eq!((second.seq, second.epoch, second.history.len()), (2, Epoch(2), 1));
         assert!(second.is_newer_than(&first) && !first.is_newer_than(&second));
@@ -494,9 +494,9 @@ pub(crate) mod tests {
     fn history_is_bounded() {
         let mut lineage = example();
         for n in 0..100 {
-            lineage = lineage.succeed(Nonce(n), lineage.claim.clone());
+            lineage = lineage.next_epoch(Nonce(n), lineage.claim.clone());
         }
-        assert_eq!(lineage.history.len(), HISTORY);
+        assert_eq!(lineage.history.len(), MAX_HISTORY);
         assert_eq!(lineage.history.last().map(|past| past.epoch), Some(Epoch(100)));
     }
 

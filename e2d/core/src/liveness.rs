@@ -13,7 +13,7 @@ pub use crate::query::challenge::TIMEOUT;
 use crate::id::{ClusterId, Epoch, MemberId, NodeId, Revision};
 use crate::lineage::LineageState;
 use crate::memory::Phase;
-use crate::observe::{LivenessSeen, Trouble, World};
+use crate::observe::{LivenessSeen, StorePollError, World};
 use crate::query::{challenge, membership};
 use crate::reason::Reason;
 use crate::time::Moment;
@@ -21,9 +21,9 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// How often a member polls the record. Three polls fit into [`TIMEOUT`].
-const MEMBER_POLL: Duration = Duration::from_secs(5);
+const MEMBER_POLL_INTERVAL: Duration = Duration::from_secs(5);
 /// How often a challenger polls the record while its challenge is pending.
-const CHALLENGER_POLL: Duration = Duration::from_secs(1);
+const CHALLENGER_POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// The size limit of both lists in the record.
 const MAX_ENTRIES: usize = 64;
 
@@ -51,17 +51,18 @@ pub fn duty(world: &World) -> Option<Duty> {
     if !matches!(lineage.state, LineageState::Live | LineageState::Pausing) {
         return None;
     }
-    let place = world.state.place.filter(|place| place.claim == lineage.claim.nonce);
+    let membership = world.state.place.filter(|membership| membership.claim == lineage.claim.nonce);
     let answers = world.state.phase != Phase::Abandoned
-        && place.is_some_and(|place| membership::moved_from(world, &place).is_none());
+        && membership.is_some_and(|membership| membership::moved_from(world, &membership).is_none());
     let suspects: BTreeSet<NodeId> =
         challenge::suspects(world, lineage).into_iter().filter_map(|member| member.node).collect();
     if !answers && suspects.is_empty() {
         return None;
     }
-    let every = if !suspects.is_empty() && is_pending(world, &[]) { CHALLENGER_POLL } else { MEMBER_POLL };
+    let every =
+        if !suspects.is_empty() && is_pending(world, &[]) { CHALLENGER_POLL_INTERVAL } else { MEMBER_POLL_INTERVAL };
     // The cluster ID takes several hashes to compute.
-    let cluster = place.map_or_else(|| lineage.cluster_id(), |place| place.cluster);
+    let cluster = membership.map_or_else(|| lineage.cluster_id(), |membership| membership.cluster);
     // A changed duty starts a poll, so a member's duty must not change with every delta.
     let view = world.store.as_ref().filter(|_| !suspects.is_empty());
     let backed_up = view.and_then(|seen| challenge::backed_up(&seen.value, lineage)).unwrap_or_default();
@@ -107,7 +108,7 @@ pub fn with_shutdown(world: &World, revision: Revision, stored: &LivenessRecord)
     let (lineage, node) = world.lineage().zip(world.node())?;
     let mut record = stored.clone();
     if record.shutdowns.len() >= MAX_ENTRIES {
-        record.shutdowns.retain(|other| lineage.recorded(*other).is_some());
+        record.shutdowns.retain(|other| lineage.stored_member(*other).is_some());
     }
     record.shutdowns.insert(node);
     record.shutdown_revision = record.shutdown_revision.max(revision);
@@ -116,7 +117,7 @@ pub fn with_shutdown(world: &World, revision: Revision, stored: &LivenessRecord)
 
 impl World {
     /// Applies a poll of a cluster's liveness record that started at `at`. The record includes this node's own update.
-    pub fn see_liveness(&mut self, cluster: ClusterId, at: Moment, poll: Result<LivenessRecord, Trouble>) {
+    pub fn observe_liveness(&mut self, cluster: ClusterId, at: Moment, poll: Result<LivenessRecord, StorePollError>) {
         self.epoch_end.liveness_error = poll.as_ref().err().cloned();
         let (node, now) = (self.node(), self.now);
         let Ok(record) = poll else {

@@ -9,10 +9,10 @@
 //! Identity belongs to the disk, not to a name or address: a new disk gets a new [`NodeId`] and a new raft identity
 //! (S11). [`encode`] and [`decode`] define the versioned format; the daemon does the IO.
 
-use crate::id::{ArchiveId, BootId, ClusterId, Epoch, LineageId, MemberId, NodeId, Nonce};
-use crate::lineage::{Lineage, Recorded};
+use crate::id::{BootId, ClusterId, Epoch, LineageId, MemberId, NodeId, Nonce, SnapshotId};
+use crate::lineage::{Lineage, StoredMember};
 use crate::version::Release;
-use crate::vow::Vow;
+use crate::vow::BootstrapVote;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -22,7 +22,7 @@ pub const FORMAT: u32 = 1;
 /// The size limit for reading one of these files.
 pub const MAX_SIZE_BYTES: usize = 1024 * 1024;
 /// How many retired node IDs a disk keeps and gossips.
-pub const FORMER_IDS: usize = 16;
+pub const MAX_FORMER_IDS: usize = 16;
 
 /// The contents of the `identity` file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -34,7 +34,7 @@ pub struct Identity {
     pub machine: String,
     /// Whether the data directory was a separate mount at that time.
     pub mounted: bool,
-    /// The node IDs that this disk has retired, oldest first, up to [`FORMER_IDS`]. They do not expire.
+    /// The node IDs that this disk has retired, oldest first, up to [`MAX_FORMER_IDS`]. They do not expire.
     #[serde(default)]
     pub former: Vec<NodeId>,
 }
@@ -63,7 +63,7 @@ pub enum Phase {
 pub struct State {
     pub phase: Phase,
     /// The epoch, cluster and member that this disk belongs to; `None` while it is empty.
-    pub place: Option<Place>,
+    pub place: Option<Membership>,
     /// The start counter, which is incremented before each start of etcd on this disk.
     pub start: u64,
     /// Whether etcd may have run as this member. If so, missing data was lost, rather than not written yet.
@@ -75,7 +75,7 @@ pub struct State {
     pub seal: Option<u64>,
     /// The bootstrap votes cast in a cluster without a backup store, oldest first.
     #[serde(default)]
-    pub vows: Vec<Vow>,
+    pub vows: Vec<BootstrapVote>,
     /// This disk's peer URL when its etcd last responded. A different URL reveals a copied or moved disk. etcd's member
     /// list cannot replace it, because that list may use another name for the same host.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -89,7 +89,7 @@ pub struct State {
 
 /// The etcd cluster and member that a disk's data belongs to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Place {
+pub struct Membership {
     pub lineage: LineageId,
     pub epoch: Epoch,
     /// The nonce of the claim that started the epoch.
@@ -97,12 +97,12 @@ pub struct Place {
     pub cluster: ClusterId,
     pub member: MemberId,
     /// The snapshot that this member restored, if any.
-    pub archive: Option<ArchiveId>,
+    pub archive: Option<SnapshotId>,
 }
 
 /// The furthest position that a peer has reported about itself. It is used to detect a rollback of the peer's disk.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub struct Heard {
+pub struct PeerPosition {
     /// The highest start counter.
     pub start: u64,
     /// The process that reported `start`, so that a repeated report is not mistaken for a second copy of the disk.
@@ -115,12 +115,12 @@ pub struct Heard {
 
 /// The contents of the `seen` file: the cluster as this node last knew it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Recall {
+pub struct SavedClusterState {
     /// The newest copy of the lineage object, from the backup store or from gossip.
     pub lineage: Option<Lineage>,
     /// The members that the local etcd last listed, or else the initial members.
     #[serde(default)]
-    pub members: Vec<Recorded>,
+    pub members: Vec<StoredMember>,
     /// The epoch and `seq` of the lineage object when `members` was saved. The member list in a later lineage object
     /// takes precedence.
     #[serde(default)]
@@ -130,7 +130,7 @@ pub struct Recall {
     pub addresses: BTreeMap<NodeId, String>,
     /// The furthest position that each node has reported.
     #[serde(default)]
-    pub heard: BTreeMap<NodeId, Heard>,
+    pub heard: BTreeMap<NodeId, PeerPosition>,
     /// The node ID that was retired to resync a crash-looping etcd. Cleared once etcd serves again.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub resync: Option<NodeId>,
@@ -139,10 +139,10 @@ pub struct Recall {
     pub etcd: Option<Release>,
 }
 
-impl Recall {
+impl SavedClusterState {
     /// Returns the last known members: etcd's list if one was saved, else the lineage object's.
     #[must_use]
-    pub fn last_members(&self) -> &[Recorded] {
+    pub fn last_members(&self) -> &[StoredMember] {
         let recorded = || self.lineage.as_ref().map(|lineage| lineage.members.as_slice()).unwrap_or_default();
         if self.members.is_empty() { recorded() } else { &self.members }
     }
@@ -151,7 +151,7 @@ impl Recall {
     ///
     /// The boot ID changes only with the start counter, because it identifies the process that first reported that
     /// counter.
-    pub fn hear(&mut self, node: NodeId, now: Heard) {
+    pub fn record_position(&mut self, node: NodeId, now: PeerPosition) {
         let known = self.heard.entry(node).or_default();
         if now.start > known.start {
             (known.start, known.boot) = (now.start, now.boot);
@@ -214,7 +214,7 @@ mod tests {
         let identity =
             Identity { node: NodeId(7), machine: "m1".into(), mounted: true, former: vec![NodeId(1), NodeId(2)] };
         assert_eq!(decode::<Identity>(&encode(&identity)).unwrap(), identity);
-        let place = Place {
+        let membership = Membership {
             lineage: LineageId(1),
             epoch: Epoch(2),
             claim: Nonce(3),
@@ -222,11 +222,11 @@ mod tests {
             member: MemberId(5),
             archive: None,
         };
-        let state = State { phase: Phase::Member, place: Some(place), start: 9, ..State::default() };
+        let state = State { phase: Phase::Member, place: Some(membership), start: 9, ..State::default() };
         assert_eq!(decode::<State>(&encode(&state)).unwrap(), state);
-        let mut recall = Recall::default();
-        recall.hear(NodeId(3), Heard { start: 2, boot: Some(BootId(1)), term: 4, index: 100 });
-        assert_eq!(decode::<Recall>(&encode(&recall)).unwrap(), recall);
+        let mut saved = SavedClusterState::default();
+        saved.record_position(NodeId(3), PeerPosition { start: 2, boot: Some(BootId(1)), term: 4, index: 100 });
+        assert_eq!(decode::<SavedClusterState>(&encode(&saved)).unwrap(), saved);
     }
 
     #[test]
@@ -238,11 +238,11 @@ mod tests {
     /// S11: a peer's recorded position only increases, and the boot ID stays with the start counter that it reported.
     #[test]
     fn recorded_peer_position_never_decreases() {
-        let mut recall = Recall::default();
-        recall.hear(NodeId(1), Heard { start: 5, boot: Some(BootId(50)), term: 3, index: 70 });
-        recall.hear(NodeId(1), Heard { start: 5, boot: Some(BootId(51)), term: 2, index: 90 });
-        recall.hear(NodeId(1), Heard { start: 4, boot: Some(BootId(40)), term: 1, index: 10 });
-        let expected = Heard { start: 5, boot: Some(BootId(50)), term: 3, index: 90 };
-        assert_eq!(recall.heard[&NodeId(1)], expected);
+        let mut saved = SavedClusterState::default();
+        saved.record_position(NodeId(1), PeerPosition { start: 5, boot: Some(BootId(50)), term: 3, index: 70 });
+        saved.record_position(NodeId(1), PeerPosition { start: 5, boot: Some(BootId(51)), term: 2, index: 90 });
+        saved.record_position(NodeId(1), PeerPosition { start: 4, boot: Some(BootId(40)), term: 1, index: 10 });
+        let expected = PeerPosition { start: 5, boot: Some(BootId(50)), term: 3, index: 90 };
+        assert_eq!(saved.heard[&NodeId(1)], expected);
     }
 }

@@ -19,22 +19,24 @@ pub use crashes::Crashes;
 pub use disk::{DataDir, DiskData};
 pub use epoch_end::{Challenge, EpochEnd, LivenessRecord};
 pub(crate) use epoch_end::{Comparison, LivenessSeen};
-pub(crate) use etcd::node_in;
-pub use etcd::{Accord, Etcd, ExitCause, Gate, Member, Process, Status};
-pub use interview::{Interview, Testimony};
+pub(crate) use etcd::parse_node_suffix;
+pub use etcd::{Etcd, ExitCause, Gate, HashAgreement, Member, Process, Status};
+pub use interview::{StartupCheck, StartupReply};
 pub use peer::Peer;
-pub use policy::{Me, Policy};
-pub use store::{ArchiveSeen, ClosedArchive, DamagedArchive, DrillSeen, Others, StoreView, Trouble, Version};
-pub use upkeep::{Defragmented, Upkeep};
+pub use policy::{LocalNode, Policy};
+pub use store::{
+    DamagedSnapshot, DrillInfo, OtherBackups, SnapshotInfo, StorePollError, StoreView, UnreadableSnapshot, Version,
+};
+pub use upkeep::{Defragmented, MaintenanceState};
 
 use crate::id::{LineageId, MemberId, NodeId, Nonce, Revision};
 use crate::kind::Kind;
 use crate::layout::Layout;
 use crate::lineage::Lineage;
-use crate::memory::{Identity, Recall, State};
+use crate::memory::{Identity, SavedClusterState, State};
 use crate::time::Moment;
 use crate::version::Binaries;
-use crate::word::{Space, Word};
+use crate::word::{DatabaseSize, NodeState};
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -80,13 +82,13 @@ pub struct World {
     pub entropy: [u8; 32],
     /// The node's configuration.
     pub policy: Policy,
-    pub me: Me,
+    pub me: LocalNode,
     /// The `identity` file; `None` if the disk has never been used.
     pub identity: Option<Identity>,
     /// This node's role in its lineage, as persisted in the `state` file.
     pub state: State,
     /// The last known cluster state, as persisted in the `seen` file.
-    pub recall: Recall,
+    pub recall: SavedClusterState,
     /// The contents of the data directory; `None` until it has been inspected.
     pub data: Option<DataDir>,
     /// The free space on the data directory's file system; `None` while unknown.
@@ -104,7 +106,7 @@ pub struct World {
     /// Whether this node has written to the backup store, or tried to, since the last poll.
     pub store_is_outdated: bool,
     /// The error of the last store poll. A successful poll clears it.
-    pub trouble: Option<Seen<Trouble>>,
+    pub trouble: Option<Seen<StorePollError>>,
     /// When gossip started under the current node ID.
     pub listening_since: Moment,
     /// When this process learned of the lineage object version in `recall`.
@@ -117,7 +119,7 @@ pub struct World {
     /// The address of another machine that gossips with this node's ID.
     pub clone_at: Option<SocketAddr>,
     /// The startup check in progress.
-    pub interview: Option<Interview>,
+    pub interview: Option<StartupCheck>,
     /// The start counter that this process has persisted for the next start of etcd.
     pub raised: Option<u64>,
     /// The claim that this process committed to while the epoch was still forming, so that no member can have started
@@ -143,7 +145,7 @@ pub struct World {
     pub record_begins: Option<Revision>,
     /// When this process last pruned backups.
     pub pruned_at: Option<Moment>,
-    pub upkeep: Upkeep,
+    pub upkeep: MaintenanceState,
     pub hold: Option<Hold>,
     /// Whether e2d has been asked to shut down.
     pub stopping: bool,
@@ -161,7 +163,14 @@ pub struct World {
 impl World {
     /// Creates the world of a process that has just started, from its configuration and state files only.
     #[must_use]
-    pub fn new(now: Moment, policy: Policy, me: Me, identity: Option<Identity>, state: State, recall: Recall) -> Self {
+    pub fn new(
+        now: Moment,
+        policy: Policy,
+        me: LocalNode,
+        identity: Option<Identity>,
+        state: State,
+        saved: SavedClusterState,
+    ) -> Self {
         Self {
             now,
             entropy: [0; 32],
@@ -169,7 +178,7 @@ impl World {
             me,
             identity,
             state,
-            recall,
+            recall: saved,
             data: None,
             free_bytes: None,
             etcd: Etcd::default(),
@@ -197,7 +206,7 @@ impl World {
             archived: None,
             record_begins: None,
             pruned_at: None,
-            upkeep: Upkeep::default(),
+            upkeep: MaintenanceState::default(),
             hold: None,
             stopping: false,
             cloud: Cloud::default(),
@@ -242,18 +251,18 @@ impl World {
     }
 
     /// Returns the peers that gossip considers alive.
-    pub fn visible(&self) -> impl Iterator<Item = (NodeId, &Peer)> {
+    pub fn live_peers(&self) -> impl Iterator<Item = (NodeId, &Peer)> {
         self.peers.iter().filter(|(_, peer)| peer.alive).map(|(node, peer)| (*node, peer))
     }
 
     /// Returns the gossiped state of each live peer that has published one.
-    pub fn words(&self) -> impl Iterator<Item = (NodeId, &Word)> {
-        self.visible().filter_map(|(node, peer)| Some((node, peer.word.as_ref()?)))
+    pub fn peer_states(&self) -> impl Iterator<Item = (NodeId, &NodeState)> {
+        self.live_peers().filter_map(|(node, peer)| Some((node, peer.word.as_ref()?)))
     }
 
     /// Returns the lineage object from this node's own read of the backup store, if that read is current.
     #[must_use]
-    pub fn stored(&self) -> Option<&(Lineage, Version)> {
+    pub fn stored_lineage(&self) -> Option<&(Lineage, Version)> {
         self.store_view()?.lineage.as_ref()
     }
 
@@ -289,7 +298,7 @@ impl World {
 
     /// Returns the local etcd's database size, if it was reported recently.
     #[must_use]
-    pub fn space(&self) -> Option<Space> {
+    pub fn space(&self) -> Option<DatabaseSize> {
         self.runs()?;
         self.etcd.space.as_ref()?.fresh(self.now, self.policy.observation_ttl).copied()
     }
@@ -314,7 +323,7 @@ impl World {
     /// cluster.
     #[must_use]
     pub fn leads(&self) -> bool {
-        let me = self.state.place.map(|place| place.member);
+        let me = self.state.place.map(|membership| membership.member);
         self.serves() && me.is_some() && self.status().is_some_and(|status| status.leader == me)
     }
 }

@@ -43,11 +43,11 @@ pub use crate::verdict::Verdict;
 use crate::action::{Action, Kind};
 use crate::memory::Phase;
 use crate::observe::{Gate, World};
-use crate::query::deltas::Recording;
+use crate::query::deltas::DeltaStream;
 use crate::query::{deltas, node_state};
 use crate::reason::Reason;
 use crate::report::{Line, Report};
-use crate::word::Word;
+use crate::word::NodeState;
 use std::time::Duration;
 
 /// A decision's name in reports, and its function.
@@ -64,12 +64,12 @@ const NODE: &[Decision] = &[
     ("isolation", isolation::consider),
     ("ending", ending::consider),
     ("recover", recover::consider),
-    ("differ", differ::own),
+    ("differ", differ::stop_diverged_leader),
     ("adopt", adopt::consider),
     ("shared", shared::consider),
     ("drain", resize::stay_drained),
     ("follow", follow::consider),
-    ("upgrade", upgrade::own),
+    ("upgrade", upgrade::consider_local),
     ("claim", claim::consider),
     ("found", found::consider),
     ("restart", restart::consider),
@@ -131,9 +131,9 @@ pub struct Plan {
     /// The next restore drill.
     pub drill: Option<Action>,
     /// The deltas to write continuously.
-    pub recording: Option<Recording>,
+    pub recording: Option<DeltaStream>,
     /// The node state to publish.
-    pub word: Word,
+    pub word: NodeState,
     /// The poll interval of the backup store.
     pub look_every: Duration,
     /// The verdicts behind this plan.
@@ -142,9 +142,9 @@ pub struct Plan {
 
 impl Plan {
     /// Returns the actions with their tracks.
-    pub fn acts(&self) -> impl Iterator<Item = (Track, &Action)> {
-        let acts = [&self.node, &self.members, &self.backup, &self.drill];
-        TRACKS.into_iter().zip(acts).filter_map(|(track, act)| Some((track, act.as_ref()?)))
+    pub fn actions(&self) -> impl Iterator<Item = (Track, &Action)> {
+        let actions = [&self.node, &self.members, &self.backup, &self.drill];
+        TRACKS.into_iter().zip(actions).filter_map(|(track, action)| Some((track, action.as_ref()?)))
     }
 }
 
@@ -152,18 +152,18 @@ impl Plan {
 #[must_use]
 pub fn plan(world: &World) -> Plan {
     let mut lines = Vec::new();
-    let node = track(world, NODE, &mut lines);
+    let node = run_track(world, NODE, &mut lines);
     // Only a member with no local work pending acts on the cluster.
     let is_open_member = world.state.phase == Phase::Member && world.runs() == Some(Gate::Open);
     let acts = is_open_member && lines.is_empty();
     // A busy node saves its peers' progress every few seconds. Restarting the delta writer each time would cost a
     // LIST request and a new data key.
     let saves_progress = matches!(lines[..], [Line { decision: "restart", verdict: Verdict::Act(Action::Recall(_)) }]);
-    let mut for_all = |decisions| if acts { track(world, decisions, &mut lines) } else { None };
-    let members = for_all(MEMBERS);
-    let backup = for_all(BACKUP).or_else(|| for_all(PRUNE));
-    let drill = for_all(DRILL);
-    let recording = if acts || (is_open_member && saves_progress) { deltas::recording(world) } else { None };
+    let mut cluster_track = |decisions| if acts { run_track(world, decisions, &mut lines) } else { None };
+    let members = cluster_track(MEMBERS);
+    let backup = cluster_track(BACKUP).or_else(|| cluster_track(PRUNE));
+    let drill = cluster_track(DRILL);
+    let recording = if acts || (is_open_member && saves_progress) { deltas::stream_to_write(world) } else { None };
     let report = Report { lines };
     Plan {
         node,
@@ -171,16 +171,16 @@ pub fn plan(world: &World) -> Plan {
         backup,
         drill,
         recording,
-        word: node_state::word(world),
-        look_every: node_state::look_every(world),
+        word: node_state::own_state(world),
+        look_every: node_state::store_poll_interval(world),
         report,
     }
 }
 
-fn track(world: &World, decisions: &[Decision], lines: &mut Vec<Line>) -> Option<Action> {
+fn run_track(world: &World, decisions: &[Decision], lines: &mut Vec<Line>) -> Option<Action> {
     for (name, consider) in decisions {
         let verdict = match consider(world) {
-            Verdict::Act(action) => gate(world, action),
+            Verdict::Act(action) => apply_hold_and_backoff(world, action),
             other => other,
         };
         match verdict {
@@ -199,20 +199,20 @@ fn track(world: &World, decisions: &[Decision], lines: &mut Vec<Line>) -> Option
 }
 
 /// Turns an action into a wait during a hold or retry backoff.
-fn gate(world: &World, action: Action) -> Verdict {
+fn apply_hold_and_backoff(world: &World, action: Action) -> Verdict {
     if let Some(hold) = &world.hold
-        && action.is_held()
+        && action.is_blocked_by_hold()
         && !is_operator_request(world)
     {
         return Verdict::Wait(Reason::Held(hold.reason.clone()));
     }
     if let Some(failure) = world.failures.get(&action.kind()) {
         let pause = backoff(action.kind(), failure.count);
-        let gone = world.now.since(failure.at);
-        if gone < pause {
+        let elapsed = world.now.since(failure.at);
+        if elapsed < pause {
             return Verdict::Wait(Reason::Backoff {
                 message: failure.message.clone(),
-                remaining: pause.saturating_sub(gone),
+                remaining: pause.saturating_sub(elapsed),
             });
         }
     }
@@ -221,8 +221,8 @@ fn gate(world: &World, action: Action) -> Verdict {
 
 /// Returns whether a cluster-wide operator request is in progress. A hold does not interrupt one.
 fn is_operator_request(world: &World) -> bool {
-    let ending = world.lineage().and_then(|lineage| lineage.ending.as_ref());
-    ending.is_some_and(|ending| !ending.automatic)
+    let request = world.lineage().and_then(|lineage| lineage.ending.as_ref());
+    request.is_some_and(|request| !request.automatic)
 }
 
 /// Returns the capped exponential backoff after `count` consecutive failures.

@@ -16,7 +16,7 @@ pub fn reached(present: usize, voters: usize) -> bool {
 /// Returns whether every majority of `voters` includes a member of the stored member list, given that `outside` voters
 /// are not in that list. If so, proving all stored members lost also proves that the cluster has no quorum.
 #[must_use]
-pub fn record_covers(outside: usize, voters: usize) -> bool {
+pub fn stored_list_covers(outside: usize, voters: usize) -> bool {
     voters > 0 && outside < majority(voters)
 }
 
@@ -36,7 +36,7 @@ mod tests {
         for voters in 1..8 {
             for outside in 0..=voters {
                 let a_majority_fits_outside = outside >= majority(voters);
-                assert_eq!(record_covers(outside, voters), !a_majority_fits_outside);
+                assert_eq!(stored_list_covers(outside, voters), !a_majority_fits_outside);
             }
         }
     }

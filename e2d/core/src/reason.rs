@@ -4,11 +4,11 @@ mod classify;
 mod message;
 
 use crate::auth::AuthVeto;
-use crate::id::{ArchiveId, ClusterId, Epoch, LineageId, MemberId, NodeId, Revision};
+use crate::id::{ClusterId, Epoch, LineageId, MemberId, NodeId, Revision, SnapshotId};
 use crate::lineage::LineageState;
-use crate::observe::ClosedArchive;
+use crate::observe::UnreadableSnapshot;
 use crate::rollout::Condition;
-use crate::word::Space;
+use crate::word::DatabaseSize;
 use std::time::Duration;
 
 /// The condition that blocks a decision.
@@ -102,7 +102,7 @@ pub enum Reason {
     /// The epoch is ending, and this follower stops before the local leader.
     StopsFirst(NodeId),
     /// A snapshot that an operator request needs is no longer in the store.
-    ArchiveMissing(ArchiveId),
+    ArchiveMissing(SnapshotId),
     /// Another node takes the epoch's final snapshot.
     Keeps(NodeId),
     /// The cluster is paused.
@@ -125,7 +125,7 @@ pub enum Reason {
     /// The store has no backups of the lineage given by `--lineage`.
     NothingToFollow(LineageId),
     /// This node cannot open the latest snapshot.
-    ArchiveClosed(ClosedArchive),
+    ArchiveClosed(UnreadableSnapshot),
     /// The epoch's state does not allow the next step.
     LineageStands { epoch: Epoch, state: LineageState },
     /// A newer epoch is not live yet, so the local data is kept.
@@ -167,7 +167,7 @@ pub enum Reason {
     Elsewhere(String),
     /// A snapshot is newer than the disk, and there is no quorum to resync from.
     ArchiveIsAhead {
-        archive: ArchiveId,
+        archive: SnapshotId,
         /// The snapshot's raft index.
         further: u64,
         /// The disk's raft index.
@@ -187,7 +187,7 @@ pub enum Reason {
     /// etcd authentication is enabled, and e2d cannot log in.
     EtcdLocked,
     /// A snapshot cannot be restored because of its authentication state.
-    SnapshotAuth(ArchiveId, AuthVeto),
+    SnapshotAuth(SnapshotId, AuthVeto),
     /// The local member is a learner.
     StillLearner,
     /// etcd is starting or stopping.
@@ -264,7 +264,7 @@ pub enum Reason {
     QuotaUsedUp {
         member: MemberId,
         /// Its database size and quota.
-        space: Space,
+        space: DatabaseSize,
     },
     /// The restore drill waits for this member to serve.
     NoDrillWithout(MemberId),
@@ -292,7 +292,7 @@ pub enum Reason {
     /// The snapshot to restore is damaged, and the others would lose data.
     SnapshotDamaged {
         /// The damaged snapshot.
-        snapshot: ArchiveId,
+        snapshot: SnapshotId,
         /// The point that should be restored.
         wanted: (Epoch, Revision),
         /// The point that the undamaged backups reach.
@@ -332,7 +332,7 @@ pub enum Reason {
     /// A survivor's final snapshot contradicts a delta, and the backups cannot be restored up to their last delta.
     BackupsConflict {
         /// The final snapshot.
-        snapshot: ArchiveId,
+        snapshot: SnapshotId,
         /// The first revision that differs.
         revision: Revision,
         /// The highest revision in any delta.

@@ -1,8 +1,8 @@
 //! Computes the recovery request that would end an outage, for `e2d status` to suggest (S21). It makes no decisions.
 
-use crate::ending::Next;
+use crate::ending::AfterPause;
 use crate::id::{MemberId, Revision};
-use crate::lineage::{Lineage, LineageState, Recorded};
+use crate::lineage::{Lineage, LineageState, StoredMember};
 use crate::observe::World;
 use crate::query::{loss, node_state};
 use crate::reason::Reason;
@@ -23,7 +23,7 @@ pub struct Recovery {
 /// Returns `None` if the cluster serves, recovers automatically, or cannot be recovered from this node.
 #[must_use]
 pub fn suggest(world: &World, report: &Report) -> Option<Recovery> {
-    let serves = world.serves() || world.words().any(|(_, word)| word.serves());
+    let serves = world.serves() || world.peer_states().any(|(_, peer_state)| peer_state.serves());
     let lineage = world.lineage().filter(|_| world.policy.has_store && !serves)?;
     let Verdict::Wait(wait) = &report.lines.first()?.verdict else { return None };
     let is_live = lineage.state == LineageState::Live;
@@ -40,15 +40,15 @@ pub fn suggest(world: &World, report: &Report) -> Option<Recovery> {
         }
         // Otherwise the epoch would resume on this disk, which would again refuse to start.
         Reason::DiskWentBack { .. } | Reason::RemovedAndAlone(_) => {
-            lost.extend(world.node().and_then(|node| lineage.recorded(node)).map(|own| own.member));
+            lost.extend(world.node().and_then(|node| lineage.stored_member(node)).map(|own| own.member));
         }
         Reason::NotProvedGone(_) | Reason::ArchiveIsAhead { .. } => {}
         _ if is_live && lacks_quorum(world, lineage) => {}
         _ => return None,
     }
     // A recovery would cancel a pending restore.
-    let revision = match lineage.ending.as_ref().map(|ending| ending.next) {
-        Some(Next::Restore(source)) if !is_live => Some(source.revision),
+    let revision = match lineage.ending.as_ref().map(|request| request.next) {
+        Some(AfterPause::Restore(source)) if !is_live => Some(source.revision),
         _ => None,
     };
     Some(Recovery { lost, revision })
@@ -56,12 +56,14 @@ pub fn suggest(world: &World, report: &Report) -> Option<Recovery> {
 
 /// Returns whether too few voters are reachable, at their own address and able to start.
 fn lacks_quorum(world: &World, lineage: &Lineage) -> bool {
-    let own = node_state::word(world);
-    let voters: Vec<&Recorded> = lineage.members.iter().filter(|member| !member.learner).collect();
-    let usable = world.words().chain(world.node().map(|node| (node, &own))).filter(|(node, word)| {
-        let is_home =
-            |voter: &Recorded| voters.len() == 1 || safety::host(&voter.peer_url) == safety::host(&word.peer_url);
-        word.data_fault == DataFault::None && voters.iter().any(|voter| voter.node == Some(*node) && is_home(voter))
+    let own = node_state::own_state(world);
+    let voters: Vec<&StoredMember> = lineage.members.iter().filter(|member| !member.learner).collect();
+    let usable = world.peer_states().chain(world.node().map(|node| (node, &own))).filter(|(node, peer_state)| {
+        let is_home = |voter: &StoredMember| {
+            voters.len() == 1 || safety::host(&voter.peer_url) == safety::host(&peer_state.peer_url)
+        };
+        peer_state.data_fault == DataFault::None
+            && voters.iter().any(|voter| voter.node == Some(*node) && is_home(voter))
     });
     !quorum::reached(usable.count(), voters.len())
 }

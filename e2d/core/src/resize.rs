@@ -50,7 +50,7 @@ pub struct Preview {
 
 /// Why a request was refused. Nothing was changed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Refusal {
+pub enum ResizeError {
     /// The size is even or too large.
     #[error("the cluster size must be 1, 3 or 5, not {0}")]
     InvalidSize(usize),
@@ -105,7 +105,7 @@ fn revert(pending: &Pending) -> String {
     pending.from.map_or_else(|| "e2d drain NODE --undo --yes".to_owned(), |from| format!("e2d resize {from} --yes"))
 }
 
-impl Refusal {
+impl ResizeError {
     /// Returns the stable reason code.
     #[must_use]
     pub fn code(&self) -> Code {

@@ -5,17 +5,17 @@
 //! from, and a paused cluster's final snapshot. Only the latest two unverified snapshots are kept, so failing
 //! verification cannot fill the store. Nothing else expires until the epoch has a verified snapshot.
 
-use crate::ending::Next;
-use crate::id::{ArchiveId, Epoch, Revision};
+use crate::ending::AfterPause;
+use crate::id::{Epoch, Revision, SnapshotId};
 use crate::lineage::Lineage;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 /// How many of the latest verified snapshots are kept regardless of age.
-const ALWAYS: usize = 3;
+const MIN_VERIFIED: usize = 3;
 /// How many unverified snapshots are kept that are newer than the latest verified one.
-const UNVERIFIED: usize = 2;
+const MAX_UNVERIFIED: usize = 2;
 
 const HOUR: Duration = Duration::from_hours(1);
 const DAY: Duration = Duration::from_hours(24);
@@ -24,12 +24,12 @@ const DAY: Duration = Duration::from_hours(24);
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Rules {
     /// The tiers in order of increasing age. Snapshots older than the last tier expire.
-    pub steps: Vec<Step>,
+    pub steps: Vec<Tier>,
 }
 
 /// One retention tier: up to `age`, one snapshot is kept per `every`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Step {
+pub struct Tier {
     pub age: Duration,
     /// Zero keeps all snapshots.
     pub every: Duration,
@@ -38,7 +38,7 @@ pub struct Step {
 impl Default for Rules {
     /// Keeps all snapshots for a day, hourly ones for a week, daily ones for 30 days and weekly ones for a year.
     fn default() -> Self {
-        let step = |days: u32, every| Step { age: DAY * days, every };
+        let step = |days: u32, every| Tier { age: DAY * days, every };
         Self { steps: vec![step(1, Duration::ZERO), step(7, HOUR), step(30, DAY), step(365, DAY * 7)] }
     }
 }
@@ -57,15 +57,15 @@ impl Rules {
 
     /// Returns the age up to which all backups are kept.
     #[must_use]
-    pub fn everything(&self) -> Duration {
+    pub fn keep_all_age(&self) -> Duration {
         self.steps.iter().find(|step| step.every.is_zero()).map_or(Duration::ZERO, |step| step.age)
     }
 }
 
 /// The properties of a snapshot that retention uses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Kept {
-    pub id: ArchiveId,
+pub struct SnapshotEntry {
+    pub id: SnapshotId,
     pub epoch: Epoch,
     pub revision: Revision,
     /// When it was taken, in Unix seconds, by the clock of the node that took it.
@@ -77,7 +77,7 @@ pub struct Kept {
 
 /// The properties of a delta that retention uses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Recorded {
+pub struct DeltaEntry {
     pub epoch: Epoch,
     /// The revision before the delta's first.
     pub follows: Revision,
@@ -89,90 +89,99 @@ pub struct Recorded {
 
 /// Returns the snapshots that may be deleted. All given snapshots must belong to one lineage.
 #[must_use]
-pub fn superfluous(archives: &[Kept], lineage: &Lineage, now: i64, rules: &Rules) -> Vec<ArchiveId> {
-    let floor = floor(archives);
-    let (needed, mut spare) = (needed(lineage), spare(archives, lineage.epoch));
-    if !is_begun(archives, lineage) {
-        spare.retain(|id| archives.iter().any(|kept| kept.id == *id && kept.epoch == lineage.epoch));
-        return spare.into_iter().collect();
+pub fn expired_snapshots(snapshots: &[SnapshotEntry], lineage: &Lineage, now: i64, rules: &Rules) -> Vec<SnapshotId> {
+    let floor = floor(snapshots);
+    let (needed, mut excess) = (references(lineage), excess_unverified(snapshots, lineage.epoch));
+    if !epoch_has_snapshot(snapshots, lineage) {
+        excess.retain(|id| snapshots.iter().any(|kept| kept.id == *id && kept.epoch == lineage.epoch));
+        return excess.into_iter().collect();
     }
-    let must_stay = |kept: &Kept| {
+    let must_stay = |kept: &SnapshotEntry| {
         let is_needed = needed.iter().any(|named| named.id == kept.id);
-        let is_newest = place(kept) >= floor && !spare.contains(&kept.id);
+        let is_newest = position(kept) >= floor && !excess.contains(&kept.id);
         is_needed || is_newest || kept.epoch > lineage.epoch
     };
     // Keep one snapshot per tier and time bucket: a verified one if possible, then the newest.
-    let mut best: BTreeMap<(usize, i64), (bool, i64, ArchiveId)> = BTreeMap::new();
-    let span = |kept: &Kept| {
-        let (place, step) = rules.steps.iter().enumerate().find(|(_, step)| age(now, kept.taken_at) <= step.age)?;
+    let mut best: BTreeMap<(usize, i64), (bool, i64, SnapshotId)> = BTreeMap::new();
+    let span = |kept: &SnapshotEntry| {
+        let (tier, step) = rules.steps.iter().enumerate().find(|(_, step)| age(now, kept.taken_at) <= step.age)?;
         let every = i64::try_from(step.every.as_secs()).unwrap_or(i64::MAX);
-        Some((place, if every == 0 { None } else { Some(kept.taken_at.div_euclid(every)) }))
+        Some((tier, if every == 0 { None } else { Some(kept.taken_at.div_euclid(every)) }))
     };
-    for kept in archives.iter().filter(|kept| !kept.unusable) {
-        if let Some((place, Some(span))) = span(kept) {
+    for kept in snapshots.iter().filter(|kept| !kept.unusable) {
+        if let Some((tier, Some(span))) = span(kept) {
             let rank = (kept.verified, kept.taken_at, kept.id);
-            best.entry((place, span)).and_modify(|best| *best = (*best).max(rank)).or_insert(rank);
+            best.entry((tier, span)).and_modify(|best| *best = (*best).max(rank)).or_insert(rank);
         }
     }
-    let is_superfluous = |kept: &&Kept| match span(kept) {
-        _ if spare.contains(&kept.id) => true,
+    let is_expired = |kept: &&SnapshotEntry| match span(kept) {
+        _ if excess.contains(&kept.id) => true,
         None => true,
         Some((_, None)) => false,
-        Some((place, Some(span))) => best.get(&(place, span)).is_none_or(|(.., id)| *id != kept.id),
+        Some((tier, Some(span))) => best.get(&(tier, span)).is_none_or(|(.., id)| *id != kept.id),
     };
-    archives.iter().filter(|kept| !must_stay(kept)).filter(is_superfluous).map(|kept| kept.id).collect()
+    snapshots.iter().filter(|kept| !must_stay(kept)).filter(is_expired).map(|kept| kept.id).collect()
 }
 
 /// Returns whether a delta may be deleted: no snapshot that a restore could start from needs it, and it is too old for
 /// a point-in-time restore.
 #[must_use]
-pub fn is_over(changes: &Recorded, archives: &[Kept], lineage: &Lineage, now: i64, rules: &Rules) -> bool {
-    let leads_on =
-        |from: &Kept, to: Revision| from.epoch == changes.epoch && changes.last > from.revision && changes.follows < to;
-    let (floor_epoch, floor_revision) = floor(archives);
-    let ends = changes.epoch > floor_epoch || (changes.epoch == floor_epoch && changes.last > floor_revision);
+pub fn is_delta_expired(
+    delta: &DeltaEntry,
+    snapshots: &[SnapshotEntry],
+    lineage: &Lineage,
+    now: i64,
+    rules: &Rules,
+) -> bool {
+    let is_replayed = |from: &SnapshotEntry, to: Revision| {
+        from.epoch == delta.epoch && delta.last > from.revision && delta.follows < to
+    };
+    let (floor_epoch, floor_revision) = floor(snapshots);
+    let follows_floor = delta.epoch > floor_epoch || (delta.epoch == floor_epoch && delta.last > floor_revision);
     // A referenced snapshot may be unreadable on this node, but readable on others.
-    let is_needed = needed(lineage).into_iter().any(|Named { id, epoch, to }| {
-        let from = archives.iter().find(|kept| kept.id == id);
-        from.map_or(epoch == changes.epoch && changes.follows < to, |kept| leads_on(kept, to))
+    let is_needed = references(lineage).into_iter().any(|Reference { id, epoch, to }| {
+        let from = snapshots.iter().find(|kept| kept.id == id);
+        from.map_or(epoch == delta.epoch && delta.follows < to, |kept| is_replayed(kept, to))
     });
-    let is_old = age(now, changes.written_at) > rules.everything();
-    !ends && !is_needed && is_old && is_begun(archives, lineage)
+    let is_old = age(now, delta.written_at) > rules.keep_all_age();
+    !follows_floor && !is_needed && is_old && epoch_has_snapshot(snapshots, lineage)
 }
 
 /// Returns whether the current epoch has a verified snapshot. Until then, all older backups may still be needed.
-fn is_begun(archives: &[Kept], lineage: &Lineage) -> bool {
-    archives.iter().any(|kept| is_sound(kept) && kept.epoch == lineage.epoch)
+fn epoch_has_snapshot(snapshots: &[SnapshotEntry], lineage: &Lineage) -> bool {
+    snapshots.iter().any(|kept| is_restorable(kept) && kept.epoch == lineage.epoch)
 }
 
-fn place(kept: &Kept) -> (Epoch, Revision) {
+fn position(kept: &SnapshotEntry) -> (Epoch, Revision) {
     (kept.epoch, kept.revision)
 }
 
-fn is_sound(kept: &Kept) -> bool {
+fn is_restorable(kept: &SnapshotEntry) -> bool {
     kept.verified && !kept.unusable
 }
 
 /// Returns the unverified or unusable snapshots that expire regardless of age, although they are newer than all
-/// verified ones. Only `UNVERIFIED` of them are kept, preferring usable ones and then the newest.
-fn spare(archives: &[Kept], until: Epoch) -> BTreeSet<ArchiveId> {
-    let newest = archives.iter().filter(|kept| is_sound(kept)).map(place).max();
-    let is_newer = |kept: &&Kept| !is_sound(kept) && Some(place(kept)) >= newest && kept.epoch <= until;
-    let mut unverified: Vec<&Kept> = archives.iter().filter(is_newer).collect();
-    unverified.sort_unstable_by_key(|kept| Reverse((!kept.unusable, place(kept), kept.id)));
-    unverified.into_iter().skip(UNVERIFIED).map(|kept| kept.id).collect()
+/// verified ones. Only `MAX_UNVERIFIED` of them are kept, preferring usable ones and then the newest.
+fn excess_unverified(snapshots: &[SnapshotEntry], until: Epoch) -> BTreeSet<SnapshotId> {
+    let newest = snapshots.iter().filter(|kept| is_restorable(kept)).map(position).max();
+    let is_newer =
+        |kept: &&SnapshotEntry| !is_restorable(kept) && Some(position(kept)) >= newest && kept.epoch <= until;
+    let mut unverified: Vec<&SnapshotEntry> = snapshots.iter().filter(is_newer).collect();
+    unverified.sort_unstable_by_key(|kept| Reverse((!kept.unusable, position(kept), kept.id)));
+    unverified.into_iter().skip(MAX_UNVERIFIED).map(|kept| kept.id).collect()
 }
 
 /// Returns the position of the oldest snapshot that is kept regardless of age. All deltas after it are kept too.
-fn floor(archives: &[Kept]) -> (Epoch, Revision) {
-    let mut verified: Vec<(Epoch, Revision)> = archives.iter().filter(|kept| is_sound(kept)).map(place).collect();
+fn floor(snapshots: &[SnapshotEntry]) -> (Epoch, Revision) {
+    let mut verified: Vec<(Epoch, Revision)> =
+        snapshots.iter().filter(|kept| is_restorable(kept)).map(position).collect();
     verified.sort_unstable();
-    verified.get(verified.len().saturating_sub(ALWAYS)).copied().unwrap_or_default()
+    verified.get(verified.len().saturating_sub(MIN_VERIFIED)).copied().unwrap_or_default()
 }
 
 /// A snapshot that the lineage object references.
-struct Named {
-    id: ArchiveId,
+struct Reference {
+    id: SnapshotId,
     epoch: Epoch,
     /// The revision up to which the deltas after the snapshot are needed.
     to: Revision,
@@ -180,15 +189,16 @@ struct Named {
 
 /// Returns the snapshots that the lineage object references: the one this epoch was restored from, the source of a
 /// requested restore, the one from before the last upgrade, and a pause's pinned snapshot.
-fn needed(lineage: &Lineage) -> Vec<Named> {
-    let ordered = lineage.ending.as_ref().and_then(|ending| match ending.next {
-        Next::Restore(source) => Some(source),
-        Next::Rest | Next::GoOn => None,
+fn references(lineage: &Lineage) -> Vec<Reference> {
+    let requested = lineage.ending.as_ref().and_then(|request| match request.next {
+        AfterPause::Restore(source) => Some(source),
+        AfterPause::Rest | AfterPause::GoOn => None,
     });
     let pre_upgrade = lineage.etcd.as_ref().and_then(|target| target.snapshot);
-    let sources = lineage.claim.source.into_iter().chain(ordered).chain(pre_upgrade);
-    let sources = sources.map(|source| Named { id: source.archive, epoch: source.epoch, to: source.revision });
-    let pinned = lineage.pinned.map(|pinned| Named { id: pinned.archive, epoch: pinned.epoch, to: pinned.revision });
+    let sources = lineage.claim.source.into_iter().chain(requested).chain(pre_upgrade);
+    let sources = sources.map(|source| Reference { id: source.archive, epoch: source.epoch, to: source.revision });
+    let pinned =
+        lineage.pinned.map(|pinned| Reference { id: pinned.archive, epoch: pinned.epoch, to: pinned.revision });
     sources.chain(pinned).collect()
 }
 
@@ -207,9 +217,9 @@ mod tests {
 
     const NOW: i64 = 1_800_000_000;
 
-    fn kept(n: u64, hours: i64) -> Kept {
-        Kept {
-            id: ArchiveId(Digest::of(&n.to_be_bytes())),
+    fn snapshot_entry(n: u64, hours: i64) -> SnapshotEntry {
+        SnapshotEntry {
+            id: SnapshotId(Digest::of(&n.to_be_bytes())),
             epoch: Epoch(1),
             revision: Revision(n.cast_signed()),
             taken_at: NOW - hours * 3600,
@@ -219,25 +229,27 @@ mod tests {
     }
 
     /// Returns two years of half-hourly snapshots, oldest first.
-    fn years() -> Vec<Kept> {
+    fn two_years() -> Vec<SnapshotEntry> {
         let all = 2 * 365 * 48;
-        (1..=all).map(|n| Kept { taken_at: NOW - (all - n) * 1800, ..kept(n.cast_unsigned(), 0) }).collect()
+        (1..=all)
+            .map(|n| SnapshotEntry { taken_at: NOW - (all - n) * 1800, ..snapshot_entry(n.cast_unsigned(), 0) })
+            .collect()
     }
 
-    fn left(archives: &[Kept], lineage: &Lineage, now: i64, rules: &Rules) -> Vec<Kept> {
-        let gone = superfluous(archives, lineage, now, rules);
-        archives.iter().filter(|kept| !gone.contains(&kept.id)).copied().collect()
+    fn remaining(snapshots: &[SnapshotEntry], lineage: &Lineage, now: i64, rules: &Rules) -> Vec<SnapshotEntry> {
+        let gone = expired_snapshots(snapshots, lineage, now, rules);
+        snapshots.iter().filter(|kept| !gone.contains(&kept.id)).copied().collect()
     }
 
     #[test]
     fn older_snapshots_are_thinned_out() {
-        let left = left(&years(), &example(), NOW, &Rules::default());
+        let left = remaining(&two_years(), &example(), NOW, &Rules::default());
         let of = |from: i64, to: i64| {
             left.iter().filter(|kept| (from * 86400 + 1..=to * 86400).contains(&(NOW - kept.taken_at))).count()
         };
         // A time bucket that straddles two tiers keeps a snapshot in each.
         assert_eq!([of(0, 1), of(1, 7), of(7, 30), of(30, 365), of(365, 999)], [48, 144, 24, 48, 0]);
-        let capped = super::superfluous(&left, &example(), NOW, &Rules::default().capped(DAY * 3));
+        let capped = super::expired_snapshots(&left, &example(), NOW, &Rules::default().capped(DAY * 3));
         assert_eq!(left.len() - capped.len(), 48 + 48 + 1, "and the one that is just three days old");
     }
 
@@ -245,14 +257,14 @@ mod tests {
     #[test]
     fn snapshots_needed_for_a_restore_never_expire() {
         let mut lineage = example();
-        let mut archives: Vec<Kept> = (1..=9).map(|n| kept(n, 90_000 - n.cast_signed())).collect();
-        archives[8].verified = false;
-        (archives[7].unusable, archives[7].verified) = (true, false);
-        let pinned = Pinned { archive: archives[0].id, epoch: Epoch(1), revision: Revision(1) };
+        let mut snapshots: Vec<SnapshotEntry> = (1..=9).map(|n| snapshot_entry(n, 90_000 - n.cast_signed())).collect();
+        snapshots[8].verified = false;
+        (snapshots[7].unusable, snapshots[7].verified) = (true, false);
+        let pinned = Pinned { archive: snapshots[0].id, epoch: Epoch(1), revision: Revision(1) };
         lineage.pinned = Some(pinned);
-        let source = Source { archive: archives[2].id, epoch: Epoch(1), revision: Revision(3), bump: 1 };
+        let source = Source { archive: snapshots[2].id, epoch: Epoch(1), revision: Revision(3), bump: 1 };
         lineage.claim.source = Some(source);
-        let left = left(&archives, &lineage, NOW, &Rules::default());
+        let left = remaining(&snapshots, &lineage, NOW, &Rules::default());
         let left: Vec<i64> = left.iter().map(|kept| kept.revision.0).collect();
         assert_eq!(
             left,
@@ -266,45 +278,48 @@ mod tests {
     #[test]
     fn earlier_epochs_are_kept_until_a_snapshot_is_verified() {
         let lineage = Lineage { epoch: Epoch(2), ..example() };
-        let mut archives: Vec<Kept> = (1..=9).map(|n| kept(n, 90_000)).collect();
-        archives[5..].iter_mut().for_each(|kept| (kept.epoch, kept.verified) = (Epoch(2), false));
-        let revisions = |archives: &[Kept]| -> Vec<i64> {
-            left(archives, &lineage, NOW, &Rules::default()).iter().map(|kept| kept.revision.0).collect()
+        let mut snapshots: Vec<SnapshotEntry> = (1..=9).map(|n| snapshot_entry(n, 90_000)).collect();
+        snapshots[5..].iter_mut().for_each(|kept| (kept.epoch, kept.verified) = (Epoch(2), false));
+        let revisions = |snapshots: &[SnapshotEntry]| -> Vec<i64> {
+            remaining(snapshots, &lineage, NOW, &Rules::default()).iter().map(|kept| kept.revision.0).collect()
         };
-        assert_eq!(revisions(&archives), [1, 2, 3, 4, 5, 8, 9]);
-        let old = Recorded { epoch: Epoch(1), follows: Revision(1), last: Revision(2), written_at: 0 };
-        assert!(!is_over(&old, &archives, &lineage, NOW, &Rules::default()));
-        archives[8].verified = true;
-        assert_eq!(revisions(&archives), [4, 5, 6, 7, 8, 9]);
-        assert!(is_over(&old, &archives, &lineage, NOW, &Rules::default()));
+        assert_eq!(revisions(&snapshots), [1, 2, 3, 4, 5, 8, 9]);
+        let old = DeltaEntry { epoch: Epoch(1), follows: Revision(1), last: Revision(2), written_at: 0 };
+        assert!(!is_delta_expired(&old, &snapshots, &lineage, NOW, &Rules::default()));
+        snapshots[8].verified = true;
+        assert_eq!(revisions(&snapshots), [4, 5, 6, 7, 8, 9]);
+        assert!(is_delta_expired(&old, &snapshots, &lineage, NOW, &Rules::default()));
     }
 
     #[test]
     fn deltas_expire_only_when_no_restore_needs_them() {
         let mut lineage = example();
-        let archives: Vec<Kept> =
-            [(10, 60), (20, 50), (30, 40), (40, 30), (50, 20)].map(|(n, hours)| kept(n, hours)).to_vec();
-        let changes = |follows: i64, hours: i64| Recorded {
+        let snapshots: Vec<SnapshotEntry> =
+            [(10, 60), (20, 50), (30, 40), (40, 30), (50, 20)].map(|(n, hours)| snapshot_entry(n, hours)).to_vec();
+        let changes = |follows: i64, hours: i64| DeltaEntry {
             epoch: Epoch(1),
             follows: Revision(follows),
             last: Revision(follows + 1),
             written_at: NOW - hours * 3600,
         };
-        let over = |lineage: &Lineage, changes: Recorded| is_over(&changes, &archives, lineage, NOW, &Rules::default());
+        let over = |lineage: &Lineage, changes: DeltaEntry| {
+            is_delta_expired(&changes, &snapshots, lineage, NOW, &Rules::default())
+        };
         assert!(over(&lineage, changes(12, 59)) && !over(&lineage, changes(12, 23)), "by age");
         assert!(
             !over(&lineage, changes(30, 59)) && !over(&lineage, changes(51, 99)),
             "those that a restore goes on with"
         );
-        let source = Source { archive: archives[0].id, epoch: Epoch(1), revision: Revision(15), bump: 1 };
+        let source = Source { archive: snapshots[0].id, epoch: Epoch(1), revision: Revision(15), bump: 1 };
         lineage.claim.source = Some(source);
         assert!(
             !over(&lineage, changes(14, 59)) && over(&lineage, changes(15, 59)),
             "what this epoch was restored from"
         );
-        let is_closed = |changes| is_over(&changes, &archives[1..], &lineage, NOW, &Rules::default());
+        let expires_if_unreadable =
+            |changes| is_delta_expired(&changes, &snapshots[1..], &lineage, NOW, &Rules::default());
         assert!(
-            !is_closed(changes(14, 59)) && is_closed(changes(15, 59)),
+            !expires_if_unreadable(changes(14, 59)) && expires_if_unreadable(changes(15, 59)),
             "the same, where that cannot be opened here"
         );
     }
@@ -314,31 +329,31 @@ mod tests {
         /// newer unverified ones.
         #[test]
         fn latest_verified_snapshots_are_always_kept(
-            archives in prop::collection::vec((1_u64..4, 1_i64..60, any::<i32>(), any::<bool>(), any::<bool>()), 0..40),
+            snapshots in prop::collection::vec((1_u64..4, 1_i64..60, any::<i32>(), any::<bool>(), any::<bool>()), 0..40),
             now: i32,
             cap in 0_u64..100_000_000,
         ) {
-            let of = |(n, (epoch, revision, taken_at, verified, unusable)): (usize, (u64, i64, i32, bool, bool))| Kept {
-                id: ArchiveId(Digest::of(&n.to_be_bytes())),
+            let of = |(n, (epoch, revision, taken_at, verified, unusable)): (usize, (u64, i64, i32, bool, bool))| SnapshotEntry {
+                id: SnapshotId(Digest::of(&n.to_be_bytes())),
                 epoch: Epoch(epoch),
                 revision: Revision(revision),
                 taken_at: taken_at.into(),
                 verified,
                 unusable,
             };
-            let archives: Vec<Kept> = archives.into_iter().enumerate().map(of).collect();
+            let snapshots: Vec<SnapshotEntry> = snapshots.into_iter().enumerate().map(of).collect();
             let rules = Rules::default().capped(Duration::from_secs(cap));
-            let left = left(&archives, &example(), now.into(), &rules);
-            let mut verified: Vec<&Kept> = archives.iter().filter(|kept| is_sound(kept)).collect();
-            verified.sort_by_key(|kept| Reverse(place(kept)));
-            prop_assert!(verified.iter().take(ALWAYS).all(|kept| left.contains(kept)));
-            let newest = verified.first().map(|kept| place(kept));
+            let left = remaining(&snapshots, &example(), now.into(), &rules);
+            let mut verified: Vec<&SnapshotEntry> = snapshots.iter().filter(|kept| is_restorable(kept)).collect();
+            verified.sort_by_key(|kept| Reverse(position(kept)));
+            prop_assert!(verified.iter().take(MIN_VERIFIED).all(|kept| left.contains(kept)));
+            let newest = verified.first().map(|kept| position(kept));
             // Snapshots of an epoch later than the current one are never pruned.
             let lineage = example();
-            let is_open = |kept: &&Kept| !is_sound(kept) && Some(place(kept)) >= newest && kept.epoch <= lineage.epoch;
-            prop_assert_eq!(left.iter().filter(is_open).count(), archives.iter().filter(is_open).count().min(UNVERIFIED));
-            let is_good = |kept: &&Kept| is_open(kept) && !kept.unusable;
-            prop_assert_eq!(left.iter().filter(is_good).count(), archives.iter().filter(is_good).count().min(UNVERIFIED));
+            let is_open = |kept: &&SnapshotEntry| !is_restorable(kept) && Some(position(kept)) >= newest && kept.epoch <= lineage.epoch;
+            prop_assert_eq!(left.iter().filter(is_open).count(), snapshots.iter().filter(is_open).count().min(MAX_UNVERIFIED));
+            let is_good = |kept: &&SnapshotEntry| is_open(kept) && !kept.unusable;
+            prop_assert_eq!(left.iter().filter(is_good).count(), snapshots.iter().filter(is_good).count().min(MAX_UNVERIFIED));
         }
     }
 }

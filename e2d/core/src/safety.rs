@@ -6,19 +6,20 @@
 
 mod gone;
 
-pub use gone::{doubted_machines, prove_gone};
 pub(crate) use gone::{
-    gone_since, has_left, is_gone_without_address, is_outvoted, others_have_nothing, prove_empty, rests_on_address,
+    gone_since, has_majority_left, is_gone_by_address_only, is_gone_without_address, others_have_no_data, prove_empty,
+    prove_left,
 };
+pub use gone::{prove_gone, suspect_instances};
 
 use crate::id::{MemberId, NodeId};
-use crate::lineage::Recorded;
+use crate::lineage::StoredMember;
 use crate::memory::Phase;
 use crate::observe::{Member, Process, World};
 use crate::quorum;
 use crate::reason::Reason;
 use crate::time::Moment;
-use crate::word::{EtcdWord, Word};
+use crate::word::{EtcdState, NodeState};
 use std::fmt;
 use std::time::Duration;
 
@@ -49,7 +50,7 @@ impl<T> fmt::Display for Evidence<T> {
 
 /// A member that may be removed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Death {
+pub struct Removable {
     pub member: MemberId,
 }
 
@@ -60,15 +61,15 @@ pub struct Obsolete {
 }
 
 /// How long a member may send no raft traffic and still count as present.
-pub const ETCD_HEARS: Duration = Duration::from_secs(3);
+pub const PRESENCE_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// How long raft traffic is watched after a replacement node has appeared. It spans several polls, so a live member
 /// would show traffic.
-const SUCCESSION: Duration = Duration::from_millis(1_500);
+const REPLACEMENT_GRACE: Duration = Duration::from_millis(1_500);
 
 /// Returns when the local etcd last received raft traffic from a member. The result is never earlier than when that
 /// etcd became the leader and its metrics were first polled.
-fn etcd_heard(world: &World, member: MemberId) -> Moment {
+fn last_raft_traffic(world: &World, member: MemberId) -> Moment {
     let running_since = match world.etcd.process {
         Process::Running { since, .. } => since,
         Process::Absent | Process::Exited { .. } => world.now,
@@ -81,32 +82,32 @@ fn etcd_heard(world: &World, member: MemberId) -> Moment {
 
 /// Returns how long a member has sent no raft traffic. Only the time since the member was added, and since the local
 /// etcd has been the leader with its metrics polled, counts.
-pub(crate) fn etcd_silence(world: &World, member: MemberId) -> Duration {
-    world.now.since(etcd_heard(world, member))
+pub(crate) fn time_without_raft_traffic(world: &World, member: MemberId) -> Duration {
+    world.now.since(last_raft_traffic(world, member))
 }
 
 /// How long the leader's e2d must be down before other nodes take over its backups.
-const UNATTENDED: Duration = Duration::from_mins(1);
+const UNSUPERVISED_TIMEOUT: Duration = Duration::from_mins(1);
 
-/// Returns the leader and its node if etcd still leads, but gossip has reported its e2d as dead for `UNATTENDED`. No
+/// Returns the leader and its node if etcd still leads, but gossip has reported its e2d as dead for `UNSUPERVISED_TIMEOUT`. No
 /// node then manages the membership until an operator restarts that e2d or leadership moves.
-pub(crate) fn unattended_leader(world: &World) -> Option<(MemberId, NodeId)> {
+pub(crate) fn unsupervised_leader(world: &World) -> Option<(MemberId, NodeId)> {
     let leader = world.status()?.leader.filter(|_| !world.leads())?;
     let node = node_of(world, world.members()?.iter().find(|member| member.id == leader)?)?;
     let peer = world.peers.get(&node);
     let since = peer.map_or(world.listening_since, |peer| peer.steady_since.max(world.listening_since));
-    let away = peer.is_none_or(|peer| !peer.alive) && Some(node) != world.node();
-    (away && world.now.since(since) >= UNATTENDED).then_some((leader, node))
+    let is_down = peer.is_none_or(|peer| !peer.alive) && Some(node) != world.node();
+    (is_down && world.now.since(since) >= UNSUPERVISED_TIMEOUT).then_some((leader, node))
 }
 
 /// Returns whether the local etcd receives raft traffic from a member, and the member's node does not report that it
 /// has stopped etcd. The local member is always present.
 #[must_use]
 pub fn is_present(world: &World, member: &Member) -> bool {
-    let own = world.state.place.is_some_and(|place| place.member == member.id);
-    let told = node_of(world, member).and_then(|node| world.peers.get(&node)).and_then(|peer| peer.word.as_ref());
-    let stopped = told.is_some_and(|word| word.etcd == EtcdWord::Stopped);
-    let heard = world.etcd.heard.get(&member.id).is_some_and(|heard| world.now.since(*heard) <= ETCD_HEARS);
+    let own = world.state.place.is_some_and(|membership| membership.member == member.id);
+    let reported = node_of(world, member).and_then(|node| world.peers.get(&node)).and_then(|peer| peer.word.as_ref());
+    let stopped = reported.is_some_and(|peer_state| peer_state.etcd == EtcdState::Stopped);
+    let heard = world.etcd.heard.get(&member.id).is_some_and(|heard| world.now.since(*heard) <= PRESENCE_TIMEOUT);
     own || (!stopped && heard)
 }
 
@@ -115,8 +116,9 @@ pub fn is_present(world: &World, member: &Member) -> bool {
 #[must_use]
 pub fn may_be_dead(world: &World, member: &Member) -> bool {
     let replaced = || {
-        let (_, since) = gone::succeed(world, node_of(world, member), &member.peer_url, recorded(world, member.id))?;
-        let listened = world.now.since(since) >= SUCCESSION;
+        let (_, since) =
+            gone::proof_and_time(world, node_of(world, member), &member.peer_url, stored_member(world, member.id))?;
+        let listened = world.now.since(since) >= REPLACEMENT_GRACE;
         Some(listened && world.etcd.heard.get(&member.id).is_none_or(|heard| *heard < since))
     };
     !is_present(world, member) || replaced().unwrap_or(false)
@@ -136,20 +138,25 @@ pub(crate) fn host(url: &str) -> Option<&str> {
 /// remaining voters must have quorum, and the stored member list must still cover them.
 ///
 /// The error gives the missing evidence, or the risk of the removal.
-pub fn prove_dead(world: &World, members: &[Member], dead: &Member) -> Result<Evidence<Death>, Reason> {
-    let because = match prove_gone(world, node_of(world, dead), &dead.peer_url, recorded(world, dead.id)) {
+pub fn prove_dead(world: &World, members: &[Member], dead: &Member) -> Result<Evidence<Removable>, Reason> {
+    let because = match prove_gone(world, node_of(world, dead), &dead.peer_url, stored_member(world, dead.id)) {
         Some(proof) => proof,
-        None => prove_silent(world, members, dead)?,
+        None => prove_unreachable(world, members, dead)?,
     };
     may_change(world, members, dead.id, |member| member.id != dead.id)?;
-    Ok(Evidence { subject: Death { member: dead.id }, because })
+    Ok(Evidence { subject: Removable { member: dead.id }, because })
 }
 
 /// Proves that a member may be removed because the operator `by` declares it lost. The declaration replaces only the
 /// proof of death: the remaining voters must still have quorum, and the stored member list must cover them. It is
 /// refused if both raft and gossip show that the member is alive.
-pub fn prove_told(world: &World, members: &[Member], gone: &Member, by: &str) -> Result<Evidence<Death>, Reason> {
-    let own = world.state.place.is_some_and(|place| place.member == gone.id);
+pub fn prove_declared_lost(
+    world: &World,
+    members: &[Member],
+    gone: &Member,
+    by: &str,
+) -> Result<Evidence<Removable>, Reason> {
+    let own = world.state.place.is_some_and(|membership| membership.member == gone.id);
     let present = is_present(world, gone);
     let node = node_of(world, gone);
     let reached = node.and_then(|node| world.peers.get(&node)).is_some_and(|peer| peer.alive);
@@ -164,16 +171,16 @@ pub fn prove_told(world: &World, members: &[Member], gone: &Member, by: &str) ->
     let heard = world.etcd.heard.get(&gone.id).map(|&at| world.now.since(at).as_secs());
     let etcd = heard.map_or("no raft traffic seen".to_owned(), |seconds| format!("last raft traffic {seconds} s ago"));
     let gossip = if reached { "reachable by gossip" } else { "unreachable by gossip" };
-    Ok(Evidence { subject: Death { member: gone.id }, because: format!("requested by {by}; {etcd}, {gossip}") })
+    Ok(Evidence { subject: Removable { member: gone.id }, because: format!("requested by {by}; {etcd}, {gossip}") })
 }
 
 /// Proves that a member whose keyspace hash differs from the majority's may be removed for a resync. The remaining
 /// voters must have quorum, and the stored member list must cover them.
-pub fn prove_stray(world: &World, members: &[Member], stray: &Member) -> Result<Evidence<Death>, Reason> {
-    may_change(world, members, stray.id, |member| member.id != stray.id)?;
+pub fn prove_diverged(world: &World, members: &[Member], diverged: &Member) -> Result<Evidence<Removable>, Reason> {
+    may_change(world, members, diverged.id, |member| member.id != diverged.id)?;
     let revision = world.etcd.accord.revision;
     let because = format!("its keyspace hash at revision {revision} differs from the majority's");
-    Ok(Evidence { subject: Death { member: stray.id }, because })
+    Ok(Evidence { subject: Removable { member: diverged.id }, because })
 }
 
 /// Proves that a member may be removed in a resize or drain. The remaining voters must have quorum, and the stored
@@ -183,33 +190,34 @@ pub(crate) fn prove_surplus(
     members: &[Member],
     surplus: &Member,
     because: String,
-) -> Result<Evidence<Death>, Reason> {
+) -> Result<Evidence<Removable>, Reason> {
     may_change(world, members, surplus.id, |member| member.id != surplus.id)?;
-    Ok(Evidence { subject: Death { member: surplus.id }, because })
+    Ok(Evidence { subject: Removable { member: surplus.id }, because })
 }
 
 /// Proves that a learner which never started may be removed, because nothing depends on it.
 #[must_use]
-pub fn prove_unstarted(learner: &Member, because: String) -> Option<Evidence<Death>> {
-    (learner.learner && !learner.has_started()).then_some(Evidence { subject: Death { member: learner.id }, because })
+pub fn prove_unstarted(learner: &Member, because: String) -> Option<Evidence<Removable>> {
+    (learner.learner && !learner.has_started())
+        .then_some(Evidence { subject: Removable { member: learner.id }, because })
 }
 
 /// Proves that a learner which does not catch up may be removed, because it does not count towards quorum.
 #[must_use]
-pub fn prove_stalled(learner: &Member, because: String) -> Option<Evidence<Death>> {
-    learner.learner.then_some(Evidence { subject: Death { member: learner.id }, because })
+pub fn prove_stalled(learner: &Member, because: String) -> Option<Evidence<Removable>> {
+    learner.learner.then_some(Evidence { subject: Removable { member: learner.id }, because })
 }
 
 /// Returns a member's node ID from its name, or from the stored member list if it has not started and published a name.
 pub(crate) fn node_of(world: &World, member: &Member) -> Option<NodeId> {
-    member.node().or_else(|| recorded(world, member.id)?.node)
+    member.node().or_else(|| stored_member(world, member.id)?.node)
 }
 
-fn recorded(world: &World, member: MemberId) -> Option<&Recorded> {
+fn stored_member(world: &World, member: MemberId) -> Option<&StoredMember> {
     world.lineage()?.members.iter().find(|recorded| recorded.member == member)
 }
 
-fn prove_silent(world: &World, members: &[Member], member: &Member) -> Result<String, Reason> {
+fn prove_unreachable(world: &World, members: &[Member], member: &Member) -> Result<String, Reason> {
     let missing = |missing: String| Err(Reason::DeathNotProved { member: member.id, missing });
     let bound = world.policy.replace_after;
     // Linearizable reads succeed, so a majority is reachable. If the peer metrics do not show a majority, they were not
@@ -217,7 +225,7 @@ fn prove_silent(world: &World, members: &[Member], member: &Member) -> Result<St
     let voters: Vec<&Member> = members.iter().filter(|member| !member.learner).collect();
     let heard = voters.iter().filter(|voter| is_present(world, voter)).count();
     if !quorum::reached(heard, voters.len()) {
-        if world.etcd.listening_since.is_some_and(|since| world.now.since(since) <= ETCD_HEARS) {
+        if world.etcd.listening_since.is_some_and(|since| world.now.since(since) <= PRESENCE_TIMEOUT) {
             return missing("peer traffic has not been measured yet, which is normal just after an election".into());
         }
         return missing(format!(
@@ -225,7 +233,7 @@ fn prove_silent(world: &World, members: &[Member], member: &Member) -> Result<St
             voters.len()
         ));
     }
-    let etcd = etcd_silence(world, member.id);
+    let etcd = time_without_raft_traffic(world, member.id);
     if etcd < bound {
         return missing(format!("no raft traffic for {} s (timeout {} s)", etcd.as_secs(), bound.as_secs()));
     }
@@ -235,7 +243,7 @@ fn prove_silent(world: &World, members: &[Member], member: &Member) -> Result<St
     let peer = world.peers.get(&node);
     // A reachable node that reports an empty disk is no evidence that its member is alive.
     if let Some(peer) = peer.filter(|peer| peer.alive) {
-        return if peer.word.as_ref().is_some_and(Word::holds_nothing) {
+        return if peer.word.as_ref().is_some_and(NodeState::is_empty) {
             Ok(format!("node {node} reports an empty disk, and sent no raft traffic for {} s", etcd.as_secs()))
         } else {
             missing("its node is still reachable by gossip".to_owned())
@@ -270,9 +278,9 @@ pub fn may_change(
         return Err(Reason::QuorumAtRisk { member: changed, present, voters: after.len() });
     }
     if world.policy.has_store {
-        let record = world.lineage().map(|lineage| lineage.members.as_slice()).unwrap_or_default();
-        let outside = after.iter().filter(|m| !record.iter().any(|r| r.member == m.id)).count();
-        if !quorum::record_covers(outside, after.len()) {
+        let stored = world.lineage().map(|lineage| lineage.members.as_slice()).unwrap_or_default();
+        let outside = after.iter().filter(|m| !stored.iter().any(|r| r.member == m.id)).count();
+        if !quorum::stored_list_covers(outside, after.len()) {
             return Err(Reason::RecordLags { member: changed });
         }
     }

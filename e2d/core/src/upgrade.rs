@@ -47,9 +47,10 @@ pub(crate) fn own_server(world: &World) -> Option<Server> {
 
 /// Returns the local etcd and the serving members of the current epoch.
 pub(crate) fn servers(world: &World) -> impl Iterator<Item = Server> {
-    let is_current = |word: &crate::word::Word| world.lineage().is_some_and(|of| word.holds(of.lineage, of.epoch));
-    let serving = world.words().filter(move |(_, word)| word.serves() && is_current(word));
-    serving.filter_map(|(_, word)| word.versions.as_ref()?.server).chain(own_server(world))
+    let is_current =
+        |state: &crate::word::NodeState| world.lineage().is_some_and(|of| state.has_epoch_data(of.lineage, of.epoch));
+    let serving = world.peer_states().filter(move |(_, state)| state.serves() && is_current(state));
+    serving.filter_map(|(_, state)| state.versions.as_ref()?.server).chain(own_server(world))
 }
 
 /// Returns the highest minor cluster version that a member or the local data shows.

@@ -12,25 +12,25 @@ use std::collections::BTreeSet;
 
 /// A durable vote to bootstrap a cluster with exactly these nodes.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub struct Vow {
+pub struct BootstrapVote {
     /// Starts at 1 and increases with each proposal.
     pub round: u64,
     /// The initial members, in ascending order.
     pub founders: BTreeSet<NodeId>,
 }
 
-impl Vow {
+impl BootstrapVote {
     /// Returns whether a node that has cast the `earlier` votes may cast this one.
     #[must_use]
     pub fn may_follow(&self, earlier: &[Self]) -> bool {
         let shares_majority = |set: &BTreeSet<NodeId>| set.intersection(&self.founders).count() >= majority(set.len());
-        earlier.iter().all(|vow| vow.round < self.round && shares_majority(&vow.founders))
+        earlier.iter().all(|vote| vote.round < self.round && shares_majority(&vote.founders))
     }
 
     /// Returns the lineage ID and claim nonce of the cluster that this proposal bootstraps once all its nodes have
     /// voted. Two proposals never share either.
     #[must_use]
-    pub fn founds(&self) -> (LineageId, Nonce) {
+    pub fn bootstrap_ids(&self) -> (LineageId, Nonce) {
         let mut bytes = b"e2d vow 1".to_vec();
         bytes.extend(self.round.to_be_bytes());
         self.founders.iter().for_each(|node| bytes.extend(node.0.to_be_bytes()));
@@ -49,15 +49,15 @@ mod tests {
     }
 
     /// For each node: the proposals that it voted for, oldest first, and whether it started etcd for the last one.
-    type Disks = [(Vec<usize>, bool); 5];
+    type Nodes = [(Vec<usize>, bool); 5];
 
     /// Explores every order in which five nodes can vote and start etcd, and returns whether two proposals can both get
     /// a majority of started nodes. `allowed(next, earlier)` decides whether one vote may follow another.
-    fn can_split(proposals: &[Vow], allowed: impl Fn(&Vow, &Vow) -> bool) -> bool {
+    fn can_split(proposals: &[BootstrapVote], allowed: impl Fn(&BootstrapVote, &BootstrapVote) -> bool) -> bool {
         let members: Vec<Vec<usize>> =
-            proposals.iter().map(|vow| vow.founders.iter().map(|node| node.0 as usize - 1).collect()).collect();
-        let mut seen: BTreeSet<Disks> = BTreeSet::new();
-        let mut todo: Vec<Disks> = vec![Disks::default()];
+            proposals.iter().map(|vote| vote.founders.iter().map(|node| node.0 as usize - 1).collect()).collect();
+        let mut seen: BTreeSet<Nodes> = BTreeSet::new();
+        let mut todo: Vec<Nodes> = vec![Nodes::default()];
         while let Some(world) = todo.pop() {
             if !seen.insert(world.clone()) {
                 continue;
@@ -67,13 +67,13 @@ mod tests {
             if (0..proposals.len()).filter(|&p| started(p) >= majority(3)).count() > 1 {
                 return true;
             }
-            for (p, vow) in proposals.iter().enumerate() {
+            for (p, vote) in proposals.iter().enumerate() {
                 let complete = members[p].iter().all(|&disk| world[disk].0.contains(&p));
                 for &disk in members[p].iter().filter(|&&disk| !world[disk].1) {
-                    let vows = &world[disk].0;
-                    let may = !vows.contains(&p) && vows.iter().all(|&earlier| allowed(vow, &proposals[earlier]));
+                    let votes = &world[disk].0;
+                    let may = !votes.contains(&p) && votes.iter().all(|&earlier| allowed(vote, &proposals[earlier]));
                     let mut next = world.clone();
-                    if vows.last() == Some(&p) {
+                    if votes.last() == Some(&p) {
                         next[disk].1 = complete;
                     } else if may {
                         next[disk].0.push(p);
@@ -85,8 +85,8 @@ mod tests {
         false
     }
 
-    fn proposals(sets: [&[u64]; 3]) -> Vec<Vow> {
-        (1..=2).flat_map(|round| sets.map(|founders| Vow { round, founders: set(founders) })).collect()
+    fn proposals(sets: [&[u64]; 3]) -> Vec<BootstrapVote> {
+        (1..=2).flat_map(|round| sets.map(|founders| BootstrapVote { round, founders: set(founders) })).collect()
     }
 
     /// S1 without a backup store, with fewer than 2N nodes.
@@ -94,7 +94,7 @@ mod tests {
     fn no_two_proposals_can_both_start() {
         let shared_pair = proposals([&[1, 2, 3], &[1, 2, 4], &[1, 2, 5]]);
         let chain = proposals([&[1, 2, 3], &[2, 3, 4], &[3, 4, 5]]);
-        let rule = |next: &Vow, earlier: &Vow| next.may_follow(std::slice::from_ref(earlier));
+        let rule = |next: &BootstrapVote, earlier: &BootstrapVote| next.may_follow(std::slice::from_ref(earlier));
         assert!(!can_split(&shared_pair, rule));
         assert!(!can_split(&chain, rule));
     }
@@ -110,10 +110,10 @@ mod tests {
 
     #[test]
     fn each_proposal_gets_distinct_ids() {
-        let a = Vow { round: 1, founders: set(&[1, 2, 3]) };
-        let b = Vow { round: 2, founders: set(&[1, 2, 3]) };
-        let c = Vow { round: 1, founders: set(&[1, 2, 4]) };
-        assert_ne!(a.founds(), b.founds());
-        assert_ne!(a.founds().0, c.founds().0);
+        let a = BootstrapVote { round: 1, founders: set(&[1, 2, 3]) };
+        let b = BootstrapVote { round: 2, founders: set(&[1, 2, 3]) };
+        let c = BootstrapVote { round: 1, founders: set(&[1, 2, 4]) };
+        assert_ne!(a.bootstrap_ids(), b.bootstrap_ids());
+        assert_ne!(a.bootstrap_ids().0, c.bootstrap_ids().0);
     }
 }

@@ -6,22 +6,22 @@
 
 use crate::id::{ClusterId, Epoch, LineageId, MemberId, NodeId, Nonce, Revision};
 use crate::lineage::{LaunchInfo, LineageState};
-use crate::memory::{Phase, Place};
+use crate::memory::{Membership, Phase};
 use crate::version::Versions;
-use crate::vow::Vow;
+use crate::vow::BootstrapVote;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
-/// The first byte of an encoded node state. A later release can keep this version if it only appends fields to [`Word`]
+/// The first byte of an encoded node state. A later release can keep this version if it only appends fields to [`NodeState`]
 /// itself, and not to a nested type.
 const VERSION: u8 = 1;
 /// Zero bytes appended before decoding. Must exceed the encoded size of the defaults of all fields that were ever
 /// appended.
-const LATER: usize = 64;
+const PADDING_BYTES: usize = 64;
 
 /// Result of this node's last poll of the backup store.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub enum StoreWord {
+pub enum StoreState {
     /// No backup store is configured.
     #[default]
     None,
@@ -39,7 +39,7 @@ pub enum StoreWord {
 
 /// The state of a node's local etcd.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub enum EtcdWord {
+pub enum EtcdState {
     #[default]
     Stopped,
     /// Running, but closed to all clients except e2d.
@@ -50,7 +50,7 @@ pub enum EtcdWord {
 
 /// The end of a disk's raft log, which decides whether it could win an election.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Log {
+pub struct LogTail {
     /// The term of the last entry.
     pub term: u64,
     /// The index of the last entry.
@@ -63,7 +63,7 @@ pub struct Log {
 
 /// How far etcd may have run on this disk as a member of its current cluster.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub enum Past {
+pub enum RunHistory {
     /// etcd was never started.
     #[default]
     NeverRan,
@@ -84,7 +84,7 @@ pub struct KvHash {
 
 /// The size and quota of a member's database.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Space {
+pub struct DatabaseSize {
     /// The size of the database file.
     pub file_bytes: u64,
     /// The part of the file that is in use. After a compaction, etcd 3.4 updates this only at the next write.
@@ -93,16 +93,16 @@ pub struct Space {
     pub quota_bytes: u64,
 }
 
-impl Space {
+impl DatabaseSize {
     /// Returns the space that a defragmentation would free.
     #[must_use]
-    pub fn gain_bytes(self) -> u64 {
+    pub fn reclaimable_bytes(self) -> u64 {
         self.file_bytes.saturating_sub(self.used_bytes)
     }
 
     /// Returns whether the file exceeds 80% of its quota.
     #[must_use]
-    pub fn is_tight(self) -> bool {
+    pub fn is_near_quota(self) -> bool {
         self.quota_bytes > 0 && self.file_bytes > self.quota_bytes / 5 * 4
     }
 }
@@ -140,7 +140,7 @@ pub struct Invitation {
 
 /// Identifies the newest copy of the lineage object that a node has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Known {
+pub struct LineageSummary {
     pub lineage: LineageId,
     pub epoch: Epoch,
     /// The number of times that the object has been written.
@@ -175,7 +175,7 @@ pub enum DataFault {
 /// The state that a node gossips about itself.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[expect(clippy::struct_excessive_bools, reason = "independent fields of a wire format")]
-pub struct Word {
+pub struct NodeState {
     /// The etcd member name that it uses or would use: a label followed by the node ID.
     pub name: String,
     pub peer_url: String,
@@ -193,7 +193,7 @@ pub struct Word {
     /// Its role in its lineage.
     pub phase: Phase,
     /// Its membership: the lineage, epoch, cluster and member that its data belongs to.
-    pub place: Option<Place>,
+    pub place: Option<Membership>,
     /// The number of times that etcd has been started on this disk.
     pub start: u64,
     /// The `seq` of the lineage object under which this disk was sealed.
@@ -201,14 +201,14 @@ pub struct Word {
     /// Whether the data directory may hold etcd data. False only if it is known to be empty.
     pub has_data: bool,
     /// Its last bootstrap vote.
-    pub vow: Option<Vow>,
+    pub vow: Option<BootstrapVote>,
     /// The node sets of all its bootstrap votes. A later vote must include a majority of each.
     pub bound: Vec<BTreeSet<NodeId>>,
     /// The newest copy of the lineage object that it has.
-    pub known: Option<Known>,
+    pub known: Option<LineageSummary>,
     /// The result of its last poll of the backup store.
-    pub store: StoreWord,
-    pub etcd: EtcdWord,
+    pub store: StoreState,
+    pub etcd: EtcdState,
     /// `None` while etcd does not answer.
     pub progress: Option<Progress>,
     /// The keyspace hash after a restore.
@@ -220,12 +220,12 @@ pub struct Word {
     /// The member slot that it offers to a joining node, if it is the leader.
     pub invitation: Option<Invitation>,
     /// How far etcd may have run as the member in `place`.
-    pub past: Past,
+    pub past: RunHistory,
     /// The end of its raft log, while the disk is sealed. `None` until the log has been inspected; without voters if it
     /// is unreadable.
-    pub log: Option<Log>,
+    pub log: Option<LogTail>,
     /// The size of its etcd database; `None` while etcd does not answer.
-    pub space: Option<Space>,
+    pub space: Option<DatabaseSize>,
     /// Whether a snapshot of its etcd is being taken.
     pub archives: bool,
     /// Where and when its instance was launched.
@@ -250,7 +250,7 @@ pub enum DecodeError {
     Malformed(String),
 }
 
-impl Word {
+impl NodeState {
     /// Encodes the state for gossip.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
@@ -261,7 +261,7 @@ impl Word {
     /// Fields that an older e2d lacks get their defaults, which encode as zeros.
     pub fn decode(bytes: &[u8]) -> Result<Self, DecodeError> {
         match bytes.split_first() {
-            Some((&VERSION, body)) => postcard::from_bytes(&[body, &[0; LATER]].concat())
+            Some((&VERSION, body)) => postcard::from_bytes(&[body, &[0; PADDING_BYTES]].concat())
                 .map_err(|error| DecodeError::Malformed(error.to_string())),
             Some((&version, _)) => Err(DecodeError::UnknownVersion(version)),
             None => Err(DecodeError::Malformed("empty".to_owned())),
@@ -271,23 +271,23 @@ impl Word {
     /// Returns whether the node can still become an initial or joining member of any cluster. It must be empty, with no
     /// data of unknown origin, or an initial member that has never served clients.
     #[must_use]
-    pub fn is_free(&self) -> bool {
+    pub fn is_available(&self) -> bool {
         match self.phase {
             Phase::Empty => !self.has_data,
-            Phase::Founding => self.past < Past::Opened,
+            Phase::Founding => self.past < RunHistory::Opened,
             Phase::Joining | Phase::Member | Phase::Sealed | Phase::Abandoned => false,
         }
     }
 
     /// Returns whether the node reports that it belongs to no cluster and has no data.
     #[must_use]
-    pub fn holds_nothing(&self) -> bool {
+    pub fn is_empty(&self) -> bool {
         self.phase == Phase::Empty && !self.has_data
     }
 
     /// Returns whether the node has, or may have, data of this epoch that it has not retired.
     #[must_use]
-    pub fn holds(&self, lineage: LineageId, epoch: Epoch) -> bool {
+    pub fn has_epoch_data(&self, lineage: LineageId, epoch: Epoch) -> bool {
         let here = self.place.is_some_and(|place| place.lineage == lineage && place.epoch == epoch);
         here && matches!(self.phase, Phase::Member | Phase::Joining | Phase::Sealed)
     }
@@ -303,12 +303,12 @@ impl Word {
     /// restart to open.
     #[must_use]
     pub fn serves_clients(&self) -> bool {
-        self.etcd == EtcdWord::Open && self.serves()
+        self.etcd == EtcdState::Open && self.serves()
     }
 
     /// Returns whether the node has committed to the epoch of exactly this claim, as an initial or running member.
     #[must_use]
-    pub fn founds(&self, claim: Nonce) -> bool {
+    pub fn is_committed_to(&self, claim: Nonce) -> bool {
         matches!(self.phase, Phase::Founding | Phase::Member) && self.place.is_some_and(|place| place.claim == claim)
     }
 }
@@ -320,23 +320,23 @@ mod tests {
 
     #[test]
     fn decoding_tolerates_extra_and_missing_trailing_fields() {
-        let word = Word { name: "a-01".into(), start: 7, former: vec![NodeId(9)], ..Word::default() };
-        let mut bytes = word.encode();
+        let state = NodeState { name: "a-01".into(), start: 7, former: vec![NodeId(9)], ..NodeState::default() };
+        let mut bytes = state.encode();
         bytes.extend(b"fields of a later version");
-        assert_eq!(Word::decode(&bytes), Ok(word.clone()));
-        let mut bytes = word.encode();
+        assert_eq!(NodeState::decode(&bytes), Ok(state.clone()));
+        let mut bytes = state.encode();
         assert_eq!(bytes.pop(), Some(0), "the last field, by default");
         assert_eq!(bytes.pop(), Some(0), "the one before");
-        assert_eq!(Word::decode(&bytes), Ok(word));
-        assert_eq!(Word::decode(&[9, 1, 2]), Err(DecodeError::UnknownVersion(9)));
+        assert_eq!(NodeState::decode(&bytes), Ok(state));
+        assert_eq!(NodeState::decode(&[9, 1, 2]), Err(DecodeError::UnknownVersion(9)));
     }
 
     proptest! {
         /// S22: no input makes the decoder panic, or allocate memory based on a length prefix alone.
         #[test]
         fn decoder_survives_arbitrary_bytes(bytes in proptest::collection::vec(any::<u8>(), 0..400)) {
-            let _ = Word::decode(&bytes);
-            let _ = Word::decode(&[&[VERSION], bytes.as_slice()].concat());
+            let _ = NodeState::decode(&bytes);
+            let _ = NodeState::decode(&[&[VERSION], bytes.as_slice()].concat());
         }
     }
 }

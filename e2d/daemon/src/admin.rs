@@ -13,12 +13,12 @@ mod session;
 pub(crate) mod tcp;
 mod upgrade;
 
-pub use client::{AskError, connect, connect_patiently};
+pub use client::{AdminCallError, connect, connect_without_call_timeout};
 pub(crate) use relay::Responder;
 pub use relay::Target;
 pub use revision::RevisionProbe;
 pub use server::{ServeError, serve};
-pub use service::{Desk, reason};
+pub use service::{AdminService, reason};
 pub use session::GossipSession;
 
 /// The generated messages.

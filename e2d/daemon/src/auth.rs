@@ -2,7 +2,7 @@
 
 use crate::config::EtcdAuth;
 use camino::Utf8Path;
-use e2d_backup::archive::{self, Archive, CheckError, Outcome};
+use e2d_backup::archive::{self, CheckError, Outcome, StoredSnapshot};
 use e2d_backup::catalogue::Contents;
 use e2d_backup::keys::Keys;
 use e2d_backup::store::{Store, StoreError};
@@ -17,7 +17,7 @@ use zeroize::Zeroizing;
 pub(crate) const NEEDS_CREDENTIALS: &str = "set --etcd-password-file to a file with the password of etcd's root user \
     (or of --etcd-user), or set --etcd-cert-auth, on every node";
 /// The warning for a snapshot that has authentication enabled, but predates the last change to etcd's users and roles.
-pub(crate) const OLDER_USERS: &str =
+pub(crate) const OUTDATED_USERS_WARNING: &str =
     "etcd users, roles or passwords were changed after this snapshot; repeat those changes after the restore";
 const MAX_FILE_BYTES: u64 = 4096;
 
@@ -32,8 +32,8 @@ pub(crate) fn passwords(auth: &EtcdAuth) -> Result<Vec<Credentials>, String> {
         file.take(MAX_FILE_BYTES).read_to_end(&mut bytes)?;
         let password = password(&bytes).ok_or_else(|| io::Error::other("expected one line of UTF-8 text"))?;
         // Surrounding spaces may or may not be part of the password, so try it both untrimmed and trimmed.
-        let readings = std::iter::once(password).chain(Some(password.trim()).filter(|trimmed| *trimmed != password));
-        Ok(readings
+        let candidates = std::iter::once(password).chain(Some(password.trim()).filter(|trimmed| *trimmed != password));
+        Ok(candidates
             .map(|password| Credentials { user: auth.user.clone(), password: password.into() })
             .collect::<Vec<_>>())
     };
@@ -73,7 +73,7 @@ pub(crate) enum InspectError {
 pub(crate) async fn inspect(
     (store, keys): (&dyn Store, &Keys),
     contents: &Contents,
-    archive: &Archive,
+    archive: &StoredSnapshot,
     scratch: &Utf8Path,
 ) -> Result<AuthView, InspectError> {
     let record = e2d_backup::auth::read(store, archive.manifest.lineage).await?;
@@ -89,7 +89,7 @@ pub(crate) async fn inspect(
 }
 
 /// Returns whether restoring a snapshot would undo an auth change.
-pub(crate) fn is_outdated(view: &AuthView, archive: &Archive) -> bool {
+pub(crate) fn is_outdated(view: &AuthView, archive: &StoredSnapshot) -> bool {
     let known = view.record.as_ref().zip(view.snapshots.get(&archive.id));
     known.is_some_and(|(record, state)| record.is_ahead_of(archive.manifest.epoch, *state))
 }

@@ -34,7 +34,7 @@ mod upgrade;
 mod version;
 mod why;
 
-pub use cluster_request::Watching;
+pub use cluster_request::WaitArgs;
 pub use completions::CompletionsArgs;
 pub use defrag::DefragArgs;
 pub use doctor::DoctorArgs;
@@ -55,7 +55,7 @@ pub use restore::{RestoreArgs, RestoreTarget};
 pub use resume::ResumeArgs;
 pub use run::RunArgs;
 pub use site::SiteArgs;
-pub use snapshot::{ArchiveRef, SaveFile, SnapshotArgs, SnapshotVerb, StoreArgs};
+pub use snapshot::{SaveFile, SnapshotArgs, SnapshotRef, SnapshotVerb, StoreArgs};
 pub use status::StatusArgs;
 pub use step_down::StepDownArgs;
 pub use take_over::TakeOverArgs;
@@ -66,9 +66,9 @@ pub use why::WhyArgs;
 
 pub use e2d_terminal::{exit, output};
 
-use crate::config::{Draft, Given, Refused, Warning, keys};
+use crate::config::{DraftConfig, InvalidConfigError, RawConfig, Warning, keys};
 use clap::{Parser, Subcommand};
-use exit::{Complaint, Exit, Failure};
+use exit::{ErrorReport, Exit, Failure};
 use std::ffi::OsString;
 use std::sync::Once;
 
@@ -150,7 +150,7 @@ pub fn parse(arguments: impl IntoIterator<Item = OsString>) -> Result<Cli, Failu
 }
 
 /// Logs the warnings of a valid configuration. Call it after [`logging::start`].
-pub fn log_warnings(draft: &Draft) {
+pub fn log_warnings(draft: &DraftConfig) {
     let reason = crate::status::code::Code::ConfigWarning;
     for warning in draft.warnings() {
         tracing::warn!(what = warning.message, hint = warning.hint, %reason, "configuration warning");
@@ -158,7 +158,7 @@ pub fn log_warnings(draft: &Draft) {
 }
 
 /// Prints a client command's configuration warnings, once even if it reads the configuration several times.
-fn print_warnings(given: &Given) {
+fn print_warnings(given: &RawConfig) {
     static PRINTED: Once = Once::new();
     PRINTED.call_once(|| {
         for Warning { message, hint } in given.suspicious_values() {
@@ -168,16 +168,16 @@ fn print_warnings(given: &Given) {
 }
 
 /// Reports every configuration problem. The failure is retryable only if all of them are.
-impl From<Refused> for Failure {
-    fn from(refused: Refused) -> Self {
-        let (exit, code) = if refused.may_pass() {
+impl From<InvalidConfigError> for Failure {
+    fn from(refused: InvalidConfigError) -> Self {
+        let (exit, code) = if refused.is_transient() {
             (Exit::TryAgain, code::Code::HostAddressUnknown)
         } else {
             (Exit::BadConfiguration, code::Code::ConfigInvalid)
         };
         let complaints = refused.problems.into_iter().map(|problem| {
             let hint = Some(problem.hint());
-            Complaint { error: Box::new(problem), hint }
+            ErrorReport { error: Box::new(problem), hint }
         });
         Self::Other { exit, complaints: complaints.collect() }.reason(code)
     }

@@ -1,7 +1,7 @@
 //! Parses and validates the configuration.
 //!
 //! Precedence is flags, then `E2D_*` environment variables, then `--config FILE`, then defaults. [`keys`] declares
-//! every key. [`parse`] validates the [`Given`] input, and [`Draft::settle`] adds this host's address. Each [`Problem`]
+//! every key. [`parse`] validates the [`RawConfig`] input, and [`DraftConfig::resolve_host`] adds this host's address. Each [`ConfigError`]
 //! names the key, its source and its value, and has a hint (S22). Unsupported settings are rejected, never ignored.
 //! This module opens no ports, and no file but the configuration file.
 
@@ -25,16 +25,16 @@ mod suspicious;
 pub mod value;
 
 pub use file::{ConfigFile, MAX_SIZE_BYTES};
-pub use given::Given;
+pub use given::RawConfig;
 pub use network::{GossipKeys, KeyPair, Keys, MetricsTransport, Network, Security};
-pub use problem::{Fault, Origin, Problem, Refused, Warning};
-pub use resolve::{Draft, parse, reach, site};
+pub use problem::{ConfigError, InvalidConfigError, Origin, ValueError, Warning};
+pub use resolve::{DraftConfig, client_access, parse, site};
 pub use route::{RouteError, default_route_address};
 
 use address::Seed;
 use camino::Utf8PathBuf;
 use discovery::{Discovery, Hooks};
-use e2d_aws::{KmsArn, Login, Sse};
+use e2d_aws::{AwsOptions, KmsArn, Sse};
 use e2d_backup::store::RuleMode;
 use e2d_core::id::LineageId;
 use e2d_core::retention::Rules;
@@ -75,11 +75,11 @@ pub struct Site {
     /// The backup store.
     pub store: StoreUrl,
     /// The AWS credentials for the backup store.
-    pub aws: Login,
+    pub aws: AwsOptions,
     /// The server-side encryption to request from S3; `None` uses the bucket's default.
     pub sse: Option<Sse>,
     /// The master keys that encrypt and decrypt backups.
-    pub archive_keys: ArchiveKeys,
+    pub archive_keys: BackupKeys,
     /// The CA private key, from which Go e2d derived its backup encryption key.
     pub ca_key: Option<Utf8PathBuf>,
     /// The backup retention policy.
@@ -121,7 +121,7 @@ impl EtcdAuth {
 
 /// The configured backup master keys. Without any, backups are not encrypted.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct ArchiveKeys {
+pub struct BackupKeys {
     /// Files of random key bytes. Of each kind of key, only the first can encrypt, and all decrypt.
     pub files: Vec<Utf8PathBuf>,
     /// Files that each contain a passphrase.
@@ -135,7 +135,7 @@ pub struct ArchiveKeys {
     pub encrypts: bool,
 }
 
-impl ArchiveKeys {
+impl BackupKeys {
     /// Returns whether the first KMS key encrypts new backups.
     pub(crate) fn encrypts_with_kms(&self) -> bool {
         let is_first = self.files.is_empty() && self.passphrases.is_empty();
@@ -167,7 +167,7 @@ pub enum Encryption {
 
 /// The address and TLS files with which a client connects to this node's etcd, according to the configuration.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Reach {
+pub struct ClientAccess {
     /// The local paths, the backup store and their credentials.
     pub site: Site,
     /// The advertised client IP address; `None` if it is not configured, and so is auto-detected or loopback.

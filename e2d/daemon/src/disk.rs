@@ -30,7 +30,7 @@ pub(crate) fn foreign_owner(contents: &Contents) -> Option<String> {
 /// Inspects a data directory, ignoring a backup store inside it.
 pub(crate) fn inspect(data_dir: &Utf8Path, store: &StoreUrl) -> Result<Contents, InspectError> {
     let store = store_dir(store).and_then(|dir| camino::absolute_utf8(dir).ok());
-    datadir::inspect_beside(data_dir, None, store.as_deref())
+    datadir::inspect_with_store(data_dir, None, store.as_deref())
 }
 
 /// Returns the directory of a `file://` backup store.

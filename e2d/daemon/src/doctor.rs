@@ -6,7 +6,7 @@ mod ec2;
 mod host;
 mod store;
 
-use crate::admin::AskError;
+use crate::admin::AdminCallError;
 use crate::admin::v1::StatusReply;
 use crate::config::Config;
 use e2d_support::error::chain;
@@ -72,7 +72,7 @@ fn grant(action: &str) -> String {
 }
 
 /// Runs the checks that apply to `config`. `status` is the local daemon's reply.
-pub(crate) async fn run(config: &Config, status: &Result<StatusReply, AskError>) -> Vec<Check> {
+pub(crate) async fn run(config: &Config, status: &Result<StatusReply, AdminCallError>) -> Vec<Check> {
     let mut checks = Checks::default();
     host::etcd(&mut checks, config).await;
     let certificates = host::keys(&mut checks, config);

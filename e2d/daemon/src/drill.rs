@@ -5,12 +5,12 @@
 //!
 //! A drill that fails because of disk space, a missing binary or a store outage is inconclusive, and is not recorded.
 
-use crate::restore::{Backup, BackupError, alone, milliseconds};
+use crate::restore::{Backup, RestoreBackupError, milliseconds, standalone_launch};
 use crate::run::code::Code;
 use camino::{Utf8Path, Utf8PathBuf};
-use e2d_backup::archive::{DrillResult, Took};
+use e2d_backup::archive::{DrillResult, DrillTimings};
 use e2d_core::id::Revision;
-use e2d_etcd::client::{CallError, Client, Kind, KvHash, Reading};
+use e2d_etcd::client::{CallError, Client, Consistency, Kind, KvHash};
 use e2d_etcd::durable;
 use e2d_etcd::programs::{Program, RestorePrograms};
 use e2d_etcd::restore::RestoreError;
@@ -23,13 +23,13 @@ use std::sync::atomic::AtomicU64;
 use std::time::{Duration, Instant};
 
 /// The working directory of a drill, in the node's state directory.
-pub(crate) const FOLDER: &str = "drill";
+pub(crate) const DRILL_DIR: &str = "drill";
 /// The timeout for hashing or compacting a keyspace.
-const SUM_WITHIN: Duration = Duration::from_mins(30);
+const HASH_TIMEOUT: Duration = Duration::from_mins(30);
 /// The maximum length of a recorded failure reason, in characters.
-const MAX_REASON: usize = 500;
+const MAX_REASON_CHARS: usize = 500;
 /// Error texts which show that the host, not the backup, caused a failure.
-const OF_THE_MACHINE: [&str; 6] =
+const HOST_ERRORS: [&str; 6] =
     ["no space left", "quota exceeded", "cannot allocate memory", "out of memory", "too many open files", "signal: 9"];
 
 /// Why a drill was inconclusive. It does not mean that the backup is damaged.
@@ -38,15 +38,15 @@ pub(crate) enum DrillError {
     #[error("another restore drill is already running on this machine")]
     Busy,
     #[error("failed to prepare {folder}")]
-    Folder { folder: Utf8PathBuf, source: io::Error },
+    Directory { folder: Utf8PathBuf, source: io::Error },
     #[error("failed to restore the backup")]
-    Restore(#[source] Box<BackupError>),
+    Restore(#[source] Box<RestoreBackupError>),
     #[error("failed to start etcd on the restored data")]
     Start(#[source] ScratchError),
     #[error("failed to hash the cluster's keyspace at revision {revision}")]
     Cluster { revision: Revision, source: CallError },
     #[error("failed to hash the restored keyspace")]
-    Ask(#[from] CallError),
+    Hash(#[from] CallError),
     #[error("cannot compare hashes: the cluster runs etcd {cluster}, but {here} is installed here")]
     Version { cluster: String, here: String },
     #[error("cannot compare hashes: the backup is compacted to revision {backup}, the cluster to {cluster}")]
@@ -55,17 +55,17 @@ pub(crate) enum DrillError {
 
 /// The working directory of a drill, locked so that only one runs at a time. Dropping it deletes the directory,
 /// including the unencrypted copies of the database (S19).
-pub(crate) struct Folder {
+pub(crate) struct DrillDir {
     path: Utf8PathBuf,
     _lock: File,
 }
 
-impl Folder {
+impl DrillDir {
     /// Locks `home` and creates the directory in it, or fails if another drill holds the lock. Removes the leftovers of
     /// a killed process.
     pub(crate) fn new(home: &Utf8Path) -> Result<Self, DrillError> {
-        let path = home.join(FOLDER);
-        let failed = |source| DrillError::Folder { folder: path.clone(), source };
+        let path = home.join(DRILL_DIR);
+        let failed = |source| DrillError::Directory { folder: path.clone(), source };
         let lock = File::open(home).map_err(failed)?;
         match rustix::fs::flock(&lock, FlockOperation::NonBlockingLockExclusive) {
             Err(errno) if errno == rustix::io::Errno::WOULDBLOCK => return Err(DrillError::Busy),
@@ -76,13 +76,13 @@ impl Folder {
     }
 
     /// Deletes the directory on a blocking thread, because that can be slow.
-    pub(crate) async fn clear(self) {
+    pub(crate) async fn remove(self) {
         // The task only deletes the directory, so its result is not needed.
         let _ = tokio::task::spawn_blocking(move || drop(self)).await;
     }
 }
 
-impl Drop for Folder {
+impl Drop for DrillDir {
     fn drop(&mut self) {
         // Try twice: a process that was told to stop may have written one more file during the first attempt.
         if durable::remove_tree(&self.path).is_err()
@@ -99,18 +99,18 @@ impl Drop for Folder {
 }
 
 /// The cluster's keyspace hash at a revision, and the etcd version that computed it.
-pub(crate) struct Held {
+pub(crate) struct ClusterHash {
     version: String,
     hash: KvHash,
 }
 
-impl Held {
+impl ClusterHash {
     /// Fetches the hash from one member.
-    pub(crate) async fn by(client: &Client, revision: Revision) -> Result<Self, DrillError> {
+    pub(crate) async fn fetch(client: &Client, revision: Revision) -> Result<Self, DrillError> {
         let failed = |source| DrillError::Cluster { revision, source };
         // After a linearizable read, this member has applied every revision that the backup store can contain.
-        client.revision(Reading::Linearizable).await.map_err(failed)?;
-        let (version, hash) = client.within(SUM_WITHIN).sum(revision).await.map_err(failed)?;
+        client.revision(Consistency::Linearizable).await.map_err(failed)?;
+        let (version, hash) = client.with_timeout(HASH_TIMEOUT).comparable_hash(revision).await.map_err(failed)?;
         Ok(Self { version, hash })
     }
 }
@@ -121,16 +121,16 @@ pub(crate) async fn drill(
     backup: Backup<'_>,
     etcd: &Program,
     programs: &RestorePrograms,
-    held: Option<&Held>,
-    folder: &Folder,
+    expected: Option<&ClusterHash>,
+    dir: &DrillDir,
 ) -> Result<DrillResult, DrillError> {
     let here = etcd.version.to_string();
-    if let Some(Held { version, .. }) = held.filter(|held| held.version != here) {
+    if let Some(ClusterHash { version, .. }) = expected.filter(|expected| expected.version != here) {
         return Err(DrillError::Version { cluster: version.clone(), here });
     }
-    let path = &folder.path;
+    let path = &dir.path;
     let restored = async {
-        let launch = alone(&path.join("data")).map_err(|error| DrillError::Folder {
+        let launch = standalone_launch(&path.join("data")).map_err(|error| DrillError::Directory {
             folder: path.clone(),
             source: io::Error::new(io::ErrorKind::InvalidInput, error),
         })?;
@@ -139,21 +139,21 @@ pub(crate) async fn drill(
         let took = took.map_err(|error| DrillError::Restore(error.into()))?;
         let began = Instant::now();
         let server = Scratch::start(etcd, path).await.map_err(DrillError::Start)?;
-        Ok((server, Took { start_ms: milliseconds(began.elapsed()), ..took }))
+        Ok((server, DrillTimings { start_ms: milliseconds(began.elapsed()), ..took }))
     };
     let (server, took) = match e2d_etcd::in_background(Box::pin(restored)).await {
         Ok(restored) => restored,
-        Err(error) if is_of_the_backup(&error) => {
-            let reason = chain(&error).chars().take(MAX_REASON).collect();
+        Err(error) if is_caused_by_backup(&error) => {
+            let reason = chain(&error).chars().take(MAX_REASON_CHARS).collect();
             return Ok(DrillResult::Failed { reason });
         }
         Err(error) => return Err(error),
     };
-    let differs = match held {
-        Some(held) => differs(server.client(), &held.hash, backup.revision).await?,
+    let differs = match expected {
+        Some(expected) => hash_differs(server.client(), &expected.hash, backup.revision).await?,
         None => false,
     };
-    server.end().await;
+    server.kill().await;
     Ok(if differs {
         let revision = backup.revision;
         DrillResult::Failed { reason: format!("the restored data differs from the cluster at revision {revision}") }
@@ -163,37 +163,39 @@ pub(crate) async fn drill(
 }
 
 /// Returns whether the restored etcd's keyspace hash at `revision` differs from the cluster's.
-async fn differs(client: &Client, held: &KvHash, revision: Revision) -> Result<bool, DrillError> {
-    let client = client.within(SUM_WITHIN);
-    if held.compacted > Revision(0) {
-        match client.compact(held.compacted).await {
+async fn hash_differs(client: &Client, expected: &KvHash, revision: Revision) -> Result<bool, DrillError> {
+    let client = client.with_timeout(HASH_TIMEOUT);
+    if expected.compacted > Revision(0) {
+        match client.compact(expected.compacted).await {
             // The snapshot was already compacted to that revision.
             Err(error) if error.kind == Kind::Compacted => {}
             other => other?,
         }
     }
-    let (_, hash) = client.sum(revision).await?;
-    if hash.compacted != held.compacted {
-        return Err(DrillError::Compaction { backup: hash.compacted, cluster: held.compacted });
+    let (_, hash) = client.comparable_hash(revision).await?;
+    if hash.compacted != expected.compacted {
+        return Err(DrillError::Compaction { backup: hash.compacted, cluster: expected.compacted });
     }
-    Ok(hash.hash != held.hash)
+    Ok(hash.hash != expected.hash)
 }
 
 /// Returns whether the backup itself caused the error, so that a restore on any host would fail too.
-fn is_of_the_backup(error: &DrillError) -> bool {
-    let said = chain(error).to_lowercase();
-    let is_of_the_data = match error {
+fn is_caused_by_backup(error: &DrillError) -> bool {
+    let message = chain(error).to_lowercase();
+    let is_data_error = match error {
         DrillError::Restore(error) => match &**error {
-            BackupError::Fetch(error) => return error.is_damage(),
-            BackupError::Replay(error) => return error.is_damage(),
-            BackupError::Restore(RestoreError::Io { source, .. }) => source.kind() == std::io::ErrorKind::InvalidData,
-            BackupError::Restore(error) => {
+            RestoreBackupError::Fetch(error) => return error.is_damage(),
+            RestoreBackupError::Replay(error) => return error.is_damage(),
+            RestoreBackupError::Restore(RestoreError::Io { source, .. }) => {
+                source.kind() == std::io::ErrorKind::InvalidData
+            }
+            RestoreBackupError::Restore(error) => {
                 matches!(error, RestoreError::Tool { .. } | RestoreError::Unexpected { .. })
             }
-            BackupError::File(_) => false,
+            RestoreBackupError::File(_) => false,
         },
         DrillError::Start(error) => matches!(error, ScratchError::Ended { .. }),
         _ => false,
     };
-    is_of_the_data && !OF_THE_MACHINE.iter().any(|blame| said.contains(blame))
+    is_data_error && !HOST_ERRORS.iter().any(|text| message.contains(text))
 }

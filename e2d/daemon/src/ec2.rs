@@ -1,9 +1,9 @@
 //! This node's access to EC2, shared by the daemon and `e2d doctor`.
 
 use crate::config::discovery::Discovery;
-use e2d_aws::{Login, Settings};
+use e2d_aws::{AwsOptions, Settings};
 use e2d_core::cloud::InstanceState;
-use e2d_ec2::{Client, Error, Identity, Imds, Instance, Lookup, Membership};
+use e2d_ec2::{Client, Error, GroupMembership, Identity, Imds, Instance, Lookup};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use tokio::sync::{Mutex, OnceCell};
@@ -14,7 +14,7 @@ const IMDS_ATTEMPTS: u32 = 2;
 /// The IMDS and EC2 clients. They connect on first use, so that startup never depends on AWS (S17).
 pub(crate) struct Session {
     imds: OnceCell<Imds>,
-    login: Login,
+    login: AwsOptions,
     identity: OnceCell<Identity>,
     client: OnceCell<Client>,
     /// The instance IDs from the last complete discovery by tags.
@@ -46,9 +46,9 @@ impl Discovered {
 }
 
 impl Session {
-    pub(crate) fn new(login: &Login) -> Self {
+    pub(crate) fn new(login: &AwsOptions) -> Self {
         // `--aws-access-key` is for the backup store, which may be in another account or outside AWS.
-        let login = Login { session: login.session.clone(), ..Login::default() };
+        let login = AwsOptions { session: login.session.clone(), ..AwsOptions::default() };
         Self {
             imds: OnceCell::new(),
             login,
@@ -77,7 +77,7 @@ impl Session {
         Ok(self.client.get_or_init(connect).await)
     }
 
-    pub(crate) async fn membership(&self) -> Result<Option<Membership>, Error> {
+    pub(crate) async fn membership(&self) -> Result<Option<GroupMembership>, Error> {
         self.client().await?.membership(&self.identity().await?.instance_id).await
     }
 

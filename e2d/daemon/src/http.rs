@@ -2,12 +2,12 @@
 //!
 //! Only GET and HEAD are allowed. Timeouts and limits on headers and connections bound what a client can cost (S22).
 
-use crate::metrics::{self, Picture};
+use crate::metrics::{self, PublishedState};
 use crate::status::health::MAX_AGE;
 use bytes::Bytes;
 use camino::Utf8PathBuf;
 use e2d_etcd::scrape::{self, ScrapeError};
-use e2d_gossip::{Place, Places};
+use e2d_gossip::{ConnectionLimiter, ConnectionPermit};
 use http::{Method, Request, Response, StatusCode, header};
 use http_body_util::Full;
 use hyper::body::Incoming;
@@ -25,12 +25,12 @@ use tokio::time::timeout;
 use tokio_rustls::TlsAcceptor;
 
 /// The connection limits, in total and per address.
-const MOST_CONNECTIONS: (usize, usize) = (64, 16);
+const MAX_CONNECTIONS: (usize, usize) = (64, 16);
 /// The timeout for a TLS handshake, and for reading a request's headers.
-const HEAD_WITHIN: Duration = Duration::from_secs(5);
+const HEADER_TIMEOUT: Duration = Duration::from_secs(5);
 /// The maximum lifetime of a connection.
-const CONNECTION_WITHIN: Duration = Duration::from_mins(5);
-const MOST_HEAD_BYTES: usize = 16 * 1024;
+const CONNECTION_TIMEOUT: Duration = Duration::from_mins(5);
+const MAX_HEADER_BYTES: usize = 16 * 1024;
 
 /// A failure to bind a TCP listener.
 #[derive(Debug, thiserror::Error)]
@@ -47,50 +47,50 @@ pub(crate) async fn listen(address: SocketAddr) -> Result<TcpListener, ListenErr
 
 /// The path at which etcd's own metrics are proxied. etcd's metrics listener checks no client certificate, and a
 /// certificate that its other listeners accept gives full access to the data.
-const OF_ETCD: &str = "/metrics/etcd";
+const ETCD_METRICS_PATH: &str = "/metrics/etcd";
 /// The timeout for scraping etcd's metrics.
-const ETCD_WITHIN: Duration = Duration::from_secs(5);
+const ETCD_SCRAPE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The data sources of the HTTP endpoints.
 #[derive(Clone)]
-pub(crate) struct Shown {
+pub(crate) struct ServerState {
     /// The state that the reconciler last published.
-    pub(crate) picture: watch::Receiver<Arc<Picture>>,
+    pub(crate) published: watch::Receiver<Arc<PublishedState>>,
     /// The data directory of the local etcd, whose metrics are proxied.
     pub(crate) data_dir: Utf8PathBuf,
 }
 
 /// Serves until the task is aborted.
-pub(crate) async fn serve(listener: TcpListener, tls: Option<TlsAcceptor>, shown: Shown) {
-    let places = Places::new(MOST_CONNECTIONS.0, MOST_CONNECTIONS.1);
+pub(crate) async fn serve(listener: TcpListener, tls: Option<TlsAcceptor>, state: ServerState) {
+    let limiter = ConnectionLimiter::new(MAX_CONNECTIONS.0, MAX_CONNECTIONS.1);
     loop {
-        let (stream, place) = accept(&listener, &places).await;
-        let (tls, shown) = (tls.clone(), shown.clone());
+        let (stream, slot) = accept(&listener, &limiter).await;
+        let (tls, state) = (tls.clone(), state.clone());
         tokio::spawn(async move {
-            let talk = async {
+            let session = async {
                 match tls {
-                    None => answer(stream, shown).await,
-                    Some(tls) => match timeout(HEAD_WITHIN, tls.accept(stream)).await {
-                        Ok(Ok(stream)) => answer(stream, shown).await,
+                    None => serve_connection(stream, state).await,
+                    Some(tls) => match timeout(HEADER_TIMEOUT, tls.accept(stream)).await {
+                        Ok(Ok(stream)) => serve_connection(stream, state).await,
                         Ok(Err(error)) => tracing::debug!(%error, "metrics TLS handshake failed"),
                         Err(_) => tracing::debug!("metrics TLS handshake timed out"),
                     },
                 }
             };
-            let _ = timeout(CONNECTION_WITHIN, talk).await;
-            drop(place);
+            let _ = timeout(CONNECTION_TIMEOUT, session).await;
+            drop(slot);
         });
     }
 }
 
 /// Accepts the next connection that is within the connection limits, and closes those that are not. Backs off briefly
 /// after an error such as too many open files.
-pub(crate) async fn accept(listener: &TcpListener, places: &Places) -> (TcpStream, Place) {
+pub(crate) async fn accept(listener: &TcpListener, limiter: &ConnectionLimiter) -> (TcpStream, ConnectionPermit) {
     loop {
         match listener.accept().await {
             Ok((stream, from)) => {
-                if let Some(place) = places.take(from.ip()) {
-                    return (stream, place);
+                if let Some(slot) = limiter.try_acquire(from.ip()) {
+                    return (stream, slot);
                 }
                 tracing::debug!(%from, "connection limit reached; closing the new connection");
             }
@@ -102,21 +102,23 @@ pub(crate) async fn accept(listener: &TcpListener, places: &Places) -> (TcpStrea
     }
 }
 
-async fn answer(stream: impl AsyncRead + AsyncWrite + Unpin, shown: Shown) {
+async fn serve_connection(stream: impl AsyncRead + AsyncWrite + Unpin, state: ServerState) {
     let service = service_fn(|request: Request<Incoming>| {
-        let Shown { picture, data_dir } = &shown;
-        let picture = picture.borrow().clone();
+        let ServerState { published: current, data_dir } = &state;
+        let current = current.borrow().clone();
         async move {
             let (method, path) = (request.method(), request.uri().path());
-            let of_etcd = match path {
-                OF_ETCD if is_read_only(method) => Some(scrape::all_metrics(data_dir, ETCD_WITHIN).await),
+            let etcd_metrics = match path {
+                ETCD_METRICS_PATH if is_read_only(method) => {
+                    Some(scrape::all_metrics(data_dir, ETCD_SCRAPE_TIMEOUT).await)
+                }
                 _ => None,
             };
-            Ok::<_, Infallible>(respond(method, path, &picture, of_etcd))
+            Ok::<_, Infallible>(respond(method, path, &current, etcd_metrics))
         }
     });
     let mut http = hyper::server::conn::http1::Builder::new();
-    http.timer(TokioTimer::new()).header_read_timeout(HEAD_WITHIN).max_buf_size(MOST_HEAD_BYTES);
+    http.timer(TokioTimer::new()).header_read_timeout(HEADER_TIMEOUT).max_buf_size(MAX_HEADER_BYTES);
     if let Err(error) = http.serve_connection(TokioIo::new(stream), service).await {
         tracing::debug!(%error, "metrics connection failed");
     }
@@ -131,29 +133,29 @@ fn is_read_only(method: &Method) -> bool {
 fn respond(
     method: &Method,
     path: &str,
-    picture: &Picture,
-    of_etcd: Option<Result<String, ScrapeError>>,
+    published: &PublishedState,
+    etcd_metrics: Option<Result<String, ScrapeError>>,
 ) -> Response<Full<Bytes>> {
     const TEXT: &str = "text/plain; charset=utf-8";
     const PROMETHEUS: &str = "text/plain; version=0.0.4; charset=utf-8";
     const METRICS: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
     const STALLED: &str = "DaemonStalled: the reconcile loop has not run recently";
     const NOT_READY: &str = "EtcdNotServing: etcd is closed to clients or fails linearizable reads; see `e2d status`";
-    let fresh = picture.at.elapsed() <= MAX_AGE;
+    let fresh = published.at.elapsed() <= MAX_AGE;
     let verdict = |good: bool, why: &str| {
         let status = if good { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
         (status, TEXT, if good { "ok\n".to_owned() } else { format!("{why}\n") })
     };
-    let known = matches!(path, "/metrics" | OF_ETCD | "/healthz" | "/readyz");
+    let known = matches!(path, "/metrics" | ETCD_METRICS_PATH | "/healthz" | "/readyz");
     let (status, kind, body) = match path {
         _ if known && !is_read_only(method) => {
             (StatusCode::METHOD_NOT_ALLOWED, TEXT, "method not allowed; use GET or HEAD\n".to_owned())
         }
         "/healthz" => verdict(fresh, STALLED),
         "/readyz" if !fresh => verdict(false, STALLED),
-        "/readyz" => verdict(metrics::is_ready(picture), NOT_READY),
-        "/metrics" => (StatusCode::OK, METRICS, metrics::text(picture, jiff::Timestamp::now())),
-        _ => match of_etcd {
+        "/readyz" => verdict(metrics::is_ready(published), NOT_READY),
+        "/metrics" => (StatusCode::OK, METRICS, metrics::text(published, jiff::Timestamp::now())),
+        _ => match etcd_metrics {
             Some(Ok(text)) => (StatusCode::OK, PROMETHEUS, text),
             Some(Err(error)) => (StatusCode::SERVICE_UNAVAILABLE, TEXT, format!("{error}\n")),
             None => (
@@ -180,31 +182,31 @@ mod tests {
     use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
     use tokio::time::Instant;
 
-    fn picture(serves: bool, etcd: &str, age: Duration) -> Picture {
+    fn published_state(serves: bool, etcd: &str, age: Duration) -> PublishedState {
         let status = StatusReply { serves, etcd: etcd.into(), ..StatusReply::default() };
-        Picture { at: Instant::now().checked_sub(age).unwrap(), status, ..Picture::default() }
+        PublishedState { at: Instant::now().checked_sub(age).unwrap(), status, ..PublishedState::default() }
     }
 
     #[test]
     fn readyz_requires_fresh_state_and_a_serving_etcd() {
-        let code = |path, picture: &Picture| respond(&Method::GET, path, picture, None).status().as_u16();
+        let code = |path, published: &PublishedState| respond(&Method::GET, path, published, None).status().as_u16();
         let (now, old) = (Duration::ZERO, MAX_AGE + Duration::from_secs(1));
-        assert_eq!(code("/readyz", &picture(true, "open", now)), 200);
-        assert_eq!(code("/readyz", &picture(false, "open", now)), 503);
-        assert_eq!(code("/readyz", &picture(true, "gated", now)), 503);
-        assert_eq!(code("/readyz", &picture(true, "open", old)), 503);
-        assert_eq!(code("/healthz", &picture(false, "stopped", now)), 200);
-        assert_eq!(code("/healthz", &picture(true, "open", old)), 503);
+        assert_eq!(code("/readyz", &published_state(true, "open", now)), 200);
+        assert_eq!(code("/readyz", &published_state(false, "open", now)), 503);
+        assert_eq!(code("/readyz", &published_state(true, "gated", now)), 503);
+        assert_eq!(code("/readyz", &published_state(true, "open", old)), 503);
+        assert_eq!(code("/healthz", &published_state(false, "stopped", now)), 200);
+        assert_eq!(code("/healthz", &published_state(true, "open", old)), 503);
     }
 
     /// S22: other methods, oversized headers and slow clients are rejected cheaply.
     #[tokio::test(start_paused = true)]
     async fn invalid_and_slow_requests_are_rejected() {
-        let (sender, picture) = watch::channel(Arc::new(picture(true, "open", Duration::ZERO)));
-        let shown = Shown { picture, data_dir: "nowhere".into() };
-        let said = async |text: &[u8]| {
+        let (sender, published) = watch::channel(Arc::new(published_state(true, "open", Duration::ZERO)));
+        let state = ServerState { published, data_dir: "nowhere".into() };
+        let status_line = async |text: &[u8]| {
             let (mut client, server) = tokio::io::duplex(64 * 1024);
-            let server = tokio::spawn(answer(server, shown.clone()));
+            let server = tokio::spawn(serve_connection(server, state.clone()));
             client.write_all(text).await.unwrap();
             let mut reply = String::new();
             // The server disconnects a slow client. Tokio's paused clock skips ahead to that timeout once all tasks are
@@ -214,16 +216,16 @@ mod tests {
             reply.lines().next().unwrap_or_default().to_owned()
         };
         let close = "Connection: close\r\n\r\n";
-        assert_eq!(said(format!("GET /readyz HTTP/1.1\r\n{close}").as_bytes()).await, "HTTP/1.1 200 OK");
-        assert_eq!(said(format!("HEAD /metrics HTTP/1.1\r\n{close}").as_bytes()).await, "HTTP/1.1 200 OK");
-        let post = said(format!("POST /metrics HTTP/1.1\r\nContent-Length: 0\r\n{close}").as_bytes()).await;
+        assert_eq!(status_line(format!("GET /readyz HTTP/1.1\r\n{close}").as_bytes()).await, "HTTP/1.1 200 OK");
+        assert_eq!(status_line(format!("HEAD /metrics HTTP/1.1\r\n{close}").as_bytes()).await, "HTTP/1.1 200 OK");
+        let post = status_line(format!("POST /metrics HTTP/1.1\r\nContent-Length: 0\r\n{close}").as_bytes()).await;
         assert_eq!(post, "HTTP/1.1 405 Method Not Allowed");
-        let of_etcd = said(format!("GET {OF_ETCD} HTTP/1.1\r\n{close}").as_bytes()).await;
-        assert_eq!(of_etcd, "HTTP/1.1 503 Service Unavailable");
-        assert_eq!(said(format!("GET /etc HTTP/1.1\r\n{close}").as_bytes()).await, "HTTP/1.1 404 Not Found");
-        assert_eq!(said(b"GET /metrics HTTP/1.1\r\nX: y").await, "", "closed without an answer");
-        let long = format!("GET /metrics HTTP/1.1\r\nX: {}\r\n{close}", "y".repeat(MOST_HEAD_BYTES));
-        assert_eq!(said(long.as_bytes()).await, "HTTP/1.1 431 Request Header Fields Too Large");
+        let etcd_metrics = status_line(format!("GET {ETCD_METRICS_PATH} HTTP/1.1\r\n{close}").as_bytes()).await;
+        assert_eq!(etcd_metrics, "HTTP/1.1 503 Service Unavailable");
+        assert_eq!(status_line(format!("GET /etc HTTP/1.1\r\n{close}").as_bytes()).await, "HTTP/1.1 404 Not Found");
+        assert_eq!(status_line(b"GET /metrics HTTP/1.1\r\nX: y").await, "", "closed without an answer");
+        let long = format!("GET /metrics HTTP/1.1\r\nX: {}\r\n{close}", "y".repeat(MAX_HEADER_BYTES));
+        assert_eq!(status_line(long.as_bytes()).await, "HTTP/1.1 431 Request Header Fields Too Large");
         drop(sender);
     }
 
@@ -232,28 +234,28 @@ mod tests {
     async fn connections_are_limited_per_address() {
         let listener = listen("[::]:0".parse().unwrap()).await.unwrap();
         let port = listener.local_addr().unwrap().port();
-        let (sender, picture) = watch::channel(Arc::new(picture(true, "open", Duration::ZERO)));
-        let door = tokio::spawn(serve(listener, None, Shown { picture, data_dir: "nowhere".into() }));
-        let asked = async |from: &str| {
+        let (sender, published) = watch::channel(Arc::new(published_state(true, "open", Duration::ZERO)));
+        let server = tokio::spawn(serve(listener, None, ServerState { published, data_dir: "nowhere".into() }));
+        let request = async |from: &str| {
             let socket = tokio::net::TcpSocket::new_v4().unwrap();
             socket.bind(format!("{from}:0").parse().unwrap()).unwrap();
             let mut stream = socket.connect(format!("127.0.0.1:{port}").parse().unwrap()).await.unwrap();
             let mut first = [0; 12];
-            let asked = stream.write_all(b"GET /readyz HTTP/1.1\r\n\r\n").await;
-            let answered = asked.is_ok() && stream.read_exact(&mut first).await.is_ok();
+            let request = stream.write_all(b"GET /readyz HTTP/1.1\r\n\r\n").await;
+            let answered = request.is_ok() && stream.read_exact(&mut first).await.is_ok();
             answered.then_some(stream).filter(|_| &first == b"HTTP/1.1 200")
         };
         let mut held = Vec::new();
-        for _ in 0..MOST_CONNECTIONS.1 {
-            held.push(asked("127.0.0.1").await.unwrap());
+        for _ in 0..MAX_CONNECTIONS.1 {
+            held.push(request("127.0.0.1").await.unwrap());
         }
-        assert!(asked("127.0.0.1").await.is_none(), "one too many");
-        assert!(asked("127.0.0.2").await.is_some());
+        assert!(request("127.0.0.1").await.is_none(), "one too many");
+        assert!(request("127.0.0.2").await.is_some());
         held.pop();
-        while asked("127.0.0.1").await.is_none() {
+        while request("127.0.0.1").await.is_none() {
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
-        door.abort();
+        server.abort();
         drop(sender);
     }
 }

@@ -1,6 +1,6 @@
 //! Prometheus metrics: their definitions, their values and the text encoding.
 //!
-//! A scrape reads the [`Picture`] that the reconciler last published, so it never blocks on etcd or the backup store.
+//! A scrape reads the [`PublishedState`] that the reconciler last published, so it never blocks on etcd or the backup store.
 //! `docs/reference/metrics.md` is generated from the definitions. No name, label or value contains a secret (S19).
 
 mod samples;
@@ -11,7 +11,7 @@ pub use table::{ALL, Kind, Metric, page};
 use crate::admin::v1::{Restorable, StatusReply};
 use e2d_backup::archive::Drill;
 use e2d_core::action;
-use e2d_core::id::{ArchiveId, Epoch, MemberId, Revision};
+use e2d_core::id::{Epoch, MemberId, Revision, SnapshotId};
 use e2d_gossip::Counters;
 use jiff::Timestamp;
 use prometheus_client::collector::Collector;
@@ -27,18 +27,18 @@ use tokio::time::Instant;
 
 /// The state that the reconciler publishes for status requests and scrapes.
 #[derive(Clone, Debug)]
-pub struct Picture {
+pub struct PublishedState {
     /// When the reconciler published it.
     pub at: Instant,
     /// The status that the admin API returns.
     pub status: StatusReply,
     /// The counters and measurements behind the metrics.
-    pub numbers: Arc<Numbers>,
+    pub numbers: Arc<Stats>,
     /// Each active planner decision, and whether it `acts` or `waits`.
     pub verdicts: Vec<(&'static str, &'static str)>,
 }
 
-impl Default for Picture {
+impl Default for PublishedState {
     fn default() -> Self {
         Self { at: Instant::now(), status: StatusReply::default(), numbers: Arc::default(), verdicts: Vec::new() }
     }
@@ -46,7 +46,7 @@ impl Default for Picture {
 
 /// Counters since the process started, and measurements that the status does not include.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Numbers {
+pub struct Stats {
     /// The wall-clock time at which the process started.
     pub started: Timestamp,
     /// The required cluster size.
@@ -71,9 +71,9 @@ pub struct Numbers {
     /// Whether deltas are enabled, whichever node writes them.
     pub records_changes: bool,
     /// How far the deltas reach, if this node writes them.
-    pub changes: Option<Covered>,
+    pub changes: Option<DeltaCoverage>,
     /// The latest restore drill, as of the last poll of the backup store.
-    pub drilled: Option<Drilled>,
+    pub drilled: Option<RecordedDrill>,
     /// The number of snapshots that the last poll of the backup store skipped because there are too many.
     pub left_out: u32,
     /// The number of keyspace hash comparisons in which a member matched.
@@ -93,9 +93,9 @@ pub struct Numbers {
 
 /// A restore drill that is recorded in the backup store.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Drilled {
+pub struct RecordedDrill {
     /// The snapshot that the drill restored.
-    pub archive: ArchiveId,
+    pub archive: SnapshotId,
     /// The snapshot's epoch.
     pub epoch: Epoch,
     /// The drill's time, node and result.
@@ -104,7 +104,7 @@ pub struct Drilled {
 
 /// How far the deltas in the backup store reach without a gap.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Covered {
+pub struct DeltaCoverage {
     /// The last revision that is backed up.
     pub through: Revision,
     /// When the backup store last had every write.
@@ -113,9 +113,9 @@ pub struct Covered {
 
 /// Encodes the published state as `OpenMetrics` text for Prometheus.
 #[must_use]
-pub fn text(picture: &Picture, now: Timestamp) -> String {
+pub fn text(published: &PublishedState, now: Timestamp) -> String {
     let mut registry = Registry::default();
-    registry.register_collector(Box::new(Scrape(samples::of(picture, now))));
+    registry.register_collector(Box::new(Scrape(samples::collect(published, now))));
     let mut text = String::new();
     // Writing to a string cannot fail.
     let _ = prometheus_client::encoding::text::encode(&mut text, &registry);

@@ -1,7 +1,7 @@
 //! Restores a snapshot and its deltas into a data directory, for the daemon, `e2d restore` and restore drills.
 
 use camino::Utf8Path;
-use e2d_backup::archive::{Archive, FetchError, Took, fetch_for_now};
+use e2d_backup::archive::{DrillTimings, FetchError, StoredSnapshot, fetch_for_restore};
 use e2d_backup::bolt::BoltError;
 use e2d_backup::database::{Database, DatabaseError};
 use e2d_backup::keys::Keys;
@@ -28,7 +28,7 @@ const PEER_URL: &str = "http://localhost:2380";
 pub(crate) struct Backup<'a> {
     pub(crate) store: &'a Arc<dyn Store>,
     pub(crate) keys: &'a Keys,
-    pub(crate) archive: &'a Archive,
+    pub(crate) snapshot: &'a StoredSnapshot,
     pub(crate) revision: Revision,
     /// Whether the snapshot has passed verification. If not, the restore checks every page.
     pub(crate) is_verified: bool,
@@ -36,7 +36,7 @@ pub(crate) struct Backup<'a> {
 
 /// Why a restore created no data directory. Existing data is unchanged.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum BackupError {
+pub(crate) enum RestoreBackupError {
     #[error("failed to download the snapshot")]
     Fetch(#[from] FetchError),
     #[error("failed to replay deltas")]
@@ -61,24 +61,24 @@ impl Backup<'_> {
         database: &Utf8Path,
         bump: u64,
         read_bytes: &AtomicU64,
-    ) -> Result<Took, BackupError> {
-        let Self { store, keys, archive, revision, is_verified } = *self;
+    ) -> Result<DrillTimings, RestoreBackupError> {
+        let Self { store, keys, snapshot: archive, revision, is_verified } = *self;
         let stream = Stream { epoch: archive.manifest.epoch, cluster: archive.manifest.cluster_id };
         let began = Instant::now();
         remove(database).await?;
-        fetch_for_now(&**store, keys, archive, database, read_bytes).await?;
+        fetch_for_restore(&**store, keys, archive, database, read_bytes).await?;
         let restored = async {
             segment::replay(store, keys, stream, database, revision, read_bytes).await?;
             let fetched = began.elapsed();
             let extract = if is_verified { extract } else { verify_and_extract };
             restore::restore_in_place(programs, launch, database, bump, Skeleton { extract, merge }).await?;
-            Ok::<_, BackupError>(fetched)
+            Ok::<_, RestoreBackupError>(fetched)
         };
         let restored = restored.await;
         remove(database).await?;
         let fetched = restored?;
         let restore_ms = milliseconds(began.elapsed().saturating_sub(fetched));
-        Ok(Took { fetch_ms: milliseconds(fetched), restore_ms, start_ms: 0 })
+        Ok(DrillTimings { fetch_ms: milliseconds(fetched), restore_ms, start_ms: 0 })
     }
 }
 
@@ -109,10 +109,10 @@ fn merge(database: &Utf8Path, skeleton: &Utf8Path) -> io::Result<()> {
 }
 
 /// Removes a file on a blocking thread, because deleting a large database is slow.
-async fn remove(database: &Utf8Path) -> Result<(), BackupError> {
+async fn remove(database: &Utf8Path) -> Result<(), RestoreBackupError> {
     let database = database.to_owned();
     let removed = tokio::task::spawn_blocking(move || durable::remove(&database)).await;
-    removed.unwrap_or_else(|lost| Err(lost.into())).map_err(BackupError::File)
+    removed.unwrap_or_else(|lost| Err(lost.into())).map_err(RestoreBackupError::File)
 }
 
 pub(crate) fn milliseconds(span: Duration) -> u64 {
@@ -120,7 +120,7 @@ pub(crate) fn milliseconds(span: Duration) -> u64 {
 }
 
 /// Returns the launch settings of a single-member cluster that `etcd --data-dir DIR` can start without other flags.
-pub(crate) fn alone(data_dir: &Utf8Path) -> Result<Launch, UrlError> {
+pub(crate) fn standalone_launch(data_dir: &Utf8Path) -> Result<Launch, UrlError> {
     let peer: Url = PEER_URL.parse()?;
     let client: Url = "http://localhost:2379".parse()?;
     let urls = |url: &Url| Urls { listen: vec![url.clone()], advertise: vec![url.clone()] };

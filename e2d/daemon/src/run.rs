@@ -23,14 +23,14 @@ mod reconcile;
 mod signals;
 
 use crate::admin;
-use crate::admin::order::{Denial, Order};
+use crate::admin::order::{Operation, RequestError};
 use crate::cli::exit::{Exit, Failure};
 use crate::config::{Config, MetricsTransport, Network};
 use crate::disk::{files, mount};
 use crate::http;
 use code::Code;
 use context::Context;
-use e2d_core::operator::Will;
+use e2d_core::operator::RequestKind;
 use event::Event;
 use observe::bucket_rules;
 use reconcile::{LoopExit, Reconciler};
@@ -49,18 +49,18 @@ const REQUEST_QUEUE: usize = 4;
 /// Runs one node until it is stopped or hits a fatal error.
 pub fn run(config: Config) -> Result<(), Failure> {
     let signals = signals::Signals::listen().map_err(|error| {
-        Failure::advise(error, "e2d could not install its signal handlers").reason(Code::InternalError)
+        Failure::failed_with_hint(error, "e2d could not install its signal handlers").reason(Code::InternalError)
     })?;
     // One worker is enough: nothing here is CPU-bound, and disk I/O runs on blocking threads. Two workers would wake
     // each other for every packet.
     let runtime =
         tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().map_err(|error| {
-            Failure::advise(error, "check the limits on threads and open files").reason(Code::InternalError)
+            Failure::failed_with_hint(error, "check the limits on threads and open files").reason(Code::InternalError)
         })?;
     // Run on the worker, with the other tasks: a cross-thread wake-up costs more than handling most events.
     let result = runtime.block_on(async { tokio::spawn(serve(config, signals.clone())).await });
     let result = result.unwrap_or_else(|panic| Err(Failure::failed(panic).reason(Code::InternalError)));
-    if let Ok(After::Reexec) = result {
+    if let Ok(AfterLoop::Reexec) = result {
         runtime.shutdown_timeout(THREAD_EXIT_TIMEOUT);
         return Err(reexec(&signals).reason(Code::ReexecFailed));
     }
@@ -73,7 +73,7 @@ pub fn run(config: Config) -> Result<(), Failure> {
 const THREAD_EXIT_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// What the process does after the reconciler returns.
-enum After {
+enum AfterLoop {
     /// Exit.
     Exit,
     /// Re-exec the binary. etcd keeps running, and the new process adopts it.
@@ -90,15 +90,15 @@ fn reexec(signals: &signals::Signals) -> Failure {
             Some(replaced) => std::path::PathBuf::from(replaced),
             None => path,
         },
-        Err(error) => return Failure::advise(error, "etcd is still running; start e2d again to adopt it"),
+        Err(error) => return Failure::failed_with_hint(error, "etcd is still running; start e2d again to adopt it"),
     };
     tracing::info!(program = %program.display(), "re-executing e2d; etcd keeps running");
-    signals.keep();
+    signals.block_for_reexec();
     let error = std::process::Command::new(program).args(std::env::args_os().skip(1)).exec();
-    Failure::advise(error, "etcd is still running; start e2d again to adopt it")
+    Failure::failed_with_hint(error, "etcd is still running; start e2d again to adopt it")
 }
 
-async fn serve(config: Config, signals: signals::Signals) -> Result<After, Failure> {
+async fn serve(config: Config, signals: signals::Signals) -> Result<AfterLoop, Failure> {
     let (events, mut inbox) = mpsc::channel(EVENT_QUEUE);
     let tasks = TaskTracker::new();
     // Signals that arrive during startup are queued for the reconciler.
@@ -107,39 +107,39 @@ async fn serve(config: Config, signals: signals::Signals) -> Result<After, Failu
         return Ok(after);
     }
     let context = Arc::new(Context::prepare(config).await?);
-    let files = files::load(&context.home).map_err(|error| {
-        let exit = if error.may_pass() { Exit::TryAgain } else { Exit::BadConfiguration };
+    let files = files::load(&context.state_dir).map_err(|error| {
+        let exit = if error.is_transient() { Exit::TryAgain } else { Exit::BadConfiguration };
         Failure::with_hint(exit, error, FILES_HINT).reason(Code::StateFileUnreadable)
     })?;
     let executor = apply::Executor::new(context.clone(), events.clone(), tasks.clone()).map_err(|error| {
-        Failure::advise(error, "check whether another e2d or etcd is using the data directory")
+        Failure::failed_with_hint(error, "check whether another e2d or etcd is using the data directory")
             .reason(Code::EtcdAdoptionFailed)
     })?;
     if executor.child().is_none() {
         check_ports(&context.config.network).await?;
     }
     let observers = observe::start(&context, &executor, &events, &tasks);
-    let (picture, published) = watch::channel(Arc::default());
+    let (publisher, published) = watch::channel(Arc::default());
     let (requests, incoming) = mpsc::channel(REQUEST_QUEUE);
     tasks.spawn(forward(context.clone(), incoming, events.clone()));
     tasks.spawn(bucket_rules::watch(context.clone()));
-    let desk = admin::Desk {
+    let service = admin::AdminService {
         picture: published,
         orders: requests,
-        home: context.home.clone(),
+        home: context.state_dir.clone(),
         gossip: admin::GossipSession::default(),
         revision: revision_probe(executor.clone()),
     };
-    let listeners = listen(&context, desk.clone()).await?;
+    let listeners = listen(&context, service.clone()).await?;
     tasks.spawn(keys::watch_files(context.clone(), events.clone()));
-    let gossip = gossip::GossipHandle::new(context.clone(), events.clone(), tasks.clone(), desk);
-    let reconciler = Reconciler::new(context, files, executor, observers, gossip, picture);
+    let gossip = gossip::GossipHandle::new(context.clone(), events.clone(), tasks.clone(), service);
+    let reconciler = Reconciler::new(context, files, executor, observers, gossip, publisher);
     let result = reconciler.run(inbox).await;
     listeners.iter().for_each(JoinHandle::abort);
     tasks.close();
     match result {
-        LoopExit::Stopped => Ok(After::Exit),
-        LoopExit::Reexec => Ok(After::Reexec),
+        LoopExit::Stopped => Ok(AfterLoop::Exit),
+        LoopExit::Reexec => Ok(AfterLoop::Reexec),
         LoopExit::GossipFailed(error) => Err(listen_failed(error, "--gossip-addr")),
         LoopExit::Refused(why) => {
             let (hint, code) = (why.hint(), why.0.code());
@@ -156,12 +156,12 @@ fn revision_probe(executor: Arc<apply::Executor>) -> admin::RevisionProbe {
 }
 
 /// Waits for the data disk. Returns `Some` if a signal to exit or re-exec arrives first.
-async fn wait_for_disk(config: &Config, inbox: &mut mpsc::Receiver<Event>) -> Option<After> {
+async fn wait_for_disk(config: &Config, inbox: &mut mpsc::Receiver<Event>) -> Option<AfterLoop> {
     let signalled = async {
         loop {
             match inbox.recv().await {
-                Some(Event::Stop) | None => return After::Exit,
-                Some(Event::Reexec) => return After::Reexec,
+                Some(Event::Stop) | None => return AfterLoop::Exit,
+                Some(Event::Reexec) => return AfterLoop::Reexec,
                 // There is nothing to reload yet.
                 Some(_) => {}
             }
@@ -178,11 +178,11 @@ const PORT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Checks that etcd's ports are free. etcd would only report a conflict after the node has joined or bootstrapped.
 async fn check_ports(network: &Network) -> Result<(), Failure> {
-    let end = Instant::now() + PORT_TIMEOUT;
+    let deadline = Instant::now() + PORT_TIMEOUT;
     let clients = network.client_listen().into_iter().map(|address| (address, "--client-addr"));
     for (address, flag) in clients.chain([(network.peer(), "--peer-addr")]) {
         while let Err(error) = http::listen(address).await {
-            if Instant::now() >= end {
+            if Instant::now() >= deadline {
                 let hint =
                     format!("check that no other etcd is running and that the address is local, or change {flag}");
                 return Err(Failure::with_hint(Exit::TryAgain, error, hint).reason(Code::ListenFailed));
@@ -194,7 +194,7 @@ async fn check_ports(network: &Network) -> Result<(), Failure> {
 }
 
 /// Starts the listeners: the admin socket, metrics, and the TCP admin API if TLS is configured.
-async fn listen(context: &Context, desk: admin::Desk) -> Result<Vec<JoinHandle<()>>, Failure> {
+async fn listen(context: &Context, service: admin::AdminService) -> Result<Vec<JoinHandle<()>>, Failure> {
     let network = &context.config.network;
     let invalid = |error: rustls::Error| {
         Failure::with_hint(Exit::BadConfiguration, error, "check the files with `e2d pki inspect`")
@@ -202,17 +202,18 @@ async fn listen(context: &Context, desk: admin::Desk) -> Result<Vec<JoinHandle<(
     };
     let acceptor =
         |http2: bool| context.certificates.as_ref().map(|all| all.acceptor(http2)).transpose().map_err(invalid);
-    let socket = admin::serve(&context.config.site.socket(), desk.clone()).await.map_err(|error| {
+    let socket = admin::serve(&context.config.site.socket(), service.clone()).await.map_err(|error| {
         Failure::with_hint(Exit::TryAgain, error, "check whether another e2d is using this data directory")
             .reason(Code::ListenFailed)
     })?;
     let metrics = http::listen(network.metrics()).await.map_err(|error| listen_failed(error, "--metrics-addr"))?;
     let tls = acceptor(false)?.filter(|_| network.metrics_transport() == MetricsTransport::MutualTls);
-    let published = http::Shown { picture: desk.picture.clone(), data_dir: context.config.site.data_dir.clone() };
+    let published =
+        http::ServerState { published: service.picture.clone(), data_dir: context.config.site.data_dir.clone() };
     let mut listeners = vec![tokio::spawn(socket), tokio::spawn(http::serve(metrics, tls, published))];
     if let Some(tls) = acceptor(true)? {
         let admin = http::listen(network.admin()).await.map_err(|error| listen_failed(error, "--admin-addr"))?;
-        listeners.push(tokio::spawn(admin::tcp::serve(admin, tls, desk)));
+        listeners.push(tokio::spawn(admin::tcp::serve(admin, tls, service)));
     }
     Ok(listeners)
 }
@@ -230,10 +231,10 @@ async fn forward(
     events: mpsc::Sender<Event>,
 ) {
     while let Some(request) = requests.recv().await {
-        if matches!(request.order, Order::End { will: Will::Pause, force: false, .. })
+        if matches!(request.order, Operation::End { will: RequestKind::Pause, force: false, .. })
             && let Some(why) = bucket_rules::veto_pause(&context).await
         {
-            let _ = request.answer.send(Err(Denial::Refused(why).with_reason(Code::LifecycleRuleDangerous)));
+            let _ = request.answer.send(Err(RequestError::Refused(why).with_reason(Code::LifecycleRuleDangerous)));
         } else if events.send(Event::Request(request)).await.is_err() {
             return;
         }

@@ -3,11 +3,11 @@
 use crate::config::store::StoreUrl;
 use crate::config::{KeyKind, Site};
 use e2d_aws::{Bucket, KmsKey, S3Store};
-use e2d_backup::catalogue::{Contents, Listed};
+use e2d_backup::catalogue::{Contents, ListedSnapshot};
 use e2d_backup::keys::{FileKey, Keys, MasterKey, MasterKeyError, Passphrase};
-use e2d_backup::store::{Base, FolderStore, Store, StoreError};
-use e2d_core::observe::{ArchiveSeen, Trouble};
-use e2d_pki::gossip::{SecretError, load_material, load_passphrase};
+use e2d_backup::store::{DirectoryStore, RootPolicy, Store, StoreError};
+use e2d_core::observe::{SnapshotInfo, StorePollError};
+use e2d_pki::gossip::{SecretError, load_key_material, load_passphrase};
 use e2d_support::error::chain;
 use std::io;
 use std::sync::Arc;
@@ -18,7 +18,9 @@ use std::sync::Arc;
 pub(crate) fn open(site: &Site) -> io::Result<Option<Arc<dyn Store>>> {
     Ok(match &site.store {
         StoreUrl::None => None,
-        StoreUrl::Folder(folder) => Some(Arc::new(FolderStore::new(camino::absolute_utf8(folder)?, Base::MustExist))),
+        StoreUrl::Folder(dir) => {
+            Some(Arc::new(DirectoryStore::new(camino::absolute_utf8(dir)?, RootPolicy::MustExist)))
+        }
         StoreUrl::Bucket(name) => Some(Arc::new(bucket(site, name))),
     })
 }
@@ -39,43 +41,43 @@ pub(crate) enum KeysError {
 
 /// Loads the master keys for backup encryption.
 pub(crate) fn keys(site: &Site) -> Result<Keys, KeysError> {
-    let said = &site.archive_keys;
+    let config = &site.archive_keys;
     let mut masters: Vec<(KeyKind, Arc<dyn MasterKey>)> = Vec::new();
-    for path in &said.files {
-        masters.push((KeyKind::File, Arc::new(FileKey::new(&load_material(path)?))));
+    for path in &config.files {
+        masters.push((KeyKind::File, Arc::new(FileKey::new(&load_key_material(path)?))));
     }
-    for path in &said.passphrases {
+    for path in &config.passphrases {
         masters.push((KeyKind::Passphrase, Arc::new(Passphrase::new(load_passphrase(path)?)?)));
     }
-    for arn in &said.kms {
+    for arn in &config.kms {
         masters.push((KeyKind::Kms, Arc::new(KmsKey::new(arn.clone(), site.aws.clone()))));
     }
     // The first key encrypts. The sort is stable, so the other keys keep their order.
-    masters.sort_by_key(|(kind, _)| said.by.is_some() && said.by != Some(*kind));
+    masters.sort_by_key(|(kind, _)| config.by.is_some() && config.by != Some(*kind));
     let keys = Keys::new(masters.into_iter().map(|(_, master)| master).collect());
-    Ok(if said.encrypts { keys } else { keys.only_to_open() })
+    Ok(if config.encrypts { keys } else { keys.decrypt_only() })
 }
 
 /// Classifies a store error for the core.
-pub(crate) fn trouble(error: &StoreError) -> Trouble {
+pub(crate) fn classify_error(error: &StoreError) -> StorePollError {
     let text = chain(error);
     match error {
-        StoreError::Denied { .. } => Trouble::Denied(text),
-        StoreError::Malformed { .. } | StoreError::TooLarge { .. } => Trouble::Malformed(text),
-        _ => Trouble::Unreachable(text),
+        StoreError::Denied { .. } => StorePollError::Denied(text),
+        StoreError::Malformed { .. } | StoreError::TooLarge { .. } => StorePollError::Malformed(text),
+        _ => StorePollError::Unreachable(text),
     }
 }
 
 /// Converts a listing of snapshots for the core.
-pub(crate) fn archives(contents: &Contents) -> Vec<ArchiveSeen> {
-    let seen = |listed: &Listed| {
+pub(crate) fn snapshots(contents: &Contents) -> Vec<SnapshotInfo> {
+    let seen = |listed: &ListedSnapshot| {
         let manifest = &listed.archive.manifest;
-        ArchiveSeen {
+        SnapshotInfo {
             id: listed.archive.id,
             lineage: manifest.lineage,
             epoch: manifest.epoch,
             revision: listed.revision(),
-            reaches: contents.reaches(listed),
+            reaches: contents.reachable_revision(listed),
             term: manifest.raft_term,
             index: manifest.raft_index,
             node: manifest.node_id,

@@ -9,7 +9,7 @@ const HEARTBEAT: &str = "autoscaling:RecordLifecycleActionHeartbeat";
 
 /// An instance's Auto Scaling group and lifecycle state.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Membership {
+pub struct GroupMembership {
     /// The instance id.
     pub instance: String,
     /// The group's name.
@@ -36,13 +36,13 @@ pub struct Hook {
 
 impl Client {
     /// Finds the group of an instance.
-    pub async fn membership(&self, instance: &str) -> Result<Option<Membership>, Error> {
+    pub async fn membership(&self, instance: &str) -> Result<Option<GroupMembership>, Error> {
         let request = self.autoscaling.describe_auto_scaling_instances().instance_ids(instance);
         let found = request.into_paginator().items().send().try_collect().await;
         let found = found.map_err(|error| Error::of("autoscaling:DescribeAutoScalingInstances", &error))?;
         Ok(found.into_iter().find(|found| found.instance_id() == Some(instance)).and_then(|found| {
             let (group, state) = (found.auto_scaling_group_name?, found.lifecycle_state?);
-            Some(Membership { instance: instance.to_owned(), group, state })
+            Some(GroupMembership { instance: instance.to_owned(), group, state })
         }))
     }
 
@@ -75,14 +75,14 @@ impl Client {
     }
 
     /// Lets the transition continue. Returns `false` if the hook is not holding this instance.
-    pub async fn complete(&self, member: &Membership, hook: &str) -> Result<bool, Error> {
+    pub async fn complete(&self, member: &GroupMembership, hook: &str) -> Result<bool, Error> {
         let request = self.autoscaling.complete_lifecycle_action().lifecycle_action_result("CONTINUE");
         let request = request.auto_scaling_group_name(&member.group).instance_id(&member.instance);
         was_active(COMPLETE, request.lifecycle_hook_name(hook).send().await.err().as_ref())
     }
 
     /// Restarts the hook's timeout. Returns `false` if the hook is not holding this instance.
-    pub async fn heartbeat(&self, member: &Membership, hook: &str) -> Result<bool, Error> {
+    pub async fn heartbeat(&self, member: &GroupMembership, hook: &str) -> Result<bool, Error> {
         let request = self.autoscaling.record_lifecycle_action_heartbeat();
         let request = request.auto_scaling_group_name(&member.group).instance_id(&member.instance);
         was_active(HEARTBEAT, request.lifecycle_hook_name(hook).send().await.err().as_ref())

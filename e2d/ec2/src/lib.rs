@@ -9,7 +9,7 @@ mod imds;
 mod instances;
 
 pub use error::Error;
-pub use groups::{Hook, Membership, Transition};
+pub use groups::{GroupMembership, Hook, Transition};
 pub use imds::{Identity, Imds};
 pub use instances::{Instance, Lookup};
 

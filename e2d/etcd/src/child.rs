@@ -14,8 +14,8 @@ mod log;
 mod process;
 mod record;
 
-pub use exit::{Cause, Exit, LONGEST_LINE, MOST_LINES};
-pub use record::{Record, RunId};
+pub use exit::{Cause, Exit, MAX_LINE_CHARS, MAX_LINES};
+pub use record::{ProcessRecord, RunId};
 
 use crate::datadir;
 use crate::durable;
@@ -39,7 +39,7 @@ use tokio::sync::OnceCell;
 
 /// The only environment variables that etcd inherits. etcd exits if an `ETCD_` variable conflicts with a flag,
 /// `NOTIFY_SOCKET` would let it notify systemd on e2d's behalf, and other variables may hold secrets.
-const INHERITED: &[&str] =
+const INHERITED_VARIABLES: &[&str] =
     &["PATH", "HOME", "LANG", "TZ", "TMPDIR", "GODEBUG", "GOGC", "GOMAXPROCS", "GOMEMLIMIT", "GOTRACEBACK"];
 
 /// The environment variable that holds the run ID. It identifies the etcd process when the state file has no PID.
@@ -50,10 +50,10 @@ const RUN_VARIABLE: &str = "E2D_CHILD";
 pub struct Child {
     pidfd: AsyncFd<OwnedFd>,
     identity: Identity,
-    record: Record,
+    record: ProcessRecord,
     home: Utf8PathBuf,
     exit: OnceCell<Exit>,
-    told: AtomicBool,
+    signaled: AtomicBool,
 }
 
 /// The state of the etcd process that was last started on a data directory.
@@ -129,9 +129,9 @@ pub enum FindError {
 /// Returns the process that is using a data directory, if any. Checks the etcd in the state file, then any etcd with
 /// this `--data-dir`, and then the database lock.
 pub fn user_of(data_dir: &Utf8Path) -> io::Result<Option<User>> {
-    if let Some(record) = Record::load(&datadir::home(data_dir))?
+    if let Some(record) = ProcessRecord::load(&datadir::state_dir(data_dir))?
         && let Some((identity, pidfd)) = process_of(&record)?
-        && !process::has_ended(&pidfd)
+        && !process::has_exited(&pidfd)
     {
         return Ok(Some(User::Process(identity.pid())));
     }
@@ -139,7 +139,7 @@ pub fn user_of(data_dir: &Utf8Path) -> io::Result<Option<User>> {
 }
 
 /// Returns the identity and a pidfd of the recorded process if it still exists, possibly as a zombie.
-fn process_of(record: &Record) -> io::Result<Option<(Identity, OwnedFd)>> {
+fn process_of(record: &ProcessRecord) -> io::Result<Option<(Identity, OwnedFd)>> {
     let identity = match record.identity {
         Some(identity) => Some(identity),
         None => process::with_environment(RUN_VARIABLE, &record.run.to_string())?,
@@ -154,19 +154,19 @@ fn process_of(record: &Record) -> io::Result<Option<(Identity, OwnedFd)>> {
 pub fn spawn(program: &Program, launch: &Launch) -> Result<Child, SpawnError> {
     let args = launch.args(program.version)?;
     let data_dir = &launch.data_dir;
-    let home = datadir::home(data_dir);
+    let home = datadir::state_dir(data_dir);
     let prepare = |source| SpawnError::Prepare { home: home.clone(), source };
     datadir::create(data_dir).map_err(prepare)?;
     durable::private_dir(&home).map_err(prepare)?;
-    let unseen = |source| SpawnError::Unseen { data_dir: data_dir.clone(), source };
-    if let Some(user) = user_of(data_dir).map_err(unseen)? {
+    let check_failed = |source| SpawnError::Unseen { data_dir: data_dir.clone(), source };
+    if let Some(user) = user_of(data_dir).map_err(check_failed)? {
         return Err(SpawnError::InUse { data_dir: data_dir.clone(), user });
     }
     // A killed etcd leaves its socket files behind, and etcd 3.4 treats them as in use.
     for name in [socket::CLIENT, socket::CLIENT_TLS, socket::METRICS] {
         durable::remove(&home.join(name)).map_err(prepare)?;
     }
-    let record = Record {
+    let record = ProcessRecord {
         run: RunId::random().map_err(prepare)?,
         identity: None,
         args: process::digest(&args),
@@ -180,15 +180,15 @@ pub fn spawn(program: &Program, launch: &Launch) -> Result<Child, SpawnError> {
     let mut command = Command::new(&program.path);
     command.args(&args).current_dir(&home).process_group(0).stdin(Stdio::null()).stdout(log).stderr(errors);
     command.env_clear().env(RUN_VARIABLE, record.run.to_string());
-    command.envs(INHERITED.iter().filter_map(|name| std::env::var_os(name).map(|value| (*name, value))));
+    command.envs(INHERITED_VARIABLES.iter().filter_map(|name| std::env::var_os(name).map(|value| (*name, value))));
     // If the start fails, remove the state file so that it does not describe a nonexistent process.
-    let forget = || Record::forget(&home);
+    let remove_record = || ProcessRecord::remove(&home);
     let mut started = command.spawn().map_err(|source| {
-        let _ = forget();
+        let _ = remove_record();
         SpawnError::Start { program: program.path.clone(), source }
     })?;
-    Child::of(&started, record, &home).map_err(|source| {
-        let _ = started.kill().and_then(|()| started.wait()).and_then(|_| forget());
+    Child::from_spawned(&started, record, &home).map_err(|source| {
+        let _ = started.kill().and_then(|()| started.wait()).and_then(|_| remove_record());
         SpawnError::Watch { program: program.path.clone(), source }
     })
 }
@@ -199,17 +199,17 @@ pub fn spawn(program: &Program, launch: &Launch) -> Result<Child, SpawnError> {
 /// run ID in the process's environment is matched instead. An exit is reported only once, because this removes the
 /// state file. Requires a tokio runtime.
 pub fn find(data_dir: &Utf8Path) -> Result<Found, FindError> {
-    let home = datadir::home(data_dir);
-    let unread = |source| FindError::Record { home: home.clone(), source };
-    let Some(mut record) = Record::load(&home).map_err(unread)? else {
+    let home = datadir::state_dir(data_dir);
+    let record_error = |source| FindError::Record { home: home.clone(), source };
+    let Some(mut record) = ProcessRecord::load(&home).map_err(record_error)? else {
         return Ok(Found::Nothing);
     };
     let mut status = None;
-    if let Some((identity, pidfd)) = process_of(&record).map_err(unread)? {
+    if let Some((identity, pidfd)) = process_of(&record).map_err(record_error)? {
         if record.identity.is_none() {
-            record.complete(identity, &home);
+            record.save_identity(identity, &home);
         }
-        if !process::has_ended(&pidfd) {
+        if !process::has_exited(&pidfd) {
             let pid = identity.pid();
             tracing::info!(pid, gate = ?record.gate, version = %record.version, "found running etcd process");
             let watched = Child::watch(pidfd, identity, record, home);
@@ -218,8 +218,8 @@ pub fn find(data_dir: &Utf8Path) -> Result<Found, FindError> {
         }
         status = process::reap(&pidfd);
     }
-    let exit = explain(&home, record.run, status).map_err(unread)?;
-    Record::forget(&home).map_err(unread)?;
+    let exit = explain_exit(&home, record.run, status).map_err(record_error)?;
+    ProcessRecord::remove(&home).map_err(record_error)?;
     // No PID and no log output: the previous e2d died before it spawned etcd.
     if record.identity.is_none() && exit.lines.is_empty() {
         return Ok(Found::Nothing);
@@ -228,40 +228,40 @@ pub fn find(data_dir: &Utf8Path) -> Result<Found, FindError> {
 }
 
 /// Classifies an exit from the exit status, the log and the free disk space.
-fn explain(home: &Utf8Path, run: RunId, status: Option<process::Status>) -> io::Result<Exit> {
+fn explain_exit(home: &Utf8Path, run: RunId, status: Option<process::Status>) -> io::Result<Exit> {
     let exit = exit::classify(status, &log::tail(home, run)?);
-    Ok(exit.on_a_disk_with(durable::free_bytes(home)?))
+    Ok(exit.with_free_space(durable::free_bytes(home)?))
 }
 
 /// Returns the log file of the etcd on a data directory.
 pub(crate) fn log_path(data_dir: &Utf8Path) -> Utf8PathBuf {
-    log::current(&datadir::home(data_dir))
+    log::current_path(&datadir::state_dir(data_dir))
 }
 
 /// Returns the error in the log file of a temporary etcd that explains its exit.
 pub(crate) fn logged_error(log: &Utf8Path, status: ExitStatus) -> Option<String> {
     let status = status.code().map(process::Status::Code).or(status.signal().map(process::Status::Signal));
-    exit::classify(status, &log::end_of(log).ok()?).error
+    exit::classify(status, &log::read_tail(log).ok()?).error
 }
 
 impl Child {
     /// Wraps a newly spawned process, and adds its identity to the state file.
-    fn of(started: &std::process::Child, mut record: Record, home: &Utf8Path) -> io::Result<Self> {
+    fn from_spawned(started: &std::process::Child, mut record: ProcessRecord, home: &Utf8Path) -> io::Result<Self> {
         // The PID cannot be reused until the child is reaped, and only this handle reaps it.
         let identity = Identity::of(started.id().cast_signed())?;
         let pidfd = identity.open()?;
-        record.complete(identity, home);
+        record.save_identity(identity, home);
         tracing::info!(pid = identity.pid(), gate = ?record.gate, version = %record.version, "etcd started");
         Self::watch(pidfd, identity, record, home.to_owned())
     }
 
-    fn watch(pidfd: OwnedFd, identity: Identity, record: Record, home: Utf8PathBuf) -> io::Result<Self> {
+    fn watch(pidfd: OwnedFd, identity: Identity, record: ProcessRecord, home: Utf8PathBuf) -> io::Result<Self> {
         #[expect(
             deprecated,
             reason = "its successor is unsafe, for types whose descriptor may change; ours owns its own"
         )]
         let pidfd = AsyncFd::with_interest(pidfd, Interest::READABLE)?;
-        Ok(Self { pidfd, identity, record, home, exit: OnceCell::new(), told: AtomicBool::new(false) })
+        Ok(Self { pidfd, identity, record, home, exit: OnceCell::new(), signaled: AtomicBool::new(false) })
     }
 
     #[must_use]
@@ -271,7 +271,7 @@ impl Child {
 
     /// Returns the parameters that etcd was started with.
     #[must_use]
-    pub fn record(&self) -> &Record {
+    pub fn record(&self) -> &ProcessRecord {
         &self.record
     }
 
@@ -283,13 +283,13 @@ impl Child {
 
     /// Returns whether etcd was started with the initial corruption check, which compares its data with its peers'.
     #[must_use]
-    pub fn compared(&self) -> bool {
-        extra::compares(|name| self.flag(name))
+    pub fn ran_initial_corrupt_check(&self) -> bool {
+        extra::has_initial_corrupt_check(|name| self.flag(name))
     }
 
     /// Returns whether etcd was started with this version and exactly these arguments.
     #[must_use]
-    pub fn runs(&self, program: &Program, args: &[String]) -> bool {
+    pub fn was_started_with(&self, program: &Program, args: &[String]) -> bool {
         self.record.version == program.version && self.record.args == process::digest(args)
     }
 
@@ -297,43 +297,44 @@ impl Child {
     #[must_use]
     pub fn flag(&self, name: &str) -> Option<String> {
         let start = format!("--{name}=");
-        flags::of(self.pid(), self.record.args)?.iter().find_map(|arg| arg.strip_prefix(&start).map(str::to_owned))
+        flags::read(self.pid(), self.record.args)?.iter().find_map(|arg| arg.strip_prefix(&start).map(str::to_owned))
     }
 
     /// Returns the names, without dashes, of the flags that differ between the running etcd and `wanted`.
     /// Bootstrap-only flags are ignored. The result is empty if the command line is no longer readable.
     #[must_use]
-    pub fn differences(&self, wanted: &[String]) -> Vec<String> {
-        flags::of(self.pid(), self.record.args).map_or_else(Vec::new, |args| flags::differences(&args, wanted))
+    pub fn changed_flags(&self, wanted: &[String]) -> Vec<String> {
+        flags::read(self.pid(), self.record.args).map_or_else(Vec::new, |args| flags::differences(&args, wanted))
     }
 
     /// Returns whether the process has exited. A frozen process has not.
     #[must_use]
-    pub fn has_ended(&self) -> bool {
-        self.exit.initialized() || process::has_ended(self.pidfd.get_ref())
+    pub fn has_exited(&self) -> bool {
+        self.exit.initialized() || process::has_exited(self.pidfd.get_ref())
     }
 
     /// Returns whether this handle has sent SIGTERM or SIGKILL.
     #[must_use]
-    pub fn was_told_to_end(&self) -> bool {
-        self.told.load(Ordering::Relaxed)
+    pub fn was_signaled(&self) -> bool {
+        self.signaled.load(Ordering::Relaxed)
     }
 
     /// Waits for etcd to exit and returns the cause. Concurrent and repeated calls return the same result.
-    pub async fn ended(&self) -> &Exit {
+    pub async fn wait_for_exit(&self) -> &Exit {
         self.exit
             .get_or_init(|| async {
                 loop {
                     match self.pidfd.readable().await {
-                        Ok(_) if process::has_ended(self.pidfd.get_ref()) => break,
+                        Ok(_) if process::has_exited(self.pidfd.get_ref()) => break,
                         Ok(mut woken) => woken.clear_ready(),
                         // The runtime is shutting down. etcd may still be running, so do not report an exit.
                         Err(_) => std::future::pending().await,
                     }
                 }
                 let status = process::reap(self.pidfd.get_ref());
-                let exit = explain(&self.home, self.record.run, status).unwrap_or_else(|_| exit::classify(status, ""));
-                if let Err(error) = Record::forget(&self.home) {
+                let exit =
+                    explain_exit(&self.home, self.record.run, status).unwrap_or_else(|_| exit::classify(status, ""));
+                if let Err(error) = ProcessRecord::remove(&self.home) {
                     tracing::warn!(
                         reason = %Code::EtcdPidFileError,
                         %error,
@@ -353,7 +354,7 @@ impl Child {
     /// s, so close those first. If this future is dropped, etcd may still be shutting down.
     pub async fn stop(&self, patience: Duration) -> &Exit {
         self.signal(Signal::TERM);
-        if let Ok(exit) = tokio::time::timeout(patience, self.ended()).await {
+        if let Ok(exit) = tokio::time::timeout(patience, self.wait_for_exit()).await {
             return exit;
         }
         tracing::warn!(
@@ -368,16 +369,16 @@ impl Child {
     /// Sends SIGKILL and waits for the exit. Acknowledged writes are already on disk.
     pub async fn kill(&self) -> &Exit {
         self.signal(Signal::KILL);
-        self.ended().await
+        self.wait_for_exit().await
     }
 
     /// Rotates etcd's log if it is too large, and returns whether it did. Call this periodically.
-    pub fn trim_log(&self) -> io::Result<bool> {
-        log::trim(&self.home)
+    pub fn rotate_log(&self) -> io::Result<bool> {
+        log::rotate(&self.home)
     }
 
     fn signal(&self, signal: Signal) {
-        self.told.store(true, Ordering::Relaxed);
+        self.signaled.store(true, Ordering::Relaxed);
         // This fails only if the process has already exited, which is the purpose of both signals.
         let _ = rustix::process::pidfd_send_signal(self.pidfd.get_ref(), signal);
     }
@@ -388,17 +389,17 @@ mod tests {
     use super::*;
 
     /// Kills the process when the test ends.
-    struct Ends(std::process::Child);
+    struct KillOnDrop(std::process::Child);
 
-    impl Drop for Ends {
+    impl Drop for KillOnDrop {
         fn drop(&mut self) {
             let _ = self.0.kill();
         }
     }
 
     /// Writes a state file without a PID, and spawns a stand-in for etcd.
-    fn started(home: &Utf8Path) -> (Ends, Record) {
-        let record = Record {
+    fn spawn_stand_in(home: &Utf8Path) -> (KillOnDrop, ProcessRecord) {
+        let record = ProcessRecord {
             run: RunId::random().unwrap(),
             identity: None,
             args: process::digest(&[]),
@@ -409,7 +410,7 @@ mod tests {
         durable::private_dir(home).unwrap();
         record.save(home).unwrap();
         let started = Command::new("sleep").arg("600").env(RUN_VARIABLE, record.run.to_string()).spawn().unwrap();
-        (Ends(started), record)
+        (KillOnDrop(started), record)
     }
 
     /// If the disk fills up before the PID is saved, both this e2d and the next one still supervise etcd.
@@ -417,14 +418,14 @@ mod tests {
     async fn process_is_found_when_its_pid_cannot_be_saved() {
         let dir = tempfile::tempdir().unwrap();
         let data_dir = Utf8Path::from_path(dir.path()).unwrap();
-        let home = datadir::home(data_dir);
-        let (process, record) = started(&home);
+        let home = datadir::state_dir(data_dir);
+        let (process, record) = spawn_stand_in(&home);
         std::fs::create_dir(home.join(".child.tmp")).unwrap();
-        let child = Child::of(&process.0, record.clone(), &home).unwrap();
-        assert_eq!(Record::load(&home).unwrap(), Some(record), "the state file was not updated");
+        let child = Child::from_spawned(&process.0, record.clone(), &home).unwrap();
+        assert_eq!(ProcessRecord::load(&home).unwrap(), Some(record), "the state file was not updated");
         drop(child);
         // The environment is not visible in `/proc` during `exec`. A real e2d would not restart that quickly.
-        let is_seen = || process_of(&Record::load(&home).unwrap().unwrap()).unwrap().is_some();
+        let is_seen = || process_of(&ProcessRecord::load(&home).unwrap().unwrap()).unwrap().is_some();
         tokio::time::timeout(Duration::from_secs(30), async {
             while !is_seen() {
                 tokio::task::yield_now().await;

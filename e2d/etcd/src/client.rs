@@ -12,7 +12,7 @@ mod snapshot;
 mod upgrade;
 
 pub use changes::{Change, Changes};
-pub use channel::{Place, TlsSettings};
+pub use channel::{MemberAddress, TlsSettings};
 pub use error::{CallError, Effect, Kind};
 pub use session::{Login, Session};
 pub use snapshot::{Chunk, Snapshot};
@@ -34,7 +34,7 @@ pub const VOLATILE_PREFIX: &str = "/_e2d";
 pub const MARKER: &str = "/_e2d/snapshot";
 
 /// The default timeout of a call.
-const DEADLINE: Duration = Duration::from_secs(5);
+const DEFAULT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A connection to one member. Clones share it.
 #[derive(Clone)]
@@ -44,8 +44,8 @@ pub struct Client {
     /// The connection without credentials.
     channel: tonic::transport::Channel,
     session: Option<Arc<Session>>,
-    place: String,
-    deadline: Duration,
+    address: String,
+    timeout: Duration,
 }
 
 /// The login of an etcd user.
@@ -112,7 +112,7 @@ pub struct Member {
 
 /// The consistency level of a read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Reading {
+pub enum Consistency {
     /// A serializable read of this member's state. Needs no quorum.
     Local,
     /// Includes everything committed before the call. Needs a quorum, and learners reject it.
@@ -150,26 +150,28 @@ pub enum AlarmKind {
 impl Client {
     /// Creates a client for one member. It connects on first use, or immediately if `credentials` are given.
     pub async fn new(
-        place: Place,
+        address: MemberAddress,
         tls: Option<TlsSettings>,
         credentials: Option<&Credentials>,
     ) -> Result<Self, CallError> {
-        let name = place.to_string();
-        let channel = channel::open(place, tls);
+        let name = address.to_string();
+        let channel = channel::open(address, tls);
         let options = credentials.map(|Credentials { user, password }| {
             ConnectOptions::new().with_user(user, password.expose_secret()).with_auto_token_refresh(true)
         });
-        let call = Call { name: "authenticate", place: &name, changes: false };
-        let raw =
-            tokio::time::timeout(DEADLINE, Raw::from_channel(etcd_client::Channel::Tonic(channel.clone()), options));
+        let call = Call { name: "authenticate", address: &name, is_write: false };
+        let raw = tokio::time::timeout(
+            DEFAULT_TIMEOUT,
+            Raw::from_channel(etcd_client::Channel::Tonic(channel.clone()), options),
+        );
         let raw = raw.await.map_err(|_| call.timed_out())?.map_err(|error| call.failed(&error))?;
-        Ok(Self { raw: Arc::new(raw), channel, session: None, place: name, deadline: DEADLINE })
+        Ok(Self { raw: Arc::new(raw), channel, session: None, address: name, timeout: DEFAULT_TIMEOUT })
     }
 
     /// Returns a client on the same connection with a different per-call timeout. The default is 5 s.
     #[must_use]
-    pub fn within(&self, deadline: Duration) -> Self {
-        Self { deadline, ..self.clone() }
+    pub fn with_timeout(&self, timeout: Duration) -> Self {
+        Self { timeout, ..self.clone() }
     }
 
     /// Returns the underlying `etcd_client` client, for calls that this type does not wrap, such as watches and leases.
@@ -179,22 +181,22 @@ impl Client {
     }
 
     pub async fn status(&self) -> Result<Status, CallError> {
-        let call = self.asks("status");
-        let answer = self.wait(call, self.raw.maintenance_client().status()).await?;
-        let header = head(call, answer.header())?;
+        let call = self.read_call("status");
+        let response = self.send(call, self.raw.maintenance_client().status()).await?;
+        let header = require_header(call, response.header())?;
         Ok(Status {
             cluster: ClusterId(header.cluster_id()),
             member: MemberId(header.member_id()),
-            version: answer.version().to_owned(),
-            leader: (answer.leader() != 0).then_some(MemberId(answer.leader())),
-            term: answer.raft_term(),
-            committed: answer.raft_index(),
-            applied: answer.raft_applied_index(),
+            version: response.version().to_owned(),
+            leader: (response.leader() != 0).then_some(MemberId(response.leader())),
+            term: response.raft_term(),
+            committed: response.raft_index(),
+            applied: response.raft_applied_index(),
             revision: Revision(header.revision()),
-            learner: answer.is_learner(),
-            database_bytes: answer.db_size().cast_unsigned(),
-            used_bytes: answer.raft_used_db_size().cast_unsigned(),
-            errors: answer.errors().to_vec(),
+            learner: response.is_learner(),
+            database_bytes: response.db_size().cast_unsigned(),
+            used_bytes: response.raft_used_db_size().cast_unsigned(),
+            errors: response.errors().to_vec(),
         })
     }
 
@@ -202,63 +204,64 @@ impl Client {
     ///
     /// A linearizable list works on every etcd version: a linearizable read first makes this member apply everything
     /// committed, including membership changes, and its local list is then current.
-    pub async fn members(&self, reading: Reading) -> Result<Vec<Member>, CallError> {
-        if reading == Reading::Linearizable {
+    pub async fn members(&self, reading: Consistency) -> Result<Vec<Member>, CallError> {
+        if reading == Consistency::Linearizable {
             self.revision(reading).await?;
         }
-        let answer = self.wait(self.asks("list members"), self.raw.cluster_client().member_list()).await?;
-        Ok(listed(answer.members()))
+        let response = self.send(self.read_call("list members"), self.raw.cluster_client().member_list()).await?;
+        Ok(sorted_members(response.members()))
     }
 
     /// Adds a learner with these peer URLs. Returns its ID and the new member list.
     pub async fn add_learner(&self, peer_urls: &[&str]) -> Result<(MemberId, Vec<Member>), CallError> {
-        let call = self.changes("add learner");
+        let call = self.write_call("add learner");
         let urls: Vec<String> = peer_urls.iter().map(ToString::to_string).collect();
         let options = Some(MemberAddOptions::new().with_is_learner());
-        let answer = self.wait(call, self.raw.cluster_client().member_add(urls, options)).await?;
-        let added = answer.member().ok_or_else(|| call.malformed("response has no member"))?;
-        Ok((MemberId(added.id()), listed(answer.member_list())))
+        let response = self.send(call, self.raw.cluster_client().member_add(urls, options)).await?;
+        let added = response.member().ok_or_else(|| call.malformed("response has no member"))?;
+        Ok((MemberId(added.id()), sorted_members(response.member_list())))
     }
 
     /// Promotes a learner to a voter. etcd requires only 90 % of the raft log, so its database may still be far behind.
     pub async fn promote(&self, member: MemberId) -> Result<Vec<Member>, CallError> {
-        let answer = self.wait(self.changes("promote"), self.raw.cluster_client().member_promote(member.0)).await?;
-        Ok(listed(answer.members()))
+        let response =
+            self.send(self.write_call("promote"), self.raw.cluster_client().member_promote(member.0)).await?;
+        Ok(sorted_members(response.members()))
     }
 
     /// Removes a member, and returns the remaining ones.
     pub async fn remove(&self, member: MemberId) -> Result<Vec<Member>, CallError> {
-        let answer =
-            self.wait(self.changes("remove member"), self.raw.cluster_client().member_remove(member.0)).await?;
-        Ok(listed(answer.members()))
+        let response =
+            self.send(self.write_call("remove member"), self.raw.cluster_client().member_remove(member.0)).await?;
+        Ok(sorted_members(response.members()))
     }
 
     /// Transfers leadership to a voter. Must be called on the leader.
     pub async fn move_leader(&self, to: MemberId) -> Result<(), CallError> {
-        self.wait(self.changes("move leader"), self.raw.maintenance_client().move_leader(to.0)).await.map(drop)
+        self.send(self.write_call("move leader"), self.raw.maintenance_client().move_leader(to.0)).await.map(drop)
     }
 
     /// Returns the current revision. A successful linearizable read also proves that this member can reach a quorum.
-    pub async fn revision(&self, reading: Reading) -> Result<Revision, CallError> {
-        let call = self.asks(match reading {
-            Reading::Local => "local read",
-            Reading::Linearizable => "linearizable read",
+    pub async fn revision(&self, reading: Consistency) -> Result<Revision, CallError> {
+        let call = self.read_call(match reading {
+            Consistency::Local => "local read",
+            Consistency::Linearizable => "linearizable read",
         });
         let options = GetOptions::new().with_count_only();
-        let options = if reading == Reading::Local { options.with_serializable() } else { options };
-        let answer = self.wait(call, self.raw.kv_client().get(MARKER, Some(options))).await?;
-        Ok(Revision(head(call, answer.header())?.revision()))
+        let options = if reading == Consistency::Local { options.with_serializable() } else { options };
+        let response = self.send(call, self.raw.kv_client().get(MARKER, Some(options))).await?;
+        Ok(Revision(require_header(call, response.header())?.revision()))
     }
 
     /// Hashes the member's keyspace up to a revision, or all of it if `up_to` is 0.
     pub async fn hash_kv(&self, up_to: Revision) -> Result<KvHash, CallError> {
-        let call = self.asks("hash");
-        let answer = self.wait(call, self.raw.maintenance_client().hash_kv(up_to.0)).await?;
+        let call = self.read_call("hash");
+        let response = self.send(call, self.raw.maintenance_client().hash_kv(up_to.0)).await?;
         Ok(KvHash {
-            hash: answer.hash(),
-            compacted: Revision(answer.compact_version()),
-            hashed: Revision(answer.hash_revision()),
-            revision: Revision(head(call, answer.header())?.revision()),
+            hash: response.hash(),
+            compacted: Revision(response.compact_version()),
+            hashed: Revision(response.hash_revision()),
+            revision: Revision(require_header(call, response.header())?.revision()),
         })
     }
 
@@ -267,7 +270,7 @@ impl Client {
     ///
     /// An explicit revision may already be compacted, or be answered from the hash of an earlier compaction, which not
     /// every member has. If `revision` is the member's current one, the whole keyspace is therefore hashed instead.
-    pub async fn sum(&self, revision: Revision) -> Result<(String, KvHash), CallError> {
+    pub async fn comparable_hash(&self, revision: Revision) -> Result<(String, KvHash), CallError> {
         let status = self.status().await?;
         if status.revision == revision {
             let newest = self.hash_kv(Revision(0)).await?;
@@ -281,20 +284,20 @@ impl Client {
     /// Compacts the history before a revision. Waits, up to the timeout, until this member has physically removed it.
     pub async fn compact(&self, up_to: Revision) -> Result<(), CallError> {
         let options = Some(CompactionOptions::new().with_physical());
-        self.wait(self.changes("compact"), self.raw.kv_client().compact(up_to.0, options)).await.map(drop)
+        self.send(self.write_call("compact"), self.raw.kv_client().compact(up_to.0, options)).await.map(drop)
     }
 
     /// Defragments the member's database. The member serves no requests meanwhile. Choose a timeout that suits the
     /// database size.
     pub async fn defragment(&self) -> Result<(), CallError> {
-        self.wait(self.changes("defragment"), self.raw.maintenance_client().defragment()).await.map(drop)
+        self.send(self.write_call("defragment"), self.raw.maintenance_client().defragment()).await.map(drop)
     }
 
     /// Lists the active alarms.
     pub async fn alarms(&self) -> Result<Vec<Alarm>, CallError> {
         let mut maintenance = self.raw.maintenance_client();
-        let asked = maintenance.alarm(AlarmAction::Get, AlarmType::None, None);
-        let answer = self.wait(self.asks("list alarms"), asked).await?;
+        let request = maintenance.alarm(AlarmAction::Get, AlarmType::None, None);
+        let response = self.send(self.read_call("list alarms"), request).await?;
         let alarm = |alarm: &etcd_client::AlarmMember| {
             let kind = match alarm.alarm() {
                 AlarmType::None => return None,
@@ -303,7 +306,7 @@ impl Client {
             };
             Some(Alarm { member: MemberId(alarm.member_id()), kind })
         };
-        Ok(answer.alarms().iter().filter_map(alarm).collect())
+        Ok(response.alarms().iter().filter_map(alarm).collect())
     }
 
     /// Disarms one alarm, which must be exactly as [`Self::alarms`] returned it. For any other alarm, etcd reports
@@ -316,14 +319,14 @@ impl Client {
             AlarmKind::Corrupt => AlarmType::Corrupt,
         };
         let mut maintenance = self.raw.maintenance_client();
-        let asked = maintenance.alarm(AlarmAction::Deactivate, kind, Some(options));
-        self.wait(self.changes("disarm"), asked).await.map(drop)
+        let request = maintenance.alarm(AlarmAction::Deactivate, kind, Some(options));
+        self.send(self.write_call("disarm"), request).await.map(drop)
     }
 
     /// Streams a snapshot of the member's database. The timeout applies to each chunk.
     pub async fn snapshot(&self) -> Result<Snapshot, CallError> {
-        let stream = self.wait(self.asks("snapshot"), self.raw.maintenance_client().snapshot()).await?;
-        Ok(Snapshot { stream, place: self.place.clone(), patience: self.deadline })
+        let stream = self.send(self.read_call("snapshot"), self.raw.maintenance_client().snapshot()).await?;
+        Ok(Snapshot { stream, address: self.address.clone(), chunk_timeout: self.timeout })
     }
 
     /// Deletes the volatile prefix and writes the restore marker in one transaction, and returns its revision.
@@ -333,51 +336,51 @@ impl Client {
         // etcd rejects a transaction that deletes and puts the same key, so the deleted ranges exclude the marker.
         let delete = |from: Vec<u8>, to: Vec<u8>| TxnOp::delete(from, Some(DeleteOptions::new().with_range(to)));
         let after_marker = [MARKER.as_bytes(), b"\0"].concat();
-        let after_prefix = successor(VOLATILE_PREFIX.as_bytes());
+        let after_prefix = prefix_end(VOLATILE_PREFIX.as_bytes());
         let txn = Txn::new().and_then([
             delete(VOLATILE_PREFIX.into(), MARKER.into()),
             delete(after_marker, after_prefix),
             TxnOp::put(MARKER, marker, None),
         ]);
-        let call = self.changes("write restore marker");
-        let answer = self.wait(call, self.raw.kv_client().txn(txn)).await?;
-        Ok(Revision(head(call, answer.header())?.revision()))
+        let call = self.write_call("write restore marker");
+        let response = self.send(call, self.raw.kv_client().txn(txn)).await?;
+        Ok(Revision(require_header(call, response.header())?.revision()))
     }
 
     /// Reads the restore marker linearizably.
     pub async fn marker(&self) -> Result<Option<Vec<u8>>, CallError> {
-        let answer = self.wait(self.asks("read restore marker"), self.raw.kv_client().get(MARKER, None)).await?;
-        Ok(answer.kvs().first().map(|marker| marker.value().to_vec()))
+        let response = self.send(self.read_call("read restore marker"), self.raw.kv_client().get(MARKER, None)).await?;
+        Ok(response.kvs().first().map(|marker| marker.value().to_vec()))
     }
 
-    fn asks(&self, name: &'static str) -> Call<'_> {
-        Call { name, place: &self.place, changes: false }
+    fn read_call(&self, name: &'static str) -> Call<'_> {
+        Call { name, address: &self.address, is_write: false }
     }
 
-    fn changes(&self, name: &'static str) -> Call<'_> {
-        Call { name, place: &self.place, changes: true }
+    fn write_call(&self, name: &'static str) -> Call<'_> {
+        Call { name, address: &self.address, is_write: true }
     }
 
     /// Logs in if necessary, then sends the call. One timeout covers both.
-    async fn wait<T>(
+    async fn send<T>(
         &self,
         call: Call<'_>,
-        answer: impl Future<Output = Result<T, etcd_client::Error>>,
+        request: impl Future<Output = Result<T, etcd_client::Error>>,
     ) -> Result<T, CallError> {
-        let deadline = tokio::time::Instant::now() + self.deadline;
+        let deadline = tokio::time::Instant::now() + self.timeout;
         let authorize: Pin<Box<dyn Future<Output = _> + Send + '_>> = Box::pin(self.authorize());
         tokio::time::timeout_at(deadline, authorize).await.map_err(|_| call.timed_out())??;
-        let answer = tokio::time::timeout_at(deadline, answer).await.map_err(|_| call.timed_out())?;
-        answer.map_err(|error| call.failed(&error))
+        let request = tokio::time::timeout_at(deadline, request).await.map_err(|_| call.timed_out())?;
+        request.map_err(|error| call.failed(&error))
     }
 
     async fn timed<T>(
         &self,
         call: Call<'_>,
-        answer: impl Future<Output = Result<T, etcd_client::Error>>,
+        request: impl Future<Output = Result<T, etcd_client::Error>>,
     ) -> Result<T, CallError> {
-        match tokio::time::timeout(self.deadline, answer).await {
-            Ok(answer) => answer.map_err(|error| call.failed(&error)),
+        match tokio::time::timeout(self.timeout, request).await {
+            Ok(request) => request.map_err(|error| call.failed(&error)),
             Err(_) => Err(call.timed_out()),
         }
     }
@@ -385,15 +388,15 @@ impl Client {
 
 impl std::fmt::Debug for Client {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Client").field("place", &self.place).field("deadline", &self.deadline).finish_non_exhaustive()
+        f.debug_struct("Client").field("place", &self.address).field("deadline", &self.timeout).finish_non_exhaustive()
     }
 }
 
-fn head<'a>(call: Call<'_>, header: Option<&'a ResponseHeader>) -> Result<&'a ResponseHeader, CallError> {
+fn require_header<'a>(call: Call<'_>, header: Option<&'a ResponseHeader>) -> Result<&'a ResponseHeader, CallError> {
     header.ok_or_else(|| call.malformed("response has no header"))
 }
 
-fn listed(members: &[etcd_client::Member]) -> Vec<Member> {
+fn sorted_members(members: &[etcd_client::Member]) -> Vec<Member> {
     let mut members: Vec<Member> = members
         .iter()
         .map(|member| Member {
@@ -409,7 +412,7 @@ fn listed(members: &[etcd_client::Member]) -> Vec<Member> {
 }
 
 /// Returns the exclusive range end for a key prefix. The prefix's last byte must not be 255.
-fn successor(prefix: &[u8]) -> Vec<u8> {
+fn prefix_end(prefix: &[u8]) -> Vec<u8> {
     let mut next = prefix.to_vec();
     if let Some(last) = next.last_mut() {
         *last = last.saturating_add(1);

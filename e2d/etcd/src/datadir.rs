@@ -132,15 +132,15 @@ impl InspectError {
     /// Returns whether the error indicates a failing disk or a corrupt file system. Other errors, such as a denied
     /// permission, say nothing about the data.
     #[must_use]
-    pub fn is_of_the_disk(&self) -> bool {
-        let lasting = [Errno::IO, Errno::BADMSG, Errno::UCLEAN, Errno::NODATA, Errno::REMOTEIO];
-        lasting.iter().any(|errno| self.source.raw_os_error() == Some(errno.raw_os_error()))
+    pub fn is_disk_failure(&self) -> bool {
+        let disk_errors = [Errno::IO, Errno::BADMSG, Errno::UCLEAN, Errno::NODATA, Errno::REMOTEIO];
+        disk_errors.iter().any(|errno| self.source.raw_os_error() == Some(errno.raw_os_error()))
     }
 }
 
 /// Returns `<data-dir>/e2d`, which is e2d's state directory and etcd's working directory.
 #[must_use]
-pub fn home(data_dir: &Utf8Path) -> Utf8PathBuf {
+pub fn state_dir(data_dir: &Utf8Path) -> Utf8PathBuf {
     data_dir.join("e2d")
 }
 
@@ -148,24 +148,24 @@ pub fn home(data_dir: &Utf8Path) -> Utf8PathBuf {
 ///
 /// This is safe while etcd is running, but the result may then reflect a partial write.
 pub fn inspect(data_dir: &Utf8Path, wal_dir: Option<&Utf8Path>) -> Result<Contents, InspectError> {
-    inspect_beside(data_dir, wal_dir, None)
+    inspect_with_store(data_dir, wal_dir, None)
 }
 
 /// Like `inspect`, but does not report a backup store inside the data directory as foreign.
-pub fn inspect_beside(
+pub fn inspect_with_store(
     data_dir: &Utf8Path,
     wal_dir: Option<&Utf8Path>,
     store: Option<&Utf8Path>,
 ) -> Result<Contents, InspectError> {
-    match stranger(data_dir, wal_dir, store)? {
-        Some(strange) => Ok(strange),
+    match detect_foreign(data_dir, wal_dir, store)? {
+        Some(contents) => Ok(contents),
         None => read(data_dir, wal_dir),
     }
 }
 
 /// Returns [`Contents::OtherOwner`] or [`Contents::Foreign`] if e2d must not use the directory. Call this before
 /// creating anything in it.
-pub fn stranger(
+pub fn detect_foreign(
     data_dir: &Utf8Path,
     wal_dir: Option<&Utf8Path>,
     store: Option<&Utf8Path>,
@@ -184,16 +184,16 @@ pub fn stranger(
     };
     // `member/`, a WAL or a node identity file proves that this is a data directory, so other entries are ignored.
     // Without them, the path could be any directory.
-    let identity = home(data_dir).join("identity");
+    let identity = state_dir(data_dir).join("identity");
     let is_ours = identity.try_exists().map_err(failed(&identity))?;
-    if is_ours || names.iter().any(|name| name == "member") || has_log(data_dir, wal_dir)? {
+    if is_ours || names.iter().any(|name| name == "member") || has_wal(data_dir, wal_dir)? {
         return Ok(None);
     }
-    let of_store = store.and_then(|store| name_in(data_dir, store));
-    let is_known = |name: &String| matches!(name.as_str(), "e2d" | "lost+found") || of_store.as_ref() == Some(name);
-    let strangers: Vec<String> =
+    let store_entry = store.and_then(|store| top_level_entry(data_dir, store));
+    let is_known = |name: &String| matches!(name.as_str(), "e2d" | "lost+found") || store_entry.as_ref() == Some(name);
+    let foreign: Vec<String> =
         names.into_iter().filter(|name| !is_known(name) && suggests_wrong_path(data_dir, name)).take(8).collect();
-    Ok((!strangers.is_empty()).then_some(Contents::Foreign { names: strangers }))
+    Ok((!foreign.is_empty()).then_some(Contents::Foreign { names: foreign }))
 }
 
 /// Returns whether an entry shows that the path is a mistake: it marks a system directory or another database, or etcd's
@@ -217,21 +217,21 @@ pub fn create(data_dir: &Utf8Path) -> io::Result<()> {
 }
 
 /// Returns the name of the entry of `dir` that contains `path`, or `None` if `path` is outside `dir`.
-fn name_in(folder: &Utf8Path, path: &Utf8Path) -> Option<String> {
-    let real = || Some((folder.canonicalize_utf8().ok()?, path.canonicalize_utf8().ok()?));
-    let inside = match path.strip_prefix(folder) {
+fn top_level_entry(dir: &Utf8Path, path: &Utf8Path) -> Option<String> {
+    let real = || Some((dir.canonicalize_utf8().ok()?, path.canonicalize_utf8().ok()?));
+    let inside = match path.strip_prefix(dir) {
         Ok(inside) => inside.to_owned(),
-        Err(_) => real().and_then(|(folder, path)| path.strip_prefix(folder).map(Utf8Path::to_owned).ok())?,
+        Err(_) => real().and_then(|(dir, path)| path.strip_prefix(dir).map(Utf8Path::to_owned).ok())?,
     };
     inside.components().next().map(|first| first.to_string())
 }
 
-fn has_log(data_dir: &Utf8Path, wal_dir: Option<&Utf8Path>) -> Result<bool, InspectError> {
-    let log = log_of(data_dir, wal_dir);
+fn has_wal(data_dir: &Utf8Path, wal_dir: Option<&Utf8Path>) -> Result<bool, InspectError> {
+    let log = wal_path(data_dir, wal_dir);
     wal::exists(&log).map_err(failed(&log))
 }
 
-fn log_of(data_dir: &Utf8Path, wal_dir: Option<&Utf8Path>) -> Utf8PathBuf {
+fn wal_path(data_dir: &Utf8Path, wal_dir: Option<&Utf8Path>) -> Utf8PathBuf {
     wal_dir.map_or_else(|| data_dir.join("member/wal"), Utf8Path::to_owned)
 }
 
@@ -243,9 +243,9 @@ fn failed(path: &Utf8Path) -> impl FnOnce(io::Error) -> InspectError + use<> {
 /// Reads a member's data without checking the directory's owner or other entries.
 pub(crate) fn read(data_dir: &Utf8Path, wal_dir: Option<&Utf8Path>) -> Result<Contents, InspectError> {
     let member = data_dir.join("member");
-    let log = log_of(data_dir, wal_dir);
-    let has_log = has_log(data_dir, wal_dir)?;
-    if !has_log && !member.try_exists().map_err(failed(&member))? {
+    let log = wal_path(data_dir, wal_dir);
+    let wal_exists = has_wal(data_dir, wal_dir)?;
+    if !wal_exists && !member.try_exists().map_err(failed(&member))? {
         let is_there = data_dir.try_exists().map_err(failed(data_dir))?;
         return Ok(if is_there { Contents::Empty } else { Contents::Absent });
     }
@@ -256,7 +256,7 @@ pub(crate) fn read(data_dir: &Utf8Path, wal_dir: Option<&Utf8Path>) -> Result<Co
         Err(source) => return Err(failed(&database)(source)),
     };
     let snapshot = snapshot::newest(&member.join("snap")).map_err(failed(&member))?;
-    if !has_log {
+    if !wal_exists {
         return Ok(match (snapshot, database_bytes) {
             (Some(_), _) => {
                 let what = "raft snapshots exist but the WAL is missing".to_owned();
@@ -294,11 +294,11 @@ pub(crate) fn read(data_dir: &Utf8Path, wal_dir: Option<&Utf8Path>) -> Result<Co
 }
 
 /// Returns the snapshot's voters after applying the later membership changes up to index `until`.
-fn voters(snapshot: Option<&snapshot::Snapshot>, changes: &[wal::Change], until: u64) -> Vec<MemberId> {
+fn voters(snapshot: Option<&snapshot::Snapshot>, changes: &[wal::VoterChange], until: u64) -> Vec<MemberId> {
     let since = snapshot.map_or(0, |snapshot| snapshot.position.index);
     let mut voters: BTreeSet<MemberId> = snapshot.into_iter().flat_map(|snapshot| &snapshot.voters).copied().collect();
     for change in changes.iter().filter(|change| change.index > since && change.index <= until) {
-        if change.votes {
+        if change.is_voter {
             voters.insert(change.member);
         } else {
             voters.remove(&change.member);
@@ -311,9 +311,9 @@ fn voters(snapshot: Option<&snapshot::Snapshot>, changes: &[wal::Change], until:
 /// copy serves every write that reached this disk, even if the member did not know that it was committed.
 ///
 /// etcd must not be running on the data, and `into` must not exist.
-pub fn copy_whole(data_dir: &Utf8Path, wal_dir: Option<&Utf8Path>, into: &Utf8Path) -> Result<(), InspectError> {
+pub fn copy_as_committed(data_dir: &Utf8Path, wal_dir: Option<&Utf8Path>, into: &Utf8Path) -> Result<(), InspectError> {
     let (log, snapshots) = (into.join("member/wal"), into.join("member/snap"));
-    for (from, to) in [(log_of(data_dir, wal_dir), &log), (data_dir.join("member/snap"), &snapshots)] {
+    for (from, to) in [(wal_path(data_dir, wal_dir), &log), (data_dir.join("member/snap"), &snapshots)] {
         durable::private_dir(to).map_err(failed(to))?;
         for name in names(&from).map_err(failed(&from))? {
             let (source, target) = (from.join(&name), to.join(&name));
@@ -385,13 +385,13 @@ mod tests {
         let foreign = Contents::Foreign { names: vec!["backups".to_owned()] };
         assert_eq!(inspect(&path, None).unwrap(), foreign);
         for store in [path.join("backups"), path.join("backups/deep"), path.join("backups/to/be/made")] {
-            assert_eq!(inspect_beside(&path, None, Some(&store)).unwrap(), Contents::Empty, "{store}");
+            assert_eq!(inspect_with_store(&path, None, Some(&store)).unwrap(), Contents::Empty, "{store}");
         }
         let link = Utf8PathBuf::from_path_buf(dir.path().join("link")).unwrap();
         std::os::unix::fs::symlink(&path, &link).unwrap();
-        assert_eq!(inspect_beside(&path, None, Some(&link.join("backups"))).unwrap(), Contents::Empty);
+        assert_eq!(inspect_with_store(&path, None, Some(&link.join("backups"))).unwrap(), Contents::Empty);
         for store in [Utf8Path::new("/mnt/backups"), &path, &path.join("e2d/store")] {
-            assert_eq!(inspect_beside(&path, None, Some(store)).unwrap(), foreign, "{store}");
+            assert_eq!(inspect_with_store(&path, None, Some(store)).unwrap(), foreign, "{store}");
         }
     }
 

@@ -10,7 +10,7 @@ use std::io;
 
 /// Whether an error may be transient. A missing file, a denied permission or a wrong file type needs an operator.
 #[must_use]
-pub fn may_pass(error: &io::Error) -> bool {
+pub fn is_transient(error: &io::Error) -> bool {
     use io::ErrorKind::{InvalidFilename, InvalidInput, IsADirectory, NotADirectory, NotFound, PermissionDenied};
     let permanent = [NotFound, PermissionDenied, NotADirectory, IsADirectory, InvalidFilename, InvalidInput];
     // An invalid binary, or one for another platform, has no `ErrorKind`.

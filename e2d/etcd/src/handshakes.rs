@@ -134,8 +134,8 @@ mod tests {
             Some(HandshakeError::Rejected { member, alert: "bad certificate".into() })
         );
         assert_eq!(probe("dial tcp 192.0.2.2:2380: connect: connection refused"), None);
-        let stranger = r#"{"msg":"rejected connection on peer endpoint","remote-addr":"192.0.2.9:1","error":"tls: failed to verify certificate: x509: certificate signed by unknown authority"}"#;
-        assert_eq!(parse(stranger), None);
+        let non_member = r#"{"msg":"rejected connection on peer endpoint","remote-addr":"192.0.2.9:1","error":"tls: failed to verify certificate: x509: certificate signed by unknown authority"}"#;
+        assert_eq!(parse(non_member), None);
     }
 
     #[test]

@@ -332,7 +332,7 @@ impl Launch {
         }
         match version.minor {
             Minor::V3_4 | Minor::V3_5 => {
-                args.put(extra::COMPARES, self.compares);
+                args.put(extra::INITIAL_CORRUPT_CHECK, self.compares);
                 if version.checks_compact_hashes() {
                     args.put("experimental-compact-hash-check-enabled", "true");
                 } else {
@@ -350,7 +350,7 @@ impl Launch {
 
 fn check_listeners(urls: &[Url], tls: Option<&Tls>) -> Result<(), LaunchError> {
     for url in urls {
-        if !url.is_address() {
+        if !url.has_ip_host() {
             return Err(LaunchError::NotAnAddress { url: url.clone() });
         }
         if url.is_tls() && tls.is_none() {

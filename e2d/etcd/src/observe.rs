@@ -1,14 +1,14 @@
 //! Polls the local etcd and returns plain data.
 //!
-//! [`Observer::look`] is meant to run every 200 to 500 ms. It requests the status, which is cheap, and more only on
+//! [`Observer::poll`] is meant to run every 200 to 500 ms. It requests the status, which is cheap, and more only on
 //! demand. It never fails: missing results carry the reason.
 //!
-//! [`Hearing`] is the second failure detector that S12 requires: whether the leader receives bytes from a member.
+//! [`PeerTraffic`] is the second failure detector that S12 requires: whether the leader receives bytes from a member.
 //! etcd's `active_peers` and connection state cannot be used. Since 3.5 its read timeout never fires, so a frozen or
 //! blackholed peer stays active until the connection closes.
 
 use crate::child::{Child, Exit};
-use crate::client::{CallError, Client, Member, Reading, Status};
+use crate::client::{CallError, Client, Consistency, Member, Status};
 use crate::launch::Gate;
 use crate::scrape::{self, Metrics, ScrapeError};
 use camino::{Utf8Path, Utf8PathBuf};
@@ -19,18 +19,18 @@ use std::time::Duration;
 use tokio::sync::Notify;
 
 /// The timeout for the local etcd's status and metrics.
-const STATUS_WITHIN: Duration = Duration::from_secs(1);
+const STATUS_TIMEOUT: Duration = Duration::from_secs(1);
 /// The timeout for calls that need a quorum.
-const QUORUM_WITHIN: Duration = Duration::from_secs(2);
+const QUORUM_TIMEOUT: Duration = Duration::from_secs(2);
 /// How long to wait for the status once the metrics have arrived. The status is the cheaper request, so it should not
 /// take much longer.
-const AFTER_METRICS: Duration = Duration::from_millis(250);
+const STATUS_GRACE_PERIOD: Duration = Duration::from_millis(250);
 /// A longer gap between two metrics scrapes restarts the measurement of peer silence.
-const LONGEST_GAP: Duration = Duration::from_secs(5);
+const MAX_SCRAPE_GAP: Duration = Duration::from_secs(5);
 
 /// What a poll requests in addition to the status.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Ask {
+pub struct PollOptions {
     /// A linearizable member list, which costs one round of heartbeats.
     pub members: bool,
     /// The metrics, which cost etcd a few milliseconds of CPU time.
@@ -77,37 +77,45 @@ pub struct Observation {
 pub struct Observer {
     client: Client,
     data_dir: Utf8PathBuf,
-    hearing: Hearing,
+    traffic: PeerTraffic,
 }
 
 impl Observer {
     /// Creates an observer of the etcd on `data_dir`. `client` must use that etcd's Unix socket.
     #[must_use]
     pub fn new(client: Client, data_dir: Utf8PathBuf) -> Self {
-        Self { client, data_dir, hearing: Hearing::default() }
+        Self { client, data_dir, traffic: PeerTraffic::default() }
     }
 
     /// Polls etcd once. Takes at most 2 s.
-    pub async fn look(&mut self, child: Option<&Child>, now: Moment, ask: Ask) -> Observation {
+    pub async fn poll(&mut self, child: Option<&Child>, now: Moment, options: PollOptions) -> Observation {
         let process = match child {
             None => Process::Absent,
-            Some(child) if child.has_ended() => Process::Ended(child.ended().await.clone()),
+            Some(child) if child.has_exited() => Process::Ended(child.wait_for_exit().await.clone()),
             Some(child) => Process::Running { pid: child.pid(), gate: child.gate() },
         };
         let runs = matches!(process, Process::Running { .. });
-        let Answers { status, members, metrics } =
-            if runs { ask_all(&self.client, &self.data_dir, ask).await } else { Answers::default() };
+        let Responses { status, members, metrics } =
+            if runs { query_etcd(&self.client, &self.data_dir, options).await } else { Responses::default() };
         if let Some(Ok(metrics)) = &metrics {
-            self.hearing.update(now, metrics);
+            self.traffic.update(now, metrics);
         }
-        let listening_since = if runs { self.hearing.listening_since(now) } else { None };
-        Observation { at: now, process, status, members, metrics, listening_since, heard: self.hearing.heard.clone() }
+        let listening_since = if runs { self.traffic.listening_since(now) } else { None };
+        Observation {
+            at: now,
+            process,
+            status,
+            members,
+            metrics,
+            listening_since,
+            heard: self.traffic.last_received.clone(),
+        }
     }
 }
 
 /// The responses of a running etcd. `None` means that the request was not sent, or was abandoned.
 #[derive(Debug, Default)]
-struct Answers {
+struct Responses {
     status: Option<Result<Status, CallError>>,
     members: Option<Result<Vec<Member>, CallError>>,
     metrics: Option<Result<Metrics, ScrapeError>>,
@@ -115,11 +123,11 @@ struct Answers {
 
 /// Queries a running etcd concurrently. An etcd that does not serve clients yet accepts connections without responding,
 /// so the status request is abandoned soon after the metrics arrive.
-async fn ask_all(client: &Client, data_dir: &Utf8Path, ask: Ask) -> Answers {
-    let (quick, patient) = (client.within(STATUS_WITHIN), client.within(QUORUM_WITHIN));
+async fn query_etcd(client: &Client, data_dir: &Utf8Path, options: PollOptions) -> Responses {
+    let (status_client, quorum_client) = (client.with_timeout(STATUS_TIMEOUT), client.with_timeout(QUORUM_TIMEOUT));
     let scraped = Notify::new();
     let metrics = async {
-        let metrics = when(ask.metrics, scrape::metrics(data_dir, STATUS_WITHIN)).await;
+        let metrics = when(options.metrics, scrape::metrics(data_dir, STATUS_TIMEOUT)).await;
         if metrics.is_some() {
             scraped.notify_one();
         }
@@ -127,37 +135,37 @@ async fn ask_all(client: &Client, data_dir: &Utf8Path, ask: Ask) -> Answers {
     };
     let too_late = async {
         scraped.notified().await;
-        tokio::time::sleep(AFTER_METRICS).await;
+        tokio::time::sleep(STATUS_GRACE_PERIOD).await;
     };
     let answers = async {
         let status = tokio::select! {
-            status = quick.status() => Some(status),
+            status = status_client.status() => Some(status),
             () = too_late => None,
         };
         // An etcd that does not return its status will not return the member list either.
         let answered = status.as_ref().is_some_and(Result::is_ok);
-        (status, when(answered && ask.members, patient.members(Reading::Linearizable)).await)
+        (status, when(answered && options.members, quorum_client.members(Consistency::Linearizable)).await)
     };
     // Boxed: together they would make every future that awaits this one larger than 32 KB.
     let (metrics, (status, members)) = tokio::join!(Box::pin(metrics), Box::pin(answers));
-    Answers { status, members, metrics }
+    Responses { status, members, metrics }
 }
 
-async fn when<T>(asked: bool, answer: impl Future<Output = T>) -> Option<T> {
-    if asked { Some(answer.await) } else { None }
+async fn when<T>(enabled: bool, request: impl Future<Output = T>) -> Option<T> {
+    if enabled { Some(request.await) } else { None }
 }
 
 /// Tracks which peers the local etcd receives traffic from, by comparing successive metrics scrapes. Does no IO.
 #[derive(Clone, Debug, Default)]
-pub struct Hearing {
+pub struct PeerTraffic {
     leading_since: Option<Moment>,
-    looked_at: Option<Moment>,
+    scraped_at: Option<Moment>,
     leader_changes: u64,
     received: BTreeMap<MemberId, u64>,
-    heard: BTreeMap<MemberId, Moment>,
+    last_received: BTreeMap<MemberId, Moment>,
 }
 
-impl Hearing {
+impl PeerTraffic {
     /// Applies one metrics scrape.
     pub fn update(&mut self, now: Moment, metrics: &Metrics) {
         let leads = metrics.is_leader == Some(true);
@@ -168,11 +176,11 @@ impl Hearing {
             // count is new traffic.
             let rose = self.received.get(member).is_some_and(|before| bytes > before || (bytes < before && *bytes > 0));
             if rose {
-                self.heard.insert(*member, now);
+                self.last_received.insert(*member, now);
             }
         }
         self.received.clone_from(&metrics.received_bytes);
-        self.looked_at = Some(now);
+        self.scraped_at = Some(now);
         self.leader_changes = metrics.leader_changes;
     }
 
@@ -180,7 +188,7 @@ impl Hearing {
     /// only within that period.
     #[must_use]
     pub fn listening_since(&self, now: Moment) -> Option<Moment> {
-        self.leading_since.filter(|_| self.looked_at.is_some_and(|before| now.since(before) <= LONGEST_GAP))
+        self.leading_since.filter(|_| self.scraped_at.is_some_and(|before| now.since(before) <= MAX_SCRAPE_GAP))
     }
 
     /// Returns how long this etcd has received nothing from a member, counting only that continuously scraped period as
@@ -188,14 +196,14 @@ impl Hearing {
     #[must_use]
     pub fn silence(&self, member: MemberId, now: Moment) -> Option<Duration> {
         let since = self.listening_since(now)?;
-        Some(now.since(self.heard.get(&member).map_or(since, |&heard| heard.max(since))))
+        Some(now.since(self.last_received.get(&member).map_or(since, |&heard| heard.max(since))))
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::client::Place;
+    use crate::client::MemberAddress;
     use crate::socket;
     use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
     use tokio::net::UnixListener;
@@ -214,9 +222,9 @@ mod tests {
     /// A learner that does not serve clients yet is observed through its metrics, without waiting for its status.
     #[tokio::test]
     async fn poll_does_not_wait_for_an_etcd_that_is_not_serving_yet() {
-        let folder = tempfile::tempdir().unwrap();
-        let data_dir = Utf8Path::from_path(folder.path()).unwrap();
-        let home = crate::datadir::home(data_dir);
+        let dir = tempfile::tempdir().unwrap();
+        let data_dir = Utf8Path::from_path(dir.path()).unwrap();
+        let home = crate::datadir::state_dir(data_dir);
         std::fs::create_dir(&home).unwrap();
         let clients = UnixListener::bind(home.join(socket::CLIENT)).unwrap();
         let scrapes = UnixListener::bind(home.join(socket::METRICS)).unwrap();
@@ -229,9 +237,9 @@ mod tests {
                         let text = "etcd_server_is_learner 1\netcd_server_proposals_applied_total 900\n";
                         let answer = format!("HTTP/1.1 200 OK\r\nContent-Length: {}\r\n\r\n{text}", text.len());
                         let mut stream = scrape.unwrap().0;
-                        let mut asked = Vec::new();
-                        while !asked.ends_with(b"\r\n\r\n") {
-                            asked.push(stream.read_u8().await.unwrap());
+                        let mut request = Vec::new();
+                        while !request.ends_with(b"\r\n\r\n") {
+                            request.push(stream.read_u8().await.unwrap());
                         }
                         stream.write_all(answer.as_bytes()).await.unwrap();
                         held.push(Ok((stream, clients.local_addr().unwrap())));
@@ -239,8 +247,8 @@ mod tests {
                 }
             }
         });
-        let client = Client::new(Place::Unix(home.join(socket::CLIENT)), None, None).await.unwrap();
-        let answers = ask_all(&client, data_dir, Ask { members: true, metrics: true }).await;
+        let client = Client::new(MemberAddress::Unix(home.join(socket::CLIENT)), None, None).await.unwrap();
+        let answers = query_etcd(&client, data_dir, PollOptions { members: true, metrics: true }).await;
         let metrics = answers.metrics.unwrap().unwrap();
         assert_eq!((metrics.is_learner, metrics.applied), (Some(true), Some(900)));
         assert!(answers.status.is_none() && answers.members.is_none());
@@ -248,12 +256,12 @@ mod tests {
     }
 
     /// Simulates a leader that receives peer traffic until second 10 and is scraped every second until second 20.
-    fn leader() -> Hearing {
-        let mut hearing = Hearing::default();
+    fn leader() -> PeerTraffic {
+        let mut traffic = PeerTraffic::default();
         for second in 0..=20 {
-            hearing.update(at(second), &metrics(true, second.min(10)));
+            traffic.update(at(second), &metrics(true, second.min(10)));
         }
-        hearing
+        traffic
     }
 
     #[test]
@@ -264,37 +272,37 @@ mod tests {
 
     #[test]
     fn follower_cannot_measure_peer_silence() {
-        let mut hearing = leader();
-        hearing.update(at(21), &metrics(false, 10));
-        assert_eq!(hearing.silence(PEER, at(21)), None);
-        hearing.update(at(22), &metrics(true, 10));
-        assert_eq!(hearing.silence(PEER, at(22)), Some(Duration::ZERO), "it listens anew");
+        let mut traffic = leader();
+        traffic.update(at(21), &metrics(false, 10));
+        assert_eq!(traffic.silence(PEER, at(21)), None);
+        traffic.update(at(22), &metrics(true, 10));
+        assert_eq!(traffic.silence(PEER, at(22)), Some(Duration::ZERO), "it listens anew");
     }
 
     #[test]
     fn first_counter_value_is_not_recent_traffic() {
-        let mut hearing = Hearing::default();
-        hearing.update(at(100), &metrics(true, 12_345));
-        assert_eq!(hearing.heard.get(&PEER), None);
+        let mut traffic = PeerTraffic::default();
+        traffic.update(at(100), &metrics(true, 12_345));
+        assert_eq!(traffic.last_received.get(&PEER), None);
     }
 
     #[test]
     fn nonzero_counter_after_a_restart_is_recent_traffic() {
-        let mut hearing = leader();
-        hearing.update(at(21), &metrics(true, 3));
-        assert_eq!(hearing.heard.get(&PEER), Some(&at(21)));
+        let mut traffic = leader();
+        traffic.update(at(21), &metrics(true, 3));
+        assert_eq!(traffic.last_received.get(&PEER), Some(&at(21)));
     }
 
     #[test]
     fn scrape_gap_or_leader_change_resets_peer_silence() {
         // e2d or etcd was frozen.
-        let mut hearing = leader();
-        assert_eq!(hearing.silence(PEER, at(30)), None);
-        hearing.update(at(30), &metrics(true, 10));
-        assert_eq!(hearing.silence(PEER, at(30)), Some(Duration::ZERO));
+        let mut traffic = leader();
+        assert_eq!(traffic.silence(PEER, at(30)), None);
+        traffic.update(at(30), &metrics(true, 10));
+        assert_eq!(traffic.silence(PEER, at(30)), Some(Duration::ZERO));
         // Leadership was lost and regained between two scrapes.
-        let mut hearing = leader();
-        hearing.update(at(21), &Metrics { leader_changes: 2, ..metrics(true, 10) });
-        assert_eq!(hearing.silence(PEER, at(21)), Some(Duration::ZERO));
+        let mut traffic = leader();
+        traffic.update(at(21), &Metrics { leader_changes: 2, ..metrics(true, 10) });
+        assert_eq!(traffic.silence(PEER, at(21)), Some(Duration::ZERO));
     }
 }

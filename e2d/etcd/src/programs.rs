@@ -5,7 +5,7 @@
 //! environment.
 //!
 //! Packages can be upgraded while e2d runs, so [`Installed`] rechecks a binary whose file has changed.
-//! [`FindError::may_pass`] identifies transient errors such as timeouts.
+//! [`FindError::is_transient`] identifies transient errors such as timeouts.
 
 mod alternatives;
 mod arguments;
@@ -25,7 +25,7 @@ use std::os::unix::process::ExitStatusExt;
 use std::process::Stdio;
 use std::time::Duration;
 
-const ANSWER_WITHIN: Duration = Duration::from_secs(20);
+const VERSION_CHECK_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// A binary that was executed successfully and reported its version.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -109,98 +109,98 @@ pub enum FindError {
 impl FindError {
     /// Returns whether a retry may succeed without operator action.
     #[must_use]
-    pub fn may_pass(&self) -> bool {
+    pub fn is_transient(&self) -> bool {
         matches!(self, Self::Silent { .. } | Self::Unasked { .. })
     }
 }
 
 /// A binary's name and its installation hint.
-type Wanted = (&'static str, &'static str);
+type BinarySpec = (&'static str, &'static str);
 
-const ETCD: Wanted = ("etcd", "etcd 3.4 to 3.7 (Debian: etcd-server)");
-const ETCDUTL: Wanted = ("etcdutl", "etcdutl 3.5.10 or newer (Debian 13: etcd-client)");
-const ETCDCTL: Wanted = ("etcdctl", "etcdctl 3.4 (Debian 12: etcd-client)");
+const ETCD: BinarySpec = ("etcd", "etcd 3.4 to 3.7 (Debian: etcd-server)");
+const ETCDUTL: BinarySpec = ("etcdutl", "etcdutl 3.5.10 or newer (Debian 13: etcd-client)");
+const ETCDCTL: BinarySpec = ("etcdctl", "etcdctl 3.4 (Debian 12: etcd-client)");
 
 /// Finds `etcd` in `bin_dir` if given, or else on `path`. The restore tools are searched for next to `etcd` first.
 ///
 /// `path` is the value of `PATH`. Its relative directories are ignored.
 pub async fn find(bin_dir: Option<&Utf8Path>, path: &OsStr) -> Result<Programs, FindError> {
     let installed = Installed::find(bin_dir, path).await?;
-    Ok(Programs { etcd: installed.known(), restore: installed.restore().await })
+    Ok(Programs { etcd: installed.last_checked(), restore: installed.restore().await })
 }
 
 async fn find_restore(
     server: EtcdVersion,
-    folders: &[Utf8PathBuf],
-    within: Duration,
+    dirs: &[Utf8PathBuf],
+    timeout: Duration,
 ) -> Result<RestorePrograms, FindError> {
-    let raising = ask(ETCDUTL, folders, within).await?;
-    if !raising.version.bumps_revisions() {
-        return Err(FindError::TooOld { path: raising.path, found: raising.version, install: ETCDUTL.1 });
+    let etcdutl = find_binary(ETCDUTL, dirs, timeout).await?;
+    if !etcdutl.version.bumps_revisions() {
+        return Err(FindError::TooOld { path: etcdutl.path, found: etcdutl.version, install: ETCDUTL.1 });
     }
-    let of_server = match server.minor {
-        Minor::V3_4 => Some(find_of_3_4(folders, within).await?),
+    let etcdctl = match server.minor {
+        Minor::V3_4 => Some(find_etcdctl_3_4(dirs, timeout).await?),
         Minor::V3_5 | Minor::V3_6 | Minor::V3_7 => None,
     };
-    Ok(RestorePrograms { etcdutl: raising, etcdctl: of_server })
+    Ok(RestorePrograms { etcdutl, etcdctl })
 }
 
 /// Finds the first `etcdctl` 3.4, skipping newer versions earlier in the search path.
-async fn find_of_3_4(folders: &[Utf8PathBuf], within: Duration) -> Result<Program, FindError> {
-    let (mut other, mut unknown) = (None, None);
-    for folder in folders {
-        match ask(ETCDCTL, std::slice::from_ref(folder), within).await {
+async fn find_etcdctl_3_4(dirs: &[Utf8PathBuf], timeout: Duration) -> Result<Program, FindError> {
+    let (mut other, mut transient_error) = (None, None);
+    for dir in dirs {
+        match find_binary(ETCDCTL, std::slice::from_ref(dir), timeout).await {
             Ok(program) if program.version.minor == Minor::V3_4 => return Ok(program),
             Ok(program) => other = other.or(Some(program.path)),
-            Err(error) if error.may_pass() => unknown = unknown.or(Some(error)),
+            Err(error) if error.is_transient() => transient_error = transient_error.or(Some(error)),
             Err(_) => {}
         }
     }
-    if let Some(error) = unknown {
+    if let Some(error) = transient_error {
         return Err(error);
     }
     let looked_in = match other {
         Some(newer) => vec![format!("{newer} (newer than 3.4)")],
-        None => folders.iter().map(ToString::to_string).collect(),
+        None => dirs.iter().map(ToString::to_string).collect(),
     };
     Err(FindError::Missing { name: ETCDCTL.0, looked_in, install: ETCDCTL.1 })
 }
 
 /// Locates a binary and checks its version.
-async fn ask(wanted: Wanted, folders: &[Utf8PathBuf], within: Duration) -> Result<Program, FindError> {
-    let path = place(wanted, folders)?;
-    let version = version_of(wanted, &path, within).await?;
+async fn find_binary(wanted: BinarySpec, dirs: &[Utf8PathBuf], timeout: Duration) -> Result<Program, FindError> {
+    let path = locate(wanted, dirs)?;
+    let version = version_of(wanted, &path, timeout).await?;
     Ok(Program { path, version })
 }
 
 /// Returns the path of the binary in the first directory that has it.
-fn place((name, install): Wanted, folders: &[Utf8PathBuf]) -> Result<Utf8PathBuf, FindError> {
-    for path in folders.iter().map(|folder| folder.join(name)) {
+fn locate((name, install): BinarySpec, dirs: &[Utf8PathBuf]) -> Result<Utf8PathBuf, FindError> {
+    for path in dirs.iter().map(|dir| dir.join(name)) {
         match std::fs::metadata(&path) {
             Ok(found) if !found.is_file() => {}
             Ok(found) if found.permissions().mode() & 0o111 == 0 => {
                 return Err(FindError::NotExecutable { path, install });
             }
             Ok(_) => return Ok(path),
-            Err(source) if durable::may_pass(&source) => return Err(FindError::Unasked { path, source }),
+            Err(source) if durable::is_transient(&source) => return Err(FindError::Unasked { path, source }),
             Err(_) => {}
         }
     }
-    Err(FindError::Missing { name, looked_in: folders.iter().map(ToString::to_string).collect(), install })
+    Err(FindError::Missing { name, looked_in: dirs.iter().map(ToString::to_string).collect(), install })
 }
 
-async fn version_of((name, install): Wanted, path: &Utf8Path, within: Duration) -> Result<EtcdVersion, FindError> {
-    let asked = if name == ETCD.0 { "--version" } else { "version" };
+async fn version_of((name, install): BinarySpec, path: &Utf8Path, within: Duration) -> Result<EtcdVersion, FindError> {
+    let version_arg = if name == ETCD.0 { "--version" } else { "version" };
     let mut command = tokio::process::Command::new(path);
-    command.arg(asked).env_clear().env("ETCDCTL_API", "3").stdin(Stdio::null()).kill_on_drop(true);
+    command.arg(version_arg).env_clear().env("ETCDCTL_API", "3").stdin(Stdio::null()).kill_on_drop(true);
     let path = path.to_owned();
     let output = match tokio::time::timeout(within, command.output()).await {
         Ok(Ok(output)) => output,
-        Ok(Err(source)) if durable::may_pass(&source) => return Err(FindError::Unasked { path, source }),
+        Ok(Err(source)) if durable::is_transient(&source) => return Err(FindError::Unasked { path, source }),
         Ok(Err(source)) => return Err(FindError::Run { path, install, source }),
         Err(_) => return Err(FindError::Silent { path, within }),
     };
-    if let Some(source) = cut_short(&output) {
+    if let Some(source) = transient_failure(&output) {
         return Err(FindError::Unasked { path, source });
     }
     // For example, a missing shared library.
@@ -219,13 +219,14 @@ async fn version_of((name, install): Wanted, path: &Utf8Path, within: Duration) 
 
 /// Returns an error if the host rather than the binary caused a failure: the process was killed, or the Go runtime ran
 /// out of memory or threads.
-fn cut_short(output: &std::process::Output) -> Option<io::Error> {
+fn transient_failure(output: &std::process::Output) -> Option<io::Error> {
     if let Some(signal) = output.status.signal() {
         return Some(io::Error::other(format!("terminated by signal {signal}")));
     }
-    let said = String::from_utf8_lossy(&output.stderr);
-    let gave_up = said.lines().find(|line| line.starts_with("runtime: ") || line.starts_with("fatal error: "))?;
-    (!output.status.success()).then(|| io::Error::other(gave_up.chars().take(200).collect::<String>()))
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    let runtime_error =
+        stderr.lines().find(|line| line.starts_with("runtime: ") || line.starts_with("fatal error: "))?;
+    (!output.status.success()).then(|| io::Error::other(runtime_error.chars().take(200).collect::<String>()))
 }
 
 #[cfg(test)]
@@ -233,15 +234,15 @@ mod tests {
     use super::*;
     use rustix::io::Errno;
 
-    struct Folder(tempfile::TempDir);
+    struct BinDir(tempfile::TempDir);
 
-    impl Folder {
+    impl BinDir {
         fn with(programs: &[(&str, &str)]) -> Self {
-            let folder = Self(tempfile::tempdir().unwrap());
+            let dir = Self(tempfile::tempdir().unwrap());
             for (name, script) in programs {
-                folder.write(name, &format!("#!/bin/sh\n{script}\n"));
+                dir.write(name, &format!("#!/bin/sh\n{script}\n"));
             }
-            folder
+            dir
         }
 
         /// Writes a script from a subprocess. If this process had the file open for writing, a child forked by another
@@ -262,7 +263,7 @@ mod tests {
 
     #[tokio::test]
     async fn missing_binary_error_says_what_to_install() {
-        let empty = Folder::with(&[]);
+        let empty = BinDir::with(&[]);
         let error = find(Some(empty.path()), OsStr::new("/nowhere")).await.unwrap_err().to_string();
         let expected = "install etcd 3.4 to 3.7 (Debian: etcd-server) or set --etcd-bin-dir";
         assert_eq!(error, format!("etcd not found in {}; {expected}", empty.path()));
@@ -270,29 +271,29 @@ mod tests {
 
     #[tokio::test]
     async fn each_kind_of_unusable_binary_has_its_own_error() {
-        let folder = Folder::with(&[("etcd", "echo etcd Version: 3.3.27")]);
-        let error = find(Some(folder.path()), OsStr::new("")).await.unwrap_err();
+        let dir = BinDir::with(&[("etcd", "echo etcd Version: 3.3.27")]);
+        let error = find(Some(dir.path()), OsStr::new("")).await.unwrap_err();
         assert!(matches!(error, FindError::Version { source: VersionError::TooOld { .. }, .. }), "{error}");
 
-        let folder = Folder::with(&[("etcd", "echo hello")]);
-        let error = find(Some(folder.path()), OsStr::new("")).await.unwrap_err();
+        let dir = BinDir::with(&[("etcd", "echo hello")]);
+        let error = find(Some(dir.path()), OsStr::new("")).await.unwrap_err();
         assert!(matches!(error, FindError::Version { source: VersionError::Unreadable { .. }, .. }), "{error}");
 
-        std::fs::set_permissions(folder.path().join("etcd"), std::fs::Permissions::from_mode(0o644)).unwrap();
-        let error = find(Some(folder.path()), OsStr::new("")).await.unwrap_err();
+        std::fs::set_permissions(dir.path().join("etcd"), std::fs::Permissions::from_mode(0o644)).unwrap();
+        let error = find(Some(dir.path()), OsStr::new("")).await.unwrap_err();
         assert!(matches!(error, FindError::NotExecutable { .. }), "{error}");
 
-        folder.write("etcd", "\x7fELF for another machine");
-        let error = find(Some(folder.path()), OsStr::new("")).await.unwrap_err();
+        dir.write("etcd", "\x7fELF for another machine");
+        let error = find(Some(dir.path()), OsStr::new("")).await.unwrap_err();
         assert!(matches!(error, FindError::Run { .. }), "{error}");
-        folder.write("etcd", "#!/bin/sh\necho 'libc.so.6: version GLIBC_2.38 not found' >&2; exit 1\n");
-        let error = find(Some(folder.path()), OsStr::new("")).await.unwrap_err();
+        dir.write("etcd", "#!/bin/sh\necho 'libc.so.6: version GLIBC_2.38 not found' >&2; exit 1\n");
+        let error = find(Some(dir.path()), OsStr::new("")).await.unwrap_err();
         assert!(e2d_support::error::chain(&error).contains("GLIBC_2.38 not found"), "{error}");
     }
 
     #[tokio::test]
     async fn missing_or_old_etcdutl_disables_only_restores() {
-        let old = Folder::with(&[
+        let old = BinDir::with(&[
             ("etcd", "echo etcd Version: 3.4.23"),
             ("etcdctl", "echo etcdctl version: 3.4.23"),
             ("etcdutl", "echo etcdutl version: 3.5.9"),
@@ -300,7 +301,7 @@ mod tests {
         let programs = find(Some(old.path()), OsStr::new("")).await.unwrap();
         assert!(matches!(programs.restore, Err(FindError::TooOld { .. })), "{:?}", programs.restore);
 
-        let none = Folder::with(&[("etcd", "echo etcd Version: 3.6.0")]);
+        let none = BinDir::with(&[("etcd", "echo etcd Version: 3.6.0")]);
         let programs = find(Some(none.path()), OsStr::new("")).await.unwrap();
         assert!(matches!(programs.restore, Err(FindError::Missing { name: "etcdutl", .. })));
     }
@@ -308,9 +309,9 @@ mod tests {
     #[tokio::test]
     async fn restore_tools_for_etcd_3_4_may_be_in_different_directories() {
         let server =
-            Folder::with(&[("etcd", "echo etcd Version: 3.4.23"), ("etcdctl", "echo etcdctl version: 3.4.23")]);
+            BinDir::with(&[("etcd", "echo etcd Version: 3.4.23"), ("etcdctl", "echo etcdctl version: 3.4.23")]);
         let tools =
-            Folder::with(&[("etcdutl", "echo etcdutl version: 3.5.10"), ("etcdctl", "echo etcdctl version: 3.5.10")]);
+            BinDir::with(&[("etcdutl", "echo etcdutl version: 3.5.10"), ("etcdctl", "echo etcdctl version: 3.5.10")]);
         let programs = find(Some(server.path()), tools.path().as_os_str()).await.unwrap();
         let restore = programs.restore.unwrap();
         assert_eq!(restore.etcdutl.path, tools.path().join("etcdutl"));
@@ -321,42 +322,42 @@ mod tests {
     #[tokio::test]
     async fn transient_errors_are_distinguished_from_permanent_ones() {
         let slow = Duration::from_millis(100);
-        let folder = Folder::with(&[("etcd", "exec sleep 60")]);
-        let error = Installed::find_within(slow, Some(folder.path()), OsStr::new("")).await.unwrap_err();
-        assert!(matches!(error, FindError::Silent { .. }) && error.may_pass(), "{error}");
+        let dir = BinDir::with(&[("etcd", "exec sleep 60")]);
+        let error = Installed::find_with_timeout(slow, Some(dir.path()), OsStr::new("")).await.unwrap_err();
+        assert!(matches!(error, FindError::Silent { .. }) && error.is_transient(), "{error}");
         for script in ["kill -9 $$", "echo 'runtime: failed to create new OS thread' >&2; exit 2"] {
-            folder.write("etcd", &format!("#!/bin/sh\n{script}\n"));
-            let error = find(Some(folder.path()), OsStr::new("")).await.unwrap_err();
-            assert!(matches!(error, FindError::Unasked { .. }) && error.may_pass(), "{error}");
+            dir.write("etcd", &format!("#!/bin/sh\n{script}\n"));
+            let error = find(Some(dir.path()), OsStr::new("")).await.unwrap_err();
+            assert!(matches!(error, FindError::Unasked { .. }) && error.is_transient(), "{error}");
         }
-        folder.write("etcd", "#!/bin/sh\nexit 3\n");
-        let error = find(Some(folder.path()), OsStr::new("")).await.unwrap_err();
-        assert!(matches!(error, FindError::Version { .. }) && !error.may_pass(), "{error}");
-        let passes = |errno: Errno| durable::may_pass(&errno.into());
+        dir.write("etcd", "#!/bin/sh\nexit 3\n");
+        let error = find(Some(dir.path()), OsStr::new("")).await.unwrap_err();
+        assert!(matches!(error, FindError::Version { .. }) && !error.is_transient(), "{error}");
+        let is_transient = |errno: Errno| durable::is_transient(&errno.into());
         for errno in [Errno::AGAIN, Errno::NOMEM, Errno::MFILE, Errno::IO, Errno::TXTBSY, Errno::STALE, Errno::INTR] {
-            assert!(passes(errno), "{errno}");
+            assert!(is_transient(errno), "{errno}");
         }
         for errno in [Errno::NOENT, Errno::ACCESS, Errno::PERM, Errno::NOTDIR, Errno::NOEXEC] {
-            assert!(!passes(errno), "{errno}");
+            assert!(!is_transient(errno), "{errno}");
         }
     }
 
     /// Covers a package upgrade while e2d runs, and a retry after a version check timed out.
     #[tokio::test]
     async fn replaced_binary_is_checked_again() {
-        let folder = Folder::with(&[("etcd", "echo etcd Version: 3.5.35"), ("etcdutl", "exec sleep 60")]);
+        let dir = BinDir::with(&[("etcd", "echo etcd Version: 3.5.35"), ("etcdutl", "exec sleep 60")]);
         let slow = Duration::from_millis(100);
-        let installed = Installed::find_within(slow, Some(folder.path()), OsStr::new("")).await.unwrap();
-        assert!(installed.restore().await.unwrap_err().may_pass());
-        folder.write("etcdutl", "#!/bin/sh\necho etcdutl version: 3.5.35\n");
-        let installed = Installed::find(Some(folder.path()), OsStr::new("")).await.unwrap();
+        let installed = Installed::find_with_timeout(slow, Some(dir.path()), OsStr::new("")).await.unwrap();
+        assert!(installed.restore().await.unwrap_err().is_transient());
+        dir.write("etcdutl", "#!/bin/sh\necho etcdutl version: 3.5.35\n");
+        let installed = Installed::find(Some(dir.path()), OsStr::new("")).await.unwrap();
         assert_eq!(installed.restore().await.unwrap().etcdutl.version.to_string(), "3.5.35");
 
-        folder.write("etcd", "#!/bin/sh\necho etcd Version: 3.6.16\n");
-        assert_eq!(installed.known().version.to_string(), "3.5.35", "nobody has asked");
+        dir.write("etcd", "#!/bin/sh\necho etcd Version: 3.6.16\n");
+        assert_eq!(installed.last_checked().version.to_string(), "3.5.35", "nobody has asked");
         assert_eq!(installed.etcd().await.unwrap().version.to_string(), "3.6.16");
-        assert_eq!(installed.known().version.to_string(), "3.6.16");
-        std::fs::remove_file(folder.path().join("etcd")).unwrap();
+        assert_eq!(installed.last_checked().version.to_string(), "3.6.16");
+        std::fs::remove_file(dir.path().join("etcd")).unwrap();
         assert!(matches!(installed.etcd().await.unwrap_err(), FindError::Missing { .. }));
     }
 }

@@ -74,15 +74,15 @@ pub enum RestoreError {
 /// Computes the cluster and member IDs that result from these initial members and this cluster token.
 ///
 /// Every node must use the same initial members, or their cluster IDs differ.
-pub fn expected(launch: &Launch) -> Result<Restored, RestoreError> {
+pub fn expected_ids(launch: &Launch) -> Result<Restored, RestoreError> {
     let Start::Found { founders, token } = &launch.start else { return Err(RestoreError::NotFounding) };
-    let id = |urls: &[Url]| raftid::founder(&urls.iter().map(Url::as_str).collect::<Vec<_>>(), token);
+    let id = |urls: &[Url]| raftid::initial_member_id(&urls.iter().map(Url::as_str).collect::<Vec<_>>(), token);
     let ids: Vec<MemberId> = founders.iter().map(|(_, urls)| id(urls)).collect();
     let member = id(&launch.peer.advertise);
     if !founders.iter().any(|(name, _)| *name == launch.name) || !ids.contains(&member) {
         return Err(RestoreError::NotAFounder { name: launch.name.clone() });
     }
-    Ok(Restored { cluster: raftid::cluster(&ids), member })
+    Ok(Restored { cluster: raftid::cluster_id(&ids), member })
 }
 
 /// Creates the data directory of `launch` from a database, and increases the revision by `bump`. If `bump` is 0, the
@@ -130,7 +130,7 @@ async fn restore_with(
     bump: u64,
     skeleton: Option<Skeleton>,
 ) -> Result<Restored, RestoreError> {
-    let expected = expected(launch)?;
+    let expected = expected_ids(launch)?;
     let data_dir = &launch.data_dir;
     let failed = |path: &Utf8Path| {
         let path = path.to_owned();
@@ -139,7 +139,7 @@ async fn restore_with(
     if let Some(user) = child::user_of(data_dir).map_err(failed(data_dir))? {
         return Err(RestoreError::InUse { data_dir: data_dir.clone(), user });
     }
-    if !takes_data(data_dir, launch.wal_dir.as_deref())? {
+    if !can_restore_into(data_dir, launch.wal_dir.as_deref())? {
         return Err(RestoreError::NotEmpty { data_dir: data_dir.clone() });
     }
     datadir::create(data_dir).map_err(failed(data_dir))?;
@@ -154,7 +154,7 @@ async fn restore_with(
         Ok(made) => {
             blocking(&scratch.dir, {
                 let launch = launch.clone();
-                move || put_in_place(&launch, &made, expected)
+                move || install(&launch, &made, expected)
             })
             .await
         }
@@ -170,10 +170,11 @@ async fn restore_with(
 
 /// Returns whether the directory is free of etcd data and owned by this user. Other files, such as a backup store, are
 /// allowed and left alone.
-fn takes_data(data_dir: &Utf8Path, wal_dir: Option<&Utf8Path>) -> Result<bool, InspectError> {
-    let is_anothers = matches!(datadir::stranger(data_dir, wal_dir, None)?, Some(Contents::OtherOwner { .. }));
+fn can_restore_into(data_dir: &Utf8Path, wal_dir: Option<&Utf8Path>) -> Result<bool, InspectError> {
+    let has_other_owner =
+        matches!(datadir::detect_foreign(data_dir, wal_dir, None)?, Some(Contents::OtherOwner { .. }));
     let found = datadir::read(data_dir, wal_dir)?;
-    Ok(!is_anothers && matches!(found, Contents::Absent | Contents::Empty))
+    Ok(!has_other_owner && matches!(found, Contents::Absent | Contents::Empty))
 }
 
 /// Removes the scratch directories of an interrupted restore. Also call this when a node starts.
@@ -189,7 +190,7 @@ pub fn clear_at(data_dir: &Utf8Path, wal_dir: Option<&Utf8Path>) -> io::Result<(
 
 /// Returns roughly how many bytes a running restore has written, as a sign of progress.
 #[must_use]
-pub fn made_bytes(data_dir: &Utf8Path, wal_dir: Option<&Utf8Path>) -> u64 {
+pub fn bytes_written(data_dir: &Utf8Path, wal_dir: Option<&Utf8Path>) -> u64 {
     let scratch = Scratch::at(data_dir, wal_dir);
     let paths = [Some(scratch.dir), scratch.wal];
     paths.into_iter().flatten().map(|path| durable::size_bytes(&path)).fold(0, u64::saturating_add)
@@ -203,7 +204,7 @@ struct Scratch {
 }
 
 /// The directories that a restore tool writes.
-struct Made {
+struct ToolOutput {
     dir: Utf8PathBuf,
     wal: Option<Utf8PathBuf>,
 }
@@ -215,7 +216,7 @@ impl Scratch {
 
     fn at(data_dir: &Utf8Path, wal_dir: Option<&Utf8Path>) -> Self {
         let wal = wal_dir.map(|wal| Utf8PathBuf::from(format!("{}.e2d-restore", wal.as_str().trim_end_matches('/'))));
-        Self { dir: datadir::home(data_dir).join("restore"), wal }
+        Self { dir: datadir::state_dir(data_dir).join("restore"), wal }
     }
 
     async fn make_in_place(
@@ -225,7 +226,7 @@ impl Scratch {
         database: &Utf8Path,
         bump: u64,
         Skeleton { extract, merge }: Skeleton,
-    ) -> Result<Made, RestoreError> {
+    ) -> Result<ToolOutput, RestoreError> {
         let step = |work: fn(&Utf8Path, &Utf8Path) -> io::Result<()>, other: &Utf8Path| {
             let (path, other) = (database.to_owned(), other.to_owned());
             blocking(database, move || work(&path, &other).map_err(|source| RestoreError::Io { path, source }))
@@ -245,29 +246,29 @@ impl Scratch {
         launch: &Launch,
         database: &Utf8Path,
         bump: u64,
-    ) -> Result<Made, RestoreError> {
+    ) -> Result<ToolOutput, RestoreError> {
         let length =
             fs_err::metadata(database).map_err(|source| RestoreError::Io { path: database.to_owned(), source })?;
         // A streamed snapshot ends in a 32-byte checksum; a bare database has only whole pages (etcdutl's
         // `hasChecksum`).
         let has_digest = length.len() % 512 == 32;
-        let raised = Made { dir: self.dir.join("raised"), wal: None };
-        let made = Made { dir: self.dir.join("made"), wal: self.wal.clone() };
-        let first = if programs.etcdctl.is_some() { &raised } else { &made };
+        let bumped = ToolOutput { dir: self.dir.join("raised"), wal: None };
+        let made = ToolOutput { dir: self.dir.join("made"), wal: self.wal.clone() };
+        let first = if programs.etcdctl.is_some() { &bumped } else { &made };
         let mut options = Vec::new();
         if bump > 0 {
             options.extend([format!("--bump-revision={bump}"), "--mark-compacted".to_owned()]);
         }
         run(&programs.etcdutl, launch, database, has_digest, first, &options).await?;
         if let Some(etcdctl) = &programs.etcdctl {
-            run(etcdctl, launch, &raised.dir.join("member/snap/db"), false, &made, &[]).await?;
+            run(etcdctl, launch, &bumped.dir.join("member/snap/db"), false, &made, &[]).await?;
         }
         Ok(made)
     }
 }
 
 /// Verifies the restored IDs, fsyncs the data, and renames it into the data directory.
-fn put_in_place(launch: &Launch, made: &Made, expected: Restored) -> Result<Restored, RestoreError> {
+fn install(launch: &Launch, made: &ToolOutput, expected: Restored) -> Result<Restored, RestoreError> {
     let found = match datadir::inspect(&made.dir, made.wal.as_deref())? {
         Contents::Member(data) if data.cluster == expected.cluster && data.member == expected.member => None,
         Contents::Member(data) => Some(format!("member {} in cluster {}", data.member, data.cluster)),
@@ -282,7 +283,7 @@ fn put_in_place(launch: &Launch, made: &Made, expected: Restored) -> Result<Rest
     };
     durable::sync_tree(&made.dir).map_err(failed(&made.dir))?;
     // An interrupted start can leave directories that hold no data but would make the rename fail.
-    quarantine::put_aside(&launch.data_dir, launch.wal_dir.as_deref(), "before-restore")?;
+    quarantine::quarantine_data(&launch.data_dir, launch.wal_dir.as_deref(), "before-restore")?;
     // Move the WAL first. After a crash, a WAL without a database is detected as corrupt, whereas a database without a
     // WAL could be mistaken for a new member's.
     if let (Some(from), Some(to)) = (&made.wal, &launch.wal_dir) {
@@ -299,7 +300,7 @@ async fn run(
     launch: &Launch,
     database: &Utf8Path,
     has_digest: bool,
-    into: &Made,
+    into: &ToolOutput,
     options: &[String],
 ) -> Result<(), RestoreError> {
     let Start::Found { founders, token } = &launch.start else { return Err(RestoreError::NotFounding) };
@@ -318,7 +319,7 @@ async fn run(
     }
     command.args(options).env_clear().env("ETCDCTL_API", "3");
     command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::piped());
-    tool::ends_with_us(&mut command);
+    tool::kill_on_parent_exit(&mut command);
     let failed = |said| RestoreError::Tool { program: program.path.clone(), database: database.to_owned(), said };
     let mut tool = command.spawn().map_err(|source| RestoreError::Io { path: program.path.clone(), source })?;
     let cause = match tool.stderr.take() {

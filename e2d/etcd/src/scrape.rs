@@ -13,9 +13,9 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// The response size limit. etcd's metrics are about 150 KB.
-const LONGEST_ANSWER_BYTES: usize = 4 << 20;
+const MAX_RESPONSE_BYTES: usize = 4 << 20;
 /// The maximum number of peers whose traffic counters are kept.
-const MOST_PEERS: usize = 64;
+const MAX_PEERS: usize = 64;
 
 /// The etcd metrics that e2d uses. A metric that this etcd version lacks is `None` or zero.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -84,14 +84,14 @@ pub enum ScrapeError {
 }
 
 /// Scrapes etcd's metrics and parses those that e2d uses.
-pub async fn metrics(data_dir: &Utf8Path, within: Duration) -> Result<Metrics, ScrapeError> {
-    Ok(parse(&all_metrics(data_dir, within).await?))
+pub async fn metrics(data_dir: &Utf8Path, timeout: Duration) -> Result<Metrics, ScrapeError> {
+    Ok(parse(&all_metrics(data_dir, timeout).await?))
 }
 
 /// Returns all of etcd's metrics in the Prometheus text format.
-pub async fn all_metrics(data_dir: &Utf8Path, within: Duration) -> Result<String, ScrapeError> {
+pub async fn all_metrics(data_dir: &Utf8Path, timeout: Duration) -> Result<String, ScrapeError> {
     const PATH: &str = "/metrics";
-    match get(data_dir, socket::METRICS, PATH, within).await? {
+    match get(data_dir, socket::METRICS, PATH, timeout).await? {
         (StatusCode::OK, text) => Ok(text),
         (status, _) => Err(ScrapeError::Status { path: PATH, status: status.as_u16() }),
     }
@@ -100,7 +100,7 @@ pub async fn all_metrics(data_dir: &Utf8Path, within: Duration) -> Result<String
 /// Queries `/health`, which passes if etcd has a leader, can read through raft, and has no alarm.
 ///
 /// The inner error is etcd's reason, which is empty before 3.5.
-pub async fn health(data_dir: &Utf8Path, within: Duration) -> Result<Result<(), String>, ScrapeError> {
+pub async fn health(data_dir: &Utf8Path, timeout: Duration) -> Result<Result<(), String>, ScrapeError> {
     #[derive(serde::Deserialize)]
     struct Health {
         health: String,
@@ -108,16 +108,16 @@ pub async fn health(data_dir: &Utf8Path, within: Duration) -> Result<Result<(), 
         reason: String,
     }
     const PATH: &str = "/health";
-    let (_, text) = get(data_dir, socket::METRICS, PATH, within).await?;
-    let unread = |error: serde_json::Error| ScrapeError::Read { path: PATH, what: error.to_string() };
-    let Health { health, reason } = serde_json::from_str(&text).map_err(unread)?;
+    let (_, text) = get(data_dir, socket::METRICS, PATH, timeout).await?;
+    let read_error = |error: serde_json::Error| ScrapeError::Read { path: PATH, what: error.to_string() };
+    let Health { health, reason } = serde_json::from_str(&text).map_err(read_error)?;
     Ok(if health == "true" { Ok(()) } else { Err(reason.chars().take(200).collect()) })
 }
 
 /// Returns the minor cluster version and storage version. Each is `None` until etcd has decided it.
-pub async fn versions(data_dir: &Utf8Path, within: Duration) -> Result<(Option<u16>, Option<u16>), ScrapeError> {
+pub async fn versions(data_dir: &Utf8Path, timeout: Duration) -> Result<(Option<u16>, Option<u16>), ScrapeError> {
     const PATH: &str = "/version";
-    let (_, text) = get(data_dir, socket::CLIENT, PATH, within).await?;
+    let (_, text) = get(data_dir, socket::CLIENT, PATH, timeout).await?;
     let reply: serde_json::Value =
         serde_json::from_str(&text).map_err(|error| ScrapeError::Read { path: PATH, what: error.to_string() })?;
     let minor = |field: &str| {
@@ -128,48 +128,49 @@ pub async fn versions(data_dir: &Utf8Path, within: Duration) -> Result<(Option<u
 }
 
 /// Returns the auth revision of the etcd at `socket`, without credentials.
-pub(crate) async fn auth_revision(socket: &Utf8Path, within: Duration) -> Option<u64> {
-    parse(&get_at(socket, "/metrics", within).await.ok()?.1).auth_revision
+pub(crate) async fn auth_revision(socket: &Utf8Path, timeout: Duration) -> Option<u64> {
+    parse(&get_at(socket, "/metrics", timeout).await.ok()?.1).auth_revision
 }
 
 async fn get(
     data_dir: &Utf8Path,
     name: &str,
     path: &'static str,
-    within: Duration,
+    timeout: Duration,
 ) -> Result<(StatusCode, String), ScrapeError> {
-    get_at(&crate::datadir::home(data_dir).join(name), path, within).await
+    get_at(&crate::datadir::state_dir(data_dir).join(name), path, timeout).await
 }
 
 async fn get_at(socket: &Utf8Path, path: &'static str, within: Duration) -> Result<(StatusCode, String), ScrapeError> {
-    let asked = async {
+    let exchange = async {
         let stream = socket::connect(socket).await;
         let stream = stream.map_err(|source| ScrapeError::Connect { socket: socket.to_string(), source })?;
-        let unread = |what: &dyn std::fmt::Display| ScrapeError::Read { path, what: what.to_string() };
+        let read_error = |what: &dyn std::fmt::Display| ScrapeError::Read { path, what: what.to_string() };
         let (mut sender, connection) =
-            hyper::client::conn::http1::handshake(TokioIo::new(stream)).await.map_err(|e| unread(&e))?;
-        let request = Request::get(path).header("host", "etcd").body(Empty::<Bytes>::new()).map_err(|e| unread(&e))?;
-        let answer = async {
-            let answer = sender.send_request(request).await.map_err(|e| unread(&e))?;
-            let status = answer.status();
+            hyper::client::conn::http1::handshake(TokioIo::new(stream)).await.map_err(|e| read_error(&e))?;
+        let request =
+            Request::get(path).header("host", "etcd").body(Empty::<Bytes>::new()).map_err(|e| read_error(&e))?;
+        let response = async {
+            let response = sender.send_request(request).await.map_err(|e| read_error(&e))?;
+            let status = response.status();
             let body =
-                Limited::new(answer.into_body(), LONGEST_ANSWER_BYTES).collect().await.map_err(|e| unread(&e))?;
+                Limited::new(response.into_body(), MAX_RESPONSE_BYTES).collect().await.map_err(|e| read_error(&e))?;
             Ok((status, String::from_utf8_lossy(&body.to_bytes()).into_owned()))
         };
         // Drive the connection only while waiting for the response. It finishes earlier only if it broke, and the
         // response future then returns the error.
-        tokio::pin!(answer, connection);
+        tokio::pin!(response, connection);
         tokio::select! {
-            answer = &mut answer => answer,
-            _ = &mut connection => answer.await,
+            response = &mut response => response,
+            _ = &mut connection => response.await,
         }
     };
-    tokio::time::timeout(within, asked).await.map_err(|_| ScrapeError::Timeout { path, within })?
+    tokio::time::timeout(within, exchange).await.map_err(|_| ScrapeError::Timeout { path, within })?
 }
 
 /// Prefixes of the metrics that e2d uses. Nearly all of the thousand or so lines are irrelevant, and parsing them would
 /// be a large part of a poll's cost.
-const CONCERNS: [&str; 6] = [
+const METRIC_PREFIXES: [&str; 6] = [
     "etcd_server_",
     "etcd_debugging_auth_revision",
     "etcd_mvcc_db_total_",
@@ -181,32 +182,32 @@ const CONCERNS: [&str; 6] = [
 /// Parses the metrics that e2d uses from the Prometheus text format. Malformed lines are skipped.
 fn parse(text: &str) -> Metrics {
     let mut found = Metrics::default();
-    let concerning = text.lines().filter(|line| CONCERNS.iter().any(|name| line.starts_with(name)));
-    for line in concerning {
+    let relevant = text.lines().filter(|line| METRIC_PREFIXES.iter().any(|name| line.starts_with(name)));
+    for line in relevant {
         let Some((name, label, value)) = sample(line) else { continue };
         let is_set = Some(value > 0.5);
-        let whole = value.max(0.0) as u64;
+        let integer = value.max(0.0) as u64;
         match name {
             "etcd_server_has_leader" => found.has_leader = is_set,
-            "etcd_debugging_auth_revision" => found.auth_revision = Some(whole),
+            "etcd_debugging_auth_revision" => found.auth_revision = Some(integer),
             "etcd_server_is_leader" => found.is_leader = is_set,
             "etcd_server_is_learner" => found.is_learner = is_set,
-            "etcd_server_proposals_committed_total" => found.committed = Some(whole),
-            "etcd_server_proposals_applied_total" => found.applied = Some(whole),
+            "etcd_server_proposals_committed_total" => found.committed = Some(integer),
+            "etcd_server_proposals_applied_total" => found.applied = Some(integer),
             "etcd_debugging_mvcc_current_revision" => found.revision = Some(Revision(value.max(0.0) as i64)),
-            "etcd_server_leader_changes_seen_total" => found.leader_changes = whole,
-            "etcd_mvcc_db_total_size_in_bytes" => found.database_bytes = whole,
-            "etcd_mvcc_db_total_size_in_use_in_bytes" => found.used_bytes = whole,
-            "etcd_server_quota_backend_bytes" => found.quota_bytes = whole,
-            "etcd_disk_wal_fsync_duration_seconds_count" => found.log_sync.count = whole,
+            "etcd_server_leader_changes_seen_total" => found.leader_changes = integer,
+            "etcd_mvcc_db_total_size_in_bytes" => found.database_bytes = integer,
+            "etcd_mvcc_db_total_size_in_use_in_bytes" => found.used_bytes = integer,
+            "etcd_server_quota_backend_bytes" => found.quota_bytes = integer,
+            "etcd_disk_wal_fsync_duration_seconds_count" => found.log_sync.count = integer,
             "etcd_disk_wal_fsync_duration_seconds_sum" => found.log_sync.sum_seconds = value,
             "etcd_network_peer_received_bytes_total" => {
                 let from = label.and_then(|label| label.strip_prefix("From=\"")?.strip_suffix('"')?.parse().ok());
                 // etcd counts connection keepalives under member ID 0.
                 if let Some(MemberId(id @ 1..)) = from
-                    && found.received_bytes.len() < MOST_PEERS
+                    && found.received_bytes.len() < MAX_PEERS
                 {
-                    found.received_bytes.insert(MemberId(id), whole);
+                    found.received_bytes.insert(MemberId(id), integer);
                 }
             }
             _ => {}

@@ -8,7 +8,7 @@
 mod token;
 
 use crate::child;
-use crate::client::{CallError, Client, Kind, Login, Place, Reading, Session};
+use crate::client::{CallError, Client, Consistency, Kind, Login, MemberAddress, Session};
 use crate::durable;
 use crate::programs::Program;
 use crate::scrape;
@@ -24,11 +24,11 @@ use tokio::process::{Child, Command};
 const PEER: &str = "etcd-peer:0";
 /// An unreachable HTTP proxy that blocks outgoing peer connections. etcd dials the members in its data until it has
 /// removed them, and a live member could mistake this copy for the original.
-const NOWHERE: &str = "http://127.0.0.1:0";
+const UNREACHABLE_PROXY: &str = "http://127.0.0.1:0";
 /// The name of the temporary etcd's log file.
 pub const LOG: &str = "etcd.log";
 /// The interval between readiness checks.
-const ASK_EVERY: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 const METRICS_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A running temporary etcd.
@@ -70,11 +70,11 @@ impl Scratch {
         let (signer, token_flag) = token::Signer::create(dir).map_err(failed)?;
         let mut command = Command::new(&program.path);
         command.arg(format!("--data-dir={}", dir.join("data"))).args(arguments(program)).arg(token_flag);
-        command.current_dir(dir).env_clear().envs(["HTTP_PROXY", "HTTPS_PROXY"].map(|name| (name, NOWHERE)));
+        command.current_dir(dir).env_clear().envs(["HTTP_PROXY", "HTTPS_PROXY"].map(|name| (name, UNREACHABLE_PROXY)));
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(log);
-        tool::ends_with_us(&mut command);
+        tool::kill_on_parent_exit(&mut command);
         let child = command.spawn().map_err(failed)?;
-        let client = Client::new(Place::Unix(dir.join(socket::CLIENT)), None, None).await?;
+        let client = Client::new(MemberAddress::Unix(dir.join(socket::CLIENT)), None, None).await?;
         let mut scratch = Self { child, client, dir: dir.to_owned() };
         loop {
             if let Some(status) = scratch.child.try_wait().map_err(failed)? {
@@ -83,7 +83,7 @@ impl Scratch {
                 let said = said.unwrap_or_else(|| "it logged no error".to_owned());
                 return Err(ScratchError::Ended { program, status, said });
             }
-            match scratch.client.revision(Reading::Linearizable).await {
+            match scratch.client.revision(Consistency::Linearizable).await {
                 Ok(_) => return Ok(scratch),
                 // etcd checks permissions after it has applied its whole log, so the auth revision is final.
                 Err(error) if error.kind == Kind::AuthRequired => {
@@ -94,7 +94,7 @@ impl Scratch {
                 }
                 Err(_) => {}
             }
-            tokio::time::sleep(ASK_EVERY).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 
@@ -104,7 +104,7 @@ impl Scratch {
     }
 
     /// Kills the server. Its data is disposable, so no graceful shutdown is needed.
-    pub async fn end(mut self) {
+    pub async fn kill(mut self) {
         // This fails only if the process has already exited.
         let _ = self.child.kill().await;
     }

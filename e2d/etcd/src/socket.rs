@@ -14,27 +14,27 @@ use std::io;
 use std::os::fd::AsRawFd;
 use tokio::net::UnixStream;
 
-/// The socket for clients, in [`crate::datadir::home`].
+/// The socket for clients, in [`crate::datadir::state_dir`].
 pub const CLIENT: &str = "etcd-client:0";
-/// The optional socket on which e2d authenticates with a client certificate, in [`crate::datadir::home`].
+/// The optional socket on which e2d authenticates with a client certificate, in [`crate::datadir::state_dir`].
 pub const CLIENT_TLS: &str = "etcd-client-tls:0";
-/// The socket for `/health`, `/readyz` and `/metrics`, in [`crate::datadir::home`].
+/// The socket for `/health`, `/readyz` and `/metrics`, in [`crate::datadir::state_dir`].
 pub const METRICS: &str = "etcd-metrics:0";
 
 /// The longest path that fits in a Unix socket address, excluding the terminating NUL.
-const LONGEST_PATH: usize = 107;
+const MAX_PATH_BYTES: usize = 107;
 
 /// Connects to a Unix socket, even if its path is too long for a socket address.
 pub async fn connect(socket: &Utf8Path) -> io::Result<UnixStream> {
-    if socket.as_str().len() <= LONGEST_PATH {
+    if socket.as_str().len() <= MAX_PATH_BYTES {
         return UnixStream::connect(socket).await;
     }
-    let (Some(folder), Some(name)) = (socket.parent(), socket.file_name()) else {
+    let (Some(dir), Some(name)) = (socket.parent(), socket.file_name()) else {
         return Err(io::Error::new(io::ErrorKind::InvalidInput, format!("invalid socket path `{socket}`")));
     };
     let flags = OFlags::PATH | OFlags::DIRECTORY | OFlags::CLOEXEC;
-    let folder = rustix::fs::open(folder.as_std_path(), flags, Mode::empty())?;
-    UnixStream::connect(format!("/proc/self/fd/{}/{name}", folder.as_raw_fd())).await
+    let dir = rustix::fs::open(dir.as_std_path(), flags, Mode::empty())?;
+    UnixStream::connect(format!("/proc/self/fd/{}/{name}", dir.as_raw_fd())).await
 }
 
 #[cfg(test)]

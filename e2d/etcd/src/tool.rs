@@ -35,19 +35,19 @@ fn deprioritize() {
 /// `spawn_blocking` threads do not, and must not spawn such a command. The binary must have been run before, for
 /// example for its version, because this way of spawning passes a file that the kernel cannot execute to a shell.
 #[expect(unsafe_code, reason = "only between fork and exec can a process ask for this")]
-pub(crate) fn ends_with_us(command: &mut Command) {
-    let us = Pid::from_raw(std::process::id().cast_signed());
+pub(crate) fn kill_on_parent_exit(command: &mut Command) {
+    let parent = Pid::from_raw(std::process::id().cast_signed());
     let is_background = BACKGROUND.try_with(|()| ()).is_ok();
-    let ask = move || {
+    let setup = move || {
         if is_background {
             deprioritize();
         }
         set_parent_process_death_signal(Some(Signal::KILL))?;
         // The parent may have exited before the signal was set.
-        if getppid() == us { Ok(()) } else { Err(Errno::SRCH.into()) }
+        if getppid() == parent { Ok(()) } else { Err(Errno::SRCH.into()) }
     };
     // SAFETY: it only makes system calls, and neither allocates nor takes a lock.
-    unsafe { command.pre_exec(ask) };
+    unsafe { command.pre_exec(setup) };
     command.kill_on_drop(true);
 }
 
@@ -57,7 +57,7 @@ mod tests {
 
     async fn priorities() -> Vec<i32> {
         let mut command = Command::new("sh");
-        ends_with_us(command.args(["-c", "nice; cat /proc/self/oom_score_adj"]));
+        kill_on_parent_exit(command.args(["-c", "nice; cat /proc/self/oom_score_adj"]));
         let output = String::from_utf8(command.output().await.unwrap().stdout).unwrap();
         output.lines().map(|line| line.parse().unwrap()).collect()
     }

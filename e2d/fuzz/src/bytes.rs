@@ -20,10 +20,10 @@ pub(crate) fn packet(bytes: &[u8]) {
     let Ok(keys) = Keyring::insecure() else { return };
     let Ok(mut engine) = Engine::new(settings(keys), Moment::default(), 7) else { return };
     let from = SocketAddr::from(([10, 0, 0, 2], 7980));
-    let longest = |limit: usize| Bytes::copy_from_slice(bytes.get(..limit + 1).unwrap_or(bytes));
+    let truncate = |limit: usize| Bytes::copy_from_slice(bytes.get(..limit + 1).unwrap_or(bytes));
     for input in [
-        Input::Datagram { from, bytes: longest(MAX_DATAGRAM_BYTES) },
-        Input::Stream { bytes: longest(MAX_FRAME_BYTES) },
+        Input::Datagram { from, bytes: truncate(MAX_DATAGRAM_BYTES) },
+        Input::Stream { bytes: truncate(MAX_FRAME_BYTES) },
         Input::Tick,
     ] {
         let output = engine.handle(Moment::default(), input);

@@ -13,15 +13,15 @@ pub type Target = (&'static str, fn(&[u8]));
 
 pub const TARGETS: [Target; 10] = [
     ("certificate", certificates::certificate),
-    ("configuration", configuration::said),
+    ("configuration", configuration::parse),
     ("database", objects::database),
     ("lineage", objects::lineage),
     ("manifest", objects::manifest),
-    ("memory", objects::memory),
+    ("memory", objects::state_files),
     ("packet", bytes::packet),
     ("payload", bytes::payload),
     ("pem", certificates::pem),
-    ("word", objects::word),
+    ("word", objects::node_state),
 ];
 
 /// Returns the fuzz target with this name.
@@ -31,6 +31,6 @@ pub fn target(name: &str) -> Option<fn(&[u8])> {
 }
 
 /// Panics with the given message unless the invariant holds.
-fn ensure(holds: bool, what: &str) {
-    assert!(holds, "{what}");
+fn ensure(condition: bool, message: &str) {
+    assert!(condition, "{message}");
 }

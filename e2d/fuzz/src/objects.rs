@@ -4,8 +4,8 @@ use crate::ensure;
 use e2d_backup::archive::Manifest;
 use e2d_backup::database::Database;
 use e2d_core::lineage::Lineage;
-use e2d_core::memory::{self, Identity, Recall, State};
-use e2d_core::word::Word;
+use e2d_core::memory::{self, Identity, SavedClusterState, State};
+use e2d_core::word::NodeState;
 use std::io::Cursor;
 
 /// The size limit for database inputs: large enough for every bbolt structure, and small enough to be fast.
@@ -13,33 +13,33 @@ const MAX_DATABASE_BYTES: usize = 256 * 1024;
 
 /// Checks that a snapshot manifest round-trips.
 pub(crate) fn manifest(bytes: &[u8]) {
-    let Ok(archive) = Manifest::decode(bytes) else { return };
-    let again = Manifest::decode(&archive.manifest.encode());
-    ensure(again.is_ok_and(|again| again.manifest == archive.manifest), "manifest does not round-trip");
+    let Ok(snapshot) = Manifest::decode(bytes) else { return };
+    let reparsed = Manifest::decode(&snapshot.manifest.encode());
+    ensure(reparsed.is_ok_and(|reparsed| reparsed.manifest == snapshot.manifest), "manifest does not round-trip");
 }
 
 /// Checks that the lineage object round-trips.
 pub(crate) fn lineage(bytes: &[u8]) {
     let Ok((lineage, owner)) = Lineage::decode(bytes) else { return };
-    let again = Lineage::decode(&lineage.encode(&owner));
-    ensure(again == Ok((lineage, owner)), "lineage object does not round-trip");
+    let reparsed = Lineage::decode(&lineage.encode(&owner));
+    ensure(reparsed == Ok((lineage, owner)), "lineage object does not round-trip");
 }
 
 /// Checks that gossiped node state round-trips.
-pub(crate) fn word(bytes: &[u8]) {
-    let Ok(word) = Word::decode(bytes) else { return };
-    ensure(Word::decode(&word.encode()) == Ok(word), "node state does not round-trip");
+pub(crate) fn node_state(bytes: &[u8]) {
+    let Ok(state) = NodeState::decode(bytes) else { return };
+    ensure(NodeState::decode(&state.encode()) == Ok(state), "node state does not round-trip");
 }
 
 /// Checks that a node's three local state files round-trip.
-pub(crate) fn memory(bytes: &[u8]) {
+pub(crate) fn state_files(bytes: &[u8]) {
     if let Ok(identity) = memory::decode::<Identity>(bytes) {
         ensure(memory::decode(&memory::encode(&identity)) == Ok(identity), "identity does not round-trip");
     }
     if let Ok(state) = memory::decode::<State>(bytes) {
         ensure(memory::decode(&memory::encode(&state)) == Ok(state), "state does not round-trip");
     }
-    if let Ok(recall) = memory::decode::<Recall>(bytes) {
+    if let Ok(recall) = memory::decode::<SavedClusterState>(bytes) {
         ensure(memory::decode(&memory::encode(&recall)) == Ok(recall), "recall file does not round-trip");
     }
 }

@@ -7,15 +7,15 @@ use std::path::Path;
 fn no_corpus_input_panics_its_target() {
     let corpora = Path::new(env!("CARGO_MANIFEST_DIR")).join("corpora");
     for (name, target) in TARGETS {
-        let mut played = 0;
+        let mut replayed = 0;
         for entry in std::fs::read_dir(corpora.join(name)).unwrap_or_else(|error| panic!("{name}: {error}")) {
             let path = entry.unwrap().path();
             let bytes = std::fs::read(&path).unwrap();
             let outcome = std::panic::catch_unwind(|| target(&bytes));
             assert!(outcome.is_ok(), "the target {name} fails on {}", path.display());
-            played += 1;
+            replayed += 1;
         }
-        assert!(played > 0, "the corpus of {name} is empty");
+        assert!(replayed > 0, "the corpus of {name} is empty");
     }
 }
 
@@ -25,8 +25,8 @@ fn corpora_contain_valid_inputs() {
     let file = |path: &str| std::fs::read(Path::new(env!("CARGO_MANIFEST_DIR")).join("corpora").join(path)).unwrap();
     assert!(e2d_backup::archive::Manifest::decode(&file("manifest/golden")).is_ok());
     assert!(e2d_core::lineage::Lineage::decode(&file("lineage/restored")).is_ok());
-    assert!(e2d_core::word::Word::decode(&file("word/member")).is_ok());
-    assert!(e2d_pki::Authority::from_pem(&file("pem/authority"), &file("pem/authority")).is_ok());
+    assert!(e2d_core::word::NodeState::decode(&file("word/member")).is_ok());
+    assert!(e2d_pki::Ca::from_pem(&file("pem/authority"), &file("pem/authority")).is_ok());
     assert!(e2d_pki::Certificate::parse(file("certificate/server").into()).is_ok());
     assert!(e2d_gossip::fuzz::payload(&file("payload/hello")).is_some());
 }

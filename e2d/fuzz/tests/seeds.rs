@@ -2,18 +2,18 @@
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 use bytes::Bytes;
-use e2d_core::id::{ArchiveId, BootId, ClusterId, Digest, Epoch, LineageId, MemberId, NodeId, Nonce, Revision};
+use e2d_core::id::{BootId, ClusterId, Digest, Epoch, LineageId, MemberId, NodeId, Nonce, Revision, SnapshotId};
 use e2d_core::layout::Layout;
-use e2d_core::lineage::{Claim, ClaimKind, FORMAT, Founder, Lineage, LineageState, Recorded, Source};
-use e2d_core::memory::{self, Heard, Identity, Phase, Place, Recall, State};
+use e2d_core::lineage::{Claim, ClaimKind, FORMAT, InitialMember, Lineage, LineageState, Source, StoredMember};
+use e2d_core::memory::{self, Identity, Membership, PeerPosition, Phase, SavedClusterState, State};
 use e2d_core::time::Moment;
-use e2d_core::word::{EtcdWord, Invitation, Known, KvHash, Progress, StoreWord, Word};
+use e2d_core::word::{EtcdState, Invitation, KvHash, LineageSummary, NodeState, Progress, StoreState};
 use e2d_gossip::{Engine, Input, Keyring, Settings, Timing};
 use std::net::SocketAddr;
 use std::path::Path;
 
 fn lineage() -> Lineage {
-    let founder = |n: u64| Founder {
+    let initial_member = |n: u64| InitialMember {
         node: NodeId(n),
         name: format!("host{n}-{}", NodeId(n)),
         peer_url: format!("https://10.0.0.{n}:2380"),
@@ -22,9 +22,9 @@ fn lineage() -> Lineage {
         nonce: Nonce(17),
         by: NodeId(1),
         kind: ClaimKind::Restore,
-        founders: vec![founder(1), founder(2), founder(3)],
+        founders: vec![initial_member(1), initial_member(2), initial_member(3)],
         source: Some(Source {
-            archive: ArchiveId(Digest::of(b"x")),
+            archive: SnapshotId(Digest::of(b"x")),
             epoch: Epoch(1),
             revision: Revision(7),
             bump: 1_000_000_000,
@@ -32,7 +32,7 @@ fn lineage() -> Lineage {
         evidence: vec!["member 5: sealed at seq 4".to_owned()],
         adopted: None,
     };
-    let member = Recorded {
+    let member = StoredMember {
         node: Some(NodeId(1)),
         member: MemberId(5),
         peer_url: "https://10.0.0.1:2380".to_owned(),
@@ -60,17 +60,17 @@ fn lineage() -> Lineage {
     }
 }
 
-fn word(place: Place) -> Word {
-    Word {
+fn node_state(membership: Membership) -> NodeState {
+    NodeState {
         name: "host1".to_owned(),
         peer_url: "https://10.0.0.1:2380".to_owned(),
         former: vec![NodeId(8)],
         phase: Phase::Member,
-        place: Some(place),
+        place: Some(membership),
         start: 3,
-        known: Some(Known { lineage: LineageId(0xabc), epoch: Epoch(2), seq: 9, state: LineageState::Live }),
-        store: StoreWord::Lineage(LineageId(0xabc)),
-        etcd: EtcdWord::Open,
+        known: Some(LineageSummary { lineage: LineageId(0xabc), epoch: Epoch(2), seq: 9, state: LineageState::Live }),
+        store: StoreState::Lineage(LineageId(0xabc)),
+        etcd: EtcdState::Open,
         progress: Some(Progress { term: 2, index: 30, revision: Revision(20), leads: true, serves: true }),
         hash: Some(KvHash { revision: Revision(20), compacted: Revision(7), hash: 1 }),
         invitation: Some(Invitation {
@@ -81,12 +81,12 @@ fn word(place: Place) -> Word {
             member: MemberId(7),
             members: vec![("host1".to_owned(), "https://10.0.0.1:2380".to_owned())],
         }),
-        ..Word::default()
+        ..NodeState::default()
     }
 }
 
 /// Returns the first packet that a node sends to its seeds.
-fn greeting() -> Vec<u8> {
+fn first_packet() -> Vec<u8> {
     let settings = Settings {
         node: NodeId(2),
         boot: BootId(2),
@@ -103,7 +103,7 @@ fn greeting() -> Vec<u8> {
 /// After a format change, set `E2D_FUZZ_SEEDS` to regenerate the seeds.
 #[test]
 fn seeds_match_the_current_encoders() {
-    let place = Place {
+    let membership = Membership {
         lineage: LineageId(0xabc),
         epoch: Epoch(2),
         claim: Nonce(17),
@@ -112,21 +112,22 @@ fn seeds_match_the_current_encoders() {
         archive: None,
     };
     let identity = Identity { node: NodeId(1), machine: "m".to_owned(), mounted: true, former: vec![NodeId(8)] };
-    let state = State { phase: Phase::Member, place: Some(place), start: 3, opened: true, ..State::default() };
-    let mut recall = Recall { lineage: Some(lineage()), members: lineage().members, ..Recall::default() };
+    let state = State { phase: Phase::Member, place: Some(membership), start: 3, opened: true, ..State::default() };
+    let mut recall =
+        SavedClusterState { lineage: Some(lineage()), members: lineage().members, ..SavedClusterState::default() };
     recall.addresses.insert(NodeId(2), "10.0.0.2:7980".to_owned());
-    recall.hear(NodeId(2), Heard { start: 1, boot: Some(BootId(2)), term: 2, index: 30 });
+    recall.record_position(NodeId(2), PeerPosition { start: 1, boot: Some(BootId(2)), term: 2, index: 30 });
     let seeds = [
         ("lineage/restored", lineage().encode("mark")),
         ("memory/identity", memory::encode(&identity)),
         ("memory/state", memory::encode(&state)),
         ("memory/seen", memory::encode(&recall)),
-        ("word/member", word(place).encode()),
-        ("packet/greeting", greeting()),
+        ("word/member", node_state(membership).encode()),
+        ("packet/greeting", first_packet()),
     ];
     let corpora = Path::new(env!("CARGO_MANIFEST_DIR")).join("corpora");
     let released = std::fs::read(corpora.join("word/member-0.1.0")).unwrap();
-    assert_eq!(Word::decode(&released), Ok(word(place)), "nodes of 0.1.0 are still understood");
+    assert_eq!(NodeState::decode(&released), Ok(node_state(membership)), "nodes of 0.1.0 are still understood");
     for (name, bytes) in seeds {
         if std::env::var_os("E2D_FUZZ_SEEDS").is_some() {
             std::fs::write(corpora.join(name), &bytes).unwrap();

@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 use world::{World, millis, quantile};
 
 /// How long a healthy cluster is observed for false suspicions.
-const CALM: Duration = Duration::from_mins(1);
+const OBSERVATION_PERIOD: Duration = Duration::from_mins(1);
 
 fn main() {
     let seeds = std::env::args().nth(1).and_then(|arg| arg.parse().ok()).unwrap_or(500);
@@ -32,11 +32,11 @@ fn freeze_for_a_day() {
         for n in 0..3 {
             world.start(n, &[0, 1, 2]);
         }
-        world.until("birth", Duration::from_secs(30), World::is_whole);
+        world.until("birth", Duration::from_secs(30), World::is_converged);
         world.loss = 0.1;
         while world.now() < Duration::from_hours(1) {
-            let calm = millis(world.random(60_000));
-            world.run(calm);
+            let pause = millis(world.random(60_000));
+            world.run(pause);
             let n = world.random(3) as u32;
             world.freeze(n);
             world.run(Duration::from_secs(5));
@@ -57,7 +57,7 @@ fn freeze_for_a_day() {
 }
 
 fn measure(size: u32, loss: f64, seeds: u64) {
-    let (mut samples, mut suspicions, mut deaths, mut packets, mut happenings) = (Vec::new(), 0, 0, 0, 0);
+    let (mut samples, mut suspicions, mut deaths, mut packets, mut steps) = (Vec::new(), 0, 0, 0, 0);
     let started = Instant::now();
     for seed in 0..seeds {
         let mut world = World::new(seed);
@@ -65,10 +65,10 @@ fn measure(size: u32, loss: f64, seeds: u64) {
         for n in &all {
             world.start(*n, &all);
         }
-        world.until("birth", Duration::from_secs(30), World::is_whole);
+        world.until("birth", Duration::from_secs(30), World::is_converged);
         world.loss = loss;
         let before = world.packets;
-        world.run(CALM);
+        world.run(OBSERVATION_PERIOD);
         packets += world.packets - before;
         for n in &all {
             suspicions += world.engine(*n).counters().false_suspicions;
@@ -80,9 +80,9 @@ fn measure(size: u32, loss: f64, seeds: u64) {
         let survivors = &all[1..];
         let is_noticed = |world: &World| survivors.iter().all(|n| world.state(*n, 0) == Some(State::Down));
         samples.push(world.until("death", Duration::from_mins(1), is_noticed));
-        happenings += world.happenings;
+        steps += world.steps;
     }
-    let hours = seeds as f64 * CALM.as_secs_f64() / 3600.0;
+    let hours = seeds as f64 * OBSERVATION_PERIOD.as_secs_f64() / 3600.0;
     println!(
         "{size:5}  {:3.0}%  {seeds:4}  {:5.2}s  {:5.2}s  {:5.2}s   {:12.2}  {:14.2}  {:10.1}  {:13.0}",
         loss * 100.0,
@@ -91,7 +91,7 @@ fn measure(size: u32, loss: f64, seeds: u64) {
         quantile(&samples, 1.0).as_secs_f64(),
         suspicions as f64 / hours,
         deaths as f64 / hours,
-        packets as f64 / seeds as f64 / CALM.as_secs_f64() / f64::from(size),
-        happenings as f64 / started.elapsed().as_secs_f64(),
+        packets as f64 / seeds as f64 / OBSERVATION_PERIOD.as_secs_f64() / f64::from(size),
+        steps as f64 / started.elapsed().as_secs_f64(),
     );
 }

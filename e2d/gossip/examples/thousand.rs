@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 use world::{World, millis, quantile};
 
 /// An item body of about the size that a machine with a few services publishes.
-const WORD: &str = "0123456789012345678901234567890123456789012345678901234567890123456789012345678901234567890123456789\
+const PAYLOAD: &str = "0123456789012345678901234567890123456789012345678901234567890123456789012345678901234567890123456789\
                     0123456789012345678901234567890123456789012345678901234567890123456789012345678901234567890123456789";
 
 /// The resolution of the time measurements.
@@ -27,11 +27,11 @@ fn main() {
     world.keep_seen = false;
     for n in 0..nodes {
         world.start(n, &[0, 1, 2]);
-        world.publish(n, 0, WORD);
+        world.publish(n, 0, PAYLOAD);
         world.run(millis(5));
     }
     let mut waited = Duration::ZERO;
-    while !is_complete(&world, nodes) && waited < Duration::from_mins(5) {
+    while !is_converged(&world, nodes) && waited < Duration::from_mins(5) {
         world.run(Duration::from_secs(1));
         waited += Duration::from_secs(1);
         report(&mut world, nodes, Duration::from_secs(1), "joining");
@@ -45,11 +45,11 @@ fn main() {
 
     let mut samples = Vec::new();
     for change in 0..20 {
-        let body = format!("{change} {WORD}");
-        let who = world.random(nodes.into()) as u32;
-        world.publish(who, 0, &body);
+        let body = format!("{change} {PAYLOAD}");
+        let publisher = world.random(nodes.into()) as u32;
+        world.publish(publisher, 0, &body);
         let mut took = Duration::ZERO;
-        while !world.all_have(u64::from(who) + 1, 0, &body) {
+        while !world.all_have(u64::from(publisher) + 1, 0, &body) {
             world.run(STEP);
             took += STEP;
         }
@@ -68,11 +68,11 @@ fn main() {
     let deaths: u64 = (0..nodes).map(|n| world.engine(n).counters().false_deaths).sum();
     let suspicions: u64 = (0..nodes).map(|n| world.engine(n).counters().false_suspicions).sum();
     println!("false suspicions {suspicions}, false deaths {deaths}, over all observers");
-    println!("{} events in {:?} of real time", world.happenings, started.elapsed());
+    println!("{} events in {:?} of real time", world.steps, started.elapsed());
 }
 
 /// Returns whether every node sees all others as alive and has all their items.
-fn is_complete(world: &World, nodes: u32) -> bool {
+fn is_converged(world: &World, nodes: u32) -> bool {
     (0..nodes).all(|n| {
         let engine = world.engine(n);
         engine.peers().filter(|status| status.state != State::Down).count() as u32 == nodes - 1

@@ -13,17 +13,17 @@ use std::time::Duration;
 pub(crate) const MAX_SEEDS: usize = 256;
 
 /// The minimum time between two hellos to one address.
-const MIN_GAP: Duration = Duration::from_millis(50);
+const MIN_HELLO_INTERVAL: Duration = Duration::from_millis(50);
 
-const FIRST: Duration = Duration::from_millis(100);
+const INITIAL_INTERVAL: Duration = Duration::from_millis(100);
 /// How many hellos a seed gets at the initial interval before backoff starts: about ten seconds' worth.
 const FAST_TRIES: u32 = 100;
-const SEED_CAP: Duration = Duration::from_secs(2);
-const ALIAS_PAUSE: Duration = Duration::from_secs(10);
-const DEAD_FIRST: Duration = Duration::from_secs(1);
-const DEAD_CAP: Duration = Duration::from_millis(2_400);
+const MAX_SEED_INTERVAL: Duration = Duration::from_secs(2);
+const ALIAS_INTERVAL: Duration = Duration::from_secs(10);
+const INITIAL_DEAD_INTERVAL: Duration = Duration::from_secs(1);
+const MAX_DEAD_INTERVAL: Duration = Duration::from_millis(2_400);
 /// The number of unreachable addresses that are retried at the full rate. With more, the intervals grow in proportion.
-const AT_FULL_PACE: u32 = 16;
+const FULL_RATE_ADDRESSES: u32 = 16;
 
 /// Why an address needs a handshake.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -33,7 +33,7 @@ pub(crate) enum Reason {
     /// A peer that is marked down.
     Dead,
     /// A live peer that has no session with this node yet. Only applies in small clusters.
-    Unmet,
+    NoSession,
     /// A payload is queued for the address.
     Delivery,
     /// A seed whose process appears to advertise a different address.
@@ -41,7 +41,7 @@ pub(crate) enum Reason {
 }
 
 #[derive(Default)]
-struct Asked {
+struct RetryState {
     tries: u32,
     last: Option<Moment>,
 }
@@ -52,7 +52,7 @@ pub(crate) struct Contacts {
     /// Seeds whose process advertises another address.
     aliases: BTreeMap<SocketAddr, SocketAddr>,
     /// The addresses that have a retry timer.
-    asked: BTreeMap<SocketAddr, Asked>,
+    retries: BTreeMap<SocketAddr, RetryState>,
 }
 
 impl Contacts {
@@ -77,7 +77,7 @@ impl Contacts {
     }
 
     /// Records that the process at `seed` advertises `target`.
-    pub(crate) fn alias(&mut self, seed: SocketAddr, target: SocketAddr) {
+    pub(crate) fn set_alias(&mut self, seed: SocketAddr, target: SocketAddr) {
         if self.seeds.contains(&seed) {
             self.aliases.insert(seed, target);
         }
@@ -95,39 +95,39 @@ impl Contacts {
 
     /// Starts tracking retries for an address. Returns `true` if it is new, in which case the caller must set a timer.
     pub(crate) fn start(&mut self, addr: SocketAddr) -> bool {
-        let is_new = !self.asked.contains_key(&addr);
-        self.asked.entry(addr).or_default();
+        let is_new = !self.retries.contains_key(&addr);
+        self.retries.entry(addr).or_default();
         is_new
     }
 
     pub(crate) fn stop(&mut self, addr: SocketAddr) {
-        self.asked.remove(&addr);
+        self.retries.remove(&addr);
     }
 
     /// Returns whether a hello may be sent to the address now, and if so records it as sent.
-    pub(crate) fn greet(&mut self, addr: SocketAddr, now: Moment) -> bool {
-        let Some(asked) = self.asked.get_mut(&addr) else { return true };
-        let may = asked.last.is_none_or(|last| now.since(last) >= MIN_GAP);
-        if may {
-            asked.last = Some(now);
+    pub(crate) fn try_hello(&mut self, addr: SocketAddr, now: Moment) -> bool {
+        let Some(retry) = self.retries.get_mut(&addr) else { return true };
+        let allowed = retry.last.is_none_or(|last| now.since(last) >= MIN_HELLO_INTERVAL);
+        if allowed {
+            retry.last = Some(now);
         }
-        may
+        allowed
     }
 
     /// Counts an attempt and returns the delay before the next hello, without jitter.
-    pub(crate) fn pause(&mut self, addr: SocketAddr, why: Reason) -> Duration {
-        let crowd = 1 + self.asked.len() as u32 / AT_FULL_PACE;
-        let Some(asked) = self.asked.get_mut(&addr) else { return SEED_CAP };
-        asked.tries = asked.tries.saturating_add(1);
+    pub(crate) fn next_delay(&mut self, addr: SocketAddr, reason: Reason) -> Duration {
+        let slowdown = 1 + self.retries.len() as u32 / FULL_RATE_ADDRESSES;
+        let Some(retry) = self.retries.get_mut(&addr) else { return MAX_SEED_INTERVAL };
+        retry.tries = retry.tries.saturating_add(1);
         let backoff = |first: Duration, after: u32, cap: Duration| {
-            let steps = asked.tries.saturating_sub(after).min(32);
+            let steps = retry.tries.saturating_sub(after).min(32);
             (0..steps).fold(first, |pause, _| (pause * 3 / 2).min(cap))
         };
-        match why {
-            Reason::Delivery | Reason::Unmet => FIRST,
-            Reason::Seed => backoff(FIRST, FAST_TRIES, SEED_CAP) * crowd,
-            Reason::Alias => ALIAS_PAUSE * crowd,
-            Reason::Dead => backoff(DEAD_FIRST, 5, DEAD_CAP) * crowd,
+        match reason {
+            Reason::Delivery | Reason::NoSession => INITIAL_INTERVAL,
+            Reason::Seed => backoff(INITIAL_INTERVAL, FAST_TRIES, MAX_SEED_INTERVAL) * slowdown,
+            Reason::Alias => ALIAS_INTERVAL * slowdown,
+            Reason::Dead => backoff(INITIAL_DEAD_INTERVAL, 5, MAX_DEAD_INTERVAL) * slowdown,
         }
     }
 }
@@ -142,10 +142,10 @@ mod tests {
         let addr = SocketAddr::from(([10, 0, 0, 1], 7980));
         contacts.set_seeds([addr]);
         assert!(contacts.start(addr) && !contacts.start(addr));
-        let pauses: Vec<_> = (0..500).map(|_| contacts.pause(addr, Reason::Seed)).collect();
-        assert!(pauses[..100].iter().all(|pause| *pause == FIRST));
+        let pauses: Vec<_> = (0..500).map(|_| contacts.next_delay(addr, Reason::Seed)).collect();
+        assert!(pauses[..100].iter().all(|pause| *pause == INITIAL_INTERVAL));
         assert!(pauses.is_sorted());
-        assert_eq!(pauses[499], SEED_CAP);
+        assert_eq!(pauses[499], MAX_SEED_INTERVAL);
     }
 
     #[test]
@@ -155,6 +155,6 @@ mod tests {
         for n in 0..160 {
             contacts.start(addr(n));
         }
-        assert_eq!(contacts.pause(addr(0), Reason::Dead), DEAD_FIRST * 11);
+        assert_eq!(contacts.next_delay(addr(0), Reason::Dead), INITIAL_DEAD_INTERVAL * 11);
     }
 }

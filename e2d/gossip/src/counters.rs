@@ -124,8 +124,8 @@ pub struct Counters {
 impl Counters {
     /// Returns the number of drops for one reason.
     #[must_use]
-    pub fn rejected(&self, why: Rejection) -> u64 {
-        self.rejected[why as usize]
+    pub fn rejected(&self, reason: Rejection) -> u64 {
+        self.rejected[reason as usize]
     }
 
     /// Returns the number of drops for all reasons.
@@ -134,7 +134,7 @@ impl Counters {
         self.rejected.iter().sum()
     }
 
-    pub(crate) fn reject(&mut self, why: Rejection) {
-        self.rejected[why as usize] += 1;
+    pub(crate) fn reject(&mut self, reason: Rejection) {
+        self.rejected[reason as usize] += 1;
     }
 }

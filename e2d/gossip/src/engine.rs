@@ -13,7 +13,7 @@ mod swim;
 
 use crate::contacts::Contacts;
 use crate::counters::{Counters, Rejection};
-use crate::early::Early;
+use crate::early::EarlyPackets;
 use crate::event::{Event, Input, Output, Refusal, Send, Via};
 use crate::identity::{Identity, Peer};
 use crate::items::{Item, Items, MAX_ITEM_BYTES};
@@ -24,7 +24,7 @@ use crate::peers::{PeerStatus, Peers};
 use crate::sessions::{Challenges, Sessions};
 use crate::settings::{Settings, SettingsError, Timing};
 use crate::timers::{Timer, Timers};
-use crate::waiting::Waiting;
+use crate::waiting::Outbox;
 use crate::wire::{Blob, Exchange, Message};
 use bytes::Bytes;
 use e2d_core::id::{BootId, NodeId};
@@ -36,13 +36,13 @@ use std::time::Duration;
 
 /// Up to this many live peers, a cluster is small and updates go to every peer. In a larger one they go to a random
 /// few.
-const SMALL: usize = 8;
+const SMALL_CLUSTER_PEERS: usize = 8;
 
 /// How often expired state is removed.
-const SWEEP: Duration = Duration::from_secs(5);
+const SWEEP_INTERVAL: Duration = Duration::from_secs(5);
 
 /// If a timer fires this late, the process was frozen, and must not count that time against its peers.
-const FREEZE: Duration = Duration::from_millis(250);
+const FREEZE_THRESHOLD: Duration = Duration::from_millis(250);
 
 /// One node's gossip state machine.
 pub struct Engine {
@@ -55,7 +55,7 @@ pub struct Engine {
     swim: swim::Swim,
     timers: Timers,
     sessions: Sessions,
-    early: Early,
+    early: EarlyPackets,
     challenges: Challenges,
     limiter: Limiter,
     /// Rate-limits the bump increases that the engine itself initiates.
@@ -63,16 +63,16 @@ pub struct Engine {
     /// Rate-limits sending the member list of a large cluster.
     member_lists: Bucket,
     contacts: Contacts,
-    waiting: Waiting,
+    outbox: Outbox,
     peers: Peers,
     items: Items,
     counters: Counters,
     /// The number of items that this process has published.
-    said: u64,
+    publish_count: u64,
     /// The number of anti-entropy rounds, used to pick peers round-robin.
-    compared: usize,
+    sync_count: usize,
     /// The time of the last event or publish.
-    stirred: Moment,
+    last_activity: Moment,
     has_left: bool,
     sends: Vec<Send>,
     events: Vec<Event>,
@@ -84,7 +84,7 @@ impl Engine {
     pub fn new(settings: Settings, now: Moment, seed: u64) -> Result<Self, SettingsError> {
         settings.check()?;
         let Settings { node, boot, addr, keys, timing } = settings;
-        let timing = timing.made_possible();
+        let timing = timing.clamped();
         let mut rng = ChaCha8Rng::seed_from_u64(seed);
         let me = Identity { peer: Peer { node, boot, addr }, bump: 0 };
         let mut secret = [0; 32];
@@ -98,25 +98,25 @@ impl Engine {
             swim: swim::Swim::new(me, &timing, ChaCha8Rng::seed_from_u64(rng.next_u64())),
             timers: Timers::default(),
             sessions: Sessions::default(),
-            early: Early::default(),
+            early: EarlyPackets::default(),
             challenges: Challenges::new(secret),
             limiter: Limiter::new(rng.next_u64()),
             renewals: Bucket::default(),
             member_lists: Bucket::default(),
             rng,
             contacts: Contacts::default(),
-            waiting: Waiting::default(),
+            outbox: Outbox::default(),
             peers: Peers::default(),
             items: Items::default(),
             counters: Counters::default(),
-            said: 0,
-            compared: 0,
-            stirred: now,
+            publish_count: 0,
+            sync_count: 0,
+            last_activity: now,
             has_left: false,
             sends: Vec::new(),
             events: Vec::new(),
         };
-        engine.timers.set(now + SWEEP, Timer::Sweep);
+        engine.timers.set(now + SWEEP_INTERVAL, Timer::Sweep);
         engine.set_digest_timer();
         Ok(engine)
     }
@@ -127,11 +127,11 @@ impl Engine {
         if self.has_left {
             self.refuse_after_leaving(&input);
         } else {
-            self.notice_freeze();
-            self.take(input);
+            self.detect_freeze();
+            self.dispatch(input);
         }
         if !self.events.is_empty() {
-            self.stirred = self.now;
+            self.last_activity = self.now;
         }
         Output {
             sends: std::mem::take(&mut self.sends),
@@ -172,7 +172,7 @@ impl Engine {
         &self.counters
     }
 
-    fn take(&mut self, input: Input) {
+    fn dispatch(&mut self, input: Input) {
         match input {
             Input::Tick => {
                 while let Some(timer) = self.timers.pop(self.now) {
@@ -183,9 +183,9 @@ impl Engine {
             Input::Stream { bytes } => self.receive_frame(&bytes),
             Input::Seeds(seeds) => self.set_seeds(seeds),
             Input::Publish { topic, body } => self.publish(topic, body),
-            Input::Ask { to, id, body } => self.put_question(to, id, &body),
+            Input::Ask { to, id, body } => self.send_request(to, id, &body),
             Input::Answer { to, id, body } => {
-                if self.fits(&body) {
+                if self.check_body_size(&body) {
                     self.send(to, Message::Answer(Exchange { id, body: Blob(&body) }).encode());
                 }
             }
@@ -200,25 +200,25 @@ impl Engine {
     fn fire(&mut self, timer: Timer) {
         match timer {
             Timer::Swim(timer) => self.fire_swim(timer),
-            Timer::Rumours => self.tell_rumours(),
-            Timer::PingAgain => self.ping_again(),
-            Timer::Ask(addr) => self.ask_again(addr),
+            Timer::Gossip => self.gossip_updates(),
+            Timer::RetryPing => self.retry_ping(),
+            Timer::RetryHandshake(addr) => self.retry_handshake(addr),
             Timer::Digest => {
-                self.compare_with_somebody();
+                self.sync_with_next_peer();
                 self.set_digest_timer();
             }
             Timer::Sweep => {
                 self.sweep();
-                self.timers.set(self.now + SWEEP, Timer::Sweep);
+                self.timers.set(self.now + SWEEP_INTERVAL, Timer::Sweep);
             }
         }
     }
 
     /// Delays all timers by the length of a freeze. A frozen process could not receive the packets that refute its
     /// suspicions, so that time must not count toward any timeout.
-    fn notice_freeze(&mut self) {
+    fn detect_freeze(&mut self) {
         let late = self.timers.first().map_or(Duration::ZERO, |due| self.now.since(due));
-        if late > FREEZE {
+        if late > FREEZE_THRESHOLD {
             self.counters.freezes += 1;
             self.timers.delay(late);
         }
@@ -226,8 +226,8 @@ impl Engine {
 
     fn sweep(&mut self) {
         self.early.clear();
-        self.waiting.expire(self.now);
-        self.forget_the_dead();
+        self.outbox.expire(self.now);
+        self.expire_dead_peers();
         let peers = &self.peers;
         let is_peer = |peer: &Peer| peers.at(peer.addr).is_some_and(|row| row.identity.peer == *peer);
         self.sessions.expire(self.now, is_peer);
@@ -236,27 +236,27 @@ impl Engine {
         }
     }
 
-    fn put_question(&mut self, to: SocketAddr, id: u64, body: &Bytes) {
-        if !self.fits(body) {
+    fn send_request(&mut self, to: SocketAddr, id: u64, body: &Bytes) {
+        if !self.check_body_size(body) {
             return;
         }
         let payload = Message::Question(Exchange { id, body: Blob(body) }).encode();
-        let known = self.sessions.at(self.target(to)).map(|session| (session.peer, session.heard));
+        let known = self.sessions.at(self.resolve_alias(to)).map(|session| (session.peer, session.heard));
         match known {
             Some((peer, heard)) => {
                 self.send(peer, payload);
                 // Another process may have taken over the address. A new handshake finds it, so that the next request
                 // reaches it.
                 if self.now.since(heard) > Duration::from_secs(1) {
-                    self.ask(to);
+                    self.start_handshake(to);
                 }
             }
-            None if self.waiting.push(to, None, payload, self.now) => self.ask(to),
+            None if self.outbox.push(to, None, payload, self.now) => self.start_handshake(to),
             None => self.counters.reject(Rejection::Full),
         }
     }
 
-    fn fits(&mut self, body: &Bytes) -> bool {
+    fn check_body_size(&mut self, body: &Bytes) -> bool {
         let fits = body.len() <= MAX_ITEM_BYTES;
         if !fits {
             self.events.push(Event::Refused(Refusal::TooLong { bytes: body.len() }));
@@ -265,7 +265,7 @@ impl Engine {
     }
 
     fn leave(&mut self) {
-        self.tell_leaving();
+        self.announce_leave();
         self.has_left = true;
         self.timers.clear();
     }
@@ -280,8 +280,8 @@ impl Engine {
     fn send(&mut self, to: Peer, payload: Vec<u8>) {
         if self.sessions.of(to.node, to.boot).is_some() {
             self.transmit(to.addr, Some(to.boot), &payload);
-        } else if self.waiting.push(to.addr, Some(to.boot), payload, self.now) {
-            self.ask(to.addr);
+        } else if self.outbox.push(to.addr, Some(to.boot), payload, self.now) {
+            self.start_handshake(to.addr);
         } else {
             self.counters.reject(Rejection::Full);
         }

@@ -41,7 +41,7 @@ impl Identity {
 
     /// Returns whether this identity supersedes `other` at the same address. The tie-break between equal bumps is
     /// arbitrary, but the same on every node.
-    pub(crate) fn displaces(&self, other: &Self) -> bool {
+    pub(crate) fn supersedes(&self, other: &Self) -> bool {
         (self.bump, self.peer.boot, self.peer.node) > (other.bump, other.peer.boot, other.peer.node)
     }
 }
@@ -58,6 +58,6 @@ impl foca::Identity for Identity {
     }
 
     fn win_addr_conflict(&self, adversary: &Self) -> bool {
-        self.displaces(adversary)
+        self.supersedes(adversary)
     }
 }

@@ -7,13 +7,13 @@
 //! that receive the same items therefore converge in any delivery order.
 //!
 //! Limits: [`MAX_ORIGINS`] nodes, [`MAX_TOPICS`] topics per node, [`MAX_ITEM_BYTES`] per body and [`MAX_STORE_BYTES`]
-//! in total. Items expire when no peer has seen their node alive for [`GONE_FOR`]. That age is sent with the item, so
+//! in total. Items expire when no peer has seen their node alive for [`DEAD_ITEM_TTL`]. That age is sent with the item, so
 //! replicas cannot keep each other alive.
 
 pub(crate) mod digest;
 
 use bytes::Bytes;
-use digest::Sums;
+use digest::BucketHashes;
 use e2d_core::id::{BootId, NodeId};
 use e2d_core::time::Moment;
 use serde::{Deserialize, Serialize};
@@ -29,7 +29,7 @@ pub const MAX_ITEM_BYTES: usize = 64 * 1024;
 /// The maximum total size of all item bodies.
 pub(crate) const MAX_STORE_BYTES: usize = 16 * 1024 * 1024;
 /// How long a dead node's items are kept.
-pub(crate) const GONE_FOR: Duration = Duration::from_mins(10);
+pub(crate) const DEAD_ITEM_TTL: Duration = Duration::from_mins(10);
 
 /// A value that one node published on one topic.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -96,18 +96,18 @@ struct Origin {
 
 /// The result of merging a received item.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) enum Heard {
+pub(crate) enum MergeResult {
     /// The item was stored. `says_more` is set if the caller should get an event. `ended` is the previous process, if
     /// its items were dropped.
-    Taken { says_more: bool, ended: Option<BootId> },
+    Accepted { notify: bool, ended: Option<BootId> },
     /// The same version is already stored.
-    Known,
+    Duplicate,
     /// A newer item of the same process is already stored.
-    Late,
+    Stale,
     /// The item is from a superseded process, which would have to exceed this bump.
-    Deposed(u32),
+    Superseded(u32),
     /// A limit is reached, or the item's node has been down for too long.
-    Refused,
+    Rejected,
 }
 
 /// The items of all nodes, including this one.
@@ -115,66 +115,73 @@ pub(crate) enum Heard {
 pub(crate) struct Items {
     origins: BTreeMap<NodeId, Origin>,
     bytes: usize,
-    sums: Sums,
+    hashes: BucketHashes,
 }
 
 impl Items {
     /// Merges a received item. `gone_for` is how long the sender has considered its origin down.
-    pub(crate) fn hear(&mut self, head: Head, body: &[u8], direct: bool, gone_for: Duration, now: Moment) -> Heard {
+    pub(crate) fn merge(
+        &mut self,
+        head: Head,
+        body: &[u8],
+        direct: bool,
+        gone_for: Duration,
+        now: Moment,
+    ) -> MergeResult {
         let Version { bump, boot, counter } = head.version;
         let origin = self.origins.get(&head.origin);
-        if let Some(reign) = origin.filter(|o| o.boot != boot && (o.bump, o.boot) > (bump, boot)) {
-            return Heard::Deposed(reign.bump);
+        if let Some(current) = origin.filter(|o| o.boot != boot && (o.bump, o.boot) > (bump, boot)) {
+            return MergeResult::Superseded(current.bump);
         }
-        if origin.is_none() && (gone_for >= GONE_FOR || self.origins.len() >= MAX_ORIGINS) {
-            return Heard::Refused;
+        if origin.is_none() && (gone_for >= DEAD_ITEM_TTL || self.origins.len() >= MAX_ORIGINS) {
+            return MergeResult::Rejected;
         }
         let ended = origin.map(|origin| origin.boot).filter(|reigning| *reigning != boot);
         let known = origin.filter(|_| ended.is_none()).and_then(|origin| origin.topics.get(&head.topic));
-        let is_same_word = known.is_some_and(|entry| entry.version.counter == counter);
-        let confirms = is_same_word && direct && known.is_some_and(|entry| !entry.direct);
+        let is_same_item = known.is_some_and(|entry| entry.version.counter == counter);
+        let confirms = is_same_item && direct && known.is_some_and(|entry| !entry.direct);
         match known {
-            Some(entry) if entry.version == head.version && !confirms => return Heard::Known,
+            Some(entry) if entry.version == head.version && !confirms => return MergeResult::Duplicate,
             Some(entry) if entry.version != head.version && !head.version.supersedes(&entry.version) => {
-                return Heard::Late;
+                return MergeResult::Stale;
             }
-            _ if !self.has_room(&head, body.len(), ended.is_some()) => return Heard::Refused,
+            _ if !self.has_capacity(&head, body.len(), ended.is_some()) => return MergeResult::Rejected,
             _ => {}
         }
-        let direct = direct || is_same_word && known.is_some_and(|entry| entry.direct);
-        let is_end_of_words = ended.is_some() && self.drop_words(head.origin);
-        let drop_at = now + GONE_FOR.saturating_sub(gone_for);
+        let direct = direct || is_same_item && known.is_some_and(|entry| entry.direct);
+        let dropped_items = ended.is_some() && self.drop_items(head.origin);
+        let drop_at = now + DEAD_ITEM_TTL.saturating_sub(gone_for);
         self.put(head, Bytes::copy_from_slice(body), direct, Some(drop_at));
-        Heard::Taken { says_more: !is_same_word || confirms, ended: ended.filter(|_| is_end_of_words) }
+        MergeResult::Accepted { notify: !is_same_item || confirms, ended: ended.filter(|_| dropped_items) }
     }
 
     fn put(&mut self, head: Head, body: Bytes, direct: bool, drop_at: Option<Moment>) {
         let Head { origin, topic, version } = head;
         let Version { bump, boot, .. } = version;
         let new = || Origin { bump, boot, drop_at, topics: BTreeMap::new() };
-        let place = self.origins.entry(origin).or_insert_with(new);
-        place.bump = if place.boot == boot { place.bump.max(bump) } else { bump };
-        place.boot = boot;
+        let stored = self.origins.entry(origin).or_insert_with(new);
+        stored.bump = if stored.boot == boot { stored.bump.max(bump) } else { bump };
+        stored.boot = boot;
         self.bytes += body.len();
-        self.sums.toggle(&head);
-        if let Some(old) = place.topics.insert(topic, Entry { version, body, direct }) {
+        self.hashes.toggle(&head);
+        if let Some(old) = stored.topics.insert(topic, Entry { version, body, direct }) {
             self.bytes -= old.body.len();
-            self.sums.toggle(&Head { origin, topic, version: old.version });
+            self.hashes.toggle(&Head { origin, topic, version: old.version });
         }
     }
 
-    /// Returns whether a body of `len` bytes fits within the limits. Set `ends_others` if the origin's other items will
+    /// Returns whether a body of `len` bytes fits within the limits. Set `drops_others` if the origin's other items will
     /// be dropped first.
-    fn has_room(&self, head: &Head, len: usize, ends_others: bool) -> bool {
+    fn has_capacity(&self, head: &Head, len: usize, drops_others: bool) -> bool {
         let topics = self.origins.get(&head.origin).map(|origin| &origin.topics);
-        let replaced = |(topic, _): &(&u8, &Entry)| ends_others || **topic == head.topic;
+        let replaced = |(topic, _): &(&u8, &Entry)| drops_others || **topic == head.topic;
         let freed: usize = topics.into_iter().flatten().filter(replaced).map(|(_, entry)| entry.body.len()).sum();
-        let kept = topics.into_iter().flatten().filter(|word| !replaced(word)).count();
+        let kept = topics.into_iter().flatten().filter(|item| !replaced(item)).count();
         len <= MAX_ITEM_BYTES && kept < MAX_TOPICS && self.bytes - freed + len <= MAX_STORE_BYTES
     }
 
     /// Returns whether an item with this head would be newer than the stored one.
-    pub(crate) fn would_take(&self, head: &Head) -> bool {
+    pub(crate) fn is_newer(&self, head: &Head) -> bool {
         let Some(origin) = self.origins.get(&head.origin) else { return true };
         let Version { bump, boot, .. } = head.version;
         if origin.boot == boot {
@@ -185,13 +192,13 @@ impl Items {
     }
 
     /// Returns whether `origin` may publish on `topic` without exceeding the topic limit.
-    pub(crate) fn has_topic_for(&self, origin: NodeId, topic: u8) -> bool {
+    pub(crate) fn can_use_topic(&self, origin: NodeId, topic: u8) -> bool {
         let topics = self.origins.get(&origin).map(|origin| &origin.topics);
         topics.is_none_or(|topics| topics.contains_key(&topic) || topics.len() < MAX_TOPICS)
     }
 
     /// Stores an item of this node. The store's size limit applies only to other nodes' items.
-    pub(crate) fn say(&mut self, head: Head, body: Bytes) {
+    pub(crate) fn publish(&mut self, head: Head, body: Bytes) {
         self.put(head, body, true, None);
     }
 
@@ -200,16 +207,16 @@ impl Items {
         let Some(origin) = self.origins.get_mut(&own) else { return Vec::new() };
         origin.bump = origin.bump.max(bump);
         for (topic, entry) in &mut origin.topics {
-            self.sums.toggle(&Head { origin: own, topic: *topic, version: entry.version });
+            self.hashes.toggle(&Head { origin: own, topic: *topic, version: entry.version });
             entry.version.bump = bump;
-            self.sums.toggle(&Head { origin: own, topic: *topic, version: entry.version });
+            self.hashes.toggle(&Head { origin: own, topic: *topic, version: entry.version });
         }
         origin.topics.keys().map(|topic| (own, *topic)).collect()
     }
 
     /// Records the process of `node` that SWIM reports as alive. An earlier process's items are dropped immediately,
     /// even before the new one publishes any. Returns the process whose items were dropped.
-    pub(crate) fn crown(&mut self, node: NodeId, bump: u32, boot: BootId) -> Option<BootId> {
+    pub(crate) fn set_current_process(&mut self, node: NodeId, bump: u32, boot: BootId) -> Option<BootId> {
         let Some(origin) = self.origins.get_mut(&node) else {
             if self.origins.len() < MAX_ORIGINS {
                 self.origins.insert(node, Origin { bump, boot, drop_at: None, topics: BTreeMap::new() });
@@ -225,44 +232,45 @@ impl Items {
         }
         let ended = std::mem::replace(&mut origin.boot, boot);
         origin.bump = bump;
-        self.drop_words(node).then_some(ended)
+        self.drop_items(node).then_some(ended)
     }
 
     /// Returns the bump that process `boot` must exceed for its items to be accepted. `None` if no other process of the
     /// node outranks it.
-    pub(crate) fn must_exceed(&self, node: NodeId, bump: u32, boot: BootId) -> Option<u32> {
+    pub(crate) fn bump_to_exceed(&self, node: NodeId, bump: u32, boot: BootId) -> Option<u32> {
         let origin = self.origins.get(&node)?;
         (origin.boot != boot && (origin.bump, origin.boot) > (bump, boot)).then_some(origin.bump)
     }
 
     /// Starts the expiry of a node's items, because none of its processes is alive.
-    pub(crate) fn bury(&mut self, node: NodeId, now: Moment) {
+    pub(crate) fn mark_down(&mut self, node: NodeId, now: Moment) {
         if let Some(origin) = self.origins.get_mut(&node) {
-            origin.drop_at = origin.drop_at.or(Some(now + GONE_FOR));
+            origin.drop_at = origin.drop_at.or(Some(now + DEAD_ITEM_TTL));
         }
     }
 
     /// Drops expired items, and returns the processes that had published them.
     pub(crate) fn expire(&mut self, now: Moment) -> Vec<(NodeId, BootId)> {
-        let is_over = |origin: &Origin| origin.drop_at.is_some_and(|at| at <= now);
-        let over: Vec<_> = self.origins.iter().filter(|(_, o)| is_over(o)).map(|(node, o)| (*node, o.boot)).collect();
+        let is_expired = |origin: &Origin| origin.drop_at.is_some_and(|at| at <= now);
+        let expired: Vec<_> =
+            self.origins.iter().filter(|(_, o)| is_expired(o)).map(|(node, o)| (*node, o.boot)).collect();
         let mut ended = Vec::new();
-        for (node, boot) in over {
-            ended.extend(self.drop_words(node).then_some((node, boot)));
+        for (node, boot) in expired {
+            ended.extend(self.drop_items(node).then_some((node, boot)));
             self.origins.remove(&node);
         }
         ended
     }
 
     /// Drops all items of a node, and returns whether there were any.
-    fn drop_words(&mut self, node: NodeId) -> bool {
+    fn drop_items(&mut self, node: NodeId) -> bool {
         let Some(origin) = self.origins.get_mut(&node) else { return false };
-        let words = std::mem::take(&mut origin.topics);
-        for (topic, entry) in &words {
+        let dropped = std::mem::take(&mut origin.topics);
+        for (topic, entry) in &dropped {
             self.bytes -= entry.body.len();
-            self.sums.toggle(&Head { origin: node, topic: *topic, version: entry.version });
+            self.hashes.toggle(&Head { origin: node, topic: *topic, version: entry.version });
         }
-        !words.is_empty()
+        !dropped.is_empty()
     }
 
     pub(crate) fn get(&self, (origin, topic): Key) -> Option<&Entry> {
@@ -272,11 +280,11 @@ impl Items {
     /// Returns how long the node has been considered down.
     pub(crate) fn gone_for(&self, node: NodeId, now: Moment) -> Duration {
         let drop_at = self.origins.get(&node).and_then(|origin| origin.drop_at);
-        drop_at.map_or(Duration::ZERO, |at| GONE_FOR.saturating_sub(at.since(now)))
+        drop_at.map_or(Duration::ZERO, |at| DEAD_ITEM_TTL.saturating_sub(at.since(now)))
     }
 
-    pub(crate) fn sums(&self) -> &Sums {
-        &self.sums
+    pub(crate) fn hashes(&self) -> &BucketHashes {
+        &self.hashes
     }
 
     /// Returns the heads of all items in the buckets selected by `mask`, in key order.

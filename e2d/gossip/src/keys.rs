@@ -50,7 +50,7 @@ pub(crate) type KeyId = [u8; 4];
 
 /// Which key of the keyring verified a MAC.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum KeyFit {
+pub enum KeyMatch {
     /// The primary key.
     Newest,
     /// The secondary key, which is being rotated out or is not in use yet. The MAC should be rewritten.
@@ -105,11 +105,11 @@ impl Keyring {
 
     /// Returns which key, if any, produced `mac` for `bytes`. Takes constant time per key.
     #[must_use]
-    pub fn verify_owner(&self, bytes: &[u8], mac: &[u8; 32]) -> Option<KeyFit> {
+    pub fn verify_owner(&self, bytes: &[u8], mac: &[u8; 32]) -> Option<KeyMatch> {
         let fits = |key: &Key| hmac::verify(&key.owner, bytes, mac).is_ok();
         match self.keys.iter().position(fits)? {
-            0 => Some(KeyFit::Newest),
-            _ => Some(KeyFit::Other),
+            0 => Some(KeyMatch::Newest),
+            _ => Some(KeyMatch::Other),
         }
     }
 
@@ -125,7 +125,7 @@ impl Keyring {
         self.keys.iter().filter(move |key| key.id == id).filter_map(move |key| key.packet_key(node, boot))
     }
 
-    pub(crate) fn knows(&self, id: KeyId) -> bool {
+    pub(crate) fn contains(&self, id: KeyId) -> bool {
         self.keys.iter().any(|key| key.id == id)
     }
 }
@@ -134,7 +134,7 @@ impl Key {
     fn derive(secret: &[u8]) -> Result<Self, KeyError> {
         let root = Salt::new(HKDF_SHA256, SALT).extract(secret);
         let mut id = KeyId::default();
-        let filled = root.expand(&[LABEL_ID], Bytes(id.len())).and_then(|okm| okm.fill(&mut id));
+        let filled = root.expand(&[LABEL_ID], OutputLength(id.len())).and_then(|okm| okm.fill(&mut id));
         filled.map_err(|_| KeyError::Derivation)?;
         let packets = root.expand(&[LABEL_PACKETS], HKDF_SHA256).map_err(|_| KeyError::Derivation)?.into();
         let owner = root.expand(&[LABEL_OWNER], hmac::HMAC_SHA256).map_err(|_| KeyError::Derivation)?.into();
@@ -150,9 +150,9 @@ impl Key {
 }
 
 /// An HKDF output length, in bytes.
-struct Bytes(usize);
+struct OutputLength(usize);
 
-impl KeyType for Bytes {
+impl KeyType for OutputLength {
     fn len(&self) -> usize {
         self.0
     }
@@ -176,12 +176,12 @@ mod tests {
     fn owner_mac_verifies_only_with_a_key_of_the_keyring() {
         let old = Keyring::new(&secret(1), None).unwrap();
         let both = Keyring::new(&secret(2), Some(&secret(1))).unwrap();
-        let mark = old.owner_mac(b"lineage");
-        assert_eq!(old.verify_owner(b"lineage", &mark), Some(KeyFit::Newest));
-        assert_eq!(both.verify_owner(b"lineage", &mark), Some(KeyFit::Other));
-        assert_eq!(both.verify_owner(b"lineage", &both.owner_mac(b"lineage")), Some(KeyFit::Newest));
-        assert_eq!(both.verify_owner(b"another", &mark), None);
-        assert_eq!(Keyring::new(&secret(2), None).unwrap().verify_owner(b"lineage", &mark), None);
+        let mac = old.owner_mac(b"lineage");
+        assert_eq!(old.verify_owner(b"lineage", &mac), Some(KeyMatch::Newest));
+        assert_eq!(both.verify_owner(b"lineage", &mac), Some(KeyMatch::Other));
+        assert_eq!(both.verify_owner(b"lineage", &both.owner_mac(b"lineage")), Some(KeyMatch::Newest));
+        assert_eq!(both.verify_owner(b"another", &mac), None);
+        assert_eq!(Keyring::new(&secret(2), None).unwrap().verify_owner(b"lineage", &mac), None);
     }
 
     /// MACs are kept in the backup store and key IDs are sent on the wire, so neither may ever change for a given
@@ -190,7 +190,7 @@ mod tests {
     fn key_derivation_matches_the_version_1_golden_values() {
         let ring = Keyring::new(&secret(1), None).unwrap();
         assert_eq!(hex::encode(ring.keys[0].id), "15b75898");
-        let mark = "b62d0c8f626b161c2491bc12b97ad5070abd2795ac8e8b6f102190f88253a11d";
-        assert_eq!(hex::encode(ring.owner_mac(b"lineage")), mark);
+        let mac = "b62d0c8f626b161c2491bc12b97ad5070abd2795ac8e8b6f102190f88253a11d";
+        assert_eq!(hex::encode(ring.owner_mac(b"lineage")), mac);
     }
 }

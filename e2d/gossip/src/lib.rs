@@ -36,12 +36,14 @@ pub use engine::Engine;
 pub use event::{Event, Input, Output, Refusal, Send, Via};
 pub use identity::Peer;
 pub use items::{Item, MAX_ITEM_BYTES, MAX_ORIGINS, MAX_TOPICS};
-pub use keys::{KeyError, KeyFit, Keyring, MasterSecret};
+pub use keys::{KeyError, KeyMatch, Keyring, MasterSecret};
 pub use packet::{MAX_DATAGRAM_BYTES, MAX_FRAME_BYTES};
 pub use peers::{PeerStatus, State};
-pub use places::{Place, Places};
+pub use places::{ConnectionLimiter, ConnectionPermit};
 pub use settings::{Settings, SettingsError, Timing};
-pub use shell::{AskError, Gossip, Incoming, PublishError, ShellCounters, ShellSettings, StartError, View};
+pub use shell::{
+    AskError, Gossip, IncomingRequest, PublishError, StartError, TransportCounters, TransportSettings, View,
+};
 
 /// Entry points for fuzz targets only.
 #[doc(hidden)]

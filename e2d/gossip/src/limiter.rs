@@ -10,7 +10,7 @@ use std::time::Duration;
 
 /// The capacity of each token bucket.
 const BURST: u32 = 20;
-const REFILL: Duration = Duration::from_millis(50);
+const REFILL_INTERVAL: Duration = Duration::from_millis(50);
 const SLOTS: usize = 512;
 
 /// A token bucket, stored as the time at which it will be full again. For an empty bucket, that is `burst` refill
@@ -42,10 +42,10 @@ impl Limiter {
     }
 
     /// Returns whether one more packet may be sent to this recipient now.
-    pub(crate) fn allow(&mut self, now: Moment, whom: impl Hash) -> bool {
+    pub(crate) fn allow(&mut self, now: Moment, recipient: impl Hash) -> bool {
         let mut hasher = Fnv::seeded(self.seed);
-        whom.hash(&mut hasher);
-        self.buckets[hasher.finish() as usize % SLOTS].take(now, BURST, REFILL)
+        recipient.hash(&mut hasher);
+        self.buckets[hasher.finish() as usize % SLOTS].take(now, BURST, REFILL_INTERVAL)
     }
 }
 

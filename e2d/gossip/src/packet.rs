@@ -82,7 +82,7 @@ impl Header {
 
 /// Authenticates and decrypts a packet, and returns its payload.
 pub(crate) fn open(ring: &Keyring, header: &Header, packet: &[u8]) -> Result<Vec<u8>, Rejection> {
-    if !ring.knows(header.key) {
+    if !ring.contains(header.key) {
         return Err(Rejection::UnknownKey);
     }
     let (_, sealed) = packet.split_at_checked(HEADER_LEN).ok_or(Rejection::Truncated)?;

@@ -43,12 +43,12 @@ impl Row {
         self.state != State::Down
     }
 
-    fn sum(&self) -> u64 {
-        if self.is_live() { sum(&self.identity) } else { 0 }
+    fn hash(&self) -> u64 {
+        if self.is_live() { identity_hash(&self.identity) } else { 0 }
     }
 }
 
-fn sum(identity: &Identity) -> u64 {
+fn identity_hash(identity: &Identity) -> u64 {
     let Peer { node, boot, addr } = identity.peer;
     let mut hasher = Fnv::default();
     match addr.ip() {
@@ -66,7 +66,7 @@ fn sum(identity: &Identity) -> u64 {
 #[derive(Default)]
 pub(crate) struct Peers {
     rows: BTreeMap<SocketAddr, Row>,
-    live_sum: u64,
+    live_hash: u64,
 }
 
 impl Peers {
@@ -80,19 +80,19 @@ impl Peers {
         let unchanged = |row: &&Row| row.state == state && row.identity.is_same_process(&identity);
         let since = self.rows.get(&addr).filter(unchanged).map_or(now, |row| row.since);
         let row = Row { identity, state, since };
-        self.live_sum ^= row.sum();
+        self.live_hash ^= row.hash();
         let former = self.rows.insert(addr, row);
-        self.live_sum ^= former.as_ref().map_or(0, Row::sum);
+        self.live_hash ^= former.as_ref().map_or(0, Row::hash);
         former
     }
 
     pub(crate) fn remove(&mut self, addr: SocketAddr) {
-        self.live_sum ^= self.rows.remove(&addr).as_ref().map_or(0, Row::sum);
+        self.live_hash ^= self.rows.remove(&addr).as_ref().map_or(0, Row::hash);
     }
 
     /// Returns a hash of all live members, including `me`. Nodes with equal hashes need not exchange member lists.
-    pub(crate) fn live_sum(&self, me: Identity) -> u64 {
-        self.live_sum ^ sum(&me)
+    pub(crate) fn live_hash(&self, me: Identity) -> u64 {
+        self.live_hash ^ identity_hash(&me)
     }
 
     pub(crate) fn iter(&self) -> impl Iterator<Item = &Row> {

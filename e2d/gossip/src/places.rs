@@ -6,43 +6,43 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 /// Counts open connections per address. IPv6 is counted per /64, because one machine can have a whole one (RFC 4291).
 #[derive(Clone, Debug)]
-pub struct Places {
-    all: usize,
-    each: usize,
+pub struct ConnectionLimiter {
+    max_total: usize,
+    max_per_address: usize,
     open: Arc<Mutex<BTreeMap<IpAddr, usize>>>,
 }
 
 /// Permission for one connection, released on drop.
 #[derive(Debug)]
-pub struct Place(Places, IpAddr);
+pub struct ConnectionPermit(ConnectionLimiter, IpAddr);
 
-impl Places {
+impl ConnectionLimiter {
     #[must_use]
-    pub fn new(all: usize, each: usize) -> Self {
-        Self { all, each, open: Arc::default() }
+    pub fn new(max_total: usize, max_per_address: usize) -> Self {
+        Self { max_total, max_per_address, open: Arc::default() }
     }
 
     /// Returns a permit for a connection from this address. If it returns `None`, the caller must close the connection.
     #[must_use]
-    pub fn take(&self, from: IpAddr) -> Option<Place> {
+    pub fn try_acquire(&self, from: IpAddr) -> Option<ConnectionPermit> {
         let from = match from {
             IpAddr::V6(ip) if ip.to_ipv4_mapped().is_none() => IpAddr::V6((ip.to_bits() >> 64 << 64).into()),
             other => other,
         };
         let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
-        if open.values().sum::<usize>() >= self.all {
+        if open.values().sum::<usize>() >= self.max_total {
             return None;
         }
         let count = open.entry(from).or_default();
-        if *count >= self.each {
+        if *count >= self.max_per_address {
             return None;
         }
         *count += 1;
-        Some(Place(self.clone(), from))
+        Some(ConnectionPermit(self.clone(), from))
     }
 }
 
-impl Drop for Place {
+impl Drop for ConnectionPermit {
     fn drop(&mut self) {
         let mut open = self.0.open.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(count) = open.get_mut(&self.1) {
@@ -60,17 +60,17 @@ mod tests {
 
     #[test]
     fn connections_are_limited_in_total_and_per_address() {
-        let places = Places::new(128, 16);
+        let limiter = ConnectionLimiter::new(128, 16);
         let from = |text: &str| text.parse::<IpAddr>().unwrap();
-        let mut held: Vec<Place> = (0..100).filter_map(|_| places.take(from("10.0.0.1"))).collect();
+        let mut held: Vec<ConnectionPermit> = (0..100).filter_map(|_| limiter.try_acquire(from("10.0.0.1"))).collect();
         assert_eq!(held.len(), 16);
-        held.extend((0..100).filter_map(|n| places.take(from(&format!("2001:db8::{n}")))));
+        held.extend((0..100).filter_map(|n| limiter.try_acquire(from(&format!("2001:db8::{n}")))));
         assert_eq!(held.len(), 32, "one network");
-        held.extend((0..200).filter_map(|n| places.take(from(&format!("10.0.1.{n}")))));
+        held.extend((0..200).filter_map(|n| limiter.try_acquire(from(&format!("10.0.1.{n}")))));
         assert_eq!(held.len(), 128);
-        assert!(places.take(from("10.0.2.1")).is_none());
+        assert!(limiter.try_acquire(from("10.0.2.1")).is_none());
         held.clear();
-        assert!(places.take(from("10.0.0.1")).is_some());
-        assert!(places.open.lock().unwrap().is_empty(), "given back");
+        assert!(limiter.try_acquire(from("10.0.0.1")).is_some());
+        assert!(limiter.open.lock().unwrap().is_empty(), "given back");
     }
 }

@@ -19,10 +19,10 @@ use std::time::Duration;
 const MAX_SESSIONS: usize = 2 * crate::items::MAX_ORIGINS;
 
 /// A challenge is valid for at least this long, and at most twice as long.
-const CHALLENGE_LIFE: Duration = Duration::from_secs(5);
+const CHALLENGE_LIFETIME: Duration = Duration::from_secs(5);
 
 /// The session of a process that is not in the peer table expires after this long without a packet.
-const SILENCE: Duration = Duration::from_mins(10);
+const IDLE_TIMEOUT: Duration = Duration::from_mins(10);
 
 /// Packets of a node's old process may arrive this late without being taken as evidence of a clone.
 const CLONE_MARGIN: Duration = Duration::from_secs(1);
@@ -48,7 +48,7 @@ impl Challenges {
     }
 
     fn period(now: Moment) -> u64 {
-        now.since(Moment::default()).as_secs() / CHALLENGE_LIFE.as_secs()
+        now.since(Moment::default()).as_secs() / CHALLENGE_LIFETIME.as_secs()
     }
 
     fn number(&self, addr: SocketAddr, period: u64) -> u64 {
@@ -117,7 +117,7 @@ impl Sessions {
 
     /// Records a packet from a process. If another process of the same node has also sent packets since both were up,
     /// returns the pair of clones, but only once.
-    pub(crate) fn hear(&mut self, node: NodeId, boot: BootId, now: Moment) -> Option<(Peer, Peer)> {
+    pub(crate) fn record_contact(&mut self, node: NodeId, boot: BootId, now: Moment) -> Option<(Peer, Peer)> {
         let session = self.sessions.get_mut(&(node, boot))?;
         session.heard = now;
         let (peer, opened) = (session.peer, session.opened);
@@ -142,7 +142,7 @@ impl Sessions {
 
     /// Removes idle sessions, except those for which `is_peer` returns `true`.
     pub(crate) fn expire(&mut self, now: Moment, is_peer: impl Fn(&Peer) -> bool) {
-        self.sessions.retain(|_, session| now.since(session.heard) < SILENCE || is_peer(&session.peer));
+        self.sessions.retain(|_, session| now.since(session.heard) < IDLE_TIMEOUT || is_peer(&session.peer));
         self.at.retain(|_, process| self.sessions.contains_key(process));
     }
 
@@ -152,7 +152,7 @@ impl Sessions {
         else {
             return false;
         };
-        let is_safe = now.since(heard) > CHALLENGE_LIFE * 2;
+        let is_safe = now.since(heard) > CHALLENGE_LIFETIME * 2;
         if is_safe {
             self.sessions.remove(&process);
             self.at.retain(|_, at| *at != process);
@@ -191,10 +191,14 @@ mod tests {
         let (old, new) = (peer(1, 1, 1), peer(1, 2, 2));
         assert!(sessions.open(old, 1, Moment(0)));
         assert!(sessions.open(new, 1, Moment(60_000_000)));
-        assert_eq!(sessions.hear(old.node, old.boot, Moment(60_500_000)), None, "late packets of the old process");
-        assert_eq!(sessions.hear(new.node, new.boot, Moment(70_000_000)), None);
-        assert_eq!(sessions.hear(old.node, old.boot, Moment(71_000_000)), Some((new, old)));
-        assert_eq!(sessions.hear(new.node, new.boot, Moment(72_000_000)), None, "told once");
+        assert_eq!(
+            sessions.record_contact(old.node, old.boot, Moment(60_500_000)),
+            None,
+            "late packets of the old process"
+        );
+        assert_eq!(sessions.record_contact(new.node, new.boot, Moment(70_000_000)), None);
+        assert_eq!(sessions.record_contact(old.node, old.boot, Moment(71_000_000)), Some((new, old)));
+        assert_eq!(sessions.record_contact(new.node, new.boot, Moment(72_000_000)), None, "told once");
     }
 
     #[test]

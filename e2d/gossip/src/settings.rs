@@ -75,7 +75,7 @@ impl Settings {
 
 impl Timing {
     /// Adjusts the values to what foca requires: no zeros, and a probe period longer than the round trip.
-    pub(crate) fn made_possible(self) -> Self {
+    pub(crate) fn clamped(self) -> Self {
         let least = Duration::from_millis(3);
         let probe_rtt = self.probe_rtt.max(least);
         let probe_period = self.probe_period.max(probe_rtt * 2);

@@ -15,7 +15,7 @@ use crate::keys::Keyring;
 use crate::settings::{Settings, SettingsError};
 use bytes::Bytes;
 use e2d_core::time::Moment;
-use run::{Command, Run};
+use run::{Command, EventLoop};
 use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -24,10 +24,10 @@ use tokio::net::{TcpListener, UdpSocket};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
-pub use view::{ShellCounters, View};
+pub use view::{TransportCounters, View};
 
 /// How often an unanswered request is resent.
-const REPEAT: Duration = Duration::from_millis(250);
+const RETRY_INTERVAL: Duration = Duration::from_millis(250);
 
 /// The capacity of the queue of incoming requests.
 const MAX_INCOMING: usize = 256;
@@ -40,7 +40,7 @@ const PORT_TRIES: usize = 16;
 
 /// The settings for starting gossip on real sockets.
 #[derive(Clone)]
-pub struct ShellSettings {
+pub struct TransportSettings {
     /// Port 0 in the engine's advertised address is replaced by the bound port.
     pub engine: Settings,
     /// The UDP and TCP listen address. Port 0 picks any free port.
@@ -92,7 +92,7 @@ pub enum AskError {
 
 /// A request from a peer. Respond with [`Gossip::answer`].
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Incoming {
+pub struct IncomingRequest {
     pub from: Peer,
     /// The request ID, which the response echoes. Retries have the same ID.
     pub id: u64,
@@ -110,8 +110,8 @@ pub struct Gossip {
 
 impl Gossip {
     /// Binds the sockets and starts gossiping. Also returns the receiver for peers' requests.
-    pub async fn start(settings: ShellSettings) -> Result<(Self, mpsc::Receiver<Incoming>), StartError> {
-        let ShellSettings { engine: mut settings, listen, epoch } = settings;
+    pub async fn start(settings: TransportSettings) -> Result<(Self, mpsc::Receiver<IncomingRequest>), StartError> {
+        let TransportSettings { engine: mut settings, listen, epoch } = settings;
         let (udp, tcp) = listen_on(listen).await?;
         let bound = udp.local_addr().map_err(|source| StartError::Listen { addr: listen, source })?;
         if settings.addr.port() == 0 {
@@ -124,11 +124,11 @@ impl Gossip {
 
         let me = engine.me();
         let (commands, commands_in) = mpsc::channel(MAX_COMMANDS);
-        let (questions, incoming) = mpsc::channel(MAX_INCOMING);
+        let (requests, incoming) = mpsc::channel(MAX_INCOMING);
         let (view_out, view) = watch::channel(Arc::new(View::of(&engine, now)));
         let (tasks, stop) = (TaskTracker::new(), CancellationToken::new());
         let frames = stream::accept(tcp, &tasks, &stop);
-        let run = Run::new(engine, udp, epoch, questions, view_out, tasks.clone());
+        let run = EventLoop::new(engine, udp, epoch, requests, view_out, tasks.clone());
         let stop_after = stop.drop_guard();
         tasks.spawn(async move {
             let _stop_after = stop_after;
@@ -153,13 +153,13 @@ impl Gossip {
     }
 
     /// Replaces the seed addresses, each of which is retried until it is a live peer. Has no effect once stopped.
-    pub async fn seeds(&self, seeds: Vec<SocketAddr>) {
-        self.command(Command::Seeds(seeds)).await;
+    pub async fn set_seeds(&self, set_seeds: Vec<SocketAddr>) {
+        self.command(Command::Seeds(set_seeds)).await;
     }
 
     /// Replaces the keyring. Has no effect once stopped.
-    pub async fn keys(&self, keys: Keyring) {
-        self.command(Command::Keys(keys)).await;
+    pub async fn set_keys(&self, set_keys: Keyring) {
+        self.command(Command::Keys(set_keys)).await;
     }
 
     /// Publishes this node's item on a topic, replacing the previous one.
@@ -172,7 +172,7 @@ impl Gossip {
     }
 
     /// Sends a request to the process at an address, retrying until it responds or the timeout expires.
-    pub async fn ask(&self, to: SocketAddr, body: Bytes, patience: Duration) -> Result<(Peer, Bytes), AskError> {
+    pub async fn ask(&self, to: SocketAddr, body: Bytes, timeout: Duration) -> Result<(Peer, Bytes), AskError> {
         if body.len() > MAX_ITEM_BYTES {
             return Err(AskError::TooLong { bytes: body.len() });
         }
@@ -187,17 +187,17 @@ impl Gossip {
                 if !self.command(Command::Ask { to, id, body: body.clone() }).await {
                     return Err(AskError::Stopped);
                 }
-                if let Ok(answer) = tokio::time::timeout(REPEAT, &mut answered).await {
+                if let Ok(answer) = tokio::time::timeout(RETRY_INTERVAL, &mut answered).await {
                     return answer.map_err(|_| AskError::Stopped);
                 }
             }
         };
-        tokio::time::timeout(patience, repeated).await.unwrap_or(Err(AskError::Silent { addr: to }))
+        tokio::time::timeout(timeout, repeated).await.unwrap_or(Err(AskError::Silent { addr: to }))
     }
 
     /// Sends one response to a request, without retries. Has no effect once stopped.
-    pub async fn answer(&self, question: &Incoming, body: Bytes) {
-        self.command(Command::Answer { to: question.from, id: question.id, body }).await;
+    pub async fn answer(&self, request: &IncomingRequest, body: Bytes) {
+        self.command(Command::Answer { to: request.from, id: request.id, body }).await;
     }
 
     /// Announces that this node is leaving, and waits until all gossip tasks have stopped.

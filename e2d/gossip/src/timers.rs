@@ -12,11 +12,11 @@ pub(crate) enum Timer {
     /// A timer that foca scheduled.
     Swim(foca::Timer<Identity>),
     /// Gossip foca's pending membership updates, if there still are any.
-    Rumours,
+    Gossip,
     /// Resend the ping if the probed peer has not responded.
-    PingAgain,
+    RetryPing,
     /// Resend a hello if the address still needs a handshake.
-    Ask(SocketAddr),
+    RetryHandshake(SocketAddr),
     /// Start an anti-entropy round with one peer.
     Digest,
     /// Remove expired state.
@@ -27,13 +27,13 @@ pub(crate) enum Timer {
 #[derive(Default)]
 pub(crate) struct Timers {
     queue: BTreeMap<(Moment, u64), Timer>,
-    set: u64,
+    sequence: u64,
 }
 
 impl Timers {
     pub(crate) fn set(&mut self, due: Moment, timer: Timer) {
-        self.set += 1;
-        self.queue.insert((due, self.set), timer);
+        self.sequence += 1;
+        self.queue.insert((due, self.sequence), timer);
     }
 
     /// Returns the earliest due time.

@@ -13,59 +13,60 @@ use std::time::Duration;
 const MAX_ADDRESSES: usize = 512;
 const MAX_PER_ADDRESS: usize = 16;
 const MAX_BYTES: usize = 1024 * 1024;
-const PATIENCE: Duration = Duration::from_secs(2);
+const QUEUE_TIMEOUT: Duration = Duration::from_secs(2);
 
-struct Parcel {
+struct QueuedPayload {
     /// The intended receiver, or `None` for whichever process is at the address.
     boot: Option<BootId>,
     payload: Vec<u8>,
-    until: Moment,
+    expires_at: Moment,
 }
 
 #[derive(Default)]
-pub(crate) struct Waiting {
-    parcels: BTreeMap<SocketAddr, Vec<Parcel>>,
+pub(crate) struct Outbox {
+    queues: BTreeMap<SocketAddr, Vec<QueuedPayload>>,
     bytes: usize,
 }
 
-impl Waiting {
+impl Outbox {
     /// Queues a payload. Returns `false` if a limit is reached.
     pub(crate) fn push(&mut self, to: SocketAddr, boot: Option<BootId>, payload: Vec<u8>, now: Moment) -> bool {
-        let count = self.parcels.get(&to).map(Vec::len);
-        let has_room = count.map_or(self.parcels.len() < MAX_ADDRESSES, |count| count < MAX_PER_ADDRESS);
-        if !has_room || self.bytes + payload.len() > MAX_BYTES {
+        let count = self.queues.get(&to).map(Vec::len);
+        let has_capacity = count.map_or(self.queues.len() < MAX_ADDRESSES, |count| count < MAX_PER_ADDRESS);
+        if !has_capacity || self.bytes + payload.len() > MAX_BYTES {
             return false;
         }
         self.bytes += payload.len();
-        self.parcels.entry(to).or_default().push(Parcel { boot, payload, until: now + PATIENCE });
+        self.queues.entry(to).or_default().push(QueuedPayload { boot, payload, expires_at: now + QUEUE_TIMEOUT });
         true
     }
 
     /// Removes and returns the payloads queued for this process. Those for another process at its address are dropped.
     pub(crate) fn take(&mut self, peer: Peer, now: Moment) -> Vec<Vec<u8>> {
-        let parcels = self.parcels.remove(&peer.addr).unwrap_or_default();
-        self.bytes -= parcels.iter().map(|parcel| parcel.payload.len()).sum::<usize>();
-        let is_for_peer = |parcel: &Parcel| parcel.until > now && parcel.boot.is_none_or(|boot| boot == peer.boot);
-        parcels.into_iter().filter(is_for_peer).map(|parcel| parcel.payload).collect()
+        let queue = self.queues.remove(&peer.addr).unwrap_or_default();
+        self.bytes -= queue.iter().map(|queued| queued.payload.len()).sum::<usize>();
+        let is_for_peer =
+            |queued: &QueuedPayload| queued.expires_at > now && queued.boot.is_none_or(|boot| boot == peer.boot);
+        queue.into_iter().filter(is_for_peer).map(|queued| queued.payload).collect()
     }
 
     /// Moves the payloads queued for an alias to the address that it resolves to.
     pub(crate) fn redirect(&mut self, from: SocketAddr, to: SocketAddr) {
-        if let Some(parcels) = self.parcels.remove(&from) {
-            self.parcels.entry(to).or_default().extend(parcels);
+        if let Some(queue) = self.queues.remove(&from) {
+            self.queues.entry(to).or_default().extend(queue);
         }
     }
 
-    pub(crate) fn is_waiting(&self, addr: SocketAddr, now: Moment) -> bool {
-        self.parcels.get(&addr).is_some_and(|parcels| parcels.iter().any(|parcel| parcel.until > now))
+    pub(crate) fn has_pending(&self, addr: SocketAddr, now: Moment) -> bool {
+        self.queues.get(&addr).is_some_and(|queue| queue.iter().any(|queued| queued.expires_at > now))
     }
 
     /// Drops expired payloads.
     pub(crate) fn expire(&mut self, now: Moment) {
-        for parcels in self.parcels.values_mut() {
-            parcels.retain(|parcel| parcel.until > now);
+        for queue in self.queues.values_mut() {
+            queue.retain(|queued| queued.expires_at > now);
         }
-        self.parcels.retain(|_, parcels| !parcels.is_empty());
-        self.bytes = self.parcels.values().flatten().map(|parcel| parcel.payload.len()).sum();
+        self.queues.retain(|_, queue| !queue.is_empty());
+        self.bytes = self.queues.values().flatten().map(|queued| queued.payload.len()).sum();
     }
 }

@@ -36,7 +36,7 @@ pub(crate) struct HelloReply {
 
 /// An item as it is sent on the wire.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Word<'a> {
+pub(crate) struct WireItem<'a> {
     pub(crate) head: Head,
     /// How long the sender has considered the item's origin down.
     pub(crate) gone_for_secs: u16,
@@ -46,10 +46,10 @@ pub(crate) struct Word<'a> {
 
 /// A batch of items. `hot` marks new updates, which nodes in a large cluster forward immediately.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Words<'a> {
+pub(crate) struct ItemBatch<'a> {
     pub(crate) hot: bool,
     #[serde(borrow)]
-    pub(crate) words: Vec<Word<'a>>,
+    pub(crate) words: Vec<WireItem<'a>>,
 }
 
 /// Starts an anti-entropy round. The receiver responds only if its own hashes differ.
@@ -99,10 +99,10 @@ pub(crate) enum Message<'a> {
     HelloReply(HelloReply),
     /// An unmodified foca packet.
     Swim(&'a [u8]),
-    Words(Words<'a>),
+    Items(ItemBatch<'a>),
     Digest(Digest),
     /// The sender's bucket hashes, sent when the root hashes differ.
-    Sums(Blob<'a>),
+    BucketHashes(Blob<'a>),
     /// The sender's item heads, sent when hashes differ. The receiver pushes newer items and pulls those that it lacks.
     Heads(Heads),
     /// Requests these items.
@@ -114,7 +114,7 @@ pub(crate) enum Message<'a> {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Unreadable {
+pub(crate) enum DecodeError {
     UnknownKind,
     Malformed,
 }
@@ -122,9 +122,9 @@ pub(crate) enum Unreadable {
 const HELLO: u8 = 1;
 const HELLO_REPLY: u8 = 2;
 const SWIM: u8 = 3;
-const WORDS: u8 = 4;
+const ITEMS: u8 = 4;
 const DIGEST: u8 = 5;
-const SUMS: u8 = 6;
+const BUCKET_HASHES: u8 = 6;
 const HEADS: u8 = 7;
 const PULL: u8 = 8;
 const QUESTION: u8 = 9;
@@ -137,9 +137,9 @@ impl<'a> Message<'a> {
             Self::Hello(fields) => with_kind(HELLO, fields),
             Self::HelloReply(fields) => with_kind(HELLO_REPLY, fields),
             Self::Swim(packet) => [&[SWIM], *packet].concat(),
-            Self::Words(fields) => with_kind(WORDS, fields),
+            Self::Items(fields) => with_kind(ITEMS, fields),
             Self::Digest(fields) => with_kind(DIGEST, fields),
-            Self::Sums(sums) => with_kind(SUMS, sums),
+            Self::BucketHashes(sums) => with_kind(BUCKET_HASHES, sums),
             Self::Heads(fields) => with_kind(HEADS, fields),
             Self::Pull(keys) => with_kind(PULL, keys),
             Self::Question(fields) => with_kind(QUESTION, fields),
@@ -148,21 +148,21 @@ impl<'a> Message<'a> {
         }
     }
 
-    pub(crate) fn decode(payload: &'a [u8]) -> Result<Self, Unreadable> {
-        let (kind, fields) = payload.split_first().ok_or(Unreadable::Malformed)?;
+    pub(crate) fn decode(payload: &'a [u8]) -> Result<Self, DecodeError> {
+        let (kind, fields) = payload.split_first().ok_or(DecodeError::Malformed)?;
         match *kind {
             HELLO => read(fields).map(Self::Hello),
             HELLO_REPLY => read(fields).map(Self::HelloReply),
             SWIM => Ok(Self::Swim(fields)),
-            WORDS => read(fields).map(Self::Words),
+            ITEMS => read(fields).map(Self::Items),
             DIGEST => read(fields).map(Self::Digest),
-            SUMS => read(fields).map(Self::Sums),
+            BUCKET_HASHES => read(fields).map(Self::BucketHashes),
             HEADS => read(fields).map(Self::Heads),
             PULL => read(fields).map(Self::Pull),
             QUESTION => read(fields).map(Self::Question),
             ANSWER => read(fields).map(Self::Answer),
             MEMBERS => read(fields).map(Self::Members),
-            _ => Err(Unreadable::UnknownKind),
+            _ => Err(DecodeError::UnknownKind),
         }
     }
 }
@@ -173,8 +173,8 @@ fn with_kind(kind: u8, fields: &impl Serialize) -> Vec<u8> {
 }
 
 /// Decodes the known fields and ignores trailing bytes.
-fn read<'a, T: Deserialize<'a>>(fields: &'a [u8]) -> Result<T, Unreadable> {
-    postcard::take_from_bytes(fields).map(|(value, _)| value).map_err(|_| Unreadable::Malformed)
+fn read<'a, T: Deserialize<'a>>(fields: &'a [u8]) -> Result<T, DecodeError> {
+    postcard::take_from_bytes(fields).map(|(value, _)| value).map_err(|_| DecodeError::Malformed)
 }
 
 #[cfg(test)]

@@ -5,8 +5,8 @@
 use bytes::Bytes;
 use e2d_core::id::{BootId, NodeId};
 use e2d_gossip::{
-    AskError, Gossip, Incoming, Keyring, MAX_ITEM_BYTES, MasterSecret, Peer, PublishError, Rejection, Settings,
-    ShellSettings, StartError, State, Timing, View,
+    AskError, Gossip, IncomingRequest, Keyring, MAX_ITEM_BYTES, MasterSecret, Peer, PublishError, Rejection, Settings,
+    StartError, State, Timing, TransportSettings, View,
 };
 use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
@@ -16,35 +16,35 @@ use tokio::net::{TcpListener, TcpSocket, UdpSocket};
 use tokio::sync::mpsc;
 
 /// Long enough that only a real failure reaches it.
-const DEADLINE: Duration = Duration::from_secs(30);
+const WAIT_TIMEOUT: Duration = Duration::from_secs(30);
 
-fn ring(first: u8, second: Option<u8>) -> Keyring {
+fn keyring(first: u8, second: Option<u8>) -> Keyring {
     let secret = |byte: u8| MasterSecret::new(vec![byte; 32].into()).unwrap();
     Keyring::new(&secret(first), second.map(secret).as_ref()).unwrap()
 }
 
-fn settings(node: u64, boot: u64, listen: SocketAddr) -> ShellSettings {
+fn settings(node: u64, boot: u64, listen: SocketAddr) -> TransportSettings {
     let engine = Settings {
         node: NodeId(node),
         boot: BootId(boot),
         addr: listen,
-        keys: ring(1, None),
+        keys: keyring(1, None),
         timing: Timing::default(),
     };
-    ShellSettings { engine, listen, epoch: Instant::now() }
+    TransportSettings { engine, listen, epoch: Instant::now() }
 }
 
 fn any_port() -> SocketAddr {
     SocketAddr::from((Ipv4Addr::LOCALHOST, 0))
 }
 
-async fn start(node: u64) -> (Gossip, mpsc::Receiver<Incoming>) {
+async fn start(node: u64) -> (Gossip, mpsc::Receiver<IncomingRequest>) {
     Gossip::start(settings(node, node + 1000, any_port())).await.unwrap()
 }
 
-async fn wait_for(gossip: &Gossip, what: &str, is_it: impl Fn(&View) -> bool) {
+async fn wait_for(gossip: &Gossip, what: &str, condition: impl Fn(&View) -> bool) {
     let mut view = gossip.view();
-    let waited = tokio::time::timeout(DEADLINE, view.wait_for(|view| is_it(view))).await;
+    let waited = tokio::time::timeout(WAIT_TIMEOUT, view.wait_for(|view| condition(view))).await;
     assert!(waited.is_ok(), "{what} never came: {:?}", *gossip.view().borrow());
 }
 
@@ -52,16 +52,16 @@ fn sees(view: &View, peer: Peer) -> bool {
     view.peers.iter().any(|status| status.peer == peer && status.state == State::Alive && status.last_heard.is_some())
 }
 
-fn has_word(view: &View, node: u64, topic: u8, body: &[u8]) -> bool {
+fn has_item(view: &View, node: u64, topic: u8, body: &[u8]) -> bool {
     view.items.iter().any(|item| item.origin == NodeId(node) && item.topic == topic && item.body == body)
 }
 
 /// Starts three nodes and waits until each sees the others as alive.
-async fn cluster() -> Vec<(Gossip, mpsc::Receiver<Incoming>)> {
+async fn cluster() -> Vec<(Gossip, mpsc::Receiver<IncomingRequest>)> {
     let all = vec![start(1).await, start(2).await, start(3).await];
     let seeds: Vec<SocketAddr> = all.iter().map(|(gossip, _)| gossip.me().addr).collect();
     for (gossip, _) in &all {
-        gossip.seeds(seeds.clone()).await;
+        gossip.set_seeds(seeds.clone()).await;
     }
     let peers: BTreeSet<Peer> = all.iter().map(|(gossip, _)| gossip.me()).collect();
     for (gossip, _) in &all {
@@ -78,7 +78,7 @@ async fn three_nodes_share_small_and_large_items() {
     all[0].0.publish(0, Bytes::from_static(b"short")).await.unwrap();
     all[1].0.publish(1, long.clone()).await.unwrap();
     for (gossip, _) in &all {
-        wait_for(gossip, "both words", |view| has_word(view, 1, 0, b"short") && has_word(view, 2, 1, &long)).await;
+        wait_for(gossip, "both words", |view| has_item(view, 1, 0, b"short") && has_item(view, 2, 1, &long)).await;
     }
     let too_long = all[0].0.publish(0, Bytes::from(vec![7; MAX_ITEM_BYTES + 1])).await;
     assert_eq!(too_long, Err(PublishError::TooLong { bytes: MAX_ITEM_BYTES + 1 }));
@@ -95,9 +95,9 @@ async fn requests_get_a_response_or_time_out() {
             answering.answer(&question, answer.into()).await;
         }
     });
-    let (from, answer) = asker.ask(other.me().addr, Bytes::from_static(b"who"), DEADLINE).await.unwrap();
+    let (from, answer) = asker.ask(other.me().addr, Bytes::from_static(b"who"), WAIT_TIMEOUT).await.unwrap();
     assert_eq!((from, answer.as_ref()), (other.me(), b"you asked who".as_slice()));
-    let (_, answer) = asker.ask(other.me().addr, Bytes::from(vec![7; 60_000]), DEADLINE).await.unwrap();
+    let (_, answer) = asker.ask(other.me().addr, Bytes::from(vec![7; 60_000]), WAIT_TIMEOUT).await.unwrap();
     assert_eq!(answer.len(), 60_010);
 
     let nobody = UdpSocket::bind(any_port()).await.unwrap().local_addr().unwrap();
@@ -116,14 +116,14 @@ async fn unread_requests_do_not_block_gossip() {
     let questions: Vec<_> = (0..400)
         .map(|_| {
             let (asker, addr) = (asker.clone(), other.me().addr);
-            tokio::spawn(async move { asker.ask(addr, Bytes::from_static(b"?"), DEADLINE).await })
+            tokio::spawn(async move { asker.ask(addr, Bytes::from_static(b"?"), WAIT_TIMEOUT).await })
         })
         .collect();
     wait_for(other, "dropped questions", |view| view.shell.untaken_questions > 0).await;
     for n in 0..500u32 {
         asker.publish(0, Bytes::copy_from_slice(&n.to_be_bytes())).await.unwrap();
     }
-    wait_for(other, "the last word", |view| has_word(view, 1, 0, &499u32.to_be_bytes())).await;
+    wait_for(other, "the last word", |view| has_item(view, 1, 0, &499u32.to_be_bytes())).await;
     assert!(other.view().borrow().peers.iter().all(|status| status.state == State::Alive));
     questions.iter().for_each(tokio::task::JoinHandle::abort);
 }
@@ -132,7 +132,7 @@ async fn unread_requests_do_not_block_gossip() {
 async fn garbage_datagram_flood_changes_nothing_and_gets_no_reply() {
     let all = cluster().await;
     let target = &all[0].0;
-    let stranger = UdpSocket::bind(any_port()).await.unwrap();
+    let attacker = UdpSocket::bind(any_port()).await.unwrap();
     let before = target.view().borrow().clone();
     let (mut sent, mut noise) = (0, 1u64);
     let flood = async {
@@ -144,12 +144,12 @@ async fn garbage_datagram_flood_changes_nothing_and_gets_no_reply() {
                 *byte = (noise >> 33) as u8;
             }
             bytes[0] = if sent % 3 == 0 { 1 } else { bytes[0] };
-            stranger.send_to(&bytes, target.me().addr).await.unwrap();
+            attacker.send_to(&bytes, target.me().addr).await.unwrap();
             sent += 1;
             tokio::task::yield_now().await;
         }
     };
-    tokio::time::timeout(DEADLINE, flood).await.unwrap();
+    tokio::time::timeout(WAIT_TIMEOUT, flood).await.unwrap();
     let after = target.view().borrow().clone();
     for why in [Rejection::Truncated, Rejection::Oversized, Rejection::Version, Rejection::UnknownKey] {
         assert!(after.counters.rejected(why) > before.counters.rejected(why), "{why}");
@@ -157,8 +157,8 @@ async fn garbage_datagram_flood_changes_nothing_and_gets_no_reply() {
     let known = |view: &View| view.peers.iter().map(|status| (status.peer, status.state)).collect::<Vec<_>>();
     assert_eq!(known(&before), known(&after));
     all[1].0.publish(0, Bytes::from_static(b"still here")).await.unwrap();
-    wait_for(target, "a word", |view| has_word(view, 2, 0, b"still here")).await;
-    let answer = stranger.try_recv_from(&mut [0; 2_000]).map_err(|error| error.kind());
+    wait_for(target, "a word", |view| has_item(view, 2, 0, b"still here")).await;
+    let answer = attacker.try_recv_from(&mut [0; 2_000]).map_err(|error| error.kind());
     assert_eq!(answer, Err(std::io::ErrorKind::WouldBlock), "no reply to a stranger");
 }
 
@@ -185,7 +185,7 @@ async fn idle_and_malformed_connections_do_not_block_frames() {
     }
     let long = Bytes::from(vec![9; MAX_ITEM_BYTES]);
     all[1].0.publish(0, long.clone()).await.unwrap();
-    wait_for(&all[0].0, "a long word", |view| has_word(view, 2, 0, &long)).await;
+    wait_for(&all[0].0, "a long word", |view| has_item(view, 2, 0, &long)).await;
     drop(held);
 }
 
@@ -206,8 +206,8 @@ async fn new_node_on_the_same_port_is_reported_as_a_replacement() {
             tokio::task::yield_now().await;
         }
     };
-    let successor = tokio::time::timeout(DEADLINE, starting).await.unwrap();
-    successor.seeds(vec![all[0].0.me().addr]).await;
+    let successor = tokio::time::timeout(WAIT_TIMEOUT, starting).await.unwrap();
+    successor.set_seeds(vec![all[0].0.me().addr]).await;
     let new = successor.me();
     for (gossip, _) in &all {
         wait_for(gossip, "the successor", |view| sees(view, new) && view.replaced == [(old, new)]).await;
@@ -229,7 +229,7 @@ async fn leaving_node_is_marked_down_immediately_and_frees_its_port() {
     TcpListener::bind(peer.addr).await.unwrap();
     UdpSocket::bind(peer.addr).await.unwrap();
     assert_eq!(leaver.publish(0, Bytes::new()).await, Err(PublishError::Stopped));
-    assert_eq!(leaver.ask(peer.addr, Bytes::new(), DEADLINE).await, Err(AskError::Stopped));
+    assert_eq!(leaver.ask(peer.addr, Bytes::new(), WAIT_TIMEOUT).await, Err(AskError::Stopped));
 }
 
 #[tokio::test]
@@ -237,15 +237,15 @@ async fn keys_rotate_without_a_restart() {
     let all = cluster().await;
     for (round, (first, second)) in [(1, Some(2)), (2, Some(1)), (2, None)].into_iter().enumerate() {
         for (gossip, _) in &all {
-            gossip.keys(ring(first, second)).await;
+            gossip.set_keys(keyring(first, second)).await;
             // Commands run in order, so the new keys are in use once this item is visible.
             gossip.publish(1, Bytes::from(vec![round as u8])).await.unwrap();
-            wait_for(gossip, "its own word", |view| has_word(view, gossip.me().node.0, 1, &[round as u8])).await;
+            wait_for(gossip, "its own word", |view| has_item(view, gossip.me().node.0, 1, &[round as u8])).await;
         }
-        let word = format!("round {round}");
-        all[2].0.publish(0, Bytes::copy_from_slice(word.as_bytes())).await.unwrap();
+        let body = format!("round {round}");
+        all[2].0.publish(0, Bytes::copy_from_slice(body.as_bytes())).await.unwrap();
         for (gossip, _) in &all {
-            wait_for(gossip, "the word", |view| has_word(view, 3, 0, word.as_bytes())).await;
+            wait_for(gossip, "the word", |view| has_item(view, 3, 0, body.as_bytes())).await;
         }
     }
 }
@@ -260,7 +260,7 @@ async fn keyless_node_joins_only_other_keyless_nodes() {
     let (one, _one) = Gossip::start(insecure(1)).await.unwrap();
     let (two, _two) = Gossip::start(insecure(2)).await.unwrap();
     let (keyed, _keyed) = start(3).await;
-    one.seeds(vec![two.me().addr, keyed.me().addr]).await;
+    one.set_seeds(vec![two.me().addr, keyed.me().addr]).await;
     wait_for(&one, "the other", |view| sees(view, two.me())).await;
     wait_for(&keyed, "the stranger", |view| view.counters.rejected(Rejection::UnknownKey) >= 3).await;
     assert_eq!(keyed.view().borrow().peers.len(), 0);

@@ -46,13 +46,13 @@ pub enum Failure {
     Other {
         exit: Exit,
         /// The errors to report. There is at least one.
-        complaints: Vec<Complaint>,
+        complaints: Vec<ErrorReport>,
     },
 }
 
 /// An error and an optional hint for fixing it.
 #[derive(Debug)]
-pub struct Complaint {
+pub struct ErrorReport {
     pub error: Box<dyn Error + Send + Sync>,
     /// What the operator can do about the error.
     pub hint: Option<String>,
@@ -60,18 +60,18 @@ pub struct Complaint {
 
 /// An error with a reason code in front of its message.
 #[derive(Debug)]
-struct Coded {
+struct CodedError {
     code: String,
     error: Box<dyn Error + Send + Sync>,
 }
 
-impl fmt::Display for Coded {
+impl fmt::Display for CodedError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}: {}", self.code, self.error)
     }
 }
 
-impl Error for Coded {
+impl Error for CodedError {
     fn source(&self) -> Option<&(dyn Error + 'static)> {
         self.error.source()
     }
@@ -84,7 +84,7 @@ impl Failure {
     }
 
     /// Returns a failure with exit code 1 and a hint for the operator.
-    pub fn advise(error: impl Error + Send + Sync + 'static, hint: impl Into<String>) -> Self {
+    pub fn failed_with_hint(error: impl Error + Send + Sync + 'static, hint: impl Into<String>) -> Self {
         Self::with_hint(Exit::Failed, error, hint)
     }
 
@@ -96,16 +96,17 @@ impl Failure {
     /// Returns a failure with the given exit code for a boxed error.
     #[must_use]
     pub fn boxed(exit: Exit, error: Box<dyn Error + Send + Sync>, hint: Option<String>) -> Self {
-        Self::Other { exit, complaints: vec![Complaint { error, hint }] }
+        Self::Other { exit, complaints: vec![ErrorReport { error, hint }] }
     }
 
     /// Attaches a stable reason code, printed as `error: Code: message`. An earlier, more specific code is kept.
     #[must_use]
     pub fn reason(self, code: impl fmt::Display) -> Self {
         let Self::Other { exit, complaints } = self else { return self };
-        let attach = |Complaint { error, hint }| {
-            let error = if error.is::<Coded>() { error } else { Box::new(Coded { code: code.to_string(), error }) };
-            Complaint { error, hint }
+        let attach = |ErrorReport { error, hint }| {
+            let error =
+                if error.is::<CodedError>() { error } else { Box::new(CodedError { code: code.to_string(), error }) };
+            ErrorReport { error, hint }
         };
         Self::Other { exit, complaints: complaints.into_iter().map(attach).collect() }
     }
@@ -128,8 +129,8 @@ impl Failure {
                 let _ = write!(text, "{error}");
             }
             Self::Other { complaints, .. } => {
-                for Complaint { error, hint } in complaints {
-                    complain(&mut text, error.as_ref(), hint.as_deref());
+                for ErrorReport { error, hint } in complaints {
+                    write_report(&mut text, error.as_ref(), hint.as_deref());
                 }
             }
         }
@@ -138,7 +139,7 @@ impl Failure {
 }
 
 /// Appends an error, its sources and its hint, each on its own line.
-fn complain(text: &mut String, error: &dyn Error, hint: Option<&str>) {
+fn write_report(text: &mut String, error: &dyn Error, hint: Option<&str>) {
     let _ = writeln!(text, "error: {error}");
     for cause in e2d_support::error::sources(error) {
         let _ = writeln!(text, "  because: {cause}");
@@ -150,7 +151,7 @@ fn complain(text: &mut String, error: &dyn Error, hint: Option<&str>) {
 
 /// Prints the failure, if any, and returns the process exit code.
 #[must_use]
-pub fn conclude(outcome: Result<(), Failure>) -> ExitCode {
+pub fn report_outcome(outcome: Result<(), Failure>) -> ExitCode {
     let Err(failure) = outcome else {
         return ExitCode::SUCCESS;
     };
@@ -194,7 +195,7 @@ mod tests {
 
     #[test]
     fn every_error_gets_the_reason_code_except_usage_errors() {
-        let complaints = ["a", "b"].map(|text| Complaint { error: text.into(), hint: None }).into();
+        let complaints = ["a", "b"].map(|text| ErrorReport { error: text.into(), hint: None }).into();
         let failure = Failure::Other { exit: Exit::Failed, complaints }.reason("Bad");
         assert_eq!(failure.text(), "error: Bad: a\nerror: Bad: b\n");
         let usage = Failure::Usage(clap::Error::raw(clap::error::ErrorKind::UnknownArgument, "x")).reason("Bad");

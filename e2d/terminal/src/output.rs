@@ -20,11 +20,11 @@ pub enum Format {
 
 /// Writes to stdout. A closed pipe, as when piping to `head`, is not an error.
 pub fn print(text: &str) -> Result<(), Failure> {
-    offer(text).map(drop)
+    try_print(text).map(drop)
 }
 
 /// Writes to stdout. Returns `false` if the reader has closed the pipe.
-pub fn offer(text: &str) -> Result<bool, Failure> {
+pub fn try_print(text: &str) -> Result<bool, Failure> {
     let mut stdout = io::stdout().lock();
     match stdout.write_all(text.as_bytes()).and_then(|()| stdout.flush()) {
         Ok(()) => Ok(true),

@@ -1,8 +1,8 @@
 //! Loads and saves a CA's certificate and key files. The key is replaced only on request, and the old one is kept
 //! next to it.
 
-use super::{Authority, AuthorityError};
-use crate::durable::{self, Owner, PUBLIC, ReadError, SECRET};
+use super::{Ca, CaError};
+use crate::durable::{self, Owner, PUBLIC_MODE, ReadError, SECRET_MODE};
 use crate::key::{KeyError, KeyType, PrivateKey};
 use crate::name::Name;
 use crate::permission::Exposure;
@@ -12,8 +12,8 @@ use std::io;
 
 /// The paths of a CA's certificate and private key.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct AuthorityFiles {
-    /// The certificate, or a bundle that contains it; see [`Authority::from_pem`].
+pub struct CaFiles {
+    /// The certificate, or a bundle that contains it; see [`Ca::from_pem`].
     pub certificate: Utf8PathBuf,
     pub key: Utf8PathBuf,
 }
@@ -28,21 +28,21 @@ pub enum LoadError {
     Exposed { path: Utf8PathBuf, mode: u32 },
     /// The files do not contain a valid CA.
     #[error("cannot load a CA from {certificate} and {key}")]
-    Authority { certificate: Utf8PathBuf, key: Utf8PathBuf, source: AuthorityError },
+    Authority { certificate: Utf8PathBuf, key: Utf8PathBuf, source: CaError },
 }
 
-/// What [`Authority::init`] does if a CA already exists.
+/// What [`Ca::init`] does if a CA already exists.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Existing {
+pub enum IfExists {
     /// Leave the existing CA unchanged.
     Keep,
     /// Replace the CA. The previous files get the suffix `.old`, overwriting any earlier `.old` files.
     Replace,
 }
 
-/// What [`Authority::init`] did.
+/// What [`Ca::init`] did.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Saved {
+pub enum InitOutcome {
     /// Both files are new.
     Created,
     /// A key existed without a certificate, as after a crash between the two writes. A certificate was created for it.
@@ -72,18 +72,18 @@ pub enum SaveError {
     Read(#[from] ReadError),
     /// The CA could not be generated. Nothing was written.
     #[error("cannot create the CA")]
-    Authority(#[from] AuthorityError),
+    Authority(#[from] CaError),
     /// A file could not be written. This may leave a key without its certificate, which a retry completes.
     #[error("cannot write {path}")]
     Write { path: Utf8PathBuf, source: io::Error },
 }
 
-impl Authority {
+impl Ca {
     /// Loads a CA from its certificate and key files. Rejects a world-accessible key.
-    pub fn load(files: &AuthorityFiles) -> Result<Self, LoadError> {
-        let AuthorityFiles { certificate, key } = files;
+    pub fn load(files: &CaFiles) -> Result<Self, LoadError> {
+        let CaFiles { certificate, key } = files;
         let (certificate_text, key_text) = (durable::read(certificate)?, durable::read(key)?);
-        if Exposure::of(key_text.mode) == Exposure::World {
+        if Exposure::from_mode(key_text.mode) == Exposure::World {
             return Err(LoadError::Exposed { path: key.clone(), mode: key_text.mode });
         }
         Self::from_pem(&certificate_text.bytes, &key_text.bytes).map_err(|source| LoadError::Authority {
@@ -98,69 +98,70 @@ impl Authority {
     /// The key is written first: after a crash, the next call can create a certificate for an existing key, whereas a
     /// certificate without its key is useless.
     pub fn init(
-        files: &AuthorityFiles,
+        files: &CaFiles,
         name: &Name,
         key_type: KeyType,
-        existing: Existing,
+        existing: IfExists,
         owner: Option<Owner>,
         now: Timestamp,
-    ) -> Result<(Self, Saved), SaveError> {
-        let AuthorityFiles { certificate, key } = files;
+    ) -> Result<(Self, InitOutcome), SaveError> {
+        let CaFiles { certificate, key } = files;
         for path in [certificate, key] {
-            create_folder_of(path)?;
+            create_parent_dir(path)?;
         }
         // Without the lock, two concurrent runs could leave the key of one CA and the certificate of another.
-        let folder = durable::parent_dir(key);
-        let failed = |source| SaveError::Write { path: folder.into(), source };
-        let _lock = durable::lock(folder).map_err(failed)?;
-        let (found_key, found_certificate) = (is_there(key)?, is_there(certificate)?);
+        let dir = durable::parent_dir(key);
+        let failed = |source| SaveError::Write { path: dir.into(), source };
+        let _lock = durable::lock(dir).map_err(failed)?;
+        let (found_key, found_certificate) = (exists(key)?, exists(certificate)?);
         match (found_key, found_certificate, existing) {
-            (true, true, Existing::Keep) => return Err(SaveError::Exists(key.into())),
-            (false, true, Existing::Keep) => {
+            (true, true, IfExists::Keep) => return Err(SaveError::Exists(key.into())),
+            (false, true, IfExists::Keep) => {
                 return Err(SaveError::KeyElsewhere { certificate: certificate.into(), key: key.into() });
             }
-            (true, false, Existing::Keep) => {
+            (true, false, IfExists::Keep) => {
                 let text = durable::read(key)?;
                 let found = PrivateKey::from_pem(&text.bytes)
                     .map_err(|source| SaveError::ExistingKey { path: key.into(), source })?;
-                let authority = Self::with_key(name, found, now)?;
-                authority.create_certificate(certificate, owner)?;
-                return Ok((authority, Saved::Completed));
+                let ca = Self::with_key(name, found, now)?;
+                ca.create_certificate(certificate, owner)?;
+                return Ok((ca, InitOutcome::Completed));
             }
-            (_, _, Existing::Replace) | (false, false, Existing::Keep) => {}
+            (_, _, IfExists::Replace) | (false, false, IfExists::Keep) => {}
         }
-        let authority = Self::create(name, key_type, now)?;
-        let text = authority.key_pem().map_err(AuthorityError::Key)?;
-        if existing == Existing::Replace {
+        let ca = Self::create(name, key_type, now)?;
+        let text = ca.key_pem().map_err(CaError::Key)?;
+        if existing == IfExists::Replace {
             for path in [certificate, key] {
-                set_aside(path)?;
+                rename_to_old(path)?;
             }
         }
         // Never overwrites, even if the key appeared after the check above.
-        durable::create(key, text.as_bytes(), SECRET, owner).map_err(|error| refused(key, error))?;
-        authority.create_certificate(certificate, owner)?;
-        Ok((authority, if found_key || found_certificate { Saved::Replaced } else { Saved::Created }))
+        durable::create(key, text.as_bytes(), SECRET_MODE, owner).map_err(|error| save_error(key, error))?;
+        ca.create_certificate(certificate, owner)?;
+        Ok((ca, if found_key || found_certificate { InitOutcome::Replaced } else { InitOutcome::Created }))
     }
 
     fn create_certificate(&self, path: &Utf8Path, owner: Option<Owner>) -> Result<(), SaveError> {
-        durable::create(path, self.certificate_pem().as_bytes(), PUBLIC, owner).map_err(|error| refused(path, error))
+        durable::create(path, self.certificate_pem().as_bytes(), PUBLIC_MODE, owner)
+            .map_err(|error| save_error(path, error))
     }
 }
 
-fn refused(path: &Utf8Path, source: io::Error) -> SaveError {
+fn save_error(path: &Utf8Path, source: io::Error) -> SaveError {
     match source.kind() {
         io::ErrorKind::AlreadyExists => SaveError::Exists(path.into()),
         _ => SaveError::Write { path: path.into(), source },
     }
 }
 
-fn create_folder_of(path: &Utf8Path) -> Result<(), SaveError> {
-    let folder = durable::parent_dir(path);
-    std::fs::create_dir_all(folder).map_err(|source| SaveError::Write { path: folder.into(), source })
+fn create_parent_dir(path: &Utf8Path) -> Result<(), SaveError> {
+    let dir = durable::parent_dir(path);
+    std::fs::create_dir_all(dir).map_err(|source| SaveError::Write { path: dir.into(), source })
 }
 
 /// Returns whether `path` exists, counting a dangling symlink. A path that cannot be checked is an error, not absent.
-fn is_there(path: &Utf8Path) -> Result<bool, SaveError> {
+fn exists(path: &Utf8Path) -> Result<bool, SaveError> {
     match std::fs::symlink_metadata(path) {
         Ok(_) => Ok(true),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(false),
@@ -168,7 +169,7 @@ fn is_there(path: &Utf8Path) -> Result<bool, SaveError> {
     }
 }
 
-fn set_aside(path: &Utf8Path) -> Result<(), SaveError> {
+fn rename_to_old(path: &Utf8Path) -> Result<(), SaveError> {
     let old = Utf8PathBuf::from(format!("{path}.old"));
     match durable::rename(path, &old) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => Err(SaveError::Write { path: old, source: error }),

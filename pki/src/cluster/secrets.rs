@@ -1,11 +1,11 @@
 //! Cluster secrets shared by all controllers. They are created once and replaced only on request.
 
-use super::{SERVICE_ACCOUNT, Trust};
-use crate::authority::{Authority, AuthorityError};
+use super::{ClusterCa, SERVICE_ACCOUNT_KEY_FILES};
+use crate::authority::{Ca, CaError};
 use crate::base64;
 use crate::certificate::Certificate;
 use crate::key::{KeyError, KeyType, PrivateKey};
-use crate::vault::{Vault, VaultError};
+use crate::vault::{SecretStore, SecretStoreError};
 use crate::{pair, pem};
 use jiff::Timestamp;
 use std::collections::BTreeMap;
@@ -21,7 +21,7 @@ pub const GOSSIP_KEY: &str = "etcd/gossip.key";
 ///
 /// Fails with the number of the first line that has no valid key or repeats a name. Skipping that line would make the
 /// data encrypted with its key unreadable.
-pub fn encryption_keys(text: &str) -> Result<Vec<(&str, &str)>, usize> {
+pub fn parse_encryption_keys(text: &str) -> Result<Vec<(&str, &str)>, usize> {
     let mut keys = Vec::new();
     for (number, line) in (1..).zip(text.lines()) {
         let (name, key) = line.split_once(' ').ok_or(number)?;
@@ -39,7 +39,7 @@ pub fn encryption_keys(text: &str) -> Result<Vec<(&str, &str)>, usize> {
 
 /// The cluster that secrets are created for.
 #[derive(Clone, Copy, Debug)]
-pub struct Owner<'a> {
+pub struct ClusterIdentity<'a> {
     /// The cluster's name.
     pub cluster: &'a str,
     /// The cluster's AWS account and region.
@@ -53,13 +53,13 @@ pub struct Owner<'a> {
 pub enum SecretsError {
     /// The secret store failed.
     #[error(transparent)]
-    Vault(#[from] VaultError),
+    Vault(#[from] SecretStoreError),
     /// A key cannot be parsed or generated.
     #[error("secret {name} is not a usable key")]
     Key { name: String, source: KeyError },
     /// A CA certificate could not be generated.
     #[error("cannot create certificate {name}")]
-    Authority { name: String, source: AuthorityError },
+    Authority { name: String, source: CaError },
     /// The secret is missing, but one that is created after it exists, so it must have been lost. A regenerated secret
     /// would be useless and would hide the loss.
     #[error("secret {0} is missing, but related secrets exist")]
@@ -85,10 +85,11 @@ pub enum SecretsError {
 
 /// Returns the name of each secret and whether it is private.
 pub fn names() -> impl Iterator<Item = (String, bool)> {
-    let authorities =
-        Trust::ALL.into_iter().flat_map(|trust| [(file(trust, "key"), true), (file(trust, "crt"), false)]);
-    let [private, public] = SERVICE_ACCOUNT;
-    authorities.chain([
+    let cas = ClusterCa::ALL
+        .into_iter()
+        .flat_map(|cluster_ca| [(secret_name(cluster_ca, "key"), true), (secret_name(cluster_ca, "crt"), false)]);
+    let [private, public] = SERVICE_ACCOUNT_KEY_FILES;
+    cas.chain([
         (private.into(), true),
         (public.into(), false),
         (GOSSIP_KEY.into(), true),
@@ -96,22 +97,25 @@ pub fn names() -> impl Iterator<Item = (String, bool)> {
     ])
 }
 
-fn file(trust: Trust, ending: &str) -> String {
-    format!("{}.{ending}", trust.stem())
+fn secret_name(cluster_ca: ClusterCa, extension: &str) -> String {
+    format!("{}.{extension}", cluster_ca.stem())
 }
 
 /// Fails if a CA's key matches none of the certificates in its bundle. Secrets that the store lacks are taken from
-/// `more`.
-pub async fn check(vault: &dyn Vault, more: &BTreeMap<String, Zeroizing<String>>) -> Result<(), SecretsError> {
-    for trust in Trust::ALL {
-        let [certificate, key] = ["crt", "key"].map(|ending| file(trust, ending));
+/// `additions`.
+pub async fn check_ca_pairs(
+    store: &dyn SecretStore,
+    additions: &BTreeMap<String, Zeroizing<String>>,
+) -> Result<(), SecretsError> {
+    for cluster_ca in ClusterCa::ALL {
+        let [certificate, key] = ["crt", "key"].map(|extension| secret_name(cluster_ca, extension));
         let mut pair = Vec::new();
         for name in [&certificate, &key] {
-            let added = || more.get(name).map(|text| Zeroizing::new(text.as_bytes().to_vec()));
-            pair.extend(vault.read(name).await?.or_else(added));
+            let added = || additions.get(name).map(|text| Zeroizing::new(text.as_bytes().to_vec()));
+            pair.extend(store.read(name).await?.or_else(added));
         }
         if let [certificates, text] = &pair[..]
-            && !belongs(certificates, text)
+            && !key_matches_bundle(certificates, text)
         {
             return Err(SecretsError::Strangers { key, certificate });
         }
@@ -121,7 +125,7 @@ pub async fn check(vault: &dyn Vault, more: &BTreeMap<String, Zeroizing<String>>
 
 /// Returns whether `key` matches one of `certificates`, of which there are two during a CA rotation. Unparsable input
 /// counts as a match, because the code that uses it reports the error.
-fn belongs(certificates: &[u8], key: &[u8]) -> bool {
+fn key_matches_bundle(certificates: &[u8], key: &[u8]) -> bool {
     let key = pem::private_key(key).ok().and_then(|key| pair::public_key_info(&key));
     let all = pem::certificates(certificates).unwrap_or_default().into_iter().map(Certificate::parse);
     let all: Vec<Certificate> = all.flatten().collect();
@@ -133,49 +137,57 @@ fn belongs(certificates: &[u8], key: &[u8]) -> bool {
 /// Each key is stored before the certificate or public key derived from it, and that is always derived from the stored
 /// key, whichever machine created it. Concurrent or interrupted runs therefore converge on one consistent set. It also
 /// follows that a key that is missing while a later secret exists was lost; it is not regenerated.
-pub async fn complete(vault: &dyn Vault, owner: Owner<'_>, now: Timestamp) -> Result<Vec<String>, SecretsError> {
-    let mut made = Vec::new();
+pub async fn create_missing(
+    store: &dyn SecretStore,
+    identity: ClusterIdentity<'_>,
+    now: Timestamp,
+) -> Result<Vec<String>, SecretsError> {
+    let mut created = Vec::new();
     // In each pair, the second secret is created before the first. Read the later one first, so that a concurrent run
     // is not mistaken for a loss.
-    let authorities = Trust::ALL.map(|trust| (file(trust, "crt"), file(trust, "key")));
-    let [private, public] = SERVICE_ACCOUNT;
+    let cas = ClusterCa::ALL.map(|cluster_ca| (secret_name(cluster_ca, "crt"), secret_name(cluster_ca, "key")));
+    let [private, public] = SERVICE_ACCOUNT_KEY_FILES;
     let others = [(public.to_owned(), private.to_owned()), (GOSSIP_KEY.into(), ENCRYPTION_KEYS.into())];
-    for (later, earlier) in authorities.into_iter().chain(others) {
-        if vault.read(&later).await?.is_some() && vault.read(&earlier).await?.is_none() {
+    for (later, earlier) in cas.into_iter().chain(others) {
+        if store.read(&later).await?.is_some() && store.read(&earlier).await?.is_none() {
             return Err(SecretsError::Lost(earlier));
         }
     }
-    check(vault, &BTreeMap::new()).await?;
-    for trust in Trust::ALL {
-        let key = key(vault, &file(trust, "key"), owner.key_type, &mut made).await?;
-        let name = file(trust, "crt");
-        if vault.read(&name).await?.is_none() {
-            let authority = Authority::with_key(&trust.name(owner.cluster, owner.environment), key, now)
+    check_ca_pairs(store, &BTreeMap::new()).await?;
+    for cluster_ca in ClusterCa::ALL {
+        let key = get_or_create_key(store, &secret_name(cluster_ca, "key"), identity.key_type, &mut created).await?;
+        let name = secret_name(cluster_ca, "crt");
+        if store.read(&name).await?.is_none() {
+            let ca = Ca::with_key(&cluster_ca.name(identity.cluster, identity.environment), key, now)
                 .map_err(|source| SecretsError::Authority { name: name.clone(), source })?;
-            keep(vault, &name, authority.certificate_pem().as_bytes(), false, &mut made).await?;
+            create_if_absent(store, &name, ca.certificate_pem().as_bytes(), false, &mut created).await?;
         }
     }
-    let signer = key(vault, private, KeyType::Rsa2048, &mut made).await?;
-    if vault.read(public).await?.is_none() {
-        keep(vault, public, signer.public_pem().as_bytes(), false, &mut made).await?;
+    let signer = get_or_create_key(store, private, KeyType::Rsa2048, &mut created).await?;
+    if store.read(public).await?.is_none() {
+        create_if_absent(store, public, signer.public_pem().as_bytes(), false, &mut created).await?;
     }
     for (name, label) in [(ENCRYPTION_KEYS, "key1 "), (GOSSIP_KEY, "")] {
-        if vault.read(name).await?.is_none() {
+        if store.read(name).await?.is_none() {
             let mut bytes = Zeroizing::new([0; 32]);
             let random = aws_lc_rs::rand::fill(bytes.as_mut_slice());
             random.map_err(|_| SecretsError::Key { name: name.into(), source: KeyError::Library })?;
             let line = Zeroizing::new(format!("{label}{}\n", *base64::encode(bytes.as_slice())));
-            keep(vault, name, line.as_bytes(), true, &mut made).await?;
+            create_if_absent(store, name, line.as_bytes(), true, &mut created).await?;
         }
     }
-    Ok(made)
+    Ok(created)
 }
 
 /// Copies all secrets from one store to another. Returns the name of each secret that was written, and whether it was
 /// new in the destination.
 ///
 /// Writes nothing if the source lacks a secret, or if one differs and `replace` is false.
-pub async fn copy(from: &dyn Vault, to: &dyn Vault, replace: bool) -> Result<Vec<(String, bool)>, SecretsError> {
+pub async fn copy(
+    from: &dyn SecretStore,
+    to: &dyn SecretStore,
+    replace: bool,
+) -> Result<Vec<(String, bool)>, SecretsError> {
     let mut changes = Vec::new();
     for (name, private) in names() {
         let value = from.read(&name).await?.ok_or_else(|| SecretsError::Missing(name.clone()))?;
@@ -195,34 +207,34 @@ pub async fn copy(from: &dyn Vault, to: &dyn Vault, replace: bool) -> Result<Vec
 
 /// Returns the stored private key, generating it if it is missing. If another process stores one first, returns that
 /// one.
-async fn key(
-    vault: &dyn Vault,
+async fn get_or_create_key(
+    store: &dyn SecretStore,
     name: &str,
     key_type: KeyType,
-    made: &mut Vec<String>,
+    created: &mut Vec<String>,
 ) -> Result<PrivateKey, SecretsError> {
     let unusable = |source| SecretsError::Key { name: name.into(), source };
-    if let Some(text) = vault.read(name).await? {
+    if let Some(text) = store.read(name).await? {
         return PrivateKey::from_pem(&text).map_err(unusable);
     }
     let new = PrivateKey::generate(key_type).map_err(unusable)?;
-    if keep(vault, name, new.to_pem().map_err(unusable)?.as_bytes(), true, made).await? {
+    if create_if_absent(store, name, new.to_pem().map_err(unusable)?.as_bytes(), true, created).await? {
         return Ok(new);
     }
-    let text = vault.read(name).await?.ok_or_else(|| SecretsError::Gone(name.into()))?;
+    let text = store.read(name).await?.ok_or_else(|| SecretsError::Gone(name.into()))?;
     PrivateKey::from_pem(&text).map_err(unusable)
 }
 
-async fn keep(
-    vault: &dyn Vault,
+async fn create_if_absent(
+    store: &dyn SecretStore,
     name: &str,
     value: &[u8],
     private: bool,
-    made: &mut Vec<String>,
+    created: &mut Vec<String>,
 ) -> Result<bool, SecretsError> {
-    let is_new = vault.create(name, value, private).await?;
+    let is_new = store.create(name, value, private).await?;
     if is_new {
-        made.push(name.into());
+        created.push(name.into());
     }
     Ok(is_new)
 }

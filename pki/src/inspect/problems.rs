@@ -1,9 +1,9 @@
 //! Lists the problems that an operator should fix before a certificate is rejected. No I/O.
 
-use super::render::verdict;
+use super::render::format_verdict;
 use super::{CertificateReport, Content, FileReport, Inspection, PrivateKeyFile, Verdict};
 use crate::host::Host;
-use crate::leaf::LEAF_LIFE;
+use crate::leaf::LEAF_LIFETIME;
 use crate::permission::Exposure;
 use camino::Utf8PathBuf;
 use jiff::Timestamp;
@@ -11,7 +11,7 @@ use serde::Serialize;
 use std::collections::BTreeSet;
 
 /// A certificate with less than 1/n of its lifetime left is overdue, since renewal starts when a third is left.
-const FORGOTTEN_IN_LAST: i32 = 4;
+const OVERDUE_DIVISOR: i32 = 4;
 
 /// A problem for an operator to fix.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -26,22 +26,23 @@ pub struct Problem {
 #[must_use]
 pub fn problems(inspection: &Inspection, hosts: &BTreeSet<Host>, now: Timestamp) -> Vec<Problem> {
     let all = inspection.files.iter().flat_map(|file| {
-        let said = in_file(file, hosts, now);
-        said.into_iter().map(|what| Problem { path: file.path.clone(), what })
+        let messages = file_problems(file, hosts, now);
+        messages.into_iter().map(|what| Problem { path: file.path.clone(), what })
     });
     all.collect()
 }
 
-fn in_file(file: &FileReport, hosts: &BTreeSet<Host>, now: Timestamp) -> Vec<String> {
-    let mut said = match &file.content {
+fn file_problems(file: &FileReport, hosts: &BTreeSet<Host>, now: Timestamp) -> Vec<String> {
+    let mut messages = match &file.content {
         Content::Certificates { certificates } => {
-            let mut said: Vec<String> = certificates.iter().filter_map(|one| in_certificate(one, now)).collect();
+            let mut messages: Vec<String> =
+                certificates.iter().filter_map(|one| certificate_problem(one, now)).collect();
             match &certificates[..] {
-                [leaf, ..] if !leaf.certificate.is_authority => said.extend(in_leaf(leaf, hosts)),
+                [leaf, ..] if !leaf.certificate.is_authority => messages.extend(leaf_problems(leaf, hosts)),
                 // During a CA rotation, the key may match either certificate.
-                authorities => said.extend(stranger(authorities)),
+                cas => messages.extend(ca_key_mismatch(cas)),
             }
-            said
+            messages
         }
         Content::UnusableKey { why } => vec![why.clone()],
         // Unrelated keys and text files also use `.key` and `.pem`, so report only unreadable files and those named as
@@ -53,46 +54,46 @@ fn in_file(file: &FileReport, hosts: &BTreeSet<Host>, now: Timestamp) -> Vec<Str
         }
         Content::Unknown { .. } | Content::PrivateKey { .. } => vec![],
     };
-    said.extend(file.exposure.map(|reach| match reach {
+    messages.extend(file.exposure.map(|exposure| match exposure {
         Exposure::World => "private key is world-accessible".into(),
         Exposure::Owner | Exposure::Group => "private key is group-accessible".into(),
     }));
-    said
+    messages
 }
 
-fn in_certificate(report: &CertificateReport, now: Timestamp) -> Option<String> {
+fn certificate_problem(report: &CertificateReport, now: Timestamp) -> Option<String> {
     let validity = report.certificate.validity;
     let is_bad = match &report.verdict {
         // A leaf cannot outlive its CA, so the CA needs at least one leaf lifetime left.
-        Verdict::Authority => now + LEAF_LIFE > validity.not_after,
+        Verdict::Authority => now + LEAF_LIFETIME > validity.not_after,
         Verdict::Trusted(_) => {
             let left = validity.not_after.duration_since(now);
-            left < validity.not_after.duration_since(validity.not_before) / FORGOTTEN_IN_LAST
+            left < validity.not_after.duration_since(validity.not_before) / OVERDUE_DIVISOR
         }
         _ => true,
     };
-    is_bad.then(|| verdict(report, now))
+    is_bad.then(|| format_verdict(report, now))
 }
 
 /// Reports a key next to a CA bundle that matches none of its certificates. A missing CA key is not a problem, because
 /// it may be stored elsewhere.
-fn stranger(authorities: &[CertificateReport]) -> Option<String> {
-    let keys: Option<Vec<_>> = authorities
+fn ca_key_mismatch(cas: &[CertificateReport]) -> Option<String> {
+    let keys: Option<Vec<_>> = cas
         .iter()
         .map(|one| if let PrivateKeyFile::Another(path) = &one.private_key { Some(path) } else { None })
         .collect();
     keys?.first().map(|path| format!("private key {path} does not match"))
 }
 
-fn in_leaf(leaf: &CertificateReport, hosts: &BTreeSet<Host>) -> Vec<String> {
-    let mut said = match &leaf.private_key {
+fn leaf_problems(leaf: &CertificateReport, hosts: &BTreeSet<Host>) -> Vec<String> {
+    let mut messages = match &leaf.private_key {
         PrivateKeyFile::Found(_) => vec![],
         PrivateKeyFile::Another(path) => vec![format!("private key {path} does not match")],
         PrivateKeyFile::Absent => vec!["private key not found".into()],
     };
     let own = &leaf.certificate.hosts;
     if own.iter().any(|host| !Host::loopback().contains(host)) {
-        said.extend(hosts.difference(own).map(|host| format!("no SAN for {host}")));
+        messages.extend(hosts.difference(own).map(|host| format!("no SAN for {host}")));
     }
-    said
+    messages
 }

@@ -7,9 +7,9 @@ use jiff::Timestamp;
 use serde::Serialize;
 
 /// The version of the JSON output. Increment it when a field or its meaning changes.
-pub const FORMAT: u32 = 1;
+pub const JSON_FORMAT_VERSION: u32 = 1;
 
-const HEAD: [&str; 13] = [
+const HEADER: [&str; 13] = [
     "FILE",
     "KIND",
     "SUBJECT",
@@ -31,7 +31,7 @@ const FINGERPRINT_DIGITS: usize = 16;
 /// are `-`. Control characters are escaped.
 #[must_use]
 pub fn table(inspection: &Inspection, now: Timestamp) -> String {
-    lay_out(&rows(inspection, now))
+    align_columns(&rows(inspection, now))
 }
 
 /// Renders the fields of [`table`] as one block per certificate or key, which fits a terminal.
@@ -40,7 +40,7 @@ pub fn blocks(inspection: &Inspection, now: Timestamp) -> String {
     let mut lines = Vec::new();
     for row in &rows(inspection, now)[1..] {
         lines.push(row[0].clone());
-        let fields = HEAD.iter().zip(row).skip(1).filter(|(_, value)| *value != "-");
+        let fields = HEADER.iter().zip(row).skip(1).filter(|(_, value)| *value != "-");
         lines.extend(fields.map(|(name, value)| format!("  {name:10}  {value}")));
         lines.push(String::new());
     }
@@ -48,7 +48,7 @@ pub fn blocks(inspection: &Inspection, now: Timestamp) -> String {
 }
 
 fn rows(inspection: &Inspection, now: Timestamp) -> Vec<[String; 13]> {
-    let mut rows = vec![HEAD.map(String::from)];
+    let mut rows = vec![HEADER.map(String::from)];
     for file in &inspection.files {
         match &file.content {
             Content::Certificates { certificates } => {
@@ -83,14 +83,14 @@ pub fn json(inspection: &Inspection) -> String {
         inspection: &'a Inspection,
     }
     // The document has only strings and numbers, so serialization cannot fail.
-    serde_json::to_string_pretty(&Document { format: FORMAT, inspection }).unwrap_or_default() + "\n"
+    serde_json::to_string_pretty(&Document { format: JSON_FORMAT_VERSION, inspection }).unwrap_or_default() + "\n"
 }
 
 fn certificate_row(file: &FileReport, report: &CertificateReport, now: Timestamp) -> [String; 13] {
     let certificate = &report.certificate;
     let list = |values: Vec<String>| if values.is_empty() { "-".into() } else { values.join(",") };
     let kind = if certificate.is_authority { "CA" } else { "certificate" };
-    let mut row = row(file, kind, &verdict(report, now));
+    let mut row = row(file, kind, &format_verdict(report, now));
     row[2] = certificate.subject.to_string();
     row[3] = certificate.issuer.to_string();
     row[4] = list(certificate.hosts.iter().map(ToString::to_string).collect());
@@ -104,7 +104,7 @@ fn certificate_row(file: &FileReport, report: &CertificateReport, now: Timestamp
         PrivateKeyFile::Another(path) => format!("{}, MISMATCH with {}", certificate.key, base_name(path.as_str())),
         PrivateKeyFile::Absent => certificate.key.clone(),
     };
-    row.map(|cell| printable(&cell))
+    row.map(|cell| escape_control_chars(&cell))
 }
 
 fn row(file: &FileReport, kind: &str, verdict: &str) -> [String; 13] {
@@ -118,7 +118,7 @@ fn row(file: &FileReport, kind: &str, verdict: &str) -> [String; 13] {
         (Some(mode), Some(_)) => format!("{mode:04o} group"),
     };
     row[12] = verdict.into();
-    row.map(|cell| printable(&cell))
+    row.map(|cell| escape_control_chars(&cell))
 }
 
 fn usage(usage: &ExtendedUsage) -> String {
@@ -131,7 +131,7 @@ fn usage(usage: &ExtendedUsage) -> String {
 }
 
 /// Formats the verification result and the number of days until expiry.
-pub(super) fn verdict(report: &CertificateReport, now: Timestamp) -> String {
+pub(super) fn format_verdict(report: &CertificateReport, now: Timestamp) -> String {
     let days = |until: Timestamp| until.duration_since(now).as_hours() / 24;
     let left = days(report.certificate.validity.not_after);
     match &report.verdict {
@@ -151,7 +151,7 @@ fn base_name(path: &str) -> &str {
     path.rsplit('/').next().unwrap_or(path)
 }
 
-fn printable(cell: &str) -> String {
+fn escape_control_chars(cell: &str) -> String {
     cell.chars()
         .flat_map(|character| {
             let plain = !character.is_control();
@@ -163,7 +163,7 @@ fn printable(cell: &str) -> String {
         .collect()
 }
 
-fn lay_out(rows: &[[String; 13]]) -> String {
+fn align_columns(rows: &[[String; 13]]) -> String {
     let width = |column: usize| rows.iter().map(|row| row[column].chars().count()).max().unwrap_or(0);
     let widths: [usize; 13] = std::array::from_fn(width);
     let mut text = String::new();

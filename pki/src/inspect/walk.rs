@@ -2,9 +2,9 @@
 
 use camino::{Utf8Path, Utf8PathBuf};
 
-const DEPTH: usize = 4;
-const FILES: usize = 1000;
-const ENDINGS: [&str; 5] = ["crt", "cer", "cert", "pem", "key"];
+const MAX_DEPTH: usize = 4;
+const MAX_FILES: usize = 1000;
+const EXTENSIONS: [&str; 5] = ["crt", "cer", "cert", "pem", "key"];
 
 /// A file that was found, or a path that could not be searched, with the reason.
 pub(crate) type Entry = Result<Utf8PathBuf, (Utf8PathBuf, String)>;
@@ -13,22 +13,22 @@ pub(crate) type Entry = Result<Utf8PathBuf, (Utf8PathBuf, String)>;
 pub(crate) fn files(paths: &[Utf8PathBuf]) -> Vec<Entry> {
     let mut found = Vec::new();
     for path in paths {
-        if path.is_dir() { enter(path, path, DEPTH, &mut found) } else { found.push(Ok(path.clone())) }
+        if path.is_dir() { walk_dir(path, path, MAX_DEPTH, &mut found) } else { found.push(Ok(path.clone())) }
     }
     found
 }
 
-fn enter(root: &Utf8Path, folder: &Utf8Path, depth: usize, found: &mut Vec<Entry>) {
-    let entries = folder.read_dir_utf8().and_then(Iterator::collect::<Result<Vec<_>, _>>);
+fn walk_dir(root: &Utf8Path, dir: &Utf8Path, depth: usize, found: &mut Vec<Entry>) {
+    let entries = dir.read_dir_utf8().and_then(Iterator::collect::<Result<Vec<_>, _>>);
     let mut entries = match entries {
         Ok(entries) => entries,
-        Err(error) => return found.push(Err((folder.into(), format!("cannot list directory: {error}")))),
+        Err(error) => return found.push(Err((dir.into(), format!("cannot list directory: {error}")))),
     };
     entries.sort_by(|a, b| a.path().cmp(b.path()));
     for entry in entries {
-        if found.len() >= FILES {
-            if found.len() == FILES {
-                found.push(Err((folder.into(), format!("more than {FILES} files; skipped the rest"))));
+        if found.len() >= MAX_FILES {
+            if found.len() == MAX_FILES {
+                found.push(Err((dir.into(), format!("more than {MAX_FILES} files; skipped the rest"))));
             }
             return;
         }
@@ -39,8 +39,8 @@ fn enter(root: &Utf8Path, folder: &Utf8Path, depth: usize, found: &mut Vec<Entry
         }
         match (path.is_dir(), depth) {
             (true, 0) => found.push(Err((path.into(), "directory is nested too deeply; skipped".into()))),
-            (true, _) => enter(root, path, depth - 1, found),
-            (false, _) if path.extension().is_some_and(|ending| ENDINGS.contains(&ending)) => {
+            (true, _) => walk_dir(root, path, depth - 1, found),
+            (false, _) if path.extension().is_some_and(|extension| EXTENSIONS.contains(&extension)) => {
                 found.push(Ok(path.into()));
             }
             (false, _) => {}
@@ -52,7 +52,7 @@ fn enter(root: &Utf8Path, folder: &Utf8Path, depth: usize, found: &mut Vec<Entry
 /// link.
 fn is_within(root: &Utf8Path, link: &Utf8Path) -> bool {
     match (root.canonicalize_utf8(), link.canonicalize_utf8()) {
-        (Ok(root), Ok(place)) => place.starts_with(root),
+        (Ok(root), Ok(target)) => target.starts_with(root),
         _ => false,
     }
 }

@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 
 /// The state of one leaf certificate's files.
 #[derive(Clone, Debug)]
-pub enum Found {
+pub enum LeafState {
     /// At least one of the two files is missing.
     Missing {
         /// The path of the missing file.
@@ -32,12 +32,12 @@ pub enum Found {
     /// A renewal was interrupted: the new key is in place, and its certificate is still in the `.next` file.
     Interrupted,
     /// A certificate and its matching key.
-    Pair(Box<FoundPair>),
+    Pair(Box<ExistingPair>),
 }
 
 /// An existing certificate whose key matches.
 #[derive(Clone, Debug)]
-pub struct FoundPair {
+pub struct ExistingPair {
     pub certificate: Certificate,
     /// Whether the given CA signed the certificate and the chain verifies, ignoring expiry.
     pub is_ours: bool,
@@ -47,28 +47,28 @@ pub struct FoundPair {
 
 /// Reads the files of each desired certificate. The result is keyed by stem.
 #[must_use]
-pub fn observe(folder: &Utf8Path, wanted: &[Leaf], authority: &Certificate) -> BTreeMap<String, Found> {
-    wanted.iter().map(|leaf| (leaf.stem.clone(), look(folder, leaf, authority))).collect()
+pub fn observe(dir: &Utf8Path, desired: &[Leaf], ca: &Certificate) -> BTreeMap<String, LeafState> {
+    desired.iter().map(|leaf| (leaf.stem.clone(), observe_leaf(dir, leaf, ca))).collect()
 }
 
-fn look(folder: &Utf8Path, leaf: &Leaf, authority: &Certificate) -> Found {
-    let paths = Paths::of_stem(folder, &leaf.stem);
-    if let Some(why) = is_irreplaceable(&paths) {
-        return Found::Hidden { why };
+fn observe_leaf(dir: &Utf8Path, leaf: &Leaf, ca: &Certificate) -> LeafState {
+    let paths = Paths::from_stem(dir, &leaf.stem);
+    if let Some(why) = irreplaceable_reason(&paths) {
+        return LeafState::Hidden { why };
     }
-    let pair = match pair::read(&paths, pair::belongs) {
+    let pair = match pair::read(&paths, pair::key_matches) {
         Ok(pair) => pair,
-        Err(ReadError::Missing(path)) => return Found::Missing { file: path.to_string() },
-        Err(ReadError::Io { path, source }) => return Found::Hidden { why: format!("{path}: {source}") },
+        Err(ReadError::Missing(path)) => return LeafState::Missing { file: path.to_string() },
+        Err(ReadError::Io { path, source }) => return LeafState::Hidden { why: format!("{path}: {source}") },
         // The path holds something other than a key or certificate, so do not replace it.
         Err(error @ (ReadError::NotAFile(_) | ReadError::TooLarge(_))) => {
-            return Found::Hidden { why: error.to_string() };
+            return LeafState::Hidden { why: error.to_string() };
         }
     };
     if pair.interrupted {
-        return Found::Interrupted;
+        return LeafState::Interrupted;
     }
-    let damaged = |path: &Utf8Path, why: &dyn std::fmt::Display| Found::Damaged { why: format!("{path}: {why}") };
+    let damaged = |path: &Utf8Path, why: &dyn std::fmt::Display| LeafState::Damaged { why: format!("{path}: {why}") };
     if let Err(error) = pem::private_key(&pair.key.bytes) {
         return damaged(&paths.key, &error);
     }
@@ -76,19 +76,19 @@ fn look(folder: &Utf8Path, leaf: &Leaf, authority: &Certificate) -> Found {
         Ok(chain) => chain,
         Err(error) => return damaged(&paths.certificate, &error),
     };
-    if !pair::belongs(&pair.certificate.bytes, &pair.key.bytes) {
+    if !pair::key_matches(&pair.certificate.bytes, &pair.key.bytes) {
         return damaged(&paths.key, &format_args!("private key does not match {}", paths.certificate));
     }
     let Some(Ok(certificate)) = chain.into_iter().next().map(Certificate::parse) else {
         return damaged(&paths.certificate, &"invalid X.509 certificate");
     };
-    let is_ours = was_issued_by(&certificate, authority);
-    Found::Pair(Box::new(FoundPair { certificate, is_ours, exposure: Exposure::of(pair.key.mode) }))
+    let is_ours = was_issued_by(&certificate, ca);
+    LeafState::Pair(Box::new(ExistingPair { certificate, is_ours, exposure: Exposure::from_mode(pair.key.mode) }))
 }
 
 /// Returns a reason if writing a new pair would destroy something that cannot be reissued: a CA certificate, an
 /// encrypted key, or a key file that has no certificate and cannot be reused for one.
-fn is_irreplaceable(paths: &Paths) -> Option<String> {
+fn irreplaceable_reason(paths: &Paths) -> Option<String> {
     let certificate = durable::read(&paths.certificate);
     let chain = certificate.as_ref().ok().and_then(|text| pem::certificates(&text.bytes).ok()).unwrap_or_default();
     // Check only the first certificate. The rest are its issuers.
@@ -98,7 +98,7 @@ fn is_irreplaceable(paths: &Paths) -> Option<String> {
     let key = durable::read(&paths.key).ok()?;
     let why = match (pem::private_key(&key.bytes), certificate) {
         (Err(error), Err(ReadError::Missing(_))) | (Err(error @ PemError::Encrypted), _) => error.to_string(),
-        (Ok(_), Err(ReadError::Missing(_))) if Exposure::of(key.mode) == Exposure::World => {
+        (Ok(_), Err(ReadError::Missing(_))) if Exposure::from_mode(key.mode) == Exposure::World => {
             "private key is world-accessible and has no certificate".into()
         }
         (Ok(_), Err(ReadError::Missing(_))) => PrivateKey::from_pem(&key.bytes).err()?.to_string(),
@@ -109,8 +109,8 @@ fn is_irreplaceable(paths: &Paths) -> Option<String> {
 
 /// Returns whether the CA signed `leaf`. Verifies at the start of the leaf's validity period and accepts either usage,
 /// because the planner checks expiry and usages separately.
-pub(crate) fn was_issued_by(leaf: &Certificate, authority: &Certificate) -> bool {
-    let Ok(roots) = chain::trust([authority.der()]) else { return false };
+pub(crate) fn was_issued_by(leaf: &Certificate, ca: &Certificate) -> bool {
+    let Ok(roots) = chain::root_store([ca.der()]) else { return false };
     let accepted = |usage| chain::verify(leaf.der(), &[], &roots, usage, leaf.validity.not_before).is_ok();
-    leaf.names_as_issuer(authority) && (accepted(Usage::Client) || accepted(Usage::Server))
+    leaf.has_issuer(ca) && (accepted(Usage::Client) || accepted(Usage::Server))
 }

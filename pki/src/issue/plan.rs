@@ -3,7 +3,7 @@
 //! A certificate is issued if it is missing, differs from the desired one or is due for renewal. It is skipped if its
 //! files are unreadable, or if renewal cannot extend it because the CA expires at the same time.
 
-use super::observe::{Found, FoundPair};
+use super::observe::{ExistingPair, LeafState};
 use crate::certificate::Certificate;
 use crate::clock::Validity;
 use crate::leaf::{BACKDATED, Difference, Leaf};
@@ -83,10 +83,10 @@ pub enum Verdict {
 /// Decides which certificates to issue. `found` has the observed state of each certificate by stem. A certificate
 /// without an entry was not observed, and is skipped.
 #[must_use]
-pub fn plan(wanted: &[Leaf], found: &BTreeMap<String, Found>, authority: &Certificate, now: Timestamp) -> Plan {
+pub fn plan(desired: &[Leaf], found: &BTreeMap<String, LeafState>, ca: &Certificate, now: Timestamp) -> Plan {
     let mut plan = Plan { actions: Vec::new(), wake_at: None, report: Vec::new() };
-    for leaf in wanted {
-        let (verdict, action) = consider(leaf, found.get(&leaf.stem), authority, now);
+    for leaf in desired {
+        let (verdict, action) = plan_leaf(leaf, found.get(&leaf.stem), ca, now);
         plan.actions.extend(action);
         let wake_at = match &verdict {
             Verdict::Good { due } => Some(*due),
@@ -99,15 +99,15 @@ pub fn plan(wanted: &[Leaf], found: &BTreeMap<String, Found>, authority: &Certif
     plan
 }
 
-fn consider(leaf: &Leaf, found: Option<&Found>, authority: &Certificate, now: Timestamp) -> (Verdict, Option<Action>) {
-    let new = new_validity(leaf, authority, now);
+fn plan_leaf(leaf: &Leaf, found: Option<&LeafState>, ca: &Certificate, now: Timestamp) -> (Verdict, Option<Action>) {
+    let new = new_validity(leaf, ca, now);
     let reason = match found {
         None => return (Verdict::Unknown("certificate was not checked".into()), None),
-        Some(Found::Hidden { why }) => return (Verdict::Unknown(why.clone()), None),
-        Some(Found::Interrupted) => return (Verdict::Finish, Some(Action::Finish { stem: leaf.stem.clone() })),
-        Some(Found::Missing { file }) => Reason::Missing(file.clone()),
-        Some(Found::Damaged { why }) => Reason::Damaged(why.clone()),
-        Some(Found::Pair(pair)) => match judge(leaf, pair, new, now) {
+        Some(LeafState::Hidden { why }) => return (Verdict::Unknown(why.clone()), None),
+        Some(LeafState::Interrupted) => return (Verdict::Finish, Some(Action::Finish { stem: leaf.stem.clone() })),
+        Some(LeafState::Missing { file }) => Reason::Missing(file.clone()),
+        Some(LeafState::Damaged { why }) => Reason::Damaged(why.clone()),
+        Some(LeafState::Pair(pair)) => match check_pair(leaf, pair, new, now) {
             Ok(verdict) => return (verdict, None),
             Err(reason) => reason,
         },
@@ -117,19 +117,19 @@ fn consider(leaf: &Leaf, found: Option<&Found>, authority: &Certificate, now: Ti
             let action = Action::Issue { leaf: Box::new(leaf.clone()), validity, because: reason.clone() };
             (Verdict::Issue(reason), Some(action))
         }
-        None => (Verdict::AuthorityInvalid(authority.validity), None),
+        None => (Verdict::AuthorityInvalid(ca.validity), None),
     }
 }
 
 /// Returns the validity period for a certificate issued now, capped at the CA's expiry. Returns `None` while the CA is
 /// not valid.
-fn new_validity(leaf: &Leaf, authority: &Certificate, now: Timestamp) -> Option<Validity> {
+fn new_validity(leaf: &Leaf, ca: &Certificate, now: Timestamp) -> Option<Validity> {
     let full = Validity::from(now, BACKDATED, leaf.life)?;
-    let validity = Validity { not_after: full.not_after.min(authority.validity.not_after), ..full };
-    authority.validity.holds_at(now).then_some(validity)
+    let validity = Validity { not_after: full.not_after.min(ca.validity.not_after), ..full };
+    ca.validity.is_valid_at(now).then_some(validity)
 }
 
-fn judge(leaf: &Leaf, pair: &FoundPair, new: Option<Validity>, now: Timestamp) -> Result<Verdict, Reason> {
+fn check_pair(leaf: &Leaf, pair: &ExistingPair, new: Option<Validity>, now: Timestamp) -> Result<Verdict, Reason> {
     let certificate = &pair.certificate;
     if certificate.version != 3 {
         // Check this first: verifiers reject other versions, so the issuer cannot be determined.
@@ -148,10 +148,10 @@ fn judge(leaf: &Leaf, pair: &FoundPair, new: Option<Validity>, now: Timestamp) -
     if now < validity.not_before {
         return Err(Reason::NotYetValid(validity.not_before));
     }
-    if !validity.holds_at(now) {
+    if !validity.is_valid_at(now) {
         return Err(Reason::Expired(validity.not_after));
     }
-    let due = due(validity, leaf.renew_in_last);
+    let due = renewal_time(validity, leaf.renew_in_last);
     if now < due {
         return Ok(Verdict::Good { due });
     }
@@ -163,8 +163,8 @@ fn judge(leaf: &Leaf, pair: &FoundPair, new: Option<Validity>, now: Timestamp) -
 }
 
 /// Returns the time at which `1 / renew_in_last` of the lifetime remains.
-fn due(validity: Validity, renew_in_last: u32) -> Timestamp {
-    let remaining = validity.life() / i32::try_from(renew_in_last.max(1)).unwrap_or(i32::MAX);
+fn renewal_time(validity: Validity, renew_in_last: u32) -> Timestamp {
+    let remaining = validity.lifetime() / i32::try_from(renew_in_last.max(1)).unwrap_or(i32::MAX);
     validity.not_after.checked_sub(remaining).unwrap_or(validity.not_before)
 }
 
@@ -215,7 +215,7 @@ impl fmt::Display for Action {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::authority::Authority;
+    use crate::authority::Ca;
     use crate::key::{KeyType, PrivateKey};
     use crate::leaf;
     use crate::role::Role;
@@ -224,14 +224,14 @@ mod tests {
     use std::collections::BTreeSet;
     use std::sync::LazyLock;
 
-    fn moment(hours: i64) -> Timestamp {
+    fn at_hour(hours: i64) -> Timestamp {
         Timestamp::UNIX_EPOCH + SignedDuration::from_hours(hours)
     }
 
     /// A real CA certificate, leaf specification and leaf certificate. The tests override their parsed fields.
-    static REAL: LazyLock<(Certificate, Leaf, Certificate)> = LazyLock::new(|| {
-        let now = moment(400_000);
-        let authority = Authority::create(&Authority::default_name(), KeyType::EcdsaP256, now).unwrap();
+    static FIXTURE: LazyLock<(Certificate, Leaf, Certificate)> = LazyLock::new(|| {
+        let now = at_hour(400_000);
+        let authority = Ca::create(&Ca::default_name(), KeyType::EcdsaP256, now).unwrap();
         let leaf = leaf::etcd(&BTreeSet::new(), KeyType::EcdsaP256, Role::None).remove(0);
         let key = PrivateKey::generate(KeyType::EcdsaP256).unwrap();
         let validity = Validity::from(now, BACKDATED, leaf.life).unwrap();
@@ -239,15 +239,15 @@ mod tests {
         (authority.certificate().clone(), leaf, certificate)
     });
 
-    fn saying(real: &Certificate, validity: Validity, version: u32) -> Certificate {
-        let mut certificate = real.clone();
+    fn with_fields(original: &Certificate, validity: Validity, version: u32) -> Certificate {
+        let mut certificate = original.clone();
         (certificate.validity, certificate.version) = (validity, version);
         certificate
     }
 
     prop_compose! {
         fn any_validity()(from in 300_000_i64..500_000, hours in 0_i64..100_000) -> Validity {
-            Validity { not_before: moment(from), not_after: moment(from + hours) }
+            Validity { not_before: at_hour(from), not_after: at_hour(from + hours) }
         }
     }
 
@@ -257,28 +257,28 @@ mod tests {
             is_ours: bool,
             exposure in prop_oneof![Just(Exposure::Owner), Just(Exposure::Group), Just(Exposure::World)],
             version in 1_u32..=3,
-        ) -> Found {
-            let certificate = saying(&REAL.2, validity, version);
-            Found::Pair(Box::new(FoundPair { certificate, is_ours, exposure }))
+        ) -> LeafState {
+            let certificate = with_fields(&FIXTURE.2, validity, version);
+            LeafState::Pair(Box::new(ExistingPair { certificate, is_ours, exposure }))
         }
     }
 
-    fn any_found() -> impl Strategy<Value = Option<Found>> {
+    fn any_found() -> impl Strategy<Value = Option<LeafState>> {
         prop_oneof![
             Just(None),
-            Just(Some(Found::Missing { file: "server.key".into() })),
-            Just(Some(Found::Hidden { why: "denied".into() })),
-            Just(Some(Found::Damaged { why: "torn".into() })),
-            Just(Some(Found::Interrupted)),
+            Just(Some(LeafState::Missing { file: "server.key".into() })),
+            Just(Some(LeafState::Hidden { why: "denied".into() })),
+            Just(Some(LeafState::Damaged { why: "torn".into() })),
+            Just(Some(LeafState::Interrupted)),
             any_pair().prop_map(Some),
             any_pair().prop_map(Some),
         ]
     }
 
-    fn decide(found: Option<&Found>, authority: Validity, now: Timestamp) -> Plan {
-        let authority = saying(&REAL.0, authority, 3);
-        let found = found.map(|found| (REAL.1.stem.clone(), found.clone())).into_iter().collect();
-        plan(std::slice::from_ref(&REAL.1), &found, &authority, now)
+    fn decide(found: Option<&LeafState>, ca_validity: Validity, now: Timestamp) -> Plan {
+        let ca_validity = with_fields(&FIXTURE.0, ca_validity, 3);
+        let found = found.map(|found| (FIXTURE.1.stem.clone(), found.clone())).into_iter().collect();
+        plan(std::slice::from_ref(&FIXTURE.1), &found, &ca_validity, now)
     }
 
     fn issued(plan: &Plan) -> Option<Validity> {
@@ -289,30 +289,30 @@ mod tests {
     }
 
     /// Returns the observed state after a certificate with this validity has been issued.
-    fn after(validity: Validity) -> Found {
-        let certificate = saying(&REAL.2, validity, 3);
-        Found::Pair(Box::new(FoundPair { certificate, is_ours: true, exposure: Exposure::Owner }))
+    fn state_after_issuing(validity: Validity) -> LeafState {
+        let certificate = with_fields(&FIXTURE.2, validity, 3);
+        LeafState::Pair(Box::new(ExistingPair { certificate, is_ours: true, exposure: Exposure::Owner }))
     }
 
     proptest! {
         /// S20: a missing observation never leads to an action.
         #[test]
-        fn unobserved_or_unreadable_files_cause_no_action(found in any_found(), authority in any_validity(), hour in 300_000_i64..600_000) {
+        fn unobserved_or_unreadable_files_cause_no_action(found in any_found(), ca_validity in any_validity(), hour in 300_000_i64..600_000) {
             let _ = found;
-            prop_assert_eq!(decide(None, authority, moment(hour)).actions, []);
-            let hidden = Found::Hidden { why: "denied".into() };
-            prop_assert_eq!(decide(Some(&hidden), authority, moment(hour)).actions, []);
+            prop_assert_eq!(decide(None, ca_validity, at_hour(hour)).actions, []);
+            let hidden = LeafState::Hidden { why: "denied".into() };
+            prop_assert_eq!(decide(Some(&hidden), ca_validity, at_hour(hour)).actions, []);
         }
 
         #[test]
         fn issuing_once_converges_and_schedules_the_renewal(
-            found in any_found(), authority in any_validity(), hour in 300_000_i64..600_000,
+            found in any_found(), ca_validity in any_validity(), hour in 300_000_i64..600_000,
         ) {
-            let now = moment(hour);
-            if let Some(validity) = issued(&decide(found.as_ref(), authority, now)) {
-                prop_assert!(authority.holds_at(now) && validity.holds_at(now));
-                prop_assert!(validity.not_after <= authority.not_after);
-                let next = decide(Some(&after(validity)), authority, now);
+            let now = at_hour(hour);
+            if let Some(validity) = issued(&decide(found.as_ref(), ca_validity, now)) {
+                prop_assert!(ca_validity.is_valid_at(now) && validity.is_valid_at(now));
+                prop_assert!(validity.not_after <= ca_validity.not_after);
+                let next = decide(Some(&state_after_issuing(validity)), ca_validity, now);
                 prop_assert_eq!(&next.actions, &[]);
                 if let Some(wake_at) = next.wake_at {
                     prop_assert!(now < wake_at && wake_at <= validity.not_after);
@@ -323,42 +323,42 @@ mod tests {
         /// No action is planned before `wake_at`. At `wake_at`, a valid certificate is renewed if that extends its
         /// expiry.
         #[test]
-        fn renewal_becomes_due_exactly_at_wake_at(validity in any_validity(), authority in any_validity(), hour in 300_000_i64..500_000) {
-            let found = after(validity);
-            let seen = decide(Some(&found), authority, moment(hour));
+        fn renewal_becomes_due_exactly_at_wake_at(validity in any_validity(), ca_validity in any_validity(), hour in 300_000_i64..500_000) {
+            let found = state_after_issuing(validity);
+            let seen = decide(Some(&found), ca_validity, at_hour(hour));
             prop_assume!(seen.actions.is_empty());
             let Some(wake_at) = seen.wake_at else { return Ok(()) };
-            prop_assert!(wake_at > moment(hour));
+            prop_assert!(wake_at > at_hour(hour));
             let just_before = wake_at - SignedDuration::from_secs(1);
-            prop_assert_eq!(decide(Some(&found), authority, just_before).actions, []);
-            let then = decide(Some(&found), authority, wake_at);
+            prop_assert_eq!(decide(Some(&found), ca_validity, just_before).actions, []);
+            let then = decide(Some(&found), ca_validity, wake_at);
             prop_assume!(matches!(seen.report[0].1, Verdict::Good { .. }));
-            let can_be_longer = authority.holds_at(wake_at)
-                && (wake_at + REAL.1.life).min(authority.not_after) > validity.not_after;
+            let can_be_longer = ca_validity.is_valid_at(wake_at)
+                && (wake_at + FIXTURE.1.life).min(ca_validity.not_after) > validity.not_after;
             prop_assert_eq!(issued(&then).is_some(), can_be_longer, "{:?}", then.report);
         }
     }
 
     #[test]
     fn renewal_time_is_a_fraction_of_the_lifetime() {
-        let validity = Validity { not_before: moment(0), not_after: moment(400) };
+        let validity = Validity { not_before: at_hour(0), not_after: at_hour(400) };
         assert_eq!(
-            [1, 3, 4].map(|part| due(validity, part)),
-            [moment(0), moment(400) - SignedDuration::from_mins(8000), moment(300)]
+            [1, 3, 4].map(|part| renewal_time(validity, part)),
+            [at_hour(0), at_hour(400) - SignedDuration::from_mins(8000), at_hour(300)]
         );
     }
 
     #[test]
     fn actions_and_verdicts_display_their_reasons() {
-        let found = Found::Damaged { why: "server.key is corrupt".into() };
-        let authority = Validity { not_before: moment(400_000), not_after: moment(500_000) };
-        let plan = decide(Some(&found), authority, moment(400_001));
+        let found = LeafState::Damaged { why: "server.key is corrupt".into() };
+        let ca_validity = Validity { not_before: at_hour(400_000), not_after: at_hour(500_000) };
+        let plan = decide(Some(&found), ca_validity, at_hour(400_001));
         assert_eq!(
             plan.actions[0].to_string(),
             "issue server, valid until 2016-08-18T17:00:00Z (server.key is corrupt)"
         );
         assert_eq!(plan.report[0].1.to_string(), "issued (server.key is corrupt)");
-        let late = decide(Some(&found), authority, moment(500_001));
+        let late = decide(Some(&found), ca_validity, at_hour(500_001));
         assert_eq!(
             late.report[0].1.to_string(),
             "not issued: the CA is only valid from 2015-08-19T16:00:00Z to 2027-01-15T08:00:00Z"

@@ -1,10 +1,10 @@
 //! Compares controller certificates with a golden file and checks that each is valid only for its purpose.
 
-use crate::openssl::{Bench, days, now};
-use e2d_pki::cluster::secrets::{self, Owner};
-use e2d_pki::cluster::{Controller, Trust, Wanted};
-use e2d_pki::vault::{BoxFuture, Folder, Vault, VaultError};
-use e2d_pki::{Authority, KeyType, Usage, issue};
+use crate::openssl::{Fixture, days, now};
+use e2d_pki::cluster::secrets::{self, ClusterIdentity};
+use e2d_pki::cluster::{ClusterCa, Controller, DesiredCertificate};
+use e2d_pki::vault::{BoxFuture, DirectorySecretStore, SecretStore, SecretStoreError};
+use e2d_pki::{Ca, KeyType, Usage, issue};
 use jiff::Timestamp;
 use std::collections::BTreeSet;
 use std::future::Future;
@@ -14,15 +14,15 @@ use std::task::{Context, Poll, Waker};
 use zeroize::Zeroizing;
 
 /// Polls a future once. The directory store's futures are always ready.
-fn at_once<T>(future: impl Future<Output = T>) -> T {
+fn poll_once<T>(future: impl Future<Output = T>) -> T {
     match pin!(future).poll(&mut Context::from_waker(Waker::noop())) {
         Poll::Ready(value) => value,
         Poll::Pending => panic!("it waits"),
     }
 }
 
-fn owner() -> Owner<'static> {
-    Owner { cluster: "prod", environment: "co-aws-us-west-2-sandbox-dev", key_type: KeyType::EcdsaP256 }
+fn cluster_identity() -> ClusterIdentity<'static> {
+    ClusterIdentity { cluster: "prod", environment: "co-aws-us-west-2-sandbox-dev", key_type: KeyType::EcdsaP256 }
 }
 
 fn controller() -> Controller {
@@ -40,51 +40,54 @@ fn controller() -> Controller {
 }
 
 /// Creates a directory with a cluster's secrets and one controller's certificates.
-fn tree() -> (Bench, Vec<Wanted>) {
-    let bench = Bench::new();
-    at_once(secrets::complete(&Folder(bench.folder.clone()), owner(), now())).unwrap();
+fn controller_pki() -> (Fixture, Vec<DesiredCertificate>) {
+    let fixture = Fixture::new();
+    poll_once(secrets::create_missing(&DirectorySecretStore(fixture.dir.clone()), cluster_identity(), now())).unwrap();
     let leaves = controller().leaves();
-    for trust in Trust::ALL {
-        let authority = Authority::load(&trust.files(&bench.folder)).unwrap();
-        let own = leaves.iter().filter(|wanted| wanted.issuer == trust).map(|wanted| wanted.leaf.clone());
-        issue::run(&bench.folder, &own.collect::<Vec<_>>(), &authority, None, now()).unwrap();
+    for cluster_ca in ClusterCa::ALL {
+        let ca = Ca::load(&cluster_ca.files(&fixture.dir)).unwrap();
+        let own = leaves.iter().filter(|desired| desired.issuer == cluster_ca).map(|desired| desired.leaf.clone());
+        issue::run(&fixture.dir, &own.collect::<Vec<_>>(), &ca, None, now()).unwrap();
     }
-    (bench, leaves)
+    (fixture, leaves)
 }
 
 #[test]
 fn controller_certificates_match_the_golden_file() {
-    let (bench, _) = tree();
+    let (fixture, _) = controller_pki();
     // The listing shows each file's first line, which for these two is a random key.
     for name in [secrets::ENCRYPTION_KEYS, secrets::GOSSIP_KEY] {
-        std::fs::remove_file(bench.path(name)).unwrap();
+        std::fs::remove_file(fixture.path(name)).unwrap();
     }
-    let listing = bench.listing();
+    let listing = fixture.listing();
     assert_eq!(listing, include_str!("cluster.golden"), "the tree is now:\n{listing}");
 }
 
 /// openssl accepts each leaf only for its own usages, and only against its own CA.
 #[test]
 fn each_leaf_verifies_only_for_its_usage_and_ca() {
-    let (bench, leaves) = tree();
-    for Wanted { issuer, leaf, .. } in &leaves {
-        for trust in Trust::ALL {
-            for (purpose, is_meant) in
+    let (fixture, leaves) = controller_pki();
+    for DesiredCertificate { issuer, leaf, .. } in &leaves {
+        for cluster_ca in ClusterCa::ALL {
+            for (purpose, is_intended) in
                 [("sslserver", leaf.usage != Usage::Client), ("sslclient", leaf.usage != Usage::Server)]
             {
                 let options = format!("-x509_strict -attime {} -purpose {purpose}", now().as_second());
-                let said =
-                    bench.try_openssl(&format!("verify {options} -CAfile {}.crt {}.crt", trust.stem(), leaf.stem));
+                let result = fixture.try_openssl(&format!(
+                    "verify {options} -CAfile {}.crt {}.crt",
+                    cluster_ca.stem(),
+                    leaf.stem
+                ));
                 assert_eq!(
-                    said.is_ok(),
-                    is_meant && trust == *issuer,
-                    "{} as {purpose} by {trust:?}: {said:?}",
+                    result.is_ok(),
+                    is_intended && cluster_ca == *issuer,
+                    "{} as {purpose} by {cluster_ca:?}: {result:?}",
                     leaf.stem
                 );
             }
         }
     }
-    let masters = leaves.iter().filter(|wanted| wanted.leaf.subject.to_string().contains("system:masters"));
+    let masters = leaves.iter().filter(|desired| desired.leaf.subject.to_string().contains("system:masters"));
     assert_eq!(masters.count(), 0);
 }
 
@@ -93,23 +96,23 @@ fn each_leaf_verifies_only_for_its_usage_and_ca() {
 #[test]
 fn concurrent_or_interrupted_creation_yields_consistent_secrets() {
     #[derive(Clone, Copy, PartialEq)]
-    enum Then {
+    enum Interference {
         /// This machine crashes.
-        Death,
+        Crash,
         /// Another machine creates the secret that this one is about to create, then crashes.
         Overtaken,
         /// Another machine creates all missing secrets.
-        Done,
+        CompletedByOther,
     }
     /// A store that injects a crash or a concurrent writer after `writes_left` writes.
-    struct Race {
-        folder: Folder,
+    struct RacingStore {
+        inner: DirectorySecretStore,
         writes_left: Mutex<usize>,
-        then: Then,
+        interference: Interference,
     }
-    impl Vault for Race {
-        fn read<'a>(&'a self, name: &'a str) -> BoxFuture<'a, Result<Option<Zeroizing<Vec<u8>>>, VaultError>> {
-            self.folder.read(name)
+    impl SecretStore for RacingStore {
+        fn read<'a>(&'a self, name: &'a str) -> BoxFuture<'a, Result<Option<Zeroizing<Vec<u8>>>, SecretStoreError>> {
+            self.inner.read(name)
         }
 
         fn create<'a>(
@@ -117,41 +120,55 @@ fn concurrent_or_interrupted_creation_yields_consistent_secrets() {
             name: &'a str,
             value: &'a [u8],
             private: bool,
-        ) -> BoxFuture<'a, Result<bool, VaultError>> {
+        ) -> BoxFuture<'a, Result<bool, SecretStoreError>> {
             let mut left = self.writes_left.lock().unwrap();
             if *left == 0 {
-                if self.then == Then::Death {
+                if self.interference == Interference::Crash {
                     let source = "the machine ends".into();
-                    return Box::pin(std::future::ready(Err(VaultError { name: name.into(), writing: true, source })));
+                    return Box::pin(std::future::ready(Err(SecretStoreError {
+                        name: name.into(),
+                        writing: true,
+                        source,
+                    })));
                 }
-                let writes = if self.then == Then::Overtaken { 1 } else { usize::MAX };
-                let other = Race { folder: self.folder.clone(), writes_left: Mutex::new(writes), then: Then::Death };
-                let made = at_once(secrets::complete(&other, owner(), now()));
-                assert!(made.is_ok() || self.then == Then::Overtaken);
+                let writes = if self.interference == Interference::Overtaken { 1 } else { usize::MAX };
+                let other = RacingStore {
+                    inner: self.inner.clone(),
+                    writes_left: Mutex::new(writes),
+                    interference: Interference::Crash,
+                };
+                let result = poll_once(secrets::create_missing(&other, cluster_identity(), now()));
+                assert!(result.is_ok() || self.interference == Interference::Overtaken);
             }
             *left = left.wrapping_sub(1);
-            self.folder.create(name, value, private)
+            self.inner.create(name, value, private)
         }
 
-        fn replace<'a>(&'a self, name: &'a str, _: &'a [u8], _: bool) -> BoxFuture<'a, Result<(), VaultError>> {
+        fn replace<'a>(&'a self, name: &'a str, _: &'a [u8], _: bool) -> BoxFuture<'a, Result<(), SecretStoreError>> {
             panic!("{name} was replaced");
         }
     }
-    for then in [Then::Death, Then::Overtaken, Then::Done] {
+    for interference in [Interference::Crash, Interference::Overtaken, Interference::CompletedByOther] {
         for writes in 0..secrets::names().count() {
-            let bench = Bench::new();
-            let folder = Folder(bench.folder.clone());
-            let race = Race { folder: folder.clone(), writes_left: Mutex::new(writes), then };
-            assert_eq!(at_once(secrets::complete(&race, owner(), now())).is_err(), then == Then::Death);
-            at_once(secrets::complete(&folder, owner(), now())).unwrap();
-            for trust in Trust::ALL {
+            let fixture = Fixture::new();
+            let store = DirectorySecretStore(fixture.dir.clone());
+            let race = RacingStore { inner: store.clone(), writes_left: Mutex::new(writes), interference };
+            assert_eq!(
+                poll_once(secrets::create_missing(&race, cluster_identity(), now())).is_err(),
+                interference == Interference::Crash
+            );
+            poll_once(secrets::create_missing(&store, cluster_identity(), now())).unwrap();
+            for cluster_ca in ClusterCa::ALL {
                 // Loading fails if the key and certificate do not match.
-                Authority::load(&trust.files(&bench.folder)).unwrap();
+                Ca::load(&cluster_ca.files(&fixture.dir)).unwrap();
             }
-            let [private, public] = e2d_pki::cluster::SERVICE_ACCOUNT;
-            assert_eq!(bench.openssl(&format!("pkey -in {private} -pubout")), bench.text(public));
+            let [private, public] = e2d_pki::cluster::SERVICE_ACCOUNT_KEY_FILES;
+            assert_eq!(fixture.openssl(&format!("pkey -in {private} -pubout")), fixture.read(public));
             let later: Timestamp = now() + days(400);
-            assert_eq!(at_once(secrets::complete(&folder, owner(), later)).unwrap(), Vec::<String>::new());
+            assert_eq!(
+                poll_once(secrets::create_missing(&store, cluster_identity(), later)).unwrap(),
+                Vec::<String>::new()
+            );
         }
     }
     let names: BTreeSet<String> = secrets::names().map(|(name, _)| name).collect();
@@ -162,12 +179,12 @@ fn concurrent_or_interrupted_creation_yields_consistent_secrets() {
 #[test]
 fn lost_secret_is_not_regenerated() {
     for name in ["pki/ca.key", "pki/service_account.key", "pki/encryption.keys"] {
-        let bench = Bench::new();
-        let vault = Folder(bench.folder.clone());
-        at_once(secrets::complete(&vault, owner(), now())).unwrap();
-        std::fs::remove_file(bench.path(name)).unwrap();
-        let error = at_once(secrets::complete(&vault, owner(), now())).unwrap_err();
+        let fixture = Fixture::new();
+        let store = DirectorySecretStore(fixture.dir.clone());
+        poll_once(secrets::create_missing(&store, cluster_identity(), now())).unwrap();
+        std::fs::remove_file(fixture.path(name)).unwrap();
+        let error = poll_once(secrets::create_missing(&store, cluster_identity(), now())).unwrap_err();
         assert!(matches!(error, secrets::SecretsError::Lost(lost) if lost == name));
-        assert!(!bench.path(name).exists());
+        assert!(!fixture.path(name).exists());
     }
 }

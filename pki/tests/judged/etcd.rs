@@ -1,11 +1,11 @@
 //! Runs old and new etcd versions with our certificates: peers connect, trusted clients are accepted and others
 //! rejected. The HTTP gateway shows why the server certificate needs client authentication.
 
-use crate::openssl::Bench;
+use crate::openssl::Fixture;
 use anyhow::{Context, Result, bail};
 use camino::Utf8PathBuf;
-use e2d_pki::tls::{Live, client_config};
-use e2d_pki::{Authority, Host, Identity, IdentityFiles, KeyType, Leaf, Role, Usage, leaf};
+use e2d_pki::tls::{LiveIdentity, client_config};
+use e2d_pki::{Ca, Host, Identity, IdentityFiles, KeyType, Leaf, Role, Usage, leaf};
 use e2d_testkit::{EtcdVersion, LogGate, Parts, Process, Scratch, wait_for};
 use jiff::{SignedDuration, Timestamp};
 use rustls::ClientConnection;
@@ -18,7 +18,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
-const DEADLINE: Duration = Duration::from_mins(1);
+const TIMEOUT: Duration = Duration::from_mins(1);
 
 /// Two etcd members, each on its own loopback address to avoid port conflicts.
 struct Members {
@@ -35,7 +35,7 @@ fn addresses(test: u8) -> [String; 2] {
 }
 
 impl Members {
-    fn start(scratch: &Scratch, bench: &Bench, version: EtcdVersion, hosts: [String; 2]) -> Result<Self> {
+    fn start(scratch: &Scratch, fixture: &Fixture, version: EtcdVersion, hosts: [String; 2]) -> Result<Self> {
         let bin = Parts::locate()?.etcd(version)?;
         let cluster: Vec<String> =
             hosts.iter().enumerate().map(|(index, host)| format!("n{index}=https://{host}:2380")).collect();
@@ -59,7 +59,7 @@ impl Members {
                 ("--peer-cert-file", "peer.crt"),
                 ("--peer-key-file", "peer.key"),
             ] {
-                command.arg(flag).arg(bench.path(file));
+                command.arg(flag).arg(fixture.path(file));
             }
             processes.push(scratch.spawn(&format!("n{index}"), &mut command)?);
         }
@@ -67,17 +67,23 @@ impl Members {
     }
 
     /// Runs etcdctl against one member, with the CA in `trusted` and the client certificate given by `identity`.
-    fn etcdctl(&self, member: usize, trusted: &Bench, identity: (&Bench, &str), arguments: &[&str]) -> Result<String> {
-        let (bench, stem) = identity;
+    fn etcdctl(
+        &self,
+        member: usize,
+        trusted: &Fixture,
+        identity: (&Fixture, &str),
+        arguments: &[&str],
+    ) -> Result<String> {
+        let (fixture, stem) = identity;
         let output = Command::new(self.bin.join("etcdctl"))
             .env("ETCDCTL_API", "3")
             .args(["--endpoints", &format!("https://{}:2379", self.hosts[member])])
             .args(["--dial-timeout=2s", "--command-timeout=5s", "--cacert"])
             .arg(trusted.path("ca.crt"))
             .arg("--cert")
-            .arg(bench.path(&format!("{stem}.crt")))
+            .arg(fixture.path(&format!("{stem}.crt")))
             .arg("--key")
-            .arg(bench.path(&format!("{stem}.key")))
+            .arg(fixture.path(&format!("{stem}.key")))
             .args(arguments)
             .output()?;
         if !output.status.success() {
@@ -87,18 +93,18 @@ impl Members {
     }
 
     /// Writes a key through the first member's HTTP gateway with this crate's TLS client, and returns the status line.
-    fn gateway(&self, bench: &Bench) -> Result<String> {
+    fn put_via_gateway(&self, fixture: &Fixture) -> Result<String> {
         let files = IdentityFiles {
-            certificate: bench.path("client.crt"),
-            key: bench.path("client.key"),
-            authorities: vec![bench.path("ca.crt")],
+            certificate: fixture.path("client.crt"),
+            key: fixture.path("client.key"),
+            authorities: vec![fixture.path("ca.crt")],
         };
-        let live = Live::new(Identity::load(&files, Timestamp::now())?);
+        let live = LiveIdentity::new(Identity::load(&files, Timestamp::now())?);
         let config = client_config(&live, Arc::new(DefaultTimeProvider))?;
         let host = self.hosts[0].clone();
         let mut connection = ClientConnection::new(Arc::new(config), ServerName::try_from(host.clone())?)?;
         let mut socket = TcpStream::connect((host.as_str(), 2379))?;
-        socket.set_read_timeout(Some(DEADLINE))?;
+        socket.set_read_timeout(Some(TIMEOUT))?;
         let mut stream = rustls::Stream::new(&mut connection, &mut socket);
         let body = r#"{"key":"Zw==","value":"dw=="}"#;
         let length = body.len();
@@ -115,65 +121,70 @@ impl Members {
     }
 }
 
-fn tree(hosts: &[String; 2], change: impl Fn(Leaf) -> Leaf) -> Result<Bench> {
-    let authority = Authority::create(&Authority::default_name(), KeyType::Rsa2048, Timestamp::now())?;
-    tree_of(&authority, hosts, change)
+fn member_pki(hosts: &[String; 2], change: impl Fn(Leaf) -> Leaf) -> Result<Fixture> {
+    let ca = Ca::create(&Ca::default_name(), KeyType::Rsa2048, Timestamp::now())?;
+    member_pki_from_ca(&ca, hosts, change)
 }
 
-fn tree_of(authority: &Authority, hosts: &[String; 2], change: impl Fn(Leaf) -> Leaf) -> Result<Bench> {
-    let (bench, now) = (Bench::new(), Timestamp::now());
-    bench.put("ca.crt", authority.certificate_pem());
-    let wanted = leaf::etcd(&Host::list(&hosts.join(","))?, KeyType::EcdsaP256, Role::Operate);
-    bench.issue(authority, &wanted.into_iter().map(change).collect::<Vec<_>>(), now);
-    Ok(bench)
+fn member_pki_from_ca(ca: &Ca, hosts: &[String; 2], change: impl Fn(Leaf) -> Leaf) -> Result<Fixture> {
+    let (fixture, now) = (Fixture::new(), Timestamp::now());
+    fixture.write("ca.crt", ca.certificate_pem());
+    let desired = leaf::etcd(&Host::parse_list(&hosts.join(","))?, KeyType::EcdsaP256, Role::Operate);
+    fixture.issue(ca, &desired.into_iter().map(change).collect::<Vec<_>>(), now);
+    Ok(fixture)
 }
 
-fn etcd_takes_our_tree_and_nobody_elses(version: EtcdVersion, salt: u8) -> Result<()> {
+fn check_etcd_trusts_only_our_ca(version: EtcdVersion, salt: u8) -> Result<()> {
     let hosts = addresses(salt);
-    let (ours, theirs) = (tree(&hosts, |leaf| leaf)?, tree(&hosts, |leaf| leaf)?);
+    let (ours, theirs) = (member_pki(&hosts, |leaf| leaf)?, member_pki(&hosts, |leaf| leaf)?);
     let scratch = Scratch::new("pki-etcd")?;
     let members = Members::start(&scratch, &ours, version, hosts)?;
     // Reading from one member what was written to the other proves that they accept each other's peer certificates.
     let client = (&ours, "client");
-    wait_for(DEADLINE, "a write", || members.etcdctl(0, &ours, client, &["put", "k", "v"]))?;
-    wait_for(DEADLINE, "the other member to serve it", || {
+    wait_for(TIMEOUT, "a write", || members.etcdctl(0, &ours, client, &["put", "k", "v"]))?;
+    wait_for(TIMEOUT, "the other member to serve it", || {
         let read = members.etcdctl(1, &ours, client, &["get", "k", "--print-value-only"])?;
         if read.trim() == "v" { Ok(()) } else { bail!("it serves {read:?}") }
     })?;
     // The server certificate also works as a client certificate.
     members.etcdctl(0, &ours, (&ours, "server"), &["get", "k"])?;
-    assert_eq!(members.gateway(&ours)?, "HTTP/1.1 200 OK");
+    assert_eq!(members.put_via_gateway(&ours)?, "HTTP/1.1 200 OK");
     // A client that trusts our CA but presents a certificate from another CA is rejected.
-    let stranger = members.etcdctl(0, &ours, (&theirs, "client"), &["get", "k"]);
-    assert!(stranger.is_err(), "{version}: a stranger read {stranger:?}");
+    let untrusted = members.etcdctl(0, &ours, (&theirs, "client"), &["get", "k"]);
+    assert!(untrusted.is_err(), "{version}: a stranger read {untrusted:?}");
     members.etcdctl(0, &ours, client, &["get", "k"])?;
     let log = |name: &str| std::fs::read_to_string(scratch.path().join(name)).unwrap_or_default();
-    let refusal = ["unknown authority", "failed to verify certificate", "bad certificate"];
+    let rejection_messages = ["unknown authority", "failed to verify certificate", "bad certificate"];
     let logs = log("n0.log");
-    assert!(refusal.iter().any(|text| logs.contains(text)), "{version} does not tell of the refusal:\n{logs}");
+    assert!(
+        rejection_messages.iter().any(|text| logs.contains(text)),
+        "{version} does not tell of the refusal:\n{logs}"
+    );
     drop(members);
     scratch.passed(&LogGate::new())
 }
 
 #[test]
 fn etcd_3_4_accepts_only_certificates_from_our_ca() -> Result<()> {
-    etcd_takes_our_tree_and_nobody_elses(EtcdVersion::V3_4, 0)
+    check_etcd_trusts_only_our_ca(EtcdVersion::V3_4, 0)
 }
 
 #[test]
 fn etcd_3_6_accepts_only_certificates_from_our_ca() -> Result<()> {
-    etcd_takes_our_tree_and_nobody_elses(EtcdVersion::V3_6, 1)
+    check_etcd_trusts_only_our_ca(EtcdVersion::V3_6, 1)
 }
 
 /// Shows why the server certificate has `clientAuth`: without it, etcd's HTTP gateway cannot connect to etcd.
-fn the_gateway_needs_a_server_that_may_connect(version: EtcdVersion, salt: u8) -> Result<()> {
+fn check_gateway_needs_client_auth(version: EtcdVersion, salt: u8) -> Result<()> {
     let hosts = addresses(salt);
-    let bench =
-        tree(&hosts, |leaf| Leaf { usage: if leaf.stem == "server" { Usage::Server } else { leaf.usage }, ..leaf })?;
+    let fixture = member_pki(&hosts, |leaf| Leaf {
+        usage: if leaf.stem == "server" { Usage::Server } else { leaf.usage },
+        ..leaf
+    })?;
     let scratch = Scratch::new("pki-gateway")?;
-    let members = Members::start(&scratch, &bench, version, hosts)?;
-    wait_for(DEADLINE, "a write", || members.etcdctl(0, &bench, (&bench, "client"), &["put", "k", "v"]))?;
-    let reply = members.gateway(&bench)?;
+    let members = Members::start(&scratch, &fixture, version, hosts)?;
+    wait_for(TIMEOUT, "a write", || members.etcdctl(0, &fixture, (&fixture, "client"), &["put", "k", "v"]))?;
+    let reply = members.put_via_gateway(&fixture)?;
     assert_ne!(reply, "HTTP/1.1 200 OK", "{version} does without clientAuth by now");
     drop(members);
     scratch.passed(&LogGate::new())
@@ -181,43 +192,43 @@ fn the_gateway_needs_a_server_that_may_connect(version: EtcdVersion, salt: u8) -
 
 #[test]
 fn etcd_3_4_gateway_needs_client_auth_on_the_server_certificate() -> Result<()> {
-    the_gateway_needs_a_server_that_may_connect(EtcdVersion::V3_4, 2)
+    check_gateway_needs_client_auth(EtcdVersion::V3_4, 2)
 }
 
 #[test]
 fn etcd_3_6_gateway_needs_client_auth_on_the_server_certificate() -> Result<()> {
-    the_gateway_needs_a_server_that_may_connect(EtcdVersion::V3_6, 3)
+    check_gateway_needs_client_auth(EtcdVersion::V3_6, 3)
 }
 
 /// S13: etcd reads the certificate and key separately at each handshake, and must never see a mismatched pair.
 #[test]
 fn no_etcd_3_6_handshake_fails_during_renewal() -> Result<()> {
     let (hosts, now) = (addresses(4), Timestamp::now());
-    let authority = Authority::create(&Authority::default_name(), KeyType::EcdsaP256, now)?;
-    let bench = tree_of(&authority, &hosts, |leaf| leaf)?;
-    let server = leaf::etcd(&Host::list(&hosts.join(","))?, KeyType::EcdsaP256, Role::Operate).remove(0);
+    let ca = Ca::create(&Ca::default_name(), KeyType::EcdsaP256, now)?;
+    let fixture = member_pki_from_ca(&ca, &hosts, |leaf| leaf)?;
+    let server = leaf::etcd(&Host::parse_list(&hosts.join(","))?, KeyType::EcdsaP256, Role::Operate).remove(0);
     assert_eq!(server.stem, "server");
     // Make the certificate always due for renewal.
     let server = Leaf { renew_in_last: 1, ..server };
     let scratch = Scratch::new("pki-renewal")?;
-    let members = Members::start(&scratch, &bench, EtcdVersion::V3_6, hosts)?;
-    wait_for(DEADLINE, "a write", || members.etcdctl(0, &bench, (&bench, "client"), &["put", "k", "v"]))?;
-    let asked = AtomicU32::new(0);
-    let ask = || {
+    let members = Members::start(&scratch, &fixture, EtcdVersion::V3_6, hosts)?;
+    wait_for(TIMEOUT, "a write", || members.etcdctl(0, &fixture, (&fixture, "client"), &["put", "k", "v"]))?;
+    let request_count = AtomicU32::new(0);
+    let send_requests = || {
         let replies = std::iter::from_fn(|| {
-            let more = asked.fetch_add(1, Ordering::Relaxed) < 500;
-            more.then(|| members.gateway(&bench).unwrap_or_else(|error| format!("{error:#}")))
+            let more = request_count.fetch_add(1, Ordering::Relaxed) < 500;
+            more.then(|| members.put_via_gateway(&fixture).unwrap_or_else(|error| format!("{error:#}")))
         });
         replies.filter(|reply| *reply != "HTTP/1.1 200 OK").collect::<Vec<_>>()
     };
     let failed = std::thread::scope(|scope| {
-        let askers = [(); 4].map(|()| scope.spawn(ask));
+        let clients = [(); 4].map(|()| scope.spawn(send_requests));
         // Advance by whole seconds: that is the resolution of expiry times, and renewal happens only if it extends the
         // expiry.
-        for second in (1..).take_while(|_| askers.iter().any(|asker| !asker.is_finished())) {
-            bench.issue(&authority, std::slice::from_ref(&server), now + SignedDuration::from_secs(second));
+        for second in (1..).take_while(|_| clients.iter().any(|client| !client.is_finished())) {
+            fixture.issue(&ca, std::slice::from_ref(&server), now + SignedDuration::from_secs(second));
         }
-        askers.map(|asker| asker.join().unwrap()).concat()
+        clients.map(|client| client.join().unwrap()).concat()
     });
     assert!(failed.is_empty(), "{} handshakes failed: {}", failed.len(), failed[0]);
     drop(members);

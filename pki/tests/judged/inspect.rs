@@ -1,19 +1,19 @@
 //! Tests `inspect` on valid and invalid files.
 
-use crate::openssl::{Bench, days, hosts, leaves, now};
+use crate::openssl::{Fixture, days, hosts, leaves, now};
 use camino::Utf8PathBuf;
 use e2d_pki::inspect::{self, Content, PrivateKeyFile, Verdict, inspect};
-use e2d_pki::{Authority, Exposure, KeyType, Name};
+use e2d_pki::{Ca, Exposure, KeyType, Name};
 
-fn tree() -> Bench {
-    let bench = Bench::new();
-    let authority = bench.authority(KeyType::EcdsaP256);
-    bench.issue(&authority, &leaves(), now());
-    bench
+fn member_pki() -> Fixture {
+    let fixture = Fixture::new();
+    let ca = fixture.create_ca(KeyType::EcdsaP256);
+    fixture.issue(&ca, &leaves(), now());
+    fixture
 }
 
-fn look(bench: &Bench) -> inspect::Inspection {
-    inspect(std::slice::from_ref(&bench.folder), now())
+fn inspect_dir(fixture: &Fixture) -> inspect::Inspection {
+    inspect(std::slice::from_ref(&fixture.dir), now())
 }
 
 /// Returns the verdict and key status of the first certificate in the named file.
@@ -29,32 +29,32 @@ fn verdict(inspection: &inspect::Inspection, name: &str) -> (Verdict, PrivateKey
 
 #[test]
 fn valid_files_render_as_blocks_table_and_json() {
-    let bench = tree();
-    let inspection = look(&bench);
+    let fixture = member_pki();
+    let inspection = inspect_dir(&fixture);
     let names: Vec<_> = inspection.files.iter().filter_map(|file| file.path.file_name()).collect();
     assert_eq!(
         names,
         ["ca.crt", "ca.key", "client.crt", "client.key", "peer.crt", "peer.key", "server.crt", "server.key"]
     );
-    assert_eq!(verdict(&inspection, "ca.crt"), (Verdict::Authority, PrivateKeyFile::Found(bench.path("ca.key"))));
+    assert_eq!(verdict(&inspection, "ca.crt"), (Verdict::Authority, PrivateKeyFile::Found(fixture.path("ca.key"))));
     for leaf in ["client", "peer", "server"] {
         let expected =
-            (Verdict::Trusted(bench.path("ca.crt")), PrivateKeyFile::Found(bench.path(&format!("{leaf}.key"))));
+            (Verdict::Trusted(fixture.path("ca.crt")), PrivateKeyFile::Found(fixture.path(&format!("{leaf}.key"))));
         assert_eq!(verdict(&inspection, &format!("{leaf}.crt")), expected);
     }
     assert!(inspection.files.iter().all(|file| file.exposure.is_none()));
 
-    let blocks = inspect::blocks(&inspection, now()).replace(&format!("{}/", bench.folder), "");
+    let blocks = inspect::blocks(&inspection, now()).replace(&format!("{}/", fixture.dir), "");
     let key = "\n\nca.key\n  KIND        private key\n  MODE        0600\n  VERDICT     matches ca.crt\n\n";
     assert!(blocks.contains(key) && blocks.lines().all(|line| line.len() <= 120), "{blocks}");
 
-    let table = inspect::table(&inspection, now()).replace(&format!("{}/", bench.folder), "");
+    let table = inspect::table(&inspection, now()).replace(&format!("{}/", fixture.dir), "");
     let lines: Vec<Vec<&str>> =
         table.lines().map(|line| line.split("  ").map(str::trim).filter(|cell| !cell.is_empty()).collect()).collect();
     assert_eq!(lines[0][..3], ["FILE", "KIND", "SUBJECT"]);
-    let fingerprint = bench.openssl("x509 -in server.crt -noout -fingerprint -sha256");
+    let fingerprint = fixture.openssl("x509 -in server.crt -noout -fingerprint -sha256");
     let fingerprint = fingerprint.trim().split_once('=').unwrap().1.replace(':', "").to_lowercase();
-    let serial = bench.openssl("x509 -in server.crt -noout -serial").trim().replace("serial=", "").to_lowercase();
+    let serial = fixture.openssl("x509 -in server.crt -noout -serial").trim().replace("serial=", "").to_lowercase();
     assert_eq!(
         lines[7],
         [
@@ -92,35 +92,35 @@ fn valid_files_render_as_blocks_table_and_json() {
 
 #[test]
 fn invalid_files_are_reported_without_aborting() {
-    let bench = tree();
-    let stranger = tree();
-    let path = |name| bench.path(name);
-    bench.put("swapped.crt", bench.text("server.crt"));
+    let fixture = member_pki();
+    let other_pki = member_pki();
+    let path = |name| fixture.path(name);
+    fixture.write("swapped.crt", fixture.read("server.crt"));
     std::fs::remove_file(path("server.crt")).unwrap();
-    bench.put("client.key", stranger.text("client.key"));
-    bench.put("stranger.crt", stranger.text("peer.crt"));
-    bench.put("orphan.crt", {
-        let other = Bench::new();
-        let authority = Authority::create(&Name::new("elsewhere"), KeyType::EcdsaP256, now()).unwrap();
-        other.issue(&authority, &leaves(), now());
-        other.text("peer.crt")
+    fixture.write("client.key", other_pki.read("client.key"));
+    fixture.write("stranger.crt", other_pki.read("peer.crt"));
+    fixture.write("orphan.crt", {
+        let other = Fixture::new();
+        let ca = Ca::create(&Name::new("elsewhere"), KeyType::EcdsaP256, now()).unwrap();
+        other.issue(&ca, &leaves(), now());
+        other.read("peer.crt")
     });
-    bench.put("noise.pem", [0xff; 64]);
-    bench.put("empty.crt", "");
-    bench.put("torn.crt", "-----BEGIN CERTIFICATE-----\nAAAA");
-    bench.put("ignored.txt", "not looked at");
-    bench.openssl("pkcs8 -topk8 -in peer.key -out locked.key -passout pass:x");
-    bench.mode("peer.key", 0o644);
-    bench.mode("ca.key", 0o640);
+    fixture.write("noise.pem", [0xff; 64]);
+    fixture.write("empty.crt", "");
+    fixture.write("torn.crt", "-----BEGIN CERTIFICATE-----\nAAAA");
+    fixture.write("ignored.txt", "not looked at");
+    fixture.openssl("pkcs8 -topk8 -in peer.key -out locked.key -passout pass:x");
+    fixture.chmod("peer.key", 0o644);
+    fixture.chmod("ca.key", 0o640);
     std::fs::create_dir(path("deep")).unwrap();
-    bench.put("deep/one.crt", bench.text("peer.crt"));
-    let mut paths = vec![bench.folder.clone(), Utf8PathBuf::from("/nowhere.crt"), path("ignored.txt")];
+    fixture.write("deep/one.crt", fixture.read("peer.crt"));
+    let mut paths = vec![fixture.dir.clone(), Utf8PathBuf::from("/nowhere.crt"), path("ignored.txt")];
     paths.push("/dev/zero".into());
     let inspection = inspect(&paths, now());
 
     let file = |name: &str| inspection.files.iter().find(|file| file.path.as_str().ends_with(name)).unwrap();
     let why = |name: &str| match &file(name).content {
-        Content::Unknown { why } | Content::UnusableKey { why } => why.replace(&format!("{}/", bench.folder), ""),
+        Content::Unknown { why } | Content::UnusableKey { why } => why.replace(&format!("{}/", fixture.dir), ""),
         other => panic!("{name}: {other:?}"),
     };
     assert_eq!(why("noise.pem"), "not PEM: no -----BEGIN line found");
@@ -147,14 +147,14 @@ fn invalid_files_are_reported_without_aborting() {
 
 #[test]
 fn verdict_reflects_validity_period_and_version() {
-    let bench = tree();
-    let at = |now| verdict(&inspect(std::slice::from_ref(&bench.folder), now), "server.crt").0;
+    let fixture = member_pki();
+    let at = |now| verdict(&inspect(std::slice::from_ref(&fixture.dir), now), "server.crt").0;
     assert_eq!(at(now() - days(1)), Verdict::NotYetValid);
     assert_eq!(at(now() + days(366)), Verdict::Expired);
-    bench.openssl("req -new -key client.key -subj /CN=one -out one.csr");
-    bench.openssl("x509 -req -in one.csr -CA ca.crt -CAkey ca.key -set_serial 7 -days 3650 -out one.crt");
+    fixture.openssl("req -new -key client.key -subj /CN=one -out one.csr");
+    fixture.openssl("x509 -req -in one.csr -CA ca.crt -CAkey ca.key -set_serial 7 -days 3650 -out one.crt");
     let today = jiff::Timestamp::now();
-    let inspection = inspect(std::slice::from_ref(&bench.folder), today.max(now()));
+    let inspection = inspect(std::slice::from_ref(&fixture.dir), today.max(now()));
     assert_eq!(
         verdict(&inspection, "one.crt").0,
         Verdict::Refused("X.509 version 1: strict verifiers require version 3".into())
@@ -164,40 +164,40 @@ fn verdict_reflects_validity_period_and_version() {
 /// Certificate fields are untrusted input.
 #[test]
 fn terminal_control_characters_are_escaped() {
-    let bench = Bench::new();
-    bench.openssl("ecparam -name prime256v1 -genkey -noout -out ca.key");
-    bench.put("c", "[req]\ndistinguished_name=n\nprompt=no\nstring_mask=utf8only\n[n]\nCN=a\u{1b}[2J\n");
-    bench.openssl("req -x509 -new -key ca.key -config c -days 9 -out ca.crt");
-    let table = inspect::table(&look(&bench), now());
+    let fixture = Fixture::new();
+    fixture.openssl("ecparam -name prime256v1 -genkey -noout -out ca.key");
+    fixture.write("c", "[req]\ndistinguished_name=n\nprompt=no\nstring_mask=utf8only\n[n]\nCN=a\u{1b}[2J\n");
+    fixture.openssl("req -x509 -new -key ca.key -config c -days 9 -out ca.crt");
+    let table = inspect::table(&inspect_dir(&fixture), now());
     assert!(table.contains(r"CN=a\u{1b}[2J") && !table.contains('\u{1b}'), "{table}");
 }
 
 /// Valid files have no problems, and each problem is reported once.
 #[test]
 fn problems_lists_each_defect_once() {
-    let bench = tree();
+    let fixture = member_pki();
     let hosts = hosts();
-    let told = |hosts, now| -> Vec<String> {
-        let inspection = inspect(std::slice::from_ref(&bench.folder), now);
+    let reported = |hosts, now| -> Vec<String> {
+        let inspection = inspect(std::slice::from_ref(&fixture.dir), now);
         let problems = inspect::problems(&inspection, hosts, now).into_iter();
         problems.map(|one| format!("{} {}", one.path.file_name().unwrap(), one.what)).collect()
     };
-    assert_eq!(told(&hosts, now()), Vec::<String>::new());
-    assert_eq!(told(&hosts, now() + days(260)), Vec::<String>::new());
-    let forgotten = "trusted by ca.crt, 90 days left";
+    assert_eq!(reported(&hosts, now()), Vec::<String>::new());
+    assert_eq!(reported(&hosts, now() + days(260)), Vec::<String>::new());
+    let overdue = "trusted by ca.crt, 90 days left";
     assert_eq!(
-        told(&hosts, now() + days(275)),
-        ["client", "peer", "server"].map(|name| format!("{name}.crt {forgotten}"))
+        reported(&hosts, now() + days(275)),
+        ["client", "peer", "server"].map(|name| format!("{name}.crt {overdue}"))
     );
 
     let elsewhere = ["10.0.0.2".parse().unwrap()].into();
-    assert_eq!(told(&elsewhere, now()), ["peer", "server"].map(|name| format!("{name}.crt no SAN for 10.0.0.2")));
-    bench.mode("server.key", 0o640);
-    bench.put("peer.crt", "no certificate");
-    std::fs::remove_file(bench.path("client.key")).unwrap();
-    bench.put("ca.pem", "a text that is called like a certificate");
+    assert_eq!(reported(&elsewhere, now()), ["peer", "server"].map(|name| format!("{name}.crt no SAN for 10.0.0.2")));
+    fixture.chmod("server.key", 0o640);
+    fixture.write("peer.crt", "no certificate");
+    std::fs::remove_file(fixture.path("client.key")).unwrap();
+    fixture.write("ca.pem", "a text that is called like a certificate");
     assert_eq!(
-        told(&hosts, now()),
+        reported(&hosts, now()),
         [
             "client.crt private key not found",
             "peer.crt not PEM: no -----BEGIN line found",

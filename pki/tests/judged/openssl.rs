@@ -1,7 +1,7 @@
 //! Test fixture: a temporary directory, an openssl runner and sample certificates.
 
 use camino::{Utf8Path, Utf8PathBuf};
-use e2d_pki::{Authority, AuthorityFiles, Existing, Host, KeyType, Leaf, Role, issue, leaf};
+use e2d_pki::{Ca, CaFiles, Host, IfExists, KeyType, Leaf, Role, issue, leaf};
 use jiff::{SignedDuration, Timestamp};
 use std::collections::BTreeSet;
 use std::os::unix::fs::PermissionsExt;
@@ -17,56 +17,56 @@ pub(crate) fn days(days: i64) -> SignedDuration {
 }
 
 /// A temporary directory that is deleted on drop.
-pub(crate) struct Bench {
+pub(crate) struct Fixture {
     _guard: tempfile::TempDir,
-    pub(crate) folder: Utf8PathBuf,
+    pub(crate) dir: Utf8PathBuf,
 }
 
-impl Bench {
+impl Fixture {
     pub(crate) fn new() -> Self {
         let guard = tempfile::tempdir().unwrap();
-        let folder = Utf8PathBuf::try_from(guard.path().to_path_buf()).unwrap();
-        Self { _guard: guard, folder }
+        let dir = Utf8PathBuf::try_from(guard.path().to_path_buf()).unwrap();
+        Self { _guard: guard, dir }
     }
 
     pub(crate) fn path(&self, name: &str) -> Utf8PathBuf {
-        self.folder.join(name)
+        self.dir.join(name)
     }
 
-    pub(crate) fn text(&self, name: &str) -> String {
+    pub(crate) fn read(&self, name: &str) -> String {
         std::fs::read_to_string(self.path(name)).unwrap()
     }
 
-    pub(crate) fn put(&self, name: &str, text: impl AsRef<[u8]>) -> Utf8PathBuf {
+    pub(crate) fn write(&self, name: &str, text: impl AsRef<[u8]>) -> Utf8PathBuf {
         let path = self.path(name);
         std::fs::write(&path, text).unwrap();
-        self.mode(name, 0o600);
+        self.chmod(name, 0o600);
         path
     }
 
-    pub(crate) fn mode(&self, name: &str, mode: u32) {
-        std::fs::set_permissions(self.path(name), std::fs::Permissions::from_mode(mode)).unwrap();
+    pub(crate) fn chmod(&self, name: &str, chmod: u32) {
+        std::fs::set_permissions(self.path(name), std::fs::Permissions::from_mode(chmod)).unwrap();
     }
 
     /// Runs openssl in this directory. On failure, returns its stdout and stderr.
     pub(crate) fn try_openssl(&self, arguments: &str) -> Result<String, String> {
         let arguments = arguments.split(' ').filter(|argument| !argument.is_empty());
-        let output = Command::new("openssl").args(arguments).current_dir(&self.folder).output().unwrap();
-        let said = String::from_utf8_lossy(&output.stdout).into_owned();
-        if output.status.success() { Ok(said) } else { Err(said + &String::from_utf8_lossy(&output.stderr)) }
+        let output = Command::new("openssl").args(arguments).current_dir(&self.dir).output().unwrap();
+        let stdout = String::from_utf8_lossy(&output.stdout).into_owned();
+        if output.status.success() { Ok(stdout) } else { Err(stdout + &String::from_utf8_lossy(&output.stderr)) }
     }
 
     pub(crate) fn openssl(&self, arguments: &str) -> String {
-        self.try_openssl(arguments).unwrap_or_else(|said| panic!("openssl {arguments}: {said}"))
+        self.try_openssl(arguments).unwrap_or_else(|output| panic!("openssl {arguments}: {output}"))
     }
 
     /// Lists all files in sorted order, with their modes and openssl's description of each certificate. Omits fields
     /// that differ between runs.
     pub(crate) fn listing(&self) -> String {
         let mut listing = String::new();
-        for name in files(&self.folder, "") {
+        for name in files(&self.dir, "") {
             let mode = std::fs::metadata(self.path(&name)).unwrap().permissions().mode() & 0o7777;
-            let head = self.text(&name).lines().next().unwrap().replace('-', "").replace("BEGIN ", "");
+            let head = self.read(&name).lines().next().unwrap().replace('-', "").replace("BEGIN ", "");
             listing = format!("{listing}{name} {mode:04o} {head}\n");
             if head == "CERTIFICATE" {
                 let fields = "-subject -issuer -dates -ext subjectAltName,extendedKeyUsage,keyUsage,basicConstraints";
@@ -79,27 +79,25 @@ impl Bench {
         listing
     }
 
-    pub(crate) fn authority_files(&self) -> AuthorityFiles {
-        AuthorityFiles { certificate: self.path("ca.crt"), key: self.path("ca.key") }
+    pub(crate) fn ca_files(&self) -> CaFiles {
+        CaFiles { certificate: self.path("ca.crt"), key: self.path("ca.key") }
     }
 
     /// Creates a CA in `ca.crt` and `ca.key`.
-    pub(crate) fn authority(&self, key_type: KeyType) -> Authority {
-        Authority::init(&self.authority_files(), &Authority::default_name(), key_type, Existing::Keep, None, now())
-            .unwrap()
-            .0
+    pub(crate) fn create_ca(&self, key_type: KeyType) -> Ca {
+        Ca::init(&self.ca_files(), &Ca::default_name(), key_type, IfExists::Keep, None, now()).unwrap().0
     }
 
     /// Issues certificates into this directory.
-    pub(crate) fn issue(&self, authority: &Authority, wanted: &[Leaf], now: Timestamp) -> issue::Outcome {
-        issue::run(&self.folder, wanted, authority, None, now).unwrap()
+    pub(crate) fn issue(&self, ca: &Ca, desired: &[Leaf], now: Timestamp) -> issue::Outcome {
+        issue::run(&self.dir, desired, ca, None, now).unwrap()
     }
 }
 
 /// Returns the sorted relative paths of all files in a directory and its subdirectories.
-fn files(folder: &Utf8Path, prefix: &str) -> Vec<String> {
+fn files(dir: &Utf8Path, prefix: &str) -> Vec<String> {
     let mut found = Vec::new();
-    for entry in folder.read_dir_utf8().unwrap().map(Result::unwrap) {
+    for entry in dir.read_dir_utf8().unwrap().map(Result::unwrap) {
         let name = format!("{prefix}{}", entry.file_name());
         if entry.path().is_dir() {
             found.extend(files(entry.path(), &format!("{name}/")));
@@ -112,7 +110,7 @@ fn files(folder: &Utf8Path, prefix: &str) -> Vec<String> {
 }
 
 pub(crate) fn hosts() -> BTreeSet<Host> {
-    Host::list("etcd.example.com,10.0.0.1,fd00::1,10.0.0.1").unwrap()
+    Host::parse_list("etcd.example.com,10.0.0.1,fd00::1,10.0.0.1").unwrap()
 }
 
 /// Returns an etcd member's certificate specifications, with ECDSA keys because they are fast to generate.

@@ -1,23 +1,23 @@
 //! Tests that no private key or secret appears in `Debug`, `Display` or errors (S19).
 
-use crate::openssl::{Bench, leaves, now};
+use crate::openssl::{Fixture, leaves, now};
 use e2d_pki::inspect::{self, inspect};
-use e2d_pki::tls::{Live, client_config, server_config};
+use e2d_pki::tls::{LiveIdentity, client_config, server_config};
 use e2d_pki::{
-    Authority, AuthorityFiles, GossipSecret, GossipSecrets, Identity, IdentityFiles, KeyType, PrivateKey, SecretSource,
-    Throwaway, issue,
+    Ca, CaFiles, GossipSecret, GossipSecrets, Identity, IdentityFiles, KeyType, PrivateKey, SecretSource, Throwaway,
+    issue,
 };
 use std::fmt::{Debug, Display};
 use std::sync::Arc;
 
 /// Collects formatted output, and the secrets that must not appear in it.
 #[derive(Default)]
-struct Shown {
+struct LeakDetector {
     texts: Vec<String>,
     secrets: Vec<String>,
 }
 
-impl Shown {
+impl LeakDetector {
     fn debug(&mut self, value: &dyn Debug) {
         self.texts.extend([format!("{value:?}"), format!("{value:#?}")]);
     }
@@ -57,76 +57,77 @@ impl Shown {
 #[test]
 fn secrets_never_appear_in_output_or_errors() {
     for key_type in [KeyType::Rsa2048, KeyType::EcdsaP256] {
-        let mut shown = Shown::default();
-        let bench = Bench::new();
-        let authority = bench.authority(key_type);
-        let wanted: Vec<_> = leaves().into_iter().map(|leaf| e2d_pki::Leaf { key_type, ..leaf }).collect();
-        shown.debug(&authority);
-        let outcome = bench.issue(&authority, &wanted[..1], now());
-        shown.debug(&outcome);
-        outcome.done.iter().for_each(|action| shown.display(action));
+        let mut detector = LeakDetector::default();
+        let fixture = Fixture::new();
+        let ca = fixture.create_ca(key_type);
+        let desired: Vec<_> = leaves().into_iter().map(|leaf| e2d_pki::Leaf { key_type, ..leaf }).collect();
+        detector.debug(&ca);
+        let outcome = fixture.issue(&ca, &desired[..1], now());
+        detector.debug(&outcome);
+        outcome.done.iter().for_each(|action| detector.display(action));
         for name in ["ca.key", "server.key"] {
-            shown.secret(bench.text(name).as_bytes());
-            shown.secret(&bench.openssl_der(name));
-            shown.debug(&PrivateKey::from_pem(bench.text(name).as_bytes()).unwrap());
+            detector.secret(fixture.read(name).as_bytes());
+            detector.secret(&fixture.openssl_der(name));
+            detector.debug(&PrivateKey::from_pem(fixture.read(name).as_bytes()).unwrap());
         }
 
         let files = IdentityFiles {
-            certificate: bench.path("server.crt"),
-            key: bench.path("server.key"),
-            authorities: vec![bench.path("ca.crt")],
+            certificate: fixture.path("server.crt"),
+            key: fixture.path("server.key"),
+            authorities: vec![fixture.path("ca.crt")],
         };
-        let live = Live::new(Identity::load(&files, now()).unwrap());
+        let live = LiveIdentity::new(Identity::load(&files, now()).unwrap());
         let clock = || Arc::new(rustls::time_provider::DefaultTimeProvider);
-        shown.debug(&live);
-        shown.debug(&live.current());
-        shown.debug(&server_config(&live, clock()).unwrap());
-        shown.debug(&client_config(&live, clock()).unwrap());
+        detector.debug(&live);
+        detector.debug(&live.current());
+        detector.debug(&server_config(&live, clock()).unwrap());
+        detector.debug(&client_config(&live, clock()).unwrap());
 
-        let made = Throwaway::make(now()).unwrap();
-        shown.debug(&made);
-        shown.secret(made.key.as_bytes());
+        let throwaway = Throwaway::generate(now()).unwrap();
+        detector.debug(&throwaway);
+        detector.secret(throwaway.key.as_bytes());
 
-        bench.openssl("rand -out gossip -base64 32");
-        bench.mode("gossip", 0o600);
-        let sources = [SecretSource::KeyFile(bench.path("gossip")), SecretSource::AuthorityKey(bench.path("ca.key"))];
+        fixture.openssl("rand -out gossip -base64 32");
+        fixture.chmod("gossip", 0o600);
+        let sources =
+            [SecretSource::KeyFile(fixture.path("gossip")), SecretSource::AuthorityKey(fixture.path("ca.key"))];
         let secrets = GossipSecrets::load(&sources[0], Some(&sources[1])).unwrap();
-        shown.debug(&secrets);
-        shown.secret(secrets.current.expose());
-        shown.secret(secrets.former.unwrap().expose());
-        shown.secret(bench.text("gossip").as_bytes());
+        detector.debug(&secrets);
+        detector.secret(secrets.current.expose());
+        detector.secret(secrets.former.unwrap().expose());
+        detector.secret(fixture.read("gossip").as_bytes());
 
-        let inspection = inspect(std::slice::from_ref(&bench.folder), now());
-        shown.debug(&inspection);
-        shown.display(&inspect::table(&inspection, now()));
-        shown.display(&inspect::json(&inspection));
+        let inspection = inspect(std::slice::from_ref(&fixture.dir), now());
+        detector.debug(&inspection);
+        detector.display(&inspect::table(&inspection, now()));
+        detector.display(&inspect::json(&inspection));
 
         // Error paths: a key given where something else is expected, and malformed keys.
-        let key = bench.text("server.key");
-        let swapped = IdentityFiles { certificate: bench.path("server.key"), ..files.clone() };
-        shown.error(&Identity::load(&swapped, now()).unwrap_err());
+        let key = fixture.read("server.key");
+        let swapped = IdentityFiles { certificate: fixture.path("server.key"), ..files.clone() };
+        detector.error(&Identity::load(&swapped, now()).unwrap_err());
         let first = key.lines().nth(1).unwrap();
-        bench.put("torn.key", key.replacen(first, &first[..first.len() - 1], 1));
-        bench.put("cut.key", key.replace("-----END", "-----AND"));
-        bench.put("begin.key", key.replace('\n', "").replace("KEY-----", "KEY----"));
-        bench.put("twice.key", key.repeat(2));
+        fixture.write("torn.key", key.replacen(first, &first[..first.len() - 1], 1));
+        fixture.write("cut.key", key.replace("-----END", "-----AND"));
+        fixture.write("begin.key", key.replace('\n', "").replace("KEY-----", "KEY----"));
+        fixture.write("twice.key", key.repeat(2));
         for name in ["torn.key", "cut.key", "begin.key", "twice.key"] {
-            shown.error(&Identity::load(&IdentityFiles { key: bench.path(name), ..files.clone() }, now()).unwrap_err());
-            shown.error(
-                &Authority::load(&AuthorityFiles { key: bench.path(name), ..bench.authority_files() }).unwrap_err(),
+            detector.error(
+                &Identity::load(&IdentityFiles { key: fixture.path(name), ..files.clone() }, now()).unwrap_err(),
             );
-            shown.error(&GossipSecret::load(&SecretSource::AuthorityKey(bench.path(name))).unwrap_err());
-            shown.error(&GossipSecret::load(&SecretSource::KeyFile(bench.path(name))).unwrap_err());
+            detector.error(&Ca::load(&CaFiles { key: fixture.path(name), ..fixture.ca_files() }).unwrap_err());
+            detector.error(&GossipSecret::load(&SecretSource::AuthorityKey(fixture.path(name))).unwrap_err());
+            detector.error(&GossipSecret::load(&SecretSource::KeyFile(fixture.path(name))).unwrap_err());
         }
-        bench.put("server.key", key.replacen(first, &first[..first.len() - 1], 1));
-        let seen = issue::observe(&bench.folder, &wanted, authority.certificate());
-        shown.debug(&seen);
-        shown.debug(&issue::plan(&wanted, &seen, authority.certificate(), now()));
-        shown.check();
+        fixture.write("server.key", key.replacen(first, &first[..first.len() - 1], 1));
+        let observed = issue::observe(&fixture.dir, &desired, ca.certificate());
+        detector.debug(&observed);
+        detector.debug(&issue::plan(&desired, &observed, ca.certificate(), now()));
+        detector.check();
     }
 }
 
-impl Bench {
+impl Fixture {
     fn openssl_der(&self, name: &str) -> Vec<u8> {
         self.openssl(&format!("pkey -in {name} -outform DER -out der"));
         std::fs::read(self.path("der")).unwrap()

@@ -3,17 +3,17 @@
 use crate::member;
 use crate::patience::until;
 use crate::plain::Plain;
-use crate::record::{Record, Series, Verdict, figures};
-use crate::run::{Run, seconds};
+use crate::record::{Record, Series, Verdict, format_number};
+use crate::run::{Run, seconds_between};
 use crate::supervised::{Store, Supervised};
 use crate::timeline;
 use anyhow::{Result, ensure};
 use std::time::Instant;
 
 /// Default number of runs per cluster kind.
-const PAIRS: usize = 12;
+const RUNS: usize = 12;
 /// Maximum time that e2d may add to the baseline, in seconds.
-const MAY_ADD: f64 = 0.5;
+const GOAL_OVERHEAD: f64 = 0.5;
 
 /// The kind of cluster to bootstrap.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -30,47 +30,52 @@ pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
     record.goal = "≤ baseline + 0.5 s".into();
     record.data_set = "empty".into();
     record.checked = "one cluster with three voters and one leader; the write is readable on every member".into();
-    let pairs = run.runs.unwrap_or(PAIRS);
-    let mut floor = Series::new("plain etcd, static (baseline)", "s");
-    let mut folder = Series::new("e2d, directory store", "s");
-    let mut vows = Series::new("e2d, no store", "s");
-    let mut kinds = [Kind::Plain, Kind::Supervised(Store::Folder), Kind::Supervised(Store::Nowhere)];
-    for pair in 1..=pairs {
+    let runs = run.runs.unwrap_or(RUNS);
+    let mut baseline = Series::new("plain etcd, static (baseline)", "s");
+    let mut with_store = Series::new("e2d, directory store", "s");
+    let mut without_store = Series::new("e2d, no store", "s");
+    let mut kinds = [Kind::Plain, Kind::Supervised(Store::Directory), Kind::Supervised(Store::Disabled)];
+    for turn in 1..=runs {
         for kind in kinds {
-            let (took, told) = once(run, kind).await?;
+            let (took, log_lines) = run_once(run, kind).await?;
             let series = match kind {
-                Kind::Plain => &mut floor,
-                Kind::Supervised(Store::Folder) => &mut folder,
-                Kind::Supervised(_) => &mut vows,
+                Kind::Plain => &mut baseline,
+                Kind::Supervised(Store::Directory) => &mut with_store,
+                Kind::Supervised(_) => &mut without_store,
             };
             series.add(took, "");
-            if kind == Kind::Supervised(Store::Folder) && series.newest_is_largest() {
-                record.timeline = told;
+            if kind == Kind::Supervised(Store::Directory) && series.newest_is_largest() {
+                record.timeline = log_lines;
             }
         }
         kinds.rotate_left(1);
         let last = |series: &Series| series.samples.last().map_or(0.0, |sample| sample.value);
-        run.say(&format!(
-            "{pair}/{pairs}: baseline {:.3} s, e2d {:.3} s, without a store {:.3} s",
-            last(&floor),
-            last(&folder),
-            last(&vows)
+        run.log(&format!(
+            "{turn}/{runs}: baseline {:.3} s, e2d {:.3} s, without a store {:.3} s",
+            last(&baseline),
+            last(&with_store),
+            last(&without_store)
         ));
     }
-    for series in [&folder, &vows] {
-        record.verdicts.push(against(&floor, series));
+    for series in [&with_store, &without_store] {
+        record.verdicts.push(compare_with_baseline(&baseline, series));
     }
-    record.series = vec![floor, folder, vows];
+    record.series = vec![baseline, with_store, without_store];
     Ok(())
 }
 
 /// Compares the median with the baseline's.
-fn against(floor: &Series, series: &Series) -> Verdict {
-    let added = series.median().zip(floor.median()).map(|(own, floor)| own - floor);
-    let mut verdict = Verdict::at_most(&format!("{}: median ≤ baseline + 0.5 s", series.name), added, MAY_ADD, "s");
-    if let (Some(added), Some(own), Some(floor)) = (added, series.p95(), floor.p95()) {
-        verdict.measured =
-            format!("baseline {} {} s (p95: {} s)", sign(added), figures(added.abs()), figures(own - floor));
+fn compare_with_baseline(baseline: &Series, series: &Series) -> Verdict {
+    let added = series.median().zip(baseline.median()).map(|(own, baseline)| own - baseline);
+    let mut verdict =
+        Verdict::at_most(&format!("{}: median ≤ baseline + 0.5 s", series.name), added, GOAL_OVERHEAD, "s");
+    if let (Some(added), Some(own), Some(baseline)) = (added, series.p95(), baseline.p95()) {
+        verdict.measured = format!(
+            "baseline {} {} s (p95: {} s)",
+            sign(added),
+            format_number(added.abs()),
+            format_number(own - baseline)
+        );
     }
     verdict
 }
@@ -79,41 +84,41 @@ fn sign(value: f64) -> char {
     if value < 0.0 { '−' } else { '+' }
 }
 
-async fn once(run: &Run, kind: Kind) -> Result<(f64, Vec<String>)> {
+async fn run_once(run: &Run, kind: Kind) -> Result<(f64, Vec<String>)> {
     let clock = jiff::Timestamp::now();
-    let begun;
+    let start;
     let at;
-    let mut told = Vec::new();
+    let mut log_lines = Vec::new();
     match kind {
         Kind::Plain => {
-            let mut plain = Plain::new(&run.network, &run.programs)?;
+            let mut plain = Plain::new(&run.network, &run.binaries)?;
             let addresses: Vec<String> =
                 crate::machines::MEMBERS.into_iter().map(|n| plain.machines.address(n)).collect();
-            begun = Instant::now();
+            start = Instant::now();
             plain.start_all()?;
             at = member::first_write(&addresses).await?;
-            plain.whole().await?;
-            is_there(&addresses).await?;
-            plain.machines.well();
+            plain.wait_healthy().await?;
+            check_first_write(&addresses).await?;
+            plain.machines.mark_passed();
         }
         Kind::Supervised(store) => {
-            let mut rig = Supervised::new(&run.network, &run.programs, store, &[])?;
+            let mut cluster = Supervised::new(&run.network, &run.binaries, store, &[])?;
             let addresses: Vec<String> =
-                crate::machines::MEMBERS.into_iter().map(|n| rig.machines.address(n)).collect();
-            begun = Instant::now();
-            rig.start_all()?;
+                crate::machines::MEMBERS.into_iter().map(|n| cluster.machines.address(n)).collect();
+            start = Instant::now();
+            cluster.start_all()?;
             at = member::first_write(&addresses).await?;
-            rig.whole(&crate::machines::MEMBERS).await?;
-            is_there(&addresses).await?;
-            told = timeline::since(&rig.machines, clock);
-            rig.machines.well();
+            cluster.wait_healthy(&crate::machines::MEMBERS).await?;
+            check_first_write(&addresses).await?;
+            log_lines = timeline::since(&cluster.machines, clock);
+            cluster.machines.mark_passed();
         }
     }
-    Ok((seconds(begun, at), told))
+    Ok((seconds_between(start, at), log_lines))
 }
 
 /// Checks that the first write is readable on every member.
-async fn is_there(addresses: &[String]) -> Result<()> {
+async fn check_first_write(addresses: &[String]) -> Result<()> {
     for address in addresses {
         let client = member::client(address).await?;
         until("the first write to be read", async || {

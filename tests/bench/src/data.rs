@@ -4,7 +4,7 @@
 //! backups. Each is derived from its number, so restored data can be verified byte for byte.
 
 use crate::member;
-use crate::patience::{PATIENCE, until};
+use crate::patience::{WAIT_TIMEOUT, until};
 use anyhow::{Context, Result, ensure};
 use e2d_etcd::client::Client;
 use etcd_client::{GetOptions, Txn, TxnOp};
@@ -13,16 +13,16 @@ use std::sync::LazyLock;
 use tokio::task::JoinSet;
 
 /// Description of the data set, for the benchmark results.
-pub(crate) const ABOUT: &str = "Kubernetes-like 5 kB objects that compress 5:1 with zstd -1";
+pub(crate) const DESCRIPTION: &str = "Kubernetes-like 5 kB objects that compress 5:1 with zstd -1";
 /// Object template. `%` is replaced by 16 random hex digits, and `#` by a random number below 500.
 const TEMPLATE: &str = include_str!("../data/object.json");
-const FOLDER: &str = "/registry/pods/";
+const KEY_PREFIX: &str = "/registry/pods/";
 /// Objects per request, which keeps a request under 1 MB.
-const TOGETHER: u64 = 100;
+const BATCH_SIZE: u64 = 100;
 /// Maximum number of concurrent requests.
-const AT_ONCE: usize = 8;
+const CONCURRENCY: usize = 8;
 /// Number of batches written between two checks of the database size.
-const BETWEEN_LOOKS: u64 = 40;
+const BATCHES_PER_SIZE_CHECK: u64 = 40;
 
 /// A data set of the objects numbered `0..objects`.
 #[derive(Clone, Copy, Debug)]
@@ -36,12 +36,12 @@ impl Data {
         let client = member::client(address).await?;
         let mut objects = 0;
         while client.status().await?.database_bytes < megabytes * 1_000_000 {
-            let puts = (0..BETWEEN_LOOKS).map(|call| {
-                let first = objects + call * TOGETHER;
-                (first..first + TOGETHER).map(|n| (key(n), value(n))).collect()
+            let puts = (0..BATCHES_PER_SIZE_CHECK).map(|call| {
+                let first = objects + call * BATCH_SIZE;
+                (first..first + BATCH_SIZE).map(|n| (key(n), value(n))).collect()
             });
             put_all(&client, puts).await?;
-            objects += BETWEEN_LOOKS * TOGETHER;
+            objects += BATCHES_PER_SIZE_CHECK * BATCH_SIZE;
         }
         Ok(Self { objects })
     }
@@ -50,17 +50,17 @@ impl Data {
     pub(crate) async fn check(self, address: &str) -> Result<()> {
         let client = member::client(address).await?;
         let mut reads = JoinSet::new();
-        for first in (0..self.objects).step_by(TOGETHER as usize) {
-            if reads.len() == AT_ONCE {
+        for first in (0..self.objects).step_by(BATCH_SIZE as usize) {
+            if reads.len() == CONCURRENCY {
                 reads.join_next().await.context("no reads")???;
             }
-            reads.spawn(check(client.clone(), first, self.objects.min(first + TOGETHER)));
+            reads.spawn(check_range(client.clone(), first, self.objects.min(first + BATCH_SIZE)));
         }
         while let Some(read) = reads.join_next().await {
             read??;
         }
-        let there = count(&client, FOLDER).await?;
-        ensure!(there == self.objects, "{there} objects are there, and {} were written", self.objects);
+        let present = count(&client, KEY_PREFIX).await?;
+        ensure!(present == self.objects, "{present} objects are there, and {} were written", self.objects);
         Ok(())
     }
 }
@@ -76,13 +76,13 @@ pub(crate) async fn count(client: &Client, prefix: &str) -> Result<u64> {
 pub(crate) async fn put_all(client: &Client, puts: impl Iterator<Item = Vec<(String, String)>>) -> Result<()> {
     let mut writes = JoinSet::new();
     for puts in puts {
-        if writes.len() == AT_ONCE {
+        if writes.len() == CONCURRENCY {
             writes.join_next().await.context("no writes")???;
         }
         let mut client = client.raw();
         writes.spawn(async move {
             let puts: Vec<TxnOp> = puts.into_iter().map(|(key, value)| TxnOp::put(key, value, None)).collect();
-            let write = tokio::time::timeout(PATIENCE, client.txn(Txn::new().and_then(puts)));
+            let write = tokio::time::timeout(WAIT_TIMEOUT, client.txn(Txn::new().and_then(puts)));
             write.await.context("no answer to a write")?.map(drop).context("a write")
         });
     }
@@ -92,9 +92,9 @@ pub(crate) async fn put_all(client: &Client, puts: impl Iterator<Item = Vec<(Str
     Ok(())
 }
 
-async fn check(client: Client, first: u64, end: u64) -> Result<()> {
+async fn check_range(client: Client, first: u64, end: u64) -> Result<()> {
     let options = GetOptions::new().with_range(key(end));
-    let answer = tokio::time::timeout(PATIENCE, client.raw().get(key(first), Some(options))).await??;
+    let answer = tokio::time::timeout(WAIT_TIMEOUT, client.raw().get(key(first), Some(options))).await??;
     let is_right = |(n, found): (u64, &etcd_client::KeyValue)| {
         found.key() == key(n).as_bytes() && found.value() == value(n).as_bytes()
     };
@@ -105,7 +105,7 @@ async fn check(client: Client, first: u64, end: u64) -> Result<()> {
 
 /// Returns the key of object `n`. Keys sort by number.
 pub(crate) fn key(n: u64) -> String {
-    format!("{FOLDER}{n:010}")
+    format!("{KEY_PREFIX}{n:010}")
 }
 
 /// Returns the value of object `n`.
@@ -119,8 +119,8 @@ pub(crate) fn value(n: u64) -> String {
     for part in &*PARTS {
         // Writing into a string cannot fail.
         let _ = match (part.strip_suffix('%'), part.strip_suffix('#')) {
-            (Some(text), _) => write!(object, "{text}{:016x}", noise(&mut state)),
-            (_, Some(text)) => write!(object, "{text}{:03}", noise(&mut state) % 500),
+            (Some(text), _) => write!(object, "{text}{:016x}", next_random(&mut state)),
+            (_, Some(text)) => write!(object, "{text}{:03}", next_random(&mut state) % 500),
             _ => write!(object, "{part}"),
         };
     }
@@ -128,7 +128,7 @@ pub(crate) fn value(n: u64) -> String {
 }
 
 /// Returns the next pseudorandom number (splitmix64).
-pub(crate) fn noise(state: &mut u64) -> u64 {
+pub(crate) fn next_random(state: &mut u64) -> u64 {
     *state = state.wrapping_add(0x9e37_79b9_7f4a_7c15);
     let mixed = (*state ^ (*state >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
     let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);

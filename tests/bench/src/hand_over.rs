@@ -3,10 +3,10 @@
 use crate::data;
 use crate::machines::MEMBERS;
 use crate::member;
-use crate::patience::{rest, until};
+use crate::patience::{sleep, until};
 use crate::plain::Plain;
 use crate::record::{Record, Series, Verdict};
-use crate::run::{Run, SETTLED};
+use crate::run::{Run, SETTLE_TIME};
 use crate::supervised::{Store, Supervised};
 use crate::writer::{Writer, numbered};
 use anyhow::{Context, Result, ensure};
@@ -17,13 +17,13 @@ const RUNS: usize = 15;
 /// Maximum gap between acknowledgements, in milliseconds.
 const GOAL: f64 = 200.0;
 /// Interval between the starts of two writes. A write does not wait for the previous one.
-const EVERY: Duration = Duration::from_millis(5);
+const WRITE_INTERVAL: Duration = Duration::from_millis(5);
 /// How long the client writes before the transfer, and again after it.
-const AROUND: Duration = Duration::from_secs(2);
+const WRITE_MARGIN: Duration = Duration::from_secs(2);
 
 /// What triggers the leadership transfer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum By {
+enum Trigger {
     Sigterm,
     StepDown,
 }
@@ -37,78 +37,78 @@ pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
     record.data_set = "initially empty".into();
     record.checked = "all acknowledged writes are present, the leader has changed, and e2d exits with code 0".into();
     let runs = run.runs.unwrap_or(RUNS);
-    Box::pin(floor(run, record, runs)).await?;
-    for (by, name) in [(By::Sigterm, "e2d, SIGTERM"), (By::StepDown, "e2d step-down")] {
-        Box::pin(supervised(run, record, runs, by, name)).await?;
+    Box::pin(measure_baseline(run, record, runs)).await?;
+    for (trigger, name) in [(Trigger::Sigterm, "e2d, SIGTERM"), (Trigger::StepDown, "e2d step-down")] {
+        Box::pin(measure_e2d(run, record, runs, trigger, name)).await?;
     }
     Ok(())
 }
 
-async fn floor(run: &Run, record: &mut Record, runs: usize) -> Result<()> {
+async fn measure_baseline(run: &Run, record: &mut Record, runs: usize) -> Result<()> {
     let mut series = Series::new("plain etcd, move-leader (baseline)", "ms");
-    let mut cluster = Plain::new(&run.network, &run.programs)?;
+    let mut cluster = Plain::new(&run.network, &run.binaries)?;
     cluster.start_all()?;
     for turn in 1..=runs {
-        let before = cluster.whole().await?;
-        let (through, heir) = others(before.leader, turn);
-        let heir = member::client(&cluster.machines.address(heir)).await?.status().await?.member;
+        let before = cluster.wait_healthy().await?;
+        let (follower, transferee) = followers(before.leader, turn);
+        let transferee = member::client(&cluster.machines.address(transferee)).await?.status().await?.member;
         let leader = member::client(&cluster.machines.address(before.leader)).await?;
-        let address = cluster.machines.address(through);
-        let writer = Writer::start(&address, EVERY, numbered(prefix(turn))).await?;
-        rest(AROUND).await?;
-        leader.move_leader(heir).await?;
-        rest(AROUND).await?;
-        let gap = gap(writer, &address, turn).await?;
-        ensure!(cluster.whole().await?.leader != before.leader, "the same member leads");
+        let address = cluster.machines.address(follower);
+        let writer = Writer::start(&address, WRITE_INTERVAL, numbered(prefix(turn))).await?;
+        sleep(WRITE_MARGIN).await?;
+        leader.move_leader(transferee).await?;
+        sleep(WRITE_MARGIN).await?;
+        let gap = longest_gap_ms(writer, &address, turn).await?;
+        ensure!(cluster.wait_healthy().await?.leader != before.leader, "the same member leads");
         series.add(gap, "");
-        run.say(&format!("{turn}/{runs}: {}: {gap:.1} ms", series.name));
+        run.log(&format!("{turn}/{runs}: {}: {gap:.1} ms", series.name));
     }
-    cluster.machines.well();
+    cluster.machines.mark_passed();
     record.series.push(series);
     Ok(())
 }
 
-async fn supervised(run: &Run, record: &mut Record, runs: usize, by: By, name: &str) -> Result<()> {
+async fn measure_e2d(run: &Run, record: &mut Record, runs: usize, trigger: Trigger, name: &str) -> Result<()> {
     let mut series = Series::new(name, "ms");
-    let mut cluster = Supervised::new(&run.network, &run.programs, Store::Folder, &[])?;
+    let mut cluster = Supervised::new(&run.network, &run.binaries, Store::Directory, &[])?;
     cluster.start_all()?;
     for turn in 1..=runs {
-        let before = cluster.whole(&MEMBERS).await?;
+        let before = cluster.wait_healthy(&MEMBERS).await?;
         // A member that has just joined is not yet eligible as the transferee.
-        rest(SETTLED).await?;
-        let (through, _) = others(before.leader, turn);
-        let address = cluster.machines.address(through);
-        let writer = Writer::start(&address, EVERY, numbered(prefix(turn))).await?;
-        rest(AROUND).await?;
-        match by {
-            By::Sigterm => {
+        sleep(SETTLE_TIME).await?;
+        let (follower, _) = followers(before.leader, turn);
+        let address = cluster.machines.address(follower);
+        let writer = Writer::start(&address, WRITE_INTERVAL, numbered(prefix(turn))).await?;
+        sleep(WRITE_MARGIN).await?;
+        match trigger {
+            Trigger::Sigterm => {
                 cluster.machines.process(before.leader).context("no process")?.terminate()?;
                 let leader = before.leader;
                 let (status, _) = until("e2d to end", async || {
-                    cluster.machines.process(leader).context("no process")?.ended()?.context("it runs")
+                    cluster.machines.process(leader).context("no process")?.exit_status()?.context("it runs")
                 })
                 .await?;
                 ensure!(status.success(), "e2d ended with {status}");
             }
-            By::StepDown => cluster.verb(before.leader, &["step-down"]).await?,
+            Trigger::StepDown => cluster.arguments(before.leader, &["step-down"]).await?,
         }
-        rest(AROUND).await?;
-        let gap = gap(writer, &address, turn).await?;
-        if by == By::Sigterm {
+        sleep(WRITE_MARGIN).await?;
+        let gap = longest_gap_ms(writer, &address, turn).await?;
+        if trigger == Trigger::Sigterm {
             cluster.start(before.leader)?;
         }
-        ensure!(cluster.whole(&MEMBERS).await?.leader != before.leader, "the same member leads");
+        ensure!(cluster.wait_healthy(&MEMBERS).await?.leader != before.leader, "the same member leads");
         series.add(gap, "");
-        run.say(&format!("{turn}/{runs}: {name}: {gap:.1} ms"));
+        run.log(&format!("{turn}/{runs}: {name}: {gap:.1} ms"));
     }
-    cluster.machines.well();
+    cluster.machines.mark_passed();
     record.verdicts.push(Verdict::at_most(&format!("{name}: p95 ≤ 200 ms"), series.p95(), GOAL, "ms"));
     record.series.push(series);
     Ok(())
 }
 
 /// Returns the two followers, in an order that alternates with `turn`.
-fn others(leader: u8, turn: usize) -> (u8, u8) {
+fn followers(leader: u8, turn: usize) -> (u8, u8) {
     let others: Vec<u8> = MEMBERS.into_iter().filter(|n| *n != leader).collect();
     (others[turn % 2], others[(turn + 1) % 2])
 }
@@ -119,10 +119,10 @@ fn prefix(turn: usize) -> String {
 }
 
 /// Stops the writer and returns the longest time between two acknowledgements, in milliseconds.
-async fn gap(writer: Writer, address: &str, turn: usize) -> Result<f64> {
+async fn longest_gap_ms(writer: Writer, address: &str, turn: usize) -> Result<f64> {
     let acks = writer.finish().await?;
-    let there = data::count(&member::client(address).await?, &prefix(turn)).await?;
-    ensure!(there >= acks.len() as u64, "{} writes were acknowledged and {there} are there", acks.len());
+    let present = data::count(&member::client(address).await?, &prefix(turn)).await?;
+    ensure!(present >= acks.len() as u64, "{} writes were acknowledged and {present} are there", acks.len());
     let mut times: Vec<Instant> = acks.iter().map(|ack| ack.at).collect();
     times.sort_unstable();
     let gaps = times.windows(2).map(|pair| pair[1] - pair[0]);

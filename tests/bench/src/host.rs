@@ -1,6 +1,6 @@
 //! Records the hardware and software versions of a measurement.
 
-use crate::machines::Programs;
+use crate::machines::Binaries;
 use anyhow::{Context, Result};
 use serde::{Deserialize, Serialize};
 use std::io::Write;
@@ -29,12 +29,12 @@ pub(crate) struct Host {
 }
 
 impl Host {
-    pub(crate) fn look(programs: &Programs) -> Result<Self> {
+    pub(crate) fn detect(binaries: &Binaries) -> Result<Self> {
         let cpus = fs_err::read_to_string("/proc/cpuinfo")?;
         let model = cpus.lines().find_map(|line| line.strip_prefix("model name")).unwrap_or("unknown");
         let cores = std::thread::available_parallelism()?;
         let load = fs_err::read_to_string("/proc/loadavg")?;
-        let version = says(Command::new(programs.e2d.as_str()).arg("version"))?;
+        let version = command_output(Command::new(binaries.e2d.as_str()).arg("version"))?;
         Ok(Self {
             processor: format!("{}, {cores} cores", model.trim_start_matches([' ', '\t', ':'])),
             memory_mb: memory_kb(&fs_err::read_to_string("/proc/meminfo")?, "MemTotal").unwrap_or(0) / 1024,
@@ -42,7 +42,7 @@ impl Host {
             sync_ms: sync_ms()?,
             load: load.split(' ').next().and_then(|load| load.parse().ok()).unwrap_or(0.0),
             e2d: first_line(&version).to_owned(),
-            etcd: first_line(&says(Command::new(programs.etcd.join("etcd")).arg("--version"))?).to_owned(),
+            etcd: first_line(&command_output(Command::new(binaries.etcd.join("etcd")).arg("--version"))?).to_owned(),
         })
     }
 }
@@ -59,9 +59,9 @@ fn sync_ms() -> Result<f64> {
     let mut times = Vec::new();
     for _ in 0..SYNCS {
         file.write_all(&[7; 4096])?;
-        let begun = Instant::now();
+        let start = Instant::now();
         rustix::fs::fdatasync(file.as_file())?;
-        times.push(begun.elapsed().as_secs_f64() * 1000.0);
+        times.push(start.elapsed().as_secs_f64() * 1000.0);
     }
     times.sort_by(f64::total_cmp);
     Ok((times[SYNCS / 2] * 100.0).round() / 100.0)
@@ -72,7 +72,7 @@ fn first_line(text: &str) -> &str {
 }
 
 /// Runs a command and returns its stdout.
-pub(crate) fn says(command: &mut Command) -> Result<String> {
+pub(crate) fn command_output(command: &mut Command) -> Result<String> {
     let output = command.output().with_context(|| format!("cannot start {command:?}"))?;
     let text = String::from_utf8_lossy(&output.stdout).into_owned();
     anyhow::ensure!(output.status.success(), "{command:?}: {}", String::from_utf8_lossy(&output.stderr).trim());

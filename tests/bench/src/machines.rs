@@ -20,7 +20,7 @@ pub(crate) const MEMBERS: [u8; 3] = [1, 2, 3];
 
 /// Paths of the binaries under test.
 #[derive(Clone, Debug)]
-pub(crate) struct Programs {
+pub(crate) struct Binaries {
     /// The e2d binary to measure.
     pub(crate) e2d: Utf8PathBuf,
     /// The directory that contains etcd, etcdctl and etcdutl.
@@ -30,23 +30,23 @@ pub(crate) struct Programs {
 /// The machines of one cluster, with its scratch directory and processes.
 pub(crate) struct Machines<'a> {
     network: &'a Network,
-    folder: Option<tempfile::TempDir>,
+    temp_dir: Option<tempfile::TempDir>,
     path: Utf8PathBuf,
     running: BTreeMap<u8, Process>,
-    well: bool,
+    passed: bool,
 }
 
 impl<'a> Machines<'a> {
     /// Creates an empty scratch directory. Starts no process.
     pub(crate) fn new(network: &'a Network) -> Result<Self> {
         let base = std::env::var_os("E2D_TEST_SCRATCH").map_or_else(std::env::temp_dir, Into::into);
-        let folder = tempfile::Builder::new().prefix("e2d-bench-").tempdir_in(base)?;
-        let path = Utf8PathBuf::try_from(folder.path().to_owned())?;
-        Ok(Self { network, folder: Some(folder), path, running: BTreeMap::new(), well: false })
+        let temp_dir = tempfile::Builder::new().prefix("e2d-bench-").tempdir_in(base)?;
+        let path = Utf8PathBuf::try_from(temp_dir.path().to_owned())?;
+        Ok(Self { network, temp_dir: Some(temp_dir), path, running: BTreeMap::new(), passed: false })
     }
 
     /// Returns the cluster's scratch directory.
-    pub(crate) fn folder(&self) -> &Utf8Path {
+    pub(crate) fn dir(&self) -> &Utf8Path {
         &self.path
     }
 
@@ -100,22 +100,22 @@ impl<'a> Machines<'a> {
     pub(crate) fn power_off_all(&mut self, machines: &[u8]) -> Result<Instant> {
         let mut children = Vec::new();
         for n in machines {
-            children.extend(self.others_on(*n)?);
+            children.extend(self.other_pids(*n)?);
         }
         let at = Instant::now();
         let killed = machines.iter().filter_map(|n| Some(self.running.get_mut(n)?.signal(Signal::KILL)));
         let killed: Vec<Result<()>> = killed.collect();
         kill(&children);
-        let end = Instant::now() + Duration::from_secs(10);
+        let deadline = Instant::now() + Duration::from_secs(10);
         for n in machines {
             drop(self.running.remove(n));
             loop {
-                let left = self.others_on(*n)?;
+                let left = self.other_pids(*n)?;
                 if left.is_empty() {
                     break;
                 }
                 kill(&left);
-                ensure!(Instant::now() < end, "{left:?} on n{n} cannot be killed");
+                ensure!(Instant::now() < deadline, "{left:?} on n{n} cannot be killed");
                 std::thread::sleep(Duration::from_millis(1));
             }
         }
@@ -130,7 +130,7 @@ impl<'a> Machines<'a> {
     }
 
     /// Returns the PIDs on machine `n`, except that of its main process.
-    pub(crate) fn others_on(&self, n: u8) -> Result<Vec<i32>> {
+    pub(crate) fn other_pids(&self, n: u8) -> Result<Vec<i32>> {
         let name = self.network.node(n).name();
         let output = Command::new("ip").args(["netns", "pids", name]).output()?;
         ensure!(output.status.success(), "ip netns pids {name}: {}", String::from_utf8_lossy(&output.stderr).trim());
@@ -142,8 +142,8 @@ impl<'a> Machines<'a> {
     }
 
     /// Marks the run as passed, so that its logs and data are deleted on drop.
-    pub(crate) fn well(&mut self) {
-        self.well = true;
+    pub(crate) fn mark_passed(&mut self) {
+        self.passed = true;
     }
 }
 
@@ -160,11 +160,11 @@ impl Drop for Machines<'_> {
         for n in 1..=MACHINES {
             let _ = self.power_off(n);
         }
-        if !self.well
-            && !stop::wanted()
-            && let Some(folder) = self.folder.take()
+        if !self.passed
+            && !stop::is_requested()
+            && let Some(dir) = self.temp_dir.take()
         {
-            eprintln!("logs and data of the failed run are kept in {}", folder.keep().display());
+            eprintln!("logs and data of the failed run are kept in {}", dir.keep().display());
         }
     }
 }

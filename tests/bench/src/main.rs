@@ -32,7 +32,7 @@ use anyhow::Result;
 use camino::Utf8PathBuf;
 use clap::{Parser, ValueEnum};
 use e2d_testkit::{EtcdVersion, Parts};
-use machines::Programs;
+use machines::Binaries;
 use record::Record;
 use run::Run;
 use std::process::ExitCode;
@@ -118,13 +118,13 @@ fn main() -> ExitCode {
 
 fn run(arguments: Arguments) -> Result<ExitCode> {
     stop::listen()?;
-    let programs = Programs { e2d: arguments.e2d, etcd: Parts::locate()?.etcd(EtcdVersion::DEFAULT)? };
+    let binaries = Binaries { e2d: arguments.e2d, etcd: Parts::locate()?.etcd(EtcdVersion::DEFAULT)? };
     let runs = arguments.runs.map(usize::from);
-    let mut well = true;
+    let mut all_passed = true;
     for name in arguments.names {
-        let mut run = Run::new(name.as_str(), programs.clone(), runs, arguments.simulator.clone())?;
-        run.previous = arguments.previous.clone().map(|e2d| Programs { e2d, ..programs.clone() });
-        let record = run.inside(async |record| match name {
+        let mut run = Run::new(name.as_str(), binaries.clone(), runs, arguments.simulator.clone())?;
+        run.previous = arguments.previous.clone().map(|e2d| Binaries { e2d, ..binaries.clone() });
+        let record = run.execute(async |record| match name {
             Name::T1 => Box::pin(birth::measure(&run, record)).await,
             Name::T2 => Box::pin(replace::measure(&run, record)).await,
             Name::T3 => Box::pin(notice::measure(&run, record)).await,
@@ -137,24 +137,24 @@ fn run(arguments: Arguments) -> Result<ExitCode> {
             Name::T12 => Box::pin(scale::measure(&run, record)).await,
             Name::T13 => Box::pin(regression::measure(&run, record)).await,
         })?;
-        tell(&record);
-        well &= record.is_well();
-        if let Some(folder) = &arguments.record {
-            fs_err::create_dir_all(folder)?;
-            record.write(&folder.join(format!("{}.json", record.name)))?;
-            page::write(folder)?;
+        print_results(&record);
+        all_passed &= record.passed();
+        if let Some(dir) = &arguments.record {
+            fs_err::create_dir_all(dir)?;
+            record.write(&dir.join(format!("{}.json", record.name)))?;
+            page::write(dir)?;
         }
     }
-    Ok(if well { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+    Ok(if all_passed { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
 #[expect(clippy::print_stdout, reason = "it is what was asked for")]
-fn tell(record: &Record) {
+fn print_results(record: &Record) {
     for line in &record.timeline {
         println!("{line}");
     }
     for series in &record.series {
-        let figure = |value: Option<f64>| value.map_or("–".into(), record::figures);
+        let figure = |value: Option<f64>| value.map_or("–".into(), record::format_number);
         let (median, p95) = (figure(series.median()), figure(series.p95()));
         println!(
             "{} {}: median {median} {unit}, p95 {p95} {unit}, {} samples",

@@ -1,31 +1,32 @@
 //! Writes keys and lists members through the etcd API, in the same way for e2d and the baseline.
 
-use crate::data::noise;
-use crate::patience::{PATIENCE, PAUSE};
+use crate::data::next_random;
+use crate::patience::{POLL_INTERVAL, WAIT_TIMEOUT};
 use crate::stop;
 use anyhow::{Context, Result, bail, ensure};
-use e2d_etcd::client::{Client, Member, Place, Reading};
+use e2d_etcd::client::{Client, Consistency, Member, MemberAddress};
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
 
-const WITHIN: Duration = Duration::from_secs(2);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
 /// Key prefix of the incompressible data set.
-const DATA: &str = "bench/data/";
+const DATA_PREFIX: &str = "bench/data/";
 /// Size of each value in that data set.
 const VALUE_BYTES: usize = 64 << 10;
 /// Maximum number of concurrent puts.
-const AT_ONCE: usize = 8;
+const CONCURRENCY: usize = 8;
 
 /// Returns a client for the member at `address`. It connects on first use.
 pub(crate) async fn client(address: &str) -> Result<Client> {
-    Ok(Client::new(Place::Tcp(format!("{address}:2379")), None, None).await?.within(WITHIN))
+    Ok(Client::new(MemberAddress::Tcp(format!("{address}:2379")), None, None).await?.with_timeout(REQUEST_TIMEOUT))
 }
 
 /// Puts one key and returns the revision.
 pub(crate) async fn put(client: &Client, key: String, value: Vec<u8>) -> Result<i64> {
     let mut raw = client.raw();
-    let answer = tokio::time::timeout(PATIENCE, raw.put(key, value, None)).await.context("no answer to a write")??;
+    let answer =
+        tokio::time::timeout(WAIT_TIMEOUT, raw.put(key, value, None)).await.context("no answer to a write")??;
     Ok(answer.header().context("an answer without a revision")?.revision())
 }
 
@@ -36,13 +37,13 @@ pub(crate) async fn first_write(addresses: &[String]) -> Result<Instant> {
         let address = address.clone();
         tries.spawn(async move {
             let client = client(&address).await?;
-            let end = Instant::now() + PATIENCE;
+            let deadline = Instant::now() + WAIT_TIMEOUT;
             loop {
                 stop::check()?;
                 match put(&client, "bench/first".into(), b"1".to_vec()).await {
                     Ok(_) => return Ok(Instant::now()),
-                    Err(error) if Instant::now() >= end => return Err(error.context("nobody took a first write")),
-                    Err(_) => tokio::time::sleep(PAUSE).await,
+                    Err(error) if Instant::now() >= deadline => return Err(error.context("nobody took a first write")),
+                    Err(_) => tokio::time::sleep(POLL_INTERVAL).await,
                 }
             }
         });
@@ -58,12 +59,12 @@ pub(crate) async fn load(address: &str, megabytes: u64) -> Result<()> {
     let mut state = 0x9e37_79b9_7f4a_7c15_u64;
     let mut writes = JoinSet::new();
     for n in 0..values {
-        let value = (0..VALUE_BYTES / 8).flat_map(|_| noise(&mut state).to_le_bytes()).collect();
-        if writes.len() == AT_ONCE {
+        let value = (0..VALUE_BYTES / 8).flat_map(|_| next_random(&mut state).to_le_bytes()).collect();
+        if writes.len() == CONCURRENCY {
             writes.join_next().await.context("no writes")???;
         }
         let client = client.clone();
-        writes.spawn(async move { put(&client, format!("{DATA}{n:06}"), value).await });
+        writes.spawn(async move { put(&client, format!("{DATA_PREFIX}{n:06}"), value).await });
     }
     while let Some(write) = writes.join_next().await {
         write??;
@@ -77,7 +78,7 @@ pub(crate) fn voters(members: &[Member]) -> BTreeSet<u64> {
 }
 
 /// A cluster in which every member is a voter, serves linearizable reads, and reports the same cluster ID and leader.
-pub(crate) struct Whole {
+pub(crate) struct HealthyCluster {
     /// Member IDs.
     pub(crate) voters: BTreeSet<u64>,
     /// The number of the leader's machine.
@@ -87,7 +88,7 @@ pub(crate) struct Whole {
 }
 
 /// Queries each member once. Fails with the reason if the cluster is not healthy.
-pub(crate) async fn whole(addresses: &[(u8, String)]) -> Result<Whole> {
+pub(crate) async fn check_health(addresses: &[(u8, String)]) -> Result<HealthyCluster> {
     let mut clusters = BTreeSet::new();
     let mut leaders = BTreeSet::new();
     let mut ids = Vec::new();
@@ -96,8 +97,8 @@ pub(crate) async fn whole(addresses: &[(u8, String)]) -> Result<Whole> {
     for (n, address) in addresses {
         let client = client(address).await?;
         let status = client.status().await?;
-        revision = client.revision(Reading::Linearizable).await?.0;
-        let members = client.members(Reading::Linearizable).await?;
+        revision = client.revision(Consistency::Linearizable).await?.0;
+        let members = client.members(Consistency::Linearizable).await?;
         ensure!(members.len() == addresses.len(), "{} members", members.len());
         clusters.insert(status.cluster);
         leaders.insert(status.leader.context("no leader")?);
@@ -109,5 +110,5 @@ pub(crate) async fn whole(addresses: &[(u8, String)]) -> Result<Whole> {
     let (Some(voters), Some(leader)) = (all.pop_first(), leaders.pop_first()) else { bail!("nobody answered") };
     ensure!(voters.len() == addresses.len(), "{} voters", voters.len());
     let leader = ids.iter().find(|(id, _)| *id == leader).context("the leader is on none of the asked machines")?.1;
-    Ok(Whole { voters, leader, revision })
+    Ok(HealthyCluster { voters, leader, revision })
 }

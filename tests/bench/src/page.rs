@@ -1,6 +1,6 @@
 //! Generates `docs/reference/benchmarks.md` from the recorded results.
 
-use crate::record::{Record, Series, figures};
+use crate::record::{Record, Series, format_number};
 use anyhow::Result;
 use camino::Utf8Path;
 use std::fmt::Write as _;
@@ -22,9 +22,9 @@ Run one with `cargo xtask bench T1`, or all with `cargo xtask bench all`, as roo
 const KEPT_HEADING: &str = "\n## Other measurements\n";
 
 /// Writes the page `DIR.md` from the JSON records in `dir`, and keeps its last part.
-pub(crate) fn write(folder: &Utf8Path) -> Result<()> {
+pub(crate) fn write(dir: &Utf8Path) -> Result<()> {
     let mut paths = Vec::new();
-    for entry in folder.read_dir_utf8()? {
+    for entry in dir.read_dir_utf8()? {
         let path = entry?.into_path();
         if path.extension() == Some("json") {
             paths.push(path);
@@ -33,7 +33,7 @@ pub(crate) fn write(folder: &Utf8Path) -> Result<()> {
     // Sort by length first, so that T12 follows T9.
     paths.sort_by_key(|path| (path.as_str().len(), path.clone()));
     let records = paths.iter().map(|path| Record::read(path)).collect::<Result<Vec<_>>>()?;
-    let path = folder.with_extension("md");
+    let path = dir.with_extension("md");
     let previous = if path.exists() { fs_err::read_to_string(&path)? } else { String::new() };
     Ok(fs_err::write(path, render(&records) + kept_part(&previous))?)
 }
@@ -67,8 +67,8 @@ fn render(records: &[Record]) -> String {
 fn section(page: &mut String, record: &Record) {
     let Record { name, what, goal, command, data_set, at, host, checked, .. } = record;
     let _ = write!(page, "\n## {name}\n\nGoal: {goal}.\n\n{what}\n\nChecked in each run: {checked}.\n");
-    for red in &record.red {
-        let _ = write!(page, "\n**Safety check failed; timings are invalid:** {red}\n");
+    for failure in &record.red {
+        let _ = write!(page, "\n**Safety check failed; timings are invalid:** {failure}\n");
     }
     page.push_str("\n| | runs | median | p95 | worst |\n|---|---|---|---|---|\n");
     for series in &record.series {
@@ -90,7 +90,8 @@ fn section(page: &mut String, record: &Record) {
 }
 
 fn row(page: &mut String, series: &Series) {
-    let value = |value: Option<f64>| value.map_or("–".into(), |value| format!("{} {}", figures(value), series.unit));
+    let value =
+        |value: Option<f64>| value.map_or("–".into(), |value| format!("{} {}", format_number(value), series.unit));
     let _ = writeln!(
         page,
         "| {} | {} | {} | {} | {} |",

@@ -2,9 +2,9 @@
 
 use crate::data::{self, Data};
 use crate::member;
-use crate::patience::{rest, until};
+use crate::patience::{sleep, until};
 use crate::record::{Record, Series, Verdict};
-use crate::run::{Run, SETTLED, seconds};
+use crate::run::{Run, SETTLE_TIME, seconds_between};
 use crate::supervised::{Store, Supervised};
 use crate::writer::{Writer, numbered};
 use anyhow::{Result, ensure};
@@ -17,7 +17,7 @@ const MEGABYTES: u64 = 256;
 /// Maximum seconds until the first write, and until there are three voters: T6's allowance for a restore of this size,
 /// plus 10 s.
 const GOALS: (f64, f64) = (15.0 * 0.256 + 10.0, 25.0 * 0.256 + 10.0);
-const EVERY: Duration = Duration::from_millis(10);
+const WRITE_INTERVAL: Duration = Duration::from_millis(10);
 
 pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
     record.what = "Pause and resume: three nodes with a directory store are paused with `e2d pause --yes` under 100 \
@@ -26,25 +26,25 @@ pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
         and to three voters. The duration of the pause command is listed too."
         .into();
     record.goal = "nothing lost; back ≤ T6 + 10 s".into();
-    record.data_set = format!("{MEGABYTES} MB of {}", data::ABOUT);
+    record.data_set = format!("{MEGABYTES} MB of {}", data::DESCRIPTION);
     record.checked = "all objects and acknowledged writes are present, and the revision never decreases".into();
-    let mut cluster = Supervised::new(&run.network, &run.programs, Store::Folder, &[])?;
+    let mut cluster = Supervised::new(&run.network, &run.binaries, Store::Directory, &[])?;
     cluster.start_all()?;
-    cluster.whole(&cluster.seats()).await?;
+    cluster.wait_healthy(&cluster.members()).await?;
     let data = Data::write(&cluster.machines.address(1), MEGABYTES).await?;
-    run.say(&format!("{MEGABYTES} MB are there"));
+    run.log(&format!("{MEGABYTES} MB are there"));
     let mut pauses = Series::new("pause", "s");
     let runs = run.runs.unwrap_or(RUNS);
     for (name, wiped) in [("with their disks", false), ("without their disks", true)] {
         let mut write = Series::new(&format!("{name}: first write"), "s");
         let mut voters = Series::new(&format!("{name}: three voters"), "s");
         for turn in 1..=runs {
-            rest(SETTLED).await?;
-            let took = once(&mut cluster, data, &format!("bench/pause/{wiped}/{turn:03}/"), wiped).await?;
+            sleep(SETTLE_TIME).await?;
+            let took = run_once(&mut cluster, data, &format!("bench/pause/{wiped}/{turn:03}/"), wiped).await?;
             pauses.add(took.pause, name);
             write.add(took.write, "");
             voters.add(took.voters, "");
-            run.say(&format!(
+            run.log(&format!(
                 "{turn}/{runs}: {name}: paused in {:.2} s, {:.2} s, {:.2} s",
                 took.pause, took.write, took.voters
             ));
@@ -56,38 +56,38 @@ pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
         record.series.extend([write, voters]);
     }
     record.series.push(pauses);
-    cluster.well()
+    cluster.mark_passed()
 }
 
 /// Durations in seconds.
-struct Took {
+struct Timings {
     pause: f64,
     write: f64,
     voters: f64,
 }
 
-async fn once(cluster: &mut Supervised<'_>, data: Data, prefix: &str, wiped: bool) -> Result<Took> {
-    let seats = cluster.seats();
-    let addresses: Vec<String> = seats.iter().map(|n| cluster.machines.address(*n)).collect();
-    let writer = Writer::start(&addresses[0], EVERY, numbered(prefix.to_owned())).await?;
-    rest(SETTLED / 3).await?;
-    let begun = Instant::now();
-    cluster.verb(2, &["pause", "--yes"]).await?;
-    let pause = seconds(begun, Instant::now());
+async fn run_once(cluster: &mut Supervised<'_>, data: Data, prefix: &str, wiped: bool) -> Result<Timings> {
+    let members = cluster.members();
+    let addresses: Vec<String> = members.iter().map(|n| cluster.machines.address(*n)).collect();
+    let writer = Writer::start(&addresses[0], WRITE_INTERVAL, numbered(prefix.to_owned())).await?;
+    sleep(SETTLE_TIME / 3).await?;
+    let start = Instant::now();
+    cluster.arguments(2, &["pause", "--yes"]).await?;
+    let pause = seconds_between(start, Instant::now());
     let acks = writer.finish().await?;
-    cluster.machines.power_off_all(&seats)?;
+    cluster.machines.power_off_all(&members)?;
     if wiped {
-        seats.iter().try_for_each(|n| cluster.machines.wipe(*n))?;
+        members.iter().try_for_each(|n| cluster.machines.wipe(*n))?;
     }
-    let begun = Instant::now();
+    let start = Instant::now();
     cluster.start_all()?;
-    until("somebody to take the order", async || cluster.verb(2, &["resume", "--no-wait"]).await).await?;
-    let write = seconds(begun, member::first_write(&addresses).await?);
-    let after = cluster.whole(&seats).await?;
-    let voters = seconds(begun, Instant::now());
-    let there = data::count(&member::client(&addresses[0]).await?, prefix).await?;
-    ensure!(there >= acks.len() as u64, "{} writes were acknowledged, and {there} are there", acks.len());
+    until("somebody to take the order", async || cluster.arguments(2, &["resume", "--no-wait"]).await).await?;
+    let write = seconds_between(start, member::first_write(&addresses).await?);
+    let after = cluster.wait_healthy(&members).await?;
+    let voters = seconds_between(start, Instant::now());
+    let present = data::count(&member::client(&addresses[0]).await?, prefix).await?;
+    ensure!(present >= acks.len() as u64, "{} writes were acknowledged, and {present} are there", acks.len());
     ensure!(acks.iter().all(|ack| ack.revision < after.revision), "the revision went back to {}", after.revision);
     data.check(&addresses[0]).await?;
-    Ok(Took { pause, write, voters })
+    Ok(Timings { pause, write, voters })
 }

@@ -2,9 +2,9 @@
 //!
 //! Membership changes use the etcd API directly, so they exclude the startup time of `etcdctl`.
 
-use crate::machines::{MEMBERS, Machines, Programs};
-use crate::member::{self, Whole};
-use crate::patience::{typed, until};
+use crate::machines::{Binaries, MEMBERS, Machines};
+use crate::member::{self, HealthyCluster};
+use crate::patience::{run_command, until};
 use anyhow::{Context, Result};
 use camino::Utf8Path;
 use e2d_testkit::Network;
@@ -16,60 +16,60 @@ const TOKEN: &str = "bench";
 /// An etcd cluster without e2d.
 pub(crate) struct Plain<'a> {
     pub(crate) machines: Machines<'a>,
-    programs: &'a Programs,
+    binaries: &'a Binaries,
     starts: u32,
 }
 
 impl<'a> Plain<'a> {
     /// Creates empty machines. Starts no process.
-    pub(crate) fn new(network: &'a Network, programs: &'a Programs) -> Result<Self> {
-        Ok(Self { machines: Machines::new(network)?, programs, starts: 0 })
+    pub(crate) fn new(network: &'a Network, binaries: &'a Binaries) -> Result<Self> {
+        Ok(Self { machines: Machines::new(network)?, binaries, starts: 0 })
     }
 
     /// Starts the initial members of a new cluster.
     pub(crate) fn start_all(&mut self) -> Result<()> {
-        MEMBERS.into_iter().try_for_each(|n| self.start(n, &format!("n{n}"), "new", &self.founders()))
+        MEMBERS.into_iter().try_for_each(|n| self.start(n, &format!("n{n}"), "new", &self.initial_cluster()))
     }
 
     /// Restores a new cluster from a snapshot. All machines, in parallel, run `zstd -d` and `etcdutl snapshot restore`
     /// with the flags that e2d uses, and then start etcd.
-    pub(crate) async fn restore_all(&mut self, archive: &Utf8Path) -> Result<()> {
+    pub(crate) async fn restore_all(&mut self, snapshot: &Utf8Path) -> Result<()> {
         let mut machines = JoinSet::new();
         for n in MEMBERS {
             let database = format!("{}.db", self.machines.data_dir(n));
             let mut unpack = self.machines.command(n, "zstd".into());
-            unpack.args(["-dq", archive.as_str(), "-o", &database]);
-            let mut restore = self.machines.command(n, &self.programs.etcd.join("etcdutl"));
+            unpack.args(["-dq", snapshot.as_str(), "-o", &database]);
+            let mut restore = self.machines.command(n, &self.binaries.etcd.join("etcdutl"));
             restore
                 .args(["snapshot", "restore", &database, "--skip-hash-check", "--mark-compacted"])
                 .args(["--bump-revision", "1000000000", "--data-dir", self.machines.data_dir(n).as_str()])
                 .args(["--name", &format!("n{n}"), "--initial-advertise-peer-urls", &self.peer_url(n)])
-                .args(["--initial-cluster", &self.founders(), "--initial-cluster-token", TOKEN]);
+                .args(["--initial-cluster", &self.initial_cluster(), "--initial-cluster-token", TOKEN]);
             machines.spawn(async move {
-                typed(unpack).await?;
-                typed(restore).await?;
+                run_command(unpack).await?;
+                run_command(restore).await?;
                 Ok::<u8, anyhow::Error>(n)
             });
         }
         while let Some(restored) = machines.join_next().await {
             let n = restored??;
-            self.start(n, &format!("n{n}"), "new", &self.founders())?;
+            self.start(n, &format!("n{n}"), "new", &self.initial_cluster())?;
         }
         Ok(())
     }
 
-    fn founders(&self) -> String {
+    fn initial_cluster(&self) -> String {
         let all: Vec<String> = MEMBERS.into_iter().map(|n| format!("n{n}={}", self.peer_url(n))).collect();
         all.join(",")
     }
 
     /// Replaces the dead member on machine `victim`, whose disk must be empty: removes it, adds and starts a learner,
     /// and promotes the learner as soon as etcd allows. The requests go to machine `survivor`.
-    pub(crate) async fn replace(&mut self, victim: u8, seat: u8) -> Result<()> {
-        let client = member::client(&self.machines.address(seat)).await?;
+    pub(crate) async fn replace(&mut self, victim: u8, survivor: u8) -> Result<()> {
+        let client = member::client(&self.machines.address(survivor)).await?;
         let url = self.peer_url(victim);
         let (dead, _) = until("a list of members", async || {
-            let members = client.members(e2d_etcd::client::Reading::Linearizable).await?;
+            let members = client.members(e2d_etcd::client::Consistency::Linearizable).await?;
             let dead = members.iter().find(|member| member.peer_urls.contains(&url)).context("no such member")?;
             Ok(dead.id)
         })
@@ -89,9 +89,9 @@ impl<'a> Plain<'a> {
     }
 
     /// Waits until every member is a voter and serves linearizable reads.
-    pub(crate) async fn whole(&self) -> Result<Whole> {
+    pub(crate) async fn wait_healthy(&self) -> Result<HealthyCluster> {
         let addresses: Vec<(u8, String)> = MEMBERS.into_iter().map(|n| (n, self.machines.address(n))).collect();
-        Ok(until("three voters", async || member::whole(&addresses).await).await?.0)
+        Ok(until("three voters", async || member::check_health(&addresses).await).await?.0)
     }
 
     fn peer_url(&self, n: u8) -> String {
@@ -100,7 +100,7 @@ impl<'a> Plain<'a> {
 
     fn start(&mut self, n: u8, name: &str, state: &str, cluster: &str) -> Result<()> {
         let (peer, address) = (self.peer_url(n), self.machines.address(n));
-        let mut run = self.machines.command(n, &self.programs.etcd.join("etcd"));
+        let mut run = self.machines.command(n, &self.binaries.etcd.join("etcd"));
         run.args(["--name", name, "--data-dir", self.machines.data_dir(n).as_str()])
             .args(["--listen-peer-urls", &peer, "--initial-advertise-peer-urls", &peer])
             .args(["--listen-client-urls", &format!("http://{address}:2379")])

@@ -89,9 +89,9 @@ impl Series {
         self.percentile(99)
     }
 
-    fn percentile(&self, of_100: usize) -> Option<f64> {
+    fn percentile(&self, percent: usize) -> Option<f64> {
         let sorted = self.sorted();
-        let rank = (sorted.len() * of_100).div_ceil(100);
+        let rank = (sorted.len() * percent).div_ceil(100);
         sorted.get(rank.checked_sub(1)?).copied()
     }
 
@@ -112,14 +112,14 @@ impl Verdict {
     pub(crate) fn at_most(goal: &str, measured: Option<f64>, bound: f64, unit: &str) -> Self {
         Self {
             goal: goal.into(),
-            measured: measured.map_or("not measured".into(), |value| format!("{} {unit}", figures(value))),
+            measured: measured.map_or("not measured".into(), |value| format!("{} {unit}", format_number(value))),
             met: measured.is_some_and(|value| value <= bound),
         }
     }
 }
 
 /// Formats a number with about three significant figures.
-pub(crate) fn figures(value: f64) -> String {
+pub(crate) fn format_number(value: f64) -> String {
     match value.abs() {
         0.0..10.0 => format!("{value:.2}"),
         10.0..100.0 => format!("{value:.1}"),
@@ -129,7 +129,7 @@ pub(crate) fn figures(value: f64) -> String {
 
 impl Record {
     /// Returns whether every goal was met and every safety check passed.
-    pub(crate) fn is_well(&self) -> bool {
+    pub(crate) fn passed(&self) -> bool {
         self.red.is_empty() && self.verdicts.iter().all(|verdict| verdict.met)
     }
 

@@ -1,11 +1,11 @@
 //! T13: a snapshot, and a scale to zero and back, compared with the previous release in the same run.
 
 use crate::data::{self, Data};
-use crate::machines::Programs;
+use crate::machines::Binaries;
 use crate::member;
-use crate::patience::{rest, until};
+use crate::patience::{sleep, until};
 use crate::record::{Record, Series, Verdict};
-use crate::run::{Run, SETTLED, seconds};
+use crate::run::{Run, SETTLE_TIME, seconds_between};
 use crate::supervised::{Store, Supervised};
 use anyhow::{Context, Result, ensure};
 use std::time::{Duration, Instant};
@@ -23,24 +23,24 @@ pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
         three empty machines with the same addresses and new machine IDs."
         .into();
     record.goal = format!("snapshot, and shutdown plus restore: ≤ {GOAL} × the previous release");
-    record.data_set = format!("{MEGABYTES} MB of {}", data::ABOUT);
+    record.data_set = format!("{MEGABYTES} MB of {}", data::DESCRIPTION);
     record.checked = "all objects and the last write before the shutdown are present".into();
     record.command = format!("{} --previous PATH", record.command);
-    let mut cluster = Supervised::new(&run.network, &run.programs, Store::Folder, &[])?;
+    let mut cluster = Supervised::new(&run.network, &run.binaries, Store::Directory, &[])?;
     cluster.replace_machines()?;
     cluster.start_all()?;
-    cluster.whole(&cluster.seats()).await?;
+    cluster.wait_healthy(&cluster.members()).await?;
     let data = Data::write(&cluster.machines.address(1), MEGABYTES).await?;
-    let builds = [("previous release", previous), ("this build", &run.programs)];
+    let builds = [("previous release", previous), ("this build", &run.binaries)];
     let mut series = builds.map(|(name, _)| STEPS.map(|step| Series::new(&format!("{name}: {step}"), "s")));
     let runs = run.runs.unwrap_or(RUNS);
     for turn in 0..runs {
         // Neither build always goes first.
         for build in [turn % 2, 1 - turn % 2] {
-            let (name, programs) = builds[build];
-            let took = once(&mut cluster, programs, data, &format!("bench/regression/{turn}/{build}")).await?;
+            let (name, binaries) = builds[build];
+            let took = run_once(&mut cluster, binaries, data, &format!("bench/regression/{turn}/{build}")).await?;
             series[build].iter_mut().zip(took).for_each(|(series, seconds)| series.add(seconds, ""));
-            run.say(&format!("{}/{runs}: {name}: {took:.2?} s", turn + 1));
+            run.log(&format!("{}/{runs}: {name}: {took:.2?} s", turn + 1));
         }
     }
     let ratio = |steps: std::ops::Range<usize>| {
@@ -56,47 +56,47 @@ pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
         ));
     }
     record.series.extend(series.into_iter().flatten());
-    cluster.well()
+    cluster.mark_passed()
 }
 
 /// Returns the seconds of each of [`STEPS`].
-async fn once<'a>(cluster: &mut Supervised<'a>, programs: &'a Programs, data: Data, key: &str) -> Result<[f64; 3]> {
-    let seats = cluster.seats();
-    let addresses: Vec<String> = seats.iter().map(|n| cluster.machines.address(*n)).collect();
-    cluster.recorded(cluster.whole(&seats).await?.revision).await?;
-    cluster.machines.power_off_all(&seats)?;
-    cluster.programs = programs;
+async fn run_once<'a>(cluster: &mut Supervised<'a>, binaries: &'a Binaries, data: Data, key: &str) -> Result<[f64; 3]> {
+    let members = cluster.members();
+    let addresses: Vec<String> = members.iter().map(|n| cluster.machines.address(*n)).collect();
+    cluster.wait_backed_up(cluster.wait_healthy(&members).await?.revision).await?;
+    cluster.machines.power_off_all(&members)?;
+    cluster.binaries = binaries;
     cluster.start_all()?;
-    cluster.whole(&seats).await?;
-    rest(SETTLED).await?;
+    cluster.wait_healthy(&members).await?;
+    sleep(SETTLE_TIME).await?;
     let client = member::client(&addresses[0]).await?;
     let snapshot = until("a snapshot", async || {
-        let leader = cluster.whole(&seats).await?.leader;
-        let begun = Instant::now();
-        cluster.verb(leader, &["snapshot", "save"]).await?;
-        Ok(seconds(begun, Instant::now()))
+        let leader = cluster.wait_healthy(&members).await?.leader;
+        let start = Instant::now();
+        cluster.arguments(leader, &["snapshot", "save"]).await?;
+        Ok(seconds_between(start, Instant::now()))
     });
     let (snapshot, _) = snapshot.await?;
-    rest(SETTLED).await?;
+    sleep(SETTLE_TIME).await?;
     member::put(&client, key.to_owned(), vec![]).await?;
     drop(client);
 
-    let begun = Instant::now();
-    for n in &seats {
+    let start = Instant::now();
+    for n in &members {
         cluster.machines.process(*n).context("not running")?.terminate()?;
     }
-    for n in &seats {
+    for n in &members {
         let status = cluster.machines.process(*n).context("not running")?.wait(Duration::from_mins(1))?;
         ensure!(status.success(), "n{n} exited with {status}");
     }
-    let shutdown = seconds(begun, Instant::now());
+    let shutdown = seconds_between(start, Instant::now());
 
-    seats.iter().try_for_each(|n| cluster.machines.wipe(*n))?;
+    members.iter().try_for_each(|n| cluster.machines.wipe(*n))?;
     cluster.replace_machines()?;
-    let begun = Instant::now();
+    let start = Instant::now();
     cluster.start_all()?;
-    let restore = seconds(begun, member::first_write(&addresses).await?);
-    cluster.whole(&seats).await?;
+    let restore = seconds_between(start, member::first_write(&addresses).await?);
+    cluster.wait_healthy(&members).await?;
     ensure!(data::count(&member::client(&addresses[0]).await?, key).await? == 1, "{key} is lost");
     data.check(&addresses[0]).await?;
     Ok([snapshot, shutdown, restore])

@@ -1,7 +1,7 @@
 //! Setup shared by all benchmarks: network, binaries, repetitions and results.
 
 use crate::host::Host;
-use crate::machines::{MACHINES, Programs};
+use crate::machines::{Binaries, MACHINES};
 use crate::record::{Record, Verdict};
 use crate::stop;
 use anyhow::Result;
@@ -12,42 +12,42 @@ use std::time::{Duration, Instant};
 pub(crate) struct Run {
     /// The network of the four machines.
     pub(crate) network: Network,
-    pub(crate) programs: Programs,
+    pub(crate) binaries: Binaries,
     /// The same binaries, but with the previous release of e2d.
-    pub(crate) previous: Option<Programs>,
+    pub(crate) previous: Option<Binaries>,
     /// The `--runs` override of the benchmark's default repetitions.
     pub(crate) runs: Option<usize>,
     /// Path of the simulator binary, which T3 uses.
     pub(crate) simulator: Option<camino::Utf8PathBuf>,
     name: &'static str,
     command: String,
-    begun: Instant,
+    started: Instant,
 }
 
 impl Run {
     /// Creates the machines' network namespaces.
     pub(crate) fn new(
         name: &'static str,
-        programs: Programs,
+        binaries: Binaries,
         runs: Option<usize>,
         simulator: Option<camino::Utf8PathBuf>,
     ) -> Result<Self> {
-        let runs_said = runs.map(|runs| format!(" --runs {runs}")).unwrap_or_default();
-        let command = format!("cargo xtask bench {name}{runs_said} --record");
+        let runs_flag = runs.map(|runs| format!(" --runs {runs}")).unwrap_or_default();
+        let command = format!("cargo xtask bench {name}{runs_flag} --record");
         Ok(Self {
             network: Network::new(MACHINES)?,
-            programs,
+            binaries,
             previous: None,
             runs,
             simulator,
             name,
             command,
-            begun: Instant::now(),
+            started: Instant::now(),
         })
     }
 
     /// Runs a benchmark in the hub's network namespace, from which it can reach every machine.
-    pub(crate) fn inside(&self, story: impl AsyncFnOnce(&mut Record) -> Result<()> + Send) -> Result<Record> {
+    pub(crate) fn execute(&self, benchmark: impl AsyncFnOnce(&mut Record) -> Result<()> + Send) -> Result<Record> {
         let mut record = Record {
             name: self.name.into(),
             what: String::new(),
@@ -55,7 +55,7 @@ impl Run {
             command: self.command.clone(),
             data_set: String::new(),
             at: jiff::Timestamp::now(),
-            host: Host::look(&self.programs)?,
+            host: Host::detect(&self.binaries)?,
             series: Vec::new(),
             red: Vec::new(),
             checked: String::new(),
@@ -64,11 +64,11 @@ impl Run {
         };
         let outcome = self.network.node(Network::HUB).inside(|| {
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-            runtime.block_on(story(&mut record))
+            runtime.block_on(benchmark(&mut record))
         })?;
         stop::check()?;
         if let Err(error) = outcome {
-            self.say(&format!("FAILED: {error:#}"));
+            self.log(&format!("FAILED: {error:#}"));
             record.red.push(format!("{error:#}"));
         }
         if !record.red.is_empty() {
@@ -84,15 +84,15 @@ impl Run {
 
     /// Prints a progress line to stderr.
     #[expect(clippy::print_stderr, reason = "progress is for the person who waits")]
-    pub(crate) fn say(&self, what: &str) {
-        eprintln!("{:>5.0} s  {}  {what}", self.begun.elapsed().as_secs_f64(), self.name);
+    pub(crate) fn log(&self, message: &str) {
+        eprintln!("{:>5.0} s  {}  {message}", self.started.elapsed().as_secs_f64(), self.name);
     }
 }
 
-pub(crate) fn seconds(from: Instant, to: Instant) -> f64 {
+pub(crate) fn seconds_between(from: Instant, to: Instant) -> f64 {
     to.saturating_duration_since(from).as_secs_f64()
 }
 
 /// Slightly longer than etcd requires all members to have been connected before it allows a membership change. After
 /// this wait, one run no longer affects the next.
-pub(crate) const SETTLED: Duration = Duration::from_secs(6);
+pub(crate) const SETTLE_TIME: Duration = Duration::from_secs(6);

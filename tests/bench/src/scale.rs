@@ -5,7 +5,7 @@ use crate::data::{self, Data};
 use crate::member;
 use crate::patience::settle;
 use crate::record::{Record, Series, Verdict};
-use crate::run::{Run, seconds};
+use crate::run::{Run, seconds_between};
 use crate::supervised::{Store, Supervised};
 use crate::usage;
 use anyhow::{Context, Result};
@@ -25,10 +25,10 @@ pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
         This benchmark needs 16 GB of memory and 30 GB of disk space."
             .into();
     record.goal = format!("time linear in size, within {GOAL_RATIO} ×; memory ≤ {GOAL_MEMORY_MB} MB");
-    record.data_set = format!("{} MB (baseline) and {} MB of {}", SIZES[0], SIZES[1], data::ABOUT);
+    record.data_set = format!("{} MB (baseline) and {} MB of {}", SIZES[0], SIZES[1], data::DESCRIPTION);
     record.checked = "every object is restored byte for byte".into();
-    let small = Box::pin(size(run, SIZES[0])).await?;
-    let large = Box::pin(size(run, SIZES[1])).await?;
+    let small = Box::pin(measure_size(run, SIZES[0])).await?;
+    let large = Box::pin(measure_size(run, SIZES[1])).await?;
     for ((name, small), large) in ["snapshot", "restore"].into_iter().zip(small).zip(large) {
         let growth = SIZES[1] as f64 / SIZES[0] as f64;
         let ratio = large.time.median().zip(small.time.median()).map(|(large, small)| large / small / growth);
@@ -52,40 +52,40 @@ impl Samples {
     }
 
     fn add(&mut self, run: &Run, seconds: f64, megabytes: f64) {
-        run.say(&format!("{}: {seconds:.1} s, {megabytes:.1} MB", self.time.name));
+        run.log(&format!("{}: {seconds:.1} s, {megabytes:.1} MB", self.time.name));
         self.time.add(seconds, "");
         self.memory.add(megabytes, "");
     }
 }
 
-async fn size(run: &Run, megabytes: u64) -> Result<[Samples; 2]> {
+async fn measure_size(run: &Run, megabytes: u64) -> Result<[Samples; 2]> {
     let options = ["--drill-interval", "0", "--snapshot-interval", "365d", "--delta-interval", "0"];
-    let mut cluster = Supervised::of(1, &run.network, &run.programs, Store::Folder, &options)?;
+    let mut cluster = Supervised::with_size(1, &run.network, &run.binaries, Store::Directory, &options)?;
     let [mut snapshots, mut restores] =
         ["snapshot", "restore"].map(|name| Samples::new(&format!("{name}, {megabytes} MB")));
     cluster.start_all()?;
-    cluster.whole(&[1]).await?;
+    cluster.wait_healthy(&[1]).await?;
     let address = cluster.machines.address(1);
     let data = Data::write(&address, megabytes).await?;
     let runs = run.runs.unwrap_or(DEFAULT_RUNS);
     for turn in 1..=runs {
         settle().await?;
-        let taken = Box::pin(backup::archive(&mut cluster, 1, data)).await?;
+        let taken = Box::pin(backup::take_snapshot(&mut cluster, 1, data)).await?;
         snapshots.add(run, taken.verified.wall, taken.peak_mb);
         cluster.machines.power_off(1)?;
         cluster.machines.wipe(1)?;
         settle().await?;
-        let begun = Instant::now();
+        let start = Instant::now();
         cluster.start_all()?;
         let written = member::first_write(std::slice::from_ref(&address)).await?;
         let pid = cluster.machines.process(1).context("e2d is not running")?.pid();
-        restores.add(run, seconds(begun, written), usage::peak_mb(pid)?);
+        restores.add(run, seconds_between(start, written), usage::peak_mb(pid)?);
         data.check(&address).await?;
         if turn < runs {
             // Wait for the new epoch's first snapshot.
-            cluster.recorded(1).await?;
+            cluster.wait_backed_up(1).await?;
         }
     }
-    cluster.well()?;
+    cluster.mark_passed()?;
     Ok([snapshots, restores])
 }

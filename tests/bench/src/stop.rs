@@ -6,7 +6,7 @@ use anyhow::{Result, bail};
 use std::sync::atomic::{AtomicBool, Ordering};
 use tokio::signal::unix::{SignalKind, signal};
 
-static STOPPED: AtomicBool = AtomicBool::new(false);
+static INTERRUPTED: AtomicBool = AtomicBool::new(false);
 
 /// Spawns a thread that records SIGINT and SIGTERM.
 pub(crate) fn listen() -> Result<()> {
@@ -22,7 +22,7 @@ pub(crate) fn listen() -> Result<()> {
                     _ = interrupt.recv() => {}
                     _ = terminate.recv() => {}
                 }
-                STOPPED.store(true, Ordering::Relaxed);
+                INTERRUPTED.store(true, Ordering::Relaxed);
             }
         });
     });
@@ -30,13 +30,13 @@ pub(crate) fn listen() -> Result<()> {
 }
 
 /// Returns whether SIGINT or SIGTERM was received.
-pub(crate) fn wanted() -> bool {
-    STOPPED.load(Ordering::Relaxed)
+pub(crate) fn is_requested() -> bool {
+    INTERRUPTED.load(Ordering::Relaxed)
 }
 
 /// Fails if SIGINT or SIGTERM was received.
 pub(crate) fn check() -> Result<()> {
-    if wanted() {
+    if is_requested() {
         bail!("interrupted: processes, machines and data of this run are removed");
     }
     Ok(())

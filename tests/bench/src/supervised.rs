@@ -1,8 +1,8 @@
 //! A cluster with e2d and etcd on each machine.
 
-use crate::machines::{MACHINES, MEMBERS, Machines, Programs};
-use crate::member::{self, Whole};
-use crate::patience::{typed, until};
+use crate::machines::{Binaries, MACHINES, MEMBERS, Machines};
+use crate::member::{self, HealthyCluster};
+use crate::patience::{run_command, until};
 use anyhow::{Context, Result, ensure};
 use camino::Utf8PathBuf;
 use e2d::admin::v1::admin_client::AdminClient;
@@ -16,17 +16,17 @@ use tonic::transport::Channel;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Store {
     /// A directory that all machines share.
-    Folder,
+    Directory,
     /// A bucket on an S3 server in the hub namespace.
     Bucket,
     /// No store. The cluster bootstraps by vote.
-    Nowhere,
+    Disabled,
 }
 
 pub(crate) struct Supervised<'a> {
     pub(crate) machines: Machines<'a>,
     /// The binaries that each machine runs from its next start.
-    pub(crate) programs: &'a Programs,
+    pub(crate) binaries: &'a Binaries,
     store: Store,
     s3: Option<(S3Server, Scratch)>,
     size: u8,
@@ -35,44 +35,44 @@ pub(crate) struct Supervised<'a> {
 
 impl<'a> Supervised<'a> {
     /// Creates three empty nodes without starting them. `options` are extra arguments for each `e2d run`.
-    pub(crate) fn new(network: &'a Network, programs: &'a Programs, store: Store, options: &[&str]) -> Result<Self> {
-        Self::of(MEMBERS.len() as u8, network, programs, store, options)
+    pub(crate) fn new(network: &'a Network, binaries: &'a Binaries, store: Store, options: &[&str]) -> Result<Self> {
+        Self::with_size(MEMBERS.len() as u8, network, binaries, store, options)
     }
 
     /// Like `new`, for one node or three.
-    pub(crate) fn of(
+    pub(crate) fn with_size(
         size: u8,
         network: &'a Network,
-        programs: &'a Programs,
+        binaries: &'a Binaries,
         store: Store,
         options: &[&str],
     ) -> Result<Self> {
         let machines = Machines::new(network)?;
-        fs_err::create_dir(machines.folder().join("store"))?;
+        fs_err::create_dir(machines.dir().join("store"))?;
         let options = options.iter().map(ToString::to_string).collect();
-        let mut cluster = Self { machines, programs, store, s3: None, size, options };
+        let mut cluster = Self { machines, binaries, store, s3: None, size, options };
         if store == Store::Bucket {
             let scratch = Scratch::new("bench-s3")?;
             // The bucket's objects are in the same directory that a directory store would use.
-            let server = S3Server::versitygw(&scratch, cluster.machines.folder(), Some(network.node(Network::HUB)))?;
+            let server = S3Server::versitygw(&scratch, cluster.machines.dir(), Some(network.node(Network::HUB)))?;
             cluster.s3 = Some((server, scratch));
         }
         Ok(cluster)
     }
 
     /// Returns the numbers of the members' machines.
-    pub(crate) fn seats(&self) -> Vec<u8> {
+    pub(crate) fn members(&self) -> Vec<u8> {
         (1..=self.size).collect()
     }
 
     /// Returns the directory that backs the store, for both a directory store and a bucket.
-    pub(crate) fn stored(&self) -> Utf8PathBuf {
-        self.machines.folder().join("store")
+    pub(crate) fn store_dir(&self) -> Utf8PathBuf {
+        self.machines.dir().join("store")
     }
 
     /// Gives every machine a new `/etc/machine-id` from its next start. By default, all share the host's.
     pub(crate) fn replace_machines(&self) -> Result<()> {
-        for n in self.seats() {
+        for n in self.members() {
             fs_err::write(
                 self.machine_id(n),
                 fs_err::read_to_string("/proc/sys/kernel/random/uuid")?.replace('-', ""),
@@ -82,25 +82,25 @@ impl<'a> Supervised<'a> {
     }
 
     fn machine_id(&self, n: u8) -> Utf8PathBuf {
-        self.machines.folder().join(format!("machine-id{n}"))
+        self.machines.dir().join(format!("machine-id{n}"))
     }
 
     /// Starts e2d on a machine.
     pub(crate) fn start(&mut self, n: u8) -> Result<()> {
         let last = if self.size == 1 { 1 } else { MACHINES };
         let peers: Vec<String> = (1..=last).map(|n| self.machines.address(n)).collect();
-        let mut run = self.machines.command(n, &self.programs.e2d);
+        let mut run = self.machines.command(n, &self.binaries.e2d);
         if self.machine_id(n).exists() {
             let script = r#"{ [ ! -e /etc/machine-id ] || mount --bind "$0" /etc/machine-id; } && exec "$@""#;
             run = self.machines.command(n, "unshare".into());
-            run.args(["--mount", "sh", "-c", script]).arg(self.machine_id(n)).arg(&self.programs.e2d);
+            run.args(["--mount", "sh", "-c", script]).arg(self.machine_id(n)).arg(&self.binaries.e2d);
         }
         run.args(["run", "--insecure", "--log-format", "json", "--host", &self.machines.address(n)])
             .args(["--required-cluster-size", &self.size.to_string(), "--bootstrap-addrs", &peers.join(",")])
-            .args(["--etcd-bin-dir", self.programs.etcd.as_str(), "--data-dir", self.machines.data_dir(n).as_str()])
+            .args(["--etcd-bin-dir", self.binaries.etcd.as_str(), "--data-dir", self.machines.data_dir(n).as_str()])
             .args(&self.options);
         match (self.store, &self.s3) {
-            (Store::Folder, _) => drop(run.args(["--snapshot-url", &format!("file://{}/", self.stored())])),
+            (Store::Directory, _) => drop(run.args(["--snapshot-url", &format!("file://{}/", self.store_dir())])),
             (_, Some((server, _))) => {
                 run.args(["--snapshot-url", &format!("s3://{}/", S3Server::BUCKET)]).envs(server.environment());
             }
@@ -111,14 +111,14 @@ impl<'a> Supervised<'a> {
 
     /// Starts e2d on every member's machine.
     pub(crate) fn start_all(&mut self) -> Result<()> {
-        self.seats().into_iter().try_for_each(|n| self.start(n))
+        self.members().into_iter().try_for_each(|n| self.start(n))
     }
 
     /// Runs an e2d command against the node on machine `n`.
-    pub(crate) async fn verb(&self, n: u8, verb: &[&str]) -> Result<()> {
-        let mut command = Command::new(self.programs.e2d.as_str());
-        command.args(verb).args(["--data-dir", self.machines.data_dir(n).as_str()]);
-        typed(command).await
+    pub(crate) async fn arguments(&self, n: u8, arguments: &[&str]) -> Result<()> {
+        let mut command = Command::new(self.binaries.e2d.as_str());
+        command.args(arguments).args(["--data-dir", self.machines.data_dir(n).as_str()]);
+        run_command(command).await
     }
 
     /// The admin socket of the e2d on a machine.
@@ -132,17 +132,17 @@ impl<'a> Supervised<'a> {
     }
 
     /// Waits until every member is a voter and serves linearizable reads.
-    pub(crate) async fn whole(&self, seats: &[u8]) -> Result<Whole> {
-        let addresses: Vec<(u8, String)> = seats.iter().map(|n| (*n, self.machines.address(*n))).collect();
-        Ok(until("all voters", async || member::whole(&addresses).await).await?.0)
+    pub(crate) async fn wait_healthy(&self, members: &[u8]) -> Result<HealthyCluster> {
+        let addresses: Vec<(u8, String)> = members.iter().map(|n| (*n, self.machines.address(*n))).collect();
+        Ok(until("all voters", async || member::check_health(&addresses).await).await?.0)
     }
 
     /// Waits until a snapshot of the current epoch and its deltas cover `revision`. It is enough that one node reports
     /// this; the leader's node does so first.
-    pub(crate) async fn recorded(&self, revision: i64) -> Result<()> {
-        let recorded = async || {
+    pub(crate) async fn wait_backed_up(&self, revision: i64) -> Result<()> {
+        let is_backed_up = async || {
             let mut reaches = Vec::new();
-            for n in self.seats() {
+            for n in self.members() {
                 let reply = self.status(n).await?;
                 let (store, lineage) = (reply.store.context("no store")?, reply.lineage.context("no lineage")?);
                 reaches.push(if store.newest_epoch == lineage.epoch { store.reaches_revision } else { 0 });
@@ -150,13 +150,13 @@ impl<'a> Supervised<'a> {
             ensure!(reaches.iter().any(|reaches| *reaches >= revision), "recorded up to {reaches:?}, not {revision}");
             Ok(())
         };
-        until("changes to be recorded", recorded).await.map(drop)
+        until("changes to be recorded", is_backed_up).await.map(drop)
     }
 
     /// Waits until the node on each of `observers` sees the node on `other` alive in gossip, and has received its node
     /// state.
-    pub(crate) async fn see(&self, seats: &[u8], other: u8) -> Result<()> {
-        for n in seats.iter().copied().filter(|n| *n != other) {
+    pub(crate) async fn wait_for_peer(&self, observers: &[u8], other: u8) -> Result<()> {
+        for n in observers.iter().copied().filter(|n| *n != other) {
             until(&format!("n{n} to see n{other}"), async || {
                 let reply = self.status(n).await?;
                 let peer = self.peer(&reply, other).context("not heard of")?;
@@ -171,13 +171,13 @@ impl<'a> Supervised<'a> {
     /// Returns the peer in `reply` that has the address of machine `n`, preferring a live one to a dead one.
     pub(crate) fn peer<'r>(&self, reply: &'r StatusReply, n: u8) -> Option<&'r Peer> {
         let ip = self.machines.address(n);
-        let there = |peer: &&Peer| peer.address.parse().is_ok_and(|at: SocketAddr| at.ip().to_string() == ip);
-        reply.peers.iter().filter(there).max_by_key(|peer| peer.alive)
+        let has_address = |peer: &&Peer| peer.address.parse().is_ok_and(|at: SocketAddr| at.ip().to_string() == ip);
+        reply.peers.iter().filter(has_address).max_by_key(|peer| peer.alive)
     }
 
     /// Marks the run as passed, so that its logs and data are deleted.
-    pub(crate) fn well(&mut self) -> Result<()> {
-        self.machines.well();
+    pub(crate) fn mark_passed(&mut self) -> Result<()> {
+        self.machines.mark_passed();
         self.s3.take().map_or(Ok(()), |(_, scratch)| scratch.passed(&LogGate::new()))
     }
 }

@@ -11,12 +11,12 @@ const OWN: usize = 11;
 const CHILDREN: usize = 13;
 
 /// Returns the CPU time that a process has used, in seconds.
-pub(crate) fn processor(pid: u32) -> Result<f64> {
+pub(crate) fn cpu_seconds(pid: u32) -> Result<f64> {
     read(&format!("/proc/{pid}/stat"), OWN)
 }
 
 /// Returns the CPU time of this process's exited children, in seconds.
-pub(crate) fn ended_children() -> Result<f64> {
+pub(crate) fn children_cpu_seconds() -> Result<f64> {
     read("/proc/self/stat", CHILDREN)
 }
 
@@ -25,13 +25,13 @@ pub(crate) fn resident_mb(pid: u32) -> Result<f64> {
     memory_mb(pid, "VmRSS")
 }
 
-/// Returns the peak resident memory since [`forget_peak`], in MB (10^6 bytes).
+/// Returns the peak resident memory since [`reset_peak`], in MB (10^6 bytes).
 pub(crate) fn peak_mb(pid: u32) -> Result<f64> {
     memory_mb(pid, "VmHWM")
 }
 
 /// Resets the peak resident memory (`VmHWM`) of a process.
-pub(crate) fn forget_peak(pid: u32) -> Result<()> {
+pub(crate) fn reset_peak(pid: u32) -> Result<()> {
     Ok(fs_err::write(format!("/proc/{pid}/clear_refs"), "5")?)
 }
 

@@ -3,7 +3,7 @@
 //! It runs on its own thread, so the benchmark cannot delay it.
 
 use crate::member;
-use crate::patience::{PATIENCE, until};
+use crate::patience::{WAIT_TIMEOUT, until};
 use anyhow::{Context, Result, bail};
 use e2d_etcd::client::Client;
 use std::time::{Duration, Instant};
@@ -16,14 +16,14 @@ pub(crate) struct Ack {
     /// Sequence number, from 0.
     pub(crate) number: u64,
     pub(crate) revision: i64,
-    pub(crate) begun: Instant,
+    pub(crate) sent_at: Instant,
     /// When the acknowledgement arrived.
     pub(crate) at: Instant,
 }
 
 impl Ack {
-    pub(crate) fn took_ms(&self) -> f64 {
-        (self.at - self.begun).as_secs_f64() * 1000.0
+    pub(crate) fn latency_ms(&self) -> f64 {
+        (self.at - self.sent_at).as_secs_f64() * 1000.0
     }
 }
 
@@ -42,8 +42,8 @@ impl Writer {
     /// key and value.
     pub(crate) async fn start(
         address: &str,
-        every: Duration,
-        what: impl Fn(u64) -> (String, String) + Send + 'static,
+        interval: Duration,
+        generate: impl Fn(u64) -> (String, String) + Send + 'static,
     ) -> Result<Self> {
         let (stop, stopped) = watch::channel(());
         let ready = member::client(address).await?;
@@ -51,7 +51,7 @@ impl Writer {
         let address = address.to_owned();
         let thread = tokio::task::spawn_blocking(move || {
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-            runtime.block_on(async { write(member::client(&address).await?, every, what, stopped).await })
+            runtime.block_on(async { write(member::client(&address).await?, interval, generate, stopped).await })
         });
         Ok(Self { thread, stop })
     }
@@ -72,13 +72,13 @@ impl Writer {
 /// Issues writes until `stopped` is signalled or its sender is dropped. Returns the acknowledged writes.
 async fn write(
     client: Client,
-    every: Duration,
-    what: impl Fn(u64) -> (String, String),
+    interval: Duration,
+    generate: impl Fn(u64) -> (String, String),
     mut stopped: watch::Receiver<()>,
 ) -> Result<Vec<Ack>> {
     let mut writes = JoinSet::new();
     let mut acks = Vec::new();
-    let mut ticks = tokio::time::interval(every);
+    let mut ticks = tokio::time::interval(interval);
     for number in 0.. {
         tokio::select! {
             _ = ticks.tick() => {}
@@ -87,18 +87,18 @@ async fn write(
                 Err(_) => return Ok(acks),
             },
         }
-        let (client, (key, value)) = (client.clone(), what(number));
+        let (client, (key, value)) = (client.clone(), generate(number));
         writes.spawn(async move {
-            let begun = Instant::now();
+            let sent_at = Instant::now();
             // Unacknowledged writes are ignored, whatever the cause.
             let revision = member::put(&client, key, value.into()).await.ok()?;
-            Some(Ack { number, revision, begun, at: Instant::now() })
+            Some(Ack { number, revision, sent_at, at: Instant::now() })
         });
         while let Some(write) = writes.try_join_next() {
             acks.extend(write?);
         }
     }
-    while let Some(write) = tokio::time::timeout(PATIENCE, writes.join_next()).await.context("writes under way")? {
+    while let Some(write) = tokio::time::timeout(WAIT_TIMEOUT, writes.join_next()).await.context("writes under way")? {
         acks.extend(write?);
     }
     Ok(acks)

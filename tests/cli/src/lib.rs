@@ -10,14 +10,14 @@ use std::sync::OnceLock;
 
 /// The exit code and output of one run.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Ended {
+pub struct CommandOutput {
     /// The exit code, or -1 if a signal killed the process.
     pub code: i32,
     pub stdout: String,
     pub stderr: String,
 }
 
-impl Ended {
+impl CommandOutput {
     /// Returns whether the command exited with `exit` and reported this reason code.
     #[must_use]
     pub fn failed(&self, exit: i32, reason: &str) -> bool {
@@ -32,7 +32,7 @@ impl Ended {
 
     /// Renders the exit code, stdout and stderr for an insta snapshot, with the path `scratch` replaced by `[FOLDER]`.
     #[must_use]
-    pub fn shown(&self, scratch: &Path) -> String {
+    pub fn render(&self, scratch: &Path) -> String {
         let text = format!("exit code: {}\n--- stdout\n{}--- stderr\n{}", self.code, self.stdout, self.stderr);
         text.replace(&scratch.display().to_string(), "[FOLDER]")
     }
@@ -41,20 +41,20 @@ impl Ended {
 /// One invocation of `e2d`, with a working directory and only the given environment variables.
 #[derive(Debug, Clone)]
 pub struct Run<'a> {
-    folder: &'a Path,
+    dir: &'a Path,
     arguments: Vec<OsString>,
     variables: Vec<(String, OsString)>,
 }
 
 impl<'a> Run<'a> {
-    pub fn new<T: AsRef<OsStr>>(folder: &'a Path, arguments: impl IntoIterator<Item = T>) -> Self {
+    pub fn new<T: AsRef<OsStr>>(dir: &'a Path, arguments: impl IntoIterator<Item = T>) -> Self {
         let arguments = arguments.into_iter().map(|argument| argument.as_ref().to_owned()).collect();
-        Self { folder, arguments, variables: Vec::new() }
+        Self { dir, arguments, variables: Vec::new() }
     }
 
     /// Sets an environment variable.
     #[must_use]
-    pub fn variable(mut self, name: &str, value: impl AsRef<OsStr>) -> Self {
+    pub fn env(mut self, name: &str, value: impl AsRef<OsStr>) -> Self {
         self.variables.push((name.to_owned(), value.as_ref().to_owned()));
         self
     }
@@ -66,13 +66,13 @@ impl<'a> Run<'a> {
     /// If the binary cannot be built or run.
     #[expect(clippy::expect_used, reason = "a test that cannot run its program has failed")]
     #[must_use]
-    pub fn end(&self) -> Ended {
-        let mut command = Command::new(program());
-        command.env_clear().current_dir(self.folder).args(&self.arguments);
+    pub fn output(&self) -> CommandOutput {
+        let mut command = Command::new(binary());
+        command.env_clear().current_dir(self.dir).args(&self.arguments);
         command.envs(self.variables.iter().map(|(name, value)| (name, value)));
         command.timeout(std::time::Duration::from_secs(30));
         let output = command.output().expect("e2d could not be run");
-        Ended {
+        CommandOutput {
             code: output.status.code().unwrap_or(-1),
             stdout: String::from_utf8_lossy(&output.stdout).into_owned(),
             stderr: String::from_utf8_lossy(&output.stderr).into_owned(),
@@ -86,7 +86,7 @@ impl<'a> Run<'a> {
 ///
 /// If it cannot be built.
 #[expect(clippy::expect_used, reason = "a test that cannot build its program has failed")]
-pub fn program() -> &'static Path {
+pub fn binary() -> &'static Path {
     static PROGRAM: OnceLock<PathBuf> = OnceLock::new();
     PROGRAM.get_or_init(|| {
         if let Some(given) = std::env::var_os("E2D_TEST_BIN") {
@@ -95,10 +95,10 @@ pub fn program() -> &'static Path {
         let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
         let arguments = ["build", "--quiet", "--package", "e2d", "--bin", "e2d", "--message-format", "json"];
         let built = std::process::Command::new(cargo).args(arguments).output().expect("cargo could not be run");
-        let complaint = String::from_utf8_lossy(&built.stderr);
+        let stderr = String::from_utf8_lossy(&built.stderr);
         assert!(
             built.status.success(),
-            "`cargo build -p e2d` failed; set E2D_TEST_BIN to test another build:\n{complaint}"
+            "`cargo build -p e2d` failed; set E2D_TEST_BIN to test another build:\n{stderr}"
         );
         let messages = String::from_utf8_lossy(&built.stdout);
         let executable =

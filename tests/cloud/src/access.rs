@@ -13,7 +13,13 @@ use std::collections::BTreeMap;
 
 /// Returns the IAM access that a request needs. `name` is the operation, and `body` is the request body if the service
 /// uses a JSON protocol.
-pub(crate) fn of(api: &Api, Scope { account, region }: &Scope, name: &str, query: &Query, body: &Value) -> Access {
+pub(crate) fn for_request(
+    api: &Api,
+    Scope { account, region }: &Scope,
+    name: &str,
+    query: &Query,
+    body: &Value,
+) -> Access {
     let service = query.service.as_str();
     let arn = |resource: String| format!("arn:aws:{service}:{region}:{account}:{resource}");
     let mut context = BTreeMap::new();

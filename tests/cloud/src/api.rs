@@ -137,7 +137,7 @@ impl Api {
         let attribute = moto.call(&attribute)?;
 
         let mut state = lock(&self.state);
-        let launch = Launch::of(group, &state.resources);
+        let launch = Launch::for_group(group, &state.resources);
         if let Some(launch) = launch.as_ref().filter(|launch| state.holder(&launch.interface).is_some()) {
             state.blocked.insert(group.into(), launch.interface.clone());
             return Ok(());

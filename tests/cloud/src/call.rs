@@ -36,7 +36,7 @@ pub enum Hold {
 
 impl Hold {
     /// Counts a call, and returns whether to withhold its response.
-    pub(crate) fn catches(&mut self, call: &Call) -> bool {
+    pub(crate) fn should_withhold(&mut self, call: &Call) -> bool {
         match self {
             Self::Action(action) if *action == call.action => *self = Self::Reached,
             Self::Write(1) if call.is_write() => *self = Self::Reached,

@@ -26,7 +26,7 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A command that runs an e2d binary on an instance, with etcd in `PATH` and the instance id as the host name.
 pub fn e2d_command(host: &Host, binary: &Utf8Path) -> Result<Command> {
-    let etcd = Parts::locate()?.etcd(EtcdVersion::of_long_stories()?)?;
+    let etcd = Parts::locate()?.etcd(EtcdVersion::for_long_scenarios()?)?;
     let mut command = host.command("unshare");
     command.args(["--uts", "sh", "-c", r#"hostname "$0" && exec "$@""#, &host.id]).arg(binary.canonicalize()?);
     command.env("PATH", format!("{etcd}:{}", std::env::var("PATH")?)).env("E2D_DATA_DIR", host.disk.join("data"));
@@ -136,11 +136,13 @@ impl Cluster {
     }
 
     /// Waits until one wait or degraded condition in `e2d status` contains all of `substrings`.
-    pub fn wait_status(&self, instance: &Instance, words: &[&str]) -> Result<()> {
-        wait_for(TIMEOUT, &format!("{words:?} in the status of {}", instance.id), || {
+    pub fn wait_status(&self, instance: &Instance, substrings: &[&str]) -> Result<()> {
+        wait_for(TIMEOUT, &format!("{substrings:?} in the status of {}", instance.id), || {
             let status = self.status(instance)?;
             let conditions = ["waiting", "degraded"].into_iter().filter_map(|list| status[list].as_array()).flatten();
-            let found = conditions.map(Value::to_string).any(|text| words.iter().all(|word| text.contains(word)));
+            let found = conditions
+                .map(Value::to_string)
+                .any(|text| substrings.iter().all(|substring| text.contains(substring)));
             ensure!(found, "{status:#}");
             Ok(())
         })
@@ -271,9 +273,9 @@ impl Cluster {
         for instance in instances {
             let path = self.scratch.path().join(format!("{}.log", instance.id));
             // An instance that never booted has no log.
-            for complaint in self.gate.scan(&path, &fs_err::read_to_string(&path).unwrap_or_default()) {
-                if complaint.level == "WARN" {
-                    self.gate = self.gate.allow(&complaint.message, "this is not a test");
+            for finding in self.gate.scan(&path, &fs_err::read_to_string(&path).unwrap_or_default()) {
+                if finding.level == "WARN" {
+                    self.gate = self.gate.allow(&finding.message, "this is not a test");
                 }
             }
         }

@@ -89,7 +89,9 @@ impl Gateway {
             s3::access(&head, &body)
         } else {
             let json = serde_json::from_slice(&body).unwrap_or_default();
-            tokio::task::block_in_place(|| access::of(&self.api, &scope, operation(&head, &query), &query, &json))
+            tokio::task::block_in_place(|| {
+                access::for_request(&self.api, &scope, operation(&head, &query), &query, &json)
+            })
         };
         let call = Call {
             instance: caller.map(|caller| caller.id.clone()),
@@ -146,7 +148,7 @@ impl Gateway {
             }
             _ => return forward(self.moto, head, body).await,
         };
-        lag::amend(&mut lock(&self.api.state), query, &mut xml);
+        lag::apply_stale_reads(&mut lock(&self.api.state), query, &mut xml);
         Ok(Response::builder().header("content-type", "text/xml").body(xml.to_string().into())?)
     }
 
@@ -160,7 +162,7 @@ impl Gateway {
     }
 
     async fn hold(&self, call: &Call) {
-        if lock(&self.api.state).conditions.operator.hold.as_mut().is_some_and(|hold| hold.catches(call)) {
+        if lock(&self.api.state).conditions.operator.hold.as_mut().is_some_and(|hold| hold.should_withhold(call)) {
             while lock(&self.api.state).conditions.operator.hold == Some(Hold::Reached) {
                 tokio::time::sleep(Duration::from_millis(100)).await;
             }

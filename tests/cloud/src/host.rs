@@ -18,7 +18,7 @@ pub(crate) const IMDS_ADDRESS: SocketAddrV4 = SocketAddrV4::new(HUB, 1338);
 pub(crate) const MIRROR_ADDRESS: SocketAddrV4 = SocketAddrV4::new(HUB, 8080);
 pub(crate) const DNS_ADDRESS: SocketAddrV4 = SocketAddrV4::new(HUB, 53);
 
-const POLL: Duration = Duration::from_millis(10);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// Time from SIGTERM to power-off.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_mins(2);
 
@@ -91,7 +91,7 @@ pub(crate) fn run_all(
                 scope.spawn(move || api.report(run(api, network, directory, image, index)));
             }
             started = launched;
-            std::thread::sleep(POLL);
+            std::thread::sleep(POLL_INTERVAL);
         }
     });
 }
@@ -126,7 +126,7 @@ fn run(api: &Api, network: &Network, directory: &Utf8Path, image: &Image, index:
             InstanceState::Stopping | InstanceState::Stopped => {
                 instance.state = InstanceState::Stopped;
                 drop(state);
-                std::thread::sleep(POLL);
+                std::thread::sleep(POLL_INTERVAL);
             }
             InstanceState::ShuttingDown | InstanceState::Terminated => {
                 instance.state = InstanceState::Terminated;
@@ -143,10 +143,10 @@ fn wait_for_power_off(api: &Api, index: usize, main: &mut Process) -> Result<()>
     let booted = Instant::now();
     let mut signalled: Option<Instant> = None;
     while signalled.is_none_or(|at| at.elapsed() < SHUTDOWN_TIMEOUT) {
-        std::thread::sleep(POLL);
+        std::thread::sleep(POLL_INTERVAL);
         let state = &mut *lock(&api.state);
         let instance = &mut state.instances[index];
-        (instance.booted, instance.exit) = (Some(booted), main.ended()?);
+        (instance.booted, instance.exit) = (Some(booted), main.exit_status()?);
         let stopping = instance.state != InstanceState::Running;
         let immediate = instance.exit.is_some() || instance.skip_os_shutdown || state.conditions.skip_os_shutdown;
         if state.closed || (stopping && immediate) {

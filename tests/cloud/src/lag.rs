@@ -37,7 +37,7 @@ pub(crate) fn admit(state: &mut State, query: &Query, access: &Access) -> Result
 }
 
 /// Makes the first reads omit a new Auto Scaling group, and the first reads after it scales up report a capacity of 0.
-pub(crate) fn amend(state: &mut State, query: &Query, response: &mut Element) {
+pub(crate) fn apply_stale_reads(state: &mut State, query: &Query, response: &mut Element) {
     if state.conditions.stale_reads == 0 || query.get("Action") != "DescribeAutoScalingGroups" {
         return;
     }

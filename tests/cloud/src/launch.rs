@@ -17,7 +17,7 @@ pub(crate) struct Launch {
 
 impl Launch {
     /// Returns `None` unless the group belongs to a stack and its launch template names an interface.
-    pub(crate) fn of(group: &str, resources: &[Resource]) -> Option<Self> {
+    pub(crate) fn for_group(group: &str, resources: &[Resource]) -> Option<Self> {
         let find = |id: &str| resources.iter().find(|resource| resource.id == id);
         let specification = &find(group)?.properties["LaunchTemplate"];
         let template = find(specification["LaunchTemplateId"].as_str()?)?;

@@ -38,10 +38,10 @@ pub(crate) struct Writer(Option<(oneshot::Sender<()>, JoinHandle<()>)>);
 
 impl Writer {
     pub(crate) fn start(cloud: &Cloud, history: Arc<Mutex<History>>, interval: Duration) -> Result<Self> {
-        let (api, door) = (cloud.api.clone(), cloud.client().door()?);
+        let (api, namespace) = (cloud.api.clone(), cloud.client().handle()?);
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
         let (stop, stopped) = oneshot::channel();
-        let thread = std::thread::spawn(move || match door.enter() {
+        let thread = std::thread::spawn(move || match namespace.enter() {
             Ok(()) => {
                 runtime.spawn(run(api, history, interval));
                 let _ = runtime.block_on(stopped);

@@ -6,10 +6,10 @@ use e2d_testkit::Clock;
 
 impl Cluster {
     /// Gives every machine's e2d an adjustable wall clock, from its next start.
-    pub fn clocks(&mut self) -> Result<()> {
+    pub fn enable_fake_clocks(&mut self) -> Result<()> {
         for n in self.all() {
             let [preload, clock] = self.clock(n)?.environment().map(|(name, value)| format!("{name}={value}"));
-            self.wrap(n, &["env", &preload, &clock]);
+            self.set_wrapper(n, &["env", &preload, &clock]);
         }
         Ok(())
     }
@@ -20,6 +20,6 @@ impl Cluster {
     }
 
     fn clock(&self, n: u8) -> Result<Clock> {
-        Clock::open(&self.folder, &format!("clock{n}"))
+        Clock::open(&self.dir, &format!("clock{n}"))
     }
 }

@@ -1,9 +1,9 @@
 //! Controls the test machines: power, disks and processes.
 
-use crate::PATIENCE;
-use crate::diary::Diary;
-use crate::keys::{Keys, key_file};
-use crate::running::{etcds, signal};
+use crate::WAIT_TIMEOUT;
+use crate::diary::WriteHistory;
+use crate::keys::{TestPki, key_file};
+use crate::running::{etcd_pids, signal};
 use crate::setup::{Setup, Store};
 use crate::writer::Writer;
 use anyhow::{Context as _, Result, ensure};
@@ -25,7 +25,7 @@ pub(crate) struct Machine {
     /// The value of `--snapshot-url`.
     pub(crate) store: String,
     /// A command prefix through which e2d is started, such as `setpriv` or `unshare`.
-    pub(crate) wrap: Vec<String>,
+    pub(crate) wrapper: Vec<String>,
     /// The TLS flags, or `--insecure`.
     pub(crate) security: Vec<String>,
     /// Additional flags for this machine only.
@@ -38,49 +38,49 @@ pub struct Cluster {
     // Fields are dropped in this order: the writer first, the network last.
     pub(crate) writer: Option<Writer>,
     pub(crate) machines: Vec<Machine>,
-    line: Option<Proxy>,
+    s3_proxy: Option<Proxy>,
     s3: Option<S3Server>,
     scratch: Option<Scratch>,
-    pub(crate) folder: Utf8PathBuf,
-    pub(crate) diary: Arc<Mutex<Diary>>,
-    pub(crate) keys: Option<Keys>,
+    pub(crate) dir: Utf8PathBuf,
+    pub(crate) history: Arc<Mutex<WriteHistory>>,
+    pub(crate) pki: Option<TestPki>,
     pub(crate) setup: Setup,
     pub(crate) network: Arc<Network>,
 }
 
 /// Starts an S3 server on the network hub. Its bucket is the test's `store` directory, so tests can inspect objects as
 /// files.
-fn serve(scratch: &Scratch, network: &Network) -> Result<S3Server> {
+fn start_s3_server(scratch: &Scratch, network: &Network) -> Result<S3Server> {
     S3Server::versitygw(scratch, scratch.path(), Some(network.node(Network::HUB)))
 }
 
 impl Cluster {
     /// Creates `size` powered-off machines with a shared store and this version of etcd.
-    pub fn new(story: &str, version: EtcdVersion, size: u8) -> Result<Self> {
-        Setup::new(story, size).version(version).build()
+    pub fn new(test_name: &str, version: EtcdVersion, size: u8) -> Result<Self> {
+        Setup::new(test_name, size).version(version).build()
     }
 
     pub(crate) fn build(setup: Setup) -> Result<Self> {
-        let scratch = Scratch::new(&setup.story)?;
-        let folder = scratch.path().to_owned();
-        fs_err::create_dir(folder.join("store"))?;
+        let scratch = Scratch::new(&setup.test_name)?;
+        let dir = scratch.path().to_owned();
+        fs_err::create_dir(dir.join("store"))?;
         let etcd = Parts::locate()?.etcd(setup.version)?;
         let count = setup.size + setup.spares;
         let network = Arc::new(Network::new(count)?);
-        let s3 = (setup.store == Store::Bucket).then(|| serve(&scratch, &network)).transpose()?;
-        if let Some(authority) = &setup.authority {
-            fs_err::create_dir(folder.join("pki"))?;
-            fs_err::copy(authority, folder.join("pki/ca.key"))?;
-            crate::disks::mode(&folder.join("pki/ca.key"), 0o600)?;
+        let s3 = (setup.store == Store::Bucket).then(|| start_s3_server(&scratch, &network)).transpose()?;
+        if let Some(ca_key) = &setup.ca_key {
+            fs_err::create_dir(dir.join("pki"))?;
+            fs_err::copy(ca_key, dir.join("pki/ca.key"))?;
+            crate::disks::set_mode(&dir.join("pki/ca.key"), 0o600)?;
         }
-        let keys = if setup.keys { Some(Keys::make(&folder.join("pki"), &network, setup.size)?) } else { None };
-        let backup_key = key_file(&folder.join("backup.key"), 1)?;
+        let keys = if setup.tls { Some(TestPki::create(&dir.join("pki"), &network, setup.size)?) } else { None };
+        let backup_key = key_file(&dir.join("backup.key"), 1)?;
         let mut machines = Vec::new();
         for n in 1..=count {
-            let own = folder.join(format!("store{n}"));
+            let own = dir.join(format!("store{n}"));
             let spare = n > setup.size;
             let store = match setup.store {
-                Store::Shared if !spare => format!("file://{}/", folder.join("store")),
+                Store::Shared if !spare => format!("file://{}/", dir.join("store")),
                 Store::Bucket if !spare => format!("s3://{}/", S3Server::BUCKET),
                 Store::None => "none".to_owned(),
                 Store::Shared | Store::Bucket | Store::Private => {
@@ -97,18 +97,19 @@ impl Cluster {
                 e2d: None,
                 binary: None,
                 etcd: etcd.clone(),
-                data_dir: folder.join(format!("n{n}")),
+                data_dir: dir.join(format!("n{n}")),
                 store,
-                wrap: vec![],
+                wrapper: vec![],
                 security: security.unwrap_or_else(|| vec!["--insecure".to_owned()]),
                 flags,
             });
         }
-        let diary = Arc::default();
+        let history = Arc::default();
         let scratch = Some(scratch);
-        let mut cluster = Self { writer: None, machines, line: None, s3, scratch, folder, diary, keys, setup, network };
-        if cluster.setup.named {
-            cluster.all().try_for_each(|n| cluster.resolve(n, true))?;
+        let mut cluster =
+            Self { writer: None, machines, s3_proxy: None, s3, scratch, dir, history, pki: keys, setup, network };
+        if cluster.setup.uses_hostnames {
+            cluster.all().try_for_each(|n| cluster.set_name_resolution(n, true))?;
         }
         Ok(cluster)
     }
@@ -126,8 +127,8 @@ impl Cluster {
     /// Returns the test's scratch directory. The backup store is in `store`, and the machines' disks are in `n1`, `n2`
     /// and so on.
     #[must_use]
-    pub fn folder(&self) -> &Utf8Path {
-        &self.folder
+    pub fn dir(&self) -> &Utf8Path {
+        &self.dir
     }
 
     pub(crate) fn machine(&self, n: u8) -> &Machine {
@@ -154,41 +155,41 @@ impl Cluster {
     }
 
     /// Sets a machine's etcd version for its next start.
-    pub fn install(&mut self, n: u8, version: EtcdVersion) -> Result<()> {
+    pub fn install_etcd(&mut self, n: u8, version: EtcdVersion) -> Result<()> {
         self.machine_mut(n).etcd = Parts::locate()?.etcd(version)?;
         Ok(())
     }
 
     /// Sets a machine's `--etcd-bin-dir` for its next start.
-    pub fn etcd_from(&mut self, n: u8, folder: &Utf8Path) {
-        self.machine_mut(n).etcd = folder.to_owned();
+    pub fn set_etcd_dir(&mut self, n: u8, dir: &Utf8Path) {
+        self.machine_mut(n).etcd = dir.to_owned();
     }
 
     /// Sets a machine's e2d binary for its next start; `None` is the one under test.
-    pub fn e2d_from(&mut self, n: u8, binary: Option<Utf8PathBuf>) {
+    pub fn set_e2d_binary(&mut self, n: u8, binary: Option<Utf8PathBuf>) {
         self.machine_mut(n).binary = binary;
     }
 
     /// Makes all machines use this directory as their backup store from their next start.
-    pub fn store_at(&mut self, folder: &Utf8Path) {
+    pub fn set_store_dir(&mut self, dir: &Utf8Path) {
         for machine in &mut self.machines {
-            machine.store = format!("file://{folder}/");
+            machine.store = format!("file://{dir}/");
         }
     }
 
     /// Sets the command prefix through which a machine's e2d is started, for example `setpriv`.
-    pub fn wrap(&mut self, n: u8, wrap: &[&str]) {
-        self.machine_mut(n).wrap = wrap.iter().map(|&word| word.to_owned()).collect();
+    pub fn set_wrapper(&mut self, n: u8, set_wrapper: &[&str]) {
+        self.machine_mut(n).wrapper = set_wrapper.iter().map(|&word| word.to_owned()).collect();
     }
 
     /// Replaces a machine's additional e2d flags.
-    pub fn flags(&mut self, n: u8, flags: &[&str]) {
-        self.machine_mut(n).flags = flags.iter().map(|&word| word.to_owned()).collect();
+    pub fn set_flags(&mut self, n: u8, set_flags: &[&str]) {
+        self.machine_mut(n).flags = set_flags.iter().map(|&word| word.to_owned()).collect();
     }
 
     /// Gives a machine certificates from a separate CA, which no other machine trusts.
-    pub fn other_keys(&mut self, n: u8) -> Result<()> {
-        let other = Keys::make(&self.folder.join("pki-other"), &self.network, self.setup.size + self.setup.spares)?;
+    pub fn use_untrusted_ca(&mut self, n: u8) -> Result<()> {
+        let other = TestPki::create(&self.dir.join("pki-other"), &self.network, self.setup.size + self.setup.spares)?;
         self.machine_mut(n).security = other.flags(n);
         Ok(())
     }
@@ -197,7 +198,7 @@ impl Cluster {
     pub(crate) fn command(&self, n: u8, program: &Utf8Path) -> Command {
         let machine = self.machine(n);
         let node = self.network.node(n);
-        let mut command = match machine.wrap.split_first() {
+        let mut command = match machine.wrapper.split_first() {
             None => node.command(program),
             Some((first, rest)) => {
                 let mut command = node.command(first);
@@ -212,52 +213,52 @@ impl Cluster {
         if let Some(s3) = &self.s3 {
             command.envs(s3.environment());
         }
-        if let Some(line) = &self.line {
-            command.env("AWS_ENDPOINT_URL", line.endpoint());
+        if let Some(proxy) = &self.s3_proxy {
+            command.env("AWS_ENDPOINT_URL", proxy.endpoint());
         }
         command
     }
 
     /// Turns a file in the bucket's directory into an S3 object, by setting the extended attribute in which the server
     /// keeps its `ETag`.
-    pub fn tag(&self, object: &str) -> Result<()> {
-        let path = self.folder.join(S3Server::BUCKET).join(object);
+    pub fn set_etag(&self, object: &str) -> Result<()> {
+        let path = self.dir.join(S3Server::BUCKET).join(object);
         Ok(rustix::fs::setxattr(path.as_str(), "user.etag", b"\"a-file\"", rustix::fs::XattrFlags::empty())?)
     }
 
     /// Kills the S3 server, which drops all its connections.
-    pub fn bucket_goes(&mut self) -> Result<()> {
+    pub fn kill_s3(&mut self) -> Result<()> {
         self.s3.as_mut().context("there is no bucket")?.process.kill()
     }
 
     /// Restarts the S3 server with its previous contents.
-    pub fn bucket_returns(&mut self) -> Result<()> {
-        self.s3 = Some(serve(self.scratch.as_ref().context("the story is over")?, &self.network)?);
+    pub fn restart_s3(&mut self) -> Result<()> {
+        self.s3 = Some(start_s3_server(self.scratch.as_ref().context("the story is over")?, &self.network)?);
         Ok(())
     }
 
     /// Returns the fault-injecting proxy in front of the S3 server, starting it on first use. Machines use it from
     /// their next start.
-    pub fn line(&mut self) -> Result<&Proxy> {
+    pub fn s3_proxy(&mut self) -> Result<&Proxy> {
         let server = self.s3.as_ref().context("there is no bucket")?.address();
-        let line = match self.line.take() {
-            Some(line) => line,
+        let proxy = match self.s3_proxy.take() {
+            Some(proxy) => proxy,
             None => Proxy::start(server, Some(self.network.node(Network::HUB)))?,
         };
-        Ok(self.line.insert(line))
+        Ok(self.s3_proxy.insert(proxy))
     }
 
     /// Starts a second S3 server on spare machine `on`, with a frozen copy of the bucket's current contents.
-    pub fn bucket_as_it_is(&self, on: u8) -> Result<S3Server> {
-        let past = self.folder.join(format!("past{on}"));
-        fs_err::create_dir(&past)?;
-        crate::copy(&self.folder.join(S3Server::BUCKET), &past.join(S3Server::BUCKET))?;
+    pub fn serve_bucket_copy(&self, on: u8) -> Result<S3Server> {
+        let copy_dir = self.dir.join(format!("past{on}"));
+        fs_err::create_dir(&copy_dir)?;
+        crate::copy(&self.dir.join(S3Server::BUCKET), &copy_dir.join(S3Server::BUCKET))?;
         let scratch = self.scratch.as_ref().context("the story is over")?;
-        S3Server::versitygw(scratch, &past, Some(self.network.node(on)))
+        S3Server::versitygw(scratch, &copy_dir, Some(self.network.node(on)))
     }
 
     /// Builds a command that runs in the mount namespace of a machine's e2d, so that it sees the same files.
-    pub(crate) fn beside(&self, n: u8, program: &Utf8Path) -> Command {
+    pub(crate) fn command_in_mount_ns(&self, n: u8, program: &Utf8Path) -> Command {
         let node = self.network.node(n);
         match &self.machine(n).e2d {
             Some(e2d) => {
@@ -272,7 +273,8 @@ impl Cluster {
     /// Starts e2d on a machine.
     pub fn start(&mut self, n: u8) -> Result<()> {
         let address = |n: u8| self.network.node(n).address().to_string();
-        let peers: Vec<String> = self.all().map(|n| if self.setup.named { name(n) } else { address(n) }).collect();
+        let peers: Vec<String> =
+            self.all().map(|n| if self.setup.uses_hostnames { hostname(n) } else { address(n) }).collect();
         let machine = self.machine(n);
         let mut run = self.command(n, &machine.binary.clone().map_or_else(Parts::e2d, Ok)?);
         if !machine.etcd.join("etcdutl").is_file() {
@@ -282,8 +284,8 @@ impl Cluster {
         run.args(["run", "--log-format", "json", "--host", &address(n)])
             .args(["--required-cluster-size", &self.setup.size_flag.to_string(), "--bootstrap-addrs", &peers.join(",")])
             .args(["--snapshot-url", &machine.store])
-            .args(["--health-check-timeout", &self.setup.silence])
-            .args(["--snapshot-interval", &self.setup.archives_every])
+            .args(["--health-check-timeout", &self.setup.health_check_timeout])
+            .args(["--snapshot-interval", &self.setup.snapshot_interval])
             .args(["--etcd-bin-dir", machine.etcd.as_str(), "--data-dir", machine.data_dir.as_str()]);
         run.args(&machine.security).args(&machine.flags);
         let process = self.scratch.as_ref().context("the story is over")?.spawn(&format!("n{n}"), &mut run)?;
@@ -301,23 +303,23 @@ impl Cluster {
         if let Some(mut node) = self.machine_mut(n).e2d.take() {
             node.kill()?;
         }
-        let pids = etcds(self.data_dir(n))?;
+        let pids = etcd_pids(self.data_dir(n))?;
         ensure!(!pids.is_empty(), "n{n} runs no etcd");
         self.kill_etcd(n)
     }
 
     /// Simulates a power loss on a machine whose etcd may or may not be running.
-    pub fn unplug(&mut self, n: u8) -> Result<()> {
+    pub fn ensure_off(&mut self, n: u8) -> Result<()> {
         drop(self.machine_mut(n).e2d.take());
         self.kill_etcd(n)
     }
 
     /// Kills a machine's etcd (SIGKILL) and waits until it is gone; e2d is left alone.
     pub fn kill_etcd(&self, n: u8) -> Result<()> {
-        let pids = etcds(self.data_dir(n))?;
+        let pids = etcd_pids(self.data_dir(n))?;
         signal(&pids, "-9")?;
-        wait_for(PATIENCE, "etcd to be gone", || {
-            let left: Vec<u32> = etcds(self.data_dir(n))?.into_iter().filter(|pid| pids.contains(pid)).collect();
+        wait_for(WAIT_TIMEOUT, "etcd to be gone", || {
+            let left: Vec<u32> = etcd_pids(self.data_dir(n))?.into_iter().filter(|pid| pids.contains(pid)).collect();
             ensure!(left.is_empty(), "{left:?} still run");
             Ok::<_, anyhow::Error>(())
         })
@@ -325,7 +327,7 @@ impl Cluster {
 
     /// Returns the PID of a machine's etcd, or an error unless exactly one is running.
     pub fn etcd_pid(&self, n: u8) -> Result<u32> {
-        let pids = etcds(self.data_dir(n))?;
+        let pids = etcd_pids(self.data_dir(n))?;
         ensure!(pids.len() == 1, "n{n} runs {} etcds", pids.len());
         Ok(pids[0])
     }
@@ -336,33 +338,33 @@ impl Cluster {
     }
 
     /// Waits for a machine's e2d to exit.
-    pub fn ends(&mut self, n: u8) -> Result<ExitStatus> {
-        let status = self.e2d(n)?.wait(PATIENCE)?;
+    pub fn wait_for_exit(&mut self, n: u8) -> Result<ExitStatus> {
+        let status = self.e2d(n)?.wait(WAIT_TIMEOUT)?;
         self.machine_mut(n).e2d = None;
         Ok(status)
     }
 
     /// Waits until at least `count` e2d processes have exited, and returns their machines and exit codes.
-    pub fn some_end(&mut self, count: usize) -> Result<Vec<(u8, Option<i32>)>> {
-        let ended = wait_for(PATIENCE, &format!("{count} nodes to end"), || -> Result<_> {
-            let mut ended = Vec::new();
+    pub fn wait_for_exits(&mut self, count: usize) -> Result<Vec<(u8, Option<i32>)>> {
+        let exited = wait_for(WAIT_TIMEOUT, &format!("{count} nodes to end"), || -> Result<_> {
+            let mut exited = Vec::new();
             for (n, machine) in (1..).zip(&mut self.machines) {
-                if let Some(status) = machine.e2d.as_mut().map(Process::ended).transpose()?.flatten() {
-                    ended.push((n, status.code()));
+                if let Some(status) = machine.e2d.as_mut().map(Process::exit_status).transpose()?.flatten() {
+                    exited.push((n, status.code()));
                 }
             }
-            ensure!(ended.len() >= count, "{ended:?} have ended");
-            Ok(ended)
+            ensure!(exited.len() >= count, "{exited:?} have ended");
+            Ok(exited)
         })?;
-        for (n, _) in &ended {
+        for (n, _) in &exited {
             self.machine_mut(*n).e2d = None;
         }
-        Ok(ended)
+        Ok(exited)
     }
 
     /// Returns a machine's e2d log, across all its runs.
     pub fn log(&self, n: u8) -> Result<String> {
-        Ok(fs_err::read_to_string(self.folder.join(format!("n{n}.log")))?)
+        Ok(fs_err::read_to_string(self.dir.join(format!("n{n}.log")))?)
     }
 
     /// Stops every node gracefully, with a delay of `apart` between them.
@@ -372,7 +374,7 @@ impl Cluster {
             std::thread::sleep(apart);
         }
         for mut node in self.machines.iter_mut().filter_map(|machine| machine.e2d.take()) {
-            let status = node.wait(PATIENCE)?;
+            let status = node.wait(WAIT_TIMEOUT)?;
             ensure!(status.success(), "{} ended with {status}", node.name());
         }
         Ok(())
@@ -380,7 +382,7 @@ impl Cluster {
 
     /// Ends a successful test: stops every node gracefully, and fails if the logs have problems that `gate` does not
     /// allow.
-    pub fn passed(mut self, gate: &LogGate) -> Result<()> {
+    pub fn finish(mut self, gate: &LogGate) -> Result<()> {
         drop(self.writer.take());
         self.stop_all(Duration::ZERO)?;
         // The S3 server writes to the scratch directory for as long as it runs.
@@ -389,7 +391,7 @@ impl Cluster {
     }
 }
 
-pub(crate) fn name(n: u8) -> String {
+pub(crate) fn hostname(n: u8) -> String {
     format!("n{n}.story.test")
 }
 
@@ -399,7 +401,7 @@ impl Drop for Cluster {
         for machine in &mut self.machines {
             // Kill e2d first, or it would restart etcd.
             drop(machine.e2d.take());
-            let _ = signal(&etcds(&machine.data_dir).unwrap_or_default(), "-9");
+            let _ = signal(&etcd_pids(&machine.data_dir).unwrap_or_default(), "-9");
         }
     }
 }

@@ -3,35 +3,35 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The etcd key prefix of all test writes.
-pub(crate) const FOLDER: &str = "story/";
+pub(crate) const KEY_PREFIX: &str = "story/";
 
 /// The acknowledged writes of a test.
 #[derive(Debug, Default)]
-pub(crate) struct Diary {
+pub(crate) struct WriteHistory {
     next: u32,
     acked: BTreeMap<u32, i64>,
-    newest: i64,
-    went_back: Option<String>,
+    latest_revision: i64,
+    regression: Option<String>,
 }
 
-impl Diary {
+impl WriteHistory {
     /// Allocates the number of the next write. Numbers are never reused, even if the write is not acknowledged.
-    pub(crate) fn begin(&mut self) -> u32 {
+    pub(crate) fn next_write(&mut self) -> u32 {
         self.next += 1;
         self.next
     }
 
     pub(crate) fn key(write: u32) -> String {
-        format!("{FOLDER}{write:06}")
+        format!("{KEY_PREFIX}{write:06}")
     }
 
     /// Records an acknowledgement. Writes are sequential, so each must have a higher revision than all earlier ones
     /// (S9), whichever server handled it (S1).
     pub(crate) fn acknowledge(&mut self, write: u32, revision: i64) {
-        if revision <= self.newest && self.went_back.is_none() {
-            self.went_back = Some(format!("write {write} has revision {revision}, after {}", self.newest));
+        if revision <= self.latest_revision && self.regression.is_none() {
+            self.regression = Some(format!("write {write} has revision {revision}, after {}", self.latest_revision));
         }
-        self.newest = self.newest.max(revision);
+        self.latest_revision = self.latest_revision.max(revision);
         self.acked.insert(write, revision);
     }
 
@@ -46,13 +46,13 @@ impl Diary {
     }
 
     /// Returns the highest revision that a client has seen.
-    pub(crate) fn newest(&self) -> i64 {
-        self.newest
+    pub(crate) fn latest_revision(&self) -> i64 {
+        self.latest_revision
     }
 
     /// Describes the first write whose revision was not above all earlier ones.
-    pub(crate) fn went_back(&self) -> Option<&str> {
-        self.went_back.as_deref()
+    pub(crate) fn revision_regression(&self) -> Option<&str> {
+        self.regression.as_deref()
     }
 
     /// Returns the acknowledged writes that must still exist.
@@ -61,7 +61,7 @@ impl Diary {
     }
 
     /// Allows the loss of the writes acknowledged so far whose revision is above `revision`.
-    pub(crate) fn forgive_above(&mut self, revision: i64) {
+    pub(crate) fn allow_loss_above(&mut self, revision: i64) {
         self.acked.retain(|_, acked| *acked <= revision);
     }
 }
@@ -72,25 +72,25 @@ mod tests {
 
     #[test]
     fn repeated_revision_is_reported_as_a_regression() {
-        let mut diary = Diary::default();
+        let mut history = WriteHistory::default();
         for revision in [2, 3, 5] {
-            let write = diary.begin();
-            diary.acknowledge(write, revision);
+            let write = history.next_write();
+            history.acknowledge(write, revision);
         }
-        assert_eq!(diary.went_back(), None);
-        let write = diary.begin();
-        diary.acknowledge(write, 5);
-        assert_eq!(diary.went_back(), Some("write 4 has revision 5, after 5"));
+        assert_eq!(history.revision_regression(), None);
+        let write = history.next_write();
+        history.acknowledge(write, 5);
+        assert_eq!(history.revision_regression(), Some("write 4 has revision 5, after 5"));
     }
 
     #[test]
     fn only_writes_above_the_given_revision_may_be_lost() {
-        let mut diary = Diary::default();
+        let mut history = WriteHistory::default();
         for revision in [2, 3, 5] {
-            let write = diary.begin();
-            diary.acknowledge(write, revision);
+            let write = history.next_write();
+            history.acknowledge(write, revision);
         }
-        diary.forgive_above(3);
-        assert_eq!(diary.acknowledged(), BTreeSet::from([1, 2]));
+        history.allow_loss_above(3);
+        assert_eq!(history.acknowledged(), BTreeSet::from([1, 2]));
     }
 }

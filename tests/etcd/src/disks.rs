@@ -20,9 +20,9 @@ impl Cluster {
 
     /// Corrupts the data of every snapshot in the store, but not its manifest or verification record. Returns the
     /// number of snapshots.
-    pub fn damage_archives(&self) -> Result<usize> {
-        let archives = files(&self.folder.join("store/archives"))?;
-        let data: Vec<_> = archives.iter().filter(|path| path.extension() == Some("zst")).collect();
+    pub fn corrupt_snapshots(&self) -> Result<usize> {
+        let paths = files(&self.dir.join("store/archives"))?;
+        let data: Vec<_> = paths.iter().filter(|path| path.extension() == Some("zst")).collect();
         data.iter().try_for_each(|path| flip_a_byte(path))?;
         Ok(data.len())
     }
@@ -43,8 +43,8 @@ pub fn flip_a_byte(path: &Utf8Path) -> Result<()> {
     Ok(())
 }
 
-pub fn mode(path: &Utf8Path, mode: u32) -> Result<()> {
-    Ok(fs_err::set_permissions(path, Permissions::from_mode(mode))?)
+pub fn set_mode(path: &Utf8Path, set_mode: u32) -> Result<()> {
+    Ok(fs_err::set_permissions(path, Permissions::from_mode(set_mode))?)
 }
 
 /// Copies a directory recursively. `to` must not exist yet.

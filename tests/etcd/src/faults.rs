@@ -1,7 +1,7 @@
 //! Injects machine faults other than power loss.
 
 use crate::cluster::Cluster;
-use crate::running::{etcds, signal};
+use crate::running::{etcd_pids, signal};
 use anyhow::Result;
 use std::io::{self, Write as _};
 use std::net::TcpStream;
@@ -11,18 +11,18 @@ impl Cluster {
     /// Suspends a machine's e2d and etcd with SIGSTOP. They keep their sockets and locks.
     pub fn freeze(&mut self, n: u8) -> Result<()> {
         self.e2d(n)?.freeze()?;
-        signal(&etcds(self.data_dir(n))?, "-STOP")
+        signal(&etcd_pids(self.data_dir(n))?, "-STOP")
     }
 
     /// Resumes a frozen machine.
     pub fn thaw(&mut self, n: u8) -> Result<()> {
-        signal(&etcds(self.data_dir(n))?, "-CONT")?;
+        signal(&etcd_pids(self.data_dir(n))?, "-CONT")?;
         self.e2d(n)?.thaw()
     }
 
     /// Partitions the leader from the other members, and sends it `count` puts of `failed/N`. They enter its log, but
     /// can never commit.
-    pub fn strand(&self, leader: u8, count: usize) -> Result<()> {
+    pub fn strand_leader(&self, leader: u8, count: usize) -> Result<()> {
         let node = self.network.node(leader);
         let address = (node.address(), 2379);
         // It steps down within two seconds, so the connections are opened first.
@@ -38,12 +38,12 @@ impl Cluster {
                 body.len()
             )?;
         }
-        self.lasts(Duration::from_secs(2));
+        self.sleep(Duration::from_secs(2));
         Ok(())
     }
 
     /// Lets a fault last for a fixed time. This is part of the scenario, and not a way to wait for a condition.
-    pub fn lasts(&self, fault: Duration) {
-        std::thread::sleep(fault);
+    pub fn sleep(&self, duration: Duration) {
+        std::thread::sleep(duration);
     }
 }

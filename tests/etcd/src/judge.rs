@@ -1,9 +1,9 @@
 //! Queries and assertions that use `etcdctl` and `e2d status`.
 
-use crate::PATIENCE;
+use crate::WAIT_TIMEOUT;
 use crate::cluster::Cluster;
-use crate::diary::{Diary, FOLDER};
-use crate::writer::{Writer, open};
+use crate::diary::{KEY_PREFIX, WriteHistory};
+use crate::writer::{Writer, lock_history};
 use anyhow::{Context as _, Result, bail, ensure};
 use camino::Utf8Path;
 use e2d_testkit::{Network, Parts, wait_for};
@@ -13,7 +13,7 @@ use std::process::Stdio;
 
 impl Cluster {
     fn endpoints(&self) -> Vec<String> {
-        let scheme = if self.keys.is_some() { "https" } else { "http" };
+        let scheme = if self.pki.is_some() { "https" } else { "http" };
         self.all().map(|n| format!("{scheme}://{}:2379", self.network.node(n).address())).collect()
     }
 
@@ -26,7 +26,7 @@ impl Cluster {
         let etcdctl = Parts::locate()?.etcd(self.setup.version)?.join("etcdctl");
         let mut command = self.network.node(Network::HUB).command(etcdctl);
         command.env("ETCDCTL_API", "3").args(["--endpoints", &self.endpoints().join(","), "--command-timeout", "2s"]);
-        if let Some(keys) = &self.keys {
+        if let Some(keys) = &self.pki {
             command.args(keys.client_flags());
         }
         command.stdin(match input {
@@ -43,28 +43,28 @@ impl Cluster {
     /// # Panics
     /// If the cluster uses TLS, which this client does not support.
     pub fn start_writing(&mut self) {
-        assert!(!self.setup.keys, "nobody would answer this client");
-        self.writer = Some(Writer::start(self.network.clone(), self.endpoints(), self.diary.clone()));
+        assert!(!self.setup.tls, "nobody would answer this client");
+        self.writer = Some(Writer::start(self.network.clone(), self.endpoints(), self.history.clone()));
     }
 
     /// Writes one key, and records the acknowledgement. A write that gets no reply may or may not have been applied.
     pub fn write(&mut self) -> Result<()> {
-        let number = open(&self.diary).begin();
-        let answer = self.etcdctl(&["put", &Diary::key(number), "x", "-w", "json"])?;
+        let number = lock_history(&self.history).next_write();
+        let answer = self.etcdctl(&["put", &WriteHistory::key(number), "x", "-w", "json"])?;
         let answer: Value = serde_json::from_str(&answer)?;
         let revision = answer["header"]["revision"].as_i64().context("no revision in etcdctl's answer")?;
         if self.writer.is_none() {
-            open(&self.diary).acknowledge(number, revision);
+            lock_history(&self.history).acknowledge(number, revision);
         }
         Ok(())
     }
 
     /// Writes this many keys of one megabyte each, without recording them in the write history.
     pub fn write_bulk(&self, megabytes: u32) -> Result<()> {
-        let file = self.folder.join("bulk");
+        let file = self.dir.join("bulk");
         fs_err::write(&file, vec![b'x'; 1 << 20])?;
         for n in 0..megabytes {
-            wait_for(PATIENCE, "a large write", || {
+            wait_for(WAIT_TIMEOUT, "a large write", || {
                 self.etcdctl_from(&["put", &format!("bulk/{n}"), "--command-timeout", "5s"], Some(&file))
             })?;
         }
@@ -72,15 +72,15 @@ impl Cluster {
     }
 
     /// Waits until a write that started after this call is acknowledged.
-    pub fn serves(&mut self, what: &str) -> Result<()> {
+    pub fn wait_serving(&mut self, what: &str) -> Result<()> {
         let what = format!("the cluster to serve {what}");
         if self.writer.is_none() {
-            return wait_for(PATIENCE, &what, || self.write());
+            return wait_for(WAIT_TIMEOUT, &what, || self.write());
         }
-        let begun = open(&self.diary).begin();
-        wait_for(PATIENCE, &what, || {
-            let diary = open(&self.diary);
-            ensure!(diary.last() > begun, "{} acknowledged writes, the last is {}", diary.len(), diary.last());
+        let marker = lock_history(&self.history).next_write();
+        wait_for(WAIT_TIMEOUT, &what, || {
+            let history = lock_history(&self.history);
+            ensure!(history.last() > marker, "{} acknowledged writes, the last is {}", history.len(), history.last());
             Ok(())
         })
     }
@@ -88,63 +88,64 @@ impl Cluster {
     /// Returns the number of the last acknowledged write. Later writes have higher numbers.
     #[must_use]
     pub fn last_write(&self) -> u32 {
-        open(&self.diary).last()
+        lock_history(&self.history).last()
     }
 
     /// Returns how many writes were acknowledged.
     #[must_use]
     pub fn acknowledged(&self) -> usize {
-        open(&self.diary).len()
+        lock_history(&self.history).len()
     }
 
     /// Returns the highest revision that a client has seen.
     #[must_use]
-    pub fn newest(&self) -> i64 {
-        open(&self.diary).newest()
+    pub fn latest_revision(&self) -> i64 {
+        lock_history(&self.history).latest_revision()
     }
 
     /// Returns the writes that were acknowledged before this call and are missing from etcd.
-    pub fn lost(&self) -> Result<Vec<u32>> {
-        let acknowledged = open(&self.diary).acknowledged();
-        let text = wait_for(PATIENCE, "the cluster to be read", || {
-            self.etcdctl(&["get", FOLDER, "--prefix", "--keys-only", "--command-timeout", "10s"])
+    pub fn lost_writes(&self) -> Result<Vec<u32>> {
+        let acknowledged = lock_history(&self.history).acknowledged();
+        let text = wait_for(WAIT_TIMEOUT, "the cluster to be read", || {
+            self.etcdctl(&["get", KEY_PREFIX, "--prefix", "--keys-only", "--command-timeout", "10s"])
         })?;
-        let there: BTreeSet<u32> = text.lines().filter_map(|line| line.strip_prefix(FOLDER)?.parse().ok()).collect();
-        Ok(acknowledged.difference(&there).copied().collect())
+        let present: BTreeSet<u32> =
+            text.lines().filter_map(|line| line.strip_prefix(KEY_PREFIX)?.parse().ok()).collect();
+        Ok(acknowledged.difference(&present).copied().collect())
     }
 
     /// Checks that every acknowledged write exists, and that the revision never decreased.
-    pub fn lost_nothing(&self, what: &str) -> Result<()> {
-        let lost = self.lost()?;
+    pub fn assert_no_loss(&self, what: &str) -> Result<()> {
+        let lost = self.lost_writes()?;
         ensure!(lost.is_empty(), "lost {what}: {lost:?}");
-        if let Some(why) = open(&self.diary).went_back() {
+        if let Some(why) = lock_history(&self.history).revision_regression() {
             bail!("a revision went back {what}: {why}");
         }
         Ok(())
     }
 
     /// Stops the writer, and waits until all members report the same keyspace hash and revision.
-    pub fn agrees(&mut self) -> Result<()> {
+    pub fn wait_hashes_match(&mut self) -> Result<()> {
         drop(self.writer.take());
-        wait_for(PATIENCE, "all members to agree", || -> Result<()> {
-            let told: Value = serde_json::from_str(&self.etcdctl(&["endpoint", "hashkv", "-w", "json"])?)?;
-            let told = told.as_array().context("no sums in etcdctl's answer")?;
-            let sums: BTreeSet<(Option<u64>, Option<i64>)> = told
+        wait_for(WAIT_TIMEOUT, "all members to agree", || -> Result<()> {
+            let reply: Value = serde_json::from_str(&self.etcdctl(&["endpoint", "hashkv", "-w", "json"])?)?;
+            let reply = reply.as_array().context("no sums in etcdctl's answer")?;
+            let hashes: BTreeSet<(Option<u64>, Option<i64>)> = reply
                 .iter()
-                .map(|told| (told["HashKV"]["hash"].as_u64(), told["HashKV"]["header"]["revision"].as_i64()))
+                .map(|reply| (reply["HashKV"]["hash"].as_u64(), reply["HashKV"]["header"]["revision"].as_i64()))
                 .collect();
             ensure!(
-                told.len() == usize::from(self.setup.size) && sums.len() == 1,
-                "{sums:?} of {} members",
-                told.len()
+                reply.len() == usize::from(self.setup.size) && hashes.len() == 1,
+                "{hashes:?} of {} members",
+                reply.len()
             );
             Ok(())
         })
     }
 
     /// Allows the loss of acknowledged writes above `revision`, because no backup or surviving disk has them.
-    pub fn forgive_above(&self, revision: i64) {
-        open(&self.diary).forgive_above(revision);
+    pub fn allow_loss_above(&self, revision: i64) {
+        lock_history(&self.history).allow_loss_above(revision);
     }
 
     /// Returns the IDs of the voters that have started at least once.
@@ -160,43 +161,43 @@ impl Cluster {
     }
 
     /// Waits until all machines are voters with healthy endpoints, and a write succeeds. Returns the voters' IDs.
-    pub fn is_whole(&mut self, what: &str) -> Result<BTreeSet<u64>> {
+    pub fn wait_healthy(&mut self, what: &str) -> Result<BTreeSet<u64>> {
         let size = usize::from(self.setup.size);
-        let voters = wait_for(PATIENCE, &format!("{size} voters {what}"), || -> Result<_> {
+        let voters = wait_for(WAIT_TIMEOUT, &format!("{size} voters {what}"), || -> Result<_> {
             let voters = self.voters()?;
             ensure!(voters.len() == size, "{} voters", voters.len());
             self.etcdctl(&["endpoint", "health"])?;
             Ok(voters)
         })?;
-        self.serves(what)?;
+        self.wait_serving(what)?;
         Ok(voters)
     }
 
     /// Waits until all members in `gone` have been replaced, and the cluster is healthy.
-    pub fn is_whole_without(&mut self, gone: &BTreeSet<u64>, what: &str) -> Result<BTreeSet<u64>> {
+    pub fn wait_all_replaced(&mut self, gone: &BTreeSet<u64>, what: &str) -> Result<BTreeSet<u64>> {
         let size = usize::from(self.setup.size);
-        wait_for(PATIENCE, &format!("{size} voters {what}"), || -> Result<_> {
+        wait_for(WAIT_TIMEOUT, &format!("{size} voters {what}"), || -> Result<_> {
             let voters = self.voters()?;
             ensure!(voters.len() == size && voters.is_disjoint(gone), "voters {voters:x?}, of which {gone:x?} must go");
             Ok(())
         })?;
-        self.is_whole(what)
+        self.wait_healthy(what)
     }
 
     /// Waits until exactly one member in `before` has been replaced, and the cluster is healthy.
-    pub fn one_replaced(&mut self, before: &BTreeSet<u64>, what: &str) -> Result<BTreeSet<u64>> {
-        wait_for(PATIENCE, &format!("one other voter {what}"), || -> Result<()> {
+    pub fn wait_one_replaced(&mut self, before: &BTreeSet<u64>, what: &str) -> Result<BTreeSet<u64>> {
+        wait_for(WAIT_TIMEOUT, &format!("one other voter {what}"), || -> Result<()> {
             let voters = self.voters()?;
             let stay = voters.intersection(before).count();
             ensure!(voters.len() == before.len() && stay + 1 == before.len(), "voters {voters:x?} of {before:x?}");
             Ok(())
         })?;
-        self.is_whole(what)
+        self.wait_healthy(what)
     }
 
     /// Waits for a serving leader that is in contact with every member, and returns its machine.
     pub fn leader(&self) -> Result<u8> {
-        wait_for(PATIENCE, "a leader that hears all", || -> Result<u8> {
+        wait_for(WAIT_TIMEOUT, "a leader that hears all", || -> Result<u8> {
             for n in self.all() {
                 let Ok(status) = self.status(n) else { continue };
                 let members = status["members"].as_array().map(Vec::as_slice).unwrap_or_default();
@@ -211,7 +212,7 @@ impl Cluster {
 
     /// Returns the cluster ID and the current revision.
     pub fn header(&self) -> Result<(u64, i64)> {
-        let answer = wait_for(PATIENCE, "an answer", || self.etcdctl(&["get", "nothing", "-w", "json"]))?;
+        let answer = wait_for(WAIT_TIMEOUT, "an answer", || self.etcdctl(&["get", "nothing", "-w", "json"]))?;
         let answer: Value = serde_json::from_str(&answer)?;
         let header = &answer["header"];
         Ok((
@@ -222,18 +223,18 @@ impl Cluster {
 
     /// Returns a node's `e2d status` as JSON.
     pub fn status(&self, n: u8) -> Result<Value> {
-        Ok(serde_json::from_str(&self.told(n, &["--output", "json"])?)?)
+        Ok(serde_json::from_str(&self.status_text(n, &["--output", "json"])?)?)
     }
 
     /// Returns the output of `e2d status` with these additional arguments.
-    pub fn told(&self, n: u8, more: &[&str]) -> Result<String> {
-        self.verb(n, &[&["status"], more].concat())
+    pub fn status_text(&self, n: u8, more: &[&str]) -> Result<String> {
+        self.run_e2d(n, &[&["status"], more].concat())
     }
 
     /// Runs an e2d command on a machine, and returns its stdout.
-    pub fn verb(&self, n: u8, verb: &[&str]) -> Result<String> {
-        let mut command = self.beside(n, &Parts::e2d()?);
-        let output = command.args(verb).args(["--data-dir", self.data_dir(n).as_str()]).output()?;
+    pub fn run_e2d(&self, n: u8, run_e2d: &[&str]) -> Result<String> {
+        let mut command = self.command_in_mount_ns(n, &Parts::e2d()?);
+        let output = command.args(run_e2d).args(["--data-dir", self.data_dir(n).as_str()]).output()?;
         if !output.status.success() {
             bail!("{}", String::from_utf8_lossy(&output.stderr).trim());
         }
@@ -241,18 +242,18 @@ impl Cluster {
     }
 
     /// Waits until a verified snapshot has every acknowledged write.
-    pub fn archived(&self) -> Result<()> {
-        let newest = self.newest();
-        wait_for(PATIENCE, &format!("an archive of revision {newest}"), || -> Result<()> {
-            let (_, archived) = self.newest_archive()?;
-            ensure!(archived >= newest, "the newest holds revision {archived}");
+    pub fn wait_for_snapshot(&self) -> Result<()> {
+        let newest = self.latest_revision();
+        wait_for(WAIT_TIMEOUT, &format!("an archive of revision {newest}"), || -> Result<()> {
+            let (_, revision) = self.latest_snapshot()?;
+            ensure!(revision >= newest, "the newest holds revision {revision}");
             Ok(())
         })
     }
 
     /// Waits until the store has a delta that is newer than the latest snapshot.
-    pub fn records(&self) -> Result<()> {
-        wait_for(PATIENCE, "changes to be recorded", || -> Result<()> {
+    pub fn wait_for_delta(&self) -> Result<()> {
+        wait_for(WAIT_TIMEOUT, "changes to be recorded", || -> Result<()> {
             let store = self.status(self.leader()?)?["store"].take();
             ensure!(store["reaches_revision"].as_i64() > store["newest_revision"].as_i64(), "{store}");
             Ok(())
@@ -260,22 +261,22 @@ impl Cluster {
     }
 
     /// Waits until `e2d status` on some machine contains this text.
-    pub fn tells(&self, text: &str) -> Result<()> {
-        wait_for(PATIENCE, &format!("somebody to say {text:?}"), || -> Result<()> {
-            let said: Vec<String> = self.all().filter_map(|n| self.status(n).ok()).map(|s| s.to_string()).collect();
-            ensure!(said.iter().any(|said| said.contains(text)), "{}", said.join("\n"));
+    pub fn wait_status_contains(&self, text: &str) -> Result<()> {
+        wait_for(WAIT_TIMEOUT, &format!("somebody to say {text:?}"), || -> Result<()> {
+            let statuses: Vec<String> = self.all().filter_map(|n| self.status(n).ok()).map(|s| s.to_string()).collect();
+            ensure!(statuses.iter().any(|statuses| statuses.contains(text)), "{}", statuses.join("\n"));
             Ok(())
         })
     }
 
     /// Waits until `e2d status` on a machine lists a wait with this reason code.
-    pub fn waits(&self, n: u8, code: &str) -> Result<()> {
-        self.waits_with(n, code, "")
+    pub fn wait_for_reason(&self, n: u8, code: &str) -> Result<()> {
+        self.wait_for_reason_with(n, code, "")
     }
 
-    /// As [`Self::waits`], and that wait's message must contain `detail`.
-    pub fn waits_with(&self, n: u8, code: &str, detail: &str) -> Result<()> {
-        wait_for(PATIENCE, &format!("n{n} to report {code} {detail}"), || -> Result<()> {
+    /// As [`Self::wait_for_reason`], and that wait's message must contain `detail`.
+    pub fn wait_for_reason_with(&self, n: u8, code: &str, detail: &str) -> Result<()> {
+        wait_for(WAIT_TIMEOUT, &format!("n{n} to report {code} {detail}"), || -> Result<()> {
             let waiting = self.status(n)?["waiting"].take();
             let matches = |wait: &Value| wait["reason"] == code && wait["message"].to_string().contains(detail);
             ensure!(waiting.as_array().is_some_and(|waits| waits.iter().any(matches)), "n{n} reports {waiting}");

@@ -19,13 +19,13 @@ mod tape;
 mod writer;
 
 pub use cluster::Cluster;
-pub use disks::{copy, flip_a_byte, mode, truncate};
-pub use keys::{Wrong, key_file};
+pub use disks::{copy, flip_a_byte, set_mode, truncate};
+pub use keys::{CertificateFault, key_file};
 pub use mounts::Device;
-pub use setup::{BOUND_BY_MODES, Setup, Store};
-pub use tape::{Recorder, Tape};
+pub use setup::{ENFORCE_PERMISSIONS, Setup, Store};
+pub use tape::{Capture, Recorder};
 
 use std::time::Duration;
 
 /// How long a test waits for the cluster to reach an expected state.
-pub const PATIENCE: Duration = Duration::from_secs(90);
+pub const WAIT_TIMEOUT: Duration = Duration::from_secs(90);

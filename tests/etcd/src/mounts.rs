@@ -1,6 +1,6 @@
 //! Small, read-only and missing disks. Each e2d gets its own mount namespace, so nothing is mounted on the host.
 
-use crate::cluster::{Cluster, name};
+use crate::cluster::{Cluster, hostname};
 use anyhow::{Context as _, Result, ensure};
 use camino::{Utf8Path, Utf8PathBuf};
 use std::fmt::Write as _;
@@ -25,13 +25,13 @@ impl Drop for Device {
 }
 
 /// A script that mounts a `/dev` without block devices, as systemd's `PrivateDevices=yes` does.
-const WITHOUT_DISKS: &str = "mount -t tmpfs none $dev && for name in null zero full random urandom tty; do \
+const PRIVATE_DEV_SCRIPT: &str = "mount -t tmpfs none $dev && for name in null zero full random urandom tty; do \
     touch $dev/$name && mount --bind /dev/$name $dev/$name || exit; done && mkdir $dev/shm && mount --rbind $dev /dev";
 
 impl Cluster {
     /// Creates a 1 GiB loop device, backed by a file in the test's directory.
-    pub fn device(&self, name: &str) -> Result<Device> {
-        let file = self.folder.join(name);
+    pub fn create_device(&self, name: &str) -> Result<Device> {
+        let file = self.dir.join(name);
         fs_err::File::create(&file)?.set_len(1 << 30)?;
         let made = std::process::Command::new("mkfs.ext4").arg("-q").arg(&file).status()?;
         ensure!(made.success(), "mkfs.ext4 {file}: {made}");
@@ -43,29 +43,29 @@ impl Cluster {
     /// Hides all block devices from a machine's `/dev` from its next start. If `disk` is given, it is mounted on the
     /// data directory.
     pub fn hide_devices(&mut self, n: u8, disk: Option<&Device>) -> Result<()> {
-        let (dev, at) = (self.folder.join("dev"), self.data_dir(n).to_owned());
-        for folder in [&dev, &at] {
-            fs_err::create_dir_all(folder)?;
+        let (dev, at) = (self.dir.join("dev"), self.data_dir(n).to_owned());
+        for dir in [&dev, &at] {
+            fs_err::create_dir_all(dir)?;
         }
         let mount = disk.map_or_else(|| "true".to_owned(), |disk| format!("mount {} {at}", disk.node()));
-        self.mount(n, &format!("{mount} && dev={dev} && {WITHOUT_DISKS}"), &[]);
+        self.mount(n, &format!("{mount} && dev={dev} && {PRIVATE_DEV_SCRIPT}"), &[]);
         Ok(())
     }
 
     /// Mounts an empty tmpfs of this size on a subdirectory of the test's directory, from the machine's next start.
     /// `then` is an additional command prefix for e2d.
-    pub fn mount_small(&mut self, n: u8, folder: &str, size: &str, then: &[&str]) -> Result<()> {
-        let at = self.folder.join(folder);
+    pub fn mount_small(&mut self, n: u8, dir: &str, size: &str, then: &[&str]) -> Result<()> {
+        let at = self.dir.join(dir);
         fs_err::create_dir_all(&at)?;
         self.mount(n, &format!("mount -t tmpfs -o mode=0700,size={size} none {at}"), then);
         Ok(())
     }
 
     /// Resizes a file system from [`Self::mount_small`] while the machine runs.
-    pub fn resize(&self, n: u8, folder: &str, size: &str) -> Result<()> {
-        let mut mount = self.beside(n, "mount".into());
-        let resized = mount.args(["-o", &format!("remount,size={size}")]).arg(self.folder.join(folder)).status()?;
-        ensure!(resized.success(), "mount -o remount,size={size} {folder}: {resized}");
+    pub fn resize_mount(&self, n: u8, dir: &str, size: &str) -> Result<()> {
+        let mut mount = self.command_in_mount_ns(n, "mount".into());
+        let resized = mount.args(["-o", &format!("remount,size={size}")]).arg(self.dir.join(dir)).status()?;
+        ensure!(resized.success(), "mount -o remount,size={size} {dir}: {resized}");
         Ok(())
     }
 
@@ -79,7 +79,7 @@ impl Cluster {
     /// Mounts a separate disk on a machine's data directory from its next start. Without this mount, the directory is
     /// an empty mount point.
     pub fn mount_disk(&mut self, n: u8) -> Result<()> {
-        let (disk, at) = (self.folder.join(format!("disk{n}")), self.data_dir(n).to_owned());
+        let (disk, at) = (self.dir.join(format!("disk{n}")), self.data_dir(n).to_owned());
         fs_err::create_dir_all(&disk)?;
         fs_err::create_dir_all(&at)?;
         self.mount(n, &format!("mount --bind {disk} {at}"), &[]);
@@ -88,21 +88,21 @@ impl Cluster {
 
     /// Adds an `/etc/fstab` entry for a subdirectory of the test's directory, without mounting it, from the machine's
     /// next start.
-    pub fn expect_mount(&mut self, n: u8, folder: &str) -> Result<()> {
-        let table = self.folder.join(format!("fstab{n}"));
-        fs_err::create_dir_all(self.folder.join(folder))?;
-        fs_err::write(&table, format!("backups:/ {} nfs defaults 0 0\n", self.folder.join(folder)))?;
+    pub fn expect_mount(&mut self, n: u8, dir: &str) -> Result<()> {
+        let table = self.dir.join(format!("fstab{n}"));
+        fs_err::create_dir_all(self.dir.join(dir))?;
+        fs_err::write(&table, format!("backups:/ {} nfs defaults 0 0\n", self.dir.join(dir)))?;
         self.mount(n, &format!("mount --bind {table} /etc/fstab"), &[]);
         Ok(())
     }
 
     /// Sets whether a machine can resolve the other machines' hostnames, from its next start. They are listed in
     /// `/etc/hosts` only if `known` is set, and its DNS server never answers.
-    pub fn resolve(&mut self, n: u8, known: bool) -> Result<()> {
-        let (hosts, servers) = (self.folder.join(format!("hosts{n}")), self.folder.join(format!("servers{n}")));
+    pub fn set_name_resolution(&mut self, n: u8, known: bool) -> Result<()> {
+        let (hosts, servers) = (self.dir.join(format!("hosts{n}")), self.dir.join(format!("servers{n}")));
         let mut table = "127.0.0.1 localhost\n".to_owned();
         for other in self.all().filter(|_| known) {
-            writeln!(table, "{} {}", self.network.node(other).address(), name(other))?;
+            writeln!(table, "{} {}", self.network.node(other).address(), hostname(other))?;
         }
         fs_err::write(&hosts, table)?;
         // A documentation address (RFC 5737). The hub does not forward packets, so queries go unanswered.
@@ -113,35 +113,35 @@ impl Cluster {
 
     /// Gives a machine a new `/etc/machine-id` from its next start. By default, all machines share the host's.
     pub fn new_machine_id(&mut self, n: u8) -> Result<()> {
-        let file = self.folder.join(format!("machine-id{n}"));
+        let file = self.dir.join(format!("machine-id{n}"));
         fs_err::write(&file, fs_err::read_to_string("/proc/sys/kernel/random/uuid")?.replace('-', ""))?;
         self.mount(n, &format!("{{ [ ! -e /etc/machine-id ] || mount --bind {file} /etc/machine-id; }}"), &[]);
         Ok(())
     }
 
     /// Bind-mounts one subdirectory of the test's directory on another, in a running machine's mount namespace.
-    pub fn mount_now(&self, n: u8, folder: &str, at: &str) -> Result<()> {
-        let mut mount = self.beside(n, "mount".into());
-        let mounted = mount.arg("--bind").args([self.folder.join(folder), self.folder.join(at)]).status()?;
-        ensure!(mounted.success(), "mount --bind {folder} {at}: {mounted}");
+    pub fn mount_now(&self, n: u8, dir: &str, at: &str) -> Result<()> {
+        let mut mount = self.command_in_mount_ns(n, "mount".into());
+        let mounted = mount.arg("--bind").args([self.dir.join(dir), self.dir.join(at)]).status()?;
+        ensure!(mounted.success(), "mount --bind {dir} {at}: {mounted}");
         Ok(())
     }
 
     fn mount(&mut self, n: u8, mount: &str, then: &[&str]) {
         let script = format!("{mount} && exec \"$@\"");
-        self.wrap(n, &[&["unshare", "--mount", "sh", "-c", &script, "sh"], then].concat());
+        self.set_wrapper(n, &[&["unshare", "--mount", "sh", "-c", &script, "sh"], then].concat());
     }
 
     /// Returns a path through which the test sees a subdirectory as it appears in a machine's mount namespace.
-    pub fn seen_by(&mut self, n: u8, folder: &str) -> Result<Utf8PathBuf> {
-        let path = self.folder.join(folder);
+    pub fn path_on_machine(&mut self, n: u8, dir: &str) -> Result<Utf8PathBuf> {
+        let path = self.dir.join(dir);
         let root = format!("/proc/{}/root", self.e2d(n)?.pid());
         Ok(Utf8PathBuf::from(root).join(path.strip_prefix("/").context("not a full path")?))
     }
 
     /// Fills the file system that holds a machine's directory, and returns the path of the filler file.
-    pub fn fill(&mut self, n: u8, folder: &str) -> Result<Utf8PathBuf> {
-        let filler = self.seen_by(n, folder)?.join("filler");
+    pub fn fill_disk(&mut self, n: u8, dir: &str) -> Result<Utf8PathBuf> {
+        let filler = self.path_on_machine(n, dir)?.join("filler");
         let mut file = fs_err::File::create(&filler)?;
         for size in [1 << 20, 1 << 12] {
             while file.write_all(&vec![0; size]).is_ok() {}

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 impl Cluster {
     /// Returns every cluster ID in the machines' etcd logs, including the logs of quarantined data.
-    pub fn clusters_ever(&self) -> Result<BTreeSet<String>> {
+    pub fn logged_cluster_ids(&self) -> Result<BTreeSet<String>> {
         let mut ids = BTreeSet::new();
         for n in self.all() {
             for log in files(self.data_dir(n))?.iter().filter(|path| path.as_str().contains("/etcd.log")) {
@@ -22,23 +22,23 @@ impl Cluster {
     }
 
     /// Returns the files in a machine's etcd `member` directory whose path has this suffix.
-    pub fn files_of(&self, n: u8, ending: &str) -> Result<Vec<Utf8PathBuf>> {
+    pub fn etcd_files(&self, n: u8, suffix: &str) -> Result<Vec<Utf8PathBuf>> {
         let mut found = files(&self.data_dir(n).join("member"))?;
-        found.retain(|path| path.as_str().ends_with(ending));
+        found.retain(|path| path.as_str().ends_with(suffix));
         found.sort();
         Ok(found)
     }
 
     /// Returns the start time, end time and machine of each defragmentation in the etcd logs, oldest first.
-    pub fn defragmented(&self) -> Result<Vec<(String, String, u8)>> {
+    pub fn defragmentations(&self) -> Result<Vec<(String, String, u8)>> {
         let mut turns = Vec::new();
         for n in self.all() {
             let mut since = None;
             for log in files(&self.data_dir(n).join("e2d"))?.iter().filter(|path| path.as_str().contains("/etcd.log")) {
                 for line in String::from_utf8_lossy(&fs_err::read(log)?).lines() {
-                    let Ok(said) = serde_json::from_str::<Value>(line) else { continue };
-                    let at = said["ts"].as_str().unwrap_or_default().to_owned();
-                    match said["msg"].as_str() {
+                    let Ok(entry) = serde_json::from_str::<Value>(line) else { continue };
+                    let at = entry["ts"].as_str().unwrap_or_default().to_owned();
+                    match entry["msg"].as_str() {
                         Some("starting defragment") => since = Some(at),
                         Some("finished defragment") => turns.extend(since.take().map(|since| (since, at, n))),
                         _ => {}
@@ -52,45 +52,44 @@ impl Cluster {
 
     /// Reads the lineage object from the store.
     pub fn lineage(&self) -> Result<Value> {
-        Ok(serde_json::from_str(&fs_err::read_to_string(self.folder.join("store/lineage"))?)?)
+        Ok(serde_json::from_str(&fs_err::read_to_string(self.dir.join("store/lineage"))?)?)
     }
 
     /// Returns the entries of a machine's quarantine directory.
-    pub fn set_aside(&self, n: u8) -> Result<BTreeSet<String>> {
+    pub fn quarantined(&self, n: u8) -> Result<BTreeSet<String>> {
         let Ok(entries) = fs_err::read_dir(self.data_dir(n).join("e2d/quarantine")) else { return Ok(BTreeSet::new()) };
         entries.map(|entry| Ok(entry?.file_name().to_string_lossy().into_owned())).collect()
     }
 
     /// Returns the files of an epoch's snapshots in the store.
-    pub fn archives_of(&self, epoch: u64) -> Result<Vec<Utf8PathBuf>> {
+    pub fn snapshot_files(&self, epoch: u64) -> Result<Vec<Utf8PathBuf>> {
         let is_of = |path: &Utf8PathBuf| {
             path.parent().and_then(Utf8Path::file_name).and_then(|name| name.parse().ok()) == Some(epoch)
         };
-        let mut found: Vec<Utf8PathBuf> =
-            files(&self.folder.join("store/archives"))?.into_iter().filter(is_of).collect();
+        let mut found: Vec<Utf8PathBuf> = files(&self.dir.join("store/archives"))?.into_iter().filter(is_of).collect();
         found.sort();
         Ok(found)
     }
 
-    pub fn archives(&self) -> Result<usize> {
-        Ok(self.verified()?.len())
+    pub fn verified_snapshot_count(&self) -> Result<usize> {
+        Ok(self.verified_snapshots()?.len())
     }
 
     /// Returns the epoch and revision of the latest verified snapshot.
-    pub fn newest_archive(&self) -> Result<(u64, i64)> {
-        self.verified()?.last().copied().context("no verified archive")
+    pub fn latest_snapshot(&self) -> Result<(u64, i64)> {
+        self.verified_snapshots()?.last().copied().context("no verified archive")
     }
 
     /// Returns the highest revision in any delta.
-    pub fn recorded(&self) -> Result<i64> {
-        let segments = files(&self.folder.join("store/segments"))?;
+    pub fn latest_delta_revision(&self) -> Result<i64> {
+        let deltas = files(&self.dir.join("store/segments"))?;
         let last = |path: &Utf8PathBuf| path.file_name()?.split('-').next()?.parse().ok();
-        Ok(segments.iter().filter_map(last).max().unwrap_or_default())
+        Ok(deltas.iter().filter_map(last).max().unwrap_or_default())
     }
 
-    fn verified(&self) -> Result<BTreeSet<(u64, i64)>> {
+    fn verified_snapshots(&self) -> Result<BTreeSet<(u64, i64)>> {
         let mut found = BTreeSet::new();
-        for path in files(&self.folder.join("store/archives"))? {
+        for path in files(&self.dir.join("store/archives"))? {
             let Some(epoch) = path.parent().and_then(Utf8Path::file_name) else { continue };
             if path.extension() != Some("check") {
                 continue;
@@ -107,9 +106,9 @@ impl Cluster {
 }
 
 /// Lists a directory's files recursively. A missing directory counts as empty.
-pub(crate) fn files(folder: &Utf8Path) -> Result<Vec<Utf8PathBuf>> {
+pub(crate) fn files(dir: &Utf8Path) -> Result<Vec<Utf8PathBuf>> {
     let mut found = Vec::new();
-    let Ok(entries) = fs_err::read_dir(folder) else { return Ok(found) };
+    let Ok(entries) = fs_err::read_dir(dir) else { return Ok(found) };
     for entry in entries {
         let entry = entry?;
         let path = Utf8PathBuf::try_from(entry.path())?;

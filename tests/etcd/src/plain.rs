@@ -8,7 +8,7 @@ impl Cluster {
     /// Starts plain etcd on every machine as one static cluster, with the member names, token and certificates that Go
     /// e2d would use. The logs go to the same directory as e2d's.
     pub fn start_plain(&self) -> Result<Vec<Process>> {
-        let scheme = if self.keys.is_some() { "https" } else { "http" };
+        let scheme = if self.pki.is_some() { "https" } else { "http" };
         let url = |n: u8, port: u16| format!("{scheme}://{}:{port}", self.network.node(n).address());
         let name = |n: u8| format!("{:016x}", u64::from(n).wrapping_mul(0x9e37_79b9_7f4a_7c15));
         let members: Vec<String> = self.all().map(|n| format!("{}={}", name(n), url(n, 2380))).collect();
@@ -20,8 +20,8 @@ impl Cluster {
                 .args(["--listen-peer-urls", &url(n, 2380), "--initial-advertise-peer-urls", &url(n, 2380)])
                 .args(["--listen-client-urls", &url(n, 2379), "--advertise-client-urls", &url(n, 2379)])
                 .args(["--initial-cluster", &members.join(","), "--initial-cluster-token", "etcd-cluster"])
-                .args(self.keys.iter().flat_map(|keys| keys.plain_flags(n)));
-            running.push(Process::spawn(&format!("plain{n}"), &mut etcd, &self.folder.join(format!("plain{n}.log")))?);
+                .args(self.pki.iter().flat_map(|keys| keys.plain_flags(n)));
+            running.push(Process::spawn(&format!("plain{n}"), &mut etcd, &self.dir.join(format!("plain{n}.log")))?);
         }
         Ok(running)
     }

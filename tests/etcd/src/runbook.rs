@@ -7,22 +7,22 @@ use e2d_testkit::Parts;
 impl Cluster {
     /// Runs a runbook's code block on a machine, substituting the `given` variables. Returns the commands' stderr and
     /// stdout.
-    pub fn types(&self, n: u8, block: &str, given: &[(&str, &str)]) -> Result<String> {
-        let mut said = String::new();
+    pub fn run_runbook(&self, n: u8, block: &str, given: &[(&str, &str)]) -> Result<String> {
+        let mut transcript = String::new();
         for line in block.lines() {
             let line = given.iter().fold(line.to_owned(), |line, (name, word)| line.replace(&format!("${name}"), word));
             let words: Vec<&str> = line.split_whitespace().collect();
             let (program, arguments) = words.split_first().context("an empty line")?;
             ensure!(*program == "e2d" && !line.contains('$'), "{line}");
-            let mut command = self.beside(n, &Parts::e2d()?);
+            let mut command = self.command_in_mount_ns(n, &Parts::e2d()?);
             let machine = self.machine(n);
             command.env("E2D_DATA_DIR", self.data_dir(n)).env("E2D_SNAPSHOT_URL", &machine.store);
             command.env("E2D_ETCD_BIN_DIR", &machine.etcd);
             let output = command.args(arguments).output()?;
             ensure!(output.status.success(), "{line}: {}", String::from_utf8_lossy(&output.stderr).trim());
-            said.push_str(&String::from_utf8(output.stderr)?);
-            said.push_str(&String::from_utf8(output.stdout)?);
+            transcript.push_str(&String::from_utf8(output.stderr)?);
+            transcript.push_str(&String::from_utf8(output.stdout)?);
         }
-        Ok(said)
+        Ok(transcript)
     }
 }

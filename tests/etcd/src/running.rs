@@ -5,7 +5,7 @@ use camino::Utf8Path;
 use std::process::Command;
 
 /// Returns the PIDs of the etcd processes that use a data directory.
-pub(crate) fn etcds(data_dir: &Utf8Path) -> Result<Vec<u32>> {
+pub(crate) fn etcd_pids(data_dir: &Utf8Path) -> Result<Vec<u32>> {
     let argument = format!("--data-dir={data_dir}");
     let mut pids = Vec::new();
     for entry in fs_err::read_dir("/proc")? {

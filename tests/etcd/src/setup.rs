@@ -6,7 +6,7 @@ use camino::{Utf8Path, Utf8PathBuf};
 use e2d_testkit::EtcdVersion;
 
 /// A command prefix that drops root's capabilities to bypass file permissions.
-pub const BOUND_BY_MODES: [&str; 2] = ["setpriv", "--bounding-set=-dac_override,-dac_read_search"];
+pub const ENFORCE_PERMISSIONS: [&str; 2] = ["setpriv", "--bounding-set=-dac_override,-dac_read_search"];
 
 /// Where nodes keep their backups.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -24,34 +24,34 @@ pub enum Store {
 /// A builder for a test cluster.
 #[derive(Clone, Debug)]
 pub struct Setup {
-    pub(crate) story: String,
+    pub(crate) test_name: String,
     pub(crate) size: u8,
     pub(crate) size_flag: u8,
     pub(crate) version: EtcdVersion,
     pub(crate) store: Store,
-    pub(crate) keys: bool,
-    pub(crate) authority: Option<Utf8PathBuf>,
-    pub(crate) named: bool,
-    pub(crate) silence: String,
-    pub(crate) archives_every: String,
+    pub(crate) tls: bool,
+    pub(crate) ca_key: Option<Utf8PathBuf>,
+    pub(crate) uses_hostnames: bool,
+    pub(crate) health_check_timeout: String,
+    pub(crate) snapshot_interval: String,
     pub(crate) spares: u8,
 }
 
 impl Setup {
     /// Configures `size` machines with the default etcd version, a shared store and no TLS.
     #[must_use]
-    pub fn new(story: &str, size: u8) -> Self {
+    pub fn new(test_name: &str, size: u8) -> Self {
         Self {
-            story: story.to_owned(),
+            test_name: test_name.to_owned(),
             size,
             size_flag: size,
             version: EtcdVersion::DEFAULT,
             store: Store::Shared,
-            keys: false,
-            authority: None,
-            named: false,
-            silence: "10s".to_owned(),
-            archives_every: "2s".to_owned(),
+            tls: false,
+            ca_key: None,
+            uses_hostnames: false,
+            health_check_timeout: "10s".to_owned(),
+            snapshot_interval: "2s".to_owned(),
             spares: 0,
         }
     }
@@ -76,20 +76,20 @@ impl Setup {
 
     /// Creates a CA and certificates for every machine, which also enables gossip encryption.
     #[must_use]
-    pub fn with_keys(self) -> Self {
-        Self { keys: true, ..self }
+    pub fn with_tls(self) -> Self {
+        Self { tls: true, ..self }
     }
 
     /// Enables TLS with a CA that uses the private key in this file.
     #[must_use]
-    pub fn with_keys_of(self, authority: &Utf8Path) -> Self {
-        Self { keys: true, authority: Some(authority.to_owned()), ..self }
+    pub fn with_ca_key(self, ca_key: &Utf8Path) -> Self {
+        Self { tls: true, ca_key: Some(ca_key.to_owned()), ..self }
     }
 
     /// Passes hostnames instead of IP addresses in `--bootstrap-addrs`.
     #[must_use]
-    pub fn named(self) -> Self {
-        Self { named: true, ..self }
+    pub fn with_hostnames(self) -> Self {
+        Self { uses_hostnames: true, ..self }
     }
 
     /// Adds machines that are not in `--bootstrap-addrs`, for use as untrusted nodes or clones.
@@ -100,14 +100,14 @@ impl Setup {
 
     /// Sets `--health-check-timeout`, after which an unreachable member is removed. The default here is 10 s.
     #[must_use]
-    pub fn silence(self, bound: &str) -> Self {
-        Self { silence: bound.to_owned(), ..self }
+    pub fn health_check_timeout(self, timeout: &str) -> Self {
+        Self { health_check_timeout: timeout.to_owned(), ..self }
     }
 
     /// Sets `--snapshot-interval`. The default here is 2 s.
     #[must_use]
-    pub fn archives_every(self, interval: &str) -> Self {
-        Self { archives_every: interval.to_owned(), ..self }
+    pub fn snapshot_interval(self, interval: &str) -> Self {
+        Self { snapshot_interval: interval.to_owned(), ..self }
     }
 
     /// Creates the cluster with all machines powered off.

@@ -1,7 +1,7 @@
 //! An unauthenticated client that sends random traffic and probes etcd's ports.
 
 use crate::cluster::Cluster;
-use crate::tape::GOSSIP;
+use crate::tape::GOSSIP_PORT;
 use anyhow::{Context as _, Result};
 use e2d_testkit::Network;
 use std::io::Write as _;
@@ -10,24 +10,25 @@ use std::process::Stdio;
 use std::time::{Duration, Instant};
 
 /// The largest possible UDP payload over IPv4, in bytes.
-const LARGEST: usize = 65_507;
+const MAX_DATAGRAM: usize = 65_507;
 /// How many TCP connections are held open, each with an unfinished oversized message.
 const CONNECTIONS: usize = 200;
 
 impl Cluster {
     /// Sends random data of every size to the gossip ports over UDP and TCP for this long. Returns the number of
     /// datagrams sent.
-    pub fn garbage(&self, lasts: Duration) -> Result<usize> {
-        let targets: Vec<SocketAddr> = self.all().map(|n| (self.network.node(n).address(), GOSSIP).into()).collect();
+    pub fn send_garbage(&self, duration: Duration) -> Result<usize> {
+        let targets: Vec<SocketAddr> =
+            self.all().map(|n| (self.network.node(n).address(), GOSSIP_PORT).into()).collect();
         let hub = self.network.node(Network::HUB);
         hub.inside(|| -> Result<usize> {
             let socket = UdpSocket::bind("0.0.0.0:0")?;
-            let mut noise = noise(LARGEST * 2);
-            let (mut sent, mut streams, end) = (0, Vec::new(), Instant::now() + lasts);
+            let mut noise = noise(MAX_DATAGRAM * 2);
+            let (mut sent, mut streams, end) = (0, Vec::new(), Instant::now() + duration);
             while Instant::now() < end {
                 for target in &targets {
-                    let length = (sent * 7919) % (LARGEST + 1);
-                    let from = sent % LARGEST;
+                    let length = (sent * 7919) % (MAX_DATAGRAM + 1);
+                    let from = sent % MAX_DATAGRAM;
                     // A full send buffer is not a test failure.
                     let _ = socket.send_to(&noise[from..from + length], target);
                     sent += 1;
@@ -56,14 +57,14 @@ impl Cluster {
     }
 
     /// Returns whether a machine's port completes a TLS handshake with this client certificate, or without one.
-    pub fn lets_in(&self, n: u8, port: u16, certificate: Option<(&str, &str)>) -> Result<bool> {
+    pub fn accepts_tls_client(&self, n: u8, port: u16, certificate: Option<(&str, &str)>) -> Result<bool> {
         let mut openssl = self.network.node(Network::HUB).command("openssl");
         let to = format!("{}:{port}", self.network.node(n).address());
-        let authority = self.folder.join("pki/ca.crt");
+        let ca_cert = self.dir.join("pki/ca.crt");
         // With TLS 1.2, the server verifies the client before the handshake completes.
-        openssl.args(["s_client", "-connect", &to, "-tls1_2", "-verify_return_error", "-CAfile", authority.as_str()]);
+        openssl.args(["s_client", "-connect", &to, "-tls1_2", "-verify_return_error", "-CAfile", ca_cert.as_str()]);
         if let Some((cert, key)) = certificate {
-            openssl.args(["-cert", self.folder.join(cert).as_str(), "-key", self.folder.join(key).as_str()]);
+            openssl.args(["-cert", self.dir.join(cert).as_str(), "-key", self.dir.join(key).as_str()]);
         }
         Ok(openssl.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).status()?.success())
     }

@@ -23,7 +23,7 @@ enum Change {
 
 /// An etcd cluster, real or simulated. Members 1 to 3 are the initial members, and more may join. Each method returns
 /// once the cluster has settled.
-trait Etcds {
+trait EtcdCluster {
     /// Starts a member on its existing data.
     fn start(&mut self, n: u8) -> Result<()>;
     fn kill(&mut self, n: u8) -> Result<()>;
@@ -36,7 +36,7 @@ trait Etcds {
     /// Writes through a member, and returns whether the write was acknowledged.
     fn put(&mut self, n: u8, write: u64) -> Result<bool>;
     /// Returns whether a read through a member finds an acknowledged write.
-    fn holds(&mut self, n: u8, write: u64) -> Result<bool>;
+    fn has_write(&mut self, n: u8, write: u64) -> Result<bool>;
     /// Adds member `n` as a learner, through member `by`.
     fn add_learner(&mut self, by: u8, n: u8) -> Result<Change>;
     /// Promotes member `n`, through member `by`.
@@ -46,90 +46,91 @@ trait Etcds {
     /// Returns the voters and the learners, as member `by` lists them.
     fn members(&mut self, by: u8) -> Result<(Vec<u8>, Vec<u8>)>;
     /// Returns whether a member has learned that it was removed.
-    fn is_out(&mut self, n: u8) -> Result<bool>;
+    fn is_removed(&mut self, n: u8) -> Result<bool>;
     fn leader(&mut self) -> Result<u8>;
 }
 
 /// Runs the script, and returns a transcript of the results.
-fn play(etcds: &mut dyn Etcds) -> Result<Vec<String>> {
-    let mut told = Vec::new();
-    let mut tell = |what: &str, answer: String| told.push(format!("{what}: {answer}"));
-    (1..=3).try_for_each(|n| etcds.start(n))?;
-    tell("three of three write", format!("{}", etcds.put(1, 1)?));
-    tell("a URL that is taken", format!("{:?}", etcds.add_learner(1, 2)?));
+fn run_script(cluster: &mut dyn EtcdCluster) -> Result<Vec<String>> {
+    let mut transcript = Vec::new();
+    let mut record = |what: &str, answer: String| transcript.push(format!("{what}: {answer}"));
+    (1..=3).try_for_each(|n| cluster.start(n))?;
+    record("three of three write", format!("{}", cluster.put(1, 1)?));
+    record("a URL that is taken", format!("{:?}", cluster.add_learner(1, 2)?));
 
-    etcds.kill(3)?;
-    tell("two of three write", format!("{}", etcds.put(1, 2)?));
-    tell("a learner while one is away", format!("{:?}", etcds.add_learner(1, 4)?));
-    etcds.kill(2)?;
-    tell("one of three writes", format!("{}", etcds.put(1, 3)?));
+    cluster.kill(3)?;
+    record("two of three write", format!("{}", cluster.put(1, 2)?));
+    record("a learner while one is away", format!("{:?}", cluster.add_learner(1, 4)?));
+    cluster.kill(2)?;
+    record("one of three writes", format!("{}", cluster.put(1, 3)?));
     // One etcd version checks its peer connections before it checks for a leader, so only success or failure is
     // compared.
-    tell("a learner without a quorum", format!("{}", etcds.add_learner(1, 4)? == Change::Done));
-    etcds.start(2)?;
-    etcds.start(3)?;
-    tell("three again", format!("{} {}", etcds.put(3, 4)?, etcds.holds(3, 2)?));
+    record("a learner without a quorum", format!("{}", cluster.add_learner(1, 4)? == Change::Done));
+    cluster.start(2)?;
+    cluster.start(3)?;
+    record("three again", format!("{} {}", cluster.put(3, 4)?, cluster.has_write(3, 2)?));
 
-    tell("a learner", format!("{:?}", etcds.add_learner(1, 4)?));
-    tell("a second learner", format!("{:?}", etcds.add_learner(1, 5)?));
-    tell("a vote for one that never ran", format!("{:?}", etcds.promote(1, 4)?));
-    tell("members", format!("{:?}", etcds.members(1)?));
-    etcds.start(4)?;
-    tell("a vote for one that has caught up", format!("{:?}", etcds.promote(1, 4)?));
-    tell("a vote for one that has it", format!("{:?}", etcds.promote(1, 4)?));
-    tell("members", format!("{:?}", etcds.members(4)?));
-    etcds.kill(1)?;
-    etcds.kill(2)?;
-    tell("two of four write", format!("{}", etcds.put(4, 5)?));
-    etcds.start(1)?;
-    etcds.start(2)?;
-    tell("four write", format!("{} {}", etcds.put(4, 6)?, etcds.holds(4, 1)?));
+    record("a learner", format!("{:?}", cluster.add_learner(1, 4)?));
+    record("a second learner", format!("{:?}", cluster.add_learner(1, 5)?));
+    record("a vote for one that never ran", format!("{:?}", cluster.promote(1, 4)?));
+    record("members", format!("{:?}", cluster.members(1)?));
+    cluster.start(4)?;
+    record("a vote for one that has caught up", format!("{:?}", cluster.promote(1, 4)?));
+    record("a vote for one that has it", format!("{:?}", cluster.promote(1, 4)?));
+    record("members", format!("{:?}", cluster.members(4)?));
+    cluster.kill(1)?;
+    cluster.kill(2)?;
+    record("two of four write", format!("{}", cluster.put(4, 5)?));
+    cluster.start(1)?;
+    cluster.start(2)?;
+    record("four write", format!("{} {}", cluster.put(4, 6)?, cluster.has_write(4, 1)?));
 
-    let leader = etcds.leader()?;
+    let leader = cluster.leader()?;
     let other = if leader == 3 { 1 } else { 3 };
-    tell("the leader is removed", format!("{:?}", etcds.remove(other, leader)?));
-    tell("it knows", format!("{}", etcds.is_out(leader)?));
-    tell("the rest write", format!("{}", etcds.put(other, 7)?));
-    etcds.start(leader)?;
-    tell("started again it knows", format!("{}", etcds.is_out(leader)?));
-    tell("three members are left", format!("{:?}", etcds.members(other)?.0.len()));
+    record("the leader is removed", format!("{:?}", cluster.remove(other, leader)?));
+    record("it knows", format!("{}", cluster.is_removed(leader)?));
+    record("the rest write", format!("{}", cluster.put(other, 7)?));
+    cluster.start(leader)?;
+    record("started again it knows", format!("{}", cluster.is_removed(leader)?));
+    record("three members are left", format!("{:?}", cluster.members(other)?.0.len()));
 
-    let leader = etcds.leader()?;
-    let follower = etcds.members(leader)?.0.into_iter().find(|n| *n != leader).context("no follower")?;
-    etcds.isolate(leader)?;
-    tell("a leader that is cut off writes", format!("{}", etcds.put(leader, 8)?));
-    tell("the others write", format!("{}", etcds.put(follower, 9)?));
-    etcds.heal()?;
-    tell("after that", format!("{} {}", etcds.put(leader, 10)?, etcds.holds(leader, 9)?));
+    let leader = cluster.leader()?;
+    let follower = cluster.members(leader)?.0.into_iter().find(|n| *n != leader).context("no follower")?;
+    cluster.isolate(leader)?;
+    record("a leader that is cut off writes", format!("{}", cluster.put(leader, 8)?));
+    record("the others write", format!("{}", cluster.put(follower, 9)?));
+    cluster.heal()?;
+    record("after that", format!("{} {}", cluster.put(leader, 10)?, cluster.has_write(leader, 9)?));
 
-    let leader = etcds.leader()?;
-    let follower = etcds.members(leader)?.0.into_iter().find(|n| *n != leader).context("no follower")?;
-    etcds.cut_one_way(leader, follower)?;
-    let third = etcds.members(leader)?.0.into_iter().find(|n| ![leader, follower].contains(n)).context("no third")?;
-    tell("with one way cut the third writes", format!("{}", etcds.put(third, 11)?));
-    etcds.heal()?;
-    for n in etcds.members(third)?.0 {
-        etcds.kill(n)?;
+    let leader = cluster.leader()?;
+    let follower = cluster.members(leader)?.0.into_iter().find(|n| *n != leader).context("no follower")?;
+    cluster.cut_one_way(leader, follower)?;
+    let third = cluster.members(leader)?.0.into_iter().find(|n| ![leader, follower].contains(n)).context("no third")?;
+    record("with one way cut the third writes", format!("{}", cluster.put(third, 11)?));
+    cluster.heal()?;
+    for n in cluster.members(third)?.0 {
+        cluster.kill(n)?;
     }
     let all: Vec<u8> = (1..=4).filter(|n| [third, leader, follower].contains(n)).collect();
-    all.iter().try_for_each(|n| etcds.start(*n))?;
-    let kept = [1, 2, 4, 6, 7, 9, 10, 11].iter().map(|write| etcds.holds(third, *write)).collect::<Result<Vec<_>>>()?;
-    tell("after all were killed", format!("{} {kept:?}", etcds.put(third, 12)?));
-    Ok(told)
+    all.iter().try_for_each(|n| cluster.start(*n))?;
+    let kept =
+        [1, 2, 4, 6, 7, 9, 10, 11].iter().map(|write| cluster.has_write(third, *write)).collect::<Result<Vec<_>>>()?;
+    record("after all were killed", format!("{} {kept:?}", cluster.put(third, 12)?));
+    Ok(transcript)
 }
 
 /// The model gives the same results as the newest covered etcd version, and as the oldest too if all versions are
 /// covered.
 #[test]
 fn simulated_etcd_matches_real_etcd() -> Result<()> {
-    let modelled = play(&mut Simulated::new())?;
+    let modelled = run_script(&mut Simulated::new())?;
     let covered = EtcdVersion::covered()?;
     let oldest = covered.first().filter(|_| covered.len() == EtcdVersion::ALL.len());
     for version in covered.last().into_iter().chain(oldest).copied() {
-        let mut etcds = Real::new(version)?;
-        let real = play(&mut etcds).with_context(|| format!("on etcd {version}"))?;
+        let mut cluster = Real::new(version)?;
+        let real = run_script(&mut cluster).with_context(|| format!("on etcd {version}"))?;
         ensure!(real == modelled, "etcd {version} says\n{}\nthe model says\n{}", real.join("\n"), modelled.join("\n"));
-        etcds.passed()?;
+        cluster.finish()?;
     }
     Ok(())
 }

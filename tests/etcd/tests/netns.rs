@@ -46,7 +46,7 @@ use e2d_testkit::{EtcdVersion, LogGate};
 use e2d_tests_etcd::{Cluster, Setup, copy};
 use std::time::Duration;
 
-fn gate() -> LogGate {
+fn log_gate() -> LogGate {
     LogGate::new()
         .allow("action failed", "machines are killed in the middle of acts, which are then done again")
         .allow("this node cannot restore backups", "etcd 3.4 may stand without etcdutl")
@@ -60,7 +60,7 @@ fn gate() -> LogGate {
 #[test]
 fn three_nodes_form_heal_and_restore() -> Result<()> {
     for version in EtcdVersion::covered()? {
-        form_heal_and_come_back(Setup::new("three_nodes", 3).version(version))
+        form_heal_and_restore(Setup::new("three_nodes", 3).version(version))
             .with_context(|| format!("on etcd {version}"))?;
     }
     Ok(())
@@ -71,21 +71,21 @@ fn three_nodes_form_heal_and_restore() -> Result<()> {
 #[test]
 fn three_nodes_with_tls_form_heal_and_restore() -> Result<()> {
     let version = *EtcdVersion::covered()?.first().context("no version is covered")?;
-    form_heal_and_come_back(Setup::new("three_with_keys", 3).version(version).with_keys())
+    form_heal_and_restore(Setup::new("three_with_keys", 3).version(version).with_tls())
 }
 
-fn form_heal_and_come_back(setup: Setup) -> Result<()> {
+fn form_heal_and_restore(setup: Setup) -> Result<()> {
     let mut cluster = setup.build()?;
     for n in cluster.all() {
         cluster.start(n)?;
     }
-    let born = cluster.is_whole("at birth")?;
+    let initial = cluster.wait_healthy("at birth")?;
     let (id, _) = cluster.header()?;
     for n in cluster.all() {
         cluster.power_off(n)?;
-        cluster.serves("without one machine")?;
+        cluster.wait_serving("without one machine")?;
         cluster.start(n)?;
-        ensure!(cluster.is_whole("after its return")? == born, "a member with its disk is the member it was");
+        ensure!(cluster.wait_healthy("after its return")? == initial, "a member with its disk is the member it was");
     }
     for n in cluster.all() {
         cluster.power_off(n)?;
@@ -93,37 +93,37 @@ fn form_heal_and_come_back(setup: Setup) -> Result<()> {
     for n in cluster.all() {
         cluster.start(n)?;
     }
-    ensure!(cluster.is_whole("after all machines lost power")? == born, "all are the members they were");
-    cluster.lost_nothing("with all disks there")?;
+    ensure!(cluster.wait_healthy("after all machines lost power")? == initial, "all are the members they were");
+    cluster.assert_no_loss("with all disks there")?;
 
     cluster.power_off(3)?;
     cluster.wipe(3)?;
     cluster.start(3)?;
-    let healed = cluster.one_replaced(&born, "after one disk was lost")?;
+    let healed = cluster.wait_one_replaced(&initial, "after one disk was lost")?;
     ensure!(cluster.header()?.0 == id, "it is the same cluster");
-    cluster.lost_nothing("with one disk")?;
+    cluster.assert_no_loss("with one disk")?;
 
-    cluster.archived()?;
+    cluster.wait_for_snapshot()?;
     for _ in 0..5 {
-        cluster.serves("after the last archive")?;
+        cluster.wait_serving("after the last archive")?;
     }
     let (_, revision) = cluster.header()?;
     for n in cluster.all() {
         cluster.power_off(n)?;
         cluster.wipe(n)?;
     }
-    let (_, archived) = cluster.newest_archive()?;
-    cluster.forgive_above(archived);
+    let (_, backed_up) = cluster.latest_snapshot()?;
+    cluster.allow_loss_above(backed_up);
     for n in cluster.all() {
         cluster.start(n)?;
     }
-    let reborn = cluster.is_whole("after every disk was lost")?;
-    ensure!(reborn.is_disjoint(&healed), "every disk has another identity");
+    let restored = cluster.wait_healthy("after every disk was lost")?;
+    ensure!(restored.is_disjoint(&healed), "every disk has another identity");
     let (another, after) = cluster.header()?;
     ensure!(another != id, "a new epoch is another cluster");
     ensure!(after > revision, "revision {after} after {revision}");
-    cluster.lost_nothing("that was archived")?;
-    cluster.passed(&gate())
+    cluster.assert_no_loss("that was archived")?;
+    cluster.finish(&log_gate())
 }
 
 /// S1 S2: two of three nodes do not bootstrap, and report what they wait for. The cluster forms when the third starts.
@@ -133,12 +133,12 @@ fn two_of_three_wait_for_the_third() -> Result<()> {
     cluster.start(1)?;
     cluster.start(2)?;
     for n in [1, 2] {
-        cluster.waits_with(n, "NotEnoughNodes", "2 of 3")?;
+        cluster.wait_for_reason_with(n, "NotEnoughNodes", "2 of 3")?;
     }
     ensure!(cluster.write().is_err(), "two of three serve");
     cluster.start(3)?;
-    cluster.is_whole("when the third has come")?;
-    cluster.passed(&gate())
+    cluster.wait_healthy("when the third has come")?;
+    cluster.finish(&log_gate())
 }
 
 /// S2 S3 S6 S21: with two of three disks lost, no older backup replaces the survivor's newer data, and the status
@@ -147,10 +147,10 @@ fn two_of_three_wait_for_the_third() -> Result<()> {
 fn backup_does_not_replace_a_lone_survivors_newer_data() -> Result<()> {
     let mut cluster = Cluster::new("lone_survivor", EtcdVersion::DEFAULT, 3)?;
     cluster.start_all()?;
-    cluster.is_whole("at birth")?;
-    cluster.archived()?;
-    let found = cluster.folder().join("found");
-    cluster.serves("after the last archive")?;
+    cluster.wait_healthy("at birth")?;
+    cluster.wait_for_snapshot()?;
+    let found = cluster.dir().join("found");
+    cluster.wait_serving("after the last archive")?;
     for n in [1, 2] {
         cluster.power_off(n)?;
     }
@@ -160,11 +160,11 @@ fn backup_does_not_replace_a_lone_survivors_newer_data() -> Result<()> {
         cluster.start(n)?;
     }
     for n in [1, 2] {
-        cluster.waits_with(n, "PeerHasData", "data of this epoch")?;
+        cluster.wait_for_reason_with(n, "PeerHasData", "data of this epoch")?;
     }
-    cluster.waits(3, "QuorumLost")?;
+    cluster.wait_for_reason(3, "QuorumLost")?;
     // Wait longer than a node must have reported an empty disk before a restore may rely on that.
-    cluster.lasts(Duration::from_secs(15));
+    cluster.sleep(Duration::from_secs(15));
     let advice = cluster.status(3)?["advice"].to_string();
     for text in [
         "unreachable: member ",
@@ -176,14 +176,14 @@ fn backup_does_not_replace_a_lone_survivors_newer_data() -> Result<()> {
     }
     ensure!(cluster.write().is_err(), "somebody serves");
     ensure!(cluster.lineage()?["epoch"] == 1, "another epoch was claimed: {}", cluster.lineage()?);
-    ensure!(cluster.clusters_ever()?.len() == 1, "etcd has run in {:?}", cluster.clusters_ever()?);
+    ensure!(cluster.logged_cluster_ids()?.len() == 1, "etcd has run in {:?}", cluster.logged_cluster_ids()?);
 
-    cluster.unplug(1)?;
+    cluster.ensure_off(1)?;
     cluster.wipe(1)?;
     copy(&found, cluster.disk(1))?;
     cluster.start(1)?;
-    cluster.is_whole("when a lost disk was found")?;
-    cluster.lost_nothing("with a majority of disks")?;
+    cluster.wait_healthy("when a lost disk was found")?;
+    cluster.assert_no_loss("with a majority of disks")?;
     ensure!(cluster.lineage()?["epoch"] == 1, "another epoch was claimed: {}", cluster.lineage()?);
-    cluster.passed(&gate())
+    cluster.finish(&log_gate())
 }

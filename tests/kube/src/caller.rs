@@ -10,11 +10,11 @@ use serde_json::json;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-const EVERY: Duration = Duration::from_millis(50);
-const PATIENCE: Duration = Duration::from_secs(2);
+const WRITE_INTERVAL: Duration = Duration::from_millis(50);
+const WRITE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A background client that writes until the test ends.
-pub struct Caller(Arc<Mutex<Gaps>>);
+pub struct Writer(Arc<Mutex<Gaps>>);
 
 struct Gaps {
     /// Start time of the last successful write.
@@ -23,23 +23,23 @@ struct Gaps {
     writes: u64,
 }
 
-impl Caller {
+impl Writer {
     /// Starts writing. Fails if there is no kubeconfig, or the test's network namespace cannot be entered.
     pub fn start(laptop: &Laptop) -> Result<Self> {
-        let kubeconfig = Kubeconfig::read_from(laptop.place().kubeconfig())?;
+        let kubeconfig = Kubeconfig::read_from(laptop.state_dir().kubeconfig())?;
         let gaps = Arc::new(Mutex::new(Gaps { last: Instant::now(), longest: Duration::ZERO, writes: 0 }));
         let shared = Arc::clone(&gaps);
-        laptop.run_inside(move || {
+        laptop.spawn_in_namespace(move || {
             tokio::runtime::Builder::new_current_thread().enable_all().build()?.block_on(async {
                 let config = Config::from_custom_kubeconfig(kubeconfig, &KubeConfigOptions::default()).await?;
                 for turn in 0_u64.. {
-                    let begun = Instant::now();
+                    let start = Instant::now();
                     if write(&config, turn).await.is_ok() {
                         let mut gaps = shared.lock().unwrap_or_else(PoisonError::into_inner);
-                        let gap = begun.duration_since(gaps.last);
-                        *gaps = Gaps { last: begun, longest: gaps.longest.max(gap), writes: gaps.writes + 1 };
+                        let gap = start.duration_since(gaps.last);
+                        *gaps = Gaps { last: start, longest: gaps.longest.max(gap), writes: gaps.writes + 1 };
                     }
-                    tokio::time::sleep(EVERY).await;
+                    tokio::time::sleep(WRITE_INTERVAL).await;
                 }
                 Ok(())
             })
@@ -66,7 +66,7 @@ impl Caller {
 async fn write(config: &Config, turn: u64) -> Result<()> {
     let maps: Api<ConfigMap> = Api::default_namespaced(Client::try_from(config.clone())?);
     let map = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "turn"}, "data": {"turn": turn.to_string()}});
-    let how = PatchParams::apply("caller").force();
-    tokio::time::timeout(PATIENCE, maps.patch("turn", &how, &Patch::Apply(map))).await??;
+    let params = PatchParams::apply("caller").force();
+    tokio::time::timeout(WRITE_TIMEOUT, maps.patch("turn", &params, &Patch::Apply(map))).await??;
     Ok(())
 }

@@ -2,7 +2,7 @@
 
 use crate::Machine;
 use anyhow::{Context, Result};
-use e2d_pki::{Authority, Host, KeyType, Leaf, Name, Usage};
+use e2d_pki::{Ca, Host, KeyType, Leaf, Name, Usage};
 use jiff::Timestamp;
 use rustls::{ServerConfig, ServerConnection, StreamOwned};
 use rustls_pki_types::pem::PemObject as _;
@@ -19,46 +19,46 @@ pub const KEY: &str = "AKIAIOSFODNN7EXAMPLE";
 /// The path of the mock's CA certificate on the machine.
 pub const CA: &str = "/etc/ssl/certs/aws.pem";
 /// Temporary access key IDs have the form `ASIA_ROLE_SESSION`, so the mock needs no state.
-const TEMPORARY: &str = "ASIA_";
+const TEMPORARY_KEY_PREFIX: &str = "ASIA_";
 
 /// Starts the mock inside `machine` for the rest of the test, and points the STS host names at it in `/etc/hosts`.
 pub fn serve(machine: &Machine) -> Result<()> {
     let now = Timestamp::now();
-    let authority = Authority::create(&Name::new("AWS"), KeyType::EcdsaP256, now)?;
+    let ca = Ca::create(&Name::new("AWS"), KeyType::EcdsaP256, now)?;
     let hosts: BTreeSet<Host> = HOSTS.map(|host| Host::Dns(host.into())).into();
-    let leaf = Leaf::new("sts", Name::new(HOSTS[0]), Usage::Server).serving(&hosts);
-    let (certificate, key) = authority.lend(&leaf, now)?;
+    let leaf = Leaf::new("sts", Name::new(HOSTS[0]), Usage::Server).with_hosts(&hosts);
+    let (certificate, key) = ca.issue_in_memory(&leaf, now)?;
     let certificate = CertificateDer::from_pem_slice(certificate.as_bytes())?;
     let config = ServerConfig::builder()
         .with_no_client_auth()
         .with_single_cert(vec![certificate], PrivateKeyDer::from_pem_slice(key.as_bytes())?)?;
-    machine.write(CA, &authority.certificate_pem())?;
+    machine.write(CA, &ca.certificate_pem())?;
     machine.write("/etc/hosts", &format!("127.0.0.1 localhost {}\n", HOSTS.join(" ")))?;
 
-    let (door, config) = (machine.door()?, Arc::new(config));
+    let (namespace, config) = (machine.network_namespace()?, Arc::new(config));
     std::thread::spawn(move || -> Result<()> {
-        door.enter()?;
+        namespace.enter()?;
         let listener = TcpListener::bind("127.0.0.1:443")?;
         for client in listener.incoming() {
             // Clients retry failed requests.
-            let _ = answer(client?, Arc::clone(&config));
+            let _ = handle_request(client?, Arc::clone(&config));
         }
         Ok(())
     });
     Ok(())
 }
 
-fn answer(client: TcpStream, config: Arc<ServerConfig>) -> Result<()> {
-    let mut question = BufReader::new(StreamOwned::new(ServerConnection::new(config)?, client));
-    let lines = question.by_ref().lines().map_while(Result::ok);
+fn handle_request(client: TcpStream, config: Arc<ServerConfig>) -> Result<()> {
+    let mut request = BufReader::new(StreamOwned::new(ServerConnection::new(config)?, client));
+    let lines = request.by_ref().lines().map_while(Result::ok);
     let headers: Vec<String> = lines.take_while(|line| !line.is_empty()).collect();
     let length = headers.iter().find_map(|line| line.strip_prefix("Content-Length: ")?.parse().ok());
     let mut form = String::new();
-    question.by_ref().take(length.unwrap_or(0)).read_to_string(&mut form)?;
+    request.by_ref().take(length.unwrap_or(0)).read_to_string(&mut form)?;
     let body = caller_identity(headers.first().context("empty request")?).or_else(|| assume_role(&form));
     let (status, body) = body.as_deref().map_or(("403 Forbidden", "{}"), |body| ("200 OK", body));
     let head = format!("HTTP/1.1 {status}\r\nContent-Length: {}\r\nConnection: close\r\n\r\n", body.len());
-    let stream = question.get_mut();
+    let stream = request.get_mut();
     stream.write_all((head + body).as_bytes())?;
     stream.conn.send_close_notify();
     stream.flush().context("the client is gone")
@@ -71,7 +71,8 @@ fn parameter<'a>(query: &'a str, name: &str) -> Option<&'a str> {
 fn caller_identity(request_line: &str) -> Option<String> {
     parameter(request_line, "Action").filter(|action| *action == "GetCallerIdentity")?;
     let key = parameter(request_line, "X-Amz-Credential")?.split('%').next()?;
-    let (role, session) = if key == KEY { ("admins", "ada") } else { key.strip_prefix(TEMPORARY)?.split_once('_')? };
+    let (role, session) =
+        if key == KEY { ("admins", "ada") } else { key.strip_prefix(TEMPORARY_KEY_PREFIX)?.split_once('_')? };
     let result = serde_json::json!({
         "Account": "123456789012",
         "Arn": format!("arn:aws:sts::123456789012:assumed-role/{role}/{session}"),
@@ -84,7 +85,7 @@ fn assume_role(form: &str) -> Option<String> {
     let (role, session) = (parameter(form, "RoleArn")?.rsplit("%2F").next()?, parameter(form, "RoleSessionName")?);
     let expiration = Timestamp::now() + jiff::SignedDuration::from_hours(1);
     Some(format!(
-        "<AssumeRoleResponse><AssumeRoleResult><Credentials><AccessKeyId>{TEMPORARY}{role}_{session}</AccessKeyId>\
+        "<AssumeRoleResponse><AssumeRoleResult><Credentials><AccessKeyId>{TEMPORARY_KEY_PREFIX}{role}_{session}</AccessKeyId>\
          <SecretAccessKey>secret</SecretAccessKey><SessionToken>token</SessionToken>\
          <Expiration>{expiration:.0}</Expiration></Credentials></AssumeRoleResult></AssumeRoleResponse>"
     ))

@@ -16,9 +16,9 @@ pub struct Informer(Store<ConfigMap>);
 impl Informer {
     /// Starts the watch in the laptop's network namespace.
     pub fn start(laptop: &Laptop) -> Result<Self> {
-        let kubeconfig = Kubeconfig::read_from(laptop.place().kubeconfig())?;
-        let (copy, writer) = reflector::store();
-        laptop.run_inside(move || {
+        let kubeconfig = Kubeconfig::read_from(laptop.state_dir().kubeconfig())?;
+        let (store, writer) = reflector::store();
+        laptop.spawn_in_namespace(move || {
             tokio::runtime::Builder::new_current_thread().enable_all().build()?.block_on(async {
                 let config = Config::from_custom_kubeconfig(kubeconfig, &KubeConfigOptions::default()).await?;
                 let maps = Api::<ConfigMap>::namespaced(Client::try_from(config)?, "default");
@@ -28,7 +28,7 @@ impl Informer {
                 Ok(())
             })
         })?;
-        Ok(Self(copy))
+        Ok(Self(store))
     }
 
     /// Returns the names of the cached `ConfigMaps`.

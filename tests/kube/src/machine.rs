@@ -1,24 +1,24 @@
 //! A test machine: a minimal Debian under `systemd-nspawn`, with this repository's units and the binaries under test.
 
-use crate::said;
+use crate::run_command;
 use anyhow::{Context, Result, ensure};
 use camino::{Utf8Path, Utf8PathBuf};
 use control_plane::systemd::children;
-use e2d_testkit::{Door, EtcdVersion, LogGate, Network, Parts, Process, Scratch, wait_for};
+use e2d_testkit::{EtcdVersion, LogGate, NamespaceHandle, Network, Parts, Process, Scratch, wait_for};
 use std::process::Command;
 use std::sync::Arc;
 use std::time::Duration;
 
 const SCRIPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/src/machine.sh");
 const UNITS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../deploy/systemd");
-const STARTS_WITHIN: Duration = Duration::from_secs(30);
+const BOOT_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A running test machine. Dropping it kills the machine.
 #[derive(Debug)]
 pub struct Machine {
     journal: Journal,
     process: Process,
-    _groups: Cgroups,
+    _cgroups: Cgroups,
     scratch: Scratch,
     network: Arc<Network>,
     number: u8,
@@ -40,12 +40,12 @@ impl Machine {
     /// Starts a machine with the binaries and units of a controller.
     fn start(test: &str, network: &Arc<Network>, number: u8) -> Result<Self> {
         let (parts, scratch) = (Parts::locate()?, Scratch::new(test)?);
-        let own = Parts::e2d()?;
-        let built = own.parent().context("e2d is in no folder")?;
+        let e2d = Parts::e2d()?;
+        let built = e2d.parent().context("e2d is in no folder")?;
         let (kubernetes, etcd) = (parts.kubernetes()?, parts.etcd(EtcdVersion::DEFAULT)?);
-        let authenticator = parts.program("aws-iam-authenticator")?;
+        let authenticator = parts.binary("aws-iam-authenticator")?;
         let authenticator = authenticator.parent().context("a program is in a folder")?;
-        let programs = [
+        let binaries = [
             (built, &["e2d", "control-plane"][..]),
             (&etcd, &["etcd", "etcdctl", "etcdutl"]),
             (authenticator, &["aws-iam-authenticator"]),
@@ -53,11 +53,11 @@ impl Machine {
         ];
         install_units(&scratch)?;
         let mut mounts = Vec::new();
-        for (folder, names) in programs {
-            mounts.extend(names.iter().map(|name| format!("{folder}/{name}:/usr/bin/{name}")));
+        for (dir, names) in binaries {
+            mounts.extend(names.iter().map(|name| format!("{dir}/{name}:/usr/bin/{name}")));
         }
         let machine = Self::boot(scratch, network, number, &mounts)?;
-        machine.said("sh", &["-c", PREPARE])?;
+        machine.run("sh", &["-c", PREPARE])?;
         Ok(machine)
     }
 
@@ -67,46 +67,46 @@ impl Machine {
         let unshare =
             ["unshare", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc", "--propagation=private"];
         let image = Parts::locate()?.machine()?;
-        let words = unshare.into_iter().chain(["sh", SCRIPT, image.as_str(), directory.as_str()]).map(String::from);
-        Ok(words.chain(mounts.iter().map(|mount| format!("--bind-ro={mount}"))).collect())
+        let arguments = unshare.into_iter().chain(["sh", SCRIPT, image.as_str(), directory.as_str()]).map(String::from);
+        Ok(arguments.chain(mounts.iter().map(|mount| format!("--bind-ro={mount}"))).collect())
     }
 
     /// Boots, and waits until systemd has started all units.
     fn boot(scratch: Scratch, network: &Arc<Network>, number: u8, mounts: &[String]) -> Result<Self> {
-        let words = Self::command_line(scratch.path(), mounts)?;
-        let mut machine = network.node(number).command(&words[0]);
-        machine.args(&words[1..]);
+        let arguments = Self::command_line(scratch.path(), mounts)?;
+        let mut machine = network.node(number).command(&arguments[0]);
+        machine.args(&arguments[1..]);
         let process = scratch.spawn("machine", &mut machine)?;
-        let leader = wait_for(STARTS_WITHIN, "the machine's first process", || {
+        let leader = wait_for(BOOT_TIMEOUT, "the machine's first process", || {
             // The child of `unshare` is `systemd-nspawn`, whose child becomes systemd.
             let leader = only_child(only_child(process.pid())?)?;
             let name = fs_err::read_to_string(format!("/proc/{leader}/comm"))?;
             ensure!(name == "systemd\n", "it is still {name}");
             Ok(leader)
         })?;
-        let groups = Cgroups::of(scratch.path())?;
-        let journal = Journal { leader, is_told: true };
-        let machine = Self { journal, process, _groups: groups, scratch, network: Arc::clone(network), number };
-        wait_for(STARTS_WITHIN, "the machine", || machine.said("systemctl", &["is-system-running", "--wait"]))?;
+        let cgroups = Cgroups::of(scratch.path())?;
+        let journal = Journal { leader, print_on_drop: true };
+        let machine = Self { journal, process, _cgroups: cgroups, scratch, network: Arc::clone(network), number };
+        wait_for(BOOT_TIMEOUT, "the machine", || machine.run("systemctl", &["is-system-running", "--wait"]))?;
         Ok(machine)
     }
 
     /// Returns a command that runs as root on the machine.
     #[must_use]
     pub fn command(&self, program: &str) -> Command {
-        inside(self.journal.leader, program)
+        nsenter(self.journal.leader, program)
     }
 
     /// Runs a command on the machine, and returns its standard output.
-    pub fn said(&self, program: &str, arguments: &[&str]) -> Result<String> {
-        said(self.command(program).args(arguments))
+    pub fn run(&self, program: &str, arguments: &[&str]) -> Result<String> {
+        run_command(self.command(program).args(arguments))
     }
 
     /// Runs a shell script, such as a runbook block, on the machine with these environment variables. Returns its
     /// standard output.
-    pub fn types(&self, block: &str, variables: &[(&str, &str)]) -> Result<String> {
+    pub fn shell(&self, script: &str, variables: &[(&str, &str)]) -> Result<String> {
         let mut shell = self.command("sh");
-        said(shell.args(["-euc", block]).envs(variables.iter().copied()))
+        run_command(shell.args(["-euc", script]).envs(variables.iter().copied()))
     }
 
     /// Returns the host path of a file on the machine.
@@ -129,22 +129,22 @@ impl Machine {
     }
 
     /// Returns a handle with which a thread can enter the machine's network namespace.
-    pub fn door(&self) -> Result<Door> {
-        Ok(self.network.node(self.number).door()?)
+    pub fn network_namespace(&self) -> Result<NamespaceHandle> {
+        Ok(self.network.node(self.number).handle()?)
     }
 
     /// Finishes a successful test: kills the machine without printing its journal, and removes its cgroups and
     /// directory.
     pub fn passed(self) -> Result<()> {
-        let Self { mut journal, mut process, scratch, _groups: groups, .. } = self;
-        journal.is_told = false;
+        let Self { mut journal, mut process, scratch, _cgroups: cgroups, .. } = self;
+        journal.print_on_drop = false;
         process.kill()?;
-        drop(groups);
+        drop(cgroups);
         scratch.passed(&LogGate::new())
     }
 }
 
-fn inside(leader: u32, program: &str) -> Command {
+fn nsenter(leader: u32, program: &str) -> Command {
     let mut command = Command::new("nsenter");
     command.args(["--target", &leader.to_string(), "--all", "--root", "--wd", program]);
     command
@@ -156,15 +156,15 @@ fn inside(leader: u32, program: &str) -> Command {
 struct Journal {
     /// The host PID of the machine's systemd.
     leader: u32,
-    is_told: bool,
+    print_on_drop: bool,
 }
 
 impl Drop for Journal {
     #[expect(clippy::print_stderr, reason = "the test has failed, and this is why")]
     fn drop(&mut self) {
-        if self.is_told {
-            let end = said(inside(self.leader, "journalctl").args(["--lines=40", "--output=cat"]));
-            eprintln!("the journal of a machine ends so:\n{}", end.unwrap_or_default());
+        if self.print_on_drop {
+            let tail = run_command(nsenter(self.leader, "journalctl").args(["--lines=40", "--output=cat"]));
+            eprintln!("the journal of a machine ends so:\n{}", tail.unwrap_or_default());
         }
     }
 }
@@ -182,27 +182,27 @@ impl Cgroups {
 
 impl Drop for Cgroups {
     fn drop(&mut self) {
-        let folders = || {
+        let dirs = || {
             let all = Utf8Path::new("/sys/fs/cgroup").read_dir_utf8().into_iter().flatten().flatten();
-            all.map(|entry| entry.path().join(&self.0)).filter(|folder| folder.exists()).collect::<Vec<_>>()
+            all.map(|entry| entry.path().join(&self.0)).filter(|dir| dir.exists()).collect::<Vec<_>>()
         };
         // A cgroup cannot be removed until its killed processes have exited.
-        let _ = wait_for(STARTS_WITHIN, "its groups to be empty", || {
-            for folder in folders() {
-                remove_group(&folder);
+        let _ = wait_for(BOOT_TIMEOUT, "its groups to be empty", || {
+            for dir in dirs() {
+                remove_cgroup(&dir);
             }
-            ensure!(folders().is_empty(), "there are still {:?}", folders());
+            ensure!(dirs().is_empty(), "there are still {:?}", dirs());
             Ok(())
         });
     }
 }
 
-fn remove_group(folder: &Utf8Path) {
-    for entry in folder.read_dir_utf8().into_iter().flatten().flatten().filter(|entry| entry.path().is_dir()) {
-        remove_group(entry.path());
+fn remove_cgroup(dir: &Utf8Path) {
+    for entry in dir.read_dir_utf8().into_iter().flatten().flatten().filter(|entry| entry.path().is_dir()) {
+        remove_cgroup(entry.path());
     }
     // This fails while the cgroup still has processes. The caller retries.
-    let _ = std::fs::remove_dir(folder);
+    let _ = std::fs::remove_dir(dir);
 }
 
 /// Returns the host PID of a process's child. Fails unless there is exactly one.
@@ -217,12 +217,12 @@ const PREPARE: &str = "set -e
     for group in /sys/fs/cgroup/*/; do mount -o remount,rw,bind $group; done
     ip route add default via 10.77.0.254 2>/dev/null || true
     ctr -n k8s.io images import /usr/share/busybox.tar";
-const NETWORK: &str = r#"{"cniVersion": "0.4.0", "name": "pods", "plugins": [
+const CNI_CONFIG: &str = r#"{"cniVersion": "0.4.0", "name": "pods", "plugins": [
     {"type": "ptp", "ipam": {"type": "host-local", "subnet": "10.88.0.0/24"}}]}"#;
 
 /// The machine has no IMDS. Without this drop-in, `aws-iam-authenticator` spends 15 s querying it for the region at
 /// each start.
-const NO_CLOUD: &str = "[Service]\nEnvironment=AWS_EC2_METADATA_DISABLED=true\n";
+const DISABLE_IMDS: &str = "[Service]\nEnvironment=AWS_EC2_METADATA_DISABLED=true\n";
 
 /// Installs the units and configuration files of a controller's image on the machine's disk, before it boots.
 fn install_units(scratch: &Scratch) -> Result<()> {
@@ -230,11 +230,11 @@ fn install_units(scratch: &Scratch) -> Result<()> {
     let [units, users, settings, network] =
         ["etc/systemd/system", "usr/lib/sysusers.d", "usr/lib/sysctl.d", "etc/cni/net.d"].map(|path| disk.join(path));
     let authenticator = units.join("aws-iam-authenticator.service.d");
-    for folder in [&units, &users, &settings, &network, &authenticator] {
-        fs_err::create_dir_all(folder)?;
+    for dir in [&units, &users, &settings, &network, &authenticator] {
+        fs_err::create_dir_all(dir)?;
     }
-    fs_err::write(authenticator.join("no-cloud.conf"), NO_CLOUD)?;
-    fs_err::write(network.join("10-pods.conflist"), NETWORK)?;
+    fs_err::write(authenticator.join("no-cloud.conf"), DISABLE_IMDS)?;
+    fs_err::write(network.join("10-pods.conflist"), CNI_CONFIG)?;
     fs_err::copy(format!("{UNITS}/controllers.sysusers"), users.join("controllers.conf"))?;
     fs_err::copy(format!("{UNITS}/controllers.sysctl"), settings.join("50-controllers.conf"))?;
     for entry in Utf8Path::new(UNITS).read_dir_utf8()? {

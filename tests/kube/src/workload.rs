@@ -4,7 +4,7 @@ use crate::Laptop;
 use anyhow::{Result, ensure};
 
 const NODE: &str = r#"{"apiVersion": "v1", "kind": "Node", "metadata": {"name": "object"}}"#;
-const ROOM: &str = r#"{"status": {"capacity": {"pods": "50"}, "allocatable": {"pods": "50"}}}"#;
+const POD_CAPACITY: &str = r#"{"status": {"capacity": {"pods": "50"}, "allocatable": {"pods": "50"}}}"#;
 /// Its Pods tolerate every taint.
 const DEPLOYMENT: &str = r#"{"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web"}, "spec": {
     "replicas": 2, "selector": {"matchLabels": {"app": "web"}}, "template": {"metadata": {"labels": {"app": "web"}},
@@ -14,7 +14,7 @@ impl Laptop {
     /// Creates a Deployment with two replicas, and a fake Node to schedule them on.
     pub fn deploy(&self) -> Result<()> {
         self.apply(NODE)?;
-        self.kubectl(&["patch", "node", "object", "--subresource=status", "--patch", ROOM])?;
+        self.kubectl(&["patch", "node", "object", "--subresource=status", "--patch", POD_CAPACITY])?;
         self.apply(DEPLOYMENT).map(drop)
     }
 
@@ -25,9 +25,9 @@ impl Laptop {
 
     /// Fails unless exactly `pods` Pods are bound to a Node, which shows that the controller manager and the scheduler
     /// work.
-    pub fn has_bound(&self, pods: usize) -> Result<()> {
-        let said = self.kubectl(&["get", "pods", "-o", "jsonpath={.items[*].spec.nodeName}"])?;
-        ensure!(said.split_whitespace().count() == pods, "Pods are bound to {said:?}");
+    pub fn ensure_bound(&self, pods: usize) -> Result<()> {
+        let nodes = self.kubectl(&["get", "pods", "-o", "jsonpath={.items[*].spec.nodeName}"])?;
+        ensure!(nodes.split_whitespace().count() == pods, "Pods are bound to {nodes:?}");
         Ok(())
     }
 }

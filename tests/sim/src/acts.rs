@@ -7,14 +7,14 @@ pub mod data;
 pub mod members;
 pub mod prune;
 
-use crate::faults::stories::Story;
+use crate::faults::stories::Scenario;
 use crate::invariants;
 use crate::mutants::Mutant;
 use crate::sim::{Event, Sim};
 use crate::store::Access;
 use data::Effect;
 use e2d_core::action::{Action, Kind};
-use e2d_core::id::{ArchiveId, BootId, MemberId, Revision};
+use e2d_core::id::{BootId, MemberId, Revision, SnapshotId};
 use e2d_core::lineage::{Lineage, LineageState};
 use e2d_core::observe::{ExitCause, Process, Seen};
 use e2d_core::plan::Track;
@@ -24,11 +24,11 @@ use rand::{Rng, RngExt};
 use std::time::Duration;
 
 /// A Raft proposal that could not be sent within this time after planning is dropped.
-const TOO_LATE: Duration = Duration::from_secs(2);
+const PROPOSAL_EXPIRY: Duration = Duration::from_secs(2);
 
 /// An action that a process is executing.
 #[derive(Clone, Debug)]
-pub struct Act {
+pub struct RunningAction {
     pub host: usize,
     /// The boot ID of the e2d process that executes it.
     pub boot: BootId,
@@ -36,7 +36,7 @@ pub struct Act {
     pub track: Track,
     pub action: Action,
     /// When the planner chose it.
-    pub begun: Moment,
+    pub planned_at: Moment,
 }
 
 /// The result of an action.
@@ -46,7 +46,7 @@ pub enum Outcome {
     /// A learner was added with this ID.
     Added(MemberId),
     /// A snapshot was stored or read back.
-    Archived(ArchiveId),
+    Snapshot(SnapshotId),
     /// A final snapshot was compared with the deltas: the first conflict, and the last revision in a delta.
     Compared(Option<Revision>, Revision),
     /// The action failed, or its result is unknown.
@@ -54,13 +54,13 @@ pub enum Outcome {
 }
 
 /// How often a process reports the progress of a long restore.
-const PROGRESS_EVERY: Duration = Duration::from_secs(5);
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(5);
 
 /// The execution stage of an action.
 #[derive(Clone, Debug)]
 pub enum Stage {
     /// A long restore reports progress, and has this much time left.
-    GoOn(Duration),
+    InProgress(Duration),
     /// The action takes effect on the host's disk or etcd.
     Effect,
     /// A change is proposed to etcd.
@@ -76,14 +76,14 @@ pub enum Stage {
 /// The next stage of a running action, as a queued event.
 #[derive(Clone, Debug)]
 pub struct Step {
-    pub act: Act,
+    pub running: RunningAction,
     pub stage: Stage,
 }
 
 impl Step {
     /// Returns whether this step is a store request in flight, which completes even if its sender has died.
     #[must_use]
-    pub fn is_on_its_way(&self) -> bool {
+    pub fn is_in_flight(&self) -> bool {
         matches!(self.stage, Stage::Write)
     }
 }
@@ -91,27 +91,27 @@ impl Step {
 /// Starts executing an action on host `h`.
 pub fn begin(sim: &mut Sim, h: usize, track: Track, action: Action) {
     sim.note(|| format!("host{h} {action}"));
-    sim.ledger.acts += 1;
-    sim.mix(&[h as u8, action.kind() as u8]);
-    invariants::held::begins(sim, h, &action);
-    invariants::fenced::begins(sim, h, &action);
-    crate::rehearsal::begins(sim, h, &action);
-    invariants::rolling_upgrade::begins(sim, h, &action);
+    sim.ledger.actions += 1;
+    sim.update_digest(&[h as u8, action.kind() as u8]);
+    invariants::held::on_action_start(sim, h, &action);
+    invariants::fenced::on_action_start(sim, h, &action);
+    crate::rehearsal::on_action_start(sim, h, &action);
+    invariants::rolling_upgrade::on_action_start(sim, h, &action);
     if let Action::AddLearner { peer_url, .. } = &action {
-        invariants::resized::adds(sim, h, peer_url);
+        invariants::resized::on_add_learner(sim, h, peer_url);
     }
     if action.kind() == Kind::Start {
-        invariants::no_amnesia::decides(sim, h);
+        invariants::no_amnesia::on_start_decision(sim, h);
     }
     let delay = match &action {
         Action::Identify(_) | Action::Remember(_) | Action::Recall(_) => sim.millis(1, 8),
         Action::Interview { .. } => Duration::from_millis(1),
         Action::Restore { .. } => {
             let small = sim.millis(300, 4000);
-            sim.setup.restores_within(small)
+            sim.setup.restore_duration(small)
         }
         // The new leader's first snapshot would reveal its term.
-        Action::Archive if sim.setup.story == Story::Survivor => Duration::from_secs(12),
+        Action::Archive if sim.setup.scenario == Scenario::Survivor => Duration::from_secs(12),
         Action::Archive
         | Action::Conserve
         | Action::ReadBack { .. }
@@ -123,85 +123,86 @@ pub fn begin(sim: &mut Sim, h: usize, track: Track, action: Action) {
         _ => sim.millis(5, 60),
     };
     let stage = match action.kind() {
-        Kind::Restore if delay > PROGRESS_EVERY => Stage::GoOn(delay),
+        Kind::Restore if delay > PROGRESS_INTERVAL => Stage::InProgress(delay),
         Kind::WriteLineage => Stage::Write,
         Kind::MarkRestored | Kind::AddLearner | Kind::Promote | Kind::Remove => Stage::Propose,
         _ => Stage::Effect,
     };
-    if action.kind() == Kind::Restore && std::mem::take(&mut sim.hosts[h].tears) {
+    if action.kind() == Kind::Restore && std::mem::take(&mut sim.hosts[h].crash_in_restore) {
         sim.queue.after(delay / 2, Event::Fault(crate::faults::Fault::TornRestore(h)));
     }
     let Some(boot) = sim.hosts[h].process.as_ref().map(|process| process.boot) else { return };
     if sim.setup.mutant == Some(Mutant::LateEviction) {
-        crate::mutants::bends::note_target(sim, h, &action);
+        crate::mutants::bends::record_removal_target(sim, h, &action);
     }
-    let act = Act { host: h, boot, track, action, begun: sim.queue.now() };
-    let delay = sim.setup.mutant.map_or(delay, |mutant| mutant.delay(&act.action, delay));
-    let delay = if matches!(stage, Stage::GoOn(_)) { Duration::ZERO } else { delay };
-    then(sim, delay, act, stage);
+    let running = RunningAction { host: h, boot, track, action, planned_at: sim.queue.now() };
+    let delay = sim.setup.mutant.map_or(delay, |mutant| mutant.delay(&running.action, delay));
+    let delay = if matches!(stage, Stage::InProgress(_)) { Duration::ZERO } else { delay };
+    schedule_stage(sim, delay, running, stage);
 }
 
-fn then(sim: &mut Sim, delay: Duration, act: Act, stage: Stage) {
-    sim.queue.after(delay, Event::Act(Box::new(Step { act, stage })));
+fn schedule_stage(sim: &mut Sim, delay: Duration, running: RunningAction, stage: Stage) {
+    sim.queue.after(delay, Event::Action(Box::new(Step { running, stage })));
 }
 
 /// Executes one stage of an action and schedules the next.
-pub fn go_on(sim: &mut Sim, step: Step) {
-    let Step { act, stage } = step;
+pub fn advance(sim: &mut Sim, step: Step) {
+    let Step { running, stage } = step;
     match stage {
-        Stage::GoOn(rest) => {
-            if let Some(process) = &mut sim.hosts[act.host].process {
+        Stage::InProgress(rest) => {
+            if let Some(process) = &mut sim.hosts[running.host].process {
                 let done = process.world.restored_bytes.unwrap_or(0) + 1;
-                process.world.restoring(Some(done));
+                process.world.on_restore_progress(Some(done));
             }
-            let pause = rest.min(PROGRESS_EVERY);
-            let stage = if rest > pause { Stage::GoOn(rest.saturating_sub(pause)) } else { Stage::Effect };
-            then(sim, pause, act, stage);
+            let pause = rest.min(PROGRESS_INTERVAL);
+            let stage = if rest > pause { Stage::InProgress(rest.saturating_sub(pause)) } else { Stage::Effect };
+            schedule_stage(sim, pause, running, stage);
         }
         Stage::Effect => {
-            let held = invariants::set_aside::held(sim, act.host);
-            let outcome = effect(sim, &act);
-            invariants::set_aside::acted(sim, act.host, held);
+            let held = invariants::set_aside::before_action(sim, running.host);
+            let outcome = apply_effect(sim, &running);
+            invariants::set_aside::after_action(sim, running.host, held);
             let delay = sim.millis(0, 12);
-            let delay = sim.setup.mutant.map_or(delay, |mutant| mutant.aftermath(&act.action, delay));
-            then(sim, delay, act, Stage::Done(outcome));
+            let delay = sim.setup.mutant.map_or(delay, |mutant| mutant.completion_delay(&running.action, delay));
+            schedule_stage(sim, delay, running, Stage::Done(outcome));
         }
-        Stage::Propose => propose(sim, act),
-        Stage::Await(proposal) => match members::settled(sim, &proposal, &act.action) {
-            None => then(sim, Duration::from_millis(50), act, Stage::Await(proposal)),
+        Stage::Propose => propose(sim, running),
+        Stage::Await(proposal) => match members::proposal_outcome(sim, &proposal, &running.action) {
+            None => schedule_stage(sim, Duration::from_millis(50), running, Stage::Await(proposal)),
             Some(outcome) => {
                 let lost = sim.rng.random_bool(0.02);
                 let outcome = if lost { Outcome::Failed("the reply was lost".into()) } else { outcome };
-                then(sim, Duration::ZERO, act, Stage::Done(outcome));
+                schedule_stage(sim, Duration::ZERO, running, Stage::Done(outcome));
             }
         },
         Stage::Write => {
-            let outcome = land(sim, &act);
+            let outcome = write_lineage(sim, &running);
             let delay = sim.millis(2, 30);
-            then(sim, delay, act, Stage::Done(outcome));
+            schedule_stage(sim, delay, running, Stage::Done(outcome));
         }
-        Stage::Done(outcome) => done(sim, act, outcome),
+        Stage::Done(outcome) => finish(sim, running, outcome),
     }
 }
 
-fn propose(sim: &mut Sim, act: Act) {
+fn propose(sim: &mut Sim, running: RunningAction) {
     // A host that was frozen must not execute a decision that it made before the freeze.
-    let is_late = sim.queue.now().since(act.begun) > TOO_LATE && sim.setup.mutant != Some(Mutant::LateEviction);
+    let is_late =
+        sim.queue.now().since(running.planned_at) > PROPOSAL_EXPIRY && sim.setup.mutant != Some(Mutant::LateEviction);
     let proposed = if is_late {
         Err("the action expired before it was sent".to_owned())
     } else {
-        members::propose(sim, act.host, &act.action)
+        members::propose(sim, running.host, &running.action)
     };
     match proposed {
-        Ok(proposal) => then(sim, Duration::from_millis(20), act, Stage::Await(proposal)),
-        Err(why) => then(sim, Duration::from_millis(5), act, Stage::Done(Outcome::Failed(why))),
+        Ok(proposal) => schedule_stage(sim, Duration::from_millis(20), running, Stage::Await(proposal)),
+        Err(why) => schedule_stage(sim, Duration::from_millis(5), running, Stage::Done(Outcome::Failed(why))),
     }
 }
 
 /// Applies an action's effect on the host's disk, its etcd or the store.
-fn effect(sim: &mut Sim, act: &Act) -> Outcome {
-    let h = act.host;
-    match &act.action {
+fn apply_effect(sim: &mut Sim, running: &RunningAction) -> Outcome {
+    let h = running.host;
+    match &running.action {
         Action::Identify(identity) => {
             let volume = &mut sim.hosts[h].volume;
             volume.identity = Some(identity.clone());
@@ -209,9 +210,9 @@ fn effect(sim: &mut Sim, act: &Act) -> Outcome {
             volume.recall.members.clear();
         }
         Action::Remember(state) => {
-            invariants::below_quorum::notes(sim, h, state);
+            invariants::below_quorum::on_state_write(sim, h, state);
             if sim.setup.mutant == Some(Mutant::RestartRestores) {
-                crate::mutants::bends::delete_first(sim, h, state);
+                crate::mutants::bends::delete_data_early(sim, h, state);
             }
             sim.hosts[h].volume.state = (**state).clone();
         }
@@ -223,18 +224,18 @@ fn effect(sim: &mut Sim, act: &Act) -> Outcome {
         }
         Action::Upgrade(step) => crate::upgrade::apply(sim, h, *step),
         Action::Stop { why } => {
-            invariants::below_quorum::stops(sim, h, why);
-            sim.end_etcd(h, ExitCause::Stopped);
-            sim.record_rest(h);
+            invariants::below_quorum::on_etcd_stop(sim, h, why);
+            sim.terminate_etcd(h, ExitCause::Stopped);
+            sim.flush_final_delta(h);
             crate::liveness::record_shutdown(sim, h);
         }
         Action::Quarantine(_) => {
             let volume = &mut sim.hosts[h].volume;
             volume.quarantine.extend(volume.data.take().map(|data| *data));
-            (volume.damaged, volume.set_back, volume.fenced_with_quorum) = (false, false, false);
+            (volume.damaged, volume.rolled_back, volume.fenced_with_quorum) = (false, false, false);
         }
-        Action::Archive => return Effect::archive(sim, h),
-        Action::Conserve => return Effect::conserve(sim, h),
+        Action::Archive => return Effect::take_snapshot(sim, h),
+        Action::Conserve => return Effect::take_final_snapshot(sim, h),
         Action::ReadBack { archive } => return Effect::read_back(sim, h, *archive),
         Action::CompareDeltas { snapshot, after, .. } => return Effect::compare(sim, h, *snapshot, *after),
         Action::Import => return Effect::import(sim, h),
@@ -246,16 +247,16 @@ fn effect(sim: &mut Sim, act: &Act) -> Outcome {
 }
 
 /// Applies a conditional write of the lineage object when it reaches the store.
-fn land(sim: &mut Sim, act: &Act) -> Outcome {
-    let h = act.host;
-    let Action::WriteLineage { replaces, lineage } = &act.action else { return Outcome::Ok };
+fn write_lineage(sim: &mut Sim, running: &RunningAction) -> Outcome {
+    let h = running.host;
+    let Action::WriteLineage { replaces, lineage } = &running.action else { return Outcome::Ok };
     let (now, mutant) = (sim.queue.now(), sim.setup.mutant);
-    let lineage = mutant.map_or_else(|| (**lineage).clone(), |mutant| mutant.claim(sim, h, lineage));
-    if !sim.hosts[h].access.answers() {
+    let lineage = mutant.map_or_else(|| (**lineage).clone(), |mutant| mutant.alter_lineage(sim, h, lineage));
+    if !sim.hosts[h].access.is_available() {
         // A request that timed out may still reach the store later.
         if sim.hosts[h].lossy && sim.rng.random_bool(0.5) {
             let late = sim.millis(500, 20_000);
-            then(sim, late, Act { boot: BootId(0), ..act.clone() }, Stage::Write);
+            schedule_stage(sim, late, RunningAction { boot: BootId(0), ..running.clone() }, Stage::Write);
         }
         return timed_out(sim, "store unreachable");
     }
@@ -264,12 +265,12 @@ fn land(sim: &mut Sim, act: &Act) -> Outcome {
         sim.stores[store].put(&lineage, now);
         Ok(())
     } else {
-        sim.stores[store].swap(replaces.as_ref(), &lineage, now)
+        sim.stores[store].compare_and_swap(replaces.as_ref(), &lineage, now)
     };
     if written.is_ok() {
         sim.note(|| format!("store: epoch {} {:?} seq {}", lineage.epoch, lineage.state, lineage.seq));
         sim.ledger.taken_over |= sim.hosts[h].is_duplicate;
-        crate::ledger::written(sim, &lineage);
+        crate::ledger::on_lineage_write(sim, &lineage);
     }
     if sim.hosts[h].lossy {
         return timed_out(sim, "the reply was lost");
@@ -282,8 +283,8 @@ fn timed_out(sim: &Sim, why: &str) -> Outcome {
 }
 
 /// Reports an action's outcome to its process.
-fn done(sim: &mut Sim, act: Act, outcome: Outcome) {
-    let Act { host: h, track, action, .. } = act;
+fn finish(sim: &mut Sim, running: RunningAction, outcome: Outcome) {
+    let RunningAction { host: h, track, action, .. } = running;
     let kind = action.kind();
     if let Outcome::Failed(why) = &outcome {
         sim.note(|| format!("host{h} failed: {kind:?}: {why}"));
@@ -296,49 +297,49 @@ fn done(sim: &mut Sim, act: Act, outcome: Outcome) {
     let world = &mut process.world;
     let now = world.now;
     if kind == Kind::Restore {
-        world.restoring(None);
+        world.on_restore_progress(None);
     }
     match (action, &outcome) {
         (Action::Identify(identity), _) => {
-            world.identified(identity);
-            world.see_data(data);
+            world.on_identity_saved(identity);
+            world.observe_data_dir(data);
             // A new node ID also gets a new boot ID, so peers see a process that they have never contacted.
             (world.me.boot, process.boot) = (fresh, fresh);
             process.busy = Default::default();
             sim.join_gossip(h);
-            sim.wind_up(h);
+            sim.start_timers(h);
             return;
         }
-        (Action::Remember(state), _) => world.remembered(*state),
-        (Action::Recall(recall), _) => world.recalled(*recall),
-        (Action::Interview { start }, _) => world.interviewing(start),
+        (Action::Remember(state), _) => world.on_state_saved(*state),
+        (Action::Recall(recall), _) => world.on_cluster_state_saved(*recall),
+        (Action::Interview { start }, _) => world.on_startup_check_sent(start),
         (Action::Start(launch), _) => {
-            world.started(Process::Running { gate: gate.unwrap_or(launch.gate), since: now });
+            world.on_etcd_started(Process::Running { gate: gate.unwrap_or(launch.gate), since: now });
         }
-        (Action::Stop { .. }, _) => world.exited(Process::Exited { cause: ExitCause::Stopped, at: now }),
+        (Action::Stop { .. }, _) => world.on_etcd_exited(Process::Exited { cause: ExitCause::Stopped, at: now }),
         (Action::AddLearner { node, .. }, Outcome::Added(member)) => {
-            world.sponsor(*member, node);
+            world.on_learner_added(*member, node);
         }
-        (Action::Conserve | Action::ReadBack { .. } | Action::Import, Outcome::Archived(id)) => {
+        (Action::Conserve | Action::ReadBack { .. } | Action::Import, Outcome::Snapshot(id)) => {
             let store = sim.hosts[h].store;
-            sim.stores[store].verified(*id);
+            sim.stores[store].mark_verified(*id);
         }
-        (Action::Archive, Outcome::Archived(id)) => {
+        (Action::Archive, Outcome::Snapshot(id)) => {
             let id = *id;
             let store = sim.hosts[h].store;
-            sim.stores[store].verified(id);
+            sim.stores[store].mark_verified(id);
             if sim.setup.mutant == Some(Mutant::PointerFirst) {
-                crate::mutants::bends::write_rest(sim, store, id);
+                crate::mutants::bends::complete_snapshot(sim, store, id);
             }
-            let revision = sim.stores[store].archive(id).map(|archive| archive.seen.revision);
+            let revision = sim.stores[store].snapshot(id).map(|archive| archive.seen.revision);
             if let Some(process) = &mut sim.hosts[h].process {
                 process.world.archived = revision.map(|value| Seen { value, at: now });
             }
         }
         (Action::CompareDeltas { snapshot, listed, .. }, Outcome::Compared(conflict, last_delta)) => {
-            world.compared(snapshot, *conflict, listed.max(*last_delta));
+            world.on_deltas_compared(snapshot, *conflict, listed.max(*last_delta));
         }
-        (Action::WriteLineage { lineage, .. }, Outcome::Ok) => process.memo.wrote(&lineage),
+        (Action::WriteLineage { lineage, .. }, Outcome::Ok) => process.memo.record_write(&lineage),
         (Action::Refuse { why }, _) => {
             sim.hosts[h].refused = Some(why.to_string());
             return sim.kill_e2d(h);
@@ -349,19 +350,19 @@ fn done(sim: &mut Sim, act: Act, outcome: Outcome) {
     let Some(process) = &mut host.process else { return };
     host.volume.report_to(&mut process.world);
     match outcome {
-        Outcome::Failed(why) => process.world.failed(kind, why),
-        _ => process.world.succeeded(kind),
+        Outcome::Failed(why) => process.world.on_action_failed(kind, why),
+        _ => process.world.on_action_succeeded(kind),
     }
-    let ends = |lineage: &Lineage| matches!(lineage.state, LineageState::Pausing | LineageState::Paused);
+    let is_ending = |lineage: &Lineage| matches!(lineage.state, LineageState::Pausing | LineageState::Paused);
     let world = sim.hosts[h].process.as_ref().map(|process| &process.world);
-    let hears_of_an_end = kind == Kind::Recall && world.and_then(|world| world.lineage()).is_some_and(ends);
-    if hears_of_an_end
+    let learned_of_epoch_end = kind == Kind::Recall && world.and_then(|world| world.lineage()).is_some_and(is_ending);
+    if learned_of_epoch_end
         || matches!(kind, Kind::WriteLineage | Kind::Archive | Kind::Conserve | Kind::ReadBack | Kind::Import)
     {
-        sim.look_again(h);
+        sim.poll_store_now(h);
     }
     if kind == Kind::Interview {
-        sim.ask(h);
+        sim.send_startup_checks(h);
     }
     sim.plan_soon(h);
 }

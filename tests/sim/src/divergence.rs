@@ -51,7 +51,7 @@ pub(crate) fn faults(sim: &mut Sim) -> Drawn {
 
 /// Completes a host's pending hash, gossips it, and polls the detector.
 pub(crate) fn poll(sim: &mut Sim, h: usize) {
-    if !sim.setup.hashes() {
+    if !sim.setup.compares_hashes() {
         return;
     }
     let host = &mut sim.hosts[h];
@@ -71,7 +71,7 @@ pub(crate) fn poll(sim: &mut Sim, h: usize) {
             HashReport { claim, round, etcd: release.to_string(), revision, compacted: Revision(0), hash }
         });
         body = report.as_ref().map(HashReport::encode);
-        hashing.detector.hashed(&process.world, INTERVAL, report, Duration::ZERO);
+        hashing.detector.on_hashed(&process.world, INTERVAL, report, Duration::ZERO);
     }
     let poll = hashing.detector.poll(&mut process.world, INTERVAL, sim.rng.next_u64());
     hashing.pending = poll.request;
@@ -79,6 +79,6 @@ pub(crate) fn poll(sim: &mut Sim, h: usize) {
         sim.note(|| format!("host{h} finds {} mismatching hashes", poll.mismatched));
     }
     if let Some(body) = body {
-        sim.feed(h, Input::Publish { topic: HASH, body: body.into() });
+        sim.feed_gossip(h, Input::Publish { topic: HASH, body: body.into() });
     }
 }

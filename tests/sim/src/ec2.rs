@@ -1,11 +1,11 @@
-//! A model of `DescribeInstances`, and the faults of [`Story::Ec2`].
+//! A model of `DescribeInstances`, and the faults of [`Scenario::Ec2`].
 //!
 //! In that scenario, hosts 0 to 2 are the members; hosts 3 to 5 are their replacements, at other addresses. The seed
 //! selects a case.
 
 use crate::faults::Fault;
 use crate::faults::schedule::Drawn;
-use crate::faults::stories::{Story, part};
+use crate::faults::stories::{Scenario, partition};
 use crate::host::Host;
 use crate::mutants::Mutant;
 use crate::sim::Sim;
@@ -58,7 +58,7 @@ pub(crate) fn faults(sim: &mut Sim) -> Drawn {
             MEMBERS.into_iter().flat_map(|h| [(at, Fault::PowerOff(h)), (later, Fault::PowerOn(h))]).collect()
         }
         Case::NotListedYet | Case::OtherAccount => {
-            [part(at, &MEMBERS, &REPLACEMENTS), vec![(later, Fault::Heal)]].concat()
+            [partition(at, &MEMBERS, &REPLACEMENTS), vec![(later, Fault::Heal)]].concat()
         }
     }
 }
@@ -85,7 +85,7 @@ fn state(sim: &Sim, asker: usize, instance: usize) -> Option<InstanceState> {
 
 /// Answers the query of host `h`.
 pub(crate) fn poll(sim: &mut Sim, h: usize) {
-    if sim.setup.story != Story::Ec2 {
+    if sim.setup.scenario != Scenario::Ec2 {
         return poll_among_other_faults(sim, h);
     }
     let (account, time) = match (REPLACEMENTS.contains(&h), case(sim)) {
@@ -102,8 +102,8 @@ pub(crate) fn poll(sim: &mut Sim, h: usize) {
     if world.now.since(world.listening_since) > Duration::from_secs(10) {
         world.me.launch = Some(LaunchInfo { account: account.to_owned(), region: "region".to_owned(), time });
     }
-    let asked = safety::doubted_machines(world);
-    world.see_instances(if is_down { Err("unavailable".to_owned()) } else { Ok(Listing { asked, states }) });
+    let asked = safety::suspect_instances(world);
+    world.observe_instances(if is_down { Err("unavailable".to_owned()) } else { Ok(Listing { asked, states }) });
 }
 
 /// Answers the query of host `h` in a run with random faults. The seed selects whether rehearsal hosts are in the
@@ -129,8 +129,8 @@ fn poll_among_other_faults(sim: &mut Sim, h: usize) {
     let world = &mut process.world;
     world.me.instance = Some(format!("i-{h}.{}", host.generation));
     if sim.is_ec2_down {
-        return world.see_instances(Err("unavailable".to_owned()));
+        return world.observe_instances(Err("unavailable".to_owned()));
     }
     world.me.launch = Some(LaunchInfo { account: own.to_owned(), region: "region".to_owned(), time: 0 });
-    world.see_instances(Ok(Listing { asked: safety::doubted_machines(world), states }));
+    world.observe_instances(Ok(Listing { asked: safety::suspect_instances(world), states }));
 }

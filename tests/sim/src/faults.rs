@@ -12,10 +12,10 @@ use crate::host::Volume;
 use crate::mutants::Mutant;
 use crate::sim::{Event, Sim};
 use crate::store::Access;
-use e2d_core::id::{ArchiveId, Epoch};
+use e2d_core::id::{Epoch, SnapshotId};
 use e2d_core::observe::ExitCause;
-use e2d_core::operator::Will;
-use operator::order;
+use e2d_core::operator::RequestKind;
+use operator::submit_request;
 use rand::RngExt;
 use std::time::Duration;
 
@@ -86,7 +86,7 @@ pub enum Fault {
     /// An operator sets or releases a hold on the host.
     Hold(usize, bool),
     /// An operator submits a cluster-wide request on this host, with this many retries if it is refused.
-    Order(usize, Will, u32),
+    Order(usize, RequestKind, u32),
     /// An operator requests a restore of a random snapshot that this host lists.
     GoBack(usize),
     /// An operator requests a resize or drain, with this many retries.
@@ -105,7 +105,7 @@ pub enum Fault {
     StrandLeader(Duration),
 }
 
-pub fn strike(sim: &mut Sim, fault: Fault) {
+pub fn inject(sim: &mut Sim, fault: Fault) {
     sim.note(|| format!("-- {fault:?}"));
     let now = sim.queue.now();
     if crate::termination::is_failure(sim, &fault) {
@@ -119,7 +119,7 @@ pub fn strike(sim: &mut Sim, fault: Fault) {
                 process.world.stopping = true;
             }
         }
-        Fault::KillEtcd(h) => sim.end_etcd(h, ExitCause::Failed("killed".into())),
+        Fault::KillEtcd(h) => sim.terminate_etcd(h, ExitCause::Failed("killed".into())),
         Fault::PowerOff(h) => sim.power_off(h),
         Fault::PowerOn(h) => sim.boot(h),
         Fault::Wipe(h) => wipe(sim, h),
@@ -136,7 +136,7 @@ pub fn strike(sim: &mut Sim, fault: Fault) {
         Fault::Gone(h) => {
             sim.power_off(h);
             sim.hosts[h].gone = true;
-            forgive::lost(sim);
+            forgive::on_disk_lost(sim);
         }
         Fault::Freeze(h) => sim.freeze(h),
         Fault::Thaw(h) => sim.thaw(h),
@@ -147,8 +147,8 @@ pub fn strike(sim: &mut Sim, fault: Fault) {
             }
         }
         Fault::Cut(a, b) => sim.network.cut(a, b, now),
-        Fault::DeafLeader => isolate(sim, |h, other| (other, h)),
-        Fault::MuteLeader => isolate(sim, |h, other| (h, other)),
+        Fault::DeafLeader => partition_leader(sim, |h, other| (other, h)),
+        Fault::MuteLeader => partition_leader(sim, |h, other| (h, other)),
         Fault::BlockGossip(h) => sim.network.block_gossip(h, now),
         Fault::BlockRaft(h) => sim.network.block_raft(h, now),
         Fault::Heal => sim.network.heal(now),
@@ -157,61 +157,61 @@ pub fn strike(sim: &mut Sim, fault: Fault) {
         Fault::Lossy(h, lossy) => sim.hosts[h].lossy = lossy,
         Fault::Stale(h, stale) => sim.hosts[h].stale = stale,
         Fault::DeleteLineage => {
-            let is_of_an_epoch = |archive: &crate::store::Archive| archive.seen.epoch > Epoch(0);
-            let stores = sim.stores.iter_mut().filter(|store| store.archives.iter().any(is_of_an_epoch));
+            let is_of_an_epoch = |archive: &crate::store::SimSnapshot| archive.seen.epoch > Epoch(0);
+            let stores = sim.stores.iter_mut().filter(|store| store.snapshots.iter().any(is_of_an_epoch));
             stores.for_each(|store| store.delete_lineage(now));
         }
         Fault::DamageArchives => {
-            sim.stores.iter_mut().flat_map(|store| &mut store.archives).for_each(|archive| archive.damaged = true);
+            sim.stores.iter_mut().flat_map(|store| &mut store.snapshots).for_each(|archive| archive.damaged = true);
         }
         Fault::Copy(h) => {
-            sim.copies.insert(h, sim.hosts[h].volume.clone());
+            sim.disk_images.insert(h, sim.hosts[h].volume.clone());
         }
         Fault::SetBack(h) => {
-            if let Some(copy) = sim.copies.remove(&h).filter(|_| !sim.hosts[h].gone) {
-                replace(sim, h, Volume { set_back: true, ..copy });
+            if let Some(copy) = sim.disk_images.remove(&h).filter(|_| !sim.hosts[h].gone) {
+                replace_disk(sim, h, Volume { rolled_back: true, ..copy });
             }
         }
         Fault::Clone(from, to) => {
             let copy = sim.hosts[from].volume.clone();
             if !sim.hosts[to].gone {
-                replace(sim, to, Volume { set_back: true, quarantine: vec![], ..copy });
+                replace_disk(sim, to, Volume { rolled_back: true, quarantine: vec![], ..copy });
             }
         }
         Fault::Damage(h) => {
-            sim.end_etcd(h, ExitCause::Failed("input/output error".into()));
+            sim.terminate_etcd(h, ExitCause::Failed("input/output error".into()));
             sim.hosts[h].volume.damaged = sim.hosts[h].volume.data.is_some();
         }
         // All wrong hashes agree, so a second diverged member could outvote the healthy one.
-        Fault::Diverge(_) if sim.setup.story == stories::Story::Any && !sim.ledger.diverged.is_empty() => {}
-        Fault::Diverge(h) => sim.ledger.diverged.extend(sim.hosts[h].speaks()),
+        Fault::Diverge(_) if sim.setup.scenario == stories::Scenario::Any && !sim.ledger.diverged.is_empty() => {}
+        Fault::Diverge(h) => sim.ledger.diverged.extend(sim.hosts[h].running_member()),
         Fault::HashGlitch(h) => sim.hosts[h].process.iter_mut().for_each(|process| process.hashing.glitch = true),
-        Fault::TearRestore(h) => sim.hosts[h].tears = true,
+        Fault::TearRestore(h) => sim.hosts[h].crash_in_restore = true,
         Fault::TornRestore(h) => {
             sim.kill_e2d(h);
             if sim.setup.mutant == Some(Mutant::TornRestoreStarts) {
-                crate::mutants::bends::leave_half(sim, h);
+                crate::mutants::bends::leave_partial_restore(sim, h);
             }
             sim.queue.after(Duration::from_secs(2), Event::Fault(Fault::StartE2d(h)));
         }
         Fault::Hold(h, held) => {
             sim.hosts[h].held = held;
-            sim.hold(h);
+            sim.sync_hold(h);
         }
-        Fault::Order(h, will, tries) => order(sim, h, will, tries),
+        Fault::Order(h, will, tries) => submit_request(sim, h, will, tries),
         Fault::Resize(request, retries) => crate::resize::submit(sim, request, retries),
-        Fault::GoBack(h) => go_back(sim, h),
+        Fault::GoBack(h) => request_restore(sim, h),
     }
 }
 
 /// Requests a restore of a random snapshot.
-fn go_back(sim: &mut Sim, h: usize) {
+fn request_restore(sim: &mut Sim, h: usize) {
     let view = sim.hosts[h].process.as_ref().and_then(|process| process.world.store_view());
-    let archives: Vec<ArchiveId> = view.into_iter().flat_map(|view| &view.archives).map(|seen| seen.id).collect();
-    if !archives.is_empty() {
-        let archive = archives[sim.rng.random_range(0..archives.len())];
-        sim.ledger.named.insert(archive);
-        order(sim, h, Will::Restore { archive, revision: None }, 3);
+    let snapshots: Vec<SnapshotId> = view.into_iter().flat_map(|view| &view.archives).map(|seen| seen.id).collect();
+    if !snapshots.is_empty() {
+        let snapshot = snapshots[sim.rng.random_range(0..snapshots.len())];
+        sim.ledger.requested_snapshots.insert(snapshot);
+        submit_request(sim, h, RequestKind::Restore { archive: snapshot, revision: None }, 3);
     }
 }
 
@@ -221,24 +221,24 @@ pub(crate) fn wipe(sim: &mut Sim, h: usize) {
     }
     // Without a store, nothing can fence a disk that returns after its lineage has ended.
     if !sim.setup.has_store {
-        sim.copies.remove(&h);
+        sim.disk_images.remove(&h);
     }
     let kept = sim.hosts[h].volume.clone();
     let volume = match sim.setup.mutant {
-        Some(Mutant::AddressIsIdentity) => crate::mutants::bends::data_alone(sim, kept),
+        Some(Mutant::AddressIsIdentity) => crate::mutants::bends::wipe_keeping_identity(sim, kept),
         Some(Mutant::FailedRestoreStartsOld) => {
             Volume { quarantine: kept.data.into_iter().map(|data| *data).collect(), ..Volume::default() }
         }
         _ => Volume::default(),
     };
-    replace(sim, h, volume);
+    replace_disk(sim, h, volume);
 }
 
 /// Reboots a host with another disk.
-fn replace(sim: &mut Sim, h: usize, volume: Volume) {
+fn replace_disk(sim: &mut Sim, h: usize, volume: Volume) {
     sim.power_off(h);
     sim.hosts[h].volume = volume;
-    forgive::lost(sim);
+    forgive::on_disk_lost(sim);
     sim.boot(h);
 }
 
@@ -247,7 +247,7 @@ pub(crate) fn leader(sim: &Sim) -> Option<usize> {
     (0..sim.hosts.len()).find(leads)
 }
 
-fn isolate(sim: &mut Sim, link: impl Fn(usize, usize) -> (usize, usize)) {
+fn partition_leader(sim: &mut Sim, link: impl Fn(usize, usize) -> (usize, usize)) {
     let (Some(h), now) = (leader(sim), sim.queue.now()) else { return };
     for other in (0..sim.hosts.len()).filter(|other| *other != h) {
         let (from, to) = link(h, other);
@@ -257,8 +257,8 @@ fn isolate(sim: &mut Sim, link: impl Fn(usize, usize) -> (usize, usize)) {
 
 fn strand_leader(sim: &mut Sim, span: Duration) {
     let Some(h) = leader(sim) else { return };
-    isolate(sim, |h, other| (h, other));
-    isolate(sim, |h, other| (other, h));
+    partition_leader(sim, |h, other| (h, other));
+    partition_leader(sim, |h, other| (other, h));
     for _ in 0..sim.rng.random_range(1..40) {
         crate::client::propose(sim, h);
     }

@@ -2,14 +2,14 @@
 
 use e2d_core::id::{BootId, LineageId, NodeId, Nonce};
 use e2d_core::time::Moment;
-use e2d_core::word::Word;
+use e2d_core::word::NodeState;
 use e2d_gossip::{Engine, Event, Input, Keyring, Peer, PeerStatus, Send, Settings, SettingsError, State, Timing};
 use std::collections::BTreeMap;
 
 /// The gossip topic of the node state.
-pub const WORD: u8 = 1;
+pub const NODE_STATE: u8 = 1;
 /// The gossip topic of a node's copy of the lineage object.
-pub const COPY: u8 = 2;
+pub const LINEAGE_COPY: u8 = 2;
 /// The gossip topic of a node's keyspace hash.
 pub const HASH: u8 = 3;
 
@@ -25,11 +25,11 @@ pub struct Output {
 pub struct Gossip {
     engine: Engine,
     wake: Option<Moment>,
-    heard: BTreeMap<(NodeId, u8), (BootId, u64)>,
+    delivered: BTreeMap<(NodeId, u8), (BootId, u64)>,
     /// The node state that was last published.
-    pub word: Option<Word>,
+    pub published_state: Option<NodeState>,
     /// Identifies the lineage copy that was last published.
-    pub copy: Option<(LineageId, u64, Nonce)>,
+    pub published_lineage: Option<(LineageId, u64, Nonce)>,
 }
 
 impl Gossip {
@@ -37,7 +37,7 @@ impl Gossip {
     pub fn new(me: Peer, keys: Keyring, now: Moment, seed: u64) -> Result<Self, SettingsError> {
         let settings = Settings { node: me.node, boot: me.boot, addr: me.addr, keys, timing: Timing::default() };
         let engine = Engine::new(settings, now, seed)?;
-        Ok(Self { engine, wake: None, heard: BTreeMap::new(), word: None, copy: None })
+        Ok(Self { engine, wake: None, delivered: BTreeMap::new(), published_state: None, published_lineage: None })
     }
 
     pub fn handle(&mut self, now: Moment, input: Input) -> Output {
@@ -48,7 +48,7 @@ impl Gossip {
     }
 
     /// Returns whether the scheduled tick is due, and clears it if so.
-    pub fn is_due(&mut self, now: Moment) -> bool {
+    pub fn take_due_tick(&mut self, now: Moment) -> bool {
         let due = self.wake.is_some_and(|wake| wake <= now);
         if due {
             self.wake = None;
@@ -73,16 +73,16 @@ impl Gossip {
     }
 
     /// Returns a peer's item on a topic, unless that version was already delivered.
-    pub fn news(&mut self, peer: Peer, topic: u8) -> Option<bytes::Bytes> {
+    pub fn take_update(&mut self, peer: Peer, topic: u8) -> Option<bytes::Bytes> {
         let item = self.engine.item(peer.node, topic).filter(|item| item.boot == peer.boot)?;
         let version = (item.boot, item.counter);
-        let known = self.heard.insert((peer.node, topic), version);
+        let known = self.delivered.insert((peer.node, topic), version);
         (known != Some(version)).then_some(item.body)
     }
 
     /// Forgets which of a node's items were delivered, so that they are delivered again if it returns.
     pub fn forget(&mut self, node: NodeId) {
-        self.heard.retain(|(origin, _), _| *origin != node);
+        self.delivered.retain(|(origin, _), _| *origin != node);
     }
 
     /// Returns how often a live peer was wrongly suspected.

@@ -2,16 +2,16 @@
 
 use crate::divergence::Hashing;
 use crate::gossip::Gossip;
-use crate::mutants::Memo;
+use crate::mutants::MutantState;
 use crate::raft;
 use crate::sim::Event;
 use crate::store::Access;
 use e2d_core::id::{BootId, ClusterId, MemberId, NodeId};
 use e2d_core::liveness::Duty;
-use e2d_core::memory::{Identity, Recall, State};
+use e2d_core::memory::{Identity, SavedClusterState, State};
 use e2d_core::observe::{DataDir, DiskData, ExitCause, Gate, World};
 use e2d_core::plan::TRACKS;
-use e2d_core::plan::changes::Recording;
+use e2d_core::plan::changes::DeltaStream;
 use e2d_core::time::Moment;
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
@@ -25,13 +25,13 @@ pub struct Volume {
     /// e2d's `state` file.
     pub state: State,
     /// e2d's `seen` file.
-    pub recall: Recall,
+    pub recall: SavedClusterState,
     /// etcd's data.
     pub data: Option<Box<raft::Disk>>,
     /// Whether etcd's data is corrupt.
     pub damaged: bool,
     /// Whether the disk is a rollback or clone that has not caught up. This is ground truth, which nodes cannot see.
-    pub set_back: bool,
+    pub rolled_back: bool,
     /// Whether its cluster had quorum when its etcd was fenced.
     pub fenced_with_quorum: bool,
     pub quarantine: Vec<raft::Disk>,
@@ -58,8 +58,9 @@ impl Volume {
 
     /// Reports the data directory to a process, as the daemon's inspection does.
     pub fn report_to(&self, world: &mut World) {
-        world.see_disk_revision(self.data.as_ref().filter(|_| !self.damaged).map(|disk| disk.applied.keys.revision));
-        world.see_data(self.inspect());
+        world
+            .observe_disk_revision(self.data.as_ref().filter(|_| !self.damaged).map(|disk| disk.applied.keys.revision));
+        world.observe_data_dir(self.inspect());
     }
 
     #[must_use]
@@ -82,7 +83,7 @@ pub struct Etcd {
 pub struct Process {
     pub boot: BootId,
     /// The offset of this process's clock from simulated time. It makes times from different processes incomparable.
-    pub ahead: Duration,
+    pub clock_offset: Duration,
     /// The planner's input.
     pub world: World,
     /// `None` until the disk has a node ID.
@@ -90,23 +91,23 @@ pub struct Process {
     /// Whether an action is running on each track.
     pub busy: [bool; TRACKS.len()],
     /// Whether a planner run is already queued.
-    pub planned: bool,
+    pub plan_queued: bool,
     /// The deltas that the last plan asked this process to write.
-    pub recording: Option<Recording>,
+    pub delta_stream: Option<DeltaStream>,
     /// Whether the delta writer is running.
-    pub records: bool,
+    pub writes_deltas: bool,
     /// The cluster and keyspace that its last delta reached.
-    pub recorded: Option<(ClusterId, raft::Keys)>,
+    pub last_delta: Option<(ClusterId, raft::Keyspace)>,
     /// Numbers the store polls, so that a superseded one does nothing.
-    pub looks: u64,
+    pub store_polls: u64,
     /// The last store poll that succeeded.
     pub completed_poll: u64,
     /// The store poll that a planned action waits for.
     pub awaited_poll: Option<u64>,
     /// The current round of the startup check.
-    pub round: Option<Round>,
+    pub round: Option<StartupCheckRound>,
     /// The state that a mutant keeps between plans.
-    pub memo: Memo,
+    pub memo: MutantState,
     /// Its divergence detection.
     pub hashing: Hashing,
     /// How it must poll and update the liveness record.
@@ -117,7 +118,7 @@ pub struct Process {
 
 /// One round of startup check requests. A peer that has replied is not asked again until the next round.
 #[derive(Clone, Debug)]
-pub struct Round {
+pub struct StartupCheckRound {
     /// The node's start counter, which identifies the startup check.
     pub start: u64,
     pub began: Moment,
@@ -128,13 +129,13 @@ pub struct Round {
 impl Process {
     /// Converts simulated time to this process's clock.
     #[must_use]
-    pub fn local(&self, moment: Moment) -> Moment {
-        moment + self.ahead
+    pub fn local_time(&self, moment: Moment) -> Moment {
+        moment + self.clock_offset
     }
 
     /// Sets the time in the process's `World` from simulated time.
-    pub fn tell_time(&mut self, now: Moment) {
-        self.world.now = self.local(now);
+    pub fn set_time(&mut self, now: Moment) {
+        self.world.now = self.local_time(now);
     }
 }
 
@@ -153,7 +154,7 @@ pub struct Host {
     /// When the machine last booted, lost power, froze or thawed.
     pub changed: Moment,
     /// Events that are deferred until the machine thaws.
-    pub waiting: Vec<Event>,
+    pub deferred: Vec<Event>,
     /// The index of its backup store in `Sim::stores`.
     pub store: usize,
     /// How the store responds to this host.
@@ -163,7 +164,7 @@ pub struct Host {
     /// Whether its store polls may return data that is up to two seconds old.
     pub stale: bool,
     /// Whether e2d will crash in the middle of its next restore.
-    pub tears: bool,
+    pub crash_in_restore: bool,
     /// Whether a hold is active.
     pub held: bool,
     pub volume: Volume,
@@ -201,12 +202,12 @@ impl Host {
             gone: false,
             frozen: false,
             changed: Moment(0),
-            waiting: vec![],
+            deferred: vec![],
             store: 0,
             access: Access::Open,
             lossy: false,
             stale: false,
-            tears: false,
+            crash_in_restore: false,
             held: false,
             volume: Volume::default(),
             etcd: None,
@@ -231,13 +232,13 @@ impl Host {
 
     /// Returns whether its e2d is restoring a snapshot.
     #[must_use]
-    pub fn restores(&self) -> bool {
+    pub fn is_restoring(&self) -> bool {
         self.process.as_ref().is_some_and(|process| process.world.restored_bytes.is_some())
     }
 
     /// Returns the member ID of its etcd, if that is running and not frozen.
     #[must_use]
-    pub fn speaks(&self) -> Option<MemberId> {
+    pub fn running_member(&self) -> Option<MemberId> {
         self.etcd.as_ref().filter(|_| self.runs())?;
         self.volume.data.as_ref().map(|disk| disk.member)
     }
@@ -246,19 +247,20 @@ impl Host {
     #[must_use]
     pub fn describe(&self, h: usize) -> String {
         let disk = self.volume.data.as_ref().map(|disk| {
-            let seat = |(id, seat): (&MemberId, &raft::Seat)| format!("{id}{}", if seat.voter { "" } else { "?" });
-            let members: Vec<String> = disk.applied.seats.iter().map(seat).collect();
+            let seat =
+                |(id, seat): (&MemberId, &raft::MemberSlot)| format!("{id}{}", if seat.voter { "" } else { "?" });
+            let members: Vec<String> = disk.applied.members.iter().map(seat).collect();
             let (term, log) = (disk.term, disk.log.len());
             format!("member {} of {} term {term} log {log} of [{}]", disk.member, disk.cluster, members.join(" "))
         });
         let running = self.etcd.as_ref().map(|etcd| {
             let server = &etcd.server;
-            format!("{:?} leads {} leader {:?} quiet {}", etcd.gate, server.leads, server.leader, server.quiet)
+            format!("{:?} leads {} leader {:?} quiet {}", etcd.gate, server.leads, server.leader, server.idle_ticks)
         });
         let world = self.process.as_ref().map(|process| {
             let world = &process.world;
             let line = |(id, peer): (&NodeId, &e2d_core::observe::Peer)| {
-                let known = |word: &e2d_core::word::Word| word.known.map(|known| (known.epoch, known.seq));
+                let known = |word: &e2d_core::word::NodeState| word.known.map(|known| (known.epoch, known.seq));
                 let told = peer.word.as_ref().map(|word| (word.phase, word.has_data, known(word)));
                 format!("{id} {} {told:?}", if peer.alive { "alive" } else { "dead" })
             };

@@ -32,8 +32,8 @@ pub fn check(sim: &mut Sim) {
         return;
     }
     sim.ledger.checked = sim.tick;
-    crate::ledger::note_presence(sim);
-    crate::rehearsal::note_answerable(sim);
+    crate::ledger::update_presence(sim);
+    crate::rehearsal::update_answerable(sim);
     fenced::check(sim);
     one_cluster::check(sim);
     revisions::check(sim);

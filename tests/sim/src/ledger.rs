@@ -1,9 +1,9 @@
 //! The ground truth that invariants are checked against. Nodes cannot see it.
 
 use crate::raft::{Disk, Write};
-use crate::setup::Begin;
+use crate::setup::InitialData;
 use crate::sim::Sim;
-use e2d_core::id::{ArchiveId, ClusterId, Epoch, MemberId, Nonce, Revision};
+use e2d_core::id::{ClusterId, Epoch, MemberId, Nonce, Revision, SnapshotId};
 use e2d_core::lineage::{Lineage, LineageState, Source};
 use e2d_core::memory::Phase;
 use e2d_core::time::Moment;
@@ -42,13 +42,13 @@ pub struct Ledger {
     /// The total number of acknowledged writes.
     pub acks: u64,
     /// The clusters that lost acknowledged writes to a fault that no node could detect.
-    pub forgiven: BTreeSet<ClusterId>,
+    pub exempt: BTreeSet<ClusterId>,
     /// The highest revision that a client can have seen.
     pub revision: Revision,
     /// The number of etcd data directories created, which is also the serial number of the latest.
     pub serials: u64,
     /// For each member ID, the serial number of the data directory that runs under it, and its last known log index.
-    pub speakers: BTreeMap<MemberId, (u64, usize)>,
+    pub last_run: BTreeMap<MemberId, (u64, usize)>,
     pub presence: BTreeMap<MemberId, Presence>,
     /// The clusters of the epochs that went live.
     pub live: BTreeMap<Epoch, ClusterId>,
@@ -61,9 +61,9 @@ pub struct Ledger {
     /// The clusters that served clients, in order.
     pub served: Vec<ClusterId>,
     /// The peer URL of each removal target, for `Mutant::LateEviction`.
-    pub urls: BTreeMap<MemberId, String>,
+    pub removal_urls: BTreeMap<MemberId, String>,
     /// The snapshots that an operator has asked to restore.
-    pub named: BTreeSet<ArchiveId>,
+    pub requested_snapshots: BTreeSet<SnapshotId>,
     /// The members whose data has diverged.
     pub diverged: BTreeSet<MemberId>,
     /// How many spare hosts are used up, mostly by scheduled permanent losses. It limits further losses.
@@ -73,7 +73,7 @@ pub struct Ledger {
     /// The heartbeat at which the invariants were last checked.
     pub checked: u64,
     /// The number of actions started.
-    pub acts: u64,
+    pub actions: u64,
     /// How many restores went live.
     pub restores: u64,
     /// How many members were removed.
@@ -85,11 +85,11 @@ pub struct Ledger {
 }
 
 /// Checks the invariants on a write of the lineage object, and updates the ledger.
-pub fn written(sim: &mut Sim, lineage: &Lineage) {
-    crate::invariants::never_empty::written(sim, lineage);
-    crate::invariants::resized::written(sim, lineage);
-    crate::invariants::fenced::written(sim, lineage);
-    crate::invariants::newest_wins::written(sim, lineage);
+pub fn on_lineage_write(sim: &mut Sim, lineage: &Lineage) {
+    crate::invariants::never_empty::on_lineage_write(sim, lineage);
+    crate::invariants::resized::on_lineage_write(sim, lineage);
+    crate::invariants::fenced::on_lineage_write(sim, lineage);
+    crate::invariants::newest_wins::on_lineage_write(sim, lineage);
     let cluster = lineage.cluster_id();
     sim.ledger.claims.insert(lineage.claim.nonce);
     sim.ledger.sources.insert(cluster, lineage.claim.source);
@@ -99,18 +99,18 @@ pub fn written(sim: &mut Sim, lineage: &Lineage) {
     sim.ledger.live.insert(lineage.epoch, cluster);
     if let Some(source) = lineage.claim.source {
         sim.ledger.restores += 1;
-        let keys = sim.stores.iter().find_map(|store| store.source(&source));
+        let keys = sim.stores.iter().find_map(|store| store.expected_restore(&source));
         sim.ledger.acked.insert(cluster, keys.map(|keys| keys.writes).unwrap_or_default());
     }
 }
 
 /// Records which members answered a leader's heartbeat. Runs once per heartbeat.
-pub fn note_presence(sim: &mut Sim) {
+pub fn update_presence(sim: &mut Sim) {
     let now = sim.queue.now();
     for host in &sim.hosts {
         let Some(etcd) = host.etcd.as_ref().filter(|etcd| host.runs() && etcd.server.has_quorum()) else { continue };
         let Some(disk) = &host.volume.data else { continue };
-        for id in disk.applied.seats.keys() {
+        for id in disk.applied.members.keys() {
             let presence = sim.ledger.presence.entry(*id).or_insert(Presence { heard: now, missed: now });
             if etcd.server.matched.contains_key(id) {
                 presence.heard = now;
@@ -124,7 +124,7 @@ pub fn note_presence(sim: &mut Sim) {
 /// Returns the disk with a cluster's most up-to-date log, on any host. Ties go to a readable disk, and then to the
 /// highest applied index, because survivors cannot use entries that they do not know to be committed.
 #[must_use]
-pub fn newest(sim: &Sim, cluster: ClusterId) -> Option<&Disk> {
+pub fn latest_disk(sim: &Sim, cluster: ClusterId) -> Option<&Disk> {
     let disks = sim.hosts.iter().filter_map(|host| Some((host.volume.data.as_deref()?, !host.volume.damaged)));
     let ours = disks.filter(|(disk, _)| disk.cluster == cluster);
     ours.max_by_key(|(disk, readable)| (disk.last(), *readable, disk.applied.index)).map(|(disk, _)| disk)
@@ -133,14 +133,14 @@ pub fn newest(sim: &Sim, cluster: ClusterId) -> Option<&Disk> {
 /// Returns the members of a cluster that have an intact disk on a machine that is not permanently lost, ignoring host
 /// `without`.
 #[must_use]
-pub fn whole(sim: &Sim, cluster: ClusterId, without: Option<usize>) -> BTreeSet<MemberId> {
+pub fn intact_members(sim: &Sim, cluster: ClusterId, without: Option<usize>) -> BTreeSet<MemberId> {
     let mut members = BTreeSet::new();
     for (h, host) in sim.hosts.iter().enumerate().filter(|(_, host)| !host.gone) {
         let volume = &host.volume;
-        let old_program = volume.state.place.is_none() && sim.setup.begin == Begin::PlainEtcd;
-        let stands = old_program || matches!(volume.state.phase, Phase::Member | Phase::Founding | Phase::Joining);
-        let is_whole = !volume.damaged && !volume.set_back && stands && without != Some(h);
-        let disk = volume.data.as_ref().filter(|disk| is_whole && disk.cluster == cluster);
+        let is_plain_etcd = volume.state.place.is_none() && sim.setup.initial_data == InitialData::PlainEtcd;
+        let is_member = is_plain_etcd || matches!(volume.state.phase, Phase::Member | Phase::Founding | Phase::Joining);
+        let is_intact = !volume.damaged && !volume.rolled_back && is_member && without != Some(h);
+        let disk = volume.data.as_ref().filter(|disk| is_intact && disk.cluster == cluster);
         members.extend(disk.map(|disk| disk.member));
     }
     members
@@ -149,9 +149,9 @@ pub fn whole(sim: &Sim, cluster: ClusterId, without: Option<usize>) -> BTreeSet<
 /// Returns how many of a cluster's voters have an intact disk, and how many voters it has according to the most
 /// up-to-date log.
 #[must_use]
-pub fn intact(sim: &Sim, cluster: ClusterId, without: Option<usize>) -> (usize, usize) {
-    let Some(newest) = newest(sim, cluster) else { return (0, 0) };
+pub fn count_intact_voters(sim: &Sim, cluster: ClusterId, without: Option<usize>) -> (usize, usize) {
+    let Some(newest) = latest_disk(sim, cluster) else { return (0, 0) };
     let voters = newest.applied.voters();
-    let whole = whole(sim, cluster, without);
-    (voters.iter().filter(|voter| whole.contains(voter)).count(), voters.len())
+    let intact = intact_members(sim, cluster, without);
+    (voters.iter().filter(|voter| intact.contains(voter)).count(), voters.len())
 }

@@ -5,7 +5,7 @@ use crate::sim::{Event, Sim};
 use crate::store::Access;
 use e2d_core::id::BootId;
 use e2d_core::liveness;
-use e2d_core::observe::Trouble;
+use e2d_core::observe::StorePollError;
 use e2d_core::time::Moment;
 use std::time::Duration;
 
@@ -27,7 +27,7 @@ fn schedule(sim: &mut Sim, h: usize, delay: Duration) {
     let latency = if sim.hosts[h].access == Access::Slow { sim.millis(1_000, 8_000) } else { sim.millis(3, 60) };
     let Some(process) = &mut sim.hosts[h].process else { return };
     process.liveness_polls += 1;
-    let event = Event::Liveness(h, process.boot, process.liveness_polls, process.local(sim.queue.now()) + delay);
+    let event = Event::Liveness(h, process.boot, process.liveness_polls, process.local_time(sim.queue.now()) + delay);
     sim.queue.after(delay + latency, event);
 }
 
@@ -37,16 +37,16 @@ pub(crate) fn poll(sim: &mut Sim, h: usize, boot: BootId, count: u64, at: Moment
     let is_current = |process: &&mut crate::host::Process| (process.boot, process.liveness_polls) == (boot, count);
     let Some(process) = host.process.as_mut().filter(is_current) else { return };
     let Some(duty) = process.duty.clone() else { return };
-    let result = if host.access.answers() {
+    let result = if host.access.is_available() {
         let record = sim.stores[host.store].liveness.entry(duty.cluster).or_default();
         if let Some(next) = duty.update(record) {
             *record = next;
         }
         Ok(record.clone())
     } else {
-        Err(Trouble::Unreachable("no answer".into()))
+        Err(StorePollError::Unreachable("no answer".into()))
     };
-    process.world.see_liveness(duty.cluster, at, result);
+    process.world.observe_liveness(duty.cluster, at, result);
     schedule(sim, h, duty.every);
 }
 
@@ -54,8 +54,8 @@ pub(crate) fn poll(sim: &mut Sim, h: usize, boot: BootId, count: u64, at: Moment
 pub(crate) fn record_shutdown(sim: &mut Sim, h: usize) {
     let host = &sim.hosts[h];
     let world = host.process.as_ref().map(|process| &process.world);
-    let Some(world) = world.filter(|world| world.stopping && host.access.answers()) else { return };
-    let Some(recording) = e2d_core::plan::changes::rest(world) else { return };
+    let Some(world) = world.filter(|world| world.stopping && host.access.is_available()) else { return };
+    let Some(recording) = e2d_core::plan::changes::stream_to_flush(world) else { return };
     let Some(disk) = &host.volume.data else { return };
     let record = sim.stores[host.store].liveness.entry(recording.place.cluster).or_default();
     if let Some(next) = liveness::with_shutdown(world, disk.applied.keys.revision, record) {

@@ -1,7 +1,7 @@
 //! The simulator's command line: runs a range of seeds, traces one seed, or runs the soak test.
 
-use e2d_sim::faults::stories::{self, Story};
-use e2d_sim::invariants::comes_back::End;
+use e2d_sim::faults::stories::{self, Scenario};
+use e2d_sim::invariants::comes_back::Verdict;
 use e2d_sim::mutants::Mutant;
 use e2d_sim::run::{Outcome, run_setup};
 use e2d_sim::setup::Setup;
@@ -39,21 +39,21 @@ impl Arguments {
     }
 
     fn mutant(&self) -> Option<Mutant> {
-        self.value("--mutant").and_then(Mutant::named)
+        self.value("--mutant").and_then(Mutant::from_name)
     }
 
-    fn story(&self) -> Option<Story> {
+    fn scenario(&self) -> Option<Scenario> {
         let name = self.value("--story")?;
         stories::ALL.into_iter().find(|story| format!("{story:?}") == name)
     }
 
     fn run(&self, seed: u64, traced: bool) -> Outcome {
         let setup = Setup::new(seed, self.mutant());
-        run_setup(self.story().map_or(setup, |story| story.stage(setup)), traced)
+        run_setup(self.scenario().map_or(setup, |story| story.configure(setup)), traced)
     }
 
     /// Returns the command that reproduces one seed of this run.
-    fn repeat(&self, seed: u64) -> String {
+    fn replay_command(&self, seed: u64) -> String {
         let given = |name| self.value(name).map(|value| format!(" {name} {value}")).unwrap_or_default();
         format!("cargo xtask sim --seed {seed}{}{}", given("--story"), given("--mutant"))
     }
@@ -66,15 +66,15 @@ fn main() -> io::Result<()> {
         let mutants = Mutant::ALL.map(|(mutant, _)| mutant);
         return writeln!(out, "{USAGE}\n\nScenarios: {:?}\n\nMutants: {mutants:?}", stories::ALL);
     }
-    for (flag, is_known) in [("--story", arguments.story().is_some()), ("--mutant", arguments.mutant().is_some())] {
+    for (flag, is_known) in [("--story", arguments.scenario().is_some()), ("--mutant", arguments.mutant().is_some())] {
         if let Some(name) = arguments.value(flag).filter(|_| !is_known) {
             return Err(io::Error::other(format!("unknown {flag} {name}; see --help")));
         }
     }
     let failed = if let Some(hours) = arguments.number("--soak") {
-        run_long(&mut out, hours)?
+        run_soak(&mut out, hours)?
     } else if let Some(seed) = arguments.number("--seed") {
-        tell(&mut out, &arguments, seed)?
+        trace_seed(&mut out, &arguments, seed)?
     } else {
         run_many(&mut out, &arguments)?
     };
@@ -84,23 +84,23 @@ fn main() -> io::Result<()> {
     Ok(())
 }
 
-fn tell(out: &mut impl Write, arguments: &Arguments, seed: u64) -> io::Result<u64> {
+fn trace_seed(out: &mut impl Write, arguments: &Arguments, seed: u64) -> io::Result<u64> {
     let outcome = arguments.run(seed, true);
     for line in &outcome.trace {
         writeln!(out, "{line}")?;
     }
-    let failed = u64::from(matches!(outcome.end, End::Broken(_)));
-    let result = match outcome.end {
-        End::Healed => "healed".to_owned(),
-        End::Person(why) => format!("operator action required: {why}"),
-        End::Broken(why) => format!("FAILED: {why}"),
+    let failed = u64::from(matches!(outcome.verdict, Verdict::Violated(_)));
+    let result = match outcome.verdict {
+        Verdict::Healed => "healed".to_owned(),
+        Verdict::NeedsOperator(why) => format!("operator action required: {why}"),
+        Verdict::Violated(why) => format!("FAILED: {why}"),
     };
     writeln!(out, "{result}; {} writes acknowledged", outcome.acks)?;
     writeln!(out, "{} passed, {failed} failed", 1 - failed)?;
     Ok(failed)
 }
 
-fn run_long(out: &mut impl Write, hours: u64) -> io::Result<u64> {
+fn run_soak(out: &mut impl Write, hours: u64) -> io::Result<u64> {
     let soaked = soak(1, Duration::from_secs(hours * 3600));
     writeln!(
         out,
@@ -108,10 +108,10 @@ fn run_long(out: &mut impl Write, hours: u64) -> io::Result<u64> {
          {} false suspicions, {} live members removed",
         soaked.freezes, soaked.false_suspicions, soaked.evictions
     )?;
-    if let Some(broken) = &soaked.broken {
+    if let Some(broken) = &soaked.violation {
         writeln!(out, "{broken}\n  reproduce: cargo xtask sim --soak {hours}")?;
     }
-    let failed = u64::from(soaked.broken.is_some() || soaked.evictions > 0);
+    let failed = u64::from(soaked.violation.is_some() || soaked.evictions > 0);
     writeln!(out, "{} passed, {failed} failed", 1 - failed)?;
     Ok(failed)
 }
@@ -123,41 +123,41 @@ fn on_all_cores(
     mut take: impl FnMut(u64, Outcome) -> io::Result<()>,
 ) -> io::Result<()> {
     let (next, run) = (AtomicU64::new(seeds.start), &run);
-    let (tell, told) = mpsc::channel();
-    let work = |tell: mpsc::Sender<(u64, Outcome)>| {
+    let (sender, receiver) = mpsc::channel();
+    let work = |sender: mpsc::Sender<(u64, Outcome)>| {
         let mine = std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed)).take_while(|seed| *seed < seeds.end);
-        mine.map(|seed| tell.send((seed, run(seed)))).take_while(Result::is_ok).for_each(drop);
+        mine.map(|seed| sender.send((seed, run(seed)))).take_while(Result::is_ok).for_each(drop);
     };
     std::thread::scope(|scope| {
         for _ in 0..std::thread::available_parallelism().map_or(1, usize::from) {
-            let (work, tell) = (&work, tell.clone());
-            scope.spawn(move || work(tell));
+            let (work, sender) = (&work, sender.clone());
+            scope.spawn(move || work(sender));
         }
-        drop(tell);
-        told.into_iter().try_for_each(|(seed, outcome)| take(seed, outcome))
+        drop(sender);
+        receiver.into_iter().try_for_each(|(seed, outcome)| take(seed, outcome))
     })
 }
 
 fn run_many(out: &mut impl Write, arguments: &Arguments) -> io::Result<u64> {
     let (from, seeds) = (arguments.number("--from").unwrap_or(0), arguments.number("--seeds").unwrap_or(200));
     let begun = Instant::now();
-    let (mut failed, mut persons, mut acks, mut restores, mut evictions) = (0, 0, 0, 0, 0);
+    let (mut failed, mut need_operator, mut acks, mut restores, mut evictions) = (0, 0, 0, 0, 0);
     let run = |seed| arguments.run(seed, false);
     on_all_cores(from..from + seeds, run, |seed, outcome| {
         (acks, restores, evictions) = (acks + outcome.acks, restores + outcome.restores, evictions + outcome.evictions);
-        match outcome.end {
-            End::Healed => {}
-            End::Person(_) => persons += 1,
-            End::Broken(why) => {
+        match outcome.verdict {
+            Verdict::Healed => {}
+            Verdict::NeedsOperator(_) => need_operator += 1,
+            Verdict::Violated(why) => {
                 failed += 1;
-                writeln!(out, "seed {seed}: {why}\n  reproduce: {}", arguments.repeat(seed))?;
+                writeln!(out, "seed {seed}: {why}\n  reproduce: {}", arguments.replay_command(seed))?;
             }
         }
         Ok(())
     })?;
     let seconds = begun.elapsed().as_secs_f64();
     let rate = seeds as f64 / seconds;
-    writeln!(out, "{seeds} seeds in {seconds:.1} s ({rate:.0} per second): {persons} require operator action")?;
+    writeln!(out, "{seeds} seeds in {seconds:.1} s ({rate:.0} per second): {need_operator} require operator action")?;
     writeln!(out, "{acks} writes acknowledged, {restores} restores, {evictions} removals")?;
     writeln!(out, "{} passed, {failed} failed", seeds - failed)?;
     Ok(failed)

@@ -6,12 +6,12 @@
 pub mod bends;
 pub mod lies;
 
-use crate::faults::stories::Story;
+use crate::faults::stories::Scenario;
 use crate::setup::Setup;
 use e2d_core::action::{Action, Kind};
 use std::time::Duration;
 
-pub use lies::Memo;
+pub use lies::MutantState;
 
 /// An injected bug. The variant names are the values of `--mutant`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -124,71 +124,71 @@ pub enum Mutant {
 
 impl Mutant {
     /// Every mutant, with the scenario that exposes it.
-    pub const ALL: [(Self, Story); 51] = [
-        (Self::UnconditionalWrite, Story::TwoHalves),
-        (Self::RestoreOnSilence, Story::PartedSpares),
-        (Self::ConstantToken, Story::Straggler),
-        (Self::NoGate, Story::PartedRestore),
-        (Self::NoRecordLimit, Story::LaggingRecord),
-        (Self::AddressIsIdentity, Story::Replacements),
-        (Self::UnsealAnyTime, Story::Unseen),
-        (Self::EmptyOnStoreError, Story::LostInTheDark),
-        (Self::TimeoutIsSuccess, Story::PartedBirth),
-        (Self::NewestArchiveEach, Story::AllLost),
-        (Self::VowsFall, Story::PartedVows),
-        (Self::VowsPart, Story::PartedVows),
-        (Self::FailedRestoreStartsEmpty, Story::AllLost),
-        (Self::FailedRestoreStartsOld, Story::AllLost),
-        (Self::RestartRestores, Story::Outages),
-        (Self::SelfDestruct, Story::Outages),
-        (Self::DataFirst, Story::Outages),
-        (Self::PointerFirst, Story::AllLost),
-        (Self::NothingVerified, Story::LostInTheDark),
-        (Self::UnfencedWriter, Story::LaggingRecord),
-        (Self::EditsBypassRaft, Story::AllLost),
-        (Self::NoBump, Story::AllLost),
-        (Self::AllVisibleFound, Story::AllLost),
-        (Self::StaleWords, Story::Replacements),
-        (Self::LateEviction, Story::Replacements),
-        (Self::JoinAsVoter, Story::Replacements),
-        (Self::RemovedStaysDown, Story::Replacements),
-        (Self::StatusSticks, Story::Replacements),
-        (Self::EveryMemberNeeded, Story::Gone),
-        (Self::SuspectsForgotten, Story::Gone),
-        (Self::GossipIsHealth, Story::Replacements),
-        (Self::EtcdIsHealth, Story::Replacements),
-        (Self::TornRestoreStarts, Story::AllLost),
-        (Self::ManyChanges, Story::Replacements),
-        (Self::LoneVote, Story::Endings),
-        (Self::CommittedAlone, Story::Endings),
-        (Self::OutlivedCounts, Story::Outlived),
-        (Self::AgeAlone, Story::Endings),
-        (Self::AbsenceIsDeath, Story::Ec2),
-        (Self::StoppedIsDeath, Story::Ec2),
-        (Self::LeaderHashWins, Story::Divergence),
-        (Self::DivergenceIgnored, Story::Divergence),
-        (Self::RestoreForgetsSize, Story::Resize),
-        (Self::DrainedRejoins, Story::Resize),
-        (Self::UpgradeSkipsSnapshot, Story::Upgrade),
-        (Self::HigherRevisionWins, Story::Survivor),
-        (Self::AddressIsProof, Story::Rehearsal),
-        (Self::MembersNeverAnswer, Story::Rehearsal),
-        (Self::FencingDiscardsWrites, Story::Rehearsal),
-        (Self::StoreIgnoredAfterStart, Story::OldImage),
-        (Self::TerminationSkipsTurns, Story::Terminations),
+    pub const ALL: [(Self, Scenario); 51] = [
+        (Self::UnconditionalWrite, Scenario::TwoHalves),
+        (Self::RestoreOnSilence, Scenario::PartedSpares),
+        (Self::ConstantToken, Scenario::Straggler),
+        (Self::NoGate, Scenario::PartedRestore),
+        (Self::NoRecordLimit, Scenario::LaggingRecord),
+        (Self::AddressIsIdentity, Scenario::Replacements),
+        (Self::UnsealAnyTime, Scenario::Unseen),
+        (Self::EmptyOnStoreError, Scenario::LostInTheDark),
+        (Self::TimeoutIsSuccess, Scenario::PartedBirth),
+        (Self::NewestArchiveEach, Scenario::AllLost),
+        (Self::VowsFall, Scenario::PartedVows),
+        (Self::VowsPart, Scenario::PartedVows),
+        (Self::FailedRestoreStartsEmpty, Scenario::AllLost),
+        (Self::FailedRestoreStartsOld, Scenario::AllLost),
+        (Self::RestartRestores, Scenario::Outages),
+        (Self::SelfDestruct, Scenario::Outages),
+        (Self::DataFirst, Scenario::Outages),
+        (Self::PointerFirst, Scenario::AllLost),
+        (Self::NothingVerified, Scenario::LostInTheDark),
+        (Self::UnfencedWriter, Scenario::LaggingRecord),
+        (Self::EditsBypassRaft, Scenario::AllLost),
+        (Self::NoBump, Scenario::AllLost),
+        (Self::AllVisibleFound, Scenario::AllLost),
+        (Self::StaleWords, Scenario::Replacements),
+        (Self::LateEviction, Scenario::Replacements),
+        (Self::JoinAsVoter, Scenario::Replacements),
+        (Self::RemovedStaysDown, Scenario::Replacements),
+        (Self::StatusSticks, Scenario::Replacements),
+        (Self::EveryMemberNeeded, Scenario::Gone),
+        (Self::SuspectsForgotten, Scenario::Gone),
+        (Self::GossipIsHealth, Scenario::Replacements),
+        (Self::EtcdIsHealth, Scenario::Replacements),
+        (Self::TornRestoreStarts, Scenario::AllLost),
+        (Self::ManyChanges, Scenario::Replacements),
+        (Self::LoneVote, Scenario::Endings),
+        (Self::CommittedAlone, Scenario::Endings),
+        (Self::OutlivedCounts, Scenario::Outlived),
+        (Self::AgeAlone, Scenario::Endings),
+        (Self::AbsenceIsDeath, Scenario::Ec2),
+        (Self::StoppedIsDeath, Scenario::Ec2),
+        (Self::LeaderHashWins, Scenario::Divergence),
+        (Self::DivergenceIgnored, Scenario::Divergence),
+        (Self::RestoreForgetsSize, Scenario::Resize),
+        (Self::DrainedRejoins, Scenario::Resize),
+        (Self::UpgradeSkipsSnapshot, Scenario::Upgrade),
+        (Self::HigherRevisionWins, Scenario::Survivor),
+        (Self::AddressIsProof, Scenario::Rehearsal),
+        (Self::MembersNeverAnswer, Scenario::Rehearsal),
+        (Self::FencingDiscardsWrites, Scenario::Rehearsal),
+        (Self::StoreIgnoredAfterStart, Scenario::OldImage),
+        (Self::TerminationSkipsTurns, Scenario::Terminations),
     ];
 
     /// Looks up a mutant by its variant name.
     #[must_use]
-    pub fn named(name: &str) -> Option<Self> {
+    pub fn from_name(name: &str) -> Option<Self> {
         Self::ALL.into_iter().map(|(mutant, _)| mutant).find(|mutant| format!("{mutant:?}") == name)
     }
 
     /// Adjusts a setup to the scenario that exposes this mutant.
     #[must_use]
-    pub fn stage(self, setup: Setup) -> Setup {
-        let story = Self::ALL.into_iter().find(|(mutant, _)| *mutant == self).map_or(Story::Any, |(_, story)| story);
-        story.stage(setup)
+    pub fn configure(self, setup: Setup) -> Setup {
+        let story = Self::ALL.into_iter().find(|(mutant, _)| *mutant == self).map_or(Scenario::Any, |(_, story)| story);
+        story.configure(setup)
     }
 
     /// Returns the delay before an action takes effect under this mutant.
@@ -199,7 +199,7 @@ impl Mutant {
 
     /// Returns the delay between an action's effect and its completion under this mutant.
     #[must_use]
-    pub fn aftermath(self, action: &Action, delay: Duration) -> Duration {
+    pub fn completion_delay(self, action: &Action, delay: Duration) -> Duration {
         if self == Self::PointerFirst && action.kind() == Kind::Archive { delay * 500 } else { delay }
     }
 }

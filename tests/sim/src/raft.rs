@@ -10,7 +10,7 @@ use e2d_core::id::{ClusterId, MemberId, Nonce, Revision};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The maximum number of entries that a follower receives per heartbeat.
-const PORTION: usize = 100;
+const MAX_ENTRIES_PER_HEARTBEAT: usize = 100;
 
 /// The unique ID of a client write.
 pub type Write = u64;
@@ -52,7 +52,7 @@ pub struct Entry {
 
 /// A member's entry in the Raft configuration.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Seat {
+pub struct MemberSlot {
     /// The published name, which is empty until the member has run.
     pub name: String,
     pub peer_url: String,
@@ -62,7 +62,7 @@ pub struct Seat {
 
 /// A keyspace, reduced to what is needed to detect lost writes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Keys {
+pub struct Keyspace {
     /// The revision of each write.
     pub writes: BTreeMap<Write, Revision>,
     pub revision: Revision,
@@ -73,10 +73,10 @@ pub struct Keys {
 /// The configuration and keyspace after some prefix of a log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Applied {
-    pub seats: BTreeMap<MemberId, Seat>,
+    pub members: BTreeMap<MemberId, MemberSlot>,
     /// Members that were removed; they can never return.
     pub removed: BTreeSet<MemberId>,
-    pub keys: Keys,
+    pub keys: Keyspace,
     /// How many entries were applied.
     pub index: usize,
 }
@@ -84,12 +84,12 @@ pub struct Applied {
 impl Applied {
     #[must_use]
     pub fn voters(&self) -> Vec<MemberId> {
-        self.seats.iter().filter(|(_, seat)| seat.voter).map(|(id, _)| *id).collect()
+        self.members.iter().filter(|(_, seat)| seat.voter).map(|(id, _)| *id).collect()
     }
 
     #[must_use]
-    pub fn votes(&self, id: MemberId) -> bool {
-        self.seats.get(&id).is_some_and(|seat| seat.voter)
+    pub fn is_voter(&self, id: MemberId) -> bool {
+        self.members.get(&id).is_some_and(|seat| seat.voter)
     }
 
     fn apply(&mut self, op: &Op) {
@@ -108,19 +108,19 @@ impl Applied {
             }
             Op::AddLearner(id, url) | Op::AddVoter(id, url) => {
                 let voter = matches!(op, Op::AddVoter(..));
-                self.seats.entry(*id).or_insert(Seat { name: String::new(), peer_url: url.clone(), voter });
+                self.members.entry(*id).or_insert(MemberSlot { name: String::new(), peer_url: url.clone(), voter });
             }
             Op::Promote(id) => {
-                if let Some(seat) = self.seats.get_mut(id) {
+                if let Some(seat) = self.members.get_mut(id) {
                     seat.voter = true;
                 }
             }
             Op::Remove(id) => {
-                self.seats.remove(id);
+                self.members.remove(id);
                 self.removed.insert(*id);
             }
             Op::Publish(id, name) => {
-                if let Some(seat) = self.seats.get_mut(id) {
+                if let Some(seat) = self.members.get_mut(id) {
                     seat.name.clone_from(name);
                 }
             }
@@ -148,7 +148,7 @@ pub struct Disk {
     pub claim: Nonce,
     /// The cluster ID that peers compare before they exchange messages. It equals `cluster`, unless a mutant makes it
     /// the same for all epochs.
-    pub wire: ClusterId,
+    pub wire_id: ClusterId,
     /// Whether the data was created for a learner, which copies the leader's `base`. An initial member never does.
     pub joins: bool,
 }
@@ -157,9 +157,15 @@ impl Disk {
     /// Creates a member's data before its first start. With an empty configuration, the member joins as a learner;
     /// otherwise it is an initial member.
     #[must_use]
-    pub fn new(cluster: ClusterId, member: MemberId, seats: BTreeMap<MemberId, Seat>, keys: Keys, serial: u64) -> Self {
-        let joins = seats.is_empty();
-        let base = Applied { seats, removed: BTreeSet::new(), keys, index: 0 };
+    pub fn new(
+        cluster: ClusterId,
+        member: MemberId,
+        members: BTreeMap<MemberId, MemberSlot>,
+        keys: Keyspace,
+        serial: u64,
+    ) -> Self {
+        let joins = members.is_empty();
+        let base = Applied { members, removed: BTreeSet::new(), keys, index: 0 };
         Self {
             cluster,
             member,
@@ -170,7 +176,7 @@ impl Disk {
             base,
             serial,
             claim: Nonce(0),
-            wire: cluster,
+            wire_id: cluster,
             joins,
         }
     }
@@ -204,7 +210,7 @@ impl Disk {
 
     /// Returns the keyspace after applying the entire log, including uncommitted entries.
     #[must_use]
-    pub fn whole(&self) -> Keys {
+    pub fn keyspace_with_uncommitted(&self) -> Keyspace {
         let mut whole = self.clone();
         whole.advance(self.log.len());
         whole.applied.keys
@@ -227,7 +233,7 @@ impl Disk {
     ///
     /// As in Raft, the search for the last common entry goes backwards: equal terms at one index imply equal logs up to
     /// that index.
-    fn follow(&mut self, leader: &Self) {
+    fn replicate_from(&mut self, leader: &Self) {
         if self.joins && self.log.is_empty() && self.base != leader.base {
             (self.base, self.applied) = (leader.base.clone(), leader.base.clone());
         }
@@ -239,7 +245,7 @@ impl Disk {
             self.applied = self.base.clone();
         }
         self.log.truncate(same);
-        self.log.extend_from_slice(&leader.log[same..leader.log.len().min(same + PORTION)]);
+        self.log.extend_from_slice(&leader.log[same..leader.log.len().min(same + MAX_ENTRIES_PER_HEARTBEAT)]);
         (self.term, self.vote) = (leader.term, Some(leader.member));
         self.advance(leader.applied.index);
     }
@@ -255,9 +261,9 @@ pub struct Server {
     /// The leader it follows.
     pub leader: Option<MemberId>,
     /// Ticks since it last heard from a leader or, if it is the leader, from a majority.
-    pub quiet: u32,
+    pub idle_ticks: u32,
     /// The election timeout in ticks.
-    pub patience: u32,
+    pub election_timeout: u32,
     /// Whether it has learned that it was removed from the cluster.
     pub removed: bool,
     /// The tick at which each other member was last heard.
@@ -268,13 +274,13 @@ pub struct Server {
 
 impl Server {
     #[must_use]
-    pub fn new(name: String, patience: u32) -> Self {
+    pub fn new(name: String, election_timeout: u32) -> Self {
         Self {
             name,
             leads: false,
             leader: None,
-            quiet: 0,
-            patience,
+            idle_ticks: 0,
+            election_timeout,
             removed: false,
             heard: BTreeMap::new(),
             matched: BTreeMap::new(),
@@ -284,7 +290,7 @@ impl Server {
     /// Returns whether it is the leader and reached a majority at its last heartbeat.
     #[must_use]
     pub fn has_quorum(&self) -> bool {
-        self.leads && self.quiet == 0
+        self.leads && self.idle_ticks == 0
     }
 }
 
@@ -313,16 +319,16 @@ impl std::fmt::Display for Refusal {
 }
 
 /// For how many ticks after its last message a member still counts as connected.
-const CONNECTED: u64 = 20;
+const CONNECTED_TICKS: u64 = 20;
 
 /// Applies etcd's checks for adding a member: all voters are connected, the peer URL is unused, and there is no learner
 /// yet.
 pub fn may_add(tick: u64, disk: &Disk, server: &Server, peer_url: &str) -> Result<(), Refusal> {
     let connected = |id: &MemberId| {
         let heard = server.heard.get(id);
-        *id == disk.member || heard.is_some_and(|heard| tick.saturating_sub(*heard) < CONNECTED)
+        *id == disk.member || heard.is_some_and(|heard| tick.saturating_sub(*heard) < CONNECTED_TICKS)
     };
-    let seats = &disk.applied.seats;
+    let seats = &disk.applied.members;
     if !seats.iter().filter(|(_, seat)| seat.voter).all(|(id, _)| connected(id)) {
         return Err(Refusal::Unhealthy);
     }
@@ -335,7 +341,7 @@ pub fn may_add(tick: u64, disk: &Disk, server: &Server, peer_url: &str) -> Resul
 /// Applies etcd's check for a promotion: the member is a learner with at least 90 % of the leader's log.
 pub fn may_promote(disk: &Disk, server: &Server, member: MemberId) -> Result<(), Refusal> {
     let matched = server.matched.get(&member).copied().unwrap_or(0);
-    if disk.applied.votes(member) || matched * 10 < disk.log.len() * 9 { Err(Refusal::NotReady) } else { Ok(()) }
+    if disk.applied.is_voter(member) || matched * 10 < disk.log.len() * 9 { Err(Refusal::NotReady) } else { Ok(()) }
 }
 
 /// The persistent and volatile state of one running member.
@@ -348,13 +354,13 @@ pub fn step(
     tick: u64,
     pairs: &mut [Pair<'_>],
     reaches: &dyn Fn(usize, usize) -> bool,
-    patience: &mut dyn FnMut() -> u32,
+    next_timeout: &mut dyn FnMut() -> u32,
 ) {
-    let both = |a: usize, b: usize| a == b || (reaches(a, b) && reaches(b, a));
-    hear(tick, pairs, &both);
+    let connected = |a: usize, b: usize| a == b || (reaches(a, b) && reaches(b, a));
+    update_contacts(tick, pairs, &connected);
     for leader in 0..pairs.len() {
         if pairs[leader].1.leads && !pairs[leader].1.removed {
-            lead(pairs, leader, &both);
+            replicate(pairs, leader, &connected);
         }
     }
     for candidate in 0..pairs.len() {
@@ -362,28 +368,28 @@ pub fn step(
         if server.leads || server.removed {
             continue;
         }
-        server.quiet += 1;
-        if disk.applied.votes(disk.member) && server.quiet > server.patience {
-            server.quiet = 0;
-            server.patience = patience();
+        server.idle_ticks += 1;
+        if disk.applied.is_voter(disk.member) && server.idle_ticks > server.election_timeout {
+            server.idle_ticks = 0;
+            server.election_timeout = next_timeout();
             server.leader = None;
-            elect(pairs, candidate, &both);
+            elect(pairs, candidate, &connected);
         }
     }
 }
 
 /// Records which members hear each other, which needs a two-way connection. A removed member learns of its removal from
 /// any connected member that has applied it.
-fn hear(tick: u64, pairs: &mut [Pair<'_>], both: &dyn Fn(usize, usize) -> bool) {
+fn update_contacts(tick: u64, pairs: &mut [Pair<'_>], connected: &dyn Fn(usize, usize) -> bool) {
     for to in 0..pairs.len() {
         let own = pairs[to].0.member;
         let mut removed = pairs[to].0.applied.removed.contains(&own);
-        for from in (0..pairs.len()).filter(|from| *from != to && both(*from, to)) {
+        for from in (0..pairs.len()).filter(|from| *from != to && connected(*from, to)) {
             let id = pairs[from].0.member;
             removed |= pairs[from].0.applied.removed.contains(&own);
             // Followers exchange messages only with the leader.
             let talks = pairs[to].1.leads || pairs[from].1.leads;
-            if talks && pairs[to].0.applied.seats.contains_key(&id) {
+            if talks && pairs[to].0.applied.members.contains_key(&id) {
                 pairs[to].1.heard.insert(id, tick);
             }
         }
@@ -391,11 +397,11 @@ fn hear(tick: u64, pairs: &mut [Pair<'_>], both: &dyn Fn(usize, usize) -> bool) 
     }
 }
 
-fn lead(pairs: &mut [Pair<'_>], leader: usize, both: &dyn Fn(usize, usize) -> bool) {
+fn replicate(pairs: &mut [Pair<'_>], leader: usize, connected: &dyn Fn(usize, usize) -> bool) {
     let (id, term) = (pairs[leader].0.member, pairs[leader].0.term);
-    let seated = |other: usize| pairs[leader].0.applied.seats.contains_key(&pairs[other].0.member);
+    let is_member = |other: usize| pairs[leader].0.applied.members.contains_key(&pairs[other].0.member);
     let reached: Vec<usize> =
-        (0..pairs.len()).filter(|&other| other != leader && both(leader, other) && seated(other)).collect();
+        (0..pairs.len()).filter(|&other| other != leader && connected(leader, other) && is_member(other)).collect();
     if let Some(&newer) = reached.iter().find(|&&other| pairs[other].0.term > term) {
         let newest = pairs[newer].0.term;
         (pairs[leader].0.term, pairs[leader].0.vote) = (newest, None);
@@ -404,12 +410,12 @@ fn lead(pairs: &mut [Pair<'_>], leader: usize, both: &dyn Fn(usize, usize) -> bo
     }
     let mut matched = BTreeMap::from([(id, pairs[leader].0.log.len())]);
     for &other in &reached {
-        let [(source, _), (disk, server)] = two(pairs, leader, other);
+        let [(source, _), (disk, server)] = two_mut(pairs, leader, other);
         if server.removed {
             continue;
         }
-        disk.follow(source);
-        (server.leads, server.leader, server.quiet) = (false, Some(id), 0);
+        disk.replicate_from(source);
+        (server.leads, server.leader, server.idle_ticks) = (false, Some(id), 0);
         matched.insert(disk.member, disk.log.len());
     }
     let (disk, server) = &mut pairs[leader];
@@ -418,7 +424,7 @@ fn lead(pairs: &mut [Pair<'_>], leader: usize, both: &dyn Fn(usize, usize) -> bo
     held.sort_unstable_by(|a, b| b.cmp(a));
     server.matched = matched;
     if let Some(&commit) = held.get(voters.len() / 2) {
-        server.quiet = 0;
+        server.idle_ticks = 0;
         server.leader = Some(id);
         // A leader commits only entries of its own term, which also commits all earlier ones (Raft paper, section
         // 5.4.2).
@@ -429,29 +435,29 @@ fn lead(pairs: &mut [Pair<'_>], leader: usize, both: &dyn Fn(usize, usize) -> bo
             (server.leads, server.removed) = (false, true);
         }
     } else {
-        server.quiet += 1;
-        if server.quiet > server.patience {
+        server.idle_ticks += 1;
+        if server.idle_ticks > server.election_timeout {
             (server.leads, server.leader) = (false, None);
         }
     }
 }
 
 /// Borrows two different members mutably.
-fn two<'p, 'a>(pairs: &'p mut [Pair<'a>], first: usize, second: usize) -> [&'p mut Pair<'a>; 2] {
+fn two_mut<'p, 'a>(pairs: &'p mut [Pair<'a>], first: usize, second: usize) -> [&'p mut Pair<'a>; 2] {
     let (low, high) = pairs.split_at_mut(first.max(second));
     let (low, high) = (&mut low[first.min(second)], &mut high[0]);
     if first < second { [low, high] } else { [high, low] }
 }
 
-fn elect(pairs: &mut [Pair<'_>], candidate: usize, both: &dyn Fn(usize, usize) -> bool) {
+fn elect(pairs: &mut [Pair<'_>], candidate: usize, connected: &dyn Fn(usize, usize) -> bool) {
     let (id, last) = (pairs[candidate].0.member, pairs[candidate].0.last());
     let voters = pairs[candidate].0.applied.voters();
     let grants = |other: usize| {
         let (disk, server) = &pairs[other];
         let is_voter = voters.contains(&disk.member);
         // Pre-vote: a member that still hears a leader does not vote for another candidate.
-        let content = server.leader.is_some() && server.quiet <= server.patience && other != candidate;
-        is_voter && both(candidate, other) && !content && !server.removed && disk.last() <= last
+        let has_leader = server.leader.is_some() && server.idle_ticks <= server.election_timeout && other != candidate;
+        is_voter && connected(candidate, other) && !has_leader && !server.removed && disk.last() <= last
     };
     let granted: Vec<usize> = (0..pairs.len()).filter(|&other| grants(other)).collect();
     let terms = granted.iter().map(|&other| pairs[other].0.term).max().unwrap_or(0);
@@ -461,7 +467,7 @@ fn elect(pairs: &mut [Pair<'_>], candidate: usize, both: &dyn Fn(usize, usize) -
     for &other in &granted {
         let (disk, server) = &mut pairs[other];
         (disk.term, disk.vote) = (terms + 1, Some(id));
-        (server.leads, server.leader, server.quiet) = (false, None, 0);
+        (server.leads, server.leader, server.idle_ticks) = (false, None, 0);
     }
     let (disk, server) = &mut pairs[candidate];
     (server.leads, server.leader) = (true, Some(id));

@@ -6,13 +6,13 @@
 use crate::faults::Fault;
 use crate::faults::schedule::Drawn;
 use crate::host::Host;
-use crate::setup::Sharing;
+use crate::setup::StoreSharing;
 use crate::sim::{Event, Sim};
 use crate::store::Access;
 use e2d_core::action::Action;
 use e2d_core::lineage::{Lineage, LineageState};
 use e2d_core::liveness;
-use e2d_core::operator::Will;
+use e2d_core::operator::RequestKind;
 use rand::RngExt;
 use std::time::Duration;
 
@@ -37,7 +37,7 @@ pub(crate) fn faults(sim: &mut Sim) -> Drawn {
 
 /// Starts a duplicate host for each member. The rehearsal's operator may also try `e2d recover` on them.
 pub(crate) fn start(sim: &mut Sim) {
-    let is_first = sim.hosts.len() == sim.setup.hosts && sim.setup.sharing == Sharing::One;
+    let is_first = sim.hosts.len() == sim.setup.hosts && sim.setup.sharing == StoreSharing::Shared;
     let Some(lineage) = sim.stores[0].lineage().filter(|lineage| is_first && lineage.state == LineageState::Live)
     else {
         return;
@@ -48,7 +48,7 @@ pub(crate) fn start(sim: &mut Sim) {
         sim.hosts.push(Host { is_duplicate: true, ..Host::new(original) });
         sim.queue.after(delay, Event::Fault(Fault::PowerOn(h)));
         if sim.rng.random_bool(0.2) {
-            sim.queue.after(delay + Duration::from_secs(3), Event::Fault(Fault::Order(h, Will::Recover, 12)));
+            sim.queue.after(delay + Duration::from_secs(3), Event::Fault(Fault::Order(h, RequestKind::Recover, 12)));
         }
     }
 }
@@ -62,7 +62,7 @@ pub(crate) fn end(sim: &mut Sim) {
 }
 
 /// Tracks since when each member could have answered a challenge. Runs once per heartbeat.
-pub(crate) fn note_answerable(sim: &mut Sim) {
+pub(crate) fn update_answerable(sim: &mut Sim) {
     let now = sim.queue.now();
     for host in &mut sim.hosts {
         let is_member = |process: &crate::host::Process| {
@@ -78,7 +78,7 @@ pub(crate) fn note_answerable(sim: &mut Sim) {
 }
 
 /// Checks a rehearsal host's decision to write the lineage object.
-pub(crate) fn begins(sim: &mut Sim, h: usize, action: &Action) {
+pub(crate) fn on_action_start(sim: &mut Sim, h: usize, action: &Action) {
     if !sim.hosts[h].is_duplicate || sim.ledger.taken_over || !matches!(action, Action::WriteLineage { .. }) {
         return;
     }
@@ -86,7 +86,7 @@ pub(crate) fn begins(sim: &mut Sim, h: usize, action: &Action) {
     let Some(lineage) = known.filter(|lineage| is_challenged(lineage)) else { return };
     let now = sim.queue.now();
     let can_answer = |host: &Host| {
-        let is_listed = host.volume.node().and_then(|node| lineage.recorded(node)).is_some_and(|member| {
+        let is_listed = host.volume.node().and_then(|node| lineage.stored_member(node)).is_some_and(|member| {
             member.peer_url == host.peer_url
                 && host.volume.data.as_ref().is_some_and(|disk| disk.member == member.member)
         });

@@ -1,18 +1,18 @@
-//! Resize and drain requests under random faults: the scenario [`Story::Resize`].
+//! Resize and drain requests under random faults: the scenario [`Scenario::Resize`].
 //!
 //! Every host keeps its original size flag. Disks are rolled back or cloned only in worlds that never have a single
 //! member, because no peer could detect it there.
 
 use crate::acts::{self, Outcome};
 use crate::faults::Fault;
-use crate::faults::schedule::{Drawn, Span, draw};
-use crate::faults::stories::Story;
+use crate::faults::schedule::{Drawn, Span, random_fault};
+use crate::faults::stories::Scenario;
 use crate::raft::{Entry, Op};
 use crate::setup::Setup;
 use crate::sim::{Event, Sim};
 use e2d_core::action::Action;
 use e2d_core::id::MemberId;
-use e2d_core::operator::{self, Will};
+use e2d_core::operator::{self, RequestKind};
 use e2d_core::plan::Track;
 use e2d_core::resize::Change;
 use rand::{Rng, RngExt};
@@ -40,7 +40,7 @@ fn shape(seed: u64) -> (&'static [usize], usize) {
     }
 }
 
-pub(crate) fn stage(setup: Setup) -> Setup {
+pub(crate) fn configure(setup: Setup) -> Setup {
     let (sizes, hosts) = shape(setup.seed);
     Setup { size: sizes[(setup.seed / 3) as usize % sizes.len()], hosts, ..setup }
 }
@@ -64,8 +64,11 @@ pub(crate) fn faults(sim: &mut Sim) -> Drawn {
         let h = sim.rng.random_range(0..hosts);
         drawn.extend(match sim.rng.random_range(0..8) {
             0 => vec![],
-            1 => vec![(from, Fault::Order(h, Will::Pause, 2)), (span.long, Fault::Order(h, Will::Resume, 2))],
-            _ => draw(sim, h, span),
+            1 => vec![
+                (from, Fault::Order(h, RequestKind::Pause, 2)),
+                (span.long, Fault::Order(h, RequestKind::Resume, 2)),
+            ],
+            _ => random_fault(sim, h, span),
         });
         at += sim.millis(3_000, 40_000);
     }
@@ -75,7 +78,7 @@ pub(crate) fn faults(sim: &mut Sim) -> Drawn {
 
 /// In the liveness phase, undoes the drains if the cluster does not reach its size without the drained nodes.
 pub(crate) fn operate(sim: &mut Sim, step: usize) {
-    if sim.setup.story == Story::Resize && step >= 6 {
+    if sim.setup.scenario == Scenario::Resize && step >= 6 {
         submit(sim, Request::Undrain, 0);
     }
 }
@@ -124,10 +127,11 @@ fn validate(sim: &mut Sim, h: usize, request: Request) -> Result<Option<Action>,
 pub(crate) fn transfer_leadership(sim: &mut Sim, h: usize, to: MemberId) -> Outcome {
     let failed = || Outcome::Failed("the leadership transfer timed out".into());
     let disk = |n: usize| sim.hosts[n].etcd.as_ref().and(sim.hosts[n].volume.data.as_deref());
-    let target = (0..sim.hosts.len()).find(|n| sim.hosts[*n].speaks() == Some(to) && sim.rafts(h, *n));
+    let target = (0..sim.hosts.len()).find(|n| sim.hosts[*n].running_member() == Some(to) && sim.raft_connected(h, *n));
     let (Some(own), Some(target)) = (disk(h).filter(|_| sim.leader_for(h) == Some(h)), target) else { return failed() };
     let grants = |n: &usize| {
-        sim.rafts(target, *n) && disk(*n).is_some_and(|other| own.applied.votes(other.member) && other.term == own.term)
+        sim.raft_connected(target, *n)
+            && disk(*n).is_some_and(|other| own.applied.is_voter(other.member) && other.term == own.term)
     };
     let electors: Vec<usize> = (0..sim.hosts.len()).filter(grants).collect();
     let is_current = disk(target).is_some_and(|other| other.last() == own.last()) && electors.contains(&target);
@@ -138,7 +142,7 @@ pub(crate) fn transfer_leadership(sim: &mut Sim, h: usize, to: MemberId) -> Outc
         let host = &mut sim.hosts[n];
         let (Some(etcd), Some(disk)) = (&mut host.etcd, &mut host.volume.data) else { continue };
         (disk.term, disk.vote) = (disk.term + 1, Some(to));
-        (etcd.server.leads, etcd.server.leader, etcd.server.quiet) = (n == target, Some(to), 0);
+        (etcd.server.leads, etcd.server.leader, etcd.server.idle_ticks) = (n == target, Some(to), 0);
         if n == target {
             disk.log.push(Entry { term: disk.term, op: Op::Lead });
         }

@@ -1,8 +1,8 @@
 //! Runs one seed: the safety phase with faults, then the liveness phase without.
 
-use crate::faults::stories::Story;
+use crate::faults::stories::Scenario;
 use crate::faults::{Fault, operator};
-use crate::invariants::comes_back::{self, End};
+use crate::invariants::comes_back::{self, Verdict};
 use crate::mutants::Mutant;
 use crate::setup::Setup;
 use crate::sim::{Event, Sim};
@@ -10,16 +10,16 @@ use crate::store::Access;
 use std::time::Duration;
 
 /// How many five-second steps the liveness phase normally lasts.
-const STEPS: usize = 50;
+const LIVENESS_STEPS: usize = 50;
 /// How many steps the liveness phase continues after a restore, termination or requested quarantine was last in
 /// progress.
-const STEPS_AFTER: usize = 25;
-const MOST_STEPS: usize = 200;
+const EXTRA_STEPS: usize = 25;
+const MAX_STEPS: usize = 200;
 
 /// The verdict and statistics of one run.
 #[derive(Clone, Debug)]
 pub struct Outcome {
-    pub end: End,
+    pub verdict: Verdict,
     /// Writes acknowledged.
     pub acks: u64,
     /// Restores that went live.
@@ -43,28 +43,28 @@ pub fn run(seed: u64, mutant: Option<Mutant>, traced: bool) -> Outcome {
 /// Runs the simulation that `setup` describes.
 #[must_use]
 pub fn run_setup(setup: Setup, traced: bool) -> Outcome {
-    let story = setup.story;
+    let scenario = setup.scenario;
     let mut sim = Sim::new(setup);
     if traced {
         sim.trace = Some(vec![]);
     }
     for h in 0..sim.hosts.len() {
-        let late = if h >= sim.setup.size && story.holds_spares_back() { 10_000 } else { 0 };
+        let late = if h >= sim.setup.size && scenario.delays_spares() { 10_000 } else { 0 };
         let delay = sim.millis(late, late + 4_000);
         sim.queue.after(delay, Event::Fault(Fault::PowerOn(h)));
     }
-    let length = story.tell(&mut sim);
+    let length = scenario.schedule_faults(&mut sim);
     let now = sim.queue.now();
     sim.run_until(now + length);
-    mend(&mut sim);
+    clear_faults(&mut sim);
     let acks = sim.ledger.acks;
     let mut end = None;
-    let (mut step, mut steps) = (0, STEPS);
+    let (mut step, mut steps) = (0, LIVENESS_STEPS);
     while step < steps {
         // Restart any e2d that has exited, as an init system would.
         (0..sim.hosts.len()).for_each(|h| sim.boot(h));
         let mut is_slow = false;
-        if !matches!(story, Story::Ec2 | Story::Divergence | Story::Upgrade) {
+        if !matches!(scenario, Scenario::Ec2 | Scenario::Divergence | Scenario::Upgrade) {
             operator::operate(&mut sim, step);
             is_slow = operator::quarantine(&mut sim, step);
             crate::resize::operate(&mut sim, step);
@@ -76,14 +76,14 @@ pub fn run_setup(setup: Setup, traced: bool) -> Outcome {
             break;
         }
         step += 1;
-        if is_slow || sim.hosts.iter().any(|host| host.restores() || host.terminating.is_some() && !host.gone) {
-            steps = steps.max(step + STEPS_AFTER).min(MOST_STEPS);
+        if is_slow || sim.hosts.iter().any(|host| host.is_restoring() || host.terminating.is_some() && !host.gone) {
+            steps = steps.max(step + EXTRA_STEPS).min(MAX_STEPS);
         }
     }
-    let end = match (&sim.broken, end) {
-        (Some(broken), _) => End::Broken(broken.clone()),
+    let end = match (&sim.violation, end) {
+        (Some(broken), _) => Verdict::Violated(broken.clone()),
         (None, Some(end)) => end,
-        (None, None) => comes_back::judge(&sim),
+        (None, None) => comes_back::verdict_on_timeout(&sim),
     };
     if sim.trace.is_some() {
         let lines: Vec<String> = sim.hosts.iter().enumerate().map(|(h, host)| host.describe(h)).collect();
@@ -93,7 +93,7 @@ pub fn run_setup(setup: Setup, traced: bool) -> Outcome {
     }
     let ledger = &sim.ledger;
     Outcome {
-        end,
+        verdict: end,
         acks: ledger.acks,
         restores: ledger.restores,
         evictions: ledger.evictions,
@@ -104,7 +104,7 @@ pub fn run_setup(setup: Setup, traced: bool) -> Outcome {
 }
 
 /// Clears the network, store and power faults, releases holds, and boots every remaining host.
-fn mend(sim: &mut Sim) {
+fn clear_faults(sim: &mut Sim) {
     sim.note(|| "-- faults cleared".into());
     let now = sim.queue.now();
     sim.network.loss = 0;
@@ -113,8 +113,9 @@ fn mend(sim: &mut Sim) {
     crate::rehearsal::end(sim);
     for h in 0..sim.hosts.len() {
         let host = &mut sim.hosts[h];
-        (host.access, host.lossy, host.stale, host.tears, host.held) = (Access::Open, false, false, false, false);
-        sim.hold(h);
+        (host.access, host.lossy, host.stale, host.crash_in_restore, host.held) =
+            (Access::Open, false, false, false, false);
+        sim.sync_hold(h);
         sim.thaw(h);
         sim.boot(h);
     }

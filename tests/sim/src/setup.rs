@@ -1,6 +1,6 @@
 //! Derives the cluster size, initial data and store layout from a seed.
 
-use crate::faults::stories::Story;
+use crate::faults::stories::Scenario;
 use crate::mutants::Mutant;
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
@@ -8,7 +8,7 @@ use std::time::Duration;
 
 /// The contents of the disks and the store before any node starts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Begin {
+pub enum InitialData {
     Empty,
     /// A plain etcd cluster on the first `size` hosts, and an empty store.
     PlainEtcd,
@@ -20,13 +20,13 @@ pub enum Begin {
 
 /// Which hosts share a backup store.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Sharing {
+pub enum StoreSharing {
     /// All hosts share one store, which is the correct configuration.
-    One,
+    Shared,
     /// The last of the first `size` hosts has a private store directory.
-    OneApart,
+    OnePrivate,
     /// Every host has a private store directory.
-    AllApart,
+    AllPrivate,
 }
 
 /// The parameters of one simulation run.
@@ -39,11 +39,11 @@ pub struct Setup {
     /// The number of hosts. Those beyond `size` are spares.
     pub hosts: usize,
     pub has_store: bool,
-    pub sharing: Sharing,
-    pub begin: Begin,
+    pub sharing: StoreSharing,
+    pub initial_data: InitialData,
     /// How long a voter must be unreachable before it is removed without other proof that it is gone.
     pub replace_after: Duration,
-    pub story: Story,
+    pub scenario: Scenario,
     /// The injected bug, if any.
     pub mutant: Option<Mutant>,
 }
@@ -52,7 +52,7 @@ impl Setup {
     /// Returns how long a restore takes, given its duration for a small database. One seed in eight has a large
     /// database, whose restore outlasts the timeout for a claim that makes no progress.
     #[must_use]
-    pub fn restores_within(&self, small: Duration) -> Duration {
+    pub fn restore_duration(&self, small: Duration) -> Duration {
         let is_large = self.seed % 8 == 5 && self.mutant.is_none();
         if is_large { Duration::from_secs(35) + small * 10 } else { small }
     }
@@ -60,13 +60,13 @@ impl Setup {
     /// Returns whether the hosts are EC2 instances.
     #[must_use]
     pub fn has_ec2(&self) -> bool {
-        self.story == Story::Ec2 || (self.story == Story::Any && self.seed % 5 < 2)
+        self.scenario == Scenario::Ec2 || (self.scenario == Scenario::Any && self.seed % 5 < 2)
     }
 
     /// Returns whether the members compare their keyspace hashes.
     #[must_use]
-    pub fn hashes(&self) -> bool {
-        matches!(self.story, Story::Any | Story::Divergence | Story::Upgrade)
+    pub fn compares_hashes(&self) -> bool {
+        matches!(self.scenario, Scenario::Any | Scenario::Divergence | Scenario::Upgrade)
     }
 
     /// Derives a setup from a seed. With a mutant, it uses the scenario that exposes that mutant.
@@ -77,20 +77,30 @@ impl Setup {
         let spares = if size > 1 { [0, 0, 0, 1, 1, 2][rng.random_range(0..6)] } else { 0 };
         let has_store = rng.random_bool(0.85);
         let begin = match rng.random_range(0..40) {
-            0..3 => Begin::PlainEtcd,
-            3 if has_store && seed % 2 == 1 => Begin::Import,
-            3 if has_store => Begin::OldBackups,
-            _ => Begin::Empty,
+            0..3 => InitialData::PlainEtcd,
+            3 if has_store && seed % 2 == 1 => InitialData::Import,
+            3 if has_store => InitialData::OldBackups,
+            _ => InitialData::Empty,
         };
-        let apart = has_store && size > 1 && begin == Begin::Empty;
+        let may_be_private = has_store && size > 1 && begin == InitialData::Empty;
         let sharing = match rng.random_range(0..50) {
-            0 if apart => Sharing::OneApart,
-            1 if apart => Sharing::AllApart,
-            _ => Sharing::One,
+            0 if may_be_private => StoreSharing::OnePrivate,
+            1 if may_be_private => StoreSharing::AllPrivate,
+            _ => StoreSharing::Shared,
         };
         let replace_after = Duration::from_secs(20);
         let hosts = size + spares;
-        let plain = Self { seed, size, hosts, has_store, sharing, begin, replace_after, story: Story::Any, mutant };
-        mutant.map_or(plain, |mutant| mutant.stage(plain))
+        let plain = Self {
+            seed,
+            size,
+            hosts,
+            has_store,
+            sharing,
+            initial_data: begin,
+            replace_after,
+            scenario: Scenario::Any,
+            mutant,
+        };
+        mutant.map_or(plain, |mutant| mutant.configure(plain))
     }
 }

@@ -12,17 +12,17 @@ pub mod wire;
 
 use crate::acts::Step;
 use crate::faults::Fault;
-use crate::faults::stories::Story;
+use crate::faults::stories::Scenario;
 use crate::host::{Host, Volume};
 use crate::ledger::Ledger;
 use crate::network::Network;
 use crate::queue::Queue;
-use crate::raft::Keys;
-use crate::setup::{Begin, Setup, Sharing};
+use crate::raft::Keyspace;
+use crate::setup::{InitialData, Setup, StoreSharing};
 use crate::store::Store;
 use e2d_core::id::{BootId, Revision};
-use e2d_core::interview::Testimony;
-use e2d_core::observe::{StoreView, Trouble};
+use e2d_core::interview::StartupReply;
+use e2d_core::observe::{StorePollError, StoreView};
 use e2d_core::time::Moment;
 use e2d_gossip::{Keyring, Peer};
 use rand::{RngExt, SeedableRng};
@@ -31,10 +31,10 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// The interval between steps of the etcd model, equal to etcd's heartbeat interval.
-pub const HEARTBEAT: Duration = Duration::from_millis(100);
+pub const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(100);
 
 /// How long nodes may take to detect a change in a host or the network.
-const NEWS: Duration = Duration::from_secs(5);
+const DETECTION_TIME: Duration = Duration::from_secs(5);
 
 /// A simulation event. A `usize` and a `BootId` identify the host and its e2d process.
 #[derive(Debug)]
@@ -46,18 +46,18 @@ pub enum Event {
     /// A process observes its etcd and its disk.
     Observe(usize, BootId),
     /// A process starts the store poll with this number.
-    Look(usize, BootId, u64),
+    PollStore(usize, BootId, u64),
     /// The store poll with this number completes.
-    Looked(usize, BootId, u64, Box<Result<StoreView, Trouble>>),
+    StorePolled(usize, BootId, u64, Box<Result<StoreView, StorePollError>>),
     /// A process writes a delta.
-    Record(usize, BootId),
+    WriteDelta(usize, BootId),
     /// A numbered poll of the liveness record, which started at this moment, completes.
     Liveness(usize, BootId, u64, Moment),
     /// A process sends its reply to this peer's startup check with this request ID, after persisting what the reply
     /// reports.
-    Answer(usize, BootId, Peer, u64, Testimony),
+    StartupReply(usize, BootId, Peer, u64, StartupReply),
     /// An action advances to its next stage.
-    Act(Box<Step>),
+    Action(Box<Step>),
     /// A gossip packet arrives.
     Arrive(Box<wire::Packet>),
     /// All etcd members exchange a heartbeat.
@@ -83,11 +83,11 @@ pub struct Sim {
     /// The number of heartbeats so far.
     pub tick: u64,
     /// The first violation of a guarantee.
-    pub broken: Option<String>,
+    pub violation: Option<String>,
     /// The trace lines, if tracing is on.
     pub trace: Option<Vec<String>>,
     /// The saved disk image of each host, for rollbacks.
-    pub copies: BTreeMap<usize, Volume>,
+    pub disk_images: BTreeMap<usize, Volume>,
     /// A digest of the run's actions and gossip packets, used to check determinism.
     pub digest: u64,
     /// The etcd versions.
@@ -108,20 +108,20 @@ impl Sim {
         let started = queue.now();
         let mut hosts: Vec<Host> = (0..setup.hosts).map(Host::new).collect();
         match setup.sharing {
-            Sharing::One => {}
-            Sharing::OneApart => hosts[setup.size - 1].store = 1,
-            Sharing::AllApart => hosts.iter_mut().enumerate().for_each(|(h, host)| host.store = h),
+            StoreSharing::Shared => {}
+            StoreSharing::OnePrivate => hosts[setup.size - 1].store = 1,
+            StoreSharing::AllPrivate => hosts.iter_mut().enumerate().for_each(|(h, host)| host.store = h),
         }
         let stores = hosts.iter().map(|host| host.store).max().unwrap_or(0) + 1;
         // The Go e2d backup has writes that count as the client's first ones.
-        let old = matches!(setup.begin, Begin::OldBackups | Begin::Import);
-        let old = old.then(|| Keys {
+        let old = matches!(setup.initial_data, InitialData::OldBackups | InitialData::Import);
+        let old = old.then(|| Keyspace {
             writes: (1..=5).map(|n: u64| (n, Revision(n.cast_signed()))).collect(),
             revision: Revision(50),
-            ..Keys::default()
+            ..Keyspace::default()
         });
         let writes = old.iter().flat_map(|keys| keys.writes.keys()).copied().max().unwrap_or_default();
-        let store = Store { old, ..Store::default() };
+        let store = Store { go_backup: old, ..Store::default() };
         let mut sim = Self {
             rng: ChaCha8Rng::seed_from_u64(setup.seed),
             queue,
@@ -130,9 +130,9 @@ impl Sim {
             network: Network::default(),
             ledger: Ledger { writes, ..Ledger::default() },
             tick: 0,
-            broken: None,
+            violation: None,
             trace: None,
-            copies: BTreeMap::new(),
+            disk_images: BTreeMap::new(),
             digest: 0xcbf2_9ce4_8422_2325,
             upgrade: crate::upgrade::Model::default(),
             is_idle: false,
@@ -141,11 +141,11 @@ impl Sim {
             setup,
             started,
         };
-        if sim.setup.begin == Begin::PlainEtcd {
+        if sim.setup.initial_data == InitialData::PlainEtcd {
             sim.install_plain_etcd();
         }
-        sim.queue.after(HEARTBEAT, Event::Heartbeat);
-        if sim.setup.story != Story::Nothing {
+        sim.queue.after(HEARTBEAT_INTERVAL, Event::Heartbeat);
+        if sim.setup.scenario != Scenario::Nothing {
             sim.queue.after(Duration::from_secs(1), Event::Client);
         }
         sim
@@ -166,27 +166,27 @@ impl Sim {
     }
 
     /// Records a violation of a guarantee. Only the first one is kept.
-    pub fn breach(&mut self, promise: &str, what: &str) {
+    pub fn breach(&mut self, guarantee: &str, what: &str) {
         // After a rehearsal has taken over, two clusters exist, and only S6 and S16 still apply.
-        let applies = !self.ledger.taken_over || matches!(promise, "S6" | "S16");
-        if self.broken.is_none() && applies {
-            let text = format!("{promise} violated at {:.3} s: {what}", self.elapsed().as_secs_f64());
+        let applies = !self.ledger.taken_over || matches!(guarantee, "S6" | "S16");
+        if self.violation.is_none() && applies {
+            let text = format!("{guarantee} violated at {:.3} s: {what}", self.elapsed().as_secs_f64());
             self.note(|| text.clone());
-            self.broken = Some(text);
+            self.violation = Some(text);
         }
     }
 
     /// Processes events until `end`, or until a guarantee is violated.
     pub fn run_until(&mut self, end: Moment) {
-        while self.broken.is_none() {
+        while self.violation.is_none() {
             let Some(event) = self.queue.next(end) else { return };
-            self.happen(event);
+            self.dispatch(event);
             crate::invariants::check(self);
         }
     }
 
     /// Adds these bytes and the current time to the run's digest.
-    pub fn mix(&mut self, bytes: &[u8]) {
+    pub fn update_digest(&mut self, bytes: &[u8]) {
         let step = |sum: u64, word: u64| (sum ^ word).wrapping_mul(0x0100_0000_01b3).rotate_left(23);
         let chunks = bytes.chunks(8).map(|chunk| chunk.iter().fold(0, |word, byte| word << 8 | u64::from(*byte)));
         self.digest = chunks.fold(step(self.digest, self.queue.now().0), step);
@@ -199,14 +199,14 @@ impl Sim {
 
     /// Returns whether two hosts can exchange gossip in both directions.
     #[must_use]
-    pub fn gossips(&self, a: usize, b: usize) -> bool {
+    pub fn gossip_connected(&self, a: usize, b: usize) -> bool {
         let carries = |a: usize, b: usize| a == b || self.network.carries_gossip(a, b);
         self.share_network(a, b) && carries(a, b) && carries(b, a)
     }
 
     /// Returns whether two hosts can exchange Raft traffic in both directions.
     #[must_use]
-    pub fn rafts(&self, a: usize, b: usize) -> bool {
+    pub fn raft_connected(&self, a: usize, b: usize) -> bool {
         let carries = |a: usize, b: usize| a == b || self.network.carries_raft(a, b);
         self.share_network(a, b) && carries(a, b) && carries(b, a)
     }
@@ -223,7 +223,7 @@ impl Sim {
         let now = self.queue.now();
         let changed = self.hosts[a].changed.max(self.hosts[b].changed);
         let changed = if a == b { changed } else { changed.max(self.network.changed) };
-        now.since(changed) >= NEWS
+        now.since(changed) >= DETECTION_TIME
     }
 
     /// Returns the backup store that host `h` uses.
@@ -232,19 +232,19 @@ impl Sim {
         &self.stores[self.hosts[h].store]
     }
 
-    fn happen(&mut self, event: Event) {
+    fn dispatch(&mut self, event: Event) {
         let (h, boot) = match &event {
             Event::Plan(h, boot)
             | Event::Wake(h, boot)
             | Event::Observe(h, boot)
-            | Event::Record(h, boot)
-            | Event::Look(h, boot, _)
-            | Event::Looked(h, boot, ..)
+            | Event::WriteDelta(h, boot)
+            | Event::PollStore(h, boot, _)
+            | Event::StorePolled(h, boot, ..)
             | Event::Liveness(h, boot, ..)
-            | Event::Answer(h, boot, ..) => (*h, *boot),
-            Event::Act(step) if !step.is_on_its_way() => (step.act.host, step.act.boot),
-            Event::Act(_) | Event::Arrive(_) | Event::Heartbeat | Event::Client | Event::Fault(_) => {
-                return self.happen_anywhere(event);
+            | Event::StartupReply(h, boot, ..) => (*h, *boot),
+            Event::Action(step) if !step.is_in_flight() => (step.running.host, step.running.boot),
+            Event::Action(_) | Event::Arrive(_) | Event::Heartbeat | Event::Client | Event::Fault(_) => {
+                return self.dispatch_global(event);
             }
         };
         let alive = self.hosts[h].up && self.hosts[h].process.as_ref().is_some_and(|process| process.boot == boot);
@@ -252,34 +252,34 @@ impl Sim {
             return;
         }
         if self.hosts[h].frozen {
-            self.hosts[h].waiting.push(event);
+            self.hosts[h].deferred.push(event);
             return;
         }
         let now = self.queue.now();
         if let Some(process) = &mut self.hosts[h].process {
-            process.tell_time(now);
+            process.set_time(now);
         }
         match event {
             Event::Plan(..) => self.plan(h),
             Event::Wake(..) => self.wake(h),
             Event::Observe(..) => self.observe(h, boot),
-            Event::Record(..) => self.record(h, boot),
-            Event::Look(_, _, count) => self.look(h, boot, count),
-            Event::Looked(_, _, count, look) => self.looked(h, boot, count, *look),
+            Event::WriteDelta(..) => self.write_delta(h, boot),
+            Event::PollStore(_, _, count) => self.poll_store(h, boot, count),
+            Event::StorePolled(_, _, count, look) => self.finish_store_poll(h, boot, count, *look),
             Event::Liveness(_, _, count, at) => crate::liveness::poll(self, h, boot, count, at),
-            Event::Answer(_, _, to, id, testimony) => self.answer(h, to, id, &testimony),
-            Event::Act(step) => crate::acts::go_on(self, *step),
+            Event::StartupReply(_, _, to, id, testimony) => self.send_startup_reply(h, to, id, &testimony),
+            Event::Action(step) => crate::acts::advance(self, *step),
             _ => {}
         }
     }
 
-    fn happen_anywhere(&mut self, event: Event) {
+    fn dispatch_global(&mut self, event: Event) {
         match event {
-            Event::Arrive(packet) => self.arrive(packet),
-            Event::Act(step) => crate::acts::go_on(self, *step),
+            Event::Arrive(packet) => self.deliver_packet(packet),
+            Event::Action(step) => crate::acts::advance(self, *step),
             Event::Heartbeat => self.heartbeat(),
             Event::Client => crate::client::write(self),
-            Event::Fault(fault) => crate::faults::strike(self, fault),
+            Event::Fault(fault) => crate::faults::inject(self, fault),
             _ => {}
         }
     }

@@ -1,36 +1,36 @@
 //! The soak test: packet loss and short freezes must never evict a live member (T3).
 
 use crate::faults::Fault;
-use crate::faults::stories::Story;
-use crate::setup::{Begin, Setup, Sharing};
+use crate::faults::stories::Scenario;
+use crate::setup::{InitialData, Setup, StoreSharing};
 use crate::sim::{Event, Sim};
 use rand::RngExt;
 use std::time::Duration;
 
 /// The counters of a soak test.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Soaked {
+pub struct SoakResult {
     pub freezes: u64,
     /// How often a node suspected a peer that then refuted it, summed over all nodes.
     pub false_suspicions: u64,
     /// How many members were removed. All of them were alive.
     pub evictions: u64,
     /// The first violation of a guarantee.
-    pub broken: Option<String>,
+    pub violation: Option<String>,
 }
 
 /// Runs three nodes with 10 % packet loss, an occasional 5 s freeze, and a 10 s failure timeout.
 #[must_use]
-pub fn soak(seed: u64, span: Duration) -> Soaked {
+pub fn soak(seed: u64, span: Duration) -> SoakResult {
     let mut sim = Sim::new(Setup {
         seed,
         size: 3,
         hosts: 3,
         has_store: false,
-        sharing: Sharing::One,
-        begin: Begin::Empty,
+        sharing: StoreSharing::Shared,
+        initial_data: InitialData::Empty,
         replace_after: Duration::from_secs(10),
-        story: Story::Nothing,
+        scenario: Scenario::Nothing,
         mutant: None,
     });
     (0..3).for_each(|h| sim.boot(h));
@@ -38,7 +38,7 @@ pub fn soak(seed: u64, span: Duration) -> Soaked {
     sim.run_until(began + Duration::from_mins(1));
     sim.network.loss = 10;
     let mut freezes = 0;
-    while sim.broken.is_none() && sim.queue.now().since(began) < span {
+    while sim.violation.is_none() && sim.queue.now().since(began) < span {
         let (h, pause) = (sim.rng.random_range(0..3), sim.millis(10_000, 60_000));
         freezes += 1;
         sim.queue.after(pause, Event::Fault(Fault::Freeze(h)));
@@ -47,10 +47,10 @@ pub fn soak(seed: u64, span: Duration) -> Soaked {
         sim.run_until(now + pause + Duration::from_secs(5));
     }
     let gossips = sim.hosts.iter().filter_map(|host| host.process.as_ref()?.gossip.as_ref());
-    Soaked {
+    SoakResult {
         freezes,
         false_suspicions: gossips.map(crate::gossip::Gossip::false_suspicions).sum(),
         evictions: sim.ledger.evictions,
-        broken: sim.broken,
+        violation: sim.violation,
     }
 }

@@ -3,12 +3,12 @@
 //! Writes are strongly consistent and reads may be stale. The caller injects outages, denials, latency, lost replies
 //! and late writes. Each snapshot also keeps its correct contents for the invariants.
 
-use crate::raft::{Keys, Write};
-use e2d_core::id::{ArchiveId, ClusterId, Digest, Epoch, Nonce, Revision};
+use crate::raft::{Keyspace, Write};
+use e2d_core::id::{ClusterId, Digest, Epoch, Nonce, Revision, SnapshotId};
 use e2d_core::lineage::{Lineage, Source};
 use e2d_core::liveness::LivenessRecord;
-use e2d_core::observe::{ArchiveSeen, Others, StoreView, Trouble, Version};
-use e2d_core::retention::{Kept, Recorded, Rules, is_over, superfluous};
+use e2d_core::observe::{OtherBackups, SnapshotInfo, StorePollError, StoreView, Version};
+use e2d_core::retention::{DeltaEntry, Rules, SnapshotEntry, expired_snapshots, is_delta_expired};
 use e2d_core::time::Moment;
 use std::collections::BTreeMap;
 
@@ -29,20 +29,20 @@ pub enum Access {
 impl Access {
     /// Returns whether requests succeed.
     #[must_use]
-    pub fn answers(self) -> bool {
+    pub fn is_available(self) -> bool {
         matches!(self, Self::Open | Self::Slow)
     }
 }
 
 /// A snapshot in the simulated store.
 #[derive(Clone, Debug)]
-pub struct Archive {
+pub struct SimSnapshot {
     /// The metadata that a listing shows.
-    pub seen: ArchiveSeen,
+    pub seen: SnapshotInfo,
     /// The stored contents, which a mutant may leave incomplete.
-    pub keys: Keys,
+    pub keys: Keyspace,
     /// The correct contents, as read from etcd.
-    pub whole: Keys,
+    pub original: Keyspace,
     /// The cluster that it was taken from.
     pub cluster: ClusterId,
     /// The claim for which the source disk's data was created.
@@ -50,20 +50,20 @@ pub struct Archive {
     /// Whether it is corrupt and cannot be read.
     pub damaged: bool,
     /// When it was written.
-    pub kept: Moment,
+    pub stored_at: Moment,
 }
 
-impl Archive {
+impl SimSnapshot {
     /// Returns whether a restore may use this snapshot. One from a sealed disk is usable only if the lineage object
     /// names it.
-    pub(crate) fn counts(&self, lineage: &Lineage) -> bool {
-        !self.seen.sealed || lineage.named().any(|named| named == self.seen.id)
+    pub(crate) fn is_eligible(&self, lineage: &Lineage) -> bool {
+        !self.seen.sealed || lineage.referenced_snapshots().any(|named| named == self.seen.id)
     }
 }
 
 /// A delta in the simulated store.
 #[derive(Clone, Debug)]
-pub struct Segment {
+pub struct SimDelta {
     /// The revision that precedes its first write.
     pub follows: Revision,
     /// Its last revision.
@@ -71,7 +71,7 @@ pub struct Segment {
     /// Its writes, each with its revision.
     pub writes: Vec<(Write, Revision)>,
     /// When it was written.
-    pub kept: Moment,
+    pub stored_at: Moment,
 }
 
 /// The contents of one backup store.
@@ -80,15 +80,15 @@ pub struct Store {
     /// Every version of the lineage object with its write time, oldest first. `None` records a deletion.
     pub versions: Vec<(Moment, Option<Lineage>)>,
     /// The snapshots, oldest first.
-    pub archives: Vec<Archive>,
+    pub snapshots: Vec<SimSnapshot>,
     /// The latest verified snapshot that each cluster ever had. This is ground truth, against which pruning is checked.
-    pub newest_verified: BTreeMap<ClusterId, ArchiveId>,
+    pub newest_verified: BTreeMap<ClusterId, SnapshotId>,
     /// The deltas of each cluster, ordered by last revision.
-    pub segments: BTreeMap<ClusterId, Vec<Segment>>,
+    pub deltas: BTreeMap<ClusterId, Vec<SimDelta>>,
     /// The liveness record of each cluster.
     pub liveness: BTreeMap<ClusterId, LivenessRecord>,
     /// The latest Go e2d backup.
-    pub old: Option<Keys>,
+    pub go_backup: Option<Keyspace>,
 }
 
 /// A conditional write failed because the object had changed.
@@ -111,51 +111,57 @@ impl Store {
 
     /// Applies the retention rules to the backups that existed at `moment`, using a clock that is skewed by the given
     /// number of seconds.
-    pub fn prune(&mut self, lineage: &Lineage, moment: Moment, wrong: i64, rules: &Rules) {
+    pub fn prune(&mut self, lineage: &Lineage, moment: Moment, skew_secs: i64, rules: &Rules) {
         let seconds = |moment: Moment| i64::try_from(moment.0 / 1_000_000).unwrap_or(i64::MAX);
-        let there = self.archives.iter().filter(|archive| archive.kept <= moment);
-        let kept = there.filter(|archive| archive.seen.lineage == lineage.lineage).map(|archive| Kept {
+        let existing = self.snapshots.iter().filter(|archive| archive.stored_at <= moment);
+        let kept = existing.filter(|archive| archive.seen.lineage == lineage.lineage).map(|archive| SnapshotEntry {
             id: archive.seen.id,
             epoch: archive.seen.epoch,
             revision: archive.seen.revision,
-            taken_at: seconds(archive.kept),
-            verified: archive.seen.verified && archive.counts(lineage),
-            unusable: archive.damaged || !archive.counts(lineage),
+            taken_at: seconds(archive.stored_at),
+            verified: archive.seen.verified && archive.is_eligible(lineage),
+            unusable: archive.damaged || !archive.is_eligible(lineage),
         });
-        let kept: Vec<Kept> = kept.collect();
-        let now = seconds(moment).saturating_add(wrong);
-        let gone = superfluous(&kept, lineage, now, rules);
-        self.archives.retain(|archive| !gone.contains(&archive.seen.id));
+        let kept: Vec<SnapshotEntry> = kept.collect();
+        let now = seconds(moment).saturating_add(skew_secs);
+        let expired = expired_snapshots(&kept, lineage, now, rules);
+        self.snapshots.retain(|archive| !expired.contains(&archive.seen.id));
         let epoch = lineage.epoch;
-        self.segments.entry(lineage.cluster_id()).or_default().retain(|segment| {
-            let Segment { follows, last, .. } = *segment;
-            let changes = Recorded { epoch, follows, last, written_at: seconds(segment.kept) };
-            !is_over(&changes, &kept, lineage, now, rules)
+        self.deltas.entry(lineage.cluster_id()).or_default().retain(|segment| {
+            let SimDelta { follows, last, .. } = *segment;
+            let changes = DeltaEntry { epoch, follows, last, written_at: seconds(segment.stored_at) };
+            !is_delta_expired(&changes, &kept, lineage, now, rules)
         });
     }
 
     /// Returns the result of polling the store as it was at `moment`.
-    pub fn look(&self, access: Access, moment: Moment) -> Result<StoreView, Trouble> {
+    pub fn poll(&self, access: Access, moment: Moment) -> Result<StoreView, StorePollError> {
         match access {
-            Access::Down => return Err(Trouble::Unreachable("no answer".into())),
-            Access::Denied => return Err(Trouble::Denied("403".into())),
+            Access::Down => return Err(StorePollError::Unreachable("no answer".into())),
+            Access::Denied => return Err(StorePollError::Denied("403".into())),
             Access::Open | Access::Slow => {}
         }
         let count = self.versions.partition_point(|(at, _)| *at <= moment);
         let last = count.checked_sub(1).and_then(|last| self.versions[last].1.clone());
         let lineage = last.map(|lineage| (lineage, version(count)));
-        let kept = || self.archives.iter().filter(|archive| archive.kept <= moment);
+        let kept = || self.snapshots.iter().filter(|archive| archive.stored_at <= moment);
         let readable = kept()
             .filter(|archive| !archive.damaged)
-            .map(|archive| ArchiveSeen { reaches: self.reaches(archive, moment), ..archive.seen });
-        let of = |archive: &Archive| if archive.seen.epoch > Epoch(0) { Others::Ours } else { Others::Old };
+            .map(|archive| SnapshotInfo { reaches: self.restorable_revision(archive, moment), ..archive.seen });
+        let of =
+            |archive: &SimSnapshot| if archive.seen.epoch > Epoch(0) { OtherBackups::Ours } else { OtherBackups::Old };
         let damaged = kept().filter(|archive| archive.damaged).map(of).max().unwrap_or_default();
-        let others = damaged.max(if self.old.is_some() { Others::Old } else { Others::Nothing });
+        let others = damaged.max(if self.go_backup.is_some() { OtherBackups::Old } else { OtherBackups::Nothing });
         Ok(StoreView { lineage, archives: readable.collect(), others, ..StoreView::default() })
     }
 
     /// Writes the lineage object if it still has the version `replaces`. Otherwise it writes nothing.
-    pub fn swap(&mut self, replaces: Option<&Version>, lineage: &Lineage, now: Moment) -> Result<(), Conflict> {
+    pub fn compare_and_swap(
+        &mut self,
+        replaces: Option<&Version>,
+        lineage: &Lineage,
+        now: Moment,
+    ) -> Result<(), Conflict> {
         let current = self.lineage().map(|_| version(self.versions.len()));
         if current.as_ref() != replaces {
             return Err(Conflict);
@@ -174,94 +180,94 @@ impl Store {
     }
 
     /// Stores a snapshot under an ID that is derived from its contents.
-    pub fn keep(
+    pub fn put_snapshot(
         &mut self,
-        seen: ArchiveSeen,
-        keys: Keys,
+        seen: SnapshotInfo,
+        keys: Keyspace,
         (cluster, claim): (ClusterId, Nonce),
         now: Moment,
-    ) -> ArchiveId {
-        let id = ArchiveId(Digest::of(format!("{seen:?}{:?}{:?}", keys.revision, keys.writes).as_bytes()));
-        if self.archive(id).is_none() {
-            let whole = keys.clone();
-            let seen = ArchiveSeen { id, ..seen };
-            self.archives.push(Archive { seen, keys, whole, cluster, claim, damaged: false, kept: now });
+    ) -> SnapshotId {
+        let id = SnapshotId(Digest::of(format!("{seen:?}{:?}{:?}", keys.revision, keys.writes).as_bytes()));
+        if self.snapshot(id).is_none() {
+            let original = keys.clone();
+            let seen = SnapshotInfo { id, ..seen };
+            self.snapshots.push(SimSnapshot { seen, keys, original, cluster, claim, damaged: false, stored_at: now });
         }
         id
     }
 
     /// Stores a delta with the writes between two states of a cluster's keyspace.
-    pub fn record(&mut self, cluster: ClusterId, before: &Keys, after: &Keys, now: Moment) {
+    pub fn put_delta(&mut self, cluster: ClusterId, before: &Keyspace, after: &Keyspace, now: Moment) {
         let is_new = |(_, revision): &(Write, Revision)| *revision > before.revision;
         let writes = after.writes.clone().into_iter().filter(is_new).collect();
-        let segment = Segment { follows: before.revision, last: after.revision, writes, kept: now };
-        let segments = self.segments.entry(cluster).or_default();
-        let place = segments.partition_point(|other| other.last <= segment.last);
-        segments.insert(place, segment);
+        let delta = SimDelta { follows: before.revision, last: after.revision, writes, stored_at: now };
+        let deltas = self.deltas.entry(cluster).or_default();
+        let position = deltas.partition_point(|other| other.last <= delta.last);
+        deltas.insert(position, delta);
     }
 
     /// Returns the gapless chain of deltas from a snapshot up to revision `wanted`, using only those stored by
     /// `moment`.
-    fn way(&self, archive: &Archive, wanted: Revision, moment: Moment) -> impl Iterator<Item = &Segment> {
-        let segments = self.segments.get(&archive.cluster).map(Vec::as_slice).unwrap_or_default();
-        let mut at = archive.whole.revision;
-        let first = segments.partition_point(|segment| segment.last <= at);
-        segments[first..].iter().filter(move |segment| {
-            let leads_on =
-                segment.follows <= at && segment.last > at && segment.last <= wanted && segment.kept <= moment;
-            at = if leads_on { segment.last } else { at };
-            leads_on
+    fn delta_chain(&self, snapshot: &SimSnapshot, wanted: Revision, moment: Moment) -> impl Iterator<Item = &SimDelta> {
+        let deltas = self.deltas.get(&snapshot.cluster).map(Vec::as_slice).unwrap_or_default();
+        let mut at = snapshot.original.revision;
+        let first = deltas.partition_point(|segment| segment.last <= at);
+        deltas[first..].iter().filter(move |segment| {
+            let continues =
+                segment.follows <= at && segment.last > at && segment.last <= wanted && segment.stored_at <= moment;
+            at = if continues { segment.last } else { at };
+            continues
         })
     }
 
     /// Returns the revision that a snapshot and its deltas reach. As in the real catalog, deltas are not followed from
     /// a snapshot that is older than a verified one.
-    fn reaches(&self, archive: &Archive, moment: Moment) -> Revision {
-        let own = archive.seen.revision;
-        let supersedes = |other: &Archive| {
-            let is_newer = other.seen.revision > own && other.cluster == archive.cluster;
+    fn restorable_revision(&self, snapshot: &SimSnapshot, moment: Moment) -> Revision {
+        let own = snapshot.seen.revision;
+        let supersedes = |other: &SimSnapshot| {
+            let is_newer = other.seen.revision > own && other.cluster == snapshot.cluster;
             is_newer && other.seen.verified && !other.damaged && !other.seen.sealed
         };
-        if archive.seen.sealed {
+        if snapshot.seen.sealed {
             return own;
         }
         // Search from the end, where the latest snapshots are.
-        if self.archives.iter().rev().any(supersedes) {
+        if self.snapshots.iter().rev().any(supersedes) {
             return own;
         }
-        self.way(archive, Revision(i64::MAX), moment).last().map_or(own, |segment| segment.last)
+        self.delta_chain(snapshot, Revision(i64::MAX), moment).last().map_or(own, |segment| segment.last)
     }
 
     /// Applies a snapshot's deltas to `keys`, up to revision `wanted`.
     #[must_use]
-    pub fn replay(&self, archive: &Archive, mut keys: Keys, wanted: Revision, moment: Moment) -> Keys {
-        for segment in self.way(archive, wanted, moment) {
-            keys.writes.extend(segment.writes.iter().copied());
-            keys.revision = segment.last;
+    pub fn replay(&self, snapshot: &SimSnapshot, mut keys: Keyspace, wanted: Revision, moment: Moment) -> Keyspace {
+        for delta in self.delta_chain(snapshot, wanted, moment) {
+            keys.writes.extend(delta.writes.iter().copied());
+            keys.revision = delta.last;
         }
         keys
     }
 
-    /// Returns the keyspace that a correct restore of `source` produces.
+    /// Returns the keyspace that a correct restore of `expected_restore` produces.
     #[must_use]
-    pub fn source(&self, source: &Source) -> Option<Keys> {
-        let archive = self.archive(source.archive)?;
-        Some(self.replay(archive, archive.whole.clone(), source.revision, Moment(u64::MAX)))
+    pub fn expected_restore(&self, expected_restore: &Source) -> Option<Keyspace> {
+        let archive = self.snapshot(expected_restore.archive)?;
+        Some(self.replay(archive, archive.original.clone(), expected_restore.revision, Moment(u64::MAX)))
     }
 
     /// Returns whether a delta or a readable snapshot of a cluster's committed data has this write.
     #[must_use]
     pub fn holds(&self, cluster: ClusterId, write: Write) -> bool {
-        let is_usable = |archive: &&Archive| archive.cluster == cluster && !archive.damaged && !archive.seen.sealed;
-        let deltas = self.segments.get(&cluster).into_iter().flatten();
-        self.archives.iter().filter(is_usable).any(|archive| archive.whole.writes.contains_key(&write))
+        let is_usable = |archive: &&SimSnapshot| archive.cluster == cluster && !archive.damaged && !archive.seen.sealed;
+        let deltas = self.deltas.get(&cluster).into_iter().flatten();
+        self.snapshots.iter().filter(is_usable).any(|archive| archive.original.writes.contains_key(&write))
             || deltas.flat_map(|delta| &delta.writes).any(|(stored, _)| *stored == write)
     }
 
     /// Returns the first revision after `after` at which a snapshot and a delta differ, and the last revision in a delta.
     #[must_use]
-    pub fn compare(&self, snapshot: &Archive, after: Revision) -> (Option<Revision>, Revision) {
-        let deltas = || self.segments.get(&snapshot.cluster).into_iter().flatten();
+    pub fn compare(&self, snapshot: &SimSnapshot, after: Revision) -> (Option<Revision>, Revision) {
+        let deltas = || self.deltas.get(&snapshot.cluster).into_iter().flatten();
         let differs = |(write, revision): &&(Write, Revision)| {
             *revision > after
                 && *revision <= snapshot.keys.revision
@@ -273,29 +279,29 @@ impl Store {
 
     /// Returns the latest keyspace of a cluster that verified snapshots and deltas could restore at `moment`.
     #[must_use]
-    pub fn recorded(&self, cluster: ClusterId, moment: Moment) -> Option<Keys> {
-        let counts = |archive: &&Archive| {
-            archive.seen.verified && !archive.damaged && !archive.seen.sealed && archive.kept <= moment
+    pub fn latest_restorable(&self, cluster: ClusterId, moment: Moment) -> Option<Keyspace> {
+        let counts = |archive: &&SimSnapshot| {
+            archive.seen.verified && !archive.damaged && !archive.seen.sealed && archive.stored_at <= moment
         };
-        let ours = self.archives.iter().filter(|archive| archive.cluster == cluster).filter(counts);
+        let ours = self.snapshots.iter().filter(|archive| archive.cluster == cluster).filter(counts);
         let newest = ours.max_by_key(|archive| archive.seen.revision)?;
-        Some(self.replay(newest, newest.whole.clone(), Revision(i64::MAX), moment))
+        Some(self.replay(newest, newest.original.clone(), Revision(i64::MAX), moment))
     }
 
     #[must_use]
-    pub fn archive(&self, id: ArchiveId) -> Option<&Archive> {
-        self.archives.iter().find(|archive| archive.seen.id == id)
+    pub fn snapshot(&self, id: SnapshotId) -> Option<&SimSnapshot> {
+        self.snapshots.iter().find(|archive| archive.seen.id == id)
     }
 
     /// Marks a snapshot as verified after it was read back.
-    pub fn verified(&mut self, id: ArchiveId) {
-        let Some(archive) = self.archives.iter_mut().find(|archive| archive.seen.id == id) else { return };
+    pub fn mark_verified(&mut self, id: SnapshotId) {
+        let Some(archive) = self.snapshots.iter_mut().find(|archive| archive.seen.id == id) else { return };
         archive.seen.verified = true;
         if archive.seen.sealed {
             return;
         }
         let (cluster, revision) = (archive.cluster, archive.seen.revision);
-        let before = self.newest_verified.get(&cluster).and_then(|id| self.archive(*id));
+        let before = self.newest_verified.get(&cluster).and_then(|id| self.snapshot(*id));
         if before.is_none_or(|before| before.seen.revision <= revision) {
             self.newest_verified.insert(cluster, id);
         }

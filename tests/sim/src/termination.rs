@@ -58,7 +58,7 @@ pub(crate) fn drained(sim: &mut Sim, h: usize) {
 fn check_quorum(sim: &mut Sim, h: usize) {
     let (now, own) = (sim.queue.now(), &sim.hosts[h]);
     let Some(cluster) = own.volume.data.as_ref().map(|disk| disk.cluster) else { return };
-    let Some(voters) = ledger::newest(sim, cluster).map(|disk| disk.applied.voters()) else { return };
+    let Some(voters) = ledger::latest_disk(sim, cluster).map(|disk| disk.applied.voters()) else { return };
     let is_voter = |other: &usize| {
         let disk = sim.hosts[*other].volume.data.as_ref().filter(|_| !sim.hosts[*other].gone);
         disk.is_some_and(|disk| disk.cluster == cluster && voters.contains(&disk.member))

@@ -1,11 +1,11 @@
-//! [`Story::Upgrade`]: an operator moves between etcd 3.5 and 3.6, with faults, a crashing binary or an abort.
+//! [`Scenario::Upgrade`]: an operator moves between etcd 3.5 and 3.6, with faults, a crashing binary or an abort.
 //!
 //! The model has etcd's cluster version and downgrade mode. Not modelled: storage versions, and the raft snapshot that
 //! 3.7 needs.
 
 use crate::faults::Fault;
 use crate::faults::schedule::Drawn;
-use crate::faults::stories::Story;
+use crate::faults::stories::Scenario;
 use crate::sim::Sim;
 use crate::store::Access;
 use e2d_core::code::Code;
@@ -68,7 +68,7 @@ pub(crate) fn faults(sim: &mut Sim) -> Drawn {
 /// Reports the versions to a process that is about to plan.
 pub(crate) fn observe(sim: &mut Sim, h: usize) {
     let (model, host) = (&sim.upgrade, &mut sim.hosts[h]);
-    let Some(process) = host.process.as_mut().filter(|_| sim.setup.story == Story::Upgrade) else { return };
+    let Some(process) = host.process.as_mut().filter(|_| sim.setup.scenario == Scenario::Upgrade) else { return };
     let cluster = host.volume.data.as_ref().and_then(|disk| model.cluster.get(&disk.cluster)).copied();
     let binaries = &mut process.world.binaries;
     binaries.installed = vec![model.from, model.to];
@@ -86,9 +86,9 @@ pub(crate) fn started(sim: &mut Sim, h: usize) {
     let Some(release) = process.and_then(|process| e2d_core::upgrade::select(&process.world)) else { return };
     sim.upgrade.running.insert(h, release);
     if sim.upgrade.broken == Some(h) && release == sim.upgrade.to {
-        sim.end_etcd(h, ExitCause::Crashed("panic".into()));
+        sim.terminate_etcd(h, ExitCause::Crashed("panic".into()));
     } else if sim.hosts[h].volume.state.phase == Phase::Joining && sim.upgrade.downgrading {
-        sim.end_etcd(h, ExitCause::Failed("incompatible with current running cluster".into()));
+        sim.terminate_etcd(h, ExitCause::Failed("incompatible with current running cluster".into()));
     }
 }
 
@@ -100,7 +100,7 @@ pub(crate) fn apply(sim: &mut Sim, h: usize, step: Step) {
 
 /// Runs etcd's version monitor and the operator on a host.
 pub(crate) fn poll(sim: &mut Sim, h: usize) {
-    if sim.setup.story == Story::Upgrade {
+    if sim.setup.scenario == Scenario::Upgrade {
         monitor_version(sim, h);
         operate(sim, h);
     }
@@ -108,10 +108,10 @@ pub(crate) fn poll(sim: &mut Sim, h: usize) {
 
 fn monitor_version(sim: &mut Sim, h: usize) -> Option<()> {
     let minor = |member: &MemberId| {
-        let host = sim.hosts.iter().position(|host| host.speaks() == Some(*member))?;
+        let host = sim.hosts.iter().position(|host| host.running_member() == Some(*member))?;
         Some(sim.upgrade.running.get(&host)?.minor)
     };
-    let minors: BTreeSet<u16> = sim.serving(h)?.seats.keys().map(minor).collect::<Option<_>>()?;
+    let minors: BTreeSet<u16> = sim.serving(h)?.members.keys().map(minor).collect::<Option<_>>()?;
     let model = &mut sim.upgrade;
     let version = model.cluster.entry(sim.hosts[h].volume.data.as_ref()?.cluster).or_default();
     *version = if model.downgrading { model.from.min(model.to).minor } else { (*version).max(*minors.first()?) };
@@ -124,9 +124,9 @@ fn operate(sim: &mut Sim, h: usize) -> Option<()> {
     let now = sim.elapsed();
     let process = sim.hosts[h].process.as_mut().filter(|process| !process.busy[Track::Members as usize])?;
     let world = &mut process.world;
-    if world.stored()?.0.seq < world.lineage()?.seq {
+    if world.stored_lineage()?.0.seq < world.lineage()?.seq {
         // As the daemon does when gossip brings a newer lineage object.
-        sim.look_again(h);
+        sim.poll_store_now(h);
         return None;
     }
     let overview = upgrade::overview(world, None);

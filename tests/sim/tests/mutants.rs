@@ -12,19 +12,19 @@ use e2d_sim::setup::Setup;
 
 /// The number of seeds within which a mutant must be caught. Most are caught by one seed in ten, the rarest by one in
 /// two hundred.
-const WORLDS: u64 = 1_000;
+const MAX_SEEDS: u64 = 1_000;
 
 /// The number of seeds of each scenario that must pass without a mutant.
-const SOUND: u64 = 8;
+const CLEAN_SEEDS: u64 = 8;
 
-fn caught(mutant: Mutant, promises: &[&str], known: u64) {
-    let told = |why: &str| promises.iter().any(|promise| why.split([' ', ':']).next() == Some(promise));
-    let mut seeds = std::iter::once(known).chain((0..WORLDS).filter(|seed| *seed != known));
-    let found = seeds.find(|seed| match run_setup(Setup::new(*seed, Some(mutant)), false).end {
-        Verdict::Broken(why) => told(&why),
-        Verdict::Healed | Verdict::Person(_) => false,
+fn assert_caught(mutant: Mutant, guarantees: &[&str], known: u64) {
+    let is_expected = |why: &str| guarantees.iter().any(|promise| why.split([' ', ':']).next() == Some(promise));
+    let mut seeds = std::iter::once(known).chain((0..MAX_SEEDS).filter(|seed| *seed != known));
+    let found = seeds.find(|seed| match run_setup(Setup::new(*seed, Some(mutant)), false).verdict {
+        Verdict::Violated(why) => is_expected(&why),
+        Verdict::Healed | Verdict::NeedsOperator(_) => false,
     });
-    let seed = found.unwrap_or_else(|| panic!("{mutant:?} was not caught in {WORLDS} worlds"));
+    let seed = found.unwrap_or_else(|| panic!("{mutant:?} was not caught in {MAX_SEEDS} worlds"));
     if seed != known {
         eprintln!("{mutant:?}: replace seed {known} with {seed}");
     }
@@ -34,7 +34,7 @@ macro_rules! caught {
     ($($test:ident: $mutant:ident breaks $($promise:ident)|+, seed $seed:literal;)+) => {
         $(#[test]
         fn $test() {
-            caught(Mutant::$mutant, &[$(stringify!($promise)),+], $seed);
+            assert_caught(Mutant::$mutant, &[$(stringify!($promise)),+], $seed);
         })+
 
         /// A new entry in `Mutant::ALL` needs a line in the table below.
@@ -104,10 +104,10 @@ caught! {
 
 #[test]
 fn scenarios_pass_without_a_mutant() {
-    for story in stories::ALL.into_iter().filter(|story| *story != Scenario::Any) {
-        for seed in 0..SOUND {
-            let end = run_setup(story.stage(Setup::new(seed, None)), false).end;
-            assert!(!matches!(end, Verdict::Broken(_)), "{story:?}, seed {seed}: {end:?}");
+    for scenario in stories::ALL.into_iter().filter(|scenario| *scenario != Scenario::Any) {
+        for seed in 0..CLEAN_SEEDS {
+            let end = run_setup(scenario.configure(Setup::new(seed, None)), false).verdict;
+            assert!(!matches!(end, Verdict::Violated(_)), "{scenario:?}, seed {seed}: {end:?}");
         }
     }
 }
@@ -115,10 +115,14 @@ fn scenarios_pass_without_a_mutant() {
 /// S6, S13: exactly the diverged members are replaced, without a restore or an operator.
 #[test]
 fn diverged_members_are_resynced() {
-    for seed in SOUND..SOUND + 20 {
-        let setup = Scenario::Divergence.stage(Setup::new(seed, None));
+    for seed in CLEAN_SEEDS..CLEAN_SEEDS + 20 {
+        let setup = Scenario::Divergence.configure(Setup::new(seed, None));
         let outcome = run_setup(setup, false);
         let diverged = setup.size / 2;
-        assert_eq!((outcome.end, outcome.quarantined, outcome.restores), (Verdict::Healed, diverged, 0), "seed {seed}");
+        assert_eq!(
+            (outcome.verdict, outcome.quarantined, outcome.restores),
+            (Verdict::Healed, diverged, 0),
+            "seed {seed}"
+        );
     }
 }

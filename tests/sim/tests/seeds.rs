@@ -1,7 +1,7 @@
 //! Regression seeds and determinism.
 
-use e2d_sim::faults::stories::Story;
-use e2d_sim::invariants::comes_back::End;
+use e2d_sim::faults::stories::Scenario;
+use e2d_sim::invariants::comes_back::Verdict;
 use e2d_sim::run::run_setup;
 use e2d_sim::setup::Setup;
 
@@ -20,8 +20,8 @@ fn regression_seeds_pass() {
     for line in lines {
         let (seed, lesson) = line.split_once(' ').unwrap_or((line, ""));
         let seed = seed.parse().unwrap_or_else(|_| panic!("{line:?} does not begin with a seed"));
-        let end = run_setup(Setup::new(seed, None), false).end;
-        assert!(!matches!(end, End::Broken(_)), "seed {seed} ({}): {end:?}", lesson.trim());
+        let end = run_setup(Setup::new(seed, None), false).verdict;
+        assert!(!matches!(end, Verdict::Violated(_)), "seed {seed} ({}): {end:?}", lesson.trim());
     }
 }
 
@@ -29,7 +29,7 @@ fn regression_seeds_pass() {
 #[test]
 fn terminations_during_another_fault_keep_quorum() {
     for seed in [130, 197, 334, 463, 467] {
-        let end = run_setup(Story::Terminations.stage(Setup::new(seed, None)), false).end;
-        assert!(!matches!(end, End::Broken(_)), "seed {seed}: {end:?}");
+        let end = run_setup(Scenario::Terminations.configure(Setup::new(seed, None)), false).verdict;
+        assert!(!matches!(end, Verdict::Violated(_)), "seed {seed}: {end:?}");
     }
 }

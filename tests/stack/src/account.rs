@@ -5,7 +5,7 @@ use anyhow::{Context as _, Result};
 use camino::Utf8Path;
 use e2d_testkit::{LogGate, Parts, Scratch};
 use e2d_tests_cloud::{Cloud, Instance};
-use e2d_tests_kube::said;
+use e2d_tests_kube::run_command;
 use serde_json::{Value, json};
 use std::ffi::OsStr;
 use std::process::Command;
@@ -91,7 +91,7 @@ impl Account {
         fs_err::create_dir(&package)?;
         for name in ["e2d", "control-plane"] {
             let source = if machines == Machines::Real { self.binary.with_file_name(name) } else { "/bin/true".into() };
-            said(Command::new("strip").arg(source).arg("-o").arg(package.join(name)))?;
+            run_command(Command::new("strip").arg(source).arg("-o").arg(package.join(name)))?;
         }
         Ok(())
     }
@@ -136,7 +136,7 @@ impl Account {
 
     /// Runs kubectl with the admin kubeconfig that `up` wrote.
     pub fn kubectl(&self, arguments: &[&str]) -> Result<String> {
-        said(self.command("kubectl").arg("--kubeconfig").arg(self.kubeconfig()).args(arguments))
+        run_command(self.command("kubectl").arg("--kubeconfig").arg(self.kubeconfig()).args(arguments))
     }
 
     pub(crate) fn kubeconfig(&self) -> camino::Utf8PathBuf {
@@ -153,7 +153,7 @@ impl Account {
 
     /// Runs a script as root on a real machine, and returns its output.
     pub fn shell(&self, instance: &Instance, script: &str) -> Result<String> {
-        said(Command::new("sh").arg(self.path().join("ssh")).args([&instance.id, "sh", "-euc", script]))
+        run_command(Command::new("sh").arg(self.path().join("ssh")).args([&instance.id, "sh", "-euc", script]))
     }
 
     /// Sets whether machines that boot from now on ignore their user data, and so never become controllers.

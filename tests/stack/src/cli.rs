@@ -13,7 +13,7 @@ const TIMEOUT: Duration = Duration::from_mins(15);
 
 /// Where to kill a command. A request has taken effect by then, but the command has not seen the response.
 #[derive(Clone, Copy, Debug)]
-pub enum Point<'a> {
+pub enum KillPoint<'a> {
     /// The first request with this IAM action.
     Request(&'a str),
     /// The nth mutating request, counted from 1.
@@ -69,11 +69,11 @@ impl Account {
     }
 
     /// Sends SIGKILL to a command at `point`, unless it exits first.
-    pub fn kill_at(&self, arguments: &[&str], point: Point<'_>) -> Result<Run> {
+    pub fn kill_at(&self, arguments: &[&str], point: KillPoint<'_>) -> Result<Run> {
         let hold = match point {
-            Point::Request(action) => Hold::Action(action.into()),
-            Point::Write(n) => Hold::Write(n),
-            Point::Line(text) => {
+            KillPoint::Request(action) => Hold::Action(action.into()),
+            KillPoint::Write(n) => Hold::Write(n),
+            KillPoint::Line(text) => {
                 return self.run_until(arguments, |run| run.stdout.contains(text) || run.stderr.contains(text));
             }
         };

@@ -58,7 +58,7 @@ impl Request {
 pub fn simulate(requests: &[Request]) -> Result<Vec<bool>> {
     let input = tempfile::NamedTempFile::new()?;
     fs_err::write(input.path(), serde_json::to_vec(requests)?)?;
-    let output = Command::new(Parts::locate()?.program("iam-simulate")?).arg(input.path()).output()?;
+    let output = Command::new(Parts::locate()?.binary("iam-simulate")?).arg(input.path()).output()?;
     let results = String::from_utf8(output.stdout)?;
     let is_complete = output.status.success() && results.lines().count() == requests.len();
     ensure!(is_complete, "iam-simulate failed: {}", String::from_utf8_lossy(&output.stderr));

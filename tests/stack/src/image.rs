@@ -8,7 +8,7 @@ use anyhow::{Context as _, Result};
 use camino::Utf8Path;
 use e2d_testkit::{EtcdVersion, Parts};
 use e2d_tests_cloud::{Cloud, Host, Image};
-use e2d_tests_kube::{Cgroups, Machine, said};
+use e2d_tests_kube::{Cgroups, Machine, run_command};
 use serde_json::{Value, json};
 use std::process::Command;
 use std::sync::{Mutex, PoisonError};
@@ -40,7 +40,7 @@ pub(crate) fn systemd(directory: &Utf8Path) -> Result<Image> {
     let parts = Parts::locate()?;
     let kubernetes = parts.kubernetes()?;
     let mut mounts = KUBERNETES.map(|name| format!("{kubernetes}/{name}:/usr/bin/{name}")).to_vec();
-    mounts.push(format!("{}:/usr/bin/{AUTHENTICATOR}", parts.program(AUTHENTICATOR)?));
+    mounts.push(format!("{}:/usr/bin/{AUTHENTICATOR}", parts.binary(AUTHENTICATOR)?));
     let cgroups = Mutex::new(Vec::new());
     Ok(Box::new(move |host| {
         // Keep the journal outside the disk, so that it survives termination.
@@ -94,7 +94,7 @@ fn prepare_disk(host: &Host) -> Result<()> {
 /// Fills the download mirror, and sets the cluster's `downloads` and `kubernetes_version` to match this image.
 pub(crate) fn configure(cloud: &Cloud, directory: &Utf8Path, cluster: &mut Value) -> Result<()> {
     let parts = Parts::locate()?;
-    let version = said(Command::new(parts.kubernetes()?.join("kubelet")).arg("--version"))?;
+    let version = run_command(Command::new(parts.kubernetes()?.join("kubelet")).arg("--version"))?;
     cluster["kubernetes_version"] = version.trim().trim_start_matches("Kubernetes v").into();
 
     let (etcd, provider) = (directory.join("etcd.tar"), directory.join("ecr-credential-provider"));
@@ -109,10 +109,10 @@ pub(crate) fn configure(cloud: &Cloud, directory: &Utf8Path, cluster: &mut Value
         "etcdctl",
         "etcdutl",
     ]);
-    said(tar.current_dir(parts.etcd(EtcdVersion::DEFAULT)?))?;
+    run_command(tar.current_dir(parts.etcd(EtcdVersion::DEFAULT)?))?;
     fs_err::write(&provider, "#!/bin/sh\necho 'the test cloud has no ECR' >&2\nexit 1\n")?;
     for (name, file) in [("etcd", etcd), ("ecr-credential-provider", provider)] {
-        let output = said(Command::new("sha256sum").arg(&file))?;
+        let output = run_command(Command::new("sha256sum").arg(&file))?;
         let (sha256, _) = output.split_once(' ').context("sha256sum printed no checksum")?;
         cluster["downloads"][name] = json!({"url": cloud.publish(&file)?, "sha256": sha256});
     }

@@ -8,5 +8,5 @@ mod script;
 mod writer;
 
 pub use account::{Account, CLUSTER, Machines, SERVICE_CIDR};
-pub use cli::{Point, Run};
+pub use cli::{KillPoint, Run};
 pub use writer::Writes;

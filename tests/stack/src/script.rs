@@ -16,7 +16,7 @@ pub(crate) fn write_executable(path: &Utf8Path, content: impl AsRef<[u8]>) -> Re
 /// leak in.
 pub(crate) fn environment(directory: &Utf8Path) -> Result<Vec<(&'static str, String)>> {
     let parts = Parts::locate()?;
-    let tools = [parts.kubernetes(), parts.program("aws-iam-authenticator").map(|path| path.with_file_name(""))];
+    let tools = [parts.kubernetes(), parts.binary("aws-iam-authenticator").map(|path| path.with_file_name(""))];
     let mut path = vec![directory.join("package").into_string()];
     path.extend(tools.into_iter().flatten().map(String::from).chain(std::env::var("PATH")));
     let mut variables = vec![

@@ -30,7 +30,7 @@ impl Account {
     /// Runs `operation` under write load.
     pub fn under_load(&self, operation: impl FnOnce() -> Result<()>) -> Result<Writes> {
         let addresses: Vec<_> = self.controllers()?.iter().map(|instance| instance.address).collect();
-        let (kubeconfig, namespace) = (Kubeconfig::read_from(self.kubeconfig())?, self.cloud.client().door()?);
+        let (kubeconfig, namespace) = (Kubeconfig::read_from(self.kubeconfig())?, self.cloud.client().handle()?);
         let (sender, acks) = channel();
         let (stop, stopped) = tokio::sync::oneshot::channel::<()>();
         let writer = std::thread::spawn(move || {

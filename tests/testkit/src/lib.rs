@@ -34,11 +34,11 @@ mod scratch;
 mod wait;
 
 pub use clock::Clock;
-pub use e2d_netns::{Door, Namespace, Network};
-pub use log_gate::{Complaint, LogGate};
+pub use e2d_netns::{Namespace, NamespaceHandle, Network};
+pub use log_gate::{LogGate, UnexpectedLog};
 pub use parts::{EtcdVersion, Parts};
 pub use process::{Process, Signal};
-pub use proxy::{Fate, Hold, Proxy};
+pub use proxy::{Proxy, ProxyAction, ProxyBarrier};
 pub use runbook::blocks;
 pub use s3::S3Server;
 pub use scratch::Scratch;

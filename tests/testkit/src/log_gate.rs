@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 /// The number of characters at which a reported log line is truncated.
-const LONGEST_LINE: usize = 600;
+const MAX_LINE_CHARS: usize = 600;
 
 /// The warnings and errors that a test allows in the logs. Initially, none are allowed.
 #[derive(Clone, Debug, Default)]
@@ -20,7 +20,7 @@ pub struct LogGate {
 
 /// A logged warning, error or panic that the test did not allow.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Complaint {
+pub struct UnexpectedLog {
     /// `WARN`, `ERROR`, or `PANIC`.
     pub level: String,
     /// The constant log message, or the whole line for a panic.
@@ -34,7 +34,7 @@ pub struct Complaint {
     pub text: String,
 }
 
-impl fmt::Display for Complaint {
+impl fmt::Display for UnexpectedLog {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { level, message, times, file, line, text } = self;
         write!(f, "{level} {message:?}, {times} times, first at {file}:{line}: {text}")
@@ -76,40 +76,40 @@ impl LogGate {
     /// Fails if the files contain a warning, error or panic that is not allowed. The error lists each such message once
     /// per file, with its first occurrence.
     pub fn check(&self, files: impl IntoIterator<Item = Utf8PathBuf>) -> Result<()> {
-        let mut complaints = Vec::new();
+        let mut unexpected = Vec::new();
         for file in files {
             let bytes = fs_err::read(&file).context("cannot read a log")?;
-            complaints.extend(self.scan(&file, &String::from_utf8_lossy(&bytes)));
+            unexpected.extend(self.scan(&file, &String::from_utf8_lossy(&bytes)));
         }
-        if complaints.is_empty() {
+        if unexpected.is_empty() {
             return Ok(());
         }
-        let list: Vec<String> = complaints.iter().map(ToString::to_string).collect();
+        let list: Vec<String> = unexpected.iter().map(ToString::to_string).collect();
         bail!("the logs hold what this test did not announce:\n{}", list.join("\n"));
     }
 
     /// Returns each message in `text` that is not allowed, once. `file` is the path to report.
     #[must_use]
-    pub fn scan(&self, file: &Utf8Path, text: &str) -> Vec<Complaint> {
-        let mut complaints: Vec<Complaint> = Vec::new();
+    pub fn scan(&self, file: &Utf8Path, text: &str) -> Vec<UnexpectedLog> {
+        let mut unexpected: Vec<UnexpectedLog> = Vec::new();
         for (index, line) in text.lines().enumerate() {
-            let Some((level, message, reason)) = severe(line) else { continue };
+            let Some((level, message, reason)) = parse_problem(line) else { continue };
             if self.allowed.contains_key(&message) || reason.is_some_and(|code| self.allowed.contains_key(&code)) {
                 continue;
             }
-            if let Some(known) = complaints.iter_mut().find(|known| known.message == message && known.level == level) {
+            if let Some(known) = unexpected.iter_mut().find(|known| known.message == message && known.level == level) {
                 known.times += 1;
                 continue;
             }
-            let text = line.chars().take(LONGEST_LINE).collect();
-            complaints.push(Complaint { level, message, times: 1, file: file.into(), line: index + 1, text });
+            let text = line.chars().take(MAX_LINE_CHARS).collect();
+            unexpected.push(UnexpectedLog { level, message, times: 1, file: file.into(), line: index + 1, text });
         }
-        complaints
+        unexpected
     }
 }
 
 /// Returns the level, message and reason code of a warning, error or panic.
-fn severe(line: &str) -> Option<(String, String, Option<String>)> {
+fn parse_problem(line: &str) -> Option<(String, String, Option<String>)> {
     if line.starts_with("thread '") && line.contains("panicked at") {
         return Some(("PANIC".into(), line.into(), None));
     }
@@ -136,16 +136,16 @@ plain text with ERROR in it
 
     #[test]
     fn each_unexpected_message_is_reported_once() {
-        let complaints = LogGate::new().scan("n1.log".into(), LOG);
-        let seen: Vec<_> = complaints.iter().map(|c| (c.level.as_str(), c.message.as_str(), c.times, c.line)).collect();
+        let unexpected = LogGate::new().scan("n1.log".into(), LOG);
+        let seen: Vec<_> = unexpected.iter().map(|c| (c.level.as_str(), c.message.as_str(), c.times, c.line)).collect();
         assert_eq!(seen, [("WARN", "peer is silent", 2, 3), ("ERROR", "no archive can be read", 1, 5)]);
     }
 
     #[test]
     fn allowed_message_passes_regardless_of_its_fields() {
         let gate = LogGate::new().allow("peer is silent", "it was killed");
-        let complaints = gate.scan("n1.log".into(), LOG);
-        assert_eq!(complaints.iter().map(|c| c.message.as_str()).collect::<Vec<_>>(), ["no archive can be read"]);
+        let unexpected = gate.scan("n1.log".into(), LOG);
+        assert_eq!(unexpected.iter().map(|c| c.message.as_str()).collect::<Vec<_>>(), ["no archive can be read"]);
         // Only the whole message matches, not a substring.
         assert_eq!(LogGate::new().allow("peer", "").scan("n1.log".into(), LOG).len(), 2);
     }
@@ -153,15 +153,15 @@ plain text with ERROR in it
     #[test]
     fn a_line_is_allowed_by_its_reason_code() {
         let line = r#"{"level":"WARN","message":"degraded","reason":"EtcdCrashLoop"}"#;
-        let complaints = |code| LogGate::new().allow(code, "").scan("n1.log".into(), line).len();
-        assert_eq!((complaints("EtcdCrashLoop"), complaints("SnapshotDamaged")), (0, 1));
+        let count_unexpected = |code| LogGate::new().allow(code, "").scan("n1.log".into(), line).len();
+        assert_eq!((count_unexpected("EtcdCrashLoop"), count_unexpected("SnapshotDamaged")), (0, 1));
     }
 
     #[test]
     fn plain_text_panic_is_reported() {
         let text = "thread 'tokio-runtime-worker' (12) panicked at e2d/core/src/plan.rs:7:9:\nindex out of bounds";
-        let complaints = LogGate::new().scan("n1.log".into(), text);
-        assert_eq!((complaints.len(), complaints[0].level.as_str()), (1, "PANIC"));
+        let unexpected = LogGate::new().scan("n1.log".into(), text);
+        assert_eq!((unexpected.len(), unexpected[0].level.as_str()), (1, "PANIC"));
     }
 
     #[test]
@@ -172,6 +172,6 @@ plain text with ERROR in it
     #[test]
     fn long_lines_are_truncated() {
         let line = format!(r#"{{"level":"ERROR","fields":{{"message":"{}"}}}}"#, "x".repeat(100_000));
-        assert_eq!(LogGate::new().scan("n1.log".into(), &line)[0].text.chars().count(), LONGEST_LINE);
+        assert_eq!(LogGate::new().scan("n1.log".into(), &line)[0].text.chars().count(), MAX_LINE_CHARS);
     }
 }

@@ -15,7 +15,7 @@ const PARTS: &str = "E2D_TEST_PARTS";
 /// The variable that lists the etcd versions for multi-version tests, such as `3.4,3.6`.
 const VERSIONS: &str = "E2D_TEST_ETCD_VERSIONS";
 /// The variable that selects the etcd version for scenarios that take minutes.
-const LONG_STORIES: &str = "E2D_TEST_LONG_STORIES";
+const LONG_SCENARIOS: &str = "E2D_TEST_LONG_STORIES";
 /// The variable for the path of the e2d binary under test.
 const E2D: &str = "E2D_TEST_BIN";
 
@@ -38,17 +38,17 @@ impl EtcdVersion {
     /// Returns the versions to test: those listed in `E2D_TEST_ETCD_VERSIONS`, or else all.
     pub fn covered() -> Result<Vec<Self>> {
         match std::env::var(VERSIONS) {
-            Ok(list) => Self::list(&list).with_context(|| format!("{VERSIONS}={list}")),
+            Ok(list) => Self::parse_list(&list).with_context(|| format!("{VERSIONS}={list}")),
             Err(_) => Ok(Self::ALL.to_vec()),
         }
     }
 
     /// Returns the version for scenarios that take minutes: `E2D_TEST_LONG_STORIES`, or else the default.
-    pub fn of_long_stories() -> Result<Self> {
-        std::env::var(LONG_STORIES).map_or(Ok(Self::DEFAULT), |text| text.parse().context(LONG_STORIES))
+    pub fn for_long_scenarios() -> Result<Self> {
+        std::env::var(LONG_SCENARIOS).map_or(Ok(Self::DEFAULT), |text| text.parse().context(LONG_SCENARIOS))
     }
 
-    fn list(text: &str) -> Result<Vec<Self>> {
+    fn parse_list(text: &str) -> Result<Vec<Self>> {
         text.split(',').map(str::trim).filter(|part| !part.is_empty()).map(str::parse).collect()
     }
 }
@@ -76,7 +76,7 @@ impl FromStr for EtcdVersion {
 /// The directory of external binaries that `cargo xtask parts` installs.
 #[derive(Clone, Debug)]
 pub struct Parts {
-    folder: Utf8PathBuf,
+    dir: Utf8PathBuf,
 }
 
 impl Parts {
@@ -84,38 +84,38 @@ impl Parts {
     /// `$XDG_CACHE_HOME/e2d` and `~/.cache/e2d` whose variable is set.
     pub fn locate() -> Result<Self> {
         let set = |name: &str| std::env::var(name).ok().filter(|value| !value.is_empty()).map(Utf8PathBuf::from);
-        let folder = set(PARTS)
+        let dir = set(PARTS)
             .or_else(|| set("E2D_CACHE").map(|cache| cache.join("parts")))
             .or_else(|| set("XDG_CACHE_HOME").map(|cache| cache.join("e2d/parts")))
             .or_else(|| set("HOME").map(|home| home.join(".cache/e2d/parts")));
-        Ok(Self { folder: folder.with_context(|| format!("neither {PARTS} nor HOME is set"))? })
+        Ok(Self { dir: dir.with_context(|| format!("neither {PARTS} nor HOME is set"))? })
     }
 
     /// Returns the directory with the binaries of one etcd version, as passed to `--etcd-bin-dir`. If they are missing,
     /// the error gives the install command.
     pub fn etcd(&self, version: EtcdVersion) -> Result<Utf8PathBuf> {
-        let folder = self.folder.join(format!("etcd-{version}"));
-        if !folder.join("etcd").is_file() {
-            bail!("etcd {version} is not in {folder}; install it: cargo xtask parts etcd-{version}");
+        let dir = self.dir.join(format!("etcd-{version}"));
+        if !dir.join("etcd").is_file() {
+            bail!("etcd {version} is not in {dir}; install it: cargo xtask parts etcd-{version}");
         }
-        Ok(folder)
+        Ok(dir)
     }
 
     /// Returns the directory with the Kubernetes binaries, including `kubectl`: the newest version, or the one in
     /// `E2D_TEST_KUBERNETES`. If they are missing, the error gives the install command.
     pub fn kubernetes(&self) -> Result<Utf8PathBuf> {
         let name = std::env::var(KUBERNETES).unwrap_or_else(|_| "kubernetes".into());
-        let folder = self.folder.join(&name);
-        if !folder.join("kube-apiserver").is_file() {
-            bail!("Kubernetes is not in {folder}; install it: cargo xtask parts {name}");
+        let dir = self.dir.join(&name);
+        if !dir.join("kube-apiserver").is_file() {
+            bail!("Kubernetes is not in {dir}; install it: cargo xtask parts {name}");
         }
-        Ok(folder)
+        Ok(dir)
     }
 
     /// Returns the root file system of a test machine with systemd and containerd. Tests must not modify it. If it is
     /// missing, the error gives the build command.
     pub fn machine(&self) -> Result<Utf8PathBuf> {
-        let disk = self.folder.join("machine/root");
+        let disk = self.dir.join("machine/root");
         if !disk.join("usr/share/busybox.tar").is_file() {
             bail!("there is no machine's disk in {disk}; make it: cargo xtask parts machine");
         }
@@ -124,18 +124,18 @@ impl Parts {
 
     /// Returns the path of a binary that is installed as its own part, such as `versitygw`. If it is missing, the error
     /// gives the install command.
-    pub fn program(&self, name: &str) -> Result<Utf8PathBuf> {
+    pub fn binary(&self, name: &str) -> Result<Utf8PathBuf> {
         // Python tools are installed in their own virtual environment.
         let part = name.strip_suffix("_server").unwrap_or(name);
-        let folder = self.folder.join(part);
-        let places = [folder.join(name), folder.join("env/bin").join(name)];
-        let found = places.into_iter().find(|place| place.is_file());
-        found.with_context(|| format!("{name} is not in {folder}; install it: cargo xtask parts {part}"))
+        let dir = self.dir.join(part);
+        let candidates = [dir.join(name), dir.join("env/bin").join(name)];
+        let found = candidates.into_iter().find(|path| path.is_file());
+        found.with_context(|| format!("{name} is not in {dir}; install it: cargo xtask parts {part}"))
     }
 
     /// The e2d binary of release 2bf9cee.
     pub fn released_e2d(&self) -> Result<Utf8PathBuf> {
-        let binary = self.folder.join("e2d-2bf9cee/e2d");
+        let binary = self.dir.join("e2d-2bf9cee/e2d");
         if !binary.is_file() {
             bail!("{binary} is missing; build it: cargo xtask parts e2d-2bf9cee");
         }
@@ -149,7 +149,7 @@ impl Parts {
             Utf8PathBuf::from(path)
         } else {
             let test = Utf8PathBuf::try_from(std::env::current_exe()?)?;
-            beside(&test).with_context(|| format!("{test} is not in a target folder"))?
+            e2d_in_target_dir(&test).with_context(|| format!("{test} is not in a target folder"))?
         };
         if !binary.is_file() {
             bail!("e2d is not at {binary}; build it: cargo build -p e2d");
@@ -159,8 +159,8 @@ impl Parts {
 }
 
 /// Maps a test executable such as `target/debug/deps/name-hash` to `target/debug/e2d`.
-fn beside(test: &Utf8Path) -> Option<Utf8PathBuf> {
-    let deps = test.parent().filter(|folder| folder.file_name() == Some("deps"))?;
+fn e2d_in_target_dir(test: &Utf8Path) -> Option<Utf8PathBuf> {
+    let deps = test.parent().filter(|dir| dir.file_name() == Some("deps"))?;
     Some(deps.parent()?.join("e2d"))
 }
 
@@ -170,21 +170,21 @@ mod tests {
 
     #[test]
     fn version_list_is_parsed() {
-        assert_eq!(EtcdVersion::list("3.7, 3.4,").unwrap(), [EtcdVersion::V3_7, EtcdVersion::V3_4]);
-        let error = EtcdVersion::list("3.4,2.3").unwrap_err().to_string();
+        assert_eq!(EtcdVersion::parse_list("3.7, 3.4,").unwrap(), [EtcdVersion::V3_7, EtcdVersion::V3_4]);
+        let error = EtcdVersion::parse_list("3.4,2.3").unwrap_err().to_string();
         assert_eq!(error, "\"2.3\" is not a version of etcd: expected 3.4, 3.5, 3.6 or 3.7");
     }
 
     #[test]
     fn a_missing_part_names_the_command_that_installs_it() {
-        let parts = Parts { folder: Utf8PathBuf::from("/nowhere") };
+        let parts = Parts { dir: Utf8PathBuf::from("/nowhere") };
         let error = parts.etcd(EtcdVersion::V3_5).unwrap_err().to_string();
         assert_eq!(error, "etcd 3.5 is not in /nowhere/etcd-3.5; install it: cargo xtask parts etcd-3.5");
     }
 
     #[test]
     fn e2d_is_found_in_the_target_directory() {
-        assert_eq!(beside("/t/debug/deps/netns-1f".into()), Some("/t/debug/e2d".into()));
-        assert_eq!(beside("/t/debug/netns".into()), None);
+        assert_eq!(e2d_in_target_dir("/t/debug/deps/netns-1f".into()), Some("/t/debug/e2d".into()));
+        assert_eq!(e2d_in_target_dir("/t/debug/netns".into()), None);
     }
 }

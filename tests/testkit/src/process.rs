@@ -13,7 +13,7 @@ use std::time::Duration;
 pub use rustix::process::Signal;
 
 /// How long a process's threads may take to stop after SIGSTOP.
-const STOPS_WITHIN: Duration = Duration::from_secs(10);
+const FREEZE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A child process whose stdout and stderr go to one log file.
 #[derive(Debug)]
@@ -61,19 +61,19 @@ impl Process {
     }
 
     /// Returns the exit status, or `None` if the process is still running.
-    pub fn ended(&mut self) -> Result<Option<ExitStatus>> {
+    pub fn exit_status(&mut self) -> Result<Option<ExitStatus>> {
         self.child.try_wait().with_context(|| format!("cannot ask after {}", self.name))
     }
 
     /// Waits for the process to exit. On timeout, the error includes its name and last log line.
     pub fn wait(&mut self, deadline: Duration) -> Result<ExitStatus> {
         let what = format!("{} to end", self.name);
-        wait_for(deadline, &what, || self.ended()?.with_context(|| self.last_line()))
+        wait_for(deadline, &what, || self.exit_status()?.with_context(|| self.last_line()))
     }
 
     /// Sends a signal. Fails if the process has exited, because once it is reaped its PID may be reused.
     pub fn signal(&mut self, signal: Signal) -> Result<()> {
-        if let Some(status) = self.ended()? {
+        if let Some(status) = self.exit_status()? {
             anyhow::bail!("{} has ended: {status}", self.name);
         }
         let pid = i32::try_from(self.pid()).ok().and_then(Pid::from_raw).context("not a process id")?;
@@ -97,7 +97,7 @@ impl Process {
     pub fn freeze(&mut self) -> Result<()> {
         self.signal(Signal::STOP)?;
         let threads = format!("/proc/{}/task", self.pid());
-        wait_for(STOPS_WITHIN, &format!("{} to freeze", self.name), || -> Result<()> {
+        wait_for(FREEZE_TIMEOUT, &format!("{} to freeze", self.name), || -> Result<()> {
             for thread in fs_err::read_dir(&threads)? {
                 let stat = fs_err::read_to_string(thread?.path().join("stat"))?;
                 // The command name precedes the state and may contain any character, so split from the right.

@@ -22,47 +22,47 @@ use tokio::sync::{mpsc, oneshot, watch};
 use tokio_stream::wrappers::ReceiverStream;
 
 /// The time allowed for a partial body to be flushed before the connection is reset.
-const FLUSHED_WITHIN: Duration = Duration::from_millis(200);
+const FLUSH_DELAY: Duration = Duration::from_millis(200);
 
 /// What the proxy does with one request.
 #[derive(Clone, Debug)]
-pub enum Fate {
+pub enum ProxyAction {
     /// Forward the request.
     Pass,
     /// Forward the request after this delay.
-    Late(Duration),
+    Delay(Duration),
     /// Strip `If-Match` and `If-None-Match`, to simulate a server that ignores them.
-    Unconditional,
+    StripConditions,
     /// Respond with this status and an empty body, without forwarding.
-    Refused(u16),
+    Reject(u16),
     /// Respond with this status, these headers and this body, without forwarding.
-    Answered(u16, &'static [(&'static str, &'static str)], &'static str),
+    Respond(u16, &'static [(&'static str, &'static str)], &'static str),
     /// Close the connection without forwarding.
-    Unheard,
+    DropRequest,
     /// Forward half of the request body, then close the connection.
-    Halved,
+    TruncateRequest,
     /// Forward the request, but drop the response.
-    Unanswered,
+    DropResponse,
     /// Close the connection after this many bytes of the response body.
-    Cut(usize),
+    TruncateResponse(usize),
     /// Limit the response to this many bytes per second.
-    Slow(usize),
+    Throttle(usize),
     /// Forward to another server, for example one with stale data.
-    Elsewhere(SocketAddr),
+    ForwardTo(SocketAddr),
     /// Block the request before forwarding it, until the barrier is released.
-    Held(Arc<Hold>),
+    BlockRequest(Arc<ProxyBarrier>),
     /// Forward the request, then block the response until the barrier is released.
-    HeldBack(Arc<Hold>),
+    BlockResponse(Arc<ProxyBarrier>),
 }
 
 /// Blocks requests or responses in the proxy until the test releases them.
 #[derive(Debug, Default)]
-pub struct Hold {
+pub struct ProxyBarrier {
     is_reached: AtomicBool,
     is_open: watch::Sender<bool>,
 }
 
-impl Hold {
+impl ProxyBarrier {
     /// Returns whether any request has reached the barrier.
     #[must_use]
     pub fn is_reached(&self) -> bool {
@@ -70,11 +70,11 @@ impl Hold {
     }
 
     /// Releases all waiting and future requests.
-    pub fn let_go(&self) {
+    pub fn release(&self) {
         self.is_open.send_replace(true);
     }
 
-    async fn stop(&self) {
+    async fn wait(&self) {
         self.is_reached.store(true, Ordering::Release);
         // Cannot fail, because `self` owns the sender.
         let _ = self.is_open.subscribe().wait_for(|is_open| *is_open).await;
@@ -82,13 +82,13 @@ impl Hold {
 }
 
 type Body = BoxBody<Bytes, std::io::Error>;
-type Judge = Arc<dyn Fn(&Request<Incoming>) -> Fate + Send + Sync>;
+type Handler = Arc<dyn Fn(&Request<Incoming>) -> ProxyAction + Send + Sync>;
 
 /// A proxy that runs on its own thread and stops on drop.
 pub struct Proxy {
     address: SocketAddr,
-    judge: Arc<Mutex<Judge>>,
-    over: Option<oneshot::Sender<()>>,
+    handler: Arc<Mutex<Handler>>,
+    shutdown: Option<oneshot::Sender<()>>,
     thread: Option<JoinHandle<Result<()>>>,
 }
 
@@ -101,46 +101,46 @@ impl fmt::Debug for Proxy {
 impl Proxy {
     /// Starts a proxy for `server`, on loopback or in the given namespace. It initially forwards all requests.
     pub fn start(server: SocketAddr, machine: Option<&Namespace>) -> Result<Self> {
-        let door = machine.map(Namespace::door).transpose()?;
+        let namespace = machine.map(Namespace::handle).transpose()?;
         let host = machine.map_or(Ipv4Addr::LOCALHOST, Namespace::address);
-        let judge: Arc<Mutex<Judge>> = Arc::new(Mutex::new(Arc::new(|_: &Request<Incoming>| Fate::Pass)));
-        let (over, is_over) = oneshot::channel();
-        let (told, listening) = std::sync::mpsc::channel();
-        let judged_by = judge.clone();
+        let handler: Arc<Mutex<Handler>> = Arc::new(Mutex::new(Arc::new(|_: &Request<Incoming>| ProxyAction::Pass)));
+        let (shutdown, shutdown_signal) = oneshot::channel();
+        let (address_sender, address_receiver) = std::sync::mpsc::channel();
+        let shared_handler = handler.clone();
         let thread = std::thread::spawn(move || -> Result<()> {
             // Enter the namespace before creating the runtime, because a socket belongs to the namespace of the thread
             // that opens it.
-            door.map(|door| door.enter()).transpose()?;
+            namespace.map(|namespace| namespace.enter()).transpose()?;
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
             runtime.block_on(async move {
                 let listener = TcpListener::bind((host, 0)).await?;
-                let _ = told.send(listener.local_addr()?);
+                let _ = address_sender.send(listener.local_addr()?);
                 tokio::select! {
-                    () = serve(listener, server, judged_by) => {}
-                    _ = is_over => {}
+                    () = serve(listener, server, shared_handler) => {}
+                    _ = shutdown_signal => {}
                 }
                 Ok(())
             })
         });
-        let Ok(address) = listening.recv() else {
+        let Ok(address) = address_receiver.recv() else {
             return match thread.join() {
                 Ok(Err(error)) => Err(error.context("the proxy does not listen")),
                 _ => bail!("the proxy ended"),
             };
         };
-        Ok(Self { address, judge, over: Some(over), thread: Some(thread) })
+        Ok(Self { address, handler, shutdown: Some(shutdown), thread: Some(thread) })
     }
 
     /// Starts a proxy on loopback with no server behind it. It responds with 404 until a handler is set.
     pub fn mock() -> Result<Self> {
         let mock = Self::start((Ipv4Addr::LOCALHOST, 0).into(), None)?;
-        mock.judge(|_| Fate::Refused(404));
+        mock.set_handler(|_| ProxyAction::Reject(404));
         Ok(mock)
     }
 
     /// Replaces the function that chooses the action for each request.
-    pub fn judge(&self, judge: impl Fn(&Request<Incoming>) -> Fate + Send + Sync + 'static) {
-        *self.judge.lock().unwrap_or_else(PoisonError::into_inner) = Arc::new(judge);
+    pub fn set_handler(&self, set_handler: impl Fn(&Request<Incoming>) -> ProxyAction + Send + Sync + 'static) {
+        *self.handler.lock().unwrap_or_else(PoisonError::into_inner) = Arc::new(set_handler);
     }
 
     /// Returns the proxy's URL.
@@ -152,7 +152,7 @@ impl Proxy {
 
 impl Drop for Proxy {
     fn drop(&mut self) {
-        drop(self.over.take());
+        drop(self.shutdown.take());
         if let Some(thread) = self.thread.take() {
             // A failure of the proxy thread has already surfaced as failed requests.
             let _ = thread.join();
@@ -160,86 +160,90 @@ impl Drop for Proxy {
     }
 }
 
-async fn serve(listener: TcpListener, server: SocketAddr, judge: Arc<Mutex<Judge>>) {
+async fn serve(listener: TcpListener, server: SocketAddr, handler: Arc<Mutex<Handler>>) {
     while let Ok((stream, _)) = listener.accept().await {
-        let judge = judge.clone();
+        let handler = handler.clone();
         tokio::spawn(async move {
-            let pass = service_fn(|request| {
-                let judge = judge.lock().unwrap_or_else(PoisonError::into_inner).clone();
-                let fate = judge(&request);
-                async move { tokio::spawn(pass(server, fate, request)).await? }
+            let service = service_fn(|request| {
+                let handler = handler.lock().unwrap_or_else(PoisonError::into_inner).clone();
+                let action = handler(&request);
+                async move { tokio::spawn(handle_request(server, action, request)).await? }
             });
             // A dropped response deliberately makes the connection fail, so ignore the error.
-            let _ = hyper::server::conn::http1::Builder::new().serve_connection(TokioIo::new(stream), pass).await;
+            let _ = hyper::server::conn::http1::Builder::new().serve_connection(TokioIo::new(stream), service).await;
         });
     }
 }
 
-async fn pass(server: SocketAddr, fate: Fate, request: Request<Incoming>) -> Result<Response<Body>> {
+async fn handle_request(server: SocketAddr, action: ProxyAction, request: Request<Incoming>) -> Result<Response<Body>> {
     let (mut head, body) = request.into_parts();
-    if let Fate::Unheard = fate {
+    if let ProxyAction::DropRequest = action {
         bail!("this line is cut");
     }
     // Read the whole request first, as a real server does before it responds.
     let body = body.collect().await?.to_bytes();
     let mut to = server;
-    match &fate {
-        Fate::Refused(status) => {
-            return Ok(Response::builder().status(StatusCode::from_u16(*status)?).body(whole(Bytes::new()))?);
+    match &action {
+        ProxyAction::Reject(status) => {
+            return Ok(Response::builder().status(StatusCode::from_u16(*status)?).body(full_body(Bytes::new()))?);
         }
-        Fate::Answered(status, headers, body) => {
+        ProxyAction::Respond(status, headers, body) => {
             let response =
                 headers.iter().fold(Response::builder(), |response, &(name, value)| response.header(name, value));
-            return Ok(response.status(*status).body(whole(Bytes::from_static(body.as_bytes())))?);
+            return Ok(response.status(*status).body(full_body(Bytes::from_static(body.as_bytes())))?);
         }
-        Fate::Late(pause) => tokio::time::sleep(*pause).await,
-        Fate::Unconditional => {
+        ProxyAction::Delay(pause) => tokio::time::sleep(*pause).await,
+        ProxyAction::StripConditions => {
             for condition in [header::IF_MATCH, header::IF_NONE_MATCH] {
                 head.headers.remove(condition);
             }
         }
-        Fate::Halved if body.is_empty() => bail!("there is no half of nothing"),
-        Fate::Elsewhere(other) => to = *other,
-        Fate::Held(hold) => hold.stop().await,
+        ProxyAction::TruncateRequest if body.is_empty() => bail!("there is no half of nothing"),
+        ProxyAction::ForwardTo(other) => to = *other,
+        ProxyAction::BlockRequest(hold) => hold.wait().await,
         _ => {}
     }
-    let body = if let Fate::Halved = fate { broken(body.slice(..body.len() / 2)) } else { whole(body) };
+    let body = if let ProxyAction::TruncateRequest = action {
+        truncated_body(body.slice(..body.len() / 2))
+    } else {
+        full_body(body)
+    };
     let stream = TcpStream::connect(to).await?;
     let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream)).await?;
     tokio::spawn(connection);
     let (head, body) = sender.send_request(Request::from_parts(head, body)).await?.into_parts();
     let body = body.collect().await?.to_bytes();
-    let body = match fate {
-        Fate::Unanswered | Fate::Halved => return None.context("this answer is lost"),
-        Fate::Cut(bytes) => broken(body.slice(..bytes.min(body.len()))),
-        Fate::Slow(bytes_per_second) => slow(body, bytes_per_second),
-        Fate::HeldBack(hold) => {
-            hold.stop().await;
-            whole(body)
+    let body = match action {
+        ProxyAction::DropResponse | ProxyAction::TruncateRequest => return None.context("this answer is lost"),
+        ProxyAction::TruncateResponse(bytes) => truncated_body(body.slice(..bytes.min(body.len()))),
+        ProxyAction::Throttle(bytes_per_second) => throttled_body(body, bytes_per_second),
+        ProxyAction::BlockResponse(hold) => {
+            hold.wait().await;
+            full_body(body)
         }
-        _ => whole(body),
+        _ => full_body(body),
     };
     Ok(Response::from_parts(head, body))
 }
 
-fn whole(bytes: Bytes) -> Body {
+fn full_body(bytes: Bytes) -> Body {
     Full::new(bytes).map_err(|never| match never {}).boxed()
 }
 
 /// Returns a body that fails with a connection reset after these bytes.
-fn broken(bytes: Bytes) -> Body {
+fn truncated_body(bytes: Bytes) -> Body {
     let (pieces, stream) = mpsc::channel(1);
     tokio::spawn(async move {
         let _ = pieces.send(Ok(Frame::data(bytes))).await;
         // Wait for the bytes to be flushed, or the reset would discard them too.
-        tokio::time::sleep(FLUSHED_WITHIN).await;
+        tokio::time::sleep(FLUSH_DELAY).await;
         let _ = pieces.send(Err(std::io::ErrorKind::ConnectionReset.into())).await;
     });
     StreamBody::new(ReceiverStream::new(stream)).boxed()
 }
 
 /// Returns a body that is sent at a limited rate.
-fn slow(mut bytes: Bytes, bytes_per_second: usize) -> Body {
+fn throttled_body(mut bytes: Bytes, bytes_per_second: usize) -> Body {
     let (pieces, stream) = mpsc::channel(1);
     tokio::spawn(async move {
         while !bytes.is_empty() {

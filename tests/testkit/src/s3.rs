@@ -14,7 +14,7 @@ use std::sync::atomic::{AtomicU8, Ordering};
 use std::time::Duration;
 
 /// Long enough for a Python server on a busy machine.
-const PATIENCE: Duration = Duration::from_mins(1);
+const TIMEOUT: Duration = Duration::from_mins(1);
 /// The port of a server that runs in its own network namespace.
 const PORT: u16 = 9000;
 
@@ -37,9 +37,9 @@ impl S3Server {
     /// Starts versitygw on loopback or in the given namespace. It stores objects as files under `root/BUCKET`.
     pub fn versitygw(scratch: &Scratch, root: &Utf8Path, machine: Option<&Namespace>) -> Result<Self> {
         fs_err::create_dir_all(root.join(Self::BUCKET))?;
-        let program = Parts::locate()?.program("versitygw")?;
+        let binary = Parts::locate()?.binary("versitygw")?;
         let address = address(machine)?;
-        let mut command = machine.map_or_else(|| Command::new(&program), |machine| machine.command(&program));
+        let mut command = machine.map_or_else(|| Command::new(&binary), |machine| machine.command(&binary));
         command.env("ROOT_ACCESS_KEY", Self::KEY).env("ROOT_SECRET_KEY", Self::SECRET);
         command.args(["--region", "us-east-1", "--port", &address.to_string(), "posix", root.as_str()]);
         Self::start(scratch, "versitygw", &mut command, address, machine)
@@ -53,20 +53,20 @@ impl S3Server {
     /// Like [`Self::moto`], with environment variables for the server.
     pub fn moto_with(scratch: &Scratch, variables: &[(&str, &str)]) -> Result<Self> {
         let address = address(None)?;
-        let mut command = Command::new(Parts::locate()?.program("moto_server")?.with_file_name("python"));
+        let mut command = Command::new(Parts::locate()?.binary("moto_server")?.with_file_name("python"));
         command.args(["-I", "-c", include_str!("s3/moto_server.py")]).envs(variables.iter().copied());
         command.args(["-H", &address.ip().to_string(), "-p", &address.port().to_string()]);
         let server = Self::start(scratch, "moto", &mut command, address, None)?;
-        let answer = ask(address, &format!("PUT /{}", Self::BUCKET))?;
-        ensure!(answer.starts_with("HTTP/1.1 200"), "moto makes no bucket: {answer}");
+        let response = send_unsigned(address, &format!("PUT /{}", Self::BUCKET))?;
+        ensure!(response.starts_with("HTTP/1.1 200"), "moto makes no bucket: {response}");
         Ok(server)
     }
 
     /// Creates a key in moto's KMS and returns its ARN. Works only on a moto server.
     pub fn kms_key(&self) -> Result<String> {
-        let answer = self.kms("CreateKey", "{}")?;
-        let arn = answer.split("\"Arn\": \"").nth(1).and_then(|rest| rest.split('"').next());
-        Ok(arn.with_context(|| format!("no key: {answer}"))?.to_owned())
+        let response = self.kms("CreateKey", "{}")?;
+        let arn = response.split("\"Arn\": \"").nth(1).and_then(|rest| rest.split('"').next());
+        Ok(arn.with_context(|| format!("no key: {response}"))?.to_owned())
     }
 
     /// Calls moto's KMS with a JSON body and returns the HTTP response. The SDK cannot parse some of moto's responses.
@@ -79,9 +79,9 @@ impl S3Server {
             "Content-Type: application/x-amz-json-1.1",
             &format!("Authorization: AWS4-HMAC-SHA256 {scope}"),
         ];
-        let answer = tell(self.address, &head.join("\r\n"), body)?;
-        ensure!(answer.starts_with("HTTP/1.1 200"), "{operation} failed: {answer}");
-        Ok(answer)
+        let response = send_raw(self.address, &head.join("\r\n"), body)?;
+        ensure!(response.starts_with("HTTP/1.1 200"), "{operation} failed: {response}");
+        Ok(response)
     }
 
     fn start(
@@ -92,15 +92,15 @@ impl S3Server {
         machine: Option<&Namespace>,
     ) -> Result<Self> {
         let mut process = scratch.spawn(name, command)?;
-        wait_for(PATIENCE, &format!("{name} to answer"), || -> Result<()> {
-            if let Some(status) = process.ended()? {
+        wait_for(TIMEOUT, &format!("{name} to answer"), || -> Result<()> {
+            if let Some(status) = process.exit_status()? {
                 anyhow::bail!("it ended with {status}: {}", process.last_line());
             }
-            let answer = match machine {
-                Some(machine) => machine.inside(|| ask(address, "GET /"))?,
-                None => ask(address, "GET /"),
+            let response = match machine {
+                Some(machine) => machine.inside(|| send_unsigned(address, "GET /"))?,
+                None => send_unsigned(address, "GET /"),
             };
-            answer.map(drop)
+            response.map(drop)
         })?;
         Ok(Self { process, address })
     }
@@ -144,19 +144,19 @@ fn address(machine: Option<&Namespace>) -> Result<SocketAddr> {
 }
 
 /// Sends an unsigned request without a body.
-fn ask(address: SocketAddr, request: &str) -> Result<String> {
-    tell(address, &format!("{request} HTTP/1.1"), "")
+fn send_unsigned(address: SocketAddr, request: &str) -> Result<String> {
+    send_raw(address, &format!("{request} HTTP/1.1"), "")
 }
 
 /// Sends an HTTP request that starts with `head`, and returns the whole response.
-fn tell(address: SocketAddr, head: &str, body: &str) -> Result<String> {
+fn send_raw(address: SocketAddr, head: &str, body: &str) -> Result<String> {
     let mut stream = TcpStream::connect_timeout(&address, Duration::from_secs(1))?;
     // moto imports a service's code on the first request for it.
-    stream.set_read_timeout(Some(PATIENCE))?;
+    stream.set_read_timeout(Some(TIMEOUT))?;
     let length = body.len();
     write!(stream, "{head}\r\nHost: {address}\r\nContent-Length: {length}\r\nConnection: close\r\n\r\n{body}")?;
-    let mut answer = String::new();
-    stream.read_to_string(&mut answer).context("no answer")?;
-    ensure!(!answer.is_empty(), "an empty answer");
-    Ok(answer)
+    let mut response = String::new();
+    stream.read_to_string(&mut response).context("no answer")?;
+    ensure!(!response.is_empty(), "an empty answer");
+    Ok(response)
 }

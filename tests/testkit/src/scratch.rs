@@ -16,7 +16,7 @@ const TAIL_LINES: usize = 15;
 /// A test's temporary directory, with mode 0700.
 #[derive(Debug)]
 pub struct Scratch {
-    folder: Utf8PathBuf,
+    dir: Utf8PathBuf,
     passed: bool,
 }
 
@@ -24,32 +24,32 @@ impl Scratch {
     /// Creates an empty directory whose name starts with `e2d-` and `test`.
     pub fn new(test: &str) -> Result<Self> {
         let base = std::env::var_os(BASE).map_or_else(std::env::temp_dir, Into::into);
-        let folder = tempfile::Builder::new().prefix(&format!("e2d-{test}-")).tempdir_in(base)?.keep();
-        Ok(Self { folder: folder.try_into()?, passed: false })
+        let dir = tempfile::Builder::new().prefix(&format!("e2d-{test}-")).tempdir_in(base)?.keep();
+        Ok(Self { dir: dir.try_into()?, passed: false })
     }
 
     #[must_use]
     pub fn path(&self) -> &Utf8Path {
-        &self.folder
+        &self.dir
     }
 
     /// Starts a process that logs to `<name>.log` in this directory.
     pub fn spawn(&self, name: &str, command: &mut Command) -> Result<Process> {
-        Process::spawn(name, command, &self.folder.join(format!("{name}.log")))
+        Process::spawn(name, command, &self.dir.join(format!("{name}.log")))
     }
 
     /// Finishes a successful test: checks each top-level `*.log` file against `gate`, then removes the directory. If a
     /// log has an unexpected message, fails and keeps the directory.
     pub fn passed(mut self, gate: &LogGate) -> Result<()> {
         gate.check(self.logs()?)?;
-        fs_err::remove_dir_all(&self.folder)?;
+        fs_err::remove_dir_all(&self.dir)?;
         self.passed = true;
         Ok(())
     }
 
     fn logs(&self) -> Result<Vec<Utf8PathBuf>> {
         let mut logs = Vec::new();
-        for entry in fs_err::read_dir(&self.folder)? {
+        for entry in fs_err::read_dir(&self.dir)? {
             let path = Utf8PathBuf::try_from(entry?.path())?;
             if path.extension() == Some("log") {
                 logs.push(path);
@@ -66,7 +66,7 @@ impl Drop for Scratch {
         if self.passed {
             return;
         }
-        eprintln!("logs and folders are kept in {}", self.folder);
+        eprintln!("logs and folders are kept in {}", self.dir);
         for log in self.logs().unwrap_or_default() {
             let text = String::from_utf8_lossy(&fs_err::read(&log).unwrap_or_default()).into_owned();
             let lines: Vec<&str> = text.lines().collect();

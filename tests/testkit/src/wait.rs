@@ -6,9 +6,9 @@ use anyhow::{Result, anyhow};
 use std::fmt::Display;
 use std::time::{Duration, Instant};
 
-/// The delay before the second poll. It doubles up to [`LONGEST_PAUSE`].
-const FIRST_PAUSE: Duration = Duration::from_millis(5);
-const LONGEST_PAUSE: Duration = Duration::from_millis(200);
+/// The delay before the second poll. It doubles up to [`MAX_POLL_INTERVAL`].
+const INITIAL_POLL_INTERVAL: Duration = Duration::from_millis(5);
+const MAX_POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Polls `probe` until it returns `Ok`, and returns that value.
 ///
@@ -17,7 +17,7 @@ const LONGEST_PAUSE: Duration = Duration::from_millis(200);
 /// timeout or [`wait_for_async`].
 pub fn wait_for<T, S: Display>(deadline: Duration, what: &str, mut probe: impl FnMut() -> Result<T, S>) -> Result<T> {
     let end = Instant::now() + deadline;
-    let mut pause = FIRST_PAUSE;
+    let mut pause = INITIAL_POLL_INTERVAL;
     loop {
         let last = Instant::now() >= end;
         match probe() {
@@ -26,7 +26,7 @@ pub fn wait_for<T, S: Display>(deadline: Duration, what: &str, mut probe: impl F
             Err(_) => {}
         }
         std::thread::sleep(pause.min(end.saturating_duration_since(Instant::now())));
-        pause = (pause * 2).min(LONGEST_PAUSE);
+        pause = (pause * 2).min(MAX_POLL_INTERVAL);
     }
 }
 
@@ -37,11 +37,11 @@ pub async fn wait_for_async<T, S: Display>(
     mut probe: impl AsyncFnMut() -> Result<T, S>,
 ) -> Result<T> {
     let end = tokio::time::Instant::now() + deadline;
-    let mut pause = FIRST_PAUSE;
+    let mut pause = INITIAL_POLL_INTERVAL;
     let mut status = String::from("the first look did not return");
     loop {
         let last = tokio::time::Instant::now() >= end;
-        match tokio::time::timeout_at(end.max(tokio::time::Instant::now() + FIRST_PAUSE), probe()).await {
+        match tokio::time::timeout_at(end.max(tokio::time::Instant::now() + INITIAL_POLL_INTERVAL), probe()).await {
             Ok(Ok(value)) => return Ok(value),
             Ok(Err(now)) => status = format!("{now:#}"),
             Err(_) => {
@@ -52,7 +52,7 @@ pub async fn wait_for_async<T, S: Display>(
             return Err(timed_out(deadline, what, &status));
         }
         tokio::time::sleep_until((tokio::time::Instant::now() + pause).min(end)).await;
-        pause = (pause * 2).min(LONGEST_PAUSE);
+        pause = (pause * 2).min(MAX_POLL_INTERVAL);
     }
 }
 
@@ -67,24 +67,24 @@ mod tests {
 
     #[test]
     fn first_ok_result_is_returned() {
-        let mut looks = 0;
+        let mut polls = 0;
         let answer = wait_for(Duration::from_mins(1), "three looks", || {
-            looks += 1;
-            if looks == 3 { Ok(looks) } else { Err("not there") }
+            polls += 1;
+            if polls == 3 { Ok(polls) } else { Err("not there") }
         });
         assert_eq!(answer.unwrap(), 3);
     }
 
     #[test]
     fn timeout_error_has_the_condition_and_last_status() {
-        let mut looks = 0;
+        let mut polls = 0;
         let error = wait_for::<(), _>(Duration::from_millis(20), "the moon", || {
-            looks += 1;
-            Err(anyhow!("only clouds").context(format!("look {looks}")))
+            polls += 1;
+            Err(anyhow!("only clouds").context(format!("look {polls}")))
         })
         .unwrap_err();
-        assert_eq!(error.to_string(), format!("waited 20ms for the moon; last seen: look {looks}: only clouds"));
-        assert!(looks >= 2, "asked {looks} times");
+        assert_eq!(error.to_string(), format!("waited 20ms for the moon; last seen: look {polls}: only clouds"));
+        assert!(polls >= 2, "asked {polls} times");
     }
 
     #[test]
@@ -94,10 +94,10 @@ mod tests {
 
     #[tokio::test]
     async fn hanging_async_probe_is_cancelled() {
-        let mut looks = 0;
+        let mut polls = 0;
         let error = wait_for_async::<(), _>(Duration::from_millis(20), "an answer", async || {
-            looks += 1;
-            if looks > 1 {
+            polls += 1;
+            if polls > 1 {
                 std::future::pending::<()>().await;
             }
             Err("connection refused")
@@ -110,10 +110,10 @@ mod tests {
 
     #[tokio::test]
     async fn async_ok_result_is_returned() {
-        let mut looks = 0;
+        let mut polls = 0;
         let answer = wait_for_async(Duration::from_mins(1), "two looks", async || {
-            looks += 1;
-            if looks == 2 { Ok(looks) } else { Err("not there") }
+            polls += 1;
+            if polls == 2 { Ok(polls) } else { Err("not there") }
         });
         assert_eq!(answer.await.unwrap(), 2);
     }

@@ -10,7 +10,7 @@ use std::process::Command;
 use std::time::Duration;
 
 /// Only a failing test waits this long.
-const DEADLINE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 const PORT: u16 = 2380;
 const OTHER_PORT: u16 = 7980;
 
@@ -18,7 +18,7 @@ const OTHER_PORT: u16 = 7980;
 fn socket(network: &Network, number: u8, port: u16) -> Result<UdpSocket> {
     let node = network.node(number);
     let socket = node.inside(|| UdpSocket::bind((node.address(), port)))??;
-    socket.set_read_timeout(Some(DEADLINE))?;
+    socket.set_read_timeout(Some(TIMEOUT))?;
     Ok(socket)
 }
 
@@ -28,7 +28,7 @@ fn send(from: &UdpSocket, to: &UdpSocket, text: &str) -> Result<()> {
 }
 
 /// Receives the next packet.
-fn next(socket: &UdpSocket) -> Result<String> {
+fn receive(socket: &UdpSocket) -> Result<String> {
     let mut buffer = [0; 64];
     let (length, _): (usize, SocketAddr) = socket.recv_from(&mut buffer)?;
     Ok(String::from_utf8_lossy(&buffer[..length]).into_owned())
@@ -39,16 +39,16 @@ fn a_cut_link_drops_both_ways_until_it_is_healed() -> Result<()> {
     let network = Network::new(3)?;
     let (one, two, three) = (socket(&network, 1, PORT)?, socket(&network, 2, PORT)?, socket(&network, 3, PORT)?);
     send(&one, &two, "before")?;
-    assert_eq!(next(&two)?, "before");
+    assert_eq!(receive(&two)?, "before");
     network.cut(1, 2)?;
     send(&one, &two, "cut")?;
     send(&two, &one, "cut")?;
     send(&one, &three, "beside the cut")?;
-    assert_eq!(next(&three)?, "beside the cut");
+    assert_eq!(receive(&three)?, "beside the cut");
     network.heal(2, 1)?;
     send(&one, &two, "healed")?;
     send(&two, &one, "healed")?;
-    assert_eq!((next(&two)?, next(&one)?), ("healed".into(), "healed".into()));
+    assert_eq!((receive(&two)?, receive(&one)?), ("healed".into(), "healed".into()));
     Ok(())
 }
 
@@ -59,10 +59,10 @@ fn a_one_way_cut_leaves_the_other_way_open() -> Result<()> {
     network.cut_one_way(1, 2)?;
     send(&one, &two, "cut")?;
     send(&two, &one, "open")?;
-    assert_eq!(next(&one)?, "open");
+    assert_eq!(receive(&one)?, "open");
     network.heal_all()?;
     send(&one, &two, "healed")?;
-    assert_eq!(next(&two)?, "healed");
+    assert_eq!(receive(&two)?, "healed");
     Ok(())
 }
 
@@ -75,13 +75,13 @@ fn port_cut_affects_only_that_port_and_direction() -> Result<()> {
     send(&one, &two, "cut")?;
     send(&one, &other, "another port")?;
     send(&two, &one, "another way")?;
-    assert_eq!((next(&other)?, next(&one)?), ("another port".into(), "another way".into()));
+    assert_eq!((receive(&other)?, receive(&one)?), ("another port".into(), "another way".into()));
     network.cut_port(1, 2, PORT)?;
     send(&two, &one, "cut")?;
     network.heal_all()?;
     send(&one, &two, "healed")?;
     send(&two, &one, "healed")?;
-    assert_eq!((next(&two)?, next(&one)?), ("healed".into(), "healed".into()));
+    assert_eq!((receive(&two)?, receive(&one)?), ("healed".into(), "healed".into()));
     Ok(())
 }
 
@@ -97,7 +97,7 @@ fn isolated_machine_is_still_reachable_from_the_hub() -> Result<()> {
     }
     send(&hub, &two, "from the hub")?;
     send(&one, &three, "among the others")?;
-    assert_eq!((next(&two)?, next(&three)?), ("from the hub".into(), "among the others".into()));
+    assert_eq!((receive(&two)?, receive(&three)?), ("from the hub".into(), "among the others".into()));
     Ok(())
 }
 
@@ -112,7 +112,7 @@ fn command_runs_in_its_namespace() -> Result<()> {
 }
 
 /// Returns the host's links, addresses, routes and firewall rules, without counters or timers.
-fn own_network() -> Result<String> {
+fn host_network_state() -> Result<String> {
     let mut all = String::new();
     for command in ["ip -br link", "ip -br addr", "ip route", "ip rule", "nft -s list ruleset"] {
         let words: Vec<&str> = command.split(' ').collect();
@@ -124,12 +124,12 @@ fn own_network() -> Result<String> {
 
 #[test]
 fn host_network_is_never_changed() -> Result<()> {
-    let before = own_network()?;
+    let before = host_network_state()?;
     let network = Network::new(2)?;
     network.cut(1, 2)?;
-    assert_eq!(own_network()?, before);
+    assert_eq!(host_network_state()?, before);
     drop(network);
-    assert_eq!(own_network()?, before);
+    assert_eq!(host_network_state()?, before);
     Ok(())
 }
 
@@ -139,18 +139,18 @@ fn exists(namespace: &str) -> bool {
 
 #[test]
 fn a_panic_leaves_no_namespace_and_no_process() -> Result<()> {
-    let (tell, told) = std::sync::mpsc::channel();
-    let story = std::thread::spawn(move || {
+    let (sender, receiver) = std::sync::mpsc::channel();
+    let test_thread = std::thread::spawn(move || {
         let network = Network::new(1).unwrap();
         let child = network.node(1).command("sleep").arg("600").spawn().unwrap();
-        enters(child.id()).unwrap();
-        tell.send((network.node(1).name().to_owned(), network.node(Network::HUB).name().to_owned(), child)).unwrap();
+        wait_until_entered(child.id()).unwrap();
+        sender.send((network.node(1).name().to_owned(), network.node(Network::HUB).name().to_owned(), child)).unwrap();
         panic!("the test fails");
     });
-    let (node, hub, mut child) = told.recv()?;
-    assert!(story.join().is_err());
+    let (node, hub, mut child) = receiver.recv()?;
+    assert!(test_thread.join().is_err());
     assert!(!exists(&node) && !exists(&hub), "{node} or {hub} is left");
-    wait_for(DEADLINE, "the process in the namespace to end", || child.try_wait()?.ok_or_else(still_running))?;
+    wait_for(TIMEOUT, "the process in the namespace to end", || child.try_wait()?.ok_or_else(still_running))?;
     Ok(())
 }
 
@@ -159,9 +159,9 @@ fn still_running() -> std::io::Error {
 }
 
 /// Waits until a process started with `nsenter` has left the host's network namespace.
-fn enters(pid: u32) -> Result<()> {
+fn wait_until_entered(pid: u32) -> Result<()> {
     let own = std::fs::read_link("/proc/self/ns/net")?;
-    wait_for(DEADLINE, "the process to enter", || -> Result<()> {
+    wait_for(TIMEOUT, "the process to enter", || -> Result<()> {
         ensure!(std::fs::read_link(format!("/proc/{pid}/ns/net"))? != own, "it is here");
         Ok(())
     })
@@ -178,7 +178,7 @@ fn namespaces_of_a_killed_test_are_swept() -> Result<()> {
     }
     let enter = format!("--net=/run/netns/{stale}");
     let mut left = Command::new("nsenter").args([&enter, "--", "sleep", "600"]).spawn()?;
-    enters(left.id())?;
+    wait_until_entered(left.id())?;
     test.kill()?;
     test.wait()?;
 
@@ -186,7 +186,7 @@ fn namespaces_of_a_killed_test_are_swept() -> Result<()> {
     let exist = (exists(&stale), exists(&foreign), exists(network.node(1).name()));
     assert!(Command::new("ip").args(["netns", "del", &foreign]).status()?.success());
     assert_eq!(exist, (false, true, true), "the stale one goes; a foreign one and a living one stay");
-    wait_for(DEADLINE, "the stale process to end", || left.try_wait()?.ok_or_else(still_running))?;
+    wait_for(TIMEOUT, "the stale process to end", || left.try_wait()?.ok_or_else(still_running))?;
     Ok(())
 }
 
@@ -196,7 +196,7 @@ fn hub_connects_to_a_machine_from_the_hub_address() -> Result<()> {
     let network = Network::new(1)?;
     let listener = network.node(1).inside(|| std::net::TcpListener::bind("10.77.0.1:2379"))??;
     let target: SocketAddr = listener.local_addr()?;
-    network.node(Network::HUB).inside(|| std::net::TcpStream::connect_timeout(&target, DEADLINE))??;
+    network.node(Network::HUB).inside(|| std::net::TcpStream::connect_timeout(&target, TIMEOUT))??;
     // Check the source address: from the host's network, the same destination would lead elsewhere or nowhere.
     let (_, from) = listener.accept()?;
     assert_eq!(from.ip().to_string(), "10.77.0.254");

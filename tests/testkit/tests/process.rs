@@ -6,7 +6,7 @@ use std::os::unix::process::ExitStatusExt;
 use std::process::Command;
 use std::time::Duration;
 
-const DEADLINE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 
 fn shell(script: &str) -> Command {
     let mut command = Command::new("sh");
@@ -22,7 +22,7 @@ fn state(process: &Process) -> Result<char> {
 }
 
 fn wait_for_state(process: &Process, wanted: char) -> Result<()> {
-    wait_for(DEADLINE, &format!("state {wanted}"), || match state(process)? {
+    wait_for(TIMEOUT, &format!("state {wanted}"), || match state(process)? {
         now if now == wanted => Ok(()),
         now => bail!("state {now}"),
     })
@@ -33,7 +33,7 @@ fn a_killed_process_is_gone_and_cannot_be_killed_twice() -> Result<()> {
     let scratch = Scratch::new("killed")?;
     let mut process = scratch.spawn("n1", &mut shell("trap '' TERM; exec sleep 600"))?;
     process.kill()?;
-    let status = process.ended()?.context("it runs")?;
+    let status = process.exit_status()?.context("it runs")?;
     assert_eq!(status.signal(), Some(9));
     let error = process.kill().unwrap_err().to_string();
     assert!(error.starts_with("n1 has ended"), "{error}");
@@ -49,7 +49,7 @@ fn frozen_process_resumes_when_thawed() -> Result<()> {
     process.thaw()?;
     wait_for_state(&process, 'S')?;
     process.terminate()?;
-    assert_eq!(process.wait(DEADLINE)?.signal(), Some(15));
+    assert_eq!(process.wait(TIMEOUT)?.signal(), Some(15));
     scratch.passed(&LogGate::new())
 }
 
@@ -57,7 +57,7 @@ fn frozen_process_resumes_when_thawed() -> Result<()> {
 fn restarted_process_appends_to_the_same_log() -> Result<()> {
     let scratch = Scratch::new("log")?;
     for line in ["one", "two >&2"] {
-        scratch.spawn("n1", &mut shell(&format!("echo {line}")))?.wait(DEADLINE)?;
+        scratch.spawn("n1", &mut shell(&format!("echo {line}")))?.wait(TIMEOUT)?;
     }
     let third = scratch.spawn("n1", &mut shell("exec sleep 600"))?;
     assert_eq!((third.log()?.as_str(), third.last_line().as_str()), ("one\ntwo\n", "n1: two"));
@@ -78,7 +78,7 @@ fn dropping_a_process_kills_it() -> Result<()> {
 fn wait_timeout_reports_the_last_log_line() -> Result<()> {
     let scratch = Scratch::new("wait")?;
     let mut process = scratch.spawn("n1", &mut shell("echo still busy; exec sleep 600"))?;
-    wait_for(DEADLINE, "its line", || if process.log()?.is_empty() { bail!("no line") } else { Ok(()) })?;
+    wait_for(TIMEOUT, "its line", || if process.log()?.is_empty() { bail!("no line") } else { Ok(()) })?;
     let error = process.wait(Duration::from_millis(50)).unwrap_err().to_string();
     assert_eq!(error, "waited 50ms for n1 to end; last seen: n1: still busy");
     scratch.passed(&LogGate::new())
@@ -96,17 +96,17 @@ fn spawn_error_names_the_missing_binary() -> Result<()> {
 fn unexpected_warning_fails_the_test_and_keeps_its_directory() -> Result<()> {
     let warning = r#"{"level":"WARN","fields":{"message":"peer is silent"}}"#;
     let scratch = Scratch::new("gate")?;
-    let folder = scratch.path().to_owned();
-    scratch.spawn("n1", &mut shell(&format!("echo '{warning}'")))?.wait(DEADLINE)?;
+    let dir = scratch.path().to_owned();
+    scratch.spawn("n1", &mut shell(&format!("echo '{warning}'")))?.wait(TIMEOUT)?;
     let error = scratch.passed(&LogGate::new()).unwrap_err().to_string();
     assert!(error.contains("peer is silent") && error.contains("n1.log:1"), "{error}");
-    assert!(folder.join("n1.log").is_file(), "the folder is gone");
-    std::fs::remove_dir_all(&folder)?;
+    assert!(dir.join("n1.log").is_file(), "the folder is gone");
+    std::fs::remove_dir_all(&dir)?;
 
     let scratch = Scratch::new("gate")?;
-    let folder = scratch.path().to_owned();
-    scratch.spawn("n1", &mut shell(&format!("echo '{warning}'")))?.wait(DEADLINE)?;
+    let dir = scratch.path().to_owned();
+    scratch.spawn("n1", &mut shell(&format!("echo '{warning}'")))?.wait(TIMEOUT)?;
     scratch.passed(&LogGate::new().allow("peer is silent", "nobody is there"))?;
-    assert!(!folder.exists(), "the folder of a test that passed is left");
+    assert!(!dir.exists(), "the folder of a test that passed is left");
     Ok(())
 }

@@ -11,15 +11,15 @@ use camino::Utf8Path;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Layer {
     Core,
-    Sibling,
+    Library,
     Binary,
     Test,
     Xtask,
 }
 
-/// Returns the layer of the package in `folder`, a path relative to the workspace root.
-fn layer(folder: &str) -> Option<Layer> {
-    Some(match folder {
+/// Returns the layer of the package in `dir`, a path relative to the workspace root.
+fn layer(dir: &str) -> Option<Layer> {
+    Some(match dir {
         "e2d/commit" | "e2d/core" | "e2d/support" => Layer::Core,
         "e2d/gossip"
         | "e2d/etcd"
@@ -34,21 +34,21 @@ fn layer(folder: &str) -> Option<Layer> {
         | "control-plane/dns"
         | "control-plane/services"
         | "control-plane/stack"
-        | "control-plane/netns" => Layer::Sibling,
+        | "control-plane/netns" => Layer::Library,
         "e2d/daemon" | "control-plane" => Layer::Binary,
         "xtask" => Layer::Xtask,
-        _ if folder == "e2d/fuzz" || folder.starts_with("tests/") => Layer::Test,
+        _ if dir == "e2d/fuzz" || dir.starts_with("tests/") => Layer::Test,
         _ => return None,
     })
 }
 
 /// Checks that the package in directory `from` may depend on the one in `to`. `dev` marks a dev-dependency.
-fn judge(from: &str, to: &str, dev: bool) -> Result<(), String> {
-    let known = |folder| layer(folder).ok_or_else(|| format!("{folder} has no layer: give it one in xtask"));
+fn check_dependency(from: &str, to: &str, dev: bool) -> Result<(), String> {
+    let known = |dir| layer(dir).ok_or_else(|| format!("{dir} has no layer: give it one in xtask"));
     let allowed = match (known(from)?, known(to)?) {
         (_, Layer::Xtask) | (Layer::Xtask, _) => false,
-        (Layer::Test, _) | (Layer::Sibling | Layer::Binary, Layer::Core) | (Layer::Binary, Layer::Sibling) => true,
-        (Layer::Sibling, Layer::Sibling) => {
+        (Layer::Test, _) | (Layer::Library | Layer::Binary, Layer::Core) | (Layer::Binary, Layer::Library) => true,
+        (Layer::Library, Layer::Library) => {
             matches!(
                 (from, to),
                 ("e2d/aws", "e2d/backup" | "e2d/aws-http")
@@ -63,23 +63,23 @@ fn judge(from: &str, to: &str, dev: bool) -> Result<(), String> {
 }
 
 pub(super) fn check(workspace: &Workspace) -> Vec<Finding> {
-    let folder = |path: &Utf8Path| workspace.relative(path).to_string();
+    let relative = |path: &Utf8Path| workspace.relative(path).to_string();
     let mut findings = Vec::new();
     for package in &workspace.packages {
-        let from = folder(package.folder());
+        let from = relative(package.dir());
         if layer(&from).is_none() {
             findings.push(Finding::new(&from, "this package has no layer: give it one in xtask"));
         }
-        findings.extend(arrows(package).filter_map(|(to, dev)| {
-            let manifest = folder(&package.manifest_path);
-            judge(&from, &folder(to), dev).err().map(|why| Finding::new(manifest, why))
+        findings.extend(path_dependencies(package).filter_map(|(to, dev)| {
+            let manifest = relative(&package.manifest_path);
+            check_dependency(&from, &relative(to), dev).err().map(|why| Finding::new(manifest, why))
         }));
     }
     findings
 }
 
 /// Returns the directory of each path dependency of a package, and whether it is a dev-dependency.
-fn arrows(package: &Package) -> impl Iterator<Item = (&Utf8Path, bool)> {
+fn path_dependencies(package: &Package) -> impl Iterator<Item = (&Utf8Path, bool)> {
     let ours = package.dependencies.iter().filter(|dependency| dependency.name != package.name);
     ours.filter_map(|dependency| Some((dependency.path.as_deref()?, dependency.kind.as_deref() == Some("dev"))))
 }
@@ -100,7 +100,7 @@ mod tests {
             ("tests/sim", "tests/testkit"),
         ];
         for (from, to) in allowed {
-            assert_eq!(judge(from, to, false), Ok(()), "{from} on {to}");
+            assert_eq!(check_dependency(from, to, false), Ok(()), "{from} on {to}");
         }
         let refused = [
             ("e2d/core", "pki"),
@@ -114,15 +114,15 @@ mod tests {
             ("e2d/new", "e2d/core"),
         ];
         for (from, to) in refused {
-            assert!(judge(from, to, false).is_err(), "{from} on {to}");
+            assert!(check_dependency(from, to, false).is_err(), "{from} on {to}");
         }
     }
 
     #[test]
     fn shipped_crates_may_dev_depend_only_on_the_test_kit() {
-        assert_eq!(judge("e2d/etcd", "tests/testkit", true), Ok(()));
-        assert!(judge("e2d/etcd", "tests/sim", true).is_err());
-        assert!(judge("e2d/etcd", "e2d/gossip", true).is_err());
+        assert_eq!(check_dependency("e2d/etcd", "tests/testkit", true), Ok(()));
+        assert!(check_dependency("e2d/etcd", "tests/sim", true).is_err());
+        assert!(check_dependency("e2d/etcd", "e2d/gossip", true).is_err());
     }
 
     #[test]

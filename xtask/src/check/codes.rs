@@ -12,7 +12,7 @@ pub(super) fn check(tree: &Tree) -> Vec<Finding> {
     let documented: BTreeSet<&str> = tree.file(PAGE).into_iter().flat_map(|page| rows(&page.text)).collect();
     let mut declared = BTreeSet::new();
     let mut findings = Vec::new();
-    for file in tree.rust().filter(|file| file.path.file_name() == Some("code.rs")) {
+    for file in tree.rust_files().filter(|file| file.path.file_name() == Some("code.rs")) {
         let codes: BTreeSet<&str> = variants(&file.text).collect();
         if codes.is_empty() {
             findings.push(Finding::new(file.path.as_str(), "found no variants of `enum Code`"));

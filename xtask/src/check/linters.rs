@@ -1,7 +1,7 @@
 //! Runs shellcheck on shell scripts and cfn-lint on CloudFormation templates.
 
 use super::tree::{SourceFile, Tree};
-use super::{Finding, says};
+use super::{Finding, run_tool};
 use crate::parts::{self, Part};
 use crate::workspace::Workspace;
 use anyhow::Result;
@@ -14,7 +14,7 @@ const EXEMPT: [&str; 1] = ["deploy/systemd/test.sh"];
 pub(super) fn shellcheck(workspace: &Workspace, tree: &Tree) -> Result<Vec<Finding>> {
     let shellcheck = parts::install(workspace, Part::Shellcheck)?.path;
     let scripts = tree.files.iter().filter(|file| is_script(file) && !EXEMPT.contains(&file.path.as_str()));
-    says(Command::new(shellcheck).args(scripts.map(|file| &file.path)).current_dir(&workspace.root))
+    run_tool(Command::new(shellcheck).args(scripts.map(|file| &file.path)).current_dir(&workspace.root))
 }
 
 pub(super) fn cfn_lint(workspace: &Workspace, tree: &Tree) -> Result<Vec<Finding>> {
@@ -27,7 +27,7 @@ pub(super) fn cfn_lint(workspace: &Workspace, tree: &Tree) -> Result<Vec<Finding
     // moto depends on cfn-lint, so its environment has a pinned version.
     let moto = parts::install(workspace, Part::Moto)?.path;
     let mut lint = Command::new(Utf8Path::new(&moto).with_file_name("cfn-lint"));
-    says(lint.args(templates).env("AWS_EC2_METADATA_DISABLED", "true").current_dir(&workspace.root))
+    run_tool(lint.args(templates).env("AWS_EC2_METADATA_DISABLED", "true").current_dir(&workspace.root))
 }
 
 fn is_script(file: &SourceFile) -> bool {

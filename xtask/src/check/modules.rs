@@ -5,10 +5,10 @@ use super::tree::Tree;
 
 pub(super) fn check(tree: &Tree) -> Vec<Finding> {
     let mut findings = Vec::new();
-    for file in tree.rust() {
+    for file in tree.rust_files() {
         if file.path.file_name() == Some("mod.rs") {
-            let folder = file.path.parent().unwrap_or(&file.path);
-            findings.push(Finding::new(file.path.as_str(), format!("name it {folder}.rs")));
+            let dir = file.path.parent().unwrap_or(&file.path);
+            findings.push(Finding::new(file.path.as_str(), format!("name it {dir}.rs")));
         }
         if !file.text.starts_with("//! ") {
             findings.push(Finding::new(file.path.as_str(), "does not open with `//!`: what is it for?"));
@@ -29,9 +29,9 @@ mod tests {
             ("a/src/silent.rs", "use std::fmt;\n//! Late.\n"),
             ("README.md", "no module\n"),
         ]);
-        let places: Vec<String> = check(&tree).iter().map(ToString::to_string).collect();
+        let findings: Vec<String> = check(&tree).iter().map(ToString::to_string).collect();
         assert_eq!(
-            places,
+            findings,
             ["a/src/plan/mod.rs: name it a/src/plan.rs", "a/src/silent.rs: does not open with `//!`: what is it for?"]
         );
     }

@@ -31,20 +31,21 @@ pub(super) fn check(tree: &Tree) -> Vec<Finding> {
             }
         }
         if heading.to_lowercase().contains(UNTESTED) {
-            accounted.extend(promises(line));
+            accounted.extend(guarantees(line));
         } else if !tests.is_empty() {
-            let mut shown = promises(first_cell(line)).peekable();
+            let mut shown = guarantees(first_cell(line)).peekable();
             if shown.peek().is_some() {
                 accounted.extend(shown);
             } else {
-                accounted.extend(promises(heading));
+                accounted.extend(guarantees(heading));
             }
         }
     }
-    let missing = (1..=LAST).filter(|promise| !accounted.contains(promise));
+    let missing = (1..=LAST).filter(|guarantee| !accounted.contains(guarantee));
     findings.extend(
-        missing
-            .map(|promise| Finding::new(FILE, format!("S{promise} has no test and is not listed under \"Untested\""))),
+        missing.map(|guarantee| {
+            Finding::new(FILE, format!("S{guarantee} has no test and is not listed under \"Untested\""))
+        }),
     );
     findings
 }
@@ -79,7 +80,7 @@ fn first_cell(line: &str) -> &str {
 }
 
 /// Returns the numbers of the guarantees that `text` mentions. `S1` matches, but `AS1`, `S3s` and `S1x` do not.
-fn promises(text: &str) -> impl Iterator<Item = u32> {
+fn guarantees(text: &str) -> impl Iterator<Item = u32> {
     let words = text.split(|c: char| !c.is_alphanumeric());
     words.filter_map(|word| word.strip_prefix('S')?.parse().ok())
 }
@@ -88,34 +89,36 @@ fn promises(text: &str) -> impl Iterator<Item = u32> {
 mod tests {
     use super::*;
 
-    fn found(document: &str) -> Vec<String> {
+    fn findings(document: &str) -> Vec<String> {
         let code = "//! Tests.\n#[test]\nfn one_cluster() {}\nasync fn two<T>() {}\ncaught! {\n    three: Three breaks S3;\n}\n";
         let tree = Tree::of(&[(FILE, document), ("tests/sim/tests/birth.rs", code)]);
         check(&tree).iter().map(ToString::to_string).collect()
     }
 
-    /// Returns an "Untested" section that lists every guarantee except those in `but`.
-    fn rest(but: &[u32]) -> String {
-        let rest: Vec<String> =
-            (1..=LAST).filter(|promise| !but.contains(promise)).map(|promise| format!("S{promise}")).collect();
+    /// Returns an "Untested" section that lists every guarantee except those in `tested`.
+    fn untested_except(tested: &[u32]) -> String {
+        let rest: Vec<String> = (1..=LAST)
+            .filter(|guarantee| !tested.contains(guarantee))
+            .map(|guarantee| format!("S{guarantee}"))
+            .collect();
         format!("## Untested\n\n{}\n", rest.join(", "))
     }
 
     #[test]
     fn a_test_covers_the_guarantees_of_its_row_or_heading() {
         let by_heading = "## S1 One cluster\n\n| test | how |\n| `tests/sim/tests/birth.rs::one_cluster` | SIM |\n";
-        assert_eq!(found(&(by_heading.to_owned() + &rest(&[1]))), [""; 0]);
+        assert_eq!(findings(&(by_heading.to_owned() + &untested_except(&[1]))), [""; 0]);
         let by_table = "| S3 | `tests/sim/tests/birth.rs::three` |\n";
-        assert_eq!(found(&(by_table.to_owned() + &rest(&[3]))), [""; 0]);
+        assert_eq!(findings(&(by_table.to_owned() + &untested_except(&[3]))), [""; 0]);
         let by_row = "| S2, S3 | `tests/sim/tests/birth.rs::two` |\n";
-        assert_eq!(found(&(by_row.to_owned() + &rest(&[2, 3]))), [""; 0]);
+        assert_eq!(findings(&(by_row.to_owned() + &untested_except(&[2, 3]))), [""; 0]);
     }
 
     #[test]
     fn a_guarantee_without_a_test_is_reported() {
         let mentioned_only = "| S4 | never below quorum | no test |\n";
         let expected = "tests/README.md: S4 has no test and is not listed under \"Untested\"";
-        assert_eq!(found(&(mentioned_only.to_owned() + &rest(&[4]))), [expected]);
+        assert_eq!(findings(&(mentioned_only.to_owned() + &untested_except(&[4]))), [expected]);
     }
 
     #[test]
@@ -125,7 +128,7 @@ mod tests {
             "tests/README.md:1: tests/sim/tests/birth.rs has no `fn one`",
             "tests/README.md:2: tests/gone.rs does not exist",
         ];
-        assert_eq!(found(&(document.to_owned() + &rest(&[1]))), expected);
+        assert_eq!(findings(&(document.to_owned() + &untested_except(&[1]))), expected);
     }
 
     #[test]

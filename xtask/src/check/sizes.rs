@@ -10,18 +10,18 @@ const WARN_LINES: usize = 430;
 const FAIL_LINES: usize = 700;
 
 pub(super) fn check(tree: &Tree) -> Vec<Finding> {
-    tree.rust().filter(|file| !is_test(file)).filter_map(judge).collect()
+    tree.rust_files().filter(|file| !is_test(file)).filter_map(check_file).collect()
 }
 
-fn judge(file: &SourceFile) -> Option<Finding> {
+fn check_file(file: &SourceFile) -> Option<Finding> {
     let lines = lines_without_tests(&file.text);
     if lines > FAIL_LINES {
-        let what = format!("{lines} lines without tests, over {FAIL_LINES}: split it");
-        return Some(Finding::new(file.path.as_str(), what));
+        let message = format!("{lines} lines without tests, over {FAIL_LINES}: split it");
+        return Some(Finding::new(file.path.as_str(), message));
     }
     (lines > WARN_LINES).then(|| {
-        let what = format!("{lines} lines without tests, over {WARN_LINES}: has it one reason to change?");
-        Finding::warning(file.path.as_str(), what)
+        let message = format!("{lines} lines without tests, over {WARN_LINES}: has it one reason to change?");
+        Finding::warning(file.path.as_str(), message)
     })
 }
 

@@ -13,7 +13,7 @@ pub(super) fn check(tree: &Tree) -> Vec<Finding> {
     let names = patterns.filter(|pattern| !pattern.starts_with('/')).filter_map(|path| path.rsplit("::").next());
     let missing = names.filter(|name| {
         let declaration = format!("fn {name}");
-        !tree.rust().any(|file| file.text.contains(&declaration))
+        !tree.rust_files().any(|file| file.text.contains(&declaration))
     });
     missing.map(|name| Finding::new(FILE, format!("no test is named {name}"))).collect()
 }

@@ -37,7 +37,7 @@ impl Tree {
         Ok(tree)
     }
 
-    pub(super) fn rust(&self) -> impl Iterator<Item = &SourceFile> {
+    pub(super) fn rust_files(&self) -> impl Iterator<Item = &SourceFile> {
         self.files.iter().filter(|file| file.path.extension() == Some("rs"))
     }
 

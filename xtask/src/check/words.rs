@@ -23,24 +23,24 @@ const FORBIDDEN: [(&str, &str); 10] = [
 const EXCEPTIONS: [(&str, &str, &str); 0] = [];
 
 /// Generated files, which are not checked.
-const MACHINE_MADE: [&str; 2] = ["Cargo.lock", "go.sum"];
+const GENERATED_FILES: [&str; 2] = ["Cargo.lock", "go.sum"];
 
 pub(super) fn check(tree: &Tree) -> Vec<Finding> {
     let own = file!();
     let files = tree.files.iter().filter(|file| {
         let name = file.path.file_name().unwrap_or_default();
-        file.path != own && !MACHINE_MADE.contains(&name)
+        file.path != own && !GENERATED_FILES.contains(&name)
     });
-    files.flat_map(|file| judge(file, &EXCEPTIONS)).collect()
+    files.flat_map(|file| check_file(file, &EXCEPTIONS)).collect()
 }
 
-fn judge(file: &SourceFile, exceptions: &[(&str, &str, &str)]) -> Vec<Finding> {
+fn check_file(file: &SourceFile, exceptions: &[(&str, &str, &str)]) -> Vec<Finding> {
     let excepted = |word| exceptions.iter().any(|(path, allowed, _)| file.path == *path && *allowed == word);
     let mut findings = Vec::new();
     for (number, line) in (1..).zip(file.text.lines()) {
-        for (word, wrong) in FORBIDDEN.iter().filter(|(word, _)| !excepted(*word)) {
-            if holds(line, word) {
-                findings.push(Finding::new(format!("{}:{number}", file.path), format!("{word:?}: {wrong}")));
+        for (word, reason) in FORBIDDEN.iter().filter(|(word, _)| !excepted(*word)) {
+            if contains_word(line, word) {
+                findings.push(Finding::new(format!("{}:{number}", file.path), format!("{word:?}: {reason}")));
             }
         }
     }
@@ -48,17 +48,18 @@ fn judge(file: &SourceFile, exceptions: &[(&str, &str, &str)]) -> Vec<Finding> {
 }
 
 /// Whether `line` contains `word`, other than as part of a longer identifier or path.
-fn holds(line: &str, word: &str) -> bool {
-    let goes_on = |c: char| c.is_alphanumeric() || c == '_';
-    let open =
-        |outside: Option<char>, inside: Option<char>| !(outside.is_some_and(goes_on) && inside.is_some_and(goes_on));
+fn contains_word(line: &str, word: &str) -> bool {
+    let is_word_char = |c: char| c.is_alphanumeric() || c == '_';
+    let is_boundary = |outside: Option<char>, inside: Option<char>| {
+        !(outside.is_some_and(is_word_char) && inside.is_some_and(is_word_char))
+    };
     line.match_indices(word).any(|(start, _)| {
         let before = line[..start].chars().next_back();
         let after = line[start + word.len()..].chars().next();
         // An absolute path does not match in the middle of another path.
         let begins =
-            !word.starts_with('/') || !before.is_some_and(|c| goes_on(c) || matches!(c, '/' | '.' | '-' | '}'));
-        begins && open(before, word.chars().next()) && open(after, word.chars().next_back())
+            !word.starts_with('/') || !before.is_some_and(|c| is_word_char(c) || matches!(c, '/' | '.' | '-' | '}'));
+        begins && is_boundary(before, word.chars().next()) && is_boundary(after, word.chars().next_back())
     })
 }
 
@@ -71,7 +72,7 @@ mod tests {
         for (word, _) in FORBIDDEN {
             let text = format!("fine\n    x({word}\n");
             let found = check(&Tree::of(&[("e2d/core/src/plan.rs", &text)]));
-            assert!(found.iter().any(|finding| finding.place == "e2d/core/src/plan.rs:2"), "{word}");
+            assert!(found.iter().any(|finding| finding.location == "e2d/core/src/plan.rs:2"), "{word}");
         }
     }
 
@@ -87,8 +88,8 @@ mod tests {
     fn an_exception_applies_only_to_its_file_and_string() {
         let exceptions = [("a.rs", "TODO", "it is quoted")];
         let file = |path: &str| SourceFile { path: path.into(), text: "TODO FIXME".into() };
-        assert_eq!(judge(&file("a.rs"), &exceptions).len(), 1);
-        assert_eq!(judge(&file("b.rs"), &exceptions).len(), 2);
+        assert_eq!(check_file(&file("a.rs"), &exceptions).len(), 1);
+        assert_eq!(check_file(&file("b.rs"), &exceptions).len(), 2);
     }
 
     #[test]

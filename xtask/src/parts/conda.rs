@@ -1,6 +1,6 @@
 //! Prebuilt binaries from conda-forge. They are optional: every caller falls back to a source build.
 
-use super::golang::unless_made;
+use super::golang::build_if_stale;
 use super::lock::Lock;
 use crate::out;
 use crate::program::{find, run};
@@ -24,7 +24,7 @@ pub(super) fn install(directory: &Utf8Path, packages: &[String], binaries: &[&st
         }
         Ok(())
     };
-    let result = Lock::of(directory).and_then(|_lock| unless_made(directory, &packages.join(" "), create));
+    let result = Lock::acquire(directory).and_then(|_lock| build_if_stale(directory, &packages.join(" "), create));
     if let Err(error) = &result {
         out::note(&format!("warning: {error:#}; building from source instead"));
     }

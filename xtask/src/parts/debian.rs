@@ -4,7 +4,7 @@
 //! service are only downloaded and unpacked.
 
 use crate::out;
-use crate::program::{find, line, read, run};
+use crate::program::{command_line, find, read, run};
 use anyhow::{Context, Result, bail};
 use camino::Utf8Path;
 use std::process::Command;
@@ -16,44 +16,45 @@ pub(super) fn install(program: &str, works: impl Fn() -> bool, packages: &[&str]
         return Ok(());
     }
     let arguments = [&["install", "--yes", "--no-install-recommends"], packages].concat();
-    let by_hand = || format!("{program} is missing or incomplete; install it: sudo apt-get {}", arguments.join(" "));
-    let mut apt = as_root().with_context(by_hand)?;
+    let install_hint =
+        || format!("{program} is missing or incomplete; install it: sudo apt-get {}", arguments.join(" "));
+    let mut apt = apt_get_as_root().with_context(install_hint)?;
     apt.args(&arguments);
     if run(&mut apt).is_ok() {
         return Ok(());
     }
     out::note("apt's lists may be missing or old");
-    update().with_context(by_hand)?;
-    run(&mut apt).with_context(by_hand)
+    update().with_context(install_hint)?;
+    run(&mut apt).with_context(install_hint)
 }
 
-/// Downloads packages and unpacks them into `folder`, without installing them. Requires `apt-get` and `dpkg`.
-pub(super) fn unpack(packages: &[&str], folder: &Utf8Path) -> Result<()> {
+/// Downloads packages and unpacks them into `dir`, without installing them. Requires `apt-get` and `dpkg`.
+pub(super) fn unpack(packages: &[&str], dir: &Utf8Path) -> Result<()> {
     if find("apt-get").is_none() || find("dpkg").is_none() {
         bail!("{} come from Debian's packages, and this machine has no apt-get", packages.join(" and "));
     }
     let mut fetch = Command::new("apt-get");
-    fetch.arg("download").args(packages).current_dir(folder);
+    fetch.arg("download").args(packages).current_dir(dir);
     if run(&mut fetch).is_err() {
         out::note("apt's lists may be missing or old");
         update().with_context(|| format!("cannot fetch {}; try: sudo apt-get update", packages.join(" and ")))?;
         run(&mut fetch)?;
     }
-    for entry in folder.read_dir_utf8()? {
+    for entry in dir.read_dir_utf8()? {
         let path = entry?.into_path();
         if path.extension() == Some("deb") {
-            read(Command::new("dpkg").arg("--extract").arg(&path).arg(folder))?;
+            read(Command::new("dpkg").arg("--extract").arg(&path).arg(dir))?;
         }
     }
     Ok(())
 }
 
 fn update() -> Result<()> {
-    run(as_root()?.arg("update"))
+    run(apt_get_as_root()?.arg("update"))
 }
 
 /// Returns a non-interactive `apt-get` command that runs as root, through `sudo` if necessary.
-fn as_root() -> Result<Command> {
+fn apt_get_as_root() -> Result<Command> {
     if find("apt-get").is_none() {
         bail!("this machine has no apt-get: use its own package manager");
     }
@@ -62,8 +63,9 @@ fn as_root() -> Result<Command> {
     } else {
         let mut sudo = Command::new("sudo");
         sudo.args(["--non-interactive", "DEBIAN_FRONTEND=noninteractive", "apt-get"]);
-        let mut ask = Command::new("sudo");
-        read(ask.args(["--non-interactive", "true"])).with_context(|| format!("`{}` is refused", line(&ask)))?;
+        let mut probe = Command::new("sudo");
+        read(probe.args(["--non-interactive", "true"]))
+            .with_context(|| format!("`{}` is refused", command_line(&probe)))?;
         sudo
     };
     apt.env("DEBIAN_FRONTEND", "noninteractive");

@@ -14,11 +14,11 @@ use std::process::Command;
 /// All builds use the same flags, so that they share Go's build cache.
 const FLAGS: [&str; 2] = ["-trimpath", "-ldflags"];
 /// Strips the symbol table and debug information.
-const LINK: &str = "-s -w";
+const LINKER_FLAGS: &str = "-s -w";
 /// The file that records the inputs of a directory's last completed build.
 const STAMP: &str = ".made-from";
 /// The first Go version that downloads the newer toolchain that a `go.mod` requires.
-const OLDEST_GO: (u32, u32) = (1, 21);
+const MIN_GO_VERSION: (u32, u32) = (1, 21);
 
 /// Whether Go is installed.
 pub(crate) fn has_go() -> bool {
@@ -26,47 +26,51 @@ pub(crate) fn has_go() -> bool {
 }
 
 /// Builds each binary from its Go package, unless the build is up to date. Returns their directory.
-pub(super) fn build(workspace: &Workspace, name: &str, programs: &[(&str, &str)]) -> Result<Utf8PathBuf> {
-    build_linked(workspace, name, programs, "")
+pub(super) fn build(workspace: &Workspace, name: &str, binaries: &[(&str, &str)]) -> Result<Utf8PathBuf> {
+    build_with_ldflags(workspace, name, binaries, "")
 }
 
 /// Like `build`, with extra linker flags. The Kubernetes binaries get their version this way.
-pub(super) fn build_linked(
+pub(super) fn build_with_ldflags(
     workspace: &Workspace,
     name: &str,
-    programs: &[(&str, &str)],
-    link: &str,
+    binaries: &[(&str, &str)],
+    ldflags: &str,
 ) -> Result<Utf8PathBuf> {
-    let link = format!("{LINK} {link}");
-    let link = link.trim();
-    let folder = workspace.parts().join(name);
+    let ldflags = format!("{LINKER_FLAGS} {ldflags}");
+    let ldflags = ldflags.trim();
+    let dir = workspace.parts().join(name);
     let source = workspace.root.join("tests/parts").join(name);
-    let go = go(&source)?;
-    let made_from = made_from(&go, link, &source)?;
-    let _lock = Lock::of(&folder)?;
-    unless_made(&folder, &made_from, || {
+    let go = go_version(&source)?;
+    let inputs = build_inputs(&go, ldflags, &source)?;
+    let _lock = Lock::acquire(&dir)?;
+    build_if_stale(&dir, &inputs, || {
         out::note(&format!("building {name} (the first build takes a minute or two)"));
-        for (program, package) in programs {
-            let fresh = folder.join(format!(".{program}.new"));
+        for (binary, package) in binaries {
+            let temporary = dir.join(format!(".{binary}.new"));
             let mut build = Command::new("go");
-            run(build.arg("build").args(FLAGS).args([link, "-o", fresh.as_str(), package]).current_dir(&source))?;
-            fs_err::rename(fresh, folder.join(program))?;
+            run(build
+                .arg("build")
+                .args(FLAGS)
+                .args([ldflags, "-o", temporary.as_str(), package])
+                .current_dir(&source))?;
+            fs_err::rename(temporary, dir.join(binary))?;
         }
         Ok(())
     })?;
-    Ok(folder)
+    Ok(dir)
 }
 
 /// Returns the Go version that builds the module in `source`. Fails if Go is missing or too old.
-fn go(source: &Utf8Path) -> Result<String> {
+fn go_version(source: &Utf8Path) -> Result<String> {
     let hint = "install Go 1.21 or newer (https://go.dev/dl/), or use etcd 3.4, which does not need Go";
     if !has_go() {
         bail!("Go is missing: {hint}");
     }
     // Check outside the module first, because an old Go cannot parse a new `go.mod`.
-    let own = read(Command::new("go").args(["env", "GOVERSION"]).current_dir("/"))?;
-    if !is_new_enough(own.trim()) {
-        bail!("{} is too old: {hint}", own.trim());
+    let installed = read(Command::new("go").args(["env", "GOVERSION"]).current_dir("/"))?;
+    if !is_new_enough(installed.trim()) {
+        bail!("{} is too old: {hint}", installed.trim());
     }
     Ok(read(Command::new("go").args(["env", "GOVERSION"]).current_dir(source))?.trim().to_owned())
 }
@@ -77,27 +81,27 @@ fn is_new_enough(version: &str) -> bool {
         // Assume that a `devel …` build is new enough.
         return version.starts_with("devel");
     };
-    (major, minor) >= OLDEST_GO
+    (major, minor) >= MIN_GO_VERSION
 }
 
-fn made_from(go: &str, link: &str, source: &Utf8Path) -> Result<String> {
+fn build_inputs(go: &str, ldflags: &str, source: &Utf8Path) -> Result<String> {
     let sums = fs_err::read_to_string(source.join("go.sum"))?;
     let modules = fs_err::read_to_string(source.join("go.mod"))?;
-    Ok(format!("{go} {} {link}\n{modules}\n{sums}", FLAGS.join(" ")))
+    Ok(format!("{go} {} {ldflags}\n{modules}\n{sums}", FLAGS.join(" ")))
 }
 
 /// Calls `make` unless the directory's stamp file already records the same inputs. The stamp is removed first and
 /// written last, so an interrupted build runs again.
-pub(super) fn unless_made(folder: &Utf8Path, made_from: &str, make: impl FnOnce() -> Result<()>) -> Result<()> {
-    let (stamp, fresh) = (folder.join(STAMP), folder.join(".made-from.new"));
+pub(super) fn build_if_stale(dir: &Utf8Path, inputs: &str, make: impl FnOnce() -> Result<()>) -> Result<()> {
+    let (stamp, temporary) = (dir.join(STAMP), dir.join(".made-from.new"));
     match fs_err::read_to_string(&stamp) {
-        Ok(text) if text == made_from => return Ok(()),
+        Ok(text) if text == inputs => return Ok(()),
         Ok(_) => fs_err::remove_file(&stamp)?,
         Err(_) => {}
     }
     make()?;
-    fs_err::write(&fresh, made_from)?;
-    Ok(fs_err::rename(fresh, stamp)?)
+    fs_err::write(&temporary, inputs)?;
+    Ok(fs_err::rename(temporary, stamp)?)
 }
 
 #[cfg(test)]
@@ -107,17 +111,17 @@ mod tests {
     #[test]
     fn an_interrupted_build_runs_again() {
         let scratch = tempfile::tempdir().unwrap();
-        let folder = Utf8Path::from_path(scratch.path()).unwrap();
+        let dir = Utf8Path::from_path(scratch.path()).unwrap();
         let times = std::cell::Cell::new(0);
         let make = || {
             times.set(times.get() + 1);
             Ok(())
         };
-        unless_made(folder, "one", make).unwrap();
-        unless_made(folder, "one", make).unwrap();
+        build_if_stale(dir, "one", make).unwrap();
+        build_if_stale(dir, "one", make).unwrap();
         assert_eq!(times.get(), 1);
-        unless_made(folder, "other", || bail!("broken off")).unwrap_err();
-        unless_made(folder, "one", make).unwrap();
+        build_if_stale(dir, "other", || bail!("broken off")).unwrap_err();
+        build_if_stale(dir, "one", make).unwrap();
         assert_eq!(times.get(), 2);
     }
 
@@ -132,15 +136,15 @@ mod tests {
 
     #[test]
     fn build_inputs_change_with_the_go_version_and_go_sum() {
-        let folder = tempfile::tempdir().unwrap();
-        let source = Utf8Path::from_path(folder.path()).unwrap();
+        let dir = tempfile::tempdir().unwrap();
+        let source = Utf8Path::from_path(dir.path()).unwrap();
         let write = |name: &str, text: &str| fs_err::write(source.join(name), text).unwrap();
         write("go.mod", "module m\n");
         write("go.sum", "a h1:1\n");
-        let before = made_from("go1.26.8", LINK, source).unwrap();
-        assert_eq!(made_from("go1.26.8", LINK, source).unwrap(), before);
-        assert_ne!(made_from("go1.26.9", LINK, source).unwrap(), before);
+        let before = build_inputs("go1.26.8", LINKER_FLAGS, source).unwrap();
+        assert_eq!(build_inputs("go1.26.8", LINKER_FLAGS, source).unwrap(), before);
+        assert_ne!(build_inputs("go1.26.9", LINKER_FLAGS, source).unwrap(), before);
         write("go.sum", "a h1:2\n");
-        assert_ne!(made_from("go1.26.8", LINK, source).unwrap(), before);
+        assert_ne!(build_inputs("go1.26.8", LINKER_FLAGS, source).unwrap(), before);
     }
 }

@@ -5,7 +5,7 @@ use crate::workspace::Workspace;
 use anyhow::{Context, Result};
 
 /// Each binary and its Go package.
-const PROGRAMS: [(&str, &str); 5] = [
+const BINARIES: [(&str, &str); 5] = [
     ("kube-apiserver", "k8s.io/kubernetes/cmd/kube-apiserver"),
     ("kube-controller-manager", "k8s.io/kubernetes/cmd/kube-controller-manager"),
     ("kube-scheduler", "k8s.io/kubernetes/cmd/kube-scheduler"),
@@ -22,17 +22,17 @@ pub(crate) const MINORS: [(Part, &str); 3] = [
 
 /// The version to take from conda-forge.
 const PREBUILT: &str = "1.34.3";
-const STARTS: &str = "control-plane local up --programs PATH";
+const USAGE: &str = "control-plane local up --programs PATH";
 
 /// Installs conda-forge's binaries, or else builds the newest minor.
 pub(super) fn install_prebuilt(workspace: &Workspace) -> Result<Installed> {
     let name = "kubernetes-prebuilt";
     let path = workspace.parts().join(name);
     let packages = ["server", "node", "client"].map(|package| format!("kubernetes-{package}={PREBUILT}"));
-    if !conda::install(&path, &packages, &PROGRAMS.map(|(program, _)| program)) {
+    if !conda::install(&path, &packages, &BINARIES.map(|(program, _)| program)) {
         return install(workspace, "kubernetes");
     }
-    Ok(Installed { name: name.into(), version: PREBUILT.into(), path: path.into(), starts: STARTS })
+    Ok(Installed { name: name.into(), version: PREBUILT.into(), path: path.into(), usage: USAGE })
 }
 
 /// Builds the version that is pinned in `tests/parts/NAME`.
@@ -40,8 +40,8 @@ pub(super) fn install(workspace: &Workspace, name: &str) -> Result<Installed> {
     let modules = fs_err::read_to_string(workspace.root.join("tests/parts").join(name).join("go.mod"))?;
     let version =
         version(&modules).with_context(|| format!("tests/parts/{name}/go.mod does not name k8s.io/kubernetes"))?;
-    let path = golang::build_linked(workspace, name, &PROGRAMS, &stamp(version))?;
-    Ok(Installed { name: name.into(), version: version.into(), path: path.into(), starts: STARTS })
+    let path = golang::build_with_ldflags(workspace, name, &BINARIES, &version_ldflags(version))?;
+    Ok(Installed { name: name.into(), version: version.into(), path: path.into(), usage: USAGE })
 }
 
 /// Extracts `1.36.3` from the line `k8s.io/kubernetes v1.36.3` of a `go.mod`.
@@ -53,7 +53,7 @@ fn version(modules: &str) -> Option<&str> {
 
 /// Returns the linker flags that set the binaries' version, which clients and Helm charts check. Without them, only a
 /// build from a release archive knows its version.
-fn stamp(version: &str) -> String {
+fn version_ldflags(version: &str) -> String {
     let mut numbers = version.split('.');
     let (major, minor) = (numbers.next().unwrap_or_default(), numbers.next().unwrap_or_default());
     let values = [("gitVersion", format!("v{version}")), ("gitMajor", major.into()), ("gitMinor", minor.into())];
@@ -70,6 +70,6 @@ mod tests {
         let modules =
             "replace (\n\tk8s.io/api => k8s.io/api v0.36.3\n)\nrequire (\n\tk8s.io/kubernetes v1.36.3 // indirect\n)\n";
         assert_eq!(version(modules), Some("1.36.3"));
-        assert!(stamp("1.36.3").ends_with("version.gitMajor=1 -X k8s.io/component-base/version.gitMinor=36"));
+        assert!(version_ldflags("1.36.3").ends_with("version.gitMajor=1 -X k8s.io/component-base/version.gitMinor=36"));
     }
 }

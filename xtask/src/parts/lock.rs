@@ -11,14 +11,14 @@ pub(super) struct Lock {
 
 impl Lock {
     /// Creates the directory and locks it. If another process holds the lock, prints a note and waits.
-    pub(super) fn of(folder: &Utf8Path) -> Result<Self> {
-        fs_err::create_dir_all(folder)?;
-        let path = folder.join(".lock");
+    pub(super) fn acquire(dir: &Utf8Path) -> Result<Self> {
+        fs_err::create_dir_all(dir)?;
+        let path = dir.join(".lock");
         let file = fs_err::OpenOptions::new().create(true).append(true).open(&path)?.into_parts().0;
         match file.try_lock() {
             Ok(()) => {}
             Err(TryLockError::WouldBlock) => {
-                crate::out::note(&format!("another installation into {folder} is under way; waiting for it"));
+                crate::out::note(&format!("another installation into {dir} is under way; waiting for it"));
                 file.lock().with_context(|| format!("cannot lock {path}"))?;
             }
             Err(TryLockError::Error(error)) => return Err(error).with_context(|| format!("cannot lock {path}")),

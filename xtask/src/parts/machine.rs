@@ -1,6 +1,6 @@
 //! Builds the root file system of test machines with `tests/parts/machine/make.sh`.
 
-use super::golang::unless_made;
+use super::golang::build_if_stale;
 use super::lock::Lock;
 use super::{Installed, debian};
 use crate::out;
@@ -13,13 +13,13 @@ pub(super) fn install(workspace: &Workspace) -> Result<Installed> {
     debian::install("mmdebstrap", || true, &["mmdebstrap"])?;
     debian::install("systemd-nspawn", || true, &["systemd-container"])?;
     debian::install("pgrep", || true, &["procps"])?;
-    let folder = workspace.parts().join("machine");
+    let dir = workspace.parts().join("machine");
     let script = workspace.root.join("tests/parts/machine/make.sh");
-    let _lock = Lock::of(&folder)?;
-    unless_made(&folder, &fs_err::read_to_string(&script)?, || {
+    let _lock = Lock::acquire(&dir)?;
+    build_if_stale(&dir, &fs_err::read_to_string(&script)?, || {
         out::note("building the test machine image (about a minute)");
-        run(Command::new("sh").args([&script, &folder]))
+        run(Command::new("sh").args([&script, &dir]))
     })?;
-    let starts = "called by tests, in systemd-nspawn";
-    Ok(Installed { name: "machine".into(), version: "bookworm".into(), path: folder.join("root").into(), starts })
+    let usage = "called by tests, in systemd-nspawn";
+    Ok(Installed { name: "machine".into(), version: "bookworm".into(), path: dir.join("root").into(), usage })
 }

@@ -1,6 +1,6 @@
 //! Installs Node.js packages, pinned by `package-lock.json` under `tests/parts`.
 
-use super::golang::unless_made;
+use super::golang::build_if_stale;
 use super::lock::Lock;
 use super::{Installed, debian};
 use crate::program::run;
@@ -10,13 +10,13 @@ use serde_json::Value;
 use std::process::Command;
 
 /// Installs `package` and the wrapper script `name`, unless both are up to date.
-pub(super) fn install(workspace: &Workspace, name: &str, package: &str, starts: &'static str) -> Result<Installed> {
+pub(super) fn install(workspace: &Workspace, name: &str, package: &str, usage: &'static str) -> Result<Installed> {
     debian::install("npm", || true, &["nodejs", "npm"])?;
     let (source, directory) = (workspace.root.join("tests/parts").join(name), workspace.parts().join(name));
     let pins = fs_err::read_to_string(source.join("package-lock.json"))?;
-    let _lock = Lock::of(&directory)?;
+    let _lock = Lock::acquire(&directory)?;
     let script = fs_err::read_to_string(source.join(name))?;
-    unless_made(&directory, &format!("{pins}{script}"), || {
+    build_if_stale(&directory, &format!("{pins}{script}"), || {
         for file in ["package.json", "package-lock.json", name] {
             fs_err::copy(source.join(file), directory.join(file))?;
         }
@@ -24,5 +24,5 @@ pub(super) fn install(workspace: &Workspace, name: &str, package: &str, starts: 
     })?;
     let pins: Value = serde_json::from_str(&pins)?;
     let version = pins["packages"][""]["dependencies"][package].as_str().unwrap_or("unknown").into();
-    Ok(Installed { name: name.into(), version, path: directory.join(name).into(), starts })
+    Ok(Installed { name: name.into(), version, path: directory.join(name).into(), usage })
 }

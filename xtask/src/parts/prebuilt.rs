@@ -1,6 +1,6 @@
 //! Installs single binaries from conda-forge, or else builds them from `tests/parts`.
 
-use super::{Installed, conda, golang, number};
+use super::{Installed, conda, golang, parse_version};
 use crate::program;
 use crate::workspace::Workspace;
 use anyhow::Result;
@@ -41,6 +41,6 @@ pub(super) fn install(workspace: &Workspace, binary: &Binary) -> Result<Installe
     if is_built || !conda::install(&directory, &[binary.conda_package.into()], &[name]) {
         golang::build(workspace, name, &[(name, binary.go_package)])?;
     }
-    let version = number(&program::read(Command::new(&path).args(binary.version_arguments))?);
-    Ok(Installed { name: name.into(), version, path: path.into(), starts: binary.usage })
+    let version = parse_version(&program::read(Command::new(&path).args(binary.version_arguments))?);
+    Ok(Installed { name: name.into(), version, path: path.into(), usage: binary.usage })
 }

@@ -1,8 +1,8 @@
 //! Unpacks Prometheus and promtool from Debian's package, so that no service starts.
 
-use super::golang::unless_made;
+use super::golang::build_if_stale;
 use super::lock::Lock;
-use super::{Installed, debian, number};
+use super::{Installed, debian, parse_version};
 use crate::program::read;
 use crate::workspace::Workspace;
 use anyhow::{Context, Result};
@@ -11,8 +11,8 @@ use std::process::Command;
 
 pub(super) fn install(workspace: &Workspace) -> Result<Installed> {
     let directory = workspace.parts().join("prometheus");
-    let _lock = Lock::of(&directory)?;
-    unless_made(&directory, "Debian's prometheus", || {
+    let _lock = Lock::acquire(&directory)?;
+    build_if_stale(&directory, "Debian's prometheus", || {
         let temporary = tempfile::tempdir_in(&directory)?;
         let unpacked = Utf8Path::from_path(temporary.path()).context("the cache directory's path is not UTF-8")?;
         for binary in ["prometheus", "promtool"] {
@@ -25,7 +25,7 @@ pub(super) fn install(workspace: &Workspace) -> Result<Installed> {
         }
         Ok(())
     })?;
-    let version = number(&read(Command::new(directory.join("prometheus")).arg("--version"))?);
-    let starts = "called by tests, on deploy/prometheus";
-    Ok(Installed { name: "prometheus".into(), version, path: directory.into(), starts })
+    let version = parse_version(&read(Command::new(directory.join("prometheus")).arg("--version"))?);
+    let usage = "called by tests, on deploy/prometheus";
+    Ok(Installed { name: "prometheus".into(), version, path: directory.into(), usage })
 }

@@ -1,8 +1,8 @@
 //! Builds e2d of release 2bf9cee from git history, for the rolling upgrade test.
 
-use super::golang::unless_made;
+use super::golang::build_if_stale;
 use super::lock::Lock;
-use super::{Installed, number};
+use super::{Installed, parse_version};
 use crate::program::{self, read, run};
 use crate::workspace::Workspace;
 use anyhow::{Context, Result};
@@ -17,8 +17,8 @@ const COMMIT: &str = "2bf9cee6cef221e1a03e65f6f1ea8741ced1544c";
 pub(super) fn install(workspace: &Workspace) -> Result<Installed> {
     let directory = workspace.parts().join(NAME);
     let binary = directory.join("e2d");
-    let _lock = Lock::of(&directory)?;
-    unless_made(&directory, COMMIT, || {
+    let _lock = Lock::acquire(&directory)?;
+    build_if_stale(&directory, COMMIT, || {
         let source = tempfile::tempdir_in(&directory)?;
         export(&workspace.root, source.path())?;
         let mut cargo = program::cargo();
@@ -26,8 +26,8 @@ pub(super) fn install(workspace: &Workspace) -> Result<Installed> {
         run(cargo.env("CARGO_INCREMENTAL", "0").env("CARGO_PROFILE_DEV_DEBUG", "false"))?;
         Ok(fs_err::rename(source.path().join("target/debug/e2d"), &binary)?)
     })?;
-    let version = number(&read(Command::new(&binary).arg("--version"))?);
-    Ok(Installed { name: NAME.into(), version, path: binary.into(), starts: "called by tests, as the first release" })
+    let version = parse_version(&read(Command::new(&binary).arg("--version"))?);
+    Ok(Installed { name: NAME.into(), version, path: binary.into(), usage: "called by tests, as the first release" })
 }
 
 fn export(repository: &Utf8Path, into: &Path) -> Result<()> {

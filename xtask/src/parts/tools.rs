@@ -3,7 +3,7 @@
 //! Source builds are unoptimized: they compile much faster, and the plugins mostly wait for subprocesses.
 
 use super::lock::Lock;
-use super::{Installed, conda, number};
+use super::{Installed, conda, parse_version};
 use crate::program::{cargo, read, run};
 use crate::workspace::Workspace;
 use anyhow::Result;
@@ -18,7 +18,7 @@ pub(super) struct Tool {
     prebuilt: Option<&'static str>,
     /// Extra arguments for `cargo install`.
     arguments: &'static [&'static str],
-    starts: &'static str,
+    usage: &'static str,
 }
 
 /// Runs the tests.
@@ -27,7 +27,7 @@ pub(super) const NEXTEST: Tool = Tool {
     version: "0.9.151",
     prebuilt: Some("0.9.132"),
     arguments: &["--no-default-features", "--features", "default-no-update"],
-    starts: "cargo xtask test",
+    usage: "cargo xtask test",
 };
 
 /// Checks the dependencies' licenses, sources and bans.
@@ -36,7 +36,7 @@ pub(super) const DENY: Tool = Tool {
     version: "0.20.2",
     prebuilt: Some("0.19.0"),
     arguments: &[],
-    starts: "cargo xtask check",
+    usage: "cargo xtask check",
 };
 
 /// Builds Debian packages. Without default features it compresses with the system's `xz`, which is optimized.
@@ -45,7 +45,7 @@ pub(super) const DEB: Tool = Tool {
     version: "3.8.0",
     prebuilt: None,
     arguments: &["--no-default-features"],
-    starts: "cargo xtask package",
+    usage: "cargo xtask package",
 };
 
 /// The installed `cargo-deb`.
@@ -73,9 +73,9 @@ fn path(workspace: &Workspace, tool: &Tool) -> Utf8PathBuf {
 pub(super) fn install(workspace: &Workspace, tool: &Tool) -> Result<Installed> {
     let root = workspace.cache.join("tools");
     let path = path(workspace, tool);
-    let version = || read(Command::new(&path).arg("--version")).map(|text| number(&text));
+    let version = || read(Command::new(&path).arg("--version")).map(|text| parse_version(&text));
     let directory = root.join(tool.name);
-    let _lock = Lock::of(&root)?;
+    let _lock = Lock::acquire(&root)?;
     let is_pinned = version().is_ok_and(|version| version == tool.version || Some(version.as_str()) == tool.prebuilt);
     if !is_pinned && !link_prebuilt(tool, &directory, &path)? {
         let mut install = cargo();
@@ -91,7 +91,7 @@ pub(super) fn install(workspace: &Workspace, tool: &Tool) -> Result<Installed> {
         run(&mut install)?;
         fs_err::remove_dir_all(root.join("build"))?;
     }
-    Ok(Installed { name: tool.name.into(), version: version()?, path: path.into(), starts: tool.starts })
+    Ok(Installed { name: tool.name.into(), version: version()?, path: path.into(), usage: tool.usage })
 }
 
 /// Installs conda-forge's build into `directory` and links it to `path`. Returns whether one is available.

@@ -42,17 +42,17 @@ const NEEDS: &[(Need, &[Tests])] = &[
             ("::", "etcd_3_4"),
             ("e2d::", "disks::|doors::|drills::|imports::|orders::|programs::"),
             ("e2d-tests-cli::netns", "reaching::"),
-            ("e2d-tests-etcd::", "plain_etcd_is_adopted|data_of_a_newer_etcd|moves::"),
+            ("e2d-tests-etcd::", "plain_etcd_is_adopted|data_of_a_newer_etcd_is_detected|moves::"),
         ],
     ),
     (
         Need::Part(Part::Etcd35),
         &[
             UPGRADES,
-            ("e2d-etcd::", "v3_5::|restores::v3_4::|v3_4::data_of_a_newer_etcd"),
+            ("e2d-etcd::", "v3_5::|restores::v3_4::|v3_4::data_of_a_newer_etcd_is_detected"),
             ("e2d::", "backups_of_older_etcds|an_upgraded_etcd|among_mixed_releases"),
             IN_PLACE,
-            ("e2d-tests-etcd::", "data_of_a_newer_etcd"),
+            ("e2d-tests-etcd::", "data_of_a_newer_etcd_is_detected"),
         ],
     ),
     (
@@ -60,7 +60,7 @@ const NEEDS: &[(Need, &[Tests])] = &[
         &[
             UPGRADES,
             LIFECYCLE,
-            ("e2d-etcd::", "v3_6::|restores::a_|scratch::a_|data_of_a_newer_etcd"),
+            ("e2d-etcd::", "v3_6::|restores::a_|scratch::a_|data_of_a_newer_etcd_is_detected"),
             ("e2d-pki::", "etcd::"),
             ("e2d", "equals_a_full_etcdutl_restore"),
             ("e2d-tests-dns::netns", "pointed_at_e2d"),
@@ -75,8 +75,8 @@ const NEEDS: &[(Need, &[Tests])] = &[
         &[
             UPGRADES,
             IN_PLACE,
-            ("e2d-etcd::", "v3_7::|v3_6::data_of_a_newer_etcd"),
-            ("e2d-tests-etcd::", "data_of_a_newer_etcd"),
+            ("e2d-etcd::", "v3_7::|v3_6::data_of_a_newer_etcd_is_detected"),
+            ("e2d-tests-etcd::", "data_of_a_newer_etcd_is_detected"),
         ],
     ),
     (

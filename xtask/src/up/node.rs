@@ -3,7 +3,7 @@
 //! Each e2d has its own process group, so Ctrl-C reaches only xtask, which stops the nodes one at a time. The etcd
 //! process is tracked to show its PID, and to stop it if it outlives a killed e2d.
 
-use super::{Setting, table};
+use super::{Config, table};
 use crate::out;
 use anyhow::{Context, Result, bail};
 use camino::{Utf8Path, Utf8PathBuf};
@@ -15,15 +15,15 @@ use std::time::{Duration, Instant};
 use tokio::process::{Child, Command};
 
 /// How long to wait before restarting a node that has exited.
-const RESTART_AFTER: Duration = Duration::from_secs(3);
-const PATIENCE: Duration = Duration::from_secs(2);
+const RESTART_DELAY: Duration = Duration::from_secs(3);
+const STATUS_TIMEOUT: Duration = Duration::from_secs(2);
 /// Allows for a graceful stop: the leadership transfer, the final delta and etcd's own shutdown.
-const STOP_WITHIN: Duration = Duration::from_mins(1);
+const STOP_TIMEOUT: Duration = Duration::from_mins(1);
 /// How often to check whether an orphaned process has exited. It is not a child of xtask, so `wait` does not work.
-const LOOK_AGAIN: Duration = Duration::from_millis(100);
+const EXIT_POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// Exit codes that a restart cannot fix: 2 for a usage error, and 78 for invalid configuration or another cluster's
 /// data.
-const FINAL_CODES: [i32; 2] = [2, 78];
+const FATAL_EXIT_CODES: [i32; 2] = [2, 78];
 const LAST_LINES: usize = 5;
 
 pub(super) struct Node {
@@ -35,44 +35,44 @@ pub(super) struct Node {
     arguments: Vec<String>,
     child: Option<Child>,
     /// When e2d exited, and with which status.
-    ended: Option<(Instant, ExitStatus)>,
+    last_exit: Option<(Instant, ExitStatus)>,
     status: Option<Value>,
 }
 
 impl Node {
-    pub(super) fn new(setting: &Setting, number: u8) -> Self {
+    pub(super) fn new(config: &Config, number: u8) -> Self {
         let name = format!("n{number}");
-        let data_dir = setting.folder.join(&name);
+        let data_dir = config.dir.join(&name);
         let mut node = Self {
             address: address(number),
-            log: setting.folder.join(format!("{name}.log")),
-            e2d: setting.e2d.clone(),
-            arguments: vec!["run".into(), format!("--data-dir={data_dir}"), format!("--etcd-bin-dir={}", setting.etcd)],
+            log: config.dir.join(format!("{name}.log")),
+            e2d: config.e2d.clone(),
+            arguments: vec!["run".into(), format!("--data-dir={data_dir}"), format!("--etcd-bin-dir={}", config.etcd)],
             name,
             data_dir,
             child: None,
-            ended: None,
+            last_exit: None,
             status: None,
         };
-        if setting.nodes > 1 {
-            node.arguments.extend(peers(&node.name, number, setting));
+        if config.nodes > 1 {
+            node.arguments.extend(cluster_flags(&node.name, number, config));
         }
         node
     }
 
     /// Starts e2d if it is not running and the restart delay has passed. If it exited with a fatal code, fails with its
     /// last log lines.
-    pub(super) fn tend(&mut self) -> Result<()> {
+    pub(super) fn ensure_running(&mut self) -> Result<()> {
         if let Some(child) = &mut self.child {
             let Some(status) = child.try_wait()? else { return Ok(()) };
             self.child = None;
             self.status = None;
-            self.ended = Some((Instant::now(), status));
-            if status.code().is_some_and(|code| FINAL_CODES.contains(&code)) {
+            self.last_exit = Some((Instant::now(), status));
+            if status.code().is_some_and(|code| FATAL_EXIT_CODES.contains(&code)) {
                 bail!("{} failed permanently: {status}; last log lines:\n{}", self.name, self.last_lines(LAST_LINES));
             }
         }
-        if self.ended.as_ref().is_none_or(|(when, _)| when.elapsed() >= RESTART_AFTER) {
+        if self.last_exit.as_ref().is_none_or(|(when, _)| when.elapsed() >= RESTART_DELAY) {
             self.start()?;
         }
         Ok(())
@@ -89,20 +89,20 @@ impl Node {
             .spawn()
             .with_context(|| format!("cannot start {}", self.e2d))?;
         self.child = Some(child);
-        self.ended = None;
+        self.last_exit = None;
         Ok(())
     }
 
     /// Runs `e2d status`. A timeout or invalid JSON clears the stored status.
-    pub(super) async fn look(&mut self) {
+    pub(super) async fn poll_status(&mut self) {
         if self.child.is_none() {
             return;
         }
-        let mut ask = Command::new(&self.e2d);
-        ask.args(["status", "--output", "json", "--data-dir", self.data_dir.as_str()]);
-        ask.stdin(Stdio::null()).stderr(Stdio::null()).kill_on_drop(true);
-        let answer = tokio::time::timeout(PATIENCE, ask.output()).await;
-        self.status = answer.ok().and_then(Result::ok).and_then(|output| serde_json::from_slice(&output.stdout).ok());
+        let mut command = Command::new(&self.e2d);
+        command.args(["status", "--output", "json", "--data-dir", self.data_dir.as_str()]);
+        command.stdin(Stdio::null()).stderr(Stdio::null()).kill_on_drop(true);
+        let result = tokio::time::timeout(STATUS_TIMEOUT, command.output()).await;
+        self.status = result.ok().and_then(Result::ok).and_then(|output| serde_json::from_slice(&output.stdout).ok());
     }
 
     /// Gracefully stops e2d, and any etcd that a killed e2d left behind. Kills them if they do not exit in time.
@@ -111,19 +111,19 @@ impl Node {
             if let Some(pid) = child.id() {
                 signal(pid, Signal::TERM);
             }
-            match tokio::time::timeout(STOP_WITHIN, child.wait()).await {
+            match tokio::time::timeout(STOP_TIMEOUT, child.wait()).await {
                 Ok(Ok(status)) => out::note(&format!("{}: {status}", self.name)),
                 Ok(Err(error)) => out::note(&format!("{}: {error}", self.name)),
-                Err(_) => out::note(&format!("{} did not stop within {STOP_WITHIN:?}", self.name)),
+                Err(_) => out::note(&format!("{} did not stop within {STOP_TIMEOUT:?}", self.name)),
             }
         }
         for pid in processes_of(&self.data_dir) {
             out::note(&format!("{}: stopping orphaned process {pid}", self.name));
             signal(pid, Signal::TERM);
         }
-        let end = Instant::now() + STOP_WITHIN;
-        while Instant::now() < end && !processes_of(&self.data_dir).is_empty() {
-            tokio::time::sleep(LOOK_AGAIN).await;
+        let deadline = Instant::now() + STOP_TIMEOUT;
+        while Instant::now() < deadline && !processes_of(&self.data_dir).is_empty() {
+            tokio::time::sleep(EXIT_POLL_INTERVAL).await;
         }
         self.kill();
     }
@@ -140,7 +140,7 @@ impl Node {
     }
 
     pub(super) fn row(&self) -> table::Row<'_> {
-        let state = match (&self.child, &self.ended) {
+        let state = match (&self.child, &self.last_exit) {
             (Some(_), _) => "up".to_owned(),
             (None, Some((_, status))) => status.to_string(),
             (None, None) => "new".to_owned(),
@@ -193,9 +193,9 @@ fn address(number: u8) -> Ipv4Addr {
 
 /// Returns the extra flags for a node of a multi-node cluster: its addresses, the bootstrap addresses and the shared
 /// store.
-fn peers(name: &str, number: u8, setting: &Setting) -> Vec<String> {
+fn cluster_flags(name: &str, number: u8, config: &Config) -> Vec<String> {
     let host = address(number);
-    let others: Vec<String> = (1..=setting.nodes).map(|other| format!("{}:7980", address(other))).collect();
+    let others: Vec<String> = (1..=config.nodes).map(|other| format!("{}:7980", address(other))).collect();
     vec![
         format!("--name={name}"),
         format!("--host={host}"),
@@ -205,30 +205,30 @@ fn peers(name: &str, number: u8, setting: &Setting) -> Vec<String> {
         format!("--admin-addr={host}:7981"),
         format!("--metrics-addr={host}:7982"),
         format!("--bootstrap-addrs={}", others.join(",")),
-        format!("--required-cluster-size={}", setting.nodes),
-        format!("--snapshot-url=file://{}/store/", setting.folder),
+        format!("--required-cluster-size={}", config.nodes),
+        format!("--snapshot-url=file://{}/store/", config.dir),
     ]
 }
 
-/// Returns the PIDs of the e2d and etcd processes that have `folder`, or a path below it, as an argument.
-pub(super) fn processes_of(folder: &Utf8Path) -> Vec<u32> {
+/// Returns the PIDs of the e2d and etcd processes that have `dir`, or a path below it, as an argument.
+pub(super) fn processes_of(dir: &Utf8Path) -> Vec<u32> {
     let Ok(entries) = fs_err::read_dir("/proc") else { return Vec::new() };
     let pids = entries.filter_map(|entry| entry.ok()?.file_name().to_str()?.parse().ok());
     pids.filter(|pid| *pid != std::process::id())
         .filter(|pid| {
             let line = fs_err::read(format!("/proc/{pid}/cmdline")).unwrap_or_default();
-            names(&String::from_utf8_lossy(&line), folder)
+            is_server_in(&String::from_utf8_lossy(&line), dir)
         })
         .collect()
 }
 
-/// Whether a NUL-separated command line from `/proc` runs `e2d run` or etcd on `folder`.
-fn names(line: &str, folder: &Utf8Path) -> bool {
+/// Whether a NUL-separated command line from `/proc` runs `e2d run` or etcd on `dir`.
+fn is_server_in(line: &str, dir: &Utf8Path) -> bool {
     let mut words = line.split('\0');
     let program = words.next().map(|word| word.rsplit('/').next().unwrap_or(word));
     let runs = matches!(program, Some("etcd")) || (program == Some("e2d") && words.clone().next() == Some("run"));
     let mut values = words.map(|word| word.split_once('=').map_or(word, |(_, value)| value));
-    runs && values.any(|value| Utf8Path::new(value).starts_with(folder))
+    runs && values.any(|value| Utf8Path::new(value).starts_with(dir))
 }
 
 fn signal(pid: u32, signal: Signal) {
@@ -244,14 +244,14 @@ mod tests {
 
     #[test]
     fn only_servers_that_use_the_directory_match() {
-        let folder = Utf8Path::new("/t/up/n1");
+        let dir = Utf8Path::new("/t/up/n1");
         for line in [
             "/p/etcd\0--data-dir=/t/up/n1\0--name=x\0",
             "/p/etcd\0--data-dir\0/t/up/n1\0",
             "/t/debug/e2d\0run\0--data-dir=/t/up/n1\0",
             "/p/etcd\0--config-file=/t/up/n1/e2d/etcd.yaml\0",
         ] {
-            assert!(names(line, folder), "{line}");
+            assert!(is_server_in(line, dir), "{line}");
         }
         for line in [
             "/p/etcd\0--data-dir=/t/up/n10\0",
@@ -260,20 +260,20 @@ mod tests {
             "/t/debug/e2d\0status\0--data-dir\0/t/up/n1\0",
             "",
         ] {
-            assert!(!names(line, folder), "{line}");
+            assert!(!is_server_in(line, dir), "{line}");
         }
     }
 
     #[test]
     fn three_nodes_share_a_store_and_nothing_else() {
-        let setting = Setting { e2d: "e2d".into(), etcd: "/p".into(), folder: "/t/up".into(), nodes: 3 };
-        let second = Node::new(&setting, 2).arguments;
+        let config = Config { e2d: "e2d".into(), etcd: "/p".into(), dir: "/t/up".into(), nodes: 3 };
+        let second = Node::new(&config, 2).arguments;
         let has = |argument: &str| second.iter().any(|known| known == argument);
         assert!(has("--data-dir=/t/up/n2") && has("--snapshot-url=file:///t/up/store/"), "{second:?}");
         assert!(has("--bootstrap-addrs=127.0.0.1:7980,127.0.0.2:7980,127.0.0.3:7980"), "{second:?}");
         let own = second.iter().filter(|argument| argument.contains("=127.0.0.2:")).count();
         assert_eq!(own, 5, "{second:?}");
-        let single = Setting { nodes: 1, ..setting };
+        let single = Config { nodes: 1, ..config };
         assert_eq!(Node::new(&single, 1).arguments, ["run", "--data-dir=/t/up/n1", "--etcd-bin-dir=/p"]);
     }
 }

@@ -15,7 +15,7 @@ pub(super) struct Row<'a> {
     pub(super) last_line: String,
 }
 
-const LONGEST: usize = 80;
+const MAX_LOG_CHARS: usize = 80;
 
 /// A column's title, and the function that renders its cells.
 type Column = (&'static str, fn(&Row<'_>) -> String);
@@ -25,9 +25,9 @@ const COLUMNS: [Column; 7] = [
     ("ENDPOINT", |row| row.endpoint.clone()),
     ("E2D", |row| row.pid.map_or_else(|| row.state.clone(), |pid| pid.to_string())),
     ("ETCD", |row| row.etcd_pid.map_or_else(dash, |pid| pid.to_string())),
-    ("PHASE", |row| said(row, &["/phase"])),
-    ("ROLE", |row| said(row, &["/role"])),
-    ("STATUS", says),
+    ("PHASE", |row| status_field(row, &["/phase"])),
+    ("ROLE", |row| status_field(row, &["/role"])),
+    ("STATUS", summary),
 ];
 
 /// Renders the table with one line per node. The last column is not padded.
@@ -43,9 +43,9 @@ pub(super) fn render(rows: &[Row<'_>]) -> String {
     padded.map(|line| line + "\n").collect()
 }
 
-/// Returns the first string or number found at the JSON pointers `places` in the node's status, or a dash.
-fn said(row: &Row<'_>, places: &[&str]) -> String {
-    let values = places.iter().filter_map(|place| row.status?.pointer(place));
+/// Returns the first string or number found at the JSON pointers `pointers` in the node's status, or a dash.
+fn status_field(row: &Row<'_>, pointers: &[&str]) -> String {
+    let values = pointers.iter().filter_map(|pointer| row.status?.pointer(pointer));
     let mut texts = values.filter_map(|value| match value {
         Value::String(text) => Some(text.replace(char::is_control, " ")),
         Value::Number(number) => Some(number.to_string()),
@@ -55,13 +55,13 @@ fn said(row: &Row<'_>, places: &[&str]) -> String {
 }
 
 /// Returns the node's first wait, first action or health state. Without a status, returns its last log message.
-fn says(row: &Row<'_>) -> String {
+fn summary(row: &Row<'_>) -> String {
     if row.status.is_some() {
-        return said(row, &["/waits/0", "/acts/0", "/health/state"]);
+        return status_field(row, &["/waits/0", "/acts/0", "/health/state"]);
     }
     let parsed: Option<Value> = serde_json::from_str(&row.last_line).ok();
     let message = parsed.as_ref().and_then(|line| line.pointer("/fields/message").or(line.get("message"))?.as_str());
-    let text: String = message.unwrap_or(&row.last_line).chars().take(LONGEST).collect();
+    let text: String = message.unwrap_or(&row.last_line).chars().take(MAX_LOG_CHARS).collect();
     if text.is_empty() { dash() } else { text }
 }
 

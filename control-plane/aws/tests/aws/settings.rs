@@ -4,7 +4,7 @@
 
 use anyhow::{Context as _, Result, ensure};
 use control_plane_aws::{Aws, Identity, IdentityError};
-use e2d_testkit::{Fate, LogGate, Proxy, Scratch};
+use e2d_testkit::{LogGate, Proxy, ProxyAction, Scratch};
 use std::process::Command;
 use std::sync::{Arc, Mutex};
 
@@ -26,11 +26,11 @@ fn is_client() -> bool {
 fn requests(profile: &str) -> Result<Vec<String>> {
     let (scratch, server, seen) = (Scratch::new("settings")?, Proxy::mock()?, Arc::new(Mutex::new(Vec::new())));
     let log = seen.clone();
-    server.judge(move |request| {
+    server.set_handler(move |request| {
         let signature = request.headers().get("authorization").and_then(|value| value.to_str().ok());
         let key = signature.and_then(|signature| signature.split(['=', '/']).nth(1)).unwrap_or("unsigned");
         log.lock().unwrap().push(format!("{} {key}", request.uri()));
-        Fate::Refused(503)
+        ProxyAction::Reject(503)
     });
     let config = scratch.path().join("config");
     std::fs::write(&config, format!("[default]\n{}\n", profile.replace("$URL", &server.endpoint())))?;
@@ -79,7 +79,7 @@ async fn invalid_settings_are_reported_and_disabled_metadata_is_not_requested() 
     if is_client() {
         let warnings = Aws::connect(None).await.warnings().join("\n");
         ensure!(["retry_mode", "ca_bundle", "max_attempts"].iter().all(|key| warnings.contains(key)), "{warnings}");
-        ensure!(matches!(Identity::ask().await, Err(IdentityError::Disabled)));
+        ensure!(matches!(Identity::fetch().await, Err(IdentityError::Disabled)));
         return Ok(());
     }
     ensure!(requests("retry_mode = typo\nca_bundle = /dev/null\nmax_attempts = 0")?.is_empty());

@@ -1,6 +1,6 @@
 //! The content of the zones.
 
-use super::{ask, query, unsynced, zones};
+use super::{query, resolve, unsynced_zones, zones};
 use crate::message::Transport;
 use crate::{Domain, Services, Zones};
 use hickory_server::proto::op::ResponseCode;
@@ -11,7 +11,7 @@ use std::net::IpAddr;
 fn check(zones: &Zones, cases: &[(&str, &str)]) {
     for (question, expected) in cases {
         let query = query(question);
-        let response = ask(zones, &query, Transport::Udp);
+        let response = resolve(zones, &query, Transport::Udp);
         let mut parts: Vec<_> =
             response.answers.iter().map(|record| format!("{} {}", record.ttl, record.data)).collect();
         if parts.is_empty() {
@@ -71,7 +71,7 @@ fn srv_targets_resolve() {
             (&format!("AAAA {v6}"), "1 fd00::"),
         ],
     );
-    let additionals = ask(&zones(0), &query("SRV db.service.prod.test"), Transport::Udp).additionals;
+    let additionals = resolve(&zones(0), &query("SRV db.service.prod.test"), Transport::Udp).additionals;
     assert_eq!(additionals.iter().map(|record| record.name.to_string()).collect::<Vec<_>>(), [v4, v6]);
 }
 
@@ -90,7 +90,7 @@ fn other_zones_and_transfers_are_refused() {
 
 #[test]
 fn unknown_names_are_servfail_before_the_first_sync() {
-    let mut zones = unsynced();
+    let mut zones = unsynced_zones();
     zones.services = Services::new([("db", &["10.1.0.1:80".parse().unwrap()][..]), ("down", &[])], false);
     let unknown =
         ["A a.node.prod.test", "PTR 1.0.0.10.in-addr.arpa", "A x.service.prod.test", "A down.service.prod.test"];

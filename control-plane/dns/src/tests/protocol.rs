@@ -1,6 +1,6 @@
 //! EDNS, truncation and invalid messages.
 
-use super::{ask, exchange, query, zones};
+use super::{exchange, query, resolve, zones};
 use crate::message::Transport::{Tcp, Udp};
 use hickory_server::proto::op::{Edns, Message, OpCode, ResponseCode};
 use hickory_server::proto::rr::DNSClass;
@@ -31,11 +31,11 @@ fn udp_responses_are_complete_or_marked_truncated() {
 #[test]
 fn tcp_responses_hold_a_varying_subset_beyond_64_kib() {
     let zones = zones(1000);
-    assert_eq!(ask(&zones, &query("A many.service.prod.test"), Tcp).answers.len(), 1000);
+    assert_eq!(resolve(&zones, &query("A many.service.prod.test"), Tcp).answers.len(), 1000);
     let [first, second] = [0, 500].map(|id| {
         let mut query = query("SRV many.service.prod.test");
         query.metadata.id = id;
-        ask(&zones, &query, Tcp)
+        resolve(&zones, &query, Tcp)
     });
     assert!(!first.truncation && (800..1000).contains(&first.answers.len()), "{}", first.answers.len());
     assert!(second.answers.iter().any(|record| !first.answers.contains(record)));
@@ -46,7 +46,7 @@ fn unsupported_requests_get_their_response_code() {
     let check = |expected: ResponseCode, change: fn(&mut Message)| {
         let mut query = query("A a.node.prod.test");
         change(&mut query);
-        let response = ask(&zones(0), &query, Udp);
+        let response = resolve(&zones(0), &query, Udp);
         assert_eq!((u16::from(response.response_code), response.answers.len()), (u16::from(expected), 0));
     };
     check(ResponseCode::NotImp, |query| query.metadata.op_code = OpCode::Update);

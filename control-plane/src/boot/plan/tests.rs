@@ -4,10 +4,10 @@ use super::*;
 use crate::code::Code;
 use crate::service::Ready;
 use crate::systemd::Process;
-use e2d_pki::{Authority, KeyType, Leaf, Name, Usage};
+use e2d_pki::{Ca, KeyType, Leaf, Name, Usage};
 use serde_json::json;
 
-fn component(program: Program) -> Service {
+fn component(program: Component) -> Service {
     Service {
         name: "unit",
         binary: "unit",
@@ -47,19 +47,19 @@ fn stopped() -> UnitState {
 #[test]
 fn a_service_is_restarted_only_when_outdated() {
     use RestartReason::{BinaryReplaced, ConfigurationChanged};
-    for (program, needs_lock) in [(Program::E2d, true), (Program::ApiServer, true), (Program::Kubelet, false)] {
+    for (program, needs_lock) in [(Component::E2d, true), (Component::ApiServer, true), (Component::Kubelet, false)] {
         let desired = component(program);
-        let act = |action| Change::Service { service: Box::new(desired.clone()), action, restarts: 3 };
-        let restart = |reason| vec![act(ServiceAction::Restart { reason, pid: 7, needs_lock })];
+        let change = |action| Change::Service { service: Box::new(desired.clone()), action, restarts: 3 };
+        let restart = |reason| vec![change(ServiceAction::Restart { reason, pid: 7, needs_lock })];
         let disabled = |unit| UnitState { is_enabled: false, ..unit };
         let cases = [
             (running(|_| ()), true, vec![]),
             (running(|process| process.arguments.push("--v=1".into())), true, vec![]),
-            (running(|_| ()), false, vec![act(ServiceAction::Wait)]),
+            (running(|_| ()), false, vec![change(ServiceAction::Wait)]),
             (disabled(running(|_| ())), true, vec![Change::EnableUnit("unit")]),
-            (disabled(stopped()), false, vec![Change::EnableUnit("unit"), act(ServiceAction::Start)]),
+            (disabled(stopped()), false, vec![Change::EnableUnit("unit"), change(ServiceAction::Start)]),
             // Another process answers on its port.
-            (stopped(), true, vec![act(ServiceAction::Start)]),
+            (stopped(), true, vec![change(ServiceAction::Start)]),
             (running(|process| process.environment.clear()), true, restart(ConfigurationChanged)),
             (running(|process| process.arguments.clear()), false, restart(ConfigurationChanged)),
             (running(|process| process.is_binary_replaced = true), true, restart(BinaryReplaced)),
@@ -72,7 +72,7 @@ fn a_service_is_restarted_only_when_outdated() {
 
 #[test]
 fn a_missing_or_overridden_unit_is_refused() {
-    let code = |unit| service(&component(Program::Scheduler), &unit, true).unwrap_err().code();
+    let code = |unit| service(&component(Component::Scheduler), &unit, true).unwrap_err().code();
     assert_eq!(code(UnitState { is_loaded: false, ..stopped() }), Code::UnitNotFound);
     let overridden = UnitState { exec_start: "unit".into(), ..running(|process| process.arguments.clear()) };
     assert_eq!(code(overridden), Code::UnitArgumentsIgnored);
@@ -108,14 +108,14 @@ fn a_ca_is_replaced_only_through_an_overlapping_bundle() {
 #[test]
 fn a_missing_certificate_is_issued_and_an_unreadable_one_is_kept() {
     let now = "2026-12-22T12:00:00Z".parse().unwrap();
-    let ca = Authority::create(&Authority::default_name(), KeyType::EcdsaP256, now).unwrap();
+    let ca = Ca::create(&Ca::default_name(), KeyType::EcdsaP256, now).unwrap();
     let leaf = Leaf::new("a", Name::new("a"), Usage::Client);
-    let wanted = Wanted { leaf, issuer: Trust::Etcd, program: Program::E2d };
+    let wanted = DesiredCertificate { leaf, issuer: ClusterCa::Etcd, program: Component::E2d };
     let plan = |found| certificate(&wanted, &[("a".to_owned(), found)].into(), ca.certificate(), now);
-    let changes = plan(Found::Missing { file: "a.crt".into() }).unwrap();
+    let changes = plan(LeafState::Missing { file: "a.crt".into() }).unwrap();
     assert!(matches!(changes[..], [Change::IssueCertificate(_, issue::Action::Issue { .. })]), "{changes:?}");
-    assert_eq!(plan(Found::Hidden { why: "denied".into() }).unwrap_err().code(), Code::CertificatePathConflict);
-    let missing = [("a".to_owned(), Found::Missing { file: "a.crt".into() })].into();
+    assert_eq!(plan(LeafState::Hidden { why: "denied".into() }).unwrap_err().code(), Code::CertificatePathConflict);
+    let missing = [("a".to_owned(), LeafState::Missing { file: "a.crt".into() })].into();
     for now in ["2020-01-01T00:00:00Z", "2200-01-01T00:00:00Z"] {
         let error = certificate(&wanted, &missing, ca.certificate(), now.parse().unwrap()).unwrap_err();
         assert_eq!(error.code(), Code::InvalidClusterCa);
@@ -149,7 +149,7 @@ fn only_missing_and_changed_labels_are_set() {
 #[test]
 fn changes_never_show_file_contents() {
     let key = File::public("unit.key", "hunter2".into());
-    let desired = Service { configuration: vec![key.clone()], ..component(Program::ApiServer) };
+    let desired = Service { configuration: vec![key.clone()], ..component(Component::ApiServer) };
     let mut changes = service(&desired, &stopped(), false).unwrap();
     changes.extend(file(&key, Some(Difference::Missing)));
     changes.extend(file(&key, Some(Difference::Text)));

@@ -2,14 +2,14 @@
 
 use crate::cli::local::default_directory;
 use crate::cluster::Cluster;
-use crate::local::place::{Place, Setting};
+use crate::local::place::{Options, StateDir};
 use addons::Connection;
 use camino::Utf8PathBuf;
 
 /// A local control plane and the options that it was started with.
 pub(super) struct Local {
-    pub(super) place: Place,
-    pub(super) setting: Setting,
+    pub(super) state_dir: StateDir,
+    pub(super) setting: Options,
 }
 
 impl Local {
@@ -20,13 +20,13 @@ impl Local {
         let variable = || std::env::var("KUBECONFIG").ok().filter(|paths| !paths.is_empty()).map(Utf8PathBuf::from);
         let kubeconfig = match connection.kubeconfig.clone().or_else(variable) {
             Some(path) => path,
-            None if may_default && connection.context.is_none() => Place(default_directory()).kubeconfig(),
+            None if may_default && connection.context.is_none() => StateDir(default_directory()).kubeconfig(),
             None => return None,
         };
         let kubeconfig = kubeconfig.canonicalize_utf8().ok()?;
-        let place = Place(kubeconfig.parent()?.into());
-        let setting = place.setting().ok().filter(|_| place.kubeconfig() == kubeconfig)?;
-        Some(Self { place, setting })
+        let state_dir = StateDir(kubeconfig.parent()?.into());
+        let setting = state_dir.options().ok().filter(|_| state_dir.kubeconfig() == kubeconfig)?;
+        Some(Self { state_dir, setting })
     }
 
     /// Leaves out the add-ons that cannot work locally, unless the file was written for a cluster outside AWS.

@@ -4,7 +4,7 @@ use super::apply::{HELM_TIMEOUT, execute, prepare, wait};
 use super::failure::failure;
 use super::local::Local;
 use super::{AddonsArgs, Changes, Command, facts, print};
-use crate::cli::boot::pick;
+use crate::cli::boot::select_cluster;
 use crate::cli::config::read_cluster_file;
 use crate::cli::failed;
 use crate::cluster::{Cluster, ClusterFile};
@@ -16,7 +16,7 @@ use e2d_terminal::output::note;
 const DEFAULT_FILE: &str = "clusters.yaml";
 
 impl AddonsArgs {
-    pub(in crate::cli) fn carry_out(mut self) -> Result<(), Failure> {
+    pub(in crate::cli) fn execute(mut self) -> Result<(), Failure> {
         let mut connection = Connection { kubeconfig: self.kubeconfig.take(), context: self.context.take() };
         let is_online = !matches!(self.command, Command::List(_) | Command::Render { .. });
         let has_file = self.file.is_some() || Utf8Path::new(DEFAULT_FILE).exists();
@@ -26,10 +26,10 @@ impl AddonsArgs {
         if let Some(local) = &local {
             note(&format!(
                 "using the local control plane in {}; it has no AWS account and runs no Pods",
-                local.place.0
+                local.state_dir.0
             ));
             local.adapt(&mut cluster);
-            connection.kubeconfig = Some(local.place.kubeconfig());
+            connection.kubeconfig = Some(local.state_dir.kubeconfig());
             if let Command::Apply { no_wait, .. } = &mut self.command {
                 *no_wait = true;
             }
@@ -60,7 +60,7 @@ impl AddonsArgs {
         let first = file.clusters.first().filter(|_| local.is_some()).and_then(|cluster| file.name(cluster));
         let name = self.cluster.as_deref().or(first.as_deref());
         let source = if local.is_some() { "the local control plane" } else { DEFAULT_FILE };
-        let cluster = pick(path.unwrap_or(source.into()), &file, name)?.1.clone();
+        let cluster = select_cluster(path.unwrap_or(source.into()), &file, name)?.1.clone();
         Ok((file, cluster))
     }
 }

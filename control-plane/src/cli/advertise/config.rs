@@ -1,6 +1,6 @@
 //! The advertiser's configuration file.
 
-use crate::cli::vault::VaultPlace;
+use crate::cli::vault::SecretStoreLocation;
 use crate::code::Code;
 use crate::input::{self, yaml};
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
@@ -32,7 +32,7 @@ pub(super) struct Config {
 
 pub(super) enum KeySource {
     File(Utf8PathBuf),
-    Store(VaultPlace),
+    Store(SecretStoreLocation),
 }
 
 impl Config {
@@ -50,9 +50,11 @@ impl Config {
         ensure!(!seeds.is_empty(), "`seeds` is empty; list the cluster's endpoint or its controllers");
         ensure!(address.is_none_or(is_unicast), "`address` must be one that other machines can connect to");
         let directory = path.parent().unwrap_or(path);
-        let key = match (key_file, secrets.map(|store| store.parse::<VaultPlace>()).transpose()?) {
+        let key = match (key_file, secrets.map(|store| store.parse::<SecretStoreLocation>()).transpose()?) {
             (Some(file), None) => KeySource::File(directory.join(file)),
-            (None, Some(VaultPlace::Folder(store))) => KeySource::Store(VaultPlace::Folder(directory.join(store))),
+            (None, Some(SecretStoreLocation::Folder(store))) => {
+                KeySource::Store(SecretStoreLocation::Folder(directory.join(store)))
+            }
             (None, Some(store)) => KeySource::Store(store),
             _ => bail!("set exactly one of `key_file` and `secrets`"),
         };

@@ -1,7 +1,7 @@
 //! Parsers for the flags of `join`.
 
 use crate::controller::kubelet::Taint;
-use crate::machine::{is_label_key, is_part};
+use crate::machine::{is_label_key, is_label_part};
 
 type Parsed<T> = Result<T, &'static str>;
 
@@ -41,5 +41,5 @@ pub(super) fn taint(text: &str) -> Parsed<Taint> {
 
 fn key_value(text: &str) -> Option<(String, String)> {
     let (key, value) = text.split_once('=').unwrap_or((text, ""));
-    (is_label_key(key) && (value.is_empty() || is_part(value))).then(|| (key.into(), value.into()))
+    (is_label_key(key) && (value.is_empty() || is_label_part(value))).then(|| (key.into(), value.into()))
 }

@@ -108,7 +108,7 @@ fn assert_converges(start: World, mode: Mode) {
     }
 }
 
-fn refusal(observed: &Observed, mode: Mode) -> Option<Code> {
+fn error_code(observed: &Observed, mode: Mode) -> Option<Code> {
     plan(observed, mode).err().map(|error| Code::of(&error.into()))
 }
 
@@ -136,7 +136,7 @@ fn a_cluster_that_was_scaled_up_again_gets_a_new_snapshot() {
 fn data_not_owned_by_the_stacks_is_never_deleted() {
     assert_eq!(plan(&Observed::default(), Mode::DeleteBackups).unwrap(), []);
     let renamed = Observed { bucket: "other".into(), has_bucket: false, ..running() };
-    assert_eq!(refusal(&renamed, Mode::DeleteBackups), Some(Code::BucketNotManaged));
+    assert_eq!(error_code(&renamed, Mode::DeleteBackups), Some(Code::BucketNotManaged));
 }
 
 #[test]
@@ -144,8 +144,8 @@ fn termination_protection_is_checked_before_anything_stops() {
     for layer in Layer::ALL {
         let mut observed = running();
         observed.stacks[layer as usize].as_mut().unwrap().is_protected = true;
-        assert_eq!(refusal(&observed, Mode::DeleteBackups), Some(Code::StackProtected));
-        assert_eq!(refusal(&observed, Mode::Snapshot).is_some(), layer == Layer::Controllers);
+        assert_eq!(error_code(&observed, Mode::DeleteBackups), Some(Code::StackProtected));
+        assert_eq!(error_code(&observed, Mode::Snapshot).is_some(), layer == Layer::Controllers);
     }
 }
 
@@ -157,6 +157,6 @@ fn other_users_of_the_security_groups_block_the_deletion() {
         ("ELB app/web", None, Some(Code::SecurityGroupInUse)),
     ] {
         let observed = Observed { interfaces: vec![interface(description, instance)], ..running() };
-        assert_eq!(refusal(&observed, Mode::Snapshot), expected, "{description}");
+        assert_eq!(error_code(&observed, Mode::Snapshot), expected, "{description}");
     }
 }

@@ -21,7 +21,7 @@ pub(in crate::maintenance) fn next(world: &World, record: &Record, applied: &[Ac
         if !is_checked && !world.is_scaled_to_zero() && etcd::pausing(world).is_none() {
             return etcd::pause(world, force, true);
         }
-        return save(begin(world, record.pause.clone().unwrap_or_default()));
+        return save(begin_pause(world, record.pause.clone().unwrap_or_default()));
     };
     if pause.phase == Phase::Draining {
         if let Some(step) = agents::stop(world, applied)? {
@@ -70,7 +70,7 @@ fn is_current(world: &World, pause: &Pause) -> bool {
     }
 }
 
-fn begin(world: &World, earlier: Pause) -> Pause {
+fn begin_pause(world: &World, earlier: Pause) -> Pause {
     let (agents, running) = (agents::original_sizes(world, &earlier), world.api_versions());
     if running.is_empty() {
         return Pause { phase: Phase::Draining, agents, ..earlier };

@@ -65,7 +65,7 @@ pub(in crate::maintenance) fn next(world: &World, record: &Record, applied: &[Ac
         world.controllers.iter().try_for_each(health::ec2)?;
     }
     let Some(current) = current else {
-        gate(world, controller)?;
+        check_removable(world, controller)?;
         return select(false);
     };
     if controller.group.size.desired == 0 {
@@ -78,7 +78,7 @@ pub(in crate::maintenance) fn next(world: &World, record: &Record, applied: &[Ac
     if controller.group.is_outdated() {
         return select(true);
     }
-    health::controller(world, controller).map_err(with_way_out)?;
+    health::controller(world, controller).map_err(with_recovery_hint)?;
     let replaced = world.replaced_nodes();
     if !replaced.is_empty() {
         return Ok(Step::Apply(Action::DeleteNodes(replaced)));
@@ -88,7 +88,7 @@ pub(in crate::maintenance) fn next(world: &World, record: &Record, applied: &[Ac
 }
 
 /// Checks that the cluster stays healthy without `controller`.
-fn gate(world: &World, controller: &Controller) -> Result<(), Problem> {
+fn check_removable(world: &World, controller: &Controller) -> Result<(), Problem> {
     let has_failed = health::controller(world, controller).and_then(|()| health::e2d(controller, true)).is_err();
     health::cluster(world, has_failed.then_some(controller))
 }
@@ -112,7 +112,7 @@ fn retire(
             etcd::pause(world, false, false)
         };
     }
-    gate(world, controller)?;
+    check_removable(world, controller)?;
     if let Some(node) = world.node_of(controller).filter(|node| node.is_ready && controller.is_serving()) {
         // Pods that need a controller have nowhere to go if there is only one.
         let removal = if options.disable_eviction || is_sole { Removal::Delete } else { Removal::Evict };
@@ -124,7 +124,7 @@ fn retire(
     if is_sole { etcd::pause(world, false, false) } else { terminate }
 }
 
-fn with_way_out(problem: Problem) -> Problem {
+fn with_recovery_hint(problem: Problem) -> Problem {
     let hint = format!(
         "{}. No further controller was touched. Fix or revert the change, run `control-plane up`, then \
          `control-plane roll`, which replaces this controller first",

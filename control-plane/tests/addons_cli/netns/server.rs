@@ -32,7 +32,7 @@ impl Server {
         fs_err::create_dir(project.path("bin")).unwrap();
         for binary in [
             parts.etcd(EtcdVersion::DEFAULT).unwrap().join("etcd"),
-            parts.program("helm").unwrap(),
+            parts.binary("helm").unwrap(),
             kubernetes.join("kube-apiserver"),
             kubernetes.join("kube-controller-manager"),
             kubernetes.join("kubectl"),

@@ -19,13 +19,13 @@ pub(super) const DELETE: &str = "s3:DeleteObject";
 
 /// An S3 error response, for display.
 #[derive(Debug)]
-struct Answer {
+struct ErrorResponse {
     status: u16,
     code: String,
     message: String,
 }
 
-impl fmt::Display for Answer {
+impl fmt::Display for ErrorResponse {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match (self.code.as_str(), self.message.as_str()) {
             ("", _) => write!(f, "S3 returned HTTP {}", self.status),
@@ -35,7 +35,7 @@ impl fmt::Display for Answer {
     }
 }
 
-impl Error for Answer {}
+impl Error for ErrorResponse {}
 
 /// Whether the object, and not the bucket, is missing (S2).
 pub(super) fn is_missing<E: ProvideErrorMetadata>(error: &SdkError<E>) -> bool {
@@ -43,43 +43,43 @@ pub(super) fn is_missing<E: ProvideErrorMetadata>(error: &SdkError<E>) -> bool {
 }
 
 /// Classifies a failed read. A transient failure becomes `Unreachable`, which says nothing about the object.
-pub(super) fn to_read<E>(action: &str, object: String, error: SdkError<E>) -> StoreError
+pub(super) fn read_error<E>(action: &str, object: String, error: SdkError<E>) -> StoreError
 where
     E: ProvideErrorMetadata + Error + Send + Sync + 'static,
 {
-    sort(action, object, error, |object, source| StoreError::Unreachable { object, source })
+    classify(action, object, error, |object, source| StoreError::Unreachable { object, source })
 }
 
 /// Classifies a failed write. Without a definitive response, the write may have taken effect or may still do so, which
 /// is `Ambiguous`.
-pub(super) fn to_write<E>(action: &str, object: String, error: SdkError<E>) -> StoreError
+pub(super) fn write_error<E>(action: &str, object: String, error: SdkError<E>) -> StoreError
 where
     E: ProvideErrorMetadata + Error + Send + Sync + 'static,
 {
-    sort(action, object, error, |object, source| StoreError::Ambiguous { object, source })
+    classify(action, object, error, |object, source| StoreError::Ambiguous { object, source })
 }
 
-fn sort<E>(
+fn classify<E>(
     action: &str,
     object: String,
     error: SdkError<E>,
-    unknown: impl FnOnce(String, Box<dyn Error + Send + Sync>) -> StoreError,
+    transient: impl FnOnce(String, Box<dyn Error + Send + Sync>) -> StoreError,
 ) -> StoreError
 where
     E: ProvideErrorMetadata + Error + Send + Sync + 'static,
 {
     let Some(status) = status(&error) else {
-        let never_left = was_never_sent(&error);
+        let never_sent = was_never_sent(&error);
         let source = error.into();
-        return if never_left { StoreError::Denied { object, source } } else { unknown(object, source) };
+        return if never_sent { StoreError::Denied { object, source } } else { transient(object, source) };
     };
-    let said = |text: Option<&str>| text.unwrap_or_default().chars().take(300).collect::<String>();
-    let answer = Answer { status, code: said(error.code()), message: said(error.message()) };
-    let code = answer.code.clone();
+    let truncate = |text: Option<&str>| text.unwrap_or_default().chars().take(300).collect::<String>();
+    let response = ErrorResponse { status, code: truncate(error.code()), message: truncate(error.message()) };
+    let code = response.code.clone();
     let source = match (status, code.as_str()) {
-        (403, "AccessDenied" | "") => format!("the request needs {action}; {answer}").into(),
-        (200..300, "") => format!("{answer}, but the response body was incomplete or invalid").into(),
-        _ => answer.into(),
+        (403, "AccessDenied" | "") => format!("the request needs {action}; {response}").into(),
+        (200..300, "") => format!("{response}, but the response body was incomplete or invalid").into(),
+        _ => response.into(),
     };
     match (status, code.as_str()) {
         (412, _) | (404, "NoSuchKey") => StoreError::Conflict { object },
@@ -88,8 +88,8 @@ where
         // 409 means a concurrent write, and only a read can show which one won. `CompleteMultipartUpload` can report an
         // error in the body of a 200 response.
         (408 | 409 | 429 | 500.., _)
-        | (_, "RequestTimeout" | "NoSuchUpload" | "InternalError" | "ServiceUnavailable") => unknown(object, source),
-        _ if is_transient(&error) => unknown(object, source),
+        | (_, "RequestTimeout" | "NoSuchUpload" | "InternalError" | "ServiceUnavailable") => transient(object, source),
+        _ if is_transient(&error) => transient(object, source),
         _ => StoreError::Malformed { object, source },
     }
 }

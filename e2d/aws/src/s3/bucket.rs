@@ -31,8 +31,8 @@ impl Bucket {
     /// it.
     ///
     /// [names]: https://docs.aws.amazon.com/AmazonS3/latest/userguide/bucketnamingrules.html
-    pub fn new(place: &str) -> Result<Self, InvalidBucket> {
-        let (name, folder) = place.split_once('/').unwrap_or((place, ""));
+    pub fn new(location: &str) -> Result<Self, InvalidBucket> {
+        let (name, path) = location.split_once('/').unwrap_or((location, ""));
         let is_plain = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || matches!(byte, b'.' | b'-');
         if !(3..=63).contains(&name.len()) || !name.bytes().all(is_plain) || name.starts_with(['.', '-']) {
             return Err(InvalidBucket::Name);
@@ -41,9 +41,9 @@ impl Bucket {
             return Err(InvalidBucket::Directory);
         }
         let is_name = |part: &str| !matches!(part, "" | "." | "..") && !part.chars().any(char::is_control);
-        let prefix = match folder.strip_suffix('/').unwrap_or(folder) {
-            _ if folder.is_empty() => String::new(),
-            folder if folder.len() <= 400 && folder.split('/').all(is_name) => format!("{folder}/"),
+        let prefix = match path.strip_suffix('/').unwrap_or(path) {
+            _ if path.is_empty() => String::new(),
+            path if path.len() <= 400 && path.split('/').all(is_name) => format!("{path}/"),
             _ => return Err(InvalidBucket::Prefix),
         };
         Ok(Self { name: name.to_owned(), prefix })

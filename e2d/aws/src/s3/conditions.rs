@@ -5,34 +5,34 @@
 //! object. The probe is sequential and cannot prove that the server handles races correctly.
 
 use super::S3Store;
-use crate::retry::retry;
+use crate::retry::retry_transient;
 use e2d_backup::store::{Condition, StoreError, Version};
 use std::hash::{BuildHasher as _, RandomState};
 use std::time::{SystemTime, UNIX_EPOCH};
 
 /// The name prefix of probe objects. A name that starts with a dot is not a valid store key, so listings omit it.
-const NAME: &str = ".probe";
+const PROBE_PREFIX: &str = ".probe";
 /// The read limit for a probe object, which is always smaller.
 const MAX_BYTES: usize = 16;
 /// An `ETag` that no object has.
-const STRANGE: &str = "\"00000000000000000000000000000000\"";
+const NONEXISTENT_ETAG: &str = "\"00000000000000000000000000000000\"";
 
 /// Tests conditional writes on a temporary object: two writes that the server must accept, and two that it must reject.
 pub(super) async fn probe(store: &S3Store) -> Result<(), StoreError> {
     let key = probe_key();
     let first = put(store, &key, b"first", &Condition::Absent).await?;
-    let mut kept = true;
-    for condition in [Condition::Absent, Condition::Matches(Version(STRANGE.to_owned()))] {
-        match retry(is_transient, || store.put_at_once(&key, b"never", &condition)).await {
+    let mut is_enforced = true;
+    for condition in [Condition::Absent, Condition::Matches(Version(NONEXISTENT_ETAG.to_owned()))] {
+        match retry_transient(is_transient, || store.put_once(&key, b"never", &condition)).await {
             Err(StoreError::Conflict { .. }) => {}
-            Ok(_) => kept = false,
+            Ok(_) => is_enforced = false,
             Err(error) => return Err(error),
         }
     }
     let replaced = put(store, &key, b"second", &Condition::Matches(first)).await;
     // If the delete fails or is cancelled, it only leaves an unused six-byte object.
-    let _ = store.delete_at_once(&key).await;
-    if kept {
+    let _ = store.delete_object(&key).await;
+    if is_enforced {
         replaced?;
         tracing::info!(store = store.url(""), "S3 server supports conditional writes");
         return Ok(());
@@ -44,9 +44,9 @@ pub(super) async fn probe(store: &S3Store) -> Result<(), StoreError> {
 
 /// Writes the probe object, with retries. It has no other writer, so a conflict may mean that an earlier attempt succeeded.
 async fn put(store: &S3Store, key: &str, bytes: &[u8], condition: &Condition) -> Result<Version, StoreError> {
-    match retry(is_transient, || store.put_at_once(key, bytes, condition)).await {
+    match retry_transient(is_transient, || store.put_once(key, bytes, condition)).await {
         Err(conflict @ StoreError::Conflict { .. }) => {
-            let found = retry(is_transient, || store.get_once(key, MAX_BYTES)).await?;
+            let found = retry_transient(is_transient, || store.get_once(key, MAX_BYTES)).await?;
             found.filter(|found| found.bytes == bytes).map(|found| found.version).ok_or(conflict)
         }
         outcome => outcome,
@@ -59,11 +59,11 @@ fn is_transient(error: &StoreError) -> bool {
 
 /// Returns a unique key that store listings omit.
 pub(super) fn probe_key() -> String {
-    format!("{NAME}-{}", unique())
+    format!("{PROBE_PREFIX}-{}", unique_suffix())
 }
 
 /// Returns a suffix that is unique across processes and calls.
-pub(super) fn unique() -> String {
+pub(super) fn unique_suffix() -> String {
     let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_nanos();
     let random = RandomState::new().hash_one(now);
     format!("{now:032x}-{random:016x}")

@@ -6,8 +6,8 @@
 mod merge;
 
 use super::S3Store;
-use super::answer::{to_read, to_write};
-use crate::retry::{retry, status};
+use super::answer::{read_error, write_error};
+use crate::retry::{retry_transient, status};
 use aws_sdk_s3::Client;
 use aws_sdk_s3::error::ProvideErrorMetadata as _;
 use aws_sdk_s3::operation::get_bucket_lifecycle_configuration::GetBucketLifecycleConfigurationOutput as Configuration;
@@ -19,7 +19,7 @@ use std::error::Error as _;
 const READ: &str = "s3:GetLifecycleConfiguration";
 const WRITE: &str = "s3:PutLifecycleConfiguration";
 /// Key prefixes, within the store, of the objects that a restore needs.
-const NEEDED: [&str; 6] = [lineage::KEY, archive::FOLDER, segment::FOLDER, "auth/", "keys/", "secrets/"];
+const REQUIRED_PREFIXES: [&str; 6] = [lineage::KEY, archive::PREFIX, segment::PREFIX, "auth/", "keys/", "secrets/"];
 
 /// Reports the dangerous rules that remain after any update that `mode` allows.
 pub(super) async fn check(store: &S3Store, mode: RuleMode) -> RuleReport {
@@ -28,8 +28,8 @@ pub(super) async fn check(store: &S3Store, mode: RuleMode) -> RuleReport {
         Ok(Some(found)) => found.rules.unwrap_or_default(),
         Ok(None) => return report,
         Err(error) => {
-            report.unreadable = Some(failure("read", &error, "they may expire backups. Next: `e2d doctor`"));
-            report.dangers.extend(announced_expiry(store).await);
+            report.unreadable = Some(failure_message("read", &error, "they may expire backups. Next: `e2d doctor`"));
+            report.dangers.extend(expiry_from_header(store).await);
             return report;
         }
     };
@@ -39,7 +39,7 @@ pub(super) async fn check(store: &S3Store, mode: RuleMode) -> RuleReport {
         let mut updated = update(store, &merge).await;
         if let Err(error) = &updated {
             let fix = "if they are managed elsewhere, set `--snapshot-lifecycle check`";
-            report.unwritable = Some(failure("update", error, fix));
+            report.unwritable = Some(failure_message("update", error, fix));
             // A server that rejects the cleanup rules may still accept the removal, which matters more.
             updated = update(store, &remove).await;
         }
@@ -49,7 +49,7 @@ pub(super) async fn check(store: &S3Store, mode: RuleMode) -> RuleReport {
     report
 }
 
-fn failure(verb: &str, error: &StoreError, advice: &str) -> String {
+fn failure_message(verb: &str, error: &StoreError, advice: &str) -> String {
     let causes = error.source().map(e2d_support::error::chain).unwrap_or_default();
     format!("cannot {verb} the lifecycle rules of {} ({causes}); {advice}", error.object())
 }
@@ -62,7 +62,7 @@ async fn read(store: &S3Store) -> Result<Option<Configuration>, StoreError> {
             Ok(Some(Configuration::builder().build()))
         }
         Err(error) if status(&error) == Some(501) => Ok(None),
-        Err(error) => Err(to_read(READ, store.url(""), error)),
+        Err(error) => Err(read_error(READ, store.url(""), error)),
     }
 }
 
@@ -70,7 +70,8 @@ type Change<'a> = &'a (dyn Fn(&[LifecycleRule]) -> Vec<LifecycleRule> + Sync);
 
 /// Applies a change and returns the rules in effect. The write cannot be conditional, so each attempt reads first.
 async fn update(store: &S3Store, change: Change<'_>) -> Result<Vec<LifecycleRule>, StoreError> {
-    retry(|error: &StoreError| error.disposition() == Disposition::LookAgain, || update_once(store, change)).await
+    retry_transient(|error: &StoreError| error.disposition() == Disposition::LookAgain, || update_once(store, change))
+        .await
 }
 
 async fn update_once(store: &S3Store, change: Change<'_>) -> Result<Vec<LifecycleRule>, StoreError> {
@@ -81,7 +82,7 @@ async fn update_once(store: &S3Store, change: Change<'_>) -> Result<Vec<Lifecycl
     }
     if rules.is_empty() {
         let deleted = store.send_once(|s3| s3.delete_bucket_lifecycle().bucket(bucket).send()).await;
-        return deleted.map(|_| rules).map_err(|error| to_write(WRITE, store.url(""), error));
+        return deleted.map(|_| rules).map_err(|error| write_error(WRITE, store.url(""), error));
     }
     let all = BucketLifecycleConfiguration::builder().set_rules(Some(rules.clone())).build();
     let all = all.map_err(|error| StoreError::Malformed { object: store.url(""), source: error.into() })?;
@@ -92,7 +93,7 @@ async fn update_once(store: &S3Store, change: Change<'_>) -> Result<Vec<Lifecycl
     match store.send_once(put).await {
         Ok(_) => Ok(rules),
         Err(error) if status(&error) == Some(501) => Ok(found.rules().to_vec()),
-        Err(error) => Err(to_write(WRITE, store.url(""), error)),
+        Err(error) => Err(write_error(WRITE, store.url(""), error)),
     }
 }
 
@@ -115,15 +116,15 @@ pub(super) async fn check_write(store: &S3Store) -> Result<(), StoreError> {
             .send()
     };
     match store.send_once(put).await {
-        Err(error) if matches!(status(&error), None | Some(401 | 403)) => Err(to_read(WRITE, store.url(""), error)),
+        Err(error) if matches!(status(&error), None | Some(401 | 403)) => Err(read_error(WRITE, store.url(""), error)),
         _ => Ok(()),
     }
 }
 
 /// Detects an expiry rule without permission to read the rules, from the `x-amz-expiration` header that S3 returns for
 /// each object that a rule covers.
-async fn announced_expiry(store: &S3Store) -> Option<String> {
-    let head = |s3: Client| s3.head_object().bucket(&store.bucket.name).key(store.full(lineage::KEY)).send();
+async fn expiry_from_header(store: &S3Store) -> Option<String> {
+    let head = |s3: Client| s3.head_object().bucket(&store.bucket.name).key(store.full_key(lineage::KEY)).send();
     let expiry = store.send(head).await.ok()?.expiration.filter(|expiry| expiry.contains("expiry-date"))?;
     Some(format!(
         "a bucket lifecycle rule deletes {} ({expiry}), which a restore needs. Remove the rule; e2d removes Go e2d's \
@@ -154,7 +155,7 @@ fn danger(rule: &LifecycleRule, prefix: &str) -> Option<String> {
     let needs_tag = rule
         .filter()
         .is_some_and(|filter| filter.tag().is_some() || filter.and().is_some_and(|and| !and.tags().is_empty()));
-    if needs_tag || !NEEDED.iter().any(|needed| overlaps(rule, &format!("{prefix}{needed}"))) {
+    if needs_tag || !REQUIRED_PREFIXES.iter().any(|needed| overlaps(rule, &format!("{prefix}{needed}"))) {
         return None;
     }
     let expires = rule.expiration().and_then(|expiration| match (expiration.days, &expiration.date) {
@@ -182,10 +183,10 @@ mod tests {
     use super::*;
     use aws_sdk_s3::types::{LifecycleExpiration, LifecycleRuleFilter};
 
-    fn expiring(id: &str, below: &str) -> LifecycleRule {
+    fn expiring(id: &str, prefix: &str) -> LifecycleRule {
         LifecycleRule::builder()
             .id(id)
-            .filter(LifecycleRuleFilter::builder().prefix(below).build())
+            .filter(LifecycleRuleFilter::builder().prefix(prefix).build())
             .status(ExpirationStatus::Enabled)
             .expiration(LifecycleExpiration::builder().days(3).build())
             .build()
@@ -195,10 +196,10 @@ mod tests {
     /// S14: an expiry rule is reported if and only if it covers this cluster's backups.
     #[test]
     fn expiry_rules_covering_backups_are_reported() {
-        for (below, is_danger) in
+        for (prefix, is_danger) in
             [("", true), ("prod/", true), ("prod/archives/", true), ("pro", true), ("other/", false)]
         {
-            assert_eq!(danger(&expiring("x", below), "prod/").is_some(), is_danger, "{below:?}");
+            assert_eq!(danger(&expiring("x", prefix), "prod/").is_some(), is_danger, "{prefix:?}");
         }
         assert!(merge::with_cleanup_rules(Vec::new(), "prod/").iter().all(|rule| danger(rule, "prod/").is_none()));
     }

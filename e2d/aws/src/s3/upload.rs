@@ -6,17 +6,17 @@
 //!
 //! [multipart uploads]: https://docs.aws.amazon.com/AmazonS3/latest/userguide/mpuoverview.html
 
-use super::answer::{GET, PUT, to_read, to_write};
-use super::conditions::unique;
+use super::answer::{GET, PUT, read_error, write_error};
+use super::conditions::unique_suffix;
 use super::{S3Store, Sse};
-use crate::connect::{answered_within, patience};
-use crate::retry::{is_transient, retry};
+use crate::connect::{request_timeouts, response_timeout};
+use crate::retry::{is_transient, retry_transient};
 use aws_sdk_s3::Client;
 use aws_sdk_s3::config::{Config, RequestChecksumCalculation};
 use aws_sdk_s3::primitives::ByteStream;
 use aws_sdk_s3::types::{ChecksumAlgorithm, CompletedMultipartUpload, CompletedPart};
 use bytes::{Bytes, BytesMut};
-use e2d_backup::store::{Condition, Disposition, Key, Store as _, StoreError, again};
+use e2d_backup::store::{Condition, Disposition, Key, Store as _, StoreError, with_retries};
 use e2d_support::code::Code;
 use std::io;
 use std::pin::pin;
@@ -27,25 +27,25 @@ use tokio::task::JoinSet;
 /// The size of every part but the last. S3 allows 10,000 parts, which limits an object to 83 GB (after compression).
 const PART_BYTES: usize = 8 * 1024 * 1024;
 /// The maximum number of parts in flight. At the limit, the next part is read only after one of them completes.
-const AT_ONCE: usize = 3;
+const MAX_CONCURRENT_PARTS: usize = 3;
 /// The checksum with which the server verifies each part. It must be the same for all parts, and declared when the
 /// upload is created.
-const SUMMED_BY: ChecksumAlgorithm = ChecksumAlgorithm::Crc32;
+const CHECKSUM_ALGORITHM: ChecksumAlgorithm = ChecksumAlgorithm::Crc32;
 /// The maximum number of `CompleteMultipartUpload` attempts. The delay between them starts at one second and grows by
 /// one second each time.
-const ATTEMPTS: u32 = 5;
+const MAX_COMPLETE_ATTEMPTS: u32 = 5;
 /// The timeout for `CompleteMultipartUpload`. It is long because the server may copy all parts.
-const COMPLETED_WITHIN: Duration = Duration::from_mins(3);
+const COMPLETE_TIMEOUT: Duration = Duration::from_mins(3);
 /// The metadata key for a unique token that identifies the upload that created an object. It is the only way to
 /// recognize the object if the completion response is lost.
-const MARK: &str = "e2d-upload";
+const UPLOAD_TOKEN_KEY: &str = "e2d-upload";
 /// How long a failed upload waits for `AbortMultipartUpload`.
-const ABORT_WITHIN: Duration = Duration::from_secs(10);
+const ABORT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Returns how long the upload may take to accept `bytes` more from its source. One of the parts in flight must
 /// complete first, and because they share the bandwidth, they all complete at about the same time.
-pub(super) fn taken_within(bytes: u64) -> Duration {
-    answered_within((AT_ONCE * PART_BYTES) as u64 + bytes)
+pub(super) fn progress_timeout(bytes: u64) -> Duration {
+    response_timeout((MAX_CONCURRENT_PARTS * PART_BYTES) as u64 + bytes)
 }
 
 /// Uploads a stream of unknown length unless the object already exists. Returns its size.
@@ -55,44 +55,44 @@ pub(super) async fn upload(
     source: &mut (dyn AsyncRead + Send + Unpin),
 ) -> Result<u64, StoreError> {
     let object = store.url(key.as_str());
-    let first = fill(source).await.map_err(|source| StoreError::Source { object: object.clone(), source })?;
+    let first = read_part(source).await.map_err(|source| StoreError::Source { object: object.clone(), source })?;
     if first.len() < PART_BYTES {
         store.put(key, &first, Condition::Absent).await?;
         return Ok(first.len() as u64);
     }
-    store.sound().await?;
+    store.verify_conditional_writes().await?;
     let upload = Upload::begin(store, key, object).await?;
     let done = match upload.send(first, source).await {
         Ok((parts, size_bytes)) => upload.complete(parts).await.map(|()| size_bytes),
         Err(error) => Err(error),
     };
-    upload.end(done.is_ok()).await;
+    upload.finish(done.is_ok()).await;
     done
 }
 
 /// The checksum of the parts, unless `request_checksum_calculation` is `when_required`. Naming one would override that.
 fn checksum(client: &Client) -> Option<ChecksumAlgorithm> {
     let setting = client.config().request_checksum_calculation();
-    (setting != Some(&RequestChecksumCalculation::WhenRequired)).then_some(SUMMED_BY)
+    (setting != Some(&RequestChecksumCalculation::WhenRequired)).then_some(CHECKSUM_ALGORITHM)
 }
 
 /// Starts a multipart upload and returns its ID.
-pub(super) async fn create(store: &S3Store, key: &str, mark: &str) -> Result<String, StoreError> {
+pub(super) async fn create(store: &S3Store, key: &str, token: &str) -> Result<String, StoreError> {
     let create = |s3: Client| {
-        let request = s3.create_multipart_upload().bucket(&store.bucket.name).key(store.full(key));
+        let request = s3.create_multipart_upload().bucket(&store.bucket.name).key(store.full_key(key));
         let request = match store.sse.clone() {
             Some(Sse { algorithm, key }) => request.server_side_encryption(algorithm).set_ssekms_key_id(key),
             None => request,
         };
-        request.set_checksum_algorithm(checksum(&s3)).metadata(MARK, mark).send()
+        request.set_checksum_algorithm(checksum(&s3)).metadata(UPLOAD_TOKEN_KEY, token).send()
     };
     let object = store.url(key);
-    let id = store.send(create).await.map_err(|error| to_read(PUT, object.clone(), error))?.upload_id;
+    let id = store.send(create).await.map_err(|error| read_error(PUT, object.clone(), error))?.upload_id;
     id.ok_or_else(|| StoreError::Malformed { object, source: "CreateMultipartUpload response has no upload ID".into() })
 }
 
 /// Reads one part. Only the last part is shorter than the part size.
-async fn fill(source: &mut (dyn AsyncRead + Send + Unpin)) -> io::Result<Bytes> {
+async fn read_part(source: &mut (dyn AsyncRead + Send + Unpin)) -> io::Result<Bytes> {
     let mut part = BytesMut::with_capacity(PART_BYTES);
     let mut source = source.take(PART_BYTES as u64);
     while source.read_buf(&mut part).await? > 0 {}
@@ -106,50 +106,50 @@ struct Target {
     bucket: String,
     key: String,
     id: String,
-    /// The value stored under [`MARK`].
-    mark: String,
+    /// The value stored under [`UPLOAD_TOKEN_KEY`].
+    token: String,
     object: String,
 }
 
 impl Target {
     /// Uploads one part, retrying transient failures.
-    async fn send(self, number: i32, bytes: Bytes) -> Result<CompletedPart, StoreError> {
-        again(StoreError::disposition, || self.try_part(number, bytes.clone())).await
+    async fn upload_part(self, number: i32, bytes: Bytes) -> Result<CompletedPart, StoreError> {
+        with_retries(StoreError::disposition, || self.try_part(number, bytes.clone())).await
     }
 
     async fn try_part(&self, number: i32, bytes: Bytes) -> Result<CompletedPart, StoreError> {
-        let patience = Config::builder().timeout_config(patience(taken_within(0)));
+        let overrides = Config::builder().timeout_config(request_timeouts(progress_timeout(0)));
         let part = self.client.upload_part().bucket(&self.bucket).key(&self.key).upload_id(&self.id);
         let algorithm = checksum(&self.client);
         let part = part.part_number(number).set_checksum_algorithm(algorithm.clone()).body(ByteStream::from(bytes));
-        let sent = part.customize().config_override(patience).send().await;
-        let sent = sent.map_err(|error| to_read(PUT, self.object.clone(), error))?;
+        let sent = part.customize().config_override(overrides).send().await;
+        let sent = sent.map_err(|error| read_error(PUT, self.object.clone(), error))?;
         let part = CompletedPart::builder().part_number(number).set_e_tag(sent.e_tag);
         Ok(part.set_checksum_crc32(algorithm.and(sent.checksum_crc32)).build())
     }
 
     async fn try_complete(&self, parts: CompletedMultipartUpload) -> Result<(), StoreError> {
-        let patience = Config::builder().timeout_config(patience(COMPLETED_WITHIN));
+        let overrides = Config::builder().timeout_config(request_timeouts(COMPLETE_TIMEOUT));
         let all = self.client.complete_multipart_upload().bucket(&self.bucket).key(&self.key).upload_id(&self.id);
-        let all = all.multipart_upload(parts).if_none_match("*").customize().config_override(patience);
-        all.send().await.map(drop).map_err(|error| to_write(PUT, self.object.clone(), error))
+        let all = all.multipart_upload(parts).if_none_match("*").customize().config_override(overrides);
+        all.send().await.map(drop).map_err(|error| write_error(PUT, self.object.clone(), error))
     }
 
     /// Returns the upload token of the existing object, which is empty if it has none. Returns `None` if the object
     /// does not exist.
-    async fn made_by(&self) -> Result<Option<String>, StoreError> {
+    async fn existing_token(&self) -> Result<Option<String>, StoreError> {
         match self.client.head_object().bucket(&self.bucket).key(&self.key).send().await {
-            Ok(head) => Ok(Some(head.metadata.and_then(|mut all| all.remove(MARK)).unwrap_or_default())),
+            Ok(head) => Ok(Some(head.metadata.and_then(|mut all| all.remove(UPLOAD_TOKEN_KEY)).unwrap_or_default())),
             // A 404 means that the object is missing and not the bucket, which has just accepted all parts.
             Err(error) if error.raw_response().is_some_and(|raw| raw.status().as_u16() == 404) => Ok(None),
-            Err(error) => Err(to_read(GET, self.object.clone(), error)),
+            Err(error) => Err(read_error(GET, self.object.clone(), error)),
         }
     }
 
     /// Aborts the upload, which deletes its parts.
     async fn abort(self) {
         let abort = self.client.abort_multipart_upload().bucket(&self.bucket).key(&self.key).upload_id(&self.id);
-        let aborted = tokio::time::timeout(ABORT_WITHIN, retry(is_transient, || abort.clone().send())).await;
+        let aborted = tokio::time::timeout(ABORT_TIMEOUT, retry_transient(is_transient, || abort.clone().send())).await;
         if !matches!(aborted, Ok(Ok(_))) {
             let needs = "s3:AbortMultipartUpload";
             tracing::warn!(
@@ -165,15 +165,15 @@ impl Target {
 /// A multipart upload in progress. Dropping it before it finishes aborts it.
 struct Upload {
     target: Target,
-    is_over: bool,
+    is_finished: bool,
 }
 
 impl Upload {
     async fn begin(store: &S3Store, key: &Key, object: String) -> Result<Self, StoreError> {
-        let mark = unique();
-        let id = create(store, key.as_str(), &mark).await?;
-        let (client, bucket, key) = (store.client().await, store.bucket.name.clone(), store.full(key.as_str()));
-        Ok(Self { target: Target { client, bucket, key, id, mark, object }, is_over: false })
+        let token = unique_suffix();
+        let id = create(store, key.as_str(), &token).await?;
+        let (client, bucket, key) = (store.client().await, store.bucket.name.clone(), store.full_key(key.as_str()));
+        Ok(Self { target: Target { client, bucket, key, id, token, object }, is_finished: false })
     }
 
     /// Uploads `first` and the rest of `source`. Returns the parts sorted by number, and their total size.
@@ -187,26 +187,26 @@ impl Upload {
         let (mut next, mut number, mut size_bytes) = (first, 0, 0);
         while !next.is_empty() {
             (number, size_bytes) = (number + 1, size_bytes + next.len() as u64);
-            sending.spawn(self.target.clone().send(number, next));
-            let mut filling = pin!(fill(source));
+            sending.spawn(self.target.clone().upload_part(number, next));
+            let mut filling = pin!(read_part(source));
             next = loop {
-                let has_room = sending.len() < AT_ONCE;
+                let has_capacity = sending.len() < MAX_CONCURRENT_PARTS;
                 tokio::select! {
                     biased;
                     // Report a failed part immediately, even if the source has stalled.
-                    Some(part) = sending.join_next() => sent.push(self.joined(part)?),
-                    filled = &mut filling, if has_room => break filled.map_err(failed)?,
+                    Some(part) = sending.join_next() => sent.push(self.part_result(part)?),
+                    filled = &mut filling, if has_capacity => break filled.map_err(failed)?,
                 }
             };
         }
         while let Some(part) = sending.join_next().await {
-            sent.push(self.joined(part)?);
+            sent.push(self.part_result(part)?);
         }
         sent.sort_by_key(|part| part.part_number);
         Ok((sent, size_bytes))
     }
 
-    fn joined(
+    fn part_result(
         &self,
         part: Result<Result<CompletedPart, StoreError>, tokio::task::JoinError>,
     ) -> Result<CompletedPart, StoreError> {
@@ -224,10 +224,10 @@ impl Upload {
             if error.disposition() != Disposition::LookAgain {
                 return Err(error);
             }
-            match self.target.made_by().await {
-                Ok(Some(mark)) if mark == self.target.mark => return Ok(()),
+            match self.target.existing_token().await {
+                Ok(Some(token)) if token == self.target.token => return Ok(()),
                 Ok(Some(_)) => return Err(StoreError::Conflict { object: self.target.object.clone() }),
-                Ok(None) | Err(_) if tries == ATTEMPTS => return Err(error),
+                Ok(None) | Err(_) if tries == MAX_COMPLETE_ATTEMPTS => return Err(error),
                 Ok(None) | Err(_) => {
                     tracing::debug!(%error, tries, "retrying CompleteMultipartUpload");
                     tokio::time::sleep(Duration::from_secs(tries.into())).await;
@@ -238,9 +238,9 @@ impl Upload {
     }
 
     /// Aborts the upload unless it succeeded, so that no parts remain.
-    async fn end(mut self, is_done: bool) {
-        self.is_over = true;
-        if !is_done {
+    async fn finish(mut self, succeeded: bool) {
+        self.is_finished = true;
+        if !succeeded {
             self.target.clone().abort().await;
         }
     }
@@ -248,7 +248,7 @@ impl Upload {
 
 impl Drop for Upload {
     fn drop(&mut self) {
-        if !self.is_over
+        if !self.is_finished
             && let Ok(runtime) = tokio::runtime::Handle::try_current()
         {
             runtime.spawn(self.target.clone().abort());
@@ -264,6 +264,6 @@ mod tests {
     /// earlier.
     #[test]
     fn timeout_allows_concurrent_parts_on_a_slow_link() {
-        assert!(taken_within(0) > Duration::from_secs(3 * 8 * 1024 / 64));
+        assert!(progress_timeout(0) > Duration::from_secs(3 * 8 * 1024 / 64));
     }
 }

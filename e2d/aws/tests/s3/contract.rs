@@ -15,11 +15,11 @@ const LONG_RACES: [&str; 4] = [
 ];
 /// versitygw checks the condition before it replaces an object, so a delete can race between the two. e2d never deletes
 /// an object that it replaces.
-const DELETION: &str = "a_deleted_object_is_not_replaced";
+const DELETE_RACE: &str = "a_deleted_object_is_not_replaced";
 
 /// Makes each handle run its conditional write probe now instead of on its first write. versitygw removes a directory
 /// together with its last object, and rejects a concurrent write into that directory.
-async fn try_conditions(handles: &Handles) -> Result<()> {
+async fn run_probes(handles: &Handles) -> Result<()> {
     let key = Key::new("first")?;
     for handle in handles {
         handle.put(&key, b"", Condition::Absent).await?;
@@ -30,11 +30,11 @@ async fn try_conditions(handles: &Handles) -> Result<()> {
 
 /// Checks the conformance properties against a server, except the skipped ones. Each property gets its own prefix and
 /// two handles, as if from two machines.
-async fn keeps_the_contract(server: &S3Server, but: &[&str]) -> Result<()> {
-    for property in PROPERTIES.iter().filter(|property| !but.contains(&property.name)) {
+async fn check_conformance(server: &S3Server, skipped: &[&str]) -> Result<()> {
+    for property in PROPERTIES.iter().filter(|property| !skipped.contains(&property.name)) {
         let handles: Result<Handles> = (0..2).map(|_| store(server.endpoint(), property.name)).collect();
         let handles = handles?;
-        try_conditions(&handles).await?;
+        run_probes(&handles).await?;
         (property.check)(handles).await.context(property.name)?;
     }
     Ok(())
@@ -45,7 +45,7 @@ async fn keeps_the_contract(server: &S3Server, but: &[&str]) -> Result<()> {
 async fn versitygw_passes_the_conformance_suite() -> Result<()> {
     let scratch = Scratch::new("versitygw")?;
     let server = S3Server::versitygw(&scratch, &scratch.path().join("s3"), None)?;
-    keeps_the_contract(&server, &[DELETION]).await?;
+    check_conformance(&server, &[DELETE_RACE]).await?;
     drop(server);
     scratch.passed(&LogGate::new())
 }
@@ -55,7 +55,7 @@ async fn versitygw_passes_the_conformance_suite() -> Result<()> {
 async fn moto_passes_the_conformance_suite() -> Result<()> {
     let scratch = Scratch::new("moto")?;
     let server = S3Server::moto(&scratch)?;
-    keeps_the_contract(&server, &LONG_RACES).await?;
+    check_conformance(&server, &LONG_RACES).await?;
     drop(server);
     scratch.passed(&LogGate::new())
 }

@@ -3,17 +3,17 @@
 //! A process cannot safely change its own environment, so each test runs its client half in a copy of itself.
 
 use anyhow::{Context as _, Result, ensure};
-use e2d_aws::{Bucket, Login, S3Store};
+use e2d_aws::{AwsOptions, Bucket, S3Store};
 use e2d_backup::store::{Key, Store as _, StoreError};
-use e2d_testkit::{Fate, LogGate, Proxy, S3Server, Scratch, wait_for_async};
+use e2d_testkit::{LogGate, Proxy, ProxyAction, S3Server, Scratch, wait_for_async};
 use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 const CLIENT: &str = "E2D_TEST_AWS_CLIENT";
-const PATIENCE: Duration = Duration::from_mins(1);
-const MISSING: Fate = Fate::Answered(404, &[], "<Error><Code>NoSuchKey</Code></Error>");
+const TIMEOUT: Duration = Duration::from_mins(1);
+const MISSING: ProxyAction = ProxyAction::Respond(404, &[], "<Error><Code>NoSuchKey</Code></Error>");
 
 pub(crate) fn is_client() -> bool {
     std::env::var_os(CLIENT).is_some()
@@ -43,12 +43,12 @@ fn imds() -> Result<Proxy> {
     const CREDENTIALS: &str = r#"{"Code":"Success","AccessKeyId":"id","SecretAccessKey":"secret","Token":"token",
         "Expiration":"2099-01-01T00:00:00Z"}"#;
     let (imds, has_failed) = (Proxy::mock()?, AtomicBool::new(false));
-    imds.judge(move |request| match request.uri().path().rsplit('/').next() {
-        Some("token") => Fate::Answered(200, &[("x-aws-ec2-metadata-token-ttl-seconds", "21600")], "token"),
-        Some("region") if has_failed.swap(true, Ordering::Relaxed) => Fate::Answered(200, &[], "us-gov-west-1"),
-        Some("") => Fate::Answered(200, &[], "role"),
-        Some("role") => Fate::Answered(200, &[], CREDENTIALS),
-        _ => Fate::Refused(404),
+    imds.set_handler(move |request| match request.uri().path().rsplit('/').next() {
+        Some("token") => ProxyAction::Respond(200, &[("x-aws-ec2-metadata-token-ttl-seconds", "21600")], "token"),
+        Some("region") if has_failed.swap(true, Ordering::Relaxed) => ProxyAction::Respond(200, &[], "us-gov-west-1"),
+        Some("") => ProxyAction::Respond(200, &[], "role"),
+        Some("role") => ProxyAction::Respond(200, &[], CREDENTIALS),
+        _ => ProxyAction::Reject(404),
     });
     Ok(imds)
 }
@@ -57,17 +57,17 @@ fn imds() -> Result<Proxy> {
 async fn https_proxy_applies_to_s3_but_not_to_credentials() -> Result<()> {
     if is_client() {
         // Without credentials this would be `Denied`.
-        let found = S3Store::new(Bucket::new("store")?, Login::default()).get(&Key::new("lineage")?, 9).await;
+        let found = S3Store::new(Bucket::new("store")?, AwsOptions::default()).get(&Key::new("lineage")?, 9).await;
         ensure!(matches!(found, Err(StoreError::Unreachable { .. })), "{found:?}");
         return Ok(());
     }
     let (imds, proxy, s3) = (imds()?, Proxy::mock()?, Proxy::mock()?);
     let seen = Arc::new(Mutex::new(Vec::new()));
     let log = seen.clone();
-    proxy.judge(move |request| {
+    proxy.set_handler(move |request| {
         let password = request.headers().contains_key("proxy-authorization");
         log.lock().unwrap().push(format!("{} {} {password}", request.method(), request.uri()));
-        Fate::Refused(502)
+        ProxyAction::Reject(502)
     });
     let target = s3.endpoint().replace("http://127.0.0.1", "localhost");
     let (url, container) = (proxy.endpoint().replace("//", "//user:password@"), imds.endpoint() + "/role");
@@ -95,15 +95,15 @@ async fn https_proxy_applies_to_s3_but_not_to_credentials() -> Result<()> {
 #[tokio::test]
 async fn a_failed_region_lookup_is_repeated() -> Result<()> {
     if is_client() {
-        let (store, key) = (S3Store::new(Bucket::new("store")?, Login::default()), Key::new("lineage")?);
+        let (store, key) = (S3Store::new(Bucket::new("store")?, AwsOptions::default()), Key::new("lineage")?);
         ensure!(matches!(store.get(&key, 9).await, Err(StoreError::Denied { .. })));
-        ensure!(wait_for_async(PATIENCE, "the right region", async || store.get(&key, 9).await).await?.is_none());
+        ensure!(wait_for_async(TIMEOUT, "the right region", async || store.get(&key, 9).await).await?.is_none());
         return Ok(());
     }
     let (scratch, imds, s3) = (Scratch::new("region-lookup")?, imds()?, Proxy::mock()?);
-    s3.judge(|request| {
+    s3.set_handler(|request| {
         let is_right = request.headers()["authorization"].to_str().unwrap().contains("/us-gov-west-1/");
-        if is_right { MISSING } else { Fate::Refused(403) }
+        if is_right { MISSING } else { ProxyAction::Reject(403) }
     });
     // An endpoint in a variable would turn the lookup off.
     let config = scratch.path().join("config");
@@ -121,8 +121,9 @@ async fn a_failed_region_lookup_is_repeated() -> Result<()> {
 #[tokio::test]
 async fn a_web_identity_works_with_a_session_name() -> Result<()> {
     if is_client() {
-        let store = S3Store::new(Bucket::new("store")?, Login { session: Some("node-1".into()), ..Login::default() });
-        ensure!(tokio::time::timeout(PATIENCE, store.get(&Key::new("lineage")?, 9)).await??.is_none());
+        let store =
+            S3Store::new(Bucket::new("store")?, AwsOptions { session: Some("node-1".into()), ..AwsOptions::default() });
+        ensure!(tokio::time::timeout(TIMEOUT, store.get(&Key::new("lineage")?, 9)).await??.is_none());
         return Ok(());
     }
     let scratch = Scratch::new("web-identity")?;

@@ -1,13 +1,13 @@
 //! Tests snapshots encrypted with a KMS master key.
 
-use crate::login;
+use crate::test_options;
 use anyhow::{Result, ensure};
 use e2d_aws::{KmsArn, KmsKey};
 use e2d_backup::keys::{Keys, MasterKey as _, MasterKeyError, Rewrapped, Secret, Wrapped};
 use e2d_backup::secrets::{self, Secrets};
 use e2d_backup::store::{MemoryStore, Prefix, Store as _};
 use e2d_core::id::Nonce;
-use e2d_testkit::{Fate, LogGate, Proxy, S3Server, Scratch};
+use e2d_testkit::{LogGate, Proxy, ProxyAction, S3Server, Scratch};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
@@ -17,7 +17,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 async fn kms_key_wraps_and_unwraps_with_moto() -> Result<()> {
     let scratch = Scratch::new("kms")?;
     let mut server = S3Server::moto(&scratch)?;
-    let key = || Ok::<_, anyhow::Error>(KmsKey::new(KmsArn::new(&server.kms_key()?)?, login(server.endpoint())));
+    let key = || Ok::<_, anyhow::Error>(KmsKey::new(KmsArn::new(&server.kms_key()?)?, test_options(server.endpoint())));
     let (key, other) = (key()?, key()?);
     let secret = Secret::new([7; 32]);
     let Wrapped { wrapping, bytes, .. } = key.wrap(&secret).await?;
@@ -41,7 +41,7 @@ async fn backups_open_with_the_previous_key_after_an_alias_moves() -> Result<()>
     let server = S3Server::moto(&scratch)?;
     let (old, new) = (server.kms_key()?, server.kms_key()?);
     let keys = |arns: &[&str]| {
-        let key = |arn: &&str| Arc::new(KmsKey::new(KmsArn::new(arn).unwrap(), login(server.endpoint()))) as _;
+        let key = |arn: &&str| Arc::new(KmsKey::new(KmsArn::new(arn).unwrap(), test_options(server.endpoint()))) as _;
         Keys::new(arns.iter().map(key).collect())
     };
     for (name, is_resolved) in [("alias/resolved", true), ("alias/unresolved", false)] {
@@ -49,14 +49,14 @@ async fn backups_open_with_the_previous_key_after_an_alias_moves() -> Result<()>
         let target = |key: &str| format!(r#"{{"AliasName":"{name}","TargetKeyId":"{key}"}}"#);
         server.kms("CreateAlias", &target(&old))?;
         let store = MemoryStore::new();
-        secrets::keep(&store, &keys(&[&alias]), &Secrets::default(), Nonce(1), jiff::Timestamp::UNIX_EPOCH).await?;
+        secrets::save(&store, &keys(&[&alias]), &Secrets::default(), Nonce(1), jiff::Timestamp::UNIX_EPOCH).await?;
         let object = store.list(&Prefix::default(), None, 10).await?.entries.pop().unwrap().key;
         let text = String::from_utf8(store.get(&object, 9999).await?.unwrap().bytes)?;
         let field = format!("\"resolved_key_id\": \"{old}\",");
         ensure!(text.contains(&field) && text.contains(&alias), "{text}");
         if !is_resolved {
             // Earlier releases record only the alias.
-            store.plant(object, text.replace(&field, ""));
+            store.insert(object, text.replace(&field, ""));
         }
         ensure!(secrets::newest(&store, &keys(&[&alias])).await?.is_some());
 
@@ -64,8 +64,8 @@ async fn backups_open_with_the_previous_key_after_an_alias_moves() -> Result<()>
         let error = format!("{:?}", secrets::newest(&store, &keys(&[&alias])).await.err());
         ensure!(error.contains(if is_resolved { &old } else { &alias }), "{error}");
         ensure!(secrets::newest(&store, &keys(&[&old])).await?.is_some());
-        let place = secrets::key_places(&store).await?.remove(0);
-        ensure!(keys(&[&alias, &old]).rewrap_place(&store, &place).await? == Rewrapped::Done);
+        let location = secrets::key_locations(&store).await?.remove(0);
+        ensure!(keys(&[&alias, &old]).rewrap_data_key(&store, &location).await? == Rewrapped::Done);
         ensure!(secrets::newest(&store, &keys(&[&new])).await?.is_some());
     }
     drop(server);
@@ -77,12 +77,12 @@ async fn throttling_is_retried_and_permanent_errors_name_the_fix() -> Result<()>
     let scratch = Scratch::new("kms-errors")?;
     let server = S3Server::moto(&scratch)?;
     let proxy = Proxy::start(server.address(), None)?;
-    let key = KmsKey::new(KmsArn::new(&server.kms_key()?)?, login(proxy.endpoint()));
+    let key = KmsKey::new(KmsArn::new(&server.kms_key()?)?, test_options(proxy.endpoint()));
     let requests = AtomicUsize::new(0);
-    proxy.judge(move |_| match requests.fetch_add(1, Ordering::Relaxed) % 3 {
-        0 => Fate::Answered(400, &[], r#"{"__type":"ThrottlingException"}"#),
-        1 => Fate::Unanswered,
-        _ => Fate::Pass,
+    proxy.set_handler(move |_| match requests.fetch_add(1, Ordering::Relaxed) % 3 {
+        0 => ProxyAction::Respond(400, &[], r#"{"__type":"ThrottlingException"}"#),
+        1 => ProxyAction::DropResponse,
+        _ => ProxyAction::Pass,
     });
     let secret = Secret::new([7; 32]);
     let Wrapped { wrapping, bytes, .. } = key.wrap(&secret).await?;
@@ -92,7 +92,7 @@ async fn throttling_is_retried_and_permanent_errors_name_the_fix() -> Result<()>
         (r#"{"__type":"KMSInvalidStateException"}"#, "pending deletion"),
         (r#"{"__type":"AccessDeniedException"}"#, "allow kms:Decrypt"),
     ] {
-        proxy.judge(move |_| Fate::Answered(400, &[], body));
+        proxy.set_handler(move |_| ProxyAction::Respond(400, &[], body));
         let error = key.unwrap(&wrapping, &bytes).await.err();
         ensure!(matches!(&error, Some(MasterKeyError::Refused(why)) if why.contains(fix)), "{error:?}");
     }

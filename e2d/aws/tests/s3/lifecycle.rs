@@ -1,6 +1,6 @@
 //! Tests bucket lifecycle rules.
 
-use crate::{login, store};
+use crate::{store, test_options};
 use anyhow::{Context as _, Result, ensure};
 use aws_sdk_s3::Client;
 use aws_sdk_s3::config::{BehaviorVersion, Builder, Credentials, Region};
@@ -10,20 +10,20 @@ use aws_sdk_s3::types::{
 };
 use e2d_aws::{Bucket, S3Store};
 use e2d_backup::store::{RuleMode, RuleReport, StoreError};
-use e2d_testkit::{Fate, LogGate, Proxy, S3Server, Scratch};
+use e2d_testkit::{LogGate, Proxy, ProxyAction, S3Server, Scratch};
 use std::sync::atomic::{AtomicBool, Ordering};
 
 pub(crate) fn client(endpoint: &str) -> Client {
-    let who = Credentials::new(S3Server::KEY, S3Server::SECRET, None, None, "test");
+    let credentials = Credentials::new(S3Server::KEY, S3Server::SECRET, None, None, "test");
     let http = e2d_aws_http::direct();
     let config = Builder::new().behavior_version(BehaviorVersion::latest()).region(Region::new("us-east-1"));
     let config = config.http_client(http);
-    Client::from_conf(config.credentials_provider(who).endpoint_url(endpoint).force_path_style(true).build())
+    Client::from_conf(config.credentials_provider(credentials).endpoint_url(endpoint).force_path_style(true).build())
 }
 
-fn expiring(id: &str, below: &str) -> Result<LifecycleRule> {
+fn expiring(id: &str, prefix: &str) -> Result<LifecycleRule> {
     let rule = LifecycleRule::builder().id(id).status(ExpirationStatus::Enabled);
-    let rule = rule.filter(LifecycleRuleFilter::builder().prefix(below).build());
+    let rule = rule.filter(LifecycleRuleFilter::builder().prefix(prefix).build());
     Ok(rule.expiration(LifecycleExpiration::builder().days(3).build()).build()?)
 }
 
@@ -46,20 +46,20 @@ async fn lifecycle_update_preserves_unrelated_rules() -> Result<()> {
     let (one, other) = (store(server.endpoint(), "one")?, store(server.endpoint(), "other")?);
     ensure!(one.tidy().await?.is_empty());
     let found = client.get_bucket_lifecycle_configuration().bucket(S3Server::BUCKET).send().await?;
-    let clears_marks = |rule: &LifecycleRule| {
+    let expires_delete_markers = |rule: &LifecycleRule| {
         rule.expiration
             .as_ref()
             .is_some_and(|what| what.expired_object_delete_marker == Some(true) && what.days.is_none())
     };
-    ensure!(found.rules().iter().all(clears_marks), "{found:?}");
-    let clears_parts = |rule: &LifecycleRule| {
+    ensure!(found.rules().iter().all(expires_delete_markers), "{found:?}");
+    let aborts_incomplete_uploads = |rule: &LifecycleRule| {
         rule.abort_incomplete_multipart_upload.as_ref().is_some_and(|what| what.days_after_initiation > Some(0))
     };
-    ensure!(found.rules().iter().all(clears_parts), "{found:?}");
+    ensure!(found.rules().iter().all(aborts_incomplete_uploads), "{found:?}");
     ensure!(names().await? == ["e2d one/archives/", "e2d one/keys/", "e2d one/segments/"]);
     set(vec![expiring("logs", "logs/")?, expiring("E2DLifecycle-one/", "one/")?]).await?;
     ensure!(one.tidy().await?.is_empty() && other.tidy().await?.is_empty());
-    let all = ["one", "other"].map(|of| ["archives", "keys", "segments"].map(|folder| format!("e2d {of}/{folder}/")));
+    let all = ["one", "other"].map(|of| ["archives", "keys", "segments"].map(|dir| format!("e2d {of}/{dir}/")));
     ensure!(names().await? == [&["logs".to_owned()], all.as_flattened()].concat(), "{:?}", names().await?);
     set(vec![expiring("everything", "")?]).await?;
     let dangers = one.tidy().await?;
@@ -105,7 +105,9 @@ impl Fixture {
     }
 
     fn deny_writes(&self) {
-        self.proxy.judge(|request| if request.method() == "GET" { Fate::Pass } else { Fate::Refused(403) });
+        self.proxy.set_handler(
+            |request| if request.method() == "GET" { ProxyAction::Pass } else { ProxyAction::Reject(403) },
+        );
     }
 
     fn passed(self) -> Result<()> {
@@ -129,22 +131,28 @@ async fn go_e2d_rule_is_reported_until_it_is_removed() -> Result<()> {
     ensure!(report.unwritable.is_some_and(|why| why.contains("s3:PutLifecycleConfiguration")));
 
     let expiry = &[("x-amz-expiration", r#"expiry-date="Fri, 21 Dec 2029 00:00:00 GMT", rule-id="E2DLifecycle-one/""#)];
-    bucket.proxy.judge(
-        move |request| if request.method() == "HEAD" { Fate::Answered(200, expiry, "") } else { Fate::Refused(403) },
-    );
+    bucket.proxy.set_handler(move |request| {
+        if request.method() == "HEAD" { ProxyAction::Respond(200, expiry, "") } else { ProxyAction::Reject(403) }
+    });
     let report = bucket.report("one", RuleMode::Manage).await?;
     ensure!(names_rule(&report), "{report:?}");
     ensure!(report.unreadable.is_some_and(|why| why.contains("s3:GetLifecycleConfiguration")));
 
     // The server rejects the cleanup rules.
-    bucket.proxy.judge(|request| if request.method() == "PUT" { Fate::Refused(400) } else { Fate::Pass });
+    bucket
+        .proxy
+        .set_handler(|request| if request.method() == "PUT" { ProxyAction::Reject(400) } else { ProxyAction::Pass });
     let report = bucket.report("one", RuleMode::Manage).await?;
     ensure!(report.dangers.is_empty() && report.unwritable.is_some(), "{report:?}");
     ensure!(bucket.report("one", RuleMode::Check).await? == RuleReport::default());
 
     let failed = AtomicBool::new(false);
-    bucket.proxy.judge(move |request| {
-        if request.method() == "PUT" && !failed.swap(true, Ordering::Relaxed) { Fate::Refused(409) } else { Fate::Pass }
+    bucket.proxy.set_handler(move |request| {
+        if request.method() == "PUT" && !failed.swap(true, Ordering::Relaxed) {
+            ProxyAction::Reject(409)
+        } else {
+            ProxyAction::Pass
+        }
     });
     bucket.manage("one").await?;
     ensure!(bucket.rules().await?.len() == 3);
@@ -219,7 +227,7 @@ async fn a_server_without_lifecycle_rules_gives_an_empty_report() -> Result<()> 
 #[tokio::test]
 async fn checking_the_write_permission_changes_no_rule() -> Result<()> {
     let bucket = Fixture::new("check-write")?;
-    let store = S3Store::new(Bucket::new(S3Server::BUCKET)?, login(bucket.proxy.endpoint()));
+    let store = S3Store::new(Bucket::new(S3Server::BUCKET)?, test_options(bucket.proxy.endpoint()));
     bucket.set(vec![expiring("logs", "logs/")?]).await?;
     let before = bucket.rules().await?;
     store.check_lifecycle_write().await?;

@@ -22,20 +22,24 @@ mod settings;
 mod weather;
 
 use anyhow::Result;
-use e2d_aws::{Bucket, Login, S3Store};
+use e2d_aws::{AwsOptions, Bucket, S3Store};
 use e2d_backup::store::Store;
 use e2d_testkit::S3Server;
 use std::sync::Arc;
 
 /// Returns a store under a prefix of the test bucket.
 #[cfg(test)]
-fn store(endpoint: String, folder: &str) -> Result<Arc<dyn Store>> {
-    let bucket = Bucket::new(&format!("{}/{folder}", S3Server::BUCKET))?;
-    Ok(Arc::new(S3Store::new(bucket, login(endpoint))))
+fn store(endpoint: String, prefix: &str) -> Result<Arc<dyn Store>> {
+    let bucket = Bucket::new(&format!("{}/{prefix}", S3Server::BUCKET))?;
+    Ok(Arc::new(S3Store::new(bucket, test_options(endpoint))))
 }
 
 /// Returns options with the credentials that all test servers accept.
 #[cfg(test)]
-fn login(endpoint: String) -> Login {
-    Login { endpoint: Some(endpoint), key: Some((S3Server::KEY.to_owned(), S3Server::SECRET.into())), session: None }
+fn test_options(endpoint: String) -> AwsOptions {
+    AwsOptions {
+        endpoint: Some(endpoint),
+        key: Some((S3Server::KEY.to_owned(), S3Server::SECRET.into())),
+        session: None,
+    }
 }

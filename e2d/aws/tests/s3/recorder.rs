@@ -2,7 +2,7 @@
 
 use crate::environment::run_client;
 use anyhow::{Context as _, Result};
-use e2d_aws::{Bucket, Login, S3Store};
+use e2d_aws::{AwsOptions, Bucket, S3Store};
 use e2d_backup::store::{Key, Store as _};
 use e2d_testkit::{LogGate, Scratch};
 use rustls::{ServerConfig, ServerConnection, StreamOwned};
@@ -26,7 +26,7 @@ pub(crate) fn document(key: &str) -> String {
 
 /// The client half of a test. The recorded requests show the result.
 pub(crate) async fn read_an_object() -> Result<()> {
-    let (store, key) = (S3Store::new(Bucket::new("store")?, Login::default()), Key::new("lineage")?);
+    let (store, key) = (S3Store::new(Bucket::new("store")?, AwsOptions::default()), Key::new("lineage")?);
     // A setting that makes the SDK panic leaves the request pending.
     tokio::time::timeout(Duration::from_mins(1), store.get(&key, 9)).await.map(drop).context("the request hangs")
 }

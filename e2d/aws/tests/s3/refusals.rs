@@ -1,11 +1,11 @@
 //! Tests error classification when the server denies a request, fails or is unreachable.
 
 use crate::lifecycle::client;
-use crate::{login, store};
+use crate::{store, test_options};
 use anyhow::{Result, bail, ensure};
-use e2d_aws::{Bucket, Login, S3Store};
+use e2d_aws::{AwsOptions, Bucket, S3Store};
 use e2d_backup::store::{Condition, Key, Prefix, Span, Store, StoreError};
-use e2d_testkit::{Fate, LogGate, Proxy, S3Server, Scratch, wait_for_async};
+use e2d_testkit::{LogGate, Proxy, ProxyAction, S3Server, Scratch, wait_for_async};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
@@ -14,10 +14,10 @@ use tokio::net::TcpListener;
 use tokio::task::JoinHandle;
 
 /// Longer than the store's response timeout, including retries.
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Returns the errors from a get, a list, a streaming get and a put.
-async fn answers(store: &dyn Store) -> Result<[Option<StoreError>; 4]> {
+async fn operation_errors(store: &dyn Store) -> Result<[Option<StoreError>; 4]> {
     let key = Key::new("lineage")?;
     Ok([
         store.get(&key, 100).await.err(),
@@ -32,26 +32,26 @@ async fn answers(store: &dyn Store) -> Result<[Option<StoreError>; 4]> {
 async fn unreadable_bucket_is_not_treated_as_empty() -> Result<()> {
     let scratch = Scratch::new("refusals")?;
     let mut server = S3Server::versitygw(&scratch, &scratch.path().join("s3"), None)?;
-    let good = login(server.endpoint());
-    let wrong = Login { key: Some((S3Server::KEY.to_owned(), "wrong".into())), ..good.clone() };
+    let good = test_options(server.endpoint());
+    let wrong = AwsOptions { key: Some((S3Server::KEY.to_owned(), "wrong".into())), ..good.clone() };
     let missing = S3Store::new(Bucket::new("missing/folder")?, good);
-    let barred = S3Store::new(Bucket::new(S3Server::BUCKET)?, wrong);
-    for error in answers(&missing).await? {
-        let said = format!("{error:?}");
-        ensure!(matches!(error, Some(StoreError::Malformed { .. })) && said.contains("NoSuchBucket"), "{said}");
+    let denied = S3Store::new(Bucket::new(S3Server::BUCKET)?, wrong);
+    for error in operation_errors(&missing).await? {
+        let message = format!("{error:?}");
+        ensure!(matches!(error, Some(StoreError::Malformed { .. })) && message.contains("NoSuchBucket"), "{message}");
     }
-    for error in answers(&barred).await? {
+    for error in operation_errors(&denied).await? {
         ensure!(matches!(error, Some(StoreError::Denied { .. })), "{error:?}");
     }
     let store = store(server.endpoint(), "down")?;
     ensure!(store.get(&Key::new("lineage")?, 100).await?.is_none());
     // The frozen server accepts the connection and the request, but never responds.
     server.process.freeze()?;
-    let silent = tokio::time::timeout(PATIENCE, store.get(&Key::new("lineage")?, 100)).await;
-    ensure!(matches!(silent, Ok(Err(StoreError::Unreachable { .. }))), "{silent:?}");
+    let timed_out = tokio::time::timeout(TIMEOUT, store.get(&Key::new("lineage")?, 100)).await;
+    ensure!(matches!(timed_out, Ok(Err(StoreError::Unreachable { .. }))), "{timed_out:?}");
     server.process.thaw()?;
     server.process.kill()?;
-    let [reads @ .., write] = answers(&*store).await?;
+    let [reads @ .., write] = operation_errors(&*store).await?;
     for error in reads {
         ensure!(matches!(error, Some(StoreError::Unreachable { .. })), "{error:?}");
     }
@@ -67,15 +67,15 @@ async fn server_that_ignores_conditions_is_rejected() -> Result<()> {
     // moto does not verify signatures, so it does not notice that the proxy strips the condition headers.
     let server = S3Server::moto(&scratch)?;
     let proxy = Proxy::start(server.address(), None)?;
-    proxy.judge(|_| Fate::Unconditional);
+    proxy.set_handler(|_| ProxyAction::StripConditions);
     let store = store(proxy.endpoint(), "unfit")?;
     let key = Key::new("lineage")?;
     let large = vec![7; 9 * 1024 * 1024];
-    for refused in [
+    for result in [
         store.put(&key, b"x", Condition::Absent).await.err(),
         store.put_stream(&key, &mut large.as_slice()).await.err(),
     ] {
-        let Some(error @ StoreError::Malformed { .. }) = refused else { bail!("{refused:?}") };
+        let Some(error @ StoreError::Malformed { .. }) = result else { bail!("{result:?}") };
         ensure!(format!("{error:?}").contains("If-None-Match"), "{error:?}");
     }
     ensure!(store.get(&key, 100).await?.is_none(), "it was written all the same");
@@ -92,18 +92,20 @@ async fn network_faults_lose_no_data() -> Result<()> {
     let parts = Arc::new(AtomicUsize::new(0));
     let counted = parts.clone();
     let proxy = Proxy::start(server.address(), None)?;
-    proxy.judge(move |request| {
+    proxy.set_handler(move |request| {
         let (path, query) = (request.uri().path(), request.uri().query().unwrap_or_default());
         match request.method().as_str() {
             // The first two part uploads fail: one is rejected, and the other's response is lost.
             "PUT" if query.contains("partNumber") => match counted.fetch_add(1, Ordering::Relaxed) {
-                0 => Fate::Refused(503),
-                1 => Fate::Unanswered,
-                _ => Fate::Pass,
+                0 => ProxyAction::Reject(503),
+                1 => ProxyAction::DropResponse,
+                _ => ProxyAction::Pass,
             },
-            "PUT" if path.ends_with("/lost") => Fate::Unanswered,
-            "GET" if path.ends_with("/large") && request.headers().get("range").is_none() => Fate::Cut(1000),
-            _ => Fate::Pass,
+            "PUT" if path.ends_with("/lost") => ProxyAction::DropResponse,
+            "GET" if path.ends_with("/large") && request.headers().get("range").is_none() => {
+                ProxyAction::TruncateResponse(1000)
+            }
+            _ => ProxyAction::Pass,
         }
     });
     let store = store(proxy.endpoint(), "bad-line")?;
@@ -114,10 +116,10 @@ async fn network_faults_lose_no_data() -> Result<()> {
 
     // A cancelled upload must be aborted, because its parts are invisible but still billed.
     let (mut source, mut sink) = tokio::io::duplex(1 << 20);
-    let given_up = Key::new("given-up")?;
+    let cancelled = Key::new("given-up")?;
     let is_under_way = async {
         source.write_all(&large).await?;
-        wait_for_async(PATIENCE, "a part on its way", async || {
+        wait_for_async(TIMEOUT, "a part on its way", async || {
             let count = parts.load(Ordering::Relaxed);
             if count > 5 { Ok(()) } else { Err(count) }
         })
@@ -125,10 +127,10 @@ async fn network_faults_lose_no_data() -> Result<()> {
     };
     tokio::select! {
         under_way = is_under_way => under_way?,
-        put = store.put_stream(&given_up, &mut sink) => bail!("an upload without an end has one: {put:?}"),
+        put = store.put_stream(&cancelled, &mut sink) => bail!("an upload without an end has one: {put:?}"),
     }
     let client = client(&server.endpoint());
-    wait_for_async(PATIENCE, "the parts to be gone", async || {
+    wait_for_async(TIMEOUT, "the parts to be gone", async || {
         let left = client.list_multipart_uploads().bucket(S3Server::BUCKET).send().await?;
         ensure!(left.uploads().is_empty(), "{left:?}");
         Ok(())
@@ -153,23 +155,23 @@ async fn network_faults_lose_no_data() -> Result<()> {
 
 /// Starts a server that answers each request with the next of these list pages, then exits. Returns its endpoint and a
 /// task that yields the request lines.
-async fn lists(pages: Vec<&'static str>) -> Result<(String, JoinHandle<Result<Vec<String>>>)> {
+async fn serve_list_pages(pages: Vec<&'static str>) -> Result<(String, JoinHandle<Result<Vec<String>>>)> {
     let listener = TcpListener::bind("127.0.0.1:0").await?;
     let endpoint = format!("http://{}", listener.local_addr()?);
-    let asked = tokio::spawn(async move {
-        let mut asked = Vec::new();
+    let server = tokio::spawn(async move {
+        let mut server = Vec::new();
         for page in pages {
             let (mut connection, _) = listener.accept().await?;
             let mut request = vec![0; 16 * 1024];
             let read = connection.read(&mut request).await?;
-            asked.extend(String::from_utf8_lossy(&request[..read]).lines().next().map(str::to_owned));
+            server.extend(String::from_utf8_lossy(&request[..read]).lines().next().map(str::to_owned));
             let body = format!("<ListBucketResult>{page}</ListBucketResult>");
             let head = format!("HTTP/1.1 200 OK\r\ncontent-length: {}\r\nconnection: close\r\n\r\n", body.len());
             connection.write_all((head + &body).as_bytes()).await?;
         }
-        Ok(asked)
+        Ok(server)
     });
-    Ok((endpoint, asked))
+    Ok((endpoint, server))
 }
 
 /// S22: a list page can be empty after many deletes. Listing follows the continuation token, and fails if a truncated
@@ -178,13 +180,13 @@ async fn lists(pages: Vec<&'static str>) -> Result<(String, JoinHandle<Result<Ve
 async fn listing_continues_past_an_empty_page() -> Result<()> {
     let empty = "<IsTruncated>true</IsTruncated><NextContinuationToken>more</NextContinuationToken>";
     let last = "<IsTruncated>false</IsTruncated><Contents><Key>a/lineage</Key><Size>1</Size></Contents>";
-    let (endpoint, asked) = lists(vec![empty, last]).await?;
+    let (endpoint, server) = serve_list_pages(vec![empty, last]).await?;
     let page = store(endpoint, "a")?.list(&Prefix::default(), None, 10).await?;
-    let asked = asked.await??;
+    let server = server.await??;
     ensure!(page.entries.iter().map(|entry| entry.key.as_str()).eq(["lineage"]), "{page:?}");
-    ensure!(asked.len() == 2 && asked[1].contains("continuation-token=more"), "{asked:?}");
-    let (endpoint, _) = lists(vec!["<IsTruncated>true</IsTruncated>"]).await?;
-    let nowhere = store(endpoint, "a")?.list(&Prefix::default(), None, 10).await;
-    ensure!(matches!(nowhere, Err(StoreError::Malformed { .. })), "{nowhere:?}");
+    ensure!(server.len() == 2 && server[1].contains("continuation-token=more"), "{server:?}");
+    let (endpoint, _) = serve_list_pages(vec!["<IsTruncated>true</IsTruncated>"]).await?;
+    let without_token = store(endpoint, "a")?.list(&Prefix::default(), None, 10).await;
+    ensure!(matches!(without_token, Err(StoreError::Malformed { .. })), "{without_token:?}");
     Ok(())
 }

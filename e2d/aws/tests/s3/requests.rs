@@ -1,22 +1,24 @@
 //! Retries, region redirects, batch deletes, encryption headers and permission errors.
 
 use crate::lifecycle::client;
-use crate::{login, store};
+use crate::{store, test_options};
 use anyhow::{Context as _, Result, ensure};
 use e2d_aws::{Bucket, S3Store, Sse};
 use e2d_backup::store::{Condition, Key, Prefix, Span, Store as _, StoreError};
-use e2d_testkit::{Fate, LogGate, Proxy, S3Server, Scratch};
+use e2d_testkit::{LogGate, Proxy, ProxyAction, S3Server, Scratch};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 /// Large enough for a multipart upload.
 const MULTIPART_BYTES: usize = 8 << 20;
 
-/// Applies `fate` to the next `times` requests. Returns a counter of all requests.
-fn fail(proxy: &Proxy, fate: &Fate, times: usize) -> Arc<AtomicUsize> {
+/// Applies `action` to the next `times` requests. Returns a counter of all requests.
+fn fail(proxy: &Proxy, action: &ProxyAction, times: usize) -> Arc<AtomicUsize> {
     let requests = Arc::new(AtomicUsize::new(0));
-    let (fate, counter) = (fate.clone(), requests.clone());
-    proxy.judge(move |_| if counter.fetch_add(1, Ordering::Relaxed) < times { fate.clone() } else { Fate::Pass });
+    let (action, counter) = (action.clone(), requests.clone());
+    proxy.set_handler(
+        move |_| if counter.fetch_add(1, Ordering::Relaxed) < times { action.clone() } else { ProxyAction::Pass },
+    );
     requests
 }
 
@@ -26,25 +28,25 @@ async fn only_idempotent_requests_are_retried() -> Result<()> {
     let server = S3Server::versitygw(&scratch, &scratch.path().join("s3"), None)?;
     let proxy = Proxy::start(server.address(), None)?;
     let (key, all) = (Key::new("object")?, Prefix::default());
-    for fate in [Fate::Refused(503), Fate::Unanswered, Fate::Cut(3)] {
+    for action in [ProxyAction::Reject(503), ProxyAction::DropResponse, ProxyAction::TruncateResponse(3)] {
         let store = store(proxy.endpoint(), "retries")?;
         // These hit the probe for conditional writes.
-        fail(&proxy, &fate, 2);
+        fail(&proxy, &action, 2);
         store.put(&key, b"content", Condition::Absent).await?;
-        fail(&proxy, &fate, 2);
+        fail(&proxy, &action, 2);
         ensure!(store.get(&key, 99).await?.is_some_and(|found| found.bytes == b"content"));
-        fail(&proxy, &fate, 2);
+        fail(&proxy, &action, 2);
         ensure!(store.list(&all, None, 9).await?.entries.len() == 1);
-        fail(&proxy, &fate, 2);
+        fail(&proxy, &action, 2);
         ensure!(store.get_stream(&key, Span::ALL).await?.is_some());
-        fail(&proxy, &fate, 2);
+        fail(&proxy, &action, 2);
         store.delete(&key).await?;
 
-        let requests = fail(&proxy, &Fate::Refused(503), 1);
+        let requests = fail(&proxy, &ProxyAction::Reject(503), 1);
         ensure!(matches!(store.put(&key, b"", Condition::Absent).await, Err(StoreError::Ambiguous { .. })));
         ensure!(requests.load(Ordering::Relaxed) == 1);
     }
-    fail(&proxy, &Fate::Cut(3), usize::MAX);
+    fail(&proxy, &ProxyAction::TruncateResponse(3), usize::MAX);
     let cut = store(proxy.endpoint(), "retries")?.list(&all, None, 9).await;
     ensure!(matches!(cut, Err(StoreError::Unreachable { .. })), "{cut:?}");
     drop(server);
@@ -56,7 +58,8 @@ async fn access_denied_names_the_iam_action() -> Result<()> {
     let scratch = Scratch::new("denied")?;
     let server = S3Server::versitygw(&scratch, &scratch.path().join("s3"), None)?;
     let proxy = Proxy::start(server.address(), None)?;
-    let requests = fail(&proxy, &Fate::Answered(403, &[], "<Error><Code>AccessDenied</Code></Error>"), usize::MAX);
+    let requests =
+        fail(&proxy, &ProxyAction::Respond(403, &[], "<Error><Code>AccessDenied</Code></Error>"), usize::MAX);
     let (store, key) = (store(proxy.endpoint(), "denied")?, Key::new("object")?);
     for (error, action) in [
         (store.get(&key, 9).await.err(), "s3:GetObject"),
@@ -83,11 +86,11 @@ async fn a_batch_is_deleted_with_one_request() -> Result<()> {
         store.put(key, b"x", Condition::Absent).await?;
     }
     let partial = "<DeleteResult><Error><Key>batch/1</Key><Code>InternalError</Code></Error></DeleteResult>";
-    for fate in [Fate::Refused(501), Fate::Refused(400), Fate::Answered(200, &[], partial)] {
-        fail(&proxy, &fate, 1);
-        ensure!(!store.delete_batch(&keys[1..]).await?, "{fate:?}");
+    for action in [ProxyAction::Reject(501), ProxyAction::Reject(400), ProxyAction::Respond(200, &[], partial)] {
+        fail(&proxy, &action, 1);
+        ensure!(!store.delete_batch(&keys[1..]).await?, "{action:?}");
     }
-    let requests = fail(&proxy, &Fate::Pass, 0);
+    let requests = fail(&proxy, &ProxyAction::Pass, 0);
     ensure!(store.delete_batch(&keys[1..]).await? && requests.load(Ordering::Relaxed) == 1);
     ensure!(store.list(&Prefix::default(), None, 99).await?.entries.iter().map(|entry| &entry.key).eq(&keys[..1]));
     drop(server);
@@ -102,12 +105,12 @@ async fn requests_follow_the_region_of_the_bucket() -> Result<()> {
     for status in [301, 307, 400] {
         let redirects = Arc::new(AtomicUsize::new(0));
         let counter = redirects.clone();
-        proxy.judge(move |request| {
+        proxy.set_handler(move |request| {
             if request.headers()["authorization"].to_str().unwrap().contains("/ap-northeast-3/s3/") {
-                return Fate::Pass;
+                return ProxyAction::Pass;
             }
             counter.fetch_add(1, Ordering::Relaxed);
-            Fate::Answered(status, &[("x-amz-bucket-region", "ap-northeast-3")], "")
+            ProxyAction::Respond(status, &[("x-amz-bucket-region", "ap-northeast-3")], "")
         });
         let key = Key::new(status.to_string())?;
         store(proxy.endpoint(), "region")?.put_stream(&key, &mut vec![7; MULTIPART_BYTES].as_slice()).await?;
@@ -124,19 +127,19 @@ async fn every_upload_requests_server_side_encryption() -> Result<()> {
     let server = S3Server::moto(&scratch)?;
     let proxy = Proxy::start(server.address(), None)?;
     // Like a bucket policy that requires the header. Parts inherit it from their upload.
-    proxy.judge(|request| {
+    proxy.set_handler(|request| {
         let creates = matches!(request.method().as_str(), "PUT" | "POST")
             && !request.uri().query().unwrap_or_default().contains("uploadId");
         if creates == request.headers().contains_key("x-amz-server-side-encryption") {
-            Fate::Pass
+            ProxyAction::Pass
         } else {
-            Fate::Refused(403)
+            ProxyAction::Reject(403)
         }
     });
     let arn = server.kms_key()?;
     for (setting, algorithm, kms_key) in [("AES256", "AES256", None), (arn.as_str(), "aws:kms", Some(arn.as_str()))] {
-        let store =
-            S3Store::new(Bucket::new(S3Server::BUCKET)?, login(proxy.endpoint())).with_sse(Some(setting.parse()?));
+        let store = S3Store::new(Bucket::new(S3Server::BUCKET)?, test_options(proxy.endpoint()))
+            .with_sse(Some(setting.parse()?));
         for size in [1, MULTIPART_BYTES] {
             let key = Key::new(format!("{algorithm}-{size}"))?;
             store.put_stream(&key, &mut vec![7; size].as_slice()).await?;
@@ -165,7 +168,7 @@ async fn permission_checks_find_the_denied_action_and_clean_up() -> Result<()> {
     let scratch = Scratch::new("permissions")?;
     let server = S3Server::versitygw(&scratch, &scratch.path().join("s3"), None)?;
     let proxy = Proxy::start(server.address(), None)?;
-    let store = S3Store::new(Bucket::new(S3Server::BUCKET)?, login(proxy.endpoint()));
+    let store = S3Store::new(Bucket::new(S3Server::BUCKET)?, test_options(proxy.endpoint()));
     let failed = async || -> Vec<&str> {
         store
             .check_permissions()
@@ -186,9 +189,9 @@ async fn permission_checks_find_the_denied_action_and_clean_up() -> Result<()> {
         ("s3:DeleteObject", "DeleteObject"),
         ("s3:AbortMultipartUpload", "uploadId"),
     ] {
-        proxy.judge(
-            move |request| if request.uri().to_string().contains(query) { Fate::Refused(403) } else { Fate::Pass },
-        );
+        proxy.set_handler(move |request| {
+            if request.uri().to_string().contains(query) { ProxyAction::Reject(403) } else { ProxyAction::Pass }
+        });
         ensure!(failed().await == [action], "{action}");
     }
     drop(server);

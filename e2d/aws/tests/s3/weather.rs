@@ -6,7 +6,7 @@ use e2d_backup::contract::{Handles, PROPERTIES};
 use e2d_backup::store::{
     BoxFuture, Condition, Disposition, Download, Entry, Key, Object, Page, Prefix, Span, Store, StoreError, Version,
 };
-use e2d_testkit::{Fate, LogGate, Proxy, S3Server, Scratch};
+use e2d_testkit::{LogGate, Proxy, ProxyAction, S3Server, Scratch};
 use std::io::Cursor;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
@@ -16,7 +16,7 @@ use tokio::io::{AsyncRead, AsyncReadExt as _};
 /// Properties that cannot be tested through a retrying wrapper. It cannot recognize its own increment if another one
 /// overwrites it before the read-back, and it buffers the source, so the store under test never sees a source fail or
 /// stall.
-const NOT_SHOWN: [&str; 4] = [
+const SKIPPED: [&str; 4] = [
     "no_increment_is_lost",
     "a_deleted_object_is_not_replaced",
     "a_failing_source_leaves_nothing",
@@ -24,16 +24,16 @@ const NOT_SHOWN: [&str; 4] = [
 ];
 /// The length of a unique token appended to each object, by which a write recognizes its own result, as with the
 /// lineage object's nonce.
-const MARK_BYTES: usize = 8;
+const TOKEN_BYTES: usize = 8;
 /// A read limit above anything that a property writes.
-const ANY_BYTES: usize = 64 << 20;
+const READ_LIMIT_BYTES: usize = 64 << 20;
 
 /// A store wrapper that retries until it gets a definitive result.
 #[derive(Debug)]
-struct Patient(Arc<dyn Store>);
+struct RetryingStore(Arc<dyn Store>);
 
-impl Patient {
-    fn mark() -> [u8; MARK_BYTES] {
+impl RetryingStore {
+    fn next_token() -> [u8; TOKEN_BYTES] {
         static NEXT: AtomicU64 = AtomicU64::new(1);
         NEXT.fetch_add(1, Ordering::Relaxed).to_be_bytes()
     }
@@ -45,15 +45,15 @@ impl Patient {
         bytes: &[u8],
         condition: &Condition,
         mut write: impl FnMut() -> BoxFuture<'a, Result<T, StoreError>>,
-        taken: impl FnOnce(Version) -> T,
+        on_applied: impl FnOnce(Version) -> T,
     ) -> Result<T, StoreError> {
         loop {
             match write().await {
                 Err(error) if error.disposition() != Disposition::Fatal => {}
                 outcome => return outcome,
             }
-            match (again(|| self.0.get(key, ANY_BYTES)).await?, condition) {
-                (Some(found), _) if found.bytes == bytes => return Ok(taken(found.version)),
+            match (retry_until_definitive(|| self.0.get(key, READ_LIMIT_BYTES)).await?, condition) {
+                (Some(found), _) if found.bytes == bytes => return Ok(on_applied(found.version)),
                 // The write did not take effect and its condition still holds, so retry.
                 (None, Condition::Absent) => {}
                 (Some(found), Condition::Matches(version)) if found.version == *version => {}
@@ -64,34 +64,36 @@ impl Patient {
 }
 
 /// Retries a request until it succeeds or fails with a fatal error.
-async fn again<'a, T>(mut ask: impl FnMut() -> BoxFuture<'a, Result<T, StoreError>>) -> Result<T, StoreError> {
+async fn retry_until_definitive<'a, T>(
+    mut request: impl FnMut() -> BoxFuture<'a, Result<T, StoreError>>,
+) -> Result<T, StoreError> {
     loop {
-        match ask().await {
+        match request().await {
             Err(error) if error.disposition() != Disposition::Fatal => {}
             outcome => return outcome,
         }
     }
 }
 
-fn unmarked(size_bytes: u64) -> u64 {
-    size_bytes - MARK_BYTES as u64
+fn size_without_token(size_bytes: u64) -> u64 {
+    size_bytes - TOKEN_BYTES as u64
 }
 
-impl Store for Patient {
+impl Store for RetryingStore {
     fn describe(&self) -> String {
         self.0.describe()
     }
 
     fn get<'a>(&'a self, key: &'a Key, limit_bytes: usize) -> BoxFuture<'a, Result<Option<Object>, StoreError>> {
         Box::pin(async move {
-            let found = again(|| self.0.get(key, limit_bytes + MARK_BYTES)).await;
+            let found = retry_until_definitive(|| self.0.get(key, limit_bytes + TOKEN_BYTES)).await;
             match found {
                 Err(StoreError::TooLarge { object, size_bytes, limit_bytes }) => {
-                    let (size_bytes, limit_bytes) = (unmarked(size_bytes), unmarked(limit_bytes));
+                    let (size_bytes, limit_bytes) = (size_without_token(size_bytes), size_without_token(limit_bytes));
                     Err(StoreError::TooLarge { object, size_bytes, limit_bytes })
                 }
                 found => Ok(found?.map(|mut found| {
-                    found.bytes.truncate(found.bytes.len() - MARK_BYTES);
+                    found.bytes.truncate(found.bytes.len() - TOKEN_BYTES);
                     found
                 })),
             }
@@ -105,7 +107,7 @@ impl Store for Patient {
         condition: Condition,
     ) -> BoxFuture<'a, Result<Version, StoreError>> {
         Box::pin(async move {
-            let bytes = [bytes, &Self::mark()].concat();
+            let bytes = [bytes, &Self::next_token()].concat();
             self.write(key, &bytes, &condition, || self.0.put(key, &bytes, condition.clone()), |version| version).await
         })
     }
@@ -117,9 +119,10 @@ impl Store for Patient {
         limit: usize,
     ) -> BoxFuture<'a, Result<Page, StoreError>> {
         Box::pin(async move {
-            let page = again(|| self.0.list(prefix, after, limit)).await?;
+            let page = retry_until_definitive(|| self.0.list(prefix, after, limit)).await?;
             let entries = page.entries.into_iter();
-            let entries = entries.map(|entry| Entry { size_bytes: unmarked(entry.size_bytes), ..entry }).collect();
+            let entries =
+                entries.map(|entry| Entry { size_bytes: size_without_token(entry.size_bytes), ..entry }).collect();
             Ok(Page { entries, ..page })
         })
     }
@@ -133,11 +136,11 @@ impl Store for Patient {
             let mut bytes = Vec::new();
             let read = source.read_to_end(&mut bytes).await;
             read.map_err(|source| StoreError::Source { object: key.to_string(), source })?;
-            bytes.extend(Self::mark());
+            bytes.extend(Self::next_token());
             let size_bytes = bytes.len() as u64;
             let put =
                 || -> BoxFuture<'_, _> { Box::pin(async { self.0.put_stream(key, &mut bytes.as_slice()).await }) };
-            self.write(key, &bytes, &Condition::Absent, put, |_| size_bytes).await.map(unmarked)
+            self.write(key, &bytes, &Condition::Absent, put, |_| size_bytes).await.map(size_without_token)
         })
     }
 
@@ -146,11 +149,11 @@ impl Store for Patient {
             let mut bytes = Vec::new();
             loop {
                 let from = span.start_bytes.saturating_add(bytes.len() as u64);
-                let found = again(|| self.0.get_stream(key, Span::from(from))).await?;
+                let found = retry_until_definitive(|| self.0.get_stream(key, Span::from(from))).await?;
                 let Some(mut found) = found else { return Ok(None) };
                 // If the download breaks off, keep the bytes received and request the rest.
                 if found.body.read_to_end(&mut bytes).await.is_ok() {
-                    let size_bytes = unmarked(found.size_bytes);
+                    let size_bytes = size_without_token(found.size_bytes);
                     let left = size_bytes.saturating_sub(span.start_bytes).min(span.length_bytes.unwrap_or(u64::MAX));
                     bytes.truncate(left as usize);
                     return Ok(Some(Download { size_bytes, body: Box::new(Cursor::new(bytes)) }));
@@ -160,7 +163,7 @@ impl Store for Patient {
     }
 
     fn delete<'a>(&'a self, key: &'a Key) -> BoxFuture<'a, Result<(), StoreError>> {
-        Box::pin(again(|| self.0.delete(key)))
+        Box::pin(retry_until_definitive(|| self.0.delete(key)))
     }
 }
 
@@ -173,21 +176,23 @@ async fn lost_completion_does_not_repeat_the_upload() -> Result<()> {
     let proxy = Proxy::start(server.address(), None)?;
     let store = store(proxy.endpoint(), "uploads")?;
     let bytes = vec![7_u8; 20 << 20];
-    for (n, fate) in [Fate::Unanswered, Fate::Unheard, Fate::Refused(503)].into_iter().enumerate() {
+    for (n, action) in
+        [ProxyAction::DropResponse, ProxyAction::DropRequest, ProxyAction::Reject(503)].into_iter().enumerate()
+    {
         let (begun, ended) = (Arc::new(AtomicUsize::new(0)), AtomicUsize::new(0));
         let counted = begun.clone();
-        proxy.judge(move |request| {
-            let (is_post, asked) = (request.method() == "POST", request.uri().query().unwrap_or_default());
-            let is_end = is_post && asked.contains("uploadId");
+        proxy.set_handler(move |request| {
+            let (is_post, query) = (request.method() == "POST", request.uri().query().unwrap_or_default());
+            let is_end = is_post && query.contains("uploadId");
             counted.fetch_add(usize::from(is_post && !is_end), Ordering::Relaxed);
-            if is_end && ended.fetch_add(1, Ordering::Relaxed) == 0 { fate.clone() } else { Fate::Pass }
+            if is_end && ended.fetch_add(1, Ordering::Relaxed) == 0 { action.clone() } else { ProxyAction::Pass }
         });
         let key = Key::new(format!("archive-{n}"))?;
         ensure!(store.put_stream(&key, &mut bytes.as_slice()).await? == bytes.len() as u64);
-        ensure!(store.get(&key, ANY_BYTES).await?.is_some_and(|found| found.bytes == bytes));
+        ensure!(store.get(&key, READ_LIMIT_BYTES).await?.is_some_and(|found| found.bytes == bytes));
         ensure!(begun.load(Ordering::Relaxed) == 1, "it was sent again");
-        let again = store.put_stream(&key, &mut bytes.as_slice()).await;
-        ensure!(matches!(again, Err(StoreError::Conflict { .. })), "{again:?}");
+        let second_upload = store.put_stream(&key, &mut bytes.as_slice()).await;
+        ensure!(matches!(second_upload, Err(StoreError::Conflict { .. })), "{second_upload:?}");
     }
     drop(server);
     scratch.passed(&LogGate::new())
@@ -201,29 +206,33 @@ async fn versitygw_passes_the_conformance_suite_with_network_faults() -> Result<
     let scratch = Scratch::new("weather")?;
     let server = S3Server::versitygw(&scratch, &scratch.path().join("s3"), None)?;
     let proxy = Proxy::start(server.address(), None)?;
-    let asked = AtomicUsize::new(0);
-    proxy.judge(move |_| {
+    let request_count = AtomicUsize::new(0);
+    proxy.set_handler(move |_| {
         // Hash the counter so that the faults do not synchronize with the clients' request patterns.
-        let asked = asked.fetch_add(1, Ordering::Relaxed).wrapping_mul(0x9e37_79b9) >> 8;
-        let fates = [
-            Fate::Unheard,
-            Fate::Halved,
-            Fate::Unanswered,
-            Fate::Cut(5),
-            Fate::Refused(500),
-            Fate::Refused(503),
-            Fate::Refused(403),
-            Fate::Refused(412),
-            Fate::Late(Duration::from_millis(50)),
+        let request_count = request_count.fetch_add(1, Ordering::Relaxed).wrapping_mul(0x9e37_79b9) >> 8;
+        let actions = [
+            ProxyAction::DropRequest,
+            ProxyAction::TruncateRequest,
+            ProxyAction::DropResponse,
+            ProxyAction::TruncateResponse(5),
+            ProxyAction::Reject(500),
+            ProxyAction::Reject(503),
+            ProxyAction::Reject(403),
+            ProxyAction::Reject(412),
+            ProxyAction::Delay(Duration::from_millis(50)),
         ];
-        if asked.is_multiple_of(3) { fates[asked / 3 % fates.len()].clone() } else { Fate::Pass }
+        if request_count.is_multiple_of(3) {
+            actions[request_count / 3 % actions.len()].clone()
+        } else {
+            ProxyAction::Pass
+        }
     });
-    for property in PROPERTIES.iter().filter(|property| !NOT_SHOWN.contains(&property.name)) {
-        let handle = |_| Ok(Arc::new(Patient(store(proxy.endpoint(), property.name)?)) as Arc<dyn Store>);
+    for property in PROPERTIES.iter().filter(|property| !SKIPPED.contains(&property.name)) {
+        let handle = |_| Ok(Arc::new(RetryingStore(store(proxy.endpoint(), property.name)?)) as Arc<dyn Store>);
         let handles: Result<Handles> = (0..2).map(handle).collect();
         (property.check)(handles?).await.context(property.name)?;
     }
-    ensure!(NOT_SHOWN.iter().all(|name| PROPERTIES.iter().any(|property| property.name == *name)));
+    ensure!(SKIPPED.iter().all(|name| PROPERTIES.iter().any(|property| property.name == *name)));
     drop(server);
     scratch.passed(&LogGate::new())
 }

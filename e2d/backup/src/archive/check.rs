@@ -4,15 +4,15 @@
 //! matched the stored bytes and every page and record was read (S15). An unreachable store or a full disk says
 //! nothing about the snapshot, so it returns an error and stores no result.
 
-use super::read::{FetchError, bring};
-use super::unnamed::Unnamed;
-use super::{Archive, ArchiveName, Part};
+use super::read::{FetchError, fetch_to_temp};
+use super::unnamed::TempFile;
+use super::{Part, SnapshotName, StoredSnapshot};
 use crate::database::{Database, DatabaseError, Facts};
 use crate::keys::Keys;
 use crate::store::{Condition, Disposition, Store, StoreError};
 use camino::Utf8Path;
 use e2d_core::auth::AuthState;
-use e2d_core::id::{ArchiveId, Epoch, NodeId, Nonce, Revision};
+use e2d_core::id::{Epoch, NodeId, Nonce, Revision, SnapshotId};
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::error::Error;
@@ -22,9 +22,9 @@ use std::sync::atomic::AtomicU64;
 const FORMAT: u32 = 1;
 /// Maximum size of a `.check` object.
 pub(crate) const MAX_CHECK_BYTES: usize = 16 * 1024;
-const MAX_REASON: usize = 500;
+const MAX_REASON_CHARS: usize = 500;
 /// Retries of a `.check` write that raced with another node's, or whose reply was lost.
-const ATTEMPTS: usize = 5;
+const RETRIES: usize = 5;
 
 /// The result of a snapshot's latest verification, stored as its `.check` object.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -32,7 +32,7 @@ pub struct Check {
     /// The format version, currently 1.
     pub format: u32,
     /// The ID of the snapshot that was checked.
-    pub archive: ArchiveId,
+    pub archive: SnapshotId,
     /// The snapshot's epoch.
     pub epoch: Epoch,
     /// Unique to each version of the object, as compare-and-swap requires.
@@ -65,14 +65,14 @@ pub struct Drill {
 #[serde(tag = "result", rename_all = "lowercase")]
 pub enum DrillResult {
     /// The restored etcd had the same data as the cluster at that revision.
-    Equal(Took),
+    Equal(DrillTimings),
     /// The data differed or the restore failed. The snapshot does not count as verified.
     Failed { reason: String },
 }
 
 /// The duration of each phase of a restore drill.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Took {
+pub struct DrillTimings {
     /// Downloading the snapshot and the deltas.
     pub fetch_ms: u64,
     /// Building the data directory.
@@ -81,7 +81,7 @@ pub struct Took {
     pub start_ms: u64,
 }
 
-impl Took {
+impl DrillTimings {
     #[must_use]
     pub fn total_ms(&self) -> u64 {
         self.fetch_ms.saturating_add(self.restore_ms).saturating_add(self.start_ms)
@@ -91,7 +91,7 @@ impl Took {
 impl Drill {
     /// Returns the reason if the drill failed.
     #[must_use]
-    pub fn fault(&self) -> Option<&str> {
+    pub fn failure_reason(&self) -> Option<&str> {
         match &self.result {
             DrillResult::Equal(_) => None,
             DrillResult::Failed { reason } => Some(reason),
@@ -104,14 +104,14 @@ impl Drill {
 #[serde(tag = "outcome", rename_all = "lowercase")]
 pub enum Outcome {
     /// The snapshot is a valid database, at the manifest's revision or later.
-    Sound(Found),
+    Sound(DatabaseSummary),
     /// The snapshot cannot be restored.
     Damaged { reason: String },
 }
 
 /// What verification read from a snapshot's database.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Found {
+pub struct DatabaseSummary {
     /// The exact revision. The manifest's is only a lower bound.
     pub revision: Revision,
     /// 0 if the database was never compacted.
@@ -139,7 +139,7 @@ pub enum CheckError {
     #[error("cannot read the downloaded snapshot from local disk")]
     Scratch(#[source] DatabaseError),
     #[error("cannot save the verification result for {archive}")]
-    Record { archive: ArchiveName, source: StoreError },
+    Record { archive: SnapshotName, source: StoreError },
 }
 
 impl CheckError {
@@ -160,25 +160,29 @@ impl CheckError {
 pub async fn check(
     store: &dyn Store,
     keys: &Keys,
-    archive: &Archive,
+    snapshot: &StoredSnapshot,
     scratch: &Utf8Path,
     by: NodeId,
     nonce: Nonce,
     checked_at: Timestamp,
 ) -> Result<Check, CheckError> {
-    let outcome = read_back(store, keys, archive, scratch).await?;
-    record(store, archive, outcome, by, nonce, checked_at).await
+    let outcome = read_back(store, keys, snapshot, scratch).await?;
+    record_check(store, snapshot, outcome, by, nonce, checked_at).await
 }
 
 /// Verifies a snapshot without storing the result, for callers with read-only access.
 pub async fn read_back(
     store: &dyn Store,
     keys: &Keys,
-    archive: &Archive,
+    snapshot: &StoredSnapshot,
     scratch: &Utf8Path,
 ) -> Result<Outcome, CheckError> {
-    let claimed = archive.manifest.revision;
-    match bring(store, keys, archive, scratch, &AtomicU64::new(0), move |unnamed| examine(unnamed, claimed)).await {
+    let claimed = snapshot.manifest.revision;
+    match fetch_to_temp(store, keys, snapshot, scratch, &AtomicU64::new(0), move |temp_file| {
+        verify_database(temp_file, claimed)
+    })
+    .await
+    {
         Ok(examined) => examined.map_err(CheckError::Scratch),
         Err(error) if error.is_damage() => Ok(damaged(&error)),
         Err(error) => Err(CheckError::Fetch(error)),
@@ -186,18 +190,18 @@ pub async fn read_back(
 }
 
 /// Stores an outcome that [`read_back`] has just returned. An earlier drill result is preserved.
-pub async fn record(
+pub async fn record_check(
     store: &dyn Store,
-    archive: &Archive,
+    snapshot: &StoredSnapshot,
     outcome: Outcome,
     by: NodeId,
     nonce: Nonce,
     checked_at: Timestamp,
 ) -> Result<Check, CheckError> {
-    let epoch = archive.manifest.epoch;
-    let check = Check { format: FORMAT, archive: archive.id, epoch, nonce, checked_at, by, outcome, drill: None };
-    let kept = |before: Option<Check>| Check { drill: before.and_then(|before| before.drill), ..check.clone() };
-    put(store, archive, |before| Some(kept(before))).await.map(|written| written.unwrap_or(check))
+    let epoch = snapshot.manifest.epoch;
+    let check = Check { format: FORMAT, archive: snapshot.id, epoch, nonce, checked_at, by, outcome, drill: None };
+    let with_drill = |before: Option<Check>| Check { drill: before.and_then(|before| before.drill), ..check.clone() };
+    update_check(store, snapshot, |before| Some(with_drill(before))).await.map(|written| written.unwrap_or(check))
 }
 
 /// Marks a snapshot as damaged, replacing any earlier check. Every catalogue reader sees it at its next read.
@@ -205,14 +209,14 @@ pub async fn record(
 /// Call it only for an error that proves damage: see [`FetchError::is_damage`].
 pub async fn mark_damaged(
     store: &dyn Store,
-    archive: &Archive,
+    snapshot: &StoredSnapshot,
     error: &(dyn Error + Sync),
     by: NodeId,
     nonce: Nonce,
     checked_at: Timestamp,
 ) -> Result<Check, CheckError> {
     let outcome = damaged(error);
-    record(store, archive, outcome, by, nonce, checked_at).await
+    record_check(store, snapshot, outcome, by, nonce, checked_at).await
 }
 
 /// Adds a restore drill's result to a snapshot's verification result.
@@ -220,16 +224,16 @@ pub async fn mark_damaged(
 /// Returns `false`, and stores nothing, if the snapshot no longer has a verification result.
 pub async fn record_drill(
     store: &dyn Store,
-    archive: &Archive,
+    snapshot: &StoredSnapshot,
     drill: &Drill,
     nonce: Nonce,
 ) -> Result<bool, CheckError> {
-    let noted = |before: Check| Check { drill: Some(drill.clone()), nonce, ..before };
-    put(store, archive, |before| before.map(noted)).await.map(|written| written.is_some())
+    let with_drill = |before: Check| Check { drill: Some(drill.clone()), nonce, ..before };
+    update_check(store, snapshot, |before| before.map(with_drill)).await.map(|written| written.is_some())
 }
 
-fn examine(mut unnamed: Unnamed, claimed: Revision) -> Result<Outcome, DatabaseError> {
-    match Database::open(unnamed.file()).and_then(|mut database| database.facts()) {
+fn verify_database(mut temp_file: TempFile, claimed: Revision) -> Result<Outcome, DatabaseError> {
+    match Database::open(temp_file.file()).and_then(|mut database| database.facts()) {
         Ok(facts) if facts.revision < claimed => {
             let reason = format!("revision mismatch: database has {}, manifest has {claimed}", facts.revision);
             Ok(Outcome::Damaged { reason })
@@ -240,7 +244,7 @@ fn examine(mut unnamed: Unnamed, claimed: Revision) -> Result<Outcome, DatabaseE
     }
 }
 
-impl From<Facts> for Found {
+impl From<Facts> for DatabaseSummary {
     fn from(facts: Facts) -> Self {
         Self {
             revision: facts.revision,
@@ -256,7 +260,7 @@ impl From<Facts> for Found {
 
 fn damaged(error: &dyn Error) -> Outcome {
     let reason = e2d_support::error::chain(error);
-    Outcome::Damaged { reason: reason.chars().take(MAX_REASON).collect() }
+    Outcome::Damaged { reason: reason.chars().take(MAX_REASON_CHARS).collect() }
 }
 
 impl Check {
@@ -279,19 +283,19 @@ impl Check {
 ///
 /// `next` receives the current value, unless that belongs to another snapshot, and returns `None` to skip the write. Of
 /// two concurrent checks, the later write wins.
-async fn put(
+async fn update_check(
     store: &dyn Store,
-    archive: &Archive,
+    snapshot: &StoredSnapshot,
     next: impl Fn(Option<Check>) -> Option<Check>,
 ) -> Result<Option<Check>, CheckError> {
-    let name = archive.name();
+    let name = snapshot.name();
     let key = name.key(Part::Check);
     let failed = |source| CheckError::Record { archive: name, source };
     let mut attempts = 0;
     loop {
         let found = store.get(&key, MAX_CHECK_BYTES).await.map_err(failed)?;
         let before = found.as_ref().and_then(|found| Check::decode(&found.bytes));
-        let Some(check) = next(before.filter(|before| before.archive == archive.id)) else { return Ok(None) };
+        let Some(check) = next(before.filter(|before| before.archive == snapshot.id)) else { return Ok(None) };
         let bytes = check.encode();
         let condition = match found {
             Some(found) if found.bytes == bytes => return Ok(Some(check)),
@@ -300,7 +304,7 @@ async fn put(
         };
         match store.put(&key, &bytes, condition).await {
             Ok(_) => return Ok(Some(check)),
-            Err(error) if error.disposition() == Disposition::LookAgain && attempts < ATTEMPTS => attempts += 1,
+            Err(error) if error.disposition() == Disposition::LookAgain && attempts < RETRIES => attempts += 1,
             Err(error) => return Err(failed(error)),
         }
     }

@@ -5,9 +5,9 @@
 
 use super::manifest::MAX_WINDOW_LOG;
 use super::{Extent, Manifest};
-use crate::frames::Opener;
+use crate::frames::Decryptor;
 use crate::keys::DataKey;
-use crate::summed::Summed;
+use crate::summed::Hashed;
 use e2d_core::id::Digest;
 use std::io::{self, Read, Write};
 
@@ -61,41 +61,41 @@ pub fn decode(
     key: Option<&DataKey>,
     plain: &mut impl Write,
 ) -> Result<(), DecodeError> {
-    decode_by(stored, manifest, key, Proof::Both, plain)
+    decode_with(stored, manifest, key, Checksums::Both, plain)
 }
 
 /// Which checksums to verify while decoding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Proof {
+pub(super) enum Checksums {
     /// The SHA-256 of the stored data and that of the database.
     Both,
     /// The SHA-256 of the stored data, and zstd's frame checksum. The stored data fully determines the database, whose
     /// SHA-256 was computed from the compressor's input. Hashing the much larger database again would only delay a
     /// restore.
-    Stored,
+    StoredOnly,
 }
 
 /// Like [`decode`], with a choice of checksums.
-pub(super) fn decode_by(
+pub(super) fn decode_with(
     stored: impl Read,
     manifest: &Manifest,
     key: Option<&DataKey>,
-    proof: Proof,
+    checksums: Checksums,
     plain: &mut impl Write,
 ) -> Result<(), DecodeError> {
-    let opens = match &manifest.encryption {
+    let frame_key = match &manifest.encryption {
         None => None,
         Some(encryption) => {
-            let frames = key.filter(|_| encryption.is_known()).and_then(DataKey::frames);
+            let frames = key.filter(|_| encryption.is_supported()).and_then(DataKey::frame_key);
             Some(frames.ok_or_else(|| DecodeError::Encrypted { scheme: encryption.scheme.clone() })?)
         }
     };
     // One extra byte is enough to detect oversized data.
     let limit = manifest.stored.size_bytes.saturating_add(1);
-    let mut source = Source { summed: Summed::new(stored.take(limit)), failure: None };
-    let decoded = match opens {
-        None => decompress(&mut source, manifest.plain, proof, plain),
-        Some(key) => decompress(&mut Opener::new(key, &mut source), manifest.plain, proof, plain),
+    let mut source = Source { summed: Hashed::new(stored.take(limit)), failure: None };
+    let decoded = match frame_key {
+        None => decompress(&mut source, manifest.plain, checksums, plain),
+        Some(key) => decompress(&mut Decryptor::new(key, &mut source), manifest.plain, checksums, plain),
     };
     if matches!(decoded, Err(DecodeError::Plain(_))) {
         return decoded;
@@ -120,12 +120,12 @@ pub(super) fn decode_by(
 fn decompress(
     source: &mut impl Read,
     expected: Extent,
-    proof: Proof,
+    checksums: Checksums,
     plain: &mut impl Write,
 ) -> Result<(), DecodeError> {
     let mut frame = zstd::Decoder::new(source).map_err(DecodeError::Compression)?.single_frame();
     frame.window_log_max(u32::from(MAX_WINDOW_LOG)).map_err(DecodeError::Compression)?;
-    let (mut plain, mut found_bytes) = (Summed::new(plain), 0);
+    let (mut plain, mut found_bytes) = (Hashed::new(plain), 0);
     let mut chunk = vec![0; CHUNK_BYTES];
     loop {
         let read = match frame.read(&mut chunk) {
@@ -138,9 +138,9 @@ fn decompress(
         if found_bytes > expected.size_bytes {
             return Err(DecodeError::PlainSize { expected_bytes: expected.size_bytes, found_bytes });
         }
-        match proof {
-            Proof::Both => plain.write_all(&chunk[..read]),
-            Proof::Stored => plain.unsummed().write_all(&chunk[..read]),
+        match checksums {
+            Checksums::Both => plain.write_all(&chunk[..read]),
+            Checksums::StoredOnly => plain.inner_mut().write_all(&chunk[..read]),
         }
         .map_err(DecodeError::Plain)?;
     }
@@ -153,7 +153,7 @@ fn decompress(
         return Err(DecodeError::PlainSize { expected_bytes: expected.size_bytes, found_bytes });
     }
     let (found, _) = plain.finish();
-    if proof == Proof::Both && found.sha256 != expected.sha256 {
+    if checksums == Checksums::Both && found.sha256 != expected.sha256 {
         return Err(DecodeError::PlainDigest { expected: expected.sha256, found: found.sha256 });
     }
     Ok(())
@@ -161,7 +161,7 @@ fn decompress(
 
 /// Hashes the stored data and saves any read error, which the decompressor would report as its own.
 struct Source<R: Read> {
-    summed: Summed<io::Take<R>>,
+    summed: Hashed<io::Take<R>>,
     failure: Option<io::Error>,
 }
 

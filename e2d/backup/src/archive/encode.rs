@@ -5,9 +5,9 @@
 //! detects corruption in transit only; corruption on the member's disk takes a full scan (see [`super::check()`]).
 
 use super::{Codec, Compression, Extent};
-use crate::frames::Sealer;
+use crate::frames::Encryptor;
 use crate::keys::DataKey;
-use crate::summed::Summed;
+use crate::summed::Hashed;
 use e2d_core::id::Digest;
 use std::io::{self, Read, Write};
 
@@ -15,7 +15,7 @@ const DIGEST_BYTES: usize = 32;
 const PAGE_MULTIPLE: u64 = 512;
 const CHUNK_BYTES: usize = 128 * 1024;
 /// The offset of bbolt's magic number.
-const MAGIC_AT: usize = 16;
+const MAGIC_OFFSET: usize = 16;
 const MAGIC: [u8; 4] = [0xED, 0xDA, 0x0C, 0xED];
 
 /// Whether a database has etcd's SHA-256 trailer.
@@ -74,8 +74,8 @@ pub fn encode<W: Write>(
     sink: W,
 ) -> Result<(Encoded, W), EncodeError> {
     compression.validate().map_err(EncodeError::Compression)?;
-    let stored = Stored::new(key, Summed::new(sink)).map_err(EncodeError::Sink)?;
-    let mut plain = Summed::new(compressor(compression, stored).map_err(EncodeError::Sink)?);
+    let stored = MaybeEncrypted::new(key, Hashed::new(sink)).map_err(EncodeError::Sink)?;
+    let mut plain = Hashed::new(compressor(compression, stored).map_err(EncodeError::Sink)?);
     let mut chunk = vec![0; CHUNK_BYTES];
     let mut held = 0;
     loop {
@@ -110,45 +110,45 @@ pub fn encode<W: Write>(
         (SnapshotForm::WithDigest, None) => return Err(EncodeError::Size { size_bytes, form }),
         _ => {}
     }
-    let stored = compressor.finish().and_then(Stored::finish).map_err(EncodeError::Sink)?;
+    let stored = compressor.finish().and_then(MaybeEncrypted::finish).map_err(EncodeError::Sink)?;
     let (stored, sink) = stored.finish();
     Ok((Encoded { plain: extent, stored }, sink))
 }
 
 /// The compressor's output, with optional encryption.
-enum Stored<W> {
-    Clear(W),
-    Sealed(Sealer<W>),
+enum MaybeEncrypted<W> {
+    Plaintext(W),
+    Encrypted(Encryptor<W>),
 }
 
-impl<W: Write> Stored<W> {
+impl<W: Write> MaybeEncrypted<W> {
     fn new(key: Option<&DataKey>, sink: W) -> io::Result<Self> {
         Ok(match key {
-            None => Self::Clear(sink),
-            Some(key) => Self::Sealed(Sealer::new(key.frames().ok_or(io::ErrorKind::Other)?, sink)),
+            None => Self::Plaintext(sink),
+            Some(key) => Self::Encrypted(Encryptor::new(key.frame_key().ok_or(io::ErrorKind::Other)?, sink)),
         })
     }
 
     fn finish(self) -> io::Result<W> {
         match self {
-            Self::Clear(sink) => Ok(sink),
-            Self::Sealed(sealer) => sealer.finish(),
+            Self::Plaintext(sink) => Ok(sink),
+            Self::Encrypted(sealer) => sealer.finish(),
         }
     }
 }
 
-impl<W: Write> Write for Stored<W> {
+impl<W: Write> Write for MaybeEncrypted<W> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         match self {
-            Self::Clear(sink) => sink.write(bytes),
-            Self::Sealed(sealer) => sealer.write(bytes),
+            Self::Plaintext(sink) => sink.write(bytes),
+            Self::Encrypted(sealer) => sealer.write(bytes),
         }
     }
 
     fn flush(&mut self) -> io::Result<()> {
         match self {
-            Self::Clear(sink) => sink.flush(),
-            Self::Sealed(sealer) => sealer.flush(),
+            Self::Plaintext(sink) => sink.flush(),
+            Self::Encrypted(sealer) => sealer.flush(),
         }
     }
 }
@@ -167,7 +167,7 @@ fn compressor<W: Write>(compression: Compression, sink: W) -> io::Result<zstd::E
 
 /// Returns whether `head` has bbolt's magic number.
 pub(crate) fn is_database(head: &[u8]) -> bool {
-    head.get(MAGIC_AT..MAGIC_AT + MAGIC.len()) == Some(&MAGIC)
+    head.get(MAGIC_OFFSET..MAGIC_OFFSET + MAGIC.len()) == Some(&MAGIC)
 }
 
 /// Reads until the buffer is full or the source ends.

@@ -3,10 +3,10 @@
 //! It is immutable JSON, and its digest is the snapshot's ID. Unknown fields are ignored but covered by the digest. A
 //! manifest does not prove that the data is intact; see [`super::Check`].
 
-use super::{Archive, ArchiveName};
+use super::{SnapshotName, StoredSnapshot};
 use crate::frames::FRAME_BYTES;
 use crate::keys::Wrapped;
-use e2d_core::id::{ArchiveId, ClusterId, Digest, Epoch, LineageId, MemberId, NodeId, Nonce, Revision};
+use e2d_core::id::{ClusterId, Digest, Epoch, LineageId, MemberId, NodeId, Nonce, Revision, SnapshotId};
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
@@ -96,7 +96,7 @@ impl Encryption {
 
     /// Returns whether this version can decrypt the scheme.
     #[must_use]
-    pub fn is_known(&self) -> bool {
+    pub fn is_supported(&self) -> bool {
         self.scheme == SCHEME && self.frame_bytes == FRAME_BYTES as u32
     }
 }
@@ -115,7 +115,7 @@ impl WrappedKey {
     }
 
     /// Returns the master key's ID, preferring the resolved ID to an alias.
-    pub(crate) fn master(&self) -> &str {
+    pub(crate) fn master_id(&self) -> &str {
         self.resolved_key_id.as_deref().unwrap_or(&self.master_key_id)
     }
 
@@ -173,7 +173,7 @@ pub struct Manifest {
     /// `null` if the snapshot is not encrypted.
     pub encryption: Option<Encryption>,
     /// The snapshot that this one extends. This version writes only full snapshots, which have `null`.
-    pub parent: Option<ArchiveId>,
+    pub parent: Option<SnapshotId>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -194,13 +194,13 @@ pub enum ManifestError {
 impl Manifest {
     /// Returns the name that the snapshot's object keys derive from.
     #[must_use]
-    pub fn name(&self) -> ArchiveName {
-        ArchiveName { epoch: self.epoch, revision: self.revision, nonce: self.nonce }
+    pub fn name(&self) -> SnapshotName {
+        SnapshotName { epoch: self.epoch, revision: self.revision, nonce: self.nonce }
     }
 
     /// Returns the fields that are known before the upload, as input for deriving the frame key. If they are modified
     /// in the store, or another snapshot's data is substituted, decryption fails.
-    pub(crate) fn statement(&self) -> String {
+    pub(crate) fn key_context(&self) -> String {
         let Self { lineage, epoch, nonce, cluster_id, member_id, node_id, etcd_version, .. } = self;
         let Self { revision, raft_term, raft_index, sealed, created_at, .. } = self;
         format!(
@@ -218,7 +218,7 @@ impl Manifest {
     }
 
     /// Parses and validates a manifest, and computes the snapshot's ID.
-    pub fn decode(bytes: &[u8]) -> Result<Archive, ManifestError> {
+    pub fn decode(bytes: &[u8]) -> Result<StoredSnapshot, ManifestError> {
         #[derive(Deserialize)]
         struct Format {
             format: u32,
@@ -233,7 +233,7 @@ impl Manifest {
         }
         let manifest: Self = serde_json::from_slice(bytes).map_err(malformed)?;
         manifest.validate().map_err(ManifestError::Inconsistent)?;
-        Ok(Archive { id: ArchiveId(Digest::of(bytes)), manifest })
+        Ok(StoredSnapshot { id: SnapshotId(Digest::of(bytes)), manifest })
     }
 
     /// Checks the rules of the format, and returns the first violation.

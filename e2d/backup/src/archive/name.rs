@@ -9,12 +9,12 @@ use e2d_core::id::{Epoch, Nonce, Revision};
 use std::fmt;
 
 /// The key prefix of all snapshots.
-pub const FOLDER: &str = "archives/";
+pub const PREFIX: &str = "archives/";
 const DIGITS: usize = 20;
 
 /// A snapshot's name, which determines its object keys and its sort order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct ArchiveName {
+pub struct SnapshotName {
     pub epoch: Epoch,
     /// The revision in the manifest. Never negative.
     pub revision: Revision,
@@ -37,7 +37,7 @@ pub enum Part {
     Key,
 }
 
-const ENDINGS: [(Part, &str); 5] = [
+const SUFFIXES: [(Part, &str); 5] = [
     (Part::EncryptedData, ".db.zst.enc"),
     (Part::Data, ".db.zst"),
     (Part::Manifest, ".manifest"),
@@ -45,25 +45,25 @@ const ENDINGS: [(Part, &str); 5] = [
     (Part::Key, ".key"),
 ];
 
-impl ArchiveName {
+impl SnapshotName {
     /// Returns the object key of one part.
     #[must_use]
     pub fn key(&self, part: Part) -> Key {
-        let ending = ENDINGS.iter().find(|(other, _)| *other == part).map_or("", |(_, ending)| ending);
-        Key::known(format!("{self}{ending}"))
+        let suffix = SUFFIXES.iter().find(|(other, _)| *other == part).map_or("", |(_, suffix)| suffix);
+        Key::trusted(format!("{self}{suffix}"))
     }
 
     /// Returns the key prefix of an epoch's snapshots, with a trailing slash.
     #[must_use]
-    pub fn folder(epoch: Epoch) -> String {
-        format!("{FOLDER}{:0DIGITS$}/", epoch.0)
+    pub fn epoch_prefix(epoch: Epoch) -> String {
+        format!("{PREFIX}{:0DIGITS$}/", epoch.0)
     }
 
     /// Parses an object key. Returns `None` unless [`Self::key`] could have produced it.
     #[must_use]
     pub fn parse(key: &Key) -> Option<(Self, Part)> {
-        let text = key.as_str().strip_prefix(FOLDER)?;
-        let (text, part) = ENDINGS.iter().find_map(|(part, ending)| Some((text.strip_suffix(ending)?, *part)))?;
+        let text = key.as_str().strip_prefix(PREFIX)?;
+        let (text, part) = SUFFIXES.iter().find_map(|(part, suffix)| Some((text.strip_suffix(suffix)?, *part)))?;
         let (epoch, rest) = text.split_once('/')?;
         let (revision, nonce) = rest.split_once('-')?;
         let digits = |text: &str| text.len() == DIGITS && text.bytes().all(|byte| byte.is_ascii_digit());
@@ -80,10 +80,10 @@ impl ArchiveName {
     }
 }
 
-impl fmt::Display for ArchiveName {
+impl fmt::Display for SnapshotName {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let revision = u64::try_from(self.revision.0).unwrap_or_default();
-        write!(f, "{}{revision:0DIGITS$}-{}", Self::folder(self.epoch), self.nonce)
+        write!(f, "{}{revision:0DIGITS$}-{}", Self::epoch_prefix(self.epoch), self.nonce)
     }
 }
 
@@ -92,8 +92,8 @@ mod tests {
     use super::*;
     use proptest::prelude::*;
 
-    fn name(epoch: u64, revision: i64, nonce: u128) -> ArchiveName {
-        ArchiveName { epoch: Epoch(epoch), revision: Revision(revision), nonce: Nonce(nonce) }
+    fn name(epoch: u64, revision: i64, nonce: u128) -> SnapshotName {
+        SnapshotName { epoch: Epoch(epoch), revision: Revision(revision), nonce: Nonce(nonce) }
     }
 
     #[test]
@@ -118,7 +118,7 @@ mod tests {
             good.replace("00000000000000000001/", "99999999999999999999/"),
             good.replace("00000000000000000002-", "09999999999999999999-"),
         ] {
-            assert_eq!(ArchiveName::parse(&Key::new(wrong.as_str()).unwrap()), None, "{wrong}");
+            assert_eq!(SnapshotName::parse(&Key::new(wrong.as_str()).unwrap()), None, "{wrong}");
         }
     }
 
@@ -132,7 +132,7 @@ mod tests {
             let (a, b) = (name(a.0, a.1, a.2), name(b.0, b.1, b.2));
             prop_assert_eq!(a.cmp(&b), a.key(Part::Manifest).cmp(&b.key(Part::Manifest)));
             for part in [Part::Data, Part::EncryptedData, Part::Manifest, Part::Check, Part::Key] {
-                prop_assert_eq!(ArchiveName::parse(&a.key(part)), Some((a, part)));
+                prop_assert_eq!(SnapshotName::parse(&a.key(part)), Some((a, part)));
             }
         }
     }

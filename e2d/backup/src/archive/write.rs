@@ -4,19 +4,19 @@
 //! Nothing is staged on local disk.
 
 use super::encode::{EncodeError, Encoded, encode};
-use super::{Archive, Compression, Encryption, FORMAT, Manifest, Part, SnapshotForm};
+use super::{Compression, Encryption, FORMAT, Manifest, Part, SnapshotForm, StoredSnapshot};
 use crate::keys::{DataKey, KeyError, Keys};
 use crate::pipe::{self, PumpError};
-use crate::polite::politely;
+use crate::polite::at_low_priority;
 use crate::store::{Disposition, Key, Store, StoreError, put_once};
-use e2d_core::id::{ArchiveId, ClusterId, Digest, Epoch, LineageId, MemberId, NodeId, Nonce, Revision};
+use e2d_core::id::{ClusterId, Digest, Epoch, LineageId, MemberId, NodeId, Nonce, Revision, SnapshotId};
 use jiff::Timestamp;
 use std::io;
 use tokio::io::AsyncRead;
 
 /// The [`Manifest`] fields that are known before the snapshot starts.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Statement {
+pub struct SnapshotMetadata {
     pub lineage: LineageId,
     /// The writer's epoch, which determines the snapshot's key prefix (S16).
     pub epoch: Epoch,
@@ -78,20 +78,20 @@ impl WriteError {
 pub async fn write(
     store: &dyn Store,
     keys: &Keys,
-    statement: &Statement,
+    metadata: &SnapshotMetadata,
     form: SnapshotForm,
     compression: Compression,
-    snapshot: &mut (dyn AsyncRead + Send + Unpin),
-) -> Result<Archive, WriteError> {
+    source: &mut (dyn AsyncRead + Send + Unpin),
+) -> Result<StoredSnapshot, WriteError> {
     // Validate the metadata first, to avoid a wasted upload.
     let page = super::Extent { size_bytes: 4096, sha256: Digest([0; 32]) };
-    let mut manifest = statement.manifest(Encoded { plain: page, stored: page }, compression);
+    let mut manifest = metadata.manifest(Encoded { plain: page, stored: page }, compression);
     manifest.validate().map_err(WriteError::Statement)?;
-    let key = keys.make(store, manifest.name().into()).await.map_err(WriteError::Key)?;
+    let key = keys.create_data_key(store, manifest.name().into()).await.map_err(WriteError::Key)?;
     manifest.encryption = key.as_ref().map(|key| Encryption::new(key.id()));
-    let key = key.map(|key| key.of(&manifest));
+    let key = key.map(|key| key.bind_to(&manifest));
     let part = if key.is_some() { Part::EncryptedData } else { Part::Data };
-    let uploaded = upload(store, &manifest.name().key(part), form, compression, key, snapshot).await;
+    let uploaded = upload(store, &manifest.name().key(part), form, compression, key, source).await;
     if uploaded.is_err() && manifest.encryption.is_some() {
         // Best effort: pruning removes an orphaned key later.
         let _ = store.delete(&manifest.name().key(Part::Key)).await;
@@ -100,10 +100,10 @@ pub async fn write(
     (manifest.plain, manifest.stored) = (encoded.plain, encoded.stored);
     let bytes = manifest.encode();
     put_once(store, &manifest.name().key(Part::Manifest), &bytes).await.map_err(WriteError::Manifest)?;
-    Ok(Archive { id: ArchiveId(Digest::of(&bytes)), manifest })
+    Ok(StoredSnapshot { id: SnapshotId(Digest::of(&bytes)), manifest })
 }
 
-impl Statement {
+impl SnapshotMetadata {
     fn manifest(&self, encoded: Encoded, compression: Compression) -> Manifest {
         Manifest {
             format: FORMAT,
@@ -145,14 +145,14 @@ async fn upload(
         packed.finish().map_err(EncodeError::Sink)?;
         Ok(encoded)
     };
-    let mut thread = tokio::task::spawn_blocking(|| politely(encode));
+    let mut thread = tokio::task::spawn_blocking(|| at_low_priority(encode));
     let mut encoding = Box::pin(async {
         let pumped = tokio::select! {
             // If the thread fails, return without waiting for a stalled snapshot stream.
-            encoded = &mut thread => return joined(encoded),
+            encoded = &mut thread => return flatten_join(encoded),
             pumped = feed.pump(snapshot) => pumped,
         };
-        let encoded = joined(thread.await);
+        let encoded = flatten_join(thread.await);
         match pumped {
             Err(PumpError::Source(error)) => Err(EncodeError::Source(error)),
             Ok(()) | Err(PumpError::Reader) => encoded,
@@ -176,6 +176,6 @@ async fn upload(
     }
 }
 
-fn joined(encoded: Result<Result<Encoded, EncodeError>, tokio::task::JoinError>) -> Result<Encoded, EncodeError> {
+fn flatten_join(encoded: Result<Result<Encoded, EncodeError>, tokio::task::JoinError>) -> Result<Encoded, EncodeError> {
     encoded.unwrap_or_else(|error| Err(EncodeError::Source(io::Error::from(error))))
 }

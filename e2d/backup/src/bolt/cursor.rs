@@ -1,7 +1,7 @@
 //! Iterates over a bucket in key order.
 
 use super::page::{Kind, Leaf, Page};
-use super::{Bolt, BoltError, Bucket, MAX_DEPTH, Reached, Root};
+use super::{Bolt, BoltError, Bucket, MAX_DEPTH, ReachedPages, Root};
 use std::io::{Read, Seek};
 
 /// A position in a bucket. It does not borrow the file, which is passed to each call.
@@ -41,7 +41,7 @@ impl Cursor {
     pub fn last<R: Read + Seek>(
         bolt: &mut Bolt<R>,
         bucket: Bucket,
-        reached: &mut Reached,
+        reached: &mut ReachedPages,
     ) -> Result<Option<Vec<u8>>, BoltError> {
         let mut cursor = Self::new(bucket);
         cursor.start(bolt, reached)?;
@@ -66,17 +66,17 @@ impl Cursor {
     pub fn seek<R: Read + Seek>(
         bolt: &mut Bolt<R>,
         bucket: Bucket,
-        reached: &mut Reached,
+        reached: &mut ReachedPages,
         from: &[u8],
     ) -> Result<Self, BoltError> {
         let mut cursor = Self::new(bucket);
         cursor.start(bolt, reached)?;
         while let Some(Frame { page, next }) = cursor.stack.last_mut() {
             if page.kind == Kind::Leaf {
-                *next = page.position(&mut bolt.file, |key| key < from)?;
+                *next = page.partition_point(&mut bolt.file, |key| key < from)?;
                 break;
             }
-            let index = page.position(&mut bolt.file, |key| key <= from)?.saturating_sub(1);
+            let index = page.partition_point(&mut bolt.file, |key| key <= from)?.saturating_sub(1);
             *next = index + 1;
             let child = page.branch(index)?.child;
             cursor.enter(bolt, reached, child)?;
@@ -84,7 +84,7 @@ impl Cursor {
         Ok(cursor)
     }
 
-    fn start<R: Read + Seek>(&mut self, bolt: &mut Bolt<R>, reached: &mut Reached) -> Result<(), BoltError> {
+    fn start<R: Read + Seek>(&mut self, bolt: &mut Bolt<R>, reached: &mut ReachedPages) -> Result<(), BoltError> {
         match self.root.take() {
             Some(Bucket(Root::Page(id))) => self.enter(bolt, reached, id)?,
             Some(Bucket(Root::Inline(bytes))) => self.stack.push(Frame { page: Page::inline(&bytes)?, next: 0 }),
@@ -97,7 +97,11 @@ impl Cursor {
     ///
     /// Marks each page that it reads in `reached`. That guarantees termination and, if all buckets use the same bitmap,
     /// that no page belongs to two of them.
-    pub fn advance<R: Read + Seek>(&mut self, bolt: &mut Bolt<R>, reached: &mut Reached) -> Result<bool, BoltError> {
+    pub fn advance<R: Read + Seek>(
+        &mut self,
+        bolt: &mut Bolt<R>,
+        reached: &mut ReachedPages,
+    ) -> Result<bool, BoltError> {
         self.leaf = None;
         self.start(bolt, reached)?;
         while let Some(frame) = self.stack.last_mut() {
@@ -113,13 +117,13 @@ impl Cursor {
                     frame.page.copy(&mut bolt.file, leaf.key.clone(), &mut self.key)?;
                     let id = frame.page.id;
                     self.leaf = Some(leaf);
-                    self.bound.keep_above(id, &self.key)?;
+                    self.bound.check_leaf_key(id, &self.key)?;
                     return Ok(true);
                 }
                 Kind::Branch => {
                     let branch = frame.page.branch(index)?;
                     frame.page.copy(&mut bolt.file, branch.key, &mut self.key)?;
-                    self.bound.keep_from(frame.page.id, &self.key)?;
+                    self.bound.check_separator(frame.page.id, &self.key)?;
                     self.enter(bolt, reached, branch.child)?;
                 }
             }
@@ -127,7 +131,12 @@ impl Cursor {
         Ok(false)
     }
 
-    fn enter<R: Read + Seek>(&mut self, bolt: &mut Bolt<R>, reached: &mut Reached, id: u64) -> Result<(), BoltError> {
+    fn enter<R: Read + Seek>(
+        &mut self,
+        bolt: &mut Bolt<R>,
+        reached: &mut ReachedPages,
+        id: u64,
+    ) -> Result<(), BoltError> {
         if self.stack.len() == MAX_DEPTH {
             return Err(BoltError::Page { page: id, what: "the tree is too deep" });
         }
@@ -177,16 +186,16 @@ impl Bound {
     }
 
     /// Checks a leaf key, and requires later keys to be greater.
-    fn keep_above(&mut self, page: u64, key: &[u8]) -> Result<(), BoltError> {
+    fn check_leaf_key(&mut self, page: u64, key: &[u8]) -> Result<(), BoltError> {
         self.check(page, key)?;
-        *self = Self::Above(self.take_with(key));
+        *self = Self::Above(self.reuse_buffer(key));
         Ok(())
     }
 
     /// Checks a branch separator, and requires later keys to be equal or greater.
-    fn keep_from(&mut self, page: u64, key: &[u8]) -> Result<(), BoltError> {
+    fn check_separator(&mut self, page: u64, key: &[u8]) -> Result<(), BoltError> {
         self.check(page, key)?;
-        *self = Self::From(self.take_with(key));
+        *self = Self::From(self.reuse_buffer(key));
         Ok(())
     }
 
@@ -195,7 +204,7 @@ impl Bound {
     }
 
     /// Copies `key` into the bound's existing buffer, so that a whole scan needs only one allocation.
-    fn take_with(&mut self, key: &[u8]) -> Vec<u8> {
+    fn reuse_buffer(&mut self, key: &[u8]) -> Vec<u8> {
         let mut bytes = match std::mem::replace(self, Self::None) {
             Self::None => Vec::new(),
             Self::Above(bytes) | Self::From(bytes) => bytes,

@@ -10,7 +10,7 @@
 mod import;
 
 use super::page::{Kind, Page};
-use super::{Bolt, BoltError, Bucket, Cursor, MAX_DEPTH, Reached, Root};
+use super::{Bolt, BoltError, Bucket, Cursor, MAX_DEPTH, ReachedPages, Root};
 use std::collections::BTreeMap;
 use std::io::{Read, Seek, SeekFrom, Write};
 use std::ops::Range;
@@ -32,8 +32,8 @@ pub struct Extension<F> {
     /// The values of the top-level buckets.
     buckets: BTreeMap<Vec<u8>, Vec<u8>>,
     /// Buffered pages. The next field is the ID of the first of them.
-    waiting: Vec<u8>,
-    first_waiting: u64,
+    pending: Vec<u8>,
+    first_pending: u64,
 }
 
 /// Records that are being appended to a bucket.
@@ -42,20 +42,20 @@ pub struct Tail {
     /// The children of each branch on the path from the root to the bucket's last leaf.
     spine: Vec<Vec<Child>>,
     leaves: Vec<Child>,
-    draft: Draft,
+    draft: PageBuilder,
     last: Vec<u8>,
 }
 
 impl<F: Read + Write + Seek> Extension<F> {
     pub fn new(mut bolt: Bolt<F>) -> Result<Self, BoltError> {
-        let mut reached = Reached::none(bolt.meta());
+        let mut reached = ReachedPages::new(bolt.meta());
         let buckets = bolt.bucket_values(&mut reached)?;
-        let first_waiting = bolt.meta().pages;
-        Ok(Self { bolt, buckets, waiting: Vec::new(), first_waiting })
+        let first_pending = bolt.meta().pages;
+        Ok(Self { bolt, buckets, pending: Vec::new(), first_pending })
     }
 
     /// Starts appending after a bucket's last record. A missing bucket is created.
-    pub fn behind(&mut self, bucket: &[u8]) -> Result<Tail, BoltError> {
+    pub fn begin_append(&mut self, bucket: &[u8]) -> Result<Tail, BoltError> {
         let mut tail = Tail::default();
         let mut next = match self.root(bucket)? {
             Some(Bucket(Root::Page(root))) => root,
@@ -64,7 +64,7 @@ impl<F: Read + Write + Seek> Extension<F> {
                 return Ok(tail);
             }
         };
-        let mut reached = Reached::none(self.bolt.meta());
+        let mut reached = ReachedPages::new(self.bolt.meta());
         loop {
             let page = self.bolt.page(next)?;
             reached.mark(next, page.length)?;
@@ -95,7 +95,7 @@ impl<F: Read + Write + Seek> Extension<F> {
 
     /// Appends a record. Its key must be greater than all existing keys.
     pub fn push(&mut self, tail: &mut Tail, key: &[u8], value: &[u8]) -> Result<(), BoltError> {
-        self.push_marked(tail, 0, key, value)
+        self.push_with_flags(tail, 0, key, value)
     }
 
     /// Links the appended records into the bucket.
@@ -124,15 +124,15 @@ impl<F: Read + Write + Seek> Extension<F> {
     pub fn finish(mut self) -> Result<F, BoltError> {
         let mut tail = Tail::default();
         for (name, value) in std::mem::take(&mut self.buckets) {
-            self.push_marked(&mut tail, IS_BUCKET, &name, &value)?;
+            self.push_with_flags(&mut tail, IS_BUCKET, &name, &value)?;
         }
         let root = self.close(&mut tail)?;
         self.flush()?;
         let Bolt { mut file, mut meta } = self.bolt;
-        (meta.root, meta.pages, meta.freelist) = (root, self.first_waiting, None);
+        (meta.root, meta.pages, meta.freelist) = (root, self.first_pending, None);
         meta.transaction += 1;
-        file.seek(SeekFrom::Start(meta.start()))?;
-        file.write_all(&meta.page())?;
+        file.seek(SeekFrom::Start(meta.offset()))?;
+        file.write_all(&meta.encode())?;
         file.flush()?;
         Ok(file)
     }
@@ -160,7 +160,7 @@ impl<F: Read + Write + Seek> Extension<F> {
     ) -> Result<(), BoltError> {
         let mut more = more.iter().peekable();
         if let Some(bucket) = bucket {
-            let (mut cursor, mut reached) = (Cursor::new(bucket), Reached::none(self.bolt.meta()));
+            let (mut cursor, mut reached) = (Cursor::new(bucket), ReachedPages::new(self.bolt.meta()));
             let mut value = Vec::new();
             while cursor.advance(&mut self.bolt, &mut reached)? {
                 while let Some((key, value)) = more.next_if(|(key, _)| key.as_slice() < cursor.key()) {
@@ -175,13 +175,13 @@ impl<F: Read + Write + Seek> Extension<F> {
         more.try_for_each(|(key, value)| self.push(tail, key, value))
     }
 
-    fn push_marked(&mut self, tail: &mut Tail, flags: u32, key: &[u8], value: &[u8]) -> Result<(), BoltError> {
+    fn push_with_flags(&mut self, tail: &mut Tail, flags: u32, key: &[u8], value: &[u8]) -> Result<(), BoltError> {
         if key <= tail.last.as_slice() {
             return Err(BoltError::Page { page: self.bolt.meta.pages, what: "keys out of order" });
         }
-        if !tail.draft.has_room(key.len() + value.len(), self.bolt.meta.page_size_bytes) {
+        if !tail.draft.fits(key.len() + value.len(), self.bolt.meta.page_size_bytes) {
             let full = std::mem::take(&mut tail.draft);
-            tail.leaves.push(self.put(Kind::Leaf, full)?);
+            tail.leaves.push(self.append_page(Kind::Leaf, full)?);
         }
         tail.draft.add(key, [flags, 0, 0, value.len() as u32], value);
         tail.last.clear();
@@ -193,7 +193,7 @@ impl<F: Read + Write + Seek> Extension<F> {
     fn close(&mut self, tail: &mut Tail) -> Result<u64, BoltError> {
         if !tail.draft.is_empty() || tail.leaves.is_empty() {
             let last = std::mem::take(&mut tail.draft);
-            tail.leaves.push(self.put(Kind::Leaf, last)?);
+            tail.leaves.push(self.append_page(Kind::Leaf, last)?);
         }
         let mut children = std::mem::take(&mut tail.leaves);
         let mut was_replaced = false;
@@ -203,34 +203,34 @@ impl<F: Read + Write + Seek> Extension<F> {
                 branch.pop();
             }
             branch.append(&mut children);
-            children = self.branches(&branch)?;
+            children = self.write_branch_level(&branch)?;
             was_replaced = true;
         }
         while children.len() > 1 {
-            children = self.branches(&children)?;
+            children = self.write_branch_level(&children)?;
         }
         Ok(children.first().map_or(0, |(_, root)| *root))
     }
 
-    fn branches(&mut self, children: &[Child]) -> Result<Vec<Child>, BoltError> {
+    fn write_branch_level(&mut self, children: &[Child]) -> Result<Vec<Child>, BoltError> {
         let parts = split(children, self.bolt.meta.page_size_bytes as usize);
         let mut written = Vec::with_capacity(parts.len());
         for part in parts {
-            let mut draft = Draft::default();
+            let mut draft = PageBuilder::default();
             for (key, child) in &children[part] {
                 draft.add(key, [0, 0, *child as u32, (*child >> 32) as u32], &[]);
             }
-            written.push(self.put(Kind::Branch, draft)?);
+            written.push(self.append_page(Kind::Branch, draft)?);
         }
         Ok(written)
     }
 
     /// Appends a page to the file.
-    fn put(&mut self, kind: Kind, draft: Draft) -> Result<Child, BoltError> {
+    fn append_page(&mut self, kind: Kind, draft: PageBuilder) -> Result<Child, BoltError> {
         let size = self.bolt.meta.page_size_bytes as usize;
-        let id = self.first_waiting + (self.waiting.len() / size) as u64;
-        draft.encode(kind, id, size, &mut self.waiting);
-        if self.waiting.len() >= CHUNK_BYTES {
+        let id = self.first_pending + (self.pending.len() / size) as u64;
+        draft.encode(kind, id, size, &mut self.pending);
+        if self.pending.len() >= CHUNK_BYTES {
             self.flush()?;
         }
         Ok((draft.first, id))
@@ -238,10 +238,10 @@ impl<F: Read + Write + Seek> Extension<F> {
 
     fn flush(&mut self) -> Result<(), BoltError> {
         let size = u64::from(self.bolt.meta.page_size_bytes);
-        self.bolt.file.seek(SeekFrom::Start(self.first_waiting * size))?;
-        self.bolt.file.write_all(&self.waiting)?;
-        self.first_waiting += self.waiting.len() as u64 / size;
-        self.waiting.clear();
+        self.bolt.file.seek(SeekFrom::Start(self.first_pending * size))?;
+        self.bolt.file.write_all(&self.pending)?;
+        self.first_pending += self.pending.len() as u64 / size;
+        self.pending.clear();
         Ok(())
     }
 }
@@ -275,7 +275,7 @@ fn split(children: &[Child], page_bytes: usize) -> Vec<Range<usize>> {
 
 /// A page under construction.
 #[derive(Debug, Default)]
-struct Draft {
+struct PageBuilder {
     first: Vec<u8>,
     /// For each element: its four header words (without the key's position and size), and the key's offset and length
     /// in `bytes`.
@@ -283,7 +283,7 @@ struct Draft {
     bytes: Vec<u8>,
 }
 
-impl Draft {
+impl PageBuilder {
     fn is_empty(&self) -> bool {
         self.elements.is_empty()
     }
@@ -293,7 +293,7 @@ impl Draft {
     }
 
     /// Returns whether another element fits. The first always does, using overflow pages if necessary.
-    fn has_room(&self, element_bytes: usize, page_bytes: u32) -> bool {
+    fn fits(&self, element_bytes: usize, page_bytes: u32) -> bool {
         self.is_empty() || self.size_bytes() + ELEMENT_BYTES + element_bytes <= page_bytes as usize
     }
 
@@ -340,14 +340,14 @@ mod tests {
     fn file() -> Memory<Vec<u8>> {
         let meta = super::super::Meta { page_size_bytes: 1024, pages: 3, transaction: 6, root: 2, freelist: None };
         let mut bytes = vec![0; 2 * 1024];
-        bytes[..80].copy_from_slice(&meta.page());
-        Draft::default().encode(Kind::Leaf, 2, 1024, &mut bytes);
+        bytes[..80].copy_from_slice(&meta.encode());
+        PageBuilder::default().encode(Kind::Leaf, 2, 1024, &mut bytes);
         Memory::new(bytes)
     }
 
     fn read(file: &mut Memory<Vec<u8>>, bucket: &[u8]) -> (Records, Vec<usize>) {
         let mut bolt = Bolt::open(file).unwrap();
-        let mut reached = Reached::none(bolt.meta());
+        let mut reached = ReachedPages::new(bolt.meta());
         let buckets = bolt.buckets(&mut reached).unwrap();
         let (mut cursor, mut value, mut records) = (Cursor::new(buckets[bucket].clone()), vec![], Records::new());
         while cursor.advance(&mut bolt, &mut reached).unwrap() {
@@ -381,22 +381,22 @@ mod tests {
     fn appending_batches_of_any_size_keeps_the_tree_balanced() {
         let mut file = file();
         let (mut all, mut next) = (Records::new(), 0);
-        for portion in [1, 1, 2, 30, 0, 1, 500, 7, 20_000, 1, 60, 3_000] {
+        for batch in [1, 1, 2, 30, 0, 1, 500, 7, 20_000, 1, 60, 3_000] {
             let mut extension = Extension::new(Bolt::open(file).unwrap()).unwrap();
-            let mut tail = extension.behind(b"key").unwrap();
-            for (key, value) in (next..next + portion).map(record) {
+            let mut tail = extension.begin_append(b"key").unwrap();
+            for (key, value) in (next..next + batch).map(record) {
                 extension.push(&mut tail, &key, &value).unwrap();
                 all.insert(key, value);
             }
             extension.attach(b"key", tail).unwrap();
             file = extension.finish().unwrap();
-            next += portion;
+            next += batch;
             let (records, depths) = read(&mut file, b"key");
             assert!(records == all, "{next}");
             assert!(depths.windows(2).all(|pair| pair[0] == pair[1]), "leaves are not equally deep");
         }
         let mut extension = Extension::new(Bolt::open(file).unwrap()).unwrap();
-        let mut tail = extension.behind(b"key").unwrap();
+        let mut tail = extension.begin_append(b"key").unwrap();
         assert!(extension.push(&mut tail, &record(next - 1).0, b"").is_err(), "not behind the last");
     }
 

@@ -9,7 +9,7 @@ const VERSION: u32 = 2;
 const HEADER_BYTES: u64 = 16;
 const META_BYTES: usize = 64;
 /// The number of bytes that the meta checksum covers.
-const SUMMED_BYTES: usize = 56;
+const CHECKSUMMED_BYTES: usize = 56;
 const META_FLAG: u16 = 4;
 /// The freelist page ID of a file that stores no freelist.
 const NO_FREELIST: u64 = u64::MAX;
@@ -40,7 +40,7 @@ impl Meta {
         let valid = u32_at(0)? == MAGIC
             && u32_at(4)? == VERSION
             && sane
-            && u64_at(SUMMED_BYTES)? == fnv1a(&bytes[..SUMMED_BYTES]);
+            && u64_at(CHECKSUMMED_BYTES)? == fnv1a(&bytes[..CHECKSUMMED_BYTES]);
         let meta = Self {
             page_size_bytes,
             pages: u64_at(40)?,
@@ -52,12 +52,12 @@ impl Meta {
     }
 
     /// Returns the file offset of this meta page. Transactions alternate between the two.
-    pub(super) fn start(&self) -> u64 {
+    pub(super) fn offset(&self) -> u64 {
         self.transaction % 2 * u64::from(self.page_size_bytes)
     }
 
     /// Serializes the page header and the meta structure. The root bucket's sequence number is unused and written as 0.
-    pub(super) fn page(&self) -> Vec<u8> {
+    pub(super) fn encode(&self) -> Vec<u8> {
         let mut meta = [MAGIC, VERSION, self.page_size_bytes, 0].map(u32::to_le_bytes).concat();
         let freelist = self.freelist.unwrap_or(NO_FREELIST);
         meta.extend([self.root, 0, freelist, self.pages, self.transaction].map(u64::to_le_bytes).concat());
@@ -111,8 +111,8 @@ mod tests {
         bytes[32..40].copy_from_slice(&u64::MAX.to_le_bytes());
         bytes[40..48].copy_from_slice(&9_u64.to_le_bytes());
         bytes[48..56].copy_from_slice(&transaction.to_le_bytes());
-        let sum = fnv1a(&bytes[..SUMMED_BYTES]);
-        bytes[SUMMED_BYTES..].copy_from_slice(&sum.to_le_bytes());
+        let sum = fnv1a(&bytes[..CHECKSUMMED_BYTES]);
+        bytes[CHECKSUMMED_BYTES..].copy_from_slice(&sum.to_le_bytes());
         bytes
     }
 

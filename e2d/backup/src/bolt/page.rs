@@ -47,22 +47,22 @@ pub(super) struct Branch {
 
 impl Page {
     pub(super) fn read<R: Read + Seek>(file: &mut R, meta: &Meta, id: u64) -> Result<Self, BoltError> {
-        let wrong = |what| BoltError::Page { page: id, what };
+        let corrupt = |what| BoltError::Page { page: id, what };
         if id < 2 || id >= meta.pages {
-            return Err(wrong("page is out of bounds"));
+            return Err(corrupt("page is out of bounds"));
         }
         let one = u64::from(meta.page_size_bytes);
         let start = id * one;
         let mut head = vec![0; one as usize];
         file.seek(SeekFrom::Start(start))?;
         file.read_exact(&mut head)?;
-        let (own_id, kind, count, overflow) = header(&head).ok_or_else(|| wrong("invalid page type"))?;
+        let (own_id, kind, count, overflow) = header(&head).ok_or_else(|| corrupt("invalid page type"))?;
         if own_id != id {
-            return Err(wrong("page ID mismatch"));
+            return Err(corrupt("page ID mismatch"));
         }
         let length = overflow + 1;
         if id + length > meta.pages {
-            return Err(wrong("overflow pages extend past the end of the file"));
+            return Err(corrupt("overflow pages extend past the end of the file"));
         }
         let size_bytes = length * one;
         if overflow > 0 {
@@ -80,15 +80,15 @@ impl Page {
 
     fn checked(self) -> Result<Self, BoltError> {
         if self.elements_end() > self.head.len() as u64 {
-            return Err(self.wrong("element count exceeds the page size"));
+            return Err(self.corrupt("element count exceeds the page size"));
         }
         if self.kind == Kind::Branch && self.count == 0 {
-            return Err(self.wrong("branch page has no children"));
+            return Err(self.corrupt("branch page has no children"));
         }
         Ok(self)
     }
 
-    fn wrong(&self, what: &'static str) -> BoltError {
+    fn corrupt(&self, what: &'static str) -> BoltError {
         BoltError::Page { page: self.id, what }
     }
 
@@ -99,13 +99,13 @@ impl Page {
     fn element(&self, index: usize) -> Result<(u64, &[u8; ELEMENT_BYTES as usize]), BoltError> {
         let at = HEADER_BYTES + ELEMENT_BYTES * index as u64;
         let bytes = self.head.get(at as usize..).and_then(<[u8]>::first_chunk);
-        bytes.map(|bytes| (at, bytes)).ok_or_else(|| self.wrong("element index is out of bounds"))
+        bytes.map(|bytes| (at, bytes)).ok_or_else(|| self.corrupt("element index is out of bounds"))
     }
 
     fn key(&self, start: u64, size_bytes: u64) -> Result<Range<u64>, BoltError> {
         let end = start + size_bytes;
         if size_bytes == 0 || size_bytes > MAX_KEY_BYTES || start < self.elements_end() || end > self.size_bytes {
-            return Err(self.wrong("key is out of bounds"));
+            return Err(self.corrupt("key is out of bounds"));
         }
         Ok(start..end)
     }
@@ -116,7 +116,7 @@ impl Page {
         let key = self.key(at + position, key_size)?;
         let value = key.end..key.end + value_size;
         if value.end > self.size_bytes || flags > 1 {
-            return Err(self.wrong("value is out of bounds"));
+            return Err(self.corrupt("value is out of bounds"));
         }
         Ok(Leaf { is_bucket: flags == 1, key, value })
     }
@@ -128,7 +128,7 @@ impl Page {
     }
 
     /// Returns the index of the first element whose key does not satisfy `before`, by binary search.
-    pub(super) fn position<R: Read + Seek>(
+    pub(super) fn partition_point<R: Read + Seek>(
         &self,
         file: &mut R,
         before: impl Fn(&[u8]) -> bool,
@@ -158,7 +158,7 @@ impl Page {
         let size_bytes = range.end - range.start;
         file.seek(SeekFrom::Start(self.start + range.start))?;
         let read = file.by_ref().take(size_bytes).read_to_end(out)?;
-        if read as u64 == size_bytes { Ok(()) } else { Err(self.wrong("page is truncated")) }
+        if read as u64 == size_bytes { Ok(()) } else { Err(self.corrupt("page is truncated")) }
     }
 }
 

@@ -2,9 +2,9 @@
 //!
 //! A read lists only the deltas past the known end of a chain. An occasional rescan detects deleted deltas.
 
-use super::{Contents, Listed, Way};
+use super::{Contents, DeltaRange, ListedSnapshot};
 use crate::keys::Keys;
-use crate::segment::{self, Chain, SegmentName, Stream};
+use crate::segment::{self, Chain, DeltaName, Stream};
 use crate::store::{LIST_LIMIT, Store, StoreError};
 use e2d_core::id::Revision;
 use std::collections::{BTreeMap, BTreeSet};
@@ -40,7 +40,7 @@ struct Bases {
 #[derive(Debug)]
 struct Cursor {
     bases: Bases,
-    way: Way,
+    range: DeltaRange,
     /// Number of deltas that a rescan would list.
     count: usize,
     scanned_at: Instant,
@@ -53,28 +53,28 @@ impl Deltas {
         store: &dyn Store,
         keys: &Keys,
         contents: &Contents,
-    ) -> Result<BTreeMap<Stream, Way>, StoreError> {
-        let streams: BTreeSet<Stream> = unsealed(contents).map(Listed::stream).collect();
+    ) -> Result<BTreeMap<Stream, DeltaRange>, StoreError> {
+        let streams: BTreeSet<Stream> = unsealed(contents).map(ListedSnapshot::stream).collect();
         let streams: Vec<Stream> = streams.into_iter().rev().take(FOLLOWED).collect();
         self.0.retain(|stream, _| streams.contains(stream));
         for stream in streams {
             let Some(bases) = Bases::of(contents, stream) else { continue };
             match self.0.get_mut(&stream).filter(|cursor| cursor.bases == bases && !cursor.needs_rescan()) {
                 Some(_) if bases.superseded => {}
-                Some(cursor) => cursor.advance(list(store, keys, stream, cursor.way.reaches).await?),
+                Some(cursor) => cursor.advance(list(store, keys, stream, cursor.range.reaches).await?),
                 None => {
                     let names = list(store, keys, stream, bases.older.first().copied().unwrap_or(bases.best)).await?;
                     self.0.insert(stream, Cursor::new(bases, names));
                 }
             }
         }
-        Ok(self.0.iter().map(|(stream, cursor)| (*stream, cursor.way)).collect())
+        Ok(self.0.iter().map(|(stream, cursor)| (*stream, cursor.range)).collect())
     }
 }
 
 impl Bases {
     fn of(contents: &Contents, stream: Stream) -> Option<Self> {
-        let mut ranked: Vec<&Listed> = unsealed(contents).filter(|listed| listed.stream() == stream).collect();
+        let mut ranked: Vec<&ListedSnapshot> = unsealed(contents).filter(|listed| listed.stream() == stream).collect();
         ranked.sort_by_key(|listed| (listed.verified.is_some(), listed.revision()));
         let best = ranked.pop()?;
         let manifest = &best.archive.manifest;
@@ -94,20 +94,24 @@ impl Bases {
 }
 
 impl Cursor {
-    fn new(bases: Bases, names: Vec<SegmentName>) -> Self {
+    fn new(bases: Bases, names: Vec<DeltaName>) -> Self {
         let connects = |from: &Revision| Chain::find(names.clone(), *from, bases.best).reaches >= bases.best;
         let from = bases.older.iter().copied().find(connects).unwrap_or(bases.best);
-        let mut cursor =
-            Self { bases, way: Way { from, reaches: from, written_at: None }, count: 0, scanned_at: Instant::now() };
+        let mut cursor = Self {
+            bases,
+            range: DeltaRange { from, reaches: from, written_at: None },
+            count: 0,
+            scanned_at: Instant::now(),
+        };
         cursor.advance(names);
         cursor
     }
 
-    fn advance(&mut self, names: Vec<SegmentName>) {
-        let chain = Chain::find(names, self.way.reaches, Revision(i64::MAX));
+    fn advance(&mut self, names: Vec<DeltaName>) {
+        let chain = Chain::find(names, self.range.reaches, Revision(i64::MAX));
         self.count += chain.segments.len();
-        self.way.reaches = chain.reaches;
-        self.way.written_at = chain.segments.last().map(|last| last.written_at).or(self.way.written_at);
+        self.range.reaches = chain.reaches;
+        self.range.written_at = chain.segments.last().map(|last| last.written_at).or(self.range.written_at);
     }
 
     fn needs_rescan(&self) -> bool {
@@ -120,10 +124,10 @@ impl Cursor {
     }
 }
 
-fn unsealed(contents: &Contents) -> impl Iterator<Item = &Listed> {
+fn unsealed(contents: &Contents) -> impl Iterator<Item = &ListedSnapshot> {
     contents.archives.iter().filter(|listed| !listed.archive.manifest.sealed)
 }
 
-async fn list(store: &dyn Store, keys: &Keys, stream: Stream, after: Revision) -> Result<Vec<SegmentName>, StoreError> {
-    Ok(segment::usable(store, keys, stream, after).await?.into_keys().collect())
+async fn list(store: &dyn Store, keys: &Keys, stream: Stream, after: Revision) -> Result<Vec<DeltaName>, StoreError> {
+    Ok(segment::list_usable(store, keys, stream, after).await?.into_keys().collect())
 }

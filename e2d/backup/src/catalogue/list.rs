@@ -1,17 +1,17 @@
 //! Finds snapshots in store listings, without reading any object.
 
-use crate::archive::{ArchiveName, Part};
-use crate::store::{Entry, Key, Stamp, Store, StoreError, each};
+use crate::archive::{Part, SnapshotName};
+use crate::store::{Entry, Key, Stamp, Store, StoreError, for_each_entry};
 use std::collections::BTreeMap;
 
 /// Maximum number of unrecognized objects, and of Go e2d backups, that a listing keeps.
 const MAX_OTHERS: usize = 1000;
 /// The key prefix of Go e2d's objects: `etcd.snapshot`, `etcd.snapshot.<time>` and `etcd.snapshot.LATEST`.
-pub(super) const OLD: &str = "etcd.snapshot";
+pub(super) const LEGACY_PREFIX: &str = "etcd.snapshot";
 
 /// Identifies one version of an object in a listing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct State {
+pub(super) struct ListedVersion {
     size_bytes: u64,
     stamp: Stamp,
 }
@@ -20,14 +20,14 @@ pub(super) struct State {
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Parts {
     pub(super) data_bytes: Option<u64>,
-    pub(super) manifest: Option<State>,
-    pub(super) key: Option<State>,
-    pub(super) check: Option<State>,
+    pub(super) manifest: Option<ListedVersion>,
+    pub(super) key: Option<ListedVersion>,
+    pub(super) check: Option<ListedVersion>,
 }
 
 impl Parts {
     fn add(&mut self, part: Part, entry: &Entry) {
-        let state = State { size_bytes: entry.size_bytes, stamp: entry.stamp };
+        let state = ListedVersion { size_bytes: entry.size_bytes, stamp: entry.stamp };
         match part {
             Part::Data | Part::EncryptedData => self.data_bytes = Some(entry.size_bytes),
             Part::Manifest => self.manifest = Some(state),
@@ -39,9 +39,9 @@ impl Parts {
 
 /// A listing of the snapshot prefix.
 #[derive(Debug, Default)]
-pub(super) struct Archives {
+pub(super) struct SnapshotListing {
     /// The newest snapshots.
-    pub(super) named: BTreeMap<ArchiveName, Parts>,
+    pub(super) named: BTreeMap<SnapshotName, Parts>,
     /// The number of older snapshots omitted.
     pub(super) left_out: usize,
     /// Unrecognized objects, up to 1000.
@@ -49,10 +49,10 @@ pub(super) struct Archives {
 }
 
 /// Lists the snapshots under a key prefix, and returns the newest `keep` of them.
-pub(super) async fn archives(store: &dyn Store, prefix: &str, keep: usize) -> Result<Archives, StoreError> {
-    let mut found = Archives::default();
-    each(store, prefix, None, |entry| {
-        match ArchiveName::parse(&entry.key) {
+pub(super) async fn snapshots(store: &dyn Store, prefix: &str, keep: usize) -> Result<SnapshotListing, StoreError> {
+    let mut found = SnapshotListing::default();
+    for_each_entry(store, prefix, None, |entry| {
+        match SnapshotName::parse(&entry.key) {
             Some((name, part)) => found.named.entry(name).or_default().add(part, &entry),
             None if found.foreign.len() < MAX_OTHERS => found.foreign.push(entry.key),
             None => {}
@@ -68,9 +68,9 @@ pub(super) async fn archives(store: &dyn Store, prefix: &str, keep: usize) -> Re
 }
 
 /// Lists Go e2d's backups.
-pub(super) async fn old(store: &dyn Store) -> Result<Vec<Entry>, StoreError> {
+pub(super) async fn legacy_backups(store: &dyn Store) -> Result<Vec<Entry>, StoreError> {
     let mut old = Vec::new();
-    each(store, OLD, None, |entry| {
+    for_each_entry(store, LEGACY_PREFIX, None, |entry| {
         if old.len() < MAX_OTHERS {
             old.push(entry);
         }

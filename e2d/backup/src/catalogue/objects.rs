@@ -1,41 +1,41 @@
 //! Reads a snapshot's metadata objects and classifies the snapshot.
 
-use super::list::{Parts, State};
-use super::{Contents, Damaged, Listed, Unreadable};
+use super::list::{ListedVersion, Parts};
+use super::{Contents, DamagedSnapshot, ListedSnapshot, UnreadableSnapshot};
 use crate::archive::{
-    Archive, ArchiveName, Check, DrillResult, MAX_CHECK_BYTES, MAX_MANIFEST_BYTES, Manifest, ManifestError, Outcome,
-    Part, WrappedKey,
+    Check, DrillResult, MAX_CHECK_BYTES, MAX_MANIFEST_BYTES, Manifest, ManifestError, Outcome, Part, SnapshotName,
+    StoredSnapshot, WrappedKey,
 };
 use crate::keys::Keys;
 use crate::store::{Span, Store, StoreError};
 use std::error::Error;
 
-const MAX_REASON: usize = 500;
+const MAX_REASON_CHARS: usize = 500;
 
 /// The result of reading one object.
 #[derive(Debug)]
-enum Read<T> {
+enum ReadResult<T> {
     Done(T),
     /// The object was deleted after it was listed.
     Gone,
     /// An error that affects only this object, such as access denied.
-    Closed(String),
+    Unreadable(String),
 }
 
 /// The cached read of one version of an object. `None` until it is first read.
 #[derive(Debug)]
-struct Object<T>(Option<(State, Read<T>)>);
+struct CachedObject<T>(Option<(ListedVersion, ReadResult<T>)>);
 
-impl<T> Default for Object<T> {
+impl<T> Default for CachedObject<T> {
     fn default() -> Self {
         Self(None)
     }
 }
 
-impl<T> Object<T> {
+impl<T> CachedObject<T> {
     /// Returns the listed version if it is not cached. Failed reads are always retried.
-    fn wanted(&self, listed: Option<State>) -> Option<State> {
-        listed.filter(|listed| !matches!(&self.0, Some((seen, Read::Done(_))) if seen == listed))
+    fn version_to_read(&self, listed: Option<ListedVersion>) -> Option<ListedVersion> {
+        listed.filter(|listed| !matches!(&self.0, Some((seen, ReadResult::Done(_))) if seen == listed))
     }
 
     fn replace(&mut self, later: Self) {
@@ -44,74 +44,75 @@ impl<T> Object<T> {
         }
     }
 
-    fn is_closed(&self) -> bool {
-        matches!(self.0, Some((_, Read::Closed(_))))
+    fn is_unreadable(&self) -> bool {
+        matches!(self.0, Some((_, ReadResult::Unreadable(_))))
     }
 }
 
 #[derive(Debug)]
-enum Bad {
+enum ManifestProblem {
     Damaged(String),
     Unreadable(String),
 }
 
 /// The objects of a snapshot that need to be read, with their listed versions.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Wanted {
-    manifest: Option<State>,
-    check: Option<State>,
-    key: Option<State>,
+pub(super) struct PendingReads {
+    manifest: Option<ListedVersion>,
+    check: Option<ListedVersion>,
+    key: Option<ListedVersion>,
     data: bool,
 }
 
 /// The cached metadata objects of one snapshot.
 #[derive(Debug, Default)]
 pub(super) struct Objects {
-    manifest: Object<Result<Archive, Bad>>,
-    check: Object<Option<Check>>,
+    manifest: CachedObject<Result<StoredSnapshot, ManifestProblem>>,
+    check: CachedObject<Option<Check>>,
     /// The wrapped data key of an encrypted snapshot. Holds `None` if this version cannot parse it.
-    key: Object<Option<WrappedKey>>,
+    key: CachedObject<Option<WrappedKey>>,
     /// The size of the data object, if the listing did not show it.
-    data_bytes: Option<Read<u64>>,
+    data_bytes: Option<ReadResult<u64>>,
 }
 
 impl Objects {
     /// Returns the reads needed to bring the cache up to date with a listing, or `None` if there are none.
-    pub(super) fn wanted(&self, parts: &Parts) -> Option<Wanted> {
+    pub(super) fn pending_reads(&self, parts: &Parts) -> Option<PendingReads> {
         parts.manifest?;
-        let manifest = self.manifest.wanted(parts.manifest);
-        let check = self.check.wanted(parts.check);
-        let key = self.key.wanted(parts.key);
+        let manifest = self.manifest.version_to_read(parts.manifest);
+        let check = self.check.version_to_read(parts.check);
+        let key = self.key.version_to_read(parts.key);
         // The data object sorts before the manifest, so it may have been written after the listing passed its key.
         let data = parts.data_bytes.is_none();
-        let is_news = data || [manifest, check, key].iter().any(Option::is_some);
-        is_news.then_some(Wanted { manifest, check, key, data })
+        let has_pending = data || [manifest, check, key].iter().any(Option::is_some);
+        has_pending.then_some(PendingReads { manifest, check, key, data })
     }
 
     /// Performs the reads. An error that affects only one object is recorded in the result instead of returned.
-    pub(super) async fn read(store: &dyn Store, name: ArchiveName, wanted: Wanted) -> Result<Self, StoreError> {
+    pub(super) async fn read(store: &dyn Store, name: SnapshotName, wanted: PendingReads) -> Result<Self, StoreError> {
         let mut read = Self::default();
         if let Some(state) = wanted.manifest {
-            read.manifest = Object(Some((state, manifest(store, name).await?)));
+            read.manifest = CachedObject(Some((state, read_manifest(store, name).await?)));
         }
         if let Some(state) = wanted.check {
-            read.check = Object(Some((state, check(store, name).await?)));
+            read.check = CachedObject(Some((state, read_check(store, name).await?)));
         }
         if let Some(state) = wanted.key {
             let found = store.get(&name.key(Part::Key), MAX_MANIFEST_BYTES).await;
-            read.key = Object(Some((state, outcome(found)?.map(|object| WrappedKey::decode(&object.bytes)))));
+            read.key =
+                CachedObject(Some((state, classify_read(found)?.map(|object| WrappedKey::decode(&object.bytes)))));
         }
         if wanted.data {
-            let nothing = Span { start_bytes: 0, length_bytes: Some(0) };
+            let size_only = Span { start_bytes: 0, length_bytes: Some(0) };
             let part = if wanted.key.is_some() { Part::EncryptedData } else { Part::Data };
-            let found = store.get_stream(&name.key(part), nothing).await;
-            read.data_bytes = Some(outcome(found)?.map(|download| download.size_bytes));
+            let found = store.get_stream(&name.key(part), size_only).await;
+            read.data_bytes = Some(classify_read(found)?.map(|download| download.size_bytes));
         }
         Ok(read)
     }
 
     /// Updates the cache with newer reads.
-    pub(super) fn take(&mut self, later: Self) {
+    pub(super) fn merge(&mut self, later: Self) {
         self.manifest.replace(later.manifest);
         self.check.replace(later.check);
         self.key.replace(later.key);
@@ -119,13 +120,13 @@ impl Objects {
     }
 
     /// Returns whether any of the objects exists but cannot be read.
-    pub(super) fn is_closed(&self) -> bool {
-        let data = matches!(self.data_bytes, Some(Read::Closed(_)));
-        data || self.manifest.is_closed() || self.check.is_closed() || self.key.is_closed()
+    pub(super) fn has_unreadable(&self) -> bool {
+        let data = matches!(self.data_bytes, Some(ReadResult::Unreadable(_)));
+        data || self.manifest.is_unreadable() || self.check.is_unreadable() || self.key.is_unreadable()
     }
 
     /// Adds the snapshot to `contents` as restorable, damaged, unreadable or incomplete.
-    pub(super) fn sort_into(&self, contents: &mut Contents, keys: &Keys, name: ArchiveName, parts: &Parts) {
+    pub(super) fn classify_into(&self, contents: &mut Contents, keys: &Keys, name: SnapshotName, parts: &Parts) {
         if parts.manifest.is_none() {
             if parts.data_bytes.is_some() || parts.key.is_some() {
                 contents.incomplete.push(name);
@@ -133,56 +134,60 @@ impl Objects {
             return;
         }
         match &self.manifest.0 {
-            Some((_, Read::Done(Ok(archive)))) => match self.locked(keys, archive) {
+            Some((_, ReadResult::Done(Ok(snapshot)))) => match self.encryption_problem(keys, snapshot) {
                 Some(reason) => {
-                    contents.unreadable.push(Unreadable { name, lineage: Some(archive.manifest.lineage), reason });
+                    contents.unreadable.push(UnreadableSnapshot {
+                        name,
+                        lineage: Some(snapshot.manifest.lineage),
+                        reason,
+                    });
                 }
-                None => self.judge(contents, archive, parts),
+                None => self.classify_readable(contents, snapshot, parts),
             },
-            Some((_, Read::Done(Err(Bad::Damaged(reason))))) => {
-                contents.damaged.push(Damaged { name, archive: None, reason: reason.clone() });
+            Some((_, ReadResult::Done(Err(ManifestProblem::Damaged(reason))))) => {
+                contents.damaged.push(DamagedSnapshot { name, archive: None, reason: reason.clone() });
             }
-            Some((_, Read::Done(Err(Bad::Unreadable(reason))) | Read::Closed(reason))) => {
-                contents.unreadable.push(Unreadable { name, lineage: None, reason: reason.clone() });
+            Some((_, ReadResult::Done(Err(ManifestProblem::Unreadable(reason))) | ReadResult::Unreadable(reason))) => {
+                contents.unreadable.push(UnreadableSnapshot { name, lineage: None, reason: reason.clone() });
             }
-            Some((_, Read::Gone)) | None => {}
+            Some((_, ReadResult::Gone)) | None => {}
         }
     }
 
     /// Returns why a snapshot cannot be used with these keys. If encryption is on, an unencrypted snapshot is rejected,
     /// because anyone with access to the store could have written it.
-    fn locked(&self, keys: &Keys, archive: &Archive) -> Option<String> {
-        let Some(encryption) = &archive.manifest.encryption else {
+    fn encryption_problem(&self, keys: &Keys, snapshot: &StoredSnapshot) -> Option<String> {
+        let Some(encryption) = &snapshot.manifest.encryption else {
             return keys.encrypts().then(|| "snapshot is not encrypted, but encryption is required".to_owned());
         };
-        if !encryption.is_known() {
+        if !encryption.is_supported() {
             return Some(format!("unsupported encryption scheme {}", encryption.scheme));
         }
         match &self.key.0 {
-            Some((_, Read::Done(Some(key)))) if keys.has(key.master()) => None,
-            Some((_, Read::Done(Some(key)))) => {
-                Some(format!("encrypted with master key {}, which is not configured", cut(key.master())))
+            Some((_, ReadResult::Done(Some(key)))) if keys.has(key.master_id()) => None,
+            Some((_, ReadResult::Done(Some(key)))) => {
+                Some(format!("encrypted with master key {}, which is not configured", truncate_reason(key.master_id())))
             }
-            Some((_, Read::Done(None))) => Some("cannot parse the data key".to_owned()),
-            Some((_, Read::Closed(reason))) => Some(reason.clone()),
-            Some((_, Read::Gone)) | None => Some("data key is missing from the backup store".to_owned()),
+            Some((_, ReadResult::Done(None))) => Some("cannot parse the data key".to_owned()),
+            Some((_, ReadResult::Unreadable(reason))) => Some(reason.clone()),
+            Some((_, ReadResult::Gone)) | None => Some("data key is missing from the backup store".to_owned()),
         }
     }
 
-    fn judge(&self, contents: &mut Contents, archive: &Archive, parts: &Parts) {
-        let (name, expected_bytes) = (archive.name(), archive.manifest.stored.size_bytes);
+    fn classify_readable(&self, contents: &mut Contents, snapshot: &StoredSnapshot, parts: &Parts) {
+        let (name, expected_bytes) = (snapshot.name(), snapshot.manifest.stored.size_bytes);
         let stored_bytes = match (parts.data_bytes, &self.data_bytes) {
             (Some(size_bytes), _) => Some(size_bytes),
-            (None, Some(Read::Done(size_bytes))) => Some(*size_bytes),
-            (None, Some(Read::Closed(reason))) => {
-                let lineage = Some(archive.manifest.lineage);
-                contents.unreadable.push(Unreadable { name, lineage, reason: reason.clone() });
+            (None, Some(ReadResult::Done(size_bytes))) => Some(*size_bytes),
+            (None, Some(ReadResult::Unreadable(reason))) => {
+                let lineage = Some(snapshot.manifest.lineage);
+                contents.unreadable.push(UnreadableSnapshot { name, lineage, reason: reason.clone() });
                 return;
             }
-            (None, Some(Read::Gone) | None) => None,
+            (None, Some(ReadResult::Gone) | None) => None,
         };
         let mut damaged = |reason| {
-            contents.damaged.push(Damaged { name, archive: Some(Box::new(archive.clone())), reason });
+            contents.damaged.push(DamagedSnapshot { name, archive: Some(Box::new(snapshot.clone())), reason });
         };
         match stored_bytes {
             None => return damaged("data object is missing".to_owned()),
@@ -192,78 +197,82 @@ impl Objects {
             Some(_) => {}
         }
         let (check, unread) = match &self.check.0 {
-            Some((_, Read::Done(Some(check)))) if parts.check.is_some() => (Some(check), None),
-            Some((_, Read::Closed(reason))) if parts.check.is_some() => (None, Some(reason.clone())),
+            Some((_, ReadResult::Done(Some(check)))) if parts.check.is_some() => (Some(check), None),
+            Some((_, ReadResult::Unreadable(reason))) if parts.check.is_some() => (None, Some(reason.clone())),
             _ => (None, None),
         };
         // Ignore a result that belongs to another snapshot, or that is sound at a lower revision than the manifest's,
         // which is impossible.
-        let fits = |check: &&Check| {
+        let is_plausible = |check: &&Check| {
             let found = if let Outcome::Sound(found) = &check.outcome { Some(found.revision) } else { None };
-            check.archive == archive.id && found.is_none_or(|found| found >= archive.manifest.revision)
+            check.archive == snapshot.id && found.is_none_or(|found| found >= snapshot.manifest.revision)
         };
-        match check.filter(fits) {
+        match check.filter(is_plausible) {
             Some(Check { outcome: Outcome::Damaged { reason }, .. }) => damaged(reason.clone()),
             sound => {
                 let drill = sound.and_then(|check| check.drill.clone());
-                let verified = sound.filter(|_| drill.as_ref().is_none_or(|drill| drill.fault().is_none())).cloned();
-                contents.archives.push(Listed { archive: archive.clone(), verified, drill, unread });
+                let verified =
+                    sound.filter(|_| drill.as_ref().is_none_or(|drill| drill.failure_reason().is_none())).cloned();
+                contents.archives.push(ListedSnapshot { archive: snapshot.clone(), verified, drill, unread });
             }
         }
     }
 }
 
-impl<T> Read<T> {
-    fn map<U>(self, change: impl FnOnce(T) -> U) -> Read<U> {
+impl<T> ReadResult<T> {
+    fn map<U>(self, change: impl FnOnce(T) -> U) -> ReadResult<U> {
         match self {
-            Self::Done(found) => Read::Done(change(found)),
-            Self::Gone => Read::Gone,
-            Self::Closed(reason) => Read::Closed(reason),
+            Self::Done(found) => ReadResult::Done(change(found)),
+            Self::Gone => ReadResult::Gone,
+            Self::Unreadable(reason) => ReadResult::Unreadable(reason),
         }
     }
 }
 
 /// Separates errors that affect only this object from those that affect the whole store, which are returned.
-fn outcome<T>(found: Result<Option<T>, StoreError>) -> Result<Read<T>, StoreError> {
+fn classify_read<T>(found: Result<Option<T>, StoreError>) -> Result<ReadResult<T>, StoreError> {
     match found {
-        Ok(Some(found)) => Ok(Read::Done(found)),
-        Ok(None) => Ok(Read::Gone),
-        Err(error) if error.is_of_the_object() => Ok(Read::Closed(chain(&error))),
+        Ok(Some(found)) => Ok(ReadResult::Done(found)),
+        Ok(None) => Ok(ReadResult::Gone),
+        Err(error) if error.is_object_specific() => Ok(ReadResult::Unreadable(chain(&error))),
         Err(error) => Err(error),
     }
 }
 
-async fn manifest(store: &dyn Store, name: ArchiveName) -> Result<Read<Result<Archive, Bad>>, StoreError> {
+async fn read_manifest(
+    store: &dyn Store,
+    name: SnapshotName,
+) -> Result<ReadResult<Result<StoredSnapshot, ManifestProblem>>, StoreError> {
     let found = store.get(&name.key(Part::Manifest), MAX_MANIFEST_BYTES).await;
     if let Err(StoreError::TooLarge { size_bytes, .. }) = found {
         let error = ManifestError::TooLarge(size_bytes as usize);
-        return Ok(Read::Done(Err(Bad::Damaged(error.to_string()))));
+        return Ok(ReadResult::Done(Err(ManifestProblem::Damaged(error.to_string()))));
     }
-    Ok(outcome(found)?.map(|object| understand(name, &object.bytes)))
+    Ok(classify_read(found)?.map(|object| parse_manifest(name, &object.bytes)))
 }
 
-fn understand(name: ArchiveName, bytes: &[u8]) -> Result<Archive, Bad> {
-    let archive = match Manifest::decode(bytes) {
-        Ok(archive) => archive,
-        Err(error @ ManifestError::UnknownFormat(_)) => return Err(Bad::Unreadable(error.to_string())),
-        Err(error) => return Err(Bad::Damaged(cut(&error.to_string()))),
+fn parse_manifest(name: SnapshotName, bytes: &[u8]) -> Result<StoredSnapshot, ManifestProblem> {
+    let snapshot = match Manifest::decode(bytes) {
+        Ok(snapshot) => snapshot,
+        Err(error @ ManifestError::UnknownFormat(_)) => return Err(ManifestProblem::Unreadable(error.to_string())),
+        Err(error) => return Err(ManifestProblem::Damaged(truncate_reason(&error.to_string()))),
     };
-    if archive.name() != name {
-        return Err(Bad::Damaged(format!("manifest belongs to snapshot {}", archive.name())));
+    if snapshot.name() != name {
+        return Err(ManifestProblem::Damaged(format!("manifest belongs to snapshot {}", snapshot.name())));
     }
-    Ok(archive)
+    Ok(snapshot)
 }
 
 /// Reads a snapshot's verification result. Returns `Done(None)` if this version cannot parse it.
-async fn check(store: &dyn Store, name: ArchiveName) -> Result<Read<Option<Check>>, StoreError> {
+async fn read_check(store: &dyn Store, name: SnapshotName) -> Result<ReadResult<Option<Check>>, StoreError> {
     let found = store.get(&name.key(Part::Check), MAX_CHECK_BYTES).await;
-    Ok(outcome(found)?.map(|object| {
+    Ok(classify_read(found)?.map(|object| {
         let mut check = Check::decode(&object.bytes)?;
         if let Outcome::Damaged { reason } = &mut check.outcome {
-            *reason = cut(reason);
+            *reason = truncate_reason(reason);
         }
         if let Some(DrillResult::Failed { reason }) = check.drill.as_mut().map(|drill| &mut drill.result) {
-            *reason = cut(reason);
+            *reason = truncate_reason(reason);
         }
         Some(check)
     }))
@@ -271,10 +280,10 @@ async fn check(store: &dyn Store, name: ArchiveName) -> Result<Read<Option<Check
 
 /// Formats an error chain, truncated to the length limit of a reason.
 pub(super) fn chain(error: &dyn Error) -> String {
-    cut(&e2d_support::error::chain(error))
+    truncate_reason(&e2d_support::error::chain(error))
 }
 
 /// Limits the length of a reason, which may come from an untrusted object.
-fn cut(reason: &str) -> String {
-    reason.chars().take(MAX_REASON).collect()
+fn truncate_reason(reason: &str) -> String {
+    reason.chars().take(MAX_REASON_CHARS).collect()
 }

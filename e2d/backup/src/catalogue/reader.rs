@@ -7,15 +7,15 @@
 //! [`Stamp`]: crate::store::Stamp
 
 use super::deltas::Deltas;
-use super::list::{self, Archives, Parts};
-use super::objects::{Objects, Wanted, chain};
-use super::{Contents, Listed, Unreadable};
-use crate::archive::{ArchiveName, FOLDER};
+use super::list::{self, Parts, SnapshotListing};
+use super::objects::{Objects, PendingReads, chain};
+use super::{Contents, ListedSnapshot, UnreadableSnapshot};
+use crate::archive::{PREFIX, SnapshotName};
 use crate::keys::{KeyError, Keys};
 use crate::lineage;
 use crate::segment;
 use crate::store::{Entry, Prefix, Store, StoreError};
-use e2d_core::id::{ArchiveId, Epoch};
+use e2d_core::id::{Epoch, SnapshotId};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -23,9 +23,9 @@ use tokio::task::JoinSet;
 use tokio::time::Instant;
 
 /// The number of snapshots whose metadata is read concurrently.
-const AT_ONCE: usize = 16;
+const CONCURRENCY: usize = 16;
 /// How often Go e2d's backups are listed once the store has a verified snapshot of a running cluster.
-const OLD_EVERY: Duration = Duration::from_hours(1);
+const LEGACY_LIST_INTERVAL: Duration = Duration::from_hours(1);
 
 /// Polls a store's catalogue, with a cache of the objects already read.
 #[derive(Debug)]
@@ -33,19 +33,19 @@ pub struct Reader {
     store: Arc<dyn Store>,
     keys: Keys,
     keep: usize,
-    known: BTreeMap<ArchiveName, Objects>,
+    cache: BTreeMap<SnapshotName, Objects>,
     /// The last snapshot whose data key was successfully unwrapped.
-    opened: Option<ArchiveId>,
+    unwrapped: Option<SnapshotId>,
     deltas: Deltas,
     /// Go e2d's backups, and when they were listed.
-    old: Option<(Vec<Entry>, Instant)>,
+    legacy: Option<(Vec<Entry>, Instant)>,
 }
 
 impl Reader {
     /// Creates a reader with an empty cache, which reads only the newest `keep` snapshots.
     #[must_use]
     pub fn new(store: Arc<dyn Store>, keys: Keys, keep: usize) -> Self {
-        Self { store, keys, keep, known: BTreeMap::new(), opened: None, deltas: Deltas::default(), old: None }
+        Self { store, keys, keep, cache: BTreeMap::new(), unwrapped: None, deltas: Deltas::default(), legacy: None }
     }
 
     #[must_use]
@@ -56,66 +56,66 @@ impl Reader {
     /// Reads the current catalogue. Objects read before an error stay cached for the next call.
     pub async fn read(&mut self) -> Result<Contents, StoreError> {
         let mut contents = self.snapshots().await?;
-        contents.old = self.old_backups(&contents).await?;
+        contents.old = self.legacy_backups(&contents).await?;
         contents.ways = self.deltas.follow(&*self.store, &self.keys, &contents).await?;
         Ok(contents)
     }
 
     /// Reads everything except Go e2d's backups and the reach of the deltas.
     pub(crate) async fn snapshots(&mut self) -> Result<Contents, StoreError> {
-        let Archives { named, left_out, foreign } = list::archives(&*self.store, FOLDER, self.keep).await?;
-        self.known.retain(|name, _| named.contains_key(name));
-        self.learn(&named).await?;
-        if self.known.values().any(Objects::is_closed) {
+        let SnapshotListing { named, left_out, foreign } = list::snapshots(&*self.store, PREFIX, self.keep).await?;
+        self.cache.retain(|name, _| named.contains_key(name));
+        self.refresh_cache(&named).await?;
+        if self.cache.values().any(Objects::has_unreadable) {
             // If the lineage object is unreadable too, access to the whole store was lost: fail instead of blaming
             // single objects.
             lineage::read(&*self.store).await?;
         }
         let mut contents = Contents { left_out, foreign, ..Contents::default() };
-        let nothing = Objects::default();
+        let uncached = Objects::default();
         for (name, parts) in &named {
-            self.known.get(name).unwrap_or(&nothing).sort_into(&mut contents, &self.keys, *name, parts);
+            self.cache.get(name).unwrap_or(&uncached).classify_into(&mut contents, &self.keys, *name, parts);
         }
-        self.open_newest(&mut contents).await?;
-        contents.has_only_segments = named.is_empty() && self.has_segments().await?;
+        self.probe_newest_key(&mut contents).await?;
+        contents.has_only_segments = named.is_empty() && self.has_deltas().await?;
         Ok(contents)
     }
 
-    async fn has_segments(&self) -> Result<bool, StoreError> {
-        Ok(!self.store.list(&Prefix::known(segment::FOLDER), None, 1).await?.entries.is_empty())
+    async fn has_deltas(&self) -> Result<bool, StoreError> {
+        Ok(!self.store.list(&Prefix::trusted(segment::PREFIX), None, 1).await?.entries.is_empty())
     }
 
     /// Lists Go e2d's backups. They decide whether a store is empty, so the cache is used only when it clearly is not.
-    async fn old_backups(&mut self, contents: &Contents) -> Result<Vec<Entry>, StoreError> {
-        let is_ours = |listed: &Listed| listed.verified.is_some() && listed.archive.manifest.epoch > Epoch(0);
-        if let Some((old, listed_at)) = &self.old
-            && listed_at.elapsed() < OLD_EVERY
+    async fn legacy_backups(&mut self, contents: &Contents) -> Result<Vec<Entry>, StoreError> {
+        let is_ours = |listed: &ListedSnapshot| listed.verified.is_some() && listed.archive.manifest.epoch > Epoch(0);
+        if let Some((old, listed_at)) = &self.legacy
+            && listed_at.elapsed() < LEGACY_LIST_INTERVAL
             && contents.archives.iter().any(is_ours)
         {
             return Ok(old.clone());
         }
-        let old = list::old(&*self.store).await?;
-        self.old = Some((old.clone(), Instant::now()));
+        let old = list::legacy_backups(&*self.store).await?;
+        self.legacy = Some((old.clone(), Instant::now()));
         Ok(old)
     }
 
     /// Unwraps the data key of the newest encrypted snapshot. A matching master key ID does not prove that the key is
     /// correct, or that its provider is reachable.
-    async fn open_newest(&mut self, contents: &mut Contents) -> Result<(), StoreError> {
-        let is_encrypted = |listed: &Listed| listed.archive.manifest.encryption.is_some();
+    async fn probe_newest_key(&mut self, contents: &mut Contents) -> Result<(), StoreError> {
+        let is_encrypted = |listed: &ListedSnapshot| listed.archive.manifest.encryption.is_some();
         let Some(newest) = contents.archives.iter().rposition(is_encrypted) else { return Ok(()) };
-        let archive = &contents.archives[newest].archive;
-        if self.opened == Some(archive.id) {
+        let snapshot = &contents.archives[newest].archive;
+        if self.unwrapped == Some(snapshot.id) {
             return Ok(());
         }
-        match self.keys.open(&*self.store, archive).await {
-            Ok(_) => self.opened = Some(archive.id),
-            Err(KeyError::Store { source, .. }) if !source.is_of_the_object() => return Err(source),
+        match self.keys.load_snapshot_key(&*self.store, snapshot).await {
+            Ok(_) => self.unwrapped = Some(snapshot.id),
+            Err(KeyError::Store { source, .. }) if !source.is_object_specific() => return Err(source),
             Err(error) => {
-                let Listed { archive, .. } = contents.archives.remove(newest);
-                contents.unreadable.push(Unreadable {
-                    name: archive.name(),
-                    lineage: Some(archive.manifest.lineage),
+                let ListedSnapshot { archive: snapshot, .. } = contents.archives.remove(newest);
+                contents.unreadable.push(UnreadableSnapshot {
+                    name: snapshot.name(),
+                    lineage: Some(snapshot.manifest.lineage),
                     reason: chain(&error),
                 });
             }
@@ -124,27 +124,27 @@ impl Reader {
     }
 
     /// Reads the listed objects that are not cached, 16 snapshots at a time.
-    async fn learn(&mut self, named: &BTreeMap<ArchiveName, Parts>) -> Result<(), StoreError> {
-        let nothing = Objects::default();
-        let wanted = |(name, parts): (&ArchiveName, &Parts)| {
-            Some((*name, self.known.get(name).unwrap_or(&nothing).wanted(parts)?))
+    async fn refresh_cache(&mut self, named: &BTreeMap<SnapshotName, Parts>) -> Result<(), StoreError> {
+        let uncached = Objects::default();
+        let wanted = |(name, parts): (&SnapshotName, &Parts)| {
+            Some((*name, self.cache.get(name).unwrap_or(&uncached).pending_reads(parts)?))
         };
-        let all: Vec<(ArchiveName, Wanted)> = named.iter().filter_map(wanted).collect();
+        let all: Vec<(SnapshotName, PendingReads)> = named.iter().filter_map(wanted).collect();
         let mut all = all.into_iter();
-        let mut readers: JoinSet<Result<(ArchiveName, Objects), StoreError>> = JoinSet::new();
+        let mut readers: JoinSet<Result<(SnapshotName, Objects), StoreError>> = JoinSet::new();
         loop {
-            while readers.len() < AT_ONCE
+            while readers.len() < CONCURRENCY
                 && let Some((name, wanted)) = all.next()
             {
                 let store = self.store.clone();
                 readers.spawn(async move { Ok((name, Objects::read(&*store, name, wanted).await?)) });
             }
             let Some(reader) = readers.join_next().await else { return Ok(()) };
-            let lost = |error: tokio::task::JoinError| {
-                Err(StoreError::Unreachable { object: self.store.describe() + FOLDER, source: error.into() })
+            let join_failed = |error: tokio::task::JoinError| {
+                Err(StoreError::Unreachable { object: self.store.describe() + PREFIX, source: error.into() })
             };
-            let (name, read) = reader.unwrap_or_else(lost)?;
-            self.known.entry(name).or_default().take(read);
+            let (name, read) = reader.unwrap_or_else(join_failed)?;
+            self.cache.entry(name).or_default().merge(read);
         }
     }
 }

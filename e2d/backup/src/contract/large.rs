@@ -1,6 +1,6 @@
 //! Conformance tests for streamed objects.
 
-use super::{Handles, Violation, create, done, ensure, get, key, list_all, noise, refused};
+use super::{Handles, Violation, create, ensure, expect_conflict, expect_ok, get, key, list_all, noise};
 use crate::store::{Key, Span, Store, StoreError};
 use std::io;
 use std::pin::Pin;
@@ -12,17 +12,17 @@ use tokio::io::{AsyncRead, AsyncReadExt as _, ReadBuf};
 const SIZE: usize = 12 * 1024 * 1024 + 13;
 
 async fn read(store: &Arc<dyn Store>, key: &Key, span: Span) -> Result<(u64, Vec<u8>), Violation> {
-    let found = done("get_stream", store.get_stream(key, span).await)?;
+    let found = expect_ok("get_stream", store.get_stream(key, span).await)?;
     let Some(mut download) = found else { return Err(Violation(format!("{key} does not exist"))) };
     let mut bytes = Vec::new();
     download.body.read_to_end(&mut bytes).await.map_err(|error| Violation(format!("reading {key}: {error}")))?;
     Ok((download.size_bytes, bytes))
 }
 
-pub(super) async fn a_large_object_comes_back_in_any_part(stores: Handles) -> Result<(), Violation> {
+pub(super) async fn large_object_supports_range_reads(stores: Handles) -> Result<(), Violation> {
     let key = key("archives/1/large")?;
     let bytes = noise(3, SIZE);
-    let size_bytes = done("put_stream", stores[0].put_stream(&key, &mut bytes.as_slice()).await)?;
+    let size_bytes = expect_ok("put_stream", stores[0].put_stream(&key, &mut bytes.as_slice()).await)?;
     ensure(size_bytes == SIZE as u64, || format!("{SIZE} bytes were stored as {size_bytes}"))?;
     let part = |start: usize, length: usize| Span { start_bytes: start as u64, length_bytes: Some(length as u64) };
     let spans = [
@@ -45,17 +45,17 @@ pub(super) async fn a_large_object_comes_back_in_any_part(stores: Handles) -> Re
     ensure(listed.len() == 1 && listed[0].size_bytes == SIZE as u64, || format!("listed as {listed:?}"))
 }
 
-pub(super) async fn a_stream_only_creates(stores: Handles) -> Result<(), Violation> {
+pub(super) async fn put_stream_does_not_overwrite(stores: Handles) -> Result<(), Violation> {
     let key = key("archives/1/large")?;
     create(&stores[0], &key, b"first").await?;
     let bytes = noise(4, SIZE);
-    refused("streaming over an existing object", &stores[1].put_stream(&key, &mut bytes.as_slice()).await)?;
+    expect_conflict("streaming over an existing object", &stores[1].put_stream(&key, &mut bytes.as_slice()).await)?;
     let found = get(&stores[0], &key).await?;
     ensure(found.as_ref().is_some_and(|found| found.bytes == b"first"), || format!("object was modified: {found:?}"))
 }
 
 /// Requires that no object remains, under this key or any other.
-async fn ensure_nothing(store: &Arc<dyn Store>, key: &Key) -> Result<(), Violation> {
+async fn ensure_empty(store: &Arc<dyn Store>, key: &Key) -> Result<(), Violation> {
     let found = get(store, key).await?.map(|found| found.bytes.len());
     ensure(found.is_none(), || format!("partial object of {found:?} bytes remains"))?;
     let listed = list_all(store, "").await?;
@@ -63,23 +63,23 @@ async fn ensure_nothing(store: &Arc<dyn Store>, key: &Key) -> Result<(), Violati
 }
 
 /// A source that yields some bytes, and then fails or stalls forever.
-struct Cut {
+struct InterruptedSource {
     bytes: io::Cursor<Vec<u8>>,
-    then: Then,
+    then: Interruption,
 }
 
-enum Then {
+enum Interruption {
     Fail,
     Stall,
 }
 
-impl AsyncRead for Cut {
+impl AsyncRead for InterruptedSource {
     fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         let before = buf.filled().len();
         match Pin::new(&mut self.bytes).poll_read(cx, buf) {
             Poll::Ready(Ok(())) if buf.filled().len() == before => match self.then {
-                Then::Fail => Poll::Ready(Err(io::Error::other("the source failed"))),
-                Then::Stall => Poll::Pending,
+                Interruption::Fail => Poll::Ready(Err(io::Error::other("the source failed"))),
+                Interruption::Stall => Poll::Pending,
             },
             read => read,
         }
@@ -89,19 +89,19 @@ impl AsyncRead for Cut {
 pub(super) async fn a_failing_source_leaves_nothing(stores: Handles) -> Result<(), Violation> {
     for length in [0, 1, 6 * 1024 * 1024, SIZE] {
         let key = key("archives/1/large")?;
-        let mut source = Cut { bytes: io::Cursor::new(noise(5, length)), then: Then::Fail };
+        let mut source = InterruptedSource { bytes: io::Cursor::new(noise(5, length)), then: Interruption::Fail };
         let result = stores[0].put_stream(&key, &mut source).await;
         let named = matches!(result, Err(StoreError::Source { .. }));
         ensure(named, || format!("a source that failed after {length} bytes gave {result:?}"))?;
-        ensure_nothing(&stores[1], &key).await?;
+        ensure_empty(&stores[1], &key).await?;
     }
     let key = key("archives/1/large")?;
-    done("retry", stores[0].put_stream(&key, &mut b"whole".as_slice()).await).map(drop)
+    expect_ok("retry", stores[0].put_stream(&key, &mut b"whole".as_slice()).await).map(drop)
 }
 
 pub(super) async fn a_cancelled_stream_leaves_nothing(stores: Handles) -> Result<(), Violation> {
     let key = key("archives/1/large")?;
-    let mut source = Cut { bytes: io::Cursor::new(noise(6, SIZE)), then: Then::Stall };
+    let mut source = InterruptedSource { bytes: io::Cursor::new(noise(6, SIZE)), then: Interruption::Stall };
     {
         let mut stream = stores[0].put_stream(&key, &mut source);
         // Poll until the source stalls, and then drop the future.
@@ -119,12 +119,12 @@ pub(super) async fn a_cancelled_stream_leaves_nothing(stores: Handles) -> Result
             ensure(polled.is_pending(), || "upload finished before its source did".to_owned())?;
         }
     }
-    ensure_nothing(&stores[1], &key).await
+    ensure_empty(&stores[1], &key).await
 }
 
-pub(super) async fn an_empty_stream_is_an_empty_object(stores: Handles) -> Result<(), Violation> {
+pub(super) async fn empty_stream_creates_an_empty_object(stores: Handles) -> Result<(), Violation> {
     let key = key("archives/1/empty")?;
-    let size_bytes = done("put_stream", stores[0].put_stream(&key, &mut b"".as_slice()).await)?;
+    let size_bytes = expect_ok("put_stream", stores[0].put_stream(&key, &mut b"".as_slice()).await)?;
     let (size, bytes) = read(&stores[1], &key, Span::ALL).await?;
     ensure((size_bytes, size, bytes.len()) == (0, 0, 0), || format!("{size_bytes} stored, {size} found"))
 }

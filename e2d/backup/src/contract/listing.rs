@@ -1,6 +1,6 @@
 //! Conformance tests for listings.
 
-use super::{Handles, Violation, create, done, ensure, key, list_all};
+use super::{Handles, Violation, create, ensure, expect_ok, key, list_all};
 use crate::store::{Condition, Entry, Prefix, Store};
 use std::sync::Arc;
 
@@ -15,11 +15,11 @@ async fn fill(stores: &Handles) -> Result<(), Violation> {
     Ok(())
 }
 
-async fn by_pages(store: &Arc<dyn Store>, prefix: &str, size: usize) -> Result<Vec<Entry>, Violation> {
+async fn list_paginated(store: &Arc<dyn Store>, prefix: &str, size: usize) -> Result<Vec<Entry>, Violation> {
     let prefix = Prefix::new(prefix).map_err(|error| Violation(error.to_string()))?;
     let mut all: Vec<Entry> = Vec::new();
     loop {
-        let page = done("list", store.list(&prefix, all.last().map(|entry| &entry.key), size).await)?;
+        let page = expect_ok("list", store.list(&prefix, all.last().map(|entry| &entry.key), size).await)?;
         ensure(page.entries.len() <= size, || format!("{} entries exceed the page size {size}", page.entries.len()))?;
         ensure(!page.more || !page.entries.is_empty(), || "empty page is marked as truncated".to_owned())?;
         all.extend(page.entries);
@@ -30,13 +30,13 @@ async fn by_pages(store: &Arc<dyn Store>, prefix: &str, size: usize) -> Result<V
     }
 }
 
-pub(super) async fn lists_are_sorted_and_complete_page_by_page(stores: Handles) -> Result<(), Violation> {
+pub(super) async fn paginated_listing_is_sorted_and_complete(stores: Handles) -> Result<(), Violation> {
     fill(&stores).await?;
     let mut expected = NAMES;
     expected.sort_unstable();
     for store in &stores {
         for size in [1, 2, 3, NAMES.len(), 1000] {
-            let listed = by_pages(store, "", size).await?;
+            let listed = list_paginated(store, "", size).await?;
             let names: Vec<&str> = listed.iter().map(|entry| entry.key.as_str()).collect();
             ensure(names == expected, || format!("by pages of {size}: {names:?}"))?;
             let sizes = listed.iter().all(|entry| entry.size_bytes == entry.key.as_str().len() as u64);
@@ -46,7 +46,7 @@ pub(super) async fn lists_are_sorted_and_complete_page_by_page(stores: Handles) 
     Ok(())
 }
 
-pub(super) async fn prefixes_are_texts_and_not_folders(stores: Handles) -> Result<(), Violation> {
+pub(super) async fn prefixes_match_strings_not_directories(stores: Handles) -> Result<(), Violation> {
     fill(&stores).await?;
     for prefix in ["", "a", "a-", "b", "b/", "b/1", "b/c", "b/c/", "c/d/e", "c/d/e/f/g", "d", "b/d", "b/c/1/", "zz"] {
         let mut expected: Vec<&str> = NAMES.into_iter().filter(|name| name.starts_with(prefix)).collect();
@@ -56,7 +56,7 @@ pub(super) async fn prefixes_are_texts_and_not_folders(stores: Handles) -> Resul
             continue;
         }
         for size in [1, 1000] {
-            let listed = by_pages(&stores[0], prefix, size).await?;
+            let listed = list_paginated(&stores[0], prefix, size).await?;
             let names: Vec<&str> = listed.iter().map(|entry| entry.key.as_str()).collect();
             ensure(names == expected, || format!("prefix {prefix:?} by pages of {size}: {names:?}"))?;
         }
@@ -64,20 +64,20 @@ pub(super) async fn prefixes_are_texts_and_not_folders(stores: Handles) -> Resul
     Ok(())
 }
 
-pub(super) async fn lists_follow_every_write(stores: Handles) -> Result<(), Violation> {
+pub(super) async fn listing_reflects_every_write_and_delete(stores: Handles) -> Result<(), Violation> {
     let key = key("archives/1/a")?;
     for round in 0..3 {
         create(&stores[0], &key, b"a").await?;
         let listed = list_all(&stores[1], "archives/").await?.len();
         ensure(listed == 1, || format!("round {round}: {listed} listed after a write"))?;
-        done("delete", stores[0].delete(&key).await)?;
+        expect_ok("delete", stores[0].delete(&key).await)?;
         let listed = list_all(&stores[1], "archives/").await?.len();
         ensure(listed == 0, || format!("round {round}: {listed} listed after its deletion"))?;
     }
     Ok(())
 }
 
-pub(super) async fn a_list_tells_the_states_of_an_object_apart(stores: Handles) -> Result<(), Violation> {
+pub(super) async fn listing_stamp_changes_only_on_write(stores: Handles) -> Result<(), Violation> {
     let key = key("archives/1/a.check")?;
     let mut version = create(&stores[0], &key, b"0").await?;
     let mut stamps = Vec::new();
@@ -92,7 +92,7 @@ pub(super) async fn a_list_tells_the_states_of_an_object_apart(stores: Handles) 
         ensure(!before, || format!("round {round}: stamp was reused: {stamps:?}"))?;
         // Keep the size the same, so that only the stamp reveals the change.
         let bytes = [b'1' + round];
-        version = done("put", stores[0].put(&key, &bytes, Condition::Matches(version)).await)?;
+        version = expect_ok("put", stores[0].put(&key, &bytes, Condition::Matches(version)).await)?;
     }
     Ok(())
 }

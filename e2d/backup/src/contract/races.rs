@@ -1,6 +1,6 @@
 //! Conformance tests for concurrent conditional writes: exactly one writer must win.
 
-use super::{Handles, Violation, create, done, ensure, get, key, refused};
+use super::{Handles, Violation, create, ensure, expect_conflict, expect_ok, get, key};
 use crate::store::{Condition, Key, Store, StoreError, Version};
 use std::sync::Arc;
 use tokio::sync::Barrier;
@@ -27,7 +27,7 @@ async fn race(stores: &Handles, key: &Key, condition: Condition) -> Result<Versi
     while let Some(writer) = writers.join_next().await {
         match writer.map_err(|error| Violation(error.to_string()))? {
             (bytes, Ok(version)) => winners.push((bytes, version)),
-            (_, lost) => refused("losing writer", &lost)?,
+            (_, lost) => expect_conflict("losing writer", &lost)?,
         }
     }
     let found = get(&stores[0], key).await?;
@@ -51,9 +51,9 @@ pub(super) async fn of_many_replacers_one_wins(stores: Handles) -> Result<(), Vi
         let seen = match get(&stores[0], &key).await? {
             None => create(&stores[0], &key, b"start").await?,
             Some(found) => {
-                let unlike_any = format!("round {round}");
-                let replaced = stores[0].put(&key, unlike_any.as_bytes(), Condition::Matches(found.version)).await;
-                done("replace", replaced)?
+                let unique = format!("round {round}");
+                let replaced = stores[0].put(&key, unique.as_bytes(), Condition::Matches(found.version)).await;
+                expect_ok("replace", replaced)?
             }
         };
         race(&stores, &key, Condition::Matches(seen)).await?;
@@ -62,7 +62,7 @@ pub(super) async fn of_many_replacers_one_wins(stores: Handles) -> Result<(), Vi
 }
 
 /// Increments a counter `times` times by compare-and-swap.
-pub(super) async fn count(store: &Arc<dyn Store>, key: &Key, times: usize) -> Result<(), Violation> {
+pub(super) async fn increment(store: &Arc<dyn Store>, key: &Key, times: usize) -> Result<(), Violation> {
     let mut left = times;
     while left > 0 {
         let (value, condition) = match get(store, key).await? {
@@ -88,7 +88,7 @@ pub(super) async fn no_increment_is_lost(stores: Handles) -> Result<(), Violatio
     let mut writers = JoinSet::new();
     for n in 0..WRITERS {
         let (store, key) = (stores[n % stores.len()].clone(), key.clone());
-        writers.spawn(async move { count(&store, &key, ROUNDS).await });
+        writers.spawn(async move { increment(&store, &key, ROUNDS).await });
     }
     while let Some(writer) = writers.join_next().await {
         writer.map_err(|error| Violation(error.to_string()))??;
@@ -123,9 +123,9 @@ pub(super) async fn a_deleted_object_is_not_replaced(stores: Handles) -> Result<
         let seen = create(&stores[0], &key, b"seen").await?;
         let (replaced, deleted) =
             tokio::join!(stores[0].put(&key, b"new", Condition::Matches(seen)), stores[1].delete(&key));
-        done("delete", deleted)?;
+        expect_ok("delete", deleted)?;
         if replaced.is_err() {
-            refused("replacing a deleted object", &replaced)?;
+            expect_conflict("replacing a deleted object", &replaced)?;
         }
         let found = get(&stores[0], &key).await?;
         ensure(found.is_none(), || format!("deleted object reappeared: {found:?}, replacement {replaced:?}"))?;

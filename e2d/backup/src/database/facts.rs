@@ -2,7 +2,7 @@
 
 use super::latest::{self, History, Tally, Tracker};
 use super::{Database, DatabaseError, record};
-use crate::bolt::{Cursor, Reached};
+use crate::bolt::{Cursor, ReachedPages};
 use e2d_core::auth::AuthState;
 use e2d_core::id::{MemberId, Revision};
 use prost::Message;
@@ -173,7 +173,7 @@ impl<R: Read + Seek> Database<R> {
         self.read_auth(&mut self.reached.clone())
     }
 
-    fn read_auth(&mut self, reached: &mut Reached) -> Result<AuthState, DatabaseError> {
+    fn read_auth(&mut self, reached: &mut ReachedPages) -> Result<AuthState, DatabaseError> {
         let mut auth = AuthState::default();
         self.walk("auth", reached, |key, value| {
             match key {
@@ -189,24 +189,24 @@ impl<R: Read + Seek> Database<R> {
     fn walk(
         &mut self,
         bucket: &'static str,
-        reached: &mut Reached,
+        reached: &mut ReachedPages,
         mut each: impl FnMut(&[u8], &[u8]) -> Result<(), String>,
     ) -> Result<(), DatabaseError> {
         let Some(root) = self.buckets.get(bucket.as_bytes()).cloned() else { return Ok(()) };
-        let wrong = |what| DatabaseError::Entry { bucket, what };
+        let corrupt = |what| DatabaseError::Entry { bucket, what };
         let mut cursor = Cursor::new(root);
         let mut value = Vec::new();
         while cursor.advance(&mut self.bolt, reached)? {
             if cursor.is_bucket() {
-                return Err(wrong("unexpected nested bucket".to_owned()));
+                return Err(corrupt("unexpected nested bucket".to_owned()));
             }
             cursor.value(&mut self.bolt, MAX_ENTRY_BYTES, &mut value)?;
-            each(cursor.key(), &value).map_err(wrong)?;
+            each(cursor.key(), &value).map_err(corrupt)?;
         }
         Ok(())
     }
 
-    fn meta(&mut self, reached: &mut Reached) -> Result<Meta, DatabaseError> {
+    fn meta(&mut self, reached: &mut ReachedPages) -> Result<Meta, DatabaseError> {
         let mut meta = Meta::default();
         self.walk("meta", reached, |key, value| {
             match key {
@@ -232,7 +232,7 @@ impl<R: Read + Seek> Database<R> {
         Ok(meta)
     }
 
-    fn members(&mut self, reached: &mut Reached) -> Result<Vec<Member>, DatabaseError> {
+    fn members(&mut self, reached: &mut ReachedPages) -> Result<Vec<Member>, DatabaseError> {
         let mut members = Vec::new();
         self.walk("members", reached, |key, value| {
             let member: Member = json(value)?;
@@ -246,7 +246,7 @@ impl<R: Read + Seek> Database<R> {
         Ok(members)
     }
 
-    fn alarms(&mut self, reached: &mut Reached) -> Result<Vec<Alarm>, DatabaseError> {
+    fn alarms(&mut self, reached: &mut ReachedPages) -> Result<Vec<Alarm>, DatabaseError> {
         let mut alarms = Vec::new();
         self.walk("alarm", reached, |key, _| {
             let entry = AlarmEntry::decode(key).map_err(|error| error.to_string())?;
@@ -319,26 +319,26 @@ struct Keyspace {
     changes: u64,
     /// `None` if counting needs more passes.
     keys: Option<u64>,
-    reached: Reached,
+    reached: ReachedPages,
 }
 
 /// Prefers the tracker's count while it fits, because that does not depend on how etcd compacts.
 fn keyspace<R: Read + Seek>(
     database: &mut Database<R>,
-    reached: Reached,
+    reached: ReachedPages,
     meta: &Meta,
     mut tracker: Option<Tracker>,
 ) -> Result<Keyspace, DatabaseError> {
-    let mut history = History::marking(database, Revision(i64::MAX), reached);
+    let mut history = History::with_reached(database, Revision(i64::MAX), reached);
     let (mut last, mut changes) = (Revision(0), 0);
     let mut tally = Tally::new(meta.compact_revision);
     while let Some((position, deletion, head)) = history.next(database)? {
         last = position.revision;
         changes += 1;
         let Some(head) = head else { continue };
-        tally.note(position, deletion, head.version);
+        tally.add(position, deletion, head.version);
         if let Some(tracker) = &mut tracker {
-            tracker.note(&head.key, position, deletion);
+            tracker.add(&head.key, position, deletion);
         }
         tracker = tracker.filter(|tracker| !tracker.is_full());
     }

@@ -6,7 +6,7 @@
 
 use super::record::{self, Position};
 use super::{Database, DatabaseError, KeyValue, MAX_VALUE_BYTES};
-use crate::bolt::{Cursor, Reached};
+use crate::bolt::{Cursor, ReachedPages};
 use e2d_core::id::Revision;
 use prost::Message as _;
 use std::collections::HashMap;
@@ -23,7 +23,7 @@ type Fingerprint = (u64, u64);
 
 /// The keys whose fingerprint modulo `of` is `index`.
 #[derive(Clone, Copy, Debug)]
-struct Part {
+struct Partition {
     index: u64,
     of: u64,
 }
@@ -32,8 +32,8 @@ struct Part {
 #[derive(Debug)]
 pub(super) struct Tracker {
     /// Randomly keyed, so that fingerprint collisions cannot be crafted.
-    states: (RandomState, RandomState),
-    part: Part,
+    hashers: (RandomState, RandomState),
+    partition: Partition,
     limit: usize,
     newest: HashMap<Fingerprint, Position>,
 }
@@ -47,17 +47,17 @@ impl Tracker {
     fn with_limit(limit: usize) -> Self {
         // Preallocate, because resizing temporarily takes 50% more memory.
         let newest = HashMap::with_capacity(limit + 1);
-        Self { states: Default::default(), part: Part { index: 0, of: 1 }, limit, newest }
+        Self { hashers: Default::default(), partition: Partition { index: 0, of: 1 }, limit, newest }
     }
 
     fn fingerprint(&self, key: &[u8]) -> Fingerprint {
-        (self.states.0.hash_one(key), self.states.1.hash_one(key))
+        (self.hashers.0.hash_one(key), self.hashers.1.hash_one(key))
     }
 
     /// Adds the next record, in revision order.
-    pub(super) fn note(&mut self, key: &[u8], position: Position, deletion: bool) {
+    pub(super) fn add(&mut self, key: &[u8], position: Position, deletion: bool) {
         let fingerprint = self.fingerprint(key);
-        if fingerprint.0 % self.part.of != self.part.index {
+        if fingerprint.0 % self.partition.of != self.partition.index {
             return;
         }
         if deletion {
@@ -86,16 +86,16 @@ impl Tracker {
         &mut self,
         database: &mut Database<R>,
         until: Revision,
-        part: Part,
+        partition: Partition,
     ) -> Result<(), DatabaseError> {
-        self.part = part;
+        self.partition = partition;
         self.newest.clear();
         let mut history = History::new(database, until);
         while let Some((position, deletion, head)) = history.next(database)? {
             if let Some(head) = head {
-                self.note(&head.key, position, deletion);
+                self.add(&head.key, position, deletion);
             }
-            if part.index == 0 && self.is_full() {
+            if partition.index == 0 && self.is_full() {
                 break;
             }
         }
@@ -106,7 +106,7 @@ impl Tracker {
     fn fill_first<R: Read + Seek>(&mut self, database: &mut Database<R>, until: Revision) -> Result<(), DatabaseError> {
         let mut of = 1;
         loop {
-            self.fill(database, until, Part { index: 0, of })?;
+            self.fill(database, until, Partition { index: 0, of })?;
             if !self.is_full() {
                 return Ok(());
             }
@@ -120,7 +120,7 @@ impl Tracker {
         database: &mut Database<R>,
         until: Revision,
     ) -> Result<bool, DatabaseError> {
-        let part = Part { index: self.part.index + 1, of: self.part.of };
+        let part = Partition { index: self.partition.index + 1, of: self.partition.of };
         if part.index == part.of {
             return Ok(false);
         }
@@ -143,7 +143,7 @@ impl Tally {
         Self { compacted, created: 0, deleted: 0 }
     }
 
-    pub(super) fn note(&mut self, position: Position, deletion: bool, version: i64) {
+    pub(super) fn add(&mut self, position: Position, deletion: bool, version: i64) {
         let is_compacted = position.revision <= self.compacted;
         if deletion {
             // etcd keeps a tombstone at the compacted revision, but not the record that it deleted.
@@ -170,7 +170,7 @@ fn count_with<R: Read + Seek>(
     at: Revision,
 ) -> Result<u64, DatabaseError> {
     tracker.fill_first(database, at)?;
-    let Part { of, .. } = tracker.part;
+    let Partition { of, .. } = tracker.partition;
     let counted = of.min(MAX_COUNTED);
     let mut count = tracker.count();
     for _ in 1..counted {
@@ -183,18 +183,18 @@ fn count_with<R: Read + Seek>(
 /// Scans the keyspace's records in order, up to and including a revision.
 pub(super) struct History {
     cursor: Cursor,
-    reached: Reached,
+    reached: ReachedPages,
     until: Revision,
     value: Vec<u8>,
 }
 
 impl History {
     fn new<R: Read + Seek>(database: &Database<R>, until: Revision) -> Self {
-        Self::marking(database, until, database.reached.clone())
+        Self::with_reached(database, until, database.reached.clone())
     }
 
     /// Creates a scan that marks the pages it reads in `reached`.
-    pub(super) fn marking<R: Read + Seek>(database: &Database<R>, until: Revision, reached: Reached) -> Self {
+    pub(super) fn with_reached<R: Read + Seek>(database: &Database<R>, until: Revision, reached: ReachedPages) -> Self {
         Self { cursor: Cursor::new(database.keyspace.clone()), reached, until, value: Vec::new() }
     }
 
@@ -217,7 +217,7 @@ impl History {
         Ok(Some((position, deletion, record::head(position, deletion, &self.value)?)))
     }
 
-    pub(super) fn into_reached(self) -> Reached {
+    pub(super) fn into_reached(self) -> ReachedPages {
         self.reached
     }
 }
@@ -259,8 +259,8 @@ impl<R: Read + Seek> Latest<'_, R> {
             let Some(history) = &mut self.history else { return Ok(None) };
             match history.next(self.database)? {
                 Some((position, false, Some(head))) if self.tracker.is_newest(&head.key, position) => {
-                    let wrong = |_| DatabaseError::Record { position, what: "invalid KeyValue message" };
-                    return KeyValue::decode(history.value.as_slice()).map(Some).map_err(wrong);
+                    let corrupt = |_| DatabaseError::Record { position, what: "invalid KeyValue message" };
+                    return KeyValue::decode(history.value.as_slice()).map(Some).map_err(corrupt);
                 }
                 Some(_) => {}
                 None if self.tracker.fill_next(self.database, self.at)? => {
@@ -293,7 +293,7 @@ mod tests {
     fn a_tombstone_at_the_compacted_revision_deletes_nothing() {
         let mut tally = Tally::new(Revision(5));
         let mut note = |revision, deletion, version| {
-            tally.note(Position { revision: Revision(revision), change: 0 }, deletion, version);
+            tally.add(Position { revision: Revision(revision), change: 0 }, deletion, version);
             tally.count()
         };
         let counts = [note(3, false, 2), note(5, true, 0), note(6, false, 3), note(7, false, 1), note(8, true, 0)];
@@ -310,9 +310,9 @@ mod tests {
         let at_once: BTreeSet<Vec<u8>> = database.latest(None).unwrap().map(|kv| kv.unwrap().key).collect();
         assert_eq!((facts.keys, at_once.len()), (135, 135));
         // Partitions are random, so the extrapolated count at a limit of 7 needs a wide tolerance.
-        for (limit, right) in [(134, 135..=135), (50, 135..=135), (7, 20..=400)] {
+        for (limit, expected) in [(134, 135..=135), (50, 135..=135), (7, 20..=400)] {
             let count = count_with(Tracker::with_limit(limit), &mut database, facts.revision).unwrap();
-            assert!(right.contains(&count), "{count} keys counted, limit {limit}");
+            assert!(expected.contains(&count), "{count} keys counted, limit {limit}");
         }
         for limit in [134, 50, 7, 1] {
             let latest = open_with(Tracker::with_limit(limit), &mut database, None).unwrap();

@@ -26,7 +26,7 @@ impl fmt::Display for Position {
 impl Position {
     /// Returns whether this is the next sub-revision after `before`, or the first change of the next revision.
     #[must_use]
-    pub fn is_next_to(self, before: Self) -> bool {
+    pub fn directly_follows(self, before: Self) -> bool {
         let same = self.revision == before.revision && before.change.checked_add(1) == Some(self.change);
         same || (before.revision.0.checked_add(1) == Some(self.revision.0) && self.change == 0)
     }
@@ -110,20 +110,20 @@ pub(super) struct Head {
 /// Returns `None` for the marker that `etcdutl snapshot restore --bump-revision` leaves: a record with neither key nor
 /// value, which only bumps the revision.
 pub(super) fn head(position: Position, deletion: bool, value: &[u8]) -> Result<Option<Head>, DatabaseError> {
-    let wrong = |what| Err(DatabaseError::Record { position, what });
+    let corrupt = |what| Err(DatabaseError::Record { position, what });
     if value.is_empty() && !deletion {
         return Ok(None);
     }
-    let Ok(head) = Head::decode(value) else { return wrong("invalid KeyValue message") };
+    let Ok(head) = Head::decode(value) else { return corrupt("invalid KeyValue message") };
     if head.key.is_empty() {
-        return wrong("empty key");
+        return corrupt("empty key");
     }
     if !deletion {
         if head.mod_revision != position.revision.0 {
-            return wrong("mod_revision does not match the revision key");
+            return corrupt("mod_revision does not match the revision key");
         }
         if head.create_revision > head.mod_revision || head.version < 1 {
-            return wrong("invalid create_revision or version");
+            return corrupt("invalid create_revision or version");
         }
     }
     Ok(Some(head))

@@ -2,14 +2,14 @@
 
 use super::record::{Position, Record};
 use super::{Database, DatabaseError, MAX_VALUE_BYTES};
-use crate::bolt::{Cursor, Reached};
+use crate::bolt::{Cursor, ReachedPages};
 use e2d_core::id::Revision;
 use std::io::{Read, Seek};
 
 /// An iterator over the records from one revision on, in order. See [`Database::since`]. It ends after the first error.
 pub struct Since<'a, R> {
     database: &'a mut Database<R>,
-    reached: Reached,
+    reached: ReachedPages,
     /// `None` once the iterator has ended.
     cursor: Option<Cursor>,
 }

@@ -8,7 +8,7 @@ use std::fmt;
 /// AES-256 key wrap (RFC 3394), under a key derived from the file's content.
 const WRAPPING: &str = "aes-256-kw";
 /// The number of hex digits of the digest that the key ID includes.
-const SHOWN_DIGITS: usize = 16;
+const ID_DIGITS: usize = 16;
 
 /// A master key derived from a key file.
 pub struct FileKey {
@@ -27,7 +27,7 @@ impl FileKey {
     #[must_use]
     pub fn new(secret: &[u8]) -> Self {
         let digest = Digest(*derive(secret, b"e2d master key id 1")).to_string();
-        let id = format!("file-{}", &digest[..SHOWN_DIGITS]);
+        let id = format!("file-{}", &digest[..ID_DIGITS]);
         Self { kek: derive(secret, b"e2d master key 1"), id }
     }
 }

@@ -13,17 +13,17 @@ use zeroize::Zeroizing;
 /// The scrypt parameters `log_n`, `r` and `p`.
 const COST: (u8, u32, u32) = (15, 8, 1);
 /// The highest `log_n` accepted from a stored key. It needs 256 MiB.
-const MOST_COST: u8 = 18;
+const MAX_LOG_N: u8 = 18;
 /// The number of derived keys to cache, because scrypt is slow.
-const KEPT: usize = 16;
+const CACHE_SIZE: usize = 16;
 
 /// A master key derived from a passphrase and a salt.
 pub struct Passphrase {
-    words: SecretString,
+    secret: SecretString,
     /// The parameters and salt for new data keys. The last ones that unwrapped a key are reused, so that a store needs
     /// few derivations.
     wrapping: Mutex<String>,
-    made: Arc<Mutex<Vec<(String, Secret)>>>,
+    cache: Arc<Mutex<Vec<(String, Secret)>>>,
 }
 
 impl fmt::Debug for Passphrase {
@@ -34,39 +34,39 @@ impl fmt::Debug for Passphrase {
 
 impl Passphrase {
     /// Creates the key with a random salt. Fails only if the random number generator does.
-    pub fn new(words: SecretString) -> Result<Self, MasterKeyError> {
+    pub fn new(secret: SecretString) -> Result<Self, MasterKeyError> {
         let ((log_n, r, p), salt) = (COST, u128::from_be_bytes(random()?));
-        Ok(Self { words, wrapping: format!("scrypt-{log_n}-{r}-{p}-{salt:032x}").into(), made: Arc::default() })
+        Ok(Self { secret, wrapping: format!("scrypt-{log_n}-{r}-{p}-{salt:032x}").into(), cache: Arc::default() })
     }
 
     /// Derives the key-encryption key for a wrapping of the form `scrypt-LOG_N-R-P-SALT`.
     async fn kek(&self, wrapping: &str) -> Result<Secret, MasterKeyError> {
-        let made = self.made.clone();
-        let known = || made.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some((_, kek)) = known().iter().find(|(other, _)| other == wrapping) {
+        let cache = self.cache.clone();
+        let cached = || cache.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some((_, kek)) = cached().iter().find(|(other, _)| other == wrapping) {
             return Ok(kek.clone());
         }
-        let (params, salt) = read(wrapping).ok_or(MasterKeyError::Unfit)?;
-        let words = self.words.clone();
-        let making = tokio::task::spawn_blocking(move || {
+        let (params, salt) = parse_wrapping(wrapping).ok_or(MasterKeyError::Unfit)?;
+        let secret = self.secret.clone();
+        let derivation = tokio::task::spawn_blocking(move || {
             let mut kek = Zeroizing::new([0; super::KEY_BYTES]);
-            scrypt::scrypt(words.expose_secret().as_bytes(), &salt, &params, kek.as_mut_slice()).map(|()| kek)
+            scrypt::scrypt(secret.expose_secret().as_bytes(), &salt, &params, kek.as_mut_slice()).map(|()| kek)
         });
-        let kek = making.await.map_err(|error| MasterKeyError::Unreachable(error.into()))?;
+        let kek = derivation.await.map_err(|error| MasterKeyError::Unreachable(error.into()))?;
         let kek = kek.map_err(|_| MasterKeyError::Unfit)?;
-        let mut known = known();
-        known.truncate(KEPT - 1);
-        known.insert(0, (wrapping.to_owned(), kek.clone()));
+        let mut cached = cached();
+        cached.truncate(CACHE_SIZE - 1);
+        cached.insert(0, (wrapping.to_owned(), kek.clone()));
         Ok(kek)
     }
 }
 
 /// Parses a wrapping into scrypt parameters and a salt. Returns `None` if it is malformed or too expensive.
-fn read(wrapping: &str) -> Option<(Params, [u8; 16])> {
+fn parse_wrapping(wrapping: &str) -> Option<(Params, [u8; 16])> {
     let mut parts = wrapping.strip_prefix("scrypt-")?.split('-');
     let (log_n, r, p) = (parts.next()?.parse().ok()?, parts.next()?.parse().ok()?, parts.next()?.parse().ok()?);
     let salt = u128::from_str_radix(parts.next().filter(|salt| salt.len() == 32)?, 16).ok()?;
-    let is_sensible = log_n <= MOST_COST && r == COST.1 && p == COST.2 && parts.next().is_none();
+    let is_sensible = log_n <= MAX_LOG_N && r == COST.1 && p == COST.2 && parts.next().is_none();
     let params = is_sensible.then(|| Params::new(log_n, r, p, super::KEY_BYTES).ok())??;
     Some((params, salt.to_be_bytes()))
 }

@@ -1,7 +1,7 @@
 //! Recognizes a database, a compressed stream or an archive by its first bytes.
 
 use super::lzw::LzwDecoder;
-use super::sealed::MARK;
+use super::sealed::ENCRYPTED_MAGIC;
 use flate2::read::ZlibDecoder;
 use std::io::Read;
 
@@ -12,7 +12,7 @@ const BOLT_MAGIC: [u8; 4] = 0xED0C_DAED_u32.to_le_bytes();
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Format {
     Database,
-    Sealed,
+    GoEncrypted,
     Gzip,
     Zlib,
     Zstd,
@@ -38,13 +38,13 @@ impl Format {
             _ if has(0, b"PK\x03\x04") => Self::Zip,
             _ if has(0, b"BZh") && has(4, b"1AY&SY") => Self::Bzip2,
             _ if has(257, b"ustar") => Self::Tar,
-            _ if has(0, MARK) => Self::Sealed,
+            _ if has(0, ENCRYPTED_MAGIC) => Self::GoEncrypted,
             _ if has(0, b"age-encryption.org/") || has(0, b"-----BEGIN AGE ") => Self::Encrypted("age"),
             _ if has(0, b"-----BEGIN PGP MESSAGE") => Self::Encrypted("gpg"),
             _ if has(0, b"Salted__") => Self::Encrypted("openssl"),
             // These two have no reliable magic number.
-            _ if start(ZlibDecoder::new(head)).is_some() => Self::Zlib,
-            _ if start(LzwDecoder::new(head)).is_some_and(|start| start.ends_with(&BOLT_MAGIC)) => Self::Lzw,
+            _ if decode_start(ZlibDecoder::new(head)).is_some() => Self::Zlib,
+            _ if decode_start(LzwDecoder::new(head)).is_some_and(|start| start.ends_with(&BOLT_MAGIC)) => Self::Lzw,
             // The first meta page is damaged.
             _ if has(4096 + 16, &BOLT_MAGIC) => Self::Database,
             _ => Self::Unknown,
@@ -53,7 +53,7 @@ impl Format {
 }
 
 /// Decodes up to the end of bbolt's magic number.
-fn start(mut decoder: impl Read) -> Option<[u8; 20]> {
+fn decode_start(mut decoder: impl Read) -> Option<[u8; 20]> {
     let mut start = [0; 20];
     decoder.read_exact(&mut start).ok().map(|()| start)
 }

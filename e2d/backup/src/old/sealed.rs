@@ -11,7 +11,7 @@
 //! The cipher and the MAC share one key: the SHA-512/256 of the DER in the CA key file. The tag covers only the
 //! plaintext and comes last, so nothing is authenticated until everything is decrypted.
 
-use super::OldError;
+use super::BackupImportError;
 use crate::archive::{fill, is_database};
 use aws_lc_rs::cipher::{AES_256, DecryptionContext, StreamingDecryptingKey, UnboundCipherKey};
 use aws_lc_rs::constant_time::verify_slices_are_equal;
@@ -22,7 +22,7 @@ use std::io::{self, Read};
 use zeroize::Zeroizing;
 
 /// The first bytes of an encrypted backup.
-pub(super) const MARK: &[u8] = b"ENCRYPTED:";
+pub(super) const ENCRYPTED_MAGIC: &[u8] = b"ENCRYPTED:";
 const KEY_BYTES: usize = 32;
 const TAG_BYTES: usize = 32;
 const CHUNK_BYTES: usize = 128 * 1024;
@@ -33,19 +33,19 @@ const CIPHER_BLOCK_BYTES: usize = 16;
 
 /// The key of Go e2d's encrypted backups. It is zeroized on drop and hidden from `Debug`.
 #[derive(Clone)]
-pub struct OldKey(Zeroizing<[u8; KEY_BYTES]>);
+pub struct LegacyKey(Zeroizing<[u8; KEY_BYTES]>);
 
-impl OldKey {
+impl LegacyKey {
     /// Derives the key from the CA's private key, given as the DER bytes in its PEM file.
     #[must_use]
-    pub fn of_authority(der: &[u8]) -> Self {
+    pub fn from_ca_key(der: &[u8]) -> Self {
         let mut key = Zeroizing::new([0; KEY_BYTES]);
         key.copy_from_slice(digest(&SHA512_256, der).as_ref());
         Self(key)
     }
 }
 
-impl fmt::Debug for OldKey {
+impl fmt::Debug for LegacyKey {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("OldKey")
     }
@@ -53,24 +53,24 @@ impl fmt::Debug for OldKey {
 
 /// Decrypts the data after the `ENCRYPTED:` header, passing chunks of plaintext to `then`. They must not be used unless
 /// this returns `Ok`.
-pub(super) fn open(
-    key: &OldKey,
+pub(super) fn decrypt(
+    key: &LegacyKey,
     source: &mut dyn Read,
-    mut then: impl FnMut(&[u8]) -> Result<(), OldError>,
-) -> Result<(), OldError> {
-    let library = |_| OldError::Library;
-    let claimed_bytes = size(source)?;
+    mut then: impl FnMut(&[u8]) -> Result<(), BackupImportError>,
+) -> Result<(), BackupImportError> {
+    let library = |_| BackupImportError::Library;
+    let claimed_bytes = read_size(source)?;
     let mut counter = [0; CIPHER_BLOCK_BYTES];
-    source.read_exact(&mut counter).map_err(OldError::Packed)?;
+    source.read_exact(&mut counter).map_err(BackupImportError::Packed)?;
     let cipher = UnboundCipherKey::new(&AES_256, key.0.as_slice()).map_err(library)?;
     let context = DecryptionContext::Iv128(FixedLength::from(counter));
     let mut cipher = StreamingDecryptingKey::ctr(cipher, context).map_err(library)?;
     let mut tag = Hmac::new(key);
     let (mut chunk, mut clear) = (vec![0; CHUNK_BYTES], vec![0; CHUNK_BYTES + CIPHER_BLOCK_BYTES]);
-    let (mut held, mut found_bytes, mut begins_well) = (0, 0, false);
+    let (mut held, mut found_bytes, mut has_bolt_magic) = (0, 0, false);
     loop {
         // Hold back the last 32 bytes, which may be the tag.
-        let read = fill(source, &mut chunk[held..]).map_err(OldError::Packed)?;
+        let read = fill(source, &mut chunk[held..]).map_err(BackupImportError::Packed)?;
         let end = held + read;
         let body = end.saturating_sub(TAG_BYTES);
         if read == 0 {
@@ -78,7 +78,7 @@ pub(super) fn open(
         }
         let update = cipher.update(&chunk[..body], &mut clear).map_err(library)?;
         let plain = update.written();
-        begins_well |= found_bytes == 0 && is_database(plain);
+        has_bolt_magic |= found_bytes == 0 && is_database(plain);
         found_bytes += plain.len() as u64;
         tag.update(plain);
         then(plain)?;
@@ -86,23 +86,23 @@ pub(super) fn open(
         held = end - body;
     }
     if found_bytes != claimed_bytes || held != TAG_BYTES {
-        return Err(OldError::Size { claimed_bytes, found_bytes });
+        return Err(BackupImportError::Size { claimed_bytes, found_bytes });
     }
     match verify_slices_are_equal(&tag.finish(), &chunk[..TAG_BYTES]) {
         Ok(()) => Ok(()),
         // The magic number only selects the error message: if it decrypted correctly, the key was right.
-        Err(_) if begins_well => Err(OldError::Changed),
-        Err(_) => Err(OldError::OtherKey),
+        Err(_) if has_bolt_magic => Err(BackupImportError::Changed),
+        Err(_) => Err(BackupImportError::OtherKey),
     }
 }
 
 /// Reads the database size from the header. It is a zigzag varint: 7 bits per byte, least significant first, with the
 /// sign in the lowest bit.
-fn size(source: &mut dyn Read) -> Result<u64, OldError> {
+fn read_size(source: &mut dyn Read) -> Result<u64, BackupImportError> {
     let mut number = 0;
     for shift in (0..u64::BITS).step_by(7) {
         let mut byte = [0];
-        source.read_exact(&mut byte).map_err(OldError::Packed)?;
+        source.read_exact(&mut byte).map_err(BackupImportError::Packed)?;
         number |= u64::from(byte[0] & 0x7f) << shift;
         if byte[0] < 0x80 {
             if number & 1 == 0 {
@@ -111,7 +111,7 @@ fn size(source: &mut dyn Read) -> Result<u64, OldError> {
             break;
         }
     }
-    Err(OldError::Packed(io::Error::new(io::ErrorKind::InvalidData, "invalid size header")))
+    Err(BackupImportError::Packed(io::Error::new(io::ErrorKind::InvalidData, "invalid size header")))
 }
 
 /// HMAC-SHA-512/256, which `aws_lc_rs` does not provide.
@@ -121,15 +121,15 @@ struct Hmac {
 }
 
 impl Hmac {
-    fn new(key: &OldKey) -> Self {
-        let begun = |pad: u8| {
+    fn new(key: &LegacyKey) -> Self {
+        let keyed = |pad: u8| {
             let mut block = Zeroizing::new([pad; BLOCK_BYTES]);
             block.iter_mut().zip(key.0.iter()).for_each(|(padded, byte)| *padded ^= byte);
             let mut context = Context::new(&SHA512_256);
             context.update(block.as_slice());
             context
         };
-        Self { inner: begun(0x36), outer: begun(0x5c) }
+        Self { inner: keyed(0x36), outer: keyed(0x5c) }
     }
 
     fn update(&mut self, bytes: &[u8]) {
@@ -149,12 +149,12 @@ mod tests {
     use super::*;
     use proptest::prelude::*;
 
-    fn key(byte: u8) -> OldKey {
-        OldKey::of_authority(&[byte])
+    fn key(byte: u8) -> LegacyKey {
+        LegacyKey::from_ca_key(&[byte])
     }
 
     /// Encrypts as Go e2d does, without the `ENCRYPTED:` header.
-    fn seal(plain: &[u8]) -> Vec<u8> {
+    fn encrypt(plain: &[u8]) -> Vec<u8> {
         let mut sealed = Vec::new();
         let mut size = (plain.len() as u64) << 1;
         while size >= 0x80 {
@@ -175,9 +175,9 @@ mod tests {
         sealed
     }
 
-    fn opened(sealed: &[u8], key: &OldKey) -> Result<Vec<u8>, OldError> {
+    fn decrypted(sealed: &[u8], key: &LegacyKey) -> Result<Vec<u8>, BackupImportError> {
         let mut plain = Vec::new();
-        open(key, &mut { sealed }, |bytes| {
+        decrypt(key, &mut { sealed }, |bytes| {
             plain.extend(bytes);
             Ok(())
         })?;
@@ -191,7 +191,7 @@ mod tests {
     #[test]
     fn round_trips_at_chunk_boundaries() {
         for length in [0, 1, 31, 32, 33, CHUNK_BYTES - 32, CHUNK_BYTES - 1, CHUNK_BYTES, 3 * CHUNK_BYTES + 5] {
-            assert!(opened(&seal(&pattern(length)), &key(1)).unwrap() == pattern(length), "{length}");
+            assert!(decrypted(&encrypt(&pattern(length)), &key(1)).unwrap() == pattern(length), "{length}");
         }
     }
 
@@ -200,7 +200,7 @@ mod tests {
     fn hmac_matches_a_reference_vector() {
         let mut padded = Zeroizing::new([0; KEY_BYTES]);
         padded[..4].copy_from_slice(b"Jefe");
-        let mut tag = Hmac::new(&OldKey(padded));
+        let mut tag = Hmac::new(&LegacyKey(padded));
         tag.update(b"what do ya want ");
         tag.update(b"for nothing?");
         let expected = "6df7b24630d5ccb2ee335407081a87188c221489768fa2020513b2d593359456";
@@ -211,11 +211,11 @@ mod tests {
         /// S15 S22: any modified or missing byte is detected, and the size header is not trusted.
         #[test]
         fn modified_or_truncated_backup_fails_to_decrypt(at in 0..1000_usize, bit in 0..8) {
-            let sealed = seal(&pattern(1000 - 50));
+            let sealed = encrypt(&pattern(1000 - 50));
             let mut flipped = sealed.clone();
             flipped[at] ^= 1_u8 << bit;
-            prop_assert!(opened(&flipped, &key(1)).is_err());
-            prop_assert!(opened(&sealed[..at], &key(1)).is_err());
+            prop_assert!(decrypted(&flipped, &key(1)).is_err());
+            prop_assert!(decrypted(&sealed[..at], &key(1)).is_err());
         }
     }
 }

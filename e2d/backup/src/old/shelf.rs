@@ -3,9 +3,9 @@
 //! Each backup is an object named `etcd.snapshot.<Unix time>`. A pointer next to them names the latest: a symbolic
 //! link in a directory, or a JSON object in a bucket. The earliest versions wrote a single `etcd.snapshot`.
 
-use crate::archive::{Archive, FetchError, bring};
+use crate::archive::{FetchError, StoredSnapshot, fetch_to_temp};
 use crate::keys::Keys;
-use crate::store::{Base, Condition, Download, FolderStore, Key, Span, Store, StoreError};
+use crate::store::{Condition, DirectoryStore, Download, Key, RootPolicy, Span, Store, StoreError};
 use camino::{Utf8Path, Utf8PathBuf};
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -15,21 +15,21 @@ use std::sync::atomic::AtomicU64;
 
 const POINTER: &str = "etcd.snapshot.LATEST";
 /// The key of the single backup that the earliest versions wrote, and the prefix of all later keys.
-const ONLY: &str = "etcd.snapshot";
+const BASE_NAME: &str = "etcd.snapshot";
 /// Maximum size of the pointer object. A real one is under 200 bytes, and every database is larger than this limit.
 const MAX_POINTER_BYTES: usize = 4096;
 
 /// A directory or bucket in Go e2d's backup layout.
 #[derive(Clone, Debug)]
-pub struct OldShelf {
+pub struct LegacyStore {
     store: Arc<dyn Store>,
-    form: Form,
+    backend: Backend,
 }
 
 #[derive(Clone, Debug)]
-enum Form {
+enum Backend {
     /// The pointer is a symbolic link in this directory.
-    Folder(Utf8PathBuf),
+    Directory(Utf8PathBuf),
     /// The pointer is a JSON object, whose path includes this key prefix.
     Bucket(String),
 }
@@ -48,7 +48,7 @@ struct Pointer {
 pub enum FindError {
     #[error("cannot look up Go e2d backups")]
     Store(#[from] StoreError),
-    #[error("no Go e2d backup in {store}: found neither {POINTER} nor {ONLY}")]
+    #[error("no Go e2d backup in {store}: found neither {POINTER} nor {BASE_NAME}")]
     Nothing { store: String },
     #[error("{store}{POINTER} does not point to a backup in the same location")]
     Pointer { store: String },
@@ -69,17 +69,17 @@ pub enum PutError {
     Link(Utf8PathBuf, #[source] io::Error),
 }
 
-impl OldShelf {
+impl LegacyStore {
     /// Uses a directory, which must exist by the time of the first call.
     #[must_use]
-    pub fn folder(folder: &Utf8Path) -> Self {
-        let store = Arc::new(FolderStore::new(folder, Base::MustExist));
-        Self { store, form: Form::Folder(folder.to_owned()) }
+    pub fn directory(directory: &Utf8Path) -> Self {
+        let store = Arc::new(DirectoryStore::new(directory, RootPolicy::MustExist));
+        Self { store, backend: Backend::Directory(directory.to_owned()) }
     }
 
     /// Uses a bucket. `prefix` is the store's key prefix within it.
     pub fn bucket(store: Arc<dyn Store>, prefix: impl Into<String>) -> Self {
-        Self { store, form: Form::Bucket(prefix.into()) }
+        Self { store, backend: Backend::Bucket(prefix.into()) }
     }
 
     /// Returns a backup's URL, for messages.
@@ -95,31 +95,31 @@ impl OldShelf {
 
     /// Finds the backup that Go e2d would restore.
     pub async fn newest(&self) -> Result<Key, FindError> {
-        if let Form::Folder(folder) = &self.form
-            && let Ok(target) = folder.join(POINTER).read_link_utf8()
+        if let Backend::Directory(dir) = &self.backend
+            && let Ok(target) = dir.join(POINTER).read_link_utf8()
         {
-            return self.beside(target.as_str());
+            return self.resolve_pointer(target.as_str());
         }
-        match self.store.get(&Key::known(POINTER), MAX_POINTER_BYTES).await {
+        match self.store.get(&Key::trusted(POINTER), MAX_POINTER_BYTES).await {
             Ok(Some(pointer)) => {
                 let pointer = serde_json::from_slice(&pointer.bytes).map(|pointer: Pointer| pointer.path);
-                self.beside(&pointer.unwrap_or_default())
+                self.resolve_pointer(&pointer.unwrap_or_default())
             }
             // The directory was copied with links dereferenced, so the pointer is the backup itself.
-            Err(StoreError::TooLarge { .. }) => Ok(Key::known(POINTER)),
+            Err(StoreError::TooLarge { .. }) => Ok(Key::trusted(POINTER)),
             Err(error) => Err(error.into()),
             Ok(None) => {
-                let (only, nothing) = (Key::known(ONLY), Span { start_bytes: 0, length_bytes: Some(0) });
-                let found = self.store.get_stream(&only, nothing).await?;
-                found.map(|_| only).ok_or_else(|| FindError::Nothing { store: self.store.describe() })
+                let (single, size_only) = (Key::trusted(BASE_NAME), Span { start_bytes: 0, length_bytes: Some(0) });
+                let found = self.store.get_stream(&single, size_only).await?;
+                found.map(|_| single).ok_or_else(|| FindError::Nothing { store: self.store.describe() })
             }
         }
     }
 
     /// Converts a pointer's path to a key. The directory part is ignored, because the pointer and the backup may have
     /// been copied elsewhere together.
-    fn beside(&self, path: &str) -> Result<Key, FindError> {
-        let name = path.rsplit('/').next().filter(|name| name.starts_with(ONLY) && *name != POINTER);
+    fn resolve_pointer(&self, path: &str) -> Result<Key, FindError> {
+        let name = path.rsplit('/').next().filter(|name| name.starts_with(BASE_NAME) && *name != POINTER);
         name.and_then(|name| Key::new(name).ok()).ok_or_else(|| FindError::Pointer { store: self.store.describe() })
     }
 
@@ -130,30 +130,30 @@ impl OldShelf {
     pub async fn put(
         &self,
         (from, keys): (&dyn Store, &Keys),
-        archive: &Archive,
+        snapshot: &StoredSnapshot,
         scratch: &Utf8Path,
         now: Timestamp,
     ) -> Result<Key, PutError> {
         let read_bytes = AtomicU64::new(0);
-        let unpacked = bring(from, keys, archive, scratch, &read_bytes, |mut unnamed| {
-            unnamed.file().rewind().and_then(|()| unnamed.file().try_clone()).map(|file| (unnamed, file))
+        let unpacked = fetch_to_temp(from, keys, snapshot, scratch, &read_bytes, |mut temp_file| {
+            temp_file.file().rewind().and_then(|()| temp_file.file().try_clone()).map(|file| (temp_file, file))
         });
         let failed = |source| FetchError::File { path: scratch.to_owned(), source };
-        let (_unnamed, file) = unpacked.await?.map_err(failed)?;
-        let key = Key::known(format!("{ONLY}.{}", now.as_second().max(0)));
+        let (_temp_file, file) = unpacked.await?.map_err(failed)?;
+        let key = Key::trusted(format!("{BASE_NAME}.{}", now.as_second().max(0)));
         self.store.put_stream(&key, &mut tokio::fs::File::from_std(file)).await?;
-        match &self.form {
-            Form::Folder(folder) => {
-                let (pointer, new) = (folder.join(POINTER), folder.join(format!(".{key}.link")));
+        match &self.backend {
+            Backend::Directory(dir) => {
+                let (pointer, new) = (dir.join(POINTER), dir.join(format!(".{key}.link")));
                 let linked =
                     std::os::unix::fs::symlink(key.as_str(), &new).and_then(|()| std::fs::rename(&new, &pointer));
                 linked.map_err(|error| PutError::Link(pointer, error))?;
             }
-            Form::Bucket(prefix) => {
+            Backend::Bucket(prefix) => {
                 let timestamp = now.strftime("%Y-%m-%dT%H:%M:%S+0000").to_string();
                 let bytes =
                     serde_json::to_vec(&Pointer { path: format!("{prefix}{key}"), timestamp }).unwrap_or_default();
-                let pointer = Key::known(POINTER);
+                let pointer = Key::trusted(POINTER);
                 let before = self.store.get(&pointer, MAX_POINTER_BYTES).await?;
                 let condition = before.map_or(Condition::Absent, |before| Condition::Matches(before.version));
                 self.store.put(&pointer, &bytes, condition).await?;

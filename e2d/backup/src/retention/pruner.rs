@@ -1,8 +1,8 @@
 //! Periodic pruning that does not repeat the reads of earlier runs.
 
 use super::clock::SteadyClock;
-use super::{Cursors, Superfluous, delete, find_from};
-use crate::catalogue::{Contents, MAX_ARCHIVES, Reader};
+use super::{Cursors, PrunableBackups, delete, find_from};
+use crate::catalogue::{Contents, MAX_SNAPSHOTS, Reader};
 use crate::keys::Keys;
 use crate::store::{Store, StoreError};
 use e2d_core::lineage::Lineage;
@@ -25,7 +25,7 @@ pub struct Pruner {
 impl Pruner {
     /// Reads the snapshots in the catalogue, without following their deltas.
     pub async fn snapshots(&mut self, store: &Arc<dyn Store>, keys: &Keys) -> Result<Contents, StoreError> {
-        self.reader.get_or_insert_with(|| Reader::new(store.clone(), keys.clone(), MAX_ARCHIVES)).snapshots().await
+        self.reader.get_or_insert_with(|| Reader::new(store.clone(), keys.clone(), MAX_SNAPSHOTS)).snapshots().await
     }
 
     /// Returns the time to pass to [`Self::prune`]: `now`, or an earlier one for a day after the clock may have jumped
@@ -51,7 +51,7 @@ impl Pruner {
         lineage: &Lineage,
         now: Timestamp,
         rules: &Rules,
-    ) -> Result<Superfluous, StoreError> {
+    ) -> Result<PrunableBackups, StoreError> {
         let mut cursors = self.cursors.clone();
         let found = find_from(&**store, contents, lineage, now, rules, &mut cursors).await?;
         delete(store, &found, lineage).await?;

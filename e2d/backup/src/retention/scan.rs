@@ -1,6 +1,6 @@
 //! Lists the part of a stream that can hold expired deltas.
 
-use crate::segment::{FOLDER, SegmentName, Stream};
+use crate::segment::{DeltaName, PREFIX, Stream};
 use crate::store::{Key, Prefix, Store, StoreError, next_page};
 use std::ops::RangeInclusive;
 
@@ -23,15 +23,15 @@ impl Cursor {
         store: &dyn Store,
         stream: Stream,
         recent: &RangeInclusive<i64>,
-        is_expired: impl Fn(&SegmentName) -> bool,
-    ) -> Result<Vec<SegmentName>, StoreError> {
-        let prefix = Prefix::known(stream.folder(FOLDER));
+        is_expired: impl Fn(&DeltaName) -> bool,
+    ) -> Result<Vec<DeltaName>, StoreError> {
+        let prefix = Prefix::trusted(stream.prefix(PREFIX));
         let (mut after, mut expired) = (self.after.clone(), Vec::new());
         self.is_empty = true;
         loop {
             let page = next_page(store, &prefix, &mut after).await?;
             let mut recent_count = 0;
-            for name in page.entries.iter().filter_map(|entry| SegmentName::parse(&entry.key)) {
+            for name in page.entries.iter().filter_map(|entry| DeltaName::parse(&entry.key)) {
                 if is_expired(&name) {
                     expired.push(name);
                     if self.is_empty {

@@ -1,6 +1,6 @@
 //! Computes how far a chain of deltas reaches, from their names.
 
-use super::SegmentName;
+use super::DeltaName;
 use e2d_core::id::Revision;
 
 /// A gapless sequence of deltas that starts at a revision.
@@ -10,7 +10,7 @@ use e2d_core::id::Revision;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Chain {
     /// The deltas, in order. Each starts at or before the end of the previous one.
-    pub segments: Vec<SegmentName>,
+    pub segments: Vec<DeltaName>,
     /// The last revision covered, or the starting revision if there are no deltas.
     pub reaches: Revision,
 }
@@ -18,13 +18,13 @@ pub struct Chain {
 impl Chain {
     /// Finds a chain from `from` to `wanted`, or up to the first gap. `names` may be in any order.
     #[must_use]
-    pub fn find(mut names: Vec<SegmentName>, from: Revision, wanted: Revision) -> Self {
+    pub fn find(mut names: Vec<DeltaName>, from: Revision, wanted: Revision) -> Self {
         names.sort_unstable_by_key(|name| name.follows);
         let mut chain = Self { segments: Vec::new(), reaches: from };
         let mut names = names.into_iter().peekable();
         while chain.reaches < wanted {
             // Among the deltas that connect, pick the one that reaches furthest.
-            let mut best: Option<SegmentName> = None;
+            let mut best: Option<DeltaName> = None;
             while let Some(name) = names.next_if(|name| name.follows <= chain.reaches) {
                 best = best.filter(|best| best.last >= name.last).or(Some(name));
             }
@@ -43,14 +43,14 @@ mod tests {
     use e2d_core::id::{ClusterId, Epoch, Nonce};
     use proptest::prelude::*;
 
-    fn segment((follows, last): (i64, i64)) -> SegmentName {
+    fn delta((follows, last): (i64, i64)) -> DeltaName {
         let stream = Stream { epoch: Epoch(1), cluster: ClusterId(1) };
         let (follows, last) = (Revision(follows), Revision(last));
-        SegmentName { stream, last, follows, written_at: 0, writer: Nonce(1), encrypted: false }
+        DeltaName { stream, last, follows, written_at: 0, writer: Nonce(1), encrypted: false }
     }
 
     fn reach(names: &[(i64, i64)], from: i64) -> i64 {
-        Chain::find(names.iter().copied().map(segment).collect(), Revision(from), Revision(i64::MAX)).reaches.0
+        Chain::find(names.iter().copied().map(delta).collect(), Revision(from), Revision(i64::MAX)).reaches.0
     }
 
     #[test]
@@ -73,7 +73,7 @@ mod tests {
                 expected += 1;
             }
             prop_assert_eq!(reach(&names, from), expected);
-            let chain = Chain::find(names.into_iter().map(segment).collect(), Revision(from), Revision(i64::MAX));
+            let chain = Chain::find(names.into_iter().map(delta).collect(), Revision(from), Revision(i64::MAX));
             let mut at = Revision(from);
             for name in chain.segments {
                 prop_assert!(name.follows <= at && name.last > at);

@@ -1,9 +1,9 @@
 //! Compares a database with the deltas that cover the same revisions.
 //!
-//! Unlike a [`Joint`](super::Joint), this covers every record, deletes included, and deltas after a gap in the chain.
+//! Unlike a [`Joint`](super::RevisionDigest), this covers every record, deletes included, and deltas after a gap in the chain.
 
-use super::replay::{AT_ONCE, Unpacked, fetch, in_thread};
-use super::{ReplayError, Segment, SegmentError, Stream, usable};
+use super::replay::{CONCURRENCY, DecodedDelta, fetch, in_thread};
+use super::{Delta, DeltaError, ReplayError, Stream, list_usable};
 use crate::bolt::BoltError;
 use crate::database::{Database, DatabaseError, Record};
 use crate::keys::Keys;
@@ -37,13 +37,13 @@ pub async fn compare(
     let failed = |source| ReplayError::Database { path: database.to_owned(), source };
     let path = database.to_owned();
     let mut history = in_thread(move || History::open(&path, after)).await.map_err(failed)?;
-    let mut pending = usable(&**store, keys, stream, after).await.map_err(SegmentError::List)?;
+    let mut pending = list_usable(&**store, keys, stream, after).await.map_err(DeltaError::List)?;
     let last_delta = pending.keys().map(|name| name.last).max().unwrap_or(after);
     pending.retain(|name, _| name.last > history.after && name.follows < history.last);
     let read_bytes = AtomicU64::new(0);
     loop {
         let deltas = pending.iter().map(|(name, size)| (*name, *size)).collect();
-        let (sender, receiver) = mpsc::channel(AT_ONCE);
+        let (sender, receiver) = mpsc::channel(CONCURRENCY);
         let comparing = in_thread(move || history.compare_all(receiver));
         let (fetched, compared) = tokio::join!(fetch(store, keys, deltas, sender, &read_bytes), comparing);
         let conflict;
@@ -73,16 +73,19 @@ impl History {
         Ok(Self { database, after: after.max(compacted), last })
     }
 
-    fn compare_all(mut self, mut deltas: mpsc::Receiver<Unpacked>) -> Result<(Self, Option<Revision>), DatabaseError> {
+    fn compare_all(
+        mut self,
+        mut deltas: mpsc::Receiver<DecodedDelta>,
+    ) -> Result<(Self, Option<Revision>), DatabaseError> {
         while let Some(delta) = deltas.blocking_recv() {
-            if let Some(conflict) = self.first_difference(&delta.segment)? {
+            if let Some(conflict) = self.first_difference(&delta.delta)? {
                 return Ok((self, Some(conflict)));
             }
         }
         Ok((self, None))
     }
 
-    fn first_difference(&mut self, delta: &Segment) -> Result<Option<Revision>, DatabaseError> {
+    fn first_difference(&mut self, delta: &Delta) -> Result<Option<Revision>, DatabaseError> {
         let overlap = Revision(self.after.max(delta.follows).0.saturating_add(1))..=self.last.min(delta.last());
         let is_shared = |record: &Record| overlap.contains(&record.position.revision);
         let mut theirs = delta.records.iter().filter(|record| is_shared(record));

@@ -1,10 +1,10 @@
 //! The digest that links a delta to the history it continues.
 
-use super::{Chain, SegmentError, SegmentName, Stream, read, usable};
+use super::{Chain, DeltaError, DeltaName, Stream, list_usable, read};
 use crate::database::Record;
 use crate::keys::Keys;
 use crate::store::Store;
-use crate::summed::Summed;
+use crate::summed::Hashed;
 use e2d_core::id::{Digest, Revision};
 use std::io::{self, Write as _};
 
@@ -13,16 +13,16 @@ use std::io::{self, Write as _};
 /// If a cluster's history was rolled back and then diverged, reusing revision numbers, the two histories have different
 /// digests where they would be spliced. Deletes are excluded, because a compaction at that exact revision drops them
 /// and keeps the puts (etcd `mvcc/key_index.go`, `compact`).
-pub struct Joint {
+pub struct RevisionDigest {
     revision: Revision,
-    sum: Summed<io::Sink>,
+    sum: Hashed<io::Sink>,
 }
 
-impl Joint {
+impl RevisionDigest {
     /// Starts the digest of a revision, with no puts yet.
     #[must_use]
     pub fn at(revision: Revision) -> Self {
-        Self { revision, sum: Summed::new(io::sink()) }
+        Self { revision, sum: Hashed::new(io::sink()) }
     }
 
     /// Returns the revision that the digest covers.
@@ -32,7 +32,7 @@ impl Joint {
     }
 
     /// Adds the next record. A record of another revision restarts the digest.
-    pub fn note(&mut self, record: &Record) {
+    pub fn add(&mut self, record: &Record) {
         if record.position.revision != self.revision {
             *self = Self::at(record.position.revision);
         }
@@ -46,13 +46,13 @@ impl Joint {
 
     #[must_use]
     pub fn digest(&self) -> Digest {
-        self.sum.so_far().sha256
+        self.sum.extent().sha256
     }
 }
 
 /// The end of a stream's delta chain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct End {
+pub struct ChainEnd {
     /// The last backed-up revision.
     pub revision: Revision,
     /// The digest of that revision's puts. `None` if only a snapshot has the revision.
@@ -61,29 +61,34 @@ pub struct End {
 
 /// Finds the end of a chain that reaches at least `known`. A writer that continues the chain must have the same digest
 /// at that revision.
-pub async fn end(store: &dyn Store, keys: &Keys, stream: Stream, known: Revision) -> Result<End, SegmentError> {
+pub async fn find_chain_end(
+    store: &dyn Store,
+    keys: &Keys,
+    stream: Stream,
+    known: Revision,
+) -> Result<ChainEnd, DeltaError> {
     let before = Revision(known.0.saturating_sub(1));
-    let names = usable(store, keys, stream, before).await.map_err(SegmentError::List)?;
-    let names: Vec<SegmentName> = names.into_keys().collect();
+    let names = list_usable(store, keys, stream, before).await.map_err(DeltaError::List)?;
+    let names: Vec<DeltaName> = names.into_keys().collect();
     let at_known = names.iter().copied().find(|name| name.last == known);
     let Chain { segments, reaches: revision } = Chain::find(names, known, Revision(i64::MAX));
     let joint = match segments.last().copied().or(at_known) {
-        Some(last) => Some(joint_of(store, keys, last).await?),
+        Some(last) => Some(last_revision_digest(store, keys, last).await?),
         None => None,
     };
-    Ok(End { revision, joint })
+    Ok(ChainEnd { revision, joint })
 }
 
 /// Downloads a delta and returns the digest of its last revision.
-async fn joint_of(store: &dyn Store, keys: &Keys, name: SegmentName) -> Result<Digest, SegmentError> {
-    let place = name.stream.key_place(name.writer);
+async fn last_revision_digest(store: &dyn Store, keys: &Keys, name: DeltaName) -> Result<Digest, DeltaError> {
+    let location = name.stream.key_location(name.writer);
     let key = if name.encrypted {
-        Some(keys.find(store, &place).await.map_err(|source| SegmentError::Key { segment: name, source })?)
+        Some(keys.load_data_key(store, &location).await.map_err(|source| DeltaError::Key { segment: name, source })?)
     } else {
         None
     };
-    let mut joint = Joint::at(name.last);
-    let segment = read(store, key.as_ref(), name).await?;
-    segment.records.iter().filter(|record| record.position.revision == name.last).for_each(|record| joint.note(record));
-    Ok(joint.digest())
+    let mut digest = RevisionDigest::at(name.last);
+    let delta = read(store, key.as_ref(), name).await?;
+    delta.records.iter().filter(|record| record.position.revision == name.last).for_each(|record| digest.add(record));
+    Ok(digest.digest())
 }

@@ -3,20 +3,20 @@
 //! A key is `segments/<epoch>/<cluster id>/<last>-<follows>-<seconds>-<writer>` plus a suffix. The last revision
 //! comes first, so a listing that starts after a revision returns exactly the deltas that extend past it.
 
-use super::FOLDER;
-use crate::keys::{KeyPlace, Keys};
-use crate::store::{Entry, Key, Store, StoreError, each};
+use super::PREFIX;
+use crate::keys::{KeyLocation, Keys};
+use crate::store::{Entry, Key, Store, StoreError, for_each_entry};
 use e2d_core::id::{ClusterId, Epoch, Nonce, Revision};
 use jiff::Timestamp;
 use std::collections::BTreeMap;
 use std::fmt;
 
 /// The key prefix of the delta writers' data keys.
-const KEYS: &str = "keys/";
+const KEYS_PREFIX: &str = "keys/";
 const DIGITS: usize = 20;
 const SECONDS_DIGITS: usize = 12;
-const CLEAR: &str = ".zst";
-const ENCRYPTED: &str = ".zst.enc";
+const PLAIN_SUFFIX: &str = ".zst";
+const ENCRYPTED_SUFFIX: &str = ".zst.enc";
 
 /// Identifies the deltas of one etcd cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -28,7 +28,7 @@ pub struct Stream {
 
 /// A delta's name, which encodes its revision range and determines its object key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct SegmentName {
+pub struct DeltaName {
     pub stream: Stream,
     /// The delta's last revision.
     pub last: Revision,
@@ -42,13 +42,13 @@ pub struct SegmentName {
 }
 
 impl Stream {
-    pub(crate) fn folder(self, root: &str) -> String {
+    pub(crate) fn prefix(self, root: &str) -> String {
         format!("{root}{:0DIGITS$}/{}/", self.epoch.0, self.cluster)
     }
 
     /// Returns the location of a writer's data key.
-    pub(super) fn key_place(self, writer: Nonce) -> KeyPlace {
-        KeyPlace::new(Key::known(format!("{}{writer}.key", self.folder(KEYS))), self.epoch)
+    pub(super) fn key_location(self, writer: Nonce) -> KeyLocation {
+        KeyLocation::new(Key::trusted(format!("{}{writer}.key", self.prefix(KEYS_PREFIX))), self.epoch)
     }
 
     fn parse(epoch: &str, cluster: &str) -> Option<Self> {
@@ -56,20 +56,20 @@ impl Stream {
     }
 }
 
-impl SegmentName {
+impl DeltaName {
     /// Returns the delta's object key.
     #[must_use]
     pub fn key(&self) -> Key {
-        Key::known(format!("{self}{}", if self.encrypted { ENCRYPTED } else { CLEAR }))
+        Key::trusted(format!("{self}{}", if self.encrypted { ENCRYPTED_SUFFIX } else { PLAIN_SUFFIX }))
     }
 
     /// Parses an object key. Returns `None` unless [`Self::key`] could have produced it.
     #[must_use]
     pub fn parse(key: &Key) -> Option<Self> {
-        let text = key.as_str().strip_prefix(FOLDER)?;
-        let (text, encrypted) = match text.strip_suffix(ENCRYPTED) {
+        let text = key.as_str().strip_prefix(PREFIX)?;
+        let (text, encrypted) = match text.strip_suffix(ENCRYPTED_SUFFIX) {
             Some(text) => (text, true),
-            None => (text.strip_suffix(CLEAR)?, false),
+            None => (text.strip_suffix(PLAIN_SUFFIX)?, false),
         };
         let (epoch, text) = text.split_once('/')?;
         let (cluster, text) = text.split_once('/')?;
@@ -88,7 +88,7 @@ impl SegmentName {
 
     /// Returns `written_at` as a timestamp.
     #[must_use]
-    pub fn instant(&self) -> Timestamp {
+    pub fn timestamp(&self) -> Timestamp {
         Timestamp::from_second(self.written_at).unwrap_or(Timestamp::MAX)
     }
 }
@@ -97,26 +97,30 @@ fn number(text: &str, digits: usize) -> Option<i64> {
     (text.len() == digits && text.bytes().all(|byte| byte.is_ascii_digit())).then(|| text.parse().ok())?
 }
 
-impl fmt::Display for SegmentName {
+impl fmt::Display for DeltaName {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { stream, last, follows, written_at, writer, .. } = self;
-        let folder = stream.folder(FOLDER);
-        write!(f, "{folder}{:0DIGITS$}-{:0DIGITS$}-{written_at:0SECONDS_DIGITS$}-{writer}", last.0, follows.0)
+        let prefix = stream.prefix(PREFIX);
+        write!(f, "{prefix}{:0DIGITS$}-{:0DIGITS$}-{written_at:0SECONDS_DIGITS$}-{writer}", last.0, follows.0)
     }
 }
 
 /// Lists a stream's deltas that extend past a revision, sorted by last revision.
-pub async fn list(store: &dyn Store, stream: Stream, beyond: Revision) -> Result<Vec<SegmentName>, StoreError> {
-    Ok(sized(store, stream, beyond).await?.into_iter().map(|(name, _)| name).collect())
+pub async fn list(store: &dyn Store, stream: Stream, beyond: Revision) -> Result<Vec<DeltaName>, StoreError> {
+    Ok(list_with_sizes(store, stream, beyond).await?.into_iter().map(|(name, _)| name).collect())
 }
 
-async fn sized(store: &dyn Store, stream: Stream, beyond: Revision) -> Result<Vec<(SegmentName, u64)>, StoreError> {
-    let folder = stream.folder(FOLDER);
+async fn list_with_sizes(
+    store: &dyn Store,
+    stream: Stream,
+    beyond: Revision,
+) -> Result<Vec<(DeltaName, u64)>, StoreError> {
+    let prefix = stream.prefix(PREFIX);
     // `~` sorts after every key that starts with this revision.
-    let after = Key::known(format!("{folder}{:0DIGITS$}~", beyond.0));
+    let after = Key::trusted(format!("{prefix}{:0DIGITS$}~", beyond.0));
     let mut found = Vec::new();
-    let with_size = |entry: Entry| Some((SegmentName::parse(&entry.key)?, entry.size_bytes));
-    each(store, &folder, Some(after), |entry| found.extend(with_size(entry))).await?;
+    let with_size = |entry: Entry| Some((DeltaName::parse(&entry.key)?, entry.size_bytes));
+    for_each_entry(store, &prefix, Some(after), |entry| found.extend(with_size(entry))).await?;
     Ok(found)
 }
 
@@ -124,33 +128,33 @@ async fn sized(store: &dyn Store, stream: Stream, beyond: Revision) -> Result<Ve
 ///
 /// If encryption is on, unencrypted deltas are omitted, because anyone with access to the store could have written
 /// them.
-pub async fn usable(
+pub async fn list_usable(
     store: &dyn Store,
     keys: &Keys,
     stream: Stream,
     beyond: Revision,
-) -> Result<BTreeMap<SegmentName, u64>, StoreError> {
-    let found = sized(store, stream, beyond).await?.into_iter();
+) -> Result<BTreeMap<DeltaName, u64>, StoreError> {
+    let found = list_with_sizes(store, stream, beyond).await?.into_iter();
     Ok(found.filter(|(name, _)| name.encrypted || !keys.encrypts()).collect())
 }
 
 /// Lists the deltas of all streams.
-pub async fn all_segments(store: &dyn Store) -> Result<Vec<SegmentName>, StoreError> {
+pub async fn all_deltas(store: &dyn Store) -> Result<Vec<DeltaName>, StoreError> {
     let mut found = Vec::new();
-    each(store, FOLDER, None, |entry| found.extend(SegmentName::parse(&entry.key))).await?;
+    for_each_entry(store, PREFIX, None, |entry| found.extend(DeltaName::parse(&entry.key))).await?;
     Ok(found)
 }
 
 /// Lists the data keys of all delta writers, each with its stream.
-pub async fn key_places(store: &dyn Store) -> Result<Vec<(Stream, KeyPlace)>, StoreError> {
+pub async fn key_locations(store: &dyn Store) -> Result<Vec<(Stream, KeyLocation)>, StoreError> {
     let mut found = Vec::new();
-    each(store, KEYS, None, |entry| {
-        let place = || {
-            let mut parts = entry.key.as_str().strip_prefix(KEYS)?.strip_suffix(".key")?.split('/');
+    for_each_entry(store, KEYS_PREFIX, None, |entry| {
+        let location = || {
+            let mut parts = entry.key.as_str().strip_prefix(KEYS_PREFIX)?.strip_suffix(".key")?.split('/');
             let stream = Stream::parse(parts.next()?, parts.next()?)?;
-            Some((stream, stream.key_place(parts.next()?.parse().ok()?)))
+            Some((stream, stream.key_location(parts.next()?.parse().ok()?)))
         };
-        found.extend(place().filter(|(_, place)| place.object() == entry.key));
+        found.extend(location().filter(|(_, location)| location.object() == entry.key));
     })
     .await?;
     Ok(found)
@@ -161,10 +165,10 @@ mod tests {
     use super::*;
     use proptest::prelude::*;
 
-    fn name(last: i64, follows: i64, encrypted: bool) -> SegmentName {
+    fn name(last: i64, follows: i64, encrypted: bool) -> DeltaName {
         let stream = Stream { epoch: Epoch(2), cluster: ClusterId(0xab) };
         let (written_at, writer) = (1_800_000_000, Nonce(0xcd));
-        SegmentName { stream, last: Revision(last), follows: Revision(follows), written_at, writer, encrypted }
+        DeltaName { stream, last: Revision(last), follows: Revision(follows), written_at, writer, encrypted }
     }
 
     #[test]
@@ -188,7 +192,7 @@ mod tests {
             good.replace("00020-", "00014-"),
             good.replacen("segments", "archives", 1),
         ] {
-            assert_eq!(SegmentName::parse(&Key::new(wrong.as_str()).unwrap()), None, "{wrong}");
+            assert_eq!(DeltaName::parse(&Key::new(wrong.as_str()).unwrap()), None, "{wrong}");
         }
     }
 
@@ -197,7 +201,7 @@ mod tests {
         #[test]
         fn keys_sort_by_last_revision_and_round_trip(a in 1..i64::MAX, b in 1..i64::MAX, encrypted: bool) {
             let (first, second) = (name(a, a - 1, encrypted), name(b, b - 1, encrypted));
-            prop_assert_eq!(SegmentName::parse(&first.key()), Some(first));
+            prop_assert_eq!(DeltaName::parse(&first.key()), Some(first));
             prop_assert_eq!(a.cmp(&b), first.key().cmp(&second.key()));
         }
     }

@@ -3,12 +3,12 @@
 //! Records are written where etcd would write them, preserving revisions, versions and leases at any target revision.
 //! The raft position and later compactions are not replayed; clients do not depend on them.
 
-use super::content::{decode, stored};
-use super::{Chain, Joint, Segment, SegmentError, SegmentName, Stream, usable};
+use super::content::{decode, download};
+use super::{Chain, Delta, DeltaError, DeltaName, RevisionDigest, Stream, list_usable};
 use crate::bolt::{BoltError, Extension, Tail};
 use crate::database::{Database, DatabaseError, Lease, Record};
 use crate::keys::{DataKey, KeyError, Keys};
-use crate::store::{Disposition, Store, StoreError, again};
+use crate::store::{Disposition, Store, StoreError, with_retries};
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_core::id::{Nonce, Revision};
 use e2d_support::code::Code;
@@ -20,10 +20,10 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 use tokio::task::JoinSet;
 
 /// Maximum number of concurrent delta downloads.
-pub(super) const AT_ONCE: usize = 16;
+pub(super) const CONCURRENCY: usize = 16;
 /// Maximum total stored size of concurrent downloads. The same limit applies to decoded deltas that wait to be applied
 /// while the next is decoded. In both cases, a larger delta is handled alone.
-const AT_ONCE_BYTES: u32 = 32 * 1024 * 1024;
+const MAX_BUFFERED_BYTES: u32 = 32 * 1024 * 1024;
 const KEYSPACE: &[u8] = b"key";
 const LEASES: &[u8] = b"lease";
 
@@ -32,7 +32,7 @@ const LEASES: &[u8] = b"lease";
 pub enum ReplayError {
     /// The deltas cannot currently be listed or read.
     #[error(transparent)]
-    Segment(#[from] SegmentError),
+    Segment(#[from] DeltaError),
     /// No chain of deltas reaches the target revision.
     #[error(
         "deltas cover revisions {from} to {reaches}, but not {wanted}; run `e2d restore --revision \
@@ -46,7 +46,7 @@ pub enum ReplayError {
         /// The target revision.
         wanted: Revision,
         /// The error of the delta that would have continued the chain, if there is one.
-        source: Option<SegmentError>,
+        source: Option<DeltaError>,
     },
     #[error("cannot apply deltas to database {path}")]
     Database { path: Utf8PathBuf, source: DatabaseError },
@@ -56,7 +56,7 @@ impl ReplayError {
     /// Returns whether a delta is corrupt or has diverged, so that a retry cannot help.
     #[must_use]
     pub fn is_damage(&self) -> bool {
-        matches!(self, Self::Gap { source: Some(unfit), .. } if unfit.is_damage())
+        matches!(self, Self::Gap { source: Some(cause), .. } if cause.is_damage())
     }
 
     #[must_use]
@@ -87,31 +87,32 @@ pub async fn replay(
     let failed = |source| ReplayError::Database { path: database.to_owned(), source };
     let path = database.to_owned();
     let mut replay = in_thread(move || Replay::open(&path, wanted)).await.map_err(failed)?;
-    let from = replay.joint.revision();
+    let from = replay.head.revision();
     if from >= wanted {
         return Ok(from);
     }
-    let mut sizes = usable(&**store, keys, stream, from).await.map_err(SegmentError::List)?;
-    let mut unfit = None;
+    let mut sizes = list_usable(&**store, keys, stream, from).await.map_err(DeltaError::List)?;
+    let mut last_error = None;
     loop {
-        let Chain { segments, reaches } = Chain::find(sizes.keys().copied().collect(), replay.joint.revision(), wanted);
+        let Chain { segments: deltas, reaches } =
+            Chain::find(sizes.keys().copied().collect(), replay.head.revision(), wanted);
         if reaches < wanted {
-            return Err(ReplayError::Gap { from, reaches, wanted, source: unfit });
+            return Err(ReplayError::Gap { from, reaches, wanted, source: last_error });
         }
-        let segments = segments.into_iter().map(|name| (name, sizes[&name])).collect();
-        let (sender, receiver) = mpsc::channel(AT_ONCE);
+        let deltas = deltas.into_iter().map(|name| (name, sizes[&name])).collect();
+        let (sender, receiver) = mpsc::channel(CONCURRENCY);
         let adding = in_thread(move || replay.add_all(receiver));
-        let (fetched, added) = tokio::join!(fetch(store, keys, segments, sender, added_bytes), adding);
-        let parted;
-        (replay, parted) = added.map_err(failed)?;
-        let Some(error) = parted.or(fetched.err()) else { break };
+        let (fetched, added) = tokio::join!(fetch(store, keys, deltas, sender, added_bytes), adding);
+        let diverged;
+        (replay, diverged) = added.map_err(failed)?;
+        let Some(error) = diverged.or(fetched.err()) else { break };
         let known = sizes.len();
         sizes.retain(|name, _| !error.rules_out(name));
         if sizes.len() == known {
             return Err(error.into());
         }
         tracing::warn!(reason = %Code::DeltaSkipped, %error, "skipping unusable delta; trying another delta chain");
-        unfit = Some(error);
+        last_error = Some(error);
     }
     in_thread(move || replay.finish()).await.map_err(failed)?;
     Ok(wanted)
@@ -120,33 +121,33 @@ pub async fn replay(
 pub(super) async fn in_thread<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, DatabaseError> + Send + 'static,
 ) -> Result<T, DatabaseError> {
-    let lost = |error: tokio::task::JoinError| Err(BoltError::Io(error.into()).into());
-    tokio::task::spawn_blocking(work).await.unwrap_or_else(lost)
+    let join_failed = |error: tokio::task::JoinError| Err(BoltError::Io(error.into()).into());
+    tokio::task::spawn_blocking(work).await.unwrap_or_else(join_failed)
 }
 
 /// A decoded delta that is waiting to be applied.
-pub(super) struct Unpacked {
-    name: SegmentName,
-    pub(super) segment: Segment,
+pub(super) struct DecodedDelta {
+    name: DeltaName,
+    pub(super) delta: Delta,
     /// The delta's share of the memory budget, released once it is applied.
-    room: OwnedSemaphorePermit,
+    permit: OwnedSemaphorePermit,
 }
 
 /// Returns the exclusive end of the range of deltas to prefetch while waiting for the one at index `next`.
-fn ahead(segments: &[(SegmentName, u64)], next: usize) -> usize {
+fn prefetch_end(deltas: &[(DeltaName, u64)], next: usize) -> usize {
     let mut bytes = 0_u64;
-    let fits = |(_, size_bytes): &&(SegmentName, u64)| {
+    let fits = |(_, size_bytes): &&(DeltaName, u64)| {
         bytes = bytes.saturating_add(*size_bytes);
-        bytes <= AT_ONCE_BYTES.into()
+        bytes <= MAX_BUFFERED_BYTES.into()
     };
-    next + segments[next..].iter().take(AT_ONCE).take_while(fits).count().max(1)
+    next + deltas[next..].iter().take(CONCURRENCY).take_while(fits).count().max(1)
 }
 
 /// Decides whether to retry a download. An error specific to the object, such as a disk read error, is not retried,
 /// because another chain may bypass that delta.
-fn passes(error: &SegmentError) -> Disposition {
+fn download_disposition(error: &DeltaError) -> Disposition {
     match error {
-        SegmentError::Store { source, .. } if source.is_of_the_object() => Disposition::Fatal,
+        DeltaError::Store { source, .. } if source.is_object_specific() => Disposition::Fatal,
         error => error.disposition(),
     }
 }
@@ -156,51 +157,51 @@ fn passes(error: &SegmentError) -> Disposition {
 pub(super) async fn fetch(
     store: &Arc<dyn Store>,
     keys: &Keys,
-    segments: Vec<(SegmentName, u64)>,
-    sender: mpsc::Sender<Unpacked>,
+    deltas: Vec<(DeltaName, u64)>,
+    sender: mpsc::Sender<DecodedDelta>,
     added_bytes: &AtomicU64,
-) -> Result<(), SegmentError> {
+) -> Result<(), DeltaError> {
     let mut data_keys: HashMap<Nonce, Arc<DataKey>> = HashMap::new();
-    let memory = Arc::new(Semaphore::new(AT_ONCE_BYTES as usize));
+    let memory = Arc::new(Semaphore::new(MAX_BUFFERED_BYTES as usize));
     let mut readers = JoinSet::new();
-    let (mut begun, mut early) = (0, BTreeMap::new());
-    for (next, (name, _)) in segments.iter().copied().enumerate() {
-        while begun < ahead(&segments, next) {
-            let (at, (name, _), store) = (begun, segments[begun], store.clone());
-            readers.spawn(async move { (at, again(passes, || stored(&*store, name)).await) });
-            begun += 1;
+    let (mut started, mut downloaded) = (0, BTreeMap::new());
+    for (next, (name, _)) in deltas.iter().copied().enumerate() {
+        while started < prefetch_end(&deltas, next) {
+            let (at, (name, _), store) = (started, deltas[started], store.clone());
+            readers.spawn(async move { (at, with_retries(download_disposition, || download(&*store, name)).await) });
+            started += 1;
         }
-        let lost = |why: String| {
+        let task_failed = |why: String| {
             let source = StoreError::Unreachable { object: store.describe(), source: why.into() };
-            SegmentError::Store { segment: name, source }
+            DeltaError::Store { segment: name, source }
         };
         let stored = loop {
-            if let Some(stored) = early.remove(&next) {
+            if let Some(stored) = downloaded.remove(&next) {
                 break stored?;
             }
             match readers.join_next().await {
-                Some(Ok((at, stored))) => early.insert(at, stored),
-                ended => return Err(lost(format!("download task exited unexpectedly: {ended:?}"))),
+                Some(Ok((at, stored))) => downloaded.insert(at, stored),
+                ended => return Err(task_failed(format!("download task exited unexpectedly: {ended:?}"))),
             };
         };
         let key = match data_keys.get(&name.writer) {
             _ if !name.encrypted => None,
             Some(key) => Some(key.clone()),
             None => {
-                let place = name.stream.key_place(name.writer);
-                let found = again(KeyError::disposition, || keys.find(&**store, &place)).await;
-                let key = Arc::new(found.map_err(|source| SegmentError::Key { segment: name, source })?);
+                let location = name.stream.key_location(name.writer);
+                let found = with_retries(KeyError::disposition, || keys.load_data_key(&**store, &location)).await;
+                let key = Arc::new(found.map_err(|source| DeltaError::Key { segment: name, source })?);
                 data_keys.insert(name.writer, key.clone());
                 Some(key)
             }
         };
         let opened = tokio::task::spawn_blocking(move || decode(&stored, &name, key.as_deref())).await;
-        let segment = opened.map_err(|error| lost(error.to_string()))?;
-        let segment = segment.map_err(|what| SegmentError::Damaged { segment: name, what })?;
-        let bytes: usize = segment.records.iter().map(|record| size_of::<Record>() + record.value.len()).sum();
-        let taken = u32::try_from(bytes).unwrap_or(u32::MAX).min(AT_ONCE_BYTES);
-        let Ok(room) = memory.clone().acquire_many_owned(taken).await else { return Ok(()) };
-        if sender.send(Unpacked { name, segment, room }).await.is_err() {
+        let delta = opened.map_err(|error| task_failed(error.to_string()))?;
+        let delta = delta.map_err(|what| DeltaError::Damaged { segment: name, what })?;
+        let bytes: usize = delta.records.iter().map(|record| size_of::<Record>() + record.value.len()).sum();
+        let taken = u32::try_from(bytes).unwrap_or(u32::MAX).min(MAX_BUFFERED_BYTES);
+        let Ok(permit) = memory.clone().acquire_many_owned(taken).await else { return Ok(()) };
+        if sender.send(DecodedDelta { name, delta, permit }).await.is_err() {
             return Ok(());
         }
         added_bytes.fetch_add(bytes as u64, Ordering::Relaxed);
@@ -214,7 +215,7 @@ struct Replay {
     keyspace: Tail,
     leases: BTreeMap<Vec<u8>, Vec<u8>>,
     /// The database's current revision and its digest.
-    joint: Joint,
+    head: RevisionDigest,
     until: Revision,
 }
 
@@ -223,24 +224,24 @@ impl Replay {
         let file = File::options().read(true).write(true).open(path).map_err(BoltError::Io)?;
         let mut database = Database::open(file)?;
         let (_, last) = database.revisions()?;
-        let mut joint = Joint::at(last);
+        let mut head = RevisionDigest::at(last);
         for record in database.since(last)? {
-            joint.note(&record?);
+            head.add(&record?);
         }
         let mut file = Extension::new(database.into_bolt())?;
-        let keyspace = file.behind(KEYSPACE)?;
-        Ok(Self { file, keyspace, leases: BTreeMap::new(), joint, until })
+        let keyspace = file.begin_append(KEYSPACE)?;
+        Ok(Self { file, keyspace, leases: BTreeMap::new(), head, until })
     }
 
     /// Applies deltas until the channel closes or one diverges from the database. Returns that delta's error.
     fn add_all(
         mut self,
-        mut segments: mpsc::Receiver<Unpacked>,
-    ) -> Result<(Self, Option<SegmentError>), DatabaseError> {
-        while let Some(Unpacked { name, segment, room }) = segments.blocking_recv() {
-            if !self.goes_on(&segment) {
-                let parted = SegmentError::Parted { segment: name, at: self.joint.revision() };
-                return Ok((self, Some(parted)));
+        mut deltas: mpsc::Receiver<DecodedDelta>,
+    ) -> Result<(Self, Option<DeltaError>), DatabaseError> {
+        while let Some(DecodedDelta { name, delta: segment, permit: room }) = deltas.blocking_recv() {
+            if !self.matches_history(&segment) {
+                let diverged = DeltaError::Parted { segment: name, at: self.head.revision() };
+                return Ok((self, Some(diverged)));
             }
             self.add(&segment)?;
             drop((segment, room));
@@ -257,25 +258,25 @@ impl Replay {
     }
 
     /// Returns whether a delta has the same digest as the database for the database's current revision.
-    fn goes_on(&self, segment: &Segment) -> bool {
-        let at = self.joint.revision();
-        if segment.follows == at {
-            return segment.joint == self.joint.digest();
+    fn matches_history(&self, delta: &Delta) -> bool {
+        let at = self.head.revision();
+        if delta.follows == at {
+            return delta.joint == self.head.digest();
         }
-        let mut theirs = Joint::at(at);
-        segment.records.iter().filter(|record| record.position.revision == at).for_each(|record| theirs.note(record));
-        theirs.digest() == self.joint.digest()
+        let mut theirs = RevisionDigest::at(at);
+        delta.records.iter().filter(|record| record.position.revision == at).for_each(|record| theirs.add(record));
+        theirs.digest() == self.head.digest()
     }
 
-    fn add(&mut self, segment: &Segment) -> Result<(), DatabaseError> {
-        let (from, until) = (self.joint.revision(), self.until);
+    fn add(&mut self, delta: &Delta) -> Result<(), DatabaseError> {
+        let (from, until) = (self.head.revision(), self.until);
         let is_new = |record: &&Record| record.position.revision > from && record.position.revision <= until;
-        for record in segment.records.iter().filter(is_new) {
-            self.joint.note(record);
+        for record in delta.records.iter().filter(is_new) {
+            self.head.add(record);
             self.file.push(&mut self.keyspace, &record.key(), &record.value)?;
         }
         // A lease that no longer has keys simply expires after the restore.
-        self.leases.extend(segment.leases.iter().map(Lease::entry));
+        self.leases.extend(delta.leases.iter().map(Lease::entry));
         Ok(())
     }
 }
@@ -286,10 +287,10 @@ mod tests {
     use e2d_core::id::{ClusterId, Epoch};
     use proptest::prelude::*;
 
-    fn sized(sizes: Vec<u64>) -> Vec<(SegmentName, u64)> {
+    fn sized(sizes: Vec<u64>) -> Vec<(DeltaName, u64)> {
         let stream = Stream { epoch: Epoch(1), cluster: ClusterId(1) };
         let (last, follows) = (Revision(2), Revision(1));
-        let name = SegmentName { stream, last, follows, written_at: 0, writer: Nonce(1), encrypted: false };
+        let name = DeltaName { stream, last, follows, written_at: 0, writer: Nonce(1), encrypted: false };
         sizes.into_iter().map(|size_bytes| (name, size_bytes)).collect()
     }
 
@@ -299,13 +300,13 @@ mod tests {
         fn prefetch_is_bounded_in_bytes(
             sizes in prop::collection::vec(prop_oneof![0..2_u64 << 20, 0..200_u64 << 20, Just(u64::MAX)], 1..60),
         ) {
-            let segments = sized(sizes);
+            let deltas = sized(sizes);
             let mut before = 0;
-            for next in 0..segments.len() {
-                let until = ahead(&segments, next);
-                prop_assert!(until > next && until <= segments.len() && until >= before);
-                let bytes = segments[next..until].iter().fold(0, |sum: u64, (_, size)| sum.saturating_add(*size));
-                prop_assert!(bytes <= AT_ONCE_BYTES.into() || until == next + 1);
+            for next in 0..deltas.len() {
+                let until = prefetch_end(&deltas, next);
+                prop_assert!(until > next && until <= deltas.len() && until >= before);
+                let bytes = deltas[next..until].iter().fold(0, |sum: u64, (_, size)| sum.saturating_add(*size));
+                prop_assert!(bytes <= MAX_BUFFERED_BYTES.into() || until == next + 1);
                 before = until;
             }
         }
@@ -313,6 +314,6 @@ mod tests {
 
     #[test]
     fn default_size_deltas_are_fetched_at_full_concurrency() {
-        assert_eq!(ahead(&sized(vec![1 << 20; 40]), 3), 3 + AT_ONCE);
+        assert_eq!(prefetch_end(&sized(vec![1 << 20; 40]), 3), 3 + CONCURRENCY);
     }
 }

@@ -1,7 +1,7 @@
 //! Uploads deltas.
 
 use super::content::encode;
-use super::{Segment, SegmentName, Stream};
+use super::{Delta, DeltaName, Stream};
 use crate::keys::{DataKey, KeyError, Keys};
 use crate::store::{Disposition, Store, StoreError, put_once};
 use e2d_core::id::Nonce;
@@ -20,8 +20,8 @@ pub struct Writer {
 ///
 /// A retry must upload these same bytes. Different content under the same name would reuse the encryption key and
 /// nonces, and the store would reject it.
-pub struct Packed {
-    name: SegmentName,
+pub struct EncodedDelta {
+    name: DeltaName,
     bytes: Vec<u8>,
 }
 
@@ -29,10 +29,10 @@ pub struct Packed {
 #[derive(Debug, thiserror::Error)]
 pub enum WriteError {
     #[error("cannot upload delta {segment}")]
-    Store { segment: SegmentName, source: StoreError },
+    Store { segment: DeltaName, source: StoreError },
     /// The delta is empty, too large, or lacks a change within its range.
     #[error("invalid delta {0}: empty, too large or incomplete")]
-    Unfit(SegmentName),
+    Unfit(DeltaName),
 }
 
 impl WriteError {
@@ -48,31 +48,31 @@ impl WriteError {
 impl Writer {
     /// Creates a writer, with its own data key if encryption is on. `nonce` must be fresh.
     pub async fn new(store: Arc<dyn Store>, keys: &Keys, stream: Stream, nonce: Nonce) -> Result<Self, KeyError> {
-        let key = keys.make(&*store, stream.key_place(nonce)).await?.map(Arc::new);
+        let key = keys.create_data_key(&*store, stream.key_location(nonce)).await?.map(Arc::new);
         Ok(Self { store, stream, nonce, key })
     }
 
     /// Encodes a delta for upload. `known_at` is when its last change was seen.
-    pub async fn pack(&self, segment: Segment, known_at: Timestamp) -> Result<Packed, WriteError> {
-        let name = SegmentName {
+    pub async fn pack(&self, delta: Delta, known_at: Timestamp) -> Result<EncodedDelta, WriteError> {
+        let name = DeltaName {
             stream: self.stream,
-            last: segment.last(),
-            follows: segment.follows,
+            last: delta.last(),
+            follows: delta.follows,
             written_at: known_at.as_second().saturating_add(1),
             writer: self.nonce,
             encrypted: self.key.is_some(),
         };
-        if segment.records.is_empty() {
+        if delta.records.is_empty() {
             return Err(WriteError::Unfit(name));
         }
         let key = self.key.clone();
-        let packed = tokio::task::spawn_blocking(move || encode(&segment, &name, key.as_deref())).await;
+        let packed = tokio::task::spawn_blocking(move || encode(&delta, &name, key.as_deref())).await;
         let Ok(Ok(bytes)) = packed else { return Err(WriteError::Unfit(name)) };
-        Ok(Packed { name, bytes })
+        Ok(EncodedDelta { name, bytes })
     }
 
     /// Uploads a delta. Also succeeds if an earlier attempt already stored it.
-    pub async fn put(&self, Packed { name, bytes }: &Packed) -> Result<SegmentName, WriteError> {
+    pub async fn put(&self, EncodedDelta { name, bytes }: &EncodedDelta) -> Result<DeltaName, WriteError> {
         let put = put_once(&*self.store, &name.key(), bytes).await;
         put.map_err(|source| WriteError::Store { segment: *name, source }).map(|()| *name)
     }

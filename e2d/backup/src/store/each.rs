@@ -3,13 +3,13 @@
 use super::{Entry, Key, LIST_LIMIT, Page, Prefix, Store, StoreError};
 
 /// Calls `then` for every object with a key prefix, starting after `after`.
-pub(crate) async fn each(
+pub(crate) async fn for_each_entry(
     store: &dyn Store,
     prefix: &str,
     mut after: Option<Key>,
     mut then: impl FnMut(Entry),
 ) -> Result<(), StoreError> {
-    let prefix = Prefix::known(prefix);
+    let prefix = Prefix::trusted(prefix);
     loop {
         let page = next_page(store, &prefix, &mut after).await?;
         page.entries.into_iter().for_each(&mut then);

@@ -68,7 +68,7 @@ impl StoreError {
     /// Returns whether the error may affect only this object: access to it is denied, it is malformed or too large, or
     /// the disk cannot read it.
     #[must_use]
-    pub fn is_of_the_object(&self) -> bool {
+    pub fn is_object_specific(&self) -> bool {
         match self {
             Self::Denied { .. } | Self::Malformed { .. } | Self::TooLarge { .. } => true,
             Self::Unreachable { source, .. } => {

@@ -28,16 +28,16 @@ mod tests;
 
 use super::{BoxFuture, Condition, Download, Key, Object, Page, Prefix, Span, Store, StoreError, Version};
 use crate::pipe::{self, PumpError};
-use crate::room::Space;
+use crate::room::DiskSpace;
 use camino::Utf8PathBuf;
-use place::{Location, Trouble};
+use place::{DirectoryError, Location};
 use std::io::{Seek as _, SeekFrom};
 use std::sync::Arc;
 use tokio::io::{AsyncRead, AsyncReadExt};
 
 /// What to do if the store's root directory does not exist.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Base {
+pub enum RootPolicy {
     /// Report the store as unreachable. An operator configured the path, so its disk may just not be mounted.
     MustExist,
     /// Create it on first use. e2d owns the directory, and its parent must exist.
@@ -46,36 +46,37 @@ pub enum Base {
 
 /// A backup store in a directory. See the module documentation.
 #[derive(Clone, Debug)]
-pub struct FolderStore {
+pub struct DirectoryStore {
     location: Location,
 }
 
-impl FolderStore {
+impl DirectoryStore {
     /// Creates a handle. The file system is not accessed until the first request.
-    pub fn new(path: impl Into<Utf8PathBuf>, base: Base) -> Self {
-        Self { location: Location::new(path.into(), base) }
+    pub fn new(path: impl Into<Utf8PathBuf>, root_policy: RootPolicy) -> Self {
+        Self { location: Location::new(path.into(), root_policy) }
     }
 
     async fn blocking<T: Send + 'static>(
         &self,
         object: &str,
-        lost: fn(std::io::Error) -> Trouble,
-        work: impl FnOnce(&Location) -> Result<T, Trouble> + Send + 'static,
+        join_failed: fn(std::io::Error) -> DirectoryError,
+        work: impl FnOnce(&Location) -> Result<T, DirectoryError> + Send + 'static,
     ) -> Result<T, StoreError> {
         let location = self.location.clone();
         let done = tokio::task::spawn_blocking(move || work(&location)).await;
-        done.unwrap_or_else(|error| Err(lost(error.into()))).map_err(|trouble| trouble.about(self.location.url(object)))
+        done.unwrap_or_else(|error| Err(join_failed(error.into())))
+            .map_err(|failure| failure.for_object(self.location.url(object)))
     }
 }
 
-impl Store for FolderStore {
+impl Store for DirectoryStore {
     fn describe(&self) -> String {
         self.location.url("")
     }
 
     fn get<'a>(&'a self, key: &'a Key, limit_bytes: usize) -> BoxFuture<'a, Result<Option<Object>, StoreError>> {
         let wanted = key.clone();
-        Box::pin(self.blocking(key.as_str(), Trouble::Io, move |location| {
+        Box::pin(self.blocking(key.as_str(), DirectoryError::Io, move |location| {
             let Some(file) = location.open_object(&wanted)? else { return Ok(None) };
             let bytes = place::read_at_most(&file, limit_bytes as u64)?;
             Ok(Some(Object { version: place::version_of(&bytes), bytes }))
@@ -89,12 +90,12 @@ impl Store for FolderStore {
         condition: Condition,
     ) -> BoxFuture<'a, Result<Version, StoreError>> {
         let (wanted, bytes) = (key.clone(), bytes.to_vec());
-        Box::pin(self.blocking(key.as_str(), Trouble::Unsure, move |location| {
+        Box::pin(self.blocking(key.as_str(), DirectoryError::Ambiguous, move |location| {
             let version = place::version_of(&bytes);
             match condition {
                 Condition::Absent => {
-                    let fills = room::is_one_of_many(&wanted);
-                    part::create(location, &wanted, &mut bytes.as_slice(), fills).map(drop)?;
+                    let keeps_reserve = room::is_delta(&wanted);
+                    part::create(location, &wanted, &mut bytes.as_slice(), keeps_reserve).map(drop)?;
                 }
                 Condition::Matches(seen) => part::replace(location, &wanted, &bytes, &seen)?,
             }
@@ -109,14 +110,14 @@ impl Store for FolderStore {
         limit: usize,
     ) -> BoxFuture<'a, Result<Page, StoreError>> {
         let (wanted, after) = (prefix.clone(), after.cloned());
-        Box::pin(self.blocking(prefix.as_str(), Trouble::Io, move |location| {
+        Box::pin(self.blocking(prefix.as_str(), DirectoryError::Io, move |location| {
             listing::list(location, &wanted, after.as_ref(), limit)
         }))
     }
 
     fn to_the_last_byte(&self) -> Option<Arc<dyn Store>> {
         let mut all = self.clone();
-        all.location.space = |_| Ok(Space { size_bytes: 0, left_bytes: u64::MAX });
+        all.location.space = |_| Ok(DiskSpace { size_bytes: 0, available_bytes: u64::MAX });
         Some(Arc::new(all))
     }
 
@@ -127,7 +128,7 @@ impl Store for FolderStore {
     ) -> BoxFuture<'a, Result<u64, StoreError>> {
         let (writer, mut reader) = pipe::into_thread();
         let wanted = key.clone();
-        let mut written = Box::pin(self.blocking(key.as_str(), Trouble::Unsure, move |location| {
+        let mut written = Box::pin(self.blocking(key.as_str(), DirectoryError::Ambiguous, move |location| {
             part::sweep(location)?;
             part::create(location, &wanted, &mut reader, true)
         }));
@@ -149,7 +150,7 @@ impl Store for FolderStore {
 
     fn get_stream<'a>(&'a self, key: &'a Key, span: Span) -> BoxFuture<'a, Result<Option<Download>, StoreError>> {
         let wanted = key.clone();
-        Box::pin(self.blocking(key.as_str(), Trouble::Io, move |location| {
+        Box::pin(self.blocking(key.as_str(), DirectoryError::Io, move |location| {
             let Some(mut file) = location.open_object(&wanted)? else { return Ok(None) };
             let size_bytes = file.metadata()?.len();
             file.seek(SeekFrom::Start(span.start_bytes.min(size_bytes)))?;
@@ -160,6 +161,8 @@ impl Store for FolderStore {
 
     fn delete<'a>(&'a self, key: &'a Key) -> BoxFuture<'a, Result<(), StoreError>> {
         let wanted = key.clone();
-        Box::pin(self.blocking(key.as_str(), Trouble::Unsure, move |location| part::delete(location, &wanted)))
+        Box::pin(
+            self.blocking(key.as_str(), DirectoryError::Ambiguous, move |location| part::delete(location, &wanted)),
+        )
     }
 }

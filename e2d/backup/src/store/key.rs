@@ -8,12 +8,12 @@ use std::fmt;
 /// Maximum key length. With a store prefix of the same length, it still fits S3's limit of 1024 bytes.
 const MAX_BYTES: usize = 512;
 /// Maximum length of a path component. File systems allow 255 bytes.
-const MAX_NAME_BYTES: usize = 200;
-const MAX_NAMES: usize = 16;
+const MAX_COMPONENT_BYTES: usize = 200;
+const MAX_COMPONENTS: usize = 16;
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("invalid object key {text:?}: {rule}")]
-pub struct InvalidKey {
+pub struct InvalidKeyError {
     /// The input, truncated to 80 characters.
     pub text: String,
     /// The violated rule.
@@ -24,18 +24,18 @@ fn check_name(name: &str) -> Result<(), &'static str> {
     match name {
         "" => Err("path components must not be empty"),
         _ if name.starts_with('.') => Err("path components must not start with a dot"),
-        _ if name.len() > MAX_NAME_BYTES => Err("path components must not exceed 200 bytes"),
+        _ if name.len() > MAX_COMPONENT_BYTES => Err("path components must not exceed 200 bytes"),
         _ if name.chars().any(char::is_control) => Err("path components must not contain control characters"),
         _ => Ok(()),
     }
 }
 
-fn check<'a>(text: &str, mut names: impl Iterator<Item = &'a str>) -> Result<(), InvalidKey> {
-    let invalid = |rule| InvalidKey { text: text.chars().take(80).collect(), rule };
+fn check<'a>(text: &str, mut names: impl Iterator<Item = &'a str>) -> Result<(), InvalidKeyError> {
+    let invalid = |rule| InvalidKeyError { text: text.chars().take(80).collect(), rule };
     if text.len() > MAX_BYTES {
         return Err(invalid("keys must not exceed 512 bytes"));
     }
-    if text.split('/').count() > MAX_NAMES {
+    if text.split('/').count() > MAX_COMPONENTS {
         return Err(invalid("keys must not have more than 16 path components"));
     }
     names.try_for_each(check_name).map_err(invalid)
@@ -49,13 +49,13 @@ pub struct Key(String);
 
 impl Key {
     /// Validates a key.
-    pub fn new(text: impl Into<String>) -> Result<Self, InvalidKey> {
+    pub fn new(text: impl Into<String>) -> Result<Self, InvalidKeyError> {
         let text = text.into();
         check(&text, text.split('/')).map(|()| Self(text))
     }
 
     /// Creates a key that this crate built from valid parts. It is validated only in debug builds.
-    pub(crate) fn known(text: impl Into<String>) -> Self {
+    pub(crate) fn trusted(text: impl Into<String>) -> Self {
         let text = text.into();
         debug_assert!(Self::new(text.as_str()).is_ok(), "{text}");
         Self(text)
@@ -68,8 +68,8 @@ impl Key {
 
     /// Splits the key into its directory components, outermost first, and its file name.
     pub(crate) fn split(&self) -> (impl Iterator<Item = &str>, &str) {
-        let (folders, name) = self.0.rsplit_once('/').unwrap_or(("", &self.0));
-        (folders.split('/').filter(|folder| !folder.is_empty()), name)
+        let (dirs, name) = self.0.rsplit_once('/').unwrap_or(("", &self.0));
+        (dirs.split('/').filter(|dir| !dir.is_empty()), name)
     }
 }
 
@@ -91,14 +91,14 @@ pub struct Prefix(String);
 
 impl Prefix {
     /// Validates a prefix. The empty prefix matches all keys.
-    pub fn new(text: impl Into<String>) -> Result<Self, InvalidKey> {
+    pub fn new(text: impl Into<String>) -> Result<Self, InvalidKeyError> {
         let text = text.into();
         let whole = text.strip_suffix('/').unwrap_or(&text);
         if text.is_empty() { Ok(Self(text)) } else { check(&text, whole.split('/')).map(|()| Self(text)) }
     }
 
     /// Creates a prefix that this crate built from valid parts. It is validated only in debug builds.
-    pub(crate) fn known(text: impl Into<String>) -> Self {
+    pub(crate) fn trusted(text: impl Into<String>) -> Self {
         let text = text.into();
         debug_assert!(Self::new(text.as_str()).is_ok(), "{text}");
         Self(text)

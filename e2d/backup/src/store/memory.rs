@@ -42,14 +42,14 @@ pub enum Fault {
 #[derive(Debug, Default)]
 struct State {
     objects: BTreeMap<Key, Bytes>,
-    fault: Option<Planned>,
+    fault: Option<InjectedFault>,
 }
 
 #[derive(Debug)]
-struct Planned {
+struct InjectedFault {
     fault: Fault,
     times: usize,
-    ending: String,
+    suffix: String,
 }
 
 /// An in-memory store. Clones share the same objects.
@@ -70,8 +70,8 @@ impl MemoryStore {
     }
 
     /// Like [`Self::fail`], but only for keys with the given suffix.
-    pub fn fail_on(&self, ending: &str, fault: Fault, times: usize) {
-        self.lock().fault = Some(Planned { fault, times, ending: ending.to_owned() });
+    pub fn fail_on(&self, suffix: &str, fault: Fault, times: usize) {
+        self.lock().fault = Some(InjectedFault { fault, times, suffix: suffix.to_owned() });
     }
 
     /// Removes the injected fault.
@@ -80,7 +80,7 @@ impl MemoryStore {
     }
 
     /// Stores an object directly, bypassing preconditions and faults.
-    pub fn plant(&self, key: Key, bytes: impl Into<Bytes>) {
+    pub fn insert(&self, key: Key, bytes: impl Into<Bytes>) {
         self.lock().objects.insert(key, bytes.into());
     }
 
@@ -89,10 +89,10 @@ impl MemoryStore {
     }
 
     /// Returns the injected fault and decrements its count, if it applies to this call.
-    fn fault(&self, key: &str, concerns: impl Fn(Fault) -> bool) -> Option<Fault> {
+    fn take_fault(&self, key: &str, applies: impl Fn(Fault) -> bool) -> Option<Fault> {
         let mut state = self.lock();
         let planned = state.fault.as_mut()?;
-        if planned.times == 0 || !key.ends_with(&planned.ending) || !concerns(planned.fault) {
+        if planned.times == 0 || !key.ends_with(&planned.suffix) || !applies(planned.fault) {
             return None;
         }
         planned.times -= 1;
@@ -100,15 +100,15 @@ impl MemoryStore {
     }
 
     fn read_fault(&self, object: &str) -> Result<(), StoreError> {
-        match self.fault(object, |fault| matches!(fault, Fault::Down | Fault::Denied | Fault::Spoilt)) {
-            Some(fault) => Err(refusal(fault, object)),
+        match self.take_fault(object, |fault| matches!(fault, Fault::Down | Fault::Denied | Fault::Spoilt)) {
+            Some(fault) => Err(injected_error(fault, object)),
             None => Ok(()),
         }
     }
 
     /// Never returns if a `Silent` fault applies.
-    async fn answer(&self, key: &Key) {
-        if self.fault(key.as_str(), |fault| fault == Fault::Silent).is_some() {
+    async fn hang_if_silent(&self, key: &Key) {
+        if self.take_fault(key.as_str(), |fault| fault == Fault::Silent).is_some() {
             std::future::pending::<()>().await;
         }
     }
@@ -119,7 +119,7 @@ impl MemoryStore {
         key: &Key,
         change: impl FnOnce(&mut BTreeMap<Key, Bytes>) -> Result<T, StoreError>,
     ) -> Result<T, StoreError> {
-        let fault = self.fault(key.as_str(), |fault| !matches!(fault, Fault::CutDownload { .. } | Fault::Silent));
+        let fault = self.take_fault(key.as_str(), |fault| !matches!(fault, Fault::CutDownload { .. } | Fault::Silent));
         match fault {
             None => change(&mut self.lock().objects),
             Some(Fault::LostReply { written: true }) => {
@@ -127,7 +127,7 @@ impl MemoryStore {
                 Err(lost_reply(key))
             }
             Some(Fault::LostReply { written: false }) => Err(lost_reply(key)),
-            Some(fault) => Err(refusal(fault, key.as_str())),
+            Some(fault) => Err(injected_error(fault, key.as_str())),
         }
     }
 }
@@ -140,7 +140,7 @@ fn lost_reply(key: &Key) -> StoreError {
     StoreError::Ambiguous { object: url(key.as_str()), source: "the reply was lost".into() }
 }
 
-fn refusal(fault: Fault, key: &str) -> StoreError {
+fn injected_error(fault: Fault, key: &str) -> StoreError {
     let object = url(key);
     match fault {
         Fault::Denied => StoreError::Denied { object, source: "injected fault".into() },
@@ -154,7 +154,7 @@ fn version_of(bytes: &[u8]) -> Version {
     Version(Digest::of(bytes).to_string())
 }
 
-fn holds(condition: &Condition, found: Option<&Bytes>) -> bool {
+fn condition_holds(condition: &Condition, found: Option<&Bytes>) -> bool {
     match (condition, found) {
         (Condition::Absent, found) => found.is_none(),
         (Condition::Matches(seen), Some(bytes)) => version_of(bytes) == *seen,
@@ -168,7 +168,7 @@ fn put_if(
     bytes: Bytes,
     condition: &Condition,
 ) -> Result<Version, StoreError> {
-    if !holds(condition, objects.get(key)) {
+    if !condition_holds(condition, objects.get(key)) {
         return Err(StoreError::Conflict { object: url(key.as_str()) });
     }
     let version = version_of(&bytes);
@@ -203,7 +203,7 @@ impl Store for MemoryStore {
         condition: Condition,
     ) -> BoxFuture<'a, Result<Version, StoreError>> {
         Box::pin(async move {
-            self.answer(key).await;
+            self.hang_if_silent(key).await;
             self.change(key, |objects| put_if(objects, key, Bytes::copy_from_slice(bytes), &condition))
         })
     }
@@ -236,7 +236,7 @@ impl Store for MemoryStore {
         source: &'a mut (dyn AsyncRead + Send + Unpin),
     ) -> BoxFuture<'a, Result<u64, StoreError>> {
         Box::pin(async move {
-            self.answer(key).await;
+            self.hang_if_silent(key).await;
             let mut bytes = Vec::new();
             let failed = |source| StoreError::Source { object: url(key.as_str()), source };
             let size_bytes = source.read_to_end(&mut bytes).await.map_err(failed)?;
@@ -254,7 +254,7 @@ impl Store for MemoryStore {
             let end = span.length_bytes.map_or(size_bytes, |length| size_bytes.min(start.saturating_add(length)));
             let part = bytes.slice(start as usize..end as usize);
             let body: Box<dyn AsyncRead + Send + Unpin> =
-                match self.fault(key.as_str(), |fault| matches!(fault, Fault::CutDownload { .. })) {
+                match self.take_fault(key.as_str(), |fault| matches!(fault, Fault::CutDownload { .. })) {
                     Some(Fault::CutDownload { after_bytes }) if (part.len() as u64) > after_bytes => {
                         Box::new(io::Cursor::new(part).take(after_bytes).chain(Broken))
                     }

@@ -3,16 +3,16 @@
 use super::{Condition, Disposition, Key, Store, StoreError};
 
 /// Maximum number of times to read the object back after an ambiguous or conflicting write.
-const LOOKS: usize = 3;
+const MAX_REREADS: usize = 3;
 
 /// Creates a small object that no other writer creates with different content. After a lost reply, reads the object to
 /// learn whether the write took effect.
 pub(crate) async fn put_once(store: &dyn Store, key: &Key, bytes: &[u8]) -> Result<(), StoreError> {
-    let mut looks = 0;
+    let mut rereads = 0;
     loop {
         let Err(error) = store.put(key, bytes, Condition::Absent).await else { return Ok(()) };
-        looks += 1;
-        if error.disposition() != Disposition::LookAgain || looks > LOOKS {
+        rereads += 1;
+        if error.disposition() != Disposition::LookAgain || rereads > MAX_REREADS {
             return Err(error);
         }
         match store.get(key, bytes.len()).await {

@@ -6,10 +6,10 @@ use e2d_backup::archive::{self, Outcome, SnapshotForm};
 use e2d_backup::catalogue;
 use e2d_backup::database::Database;
 use e2d_backup::keys::Keys;
-use e2d_backup::old::{self, FindError, OldBackup, OldError, OldKey, OldShelf};
+use e2d_backup::old::{self, BackupImportError, ExtractedBackup, FindError, LegacyKey, LegacyStore};
 use e2d_backup::store::{Fault, Key, MemoryStore, Store};
 use e2d_core::id::{Epoch, LineageId, NodeId, Nonce};
-use e2d_core::observe::Others;
+use e2d_core::observe::OtherBackups;
 use jiff::Timestamp;
 use std::io::Cursor;
 use std::sync::Arc;
@@ -18,17 +18,17 @@ use tokio::io::AsyncReadExt as _;
 const ENCRYPTED: &str = "old-encrypted/etcd.snapshot.1795339755";
 pub(super) const ETCDCTL: &str = "old-etcdctl/snap.db";
 
-fn key() -> OldKey {
+fn key() -> LegacyKey {
     let pem = String::from_utf8(data("old-encrypted/ca.key")).unwrap();
     let lines = pem.lines().filter(|line| !line.starts_with('-'));
-    OldKey::of_authority(&base64(&lines.collect::<String>()))
+    LegacyKey::from_ca_key(&base64(&lines.collect::<String>()))
 }
 
 /// Extracts a backup, and asserts that no temporary file remains.
-pub(super) async fn read(mut bytes: &[u8], key: Option<&OldKey>) -> Result<OldBackup, OldError> {
-    let folder = tempfile::tempdir().unwrap();
-    let read = old::read(&mut bytes, key, Utf8Path::from_path(folder.path()).unwrap()).await;
-    assert_eq!(std::fs::read_dir(folder.path()).unwrap().count(), 0, "something is left");
+pub(super) async fn read(mut bytes: &[u8], key: Option<&LegacyKey>) -> Result<ExtractedBackup, BackupImportError> {
+    let dir = tempfile::tempdir().unwrap();
+    let read = old::read(&mut bytes, key, Utf8Path::from_path(dir.path()).unwrap()).await;
+    assert_eq!(std::fs::read_dir(dir.path()).unwrap().count(), 0, "something is left");
     read
 }
 
@@ -40,23 +40,23 @@ async fn every_backup_format_imports_as_a_verified_snapshot() {
         let mut backup = read(&data(path), Some(&key())).await.unwrap();
         assert_eq!(backup.facts.revision.0, expected["revision"].as_i64().unwrap(), "{path}");
 
-        let (store, keys_of_ours) = (MemoryStore::new(), Keys::default());
+        let (store, master_keys) = (MemoryStore::new(), Keys::default());
         let now = Timestamp::UNIX_EPOCH;
-        let archive = backup.archive(&store, &keys_of_ours, LineageId(7), Nonce(1), now).await.unwrap();
-        assert_eq!((archive.manifest.epoch, archive.manifest.lineage), (Epoch(0), LineageId(7)));
-        let folder = tempfile::tempdir().unwrap();
-        let scratch = Utf8Path::from_path(folder.path()).unwrap();
-        let check = archive::check(&store, &keys_of_ours, &archive, scratch, NodeId(0), Nonce(2), now).await.unwrap();
+        let snapshot = backup.write_snapshot(&store, &master_keys, LineageId(7), Nonce(1), now).await.unwrap();
+        assert_eq!((snapshot.manifest.epoch, snapshot.manifest.lineage), (Epoch(0), LineageId(7)));
+        let dir = tempfile::tempdir().unwrap();
+        let scratch = Utf8Path::from_path(dir.path()).unwrap();
+        let check = archive::check(&store, &master_keys, &snapshot, scratch, NodeId(0), Nonce(2), now).await.unwrap();
         assert!(matches!(check.outcome, Outcome::Sound(_)), "{path}: {check:?}");
         let file = scratch.join("db");
-        archive::fetch(&store, &keys_of_ours, &archive, SnapshotForm::Bare, &file).await.unwrap();
+        archive::fetch(&store, &master_keys, &snapshot, SnapshotForm::Bare, &file).await.unwrap();
         let mut database = Database::open(Cursor::new(std::fs::read(file).unwrap())).unwrap();
         assert!(latest(&mut database, None) == keys(&expected["kvs"]), "{path}");
 
         // The remains of an interrupted import do not block another import.
-        store.delete(&archive.name().key(archive::Part::Manifest)).await.unwrap();
+        store.delete(&snapshot.name().key(archive::Part::Manifest)).await.unwrap();
         let store: Arc<dyn Store> = Arc::new(store);
-        assert_eq!(catalogue::read(&store, &keys_of_ours).await.unwrap().others(), Others::Old);
+        assert_eq!(catalogue::read(&store, &master_keys).await.unwrap().others(), OtherBackups::Old);
     }
 }
 
@@ -64,36 +64,36 @@ async fn every_backup_format_imports_as_a_verified_snapshot() {
 /// behind.
 #[tokio::test]
 async fn import_errors_identify_the_cause() {
-    let error = async |bytes: &[u8], key: Option<&OldKey>| read(bytes, key).await.unwrap_err();
+    let error = async |bytes: &[u8], key: Option<&LegacyKey>| read(bytes, key).await.unwrap_err();
     let (encrypted, key) = (data(ENCRYPTED), key());
-    assert!(matches!(error(&encrypted, None).await, OldError::NoKey));
-    let another = OldKey::of_authority(b"another");
-    assert!(matches!(error(&encrypted, Some(&another)).await, OldError::OtherKey));
+    assert!(matches!(error(&encrypted, None).await, BackupImportError::NoKey));
+    let another = LegacyKey::from_ca_key(b"another");
+    assert!(matches!(error(&encrypted, Some(&another)).await, BackupImportError::OtherKey));
     // Remove the gzip layer, whose checksum would detect the change first.
     let mut bare = Vec::new();
     std::io::Read::read_to_end(&mut flate2::read::GzDecoder::new(encrypted.as_slice()), &mut bare).unwrap();
     assert!(read(&bare, Some(&key)).await.is_ok());
     let middle = bare.len() / 2;
     bare[middle] ^= 1;
-    assert!(matches!(error(&bare, Some(&key)).await, OldError::Changed));
-    assert!(matches!(error(&bare[..middle], Some(&key)).await, OldError::Size { .. }));
+    assert!(matches!(error(&bare, Some(&key)).await, BackupImportError::Changed));
+    assert!(matches!(error(&bare[..middle], Some(&key)).await, BackupImportError::Size { .. }));
 
     let middle = encrypted.len() / 2;
-    assert!(matches!(error(&encrypted[..middle], Some(&key)).await, OldError::Packed(_)));
+    assert!(matches!(error(&encrypted[..middle], Some(&key)).await, BackupImportError::Packed(_)));
     let mut changed = encrypted;
     changed[middle] ^= 1;
     assert!(read(&changed, Some(&key)).await.is_err());
 
     let mut snapshot = data(ETCDCTL);
-    assert!(matches!(error(&snapshot[..snapshot.len() - 1], None).await, OldError::Changed));
-    assert!(matches!(error(&snapshot[..8192], None).await, OldError::Database(_)));
+    assert!(matches!(error(&snapshot[..snapshot.len() - 1], None).await, BackupImportError::Changed));
+    assert!(matches!(error(&snapshot[..8192], None).await, BackupImportError::Database(_)));
     snapshot[8000] ^= 1;
-    assert!(matches!(error(&snapshot, None).await, OldError::Changed));
-    for nothing in [&b""[..], b"ENCRYPTED", b"\x1f", b"{}"] {
-        assert!(read(nothing, None).await.is_err(), "{nothing:?}");
+    assert!(matches!(error(&snapshot, None).await, BackupImportError::Changed));
+    for garbage in [&b""[..], b"ENCRYPTED", b"\x1f", b"{}"] {
+        assert!(read(garbage, None).await.is_err(), "{garbage:?}");
     }
     let missing = old::read(&mut &b""[..], None, "/nowhere".into()).await.unwrap_err();
-    assert!(matches!(missing, OldError::Scratch { .. }), "{missing}");
+    assert!(matches!(missing, BackupImportError::Scratch { .. }), "{missing}");
 }
 
 /// The pointer is a relative or absolute symbolic link in a directory, and JSON in a bucket. Copies of both work, and a
@@ -101,20 +101,20 @@ async fn import_errors_identify_the_cause() {
 #[tokio::test]
 async fn newest_go_backup_is_found_through_the_pointer() {
     let store = MemoryStore::new();
-    let bucket = OldShelf::bucket(Arc::new(store.clone()), "prefix/");
+    let bucket = LegacyStore::bucket(Arc::new(store.clone()), "prefix/");
     let name = |text: &str| Key::new(text).unwrap();
     let pointer = || name("etcd.snapshot.LATEST");
     assert!(matches!(bucket.newest().await.unwrap_err(), FindError::Nothing { .. }));
-    store.plant(name("etcd.snapshot"), "the only one");
+    store.insert(name("etcd.snapshot"), "the only one");
     assert_eq!(bucket.newest().await.unwrap(), name("etcd.snapshot"));
-    store.plant(pointer(), r#"{"Path":"prefix/etcd.snapshot.17","Timestamp":"2026-11-22T09:28:37+0000"}"#);
+    store.insert(pointer(), r#"{"Path":"prefix/etcd.snapshot.17","Timestamp":"2026-11-22T09:28:37+0000"}"#);
     assert_eq!(bucket.newest().await.unwrap(), name("etcd.snapshot.17"));
     assert!(matches!(bucket.open(&name("etcd.snapshot.17")).await.unwrap_err(), FindError::Missing(_)));
     for wrong in ["{}", "", r#"{"Path":"../lineage"}"#, r#"{"Path":"etcd.snapshot.LATEST"}"#] {
-        store.plant(pointer(), wrong);
+        store.insert(pointer(), wrong);
         assert!(matches!(bucket.newest().await.unwrap_err(), FindError::Pointer { .. }), "{wrong}");
     }
-    store.plant(pointer(), vec![0; 8192]);
+    store.insert(pointer(), vec![0; 8192]);
     assert_eq!(bucket.newest().await.unwrap(), pointer());
     store.fail_on("LATEST", Fault::Down, usize::MAX);
     assert!(matches!(bucket.newest().await.unwrap_err(), FindError::Store(_)));
@@ -123,7 +123,7 @@ async fn newest_go_backup_is_found_through_the_pointer() {
     let path = Utf8Path::from_path(scratch.path()).unwrap();
     for target in ["etcd.snapshot.17", "/mnt/backups/etcd.snapshot.17"] {
         std::os::unix::fs::symlink(target, path.join(pointer().as_str())).unwrap();
-        assert_eq!(OldShelf::folder(path).newest().await.unwrap(), name("etcd.snapshot.17"));
+        assert_eq!(LegacyStore::directory(path).newest().await.unwrap(), name("etcd.snapshot.17"));
         std::fs::remove_file(path.join(pointer().as_str())).unwrap();
     }
 }
@@ -135,24 +135,25 @@ async fn exported_snapshot_uses_go_e2ds_layout() {
     let path = Utf8Path::from_path(scratch.path()).unwrap();
     let database = data("old-plain/etcd.snapshot.1795339717");
     let mut backup = read(&database, None).await.unwrap();
-    let archive = backup.archive(&ours, &Keys::default(), LineageId(7), Nonce(1), Timestamp::UNIX_EPOCH).await.unwrap();
-    let folder = path.join("folder");
-    std::fs::create_dir(&folder).unwrap();
-    for shelf in [OldShelf::folder(&folder), OldShelf::bucket(Arc::new(bucket.clone()), "prefix/")] {
+    let snapshot =
+        backup.write_snapshot(&ours, &Keys::default(), LineageId(7), Nonce(1), Timestamp::UNIX_EPOCH).await.unwrap();
+    let dir = path.join("folder");
+    std::fs::create_dir(&dir).unwrap();
+    for target in [LegacyStore::directory(&dir), LegacyStore::bucket(Arc::new(bucket.clone()), "prefix/")] {
         for second in [1_795_339_717, 1_795_339_718] {
             let now = Timestamp::from_second(second).unwrap();
-            let key = shelf.put((&ours, &Keys::default()), &archive, path, now).await.unwrap();
+            let key = target.put((&ours, &Keys::default()), &snapshot, path, now).await.unwrap();
             assert_eq!(
-                (key.as_str(), shelf.newest().await.unwrap()),
+                (key.as_str(), target.newest().await.unwrap()),
                 (&*format!("etcd.snapshot.{second}"), key.clone())
             );
             let mut found = Vec::new();
-            shelf.open(&key).await.unwrap().body.read_to_end(&mut found).await.unwrap();
+            target.open(&key).await.unwrap().body.read_to_end(&mut found).await.unwrap();
             assert!(found == database);
         }
     }
     let pointer = bucket.get(&Key::new("etcd.snapshot.LATEST").unwrap(), 1000).await.unwrap().unwrap();
-    let said = r#"{"Path":"prefix/etcd.snapshot.1795339718","Timestamp":"2026-11-22T09:28:38+0000"}"#;
-    assert_eq!(String::from_utf8(pointer.bytes).unwrap(), said);
+    let expected_pointer = r#"{"Path":"prefix/etcd.snapshot.1795339718","Timestamp":"2026-11-22T09:28:38+0000"}"#;
+    assert_eq!(String::from_utf8(pointer.bytes).unwrap(), expected_pointer);
     assert_eq!(std::fs::read_dir(path).unwrap().count(), 1, "a copy is left");
 }

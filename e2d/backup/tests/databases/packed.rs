@@ -2,7 +2,7 @@
 
 use super::data;
 use super::old::{ETCDCTL, read};
-use e2d_backup::old::OldError;
+use e2d_backup::old::BackupImportError;
 use std::io::Write as _;
 
 const PACKED: [&str; 8] =
@@ -55,12 +55,12 @@ async fn unrecognized_content_is_an_unknown_format() {
 async fn two_snapshots_in_one_tar_archive_are_rejected() {
     let snapshot = data(ETCDCTL);
     let error = read(&tar(&[("mon.db", &snapshot), ("tue.gz", &gzip(&snapshot))]), None).await.unwrap_err();
-    assert!(matches!(&error, OldError::Ambiguous(a, b) if a == "mon.db" && b == "tue.gz"), "{error}");
+    assert!(matches!(&error, BackupImportError::Ambiguous(a, b) if a == "mon.db" && b == "tue.gz"), "{error}");
 }
 
 /// S22
 #[tokio::test]
 async fn an_oversized_tar_header_is_refused() {
     let error = read(&tar(&[(&"n".repeat(2 << 20), b"")]), None).await.unwrap_err();
-    assert!(matches!(error, OldError::Packed(_)), "{error}");
+    assert!(matches!(error, BackupImportError::Packed(_)), "{error}");
 }

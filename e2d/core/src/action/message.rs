@@ -3,14 +3,14 @@
 use super::{Action, Refusal, StopReason};
 use crate::id::Epoch;
 use crate::lineage::{ClaimKind, Lineage, LineageState};
-use crate::memory::{Phase, Place, State};
+use crate::memory::{Membership, Phase, State};
 use std::fmt;
 
 impl fmt::Display for Action {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Identify(identity) => write!(f, "create node ID {}", identity.node),
-            Self::Remember(state) => remember(f, state),
+            Self::Remember(state) => describe_state(f, state),
             Self::Recall(recall) => match &recall.lineage {
                 Some(lineage) => {
                     let Lineage { epoch, state, seq, .. } = lineage;
@@ -19,14 +19,14 @@ impl fmt::Display for Action {
                 None => f.write_str("save cluster state"),
             },
             Self::Interview { start } => write!(f, "run the startup check with the other members (start {start})"),
-            Self::WriteLineage { lineage, .. } => write_lineage(f, lineage),
+            Self::WriteLineage { lineage, .. } => describe_lineage_write(f, lineage),
             Self::Restore { source, launch } => write!(
                 f,
                 "restore snapshot {} (revision {}, bumped by {}) for epoch {}",
                 source.archive, source.revision, source.bump, launch.place.epoch
             ),
             Self::Start(launch) => {
-                let Place { member, epoch, .. } = launch.place;
+                let Membership { member, epoch, .. } = launch.place;
                 write!(f, "start etcd as {}, member {member}", launch.name)?;
                 // Epoch 0: a cluster that has no lineage yet.
                 if epoch > Epoch(0) {
@@ -73,18 +73,18 @@ impl fmt::Display for Action {
     }
 }
 
-fn remember(f: &mut fmt::Formatter<'_>, state: &State) -> fmt::Result {
-    let part = match (state.phase, state.vows.last()) {
+fn describe_state(f: &mut fmt::Formatter<'_>, state: &State) -> fmt::Result {
+    let role = match (state.phase, state.vows.last()) {
         (Phase::Abandoned, _) => {
             let because = state.because.as_deref().unwrap_or("no reason recorded");
             return write!(f, "retire this node ID: {because}");
         }
-        (Phase::Empty, Some(vow)) => {
-            return write!(f, "vote to bootstrap with nodes {}, round {}", list(&vow.founders), vow.round);
+        (Phase::Empty, Some(vote)) => {
+            return write!(f, "vote to bootstrap with nodes {}, round {}", list(&vote.founders), vote.round);
         }
         (Phase::Empty, None) => "empty",
         (Phase::Founding, _) if !state.ran && state.start == 0 => {
-            let epoch = state.place.map_or(Epoch(0), |place| place.epoch);
+            let epoch = state.place.map_or(Epoch(0), |membership| membership.epoch);
             return write!(f, "commit to being an initial member of epoch {epoch}");
         }
         (Phase::Founding, _) if state.ran => "starting as initial member",
@@ -93,14 +93,14 @@ fn remember(f: &mut fmt::Formatter<'_>, state: &State) -> fmt::Result {
         (Phase::Member, _) => "member",
         (Phase::Sealed, _) => "paused member",
     };
-    write!(f, "save node state: {part}")?;
-    if let Some(place) = state.place.filter(|place| place.epoch != Epoch(0)) {
-        write!(f, " of epoch {}", place.epoch)?;
+    write!(f, "save node state: {role}")?;
+    if let Some(membership) = state.place.filter(|membership| membership.epoch != Epoch(0)) {
+        write!(f, " of epoch {}", membership.epoch)?;
     }
     if state.start > 0 { write!(f, ", start {}", state.start) } else { Ok(()) }
 }
 
-fn write_lineage(f: &mut fmt::Formatter<'_>, lineage: &Lineage) -> fmt::Result {
+fn describe_lineage_write(f: &mut fmt::Formatter<'_>, lineage: &Lineage) -> fmt::Result {
     let Lineage { epoch, state, seq, claim, members, .. } = lineage;
     if *state == LineageState::Forming {
         let verb = match claim.kind {
@@ -109,15 +109,15 @@ fn write_lineage(f: &mut fmt::Formatter<'_>, lineage: &Lineage) -> fmt::Result {
             ClaimKind::Import => "import",
             ClaimKind::Adopt => "adoption",
         };
-        let founders = list(claim.founders.iter().map(|founder| founder.node));
+        let initial_members = list(claim.founders.iter().map(|initial_member| initial_member.node));
         return write!(
             f,
-            "begin {verb} of epoch {epoch} on nodes {founders} (seq {seq}): {}",
+            "begin {verb} of epoch {epoch} on nodes {initial_members} (seq {seq}): {}",
             claim.evidence.join("; ")
         );
     }
-    if let Some(ending) = &lineage.ending {
-        return write!(f, "update the lineage object: epoch {epoch} is {state} (seq {seq}); {ending}");
+    if let Some(request) = &lineage.ending {
+        return write!(f, "update the lineage object: epoch {epoch} is {state} (seq {seq}); {request}");
     }
     if let Some(target) = lineage.etcd.as_ref().filter(|target| target.rollout.is_some()) {
         return write!(f, "update the lineage object: epoch {epoch} is {state} (seq {seq}); {target}");

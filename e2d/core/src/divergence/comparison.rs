@@ -2,12 +2,12 @@
 
 use super::report::HashReport;
 use crate::id::{MemberId, NodeId, Revision};
-use crate::observe::Accord;
+use crate::observe::HashAgreement;
 use crate::quorum;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// How many consecutive mismatching rounds confirm that a member has diverged, or that no majority agrees.
-const STRIKES: u8 = 2;
+const MISMATCH_THRESHOLD: u8 = 2;
 
 /// The latest hashes and the mismatches so far.
 #[derive(Debug, Default)]
@@ -15,10 +15,10 @@ pub(super) struct Comparison {
     /// This node's latest hash.
     pub(super) mine: Option<HashReport>,
     peers: BTreeMap<NodeId, HashReport>,
-    compared: BTreeMap<MemberId, u64>,
-    strikes: BTreeMap<MemberId, u8>,
-    splits: u8,
-    split_in: u64,
+    compared_in_round: BTreeMap<MemberId, u64>,
+    mismatches: BTreeMap<MemberId, u8>,
+    split_rounds: u8,
+    last_split_round: u64,
 }
 
 impl Comparison {
@@ -43,25 +43,25 @@ impl Comparison {
         let round = mine.round;
         let is_majority = |hash: u32| quorum::reached(hashes.iter().filter(|(_, held)| *held == hash).count(), voters);
         let Some(majority) = hashes.iter().map(|(_, hash)| *hash).find(|hash| is_majority(*hash)) else {
-            if hashes.len() == voters && self.split_in != round {
-                (self.splits, self.split_in) = (self.splits.saturating_add(1), round);
+            if hashes.len() == voters && self.last_split_round != round {
+                (self.split_rounds, self.last_split_round) = (self.split_rounds.saturating_add(1), round);
             }
             return (0, 0);
         };
-        self.splits = 0;
-        self.strikes.retain(|member, _| *member == own || others.iter().any(|(listed, _)| listed == member));
+        self.split_rounds = 0;
+        self.mismatches.retain(|member, _| *member == own || others.iter().any(|(listed, _)| listed == member));
         let (mut equal, mut different) = (0, 0);
         for (member, hash) in &hashes {
-            if self.compared.insert(*member, round) == Some(round) {
+            if self.compared_in_round.insert(*member, round) == Some(round) {
                 continue;
             }
             if *hash == majority {
                 equal += u64::from(*member != own);
-                self.strikes.remove(member);
+                self.mismatches.remove(member);
             } else {
                 different += 1;
-                let strikes = self.strikes.entry(*member).or_default();
-                *strikes = strikes.saturating_add(1);
+                let count = self.mismatches.entry(*member).or_default();
+                *count = count.saturating_add(1);
             }
         }
         (equal, different)
@@ -75,28 +75,35 @@ impl Comparison {
     }
 
     /// Returns whether any mismatch is outstanding.
-    pub(super) fn is_suspicious(&self) -> bool {
-        self.splits > 0 || !self.strikes.is_empty()
+    pub(super) fn has_mismatch(&self) -> bool {
+        self.split_rounds > 0 || !self.mismatches.is_empty()
     }
 
     /// Summarizes the comparison for the planner.
-    pub(super) fn accord(&self, own: MemberId, others: &[(MemberId, NodeId)], voters: usize, alarm: bool) -> Accord {
-        let strays = self.strikes.iter().filter(|(_, strikes)| **strikes >= STRIKES).map(|(member, _)| *member);
+    pub(super) fn agreement(
+        &self,
+        own: MemberId,
+        others: &[(MemberId, NodeId)],
+        voters: usize,
+        alarm: bool,
+    ) -> HashAgreement {
+        let diverged =
+            self.mismatches.iter().filter(|(_, count)| **count >= MISMATCH_THRESHOLD).map(|(member, _)| *member);
         let round = self.mine.as_ref().map(|mine| mine.round);
-        let was_compared = |member: MemberId| round.is_some() && self.compared.get(&member).copied() == round;
+        let was_compared = |member: MemberId| round.is_some() && self.compared_in_round.get(&member).copied() == round;
         let all = std::iter::once(own).chain(others.iter().map(|(member, _)| *member)).all(was_compared);
-        Accord {
+        HashAgreement {
             revision: self.mine.as_ref().map_or(Revision(0), |mine| mine.revision),
-            strays: strays.collect::<BTreeSet<MemberId>>(),
-            is_split: self.splits >= STRIKES,
+            strays: diverged.collect::<BTreeSet<MemberId>>(),
+            is_split: self.split_rounds >= MISMATCH_THRESHOLD,
             // A voter without e2d was not compared.
-            is_whole: all && others.len() + 1 == voters && !self.is_suspicious(),
+            is_whole: all && others.len() + 1 == voters && !self.has_mismatch(),
             alarm,
         }
     }
 
     /// Discards the mismatch counts when this node is not the leader.
-    pub(super) fn forget(&mut self) {
+    pub(super) fn reset(&mut self) {
         *self = Self { mine: self.mine.take(), peers: std::mem::take(&mut self.peers), ..Self::default() };
     }
 }
@@ -115,24 +122,24 @@ mod tests {
     }
 
     /// Runs one round with these hashes.
-    fn round(comparison: &mut Comparison, round: u64, hashes: [u32; 3]) -> Accord {
+    fn round(comparison: &mut Comparison, round: u64, hashes: [u32; 3]) -> HashAgreement {
         comparison.mine = Some(report(round, 1, hashes[0]));
         comparison.receive(NodeId(20), report(round, 1, hashes[1]));
         comparison.receive(NodeId(30), report(round, 1, hashes[2]));
         comparison.compare(ME, &OTHERS, 3);
         assert_eq!(comparison.compare(ME, &OTHERS, 3), (0, 0), "once a round");
-        comparison.accord(ME, &OTHERS, 3, false)
+        comparison.agreement(ME, &OTHERS, 3, false)
     }
 
     /// S6: any member counts as diverged after two consecutive mismatches, and one match clears it.
     #[test]
     fn two_consecutive_mismatches_mark_a_member_diverged() {
-        for (stray, hashes) in [(1, [9, 7, 7]), (2, [7, 9, 7]), (3, [7, 7, 9])] {
+        for (diverged, hashes) in [(1, [9, 7, 7]), (2, [7, 9, 7]), (3, [7, 7, 9])] {
             let mut comparison = Comparison::default();
             assert!(round(&mut comparison, 1, hashes).strays.is_empty(), "once is not enough");
-            assert_eq!(round(&mut comparison, 2, hashes).strays, [MemberId(stray)].into());
-            let accord = round(&mut comparison, 3, [7, 7, 7]);
-            assert!(accord.strays.is_empty() && accord.is_whole);
+            assert_eq!(round(&mut comparison, 2, hashes).strays, [MemberId(diverged)].into());
+            let agreement = round(&mut comparison, 3, [7, 7, 7]);
+            assert!(agreement.strays.is_empty() && agreement.is_whole);
             assert!(round(&mut comparison, 4, hashes).strays.is_empty(), "not in a row");
         }
     }
@@ -142,8 +149,8 @@ mod tests {
     fn no_member_is_diverged_without_a_majority_hash() {
         let mut comparison = Comparison::default();
         assert!(!round(&mut comparison, 1, [7, 8, 9]).is_split);
-        let accord = round(&mut comparison, 2, [7, 8, 9]);
-        assert!(accord.is_split && accord.strays.is_empty() && !accord.is_whole);
+        let agreement = round(&mut comparison, 2, [7, 8, 9]);
+        assert!(agreement.is_split && agreement.strays.is_empty() && !agreement.is_whole);
     }
 
     /// A voter without e2d sends no hash, but still counts in the size of the majority.
@@ -153,7 +160,7 @@ mod tests {
         comparison.receive(NodeId(20), report(1, 1, 7));
         assert_eq!(comparison.compare(ME, &OTHERS[..1], 5), (0, 0));
         assert_eq!(comparison.compare(ME, &OTHERS[..1], 3), (1, 0));
-        assert!(!comparison.accord(ME, &OTHERS[..1], 3, true).is_whole, "the third may be the one that differs");
+        assert!(!comparison.agreement(ME, &OTHERS[..1], 3, true).is_whole, "the third may be the one that differs");
     }
 
     #[test]
@@ -164,7 +171,7 @@ mod tests {
         for received in [report(4, 5, 9), report(5, 4, 9), other_cluster, upgraded] {
             comparison.receive(NodeId(20), received);
             assert_eq!(comparison.compare(ME, &OTHERS, 3), (0, 0));
-            assert!(!comparison.accord(ME, &OTHERS, 3, false).is_whole, "not all were compared");
+            assert!(!comparison.agreement(ME, &OTHERS, 3, false).is_whole, "not all were compared");
         }
         comparison.receive(NodeId(20), HashReport::decode(&report(5, 5, 7).encode()).unwrap());
         assert_eq!(comparison.compare(ME, &OTHERS, 3), (1, 0), "two of three are a majority");
@@ -179,7 +186,7 @@ mod tests {
         comparison.mine = Some(report(3, 1, 7));
         comparison.receive(NodeId(30), report(3, 1, 7));
         comparison.compare(ME, &OTHERS[1..], 2);
-        let accord = comparison.accord(ME, &OTHERS[1..], 2, true);
-        assert!(accord.strays.is_empty() && accord.is_whole && accord.alarm);
+        let agreement = comparison.agreement(ME, &OTHERS[1..], 2, true);
+        assert!(agreement.strays.is_empty() && agreement.is_whole && agreement.alarm);
     }
 }

@@ -1,7 +1,7 @@
 //! Observations that decide whether an epoch may end, and which data the next epoch starts from.
 
-use super::Trouble;
-use crate::id::{ArchiveId, ClusterId, NodeId, Revision};
+use super::StorePollError;
+use crate::id::{ClusterId, NodeId, Revision, SnapshotId};
 use crate::time::Moment;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -66,7 +66,7 @@ pub(crate) struct LivenessSeen {
 /// The result of comparing a final snapshot with the epoch's deltas.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Comparison {
-    pub(crate) snapshot: ArchiveId,
+    pub(crate) snapshot: SnapshotId,
     /// The first revision at which they differ.
     pub(crate) conflict: Option<Revision>,
     /// The highest revision in any delta, including deltas after a gap in the chain.
@@ -78,7 +78,7 @@ pub(crate) struct Comparison {
 pub struct EpochEnd {
     pub(crate) liveness: Option<LivenessSeen>,
     /// Why the last poll of the liveness record failed.
-    pub(crate) liveness_error: Option<Trouble>,
+    pub(crate) liveness_error: Option<StorePollError>,
     pub(crate) comparison: Option<Comparison>,
     /// The revision in the stopped etcd's database, if it is readable.
     pub(crate) disk_revision: Option<Revision>,

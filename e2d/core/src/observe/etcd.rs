@@ -5,7 +5,7 @@ use crate::auth::AuthState;
 use crate::id::{MemberId, NodeId, Revision};
 use crate::time::Moment;
 use crate::version::Server;
-use crate::word::{KvHash, Space};
+use crate::word::{DatabaseSize, KvHash};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::time::Duration;
@@ -91,7 +91,7 @@ impl Member {
     /// Returns the node ID at the end of the member's name; `None` if e2d does not manage the member.
     #[must_use]
     pub fn node(&self) -> Option<NodeId> {
-        node_in(&self.name)
+        parse_node_suffix(&self.name)
     }
 
     /// Returns whether the member has published its name, which etcd does on its first start.
@@ -103,14 +103,14 @@ impl Member {
 
 /// Parses the node ID at the end of the name of a member that e2d manages.
 #[must_use]
-pub(crate) fn node_in(name: &str) -> Option<NodeId> {
+pub(crate) fn parse_node_suffix(name: &str) -> Option<NodeId> {
     let (_, id) = name.rsplit_once('-')?;
     if id.len() == 16 { id.parse().ok() } else { None }
 }
 
 /// The result of comparing the members' keyspace hashes. Each node hashes its own member at the same revision.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Accord {
+pub struct HashAgreement {
     /// The revision of the last comparison.
     pub revision: Revision,
     /// The diverged members, whose hash differs from the one that a majority of voters shares. This may include the
@@ -135,7 +135,7 @@ pub struct Etcd {
     /// When this process last saw the revision change.
     pub written_at: Option<Moment>,
     /// The database size and quota.
-    pub space: Option<Seen<Space>>,
+    pub space: Option<Seen<DatabaseSize>>,
     /// The members with a NOSPACE alarm. etcd rejects writes while there is one.
     pub full: BTreeSet<MemberId>,
     /// Whether etcd rejects e2d's requests because authentication is enabled and e2d cannot log in.
@@ -153,7 +153,7 @@ pub struct Etcd {
     /// When this etcd last received raft traffic from each other member, according to its metrics.
     pub heard: BTreeMap<MemberId, Moment>,
     /// Whether the members' keyspace hashes match. This is only known on the leader.
-    pub accord: Accord,
+    pub accord: HashAgreement,
     /// The keyspace hash, while etcd is closed to clients after a restore.
     pub hash: Option<KvHash>,
     /// Whether the keyspace holds the marker of this restore; `None` if that was not checked.

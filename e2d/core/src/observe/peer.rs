@@ -2,7 +2,7 @@
 
 use crate::id::BootId;
 use crate::time::Moment;
-use crate::word::Word;
+use crate::word::NodeState;
 use std::net::SocketAddr;
 
 /// Another node, as observed through gossip.
@@ -17,7 +17,7 @@ pub struct Peer {
     /// When the last packet arrived directly from it.
     pub heard_at: Option<Moment>,
     /// Its latest gossiped state.
-    pub word: Option<Word>,
+    pub word: Option<NodeState>,
     /// Since when its liveness, disk state and etcd state have been unchanged.
     pub steady_since: Moment,
     /// Since when it has reported the same backup store status.

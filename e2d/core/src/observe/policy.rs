@@ -82,7 +82,7 @@ impl Default for Policy {
 
 /// The local node's name, addresses and host.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Me {
+pub struct LocalNode {
     /// The prefix of the etcd member name, which the node ID follows.
     pub label: String,
     /// Identifies this e2d process.

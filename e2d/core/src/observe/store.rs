@@ -2,16 +2,16 @@
 
 use crate::auth::AuthView;
 use crate::code::Code;
-use crate::id::{ArchiveId, Epoch, LineageId, NodeId, Revision};
+use crate::id::{Epoch, LineageId, NodeId, Revision, SnapshotId};
 use crate::lineage::Lineage;
-use crate::memory::Place;
+use crate::memory::Membership;
 use std::fmt;
 use std::time::Duration;
 
 /// A snapshot as listed in the backup store's catalog.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct ArchiveSeen {
-    pub id: ArchiveId,
+pub struct SnapshotInfo {
+    pub id: SnapshotId,
     pub lineage: LineageId,
     /// The epoch that it was taken in; 0 for an imported backup.
     pub epoch: Epoch,
@@ -35,25 +35,26 @@ pub struct ArchiveSeen {
     pub sealed: bool,
 }
 
-impl ArchiveSeen {
+impl SnapshotInfo {
     /// Returns whether the snapshot belongs to `lineage`, and either holds only committed data or is referenced by the
     /// lineage object.
     #[must_use]
-    pub fn counts_for(&self, lineage: &Lineage) -> bool {
-        self.lineage == lineage.lineage && (!self.sealed || lineage.named().any(|named| named == self.id))
+    pub fn is_usable_for(&self, lineage: &Lineage) -> bool {
+        self.lineage == lineage.lineage
+            && (!self.sealed || lineage.referenced_snapshots().any(|named| named == self.id))
     }
 
     /// Returns whether the snapshot was taken in this member's lineage and epoch. One store may hold the snapshots of
     /// several clusters.
     #[must_use]
-    pub fn is_of(&self, place: &Place) -> bool {
-        (self.lineage, self.epoch) == (place.lineage, place.epoch)
+    pub fn is_from_epoch(&self, membership: &Membership) -> bool {
+        (self.lineage, self.epoch) == (membership.lineage, membership.epoch)
     }
 }
 
 /// The result of a restore drill, as listed in the backup store.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct DrillSeen {
+pub struct DrillInfo {
     /// The epoch of the tested snapshot.
     pub epoch: Epoch,
     /// How long before the poll the drill finished. This compares the wall clocks of two machines.
@@ -64,7 +65,7 @@ pub struct DrillSeen {
 
 /// A snapshot that this node cannot open, for example because it lacks the key or needs a newer e2d.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ClosedArchive {
+pub struct UnreadableSnapshot {
     /// `None` if the lineage cannot be read either.
     pub lineage: Option<LineageId>,
     pub epoch: Epoch,
@@ -76,19 +77,19 @@ pub struct ClosedArchive {
 
 /// A snapshot that cannot be restored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct DamagedArchive {
-    pub id: ArchiveId,
+pub struct DamagedSnapshot {
+    pub id: SnapshotId,
     pub lineage: LineageId,
     pub epoch: Epoch,
     /// A lower bound on its revision.
     pub revision: Revision,
-    /// See [`ArchiveSeen::sealed`].
+    /// See [`SnapshotInfo::sealed`].
     pub sealed: bool,
 }
 
 /// The other backups or backup remnants in the store, ordered by how strictly they block a bootstrap.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Others {
+pub enum OtherBackups {
     #[default]
     Nothing,
     /// Backups of Go e2d or another tool, or the remnants of an import. A cluster starts from them only at an
@@ -100,7 +101,7 @@ pub enum Others {
 
 /// Why a poll of the backup store failed. None of these errors means that the store is empty.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Trouble {
+pub enum StorePollError {
     /// The store did not respond.
     Unreachable(String),
     /// The store denied access.
@@ -111,7 +112,7 @@ pub enum Trouble {
     ForeignOwner(String),
 }
 
-impl Trouble {
+impl StorePollError {
     /// Returns the stable reason code.
     #[must_use]
     pub fn code(&self) -> Code {
@@ -124,7 +125,7 @@ impl Trouble {
     }
 }
 
-impl fmt::Display for Trouble {
+impl fmt::Display for StorePollError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (Self::Unreachable(what) | Self::Denied(what) | Self::Malformed(what) | Self::ForeignOwner(what)) = self;
         f.write_str(what)
@@ -143,29 +144,31 @@ pub struct StoreView {
     /// Whether the object's owner mark derives from an older gossip key, so that the object needs rewriting.
     pub former_mark: bool,
     /// The readable snapshots, oldest first.
-    pub archives: Vec<ArchiveSeen>,
+    pub archives: Vec<SnapshotInfo>,
     /// The newest snapshots that this node cannot open.
-    pub closed: Vec<ClosedArchive>,
+    pub closed: Vec<UnreadableSnapshot>,
     /// Snapshots that are known to be damaged.
-    pub damaged: Vec<DamagedArchive>,
+    pub damaged: Vec<DamagedSnapshot>,
     /// The last restore drill in this lineage.
-    pub drill: Option<DrillSeen>,
+    pub drill: Option<DrillInfo>,
     /// Whether the store also holds foreign backups or damaged remnants.
-    pub others: Others,
+    pub others: OtherBackups,
     /// etcd's authentication state in the backups.
     pub auth: AuthView,
 }
 
 impl StoreView {
     /// Returns the verified snapshots of this member's epoch, excluding final snapshots of sealed disks.
-    pub fn taken_of(&self, place: &Place) -> impl Iterator<Item = &ArchiveSeen> {
-        self.archives.iter().filter(move |archive| archive.is_of(place) && archive.verified && !archive.sealed)
+    pub fn verified_snapshots(&self, membership: &Membership) -> impl Iterator<Item = &SnapshotInfo> {
+        self.archives
+            .iter()
+            .filter(move |snapshot| snapshot.is_from_epoch(membership) && snapshot.verified && !snapshot.sealed)
     }
 
     /// Returns a snapshot of another lineage. Imported snapshots do not show who owns the store, because two nodes may
     /// have imported concurrently.
     #[must_use]
-    pub fn foreign_archive(&self, ours: LineageId) -> Option<&ArchiveSeen> {
-        self.archives.iter().find(|archive| archive.lineage != ours && archive.epoch > Epoch(0))
+    pub fn foreign_snapshot(&self, ours: LineageId) -> Option<&SnapshotInfo> {
+        self.archives.iter().find(|snapshot| snapshot.lineage != ours && snapshot.epoch > Epoch(0))
     }
 }

@@ -3,7 +3,7 @@
 use super::Seen;
 use crate::id::{MemberId, Revision};
 use crate::time::Moment;
-use crate::word::Space;
+use crate::word::DatabaseSize;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -13,12 +13,12 @@ pub struct Defragmented {
     /// How long the member was blocked.
     pub took: Duration,
     /// Its database size afterwards.
-    pub left: Space,
+    pub left: DatabaseSize,
 }
 
 /// The progress of this process's database maintenance and backups.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Upkeep {
+pub struct MaintenanceState {
     /// The members that this process defragmented, and when each finished.
     pub defragmented: BTreeMap<MemberId, Seen<Defragmented>>,
     /// The revision that this process has compacted to during the current NOSPACE alarm.

@@ -3,9 +3,9 @@
 //!
 //! That data may have writes that the backups lack, so only an operator may discard it.
 
-use super::{MAX_READ_AGE, Refused};
+use super::{MAX_READ_AGE, RequestRefusedError};
 use crate::action::Action;
-use crate::ending::MAX_BY;
+use crate::ending::MAX_REQUESTER_CHARS;
 use crate::id::Epoch;
 use crate::lineage::Source;
 use crate::memory::{Phase, State};
@@ -15,12 +15,12 @@ use crate::query::{candidates, restore_point, store};
 use crate::quorum;
 use crate::reason::Reason;
 use crate::verdict::Verdict;
-use crate::word::Word;
+use crate::word::NodeState;
 use std::fmt;
 
 /// A stalled restore that too few nodes can retry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Abandoned {
+pub struct AbandonedRestore {
     epoch: Epoch,
     source: Source,
     own_epoch: Epoch,
@@ -28,7 +28,7 @@ pub struct Abandoned {
     needed: usize,
 }
 
-impl fmt::Display for Abandoned {
+impl fmt::Display for AbandonedRestore {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { epoch, source, own_epoch, available, needed } = self;
         write!(
@@ -40,7 +40,7 @@ impl fmt::Display for Abandoned {
     }
 }
 
-impl Abandoned {
+impl AbandonedRestore {
     /// Describes [`release`], including the data that it discards.
     #[must_use]
     pub fn consequence(&self) -> String {
@@ -55,14 +55,15 @@ impl Abandoned {
 /// Returns the abandoned restore that this node's older data blocks. Returns `None` while other nodes can still finish
 /// or retry the restore, or if this node has no older data.
 #[must_use]
-pub fn find(world: &World) -> Option<Abandoned> {
+pub fn find(world: &World) -> Option<AbandonedRestore> {
     let Verdict::Wait(Reason::NewerEpochForms(epoch)) = fence::consider(world) else { return None };
-    let (lineage, place) = (world.lineage()?, world.state.place?);
+    let (lineage, membership) = (world.lineage()?, world.state.place?);
     let source = claim::requested_source(lineage).or(lineage.claim.source)?;
-    let can_restore = |peer: &Word| peer.is_free() || peer.holds(lineage.lineage, epoch);
-    let initial_members = world.words().filter(|(node, peer)| lineage.founder(*node).is_some() && can_restore(peer));
+    let can_restore = |peer: &NodeState| peer.is_available() || peer.has_epoch_data(lineage.lineage, epoch);
+    let initial_members =
+        world.peer_states().filter(|(node, peer)| lineage.initial_member(*node).is_some() && can_restore(peer));
     if quorum::reached(initial_members.count(), lineage.claim.founders.len())
-        || world.visible().any(|(_, peer)| peer.word.is_none())
+        || world.live_peers().any(|(_, peer)| peer.word.is_none())
         || !claim::is_stalled(world, lineage)
         || world.state.phase == Phase::Abandoned
     {
@@ -70,7 +71,7 @@ pub fn find(world: &World) -> Option<Abandoned> {
     }
     let available = candidates::choose(world, can_restore).len();
     let needed = candidates::needed_for_restore(world, lineage);
-    (available < needed).then_some(Abandoned { epoch, source, own_epoch: place.epoch, available, needed })
+    (available < needed).then_some(AbandonedRestore { epoch, source, own_epoch: membership.epoch, available, needed })
 }
 
 /// Describes the data that [`release`] would discard; `None` if it does not apply.
@@ -88,29 +89,30 @@ pub fn consequence(world: &World) -> Option<String> {
 
 /// Plans to quarantine the local data. To retry a restore, it refuses unless a fresh read of the store shows that the
 /// backup is restorable, because the local data could otherwise be the only copy.
-pub fn release(world: &World, by: &str) -> Result<Action, Refused> {
+pub fn release(world: &World, by: &str) -> Result<Action, RequestRefusedError> {
     if let Verdict::Wait(Reason::FencedWithWrites { ours, newer, .. }) = fence::consider(world) {
         return Ok(retire(world, &format!("local data is from epoch {ours}, but epoch {newer} is live"), by));
     }
-    let Abandoned { epoch, source, own_epoch, .. } = find(world).ok_or(Refused::NotAbandoned)?;
-    let (lineage, _) = world.stored().ok_or_else(|| Refused::Unsafe(store::wait_reason(world)))?;
+    let AbandonedRestore { epoch, source, own_epoch, .. } = find(world).ok_or(RequestRefusedError::NotAbandoned)?;
+    let (lineage, _) = world.stored_lineage().ok_or_else(|| RequestRefusedError::Unsafe(store::wait_reason(world)))?;
     if lineage.epoch != epoch || world.store.as_ref().is_none_or(|seen| world.now.since(seen.at) > MAX_READ_AGE) {
-        return Err(Refused::NotLooked);
+        return Err(RequestRefusedError::NotLooked);
     }
-    let source = restore_point::undamaged(world, lineage, source).map_err(Refused::Unsafe)?;
-    let mut archives = world.store_view().into_iter().flat_map(|view| &view.archives);
-    let archive = archives.find(|seen| seen.id == source.archive).ok_or(Refused::NoArchive(source.archive))?;
+    let source = restore_point::undamaged(world, lineage, source).map_err(RequestRefusedError::Unsafe)?;
+    let mut snapshots = world.store_view().into_iter().flat_map(|view| &view.archives);
+    let archive =
+        snapshots.find(|seen| seen.id == source.archive).ok_or(RequestRefusedError::NoArchive(source.archive))?;
     if !archive.verified || archive.reaches < source.revision {
-        return Err(Refused::Unrestorable { snapshot: source.archive, revision: source.revision });
+        return Err(RequestRefusedError::Unrestorable { snapshot: source.archive, revision: source.revision });
     }
     if let Some(veto) = restore_point::auth_veto(world, source) {
-        return Err(Refused::Unsafe(veto));
+        return Err(RequestRefusedError::Unsafe(veto));
     }
     Ok(retire(world, &format!("local data of epoch {own_epoch} blocks the restore into epoch {epoch}"), by))
 }
 
 fn retire(world: &World, why: &str, by: &str) -> Action {
-    let by: String = by.chars().take(MAX_BY).collect();
+    let by: String = by.chars().take(MAX_REQUESTER_CHARS).collect();
     let because = Some(format!("{why}; requested by {by}"));
     Action::Remember(Box::new(State { phase: Phase::Abandoned, because, ..world.state.clone() }))
 }

@@ -3,18 +3,18 @@
 //! Repeating a request changes nothing. Reverting an unfinished one skips the health checks, because a failure is the
 //! usual reason to revert; the planner still checks each step.
 
-use super::{Refused, lead};
+use super::{RequestRefusedError, require_leader};
 use crate::action::Action;
-use crate::ending::MAX_BY;
+use crate::ending::MAX_REQUESTER_CHARS;
 use crate::id::{NodeId, Nonce};
 use crate::layout::{Layout, Pending, SIZES};
 use crate::lineage::{Lineage, LineageState};
 use crate::observe::{Member, World};
 use crate::query::{node_state, nonces, roster, store};
 use crate::reason::Reason;
-use crate::resize::{Change, Preview, Refusal};
+use crate::resize::{Change, Preview, ResizeError};
 use crate::time::Moment;
-use crate::word::{StoreWord, Word};
+use crate::word::{NodeState, StoreState};
 use crate::{safety, upgrade};
 use std::net::IpAddr;
 
@@ -25,21 +25,22 @@ const MAX_DRAINED: usize = 64;
 #[must_use]
 pub fn awaits_members(world: &World, since: Moment) -> bool {
     let is_unconfirmed = world.members().is_some_and(|members| !roster::all_heard_after(world, members, since));
-    world.leads() && is_unconfirmed && world.now.since(since) <= roster::CONFIRM_AFTER + safety::ETCD_HEARS
+    world.leads() && is_unconfirmed && world.now.since(since) <= roster::CONFIRM_DELAY + safety::PRESENCE_TIMEOUT
 }
 
 /// Returns the effect of a request by the operator `by`, and the write that submits it unless it is already stored.
-pub fn request(world: &World, change: &Change, by: &str) -> Result<(Preview, Option<Action>), Refused> {
+pub fn request(world: &World, change: &Change, by: &str) -> Result<(Preview, Option<Action>), RequestRefusedError> {
     if !world.policy.has_store {
-        return Err(Refused::NoStore);
+        return Err(RequestRefusedError::NoStore);
     }
-    let (stored, version) = world.stored().ok_or_else(|| Refused::Unsafe(store::wait_reason(world)))?;
+    let (stored, version) =
+        world.stored_lineage().ok_or_else(|| RequestRefusedError::Unsafe(store::wait_reason(world)))?;
     match world.lineage() {
-        Some(known) if known.lineage != stored.lineage => return Err(Refused::NotCurrent),
+        Some(known) if known.lineage != stored.lineage => return Err(RequestRefusedError::NotCurrent),
         Some(known) if known.nonce == stored.nonce => {}
-        _ => return Err(Refused::NotLooked),
+        _ => return Err(RequestRefusedError::NotLooked),
     }
-    let by = by.chars().take(MAX_BY).collect();
+    let by = by.chars().take(MAX_REQUESTER_CHARS).collect();
     let mut next = stored.next(Nonce(nonces(world).0));
     let preview = match change {
         Change::Size(size) => resize(world, &mut next, *size, by)?,
@@ -50,11 +51,11 @@ pub fn request(world: &World, change: &Change, by: &str) -> Result<(Preview, Opt
     Ok((preview, is_new.then(|| Action::WriteLineage { replaces: Some(version.clone()), lineage: Box::new(next) })))
 }
 
-fn resize(world: &World, lineage: &mut Lineage, size: usize, by: String) -> Result<Preview, Refused> {
+fn resize(world: &World, lineage: &mut Lineage, size: usize, by: String) -> Result<Preview, RequestRefusedError> {
     if !SIZES.contains(&size) {
-        return Err(Refusal::InvalidSize(size).into());
+        return Err(ResizeError::InvalidSize(size).into());
     }
-    let members = recorded_members(world, lineage)?;
+    let members = stored_members(world, lineage)?;
     match &lineage.layout.pending {
         Some(pending) if pending.from.is_some() && pending.voters == size => {
             return Ok(preview(world, members, pending));
@@ -72,8 +73,8 @@ fn resize(world: &World, lineage: &mut Lineage, size: usize, by: String) -> Resu
     Ok(preview(world, members, lineage.layout.pending.insert(pending)))
 }
 
-fn drain(world: &World, lineage: &mut Lineage, given: &str, by: String) -> Result<Preview, Refused> {
-    let members = recorded_members(world, lineage)?;
+fn drain(world: &World, lineage: &mut Lineage, given: &str, by: String) -> Result<Preview, RequestRefusedError> {
+    let members = stored_members(world, lineage)?;
     let (node, former) = find_node(world, given)?;
     if let drained @ Some(_) = lineage.layout.drained_as(node, &former) {
         let pending = lineage.layout.pending.as_ref().filter(|_| drained == draining(&lineage.layout));
@@ -82,14 +83,14 @@ fn drain(world: &World, lineage: &mut Lineage, given: &str, by: String) -> Resul
     check_cluster(world, lineage, members)?;
     let size = world.size();
     if members.len() != size {
-        return Err(Refusal::Blocked(format!("the cluster has {} of {size} voting members", members.len())).into());
+        return Err(ResizeError::Blocked(format!("the cluster has {} of {size} voting members", members.len())).into());
     }
     let layout = &mut lineage.layout;
     // Every later leader must replace the member up to the same size, whatever its own flag is.
     layout.size = Some(size);
     layout.drained.push(node);
     if layout.drained.len() > MAX_DRAINED {
-        let is_up = |id: &NodeId| world.words().any(|(node, state)| node == *id || state.former.contains(id));
+        let is_up = |id: &NodeId| world.peer_states().any(|(node, state)| node == *id || state.former.contains(id));
         layout.drained.remove(layout.drained.iter().take(MAX_DRAINED).position(|id| !is_up(id)).unwrap_or(0));
     }
     let Some(member) = members.iter().find(|member| member.node() == Some(node)) else {
@@ -102,7 +103,7 @@ fn drain(world: &World, lineage: &mut Lineage, given: &str, by: String) -> Resul
 }
 
 /// Undoes a drain. This needs no leader, because a restore may be waiting for the drained node.
-fn undrain(world: &World, layout: &mut Layout, given: &str) -> Result<Preview, Refused> {
+fn undrain(world: &World, layout: &mut Layout, given: &str) -> Result<Preview, RequestRefusedError> {
     let (node, former) = match given.parse().ok().filter(|id| layout.drained.contains(id)) {
         Some(id) => (id, Vec::new()),
         None => find_node(world, given)?,
@@ -120,44 +121,44 @@ fn draining(layout: &Layout) -> Option<NodeId> {
     layout.pending.as_ref().filter(|pending| pending.from.is_none()).and(layout.drained.last().copied())
 }
 
-fn recorded_members<'a>(world: &'a World, lineage: &Lineage) -> Result<&'a [Member], Refused> {
+fn stored_members<'a>(world: &'a World, lineage: &Lineage) -> Result<&'a [Member], RequestRefusedError> {
     if lineage.state != LineageState::Live {
-        return Err(Refused::Stands { epoch: lineage.epoch, state: lineage.state });
+        return Err(RequestRefusedError::Stands { epoch: lineage.epoch, state: lineage.state });
     }
     // The member list is unknown for a moment after each change.
     if world.leads() && world.members().is_none() {
-        return Err(Refused::NotLooked);
+        return Err(RequestRefusedError::NotLooked);
     }
-    let members = lead(world)?;
-    if roster::is_recorded(world, members) { Ok(members) } else { Err(Refused::NotLooked) }
+    let members = require_leader(world)?;
+    if roster::is_list_stored(world, members) { Ok(members) } else { Err(RequestRefusedError::NotLooked) }
 }
 
-fn check_cluster(world: &World, lineage: &Lineage, members: &[Member]) -> Result<(), Refused> {
+fn check_cluster(world: &World, lineage: &Lineage, members: &[Member]) -> Result<(), RequestRefusedError> {
     if let Some(pending) = &lineage.layout.pending {
-        return Err(Refusal::InProgress(pending.clone()).into());
+        return Err(ResizeError::InProgress(pending.clone()).into());
     }
     if upgrade::in_progress(lineage) {
-        return Err(Refusal::Upgrading.into());
+        return Err(ResizeError::Upgrading.into());
     }
     if let Some(hold) = &world.hold {
-        return Err(Refused::Unsafe(Reason::Held(hold.reason.clone())));
+        return Err(RequestRefusedError::Unsafe(Reason::Held(hold.reason.clone())));
     }
-    if let Some((_, old)) = world.words().find(|(_, state)| state.versions.is_none()) {
-        return Err(Refusal::PeerTooOld(old.name.clone()).into());
+    if let Some((_, old)) = world.peer_states().find(|(_, state)| state.versions.is_none()) {
+        return Err(ResizeError::PeerTooOld(old.name.clone()).into());
     }
-    roster::degradation(world, members).map_or(Ok(()), |problem| Err(Refusal::Blocked(problem).into()))
+    roster::degradation(world, members).map_or(Ok(()), |problem| Err(ResizeError::Blocked(problem).into()))
 }
 
-fn check_spares(world: &World, members: &[Member], needed: usize) -> Result<(), Refusal> {
+fn check_spares(world: &World, members: &[Member], needed: usize) -> Result<(), ResizeError> {
     let found = spares(world, members).len();
     if found < needed {
-        return Err(Refusal::TooFewSpares { found, needed });
+        return Err(ResizeError::TooFewSpares { found, needed });
     }
     // An adopted member may be listed under a DNS name that is still correct.
     let is_address = |host: &str| host == "localhost" || host.parse::<IpAddr>().is_ok();
     let is_stale = |url: &str| url != world.me.peer_url && safety::host(url).is_some_and(is_address);
     match members {
-        [only] if needed > 0 && is_stale(&only.peer_url) => Err(Refusal::StalePeerUrl {
+        [only] if needed > 0 && is_stale(&only.peer_url) => Err(ResizeError::StalePeerUrl {
             member: only.id,
             listed: only.peer_url.clone(),
             actual: world.me.peer_url.clone(),
@@ -168,7 +169,7 @@ fn check_spares(world: &World, members: &[Member], needed: usize) -> Result<(), 
 
 /// Returns the spares that read this cluster's backup store. A single node's default store is private to it.
 fn spares(world: &World, members: &[Member]) -> Vec<NodeId> {
-    let shared = world.lineage().map(|lineage| StoreWord::Lineage(lineage.lineage));
+    let shared = world.lineage().map(|lineage| StoreState::Lineage(lineage.lineage));
     let spares = roster::spares(world, members).into_iter();
     spares.filter(|(_, state)| Some(state.store) == shared).map(|(node, _)| node).collect()
 }
@@ -182,22 +183,22 @@ fn preview(world: &World, members: &[Member], pending: &Pending) -> Preview {
 }
 
 /// Returns the current and former IDs of the one reachable node that `given` identifies.
-fn find_node(world: &World, given: &str) -> Result<(NodeId, Vec<NodeId>), Refusal> {
-    let is_meant = |(node, state): &(NodeId, &Word)| {
+fn find_node(world: &World, given: &str) -> Result<(NodeId, Vec<NodeId>), ResizeError> {
+    let is_meant = |(node, state): &(NodeId, &NodeState)| {
         let label = state.name.rsplit_once('-').map(|(label, _)| label);
         let names = [Some(state.name.as_str()), label, safety::host(&state.peer_url), state.instance.as_deref()];
-        let id = given.parse().ok().or_else(|| crate::observe::node_in(given));
+        let id = given.parse().ok().or_else(|| crate::observe::parse_node_suffix(given));
         names.contains(&Some(given))
             || id.is_some_and(|id| id == *node || state.former.contains(&id))
-            || state.place.is_some_and(|place| given.parse().ok() == Some(place.member))
+            || state.place.is_some_and(|membership| given.parse().ok() == Some(membership.member))
     };
-    let own = node_state::word(world);
-    let nodes = || world.words().chain(world.node().map(|node| (node, &own)));
+    let own = node_state::own_state(world);
+    let nodes = || world.peer_states().chain(world.node().map(|node| (node, &own)));
     // Gossip lists a retired ID for a few more seconds.
-    let is_current = |(node, _): &(NodeId, &Word)| !nodes().any(|(_, state)| state.former.contains(node));
+    let is_current = |(node, _): &(NodeId, &NodeState)| !nodes().any(|(_, state)| state.former.contains(node));
     let found: Vec<_> = nodes().filter(is_meant).filter(is_current).collect();
     match found[..] {
         [(node, state)] => Ok((node, state.former.clone())),
-        _ => Err(Refusal::UnknownNode { given: given.to_owned(), matches: found.len() }),
+        _ => Err(ResizeError::UnknownNode { given: given.to_owned(), matches: found.len() }),
     }
 }

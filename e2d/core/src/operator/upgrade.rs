@@ -1,6 +1,6 @@
 //! Validates `e2d upgrade`, and reports its progress. Any node can do both.
 
-use super::Refused;
+use super::RequestRefusedError;
 use crate::action::Action;
 use crate::code::Code;
 use crate::id::Nonce;
@@ -53,18 +53,19 @@ pub fn overview(world: &World, planned: Option<&Lineage>) -> Overview {
 }
 
 /// Plans the lineage write for a change. Repeating a request is harmless.
-pub fn request(world: &World, change: Change) -> Result<Action, Refused> {
+pub fn request(world: &World, change: Change) -> Result<Action, RequestRefusedError> {
     if !world.policy.has_store {
-        return Err(Refused::NoStore);
+        return Err(RequestRefusedError::NoStore);
     }
-    let (stored, version) = world.stored().ok_or_else(|| Refused::Unsafe(store::wait_reason(world)))?;
+    let (stored, version) =
+        world.stored_lineage().ok_or_else(|| RequestRefusedError::Unsafe(store::wait_reason(world)))?;
     match world.lineage() {
         Some(known) if known == stored => {}
-        Some(known) if known.lineage != stored.lineage => return Err(Refused::NotCurrent),
-        _ => return Err(Refused::NotLooked),
+        Some(known) if known.lineage != stored.lineage => return Err(RequestRefusedError::NotCurrent),
+        _ => return Err(RequestRefusedError::NotLooked),
     }
     if stored.state != LineageState::Live {
-        return Err(Refused::Stands { epoch: stored.epoch, state: stored.state });
+        return Err(RequestRefusedError::Stands { epoch: stored.epoch, state: stored.state });
     }
     let target = match (change, rollout::current(world)) {
         (Change::To(requested), None) => start(world, stored, requested),
@@ -72,7 +73,7 @@ pub fn request(world: &World, change: Change) -> Result<Action, Refused> {
         (Change::Abort, Some((target, current))) => abort(world, target, current),
         (Change::Abort, None) => Err(unsupported("no upgrade is in progress; to go back, run `e2d upgrade VERSION`")),
     };
-    let target = target.map_err(|condition| Refused::Unsafe(Reason::Upgrade(condition)))?;
+    let target = target.map_err(|condition| RequestRefusedError::Unsafe(Reason::Upgrade(condition)))?;
     let lineage = Lineage { etcd: Some(Box::new(target)), ..stored.next(Nonce(nonces(world).0)) };
     Ok(Action::WriteLineage { replaces: Some(version.clone()), lineage: Box::new(lineage) })
 }

@@ -3,13 +3,13 @@
 //! etcd starts on the data unchanged. Once the cluster has quorum it gets a live lineage object. Without a store, the
 //! lineage exists only in the nodes' copies.
 
-pub use crate::query::membership::is_unrecorded;
+pub use crate::query::membership::lacks_lineage;
 
 use crate::action::Action;
 use crate::id::{ClusterId, Digest, Epoch, LineageId, Nonce};
 use crate::layout::Layout;
 use crate::lineage::{Claim, ClaimKind, FORMAT, Lineage, LineageState};
-use crate::memory::{Phase, Place, Recall, State};
+use crate::memory::{Membership, Phase, SavedClusterState, State};
 use crate::observe::{DataDir, Member, World};
 use crate::query::{member_list, membership, nonces};
 use crate::reason::Reason;
@@ -18,12 +18,12 @@ use crate::verdict::Verdict;
 /// Considers adopting unmanaged data, or creating the lineage of a running cluster that has none.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
-    let Some(place) = world.state.place else { return take(world) };
-    if !membership::is_unrecorded(&place) {
+    let Some(membership) = world.state.place else { return adopt_data(world) };
+    if !membership::lacks_lineage(&membership) {
         return Verdict::Idle;
     }
     if let Some(lineage) = world.lineage() {
-        return name(world, &place, lineage);
+        return join_lineage(world, &membership, lineage);
     }
     let (true, Some(members)) = (world.leads(), world.members()) else { return Verdict::Idle };
     if !world.policy.has_store {
@@ -31,9 +31,12 @@ pub fn consider(world: &World) -> Verdict {
         if members.iter().any(|member| member.node().is_none()) {
             return Verdict::Idle;
         }
-        let (lineage, claim) = own_name(place.cluster);
-        let lineage = live(world, &place, members, lineage, (claim, claim));
-        return Verdict::Act(Action::Recall(Box::new(Recall { lineage: Some(lineage), ..world.recall.clone() })));
+        let (lineage, claim) = derive_lineage_id(membership.cluster);
+        let lineage = live_lineage(world, &membership, members, lineage, (claim, claim));
+        return Verdict::Act(Action::Recall(Box::new(SavedClusterState {
+            lineage: Some(lineage),
+            ..world.recall.clone()
+        })));
     }
     let Some(view) = world.store_view() else { return Verdict::Idle };
     if view.lineage.is_some() || !view.archives.is_empty() {
@@ -41,12 +44,18 @@ pub fn consider(world: &World) -> Verdict {
     }
     let (nonce, claim) = nonces(world);
     let lineage = LineageId(nonce ^ claim.rotate_left(64) | 1);
-    let lineage = live(world, &place, members, lineage, (Nonce(nonce), Nonce(claim)));
+    let lineage = live_lineage(world, &membership, members, lineage, (Nonce(nonce), Nonce(claim)));
     Verdict::Act(Action::WriteLineage { replaces: None, lineage: Box::new(lineage) })
 }
 
 /// Builds the lineage object of a running cluster.
-fn live(world: &World, place: &Place, members: &[Member], lineage: LineageId, nonces: (Nonce, Nonce)) -> Lineage {
+fn live_lineage(
+    world: &World,
+    membership: &Membership,
+    members: &[Member],
+    lineage: LineageId,
+    nonces: (Nonce, Nonce),
+) -> Lineage {
     let (nonce, claim) = nonces;
     Lineage {
         format: FORMAT,
@@ -62,9 +71,9 @@ fn live(world: &World, place: &Place, members: &[Member], lineage: LineageId, no
             founders: vec![],
             source: None,
             evidence: vec!["adopted a running etcd cluster".to_owned()],
-            adopted: Some(place.cluster),
+            adopted: Some(membership.cluster),
         },
-        members: member_list::of(world, members),
+        members: member_list::build(world, members),
         ending: None,
         pinned: None,
         history: vec![],
@@ -74,15 +83,15 @@ fn live(world: &World, place: &Place, members: &[Member], lineage: LineageId, no
 }
 
 /// Derives the lineage ID and claim nonce from etcd's cluster ID.
-fn own_name(cluster: ClusterId) -> (LineageId, Nonce) {
+fn derive_lineage_id(cluster: ClusterId) -> (LineageId, Nonce) {
     let digest = Digest::of(&[b"e2d adopt 1".as_slice(), &cluster.0.to_be_bytes()].concat()).0;
     let half = |range: std::ops::Range<usize>| digest[range].iter().fold(0u128, |n, &b| n << 8 | u128::from(b));
     (LineageId(half(0..16)), Nonce(half(16..32)))
 }
 
 /// Records this node as a member of a cluster that has no lineage yet.
-fn take(world: &World) -> Verdict {
-    let Some(DataDir::Member(data)) = &world.data else { return unreadable(world) };
+fn adopt_data(world: &World) -> Verdict {
+    let Some(DataDir::Member(data)) = &world.data else { return wait_if_unreadable(world) };
     if world.state.phase != Phase::Empty {
         return Verdict::Idle;
     }
@@ -90,7 +99,7 @@ fn take(world: &World) -> Verdict {
     if had_an_identity || world.state.start > 0 {
         return Verdict::Wait(Reason::UnexpectedData);
     }
-    let place = Place {
+    let membership = Membership {
         lineage: LineageId(0),
         epoch: Epoch(0),
         claim: Nonce(0),
@@ -98,11 +107,11 @@ fn take(world: &World) -> Verdict {
         member: data.member,
         archive: None,
     };
-    let state = State { phase: Phase::Member, place: Some(place), ran: true, opened: true, ..world.state.clone() };
+    let state = State { phase: Phase::Member, place: Some(membership), ran: true, opened: true, ..world.state.clone() };
     Verdict::Act(Action::Remember(Box::new(state)))
 }
 
-fn unreadable(world: &World) -> Verdict {
+fn wait_if_unreadable(world: &World) -> Verdict {
     match &world.data {
         Some(DataDir::Unreadable(what) | DataDir::Unlogged(what)) => {
             Verdict::Wait(Reason::DataUnreadable(what.clone()))
@@ -112,11 +121,12 @@ fn unreadable(world: &World) -> Verdict {
 }
 
 /// Records the cluster's new lineage in the local state.
-fn name(world: &World, place: &Place, lineage: &Lineage) -> Verdict {
-    if lineage.cluster_id() != place.cluster {
-        return Verdict::Wait(Reason::OtherClusterKnown { disk: place.cluster, known: lineage.cluster_id() });
+fn join_lineage(world: &World, membership: &Membership, lineage: &Lineage) -> Verdict {
+    if lineage.cluster_id() != membership.cluster {
+        return Verdict::Wait(Reason::OtherClusterKnown { disk: membership.cluster, known: lineage.cluster_id() });
     }
-    let place = Place { lineage: lineage.lineage, epoch: lineage.epoch, claim: lineage.claim.nonce, ..*place };
-    let state = State { place: Some(place), ..world.state.clone() };
+    let membership =
+        Membership { lineage: lineage.lineage, epoch: lineage.epoch, claim: lineage.claim.nonce, ..*membership };
+    let state = State { place: Some(membership), ..world.state.clone() };
     Verdict::Act(Action::Remember(Box::new(state)))
 }

@@ -5,7 +5,7 @@
 
 use crate::action::Action;
 use crate::lineage::Lineage;
-use crate::memory::Place;
+use crate::memory::Membership;
 use crate::observe::{StoreView, World};
 use crate::query::backup;
 use crate::reason::Reason;
@@ -14,30 +14,35 @@ use crate::verdict::Verdict;
 /// Considers taking a snapshot.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
-    if let Some(doubt) = backup::suspension(world) {
-        return Verdict::Wait(doubt);
+    if let Some(reason) = backup::suspension(world) {
+        return Verdict::Wait(reason);
     }
-    let (true, Some(place)) = (backup::is_writer(world), world.state.place) else { return Verdict::Idle };
+    let (true, Some(membership)) = (backup::is_writer(world), world.state.place) else { return Verdict::Idle };
     let (Some(view), Some(_)) = (world.store_view(), world.status()) else { return Verdict::Idle };
     match &view.lineage {
         _ if backup::is_snapshot_due(world) => Verdict::Act(Action::Archive),
-        Some((stored, _)) if (stored.lineage, stored.claim.nonce) == (place.lineage, place.claim) => Verdict::Idle,
-        Some((stored, _)) => other(world, &place, stored),
-        None => unowned(view, &place),
+        Some((stored, _)) if (stored.lineage, stored.claim.nonce) == (membership.lineage, membership.claim) => {
+            Verdict::Idle
+        }
+        Some((stored, _)) => on_other_lineage(world, &membership, stored),
+        None => on_missing_lineage(view, &membership),
     }
 }
 
 /// Handles a store without a lineage object, which may hold another cluster's snapshots.
-fn unowned(view: &StoreView, place: &Place) -> Verdict {
-    match view.foreign_archive(place.lineage) {
-        Some(archive) => Verdict::Wait(Reason::OtherLineageStored { ours: place.lineage, theirs: archive.lineage }),
+fn on_missing_lineage(view: &StoreView, membership: &Membership) -> Verdict {
+    match view.foreign_snapshot(membership.lineage) {
+        Some(snapshot) => {
+            Verdict::Wait(Reason::OtherLineageStored { ours: membership.lineage, theirs: snapshot.lineage })
+        }
         None => Verdict::Idle,
     }
 }
 
 /// Handles a store whose lineage or epoch is not this cluster's.
-fn other(world: &World, place: &Place, stored: &Lineage) -> Verdict {
-    let known = world.lineage().filter(|known| known.lineage == place.lineage && known.claim.nonce == place.claim);
+fn on_other_lineage(world: &World, membership: &Membership, stored: &Lineage) -> Verdict {
+    let known =
+        world.lineage().filter(|known| known.lineage == membership.lineage && known.claim.nonce == membership.claim);
     match known {
         Some(known) if stored.lineage != known.lineage => {
             Verdict::Wait(Reason::OtherLineageStored { ours: known.lineage, theirs: stored.lineage })

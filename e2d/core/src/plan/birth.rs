@@ -15,7 +15,7 @@ use crate::query::{candidates, import, nonces, restore_point, store};
 use crate::reason::Reason;
 use crate::step::stagger;
 use crate::verdict::Verdict;
-use crate::word::StoreWord;
+use crate::word::StoreState;
 
 /// Considers a bootstrap.
 #[must_use]
@@ -37,19 +37,25 @@ pub fn consider(world: &World) -> Verdict {
         Ok(origin) => origin,
         Err(reason) => return Verdict::Wait(reason),
     };
-    let founders = match candidates::for_bootstrap(world) {
-        Candidates::Complete(founders) => founders,
+    let initial_members = match candidates::for_bootstrap(world) {
+        Candidates::Complete(initial_members) => initial_members,
         Candidates::Wait(reason) => return Verdict::Wait(reason),
     };
     let me = world.node();
-    let shown = if matches!(origin, Origin::Nothing) { StoreWord::Absent } else { StoreWord::ArchivesOnly };
-    let sees_it = |node: NodeId| Some(node) == me || world.words().any(|(id, word)| id == node && word.store == shown);
-    let able: Vec<NodeId> = founders.iter().map(|founder| founder.node).filter(|node| sees_it(*node)).collect();
-    let Some(position) = able.iter().position(|node| Some(*node) == me) else {
-        return Verdict::Wait(Reason::NoSeat { members: founders.len() });
+    let shown = if matches!(origin, Origin::Nothing) { StoreState::Absent } else { StoreState::ArchivesOnly };
+    let sees_it = |node: NodeId| {
+        Some(node) == me || world.peer_states().any(|(id, peer_state)| id == node && peer_state.store == shown)
     };
-    let steady =
-        world.visible().map(|(_, peer)| peer.steady_since.max(peer.store_since)).max().unwrap_or(world.listening_since);
+    let able: Vec<NodeId> =
+        initial_members.iter().map(|initial_member| initial_member.node).filter(|node| sees_it(*node)).collect();
+    let Some(position) = able.iter().position(|node| Some(*node) == me) else {
+        return Verdict::Wait(Reason::NoSeat { members: initial_members.len() });
+    };
+    let steady = world
+        .live_peers()
+        .map(|(_, peer)| peer.steady_since.max(peer.store_since))
+        .max()
+        .unwrap_or(world.listening_since);
     if world.now.since(steady) < stagger(position) {
         return Verdict::Wait(Reason::AnothersTurn(able[0]));
     }
@@ -61,20 +67,20 @@ pub fn consider(world: &World) -> Verdict {
             None,
             "the backup store is empty and no reachable node has data".to_owned(),
         ),
-        Origin::Imported(archive) => (
+        Origin::Imported(snapshot) => (
             ClaimKind::Import,
-            archive.lineage,
+            snapshot.lineage,
             Some(Source {
-                archive: archive.id,
-                epoch: archive.epoch,
-                revision: archive.revision,
+                archive: snapshot.id,
+                epoch: snapshot.epoch,
+                revision: snapshot.revision,
                 bump: world.policy.bump,
             }),
-            format!("snapshot {} was imported at an operator's request", archive.id),
+            format!("snapshot {} was imported at an operator's request", snapshot.id),
         ),
         // An import in progress is invisible to peers, so only the first node imports.
-        Origin::Old if Some(founders[0].node) != me => {
-            return Verdict::Wait(Reason::AnothersTurn(founders[0].node));
+        Origin::Old if Some(initial_members[0].node) != me => {
+            return Verdict::Wait(Reason::AnothersTurn(initial_members[0].node));
         }
         Origin::Old => return Verdict::Act(Action::Import),
     };
@@ -85,7 +91,7 @@ pub fn consider(world: &World) -> Verdict {
         nonce: Nonce(random),
         by: able[position],
         kind,
-        founders,
+        founders: initial_members,
         source,
         evidence: vec![evidence],
         adopted: None,

@@ -4,7 +4,7 @@
 //! voters serve, followers first; the leader transfers leadership before its turn. After a slow one, the others wait
 //! for an idle period or an operator request.
 
-pub use crate::step::maintenance::space;
+pub use crate::step::maintenance::database_size;
 
 use crate::observe::{Member, World};
 use crate::reason::Reason;
@@ -13,9 +13,9 @@ use crate::verdict::Verdict;
 use std::time::Duration;
 
 /// The threshold for a slow defragmentation, roughly etcd's request timeout.
-const SLOW: Duration = Duration::from_secs(5);
+const SLOW_THRESHOLD: Duration = Duration::from_secs(5);
 /// How long the cluster must have had no writes before the next defragmentation, after a slow one.
-const QUIET: Duration = Duration::from_mins(1);
+const QUIET_PERIOD: Duration = Duration::from_mins(1);
 /// The minimum interval between automatic defragmentations of a member.
 const MIN_INTERVAL: Duration = Duration::from_hours(1);
 /// Multiplies the space that a defragmentation must reclaim in a single-member cluster.
@@ -28,8 +28,8 @@ pub fn consider(world: &World) -> Verdict {
     let Some(next) = maintenance::followers_first(world, members).find(|member| is_due(world, members, member)) else {
         return Verdict::Idle;
     };
-    let slow = world.upkeep.defragmented.iter().find(|(_, last)| last.value.took > SLOW);
-    let is_quiet = world.etcd.written_at.is_some_and(|at| world.now.since(at) >= QUIET);
+    let slow = world.upkeep.defragmented.iter().find(|(_, last)| last.value.took > SLOW_THRESHOLD);
+    let is_quiet = world.etcd.written_at.is_some_and(|at| world.now.since(at) >= QUIET_PERIOD);
     if let Some((member, last)) = slow.filter(|_| !is_quiet) {
         return Verdict::Wait(Reason::DefragWasSlow { member: *member, took: last.value.took });
     }
@@ -44,8 +44,8 @@ fn is_due(world: &World, members: &[Member], member: &Member) -> bool {
         return false;
     }
     let enough = if members.len() == 1 { enough.saturating_mul(SINGLE_MEMBER_FACTOR) } else { enough };
-    maintenance::space(world, member).is_some_and(|space| {
-        let gain = space.gain_bytes();
-        (gain >= enough && gain > space.used_bytes) || (space.is_tight() && gain >= space.quota_bytes / 10)
+    maintenance::database_size(world, member).is_some_and(|space| {
+        let gain = space.reclaimable_bytes();
+        (gain >= enough && gain > space.used_bytes) || (space.is_near_quota() && gain >= space.quota_bytes / 10)
     })
 }

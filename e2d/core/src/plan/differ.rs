@@ -5,26 +5,29 @@
 //! alarm is disarmed once all hashes match.
 
 use crate::action::{Action, StopReason};
-use crate::observe::{Accord, World};
+use crate::observe::{HashAgreement, World};
 use crate::reason::Reason;
 use crate::safety;
 use crate::verdict::Verdict;
 
 /// Returns the comparison result, which only the leader has.
-fn accord(world: &World) -> Option<&Accord> {
+fn leader_agreement(world: &World) -> Option<&HashAgreement> {
     world.leads().then_some(&world.etcd.accord)
 }
 
 /// Considers stopping the local leader because it has diverged.
 #[must_use]
-pub fn own(world: &World) -> Verdict {
-    let (Some(accord), Some(place), Some(members)) = (accord(world), world.state.place, world.members()) else {
+pub fn stop_diverged_leader(world: &World) -> Verdict {
+    let (Some(agreement), Some(membership), Some(members)) =
+        (leader_agreement(world), world.state.place, world.members())
+    else {
         return Verdict::Idle;
     };
-    let goes_on = || safety::may_change(world, members, place.member, |member| member.id != place.member).is_ok();
-    match accord.strays.contains(&place.member) {
+    let keeps_quorum =
+        || safety::may_change(world, members, membership.member, |member| member.id != membership.member).is_ok();
+    match agreement.strays.contains(&membership.member) {
         false => Verdict::Idle,
-        true if goes_on() => Verdict::Act(Action::Stop { why: StopReason::Differs }),
+        true if keeps_quorum() => Verdict::Act(Action::Stop { why: StopReason::Differs }),
         // Waiting blocks membership changes, which would copy the diverged data to a learner.
         true => Verdict::Wait(Reason::MembersDiffer),
     }
@@ -33,11 +36,11 @@ pub fn own(world: &World) -> Verdict {
 /// Considers removing a diverged follower. An unsafe removal does not block later decisions.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
-    let (Some(accord), Some(members)) = (accord(world), world.members()) else { return Verdict::Idle };
-    let mut strays = members.iter().filter(|member| accord.strays.contains(&member.id));
-    match strays.find_map(|stray| safety::prove_stray(world, members, stray).ok()) {
+    let (Some(agreement), Some(members)) = (leader_agreement(world), world.members()) else { return Verdict::Idle };
+    let mut diverged = members.iter().filter(|member| agreement.strays.contains(&member.id));
+    match diverged.find_map(|suspect| safety::prove_diverged(world, members, suspect).ok()) {
         Some(evidence) => Verdict::Act(Action::Remove(evidence)),
-        None if accord.alarm && accord.is_whole => Verdict::Act(Action::Disarm),
+        None if agreement.alarm && agreement.is_whole => Verdict::Act(Action::Disarm),
         None => Verdict::Idle,
     }
 }

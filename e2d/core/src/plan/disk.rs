@@ -6,7 +6,7 @@
 use crate::action::{Action, Refusal, StopReason};
 use crate::id::NodeId;
 use crate::lineage::{ClaimKind, LineageState};
-use crate::memory::{FORMER_IDS, Identity, Phase};
+use crate::memory::{Identity, MAX_FORMER_IDS, Phase};
 use crate::observe::{DataDir, World};
 use crate::query::{membership, nonces};
 use crate::reason::Reason;
@@ -31,7 +31,7 @@ pub fn consider(world: &World) -> Verdict {
         }
     }
     let Some(identity) = &world.identity else {
-        return Verdict::Act(Action::Identify(fresh(world, vec![])));
+        return Verdict::Act(Action::Identify(new_identity(world, vec![])));
     };
     let empty = *data == DataDir::Empty;
     let running = world.runs().is_some();
@@ -44,18 +44,18 @@ pub fn consider(world: &World) -> Verdict {
             let mut former = identity.former.clone();
             // Announce the retired ID only from the member's own address. A copy that announced it would get the
             // original removed.
-            if membership::home(world) == Some(world.me.peer_url.as_str()) {
+            if membership::expected_peer_url(world) == Some(world.me.peer_url.as_str()) {
                 former.push(identity.node);
             }
-            former.drain(..former.len().saturating_sub(FORMER_IDS));
-            Verdict::Act(Action::Identify(fresh(world, former)))
+            former.drain(..former.len().saturating_sub(MAX_FORMER_IDS));
+            Verdict::Act(Action::Identify(new_identity(world, former)))
         }
         // etcd may have voted under this identity, and those votes are lost with its data.
-        Phase::Member | Phase::Sealed if empty && !running => retire(world, missing(world, "the data")),
+        Phase::Member | Phase::Sealed if empty && !running => retire(world, describe_missing(world, "the data")),
         // The same holds for a joining or initial member, unless this process is about to start etcd for the first
         // time.
         Phase::Joining | Phase::Founding if empty && !running && world.state.ran && !about_to_start(world) => {
-            retire(world, missing(world, "the raft log"))
+            retire(world, describe_missing(world, "the raft log"))
         }
         // The disk was rolled back to before it joined.
         Phase::Empty if empty && was_a_member(world, identity.node) => retire(
@@ -63,20 +63,23 @@ pub fn consider(world: &World) -> Verdict {
             "disk rolled back: it is empty, but the member list shows that this member has run".to_owned(),
         ),
         // The disk was rolled back to before its restore. (A bootstrap marks members as started in advance.)
-        Phase::Founding if !running && !world.state.ran && restores(world) && was_a_member(world, identity.node) => {
+        Phase::Founding
+            if !running && !world.state.ran && is_restored_epoch(world) && was_a_member(world, identity.node) =>
+        {
             retire(world, "disk rolled back: it has no record of a start, but the member list shows one".to_owned())
         }
-        Phase::Member | Phase::Joining | Phase::Sealed | Phase::Founding | Phase::Empty => mismatch(world),
+        Phase::Member | Phase::Joining | Phase::Sealed | Phase::Founding | Phase::Empty => check_data_mismatch(world),
     }
 }
 
-fn restores(world: &World) -> bool {
+fn is_restored_epoch(world: &World) -> bool {
     world.lineage().is_some_and(|lineage| lineage.claim.kind != ClaimKind::Birth)
 }
 
 /// Returns whether this process has a start pending, or saw etcd exit before writing anything.
 fn about_to_start(world: &World) -> bool {
-    let wrote_nothing = world.launched.is_some() && world.launched == world.state.place.map(|place| place.claim);
+    let wrote_nothing =
+        world.launched.is_some() && world.launched == world.state.place.map(|membership| membership.claim);
     world.raised == Some(world.state.start) || world.promised.is_some() || wrote_nothing
 }
 
@@ -87,24 +90,27 @@ fn was_a_member(world: &World, me: NodeId) -> bool {
 }
 
 /// Refuses data that belongs to a different member than the local state records.
-fn mismatch(world: &World) -> Verdict {
-    let (Some(DataDir::Member(data)), Some(place)) = (&world.data, world.state.place) else { return Verdict::Idle };
-    if (data.cluster, data.member) == (place.cluster, place.member) {
+fn check_data_mismatch(world: &World) -> Verdict {
+    let (Some(DataDir::Member(data)), Some(membership)) = (&world.data, world.state.place) else {
+        return Verdict::Idle;
+    };
+    if (data.cluster, data.member) == (membership.cluster, membership.member) {
         return Verdict::Idle;
     }
     let why = Refusal::DataMismatch(format!(
         "found member {} of cluster {}, expected member {} of cluster {}",
-        data.member, data.cluster, place.member, place.cluster
+        data.member, data.cluster, membership.member, membership.cluster
     ));
     Verdict::Act(Action::Refuse { why })
 }
 
-fn missing(world: &World, what: &str) -> String {
-    let whose = world.state.place.map(|place| format!(" of member {} of epoch {}", place.member, place.epoch));
+fn describe_missing(world: &World, what: &str) -> String {
+    let whose =
+        world.state.place.map(|membership| format!(" of member {} of epoch {}", membership.member, membership.epoch));
     format!("{what}{} is missing", whose.unwrap_or_default())
 }
 
-fn fresh(world: &World, former: Vec<NodeId>) -> Identity {
+fn new_identity(world: &World, former: Vec<NodeId>) -> Identity {
     let (_, random) = nonces(world);
     Identity {
         node: NodeId((random as u64).max(1)),

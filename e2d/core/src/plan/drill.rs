@@ -6,7 +6,7 @@
 
 use crate::action::Action;
 use crate::id::NodeId;
-use crate::memory::Place;
+use crate::memory::Membership;
 use crate::observe::{Member, Process, StoreView, World};
 use crate::query::backup;
 use crate::reason::Reason;
@@ -18,33 +18,33 @@ use std::time::Duration;
 /// The minimum etcd uptime before a drill.
 const MIN_UPTIME: Duration = Duration::from_mins(5);
 /// The retry interval after a failed drill, by when there is a new snapshot.
-const RETRY_AFTER: Duration = Duration::from_hours(1);
+const RETRY_INTERVAL: Duration = Duration::from_hours(1);
 /// The disk space to leave for the serving etcd.
 const RESERVE_BYTES: u64 = 1 << 30;
 
 /// Considers running a restore drill.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
-    let (Some(place), Some(members), Some(view)) = (world.state.place, world.members(), world.store_view()) else {
+    let (Some(membership), Some(members), Some(view)) = (world.state.place, world.members(), world.store_view()) else {
         return Verdict::Idle;
     };
     let Some(newest) = view
-        .taken_of(&place)
-        .max_by_key(|archive| (archive.revision, archive.index))
-        .filter(|_| is_due(world, &place, view))
+        .verified_snapshots(&membership)
+        .max_by_key(|snapshot| (snapshot.revision, snapshot.index))
+        .filter(|_| is_due(world, &membership, view))
     else {
         return Verdict::Idle;
     };
-    if !is_ours(world, members) || backup::is_snapshot_due(world) || backup::suspension(world).is_some() {
+    if !is_drill_runner(world, members) || backup::is_snapshot_due(world) || backup::suspension(world).is_some() {
         return Verdict::Idle;
     }
     if members.len() < world.size() {
         return Verdict::Wait(Reason::NodesMissing { present: members.len(), needed: world.size() });
     }
-    if let Some(away) = members.iter().find(|member| member.id != place.member && is_down(world, member)) {
-        return Verdict::Wait(Reason::NoDrillWithout(away.id));
+    if let Some(down) = members.iter().find(|member| member.id != membership.member && is_down(world, member)) {
+        return Verdict::Wait(Reason::NoDrillWithout(down.id));
     }
-    match (room_bytes(newest.size_bytes), world.free_bytes) {
+    match (required_disk_bytes(newest.size_bytes), world.free_bytes) {
         (_, None) => Verdict::Idle,
         (needed_bytes, Some(free_bytes)) if free_bytes < needed_bytes => {
             Verdict::Wait(Reason::NoRoomToRestore { needed_bytes, free_bytes })
@@ -55,35 +55,37 @@ pub fn consider(world: &World) -> Verdict {
 
 /// Returns the free disk space that a drill needs: the database and its deltas, or three copies with etcd 3.4.
 #[must_use]
-pub fn room_bytes(database_bytes: u64) -> u64 {
+pub fn required_disk_bytes(database_bytes: u64) -> u64 {
     database_bytes.saturating_mul(2).saturating_add(database_bytes.max(RESERVE_BYTES))
 }
 
 /// Returns whether this epoch has no recent drill.
-fn is_due(world: &World, place: &Place, view: &StoreView) -> bool {
+fn is_due(world: &World, membership: &Membership, view: &StoreView) -> bool {
     let interval = world.policy.drill_interval;
     let Process::Running { since, .. } = world.etcd.process else { return false };
-    let looked = world.store.as_ref().map_or(Duration::ZERO, |seen| world.now.since(seen.at));
-    let is_over = view.drill.filter(|last| last.epoch == place.epoch).is_none_or(|last| {
-        let pause = if last.passed { interval } else { interval.min(RETRY_AFTER) };
-        last.ago.saturating_add(looked) >= pause
+    let poll_age = world.store.as_ref().map_or(Duration::ZERO, |seen| world.now.since(seen.at));
+    let is_expired = view.drill.filter(|last| last.epoch == membership.epoch).is_none_or(|last| {
+        let pause = if last.passed { interval } else { interval.min(RETRY_INTERVAL) };
+        last.ago.saturating_add(poll_age) >= pause
     });
-    !interval.is_zero() && is_over && world.now.since(since) >= interval.min(MIN_UPTIME)
+    !interval.is_zero() && is_expired && world.now.since(since) >= interval.min(MIN_UPTIME)
 }
 
 /// Returns whether this node runs the drill: it is the serving follower with the lowest node ID, or the only member.
-fn is_ours(world: &World, members: &[Member]) -> bool {
+fn is_drill_runner(world: &World, members: &[Member]) -> bool {
     if world.leads() {
         return members.len() == 1;
     }
     let follows = |progress: Progress| progress.serves && !progress.leads;
-    let mut followers = world.words().filter(|(_, word)| word.progress.is_some_and(follows)).map(|(node, _)| node);
+    let mut followers =
+        world.peer_states().filter(|(_, peer_state)| peer_state.progress.is_some_and(follows)).map(|(node, _)| node);
     world.serves() && world.node().is_some_and(|me: NodeId| followers.all(|node| me < node))
 }
 
 /// Returns whether a member is not serving. Members without e2d are assumed healthy.
 fn is_down(world: &World, member: &Member) -> bool {
-    let is_serving =
-        |node: NodeId| world.words().find(|(other, _)| *other == node).is_some_and(|(_, word)| word.serves());
+    let is_serving = |node: NodeId| {
+        world.peer_states().find(|(other, _)| *other == node).is_some_and(|(_, peer_state)| peer_state.serves())
+    };
     safety::node_of(world, member).is_some_and(|node| !is_serving(node))
 }

@@ -12,13 +12,13 @@ use crate::verdict::Verdict;
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     if !world.leads() {
-        return match safety::unattended_leader(world) {
+        return match safety::unsupervised_leader(world) {
             Some((leader, node)) => Verdict::Wait(Reason::LeaderUnattended { leader, node }),
             None => Verdict::Idle,
         };
     }
-    let (Some(members), Some(place)) = (world.members(), world.state.place) else { return Verdict::Idle };
-    let suspect = |member: &&Member| member.id != place.member && safety::may_be_dead(world, member);
+    let (Some(members), Some(membership)) = (world.members(), world.state.place) else { return Verdict::Idle };
+    let suspect = |member: &&Member| member.id != membership.member && safety::may_be_dead(world, member);
     let mut waiting = Verdict::Idle;
     for member in members.iter().filter(suspect) {
         // `learner` times out learners that never started.

@@ -6,29 +6,29 @@
 
 use crate::action::{Action, Refusal, StopReason};
 use crate::lineage::{Lineage, LineageState};
-use crate::memory::{Phase, Place, State};
+use crate::memory::{Membership, Phase, State};
 use crate::observe::{DataDir, World};
 use crate::query::membership;
 use crate::reason::Reason;
 use crate::safety;
 use crate::step::retire;
 use crate::verdict::Verdict;
-use crate::word::Word;
+use crate::word::NodeState;
 
 /// Considers whether this disk's epoch is over.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
-    let Some(place) = world.state.place else { return Verdict::Idle };
+    let Some(membership) = world.state.place else { return Verdict::Idle };
     if let Some(refusal) = other_lineage(world) {
         return refusal;
     }
-    let Some(lineage) = world.lineage().filter(|lineage| lineage.lineage == place.lineage) else {
+    let Some(lineage) = world.lineage().filter(|lineage| lineage.lineage == membership.lineage) else {
         return Verdict::Idle;
     };
-    let is_newer = lineage.epoch > place.epoch;
-    let conflicts = lineage.epoch == place.epoch && lineage.claim.nonce != place.claim;
+    let is_newer = lineage.epoch > membership.epoch;
+    let conflicts = lineage.epoch == membership.epoch && lineage.claim.nonce != membership.claim;
     if !is_newer && !conflicts {
-        return if safety::is_outvoted(world, lineage) {
+        return if safety::has_majority_left(world, lineage) {
             retire(world, "a majority of the members has bootstrapped another cluster".to_owned())
         } else {
             Verdict::Idle
@@ -36,52 +36,53 @@ pub fn consider(world: &World) -> Verdict {
     }
     // An initial member that never served either joins the new claim (`start_epoch`), or replaces that claim if it
     // stalls (`claim`).
-    let is_named = world.node().is_some_and(|me| lineage.founder(me).is_some());
+    let is_named = world.node().is_some_and(|me| lineage.initial_member(me).is_some());
     let never_served = world.state.phase == Phase::Founding && !world.state.opened;
-    let founds_again = never_served && lineage.state == LineageState::Forming && (is_named || is_newer);
+    let may_rejoin_claim = never_served && lineage.state == LineageState::Forming && (is_named || is_newer);
     if world.runs().is_some() {
-        return Verdict::Act(Action::Stop { why: StopReason::Fenced { ours: place.epoch, known: lineage.epoch } });
+        return Verdict::Act(Action::Stop { why: StopReason::Fenced { ours: membership.epoch, known: lineage.epoch } });
     }
-    let unsaved = unsaved_writes(world, lineage, &place).filter(|_| is_newer);
+    let unsaved = unsaved_writes(world, lineage, &membership).filter(|_| is_newer);
     if unsaved.is_some() && world.epoch_end.had_quorum && world.state.because.is_none() {
-        let because = Some(format!("fenced by epoch {} while epoch {} had quorum", lineage.epoch, place.epoch));
+        let because = Some(format!("fenced by epoch {} while epoch {} had quorum", lineage.epoch, membership.epoch));
         return Verdict::Act(Action::Remember(Box::new(State { because, ..world.state.clone() })));
     }
-    let is_newer_member = |word: &Word| word.holds(lineage.lineage, lineage.epoch);
-    let is_kept = world.state.because.is_some() || !world.words().any(|(_, word)| is_newer_member(word));
+    let is_newer_member = |peer_state: &NodeState| peer_state.has_epoch_data(lineage.lineage, lineage.epoch);
+    let is_kept =
+        world.state.because.is_some() || !world.peer_states().any(|(_, peer_state)| is_newer_member(peer_state));
     match lineage.state {
-        _ if founds_again => Verdict::Idle,
-        _ if conflicts => Verdict::Wait(Reason::ClaimsConflict(place.epoch)),
+        _ if may_rejoin_claim => Verdict::Idle,
+        _ if conflicts => Verdict::Wait(Reason::ClaimsConflict(membership.epoch)),
         LineageState::Forming => Verdict::Wait(Reason::NewerEpochForms(lineage.epoch)),
         LineageState::Live | LineageState::Pausing | LineageState::Paused => {
             if let Some(reason) = unsaved.filter(|_| is_kept) {
                 return Verdict::Wait(reason);
             }
-            let (ours, newer) = (place.epoch, lineage.epoch);
+            let (ours, newer) = (membership.epoch, lineage.epoch);
             retire(world, format!("local data is from epoch {ours}, but epoch {newer} is {}", lineage.state))
         }
     }
 }
 
 /// Returns the reason to keep the local data, if it has or may have writes that the newer epoch lacks.
-fn unsaved_writes(world: &World, lineage: &Lineage, place: &Place) -> Option<Reason> {
+fn unsaved_writes(world: &World, lineage: &Lineage, membership: &Membership) -> Option<Reason> {
     if world.state.phase != Phase::Member || !matches!(world.data, Some(DataDir::Member(_))) {
         return None;
     }
-    let restored = lineage.sources().find(|source| source.epoch == place.epoch).map(|source| source.revision);
+    let restored = lineage.sources().find(|source| source.epoch == membership.epoch).map(|source| source.revision);
     let revision = world.epoch_end.disk_revision;
     let has_more = revision.is_none_or(|revision| Some(revision) > restored);
-    has_more.then_some(Reason::FencedWithWrites { ours: place.epoch, newer: lineage.epoch, revision, restored })
+    has_more.then_some(Reason::FencedWithWrites { ours: membership.epoch, newer: lineage.epoch, revision, restored })
 }
 
 /// Refuses to start when the store holds another lineage than the disk. A running member is not stopped.
 fn other_lineage(world: &World) -> Option<Verdict> {
-    let place = world.state.place?;
-    let (stored, _) = world.stored()?;
-    let differs = stored.lineage != place.lineage && !membership::is_unrecorded(&place);
+    let membership = world.state.place?;
+    let (stored, _) = world.stored_lineage()?;
+    let differs = stored.lineage != membership.lineage && !membership::lacks_lineage(&membership);
     let idle = world.runs().is_none() && matches!(world.state.phase, Phase::Member | Phase::Sealed);
     (differs && idle).then(|| {
-        let (disk, store) = (place.lineage.to_string(), stored.lineage.to_string());
+        let (disk, store) = (membership.lineage.to_string(), stored.lineage.to_string());
         Verdict::Act(Action::Refuse { why: Refusal::OtherLineage { disk, store } })
     })
 }

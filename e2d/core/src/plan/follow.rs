@@ -13,7 +13,7 @@ use crate::query::{candidates, loss, restore_point, store};
 use crate::reason::Reason;
 use crate::step::{next_epoch, survivor};
 use crate::verdict::Verdict;
-use crate::word::{StoreWord, Word};
+use crate::word::{NodeState, StoreState};
 
 /// Epochs to skip. Stalled claims may have used many, and their leftovers must not look newer.
 const SKIPPED_EPOCHS: u64 = 100_000;
@@ -22,21 +22,22 @@ const SKIPPED_EPOCHS: u64 = 100_000;
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let Some(LostLineage { view, id, since }) = store::lost_lineage(world) else { return Verdict::Idle };
-    if !candidates::is_free(world) || world.runs().is_some() {
+    if !candidates::is_eligible(world) || world.runs().is_some() {
         return Verdict::Idle;
     }
-    let remaining = store::REWRITTEN_WITHIN.saturating_sub(world.now.since(since));
+    let remaining = store::REWRITE_TIMEOUT.saturating_sub(world.now.since(since));
     if !remaining.is_zero() {
         return Verdict::Wait(Reason::MayBeRewritten { remaining });
     }
-    if let Some((node, _)) = world.words().find(|(_, word)| !word.is_free()) {
+    if let Some((node, _)) = world.peer_states().find(|(_, peer_state)| !peer_state.is_available()) {
         return Verdict::Wait(Reason::SomebodyHasData(node));
     }
-    let theirs = |word: &Word| if let StoreWord::Lineage(theirs) = word.store { Some(theirs) } else { None };
-    if let Some((node, theirs)) = world.words().find_map(|(node, word)| Some((node, theirs(word)?))) {
+    let theirs =
+        |peer_state: &NodeState| if let StoreState::Lineage(theirs) = peer_state.store { Some(theirs) } else { None };
+    if let Some((node, theirs)) = world.peer_states().find_map(|(node, peer_state)| Some((node, theirs(peer_state)?))) {
         return Verdict::Wait(Reason::StoreNotShared { node, theirs });
     }
-    let Some(mut past) = past(world, view, id) else { return Verdict::Wait(Reason::NothingToFollow(id)) };
+    let Some(mut past) = reconstruct(world, view, id) else { return Verdict::Wait(Reason::NothingToFollow(id)) };
     let pinned = past.pinned.and_then(|pinned| view.archives.iter().find(|archive| archive.id == pinned.archive));
     match pinned.map(|snapshot| survivor::covers_backups(world, &past, snapshot)) {
         Some(Err(verdict)) => return verdict,
@@ -49,8 +50,8 @@ pub fn consider(world: &World) -> Verdict {
         Err(reason) => return Verdict::Wait(reason),
     };
     let bump = source.bump.saturating_add(world.policy.bump.saturating_mul(SKIPPED_EPOCHS));
-    let told = "--lineage declares the lineage object and all disks lost";
-    let evidence = std::iter::once(told.to_owned()).chain(warning).collect();
+    let declaration = "--lineage declares the lineage object and all disks lost";
+    let evidence = std::iter::once(declaration.to_owned()).chain(warning).collect();
     match next_epoch::claim(world, &past, None, Source { bump, ..source }, evidence) {
         Verdict::Act(Action::WriteLineage { replaces, mut lineage }) => {
             lineage.epoch = Epoch(lineage.epoch.0.saturating_add(SKIPPED_EPOCHS));
@@ -61,16 +62,16 @@ pub fn consider(world: &World) -> Verdict {
 }
 
 /// Reconstructs the lost lineage object.
-fn past(world: &World, view: &StoreView, id: LineageId) -> Option<Lineage> {
-    let ours = view.archives.iter().filter(|archive| archive.lineage == id && archive.epoch != Epoch(0));
+fn reconstruct(world: &World, view: &StoreView, id: LineageId) -> Option<Lineage> {
+    let ours = view.archives.iter().filter(|snapshot| snapshot.lineage == id && snapshot.epoch != Epoch(0));
     // Uncommitted entries that only a sealed disk had were discarded if a snapshot from a later term exists.
     let newest =
-        ours.max_by_key(|archive| (archive.epoch, archive.term, archive.reaches, !archive.sealed, archive.index));
-    let closed = view.closed.iter().filter(|closed| closed.lineage.is_none_or(|of| of == id));
-    let epochs = newest.map(|newest| newest.epoch).into_iter().chain(closed.map(|closed| closed.epoch));
+        ours.max_by_key(|snapshot| (snapshot.epoch, snapshot.term, snapshot.reaches, !snapshot.sealed, snapshot.index));
+    let unreadable = view.closed.iter().filter(|unreadable| unreadable.lineage.is_none_or(|of| of == id));
+    let epochs = newest.map(|newest| newest.epoch).into_iter().chain(unreadable.map(|unreadable| unreadable.epoch));
     let epoch = epochs.chain(world.lineage().map(|known| known.epoch)).max()?;
     let known = world.lineage().filter(|known| known.epoch == epoch).cloned();
-    let told = || Lineage {
+    let synthesize = || Lineage {
         format: FORMAT,
         lineage: id,
         seq: 1,
@@ -95,5 +96,5 @@ fn past(world: &World, view: &StoreView, id: LineageId) -> Option<Lineage> {
     };
     // A final snapshot counts only if it is pinned.
     let pinned = newest.map(survivor::pin);
-    Some(Lineage { epoch, ending: None, pinned, ..known.unwrap_or_else(told) })
+    Some(Lineage { epoch, ending: None, pinned, ..known.unwrap_or_else(synthesize) })
 }

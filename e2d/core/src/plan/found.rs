@@ -9,15 +9,15 @@
 
 use crate::action::{Action, Cluster, Launch, Refusal, StopReason};
 use crate::id::{NodeId, Nonce};
-use crate::lineage::{ClaimKind, Founder, Lineage, LineageState, Recorded};
-use crate::memory::{Phase, Place, State};
+use crate::lineage::{ClaimKind, InitialMember, Lineage, LineageState, StoredMember};
+use crate::memory::{Membership, Phase, State};
 use crate::observe::{DataDir, ExitCause, Gate, Process, World};
 use crate::query::{health, nonces, store};
 use crate::reason::Reason;
 use crate::step::{retire, stagger, startup};
 use crate::verdict::Verdict;
-use crate::vow::Vow;
-use crate::word::{EtcdWord, Word};
+use crate::vow::BootstrapVote;
+use crate::word::{EtcdState, NodeState};
 use crate::{quorum, safety};
 use std::time::Duration;
 
@@ -34,66 +34,68 @@ const MAX_READ_AGE: Duration = Duration::from_secs(2);
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let (Some(me), Some(lineage)) = (world.node(), world.lineage()) else { return Verdict::Idle };
-    let Some(founder) = lineage.founder(me) else { return Verdict::Idle };
+    let Some(initial_member) = lineage.initial_member(me) else { return Verdict::Idle };
     // The claim may name another machine with a copy of this disk.
-    let meant = safety::host(&founder.peer_url) == safety::host(&world.me.peer_url);
-    let promised = world.state.place.is_some_and(|place| place.claim == lineage.claim.nonce);
-    if !meant && matches!(world.state.phase, Phase::Empty | Phase::Founding) {
-        return match world.state.place.filter(|_| promised && lineage.state == LineageState::Live) {
-            Some(place) => startup::on_moved_disk(world, &place, &founder.peer_url),
+    let is_named_host = safety::host(&initial_member.peer_url) == safety::host(&world.me.peer_url);
+    let committed = world.state.place.is_some_and(|membership| membership.claim == lineage.claim.nonce);
+    if !is_named_host && matches!(world.state.phase, Phase::Empty | Phase::Founding) {
+        return match world.state.place.filter(|_| committed && lineage.state == LineageState::Live) {
+            Some(membership) => startup::on_moved_disk(world, &membership, &initial_member.peer_url),
             // The member may have been replaced since.
-            None if lineage.state == LineageState::Live && lineage.recorded(me).is_none() => Verdict::Idle,
-            None => Verdict::Wait(Reason::Elsewhere(founder.peer_url.clone())),
+            None if lineage.state == LineageState::Live && lineage.stored_member(me).is_none() => Verdict::Idle,
+            None => Verdict::Wait(Reason::Elsewhere(initial_member.peer_url.clone())),
         };
     }
     match (world.state.phase, lineage.state) {
-        (Phase::Empty | Phase::Founding, LineageState::Forming) if !promised => promise(world, lineage, founder),
+        (Phase::Empty | Phase::Founding, LineageState::Forming) if !committed => {
+            commit_to_claim(world, lineage, initial_member)
+        }
         // This node is late for a restore, but still in the member list. A bootstrap cannot get here, because it waits
         // for all its members.
         (Phase::Empty | Phase::Founding, LineageState::Live)
-            if !promised && lineage.recorded(me).is_some_and(|member| !member.started) =>
+            if !committed && lineage.stored_member(me).is_some_and(|member| !member.started) =>
         {
-            promise(world, lineage, founder)
+            commit_to_claim(world, lineage, initial_member)
         }
-        (Phase::Founding, _) if promised => advance(world, lineage, founder),
-        (Phase::Member, LineageState::Live) if promised => reopen(world, lineage),
+        (Phase::Founding, _) if committed => advance(world, lineage, initial_member),
+        (Phase::Member, LineageState::Live) if committed => reopen(world, lineage),
         _ => Verdict::Idle,
     }
 }
 
 /// Durably commits to the claim, once this node has read it from the store.
-fn promise(world: &World, lineage: &Lineage, founder: &Founder) -> Verdict {
+fn commit_to_claim(world: &World, lineage: &Lineage, initial_member: &InitialMember) -> Verdict {
     if world.policy.has_store
-        && let Some(wait) = not_in_our_store(world, lineage)
+        && let Some(wait) = wait_for_stored_claim(world, lineage)
     {
         return wait;
     }
     // A node that has since voted for another set would count in two majorities.
     if !world.policy.has_store
         && lineage.claim.kind == ClaimKind::Birth
-        && world.state.vows.last().map(Vow::founds) != Some((lineage.lineage, lineage.claim.nonce))
+        && world.state.vows.last().map(BootstrapVote::bootstrap_ids) != Some((lineage.lineage, lineage.claim.nonce))
     {
         return Verdict::Wait(Reason::VowedToOthers);
     }
     if world.runs().is_some() {
-        let ours = world.state.place.map_or(lineage.epoch, |place| place.epoch);
+        let ours = world.state.place.map_or(lineage.epoch, |membership| membership.epoch);
         return Verdict::Act(Action::Stop { why: StopReason::Fenced { ours, known: lineage.epoch } });
     }
     if let Some(DataDir::Member(_) | DataDir::Unreadable(_) | DataDir::Unlogged(_)) = world.data {
         return safety::prove_never_served(world)
             .map_or(Verdict::Wait(Reason::UnexpectedData), |evidence| Verdict::Act(Action::Quarantine(evidence)));
     }
-    let place = Place {
+    let membership = Membership {
         lineage: lineage.lineage,
         epoch: lineage.epoch,
         claim: lineage.claim.nonce,
         cluster: lineage.cluster_id(),
-        member: lineage.founder_member(founder),
+        member: lineage.initial_member_id(initial_member),
         archive: lineage.claim.source.map(|source| source.archive),
     };
     let state = State {
         phase: Phase::Founding,
-        place: Some(place),
+        place: Some(membership),
         ran: false,
         opened: false,
         seal: None,
@@ -103,52 +105,52 @@ fn promise(world: &World, lineage: &Lineage, founder: &Founder) -> Verdict {
 }
 
 /// Returns a wait until this node's own store read shows the claim (see `shared_store`).
-fn not_in_our_store(world: &World, lineage: &Lineage) -> Option<Verdict> {
+fn wait_for_stored_claim(world: &World, lineage: &Lineage) -> Option<Verdict> {
     if world.store_view().is_none() {
         return Some(Verdict::Wait(store::wait_reason(world)));
     }
-    let stored = world.stored().is_some_and(|(stored, _)| stored.claim.nonce == lineage.claim.nonce);
+    let stored = world.stored_lineage().is_some_and(|(stored, _)| stored.claim.nonce == lineage.claim.nonce);
     (!stored).then_some(Verdict::Wait(Reason::ClaimNotInStore))
 }
 
 /// Advances from the commitment to the first start and a live epoch.
-fn advance(world: &World, lineage: &Lineage, founder: &Founder) -> Verdict {
-    let birth = lineage.claim.kind == ClaimKind::Birth;
+fn advance(world: &World, lineage: &Lineage, initial_member: &InitialMember) -> Verdict {
+    let is_bootstrap = lineage.claim.kind == ClaimKind::Birth;
     let live = lineage.state == LineageState::Live;
     let has_data = matches!(world.data, Some(DataDir::Member(_)));
     if let (None, Some(DataDir::Unreadable(what) | DataDir::Unlogged(what))) = (world.runs(), &world.data) {
         return on_unreadable_data(world, lineage, what);
     }
-    if live && world.runs().is_none() && is_deserted(world, lineage) {
+    if live && world.runs().is_none() && has_no_data_anywhere(world, lineage) {
         return retire(world, "this initial member never started, and no other member has data".to_owned());
     }
     // A removed member must not restore: the claim's snapshot may be pruned or damaged by now.
-    let member = lineage.founder_member(founder);
+    let member = lineage.initial_member_id(initial_member);
     if live && !world.state.ran && !has_data && lineage.members.iter().all(|listed| listed.member != member) {
         return retire(world, format!("initial member {member} was removed from the cluster before it started"));
     }
     match world.runs() {
         Some(Gate::Open) => became_member(world),
         Some(Gate::Gated) if live => reopen(world, lineage),
-        Some(Gate::Gated) => agree(world, lineage),
-        None if birth && !live => all_promised(world, lineage),
-        None if !birth && !has_data => Verdict::Act(Action::Restore {
+        Some(Gate::Gated) => go_live_if_hashes_match(world, lineage),
+        None if is_bootstrap && !live => go_live_if_all_committed(world, lineage),
+        None if !is_bootstrap && !has_data => Verdict::Act(Action::Restore {
             source: match lineage.claim.source {
                 Some(source) => source,
                 None => return Verdict::Idle,
             },
-            launch: Box::new(launch(world, lineage, founder, Gate::Gated)),
+            launch: Box::new(launch(world, lineage, initial_member, Gate::Gated)),
         }),
         None => {
             let gate = if live { Gate::Open } else { Gate::Gated };
-            start(world, lineage, founder, gate)
+            start(world, lineage, initial_member, gate)
         }
     }
 }
 
 /// Returns whether this node never ran in the epoch and no other member has data.
-fn is_deserted(world: &World, lineage: &Lineage) -> bool {
-    !world.state.ran && safety::others_have_nothing(world, lineage)
+fn has_no_data_anywhere(world: &World, lineage: &Lineage) -> bool {
+    !world.state.ran && safety::others_have_no_data(world, lineage)
 }
 
 /// Handles unreadable restored data. It is restored again if etcd never ran on it. Otherwise the node retires its ID
@@ -169,14 +171,14 @@ fn is_unserved(world: &World, lineage: &Lineage) -> bool {
     let claim = lineage.claim.nonce;
     // The epoch can go live at any moment, so an older read proves nothing.
     let is_recent = world.store.as_ref().is_some_and(|seen| world.now.since(seen.at) <= MAX_READ_AGE);
-    let mut stored = world.stored().into_iter().filter(|_| is_recent).map(|(stored, _)| stored);
+    let mut stored = world.stored_lineage().into_iter().filter(|_| is_recent).map(|(stored, _)| stored);
     let forms = stored.any(|stored| stored.state == LineageState::Forming && stored.claim.nonce == claim);
     !world.state.opened && (forms || lineage.claim.founders.len() == 1)
 }
 
 /// Starts etcd after the startup check (S11). The check is skipped for a bootstrap that this process committed to,
 /// because no member can have run before.
-fn start(world: &World, lineage: &Lineage, founder: &Founder, gate: Gate) -> Verdict {
+fn start(world: &World, lineage: &Lineage, initial_member: &InitialMember, gate: Gate) -> Verdict {
     match &world.etcd.process {
         Process::Exited { cause: ExitCause::NewerData(what), .. } => {
             return Verdict::Act(Action::Refuse { why: Refusal::NewerData(what.clone()) });
@@ -208,12 +210,12 @@ fn start(world: &World, lineage: &Lineage, founder: &Founder, gate: Gate) -> Ver
         let state = State { start: world.state.start.max(1), ran: true, opened, ..world.state.clone() };
         return Verdict::Act(Action::Remember(Box::new(state)));
     }
-    Verdict::Act(Action::Start(Box::new(launch(world, lineage, founder, gate))))
+    Verdict::Act(Action::Start(Box::new(launch(world, lineage, initial_member, gate))))
 }
 
-fn launch(world: &World, lineage: &Lineage, founder: &Founder, gate: Gate) -> Launch {
-    let member = lineage.founder_member(founder);
-    let place = Place {
+fn launch(world: &World, lineage: &Lineage, initial_member: &InitialMember, gate: Gate) -> Launch {
+    let member = lineage.initial_member_id(initial_member);
+    let membership = Membership {
         lineage: lineage.lineage,
         epoch: lineage.epoch,
         claim: lineage.claim.nonce,
@@ -223,12 +225,12 @@ fn launch(world: &World, lineage: &Lineage, founder: &Founder, gate: Gate) -> La
     };
     Launch {
         name: world.name(),
-        place,
+        place: membership,
         cluster: Cluster::New,
         members: lineage.initial_cluster(),
         token: lineage.token(),
         gate,
-        compares: health::others_serve(world, &place),
+        compares: health::others_serve(world, &membership),
     }
 }
 
@@ -243,15 +245,17 @@ fn became_member(world: &World) -> Verdict {
 }
 
 /// Bootstrap: marks the epoch live once all initial members have committed.
-fn all_promised(world: &World, lineage: &Lineage) -> Verdict {
+fn go_live_if_all_committed(world: &World, lineage: &Lineage) -> Verdict {
     let me = world.node();
     let missing: Vec<NodeId> = lineage
         .claim
         .founders
         .iter()
-        .map(|founder| founder.node)
+        .map(|initial_member| initial_member.node)
         .filter(|node| Some(*node) != me)
-        .filter(|node| !world.words().any(|(id, word)| id == *node && word.founds(lineage.claim.nonce)))
+        .filter(|node| {
+            !world.peer_states().any(|(id, peer_state)| id == *node && peer_state.is_committed_to(lineage.claim.nonce))
+        })
         .collect();
     if !missing.is_empty() {
         return Verdict::Wait(Reason::FoundersMissing(missing));
@@ -260,25 +264,27 @@ fn all_promised(world: &World, lineage: &Lineage) -> Verdict {
 }
 
 /// Restore: marks the epoch live once a gated majority serves with matching hashes.
-fn agree(world: &World, lineage: &Lineage) -> Verdict {
+fn go_live_if_hashes_match(world: &World, lineage: &Lineage) -> Verdict {
     if !world.serves() {
         return Verdict::Wait(health::no_read_reason(world));
     }
-    let Some(archive) = lineage.claim.source.map(|source| source.archive) else { return Verdict::Idle };
+    let Some(snapshot) = lineage.claim.source.map(|source| source.archive) else { return Verdict::Idle };
     match world.etcd.marked {
-        Some(false) if world.leads() => return Verdict::Act(Action::MarkRestored { archive }),
+        Some(false) if world.leads() => return Verdict::Act(Action::MarkRestored { archive: snapshot }),
         None | Some(false) => return Verdict::Wait(Reason::Settling),
         Some(true) => {}
     }
     let Some(own) = world.etcd.hash else { return Verdict::Wait(Reason::Settling) };
-    let founders = lineage.claim.founders.len();
+    let initial_members = lineage.claim.founders.len();
     let (mut present, mut lags) = (1, false);
-    for (node, word) in world.words() {
-        let runs = lineage.founder(node).is_some() && word.founds(lineage.claim.nonce) && word.etcd == EtcdWord::Gated;
+    for (node, peer_state) in world.peer_states() {
+        let runs = lineage.initial_member(node).is_some()
+            && peer_state.is_committed_to(lineage.claim.nonce)
+            && peer_state.etcd == EtcdState::Gated;
         if !runs {
             continue;
         }
-        match word.hash {
+        match peer_state.hash {
             Some(hash) if hash == own => present += 1,
             Some(hash) if (hash.revision, hash.compacted) == (own.revision, own.compacted) => {
                 return Verdict::Wait(Reason::HashesDiffer);
@@ -290,18 +296,19 @@ fn agree(world: &World, lineage: &Lineage) -> Verdict {
     if lags && world.now.since(latest_change(world, lineage)) < STRAGGLER_TIMEOUT {
         return Verdict::Wait(Reason::Settling);
     }
-    if !quorum::reached(present, founders) {
-        return Verdict::Wait(Reason::GatedMissing { present, needed: quorum::majority(founders) });
+    if !quorum::reached(present, initial_members) {
+        return Verdict::Wait(Reason::GatedMissing { present, needed: quorum::majority(initial_members) });
     }
     write_live(world, lineage)
 }
 
 fn write_live(world: &World, lineage: &Lineage) -> Verdict {
-    let position = lineage.claim.founders.iter().position(|founder| Some(founder.node) == world.node()).unwrap_or(0);
+    let position =
+        lineage.claim.founders.iter().position(|initial_member| Some(initial_member.node) == world.node()).unwrap_or(0);
     let (nonce, _) = nonces(world);
     let live = Lineage {
         state: LineageState::Live,
-        members: record_of_founders(world, lineage),
+        members: initial_member_list(world, lineage),
         ending: None,
         pinned: None,
         ..lineage.next(Nonce(nonce))
@@ -309,7 +316,7 @@ fn write_live(world: &World, lineage: &Lineage) -> Verdict {
     if !world.policy.has_store {
         return Verdict::Idle;
     }
-    let Some((stored, version)) = world.stored() else { return Verdict::Wait(store::wait_reason(world)) };
+    let Some((stored, version)) = world.stored_lineage() else { return Verdict::Wait(store::wait_reason(world)) };
     if stored.nonce != lineage.nonce {
         return Verdict::Wait(Reason::ClaimNotInStore);
     }
@@ -322,25 +329,38 @@ fn write_live(world: &World, lineage: &Lineage) -> Verdict {
 
 /// Returns when an initial member last changed state.
 fn latest_change(world: &World, lineage: &Lineage) -> crate::time::Moment {
-    let founders = lineage.claim.founders.iter().filter_map(|founder| world.peers.get(&founder.node));
-    founders.map(|peer| peer.steady_since).max().unwrap_or(world.lineage_since).max(world.lineage_since)
+    let initial_members =
+        lineage.claim.founders.iter().filter_map(|initial_member| world.peers.get(&initial_member.node));
+    initial_members.map(|peer| peer.steady_since).max().unwrap_or(world.lineage_since).max(world.lineage_since)
 }
 
-fn record_of_founders(world: &World, lineage: &Lineage) -> Vec<Recorded> {
-    let birth = lineage.claim.kind == ClaimKind::Birth;
-    let of = |founder: &Founder| {
-        let reported = world.peers.get(&founder.node).and_then(|peer| peer.word.as_ref());
-        let own = Some(founder.node) == world.node();
-        Recorded {
-            node: Some(founder.node),
-            member: lineage.founder_member(founder),
-            peer_url: founder.peer_url.clone(),
-            instance: if own { world.me.instance.clone() } else { reported.and_then(|word| word.instance.clone()) },
-            launch: if own { world.me.launch.clone() } else { reported.and_then(|word| word.launch.clone()) },
-            machine: if own { Some(world.me.machine.clone()) } else { reported.map(|word| word.machine.clone()) },
-            mounted: if own { world.me.mounted } else { reported.is_some_and(|word| word.mounted) },
+fn initial_member_list(world: &World, lineage: &Lineage) -> Vec<StoredMember> {
+    let is_bootstrap = lineage.claim.kind == ClaimKind::Birth;
+    let of = |initial_member: &InitialMember| {
+        let reported = world.peers.get(&initial_member.node).and_then(|peer| peer.word.as_ref());
+        let own = Some(initial_member.node) == world.node();
+        StoredMember {
+            node: Some(initial_member.node),
+            member: lineage.initial_member_id(initial_member),
+            peer_url: initial_member.peer_url.clone(),
+            instance: if own {
+                world.me.instance.clone()
+            } else {
+                reported.and_then(|peer_state| peer_state.instance.clone())
+            },
+            launch: if own {
+                world.me.launch.clone()
+            } else {
+                reported.and_then(|peer_state| peer_state.launch.clone())
+            },
+            machine: if own {
+                Some(world.me.machine.clone())
+            } else {
+                reported.map(|peer_state| peer_state.machine.clone())
+            },
+            mounted: if own { world.me.mounted } else { reported.is_some_and(|peer_state| peer_state.mounted) },
             learner: false,
-            started: birth || own || reported.is_some_and(|word| word.etcd != EtcdWord::Stopped),
+            started: is_bootstrap || own || reported.is_some_and(|peer_state| peer_state.etcd != EtcdState::Stopped),
         }
     };
     lineage.claim.founders.iter().map(of).collect()
@@ -357,36 +377,44 @@ fn reopen(world: &World, lineage: &Lineage) -> Verdict {
         let state = State { opened: true, phase: Phase::Member, home, ..world.state.clone() };
         return Verdict::Act(Action::Remember(Box::new(state)));
     }
-    let leads = |word: &Word| word.progress.is_some_and(|progress| progress.leads);
-    let earlier = |node: NodeId, word: &Word| world.leads() || (Some(node) < world.node() && !leads(word));
-    let reopens = |node: NodeId, word: &Word| {
-        let founds = lineage.founder(node).is_some() && word.founds(lineage.claim.nonce);
-        founds && (word.etcd == EtcdWord::Gated || word.phase == Phase::Member) && !word.serves_clients()
+    let leads = |peer_state: &NodeState| peer_state.progress.is_some_and(|progress| progress.leads);
+    let earlier =
+        |node: NodeId, peer_state: &NodeState| world.leads() || (Some(node) < world.node() && !leads(peer_state));
+    let reopens = |node: NodeId, peer_state: &NodeState| {
+        let is_initial_member =
+            lineage.initial_member(node).is_some() && peer_state.is_committed_to(lineage.claim.nonce);
+        is_initial_member
+            && (peer_state.etcd == EtcdState::Gated || peer_state.phase == Phase::Member)
+            && !peer_state.serves_clients()
     };
-    let founders = u32::try_from(lineage.claim.founders.len()).unwrap_or(1);
+    let initial_members = u32::try_from(lineage.claim.founders.len()).unwrap_or(1);
     // Loading time grows with the data, so it gets a long timeout. A member that responds without serving may be stuck,
     // so it gets a short one.
-    let is_worth_it = |node: NodeId, word: &Word| {
-        let patience = if word.progress.is_none() { health::SLOW_STEP_TIMEOUT } else { STRAGGLER_TIMEOUT * founders };
+    let is_within_timeout = |node: NodeId, peer_state: &NodeState| {
+        let timeout =
+            if peer_state.progress.is_none() { health::SLOW_STEP_TIMEOUT } else { STRAGGLER_TIMEOUT * initial_members };
         let since = world.peers.get(&node).map_or(world.lineage_since, |peer| peer.steady_since);
-        world.now.since(since.max(world.lineage_since)) < patience
+        world.now.since(since.max(world.lineage_since)) < timeout
     };
-    let is_waited_for =
-        |node: NodeId, word: &Word| reopens(node, word) && earlier(node, word) && is_worth_it(node, word);
-    let may_serve = |founder: &Founder| match world.words().find(|(node, _)| *node == founder.node) {
-        Some((node, reported)) => {
-            let since = world.peers.get(&node).map_or(world.now, |peer| peer.steady_since);
-            let may_yet_report = reported.progress.is_none() && world.now.since(since) < REPORT_DELAY;
-            reported.founds(lineage.claim.nonce)
-                && reported.etcd == EtcdWord::Open
-                && (reported.serves() || may_yet_report)
-        }
-        None => {
-            Some(founder.node) != world.node() && lineage.recorded(founder.node).is_none_or(|member| member.started)
-        }
+    let is_waited_for = |node: NodeId, peer_state: &NodeState| {
+        reopens(node, peer_state) && earlier(node, peer_state) && is_within_timeout(node, peer_state)
     };
+    let may_serve =
+        |initial_member: &InitialMember| match world.peer_states().find(|(node, _)| *node == initial_member.node) {
+            Some((node, reported)) => {
+                let since = world.peers.get(&node).map_or(world.now, |peer| peer.steady_since);
+                let may_yet_report = reported.progress.is_none() && world.now.since(since) < REPORT_DELAY;
+                reported.is_committed_to(lineage.claim.nonce)
+                    && reported.etcd == EtcdState::Open
+                    && (reported.serves() || may_yet_report)
+            }
+            None => {
+                Some(initial_member.node) != world.node()
+                    && lineage.stored_member(initial_member.node).is_none_or(|member| member.started)
+            }
+        };
     let is_served = lineage.claim.founders.iter().any(may_serve);
-    if is_served && world.words().any(|(node, word)| is_waited_for(node, word)) {
+    if is_served && world.peer_states().any(|(node, peer_state)| is_waited_for(node, peer_state)) {
         return Verdict::Wait(Reason::OthersReopen);
     }
     Verdict::Act(Action::Stop { why: StopReason::Reopen })

@@ -5,7 +5,7 @@
 
 use crate::action::{Action, Cluster, Launch};
 use crate::lineage::LineageState;
-use crate::memory::{Phase, Place, State};
+use crate::memory::{Membership, Phase, State};
 use crate::observe::{DataDir, Gate, World};
 use crate::query::{health, loss, membership};
 use crate::reason::Reason;
@@ -27,7 +27,9 @@ pub fn consider(world: &World) -> Verdict {
     let Some(lineage) = world.lineage().filter(|lineage| lineage.state == LineageState::Live) else {
         return Verdict::Idle;
     };
-    let epoch_answers = world.words().any(|(_, word)| word.holds(lineage.lineage, lineage.epoch) && word.serves());
+    let epoch_answers = world
+        .peer_states()
+        .any(|(_, peer_state)| peer_state.has_epoch_data(lineage.lineage, lineage.epoch) && peer_state.serves());
     let Some(invitation) = membership::received_invitation(world) else {
         return match world.state.place {
             Some(_) if started_joining && loss::is_joining_lost_cluster(world) => {
@@ -35,7 +37,9 @@ pub fn consider(world: &World) -> Verdict {
             }
             Some(_) if !epoch_answers && world.runs().is_none() => Verdict::Wait(Reason::NoInvitation),
             _ if !epoch_answers => Verdict::Idle,
-            Some(place) if started_joining && world.runs().is_none() => startup::on_lost_invitation(world, &place),
+            Some(membership) if started_joining && world.runs().is_none() => {
+                startup::on_lost_invitation(world, &membership)
+            }
             _ => wait_for_slot(world),
         };
     };
@@ -44,7 +48,7 @@ pub fn consider(world: &World) -> Verdict {
     {
         return Verdict::Wait(Reason::NoInvitation);
     }
-    let place = Place {
+    let membership = Membership {
         lineage: lineage.lineage,
         epoch: lineage.epoch,
         claim: lineage.claim.nonce,
@@ -54,7 +58,7 @@ pub fn consider(world: &World) -> Verdict {
     };
     let state = State {
         phase: Phase::Joining,
-        place: Some(place),
+        place: Some(membership),
         start: world.state.start.max(1),
         ran: true,
         opened: true,
@@ -73,12 +77,12 @@ pub fn consider(world: &World) -> Verdict {
     }
     Verdict::Act(Action::Start(Box::new(Launch {
         name: world.name(),
-        place,
+        place: membership,
         cluster: Cluster::Existing,
         members: invitation.members.clone(),
         token: lineage.token(),
         gate: Gate::Open,
-        compares: health::others_serve(world, &place),
+        compares: health::others_serve(world, &membership),
     })))
 }
 

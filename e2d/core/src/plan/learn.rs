@@ -3,7 +3,7 @@
 use crate::action::Action;
 use crate::id::LineageId;
 use crate::lineage::Lineage;
-use crate::memory::{Phase, Recall};
+use crate::memory::{Phase, SavedClusterState};
 use crate::observe::World;
 use crate::query::loss;
 use crate::verdict::Verdict;
@@ -12,13 +12,13 @@ use crate::verdict::Verdict;
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let Some(newest) = newest(world) else { return Verdict::Idle };
-    let recall = Recall { lineage: Some(newest.clone()), ..world.recall.clone() };
-    Verdict::Act(Action::Recall(Box::new(recall)))
+    let saved = SavedClusterState { lineage: Some(newest.clone()), ..world.recall.clone() };
+    Verdict::Act(Action::Recall(Box::new(saved)))
 }
 
 /// Returns a copy that supersedes the persisted one.
 fn newest(world: &World) -> Option<&Lineage> {
-    let stored = world.stored().map(|(lineage, _)| lineage);
+    let stored = world.stored_lineage().map(|(lineage, _)| lineage);
     let seen = world.copies.values().chain(stored);
     let order = |copy: &&Lineage| (copy.version(), copy.nonce);
     if let Some(known) = world.lineage() {
@@ -31,7 +31,7 @@ fn newest(world: &World) -> Option<&Lineage> {
             return Some(stored);
         }
         // A node follows the bootstrap that it voted for, if that succeeded.
-        if let Some(own) = vowed(world).filter(|own| own.lineage != known.lineage && is_unbound(world)) {
+        if let Some(own) = voted_lineage(world).filter(|own| own.lineage != known.lineage && is_unbound(world)) {
             return Some(own);
         }
         // Without a store a lineage ends with its disks, and another may have started since.
@@ -41,19 +41,19 @@ fn newest(world: &World) -> Option<&Lineage> {
         }
         // If the saved copy is of a different lineage than this member's, any copy of the member's own lineage replaces
         // it.
-        let bound = world.state.place.map(|place| place.lineage).filter(|bound| *bound != LineageId(0));
+        let bound = world.state.place.map(|membership| membership.lineage).filter(|bound| *bound != LineageId(0));
         return match bound.filter(|bound| *bound != known.lineage) {
             Some(bound) => seen.filter(|copy| copy.lineage == bound).max_by_key(order),
             None => seen.filter(|copy| copy.is_newer_than(known)).max_by_key(order),
         };
     }
-    stored.or_else(|| vowed(world)).or_else(|| world.copies.values().max_by_key(order))
+    stored.or_else(|| voted_lineage(world)).or_else(|| world.copies.values().max_by_key(order))
 }
 
 /// Returns the lineage that resulted from this node's last bootstrap vote.
-fn vowed(world: &World) -> Option<&Lineage> {
-    let founds = world.state.vows.last().filter(|_| !world.policy.has_store)?.founds();
-    world.copies.values().find(|copy| (copy.lineage, copy.claim.nonce) == founds)
+fn voted_lineage(world: &World) -> Option<&Lineage> {
+    let voted = world.state.vows.last().filter(|_| !world.policy.has_store)?.bootstrap_ids();
+    world.copies.values().find(|copy| (copy.lineage, copy.claim.nonce) == voted)
 }
 
 fn is_stripped(copy: &Lineage, stored: &Lineage) -> bool {
@@ -61,7 +61,9 @@ fn is_stripped(copy: &Lineage, stored: &Lineage) -> bool {
 }
 
 fn is_served(world: &World, lineage: LineageId) -> bool {
-    world.words().any(|(_, word)| word.serves() && word.place.is_some_and(|place| place.lineage == lineage))
+    world.peer_states().any(|(_, peer_state)| {
+        peer_state.serves() && peer_state.place.is_some_and(|membership| membership.lineage == lineage)
+    })
 }
 
 fn is_unbound(world: &World) -> bool {

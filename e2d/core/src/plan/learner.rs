@@ -13,7 +13,7 @@ use crate::query::{health, roster, zones};
 use crate::reason::Reason;
 use crate::safety;
 use crate::verdict::Verdict;
-use crate::word::Word;
+use crate::word::NodeState;
 
 /// Considers the current learner, or adds the next.
 #[must_use]
@@ -37,28 +37,30 @@ pub fn consider(world: &World) -> Verdict {
 
 /// Chooses an empty node with an unused peer URL: by fewest earlier invitations, then fewest members in its zone, then
 /// lowest ID.
-fn candidate<'a>(world: &'a World, members: &[Member]) -> Option<(NodeId, &'a Word)> {
-    let wanting = roster::spares(world, members).into_iter();
+fn candidate<'a>(world: &'a World, members: &[Member]) -> Option<(NodeId, &'a NodeState)> {
+    let spares = roster::spares(world, members).into_iter();
     // A node that failed to join goes last.
     let offered = |node: NodeId| world.sponsored.values().filter(|(whose, _)| *whose == node).count();
-    wanting.min_by_key(|(node, _)| (offered(*node), zones::neighbours(world, members, *node), *node))
+    spares.min_by_key(|(node, _)| (offered(*node), zones::count_in_zone(world, members, *node), *node))
 }
 
 /// Waits for an unstarted learner, or removes it.
 fn unstarted(world: &World, learner: &Member) -> Verdict {
     let sponsored = world.sponsored.get(&learner.id);
     let recorded = world.lineage().and_then(|l| l.members.iter().find(|r| r.member == learner.id)).and_then(|r| r.node);
-    let takes_it = |word: &Word| word.phase == Phase::Joining && word.place.is_some_and(|p| p.member == learner.id);
-    let joining = || world.words().find(|(_, word)| takes_it(word)).map(|(node, _)| node);
+    let is_joining = |peer_state: &NodeState| {
+        peer_state.phase == Phase::Joining && peer_state.place.is_some_and(|p| p.member == learner.id)
+    };
+    let joining = || world.peer_states().find(|(_, peer_state)| is_joining(peer_state)).map(|(node, _)| node);
     let node = sponsored.map(|(node, _)| *node).or(recorded).or_else(joining);
     let whose = node.map_or_else(|| "an unknown node".to_owned(), |node| format!("node {node}"));
     // A new leader does not know when the learner was added.
     let led_since = world.etcd.listening_since.unwrap_or(world.now);
     let since = sponsored.map_or(world.lineage_since.max(world.listening_since).max(led_since), |(_, at)| *at);
     let waited = world.now.since(since);
-    let at_home = world.words().find(|(_, word)| word.peer_url == learner.peer_url);
+    let at_home = world.peer_states().find(|(_, peer_state)| peer_state.peer_url == learner.peer_url);
     let because = match at_home {
-        Some((other, reported)) if Some(other) != node && reported.holds_nothing() => {
+        Some((other, reported)) if Some(other) != node && reported.is_empty() => {
             Some(format!("node {other} replaced {whose} at {}", learner.peer_url))
         }
         // A reachable learner is running; publishing its name needs quorum.
@@ -75,7 +77,7 @@ fn unstarted(world: &World, learner: &Member) -> Verdict {
 
 fn promote(world: &World, members: &[Member], learner: &Member) -> Verdict {
     let progress = learner.node().and_then(|node| {
-        let (_, reported) = world.words().find(|(id, _)| *id == node)?;
+        let (_, reported) = world.peer_states().find(|(id, _)| *id == node)?;
         reported.progress
     });
     let behind = world.status().zip(progress).map(|(own, progress)| own.index.saturating_sub(progress.index));
@@ -98,7 +100,7 @@ fn stalled(world: &World, learner: &Member, behind: Option<u64>) -> Verdict {
         Some(behind) => Reason::CatchingUp { member: learner.id, behind },
         None => Reason::ProgressUnknown(learner.id),
     };
-    let silence = safety::etcd_silence(world, learner.id);
+    let silence = safety::time_without_raft_traffic(world, learner.id);
     if silence > world.policy.learner_patience && !safety::is_present(world, learner) {
         let because = format!("no raft traffic for {} s, and {reason}", silence.as_secs());
         if let Some(evidence) = safety::prove_stalled(learner, because) {

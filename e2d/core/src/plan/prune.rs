@@ -13,11 +13,11 @@ pub fn consider(world: &World) -> Verdict {
     let interval = world.policy.prune_interval;
     // The first run is one interval after startup.
     let due = !interval.is_zero() && world.now.since(world.pruned_at.unwrap_or(world.listening_since)) >= interval;
-    let (true, Some(place), Some(view)) = (due && backup::is_writer(world), world.state.place, world.store_view())
+    let (true, Some(membership), Some(view)) = (due && backup::is_writer(world), world.state.place, world.store_view())
     else {
         return Verdict::Idle;
     };
     let stored = view.lineage.as_ref().map(|(stored, _)| (stored.lineage, stored.claim.nonce));
-    let may = stored == Some((place.lineage, place.claim)) && backup::suspension(world).is_none();
+    let may = stored == Some((membership.lineage, membership.claim)) && backup::suspension(world).is_none();
     if may { Verdict::Act(Action::Prune) } else { Verdict::Idle }
 }

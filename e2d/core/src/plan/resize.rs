@@ -27,7 +27,7 @@ pub fn cancel_join(world: &World) -> Verdict {
     let Some((_, members)) = requested(world) else { return Verdict::Idle };
     let Some(learner) = members.iter().find(|member| member.learner) else { return Verdict::Idle };
     let is_unwanted = roster::occupied(world, members) > world.size() || roster::is_draining(world, learner);
-    if is_unwanted && roster::is_recorded(world, members) { remove(world, members, learner) } else { Verdict::Idle }
+    if is_unwanted && roster::is_list_stored(world, members) { remove(world, members, learner) } else { Verdict::Idle }
 }
 
 /// Considers removing one voter, or marking the request as finished.
@@ -50,13 +50,13 @@ pub fn consider(world: &World) -> Verdict {
     if let Some(problem) = roster::degradation(world, members) {
         return Verdict::Wait(Reason::Resizing(problem));
     }
-    let Some((stored, version)) = world.stored() else { return Verdict::Wait(store::wait_reason(world)) };
+    let Some((stored, version)) = world.stored_lineage() else { return Verdict::Wait(store::wait_reason(world)) };
     // Startup checks need a majority of the stored list, so that list may lag by one removal at most.
-    if !roster::is_recorded(world, members) {
+    if !roster::is_list_stored(world, members) {
         return Verdict::Wait(Reason::ListTooOld);
     }
     if let Some(next) = leaving.first() {
-        return take_out(world, members, next, &leaving);
+        return remove_or_transfer(world, members, next, &leaving);
     }
     let mut finished = stored.next(Nonce(nonces(world).0));
     finished.layout.pending = None;
@@ -69,7 +69,7 @@ fn requested(world: &World) -> Option<(&Layout, &[Member])> {
     world.layout().filter(|layout| acts && layout.size.is_some()).zip(world.members())
 }
 
-fn take_out(world: &World, members: &[Member], next: &Member, leaving: &[Member]) -> Verdict {
+fn remove_or_transfer(world: &World, members: &[Member], next: &Member, leaving: &[Member]) -> Verdict {
     if let Some(reason) = roster::settling(world, members) {
         return Verdict::Wait(reason);
     }

@@ -8,8 +8,8 @@
 
 use crate::action::{Action, Cluster, Launch, Refusal};
 use crate::id::NodeId;
-use crate::lineage::{Lineage, Recorded};
-use crate::memory::{Heard, Phase, Recall, State};
+use crate::lineage::{Lineage, StoredMember};
+use crate::memory::{PeerPosition, Phase, SavedClusterState, State};
 use crate::observe::{DataDir, ExitCause, Gate, Process, World};
 use crate::query::{health, loss, member_list};
 use crate::reason::Reason;
@@ -22,12 +22,14 @@ use std::time::Duration;
 /// Considers starting etcd on existing data.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
-    let Some(place) = world.state.place else { return Verdict::Idle };
+    let Some(membership) = world.state.place else { return Verdict::Idle };
     if !matches!(world.state.phase, Phase::Member | Phase::Founding | Phase::Joining) {
         return Verdict::Idle;
     }
     if world.runs().is_some() {
-        return republish::consider(world).or_else(|| resync::while_running(world)).unwrap_or_else(|| settled(world));
+        return republish::consider(world)
+            .or_else(|| resync::while_running(world))
+            .unwrap_or_else(|| while_running(world));
     }
     let data = match &world.data {
         Some(DataDir::Member(data)) => data,
@@ -44,7 +46,7 @@ pub fn consider(world: &World) -> Verdict {
                 return Verdict::Act(Action::Refuse { why: Refusal::NewerData(what.clone()) });
             }
             ExitCause::Corrupt(what) => return startup::on_damaged_data(world, what),
-            ExitCause::Removed => return startup::on_removed(world, &place),
+            ExitCause::Removed => return startup::on_removed(world, &membership),
             ExitCause::Stopped | ExitCause::Failed(_) | ExitCause::Crashed(_) => {}
         }
     }
@@ -59,17 +61,17 @@ pub fn consider(world: &World) -> Verdict {
     }
     Verdict::Act(Action::Start(Box::new(Launch {
         name: world.name(),
-        place,
+        place: membership,
         cluster: Cluster::Existing,
         members: vec![(world.name(), world.me.peer_url.clone())],
         token: String::new(),
         gate: if world.state.opened { Gate::Open } else { Gate::Gated },
-        compares: health::others_serve(world, &place) && !upgrade::is_mixed(world),
+        compares: health::others_serve(world, &membership) && !upgrade::is_mixed(world),
     })))
 }
 
 /// Updates the local state while etcd runs. A joining node becomes a member once etcd responds.
-fn settled(world: &World) -> Verdict {
+fn while_running(world: &World) -> Verdict {
     if world.status().is_none() {
         return Verdict::Wait(health::no_status_reason(world));
     }
@@ -82,8 +84,8 @@ fn settled(world: &World) -> Verdict {
         let home = Some(world.me.peer_url.clone());
         return Verdict::Act(Action::Remember(Box::new(State { home, ..world.state.clone() })));
     }
-    if let Some(recall) = remember_others(world) {
-        return Verdict::Act(Action::Recall(Box::new(recall)));
+    if let Some(saved) = cluster_state_to_save(world) {
+        return Verdict::Act(Action::Recall(Box::new(saved)));
     }
     match world.status() {
         _ if world.serves() => Verdict::Idle,
@@ -93,51 +95,52 @@ fn settled(world: &World) -> Verdict {
 }
 
 /// Returns the member list, gossip addresses and peer progress if they are due to be persisted.
-fn remember_others(world: &World) -> Option<Recall> {
-    let mut recall = world.recall.clone();
+fn cluster_state_to_save(world: &World) -> Option<SavedClusterState> {
+    let mut saved = world.recall.clone();
     if let Some(members) = world.members() {
-        recall.members = member_list::of(world, members);
+        saved.members = member_list::build(world, members);
     }
     let kept = member_list::storeless_update(world);
-    let mut due = recall.members != world.recall.members || kept.is_some() || is_overruled(world, &recall);
+    let mut due = saved.members != world.recall.members || kept.is_some() || is_stored_list_outdated(world, &saved);
     if due {
-        recall.lineage = kept.or(recall.lineage);
-        recall.listed = recall.lineage.as_ref().map(Lineage::version).unwrap_or_default();
+        saved.lineage = kept.or(saved.lineage);
+        saved.listed = saved.lineage.as_ref().map(Lineage::version).unwrap_or_default();
     }
-    for (node, peer) in world.visible() {
+    for (node, peer) in world.live_peers() {
         let Some(reported) = &peer.word else { continue };
         let Some(progress) = reported.progress else { continue };
-        if !recall.members.iter().any(|member| member.node == Some(node)) {
+        if !saved.members.iter().any(|member| member.node == Some(node)) {
             continue;
         }
-        recall.addresses.insert(node, peer.addr.to_string());
-        let heard = Heard { start: reported.start, boot: Some(peer.boot), term: progress.term, index: progress.index };
-        recall.hear(node, heard);
+        saved.addresses.insert(node, peer.addr.to_string());
+        let heard =
+            PeerPosition { start: reported.start, boot: Some(peer.boot), term: progress.term, index: progress.index };
+        saved.record_position(node, heard);
     }
-    due |= recall.addresses != world.recall.addresses;
-    recall.etcd = upgrade::proven(world);
-    due |= recall.etcd != world.recall.etcd;
-    let starts = |r: &Recall| r.heard.values().map(|h| (h.start, h.term)).collect::<Vec<_>>();
-    due |= starts(&recall) != starts(&world.recall);
+    due |= saved.addresses != world.recall.addresses;
+    saved.etcd = upgrade::proven(world);
+    due |= saved.etcd != world.recall.etcd;
+    let starts = |r: &SavedClusterState| r.heard.values().map(|h| (h.start, h.term)).collect::<Vec<_>>();
+    due |= starts(&saved) != starts(&world.recall);
     let since = world.recalled_at.map_or(Duration::MAX, |at| world.now.since(at));
-    due |= recall.heard != world.recall.heard && since >= Duration::from_secs(10);
+    due |= saved.heard != world.recall.heard && since >= Duration::from_secs(10);
     if !due {
         return None;
     }
-    let kept: Vec<Option<NodeId>> = recall.members.iter().map(|member| member.node).collect();
+    let kept: Vec<Option<NodeId>> = saved.members.iter().map(|member| member.node).collect();
     // A joining node may not be listed yet.
-    recall.heard.retain(|node, _| kept.contains(&Some(*node)) || world.peers.contains_key(node));
-    recall.addresses.retain(|node, _| kept.contains(&Some(*node)));
-    Some(recall)
+    saved.heard.retain(|node, _| kept.contains(&Some(*node)) || world.peers.contains_key(node));
+    saved.addresses.retain(|node, _| kept.contains(&Some(*node)));
+    Some(saved)
 }
 
 /// Returns whether the next startup check would prefer the stored member list, although etcd has since reported other
 /// voters. That happens when a slow write of the lineage object completes after a promotion.
-fn is_overruled(world: &World, recall: &Recall) -> bool {
-    let Some(lineage) = world.lineage().filter(|lineage| lineage.version() > recall.listed) else { return false };
+fn is_stored_list_outdated(world: &World, saved: &SavedClusterState) -> bool {
+    let Some(lineage) = world.lineage().filter(|lineage| lineage.version() > saved.listed) else { return false };
     let polled_at = world.members().and(world.etcd.members.as_ref()).map(|seen| seen.at);
-    let voters = |members: &[Recorded]| -> BTreeSet<_> {
+    let voters = |members: &[StoredMember]| -> BTreeSet<_> {
         members.iter().filter(|member| !member.learner).map(|member| member.member).collect()
     };
-    polled_at.is_some_and(|at| at > world.lineage_since) && voters(&lineage.members) != voters(&recall.members)
+    polled_at.is_some_and(|at| at > world.lineage_since) && voters(&lineage.members) != voters(&saved.members)
 }

@@ -15,18 +15,18 @@ use crate::query::{challenge, loss, restore_point, store};
 use crate::reason::Reason;
 use crate::step::next_epoch;
 use crate::verdict::Verdict;
-use crate::word::Known;
+use crate::word::LineageSummary;
 
 /// Considers a restore.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let Some(lineage) = world.lineage() else { return Verdict::Idle };
     let empty = world.state.phase == Phase::Empty && world.data == Some(DataDir::Empty) && world.runs().is_none();
-    let ordered = restore_point::requested(lineage);
-    if !empty || (lineage.state != LineageState::Live && ordered.is_none()) || !world.policy.has_store {
+    let requested = restore_point::requested(lineage);
+    if !empty || (lineage.state != LineageState::Live && requested.is_none()) || !world.policy.has_store {
         return Verdict::Idle;
     }
-    let Some((stored, version)) = world.stored() else {
+    let Some((stored, version)) = world.stored_lineage() else {
         let vanished = world.store_view().is_some_and(|view| view.lineage.is_none());
         let reason = if vanished { Reason::LineageVanished } else { store::wait_reason(world) };
         return Verdict::Wait(reason);
@@ -34,13 +34,14 @@ pub fn consider(world: &World) -> Verdict {
     if stored.nonce != lineage.nonce {
         return Verdict::Wait(Reason::StoreLags { stored: stored.seq, known: lineage.seq });
     }
-    let newer = |known: &Known| known.lineage == lineage.lineage && (known.epoch, known.seq) > lineage.version();
-    if let Some(known) = world.words().filter_map(|(_, word)| word.known).find(newer) {
+    let newer =
+        |known: &LineageSummary| known.lineage == lineage.lineage && (known.epoch, known.seq) > lineage.version();
+    if let Some(known) = world.peer_states().filter_map(|(_, peer_state)| peer_state.known).find(newer) {
         return Verdict::Wait(Reason::StoreLags { stored: stored.seq, known: known.seq });
     }
-    let proved = match ordered {
-        Some((source, ending)) => {
-            loss::all_reported(world).map(|()| (source, vec![format!("epoch {} is paused: {ending}", lineage.epoch)]))
+    let proved = match requested {
+        Some((source, request)) => {
+            loss::all_reported(world).map(|()| (source, vec![format!("epoch {} is paused: {request}", lineage.epoch)]))
         }
         None => loss::all_gone(world, lineage).and_then(|gone| {
             let (source, warning) = restore_point::latest(world, lineage)?;

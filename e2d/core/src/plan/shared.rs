@@ -7,20 +7,20 @@
 
 use crate::action::{Action, Refusal};
 use crate::memory::Phase;
-use crate::observe::{Peer, Trouble, World};
+use crate::observe::{Peer, StorePollError, World};
 use crate::query::store;
 use crate::reason::Reason;
 use crate::verdict::Verdict;
-use crate::word::StoreWord;
+use crate::word::StoreState;
 use std::time::Duration;
 
 /// How long a node publishes the disagreement before exiting, so that its peer exits too.
-const ANNOUNCE_FOR: Duration = Duration::from_secs(3);
+const ANNOUNCE_DELAY: Duration = Duration::from_secs(3);
 
 /// Considers whether the peers see the same backup store as this node.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
-    if let Some(Trouble::ForeignOwner(what)) = world.trouble.as_ref().map(|seen| &seen.value)
+    if let Some(StorePollError::ForeignOwner(what)) = world.trouble.as_ref().map(|seen| &seen.value)
         && world.state.phase == Phase::Empty
     {
         return Verdict::Act(Action::Refuse { why: Refusal::ForeignStore(what.clone()) });
@@ -31,13 +31,14 @@ pub fn consider(world: &World) -> Verdict {
         let refusal = Action::Refuse { why: Refusal::StoreNotShared(reason.to_string()) };
         if is_sure { Verdict::Act(refusal) } else { Verdict::Wait(reason) }
     };
-    let confirmed = |ours| world.words().any(|(_, word)| word.store == StoreWord::Lineage(ours));
+    let confirmed = |ours| world.peer_states().any(|(_, peer_state)| peer_state.store == StoreState::Lineage(ours));
     if let Some(ours) = ours.filter(|ours| !confirmed(*ours)) {
-        let missing = |peer: &Peer| peer.word.as_ref().is_some_and(|word| word.store == StoreWord::Differs(ours));
+        let missing =
+            |peer: &Peer| peer.word.as_ref().is_some_and(|peer_state| peer_state.store == StoreState::Differs(ours));
         // A peer's report remains valid after it exits.
         let reporters: Vec<_> = world.peers.iter().filter(|(_, peer)| missing(peer)).collect();
         // This node exits last, because the others depend on its published state.
-        let is_over = |peer: &Peer| !peer.alive || world.now.since(peer.store_since) >= ANNOUNCE_FOR * 2;
+        let is_over = |peer: &Peer| !peer.alive || world.now.since(peer.store_since) >= ANNOUNCE_DELAY * 2;
         if let Some((node, _)) = reporters.first() {
             return judge(
                 reporters.iter().all(|(_, peer)| is_over(peer)),
@@ -49,7 +50,7 @@ pub fn consider(world: &World) -> Verdict {
         None => Verdict::Idle,
         Some((node, theirs, since)) => {
             let is_sure =
-                since >= store::settle_time(world, theirs) + ANNOUNCE_FOR && !store::is_lineage_deleted(world);
+                since >= store::settle_time(world, theirs) + ANNOUNCE_DELAY && !store::is_lineage_deleted(world);
             judge(is_sure, Reason::StoreNotShared { node, theirs })
         }
     }

@@ -18,11 +18,11 @@ use crate::verdict::Verdict;
 use crate::version::Release;
 
 /// The maximum number of no-op entries in one action. No member can be replaced while the action runs.
-const BATCH: u64 = 2_600;
+const MAX_NOOP_BATCH: u64 = 2_600;
 
 /// Considers restarting the local etcd on the target version, and blocks the start of an incompatible one.
 #[must_use]
-pub fn own(world: &World) -> Verdict {
+pub fn consider_local(world: &World) -> Verdict {
     let Some(selected) = upgrade::select(world) else { return Verdict::Idle };
     if world.runs().is_none() {
         let wait = |why| Verdict::Wait(Reason::Upgrade(Condition::new(Code::EtcdVersionIncompatible, why)));
@@ -82,7 +82,7 @@ pub fn prepare_join(world: &World) -> Verdict {
         }
     }
     // Until the first raft snapshot, a new member replays the whole log, whose v2 entries crash etcd 3.7.
-    let mut selected = world.words().filter_map(|(_, word)| word.versions.as_ref()?.selected);
+    let mut selected = world.peer_states().filter_map(|(_, peer_state)| peer_state.versions.as_ref()?.selected);
     let is_due =
         world.leads() && has_vacancy && upgrade::cluster_version(world) == Some(6) && selected.any(|of| of.minor == 7);
     match SNAPSHOT_ENTRIES.saturating_sub(status.index) {
@@ -113,7 +113,7 @@ pub fn consider(world: &World) -> Verdict {
 pub fn snapshot(world: &World) -> Verdict {
     let Some((target, rollout)) = rollout::current(world) else { return Verdict::Idle };
     let is_listed = world.store.as_ref().map(|seen| seen.at) > world.archived.map(|seen| seen.at);
-    let is_current = world.stored().map(|(stored, _)| stored) == world.lineage();
+    let is_current = world.stored_lineage().map(|(stored, _)| stored) == world.lineage();
     match rollout::stage(world, target, rollout) {
         Ok(Stage::Snapshot(_)) if world.leads() && is_listed && is_current => Verdict::Act(Action::Archive),
         _ => Verdict::Idle,
@@ -132,12 +132,12 @@ fn follow_members(world: &World) -> Option<Action> {
 }
 
 fn advance_log(entries: u64) -> Action {
-    Action::Upgrade(Step::AdvanceLog(entries.min(BATCH)))
+    Action::Upgrade(Step::AdvanceLog(entries.min(MAX_NOOP_BATCH)))
 }
 
 /// Plans the leader's write of `target`, if the store holds the lineage object that it was derived from.
 fn store(world: &World, target: Target) -> Option<Action> {
-    let (stored, version) = world.stored().filter(|(stored, _)| Some(stored) == world.lineage())?;
+    let (stored, version) = world.stored_lineage().filter(|(stored, _)| Some(stored) == world.lineage())?;
     let lineage = Box::new(Lineage { etcd: Some(Box::new(target)), ..stored.next(Nonce(nonces(world).0)) });
     let is_allowed = world.leads() && stored.state == LineageState::Live;
     is_allowed.then(|| Action::WriteLineage { replaces: Some(version.clone()), lineage })

@@ -6,8 +6,8 @@
 use crate::action::Action;
 use crate::id::{Epoch, NodeId};
 use crate::layout::Layout;
-use crate::lineage::{Claim, ClaimKind, FORMAT, Founder, Lineage, LineageState, Recorded};
-use crate::memory::{Phase, Recall, State};
+use crate::lineage::{Claim, ClaimKind, FORMAT, InitialMember, Lineage, LineageState, StoredMember};
+use crate::memory::{Phase, SavedClusterState, State};
 use crate::observe::{DataDir, World};
 use crate::query::candidates::Candidates;
 use crate::query::{candidates, loss, node_state};
@@ -15,8 +15,8 @@ use crate::quorum::majority;
 use crate::raftid;
 use crate::reason::Reason;
 use crate::verdict::Verdict;
-use crate::vow::Vow;
-use crate::word::Word;
+use crate::vow::BootstrapVote;
+use crate::word::NodeState;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -34,44 +34,47 @@ pub fn consider(world: &World) -> Verdict {
         return Verdict::Idle;
     }
     // A unanimous proposal is final, whichever other nodes are present.
-    if let Some(vow) = world.state.vows.last()
-        && vow.founders.iter().all(|node| *node == me || word_vow(world, *node) == Some(vow))
+    if let Some(vote) = world.state.vows.last()
+        && vote.founders.iter().all(|node| *node == me || vote_of(world, *node) == Some(vote))
     {
-        return bootstrap(world, vow);
+        return bootstrap(world, vote);
     }
-    let founders = match candidates::for_bootstrap(world) {
-        Candidates::Complete(founders) => founders.into_iter().map(|founder| founder.node).collect(),
+    let initial_members = match candidates::for_bootstrap(world) {
+        Candidates::Complete(initial_members) => {
+            initial_members.into_iter().map(|initial_member| initial_member.node).collect()
+        }
         Candidates::Wait(reason) => return Verdict::Wait(reason),
     };
-    let Some(set) = fitting(world, me, founders) else { return Verdict::Wait(Reason::VowsConflict) };
+    let Some(set) = compatible_set(world, me, initial_members) else { return Verdict::Wait(Reason::VowsConflict) };
     let proposer = set.first().copied().unwrap_or(me);
-    let highest = world.words().filter_map(|(_, word)| word.vow.as_ref()).chain(world.state.vows.last());
-    let highest = highest.map(|vow| vow.round).max().unwrap_or(0);
-    let vow = if proposer == me {
+    let highest =
+        world.peer_states().filter_map(|(_, peer_state)| peer_state.vow.as_ref()).chain(world.state.vows.last());
+    let highest = highest.map(|vote| vote.round).max().unwrap_or(0);
+    let vote = if proposer == me {
         match world.state.vows.last() {
             // A node that voted differently in this round or later needs a higher round.
             Some(last) if last.founders == set && !is_overtaken(world, last) => {
-                return Verdict::Wait(Reason::FoundersMissing(not_vowed(world, last, me)));
+                return Verdict::Wait(Reason::FoundersMissing(missing_votes(world, last, me)));
             }
-            _ => Vow { round: highest.saturating_add(1), founders: set },
+            _ => BootstrapVote { round: highest.saturating_add(1), founders: set },
         }
     } else {
-        match word_vow(world, proposer) {
-            Some(vow) if vow.founders.contains(&me) => vow.clone(),
+        match vote_of(world, proposer) {
+            Some(vote) if vote.founders.contains(&me) => vote.clone(),
             _ => return Verdict::Wait(Reason::AnothersTurn(proposer)),
         }
     };
-    if world.state.vows.last() == Some(&vow) {
-        return Verdict::Wait(Reason::FoundersMissing(not_vowed(world, &vow, me)));
+    if world.state.vows.last() == Some(&vote) {
+        return Verdict::Wait(Reason::FoundersMissing(missing_votes(world, &vote, me)));
     }
-    if !vow.may_follow(&world.state.vows) {
-        return Verdict::Wait(Reason::FoundersMissing(vow.founders.into_iter().filter(|node| *node != me).collect()));
+    if !vote.may_follow(&world.state.vows) {
+        return Verdict::Wait(Reason::FoundersMissing(vote.founders.into_iter().filter(|node| *node != me).collect()));
     }
-    let mut vows = world.state.vows.clone();
+    let mut votes = world.state.vows.clone();
     // An earlier vote for the same set adds no constraint.
-    vows.retain(|earlier| earlier.founders != vow.founders);
-    vows.push(vow);
-    Verdict::Act(Action::Remember(Box::new(State { vows, ..world.state.clone() })))
+    votes.retain(|earlier| earlier.founders != vote.founders);
+    votes.push(vote);
+    Verdict::Act(Action::Remember(Box::new(State { vows: votes, ..world.state.clone() })))
 }
 
 /// The most nodes to search for a compatible set: 120 sets of three, or 252 of five.
@@ -79,23 +82,23 @@ const MAX_CANDIDATES: usize = 10;
 
 /// Returns the first set of initial members that is compatible with its nodes' earlier votes. It tries the latest
 /// votes, then `chosen`, then all other sets.
-fn fitting(world: &World, me: NodeId, chosen: BTreeSet<NodeId>) -> Option<BTreeSet<NodeId>> {
-    let own = node_state::word(world);
-    let here: BTreeMap<NodeId, &Word> = world.words().chain([(me, &own)]).collect();
+fn compatible_set(world: &World, me: NodeId, chosen: BTreeSet<NodeId>) -> Option<BTreeSet<NodeId>> {
+    let own = node_state::own_state(world);
+    let here: BTreeMap<NodeId, &NodeState> = world.peer_states().chain([(me, &own)]).collect();
     let fits = |set: &BTreeSet<NodeId>| {
         let shares = |bound: &BTreeSet<NodeId>| set.intersection(bound).count() >= majority(bound.len());
-        set.iter().all(|node| here.get(node).is_some_and(|word| word.bound.iter().all(shares)))
+        set.iter().all(|node| here.get(node).is_some_and(|peer_state| peer_state.bound.iter().all(shares)))
     };
-    let mut made: Vec<&Vow> = here.values().filter_map(|word| word.vow.as_ref()).collect();
-    made.sort_by_key(|vow| (Reverse(vow.round), &vow.founders));
-    let made = made.into_iter().map(|vow| vow.founders.clone());
+    let mut made: Vec<&BootstrapVote> = here.values().filter_map(|peer_state| peer_state.vow.as_ref()).collect();
+    made.sort_by_key(|vote| (Reverse(vote.round), &vote.founders));
+    let made = made.into_iter().map(|vote| vote.founders.clone());
     let size = world.policy.size;
     let searched: Vec<NodeId> = here.keys().copied().take(MAX_CANDIDATES).collect();
-    made.chain([chosen]).chain(sets(&searched, size)).find(|set| set.len() == size && fits(set))
+    made.chain([chosen]).chain(subsets(&searched, size)).find(|set| set.len() == size && fits(set))
 }
 
 /// Returns all subsets of `size` nodes, in order.
-fn sets(nodes: &[NodeId], size: usize) -> Vec<BTreeSet<NodeId>> {
+fn subsets(nodes: &[NodeId], size: usize) -> Vec<BTreeSet<NodeId>> {
     let mut grown: Vec<BTreeSet<NodeId>> = vec![BTreeSet::new()];
     for _ in 0..size {
         let longer = |set: &BTreeSet<NodeId>| {
@@ -108,36 +111,47 @@ fn sets(nodes: &[NodeId], size: usize) -> Vec<BTreeSet<NodeId>> {
     grown
 }
 
-fn is_overtaken(world: &World, vow: &Vow) -> bool {
-    world.words().filter_map(|(_, word)| word.vow.as_ref()).any(|other| other.round >= vow.round && other != vow)
+fn is_overtaken(world: &World, vote: &BootstrapVote) -> bool {
+    world
+        .peer_states()
+        .filter_map(|(_, peer_state)| peer_state.vow.as_ref())
+        .any(|other| other.round >= vote.round && other != vote)
 }
 
-fn word_vow(world: &World, node: NodeId) -> Option<&Vow> {
-    world.words().find(|(id, _)| *id == node)?.1.vow.as_ref()
+fn vote_of(world: &World, node: NodeId) -> Option<&BootstrapVote> {
+    world.peer_states().find(|(id, _)| *id == node)?.1.vow.as_ref()
 }
 
-fn not_vowed(world: &World, vow: &Vow, me: NodeId) -> Vec<NodeId> {
-    vow.founders.iter().copied().filter(|node| *node != me && word_vow(world, *node) != Some(vow)).collect()
+fn missing_votes(world: &World, vote: &BootstrapVote, me: NodeId) -> Vec<NodeId> {
+    vote.founders.iter().copied().filter(|node| *node != me && vote_of(world, *node) != Some(vote)).collect()
 }
 
 /// Derives the lineage from a unanimous vote, so that every initial member persists the same one.
-fn bootstrap(world: &World, vow: &Vow) -> Verdict {
-    let (lineage, claim) = vow.founds();
-    let mut founders = Vec::new();
-    for node in &vow.founders {
+fn bootstrap(world: &World, vote: &BootstrapVote) -> Verdict {
+    let (lineage, claim) = vote.bootstrap_ids();
+    let mut initial_members = Vec::new();
+    for node in &vote.founders {
         if Some(*node) == world.node() {
-            founders.push(Founder { node: *node, name: world.name(), peer_url: world.me.peer_url.clone() });
-        } else if let Some((_, word)) = world.words().find(|(id, _)| id == node) {
-            founders.push(Founder { node: *node, name: word.name.clone(), peer_url: word.peer_url.clone() });
+            initial_members.push(InitialMember {
+                node: *node,
+                name: world.name(),
+                peer_url: world.me.peer_url.clone(),
+            });
+        } else if let Some((_, peer_state)) = world.peer_states().find(|(id, _)| id == node) {
+            initial_members.push(InitialMember {
+                node: *node,
+                name: peer_state.name.clone(),
+                peer_url: peer_state.peer_url.clone(),
+            });
         } else {
             return Verdict::Wait(Reason::FoundersMissing(vec![*node]));
         }
     }
     let token = raftid::token(lineage, Epoch(1), claim);
-    let members = founders.iter().map(|founder| Recorded {
-        node: Some(founder.node),
-        member: raftid::founder(&[&founder.peer_url], &token),
-        peer_url: founder.peer_url.clone(),
+    let members = initial_members.iter().map(|initial_member| StoredMember {
+        node: Some(initial_member.node),
+        member: raftid::initial_member_id(&[&initial_member.peer_url], &token),
+        peer_url: initial_member.peer_url.clone(),
         instance: None,
         launch: None,
         machine: None,
@@ -155,11 +169,11 @@ fn bootstrap(world: &World, vow: &Vow) -> Verdict {
         members: members.collect(),
         claim: Claim {
             nonce: claim,
-            by: vow.founders.first().copied().unwrap_or(NodeId(0)),
+            by: vote.founders.first().copied().unwrap_or(NodeId(0)),
             kind: ClaimKind::Birth,
-            founders,
+            founders: initial_members,
             source: None,
-            evidence: vec![format!("all initial members voted in round {}", vow.round)],
+            evidence: vec![format!("all initial members voted in round {}", vote.round)],
             adopted: None,
         },
         ending: None,
@@ -168,6 +182,6 @@ fn bootstrap(world: &World, vow: &Vow) -> Verdict {
         layout: Layout::default(),
         etcd: None,
     };
-    let recall = Recall { lineage: Some(lineage), ..world.recall.clone() };
-    Verdict::Act(Action::Recall(Box::new(recall)))
+    let saved = SavedClusterState { lineage: Some(lineage), ..world.recall.clone() };
+    Verdict::Act(Action::Recall(Box::new(saved)))
 }

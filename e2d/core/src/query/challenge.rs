@@ -2,7 +2,7 @@
 //! [`crate::liveness`].
 
 use crate::id::{MemberId, Revision};
-use crate::lineage::{Lineage, LineageState, Recorded};
+use crate::lineage::{Lineage, LineageState, StoredMember};
 use crate::observe::{LivenessSeen, StoreView, World};
 use crate::reason::Reason;
 use crate::safety;
@@ -15,11 +15,12 @@ const LOOKUP_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Returns the unreachable members whose only proof of loss is a new machine at their address. There are none while the
 /// epoch has quorum.
-pub(crate) fn suspects<'a>(world: &World, lineage: &'a Lineage) -> Vec<&'a Recorded> {
+pub(crate) fn suspects<'a>(world: &World, lineage: &'a Lineage) -> Vec<&'a StoredMember> {
     if !world.policy.has_store || has_quorum(world) {
         return vec![];
     }
-    let is_suspect = |member: &&Recorded| !is_reachable(world, member) && safety::rests_on_address(world, member);
+    let is_suspect =
+        |member: &&StoredMember| !is_reachable(world, member) && safety::is_gone_by_address_only(world, member);
     lineage.members.iter().filter(is_suspect).collect()
 }
 
@@ -56,7 +57,8 @@ pub(crate) fn confirm(world: &World, lineage: &Lineage, lost: &[MemberId]) -> Re
         return Ok(Some("the replaced members recorded a graceful shutdown".to_owned()));
     }
     let own = world.node().and_then(|node| seen.record.challenge_by(node));
-    let is_named = |member: &&Recorded| member.node.zip(own).is_some_and(|(node, own)| own.suspects.contains(&node));
+    let is_named =
+        |member: &&StoredMember| member.node.zip(own).is_some_and(|(node, own)| own.suspects.contains(&node));
     let Some(since) = seen.open_since.filter(|_| suspects.iter().all(is_named)) else { return pending(TIMEOUT) };
     let since = seen.written_at.map_or(since, |written| written.max(since));
     // Only a poll that started after the timeout shows that no answer came in time.
@@ -74,14 +76,14 @@ pub(crate) fn refutation(world: &World, lineage: &Lineage, lost: &[MemberId]) ->
     let challenged = world.epoch_end.liveness.as_ref().filter(|_| !has_quorum(world))?;
     let seen = if lineage.state == LineageState::Forming { challenged } else { last_poll(world, lineage)? };
     let own = seen.record.challenge_by(world.node()?)?;
-    let is_open = |member: &&Recorded| {
+    let is_open = |member: &&StoredMember| {
         member.node.is_some_and(|node| own.suspects.contains(&node))
             && !lost.contains(&member.member)
             && !is_reachable(world, member)
             && !safety::is_gone_without_address(world, member)
     };
-    let open: Vec<&Recorded> = lineage.members.iter().filter(is_open).collect();
-    let has_answered = |member: &&&Recorded| member.node.is_some_and(|node| own.answered.contains(&node));
+    let open: Vec<&StoredMember> = lineage.members.iter().filter(is_open).collect();
+    let has_answered = |member: &&&StoredMember| member.node.is_some_and(|node| own.answered.contains(&node));
     match open.iter().find(has_answered) {
         Some(member) => Some(alive(lineage, format!("{} answered through the backup store", describe(member)))),
         None if seen.is_writing && !open.is_empty() => Some(alive(lineage, "it keeps writing deltas".to_owned())),
@@ -91,13 +93,13 @@ pub(crate) fn refutation(world: &World, lineage: &Lineage, lost: &[MemberId]) ->
 
 /// Returns the last revision in the backups that the epoch wrote while it served.
 pub(crate) fn backed_up(view: &StoreView, lineage: &Lineage) -> Option<Revision> {
-    let current = view.archives.iter().filter(|archive| archive.epoch == lineage.epoch && !archive.sealed);
-    current.filter(|archive| archive.lineage == lineage.lineage).map(|archive| archive.reaches).max()
+    let current = view.archives.iter().filter(|snapshot| snapshot.epoch == lineage.epoch && !snapshot.sealed);
+    current.filter(|snapshot| snapshot.lineage == lineage.lineage).map(|snapshot| snapshot.reaches).max()
 }
 
 /// Returns the members that the request in the lineage object declares lost.
 pub(crate) fn declared_lost(lineage: &Lineage) -> &[MemberId] {
-    lineage.ending.as_ref().map(|ending| ending.lost.as_slice()).unwrap_or_default()
+    lineage.ending.as_ref().map(|request| request.lost.as_slice()).unwrap_or_default()
 }
 
 fn last_poll<'a>(world: &'a World, lineage: &Lineage) -> Option<&'a LivenessSeen> {
@@ -105,14 +107,14 @@ fn last_poll<'a>(world: &'a World, lineage: &Lineage) -> Option<&'a LivenessSeen
 }
 
 fn has_quorum(world: &World) -> bool {
-    world.serves() || world.words().any(|(_, word)| word.serves())
+    world.serves() || world.peer_states().any(|(_, peer_state)| peer_state.serves())
 }
 
-fn is_reachable(world: &World, member: &Recorded) -> bool {
+fn is_reachable(world: &World, member: &StoredMember) -> bool {
     member.node.is_some_and(|node| Some(node) == world.node() || world.peers.get(&node).is_some_and(|peer| peer.alive))
 }
 
-fn describe(member: &Recorded) -> String {
+fn describe(member: &StoredMember) -> String {
     format!("member {} ({})", member.member, member.peer_url)
 }
 

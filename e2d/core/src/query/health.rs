@@ -1,12 +1,12 @@
 //! The health of the local etcd and the other voters.
 
 use crate::id::MemberId;
-use crate::lineage::Recorded;
-use crate::memory::Place;
+use crate::lineage::StoredMember;
+use crate::memory::Membership;
 use crate::observe::{Gate, Member, World};
 use crate::reason::Reason;
 use crate::safety;
-use crate::word::{Departure, Word};
+use crate::word::{Departure, NodeState};
 use std::time::Duration;
 
 /// The maximum lag, in raft entries, of a member that counts as caught up: less than a busy cluster writes between two
@@ -16,9 +16,9 @@ pub(crate) const MAX_LAG: u64 = 500;
 pub(crate) const SLOW_STEP_TIMEOUT: Duration = Duration::from_mins(5);
 
 /// Returns whether another member serves clients. A gated one does not count, because it is about to restart.
-pub(crate) fn others_serve(world: &World, place: &Place) -> bool {
-    let same = |word: &Word| word.place.is_some_and(|theirs| theirs.cluster == place.cluster);
-    world.words().any(|(_, word)| same(word) && word.serves_clients())
+pub(crate) fn others_serve(world: &World, membership: &Membership) -> bool {
+    let same = |peer_state: &NodeState| peer_state.place.is_some_and(|theirs| theirs.cluster == membership.cluster);
+    world.peer_states().any(|(_, peer_state)| same(peer_state) && peer_state.serves_clients())
 }
 
 /// Returns why the running etcd has not reported its status.
@@ -31,7 +31,7 @@ pub(crate) fn no_read_reason(world: &World) -> Reason {
     if world.etcd.locked { Reason::EtcdLocked } else { Reason::NoQuorum }
 }
 
-pub(crate) fn voters(world: &World) -> impl Iterator<Item = &Recorded> {
+pub(crate) fn voters(world: &World) -> impl Iterator<Item = &StoredMember> {
     // etcd's own list is the newer one, but only while etcd answers.
     let recorded = world.lineage().map(|lineage| lineage.members.as_slice()).unwrap_or_default();
     let members = if world.serves() { world.recall.last_members() } else { recorded };
@@ -39,31 +39,33 @@ pub(crate) fn voters(world: &World) -> impl Iterator<Item = &Recorded> {
 }
 
 /// Returns the number of voters that quorum checks assume. During a shrink or drain, it exceeds the configured size.
-pub(crate) fn full_strength(world: &World) -> usize {
+pub(crate) fn expected_voters(world: &World) -> usize {
     world.size().max(voters(world).count())
 }
 
 /// Counts the other voters that serve clients and satisfy `fit`.
-pub(crate) fn other_voters(world: &World, fit: impl Fn(&Word) -> bool) -> usize {
-    let is_healthy = |member: &&Recorded| {
-        world.words().any(|(node, word)| Some(node) == member.node && word.serves_clients() && fit(word))
+pub(crate) fn other_voters(world: &World, fit: impl Fn(&NodeState) -> bool) -> usize {
+    let is_healthy = |member: &&StoredMember| {
+        world
+            .peer_states()
+            .any(|(node, peer_state)| Some(node) == member.node && peer_state.serves_clients() && fit(peer_state))
     };
     voters(world).filter(is_healthy).count()
 }
 
 /// Returns the voter best suited to take over from the local leader.
 pub(crate) fn transfer_target(world: &World, members: &[Member]) -> Option<MemberId> {
-    let me = world.state.place.map(|place| place.member);
+    let me = world.state.place.map(|membership| membership.member);
     let other = |member: &&Member| Some(member.id) != me && !member.learner;
     let state = |member: &Member| world.peers.get(&member.node()?)?.word.as_ref();
     let progress = |member| state(member)?.progress.map(|progress| (progress.serves, progress.index));
     // After a restore, gated members are about to restart, and one that has restarted may still be loading.
     let is_gated = world.runs() == Some(Gate::Gated);
     let stays = |member: &&Member| {
-        let is_stopping = state(member).is_some_and(|word| word.departure == Departure::Stopping);
-        !is_stopping && (!is_gated || state(member).is_some_and(Word::serves_clients))
+        let is_stopping = state(member).is_some_and(|peer_state| peer_state.departure == Departure::Stopping);
+        !is_stopping && (!is_gated || state(member).is_some_and(NodeState::serves_clients))
     };
     let fit = members.iter().filter(other).filter(stays).filter(|member| safety::is_present(world, member));
-    let is_staying = |member| state(member).is_none_or(|word| word.departure == Departure::Staying);
+    let is_staying = |member| state(member).is_none_or(|peer_state| peer_state.departure == Departure::Staying);
     fit.max_by_key(|member| (is_staying(member), progress(member), member.id)).map(|member| member.id)
 }

@@ -5,7 +5,7 @@
 //! lost, and block the bootstrap.
 
 use crate::id::Epoch;
-use crate::observe::{ArchiveSeen, Others, StoreView, World};
+use crate::observe::{OtherBackups, SnapshotInfo, StoreView, World};
 use crate::reason::Reason;
 
 /// The initial data of a new cluster.
@@ -14,18 +14,18 @@ pub(crate) enum Origin<'a> {
     /// Nothing: the store is empty.
     Nothing,
     /// An imported snapshot.
-    Imported(&'a ArchiveSeen),
+    Imported(&'a SnapshotInfo),
     /// A backup that must be imported first.
     Old,
 }
 
 /// Determines the initial data from a store without a lineage object.
 pub(crate) fn origin<'a>(world: &World, view: &'a StoreView) -> Result<Origin<'a>, Reason> {
-    if view.others == Others::Ours || view.archives.iter().any(|archive| archive.epoch != Epoch(0)) {
+    if view.others == OtherBackups::Ours || view.archives.iter().any(|snapshot| snapshot.epoch != Epoch(0)) {
         return Err(Reason::BackupsWithoutLineage);
     }
-    let verified = view.archives.iter().filter(|archive| archive.verified);
-    let newest = verified.max_by_key(|archive| (archive.revision, archive.id));
+    let verified = view.archives.iter().filter(|snapshot| snapshot.verified);
+    let newest = verified.max_by_key(|snapshot| (snapshot.revision, snapshot.id));
     // Another node may be able to open it.
     let closed = view.closed.iter().max_by_key(|closed| closed.revision);
     if let Some(closed) = closed.filter(|closed| newest.is_none_or(|newest| closed.revision > newest.revision)) {
@@ -33,8 +33,8 @@ pub(crate) fn origin<'a>(world: &World, view: &'a StoreView) -> Result<Origin<'a
     }
     match (newest, view.others) {
         (Some(newest), _) => Ok(Origin::Imported(newest)),
-        (None, Others::Nothing) if view.archives.is_empty() => Ok(Origin::Nothing),
-        (None, Others::Old) if world.policy.imports => Ok(Origin::Old),
+        (None, OtherBackups::Nothing) if view.archives.is_empty() => Ok(Origin::Nothing),
+        (None, OtherBackups::Old) if world.policy.imports => Ok(Origin::Old),
         (None, _) => Err(Reason::OldBackups),
     }
 }

@@ -1,13 +1,15 @@
 //! The state that this node publishes, and its poll interval for the backup store.
 
 use crate::action::Kind;
-use crate::ending::Next;
+use crate::ending::AfterPause;
 use crate::id::Nonce;
 use crate::lineage::LineageState;
 use crate::memory::Phase;
-use crate::observe::{DataDir, ExitCause, Gate, Others, Process, World};
+use crate::observe::{DataDir, ExitCause, Gate, OtherBackups, Process, World};
 use crate::query::{membership, store};
-use crate::word::{DataFault, Departure, EtcdWord, Known, Log, Past, Progress, StoreWord, Word};
+use crate::word::{
+    DataFault, Departure, EtcdState, LineageSummary, LogTail, NodeState, Progress, RunHistory, StoreState,
+};
 use std::time::Duration;
 
 /// The maximum age of the last linearizable read while a peer waits to terminate: two idle polling intervals.
@@ -15,9 +17,9 @@ const READ_AGE_DURING_TERMINATION: Duration = Duration::from_secs(4);
 
 /// Returns the node state to publish.
 #[must_use]
-pub fn word(world: &World) -> Word {
+pub fn own_state(world: &World) -> NodeState {
     let status = world.status();
-    Word {
+    NodeState {
         name: world.name(),
         peer_url: world.me.peer_url.clone(),
         client_url: world.me.client_url.clone(),
@@ -32,18 +34,18 @@ pub fn word(world: &World) -> Word {
         seal: world.state.seal,
         has_data: !matches!(world.data, Some(DataDir::Empty)),
         vow: world.state.vows.last().cloned(),
-        bound: world.state.vows.iter().map(|vow| vow.founders.clone()).collect(),
-        known: world.lineage().map(|lineage| Known {
+        bound: world.state.vows.iter().map(|vote| vote.founders.clone()).collect(),
+        known: world.lineage().map(|lineage| LineageSummary {
             lineage: lineage.lineage,
             epoch: lineage.epoch,
             seq: lineage.seq,
             state: lineage.state,
         }),
-        store: store(world),
+        store: store_status(world),
         etcd: match world.runs() {
-            None => EtcdWord::Stopped,
-            Some(Gate::Gated) => EtcdWord::Gated,
-            Some(Gate::Open) => EtcdWord::Open,
+            None => EtcdState::Stopped,
+            Some(Gate::Gated) => EtcdState::Gated,
+            Some(Gate::Open) => EtcdState::Open,
         },
         progress: status.map(|status| Progress {
             term: status.term,
@@ -54,12 +56,12 @@ pub fn word(world: &World) -> Word {
         }),
         hash: world.etcd.hash,
         restored_bytes: world.restored_bytes,
-        failed: failed(world),
+        failed: failed_claim(world),
         invitation: membership::invitation(world),
         past: match (world.state.opened, world.state.ran) {
-            (true, _) => Past::Opened,
-            (false, true) => Past::Ran,
-            (false, false) => Past::NeverRan,
+            (true, _) => RunHistory::Opened,
+            (false, true) => RunHistory::Ran,
+            (false, false) => RunHistory::NeverRan,
         },
         log: log(world),
         space: world.space(),
@@ -79,7 +81,7 @@ pub fn word(world: &World) -> Word {
 /// A terminating peer stops on the strength of this answer, so it must notice a Raft partition sooner than usual (S4).
 fn reports_serving(world: &World) -> bool {
     let is_recent = world.etcd.read_at.is_some_and(|at| world.now.since(at) <= READ_AGE_DURING_TERMINATION);
-    world.serves() && (is_recent || world.words().all(|(_, word)| word.departure != Departure::Queued))
+    world.serves() && (is_recent || world.peer_states().all(|(_, word)| word.departure != Departure::Queued))
 }
 
 fn data_fault(world: &World) -> DataFault {
@@ -96,56 +98,56 @@ fn data_fault(world: &World) -> DataFault {
     }
 }
 
-fn log(world: &World) -> Option<Log> {
+fn log(world: &World) -> Option<LogTail> {
     match world.data.as_ref().filter(|_| world.state.phase == Phase::Sealed)? {
         DataDir::Member(data) => {
             let (voters, electors) = (data.voters.clone(), data.electors.clone());
-            Some(Log { term: data.last_term, index: data.index, voters, electors })
+            Some(LogTail { term: data.last_term, index: data.index, voters, electors })
         }
         DataDir::Unseen(_) => None,
-        _ => Some(Log::default()),
+        _ => Some(LogTail::default()),
     }
 }
 
-fn store(world: &World) -> StoreWord {
+fn store_status(world: &World) -> StoreState {
     if !world.policy.has_store {
-        return StoreWord::None;
+        return StoreState::None;
     }
     if let Some(missed) = store::unshared_lineage(world) {
-        return StoreWord::Differs(missed);
+        return StoreState::Differs(missed);
     }
     match world.last_store_view() {
-        None => StoreWord::Unknown,
+        None => StoreState::Unknown,
         Some(view) => match &view.lineage {
-            Some((lineage, _)) => StoreWord::Lineage(lineage.lineage),
-            None if view.archives.is_empty() && view.others == Others::Nothing => StoreWord::Absent,
-            None => StoreWord::ArchivesOnly,
+            Some((lineage, _)) => StoreState::Lineage(lineage.lineage),
+            None if view.archives.is_empty() && view.others == OtherBackups::Nothing => StoreState::Absent,
+            None => StoreState::ArchivesOnly,
         },
     }
 }
 
 /// Returns the claim whose restore or final snapshot has repeatedly failed on this node.
-fn failed(world: &World) -> Option<Nonce> {
+fn failed_claim(world: &World) -> Option<Nonce> {
     let kind = match world.state.phase {
         Phase::Founding => Kind::Restore,
         Phase::Sealed => Kind::Conserve,
         _ => return None,
     };
     let failure = world.failures.get(&kind).filter(|failure| failure.count >= 3);
-    failure.and(world.state.place).map(|place| place.claim)
+    failure.and(world.state.place).map(|membership| membership.claim)
 }
 
 /// Returns the store's poll interval: short during a transition, otherwise just enough for fencing.
 #[must_use]
-pub fn look_every(world: &World) -> Duration {
+pub fn store_poll_interval(world: &World) -> Duration {
     let settled = world.state.phase == Phase::Member
         && world.serves()
         && world.store.is_some()
         && world.lineage().is_some_and(|lineage| lineage.state == LineageState::Live);
     // A resume is announced through gossip.
-    let rests = world.lineage().is_some_and(|lineage| {
-        let next = lineage.ending.as_ref().map(|ending| ending.next);
-        lineage.state == LineageState::Paused && next == Some(Next::Rest)
+    let is_paused = world.lineage().is_some_and(|lineage| {
+        let next = lineage.ending.as_ref().map(|request| request.next);
+        lineage.state == LineageState::Paused && next == Some(AfterPause::Rest)
     });
-    if settled || rests { Duration::from_secs(30) } else { Duration::from_millis(500) }
+    if settled || is_paused { Duration::from_secs(30) } else { Duration::from_millis(500) }
 }

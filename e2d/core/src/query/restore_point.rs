@@ -4,19 +4,19 @@
 //! operator's decision.
 
 use crate::action::Kind;
-use crate::ending::{Ending, Next};
-use crate::id::{ArchiveId, Epoch, Revision};
+use crate::ending::{AfterPause, EpochEndRequest};
+use crate::id::{Epoch, Revision, SnapshotId};
 use crate::lineage::{Lineage, LineageState, Source, is_fenced};
-use crate::observe::{ArchiveSeen, ClosedArchive, DamagedArchive, World};
+use crate::observe::{DamagedSnapshot, SnapshotInfo, UnreadableSnapshot, World};
 use crate::reason::Reason;
 
 /// Attempts to verify a snapshot, about two minutes in total.
 const VERIFY_ATTEMPTS: u32 = 8;
 
 /// Returns the restore point requested for a paused epoch.
-pub(crate) fn requested(lineage: &Lineage) -> Option<(Source, &Ending)> {
-    let ending = lineage.ending.as_ref().filter(|_| lineage.state == LineageState::Paused)?;
-    if let Next::Restore(source) = ending.next { Some((source, ending)) } else { None }
+pub(crate) fn requested(lineage: &Lineage) -> Option<(Source, &EpochEndRequest)> {
+    let request = lineage.ending.as_ref().filter(|_| lineage.state == LineageState::Paused)?;
+    if let AfterPause::Restore(source) = request.next { Some((source, request)) } else { None }
 }
 
 /// Returns the default restore point, with an optional warning for the claim's evidence.
@@ -28,15 +28,15 @@ pub(crate) fn latest(world: &World, lineage: &Lineage) -> Result<(Source, Option
     if let Some(damaged) = damaged(world, lineage, found.as_ref()) {
         return Err(data_loss(world, lineage, damaged.id, damaged.epoch, damaged.revision));
     }
-    let Found { archive, revision, warning, .. } = found.ok_or(Reason::NoArchive)?;
+    let Candidate { archive, revision, warning, .. } = found.ok_or(Reason::NoArchive)?;
     let bump = bump(world, lineage, archive.epoch, revision);
     Ok((Source { archive: archive.id, epoch: archive.epoch, revision, bump }, warning))
 }
 
 /// Returns a snapshot that is newer than all verified ones and should be verified first. Repeated failures skip it.
-pub(crate) fn unverified(world: &World, lineage: &Lineage) -> Option<ArchiveId> {
+pub(crate) fn unverified(world: &World, lineage: &Lineage) -> Option<SnapshotId> {
     let has_failed = world.failures.get(&Kind::ReadBack).is_some_and(|failure| failure.count >= VERIFY_ATTEMPTS);
-    newest(world, lineage)?.unread.filter(|_| !has_failed)
+    newest(world, lineage)?.unverified.filter(|_| !has_failed)
 }
 
 /// Returns the revision bump: enough to pass every known revision, plus the configured bump for each epoch since the
@@ -44,9 +44,9 @@ pub(crate) fn unverified(world: &World, lineage: &Lineage) -> Option<ArchiveId> 
 #[must_use]
 pub fn bump(world: &World, lineage: &Lineage, taken_in: Epoch, ends: Revision) -> u64 {
     let epochs = lineage.epoch.next().0.saturating_sub(taken_in.0);
-    let archives = world.store_view().into_iter().flat_map(|view| &view.archives);
-    let ours = archives.filter(|archive| archive.lineage == lineage.lineage);
-    let shown = ours.map(|archive| archive.reaches.max(archive.revision));
+    let snapshots = world.store_view().into_iter().flat_map(|view| &view.archives);
+    let ours = snapshots.filter(|snapshot| snapshot.lineage == lineage.lineage);
+    let shown = ours.map(|snapshot| snapshot.reaches.max(snapshot.revision));
     let newest = shown.chain(world.status().map(|status| status.revision)).max().unwrap_or(ends);
     let undone = u64::try_from(newest.0.saturating_sub(ends.0)).unwrap_or(0);
     world.policy.bump.saturating_mul(epochs).saturating_add(undone)
@@ -59,15 +59,15 @@ pub(crate) fn undamaged(world: &World, lineage: &Lineage, source: Source) -> Res
     if !view.damaged.iter().any(|damaged| damaged.id == source.archive) {
         return Ok(source);
     }
-    let is_equivalent = |archive: &&ArchiveSeen| {
-        let covers = (archive.revision..=archive.reaches).contains(&source.revision);
-        archive.counts_for(lineage) && archive.epoch == source.epoch && covers
+    let is_equivalent = |snapshot: &&SnapshotInfo| {
+        let covers = (snapshot.revision..=snapshot.reaches).contains(&source.revision);
+        snapshot.is_usable_for(lineage) && snapshot.epoch == source.epoch && covers
     };
     match view
         .archives
         .iter()
         .filter(is_equivalent)
-        .max_by_key(|archive| (archive.verified, archive.revision, archive.index))
+        .max_by_key(|snapshot| (snapshot.verified, snapshot.revision, snapshot.index))
     {
         Some(older) => Ok(Source { archive: older.id, ..source }),
         None => Err(data_loss(world, lineage, source.archive, source.epoch, source.revision)),
@@ -81,36 +81,40 @@ pub(crate) fn auth_veto(world: &World, source: Source) -> Option<Reason> {
 }
 
 /// Returns the wait for a damaged `snapshot`, with the restore point that the remaining backups reach.
-fn data_loss(world: &World, lineage: &Lineage, snapshot: ArchiveId, epoch: Epoch, revision: Revision) -> Reason {
+fn data_loss(world: &World, lineage: &Lineage, snapshot: SnapshotId, epoch: Epoch, revision: Revision) -> Reason {
     let left = furthest(world, lineage);
     Reason::SnapshotDamaged { snapshot, wanted: (epoch, revision), left }
 }
 
 /// Returns a snapshot newer than `found` that this node cannot open. It blocks the restore, because another node or an
 /// operator may be able to open it (S3, S15).
-fn unreadable<'a>(world: &'a World, lineage: &Lineage, found: Option<&Found<'_>>) -> Option<&'a ClosedArchive> {
+fn unreadable<'a>(
+    world: &'a World,
+    lineage: &Lineage,
+    found: Option<&Candidate<'_>>,
+) -> Option<&'a UnreadableSnapshot> {
     let closed = world.store_view().into_iter().flat_map(|view| &view.closed);
     let bounds = bounds(world, lineage);
-    let may_be_ours = closed.filter(|archive| {
-        let is_past = archive.epoch == lineage.epoch || !is_fenced(&bounds, archive.epoch, archive.revision);
-        archive.lineage.is_none_or(|of| of == lineage.lineage) && archive.epoch <= lineage.epoch && is_past
+    let may_be_ours = closed.filter(|snapshot| {
+        let is_past = snapshot.epoch == lineage.epoch || !is_fenced(&bounds, snapshot.epoch, snapshot.revision);
+        snapshot.lineage.is_none_or(|of| of == lineage.lineage) && snapshot.epoch <= lineage.epoch && is_past
     });
-    let newest = may_be_ours.max_by_key(|archive| (archive.epoch, archive.revision))?;
-    let is_newer = |found: &Found<'_>| (newest.epoch, newest.revision) > (found.archive.epoch, found.revision);
+    let newest = may_be_ours.max_by_key(|snapshot| (snapshot.epoch, snapshot.revision))?;
+    let is_newer = |found: &Candidate<'_>| (newest.epoch, newest.revision) > (found.archive.epoch, found.revision);
     found.is_none_or(is_newer).then_some(newest)
 }
 
 /// Returns a damaged snapshot that is newer than the revision that `found` reaches.
-fn damaged<'a>(world: &'a World, lineage: &Lineage, found: Option<&Found<'_>>) -> Option<&'a DamagedArchive> {
+fn damaged<'a>(world: &'a World, lineage: &Lineage, found: Option<&Candidate<'_>>) -> Option<&'a DamagedSnapshot> {
     let reached = found.map(|found| (found.archive.epoch, found.revision))?;
     let bounds = bounds(world, lineage);
-    let counted = world.store_view()?.damaged.iter().filter(|archive| {
-        let is_past = archive.epoch == lineage.epoch || !is_fenced(&bounds, archive.epoch, archive.revision);
-        let was_agreed = !archive.sealed || lineage.named().any(|named| named == archive.id);
-        archive.lineage == lineage.lineage && archive.epoch <= lineage.epoch && is_past && was_agreed
+    let counted = world.store_view()?.damaged.iter().filter(|snapshot| {
+        let is_past = snapshot.epoch == lineage.epoch || !is_fenced(&bounds, snapshot.epoch, snapshot.revision);
+        let is_committed = !snapshot.sealed || lineage.referenced_snapshots().any(|named| named == snapshot.id);
+        snapshot.lineage == lineage.lineage && snapshot.epoch <= lineage.epoch && is_past && is_committed
     });
-    let position = |archive: &&DamagedArchive| (archive.epoch, archive.revision);
-    counted.max_by_key(position).filter(|archive| position(archive) > reached)
+    let position = |snapshot: &&DamagedSnapshot| (snapshot.epoch, snapshot.revision);
+    counted.max_by_key(position).filter(|snapshot| position(snapshot) > reached)
 }
 
 /// Returns the epoch and revision that the undamaged backups reach.
@@ -120,53 +124,53 @@ fn furthest(world: &World, lineage: &Lineage) -> Option<(Epoch, Revision)> {
 
 /// Returns the last revision of each earlier epoch that is part of this epoch's history.
 fn bounds(world: &World, lineage: &Lineage) -> Vec<(Epoch, Revision)> {
-    let archives = || world.store_view().into_iter().flat_map(|view| &view.archives);
-    lineage.bounds(|id| archives().find(|archive| archive.id == id).map(|archive| archive.revision))
+    let snapshots = || world.store_view().into_iter().flat_map(|view| &view.archives);
+    lineage.bounds(|id| snapshots().find(|snapshot| snapshot.id == id).map(|snapshot| snapshot.revision))
 }
 
 /// A candidate restore point.
-struct Found<'a> {
-    archive: &'a ArchiveSeen,
+struct Candidate<'a> {
+    archive: &'a SnapshotInfo,
     /// The revision that its deltas reach.
     revision: Revision,
     /// A warning for the claim's evidence.
     warning: Option<String>,
     /// A newer snapshot that has not been verified.
-    unread: Option<ArchiveId>,
+    unverified: Option<SnapshotId>,
 }
 
 /// Returns the verified snapshot that reaches furthest, or an unverified one if none is verified (S3, S15).
 ///
 /// Backups of an earlier epoch count only up to the point that its successor was restored from, because a fenced node
 /// may have kept writing (S16). Other lineages never count.
-fn newest<'a>(world: &'a World, lineage: &Lineage) -> Option<Found<'a>> {
+fn newest<'a>(world: &'a World, lineage: &Lineage) -> Option<Candidate<'a>> {
     let bounds = bounds(world, lineage);
-    let usable = |archive: &&ArchiveSeen| {
-        let fenced = archive.epoch < lineage.epoch && is_fenced(&bounds, archive.epoch, archive.revision);
-        archive.counts_for(lineage) && archive.epoch <= lineage.epoch && !fenced
+    let usable = |snapshot: &&SnapshotInfo| {
+        let fenced = snapshot.epoch < lineage.epoch && is_fenced(&bounds, snapshot.epoch, snapshot.revision);
+        snapshot.is_usable_for(lineage) && snapshot.epoch <= lineage.epoch && !fenced
     };
-    let leads_to = |archive: &ArchiveSeen| {
-        let bound = bounds.iter().find(|(of, _)| *of == archive.epoch && archive.epoch < lineage.epoch);
+    let reach = |snapshot: &SnapshotInfo| {
+        let bound = bounds.iter().find(|(of, _)| *of == snapshot.epoch && snapshot.epoch < lineage.epoch);
         // A snapshot that an epoch was restored from still reaches that restore point, although the store reports
         // `reaches` only for recent snapshots.
-        let began = lineage.sources().any(|source| source.archive == archive.id);
-        bound.map_or(archive.reaches, |(_, last)| if began { *last } else { archive.reaches.min(*last) })
+        let began = lineage.sources().any(|source| source.archive == snapshot.id);
+        bound.map_or(snapshot.reaches, |(_, last)| if began { *last } else { snapshot.reaches.min(*last) })
     };
     // Of two snapshots at one revision, the later one has the current users and storage version.
-    let order = |archive: &&ArchiveSeen| (archive.epoch, leads_to(archive), archive.revision, archive.index);
-    let archives = || world.store_view().into_iter().flat_map(|view| &view.archives).filter(usable);
-    let newest = archives().max_by_key(order)?;
-    let found = |archive: &'a ArchiveSeen, warning, unread| {
-        Some(Found { archive, revision: leads_to(archive), warning, unread })
+    let order = |snapshot: &&SnapshotInfo| (snapshot.epoch, reach(snapshot), snapshot.revision, snapshot.index);
+    let snapshots = || world.store_view().into_iter().flat_map(|view| &view.archives).filter(usable);
+    let newest = snapshots().max_by_key(order)?;
+    let found = |snapshot: &'a SnapshotInfo, warning, unread| {
+        Some(Candidate { archive: snapshot, revision: reach(snapshot), warning, unverified: unread })
     };
-    match archives().filter(|archive| archive.verified).max_by_key(order) {
+    match snapshots().filter(|snapshot| snapshot.verified).max_by_key(order) {
         None => found(
             newest,
             Some("using an unverified snapshot, because this lineage has no verified one".to_owned()),
             None,
         ),
-        Some(verified) if (verified.epoch, leads_to(verified)) < (newest.epoch, leads_to(newest)) => {
-            let ArchiveSeen { id, epoch, revision, .. } = newest;
+        Some(verified) if (verified.epoch, reach(verified)) < (newest.epoch, reach(newest)) => {
+            let SnapshotInfo { id, epoch, revision, .. } = newest;
             let warning = format!(
                 "skipped newer snapshot {id} (epoch {epoch}, revision {revision}), which could not be verified"
             );

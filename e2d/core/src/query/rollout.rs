@@ -8,12 +8,12 @@ use crate::query::node_state;
 use crate::rollout::{Condition, Rollout, Target};
 use crate::source::Source;
 use crate::version::{Release, Server, Versions};
-use crate::word::{Departure, Word};
+use crate::word::{Departure, NodeState};
 use crate::{safety, upgrade};
 use std::time::Duration;
 
 /// How long every member must have run before the next one is stopped.
-const SOAK: Duration = Duration::from_secs(5);
+const SOAK_TIME: Duration = Duration::from_secs(5);
 /// More entries than etcd applies between two raft snapshots (`--snapshot-count`).
 pub(crate) const SNAPSHOT_ENTRIES: u64 = 10_001;
 
@@ -21,7 +21,7 @@ pub(crate) const SNAPSHOT_ENTRIES: u64 = 10_001;
 pub(crate) struct Voter {
     pub(crate) node: NodeId,
     pub(crate) server: Server,
-    pub(crate) state: Word,
+    pub(crate) state: NodeState,
 }
 
 /// The next stage of a rollout in a healthy cluster.
@@ -46,7 +46,7 @@ pub(crate) fn current(world: &World) -> Option<(&Target, &Rollout)> {
 
 /// Returns the name and versions of every reachable node, including spares. An older e2d publishes no versions.
 pub(crate) fn nodes(world: &World) -> Vec<(String, Option<Versions>)> {
-    let others = world.words().map(|(_, word)| (word.name.clone(), word.versions.clone()));
+    let others = world.peer_states().map(|(_, peer_state)| (peer_state.name.clone(), peer_state.versions.clone()));
     let mut nodes: Vec<_> = others.chain([(world.name(), Some(upgrade::versions(world)))]).collect();
     nodes.sort_by(|a, b| a.0.cmp(&b.0));
     nodes
@@ -82,12 +82,12 @@ pub(crate) fn voters(world: &World) -> Result<Vec<Voter>, Condition> {
     if members.len() < size {
         return Err(blocked(format!("the cluster has {} of {size} members", members.len())));
     }
-    let accord = &world.etcd.accord;
-    if accord.alarm && upgrade::is_mixed(world) {
+    let agreement = &world.etcd.accord;
+    if agreement.alarm && upgrade::is_mixed(world) {
         let next = "compare `etcdctl endpoint hashkv --cluster`, then run `etcdctl alarm disarm`";
         return Err(blocked(format!("e2d cannot clear the CORRUPT alarm while etcd versions differ; {next}")));
     }
-    if accord.alarm || accord.is_split || !accord.strays.is_empty() || !world.etcd.full.is_empty() {
+    if agreement.alarm || agreement.is_split || !agreement.strays.is_empty() || !world.etcd.full.is_empty() {
         return Err(blocked("an etcd alarm is raised, or keyspace hashes differ".to_owned()));
     }
     let name = |member: &Member| if member.has_started() { member.name.clone() } else { member.id.to_string() };
@@ -100,7 +100,7 @@ fn voter(world: &World, member: &Member) -> Result<Voter, &'static str> {
     }
     let node = member.node().ok_or("is not managed by e2d")?;
     let (state, since) = match world.etcd.process {
-        Process::Running { since, .. } if Some(node) == world.node() => (node_state::word(world), since),
+        Process::Running { since, .. } if Some(node) == world.node() => (node_state::own_state(world), since),
         _ => {
             let peer = world.peers.get(&node).filter(|peer| peer.alive).ok_or("is unreachable")?;
             (peer.word.clone().ok_or("has not reported its state")?, peer.steady_since)
@@ -113,7 +113,7 @@ fn voter(world: &World, member: &Member) -> Result<Voter, &'static str> {
     if state.departure != Departure::Staying {
         return Err("is being terminated");
     }
-    if world.now.since(since) < SOAK {
+    if world.now.since(since) < SOAK_TIME {
         return Err("has only just started");
     }
     let server = state.versions.as_ref().and_then(|versions| versions.server).filter(|of| of.cluster.is_some());
@@ -211,8 +211,11 @@ fn finish(world: &World, target: &Target, rollout: &Rollout, voters: &[Voter]) -
 }
 
 fn snapshot_since(world: &World, index: u64) -> Option<Source> {
-    let place = world.state.place?;
-    let found = world.last_store_view()?.taken_of(&place).find(|archive| archive.verified && archive.index >= index)?;
+    let membership = world.state.place?;
+    let found = world
+        .last_store_view()?
+        .verified_snapshots(&membership)
+        .find(|snapshot| snapshot.verified && snapshot.index >= index)?;
     Some(Source { archive: found.id, epoch: found.epoch, revision: found.revision, bump: 0 })
 }
 
@@ -220,11 +223,8 @@ fn snapshot_since(world: &World, index: u64) -> Option<Source> {
 pub(crate) fn describe(world: &World, target: &Target, stage: Result<Stage, Condition>) -> Condition {
     let message = match (stage, &world.trouble) {
         (Err(condition), _) => return condition,
-        (Ok(Stage::Snapshot(_) | Stage::Store(_)), Some(trouble)) => {
-            return Condition::new(
-                trouble.value.code(),
-                format!("the upgrade needs the backup store: {}", trouble.value),
-            );
+        (Ok(Stage::Snapshot(_) | Stage::Store(_)), Some(error)) => {
+            return Condition::new(error.value.code(), format!("the upgrade needs the backup store: {}", error.value));
         }
         (Ok(Stage::Snapshot(index)), _) => format!("saving and verifying a snapshot (raft index {index} or later)"),
         (Ok(Stage::AdvanceLog(_)), _) => "forcing a raft snapshot, which etcd 3.7 needs".to_owned(),

@@ -5,14 +5,14 @@ use crate::observe::{Member, World};
 use crate::query::{member_list, zones};
 use crate::reason::Reason;
 use crate::time::Moment;
-use crate::word::{Departure, Word};
+use crate::word::{Departure, NodeState};
 use crate::{safety, upgrade};
 use std::time::Duration;
 
 /// How long etcd wants its members connected before it accepts a change (`HealthInterval` in its `server.go`).
-const CONNECTED_FOR: Duration = Duration::from_secs(5);
+const HEALTH_INTERVAL: Duration = Duration::from_secs(5);
 /// How long the last traffic of a failed member may take to appear in etcd's polled counters.
-pub(crate) const CONFIRM_AFTER: Duration = Duration::from_millis(1_500);
+pub(crate) const CONFIRM_DELAY: Duration = Duration::from_millis(1_500);
 
 /// Returns whether a node was drained under its current ID or a former one.
 pub(crate) fn is_drained(world: &World, node: NodeId, former: &[NodeId]) -> bool {
@@ -35,17 +35,18 @@ pub(crate) fn occupied(world: &World, members: &[Member]) -> usize {
 }
 
 /// Returns the empty nodes that may be added as learners.
-pub(crate) fn spares<'a>(world: &'a World, members: &[Member]) -> Vec<(NodeId, &'a Word)> {
-    let Some(place) = world.state.place else { return Vec::new() };
-    let may_join = |(node, state): &(NodeId, &Word)| {
-        let informed = state.known.is_some_and(|known| (known.lineage, known.epoch) == (place.lineage, place.epoch));
+pub(crate) fn spares<'a>(world: &'a World, members: &[Member]) -> Vec<(NodeId, &'a NodeState)> {
+    let Some(membership) = world.state.place else { return Vec::new() };
+    let may_join = |(node, state): &(NodeId, &NodeState)| {
+        let informed =
+            state.known.is_some_and(|known| (known.lineage, known.epoch) == (membership.lineage, membership.epoch));
         let taken = members.iter().any(|member| member.peer_url == state.peer_url);
         let stays = state.departure == Departure::Staying && !is_drained(world, *node, &state.former);
         let selected = state.versions.as_ref().and_then(|versions| versions.selected);
         let is_compatible = selected.is_none_or(|release| upgrade::check_join(world, release).is_ok());
-        state.holds_nothing() && informed && is_compatible && !taken && stays
+        state.is_empty() && informed && is_compatible && !taken && stays
     };
-    world.words().filter(may_join).collect()
+    world.peer_states().filter(may_join).collect()
 }
 
 /// Chooses the members to remove so that `keep` remain. Learners and draining members go first, then those already
@@ -55,7 +56,7 @@ pub(crate) fn leaving(world: &World, members: &[Member], keep: usize, named: &[M
     let mut leaving = Vec::new();
     while rest.len() > keep {
         let priority = |member: &&Member| {
-            let crowd = member.node().map(|node| zones::neighbours(world, &rest, node));
+            let crowd = member.node().map(|node| zones::count_in_zone(world, &rest, node));
             let is_named = named.contains(&member.id);
             (member.learner, is_draining(world, member), is_named, !is_own(world, member), crowd, member.id)
         };
@@ -67,20 +68,20 @@ pub(crate) fn leaving(world: &World, members: &[Member], keep: usize, named: &[M
 }
 
 pub(crate) fn is_own(world: &World, member: &Member) -> bool {
-    world.state.place.is_some_and(|place| place.member == member.id)
+    world.state.place.is_some_and(|membership| membership.member == member.id)
 }
 
 /// Returns whether the backup store and this disk both hold etcd's current member list.
-pub(crate) fn is_recorded(world: &World, members: &[Member]) -> bool {
-    world.stored().zip(world.lineage()).is_some_and(|((stored, _), known)| {
-        stored.nonce == known.nonce && member_list::same(&member_list::of(world, members), &stored.members)
+pub(crate) fn is_list_stored(world: &World, members: &[Member]) -> bool {
+    world.stored_lineage().zip(world.lineage()).is_some_and(|((stored, _), known)| {
+        stored.nonce == known.nonce && member_list::is_same(&member_list::build(world, members), &stored.members)
     })
 }
 
 /// Returns whether every member was still up after `since`. Otherwise one that failed just before would look healthy.
 pub(crate) fn all_heard_after(world: &World, members: &[Member], since: Moment) -> bool {
     let is_heard =
-        |member: &Member| world.etcd.heard.get(&member.id).is_some_and(|at| at.since(since) >= CONFIRM_AFTER);
+        |member: &Member| world.etcd.heard.get(&member.id).is_some_and(|at| at.since(since) >= CONFIRM_DELAY);
     members.iter().all(|member| is_own(world, member) || is_heard(member))
 }
 
@@ -89,16 +90,16 @@ pub(crate) fn settling(world: &World, members: &[Member]) -> Option<Reason> {
     world.layout()?.pending.as_ref()?;
     let is_new = |member: &&Member| {
         let peer = member.node().and_then(|node| world.peers.get(&node));
-        peer.is_some_and(|peer| world.now.since(peer.steady_since) < CONNECTED_FOR)
+        peer.is_some_and(|peer| world.now.since(peer.steady_since) < HEALTH_INTERVAL)
     };
     let id = members.iter().find(is_new)?.id;
-    Some(Reason::Resizing(format!("member {id} must be up for {} s before the next step", CONNECTED_FOR.as_secs())))
+    Some(Reason::Resizing(format!("member {id} must be up for {} s before the next step", HEALTH_INTERVAL.as_secs())))
 }
 
 /// Describes how the cluster is degraded, as seen by its leader.
 pub(crate) fn degradation(world: &World, members: &[Member]) -> Option<String> {
-    let accord = &world.etcd.accord;
-    if accord.alarm || accord.is_split || members.iter().any(|member| accord.strays.contains(&member.id)) {
+    let agreement = &world.etcd.accord;
+    if agreement.alarm || agreement.is_split || members.iter().any(|member| agreement.strays.contains(&member.id)) {
         return Some("the members' data differs".to_owned());
     }
     if !world.etcd.full.is_empty() {
@@ -121,6 +122,6 @@ fn problem(world: &World, member: &Member) -> Option<&'static str> {
     }
 }
 
-fn state_of<'a>(world: &'a World, member: &Member) -> Option<&'a Word> {
+fn state_of<'a>(world: &'a World, member: &Member) -> Option<&'a NodeState> {
     world.peers.get(&safety::node_of(world, member)?).filter(|peer| peer.alive)?.word.as_ref()
 }

@@ -2,16 +2,16 @@
 
 use crate::id::{LineageId, NodeId};
 use crate::memory::Phase;
-use crate::observe::{Others, StoreView, World};
+use crate::observe::{OtherBackups, StoreView, World};
 use crate::reason::Reason;
 use crate::time::Moment;
-use crate::word::StoreWord;
+use crate::word::StoreState;
 use std::time::Duration;
 
 /// How long a write may take to become visible everywhere. A slow read takes ten seconds, and NFS caches results.
-const SETTLE: Duration = Duration::from_secs(15);
+const VISIBILITY_DELAY: Duration = Duration::from_secs(15);
 /// How long a running cluster may take to rewrite a deleted lineage object. Its leader polls every 30 s.
-pub(crate) const REWRITTEN_WITHIN: Duration = Duration::from_mins(1);
+pub(crate) const REWRITE_TIMEOUT: Duration = Duration::from_mins(1);
 
 /// Returns why the lineage object is not available from the store.
 pub(crate) fn wait_reason(world: &World) -> Reason {
@@ -30,7 +30,7 @@ pub(crate) fn unshared_lineage(world: &World) -> Option<LineageId> {
 
 /// Returns how long a disagreement must last to count: longer if this store once held the peer's lineage.
 pub(crate) fn settle_time(world: &World, theirs: LineageId) -> Duration {
-    if world.store_showed == Some(theirs) { REWRITTEN_WITHIN } else { SETTLE }
+    if world.store_showed == Some(theirs) { REWRITE_TIMEOUT } else { VISIBILITY_DELAY }
 }
 
 /// Returns the store's contents while this node has not started etcd.
@@ -47,11 +47,11 @@ pub(crate) fn lineage_in(view: &StoreView) -> Option<LineageId> {
 /// Returns a peer that sees a different lineage, that lineage, and how long the disagreement has lasted.
 pub(crate) fn disagreement(world: &World) -> Option<(NodeId, LineageId, Duration)> {
     let ours = lineage_in(view_before_start(world)?);
-    let looked_at = world.store.as_ref().map_or(world.now, |seen| seen.at);
+    let polled_at = world.store.as_ref().map_or(world.now, |seen| seen.at);
     let shown_since = world.store_shows.as_ref().map(|shows| shows.at).unwrap_or_default();
-    let others = world.visible().filter_map(|(node, peer)| match peer.word.as_ref()?.store {
-        StoreWord::Lineage(theirs) if ours != Some(theirs) => {
-            Some((node, theirs, looked_at.since(peer.store_since.max(shown_since))))
+    let others = world.live_peers().filter_map(|(node, peer)| match peer.word.as_ref()?.store {
+        StoreState::Lineage(theirs) if ours != Some(theirs) => {
+            Some((node, theirs, polled_at.since(peer.store_since.max(shown_since))))
         }
         _ => None,
     });
@@ -61,7 +61,7 @@ pub(crate) fn disagreement(world: &World) -> Option<(NodeId, LineageId, Duration
 /// Returns whether the store has backups but no lineage object. The store then counts as shared, and a cluster with
 /// quorum will rewrite the object.
 pub(crate) fn is_lineage_deleted(world: &World) -> bool {
-    let has_backups = |view: &StoreView| !view.archives.is_empty() || view.others != Others::Nothing;
+    let has_backups = |view: &StoreView| !view.archives.is_empty() || view.others != OtherBackups::Nothing;
     world.store_view().is_some_and(|view| view.lineage.is_none() && has_backups(view))
 }
 

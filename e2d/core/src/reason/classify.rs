@@ -3,7 +3,7 @@
 use super::Reason;
 use crate::auth::AuthVeto;
 use crate::code::Code;
-use crate::observe::Trouble;
+use crate::observe::StorePollError;
 
 /// The message prefix of each store failure. [`Reason::StoreTrouble`] is public API and holds only text, so its code
 /// is read back from the prefix.
@@ -14,10 +14,10 @@ const STORE_FAILURES: [(Code, &str); 4] = [
     (Code::StoreOwnerMismatch, "the backup store belongs to another cluster: "),
 ];
 
-impl From<&Trouble> for Reason {
-    fn from(trouble: &Trouble) -> Self {
-        let prefix = STORE_FAILURES.iter().find(|(code, _)| *code == trouble.code()).map_or("", |(_, prefix)| prefix);
-        Self::StoreTrouble(format!("{prefix}{trouble}"))
+impl From<&StorePollError> for Reason {
+    fn from(error: &StorePollError) -> Self {
+        let prefix = STORE_FAILURES.iter().find(|(code, _)| *code == error.code()).map_or("", |(_, prefix)| prefix);
+        Self::StoreTrouble(format!("{prefix}{error}"))
     }
 }
 

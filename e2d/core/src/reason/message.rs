@@ -2,7 +2,7 @@
 
 use super::Reason;
 use crate::id::NodeId;
-use crate::observe::ClosedArchive;
+use crate::observe::UnreadableSnapshot;
 use std::fmt;
 
 impl fmt::Display for Reason {
@@ -154,7 +154,7 @@ impl fmt::Display for Reason {
             Self::NothingToFollow(lineage) => {
                 write!(f, "the backup store has no backups of lineage {lineage}, which --lineage requests")
             }
-            Self::ArchiveClosed(ClosedArchive { epoch, revision, why, .. }) => write!(
+            Self::ArchiveClosed(UnreadableSnapshot { epoch, revision, why, .. }) => write!(
                 f,
                 "cannot open the latest snapshot (epoch {epoch}, revision {revision}), and an older one would lose \
                  data: {why}"
@@ -294,13 +294,13 @@ impl fmt::Display for Reason {
     }
 }
 
-fn answers_missing(f: &mut fmt::Formatter<'_>, silent: &[NodeId], moved: &[NodeId], needed: usize) -> fmt::Result {
+fn answers_missing(f: &mut fmt::Formatter<'_>, unanswered: &[NodeId], moved: &[NodeId], needed: usize) -> fmt::Result {
     write!(f, "etcd starts once {needed} members, including this one, have answered the startup check")?;
-    if silent.is_empty() && moved.is_empty() {
+    if unanswered.is_empty() && moved.is_empty() {
         f.write_str("; the member list is unknown")?;
     }
-    if !silent.is_empty() {
-        write!(f, "; no answer from: {}", list(silent))?;
+    if !unanswered.is_empty() {
+        write!(f, "; no answer from: {}", list(unanswered))?;
     }
     if !moved.is_empty() {
         write!(f, "; ignored as possible disk copies at an unexpected address: {}", list(moved))?;

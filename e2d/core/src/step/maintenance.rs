@@ -6,13 +6,13 @@ use crate::lineage::LineageState;
 use crate::observe::{Member, World};
 use crate::query::health;
 use crate::reason::Reason;
-use crate::word::{EtcdWord, Space, Word};
+use crate::word::{DatabaseSize, EtcdState, NodeState};
 use crate::{quorum, safety};
 use std::time::Duration;
 
 /// How long all members must have been stable. By then, a member that the previous leader is defragmenting reports that
 /// it is not serving.
-const STEADY: Duration = Duration::from_secs(20);
+const MIN_STABLE_TIME: Duration = Duration::from_secs(20);
 /// How long a node may take to report its new database size.
 const REPORT_DELAY: Duration = Duration::from_secs(10);
 
@@ -29,7 +29,7 @@ fn own_member(world: &World) -> Option<MemberId> {
 
 /// Returns a member's database size: as reported, or as measured by a defragmentation that just finished.
 #[must_use]
-pub fn space(world: &World, member: &Member) -> Option<Space> {
+pub fn database_size(world: &World, member: &Member) -> Option<DatabaseSize> {
     let last = world.upkeep.defragmented.get(&member.id);
     if let Some(last) = last.filter(|last| world.now.since(last.at) < REPORT_DELAY) {
         return Some(last.value.left);
@@ -37,7 +37,7 @@ pub fn space(world: &World, member: &Member) -> Option<Space> {
     if Some(member.id) == own_member(world) { world.space() } else { state_of(world, member)?.space }
 }
 
-fn state_of<'a>(world: &'a World, member: &Member) -> Option<&'a Word> {
+fn state_of<'a>(world: &'a World, member: &Member) -> Option<&'a NodeState> {
     world.peers.get(&member.node()?).filter(|peer| peer.alive)?.word.as_ref()
 }
 
@@ -47,7 +47,7 @@ pub(crate) fn defragment(
     world: &World,
     members: &[Member],
     member: &Member,
-    hands_over: bool,
+    transfer_leadership: bool,
 ) -> Result<Action, Reason> {
     // A restore or pause is in progress.
     if let Some(lineage) = world.lineage().filter(|lineage| lineage.state != LineageState::Live) {
@@ -64,16 +64,16 @@ pub(crate) fn defragment(
             return Err(Reason::QuorumAtRisk { member: member.id, present: rest, voters });
         }
     }
-    let (url, archives) = if is_own {
+    let (url, is_snapshotting) = if is_own {
         (world.me.client_url.clone(), world.upkeep.archives)
     } else {
-        state_of(world, member).map(|word| (word.client_url.clone(), word.archives)).unwrap_or_default()
+        state_of(world, member).map(|state| (state.client_url.clone(), state.archives)).unwrap_or_default()
     };
     // The member would block until its snapshot upload finishes.
-    if archives {
+    if is_snapshotting {
         return Err(Reason::NotDefragmented { member: member.id, because: "is taking a snapshot".to_owned() });
     }
-    let heir = if is_own && hands_over { health::transfer_target(world, members) } else { None };
+    let heir = if is_own && transfer_leadership { health::transfer_target(world, members) } else { None };
     Ok(Action::Defragment { member: member.id, url, heir })
 }
 
@@ -85,18 +85,18 @@ fn blocker(world: &World, member: &Member) -> Option<String> {
     }
     if Some(member.id) == own_member(world) {
         let led = world.now.since(world.etcd.listening_since.unwrap_or(world.now));
-        return (led < STEADY).then(|| format!("has been leader for only {} s", led.as_secs()));
+        return (led < MIN_STABLE_TIME).then(|| format!("has been leader for only {} s", led.as_secs()));
     }
     if !safety::is_present(world, member) {
         return Some("is unreachable".to_owned());
     }
     let Some(state) = state_of(world, member) else { return Some("has not reported its state".to_owned()) };
-    let Some(progress) = state.progress.filter(|progress| progress.serves && state.etcd == EtcdWord::Open) else {
+    let Some(progress) = state.progress.filter(|progress| progress.serves && state.etcd == EtcdState::Open) else {
         return Some("is not serving".to_owned());
     };
     let since = member.node().and_then(|node| world.peers.get(&node)).map_or(world.now, |peer| peer.steady_since);
     let steady = world.now.since(since);
-    if steady < STEADY {
+    if steady < MIN_STABLE_TIME {
         return Some(format!("has been serving for only {} s", steady.as_secs()));
     }
     let behind = world.status().map_or(u64::MAX, |status| status.index.saturating_sub(progress.index));

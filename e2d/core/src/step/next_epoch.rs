@@ -8,7 +8,7 @@ use crate::query::{candidates, nonces, restore_point, zones};
 use crate::reason::Reason;
 use crate::step::stagger;
 use crate::verdict::Verdict;
-use crate::word::Word;
+use crate::word::NodeState;
 
 /// Claims the next epoch once enough nodes are available and it is this node's turn.
 pub(crate) fn claim(
@@ -18,11 +18,11 @@ pub(crate) fn claim(
     source: Source,
     evidence: Vec<String>,
 ) -> Verdict {
-    let founders = candidates::choose(world, Word::is_free);
+    let founders = candidates::choose(world, NodeState::is_available);
     let Some(position) = founders.iter().position(|founder| Some(founder.node) == world.node()) else {
         return Verdict::Wait(Reason::NoSeat { members: founders.len() });
     };
-    let steady = world.visible().map(|(_, peer)| peer.steady_since).max().unwrap_or(world.listening_since);
+    let steady = world.live_peers().map(|(_, peer)| peer.steady_since).max().unwrap_or(world.listening_since);
     let waited = world.now.since(steady.max(world.lineage_since));
     let size = world.size();
     let needed =
@@ -54,6 +54,6 @@ pub(crate) fn claim(
         evidence,
         adopted: None,
     };
-    let next = lineage.succeed(Nonce(nonce), claim);
+    let next = lineage.next_epoch(Nonce(nonce), claim);
     Verdict::Act(Action::WriteLineage { replaces: replaces.cloned(), lineage: Box::new(next) })
 }

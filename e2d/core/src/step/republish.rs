@@ -10,9 +10,9 @@ use crate::verdict::Verdict;
 use std::time::Duration;
 
 /// Later than this after its start, etcd's own retry comes first.
-const USEFUL_FOR: Duration = Duration::from_secs(5);
+const RESTART_WINDOW: Duration = Duration::from_secs(5);
 /// How long a learner with data may take to publish normally.
-const GRACE: Duration = Duration::from_millis(300);
+const PUBLISH_TIMEOUT: Duration = Duration::from_millis(300);
 /// A larger database takes too long to load again.
 const MAX_DATABASE_BYTES: u64 = 256 << 20;
 
@@ -20,12 +20,13 @@ const MAX_DATABASE_BYTES: u64 = 256 << 20;
 /// promoted first (S4).
 #[must_use]
 pub fn applies(world: &World) -> bool {
-    let is_young = matches!(world.etcd.process, Process::Running { since, .. } if world.now.since(since) < USEFUL_FOR);
+    let is_young =
+        matches!(world.etcd.process, Process::Running { since, .. } if world.now.since(since) < RESTART_WINDOW);
     let is_first_start = world.state.phase == Phase::Joining && world.launched.is_some() && world.etcd.status.is_none();
     is_young && is_first_start && world.space().is_none_or(|space| space.file_bytes <= MAX_DATABASE_BYTES)
 }
 
 pub(crate) fn consider(world: &World) -> Option<Verdict> {
     let seen = world.etcd.unpublished.filter(|_| applies(world))?;
-    (seen.at.since(seen.value) >= GRACE).then_some(Verdict::Act(Action::Stop { why: StopReason::Republish }))
+    (seen.at.since(seen.value) >= PUBLISH_TIMEOUT).then_some(Verdict::Act(Action::Stop { why: StopReason::Republish }))
 }

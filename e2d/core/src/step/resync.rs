@@ -5,7 +5,7 @@
 //! cannot spread, and the attempt is recorded on disk so that it is not repeated.
 
 use crate::action::{Action, StopReason};
-use crate::memory::Recall;
+use crate::memory::SavedClusterState;
 use crate::observe::World;
 use crate::query::health;
 use crate::step::{retire, startup};
@@ -14,7 +14,7 @@ use crate::word::Departure;
 use std::time::Duration;
 
 /// How long etcd may be stalled before its first restart. Each further hang doubles it.
-const STALLED_FOR: Duration = Duration::from_secs(20);
+const STALL_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Returns what prevents a resync of this member, if anything does.
 #[must_use]
@@ -34,8 +34,8 @@ pub fn obstacle(world: &World) -> Option<&'static str> {
 }
 
 fn others_are_healthy(world: &World) -> bool {
-    let healthy = health::other_voters(world, |word| !word.crashing && word.departure != Departure::Stopping);
-    healthy > 0 && healthy + 1 >= health::full_strength(world)
+    let healthy = health::other_voters(world, |state| !state.crashing && state.departure != Departure::Stopping);
+    healthy > 0 && healthy + 1 >= health::expected_voters(world)
 }
 
 /// Considers a resync instead of another start of etcd.
@@ -55,10 +55,10 @@ pub(crate) fn while_running(world: &World) -> Option<Verdict> {
     if world.serves() {
         return world.recall.resync.map(|_| record(world, None));
     }
-    let is_hung = world.etcd.stalled >= STALLED_FOR * (1 << world.crashes.hangs.min(6));
+    let is_hung = world.etcd.stalled >= STALL_TIMEOUT * (1 << world.crashes.hangs.min(6));
     (is_hung && others_are_healthy(world)).then_some(Verdict::Act(Action::Stop { why: StopReason::Hung }))
 }
 
 fn record(world: &World, resync: Option<crate::id::NodeId>) -> Verdict {
-    Verdict::Act(Action::Recall(Box::new(Recall { resync, ..world.recall.clone() })))
+    Verdict::Act(Action::Recall(Box::new(SavedClusterState { resync, ..world.recall.clone() })))
 }

@@ -2,11 +2,11 @@
 
 use crate::action::Action;
 use crate::id::NodeId;
-use crate::interview::Finding;
-use crate::memory::{Phase, Place, State};
-use crate::observe::{DataDir, Interview, World};
+use crate::interview::StartupOutcome;
+use crate::memory::{Membership, Phase, State};
+use crate::observe::{DataDir, StartupCheck, World};
 use crate::query::membership;
-use crate::query::membership::Fellows;
+use crate::query::membership::KnownVoters;
 use crate::reason::Reason;
 use crate::step::retire;
 use crate::verdict::Verdict;
@@ -25,23 +25,25 @@ pub(crate) fn check(world: &World) -> Result<(), Verdict> {
     };
     let wait = |reason| Err(Verdict::Wait(reason));
     let interview = current_check(world)?;
-    match interview::weigh(world, &place, term, index, interview) {
-        Finding::Clear => {
-            let silent = pending_answers(world, &place, interview);
-            if !silent.is_empty() {
-                let needed = membership::fellows(world, &place).needed;
-                return wait(Reason::AnswersMissing { silent, away: vec![], needed });
+    match interview::evaluate(world, &place, term, index, interview) {
+        StartupOutcome::Clear => {
+            let pending = pending_answers(world, &place, interview);
+            if !pending.is_empty() {
+                let needed = membership::known_voters(world, &place).needed;
+                return wait(Reason::AnswersMissing { silent: pending, away: vec![], needed });
             }
         }
-        Finding::Missing { silent, away, needed } => return wait(Reason::AnswersMissing { silent, away, needed }),
-        Finding::NewerEpoch { witness, known } => {
+        StartupOutcome::Missing { silent: pending, away, needed } => {
+            return wait(Reason::AnswersMissing { silent: pending, away, needed });
+        }
+        StartupOutcome::NewerEpoch { witness, known } => {
             return wait(Reason::NewerEpochKnown { witness, epoch: known.epoch, state: known.state });
         }
-        Finding::Removed { witness } => {
+        StartupOutcome::Removed { witness } => {
             let because = format!("node {witness} has quorum and reports that member {} was removed", place.member);
             return Err(retire(world, because));
         }
-        Finding::WentBack { witness, heard, reseeded: true } => {
+        StartupOutcome::WentBack { witness, heard, reseeded: true } => {
             let because = format!(
                 "disk rolled back: node {witness} last saw start {}, term {}, index {}, but local data is at start \
                  {}, term {term}, index {index}",
@@ -49,32 +51,32 @@ pub(crate) fn check(world: &World) -> Result<(), Verdict> {
             );
             return Err(retire(world, because));
         }
-        Finding::WentBack { witness, .. } => return wait(Reason::DiskWentBack { witness }),
+        StartupOutcome::WentBack { witness, .. } => return wait(Reason::DiskWentBack { witness }),
     }
-    let looked = !world.policy.has_store
+    let store_wait_is_over = !world.policy.has_store
         || world.store_view().is_some()
         || world.now.since(interview.since) >= world.policy.look_patience;
-    if looked { Ok(()) } else { wait(Reason::StoreNotSeen) }
+    if store_wait_is_over { Ok(()) } else { wait(Reason::StoreNotSeen) }
 }
 
 /// Returns the members still worth waiting for. A majority is enough, but any live member may object.
-fn pending_answers(world: &World, place: &Place, interview: &Interview) -> Vec<NodeId> {
+fn pending_answers(world: &World, place: &Membership, interview: &StartupCheck) -> Vec<NodeId> {
     if world.now.since(interview.grown) >= LATE_ANSWER_TIMEOUT {
         return vec![];
     }
     let is_dead = |node: &NodeId| world.peers.get(node).is_some_and(|peer| !peer.alive);
-    let others = membership::fellows(world, place).nodes.into_iter().filter(|node| Some(*node) != world.node());
+    let others = membership::known_voters(world, place).nodes.into_iter().filter(|node| Some(*node) != world.node());
     others.filter(|node| !interview.answers.contains_key(node) && !is_dead(node)).collect()
 }
 
 /// Retires a possible disk copy once others serve. It sends no startup check, which would make the original look rolled
 /// back.
-pub(crate) fn on_moved_disk(world: &World, place: &Place, home: &str) -> Verdict {
+pub(crate) fn on_moved_disk(world: &World, place: &Membership, home: &str) -> Verdict {
     // After this long, any quorum that a peer reports exists without this disk.
     let apart = world.now.since(world.listening_since) >= world.policy.observation_ttl * 2;
-    let serves = world.words().find(|(_, word)| {
-        let same = word.place.is_some_and(|theirs| theirs.cluster == place.cluster);
-        same && word.serves()
+    let serves = world.peer_states().find(|(_, state)| {
+        let same = state.place.is_some_and(|theirs| theirs.cluster == place.cluster);
+        same && state.serves()
     });
     match serves.filter(|_| apart) {
         Some((node, _)) => {
@@ -86,7 +88,7 @@ pub(crate) fn on_moved_disk(world: &World, place: &Place, home: &str) -> Verdict
 }
 
 /// Returns the check for the current start, or the next action that begins it.
-fn current_check(world: &World) -> Result<&Interview, Verdict> {
+fn current_check(world: &World) -> Result<&StartupCheck, Verdict> {
     if let Some(place) = world.state.place
         && let Some(home) = membership::moved_from(world, &place)
     {
@@ -113,7 +115,7 @@ pub(crate) fn check_store(world: &World, index: u64) -> Result<(), Verdict> {
     let (Some(me), Some(place), Some(view)) = (world.node(), world.state.place, view) else {
         return Ok(());
     };
-    let archives = || view.archives.iter().filter(|archive| archive.is_of(&place) && !archive.sealed);
+    let archives = || view.archives.iter().filter(|archive| archive.is_from_epoch(&place) && !archive.sealed);
     let Some(archive) = archives().find(|archive| archive.node == me && archive.index > index) else {
         let known = majority_index(world, &place, index);
         let missed = archives().find(|archive| known.is_some_and(|known| archive.index > known));
@@ -136,13 +138,13 @@ pub(crate) fn check_store(world: &World, index: u64) -> Result<(), Verdict> {
 }
 
 /// Returns the highest raft index among the answering majority; `None` if others serve or too few were queried.
-fn majority_index(world: &World, place: &Place, index: u64) -> Option<u64> {
+fn majority_index(world: &World, place: &Membership, index: u64) -> Option<u64> {
     let interview = world.interview.as_ref().filter(|_| world.state.phase == Phase::Member)?;
-    let Fellows { nodes, voters, needed } = membership::fellows(world, place);
+    let KnownVoters { nodes, voters, needed } = membership::known_voters(world, place);
     let answers =
         || interview.answers.iter().filter(|(node, answer)| answer.start == interview.start && nodes.contains(node));
-    let tells = needed == quorum::majority(voters) && !answers().any(|(_, answer)| answer.serves);
-    tells.then(|| answers().map(|(_, answer)| answer.index).fold(index, u64::max))
+    let is_conclusive = needed == quorum::majority(voters) && !answers().any(|(_, answer)| answer.serves);
+    is_conclusive.then(|| answers().map(|(_, answer)| answer.index).fold(index, u64::max))
 }
 
 /// Discards unreadable data only if there is a quorum to resync from.
@@ -155,7 +157,7 @@ pub(crate) fn on_damaged_data(world: &World, what: &str) -> Verdict {
 }
 
 /// Discards a removed member's data only once others serve. It may otherwise be the last copy.
-pub(crate) fn on_removed(world: &World, place: &Place) -> Verdict {
+pub(crate) fn on_removed(world: &World, place: &Membership) -> Verdict {
     match resync_source(world) {
         Err(verdict) => verdict,
         Ok(Some(node)) => {
@@ -166,12 +168,12 @@ pub(crate) fn on_removed(world: &World, place: &Place) -> Verdict {
 }
 
 /// Handles a joining member that has no data and no invitation, because its learner may have been removed.
-pub(crate) fn on_lost_invitation(world: &World, place: &Place) -> Verdict {
+pub(crate) fn on_lost_invitation(world: &World, place: &Membership) -> Verdict {
     let interview = match current_check(world) {
         Ok(interview) => interview,
         Err(verdict) => return verdict,
     };
-    match interview.fresh(world).find(|(_, testimony)| testimony.removed) {
+    match interview.fresh(world).find(|(_, reply)| reply.removed) {
         Some((node, _)) => retire(
             world,
             format!("node {node} reports that learner {} was removed before it wrote any data", place.member),
@@ -183,5 +185,5 @@ pub(crate) fn on_lost_invitation(world: &World, place: &Place) -> Verdict {
 /// Returns a node that has quorum without this one. It is queried, because gossiped state may predate the damage.
 pub(crate) fn resync_source(world: &World) -> Result<Option<NodeId>, Verdict> {
     let interview = current_check(world)?;
-    Ok(interview.fresh(world).find(|(_, testimony)| testimony.serves || testimony.removed).map(|(node, _)| node))
+    Ok(interview.fresh(world).find(|(_, reply)| reply.serves || reply.removed).map(|(node, _)| node))
 }

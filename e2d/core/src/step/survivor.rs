@@ -6,19 +6,19 @@
 
 use crate::action::Action;
 use crate::lineage::{Lineage, Pinned};
-use crate::observe::{ArchiveSeen, Comparison, World};
+use crate::observe::{Comparison, SnapshotInfo, World};
 use crate::query::restore_point;
 use crate::reason::Reason;
 use crate::verdict::Verdict;
 
 /// Returns whether `snapshot` holds every write that the epoch's backups hold. `Err` is the verdict to return first.
-pub(crate) fn covers_backups(world: &World, lineage: &Lineage, snapshot: &ArchiveSeen) -> Result<bool, Verdict> {
+pub(crate) fn covers_backups(world: &World, lineage: &Lineage, snapshot: &SnapshotInfo) -> Result<bool, Verdict> {
     if !snapshot.sealed {
         return Ok(true);
     }
     let archives = world.store_view().into_iter().flat_map(|view| &view.archives);
-    let same_epoch = |archive: &&ArchiveSeen| (archive.lineage, archive.epoch) == (snapshot.lineage, snapshot.epoch);
-    let committed: Vec<&ArchiveSeen> = archives.filter(same_epoch).filter(|archive| !archive.sealed).collect();
+    let same_epoch = |archive: &&SnapshotInfo| (archive.lineage, archive.epoch) == (snapshot.lineage, snapshot.epoch);
+    let committed: Vec<&SnapshotInfo> = archives.filter(same_epoch).filter(|archive| !archive.sealed).collect();
     // A snapshot from a later term has every entry that was committed before, so the disk's extra ones were rejected.
     if committed.iter().any(|archive| archive.term > snapshot.term) {
         return Ok(false);
@@ -46,6 +46,6 @@ pub(crate) fn covers_backups(world: &World, lineage: &Lineage, snapshot: &Archiv
 }
 
 /// Returns the lineage object's reference to a snapshot.
-pub(crate) fn pin(snapshot: &ArchiveSeen) -> Pinned {
+pub(crate) fn pin(snapshot: &SnapshotInfo) -> Pinned {
     Pinned { archive: snapshot.id, epoch: snapshot.epoch, revision: snapshot.revision }
 }

@@ -2,30 +2,30 @@
 
 use crate::worlds::{self, ago, lineage, node};
 use e2d_core::action::Action;
-use e2d_core::ending::{Ending, Next};
+use e2d_core::ending::{AfterPause, EpochEndRequest};
 use e2d_core::id::Revision;
 use e2d_core::lineage::{ClaimKind, Lineage, LineageState, Source};
 use e2d_core::memory::Phase;
-use e2d_core::observe::{ArchiveSeen, Process, World};
-use e2d_core::operator::{Refused, abandoned};
+use e2d_core::observe::{Process, SnapshotInfo, World};
+use e2d_core::operator::{RequestRefusedError, abandoned};
 use e2d_core::plan;
 
-fn snapshot(revision: i64) -> ArchiveSeen {
-    worlds::archive(&lineage(3, 1, LineageState::Live, ClaimKind::Birth), revision, node(1), true)
+fn snapshot(revision: i64) -> SnapshotInfo {
+    worlds::snapshot(&lineage(3, 1, LineageState::Live, ClaimKind::Birth), revision, node(1), true)
 }
 
-fn source(snapshot: &ArchiveSeen) -> Source {
+fn source(snapshot: &SnapshotInfo) -> Source {
     Source { archive: snapshot.id, epoch: snapshot.epoch, revision: snapshot.revision, bump: 1 }
 }
 
 /// Three disks of epoch 1, and a stalled restore of revision 7 into epoch 2.
-fn blocked(ending: Option<Ending>, stored: Vec<ArchiveSeen>) -> World {
+fn blocked(ending: Option<EpochEndRequest>, stored: Vec<SnapshotInfo>) -> World {
     let mut world = worlds::leader(&lineage(3, 1, LineageState::Live, ClaimKind::Birth));
     let mut forming = Lineage { seq: 9, ending, ..lineage(3, 2, LineageState::Forming, ClaimKind::Restore) };
     forming.claim.source = Some(source(&snapshot(7)));
     world.recall.lineage = Some(forming.clone());
     worlds::see_store(&mut world, Some(&forming), stored);
-    world.exited(Process::Absent);
+    world.on_etcd_exited(Process::Absent);
     (world.lineage_since, world.progressed_at) = (ago(30), None);
     world.peers.values_mut().for_each(|peer| peer.steady_since = ago(30));
     world
@@ -46,7 +46,7 @@ fn a_restore_is_not_abandoned_while_it_can_continue() {
         (peer.phase, peer.has_data) = (Phase::Empty, false);
     }
     for world in [recent, unknown, empty_peers] {
-        assert_eq!(abandoned::release(&world, "root"), Err(Refused::NotAbandoned));
+        assert_eq!(abandoned::release(&world, "root"), Err(RequestRefusedError::NotAbandoned));
     }
 }
 
@@ -54,24 +54,24 @@ fn a_restore_is_not_abandoned_while_it_can_continue() {
 fn data_stays_unless_the_backup_is_restorable() {
     let release = |stored| abandoned::release(&blocked(None, stored), "root");
     let wanted = snapshot(7);
-    assert_eq!(release(vec![snapshot(5)]), Err(Refused::NoArchive(wanted.id)));
-    let unrestorable = Err(Refused::Unrestorable { snapshot: wanted.id, revision: Revision(7) });
-    assert_eq!(release(vec![ArchiveSeen { verified: false, ..snapshot(7) }]), unrestorable);
-    assert_eq!(release(vec![ArchiveSeen { reaches: Revision(6), ..snapshot(7) }]), unrestorable);
+    assert_eq!(release(vec![snapshot(5)]), Err(RequestRefusedError::NoArchive(wanted.id)));
+    let unrestorable = Err(RequestRefusedError::Unrestorable { snapshot: wanted.id, revision: Revision(7) });
+    assert_eq!(release(vec![SnapshotInfo { verified: false, ..snapshot(7) }]), unrestorable);
+    assert_eq!(release(vec![SnapshotInfo { reaches: Revision(6), ..snapshot(7) }]), unrestorable);
 
     let mut stale = blocked(None, vec![wanted]);
     stale.store.as_mut().unwrap().at = ago(6);
-    assert_eq!(abandoned::release(&stale, "root"), Err(Refused::NotLooked));
+    assert_eq!(abandoned::release(&stale, "root"), Err(RequestRefusedError::NotLooked));
 }
 
 #[test]
 fn data_is_quarantined_for_the_claimed_or_a_requested_backup() {
-    let next = Next::Restore(source(&snapshot(5)));
-    let request = Ending { next, lost: vec![], by: "root".to_owned(), automatic: false };
+    let next = AfterPause::Restore(source(&snapshot(5)));
+    let request = EpochEndRequest { next, lost: vec![], by: "root".to_owned(), automatic: false };
     for mut world in [blocked(None, vec![snapshot(7)]), blocked(Some(request), vec![snapshot(5)])] {
         assert_eq!(plan::plan(&world).node, None, "never automatically");
         let Ok(Action::Remember(state)) = abandoned::release(&world, "root") else { panic!("refused") };
-        world.remembered(*state);
+        world.on_state_saved(*state);
         assert_eq!(abandoned::find(&world), None);
         assert!(matches!(plan::plan(&world).node, Some(Action::Quarantine(_))));
     }

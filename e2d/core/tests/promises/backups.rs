@@ -1,22 +1,22 @@
 //! S14, S15, S21: which node takes snapshots, when, and what is restored if none is verified.
 
-use crate::worlds::{self, ago, archive, lineage, node, see_store};
+use crate::worlds::{self, ago, lineage, node, see_store, snapshot};
 use e2d_core::action::{Action, Kind, Refusal};
 use e2d_core::id::{Epoch, LineageId, Revision};
 use e2d_core::lineage::{ClaimKind, Lineage, LineageState};
 use e2d_core::memory::{Phase, State};
-use e2d_core::observe::{ArchiveSeen, Failure, Hold, Peer, Seen, Trouble, World};
+use e2d_core::observe::{Failure, Hold, Peer, Seen, SnapshotInfo, StorePollError, World};
 use e2d_core::plan;
 use e2d_core::reason::Reason;
-use e2d_core::word::StoreWord;
+use e2d_core::word::StoreState;
 use std::time::Duration;
 
 /// Returns a follower whose leader's e2d has been down for `seconds`, while that node's etcd is still the leader.
-fn beside_an_absent_leader(seconds: u64) -> World {
+fn follower_of_unsupervised_leader(seconds: u64) -> World {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = worlds::leader(&lineage);
     world.archived = None;
-    world.etcd.status.as_mut().unwrap().value.leader = Some(lineage.founder_member(&worlds::founder(3)));
+    world.etcd.status.as_mut().unwrap().value.leader = Some(lineage.initial_member_id(&worlds::initial_member(3)));
     world.etcd.listening_since = None;
     let peer = world.peers.get_mut(&node(3)).unwrap();
     (peer.alive, peer.steady_since) = (false, ago(seconds));
@@ -27,12 +27,12 @@ fn beside_an_absent_leader(seconds: u64) -> World {
 /// unmanaged.
 #[test]
 fn follower_takes_snapshots_while_the_leader_is_unsupervised() {
-    let plan = plan::plan(&beside_an_absent_leader(61));
+    let plan = plan::plan(&follower_of_unsupervised_leader(61));
     assert_eq!(plan.backup, Some(Action::Archive), "{}", plan.report);
     assert!(plan.report.to_string().contains("(LeaderUnsupervised)"), "{}", plan.report);
-    let soon = plan::plan(&beside_an_absent_leader(59));
+    let soon = plan::plan(&follower_of_unsupervised_leader(59));
     assert_eq!((soon.backup, soon.report.lines.len()), (None, 0), "{}", soon.report);
-    let mut second = beside_an_absent_leader(61);
+    let mut second = follower_of_unsupervised_leader(61);
     second.identity.as_mut().unwrap().node = node(9);
     assert_eq!(plan::plan(&second).backup, None, "node 2 is lower, and serves");
 }
@@ -40,17 +40,19 @@ fn follower_takes_snapshots_while_the_leader_is_unsupervised() {
 /// T4, S17: if the leader cannot access the backup store, another node takes over the backups after a minute.
 #[test]
 fn follower_takes_snapshots_if_the_leader_cannot_reach_the_store() {
-    let archives = |seconds| {
+    let takes_snapshot = |seconds| {
         let live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
         let mut world = worlds::follower(&live);
-        see_store(&mut world, Some(&live), vec![archive(&live, 20, node(1), true)]);
-        let leads = |peer: &&mut Peer| peer.word.as_ref().and_then(|word| word.progress).is_some_and(|told| told.leads);
+        see_store(&mut world, Some(&live), vec![snapshot(&live, 20, node(1), true)]);
+        let leads = |peer: &&mut Peer| {
+            peer.word.as_ref().and_then(|state| state.progress).is_some_and(|progress| progress.leads)
+        };
         let leader = world.peers.values_mut().find(leads).unwrap();
-        leader.word.as_mut().unwrap().store = StoreWord::Unknown;
+        leader.word.as_mut().unwrap().store = StoreState::Unknown;
         leader.store_since = ago(seconds);
         plan::plan(&world).backup == Some(Action::Archive)
     };
-    assert!(archives(61) && !archives(59));
+    assert!(takes_snapshot(61) && !takes_snapshot(59));
 }
 
 /// S15: an unverified snapshot does not count, because its node may have died before reading it back.
@@ -60,7 +62,7 @@ fn unverified_snapshot_does_not_postpone_the_next_one() {
     let mut world = worlds::leader(&lineage);
     world.archived = None;
     let due = |world: &mut World, verified| {
-        see_store(world, Some(&lineage), vec![archive(&lineage, 80, node(2), verified)]);
+        see_store(world, Some(&lineage), vec![snapshot(&lineage, 80, node(2), verified)]);
         plan::plan(world).backup
     };
     assert_eq!(due(&mut world, true), None);
@@ -75,18 +77,18 @@ fn snapshots_of_another_cluster_are_not_counted() {
     let theirs = Lineage { lineage: LineageId(0xb0b), ..lineage.clone() };
     let mut world = worlds::leader(&lineage);
     world.archived = None;
-    see_store(&mut world, Some(&lineage), vec![archive(&theirs, 1_000_000, node(2), true)]);
+    see_store(&mut world, Some(&lineage), vec![snapshot(&theirs, 1_000_000, node(2), true)]);
     assert_eq!(plan::plan(&world).backup, Some(Action::Archive));
-    see_store(&mut world, None, vec![archive(&theirs, 1_000_000, node(2), true)]);
+    see_store(&mut world, None, vec![snapshot(&theirs, 1_000_000, node(2), true)]);
     let plan = plan::plan(&world);
     assert_eq!((&plan.members, &plan.backup), (&None, &None), "{}", plan.report);
-    let said = Reason::OtherLineageStored { ours: lineage.lineage, theirs: theirs.lineage };
+    let reason = Reason::OtherLineageStored { ours: lineage.lineage, theirs: theirs.lineage };
     assert_eq!(
         plan.report.to_string(),
-        format!("archive: waiting (LineageMismatch): {said}"),
+        format!("archive: waiting (LineageMismatch): {reason}"),
         "members are seen to all the same"
     );
-    see_store(&mut world, None, vec![archive(&lineage, 20, node(2), true)]);
+    see_store(&mut world, None, vec![snapshot(&lineage, 20, node(2), true)]);
     assert!(matches!(plan::plan(&world).members, Some(Action::WriteLineage { .. })), "our own are no obstacle");
 }
 
@@ -96,18 +98,18 @@ fn snapshots_of_another_cluster_are_not_counted() {
 fn lost_snapshot_is_retaken() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = worlds::leader(&lineage);
-    let due = |world: &mut World, seconds: u64, shown: Vec<ArchiveSeen>| {
+    let due = |world: &mut World, seconds: u64, listed: Vec<SnapshotInfo>| {
         world.archived = Some(Seen { value: Revision(80), at: ago(seconds) });
-        see_store(world, Some(&lineage), shown);
+        see_store(world, Some(&lineage), listed);
         plan::plan(world).backup
     };
-    assert_eq!(due(&mut world, 62, vec![archive(&lineage, 80, node(2), true)]), None, "it is there");
+    assert_eq!(due(&mut world, 62, vec![snapshot(&lineage, 80, node(2), true)]), None, "it is there");
     assert_eq!(due(&mut world, 30, vec![]), None, "it may not be seen yet");
-    let faulty = archive(&lineage, 80, node(2), false);
+    let faulty = snapshot(&lineage, 80, node(2), false);
     assert_eq!(due(&mut world, 30, vec![faulty]), Some(Action::Archive), "it failed when it was restored for practice");
     assert_eq!(due(&mut world, 0, vec![faulty]), None, "a look from before says nothing of it");
     assert_eq!(due(&mut world, 62, vec![]), Some(Action::Archive));
-    assert_eq!(due(&mut world, 62, vec![archive(&lineage, 20, node(2), true)]), Some(Action::Archive), "an older one");
+    assert_eq!(due(&mut world, 62, vec![snapshot(&lineage, 20, node(2), true)]), Some(Action::Archive), "an older one");
 }
 
 /// S15: a snapshot is due at the start of each epoch, even if this process has just taken one in the previous epoch.
@@ -116,13 +118,13 @@ fn new_epoch_starts_with_a_snapshot() {
     let first = lineage(1, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = worlds::leader(&first);
     world.archived = Some(Seen { value: Revision(80), at: ago(1) });
-    see_store(&mut world, Some(&first), vec![archive(&first, 80, node(1), true)]);
+    see_store(&mut world, Some(&first), vec![snapshot(&first, 80, node(1), true)]);
     assert_eq!(plan::plan(&world).backup, None);
     let second = lineage(1, 2, LineageState::Live, ClaimKind::Restore);
     let next = worlds::leader(&second);
-    world.remembered(State { place: next.state.place, ..world.state.clone() });
+    world.on_state_saved(State { place: next.state.place, ..world.state.clone() });
     (world.data, world.etcd, world.recall) = (next.data, next.etcd, next.recall);
-    see_store(&mut world, Some(&second), vec![archive(&first, 80, node(1), true)]);
+    see_store(&mut world, Some(&second), vec![snapshot(&first, 80, node(1), true)]);
     assert_eq!(plan::plan(&world).backup, Some(Action::Archive), "{}", plan::plan(&world).report);
 }
 
@@ -148,15 +150,17 @@ fn rolled_back_lineage_object_is_rewritten() {
 /// need the store.
 #[test]
 fn foreign_store_stops_only_an_empty_node() {
-    let foreign = |world: &mut World| world.see_store(Err(Trouble::ForeignOwner("marked with another key".to_owned())));
-    let mut empty = worlds::quiet(3, true);
+    let foreign = |world: &mut World| {
+        world.observe_store(Err(StorePollError::ForeignOwner("marked with another key".to_owned())))
+    };
+    let mut empty = worlds::empty_node(3, true);
     foreign(&mut empty);
     let refusal = Refusal::ForeignStore("marked with another key".to_owned());
     assert_eq!(plan::plan(&empty).node, Some(Action::Refuse { why: refusal }));
-    let mut member = worlds::settled(&lineage(3, 1, LineageState::Live, ClaimKind::Birth), Phase::Member);
+    let mut member = worlds::node_with_data(&lineage(3, 1, LineageState::Live, ClaimKind::Birth), Phase::Member);
     foreign(&mut member);
-    let goes_on = plan::plan(&member);
-    assert!(matches!(goes_on.node, Some(Action::Remember(_))), "{}", goes_on.report);
+    let continues = plan::plan(&member);
+    assert!(matches!(continues.node, Some(Action::Remember(_))), "{}", continues.report);
 }
 
 /// S6, S14: if the disk and the store belong to different lineages, the node exits without starting etcd, quarantining
@@ -167,15 +171,19 @@ fn lineage_mismatch_refuses_to_start_and_keeps_the_data() {
     let theirs = Lineage { lineage: LineageId(0xb0b), ..lineage.clone() };
     let (disk, store) = (lineage.lineage.to_string(), theirs.lineage.to_string());
     let refusal = Some(Action::Refuse { why: Refusal::OtherLineage { disk, store } });
-    let beside = |mut world: World| {
+    let plan_with_other_lineage = |mut world: World| {
         see_store(&mut world, Some(&theirs), vec![]);
         let plan = plan::plan(&world);
         (plan.node, plan.members, plan.backup)
     };
     for phase in [Phase::Member, Phase::Sealed] {
-        assert_eq!(beside(worlds::settled(&lineage, phase)), (refusal.clone(), None, None), "{phase:?}");
+        assert_eq!(
+            plan_with_other_lineage(worlds::node_with_data(&lineage, phase)),
+            (refusal.clone(), None, None),
+            "{phase:?}"
+        );
     }
-    assert_eq!(beside(worlds::leader(&lineage)), (None, None, None), "it serves");
+    assert_eq!(plan_with_other_lineage(worlds::leader(&lineage)), (None, None, None), "it serves");
 }
 
 /// S14, S21: another cluster's lineage object in this cluster's store is reported and not overwritten.
@@ -188,8 +196,8 @@ fn foreign_lineage_object_is_not_overwritten() {
     see_store(&mut world, Some(&theirs), vec![]);
     let plan = plan::plan(&world);
     assert_eq!((&plan.members, &plan.backup), (&None, &None), "{}", plan.report);
-    let said = Reason::OtherLineageStored { ours: lineage.lineage, theirs: theirs.lineage }.to_string();
-    assert!(plan.report.to_string().contains(&said), "{}", plan.report);
+    let message = Reason::OtherLineageStored { ours: lineage.lineage, theirs: theirs.lineage }.to_string();
+    assert!(plan.report.to_string().contains(&message), "{}", plan.report);
 }
 
 /// S15: a restore prefers verified snapshots, and reports a newer unverified one that it skips. If none is verified, it
@@ -197,28 +205,28 @@ fn foreign_lineage_object_is_not_overwritten() {
 #[test]
 fn restore_reports_unverified_snapshots() {
     let old = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
-    let decide = |archives, tries| {
-        let mut world = worlds::quiet(3, true);
+    let decide = |snapshots, tries| {
+        let mut world = worlds::empty_node(3, true);
         world.identity.as_mut().unwrap().node = node(41);
         world.recall.lineage = Some(old.clone());
         for n in [2, 3] {
-            let told = e2d_core::word::Word {
-                store: e2d_core::word::StoreWord::Lineage(old.lineage),
-                known: Some(worlds::known(&old)),
-                ..worlds::word(n, node(n + 40))
+            let state = e2d_core::word::NodeState {
+                store: e2d_core::word::StoreState::Lineage(old.lineage),
+                known: Some(worlds::lineage_summary(&old)),
+                ..worlds::empty_state(n, node(n + 40))
             };
-            worlds::meet(&mut world, n, told, Duration::from_secs(30));
+            worlds::add_peer(&mut world, n, state, Duration::from_secs(30));
         }
-        see_store(&mut world, Some(&old), archives);
+        see_store(&mut world, Some(&old), snapshots);
         let failure = Failure { count: tries, at: ago(3_000), message: "no room".to_owned() };
         world.failures.insert(Kind::ReadBack, failure);
         plan::plan(&world).node
     };
-    let claim = |archives| match decide(archives, 8) {
+    let claim = |snapshots| match decide(snapshots, 8) {
         Some(Action::WriteLineage { lineage, .. }) => lineage.claim,
         other => panic!("{other:?}"),
     };
-    let (good, better) = (archive(&old, 20, node(1), true), archive(&old, 30, node(2), false));
+    let (good, better) = (snapshot(&old, 20, node(1), true), snapshot(&old, 30, node(2), false));
     assert_eq!(decide(vec![good, better], 7), Some(Action::ReadBack { archive: better.id }));
     let chosen = claim(vec![good, better]);
     assert_eq!(chosen.source.unwrap().archive, good.id);
@@ -235,37 +243,37 @@ fn restore_reports_unverified_snapshots() {
 fn node_that_takes_snapshots_also_prunes() {
     let live = lineage(3, 2, LineageState::Live, ClaimKind::Restore);
     let mut world = worlds::leader(&live);
-    let deletes = |world: &World| plan::plan(world).backup == Some(Action::Prune);
-    let own = archive(&live, 80, node(2), true);
+    let prunes = |world: &World| plan::plan(world).backup == Some(Action::Prune);
+    let own = snapshot(&live, 80, node(2), true);
     world.archived = Some(Seen { value: Revision(80), at: ago(1) });
     see_store(&mut world, Some(&live), vec![own]);
     (world.pruned_at, world.listening_since) = (None, ago(60));
-    assert!(!deletes(&world), "it has just begun");
+    assert!(!prunes(&world), "it has just begun");
     world.listening_since = ago(3700);
-    assert!(deletes(&world), "{}", plan::plan(&world).report);
+    assert!(prunes(&world), "{}", plan::plan(&world).report);
     for (minutes, expected) in [(59, false), (61, true)] {
         world.pruned_at = Some(ago(minutes * 60));
         world.archived = Some(Seen { value: Revision(80), at: ago(1) });
-        assert_eq!(deletes(&world), expected, "{minutes} minutes");
+        assert_eq!(prunes(&world), expected, "{minutes} minutes");
     }
     let mut full = world.clone();
     full.archived = None;
-    see_store(&mut full, Some(&live), vec![ArchiveSeen { epoch: Epoch(1), ..own }]);
+    see_store(&mut full, Some(&live), vec![SnapshotInfo { epoch: Epoch(1), ..own }]);
     assert_eq!(plan::plan(&full).backup, Some(Action::Archive));
     full.failures.insert(Kind::Archive, Failure { count: 1, at: full.now, message: "the store is full".to_owned() });
-    assert!(deletes(&full), "{}", plan::plan(&full).report);
+    assert!(prunes(&full), "{}", plan::plan(&full).report);
     let mut split = world.clone();
     split.etcd.accord.is_split = true;
-    assert!(!deletes(&split), "the newest may be of the wrong member");
+    assert!(!prunes(&split), "the newest may be of the wrong member");
     let mut others = world.clone();
     let next = lineage(3, 3, LineageState::Live, ClaimKind::Restore);
     see_store(&mut others, Some(&next), vec![own]);
-    assert!(!deletes(&others), "another epoch lives");
+    assert!(!prunes(&others), "another epoch lives");
     let mut follower = world.clone();
-    follower.etcd.status.as_mut().unwrap().value.leader = Some(live.founder_member(&worlds::founder(3)));
-    assert!(!deletes(&follower));
+    follower.etcd.status.as_mut().unwrap().value.leader = Some(live.initial_member_id(&worlds::initial_member(3)));
+    assert!(!prunes(&follower));
     world.hold = Some(Hold { reason: "a restore is tried".to_owned(), remaining: Duration::from_mins(1) });
-    assert!(!deletes(&world));
+    assert!(!prunes(&world));
 }
 
 #[test]
@@ -273,7 +281,7 @@ fn costly_deltas_trigger_an_early_snapshot_at_a_bounded_rate() {
     let live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = worlds::leader(&live);
     world.policy.archive_interval = Duration::from_hours(1);
-    see_store(&mut world, Some(&live), vec![archive(&live, 70, node(1), true)]);
+    see_store(&mut world, Some(&live), vec![snapshot(&live, 70, node(1), true)]);
     for (database_mib, replay_mib, age, is_due) in [
         (500, 501, 300, true),
         (500, 501, 299, false),

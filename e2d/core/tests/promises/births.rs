@@ -1,25 +1,26 @@
 //! S1, S2: a bootstrap requires proof that no data exists. S3, S7, S15: a restore requires that no newer data survives.
 
 use crate::choices::{Scene, cases, scenes_of};
-use crate::situations::BEGINNINGS;
-use crate::worlds::{self, ago, archive, known, lineage, meet, member_word, node, word};
+use crate::situations::EPOCH_STARTS;
+use crate::worlds::{self, add_peer, ago, empty_state, lineage, lineage_summary, member_state, node, snapshot};
 use e2d_core::action::Action;
-use e2d_core::ending::Next;
-use e2d_core::id::{ArchiveId, Epoch, LineageId, NodeId, Nonce, Revision};
-use e2d_core::lineage::{Claim, ClaimKind, Lineage, LineageState, Recorded, Source};
+use e2d_core::ending::AfterPause;
+use e2d_core::id::{Epoch, LineageId, NodeId, Nonce, Revision, SnapshotId};
+use e2d_core::lineage::{Claim, ClaimKind, Lineage, LineageState, Source, StoredMember};
 use e2d_core::memory::Phase;
 use e2d_core::observe::{
-    ArchiveSeen, ClosedArchive, DataDir, Gate, Others, Process, Seen, StoreView, Trouble, Version, World,
+    DataDir, Gate, OtherBackups, Process, Seen, SnapshotInfo, StorePollError, StoreView, UnreadableSnapshot, Version,
+    World,
 };
 use e2d_core::plan;
-use e2d_core::vow::Vow;
-use e2d_core::word::{EtcdWord, KvHash, Progress, StoreWord, Word};
+use e2d_core::vow::BootstrapVote;
+use e2d_core::word::{EtcdState, KvHash, NodeState, Progress, StoreState};
 use proptest::prelude::*;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// Returns the lineage object if the node plans to create it with a first claim.
-fn birth(world: &World) -> Option<Box<Lineage>> {
+fn first_claim(world: &World) -> Option<Box<Lineage>> {
     match plan::plan(world).node {
         Some(Action::WriteLineage { replaces: None, lineage }) if lineage.state == LineageState::Forming => {
             Some(lineage)
@@ -37,24 +38,24 @@ fn claim(world: &World) -> Option<Box<Lineage>> {
 
 /// Returns whether a stored member is permanently gone, is sealed under this `seq` of the lineage object, or reports an
 /// empty disk from its own address.
-fn is_accounted_for(world: &World, member: &Recorded, seq: u64) -> bool {
+fn is_accounted_for(world: &World, member: &StoredMember, seq: u64) -> bool {
     let Some(old) = member.node else { return false };
     let mine = world.identity.as_ref().is_some_and(|identity| identity.former.contains(&old));
     let here = world.me.peer_url == member.peer_url
         && (world.node() != Some(old) || (!member.started && world.state.phase == Phase::Empty));
-    let told = |(node, word): (NodeId, &Word)| {
-        let empty = !member.started && word.phase == Phase::Empty && !word.has_data;
-        let stands = (node != old || empty) && word.peer_url == member.peer_url;
-        let sealed = node == old && word.phase == Phase::Sealed && word.seal == Some(seq);
-        word.former.contains(&old) || stands || sealed
+    let is_proof = |(node, state): (NodeId, &NodeState)| {
+        let empty = !member.started && state.phase == Phase::Empty && !state.has_data;
+        let is_at_address = (node != old || empty) && state.peer_url == member.peer_url;
+        let sealed = node == old && state.phase == Phase::Sealed && state.seal == Some(seq);
+        state.former.contains(&old) || is_at_address || sealed
     };
     let terminated = member.instance.as_ref().is_some_and(|instance| world.ended.contains_key(instance));
-    mine || here || terminated || world.words().any(told)
+    mine || here || terminated || world.peer_states().any(is_proof)
 }
 
 /// Returns the candidates for initial member: this node, and the reachable peers that report being available.
-fn free(world: &World) -> BTreeSet<NodeId> {
-    world.words().filter(|(_, word)| word.is_free()).map(|(node, _)| node).chain(world.node()).collect()
+fn available_nodes(world: &World) -> BTreeSet<NodeId> {
+    world.peer_states().filter(|(_, state)| state.is_available()).map(|(node, _)| node).chain(world.node()).collect()
 }
 
 proptest! {
@@ -62,32 +63,32 @@ proptest! {
 
     /// S2: checks each part of the proof independently of the planner.
     #[test]
-    fn bootstrap_requires_proof_that_no_data_exists(scene in scenes_of(BEGINNINGS)) {
+    fn bootstrap_requires_proof_that_no_data_exists(scene in scenes_of(EPOCH_STARTS)) {
         let Scene(world) = &scene;
-        let Some(claim) = birth(world).filter(|claim| claim.claim.kind != ClaimKind::Restore) else { return Ok(()) };
+        let Some(claim) = first_claim(world).filter(|claim| claim.claim.kind != ClaimKind::Restore) else { return Ok(()) };
         prop_assert!(world.policy.has_store && world.trouble.is_none() && !world.store_is_outdated);
         let Some(Seen { value: view, at }) = &world.store else { return Err(TestCaseError::fail("the store was never seen")) };
         prop_assert!(world.now.since(*at) <= world.policy.store_ttl, "the look at the store is old");
         prop_assert!(view.lineage.is_none());
         match claim.claim.source {
-            None => prop_assert_eq!((view.archives.len(), view.others), (0, Others::Nothing)),
+            None => prop_assert_eq!((view.archives.len(), view.others), (0, OtherBackups::Nothing)),
             Some(source) => {
-                let of_no_epoch = view.archives.iter().all(|archive| archive.epoch == Epoch(0));
-                prop_assert!(of_no_epoch && view.others <= Others::Old);
-                let imported = view.archives.iter().find(|archive| archive.id == source.archive && archive.verified);
-                prop_assert_eq!(imported.map(|archive| (archive.lineage, archive.revision)), Some((claim.lineage, source.revision)));
+                let of_no_epoch = view.archives.iter().all(|snapshot| snapshot.epoch == Epoch(0));
+                prop_assert!(of_no_epoch && view.others <= OtherBackups::Old);
+                let imported = view.archives.iter().find(|snapshot| snapshot.id == source.archive && snapshot.verified);
+                prop_assert_eq!(imported.map(|snapshot| (snapshot.lineage, snapshot.revision)), Some((claim.lineage, source.revision)));
                 prop_assert_eq!((source.epoch, source.bump), (Epoch(0), world.policy.bump));
             }
         }
         prop_assert!(world.recall.lineage.is_none() && world.copies.is_empty(), "a lineage is known");
         prop_assert_eq!((world.state.phase, &world.data), (Phase::Empty, &Some(DataDir::Empty)));
-        for (node, peer) in world.visible() {
-            let Some(told) = &peer.word else { return Err(TestCaseError::fail(format!("{node} was not heard"))) };
-            prop_assert!(!told.has_data && told.phase == Phase::Empty && told.place.is_none() && told.known.is_none());
+        for (node, peer) in world.live_peers() {
+            let Some(state) = &peer.word else { return Err(TestCaseError::fail(format!("{node} was not heard"))) };
+            prop_assert!(!state.has_data && state.phase == Phase::Empty && state.place.is_none() && state.known.is_none());
         }
         let founders: BTreeSet<NodeId> = claim.claim.founders.iter().map(|founder| founder.node).collect();
         prop_assert_eq!(founders.len(), world.policy.size);
-        prop_assert!(founders.is_subset(&free(world)) && world.node().is_some_and(|me| founders.contains(&me)));
+        prop_assert!(founders.is_subset(&available_nodes(world)) && world.node().is_some_and(|me| founders.contains(&me)));
         let urls: BTreeSet<&str> = claim.claim.founders.iter().map(|founder| founder.peer_url.as_str()).collect();
         prop_assert_eq!(urls.len(), world.policy.size, "two founders at one address");
         let kind = if claim.claim.source.is_none() { ClaimKind::Birth } else { ClaimKind::Import };
@@ -96,10 +97,10 @@ proptest! {
 
     /// S1: every write of the lineage object is conditional on the version that this node read itself.
     #[test]
-    fn a_claim_replaces_what_this_node_read(scene in scenes_of(BEGINNINGS)) {
+    fn a_claim_replaces_what_this_node_read(scene in scenes_of(EPOCH_STARTS)) {
         let Scene(world) = &scene;
         let Some(Action::WriteLineage { replaces: Some(version), lineage }) = plan::plan(world).node else { return Ok(()) };
-        let Some((stored, read)) = world.stored() else { return Err(TestCaseError::fail("the store was not read")) };
+        let Some((stored, read)) = world.stored_lineage() else { return Err(TestCaseError::fail("the store was not read")) };
         prop_assert_eq!((&version, lineage.seq), (read, stored.seq.saturating_add(1)));
         prop_assert!(lineage.nonce != stored.nonce, "two writes must never be equal");
         let decided_by = world.lineage().map(|copy| copy.nonce);
@@ -108,7 +109,7 @@ proptest! {
 
     /// S1, S3, S7: a new epoch is claimed only when every stored member of the old one is accounted for.
     #[test]
-    fn new_epoch_requires_proof_for_every_member(scene in scenes_of(BEGINNINGS)) {
+    fn new_epoch_requires_proof_for_every_member(scene in scenes_of(EPOCH_STARTS)) {
         let Scene(world) = &scene;
         let (Some(claim), Some(old)) = (claim(world), world.lineage()) else { return Ok(()) };
         if world.policy.follows == Some(old.lineage) && world.store_view().is_some_and(|view| view.lineage.is_none()) {
@@ -118,14 +119,14 @@ proptest! {
         prop_assert_eq!(claim.epoch, old.epoch.next());
         // The members were accounted for when the epoch was paused.
         if old.state == LineageState::Paused {
-            prop_assert!(matches!(old.ending.as_ref().map(|ending| ending.next), Some(Next::Restore(_))));
+            prop_assert!(matches!(old.ending.as_ref().map(|ending| ending.next), Some(AfterPause::Restore(_))));
             return Ok(());
         }
-        let held = world.words().find(|(_, word)| {
-            word.holds(old.lineage, old.epoch) && !(word.phase == Phase::Sealed && word.seal == Some(old.seq))
+        let held = world.peer_states().find(|(_, state)| {
+            state.has_epoch_data(old.lineage, old.epoch) && !(state.phase == Phase::Sealed && state.seal == Some(old.seq))
         });
         prop_assert!(held.is_none(), "{held:?} holds data of the epoch");
-        let unheard = world.visible().find(|(_, peer)| peer.word.is_none());
+        let unheard = world.live_peers().find(|(_, peer)| peer.word.is_none());
         prop_assert!(unheard.is_none(), "{unheard:?} was not heard");
         let needed = if claim.claim.kind == ClaimKind::Birth { world.policy.size } else { world.policy.size / 2 + 1 };
         prop_assert!(claim.claim.founders.len() >= needed && !claim.claim.evidence.is_empty());
@@ -138,21 +139,21 @@ proptest! {
             }
             let source = claim.claim.source.map(|source| source.archive);
             let view = world.store_view().map(|view| view.archives.as_slice()).unwrap_or_default();
-            let restored = view.iter().find(|archive| Some(archive.id) == source);
-            let verified = view.iter().any(|archive| archive.verified && archive.epoch <= old.epoch);
-            let says = claim.claim.evidence.iter().any(|line| line.contains("using an unverified snapshot"));
-            prop_assert!(restored.is_some_and(|archive| archive.verified == verified && archive.epoch <= old.epoch));
-            prop_assert_eq!(says, !verified);
+            let restored = view.iter().find(|snapshot| Some(snapshot.id) == source);
+            let verified = view.iter().any(|snapshot| snapshot.verified && snapshot.epoch <= old.epoch);
+            let reports_unverified = claim.claim.evidence.iter().any(|line| line.contains("using an unverified snapshot"));
+            prop_assert!(restored.is_some_and(|snapshot| snapshot.verified == verified && snapshot.epoch <= old.epoch));
+            prop_assert_eq!(reports_unverified, !verified);
         }
     }
 }
 
 /// Returns three empty nodes with an empty backup store.
 fn ready() -> World {
-    let mut world = worlds::quiet(3, true);
+    let mut world = worlds::empty_node(3, true);
     worlds::see_store(&mut world, None, vec![]);
     for n in [2, 3] {
-        meet(&mut world, n, word(n, node(n)), Duration::from_secs(30));
+        add_peer(&mut world, n, empty_state(n, node(n)), Duration::from_secs(30));
     }
     world
 }
@@ -161,19 +162,19 @@ fn ready() -> World {
 #[test]
 fn bootstrap_waits_for_each_precondition() {
     type Change = fn(&mut World);
-    assert!(birth(&ready()).is_some());
+    assert!(first_claim(&ready()).is_some());
     let changes: &[(&str, Change)] = &[
         ("(StorePending)", |world| world.store = None),
-        ("unreachable: no route", |world| world.see_store(Err(Trouble::Unreachable("no route".to_owned())))),
-        ("denied: 403", |world| world.see_store(Err(Trouble::Denied("403".to_owned())))),
-        ("a file", |world| world.see_store(Err(Trouble::Malformed("the folder is a file".to_owned())))),
+        ("unreachable: no route", |world| world.observe_store(Err(StorePollError::Unreachable("no route".to_owned())))),
+        ("denied: 403", |world| world.observe_store(Err(StorePollError::Denied("403".to_owned())))),
+        ("a file", |world| world.observe_store(Err(StorePollError::Malformed("the folder is a file".to_owned())))),
         ("(StorePending)", |world| world.store.as_mut().unwrap().at = ago(46)),
         ("(StorePending)", |world| world.store_is_outdated = true),
-        ("(OrphanedBackups)", |world| world.store.as_mut().unwrap().value.others = Others::Ours),
-        ("(ImportRequired)", |world| world.store.as_mut().unwrap().value.others = Others::Old),
+        ("(OrphanedBackups)", |world| world.store.as_mut().unwrap().value.others = OtherBackups::Ours),
+        ("(ImportRequired)", |world| world.store.as_mut().unwrap().value.others = OtherBackups::Old),
         ("(OrphanedBackups)", |world| {
             let from = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
-            world.store.as_mut().unwrap().value.archives.push(archive(&from, 3, node(1), false));
+            world.store.as_mut().unwrap().value.archives.push(snapshot(&from, 3, node(1), false));
         }),
         ("(NotEnoughNodes): 2 of 3", |world| world.forget_peer(node(3))),
         ("(NotEnoughNodes): 2 of 3", |world| world.peers.get_mut(&node(3)).unwrap().alive = false),
@@ -181,7 +182,7 @@ fn bootstrap_waits_for_each_precondition() {
         ("(PeerHasData)", |world| world.peers.get_mut(&node(3)).unwrap().word.as_mut().unwrap().has_data = true),
         ("(PeerHasData)", |world| {
             let other = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
-            world.peers.get_mut(&node(3)).unwrap().word.as_mut().unwrap().known = Some(known(&other));
+            world.peers.get_mut(&node(3)).unwrap().word.as_mut().unwrap().known = Some(lineage_summary(&other));
         }),
         ("(LineageMissing)", |world| {
             world.identity.as_mut().unwrap().node = node(9);
@@ -204,16 +205,17 @@ fn bootstrap_waits_for_each_precondition() {
 #[test]
 fn all_nodes_choose_the_same_initial_members() {
     let zones = ["c", "c", "a", "b", "b"];
-    let words: Vec<Word> = (1..=5).map(|n| Word { zone: Some(zones[n - 1].to_owned()), ..word(n, node(n)) }).collect();
+    let states: Vec<NodeState> =
+        (1..=5).map(|n| NodeState { zone: Some(zones[n - 1].to_owned()), ..empty_state(n, node(n)) }).collect();
     let chosen = |me: usize| {
         let mut world = ready();
         world.peers.clear();
         world.identity.as_mut().unwrap().node = node(me);
         (world.me.peer_url, world.me.zone) = (worlds::url(me), Some(zones[me - 1].to_owned()));
         for n in (1..=5).filter(|n| *n != me) {
-            meet(&mut world, n, words[n - 1].clone(), Duration::from_secs(30));
+            add_peer(&mut world, n, states[n - 1].clone(), Duration::from_secs(30));
         }
-        birth(&world).map(|lineage| lineage.claim.founders)
+        first_claim(&world).map(|lineage| lineage.claim.founders)
     };
     let founders = chosen(1).unwrap();
     let nodes: Vec<NodeId> = founders.iter().map(|founder| founder.node).collect();
@@ -227,8 +229,8 @@ fn all_nodes_choose_the_same_initial_members() {
 #[test]
 fn initial_members_need_distinct_addresses() {
     let mut world = ready();
-    let stranger = world.peers.get_mut(&node(3)).unwrap().word.as_mut().unwrap();
-    stranger.peer_url = worlds::url(2);
+    let duplicate = world.peers.get_mut(&node(3)).unwrap().word.as_mut().unwrap();
+    duplicate.peer_url = worlds::url(2);
     assert!(plan::plan(&world).report.to_string().contains("(NotEnoughNodes): 2 of 3"));
 }
 
@@ -245,17 +247,17 @@ fn node_with_unknown_data_is_not_an_initial_member() {
 /// The first eligible node claims immediately. Each later one waits longer, in case the earlier ones do nothing.
 #[test]
 fn bootstrap_claims_are_staggered() {
-    let second = |steady: u64, first: StoreWord| {
+    let second = |steady: u64, first: StoreState| {
         let mut world = ready();
         world.identity.as_mut().unwrap().node = node(9);
         world.peers.get_mut(&node(2)).unwrap().word.as_mut().unwrap().store = first;
         world.peers.values_mut().for_each(|peer| peer.steady_since = world.now - Duration::from_millis(steady));
-        birth(&world).is_some()
+        first_claim(&world).is_some()
     };
-    assert!(!second(900, StoreWord::Absent), "two others, who see an empty store, come first");
-    assert!(second(1_000, StoreWord::Absent));
-    assert!(!second(400, StoreWord::Unknown));
-    assert!(second(500, StoreWord::Unknown), "who does not see the store is passed over");
+    assert!(!second(900, StoreState::Absent), "two others, who see an empty store, come first");
+    assert!(second(1_000, StoreState::Absent));
+    assert!(!second(400, StoreState::Unknown));
+    assert!(second(500, StoreState::Unknown), "who does not see the store is passed over");
 }
 
 /// S1 without a store: an initial member starts only after it has seen the vote of every node in the proposal.
@@ -264,23 +266,23 @@ fn bootstrap_by_vote_waits_for_every_vote() {
     let mut world = ready();
     (world.policy.has_store, world.store) = (false, None);
     let founders: BTreeSet<NodeId> = (1..=3).map(node).collect();
-    let vow = Vow { round: 1, founders };
+    let vote = BootstrapVote { round: 1, founders };
     let Some(Action::Remember(state)) = plan::plan(&world).node else { panic!("the lowest proposes") };
-    assert_eq!(state.vows, std::slice::from_ref(&vow));
-    world.remembered(*state);
-    let vows = |world: &mut World, n: usize, vow: &Vow| {
-        world.peers.get_mut(&node(n)).unwrap().word.as_mut().unwrap().vow = Some(vow.clone());
+    assert_eq!(state.vows, std::slice::from_ref(&vote));
+    world.on_state_saved(*state);
+    let cast = |world: &mut World, n: usize, vote: &BootstrapVote| {
+        world.peers.get_mut(&node(n)).unwrap().word.as_mut().unwrap().vow = Some(vote.clone());
     };
     assert!(plan::plan(&world).node.is_none());
-    vows(&mut world, 2, &vow);
+    cast(&mut world, 2, &vote);
     assert!(plan::plan(&world).node.is_none(), "one is missing");
-    vows(&mut world, 3, &Vow { round: 2, ..vow.clone() });
+    cast(&mut world, 3, &BootstrapVote { round: 2, ..vote.clone() });
     assert!(!matches!(plan::plan(&world).node, Some(Action::Recall(_))), "another proposal is another cluster");
-    vows(&mut world, 3, &vow);
+    cast(&mut world, 3, &vote);
     let Some(Action::Recall(recall)) = plan::plan(&world).node else { panic!("all have vowed") };
-    let born = recall.lineage.unwrap();
-    assert_eq!((born.lineage, born.claim.nonce), vow.founds());
-    assert_eq!((born.state, born.members.len()), (LineageState::Live, 3));
+    let bootstrapped = recall.lineage.unwrap();
+    assert_eq!((bootstrapped.lineage, bootstrapped.claim.nonce), vote.bootstrap_ids());
+    assert_eq!((bootstrapped.state, bootstrapped.members.len()), (LineageState::Live, 3));
 }
 
 /// Returns a world in which all three members of an epoch are proved gone, and the store has two snapshots.
@@ -291,11 +293,15 @@ fn all_gone() -> (World, Lineage) {
     world.peers.clear();
     world.recall.lineage = Some(old.clone());
     for n in [2, 3] {
-        let told = Word { store: StoreWord::Lineage(old.lineage), known: Some(known(&old)), ..word(n, node(n + 40)) };
-        meet(&mut world, n, told, Duration::from_secs(30));
+        let state = NodeState {
+            store: StoreState::Lineage(old.lineage),
+            known: Some(lineage_summary(&old)),
+            ..empty_state(n, node(n + 40))
+        };
+        add_peer(&mut world, n, state, Duration::from_secs(30));
     }
-    let archives = vec![archive(&old, 20, node(1), true), archive(&old, 30, node(2), true)];
-    worlds::see_store(&mut world, Some(&old), archives);
+    let snapshots = vec![snapshot(&old, 20, node(1), true), snapshot(&old, 30, node(2), true)];
+    worlds::see_store(&mut world, Some(&old), snapshots);
     (world, old)
 }
 
@@ -305,21 +311,21 @@ fn all_gone() -> (World, Lineage) {
 fn restore_claim_names_the_newest_verified_snapshot() {
     let (mut world, old) = all_gone();
     let source = claim(&world).unwrap().claim.source.unwrap();
-    assert_eq!((source.archive, source.bump), (archive(&old, 30, node(2), true).id, 1_000_000_000));
+    assert_eq!((source.archive, source.bump), (snapshot(&old, 30, node(2), true).id, 1_000_000_000));
     // If the next epoch has no snapshot of its own, the bump covers both epochs.
     let later = Lineage { epoch: Epoch(2), ..old.clone() };
     world.recall.lineage = Some(later.clone());
-    let archives = world.store.as_ref().unwrap().value.archives.clone();
-    worlds::see_store(&mut world, Some(&later), archives);
+    let snapshots = world.store.as_ref().unwrap().value.archives.clone();
+    worlds::see_store(&mut world, Some(&later), snapshots);
     assert_eq!(claim(&world).unwrap().claim.source.unwrap().bump, 2_000_000_000);
     // A higher revision from an older epoch is ignored once the newer epoch has its own snapshot.
-    let own = archive(&later, 21, node(1), true);
+    let own = snapshot(&later, 21, node(1), true);
     world.store.as_mut().unwrap().value.archives.push(own);
-    let names: ArchiveId = claim(&world).unwrap().claim.source.unwrap().archive;
-    assert_eq!(names, own.id, "older by revision, newer by epoch");
+    let chosen: SnapshotId = claim(&world).unwrap().claim.source.unwrap().archive;
+    assert_eq!(chosen, own.id, "older by revision, newer by epoch");
     // Another cluster's snapshot is ignored too.
     let foreign = Lineage { lineage: LineageId(0xb0b), ..later.clone() };
-    world.store.as_mut().unwrap().value.archives.push(archive(&foreign, 99, node(1), true));
+    world.store.as_mut().unwrap().value.archives.push(snapshot(&foreign, 99, node(1), true));
     assert_eq!(claim(&world).unwrap().claim.source.unwrap().archive, own.id);
     world.store.as_mut().unwrap().value.archives.clear();
     assert!(plan::plan(&world).report.to_string().contains("(NoSnapshot)"));
@@ -331,26 +337,26 @@ fn restore_claim_names_the_newest_verified_snapshot() {
 #[test]
 fn unreadable_newer_snapshot_blocks_the_restore() {
     let (mut world, old) = all_gone();
-    let closed = |lineage, epoch, revision| ClosedArchive {
+    let unreadable = |lineage, epoch, revision| UnreadableSnapshot {
         lineage,
         epoch: Epoch(epoch),
         revision: Revision(revision),
         why: "no key".to_owned(),
     };
     let ours = Some(old.lineage);
-    for (archive, waits) in [
-        (closed(ours, 1, 31), true),
-        (closed(None, 1, 31), true),
-        (closed(ours, 1, 30), false),
-        (closed(Some(LineageId(0xb0b)), 1, 31), false),
-        (closed(ours, 2, 31), false),
+    for (snapshot, waits) in [
+        (unreadable(ours, 1, 31), true),
+        (unreadable(None, 1, 31), true),
+        (unreadable(ours, 1, 30), false),
+        (unreadable(Some(LineageId(0xb0b)), 1, 31), false),
+        (unreadable(ours, 2, 31), false),
     ] {
-        world.store.as_mut().unwrap().value.closed = vec![archive.clone()];
-        assert_eq!(claim(&world).is_none(), waits, "{archive:?}");
-        assert_eq!(plan::plan(&world).report.to_string().contains("(SnapshotUnreadable)"), waits, "{archive:?}");
+        world.store.as_mut().unwrap().value.closed = vec![snapshot.clone()];
+        assert_eq!(claim(&world).is_none(), waits, "{snapshot:?}");
+        assert_eq!(plan::plan(&world).report.to_string().contains("(SnapshotUnreadable)"), waits, "{snapshot:?}");
     }
     let view = &mut world.store.as_mut().unwrap().value;
-    (view.archives, view.closed) = (vec![], vec![closed(ours, 1, 1)]);
+    (view.archives, view.closed) = (vec![], vec![unreadable(ours, 1, 1)]);
     assert!(plan::plan(&world).report.to_string().contains("(SnapshotUnreadable)"));
 }
 
@@ -359,7 +365,7 @@ fn unreadable_newer_snapshot_blocks_the_restore() {
 #[test]
 fn restore_ignores_snapshots_newer_than_the_previous_source() {
     let (mut world, first) = all_gone();
-    let base = archive(&first, 30, node(2), true);
+    let base = snapshot(&first, 30, node(2), true);
     let source = Source { archive: base.id, epoch: first.epoch, revision: base.revision, bump: 1 };
     let second = Lineage {
         epoch: Epoch(2),
@@ -367,9 +373,9 @@ fn restore_ignores_snapshots_newer_than_the_previous_source() {
         ..first.clone()
     };
     world.recall.lineage = Some(second.clone());
-    let (late, older) = (archive(&first, 31, node(3), true), archive(&first, 29, node(3), true));
-    let mut restores = |archives: Vec<ArchiveSeen>| {
-        worlds::see_store(&mut world, Some(&second), archives);
+    let (late, older) = (snapshot(&first, 31, node(3), true), snapshot(&first, 29, node(3), true));
+    let mut restores = |snapshots: Vec<SnapshotInfo>| {
+        worlds::see_store(&mut world, Some(&second), snapshots);
         claim(&world).map(|claimed| claimed.claim.source.unwrap().archive)
     };
     assert_eq!(restores(vec![late, base, older]), Some(base.id));
@@ -377,14 +383,14 @@ fn restore_ignores_snapshots_newer_than_the_previous_source() {
     assert_eq!(restores(vec![late]), None);
 
     // The limit still applies two epochs later.
-    let taken = archive(&second, 50, node(2), true);
+    let taken = snapshot(&second, 50, node(2), true);
     let source = Source { archive: taken.id, epoch: second.epoch, revision: taken.revision, bump: 1 };
     let claim_of_third = Claim { kind: ClaimKind::Restore, source: Some(source), ..second.claim.clone() };
-    let third = Lineage { state: LineageState::Live, ..second.succeed(Nonce(7), claim_of_third) };
+    let third = Lineage { state: LineageState::Live, ..second.next_epoch(Nonce(7), claim_of_third) };
     let (mut world, _) = all_gone();
     world.recall.lineage = Some(third.clone());
-    let mut restores = |archives: Vec<ArchiveSeen>| {
-        worlds::see_store(&mut world, Some(&third), archives);
+    let mut restores = |snapshots: Vec<SnapshotInfo>| {
+        worlds::see_store(&mut world, Some(&third), snapshots);
         claim(&world).map(|claimed| claimed.claim.source.unwrap().archive)
     };
     assert_eq!(restores(vec![taken, late, base, older]), Some(taken.id));
@@ -395,27 +401,31 @@ fn restore_ignores_snapshots_newer_than_the_previous_source() {
 /// S3: an unreachable member is not proved gone, and a reachable node with the epoch's data blocks a restore.
 #[test]
 fn restore_waits_for_nodes_that_may_have_data() {
-    let (mut silent, _) = all_gone();
-    silent.forget_peer(node(43));
-    let report = plan::plan(&silent).report.to_string();
+    let (mut unreachable, _) = all_gone();
+    unreachable.forget_peer(node(43));
+    let report = plan::plan(&unreachable).report.to_string();
     assert!(
-        claim(&silent).is_none() && report.contains("(MemberLossUnconfirmed)") && report.contains("10.0.0.3"),
+        claim(&unreachable).is_none() && report.contains("(MemberLossUnconfirmed)") && report.contains("10.0.0.3"),
         "{report}"
     );
 
     let (mut held, old) = all_gone();
-    let stranger =
-        Word { name: format!("host-{}", node(9)), peer_url: worlds::url(9), progress: None, ..member_word(&old, 2) };
-    meet(&mut held, 9, stranger, Duration::from_secs(30));
+    let stranger = NodeState {
+        name: format!("host-{}", node(9)),
+        peer_url: worlds::url(9),
+        progress: None,
+        ..member_state(&old, 2)
+    };
+    add_peer(&mut held, 9, stranger, Duration::from_secs(30));
     let report = plan::plan(&held).report.to_string();
     assert!(report.contains("(PeerHasData)"), "{report}");
 
-    let (mut nobody, mut old) = all_gone();
+    let (mut no_members, mut old) = all_gone();
     old.members.clear();
-    nobody.recall.lineage = Some(old.clone());
-    let archives = nobody.store.as_ref().unwrap().value.archives.clone();
-    worlds::see_store(&mut nobody, Some(&old), archives);
-    assert!(claim(&nobody).is_none(), "an empty record proves nothing");
+    no_members.recall.lineage = Some(old.clone());
+    let snapshots = no_members.store.as_ref().unwrap().value.archives.clone();
+    worlds::see_store(&mut no_members, Some(&old), snapshots);
+    assert!(claim(&no_members).is_none(), "an empty record proves nothing");
 }
 
 /// S3: a member has no data of the epoch if it was stored before its first start, is at its own address, and has
@@ -424,36 +434,40 @@ fn restore_waits_for_nodes_that_may_have_data() {
 fn member_that_never_started_does_not_block_a_restore() {
     let (_, mut old) = all_gone();
     old.members.iter_mut().zip([51, 52, 53]).for_each(|(member, n)| member.node = Some(node(n)));
-    let restores = |old: &Lineage, me: NodeId, listens: u64, third: Word| {
+    let restores = |old: &Lineage, me: NodeId, listening_seconds: u64, third: NodeState| {
         let (mut world, _) = all_gone();
-        (world.identity.as_mut().unwrap().node, world.listening_since) = (me, ago(listens));
+        (world.identity.as_mut().unwrap().node, world.listening_since) = (me, ago(listening_seconds));
         world.recall.lineage = Some(old.clone());
-        let archives = world.store.as_ref().unwrap().value.archives.clone();
-        worlds::see_store(&mut world, Some(old), archives);
+        let snapshots = world.store.as_ref().unwrap().value.archives.clone();
+        worlds::see_store(&mut world, Some(old), snapshots);
         world.forget_peer(node(43));
-        meet(&mut world, 3, third, Duration::from_secs(30));
+        add_peer(&mut world, 3, third, Duration::from_secs(30));
         claim(&world).map(|claimed| claimed.claim.evidence.join("; "))
     };
-    let told = |n: usize| Word { store: StoreWord::Lineage(old.lineage), known: Some(known(&old)), ..word(3, node(n)) };
-    let (newcomer, another) = (told(53), told(43));
-    assert_eq!(restores(&old, node(41), 30, newcomer.clone()), None, "it ran, and knows nothing of it");
+    let empty_peer = |n: usize| NodeState {
+        store: StoreState::Lineage(old.lineage),
+        known: Some(lineage_summary(&old)),
+        ..empty_state(3, node(n))
+    };
+    let (joining, another) = (empty_peer(53), empty_peer(43));
+    assert_eq!(restores(&old, node(41), 30, joining.clone()), None, "it ran, and knows nothing of it");
     assert_eq!(restores(&old, node(51), 30, another.clone()), None, "so did this disk, and gives its identity up");
 
     old.members.iter_mut().for_each(|member| member.started = false);
-    let says = |n: usize| format!("node {} has reported for 30 s that it never ran in this epoch", node(n));
-    let evidence = restores(&old, node(41), 30, newcomer.clone()).unwrap();
-    assert!(evidence.contains(&says(53)), "{evidence}");
-    let not = |change: &dyn Fn(&mut Word)| {
-        let mut told = newcomer.clone();
-        change(&mut told);
-        assert_eq!(restores(&old, node(41), 30, told.clone()), None, "{told:?}");
+    let proof = |n: usize| format!("node {} has reported for 30 s that it never ran in this epoch", node(n));
+    let evidence = restores(&old, node(41), 30, joining.clone()).unwrap();
+    assert!(evidence.contains(&proof(53)), "{evidence}");
+    let assert_blocks = |change: &dyn Fn(&mut NodeState)| {
+        let mut empty_peer = joining.clone();
+        change(&mut empty_peer);
+        assert_eq!(restores(&old, node(41), 30, empty_peer.clone()), None, "{empty_peer:?}");
     };
-    not(&|told| told.has_data = true);
-    not(&|told| told.phase = Phase::Joining);
-    not(&|told| told.peer_url = worlds::url(9));
+    assert_blocks(&|empty_peer| empty_peer.has_data = true);
+    assert_blocks(&|empty_peer| empty_peer.phase = Phase::Joining);
+    assert_blocks(&|empty_peer| empty_peer.peer_url = worlds::url(9));
 
     let evidence = restores(&old, node(51), 30, another.clone()).unwrap();
-    assert!(evidence.contains(&says(51)), "{evidence}");
+    assert!(evidence.contains(&proof(51)), "{evidence}");
     assert_eq!(restores(&old, node(51), 9, another), None, "it has only just begun to listen");
 }
 
@@ -464,7 +478,7 @@ fn stuck() -> (World, Lineage) {
     world.recall.lineage = Some(stuck.clone());
     worlds::see_store(&mut world, Some(&stuck), vec![]);
     for peer in world.peers.values_mut() {
-        peer.word.as_mut().unwrap().store = StoreWord::Lineage(stuck.lineage);
+        peer.word.as_mut().unwrap().store = StoreState::Lineage(stuck.lineage);
         peer.steady_since = ago(60);
     }
     (world, stuck)
@@ -479,27 +493,27 @@ fn claim_is_kept_while_the_restore_makes_progress() {
         change(&mut world);
         claim(&world).is_some()
     };
-    let told = |change: &dyn Fn(&mut Word)| {
+    let replaced_with_peer = |change: &dyn Fn(&mut NodeState)| {
         replaced(&|world| change(world.peers.get_mut(&node(3)).unwrap().word.as_mut().unwrap()))
     };
     let gated = |serves: bool, hash: Option<KvHash>| {
-        told(&|word| {
+        replaced_with_peer(&|state| {
             let progress = Some(Progress { serves, ..Progress::default() });
-            (word.etcd, word.progress, word.hash) = (EtcdWord::Gated, progress, hash);
+            (state.etcd, state.progress, state.hash) = (EtcdState::Gated, progress, hash);
         })
     };
     assert!(replaced(&|_| {}));
     assert!(!replaced(&|world| world.progressed_at = Some(ago(29))), "this node has only just finished");
-    assert!(!told(&|word| word.restored_bytes = Some(0)), "it restores");
-    assert!(!told(&|word| word.etcd = EtcdWord::Gated), "its etcd loads");
+    assert!(!replaced_with_peer(&|state| state.restored_bytes = Some(0)), "it restores");
+    assert!(!replaced_with_peer(&|state| state.etcd = EtcdState::Gated), "its etcd loads");
     assert!(!gated(true, None), "its keyspace is being summed up");
     let hash = KvHash { revision: Revision(1), compacted: Revision(1), hash: 1 };
     assert!(gated(true, Some(hash)) && gated(false, None), "it has done all it can");
     let minutes = |minutes: u64| {
         replaced(&|world| {
-            let told = world.peers.get_mut(&node(3)).unwrap();
-            told.word.as_mut().unwrap().restored_bytes = Some(9);
-            (told.steady_since, world.lineage_since) = (ago(minutes * 60), ago(minutes * 60));
+            let replaced_with_peer = world.peers.get_mut(&node(3)).unwrap();
+            replaced_with_peer.word.as_mut().unwrap().restored_bytes = Some(9);
+            (replaced_with_peer.steady_since, world.lineage_since) = (ago(minutes * 60), ago(minutes * 60));
             world.peers.get_mut(&node(2)).unwrap().steady_since = ago(minutes * 60);
         })
     };
@@ -526,12 +540,12 @@ fn only_the_node_with_a_different_store_exits() {
     let (mut world, old) = all_gone();
     let wanted = claim(&world);
     assert!(wanted.is_some());
-    let other = Word { store: StoreWord::Differs(old.lineage), ..word(9, node(9)) };
-    meet(&mut world, 9, other, Duration::from_secs(30));
+    let other = NodeState { store: StoreState::Differs(old.lineage), ..empty_state(9, node(9)) };
+    add_peer(&mut world, 9, other, Duration::from_secs(30));
     world.peers.get_mut(&node(9)).unwrap().alive = false;
     assert_eq!(claim(&world), wanted, "others see the same as this node");
     for peer in world.peers.values_mut().filter(|peer| peer.alive) {
-        peer.word.as_mut().unwrap().store = StoreWord::Absent;
+        peer.word.as_mut().unwrap().store = StoreState::Absent;
     }
     assert!(matches!(plan::plan(&world).node, Some(Action::Refuse { .. })), "nobody does");
 }
@@ -541,32 +555,32 @@ fn only_the_node_with_a_different_store_exits() {
 #[test]
 fn deleted_lineage_object_makes_no_node_exit() {
     let live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
-    let mut world = worlds::quiet(3, true);
+    let mut world = worlds::empty_node(3, true);
     world.me.peer_url = worlds::url(9);
     world.identity.as_mut().unwrap().node = node(44);
     world.recall.lineage = Some(live.clone());
     for n in 1..=3 {
-        meet(&mut world, n, member_word(&live, n), Duration::from_hours(1));
+        add_peer(&mut world, n, member_state(&live, n), Duration::from_hours(1));
     }
     let refuses = |world: &World| matches!(plan::plan(world).node, Some(Action::Refuse { .. }));
-    let look = |world: &mut World, lineage: Option<&Lineage>| {
+    let poll = |world: &mut World, lineage: Option<&Lineage>| {
         let lineage = lineage.map(|lineage| (lineage.clone(), Version("v".to_owned())));
-        world.see_store(Ok(StoreView { lineage, ..StoreView::default() }));
+        world.observe_store(Ok(StoreView { lineage, ..StoreView::default() }));
     };
-    look(&mut world, Some(&live));
+    poll(&mut world, Some(&live));
     assert!(!refuses(&world));
     for _ in 0..6 {
         world.now = world.now + Duration::from_secs(10);
-        look(&mut world, None);
+        poll(&mut world, None);
         let heard = world.now;
         world.peers.values_mut().for_each(|peer| peer.heard_at = Some(heard));
         assert!(!refuses(&world), "{}", plan::plan(&world).report);
     }
-    look(&mut world, Some(&live));
+    poll(&mut world, Some(&live));
     for _ in 0..8 {
         assert!(!refuses(&world));
         world.now = world.now + Duration::from_secs(10);
-        look(&mut world, None);
+        poll(&mut world, None);
     }
     assert!(refuses(&world), "it is a store of its own: {}", plan::plan(&world).report);
 }
@@ -581,9 +595,10 @@ fn lagging_initial_member_delays_a_restore_only_briefly() {
     world.etcd.process = Process::Running { gate: Gate::Gated, since: ago(60) };
     let hash = KvHash { revision: Revision(50), compacted: Revision(0), hash: 7 };
     (world.etcd.hash, world.etcd.marked) = (Some(hash), Some(true));
-    let gated = |n, hash| Word { phase: Phase::Founding, etcd: EtcdWord::Gated, hash, ..member_word(&forming, n) };
-    meet(&mut world, 2, gated(2, Some(hash)), Duration::from_secs(20));
-    meet(&mut world, 3, gated(3, None), Duration::from_secs(4));
+    let gated =
+        |n, hash| NodeState { phase: Phase::Founding, etcd: EtcdState::Gated, hash, ..member_state(&forming, n) };
+    add_peer(&mut world, 2, gated(2, Some(hash)), Duration::from_secs(20));
+    add_peer(&mut world, 3, gated(3, None), Duration::from_secs(4));
     world.lineage_since = ago(60);
     let live = |world: &World| matches!(plan::plan(world).node, Some(Action::WriteLineage { .. }));
     assert!(!live(&world), "it may only be slow: {}", plan::plan(&world).report);
@@ -613,11 +628,11 @@ fn failed_initial_member_is_left_out_of_the_next_claim() {
 fn seal_counts_only_for_its_own_seq() {
     let sealed = |seal: u64| {
         let (mut world, old) = all_gone();
-        let mut told = member_word(&old, 3);
-        (told.phase, told.seal) = (Phase::Sealed, Some(seal));
-        (told.etcd, told.progress) = (EtcdWord::Stopped, None);
+        let mut state = member_state(&old, 3);
+        (state.phase, state.seal) = (Phase::Sealed, Some(seal));
+        (state.etcd, state.progress) = (EtcdState::Stopped, None);
         world.forget_peer(node(43));
-        meet(&mut world, 3, told, Duration::from_secs(30));
+        add_peer(&mut world, 3, state, Duration::from_secs(30));
         (claim(&world).ok_or_else(|| plan::plan(&world).report.to_string()), old)
     };
     let seq = sealed(0).1.seq;

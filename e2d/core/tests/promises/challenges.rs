@@ -1,18 +1,20 @@
 //! S1: a new disk at a member's address starts an epoch only if that member fails a challenge through the store.
 
-use crate::worlds::{LINEAGE, NOW, archive, known, lineage, meet, member_word, node, quiet, see_store, word};
+use crate::worlds::{
+    LINEAGE, NOW, add_peer, empty_node, empty_state, lineage, lineage_summary, member_state, node, see_store, snapshot,
+};
 use e2d_core::action::Action;
 use e2d_core::cloud::{InstanceState, Listing};
 use e2d_core::code::Code;
-use e2d_core::ending::{Ending, Next};
+use e2d_core::ending::{AfterPause, EpochEndRequest};
 use e2d_core::id::Revision;
 use e2d_core::lineage::{ClaimKind, Lineage, LineageState, Pinned};
 use e2d_core::liveness::{self, LivenessRecord, TIMEOUT};
 use e2d_core::memory::Phase;
-use e2d_core::observe::{ArchiveSeen, Trouble, World};
-use e2d_core::operator::{self, Will};
+use e2d_core::observe::{SnapshotInfo, StorePollError, World};
+use e2d_core::operator::{self, RequestKind};
 use e2d_core::plan::{self, Verdict};
-use e2d_core::word::{StoreWord, Word};
+use e2d_core::word::{NodeState, StoreState};
 use std::time::Duration;
 
 const SECOND: Duration = Duration::from_secs(1);
@@ -32,12 +34,12 @@ struct Challenger {
 
 impl Challenger {
     fn new(lineage: &Lineage) -> Self {
-        let mut world = quiet(3, true);
+        let mut world = empty_node(3, true);
         (world.identity.as_mut().unwrap().node, world.me.machine) = (node(41), "new1".to_owned());
         world.recall.lineage = Some(lineage.clone());
-        see_store(&mut world, Some(lineage), vec![archive(lineage, 20, node(1), true)]);
+        see_store(&mut world, Some(lineage), vec![snapshot(lineage, 20, node(1), true)]);
         for n in 2..=3 {
-            meet(&mut world, n, replacement(lineage, n), SECOND * 30);
+            add_peer(&mut world, n, replacement(lineage, n), SECOND * 30);
         }
         Self { world, record: LivenessRecord::default() }
     }
@@ -51,7 +53,7 @@ impl Challenger {
             world.store.as_mut().unwrap().at = world.now;
             if let Some(duty) = liveness::duty(world) {
                 self.record = duty.update(&self.record).unwrap_or_else(|| self.record.clone());
-                world.see_liveness(duty.cluster, world.now, Ok(self.record.clone()));
+                world.observe_liveness(duty.cluster, world.now, Ok(self.record.clone()));
             }
         }
     }
@@ -68,11 +70,11 @@ impl Challenger {
     fn see_delta(&mut self, revision: i64) {
         let mut view = self.world.store.clone().unwrap().value;
         view.archives[0].reaches = Revision(revision);
-        self.world.see_store(Ok(view));
+        self.world.observe_store(Ok(view));
     }
 
     fn store_shows(&mut self, lineage: &Lineage) {
-        see_store(&mut self.world, Some(lineage), vec![archive(lineage, 20, node(1), true)]);
+        see_store(&mut self.world, Some(lineage), vec![snapshot(lineage, 20, node(1), true)]);
         self.world.recall.lineage = Some(lineage.clone());
         self.run(1);
     }
@@ -87,9 +89,9 @@ impl Challenger {
     }
 }
 
-fn replacement(lineage: &Lineage, n: usize) -> Word {
-    let (known, store) = (Some(known(lineage)), StoreWord::Lineage(LINEAGE));
-    Word { machine: format!("new{n}"), known, store, ..word(n, node(40 + n)) }
+fn replacement(lineage: &Lineage, n: usize) -> NodeState {
+    let (known, store) = (Some(lineage_summary(lineage)), StoreState::Lineage(LINEAGE));
+    NodeState { machine: format!("new{n}"), known, store, ..empty_state(n, node(40 + n)) }
 }
 
 /// Member `n`, in the original network.
@@ -109,10 +111,10 @@ fn on_instances() -> Lineage {
 
 fn see_instances(world: &mut World, state: &InstanceState) {
     world.me.instance = Some("i-new".to_owned());
-    let asked = e2d_core::safety::doubted_machines(world);
+    let asked = e2d_core::safety::suspect_instances(world);
     let states = asked.iter().map(|id| (id.clone(), state.clone()));
     let states = states.chain([("i-new".to_owned(), InstanceState::Running)]).collect();
-    world.see_instances(Ok(Listing { asked, states }));
+    world.observe_instances(Ok(Listing { asked, states }));
 }
 
 #[test]
@@ -133,7 +135,7 @@ fn an_unanswered_challenge_allows_the_restore_within_twenty_seconds() {
 fn a_failed_poll_restarts_the_challenge() {
     let mut challenger = Challenger::new(&live());
     challenger.run(15);
-    challenger.world.see_liveness(live().cluster_id(), NOW, Err(Trouble::Denied("403".to_owned())));
+    challenger.world.observe_liveness(live().cluster_id(), NOW, Err(StorePollError::Denied("403".to_owned())));
     assert_eq!(challenger.waits(), Some(Code::StoreAccessDenied));
     challenger.run(15);
     assert_eq!(challenger.waits(), PENDING);
@@ -152,11 +154,16 @@ fn an_answer_outlasts_a_restart_a_shutdown_and_a_pause() {
     (1..=3).for_each(|n| challenger.shut_down(n));
     challenger.run(1);
     assert_eq!(challenger.waits(), ALIVE);
-    let snapshot = archive(&live(), 20, node(1), true);
+    let snapshot = snapshot(&live(), 20, node(1), true);
     let paused = Lineage {
         state: LineageState::Paused,
         pinned: Some(Pinned { archive: snapshot.id, epoch: snapshot.epoch, revision: snapshot.revision }),
-        ending: Some(Ending { next: Next::GoOn, lost: vec![], by: "an operator".to_owned(), automatic: false }),
+        ending: Some(EpochEndRequest {
+            next: AfterPause::GoOn,
+            lost: vec![],
+            by: "an operator".to_owned(),
+            automatic: false,
+        }),
         ..live()
     };
     challenger.store_shows(&paused);
@@ -221,8 +228,8 @@ fn the_same_machines_skip_the_wait_unless_their_instances_differ() {
         let mut challenger = Challenger::new(&lineage);
         challenger.world.me.machine = "machine1".to_owned();
         for n in 2..=3 {
-            let same = Word { machine: format!("machine{n}"), ..replacement(&lineage, n) };
-            meet(&mut challenger.world, n, same, SECOND * 30);
+            let same = NodeState { machine: format!("machine{n}"), ..replacement(&lineage, n) };
+            add_peer(&mut challenger.world, n, same, SECOND * 30);
         }
         assert_eq!(challenger.waits(), expected);
     }
@@ -234,7 +241,7 @@ fn ec2_overrules_both_silence_and_an_answer() {
     challenger.run(60);
     see_instances(&mut challenger.world, &InstanceState::Running);
     assert_eq!(challenger.waits(), ALIVE);
-    challenger.world.see_instances(Err("throttled".to_owned()));
+    challenger.world.observe_instances(Err("throttled".to_owned()));
     assert_eq!(challenger.waits(), ALIVE);
     see_instances(&mut challenger.world, &InstanceState::unknown("a zone outage"));
     assert_eq!(challenger.waits(), ALIVE);
@@ -247,10 +254,11 @@ fn ec2_overrules_both_silence_and_an_answer() {
 #[test]
 fn a_request_from_the_duplicate_network_must_declare_the_members_lost() {
     let mut challenger = Challenger::new(&live());
-    let snapshot: ArchiveSeen = archive(&live(), 20, node(1), true);
+    let snapshot: SnapshotInfo = snapshot(&live(), 20, node(1), true);
     let refusals = |world: &World| {
-        [Will::Recover, Will::Restore { archive: snapshot.id, revision: None }]
-            .map(|will| operator::end(world, will, &[], "an operator").err().map(|refused| refused.code()))
+        [RequestKind::Recover, RequestKind::Restore { archive: snapshot.id, revision: None }].map(|will| {
+            operator::request_epoch_end(world, will, &[], "an operator").err().map(|refused| refused.code())
+        })
     };
     challenger.run(1);
     assert_eq!(refusals(&challenger.world), [PENDING; 2]);
@@ -258,7 +266,9 @@ fn a_request_from_the_duplicate_network_must_declare_the_members_lost() {
     challenger.run(1);
     assert_eq!(refusals(&challenger.world), [ALIVE; 2]);
     let lost: Vec<_> = live().members.iter().map(|member| member.member).collect();
-    let Ok(Action::WriteLineage { lineage, .. }) = operator::end(&challenger.world, Will::Recover, &lost, "") else {
+    let Ok(Action::WriteLineage { lineage, .. }) =
+        operator::request_epoch_end(&challenger.world, RequestKind::Recover, &lost, "")
+    else {
         panic!("refused")
     };
     challenger.world.lineage_since = challenger.world.now;
@@ -270,9 +280,12 @@ fn a_request_from_the_duplicate_network_must_declare_the_members_lost() {
 
 #[test]
 fn a_node_that_reaches_no_member_cannot_change_a_pause_in_progress() {
-    let ending = Some(Ending { next: Next::Rest, lost: vec![], by: "an operator".to_owned(), automatic: false });
+    let ending =
+        Some(EpochEndRequest { next: AfterPause::Rest, lost: vec![], by: "an operator".to_owned(), automatic: false });
     let mut challenger = Challenger::new(&Lineage { state: LineageState::Pausing, ending, ..live() });
-    let refusal = |world: &World| operator::end(world, Will::Resume, &[], "").err().map(|refused| refused.code());
+    let refusal = |world: &World| {
+        operator::request_epoch_end(world, RequestKind::Resume, &[], "").err().map(|refused| refused.code())
+    };
     assert_eq!(refusal(&challenger.world), PENDING);
     challenger.world.peers.clear();
     assert_eq!(refusal(&challenger.world), Some(Code::MemberLossUnconfirmed));
@@ -282,7 +295,7 @@ fn a_node_that_reaches_no_member_cannot_change_a_pause_in_progress() {
 fn automatic_recovery_challenges_the_replaced_majority() {
     let mut challenger = Challenger::new(&live());
     let peers = challenger.world.peers.clone();
-    challenger.world = crate::worlds::settled(&live(), Phase::Member);
+    challenger.world = crate::worlds::node_with_data(&live(), Phase::Member);
     (challenger.world.peers, challenger.world.policy.recovers) = (peers, true);
     challenger.run(1);
     assert_eq!(challenger.waits(), PENDING);
@@ -294,6 +307,6 @@ fn automatic_recovery_challenges_the_replaced_majority() {
 fn a_replacement_in_a_serving_cluster_challenges_nobody() {
     let mut challenger = Challenger::new(&live());
     challenger.world.peers.clear();
-    meet(&mut challenger.world, 2, member_word(&live(), 2), SECOND);
+    add_peer(&mut challenger.world, 2, member_state(&live(), 2), SECOND);
     assert_eq!(liveness::duty(&challenger.world), None);
 }

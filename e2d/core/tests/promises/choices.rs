@@ -1,6 +1,6 @@
 //! The random choices that generate a world. Zero, or an exhausted list, selects the simplest option.
 
-use crate::situations::{ALL, Situation, grow};
+use crate::situations::{ALL, Situation, generate};
 use e2d_core::observe::World;
 use e2d_core::plan;
 use proptest::prelude::*;
@@ -56,7 +56,7 @@ pub(crate) fn scenes() -> impl Strategy<Value = Scene> {
 /// Generates 80% of the worlds from `situations`, which the property is about, and the rest from all situations.
 pub(crate) fn scenes_of(situations: &'static [Situation]) -> impl Strategy<Value = Scene> {
     let numbers = proptest::collection::vec(any::<u16>(), 0..200);
-    (0..5, numbers).prop_map(move |(n, numbers)| Scene(grow(if n < 4 { situations } else { ALL }, &numbers)))
+    (0..5, numbers).prop_map(move |(n, numbers)| Scene(generate(if n < 4 { situations } else { ALL }, &numbers)))
 }
 
 /// Configures a test to check `count` worlds, or more if `PROPTEST_CASES` is higher.

@@ -2,7 +2,7 @@
 
 use e2d_core::code::Code;
 use e2d_core::id::MemberId;
-use e2d_core::observe::Trouble;
+use e2d_core::observe::StorePollError;
 use e2d_core::reason::Reason;
 
 /// Fails to compile when a code is added, renamed or removed.
@@ -44,9 +44,11 @@ fn code_names_are_stable() {
 
 #[test]
 fn store_wait_keeps_the_code_of_its_cause() {
-    for kind in [Trouble::Unreachable, Trouble::Denied, Trouble::Malformed, Trouble::ForeignOwner] {
-        let trouble = kind("error".to_owned());
-        assert_eq!(Reason::from(&trouble).code(), trouble.code());
+    for kind in
+        [StorePollError::Unreachable, StorePollError::Denied, StorePollError::Malformed, StorePollError::ForeignOwner]
+    {
+        let error = kind("error".to_owned());
+        assert_eq!(Reason::from(&error).code(), error.code());
     }
 }
 

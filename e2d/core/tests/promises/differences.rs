@@ -1,32 +1,32 @@
 //! S3, S4, S6, S15: detecting and removing diverged members.
 
-use crate::worlds::{NOW, ago, follower, founder, leader, lineage, node};
+use crate::worlds::{NOW, ago, follower, initial_member, leader, lineage, node};
 use e2d_core::action::{Action, StopReason};
 use e2d_core::divergence::{Detector, HashReport, HashRequest};
 use e2d_core::id::{MemberId, Revision};
 use e2d_core::lineage::{ClaimKind, LineageState};
-use e2d_core::observe::{Accord, World};
+use e2d_core::observe::{HashAgreement, World};
 use e2d_core::plan;
 use std::time::Duration;
 
 /// Returns the leader of three members, with this result of comparing their keyspace hashes.
-fn compared(accord: Accord) -> World {
+fn compared(agreement: HashAgreement) -> World {
     let mut world = leader(&lineage(3, 1, LineageState::Live, ClaimKind::Birth));
-    world.etcd.accord = accord;
+    world.etcd.accord = agreement;
     world
 }
 
 fn member(n: usize) -> MemberId {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
-    lineage.founder_member(&founder(n))
+    lineage.initial_member_id(&initial_member(n))
 }
 
 /// A member that diverges from the majority is removed for a resync, if quorum survives without it. A diverged leader
 /// stops, so that a new leader decides.
 #[test]
 fn member_that_diverges_from_the_majority_is_resynced() {
-    let stray = |n: usize| Accord { strays: [member(n)].into(), ..Accord::default() };
-    let mut world = compared(stray(3));
+    let diverged = |n: usize| HashAgreement { strays: [member(n)].into(), ..HashAgreement::default() };
+    let mut world = compared(diverged(3));
     let removes = |world: &World| match plan::plan(world).members {
         Some(Action::Remove(evidence)) => Some(evidence.subject().member),
         _ => None,
@@ -34,13 +34,13 @@ fn member_that_diverges_from_the_majority_is_resynced() {
     assert_eq!(removes(&world), Some(member(3)), "{}", plan::plan(&world).report);
     world.etcd.heard.insert(member(2), ago(9));
     assert_eq!(removes(&world), None, "nobody else is here");
-    let mut own = compared(stray(1));
+    let mut own = compared(diverged(1));
     assert_eq!(plan::plan(&own).node, Some(Action::Stop { why: StopReason::Differs }));
     own.etcd.heard.insert(member(2), ago(9));
     own.archived = None;
     let plan = plan::plan(&own);
     assert_eq!((plan.node, plan.backup), (None, None), "the rest could not commit, and bad data is no backup");
-    let mut follower = compared(stray(1));
+    let mut follower = compared(diverged(1));
     follower.etcd.status.as_mut().unwrap().value.leader = Some(member(2));
     assert_eq!(plan::plan(&follower).node, None, "only a leader judges");
 }
@@ -49,16 +49,16 @@ fn member_that_diverges_from_the_majority_is_resynced() {
 /// members agree again.
 #[test]
 fn backups_stop_until_the_members_hashes_agree() {
-    let backs_up = |accord: Accord| {
-        let mut world = compared(accord);
+    let backs_up = |agreement: HashAgreement| {
+        let mut world = compared(agreement);
         world.archived = None;
         let plan = plan::plan(&world);
         (plan.backup.is_some(), plan.members == Some(Action::Disarm))
     };
-    assert_eq!(backs_up(Accord::default()), (true, false));
-    assert_eq!(backs_up(Accord { is_split: true, ..Accord::default() }), (false, false));
-    assert_eq!(backs_up(Accord { alarm: true, ..Accord::default() }), (false, false));
-    assert_eq!(backs_up(Accord { alarm: true, is_whole: true, ..Accord::default() }), (true, true));
+    assert_eq!(backs_up(HashAgreement::default()), (true, false));
+    assert_eq!(backs_up(HashAgreement { is_split: true, ..HashAgreement::default() }), (false, false));
+    assert_eq!(backs_up(HashAgreement { alarm: true, ..HashAgreement::default() }), (false, false));
+    assert_eq!(backs_up(HashAgreement { alarm: true, is_whole: true, ..HashAgreement::default() }), (true, true));
 }
 
 const INTERVAL: Duration = Duration::from_secs(3);
@@ -73,25 +73,25 @@ fn matching_round(detector: &mut Detector, world: &mut World, round: u64) {
     assert_eq!(detector.poll(world, INTERVAL, 0).request, None, "one hash at a time");
     detector.receive(node(2), report.clone());
     detector.receive(node(3), report.clone());
-    detector.hashed(world, INTERVAL, Some(report), Duration::ZERO);
+    detector.on_hashed(world, INTERVAL, Some(report), Duration::ZERO);
     assert_eq!(detector.poll(world, INTERVAL, 0).matched, 2);
 }
 
 #[test]
 fn corrupt_alarm_is_disarmed_only_by_a_later_round() {
-    let (mut detector, mut world) = (Detector::default(), compared(Accord::default()));
+    let (mut detector, mut world) = (Detector::default(), compared(HashAgreement::default()));
     assert_eq!(detector.poll(&mut world, INTERVAL, 1).request, None, "the first round waits one interval");
     world.now = NOW + INTERVAL;
     matching_round(&mut detector, &mut world, 1);
     world.now = NOW + INTERVAL * 2;
     assert_eq!(detector.poll(&mut world, INTERVAL, 2).request, None, "the revision is unchanged");
 
-    assert!(detector.see_alarm(&mut world, true, NOW));
+    assert!(detector.observe_alarm(&mut world, true, NOW));
     assert_eq!(plan::differ::consider(&world), plan::Verdict::Idle);
     matching_round(&mut detector, &mut world, 2);
     assert_eq!(plan::differ::consider(&world), plan::Verdict::Act(Action::Disarm));
-    detector.disarmed(&mut world);
-    assert!(!detector.see_alarm(&mut world, true, NOW), "queried before the alarm was disarmed");
+    detector.on_disarmed(&mut world);
+    assert!(!detector.observe_alarm(&mut world, true, NOW), "queried before the alarm was disarmed");
 }
 
 #[test]
@@ -105,7 +105,7 @@ fn follower_answers_each_round_of_the_leader_once() {
         assert_eq!(detector.poll(&mut world, INTERVAL, 0).request, None, "the leader's revision is not applied yet");
         detector.receive(node(2), answer(request));
         assert_eq!(detector.poll(&mut world, INTERVAL, 0).request, Some(request));
-        detector.hashed(&world, INTERVAL, result, Duration::ZERO);
+        detector.on_hashed(&world, INTERVAL, result, Duration::ZERO);
         assert_eq!(detector.poll(&mut world, INTERVAL, 0).request, None, "answered, or backing off");
     }
 }

@@ -1,12 +1,12 @@
 //! S15, S21: which node runs the restore drill, when, and what blocks it.
 
-use crate::worlds::{self, NOW, archive, lineage, member_word, node, see_store};
+use crate::worlds::{self, NOW, lineage, member_state, node, see_store, snapshot};
 use e2d_core::action::Action;
 use e2d_core::id::{Epoch, Revision};
 use e2d_core::lineage::{ClaimKind, Lineage, LineageState};
-use e2d_core::observe::{ArchiveSeen, DrillSeen, Process, World};
+use e2d_core::observe::{DrillInfo, Process, SnapshotInfo, World};
 use e2d_core::plan;
-use e2d_core::word::EtcdWord;
+use e2d_core::word::EtcdState;
 use std::time::Duration;
 
 const HOUR: u64 = 3600;
@@ -16,17 +16,17 @@ fn live(size: usize) -> Lineage {
 }
 
 /// Gives the world a store with a verified snapshot that has deltas, and with `last` as the last restore drill.
-fn beside(mut world: World, of: &Lineage, last: Option<DrillSeen>) -> World {
-    let newest = ArchiveSeen { reaches: Revision(80), ..archive(of, 70, node(2), true) };
-    see_store(&mut world, Some(of), vec![archive(of, 60, node(2), true), newest]);
+fn with_backups(mut world: World, of: &Lineage, last: Option<DrillInfo>) -> World {
+    let newest = SnapshotInfo { reaches: Revision(80), ..snapshot(of, 70, node(2), true) };
+    see_store(&mut world, Some(of), vec![snapshot(of, 60, node(2), true), newest]);
     if let Some(seen) = &mut world.store {
         seen.value.drill = last;
     }
     world
 }
 
-fn seen(epoch: u64, hours: u64, passed: bool) -> DrillSeen {
-    DrillSeen { epoch: Epoch(epoch), ago: Duration::from_secs(hours * HOUR), passed }
+fn last_drill(epoch: u64, hours: u64, passed: bool) -> DrillInfo {
+    DrillInfo { epoch: Epoch(epoch), ago: Duration::from_secs(hours * HOUR), passed }
 }
 
 fn drills(world: &World) -> bool {
@@ -38,17 +38,17 @@ fn drills(world: &World) -> bool {
 #[test]
 fn one_follower_runs_the_drill() {
     let of = live(3);
-    let world = beside(worlds::follower(&of), &of, None);
-    let newest = archive(&of, 70, node(2), true).id;
+    let world = with_backups(worlds::follower(&of), &of, None);
+    let newest = snapshot(&of, 70, node(2), true).id;
     let expected = Some(Action::Drill { archive: newest });
     let plan = plan::plan(&world);
     assert_eq!((plan.drill, plan.node, plan.members, plan.backup), (expected, None, None, None), "{}", plan.report);
-    assert!(!drills(&beside(worlds::leader(&of), &of, None)), "it leads");
+    assert!(!drills(&with_backups(worlds::leader(&of), &of, None)), "it leads");
     let mut second = world.clone();
     second.identity.as_mut().unwrap().node = node(9);
     assert!(!drills(&second), "node 3 follows too, and is lower");
     let alone = live(1);
-    let mut alone = beside(worlds::leader(&alone), &alone, None);
+    let mut alone = with_backups(worlds::leader(&alone), &alone, None);
     alone.archived = None;
     assert!(!drills(&alone), "an archive is due first, or under way");
     alone.etcd.status.as_mut().unwrap().value.revision = Revision(70);
@@ -59,11 +59,11 @@ fn one_follower_runs_the_drill() {
 #[test]
 fn a_drill_is_due_when_the_last_is_old() {
     let of = live(3);
-    let due = |last| drills(&beside(worlds::follower(&of), &of, last));
-    assert!(due(None) && due(Some(seen(1, 0, true))), "none in this epoch");
-    assert!(!due(Some(seen(2, 23, true))) && due(Some(seen(2, 24, true))));
-    assert!(!due(Some(seen(2, 0, false))) && due(Some(seen(2, 1, false))));
-    let mut world = beside(worlds::follower(&of), &of, None);
+    let due = |last| drills(&with_backups(worlds::follower(&of), &of, last));
+    assert!(due(None) && due(Some(last_drill(1, 0, true))), "none in this epoch");
+    assert!(!due(Some(last_drill(2, 23, true))) && due(Some(last_drill(2, 24, true))));
+    assert!(!due(Some(last_drill(2, 0, false))) && due(Some(last_drill(2, 1, false))));
+    let mut world = with_backups(worlds::follower(&of), &of, None);
     let mut after = |interval: u64, runs: u64| {
         world.policy.drill_interval = Duration::from_secs(interval);
         if let Process::Running { since, .. } = &mut world.etcd.process {
@@ -75,7 +75,7 @@ fn a_drill_is_due_when_the_last_is_old() {
     assert!(!after(10, 9) && after(10, 10));
     assert!(!after(0, 9999), "never");
     let mut none = worlds::follower(&of);
-    see_store(&mut none, Some(&of), vec![archive(&of, 60, node(2), false)]);
+    see_store(&mut none, Some(&of), vec![snapshot(&of, 60, node(2), false)]);
     assert!(!drills(&none), "nothing is verified");
 }
 
@@ -83,25 +83,25 @@ fn a_drill_is_due_when_the_last_is_old() {
 #[test]
 fn drill_waits_for_members_and_disk_space() {
     let of = live(3);
-    let world = beside(worlds::follower(&of), &of, None);
+    let world = with_backups(worlds::follower(&of), &of, None);
     let waits = |world: &World, what: &str| {
         let plan = plan::plan(world);
         plan.drill.is_none() && plan.report.to_string().contains(what)
     };
-    let away = of.founder_member(&worlds::founder(3));
-    let said = format!("drill: waiting (DrillPostponed): restore drill postponed: member {away}");
+    let down = of.initial_member_id(&worlds::initial_member(3));
+    let message = format!("drill: waiting (DrillPostponed): restore drill postponed: member {down}");
     let mut dead = world.clone();
     dead.peers.get_mut(&node(3)).unwrap().alive = false;
-    assert!(waits(&dead, &said), "{}", plan::plan(&dead).report);
+    assert!(waits(&dead, &message), "{}", plan::plan(&dead).report);
     let mut restores = world.clone();
-    let told = e2d_core::word::Word { etcd: EtcdWord::Stopped, progress: None, ..member_word(&of, 3) };
-    restores.peers.get_mut(&node(3)).unwrap().word = Some(told);
-    assert!(waits(&restores, &said), "{}", plan::plan(&restores).report);
-    let mut seat = world.clone();
-    seat.policy.size = 5;
-    assert!(waits(&seat, "(NotEnoughNodes): 3 of 5"), "{}", plan::plan(&seat).report);
+    let state = e2d_core::word::NodeState { etcd: EtcdState::Stopped, progress: None, ..member_state(&of, 3) };
+    restores.peers.get_mut(&node(3)).unwrap().word = Some(state);
+    assert!(waits(&restores, &message), "{}", plan::plan(&restores).report);
+    let mut undersized = world.clone();
+    undersized.policy.size = 5;
+    assert!(waits(&undersized, "(NotEnoughNodes): 3 of 5"), "{}", plan::plan(&undersized).report);
     let mut full = world.clone();
-    full.free_bytes = Some(plan::drill::room_bytes(1 << 20) - 1);
+    full.free_bytes = Some(plan::drill::required_disk_bytes(1 << 20) - 1);
     assert!(waits(&full, "1026 MiB of disk space, but only 1025 MiB"), "{}", plan::plan(&full).report);
     full.free_bytes = None;
     assert!(!drills(&full), "nobody knows whether there is room");

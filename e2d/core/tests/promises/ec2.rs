@@ -1,6 +1,6 @@
 //! S1, S4, S12: EC2 state as proof of death, zone spreading, and the order of terminations.
 
-use crate::worlds::{self, ago, archive, leader, lineage, meet, member_word, node, see_store, word};
+use crate::worlds::{self, add_peer, ago, empty_state, leader, lineage, member_state, node, see_store, snapshot};
 use e2d_core::action::Action;
 use e2d_core::cloud::{self, InstanceState, Listing};
 use e2d_core::code::Code;
@@ -10,7 +10,7 @@ use e2d_core::observe::{Seen, World};
 use e2d_core::plan::{self, Verdict, record};
 use e2d_core::reason::Reason;
 use e2d_core::safety;
-use e2d_core::word::{Departure, Word};
+use e2d_core::word::{Departure, NodeState};
 use std::time::Duration;
 
 const MINUTE: Duration = Duration::from_mins(1);
@@ -24,10 +24,10 @@ fn launch(account: &str, region: &str, time: i64) -> LaunchInfo {
 }
 
 /// Returns a node on instance `i-own`, for which member 3 on `i-3` is unreachable.
-fn asker(own: LaunchInfo) -> World {
+fn observer(own: LaunchInfo) -> World {
     let mut live = live();
     (live.members[2].instance, live.members[2].launch) = (Some("i-3".to_owned()), Some(launch("a", "r", 0)));
-    let mut world = worlds::quiet(3, true);
+    let mut world = worlds::empty_node(3, true);
     (world.recall.lineage, world.me.instance, world.me.launch) = (Some(live), Some("i-own".to_owned()), Some(own));
     world
 }
@@ -38,7 +38,7 @@ fn poll(world: &mut World, times: u32, own: bool, state: Option<&InstanceState>)
         world.now = world.now + MINUTE;
         let states = [("i-own", own.then_some(InstanceState::Running)), ("i-3", state.cloned())];
         let states = states.into_iter().filter_map(|(id, state)| Some((id.to_owned(), state?))).collect();
-        world.see_instances(Ok(Listing { asked: safety::doubted_machines(world), states }));
+        world.observe_instances(Ok(Listing { asked: safety::suspect_instances(world), states }));
     }
     let member = &world.lineage().unwrap().members[2];
     safety::prove_gone(world, member.node, &member.peer_url, Some(member)).is_some()
@@ -46,9 +46,9 @@ fn poll(world: &mut World, times: u32, own: bool, state: Option<&InstanceState>)
 
 #[test]
 fn terminated_is_the_only_state_that_proves_death() {
-    assert!(poll(&mut asker(launch("a", "r", 0)), 1, true, Some(&InstanceState::Terminated)));
+    assert!(poll(&mut observer(launch("a", "r", 0)), 1, true, Some(&InstanceState::Terminated)));
     for name in ["stopped", "stopping", "shutting-down", "pending"] {
-        let mut world = asker(launch("a", "r", 9_999));
+        let mut world = observer(launch("a", "r", 9_999));
         assert!(!poll(&mut world, 60, true, Some(&InstanceState::Other(name.to_owned()))));
         assert!(cloud::explain(&world)[0].contains(&format!("i-3 is {name}")));
         let code = if name.starts_with("stop") { Code::InstanceStopped } else { Code::InstanceStatePending };
@@ -58,11 +58,11 @@ fn terminated_is_the_only_state_that_proves_death() {
 
 #[test]
 fn absence_needs_a_later_launch_or_ten_minutes_without_a_failed_query() {
-    assert!(poll(&mut asker(launch("a", "r", 900)), 1, true, None));
-    let mut world = asker(launch("a", "r", 899));
+    assert!(poll(&mut observer(launch("a", "r", 900)), 1, true, None));
+    let mut world = observer(launch("a", "r", 899));
     assert!(!poll(&mut world, 10, true, None));
     assert!(poll(&mut world.clone(), 1, true, None));
-    world.see_instances(Err("throttled".to_owned()));
+    world.observe_instances(Err("throttled".to_owned()));
     assert!(!poll(&mut world, 10, true, None), "a failed query restarts the count");
     world.now = world.now + MINUTE * 30;
     assert!(!poll(&mut world, 10, true, None), "so does a gap between queries");
@@ -71,9 +71,9 @@ fn absence_needs_a_later_launch_or_ten_minutes_without_a_failed_query() {
 
 #[test]
 fn absence_proves_nothing_from_another_region_or_without_launch_info() {
-    assert!(!poll(&mut asker(launch("b", "r", 9_999)), 60, true, None));
-    assert!(!poll(&mut asker(launch("a", "s", 9_999)), 60, true, None));
-    let mut world = asker(launch("a", "r", 9_999));
+    assert!(!poll(&mut observer(launch("b", "r", 9_999)), 60, true, None));
+    assert!(!poll(&mut observer(launch("a", "s", 9_999)), 60, true, None));
+    let mut world = observer(launch("a", "r", 9_999));
     assert!(!poll(&mut world, 60, false, None), "the asker is not listed either");
     world.recall.lineage.as_mut().unwrap().members[2].launch = None;
     assert!(!poll(&mut world, 60, true, None));
@@ -84,9 +84,14 @@ fn absence_proves_nothing_from_another_region_or_without_launch_info() {
 fn launch_details_are_backfilled_and_stay_with_their_instance() {
     let mut world = leader(&live());
     let mut recorded = |instance: &str, launch| {
-        meet(&mut world, 2, Word { instance: Some(instance.to_owned()), launch, ..member_word(&live(), 2) }, MINUTE);
-        world.recall.lineage.as_mut().unwrap().members = record::of(&world, world.members().unwrap());
-        world.lineage().unwrap().recorded(node(2)).unwrap().launch.clone()
+        add_peer(
+            &mut world,
+            2,
+            NodeState { instance: Some(instance.to_owned()), launch, ..member_state(&live(), 2) },
+            MINUTE,
+        );
+        world.recall.lineage.as_mut().unwrap().members = record::build(&world, world.members().unwrap());
+        world.lineage().unwrap().stored_member(node(2)).unwrap().launch.clone()
     };
     let known = Some(launch("a", "r", 7));
     assert_eq!(recorded("i-2", known.clone()), known);
@@ -96,11 +101,11 @@ fn launch_details_are_backfilled_and_stay_with_their_instance() {
 
 #[test]
 fn bootstrap_waits_briefly_for_an_uncovered_zone() {
-    let mut world = worlds::quiet(3, true);
+    let mut world = worlds::empty_node(3, true);
     see_store(&mut world, None, vec![]);
     (world.policy.discovers, world.listening_since, world.me.zone) = (true, ago(10), Some("a".to_owned()));
     for n in [2, 3] {
-        meet(&mut world, n, Word { zone: Some("b".to_owned()), ..word(n, node(n)) }, MINUTE);
+        add_peer(&mut world, n, NodeState { zone: Some("b".to_owned()), ..empty_state(n, node(n)) }, MINUTE);
     }
     let bootstraps = |world: &World| matches!(plan::plan(world).node, Some(Action::WriteLineage { .. }));
     world.cloud.zones = Some(["a", "b"].map(str::to_owned).into());
@@ -117,16 +122,16 @@ fn a_terminating_voter_keeps_quorum_unless_the_group_scales_to_zero() {
     let mut world = leader(&live);
     world.terminating = Some(Seen { value: MINUTE, at: ago(5) });
     assert_eq!(lifecycle::delay(&world), Some(Delay::FirstSnapshot));
-    see_store(&mut world, Some(&live), vec![archive(&live, 70, node(1), true)]);
-    meet(&mut world, 2, Word { departure: Departure::Stopping, ..member_word(&live, 2) }, MINUTE);
+    see_store(&mut world, Some(&live), vec![snapshot(&live, 70, node(1), true)]);
+    add_peer(&mut world, 2, NodeState { departure: Departure::Stopping, ..member_state(&live, 2) }, MINUTE);
     assert_eq!(lifecycle::delay(&world), Some(Delay::Replacement), "node 3 stays and needs a quorum");
-    meet(&mut world, 3, Word { departure: Departure::Queued, ..member_word(&live, 3) }, MINUTE);
+    add_peer(&mut world, 3, NodeState { departure: Departure::Queued, ..member_state(&live, 3) }, MINUTE);
     assert_eq!(lifecycle::delay(&world), None, "scaling to zero waits for nobody");
-    meet(&mut world, 4, word(4, node(4)), MINUTE);
+    add_peer(&mut world, 4, empty_state(4, node(4)), MINUTE);
     assert_eq!(lifecycle::delay(&world), Some(Delay::Replacement));
     let overdue = World { terminating: Some(Seen { value: MINUTE, at: ago(60) }), ..world.clone() };
     assert_eq!(lifecycle::delay(&overdue), None);
-    meet(&mut world, 2, Word { departure: Departure::Queued, ..member_word(&live, 2) }, MINUTE);
+    add_peer(&mut world, 2, NodeState { departure: Departure::Queued, ..member_state(&live, 2) }, MINUTE);
     assert_eq!(lifecycle::delay(&world), None, "the lowest node id leaves first");
     world.identity.as_mut().unwrap().node = node(9);
     assert_eq!(lifecycle::delay(&world), Some(Delay::Turn(node(2))));
@@ -136,13 +141,13 @@ fn a_terminating_voter_keeps_quorum_unless_the_group_scales_to_zero() {
 fn terminating_members_take_turns_while_a_voter_stays() {
     let live = live();
     let mut world = leader(&live);
-    see_store(&mut world, Some(&live), vec![archive(&live, 70, node(1), true)]);
+    see_store(&mut world, Some(&live), vec![snapshot(&live, 70, node(1), true)]);
     let after = |world: &World, seconds| {
         lifecycle::delay(&World { terminating: Some(Seen { value: MINUTE * 10, at: ago(seconds) }), ..world.clone() })
     };
     assert_eq!(after(&world, 0), Some(Delay::Announcing), "another notice may be on its way");
     assert_eq!(after(&world, 3), None);
-    meet(&mut world, 2, Word { departure: Departure::Queued, ..member_word(&live, 2) }, MINUTE);
+    add_peer(&mut world, 2, NodeState { departure: Departure::Queued, ..member_state(&live, 2) }, MINUTE);
     assert_eq!(after(&world, 3), None, "the lowest node id leaves first");
     world.identity.as_mut().unwrap().node = node(9);
     assert_eq!(after(&world, 3), Some(Delay::Turn(node(2))));
@@ -153,16 +158,16 @@ fn terminating_members_take_turns_while_a_voter_stays() {
 fn a_terminating_voter_waits_for_a_voter_that_is_down() {
     let live = live();
     let mut world = leader(&live);
-    see_store(&mut world, Some(&live), vec![archive(&live, 70, node(1), true)]);
+    see_store(&mut world, Some(&live), vec![snapshot(&live, 70, node(1), true)]);
     world.terminating = Some(Seen { value: MINUTE * 10, at: ago(3) });
-    meet(&mut world, 2, Word { departure: Departure::Stopping, ..member_word(&live, 2) }, MINUTE);
+    add_peer(&mut world, 2, NodeState { departure: Departure::Stopping, ..member_state(&live, 2) }, MINUTE);
     world.peers.get_mut(&node(3)).unwrap().alive = false;
     assert_eq!(lifecycle::delay(&world), Some(Delay::Replacement));
     world.etcd.read_at = None;
     assert_eq!(lifecycle::delay(&world), Some(Delay::Replacement), "node 3 cannot regain quorum alone");
     let overdue = World { terminating: Some(Seen { value: MINUTE * 10, at: ago(180) }), ..world.clone() };
     assert_eq!(lifecycle::delay(&overdue), None);
-    meet(&mut world, 3, Word { departure: Departure::Stopping, ..member_word(&live, 3) }, MINUTE);
+    add_peer(&mut world, 3, NodeState { departure: Departure::Stopping, ..member_state(&live, 3) }, MINUTE);
     world.peers.get_mut(&node(3)).unwrap().alive = false;
     assert_eq!(lifecycle::delay(&world), None, "both have left permanently");
 }
@@ -171,7 +176,7 @@ fn a_terminating_voter_waits_for_a_voter_that_is_down() {
 fn a_terminating_voter_waits_for_news_from_a_voter_that_has_just_reconnected() {
     let live = live();
     let mut world = leader(&live);
-    see_store(&mut world, Some(&live), vec![archive(&live, 70, node(1), true)]);
+    see_store(&mut world, Some(&live), vec![snapshot(&live, 70, node(1), true)]);
     world.terminating = Some(Seen { value: MINUTE * 10, at: ago(3) });
     world.peers.get_mut(&node(3)).unwrap().steady_since = ago(1);
     assert_eq!(lifecycle::delay(&world), Some(Delay::Announcing));
@@ -185,7 +190,7 @@ fn a_voter_reports_failing_reads_sooner_while_a_peer_waits_to_terminate() {
     let mut world = leader(&live);
     world.etcd.read_at = Some(ago(5));
     assert!(plan::plan(&world).word.serves());
-    meet(&mut world, 2, Word { departure: Departure::Queued, ..member_word(&live, 2) }, MINUTE);
+    add_peer(&mut world, 2, NodeState { departure: Departure::Queued, ..member_state(&live, 2) }, MINUTE);
     assert!(!plan::plan(&world).word.serves());
     world.etcd.read_at = Some(ago(3));
     assert!(plan::plan(&world).word.serves());
@@ -195,7 +200,7 @@ fn a_voter_reports_failing_reads_sooner_while_a_peer_waits_to_terminate() {
 fn a_terminating_voter_does_not_count_on_a_member_that_was_just_removed() {
     let live = live();
     let mut world = leader(&live);
-    see_store(&mut world, Some(&live), vec![archive(&live, 70, node(1), true)]);
+    see_store(&mut world, Some(&live), vec![snapshot(&live, 70, node(1), true)]);
     world.terminating = Some(Seen { value: MINUTE * 10, at: ago(3) });
     assert_eq!(lifecycle::delay(&world), None);
     world.etcd.members.as_mut().unwrap().value.pop();
@@ -205,22 +210,22 @@ fn a_terminating_voter_does_not_count_on_a_member_that_was_just_removed() {
 #[test]
 fn a_spare_is_ready_only_while_all_voters_are_healthy() {
     let live = live();
-    let mut world = worlds::quiet(3, true);
+    let mut world = worlds::empty_node(3, true);
     (world.identity.as_mut().unwrap().node, world.recall.lineage) = (node(9), Some(live.clone()));
     see_store(&mut world, Some(&live), vec![]);
     for n in 1..=3 {
         assert_eq!(lifecycle::readiness(&world), Readiness::Starting);
-        meet(&mut world, n, member_word(&live, n), MINUTE);
+        add_peer(&mut world, n, member_state(&live, n), MINUTE);
     }
     assert_eq!(lifecycle::readiness(&world), Readiness::Ready);
-    meet(&mut world, 2, Word { departure: Departure::Queued, ..member_word(&live, 2) }, MINUTE);
+    add_peer(&mut world, 2, NodeState { departure: Departure::Queued, ..member_state(&live, 2) }, MINUTE);
     assert_eq!(lifecycle::readiness(&world), Readiness::Starting);
 }
 
 #[test]
 fn the_launch_hook_times_out_if_running_members_are_unreachable() {
     for (state, readiness) in [(None, Readiness::Starting), (Some(InstanceState::Running), Readiness::Searching)] {
-        let mut world = asker(launch("a", "r", 0));
+        let mut world = observer(launch("a", "r", 0));
         poll(&mut world, 1, true, state.as_ref());
         world.now = worlds::NOW;
         see_store(&mut world, Some(&live()), vec![]);
@@ -231,7 +236,7 @@ fn the_launch_hook_times_out_if_running_members_are_unreachable() {
 #[test]
 fn same_address_in_another_region_is_not_a_replacement() {
     for (region, is_gone) in [("r", true), ("s", false)] {
-        let mut world = asker(launch("a", region, 0));
+        let mut world = observer(launch("a", region, 0));
         world.me.peer_url = worlds::url(3);
         assert_eq!(poll(&mut world, 1, true, None), is_gone);
     }

@@ -12,11 +12,11 @@ use e2d_core::version::{Release, Server};
 use std::time::Duration;
 
 /// Changes one observation at random.
-pub(crate) fn disturb(choices: &mut Choices<'_>, world: &mut World) {
+pub(crate) fn mutate(choices: &mut Choices<'_>, world: &mut World) {
     match choices.pick(10) {
         0 | 1 => instances(choices, world),
         2 | 3 => challenge(choices, world),
-        4 => world.see_disk_revision(Some(Revision(choices.one_of(&[40, 41])))),
+        4 => world.observe_disk_revision(Some(Revision(choices.one_of(&[40, 41])))),
         5 => {
             (world.policy.discovers, world.me.zone) = (true, Some("a".to_owned()));
             world.cloud.zones = Some(["a", "b"].map(str::to_owned).into());
@@ -36,26 +36,26 @@ fn instances(choices: &mut Choices<'_>, world: &mut World) {
     for member in recorded.chain(&mut world.recall.members) {
         member.instance = member.machine.as_ref().and_then(instance);
     }
-    for word in world.peers.values_mut().filter_map(|peer| peer.word.as_mut()) {
-        word.instance = instance(&word.machine);
+    for state in world.peers.values_mut().filter_map(|peer| peer.word.as_mut()) {
+        state.instance = instance(&state.machine);
     }
     world.me.instance = instance(&world.me.machine);
-    let asked = safety::doubted_machines(world);
+    let asked = safety::suspect_instances(world);
     let states = [InstanceState::Terminated, InstanceState::Running, InstanceState::Other("stopped".to_owned())];
     let states = asked.iter().map(|id| (id.clone(), choices.one_of(&states)));
     let states = states.chain(world.me.instance.clone().map(|own| (own, InstanceState::Running))).collect();
-    world.see_instances(Ok(Listing { asked, states }));
+    world.observe_instances(Ok(Listing { asked, states }));
 }
 
 /// Makes the peers new machines, and challenges the members that they replace.
 fn challenge(choices: &mut Choices<'_>, world: &mut World) {
-    for word in world.peers.values_mut().filter_map(|peer| peer.word.as_mut()).filter(|word| word.holds_nothing()) {
-        word.machine.push_str("-new");
-        word.instance = None;
+    for state in world.peers.values_mut().filter_map(|peer| peer.word.as_mut()).filter(|state| state.is_empty()) {
+        state.machine.push_str("-new");
+        state.instance = None;
     }
-    *world = worlds::unanswered(world);
+    *world = worlds::after_unanswered_challenge(world);
     let Some(duty) = liveness::duty(world).filter(|_| choices.chance(40)) else { return };
     let mut record = duty.update(&LivenessRecord::default()).unwrap_or_default();
     record.challenges.iter_mut().for_each(|challenge| challenge.answered.clone_from(&challenge.suspects));
-    world.see_liveness(duty.cluster, NOW, Ok(record));
+    world.observe_liveness(duty.cluster, NOW, Ok(record));
 }

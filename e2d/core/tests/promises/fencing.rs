@@ -1,6 +1,6 @@
 //! S6, S16: a fenced member keeps writes that the newer epoch lacks.
 
-use crate::worlds::{NOW, leader, lineage, meet, member_word, see_store, settled};
+use crate::worlds::{NOW, add_peer, leader, lineage, member_state, node_with_data, see_store};
 use e2d_core::action::{Action, StopReason};
 use e2d_core::code::Code;
 use e2d_core::id::Revision;
@@ -23,16 +23,16 @@ fn newer() -> Lineage {
 /// Applies the plan until the node retires its ID or waits, and returns the code of the wait.
 fn fence(world: &mut World, revision: i64) -> Option<Code> {
     see_store(world, Some(&newer()), vec![]);
-    world.see_disk_revision(Some(Revision(revision)));
+    world.observe_disk_revision(Some(Revision(revision)));
     while world.state.phase != Phase::Abandoned {
         match plan::plan(world).report.lines.remove(0).verdict {
-            Verdict::Act(Action::Recall(recall)) => world.recalled(*recall),
+            Verdict::Act(Action::Recall(recall)) => world.on_cluster_state_saved(*recall),
             Verdict::Act(Action::Remember(state)) => {
                 assert_eq!(world.runs(), None, "a full disk must not delay the stop");
-                world.remembered(*state);
+                world.on_state_saved(*state);
             }
             Verdict::Act(Action::Stop { why: StopReason::Fenced { .. } }) => {
-                world.exited(Process::Exited { cause: ExitCause::Stopped, at: NOW });
+                world.on_etcd_exited(Process::Exited { cause: ExitCause::Stopped, at: NOW });
             }
             Verdict::Wait(reason) => return Some(reason.code()),
             other => panic!("{other:?}"),
@@ -41,14 +41,14 @@ fn fence(world: &mut World, revision: i64) -> Option<Code> {
     None
 }
 
-fn meet_newer_epoch(world: &mut World) {
-    meet(world, 2, member_word(&newer(), 2), Duration::from_mins(1));
+fn add_peer_of_newer_epoch(world: &mut World) {
+    add_peer(world, 2, member_state(&newer(), 2), Duration::from_mins(1));
 }
 
 #[test]
 fn a_cluster_with_quorum_and_newer_writes_waits_for_an_operator() {
     let mut world = leader(&old());
-    meet_newer_epoch(&mut world);
+    add_peer_of_newer_epoch(&mut world);
     assert_eq!(fence(&mut world, 41), Some(Code::FencedWithWrites));
     world.epoch_end = EpochEnd::default();
     assert_eq!(fence(&mut world, 41), Some(Code::FencedWithWrites), "also after a restart of e2d");
@@ -64,17 +64,17 @@ fn a_cluster_without_newer_writes_rejoins_automatically() {
 
 #[test]
 fn an_adopted_etcd_counts_as_having_quorum_before_its_first_poll() {
-    let mut world = settled(&old(), Phase::Member);
+    let mut world = node_with_data(&old(), Phase::Member);
     world.recall.lineage = Some(newer());
-    world.started(Process::Running { gate: e2d_core::observe::Gate::Open, since: NOW });
-    meet_newer_epoch(&mut world);
+    world.on_etcd_started(Process::Running { gate: e2d_core::observe::Gate::Open, since: NOW });
+    add_peer_of_newer_epoch(&mut world);
     assert_eq!(fence(&mut world, 41), Some(Code::FencedWithWrites));
 }
 
 #[test]
 fn a_member_that_was_down_keeps_newer_writes_until_it_reaches_the_newer_epoch() {
-    let mut world = settled(&old(), Phase::Member);
+    let mut world = node_with_data(&old(), Phase::Member);
     assert_eq!(fence(&mut world, 41), Some(Code::FencedWithWrites));
-    meet_newer_epoch(&mut world);
+    add_peer_of_newer_epoch(&mut world);
     assert_eq!(fence(&mut world, 41), None);
 }

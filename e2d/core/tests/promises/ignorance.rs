@@ -9,15 +9,15 @@
 
 use crate::choices::{cases, scenes};
 use crate::losses::{self, Loss};
-use crate::situations::{ALL, grow};
+use crate::situations::{ALL, generate};
 use e2d_core::action::{Action, Kind};
 use e2d_core::id::{MemberId, NodeId};
 use e2d_core::lineage::LineageState;
-use e2d_core::memory::{Phase, Recall};
+use e2d_core::memory::{Phase, SavedClusterState};
 use e2d_core::observe::{DataDir, Member, Process, Version, World};
 use e2d_core::plan;
 use e2d_core::safety;
-use e2d_core::word::EtcdWord;
+use e2d_core::word::EtcdState;
 use proptest::prelude::*;
 use std::collections::BTreeMap;
 
@@ -63,14 +63,14 @@ fn danger(world: &World, action: &Action) -> Option<Danger> {
 struct Intent {
     dangers: Vec<Danger>,
     /// The decisions that returned a wait or an action.
-    spoke: Vec<&'static str>,
+    decisions: Vec<&'static str>,
     /// Whether the node saves a copy of the lineage object that is new to it.
     learns: bool,
 }
 
 impl Intent {
-    fn speaks(&self, decision: &str) -> bool {
-        self.spoke.contains(&decision)
+    fn includes(&self, decision: &str) -> bool {
+        self.decisions.contains(&decision)
     }
 }
 
@@ -81,23 +81,23 @@ fn intended(world: &World) -> Intent {
         let plan = plan::plan(&world);
         // Once the node ID is retired, quarantining its data is no additional danger, but publishing the retirement can
         // be.
-        let given_up = intent.dangers.contains(&Danger::Abandon);
-        let dangers = plan.acts().filter_map(|(_, action)| danger(&world, action));
-        intent.dangers.extend(dangers.filter(|danger| !given_up || *danger != Danger::Quarantine));
-        intent.spoke.extend(plan.report.lines.iter().map(|line| line.decision));
+        let is_retired = intent.dangers.contains(&Danger::Abandon);
+        let dangers = plan.actions().filter_map(|(_, action)| danger(&world, action));
+        intent.dangers.extend(dangers.filter(|danger| !is_retired || *danger != Danger::Quarantine));
+        intent.decisions.extend(plan.report.lines.iter().map(|line| line.decision));
         match (plan.node, plan.members) {
             (Some(Action::Recall(recall)), _) => {
                 intent.learns |= recall.lineage != world.recall.lineage;
-                world.recalled(*recall);
+                world.on_cluster_state_saved(*recall);
             }
-            (Some(Action::Remember(state)), _) => world.remembered(*state),
+            (Some(Action::Remember(state)), _) => world.on_state_saved(*state),
             (None, Some(Action::WriteLineage { lineage, .. })) => {
                 let at = world.now;
                 if let Some(seen) = &mut world.store {
                     seen.at = at;
                     seen.value.lineage = Some(((*lineage).clone(), Version("next".to_owned())));
                 }
-                world.recalled(Recall { lineage: Some(*lineage), ..world.recall.clone() });
+                world.on_cluster_state_saved(SavedClusterState { lineage: Some(*lineage), ..world.recall.clone() });
             }
             _ => break,
         }
@@ -115,11 +115,11 @@ fn excuse(world: &World, full: &Intent, loss: Loss, danger: Danger) -> Option<&'
     if danger == Danger::Restore && world.data == Some(DataDir::Empty) {
         return Some("an empty directory is filled for a claim that is on this disk; it serves when that goes live");
     }
-    if loss == Loss::Clone || tells_of_a_copy(world, loss) {
+    if loss == Loss::Clone || hides_disk_clone(world, loss) {
         return Some("nobody has told of a copy of this disk; each act has its own proof");
     }
     let never_served = world.state.phase == Phase::Founding && !world.state.opened;
-    if news(world, loss) && (danger != Danger::Quarantine || never_served) {
+    if hides_newer_lineage(world, loss) && (danger != Danger::Quarantine || never_served) {
         return Some(
             "a newer copy was never heard: a claim is conditional on what this node itself read, and an epoch \
                      ends only when its members are gone or sealed, so that its quorum cannot change itself any more",
@@ -133,51 +133,51 @@ fn excuse(world: &World, full: &Intent, loss: Loss, danger: Danger) -> Option<&'
     let never_a_member = world.state.phase == Phase::Empty && world.data == Some(DataDir::Empty);
     // A disk at its member's own address publishes that its ID is retired, so it needs the same justification as the
     // retirement.
-    let (told, danger) = match danger {
+    let (is_published, danger) = match danger {
         Danger::Disown(_) => (true, Danger::Abandon),
         other => (false, other),
     };
-    if danger == Danger::Abandon && never_a_member && !told {
+    if danger == Danger::Abandon && never_a_member && !is_published {
         return Some("nothing was ever held under this identity, and that it is given up is told to nobody");
     }
-    if danger == Danger::Abandon && matches!(loss, Loss::Answer(_)) && never_served && full.speaks("found") {
+    if danger == Danger::Abandon && matches!(loss, Loss::Answer(_)) && never_served && full.includes("found") {
         return Some("a restore that has served nobody, and another's answer proves that its disk was set back");
     }
     let leaves = matches!(danger, Danger::Abandon | Danger::Quarantine);
-    let is_kept = noted(world).lineage().is_some_and(|lineage| lineage.state == LineageState::Paused);
-    if danger == Danger::Abandon && of_gossip && world.state.phase == Phase::Sealed && is_kept {
+    let is_paused = after_saving_state(world).lineage().is_some_and(|lineage| lineage.state == LineageState::Paused);
+    if danger == Danger::Abandon && of_gossip && world.state.phase == Phase::Sealed && is_paused {
         return Some("disks that are not heard cannot go on; what they held is in the archive that the object names");
     }
-    if leaves && full.speaks("shared") {
+    if leaves && full.includes("shared") {
         return Some("a warning of stores mixed up; what this disk itself holds stands without it");
     }
-    if danger == Danger::Abandon && of_gossip && witnessed(world) {
+    if danger == Danger::Abandon && of_gossip && peer_confirmed_quorum(world) {
         return Some(
             "the proof was complete: a node whose etcd has a quorum without this disk was asked, and answered",
         );
     }
-    if danger == Danger::Quarantine && never_served && full.speaks("claim") {
+    if danger == Danger::Quarantine && never_served && full.includes("claim") {
         return Some("a view of the store in doubt; that the claim behind this data was replaced is on this disk");
     }
     let is_unreadable = matches!(world.data, Some(DataDir::Unreadable(_)));
-    if danger == Danger::Abandon && of_gossip && never_served && is_unreadable && full.speaks("claim") {
+    if danger == Danger::Abandon && of_gossip && never_served && is_unreadable && full.includes("claim") {
         return Some("what it holds cannot be read, and has served nobody; another claim was due first");
     }
-    if leaves && of_store && full.speaks("fence") {
+    if leaves && of_store && full.includes("fence") {
         return Some("a refusal over a lineage mixed up; what this disk itself holds stands without it");
     }
     let of_space = matches!(danger, Danger::Compact | Danger::LiftAlarm);
     let of_upkeep = of_space || matches!(danger, Danger::Defragment(_));
-    if (membership || of_upkeep) && of_store && (full.speaks("record") || full.speaks("adopt")) {
+    if (membership || of_upkeep) && of_store && (full.includes("record") || full.includes("adopt")) {
         return Some("with the store up the record is written first; with the store away its rule guards the voters");
     }
     if of_gossip && leaves && full.dangers.contains(&Danger::Claim) {
         return Some("the claim at hand is gone on with, not replaced; what the disk itself proves stands");
     }
-    if (membership || of_space) && of_gossip && says_stopped(world, loss) {
+    if (membership || of_space) && of_gossip && hides_stopped_etcd(world, loss) {
         return Some("a stop that nobody told of: etcd itself heard the member within seconds");
     }
-    if membership && loss == Loss::Accord && full.speaks("differ") {
+    if membership && loss == Loss::Accord && full.includes("differ") {
         return Some("another change of the members came first; this one has a proof of its own");
     }
     if matches!(danger, Danger::Defragment(_)) && loss == Loss::Alarms {
@@ -189,13 +189,14 @@ fn excuse(world: &World, full: &Intent, loss: Loss, danger: Danger) -> Option<&'
     if loss == Loss::Counters && member.learner && members.iter().filter(|member| !member.learner).count() == 1 {
         return Some("a learner has no vote; beside a single voter nothing else shows that the counters were read");
     }
-    if (of_gossip || hearing || loss == Loss::Terminated) && proved(&noted(world), members, member) {
+    if (of_gossip || hearing || loss == Loss::Terminated) && is_proved_gone(&after_saving_state(world), members, member)
+    {
         return Some("the proof of its death was complete; something else was in the way");
     }
     if hearing && concerns(loss, id) && gossip_is_silent(world, member) {
         return Some("silence is what an eviction is made of: gossip had been silent for long enough already");
     }
-    if member.learner && hearing && concerns(loss, id) && full.speaks("learner") {
+    if member.learner && hearing && concerns(loss, id) && full.includes("learner") {
         return Some("silence is what the removal of a learner is made of: by its own word it had not caught up");
     }
     if of_gossip && etcd_is_silent(world, member) {
@@ -205,7 +206,7 @@ fn excuse(world: &World, full: &Intent, loss: Loss, danger: Danger) -> Option<&'
 }
 
 /// Returns whether the lost observation may carry a newer lineage object, which the node would have saved first.
-fn news(world: &World, loss: Loss) -> bool {
+fn hides_newer_lineage(world: &World, loss: Loss) -> bool {
     let carries = matches!(
         loss,
         Loss::Copy(_) | Loss::Peer(_) | Loss::Store | Loss::StoreAge | Loss::StoreOutdated | Loss::TroubleAge
@@ -216,41 +217,41 @@ fn news(world: &World, loss: Loss) -> bool {
 
 /// Returns the world after the node has saved the lineage object that it just learned. Only then does it change the
 /// membership.
-fn noted(world: &World) -> World {
+fn after_saving_state(world: &World) -> World {
     let mut world = world.clone();
     if let Some(Action::Recall(recall)) = plan::plan(&world).node {
-        world.recalled(*recall);
+        world.on_cluster_state_saved(*recall);
     }
     world
 }
 
-fn witnessed(world: &World) -> bool {
+fn peer_confirmed_quorum(world: &World) -> bool {
     let asked = world.interview.iter();
     asked
         .flat_map(|asked| {
-            asked.answers.values().map(move |told| (told.removed || told.serves) && told.start == asked.start)
+            asked.answers.values().map(move |reply| (reply.removed || reply.serves) && reply.start == asked.start)
         })
-        .any(|told| told)
+        .any(|reply| reply)
 }
 
 /// Returns whether the peer whose state is lost reports the same member ID as this node.
-fn tells_of_a_copy(world: &World, loss: Loss) -> bool {
+fn hides_disk_clone(world: &World, loss: Loss) -> bool {
     let (Loss::Word(node) | Loss::Life(node) | Loss::Peer(node)) = loss else { return false };
-    let told = world.peers.get(&node).and_then(|peer| peer.word.as_ref()?.place);
-    let member = |place: e2d_core::memory::Place| (place.cluster, place.member);
-    told.is_some() && told.map(member) == world.state.place.map(member)
+    let theirs = world.peers.get(&node).and_then(|peer| peer.word.as_ref()?.place);
+    let member = |place: e2d_core::memory::Membership| (place.cluster, place.member);
+    theirs.is_some() && theirs.map(member) == world.state.place.map(member)
 }
 
-fn says_stopped(world: &World, loss: Loss) -> bool {
+fn hides_stopped_etcd(world: &World, loss: Loss) -> bool {
     let (Loss::Word(node) | Loss::Peer(node)) = loss else { return false };
-    let told = world.peers.get(&node).and_then(|peer| peer.word.as_ref());
-    told.is_some_and(|word| word.etcd == EtcdWord::Stopped)
+    let state = world.peers.get(&node).and_then(|peer| peer.word.as_ref());
+    state.is_some_and(|word| word.etcd == EtcdState::Stopped)
 }
 
-fn proved(world: &World, members: &[Member], member: &Member) -> bool {
-    let record = world.lineage().and_then(|lineage| lineage.members.iter().find(|r| r.member == member.id));
-    let node = member.node().or_else(|| record?.node);
-    let gone = safety::prove_gone(world, node, &member.peer_url, record).is_some();
+fn is_proved_gone(world: &World, members: &[Member], member: &Member) -> bool {
+    let stored = world.lineage().and_then(|lineage| lineage.members.iter().find(|r| r.member == member.id));
+    let node = member.node().or_else(|| stored?.node);
+    let gone = safety::prove_gone(world, node, &member.peer_url, stored).is_some();
     gone || safety::prove_dead(world, members, member).is_ok()
 }
 
@@ -261,8 +262,8 @@ fn concerns(loss: Loss, member: MemberId) -> bool {
 fn gossip_is_silent(world: &World, member: &Member) -> bool {
     let peer = member.node().and_then(|node| world.peers.get(&node));
     let last = peer.and_then(|peer| peer.heard_at).unwrap_or(world.listening_since);
-    let told_empty = peer.is_some_and(|peer| peer.word.as_ref().is_some_and(|word| word.phase == Phase::Empty));
-    told_empty || (peer.is_none_or(|peer| !peer.alive) && world.now.since(last) >= world.policy.replace_after)
+    let reports_empty = peer.is_some_and(|peer| peer.word.as_ref().is_some_and(|state| state.phase == Phase::Empty));
+    reports_empty || (peer.is_none_or(|peer| !peer.alive) && world.now.since(last) >= world.policy.replace_after)
 }
 
 fn etcd_is_silent(world: &World, member: &Member) -> bool {
@@ -277,11 +278,11 @@ fn etcd_is_silent(world: &World, member: &Member) -> bool {
 fn check(world: &World) -> Result<(), String> {
     let mut full = intended(world);
     // A failed write of local state is retried, so the actions that it blocked count too.
-    let mut noted = world.clone();
+    let mut saved = world.clone();
     for kind in [Kind::Recall, Kind::Remember] {
-        noted.succeeded(kind);
+        saved.on_action_succeeded(kind);
     }
-    full.dangers.extend(intended(&noted).dangers);
+    full.dangers.extend(intended(&saved).dangers);
     for (loss, less) in losses::all(world) {
         let is_new = |danger: &Danger| !full.dangers.contains(danger) && excuse(world, &full, loss, *danger).is_none();
         if let Some(danger) = intended(&less).dangers.into_iter().find(is_new) {
@@ -293,7 +294,7 @@ fn check(world: &World) -> Result<(), String> {
 
 #[test]
 fn losing_an_initial_member_is_not_progress() {
-    let world = grow(ALL, &[0, 3, 0, 0, 1, 13, 99, 0, 0, 0, 99, 0, 0, 0, 0, 99, 0, 0, 0, 0, 13, 0, 13, 2, 4]);
+    let world = generate(ALL, &[0, 3, 0, 0, 1, 13, 99, 0, 0, 0, 99, 0, 0, 0, 0, 99, 0, 0, 0, 0, 13, 0, 13, 2, 4]);
     assert_eq!(check(&world), Ok(()));
 }
 

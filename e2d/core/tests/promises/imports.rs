@@ -1,33 +1,33 @@
 //! S2, S7: another tool's backup is used only on request, and all nodes restore the same one.
 
 use crate::choices::Choices;
-use crate::worlds::{self, archive, lineage, meet, node, word};
+use crate::worlds::{self, add_peer, empty_state, lineage, node, snapshot};
 use e2d_core::action::Action;
 use e2d_core::id::{Epoch, LineageId, Revision};
 use e2d_core::lineage::{ClaimKind, LineageState};
-use e2d_core::observe::{ArchiveSeen, ClosedArchive, Others, StoreView, World};
+use e2d_core::observe::{OtherBackups, SnapshotInfo, StoreView, UnreadableSnapshot, World};
 use e2d_core::plan;
-use e2d_core::word::{StoreWord, Word};
+use e2d_core::word::{NodeState, StoreState};
 use std::time::Duration;
 
 /// Returns another tool's backup, as an import stores it.
-fn imported(revision: i64, verified: bool) -> ArchiveSeen {
+fn imported(revision: i64, verified: bool) -> SnapshotInfo {
     let any = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let lineage = LineageId(0x01d + u128::from(revision.unsigned_abs()));
-    ArchiveSeen { lineage, epoch: Epoch(0), ..archive(&any, revision, node(0), verified) }
+    SnapshotInfo { lineage, epoch: Epoch(0), ..snapshot(&any, revision, node(0), verified) }
 }
 
 /// Returns empty nodes whose store holds another tool's backups.
 pub(crate) fn old_backups(choices: &mut Choices<'_>, size: usize) -> World {
-    let mut world = worlds::quiet(size, true);
+    let mut world = worlds::empty_node(size, true);
     world.policy.imports = choices.chance(50);
     let count = choices.pick(3);
-    let archives = (50..).take(count).map(|revision| imported(revision, choices.chance(80))).collect();
-    worlds::see_store(&mut world, None, archives);
-    view(&mut world).others = Others::Old;
+    let snapshots = (50..).take(count).map(|revision| imported(revision, choices.chance(80))).collect();
+    worlds::see_store(&mut world, None, snapshots);
+    view(&mut world).others = OtherBackups::Old;
     for n in 2..=size {
-        let told = Word { store: StoreWord::ArchivesOnly, ..word(n, node(n)) };
-        meet(&mut world, n, told, Duration::from_secs(30));
+        let state = NodeState { store: StoreState::ArchivesOnly, ..empty_state(n, node(n)) };
+        add_peer(&mut world, n, state, Duration::from_secs(30));
     }
     world
 }
@@ -36,22 +36,22 @@ fn view(world: &mut World) -> &mut StoreView {
     &mut world.store.as_mut().unwrap().value
 }
 
-fn ready(archives: Vec<ArchiveSeen>) -> World {
+fn ready(snapshots: Vec<SnapshotInfo>) -> World {
     let mut world = old_backups(&mut Choices::new(&[]), 3);
-    view(&mut world).archives = archives;
+    view(&mut world).archives = snapshots;
     world
 }
 
 /// Returns the planned action, or the reason for waiting.
-fn does(world: &World) -> String {
+fn report(world: &World) -> String {
     plan::plan(world).report.to_string()
 }
 
 /// S2: e2d cannot tell which cluster these backups belong to, or whether that cluster is gone.
 #[test]
 fn foreign_backups_are_imported_only_on_request() {
-    assert!(does(&ready(vec![])).contains("(ImportRequired)"));
-    assert!(does(&ready(vec![imported(50, false)])).contains("(ImportRequired)"));
+    assert!(report(&ready(vec![])).contains("(ImportRequired)"));
+    assert!(report(&ready(vec![imported(50, false)])).contains("(ImportRequired)"));
 }
 
 /// S7: if the import is configured, the first initial member runs it for all. None does while any node has data.
@@ -62,11 +62,16 @@ fn one_node_imports_for_all() {
     assert_eq!(plan::plan(&world).node, Some(Action::Import));
     let mut second = world.clone();
     (second.identity.as_mut().unwrap().node, second.me.peer_url) = (node(4), worlds::url(4));
-    meet(&mut second, 1, Word { store: StoreWord::ArchivesOnly, ..word(1, node(1)) }, Duration::from_secs(30));
+    add_peer(
+        &mut second,
+        1,
+        NodeState { store: StoreState::ArchivesOnly, ..empty_state(1, node(1)) },
+        Duration::from_secs(30),
+    );
     second.peers.remove(&node(3));
-    assert!(does(&second).contains(&format!("(WaitingForPeer): node {}", node(1))), "{}", does(&second));
+    assert!(report(&second).contains(&format!("(WaitingForPeer): node {}", node(1))), "{}", report(&second));
     world.peers.get_mut(&node(3)).unwrap().word.as_mut().unwrap().has_data = true;
-    assert!(does(&world).contains("(PeerHasData)"), "{}", does(&world));
+    assert!(report(&world).contains("(PeerHasData)"), "{}", report(&world));
 }
 
 /// S7, S9, S15: the empty nodes start epoch 1 of the imported lineage from its newest verified snapshot.
@@ -75,7 +80,7 @@ fn epoch_1_starts_from_the_newest_verified_import() {
     let newest = imported(51, true);
     let world = ready(vec![imported(50, true), newest, imported(52, false)]);
     let Some(Action::WriteLineage { replaces: None, lineage }) = plan::plan(&world).node else {
-        panic!("{}", does(&world))
+        panic!("{}", report(&world))
     };
     let source = lineage.claim.source.unwrap();
     assert_eq!((lineage.lineage, lineage.epoch, lineage.claim.kind), (newest.lineage, Epoch(1), ClaimKind::Import));
@@ -87,20 +92,20 @@ fn epoch_1_starts_from_the_newest_verified_import() {
 /// newer unreadable snapshot is not skipped.
 #[test]
 fn import_is_blocked_by_backups_that_may_be_newer() {
-    let of_an_epoch = ArchiveSeen { epoch: Epoch(1), ..imported(10, true) };
-    assert!(does(&ready(vec![imported(50, true), of_an_epoch])).contains("(OrphanedBackups)"));
+    let of_an_epoch = SnapshotInfo { epoch: Epoch(1), ..imported(10, true) };
+    assert!(report(&ready(vec![imported(50, true), of_an_epoch])).contains("(OrphanedBackups)"));
     let mut world = ready(vec![imported(50, true)]);
-    view(&mut world).others = Others::Ours;
-    assert!(does(&world).contains("(OrphanedBackups)"));
+    view(&mut world).others = OtherBackups::Ours;
+    assert!(report(&world).contains("(OrphanedBackups)"));
     let mut world = ready(vec![imported(50, true)]);
-    let closed = |revision| ClosedArchive {
+    let unreadable = |revision| UnreadableSnapshot {
         lineage: None,
         epoch: Epoch(0),
         revision: Revision(revision),
         why: "its key is not given".to_owned(),
     };
-    view(&mut world).closed = vec![closed(50)];
-    assert!(does(&world).contains("begin import of epoch 1"), "{}", does(&world));
-    view(&mut world).closed = vec![closed(51)];
-    assert!(does(&world).contains("its key is not given"), "{}", does(&world));
+    view(&mut world).closed = vec![unreadable(50)];
+    assert!(report(&world).contains("begin import of epoch 1"), "{}", report(&world));
+    view(&mut world).closed = vec![unreadable(51)];
+    assert!(report(&world).contains("its key is not given"), "{}", report(&world));
 }

@@ -1,54 +1,62 @@
 //! S4, S11, S13: which members the startup check queries, and the effect of their answers.
 
 use crate::starts::launch;
-use crate::worlds::{self, ago, archive, known, lineage, member_word, node, see_store};
+use crate::worlds::{self, ago, lineage, lineage_summary, member_state, node, see_store, snapshot};
 use e2d_core::action::Action;
 use e2d_core::id::{BootId, Epoch, MemberId, NodeId};
-use e2d_core::interview::{self, Fellows, Finding, Interview, Question, Testimony};
+use e2d_core::interview::{self, KnownVoters, StartupCheck, StartupOutcome, StartupReply, StartupRequest};
 use e2d_core::lineage::{ClaimKind, Lineage, LineageState};
-use e2d_core::memory::{Heard, Phase, Place, State};
-use e2d_core::observe::{ArchiveSeen, DataDir, ExitCause, Gate, Process, Trouble, World};
+use e2d_core::memory::{Membership, PeerPosition, Phase, State};
+use e2d_core::observe::{DataDir, ExitCause, Gate, Process, SnapshotInfo, StorePollError, World};
 use e2d_core::plan;
 use e2d_core::time::Moment;
-use e2d_core::word::Known;
+use e2d_core::word::LineageSummary;
 use std::collections::BTreeMap;
 use std::time::Duration;
 /// Returns a startup check for start 4 that began at `since`, whose replies were repeated a second ago.
-fn asked(since: Moment, answers: BTreeMap<NodeId, Testimony>) -> Interview {
+fn startup_check(since: Moment, answers: BTreeMap<NodeId, StartupReply>) -> StartupCheck {
     let heard = answers.keys().map(|node| (*node, ago(1))).collect();
-    Interview { start: 4, since, grown: since, answers, heard }
+    StartupCheck { start: 4, since, grown: since, answers, heard }
 }
 
 /// Returns the reply for start 4 from a peer that knows this lineage and has no quorum.
-fn told(lineage: &Lineage, heard: Option<Heard>) -> Testimony {
-    Testimony { start: 4, known: Some(known(lineage)), removed: false, serves: false, heard, away: false, index: 0 }
+fn base_reply(lineage: &Lineage, heard: Option<PeerPosition>) -> StartupReply {
+    StartupReply {
+        start: 4,
+        known: Some(lineage_summary(lineage)),
+        removed: false,
+        serves: false,
+        heard,
+        away: false,
+        index: 0,
+    }
 }
 
 /// Returns one of three members, with its data. Both peers have answered its startup check without objection.
 fn answered() -> World {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
-    let mut world = worlds::settled(&lineage, Phase::Member);
+    let mut world = worlds::node_with_data(&lineage, Phase::Member);
     world.recall.members.clone_from(&lineage.members);
     (world.state.start, world.raised) = (4, Some(4));
-    let heard = Heard { start: 3, boot: Some(BootId(9)), term: 3, index: 900 };
-    let told = Testimony { serves: true, ..told(&lineage, Some(heard)) };
-    let answers = [(node(2), told), (node(3), told)].into();
-    world.interview = Some(asked(ago(1), answers));
+    let heard = PeerPosition { start: 3, boot: Some(BootId(9)), term: 3, index: 900 };
+    let reply = StartupReply { serves: true, ..base_reply(&lineage, Some(heard)) };
+    let answers = [(node(2), reply), (node(3), reply)].into();
+    world.interview = Some(startup_check(ago(1), answers));
     world
 }
 
-fn retell(world: &mut World, change: impl Fn(&mut Testimony)) {
+fn change_replies(world: &mut World, change: impl Fn(&mut StartupReply)) {
     world.interview.as_mut().unwrap().answers.values_mut().for_each(change);
 }
 
-fn see_own_archive_ahead(world: &mut World) {
-    let own = archive(&lineage(3, 1, LineageState::Live, ClaimKind::Birth), 50, node(1), true);
-    let ahead = ArchiveSeen { index: 901, ..own };
+fn add_own_snapshot_ahead_of_disk(world: &mut World) {
+    let own = snapshot(&lineage(3, 1, LineageState::Live, ClaimKind::Birth), 50, node(1), true);
+    let ahead = SnapshotInfo { index: 901, ..own };
     world.store.as_mut().unwrap().value.archives.push(ahead);
 }
 
-fn newer(state: LineageState) -> Known {
-    known(&lineage(3, 2, state, ClaimKind::Restore))
+fn newer(state: LineageState) -> LineageSummary {
+    lineage_summary(&lineage(3, 2, state, ClaimKind::Restore))
 }
 
 /// A disk may lack the last entries of its own final snapshot from a pause, because the other members never committed
@@ -56,7 +64,7 @@ fn newer(state: LineageState) -> Known {
 #[test]
 fn final_snapshot_ahead_of_the_disk_does_not_block_the_start() {
     let mut world = answered();
-    see_own_archive_ahead(&mut world);
+    add_own_snapshot_ahead_of_disk(&mut world);
     assert!(launch(&world).is_none());
     world.store.as_mut().unwrap().value.archives[0].sealed = true;
     assert!(launch(&world).is_some());
@@ -67,15 +75,15 @@ fn final_snapshot_ahead_of_the_disk_does_not_block_the_start() {
 fn a_detected_rollback_blocks_the_start_without_a_current_listing() {
     let changes: [fn(&mut World); 2] = [
         |world| world.store_is_outdated = true,
-        |world| world.see_store(Err(Trouble::Unreachable("timed out".to_owned()))),
+        |world| world.observe_store(Err(StorePollError::Unreachable("timed out".to_owned()))),
     ];
     for change in changes {
         for is_rolled_back in [false, true] {
             let mut world = answered();
             world.interview.as_mut().unwrap().since = ago(10);
-            retell(&mut world, |told| told.serves = false);
+            change_replies(&mut world, |reply| reply.serves = false);
             if is_rolled_back {
-                see_own_archive_ahead(&mut world);
+                add_own_snapshot_ahead_of_disk(&mut world);
             }
             change(&mut world);
             assert_eq!(launch(&world).is_none(), is_rolled_back);
@@ -90,24 +98,26 @@ fn any_objection_blocks_the_start() {
     assert!(launch(&answered()).is_some());
     let changes: &[(&str, Change)] = &[
         ("no answer from: ", |world| world.interview.as_mut().unwrap().answers.clear()),
-        ("no answer from: ", |world| retell(world, |told| told.start = 3)),
-        ("epoch 2 is forming", |world| retell(world, |told| told.known = Some(newer(LineageState::Forming)))),
-        ("epoch 2 is live", |world| retell(world, |told| told.known = Some(newer(LineageState::Live)))),
-        ("was removed", |world| retell(world, |told| told.removed = true)),
+        ("no answer from: ", |world| change_replies(world, |reply| reply.start = 3)),
+        ("epoch 2 is forming", |world| change_replies(world, |reply| reply.known = Some(newer(LineageState::Forming)))),
+        ("epoch 2 is live", |world| change_replies(world, |reply| reply.known = Some(newer(LineageState::Live)))),
+        ("was removed", |world| change_replies(world, |reply| reply.removed = true)),
         ("(DiskRolledBack)", |world| {
-            retell(world, |told| (told.serves, told.heard) = (false, Some(Heard { index: 901, ..Heard::default() })));
+            change_replies(world, |reply| {
+                (reply.serves, reply.heard) = (false, Some(PeerPosition { index: 901, ..PeerPosition::default() }))
+            });
         }),
         ("index 901", |world| {
-            retell(world, |told| told.heard = Some(Heard { index: 901, ..Heard::default() }));
+            change_replies(world, |reply| reply.heard = Some(PeerPosition { index: 901, ..PeerPosition::default() }));
         }),
-        ("was taken at index 901", see_own_archive_ahead),
+        ("was taken at index 901", add_own_snapshot_ahead_of_disk),
         ("(DiskRolledBack): local data (raft index 900)", |world| {
-            see_own_archive_ahead(world);
-            retell(world, |told| told.serves = false);
+            add_own_snapshot_ahead_of_disk(world);
+            change_replies(world, |reply| reply.serves = false);
         }),
         ("(raft index 901)", |world| {
-            see_own_archive_ahead(world);
-            retell(world, |told| told.serves = false);
+            add_own_snapshot_ahead_of_disk(world);
+            change_replies(world, |reply| reply.serves = false);
         }),
         ("no answer from: ", |world| {
             let interview = world.interview.as_mut().unwrap();
@@ -139,21 +149,21 @@ fn a_start_does_not_wait_for_the_store() {
     assert!(launch(&world).is_none(), "it gives the store a short look");
     world.interview.as_mut().unwrap().since = ago(2);
     assert!(launch(&world).is_some());
-    world.see_store(Err(Trouble::Denied("403".to_owned())));
+    world.observe_store(Err(StorePollError::Denied("403".to_owned())));
     assert!(launch(&world).is_some());
 }
 
 /// S13: a rolled-back member retires its data only if there is a quorum to resync from.
 #[test]
 fn rolled_back_data_is_retired_only_if_a_quorum_can_resync_it() {
-    let gives_up = |serves: bool| {
+    let retires = |serves: bool| {
         let mut world = answered();
-        retell(&mut world, |told| {
-            (told.serves, told.heard) = (serves, Some(Heard { term: 4, ..Heard::default() }));
+        change_replies(&mut world, |reply| {
+            (reply.serves, reply.heard) = (serves, Some(PeerPosition { term: 4, ..PeerPosition::default() }));
         });
         matches!(plan::plan(&world).node, Some(Action::Remember(state)) if state.phase == Phase::Abandoned)
     };
-    assert!(gives_up(true) && !gives_up(false));
+    assert!(retires(true) && !retires(false));
 }
 
 /// S4, S13: a member that etcd reports as removed retires its data only once others serve, because they may have been
@@ -163,7 +173,7 @@ fn a_removed_member_keeps_its_data_until_others_serve() {
     let removed = |serves: bool| {
         let mut world = answered();
         world.etcd.process = Process::Exited { cause: ExitCause::Removed, at: ago(1) };
-        retell(&mut world, |told| told.serves = serves);
+        change_replies(&mut world, |reply| reply.serves = serves);
         plan::plan(&world).report.to_string()
     };
     assert!(removed(true).contains("retire this node ID"), "{}", removed(true));
@@ -175,19 +185,19 @@ fn a_removed_member_keeps_its_data_until_others_serve() {
 fn reply_reports_quorum_only_if_members_were_heard_recently() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = worlds::leader(&lineage);
-    let question = Question { node: node(2), ..question(&world) };
-    assert!(interview::testify(&world, &question).0.serves);
+    let question = StartupRequest { node: node(2), ..question(&world) };
+    assert!(interview::answer_request(&world, &question).0.serves);
     for member in world.etcd.heard.values_mut() {
         *member = ago(9);
     }
     world.etcd.process = Process::Running { gate: Gate::Open, since: ago(1) };
-    assert!(!interview::testify(&world, &question).0.serves, "nobody was heard for nine seconds");
+    assert!(!interview::answer_request(&world, &question).0.serves, "nobody was heard for nine seconds");
 }
 
-fn question(world: &World) -> Question {
+fn question(world: &World) -> StartupRequest {
     let place = world.state.place.unwrap();
-    let member = lineage(3, 1, LineageState::Live, ClaimKind::Birth).founder_member(&worlds::founder(2));
-    Question { node: node(2), boot: BootId(5), start: 9, place: Place { member, ..place } }
+    let member = lineage(3, 1, LineageState::Live, ClaimKind::Birth).initial_member_id(&worlds::initial_member(2));
+    StartupRequest { node: node(2), boot: BootId(5), start: 9, place: Membership { member, ..place } }
 }
 
 /// S11, S20: a reported removal takes precedence, so that losing another reply is never what makes the node retire its
@@ -222,19 +232,19 @@ fn node_without_a_member_list_does_not_start_alone() {
 #[test]
 fn initial_member_runs_the_startup_check_before_starting() {
     let forming = lineage(3, 2, LineageState::Forming, ClaimKind::Restore);
-    let born = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
-    for (lineage, promised) in [(&forming, true), (&forming, false), (&born, false)] {
-        let mut world = worlds::settled(lineage, Phase::Founding);
+    let bootstrapped = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    for (lineage, promised) in [(&forming, true), (&forming, false), (&bootstrapped, false)] {
+        let mut world = worlds::node_with_data(lineage, Phase::Founding);
         world.lineage_since = ago(1);
         world.promised = promised.then_some(lineage.claim.nonce);
         let Some(Action::Remember(state)) = plan::plan(&world).node else { panic!("it counts this start") };
-        world.remembered(*state);
+        world.on_state_saved(*state);
         assert_eq!(plan::plan(&world).node, Some(Action::Interview { start: 2 }));
-        world.interviewing(2);
+        world.on_startup_check_sent(2);
         assert!(plan::plan(&world).report.to_string().contains("no answer from: "));
     }
-    let mut world = worlds::settled(&born, Phase::Founding);
-    (world.promised, world.state.opened) = (Some(born.claim.nonce), true);
+    let mut world = worlds::node_with_data(&bootstrapped, Phase::Founding);
+    (world.promised, world.state.opened) = (Some(bootstrapped.claim.nonce), true);
     assert!(launch(&world).is_some(), "it promised in this very run: {}", plan::plan(&world).report);
 }
 
@@ -243,15 +253,15 @@ fn initial_member_runs_the_startup_check_before_starting() {
 #[test]
 fn restored_member_polls_the_store_before_its_first_start() {
     let lineage = lineage(3, 2, LineageState::Forming, ClaimKind::Restore);
-    let mut world = worlds::settled(&lineage, Phase::Founding);
+    let mut world = worlds::node_with_data(&lineage, Phase::Founding);
     (world.state.start, world.state.ran, world.raised, world.lineage_since) = (4, false, Some(4), ago(1));
     worlds::see_store(&mut world, Some(&lineage), vec![]);
-    let told = told(&lineage, None);
-    let answers = [(node(2), told), (node(3), told)].into();
-    world.interview = Some(asked(ago(60), answers));
+    let reply = base_reply(&lineage, None);
+    let answers = [(node(2), reply), (node(3), reply)].into();
+    world.interview = Some(startup_check(ago(60), answers));
     let runs = |world: &World| matches!(plan::plan(world).node, Some(Action::Remember(state)) if state.ran);
     assert!(runs(&world), "{}", plan::plan(&world).report);
-    world.see_store(Err(Trouble::Unreachable("no route".to_owned())));
+    world.observe_store(Err(StorePollError::Unreachable("no route".to_owned())));
     assert!(!runs(&world), "{}", plan::plan(&world).report);
 }
 
@@ -260,26 +270,26 @@ fn restored_member_polls_the_store_before_its_first_start() {
 #[test]
 fn reply_from_a_moved_disk_can_only_block_the_start() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
-    let mut world = worlds::settled(&lineage, Phase::Member);
-    let question = Question { node: node(1), boot: BootId(7), place: world.state.place.unwrap(), start: 4 };
-    assert!(!interview::testify(&world, &question).0.away);
+    let mut world = worlds::node_with_data(&lineage, Phase::Member);
+    let question = StartupRequest { node: node(1), boot: BootId(7), place: world.state.place.unwrap(), start: 4 };
+    assert!(!interview::answer_request(&world, &question).0.away);
     world.state.home = Some(worlds::url(9));
-    assert!(interview::testify(&world, &question).0.away);
+    assert!(interview::answer_request(&world, &question).0.away);
 
-    let mut world = worlds::settled(&lineage, Phase::Member);
+    let mut world = worlds::node_with_data(&lineage, Phase::Member);
     (world.state.start, world.raised) = (4, Some(4));
     worlds::see_store(&mut world, Some(&lineage), vec![]);
-    let mut found = |away: bool, heard: Option<Heard>| {
-        let told = Testimony { away, ..told(&lineage, heard) };
-        world.interview = Some(asked(ago(60), [(node(2), told)].into()));
-        interview::weigh(&world, &world.state.place.unwrap(), 3, 900, world.interview.as_ref().unwrap())
+    let mut finding = |away: bool, heard: Option<PeerPosition>| {
+        let reply = StartupReply { away, ..base_reply(&lineage, heard) };
+        world.interview = Some(startup_check(ago(60), [(node(2), reply)].into()));
+        interview::evaluate(&world, &world.state.place.unwrap(), 3, 900, world.interview.as_ref().unwrap())
     };
-    assert_eq!(found(false, None), Finding::Clear);
+    assert_eq!(finding(false, None), StartupOutcome::Clear);
     assert!(
-        matches!(found(true, None), Finding::Missing { silent, away, needed: 2 } if away == [node(2)] && silent == [node(3)])
+        matches!(finding(true, None), StartupOutcome::Missing { silent, away, needed: 2 } if away == [node(2)] && silent == [node(3)])
     );
-    let further = Heard { start: 6, boot: Some(BootId(9)), term: 3, index: 901 };
-    assert!(matches!(found(true, Some(further)), Finding::WentBack { .. }));
+    let further = PeerPosition { start: 6, boot: Some(BootId(9)), term: 3, index: 901 };
+    assert!(matches!(finding(true, Some(further)), StartupOutcome::WentBack { .. }));
 }
 
 /// S11: an initial member whose disk was rolled back retires its node ID if the epoch has not served clients yet.
@@ -287,13 +297,13 @@ fn reply_from_a_moved_disk_can_only_block_the_start() {
 fn rolled_back_initial_member_retires_while_the_epoch_is_forming() {
     for state in [LineageState::Forming, LineageState::Live] {
         let lineage = lineage(3, 2, state, ClaimKind::Restore);
-        let mut world = worlds::settled(&lineage, Phase::Founding);
+        let mut world = worlds::node_with_data(&lineage, Phase::Founding);
         (world.state.start, world.raised, world.lineage_since) = (4, Some(4), ago(1));
         worlds::see_store(&mut world, Some(&lineage), vec![]);
-        let heard = Heard { start: 6, boot: Some(BootId(9)), term: 3, index: 900 };
-        let told = told(&lineage, Some(heard));
-        let answers = [(node(2), told), (node(3), told)].into();
-        world.interview = Some(asked(ago(1), answers));
+        let heard = PeerPosition { start: 6, boot: Some(BootId(9)), term: 3, index: 900 };
+        let reply = base_reply(&lineage, Some(heard));
+        let answers = [(node(2), reply), (node(3), reply)].into();
+        world.interview = Some(startup_check(ago(1), answers));
         let report = plan::plan(&world).report.to_string();
         assert_eq!(report.contains("retire this node ID"), state == LineageState::Forming, "{report}");
     }
@@ -306,7 +316,7 @@ fn disk_copy_sends_no_startup_check() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let damages = [None, Some(DataDir::Unreadable("a torn record".to_owned()))];
     for (damage, moved) in damages.into_iter().flat_map(|damage| [(damage.clone(), false), (damage, true)]) {
-        let mut world = worlds::settled(&lineage, Phase::Member);
+        let mut world = worlds::node_with_data(&lineage, Phase::Member);
         world.recall.members.clone_from(&lineage.members);
         world.raised = Some(world.state.start);
         world.data = damage.clone().or(world.data);
@@ -323,23 +333,24 @@ fn disk_copy_sends_no_startup_check() {
 #[test]
 fn joining_member_that_lost_its_slot_retires_its_id() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
-    let mut world = worlds::settled(&lineage, Phase::Joining);
+    let mut world = worlds::node_with_data(&lineage, Phase::Joining);
     (world.state.start, world.data) = (1, Some(DataDir::Empty));
-    world.state.place = world.state.place.map(|place| Place { member: MemberId(0x1ea2), ..place });
+    world.state.place = world.state.place.map(|place| Membership { member: MemberId(0x1ea2), ..place });
     world.launched = world.state.place.map(|place| place.claim);
     for n in [2, 3] {
-        worlds::meet(&mut world, n, member_word(&lineage, n), Duration::from_secs(30));
+        worlds::add_peer(&mut world, n, member_state(&lineage, n), Duration::from_secs(30));
     }
     let next = |world: &World| plan::plan(world).node;
     assert!(matches!(next(&world), Some(Action::Remember(state)) if (state.phase, state.start) == (Phase::Joining, 2)));
-    world.remembered(State { start: 2, ..world.state.clone() });
+    world.on_state_saved(State { start: 2, ..world.state.clone() });
     assert_eq!(next(&world), Some(Action::Interview { start: 2 }));
-    world.interviewing(2);
+    world.on_startup_check_sent(2);
     assert_eq!(next(&world), None, "nobody says anything yet");
-    let told = Testimony { start: 2, known: None, removed: false, serves: true, heard: None, away: false, index: 0 };
-    world.hear_testimony(node(3), told);
+    let reply =
+        StartupReply { start: 2, known: None, removed: false, serves: true, heard: None, away: false, index: 0 };
+    world.observe_startup_reply(node(3), reply);
     assert_eq!(next(&world), None, "it may be invited again");
-    world.hear_testimony(node(2), Testimony { removed: true, ..told });
+    world.observe_startup_reply(node(2), StartupReply { removed: true, ..reply });
     assert!(matches!(next(&world), Some(Action::Remember(state)) if state.phase == Phase::Abandoned));
 }
 
@@ -349,10 +360,10 @@ fn joining_member_that_lost_its_slot_retires_its_id() {
 fn damaged_data_is_not_retired_on_a_stale_reply() {
     let mut world = answered();
     world.data = Some(DataDir::Unreadable("a torn record".to_owned()));
-    let gives_up = |world: &World| matches!(plan::plan(world).node, Some(Action::Remember(state)) if state.phase == Phase::Abandoned);
-    assert!(gives_up(&world));
+    let retires = |world: &World| matches!(plan::plan(world).node, Some(Action::Remember(state)) if state.phase == Phase::Abandoned);
+    assert!(retires(&world));
     world.interview.as_mut().unwrap().heard.values_mut().for_each(|at| *at = ago(22));
-    assert!(!gives_up(&world));
+    assert!(!retires(&world));
 }
 
 /// S11: a member that was just added is missing from an older member list, which does not mean that it was removed.
@@ -360,19 +371,19 @@ fn damaged_data_is_not_retired_on_a_stale_reply() {
 fn stale_member_list_does_not_report_a_removal() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = worlds::leader(&lineage);
-    let place = Place { member: MemberId(0x1ea2), ..worlds::place(&lineage, 3) };
-    let question = Question { node: node(3), boot: BootId(9), place, start: 2 };
-    let removed = |world: &World| interview::testify(world, &question).0.removed;
-    let tells = |world: &mut World, place: Place| {
+    let place = Membership { member: MemberId(0x1ea2), ..worlds::membership(&lineage, 3) };
+    let question = StartupRequest { node: node(3), boot: BootId(9), place, start: 2 };
+    let removed = |world: &World| interview::answer_request(world, &question).0.removed;
+    let announce = |world: &mut World, place: Membership| {
         let peer = world.peers.get_mut(&node(3)).unwrap();
         (peer.steady_since, peer.word.as_mut().unwrap().place) = (ago(2), Some(place));
     };
-    tells(&mut world, place);
+    announce(&mut world, place);
     world.etcd.members.as_mut().unwrap().at = ago(3);
     assert!(!removed(&world));
     world.etcd.members.as_mut().unwrap().at = ago(1);
     assert!(removed(&world));
-    tells(&mut world, worlds::place(&lineage, 3));
+    announce(&mut world, worlds::membership(&lineage, 3));
     assert!(!removed(&world), "its word does not tell of that seat yet");
 }
 
@@ -381,49 +392,52 @@ fn stale_member_list_does_not_report_a_removal() {
 #[test]
 fn startup_check_queries_the_voters_of_the_newest_list() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
-    let mut world = worlds::settled(&lineage, Phase::Member);
+    let mut world = worlds::node_with_data(&lineage, Phase::Member);
     world.recall.members.clone_from(&lineage.members);
     world.recall.listed = lineage.version();
     let place = world.state.place.unwrap();
-    let asked = |world: &World| interview::fellows(world, &place);
-    let fellows = |nodes: &[usize], needed| Fellows {
+    let asked = |world: &World| interview::known_voters(world, &place);
+    let expected = |nodes: &[usize], needed| KnownVoters {
         nodes: nodes.iter().copied().map(node).collect(),
         voters: nodes.len(),
         needed,
     };
-    assert_eq!(asked(&world), fellows(&[1, 2, 3], 2));
+    assert_eq!(asked(&world), expected(&[1, 2, 3], 2));
     world.recall.members[2].learner = true;
-    assert_eq!(asked(&world), fellows(&[1, 2], 2), "a learner has no vote");
+    assert_eq!(asked(&world), expected(&[1, 2], 2), "a learner has no vote");
     // Two members were replaced while this node was down.
     let known = world.recall.lineage.as_mut().unwrap();
     known.seq += 4;
     (known.members[1].node, known.members[2].node) = (Some(node(8)), Some(node(9)));
-    assert_eq!(asked(&world), fellows(&[1, 8, 9], 2));
+    assert_eq!(asked(&world), expected(&[1, 8, 9], 2));
 }
 
 #[test]
 fn an_adopted_member_without_a_recorded_node_counts_once_it_reports() {
     let mut lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
-    let report = member_word(&lineage, 3);
+    let report = member_state(&lineage, 3);
     lineage.members[2].node = None;
-    let mut world = worlds::settled(&lineage, Phase::Member);
+    let mut world = worlds::node_with_data(&lineage, Phase::Member);
     world.peers.clear();
     let place = world.state.place.unwrap();
-    assert_eq!(interview::fellows(&world, &place), Fellows { nodes: vec![node(1), node(2)], voters: 3, needed: 2 });
-    worlds::meet(&mut world, 3, report, std::time::Duration::from_mins(1));
-    assert_eq!(interview::fellows(&world, &place).nodes, [1, 2, 3].map(node));
+    assert_eq!(
+        interview::known_voters(&world, &place),
+        KnownVoters { nodes: vec![node(1), node(2)], voters: 3, needed: 2 }
+    );
+    worlds::add_peer(&mut world, 3, report, std::time::Duration::from_mins(1));
+    assert_eq!(interview::known_voters(&world, &place).nodes, [1, 2, 3].map(node));
 }
 
 /// S3, S11: a snapshot holds only committed entries, so a majority of disks behind it was rolled back, whichever node
 /// took it. A lagging disk may start if other members serve, or if one has reached the snapshot's index.
 #[test]
 fn rolled_back_majority_does_not_start() {
-    let starts = |witness: u64, serves: bool| {
+    let starts = |peer_index: u64, serves: bool| {
         let mut world = answered();
         let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
-        let ahead = ArchiveSeen { index: 901, ..archive(&lineage, 95, node(2), true) };
+        let ahead = SnapshotInfo { index: 901, ..snapshot(&lineage, 95, node(2), true) };
         see_store(&mut world, Some(&lineage), vec![ahead]);
-        retell(&mut world, |told| (told.serves, told.index) = (serves, witness));
+        change_replies(&mut world, |reply| (reply.serves, reply.index) = (serves, peer_index));
         launch(&world).is_some()
     };
     assert!(!starts(900, false));
@@ -448,7 +462,7 @@ fn a_late_lineage_write_does_not_hide_a_promoted_voter() {
         (world.recall.lineage, world.lineage_since) = (Some(stored.clone()), ago(2));
         world.etcd.members.as_mut().unwrap().at = ago(polled_ago);
         save(&mut world);
-        let fellows = interview::fellows(&world, &worlds::place(&stored, 1));
+        let fellows = interview::known_voters(&world, &worlds::membership(&stored, 1));
         assert_eq!(fellows.voters, voters, "etcd was polled {polled_ago} s ago");
     }
 }

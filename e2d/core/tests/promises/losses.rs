@@ -4,9 +4,9 @@
 //! (`raised`, `promised`, `launched`, `sponsored`), etcd's exit cause and crash count, operator requests, termination
 //! notices and the listening start time.
 
-use e2d_core::id::{ArchiveId, ClusterId, Digest, MemberId, NodeId, Revision};
+use e2d_core::id::{ClusterId, Digest, MemberId, NodeId, Revision, SnapshotId};
 use e2d_core::liveness::LivenessRecord;
-use e2d_core::observe::{Accord, Peer, World};
+use e2d_core::observe::{HashAgreement, Peer, World};
 use e2d_core::time::Moment;
 use std::time::Duration;
 
@@ -72,7 +72,7 @@ pub(crate) fn all(world: &World) -> Vec<(Loss, World)> {
     lose(Loss::Store, &|world| world.store = None);
     lose(Loss::StoreOutdated, &|world| world.store_is_outdated = true);
     lose(Loss::Data, &|world| world.data = None);
-    lose(Loss::Accord, &|world| world.etcd.accord = Accord::default());
+    lose(Loss::Accord, &|world| world.etcd.accord = HashAgreement::default());
     lose(Loss::Status, &|world| world.etcd.status = None);
     lose(Loss::Members, &|world| world.etcd.members = None);
     lose(Loss::Reads, &|world| world.etcd.read_at = None);
@@ -85,33 +85,33 @@ pub(crate) fn all(world: &World) -> Vec<(Loss, World)> {
     lose(Loss::Interview, &|world| world.interview = None);
     lose(Loss::Fellows, &|world| world.recall.members.clear());
     lose(Loss::Clone, &|world| world.clone_at = None);
-    lose(Loss::Instances, &|world| world.see_instances(Err("throttled".to_owned())));
+    lose(Loss::Instances, &|world| world.observe_instances(Err("throttled".to_owned())));
     lose(Loss::Terminated, &|world| world.ended.clear());
     lose(Loss::Zones, &|world| world.cloud.zones = None);
-    lose(Loss::Liveness, &|world| world.see_liveness(ClusterId(0), world.now, Ok(LivenessRecord::default())));
-    lose(Loss::DiskRevision, &|world| world.see_disk_revision(None));
-    lose(Loss::Comparison, &|world| world.compared(ArchiveId(Digest([0; 32])), None, Revision(0)));
+    lose(Loss::Liveness, &|world| world.observe_liveness(ClusterId(0), world.now, Ok(LivenessRecord::default())));
+    lose(Loss::DiskRevision, &|world| world.observe_disk_revision(None));
+    lose(Loss::Comparison, &|world| world.on_deltas_compared(SnapshotId(Digest([0; 32])), None, Revision(0)));
     lose(Loss::Versions, &|world| world.etcd.server = None);
     lose(Loss::Auth, &|world| world.etcd.auth = None);
     lose(Loss::Stall, &|world| world.etcd.stalled = Duration::ZERO);
     lose(Loss::FreeSpace, &|world| world.free_bytes = None);
     for age in AGES {
-        lose(Loss::StoreAge, &|world| world.store.iter_mut().for_each(|seen| older(&mut seen.at, age)));
-        lose(Loss::TroubleAge, &|world| world.trouble.iter_mut().for_each(|seen| older(&mut seen.at, age)));
-        lose(Loss::StatusAge, &|world| world.etcd.status.iter_mut().for_each(|seen| older(&mut seen.at, age)));
-        lose(Loss::SpaceAge, &|world| world.etcd.space.iter_mut().for_each(|seen| older(&mut seen.at, age)));
-        lose(Loss::MembersAge, &|world| world.etcd.members.iter_mut().for_each(|seen| older(&mut seen.at, age)));
-        lose(Loss::ReadsAge, &|world| world.etcd.read_at.iter_mut().for_each(|at| older(at, age)));
+        lose(Loss::StoreAge, &|world| world.store.iter_mut().for_each(|seen| backdate(&mut seen.at, age)));
+        lose(Loss::TroubleAge, &|world| world.trouble.iter_mut().for_each(|seen| backdate(&mut seen.at, age)));
+        lose(Loss::StatusAge, &|world| world.etcd.status.iter_mut().for_each(|seen| backdate(&mut seen.at, age)));
+        lose(Loss::SpaceAge, &|world| world.etcd.space.iter_mut().for_each(|seen| backdate(&mut seen.at, age)));
+        lose(Loss::MembersAge, &|world| world.etcd.members.iter_mut().for_each(|seen| backdate(&mut seen.at, age)));
+        lose(Loss::ReadsAge, &|world| world.etcd.read_at.iter_mut().for_each(|at| backdate(at, age)));
         for member in world.etcd.heard.keys().copied() {
             lose(Loss::HeardAge(member), &|world| {
                 if let Some(at) = world.etcd.heard.get_mut(&member) {
-                    older(at, age);
+                    backdate(at, age);
                 }
             });
         }
         for node in world.peers.keys().copied() {
             lose(Loss::PacketAge(node), &|world| {
-                each(world, node, |peer| peer.heard_at.iter_mut().for_each(|at| older(at, age)));
+                change_peer(world, node, |peer| peer.heard_at.iter_mut().for_each(|at| backdate(at, age)));
             });
         }
     }
@@ -121,9 +121,9 @@ pub(crate) fn all(world: &World) -> Vec<(Loss, World)> {
         });
     }
     for (&node, peer) in &world.peers {
-        lose(Loss::Word(node), &|world| each(world, node, |peer| peer.word = None));
-        lose(Loss::Packet(node), &|world| each(world, node, |peer| peer.heard_at = None));
-        lose(Loss::Life(node), &|world| world.see_peer(node, peer.boot, peer.addr, false, None));
+        lose(Loss::Word(node), &|world| change_peer(world, node, |peer| peer.word = None));
+        lose(Loss::Packet(node), &|world| change_peer(world, node, |peer| peer.heard_at = None));
+        lose(Loss::Life(node), &|world| world.observe_peer(node, peer.boot, peer.addr, false, None));
         lose(Loss::Peer(node), &|world| world.forget_peer(node));
     }
     for node in world.copies.keys().copied() {
@@ -146,10 +146,10 @@ pub(crate) fn all(world: &World) -> Vec<(Loss, World)> {
     worlds
 }
 
-fn each(world: &mut World, node: NodeId, change: impl Fn(&mut Peer)) {
+fn change_peer(world: &mut World, node: NodeId, change: impl Fn(&mut Peer)) {
     world.peers.get_mut(&node).into_iter().for_each(change);
 }
 
-fn older(at: &mut Moment, age: Duration) {
+fn backdate(at: &mut Moment, age: Duration) {
     *at = *at - age;
 }

@@ -1,8 +1,10 @@
 //! S1, S3, S11, S13: which machine a recorded address identifies, and which node may report for it.
 
-use crate::worlds::{self, archive, leader, lineage, meet, member_word, node, place, see_store, url, word};
+use crate::worlds::{
+    self, add_peer, empty_state, leader, lineage, member_state, membership, node, see_store, snapshot, url,
+};
 use e2d_core::action::Action;
-use e2d_core::interview::Testimony;
+use e2d_core::interview::StartupReply;
 use e2d_core::lineage::{ClaimKind, Lineage, LineageState};
 use e2d_core::memory::Phase;
 use e2d_core::observe::World;
@@ -18,14 +20,14 @@ fn claims(world: &World) -> bool {
 
 /// Returns an empty node with this machine ID and peer URL. Its store lists a single member at the same URL, on the
 /// machine `recorded`.
-fn beside_a_lone_node(machine: &str, at: &str, recorded: &str) -> World {
+fn at_single_member_address(machine: &str, peer_url: &str, recorded: &str) -> World {
     let mut live = lineage(1, 1, LineageState::Live, ClaimKind::Birth);
-    (live.members[0].peer_url, live.members[0].machine) = (at.to_owned(), Some(recorded.to_owned()));
-    let mut world = worlds::quiet(1, true);
+    (live.members[0].peer_url, live.members[0].machine) = (peer_url.to_owned(), Some(recorded.to_owned()));
+    let mut world = worlds::empty_node(1, true);
     world.identity.as_mut().unwrap().node = node(41);
-    (world.me.peer_url, world.me.machine) = (at.to_owned(), machine.to_owned());
+    (world.me.peer_url, world.me.machine) = (peer_url.to_owned(), machine.to_owned());
     world.recall.lineage = Some(live.clone());
-    see_store(&mut world, Some(&live), vec![archive(&live, 70, node(1), true)]);
+    see_store(&mut world, Some(&live), vec![snapshot(&live, 70, node(1), true)]);
     world
 }
 
@@ -34,15 +36,21 @@ fn beside_a_lone_node(machine: &str, at: &str, recorded: &str) -> World {
 #[test]
 fn loopback_address_proves_replacement_only_on_the_same_machine() {
     for at in ["http://127.0.0.1:2380", "http://[::1]:2380", "http://localhost:2380"] {
-        assert!(claims(&beside_a_lone_node("m1", at, "m1")), "{at}");
+        assert!(claims(&at_single_member_address("m1", at, "m1")), "{at}");
         assert!(
-            !claims(&worlds::unanswered(&beside_a_lone_node("m2", at, "m1"))),
+            !claims(&worlds::after_unanswered_challenge(&at_single_member_address("m2", at, "m1"))),
             "{at}: the member may serve on its own machine"
         );
-        assert!(!claims(&worlds::unanswered(&beside_a_lone_node("", at, ""))), "{at}: nobody knows which machine");
+        assert!(
+            !claims(&worlds::after_unanswered_challenge(&at_single_member_address("", at, ""))),
+            "{at}: nobody knows which machine"
+        );
     }
-    let replaced = beside_a_lone_node("m2", &url(1), "m1");
-    assert!(claims(&worlds::unanswered(&replaced)) && !claims(&replaced), "a routable address needs a challenge");
+    let replaced = at_single_member_address("m2", &url(1), "m1");
+    assert!(
+        claims(&worlds::after_unanswered_challenge(&replaced)) && !claims(&replaced),
+        "a routable address needs a challenge"
+    );
 }
 
 /// S13, S17: members that run without e2d cannot answer the startup check, and do not block the others from starting.
@@ -51,14 +59,14 @@ fn partly_adopted_cluster_restarts() {
     let restarts = |size: usize, under_e2d: usize, answers: usize| {
         let mut live = lineage(size, 1, LineageState::Live, ClaimKind::Birth);
         live.members.iter_mut().skip(under_e2d).for_each(|member| member.node = None);
-        let mut world = worlds::settled(&live, Phase::Member);
+        let mut world = worlds::node_with_data(&live, Phase::Member);
         world.recall.members.clone_from(&live.members);
         (world.state.start, world.raised) = (4, Some(4));
-        world.interviewing(4);
-        let told =
-            Testimony { start: 4, known: None, removed: false, serves: true, heard: None, away: false, index: 0 };
+        world.on_startup_check_sent(4);
+        let reply =
+            StartupReply { start: 4, known: None, removed: false, serves: true, heard: None, away: false, index: 0 };
         for n in (2..).take(answers) {
-            world.hear_testimony(node(n), told);
+            world.observe_startup_reply(node(n), reply);
         }
         world.now = world.now + Duration::from_secs(3);
         matches!(plan::plan(&world).node, Some(Action::Start(_)))
@@ -73,19 +81,19 @@ fn partly_adopted_cluster_restarts() {
 fn stored_member_follows_its_disk_to_another_machine() {
     let live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = leader(&live);
-    let mut told = member_word(&live, 2);
-    (told.machine, told.mounted) = ("new".to_owned(), true);
-    meet(&mut world, 2, told.clone(), HOUR);
+    let mut state = member_state(&live, 2);
+    (state.machine, state.mounted) = ("new".to_owned(), true);
+    add_peer(&mut world, 2, state.clone(), HOUR);
     let recorded = |world: &World| {
-        let record = record::of(world, world.members().unwrap());
-        record.into_iter().find(|member| member.node == Some(node(2))).unwrap()
+        let members = record::build(world, world.members().unwrap());
+        members.into_iter().find(|member| member.node == Some(node(2))).unwrap()
     };
     assert_eq!((recorded(&world).machine.as_deref(), recorded(&world).mounted), (Some("new"), true));
-    world.recall.members = record::of(&world, world.members().unwrap());
+    world.recall.members = record::build(&world, world.members().unwrap());
     let plan = plan::plan(&world);
     assert!(matches!(plan.members, Some(Action::WriteLineage { .. })), "it is written down: {}", plan.report);
-    told.etcd = e2d_core::word::EtcdWord::Stopped;
-    meet(&mut world, 2, told, HOUR);
+    state.etcd = e2d_core::word::EtcdState::Stopped;
+    add_peer(&mut world, 2, state, HOUR);
     assert_eq!(recorded(&world).machine.as_deref(), Some("machine2"), "a disk that does not run may be anywhere");
 }
 
@@ -101,25 +109,25 @@ fn member_listed_by_hostname_is_replaced() {
         }
     };
     by_name(&mut world);
-    live.members = record::of(&world, world.members().unwrap());
+    live.members = record::build(&world, world.members().unwrap());
     assert!(live.members.iter().all(|member| member.peer_url.contains("10.0.0.")), "{:?}", live.members);
-    let seat = place(&live, 3).member;
+    let replaced = membership(&live, 3).member;
     world.recall.lineage = Some(live.clone());
     see_store(&mut world, Some(&live), vec![]);
     world.forget_peer(node(3));
-    world.etcd.heard.remove(&seat);
-    let known = Some(worlds::known(&live));
-    meet(&mut world, 3, e2d_core::word::Word { known, ..word(3, node(43)) }, Duration::from_secs(9));
+    world.etcd.heard.remove(&replaced);
+    let known = Some(worlds::lineage_summary(&live));
+    add_peer(&mut world, 3, e2d_core::word::NodeState { known, ..empty_state(3, node(43)) }, Duration::from_secs(9));
     let plan = plan::plan(&world);
-    let removes = |act: &Action| matches!(act, Action::Remove(evidence) if evidence.subject().member == seat);
+    let removes = |action: &Action| matches!(action, Action::Remove(evidence) if evidence.subject().member == replaced);
     assert!(plan.members.as_ref().is_some_and(removes), "{}", plan.report);
     // If all members are lost, the stored member list is enough to prove it.
-    let mut empty = worlds::quiet(3, true);
+    let mut empty = worlds::empty_node(3, true);
     empty.identity.as_mut().unwrap().node = node(41);
     empty.recall.lineage = Some(live.clone());
-    see_store(&mut empty, Some(&live), vec![archive(&live, 70, node(1), true)]);
+    see_store(&mut empty, Some(&live), vec![snapshot(&live, 70, node(1), true)]);
     for n in [2, 3] {
-        meet(&mut empty, n, e2d_core::word::Word { known, ..word(n, node(n + 40)) }, HOUR);
+        add_peer(&mut empty, n, e2d_core::word::NodeState { known, ..empty_state(n, node(n + 40)) }, HOUR);
     }
     assert!(claims(&empty), "{}", plan::plan(&empty).report);
 }
@@ -132,8 +140,8 @@ fn invitation_lists_all_peer_urls_of_a_member() {
     let listed = &mut world.etcd.members.as_mut().unwrap().value;
     listed[1].more_urls = vec!["http://192.168.0.2:2380".to_owned()];
     (listed[2].learner, listed[2].name) = (true, String::new());
-    let offer = plan::plan(&world).word.invitation.unwrap();
-    let of_second = offer.members.iter().filter(|(name, _)| *name == worlds::name(node(2)));
+    let invitation = plan::plan(&world).word.invitation.unwrap();
+    let of_second = invitation.members.iter().filter(|(name, _)| *name == worlds::name(node(2)));
     assert_eq!(
         of_second.map(|(_, url)| url.as_str()).collect::<Vec<_>>(),
         ["http://10.0.0.2:2380", "http://192.168.0.2:2380"]
@@ -148,16 +156,16 @@ fn terminated_instance_proves_an_unreachable_member_gone() {
     live.members[2].instance = Some("i-3".to_owned());
     let removes = |live: &Lineage, is_heard: bool, after: Duration| {
         let mut world = leader(live);
-        let member = live.founder_member(&worlds::founder(3));
+        let member = live.initial_member_id(&worlds::initial_member(3));
         world.etcd.heard.remove(&member);
         let peer = world.peers.get_mut(&node(3)).unwrap();
         (peer.alive, peer.word.as_mut().unwrap().mounted) = (is_heard, live.members[2].mounted);
-        world.recall.members = record::of(&world, world.members().unwrap());
-        let doubted = safety::doubted_machines(&world);
-        world.end_machines(["i-3", "i-4"].map(str::to_owned));
-        assert_eq!((world.ended.len(), doubted.contains("i-3")), (1, !is_heard), "of others nothing is kept");
-        let ended = world.ended.values_mut().next().unwrap();
-        *ended = world.now - after;
+        world.recall.members = record::build(&world, world.members().unwrap());
+        let suspects = safety::suspect_instances(&world);
+        world.observe_terminated(["i-3", "i-4"].map(str::to_owned));
+        assert_eq!((world.ended.len(), suspects.contains("i-3")), (1, !is_heard), "of others nothing is kept");
+        let terminated_at = world.ended.values_mut().next().unwrap();
+        *terminated_at = world.now - after;
         matches!(plan::plan(&world).members, Some(Action::Remove(evidence)) if evidence.subject().member == member)
     };
     assert!(removes(&live, false, Duration::ZERO));

@@ -1,16 +1,18 @@
 //! Mutations that make a generated world unusual or contradictory.
 
 use crate::choices::Choices;
-use crate::worlds::{LINEAGE, NOW, addr, archive, known, lineage, member_word, node, url, word};
+use crate::worlds::{LINEAGE, NOW, addr, empty_state, lineage, lineage_summary, member_state, node, snapshot, url};
 use e2d_core::action::Kind;
-use e2d_core::ending::{Ending, Next};
+use e2d_core::ending::{AfterPause, EpochEndRequest};
 use e2d_core::id::{BootId, LineageId, MemberId, NodeId, Nonce};
-use e2d_core::interview::{Interview, Testimony};
+use e2d_core::interview::{StartupCheck, StartupReply};
 use e2d_core::lineage::{ClaimKind, LineageState};
 use e2d_core::memory::Phase;
-use e2d_core::observe::{DataDir, ExitCause, Failure, Gate, Hold, Member, Others, Process, Seen, Trouble, World};
-use e2d_core::vow::Vow;
-use e2d_core::word::{EtcdWord, StoreWord};
+use e2d_core::observe::{
+    DataDir, ExitCause, Failure, Gate, Hold, Member, OtherBackups, Process, Seen, StorePollError, World,
+};
+use e2d_core::vow::BootstrapVote;
+use e2d_core::word::{EtcdState, StoreState};
 use std::time::Duration;
 
 const PHASES: [Phase; 6] =
@@ -20,7 +22,7 @@ const STATES: [LineageState; 4] =
 const KINDS: [Kind; 6] = [Kind::Remember, Kind::Start, Kind::WriteLineage, Kind::Remove, Kind::Recall, Kind::Restore];
 
 /// Applies one random mutation.
-pub(crate) fn disturb(choices: &mut Choices<'_>, world: &mut World) {
+pub(crate) fn mutate(choices: &mut Choices<'_>, world: &mut World) {
     match choices.pick(10) {
         0 => own_disk(choices, world),
         1 => own_lineage(choices, world),
@@ -28,7 +30,7 @@ pub(crate) fn disturb(choices: &mut Choices<'_>, world: &mut World) {
         4 | 5 => peer(choices, world),
         6 | 7 => etcd(choices, world),
         8 => start(choices, world),
-        _ => orders(choices, world),
+        _ => misc(choices, world),
     }
 }
 
@@ -39,7 +41,8 @@ fn own_disk(choices: &mut Choices<'_>, world: &mut World) {
         1 => world.state.ran = !world.state.ran,
         2 => world.state.opened = !world.state.opened,
         3 => {
-            let later = crate::worlds::place(&lineage(world.policy.size, 2, LineageState::Live, ClaimKind::Restore), 1);
+            let later =
+                crate::worlds::membership(&lineage(world.policy.size, 2, LineageState::Live, ClaimKind::Restore), 1);
             world.state.place = place.map(|_| later);
         }
         4 => world.state.place = None,
@@ -66,8 +69,8 @@ fn own_lineage(choices: &mut Choices<'_>, world: &mut World) {
         // An operator has requested a pause, restore or recovery, and the store shows it.
         10 | 11 => {
             let source = lineage(size, 2, LineageState::Live, ClaimKind::Restore).claim.source;
-            let next = [Some(Next::Rest), Some(Next::GoOn), source.map(Next::Restore)];
-            let ending = choices.one_of(&next).map(|next| Ending {
+            let next = [Some(AfterPause::Rest), Some(AfterPause::GoOn), source.map(AfterPause::Restore)];
+            let ending = choices.one_of(&next).map(|next| EpochEndRequest {
                 next,
                 lost: vec![],
                 by: "somebody".to_owned(),
@@ -113,11 +116,11 @@ fn store(choices: &mut Choices<'_>, world: &mut World) {
         0 => world.store = None,
         1 => world.store_is_outdated = true,
         2 => {
-            let value = Trouble::Denied("403".to_owned());
+            let value = StorePollError::Denied("403".to_owned());
             world.trouble = Some(Seen { value, at: NOW - choices.age() });
         }
         3 => {
-            let value = Trouble::Unreachable("no route".to_owned());
+            let value = StorePollError::Unreachable("no route".to_owned());
             (world.store, world.trouble) = (None, Some(Seen { value, at: NOW }));
         }
         4 => (world.policy.has_store, world.store, world.trouble) = (false, None, None),
@@ -127,11 +130,11 @@ fn store(choices: &mut Choices<'_>, world: &mut World) {
             let stored = seen.value.lineage.as_mut();
             match n {
                 5 => seen.at = at,
-                6 => seen.value.others = choices.one_of(&[Others::Ours, Others::Old]),
+                6 => seen.value.others = choices.one_of(&[OtherBackups::Ours, OtherBackups::Old]),
                 7 => {
                     let from = lineage(size, 1, LineageState::Live, ClaimKind::Birth);
                     let verified = choices.chance(70);
-                    seen.value.archives.push(archive(&from, 30, node(choices.pick(3)), verified));
+                    seen.value.archives.push(snapshot(&from, 30, node(choices.pick(3)), verified));
                 }
                 8 => seen.value.lineage = None,
                 _ => stored.map_or((), |(stored, _)| match choices.pick(3) {
@@ -160,25 +163,27 @@ fn peer(choices: &mut Choices<'_>, world: &mut World) {
         5 => peer.addr = addr(99),
         6 => world.forget_peer(id),
         7 => {
-            let stranger = word(7, node(7));
-            crate::worlds::meet(world, 7, stranger, age);
+            let stranger = empty_state(7, node(7));
+            crate::worlds::add_peer(world, 7, stranger, age);
         }
         8 => {
             let live = lineage(size, 1, LineageState::Live, ClaimKind::Birth);
-            peer.word = Some(member_word(&live, 1 + which));
+            peer.word = Some(member_state(&live, 1 + which));
         }
         n => {
-            let Some(told) = &mut peer.word else { return };
+            let Some(state) = &mut peer.word else { return };
             match n {
-                9 => told.phase = choices.one_of(&PHASES),
-                10 => told.has_data = !told.has_data,
-                11 => told.etcd = choices.one_of(&[EtcdWord::Stopped, EtcdWord::Gated, EtcdWord::Open]),
-                12 => told.store = choices.one_of(&[StoreWord::Unknown, StoreWord::Lineage(LineageId(0xbad))]),
-                13 => told.failed = known_lineage.map(|lineage| lineage.claim.nonce),
-                14 => told.known = Some(known(&lineage(size, 2, choices.one_of(&STATES), ClaimKind::Restore))),
+                9 => state.phase = choices.one_of(&PHASES),
+                10 => state.has_data = !state.has_data,
+                11 => state.etcd = choices.one_of(&[EtcdState::Stopped, EtcdState::Gated, EtcdState::Open]),
+                12 => state.store = choices.one_of(&[StoreState::Unknown, StoreState::Lineage(LineageId(0xbad))]),
+                13 => state.failed = known_lineage.map(|lineage| lineage.claim.nonce),
+                14 => {
+                    state.known = Some(lineage_summary(&lineage(size, 2, choices.one_of(&STATES), ClaimKind::Restore)))
+                }
                 _ => {
                     let founders = ids.into_iter().chain(own).take(size).collect();
-                    told.vow = Some(Vow { round: choices.one_of(&[1, 2, u64::MAX]), founders });
+                    state.vow = Some(BootstrapVote { round: choices.one_of(&[1, 2, u64::MAX]), founders });
                 }
             }
         }
@@ -232,16 +237,16 @@ fn start(choices: &mut Choices<'_>, world: &mut World) {
         4 => world.state.start = 4,
         _ => {
             let lineage = lineage(size, choices.one_of(&[1, 2]), choices.one_of(&STATES), ClaimKind::Birth);
-            let told = Testimony {
+            let reply = StartupReply {
                 start: world.state.start,
-                known: choices.chance(70).then_some(known(&lineage)),
+                known: choices.chance(70).then_some(lineage_summary(&lineage)),
                 removed: choices.chance(30),
                 serves: choices.chance(50),
                 heard: None,
                 away: choices.chance(10),
                 index: choices.one_of(&[0, 900, 2_000]),
             };
-            let fresh = Interview {
+            let fresh = StartupCheck {
                 start: world.state.start,
                 since: NOW - choices.age(),
                 grown: NOW,
@@ -249,12 +254,12 @@ fn start(choices: &mut Choices<'_>, world: &mut World) {
                 heard: [].into(),
             };
             let interview = world.interview.get_or_insert(fresh);
-            interview.answers.insert(node(2 + choices.pick(size)), told);
+            interview.answers.insert(node(2 + choices.pick(size)), reply);
         }
     }
 }
 
-fn orders(choices: &mut Choices<'_>, world: &mut World) {
+fn misc(choices: &mut Choices<'_>, world: &mut World) {
     match choices.pick(6) {
         0 => world.stopping = true,
         1 => world.clone_at = Some(addr(66)),
@@ -270,7 +275,7 @@ fn orders(choices: &mut Choices<'_>, world: &mut World) {
         4 => {
             let me = world.node();
             let founders = (2..=world.policy.size).map(node).chain(me).collect();
-            world.state.vows = vec![Vow { round: choices.one_of(&[1, 3]), founders }];
+            world.state.vows = vec![BootstrapVote { round: choices.one_of(&[1, 3]), founders }];
         }
         _ => {
             world.me.boot = BootId(0xb002);

@@ -5,7 +5,7 @@ use crate::worlds::{self, ago, lineage};
 use e2d_core::id::MemberId;
 use e2d_core::lineage::{ClaimKind, LineageState};
 use e2d_core::observe::{Gate, Hold, Member, World};
-use e2d_core::operator::{self, Refused};
+use e2d_core::operator::{self, RequestRefusedError};
 use e2d_core::reason::Reason;
 use e2d_core::safety;
 use proptest::prelude::*;
@@ -22,7 +22,7 @@ fn ids(world: &World) -> Vec<MemberId> {
 }
 
 /// Makes a member unreachable for both etcd and gossip, but too briefly for an automatic removal.
-fn silence(world: &mut World, member: MemberId) {
+fn make_unreachable(world: &mut World, member: MemberId) {
     world.etcd.heard.insert(member, ago(4));
     let node = world.members().unwrap().iter().find(|listed| listed.id == member).unwrap().node().unwrap();
     world.peers.get_mut(&node).unwrap().alive = false;
@@ -32,7 +32,7 @@ fn silence(world: &mut World, member: MemberId) {
 fn removal_request_replaces_proof_of_loss_and_names_the_operator() {
     let mut world = cluster(3);
     let dead = ids(&world)[0];
-    silence(&mut world, dead);
+    make_unreachable(&mut world, dead);
     assert!(matches!(e2d_core::plan::evict::consider(&world), e2d_core::plan::Verdict::Wait(_)), "not on its own");
     let evidence = operator::remove(&world, dead, "an operator (uid 0)").unwrap();
     assert_eq!(evidence.subject().member, dead);
@@ -48,7 +48,7 @@ fn removing_a_live_member_is_refused() {
     let (one, me) = (ids(&world)[0], world.state.place.unwrap().member);
     for member in [one, me] {
         let refused = operator::remove(&world, member, "an operator").unwrap_err();
-        assert_eq!(refused, Refused::Unsafe(Reason::Alive(member)));
+        assert_eq!(refused, RequestRefusedError::Unsafe(Reason::Alive(member)));
     }
     // Only gossip reaches the member: its peer port is blocked, and the operator may know more than e2d.
     world.etcd.heard.insert(one, ago(4));
@@ -59,15 +59,15 @@ fn removing_a_live_member_is_refused() {
 fn removal_needs_quorum_and_a_current_stored_member_list() {
     let mut world = cluster(3);
     let [one, other] = ids(&world)[..] else { panic!() };
-    silence(&mut world, one);
-    silence(&mut world, other);
+    make_unreachable(&mut world, one);
+    make_unreachable(&mut world, other);
     let at_risk = Reason::QuorumAtRisk { member: one, present: 1, voters: 2 };
-    assert_eq!(operator::remove(&world, one, "an operator").unwrap_err(), Refused::Unsafe(at_risk));
+    assert_eq!(operator::remove(&world, one, "an operator").unwrap_err(), RequestRefusedError::Unsafe(at_risk));
     let mut world = cluster(3);
-    silence(&mut world, one);
+    make_unreachable(&mut world, one);
     world.recall.lineage.as_mut().unwrap().members.retain(|recorded| recorded.member == one);
     let lags = Reason::RecordLags { member: one };
-    assert_eq!(operator::remove(&world, one, "an operator").unwrap_err(), Refused::Unsafe(lags));
+    assert_eq!(operator::remove(&world, one, "an operator").unwrap_err(), RequestRefusedError::Unsafe(lags));
 }
 
 #[test]
@@ -76,12 +76,12 @@ fn follower_refuses_requests_and_names_the_leader() {
     let one = ids(&world)[0];
     world.etcd.status.as_mut().unwrap().value.leader = Some(one);
     let refused = operator::remove(&world, one, "an operator").unwrap_err();
-    assert!(matches!(&refused, Refused::NotLeading { leader: Some((id, _)) } if *id == one));
+    assert!(matches!(&refused, RequestRefusedError::NotLeading { leader: Some((id, _)) } if *id == one));
     assert!(refused.to_string().contains(&one.to_string()), "{refused}");
-    assert!(matches!(operator::archive(&world), Err(Refused::NotLeading { .. })));
-    assert!(matches!(operator::heir(&world), Err(Refused::NotLeading { .. })));
+    assert!(matches!(operator::check_snapshot(&world), Err(RequestRefusedError::NotLeading { .. })));
+    assert!(matches!(operator::choose_transfer_target(&world), Err(RequestRefusedError::NotLeading { .. })));
     let unknown = operator::remove(&cluster(3), MemberId(99), "an operator").unwrap_err();
-    assert_eq!(unknown, Refused::NoMember(MemberId(99)));
+    assert_eq!(unknown, RequestRefusedError::NoMember(MemberId(99)));
 }
 
 /// S16: a snapshot is taken only in the epoch that the store shows as live.
@@ -90,13 +90,13 @@ fn snapshot_request_requires_the_current_epoch() {
     let now = lineage(3, 2, LineageState::Live, ClaimKind::Birth);
     let mut world = worlds::leader(&now);
     worlds::see_store(&mut world, Some(&now), vec![]);
-    assert_eq!(operator::archive(&world), Ok(()));
+    assert_eq!(operator::check_snapshot(&world), Ok(()));
     for other in [None, Some(lineage(3, 3, LineageState::Live, ClaimKind::Birth))] {
         worlds::see_store(&mut world, other.as_ref(), vec![]);
-        assert_eq!(operator::archive(&world), Err(Refused::NotCurrent));
+        assert_eq!(operator::check_snapshot(&world), Err(RequestRefusedError::NotCurrent));
     }
     world.policy.has_store = false;
-    assert_eq!(operator::archive(&world), Err(Refused::NoStore));
+    assert_eq!(operator::check_snapshot(&world), Err(RequestRefusedError::NoStore));
 }
 
 #[test]
@@ -106,15 +106,15 @@ fn leadership_goes_to_the_voter_with_the_highest_index() {
     let [one, other] = ids(&world)[..] else { panic!() };
     let node = |id| members.iter().find(|member: &&Member| member.id == id).unwrap().node().unwrap();
     for (id, index) in [(one, 70), (other, 50)] {
-        let told = world.peers.get_mut(&node(id)).unwrap().word.as_mut().unwrap();
-        told.progress = Some(e2d_core::word::Progress { index, serves: true, ..Default::default() });
+        let state = world.peers.get_mut(&node(id)).unwrap().word.as_mut().unwrap();
+        state.progress = Some(e2d_core::word::Progress { index, serves: true, ..Default::default() });
     }
-    assert_eq!(operator::heir(&world), Ok(one));
-    silence(&mut world, one);
-    assert_eq!(operator::heir(&world), Ok(other));
-    silence(&mut world, other);
-    assert_eq!(operator::heir(&world), Err(Refused::HeirsAway));
-    assert_eq!(operator::heir(&cluster(1)), Err(Refused::NoHeir));
+    assert_eq!(operator::choose_transfer_target(&world), Ok(one));
+    make_unreachable(&mut world, one);
+    assert_eq!(operator::choose_transfer_target(&world), Ok(other));
+    make_unreachable(&mut world, other);
+    assert_eq!(operator::choose_transfer_target(&world), Err(RequestRefusedError::HeirsAway));
+    assert_eq!(operator::choose_transfer_target(&cluster(1)), Err(RequestRefusedError::NoHeir));
 }
 
 proptest! {

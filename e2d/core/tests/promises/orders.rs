@@ -46,7 +46,7 @@ fn changes_the_cluster(action: &Action) -> bool {
 fn counters_at_their_maximum_do_not_break_the_plan() {
     let mut lineage = worlds::lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     (lineage.seq, lineage.epoch) = (u64::MAX, Epoch(u64::MAX));
-    let mut world = worlds::settled(&lineage, Phase::Member);
+    let mut world = worlds::node_with_data(&lineage, Phase::Member);
     world.state.start = u64::MAX;
     assert!(matches!(plan::plan(&world).node, Some(Action::Remember(state)) if state.start == u64::MAX));
     assert_eq!((lineage.next(Nonce(1)).seq, lineage.epoch.next()), (u64::MAX, Epoch(u64::MAX)));
@@ -61,13 +61,13 @@ proptest! {
         let Scene(world) = &scene;
         let plan = plan::plan(world);
         prop_assert_eq!(&plan, &plan::plan(&world.clone()));
-        let acts = plan.report.lines.iter().filter(|line| matches!(line.verdict, Verdict::Act(_))).count();
-        prop_assert_eq!(acts, plan.acts().count());
+        let actions = plan.report.lines.iter().filter(|line| matches!(line.verdict, Verdict::Act(_))).count();
+        prop_assert_eq!(actions, plan.actions().count());
         let for_all = plan.members.is_some() || plan.backup.is_some();
         prop_assert!(!for_all || (plan.node.is_none() && world.runs() == Some(Gate::Open)));
         prop_assert!(!plan.look_every.is_zero());
-        let told = e2d_core::word::Word::decode(&plan.word.encode());
-        prop_assert_eq!(told, Ok(plan.word));
+        let decoded = e2d_core::word::NodeState::decode(&plan.word.encode());
+        prop_assert_eq!(decoded, Ok(plan.word));
     }
 
     /// A hold turns an action that changes the cluster into a wait. It affects neither other actions nor a pause,
@@ -81,8 +81,8 @@ proptest! {
         let waits = Verdict::Wait(Reason::Held(hold.reason));
         let ending = free.lineage().and_then(|lineage| lineage.ending.as_ref());
         let is_stopped = |action: &Action| changes_the_cluster(action) && ending.is_none_or(|ending| ending.automatic);
-        let act = before.node.as_ref().or(before.members.as_ref());
-        if let Some(action) = act.filter(|action| is_stopped(action)) {
+        let planned = before.node.as_ref().or(before.members.as_ref());
+        if let Some(action) = planned.filter(|action| is_stopped(action)) {
             prop_assert!(after.node.is_none() && after.members.is_none(), "{action} goes on");
             prop_assert!(after.report.lines.iter().any(|line| line.verdict == waits));
         } else {
@@ -96,10 +96,10 @@ proptest! {
     fn failed_action_is_retried_with_bounded_backoff(count in 0u32..200, scene in scenes()) {
         let free = World { failures: [].into(), ..scene.0 };
         let Some(action) = plan::plan(&free).node else { return Ok(()) };
-        let pause = plan::backoff(action.kind(), count);
-        prop_assert!(pause >= Duration::from_millis(50) && pause <= Duration::from_mins(5));
+        let delay = plan::backoff(action.kind(), count);
+        prop_assert!(delay >= Duration::from_millis(50) && delay <= Duration::from_mins(5));
         let mut failed = free.clone();
-        (0..count).for_each(|_| failed.failed(action.kind(), "it did not work".to_owned()));
+        (0..count).for_each(|_| failed.on_action_failed(action.kind(), "it did not work".to_owned()));
         if action.kind() == Kind::WriteLineage {
             failed.store_is_outdated = free.store_is_outdated;
         }

@@ -28,12 +28,12 @@ fn name(action: &Action) -> String {
 #[test]
 fn every_action_and_decision_is_reached() {
     let mut runner = TestRunner::deterministic();
-    let (mut acts, mut decisions) = (BTreeMap::<String, usize>::new(), BTreeMap::<&str, usize>::new());
+    let (mut actions, mut decisions) = (BTreeMap::<String, usize>::new(), BTreeMap::<&str, usize>::new());
     for _ in 0..WORLDS {
         let world = scenes().new_tree(&mut runner).unwrap().current().0;
         for line in plan::plan(&world).report.lines {
             if let Verdict::Act(action) = &line.verdict {
-                *acts.entry(name(action)).or_default() += 1;
+                *actions.entry(name(action)).or_default() += 1;
                 *decisions.entry(line.decision).or_default() += 1;
             }
         }
@@ -69,12 +69,12 @@ fn every_action_and_decision_is_reached() {
     wanted.extend(finer.map(str::to_owned));
     wanted.extend(["WriteLineage: the first, live".to_owned(), "WriteLineage: a claim".to_owned()]);
     let rare: Vec<&String> =
-        wanted.iter().filter(|name| acts.get(*name).copied().unwrap_or(0) < WORLDS / 400).collect();
-    assert!(rare.is_empty(), "hardly ever reached: {rare:?}\nof {acts:#?}");
+        wanted.iter().filter(|name| actions.get(*name).copied().unwrap_or(0) < WORLDS / 400).collect();
+    assert!(rare.is_empty(), "hardly ever reached: {rare:?}\nof {actions:#?}");
     let names = [
         "disk", "learn", "stop", "clone", "fence", "differ", "adopt", "shared", "claim", "found", "restart", "join",
         "vows", "restore", "birth", "record", "evict", "learner", "space", "defrag", "archive", "prune", "drill",
     ];
-    let silent: Vec<&&str> = names.iter().filter(|name| !decisions.contains_key(**name)).collect();
-    assert!(silent.is_empty(), "never act: {silent:?}\nof {decisions:#?}");
+    let unreached: Vec<&&str> = names.iter().filter(|name| !decisions.contains_key(**name)).collect();
+    assert!(unreached.is_empty(), "never act: {unreached:?}\nof {decisions:#?}");
 }

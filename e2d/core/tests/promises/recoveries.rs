@@ -1,9 +1,9 @@
 //! S3, S6: damaged data triggers automatic recovery only if no quorum is left, and never in a loop.
 
-use crate::worlds::{NOW, ago, archive, leader, lineage, node, see_store};
+use crate::worlds::{NOW, ago, leader, lineage, node, see_store, snapshot};
 use e2d_core::action::{Action, Kind};
 use e2d_core::lineage::{ClaimKind, LineageState};
-use e2d_core::observe::{ArchiveSeen, ExitCause, Failure, Process, World};
+use e2d_core::observe::{ExitCause, Failure, Process, SnapshotInfo, World};
 use e2d_core::plan::{Verdict, recover};
 use e2d_core::word::DataFault;
 
@@ -11,9 +11,9 @@ fn failing(size: usize, cause: fn(String) -> ExitCause) -> World {
     let lineage = lineage(size, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = leader(&lineage);
     (world.policy.recovers, world.lineage_since, world.listening_since) = (true, ago(60), ago(60));
-    see_store(&mut world, Some(&lineage), vec![archive(&lineage, 5, node(1), true)]);
+    see_store(&mut world, Some(&lineage), vec![snapshot(&lineage, 5, node(1), true)]);
     for _ in 0..3 {
-        world.exited(Process::Exited { cause: cause("panic".to_owned()), at: NOW });
+        world.on_etcd_exited(Process::Exited { cause: cause("panic".to_owned()), at: NOW });
     }
     world
 }
@@ -29,7 +29,7 @@ fn a_crash_loop_is_recovered_only_until_the_data_proves_sound() {
     assert!(recovers(&world));
     let snapshots = &mut world.store.as_mut().unwrap().value.archives;
     let live = lineage(1, 1, LineageState::Live, ClaimKind::Birth);
-    snapshots.push(ArchiveSeen { sealed: true, ..archive(&live, 5, node(1), true) });
+    snapshots.push(SnapshotInfo { sealed: true, ..snapshot(&live, 5, node(1), true) });
     assert!(!recovers(&world));
 }
 

@@ -9,7 +9,7 @@ use e2d_core::operator::resize::request;
 use e2d_core::plan::{self, Verdict, say};
 use e2d_core::resize::{Change, Preview};
 use e2d_core::rollout::{Rollout, Target};
-use e2d_core::word::{StoreWord, Word};
+use e2d_core::word::{NodeState, StoreState};
 use std::time::Duration;
 
 /// Returns the healthy leader of `size` voters, with spares on the following machines.
@@ -17,18 +17,23 @@ fn cluster(size: usize, spares: usize) -> World {
     let live = lineage(size, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = worlds::leader(&live);
     for n in size + 1..=size + spares {
-        let (known, store) = (Some(worlds::known(&live)), StoreWord::Lineage(live.lineage));
-        worlds::meet(&mut world, n, Word { known, store, ..worlds::word(n, node(n)) }, Duration::from_mins(1));
+        let (known, store) = (Some(worlds::lineage_summary(&live)), StoreState::Lineage(live.lineage));
+        worlds::add_peer(
+            &mut world,
+            n,
+            NodeState { known, store, ..worlds::empty_state(n, node(n)) },
+            Duration::from_mins(1),
+        );
     }
     for n in 2..=size + spares {
-        state(&mut world, n).versions = say::word(&world).versions;
+        state(&mut world, n).versions = say::own_state(&world).versions;
     }
     let members = world.recall.members.clone();
     store(&mut world, Lineage { members, ..live });
     world
 }
 
-fn state(world: &mut World, n: usize) -> &mut Word {
+fn state(world: &mut World, n: usize) -> &mut NodeState {
     world.peers.get_mut(&node(n)).unwrap().word.as_mut().unwrap()
 }
 
@@ -98,7 +103,7 @@ fn single_member_grows_only_if_spares_can_reach_it_and_its_store() {
     let mut world = cluster(1, 2);
     world.etcd.members.as_mut().unwrap().value[0].peer_url = "http://127.0.0.1:2380".into();
     assert_eq!(refusal(&world, &Change::Size(3)), Code::ResizeBlocked);
-    state(&mut world, 2).store = StoreWord::Absent;
+    state(&mut world, 2).store = StoreState::Absent;
     assert_eq!(refusal(&world, &Change::Size(3)), Code::ResizeNeedsSpares);
 }
 
@@ -181,7 +186,7 @@ fn disk_from_before_a_growth_must_ask_the_new_members() {
     let mut world = cluster(1, 0);
     let grown = Lineage { members: cluster(3, 0).recall.members, ..world.lineage().unwrap().clone() };
     store(&mut world, grown);
-    assert_eq!(e2d_core::interview::fellows(&world, &world.state.place.unwrap()).needed, 2);
+    assert_eq!(e2d_core::interview::known_voters(&world, &world.state.place.unwrap()).needed, 2);
 }
 
 #[test]
@@ -190,6 +195,6 @@ fn stored_size_replaces_a_copy_relayed_by_an_older_e2d() {
     submit(&mut world, &Change::Size(5));
     world.recall.lineage.as_mut().unwrap().layout = e2d_core::layout::Layout::default();
     let Verdict::Act(Action::Recall(recall)) = plan::learn::consider(&world) else { panic!("the copy was kept") };
-    world.recalled(*recall);
+    world.on_cluster_state_saved(*recall);
     assert_eq!(world.size(), 5);
 }

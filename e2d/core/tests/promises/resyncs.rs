@@ -2,7 +2,7 @@
 
 use crate::worlds::{NOW, ago, follower, lineage, node};
 use e2d_core::action::{Action, StopReason};
-use e2d_core::interview::Testimony;
+use e2d_core::interview::StartupReply;
 use e2d_core::lineage::{ClaimKind, LineageState};
 use e2d_core::memory::Phase;
 use e2d_core::observe::{DataDir, ExitCause, Gate, Hold, Process, Seen, World};
@@ -12,13 +12,13 @@ use std::time::Duration;
 fn after_exits(count: u32, cause: fn(String) -> ExitCause) -> World {
     let mut world = follower(&lineage(3, 1, LineageState::Live, ClaimKind::Birth));
     for _ in 0..count {
-        world.exited(Process::Exited { cause: cause("index out of range".to_owned()), at: NOW });
+        world.on_etcd_exited(Process::Exited { cause: cause("index out of range".to_owned()), at: NOW });
     }
-    world.interviewing(1);
+    world.on_startup_check_sent(1);
     for n in [2, 3] {
         let answer =
-            Testimony { start: 1, known: None, removed: false, serves: true, heard: None, away: false, index: 900 };
-        world.hear_testimony(node(n), answer);
+            StartupReply { start: 1, known: None, removed: false, serves: true, heard: None, away: false, index: 900 };
+        world.observe_startup_reply(node(n), answer);
     }
     world
 }
@@ -32,7 +32,7 @@ fn resync_is_recorded_before_the_data_is_retired() {
     let mut world = after_exits(3, ExitCause::Crashed);
     let Some(Action::Recall(recall)) = plan(&world).node else { panic!("{}", plan(&world).report) };
     assert_eq!(recall.resync, Some(node(1)));
-    world.recalled(*recall);
+    world.on_cluster_state_saved(*recall);
     assert!(matches!(plan(&world).node, Some(Action::Remember(state)) if state.phase == Phase::Abandoned));
 }
 
@@ -65,7 +65,7 @@ fn a_hung_etcd_is_restarted_with_a_growing_timeout() {
         assert_eq!(plan(&world).node, None);
         world.etcd.stalled = Duration::from_secs(seconds);
         assert_eq!(plan(&world).node, Some(Action::Stop { why: StopReason::Hung }));
-        world.hung();
+        world.on_etcd_hung();
     }
     assert!(world.crashes.is_looping());
 }
@@ -75,7 +75,7 @@ fn an_unpublished_learner_is_restarted_once_and_never_as_a_voter() {
     let mut world = after_exits(0, ExitCause::Crashed);
     let status = world.etcd.status;
     (world.state.phase, world.data) = (Phase::Joining, Some(DataDir::Empty));
-    world.started(Process::Running { gate: Gate::Open, since: ago(2) });
+    world.on_etcd_started(Process::Running { gate: Gate::Open, since: ago(2) });
     world.etcd.unpublished = Some(Seen { value: ago(1), at: NOW });
     let is_restarted = |world: &World| plan(world).node == Some(Action::Stop { why: StopReason::Republish });
     assert!(is_restarted(&world));

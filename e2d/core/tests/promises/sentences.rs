@@ -1,22 +1,22 @@
 //! S21: every wait and action has a readable message that includes its values.
 
 use crate::choices::{Scene, cases, scenes};
-use crate::worlds::{self, addr, lineage, node, place, url};
+use crate::worlds::{self, addr, lineage, membership, node, url};
 use e2d_core::action::{Action, Cluster, Launch, Refusal, StopReason};
 use e2d_core::auth::AuthVeto;
-use e2d_core::id::{ArchiveId, ClusterId, Digest, Epoch, LineageId, MemberId, Revision};
+use e2d_core::id::{ClusterId, Digest, Epoch, LineageId, MemberId, Revision, SnapshotId};
 use e2d_core::lineage::{ClaimKind, LineageState};
-use e2d_core::memory::{Identity, Phase, Recall, State};
-use e2d_core::observe::{ClosedArchive, Gate, Version};
+use e2d_core::memory::{Identity, Phase, SavedClusterState, State};
+use e2d_core::observe::{Gate, UnreadableSnapshot, Version};
 use e2d_core::plan::{self, Verdict};
 use e2d_core::reason::Reason;
-use e2d_core::vow::Vow;
-use e2d_core::word::Space;
+use e2d_core::vow::BootstrapVote;
+use e2d_core::word::DatabaseSize;
 use proptest::prelude::*;
 use std::time::Duration;
 
 /// Fragments that indicate `Debug` output or a formatting mistake in a message.
-const JUNK: [&str; 14] = [
+const FORBIDDEN_FRAGMENTS: [&str; 14] = [
     "Some(",
     "None",
     "Ok(",
@@ -33,8 +33,8 @@ const JUNK: [&str; 14] = [
     "Epoch(",
 ];
 
-fn is_a_sentence(text: &str) -> Result<(), String> {
-    let junk: Vec<&&str> = JUNK.iter().filter(|junk| text.contains(**junk)).collect();
+fn check_readable(text: &str) -> Result<(), String> {
+    let junk: Vec<&&str> = FORBIDDEN_FRAGMENTS.iter().filter(|junk| text.contains(**junk)).collect();
     let words = text.split_whitespace().count();
     let trimmed = text.trim() == text && !text.ends_with([',', ':', ';']);
     if junk.is_empty() && words >= 2 && trimmed { Ok(()) } else { Err(format!("no sentence ({junk:?}): {text:?}")) }
@@ -52,7 +52,7 @@ proptest! {
                 Verdict::Wait(reason) => reason.to_string(),
                 Verdict::Act(action) => action.to_string(),
             };
-            if let Err(why) = is_a_sentence(&text) {
+            if let Err(why) = check_readable(&text) {
                 return Err(TestCaseError::fail(why));
             }
         }
@@ -61,7 +61,7 @@ proptest! {
 
 /// Returns a unique index for each reason. The match is exhaustive, so a new reason fails to compile until it is added
 /// to the test.
-fn number(reason: &Reason) -> usize {
+fn reason_index(reason: &Reason) -> usize {
     match reason {
         Reason::DataNotSeen => 0,
         Reason::MembersDiffer => 75,
@@ -157,26 +157,26 @@ const REASONS: usize = 85;
 fn reasons() -> Vec<(Reason, Vec<String>)> {
     let (member, epoch) = (MemberId(0xabc), Epoch(7));
     let a = node(1);
-    let said = || "so it says 42".to_owned();
+    let detail = || "so it says 42".to_owned();
     let text = |things: &[&dyn ToString]| things.iter().map(|thing| thing.to_string()).collect::<Vec<_>>();
     vec![
         (
             Reason::Upgrade(e2d_core::rollout::Condition {
                 code: e2d_core::code::Code::UpgradeHalted,
-                message: said(),
+                message: detail(),
             }),
-            vec![said()],
+            vec![detail()],
         ),
         (Reason::DataNotSeen, vec![]),
-        (Reason::DataUnseen(said()), vec![said()]),
-        (Reason::DataUnreadable(said()), vec![said()]),
+        (Reason::DataUnseen(detail()), vec![detail()]),
+        (Reason::DataUnreadable(detail()), vec![detail()]),
         (Reason::UnexpectedData, vec![]),
         (
             Reason::OtherClusterKnown { disk: ClusterId(0xd15c), known: ClusterId(0x6e0f) },
             text(&[&ClusterId(0xd15c), &ClusterId(0x6e0f)]),
         ),
         (Reason::StoreNotSeen, vec![]),
-        (Reason::from(&e2d_core::observe::Trouble::Malformed(said())), vec![said()]),
+        (Reason::from(&e2d_core::observe::StorePollError::Malformed(detail())), vec![detail()]),
         (Reason::BackupsWithoutLineage, vec![]),
         (Reason::OldBackups, vec![]),
         (Reason::NodesMissing { present: 2, needed: 3 }, text(&[&2, &3])),
@@ -196,20 +196,20 @@ fn reasons() -> Vec<(Reason, Vec<String>)> {
         (Reason::VowsConflict, vec![]),
         (Reason::StoreNotSharedBy { node: a, ours: LineageId(9) }, text(&[&a, &LineageId(9)])),
         (Reason::ClaimUnderWay { epoch, patience: Duration::from_secs(12) }, text(&[&epoch, &12])),
-        (Reason::NotProvedGone(vec![said(), "another".to_owned()]), vec![said(), "another".to_owned()]),
+        (Reason::NotProvedGone(vec![detail(), "another".to_owned()]), vec![detail(), "another".to_owned()]),
         (Reason::EpochHasData(a), text(&[&a])),
         (Reason::NoArchive, vec![]),
         (Reason::MajorityLost { remaining: Duration::from_secs(7) }, text(&[&7])),
-        (Reason::ArchiveMissing(ArchiveId(Digest([7; 32]))), vec!["0707".to_owned()]),
+        (Reason::ArchiveMissing(SnapshotId(Digest([7; 32]))), vec!["0707".to_owned()]),
         (Reason::Keeps(a), text(&[&a])),
         (Reason::StopsFirst(a), text(&[&a])),
-        (Reason::Paused { epoch, by: said() }, text(&[&epoch, &said()])),
+        (Reason::Paused { epoch, by: detail() }, text(&[&epoch, &detail()])),
         (Reason::LostMayLive { remaining: Duration::from_secs(7) }, text(&[&7])),
         (Reason::MayBeRewritten { remaining: Duration::from_secs(7) }, text(&[&7])),
         (Reason::NothingToFollow(LineageId(7)), text(&[&LineageId(7)])),
         (
-            Reason::ArchiveClosed(ClosedArchive { lineage: None, epoch, revision: Revision(31), why: said() }),
-            text(&[&epoch, &31, &said()]),
+            Reason::ArchiveClosed(UnreadableSnapshot { lineage: None, epoch, revision: Revision(31), why: detail() }),
+            text(&[&epoch, &31, &detail()]),
         ),
         (Reason::MembersDiffer, vec![]),
         (Reason::AlarmRaised, vec![]),
@@ -220,19 +220,19 @@ fn reasons() -> Vec<(Reason, Vec<String>)> {
         (Reason::ClaimsConflict(epoch), text(&[&epoch])),
         (Reason::AnswersMissing { silent: vec![a], away: vec![node(2)], needed: 2 }, text(&[&a, &node(2), &2])),
         (Reason::DiskWentBack { witness: a }, text(&[&a])),
-        (Reason::Cloned(said()), vec![said()]),
+        (Reason::Cloned(detail()), vec![detail()]),
         (Reason::NoInvitation, vec![]),
         (Reason::NoSeat { members: 3 }, text(&[&3])),
         (Reason::NoQuorum, vec![]),
         (Reason::EtcdLocked, vec![]),
-        (Reason::SnapshotAuth(ArchiveId(Digest([7; 32])), AuthVeto::Rollback), vec!["0707".to_owned()]),
+        (Reason::SnapshotAuth(SnapshotId(Digest([7; 32])), AuthVeto::Rollback), vec!["0707".to_owned()]),
         (Reason::Settling, vec![]),
         (Reason::StillLearner, vec![]),
         (Reason::Stopping, vec![]),
         (Reason::HashesDiffer, vec![]),
         (Reason::GatedMissing { present: 1, needed: 2 }, text(&[&1, &2])),
         (Reason::OthersReopen, vec![]),
-        (Reason::DeathNotProved { member, missing: said() }, text(&[&member, &said()])),
+        (Reason::DeathNotProved { member, missing: detail() }, text(&[&member, &detail()])),
         (Reason::QuorumAtRisk { member, present: 1, voters: 2 }, text(&[&member, &1, &2])),
         (Reason::RecordLags { member }, text(&[&member])),
         (Reason::AnotherUnhealthy(member), text(&[&member])),
@@ -243,28 +243,28 @@ fn reasons() -> Vec<(Reason, Vec<String>)> {
         (Reason::ListTooOld, vec![]),
         (Reason::NoDrillWithout(member), text(&[&member])),
         (Reason::NoRoomToRestore { needed_bytes: 300 << 20, free_bytes: 77 << 20 }, text(&[&300, &77])),
-        (Reason::Backoff { message: said(), remaining: Duration::from_millis(1_500) }, text(&[&said(), &"1.5"])),
-        (Reason::Held(said()), vec![said()]),
+        (Reason::Backoff { message: detail(), remaining: Duration::from_millis(1_500) }, text(&[&detail(), &"1.5"])),
+        (Reason::Held(detail()), vec![detail()]),
         (Reason::ZonesPending { covered: 2, wanted: 3, remaining: Duration::from_secs(47) }, text(&[&2, &3, &47])),
         (
             Reason::SnapshotDamaged {
-                snapshot: ArchiveId(Digest([7; 32])),
+                snapshot: SnapshotId(Digest([7; 32])),
                 wanted: (Epoch(2), Revision(91)),
                 left: Some((Epoch(2), Revision(52))),
             },
             text(&[&91, &52, &39]),
         ),
-        (Reason::Elsewhere(said()), vec![said()]),
+        (Reason::Elsewhere(detail()), vec![detail()]),
         (
-            Reason::ArchiveIsAhead { archive: ArchiveId(Digest([7; 32])), further: 91, index: 52 },
+            Reason::ArchiveIsAhead { archive: SnapshotId(Digest([7; 32])), further: 91, index: 52 },
             vec!["0707".to_owned(), "91".to_owned(), "52".to_owned()],
         ),
         (Reason::RemovedAndAlone(MemberId(7)), vec!["0000000000000007".to_owned()]),
         (Reason::Alive(member), text(&[&member])),
-        (Reason::NotDefragmented { member, because: said() }, text(&[&member, &said()])),
+        (Reason::NotDefragmented { member, because: detail() }, text(&[&member, &detail()])),
         (Reason::DefragWasSlow { member, took: Duration::from_secs(7) }, text(&[&member, &7])),
         (Reason::ChallengePending { epoch, remaining: Duration::from_secs(12) }, text(&[&epoch, &12])),
-        (Reason::ClusterAlive { epoch, evidence: said() }, text(&[&epoch, &said()])),
+        (Reason::ClusterAlive { epoch, evidence: detail() }, text(&[&epoch, &detail()])),
         (
             Reason::FencedWithWrites {
                 ours: epoch,
@@ -276,7 +276,7 @@ fn reasons() -> Vec<(Reason, Vec<String>)> {
         ),
         (
             Reason::BackupsConflict {
-                snapshot: ArchiveId(Digest([7; 32])),
+                snapshot: SnapshotId(Digest([7; 32])),
                 revision: Revision(52),
                 last_delta: Revision(91),
                 left: Some(Revision(48)),
@@ -284,12 +284,12 @@ fn reasons() -> Vec<(Reason, Vec<String>)> {
             text(&[&"0707", &52, &91, &48]),
         ),
         (Reason::Drained, vec![]),
-        (Reason::Resizing(said()), vec![said()]),
+        (Reason::Resizing(detail()), vec![detail()]),
         (Reason::SpaceIsFreed, vec![]),
         (
             Reason::QuotaUsedUp {
                 member,
-                space: Space { file_bytes: 91_500_000, used_bytes: 0, quota_bytes: 95_000_000 },
+                space: DatabaseSize { file_bytes: 91_500_000, used_bytes: 0, quota_bytes: 95_000_000 },
             },
             text(&[&member, &91, &95]),
         ),
@@ -301,11 +301,11 @@ fn every_reason_message_is_readable_and_has_its_values() {
     let mut seen = [false; REASONS];
     for (reason, values) in reasons() {
         let text = reason.to_string();
-        is_a_sentence(&text).unwrap();
+        check_readable(&text).unwrap();
         for value in values {
             assert!(text.contains(&value), "{value:?} is not in {text:?}");
         }
-        seen[number(&reason)] = true;
+        seen[reason_index(&reason)] = true;
     }
     let missing: Vec<usize> = (0..REASONS).filter(|number| !seen[*number]).collect();
     assert!(missing.is_empty(), "no sentence for the reasons {missing:?}");
@@ -313,12 +313,12 @@ fn every_reason_message_is_readable_and_has_its_values() {
 
 /// Returns each action, with the values that its message must include. Actions that carry `Evidence` are left to the
 /// property test above, because only the planner can construct them.
-fn acts() -> Vec<(Action, Vec<String>)> {
+fn actions() -> Vec<(Action, Vec<String>)> {
     let live = lineage(3, 2, LineageState::Live, ClaimKind::Restore);
     let claim = lineage(3, 2, LineageState::Forming, ClaimKind::Restore);
-    let here = place(&live, 1);
+    let here = membership(&live, 1);
     let source = live.claim.source.unwrap();
-    let archive = ArchiveId(Digest([7; 32]));
+    let snapshot = SnapshotId(Digest([7; 32]));
     let launch = |gate: Gate| Launch {
         name: "host-a".to_owned(),
         place: here,
@@ -330,14 +330,14 @@ fn acts() -> Vec<(Action, Vec<String>)> {
     };
     let state = |phase: Phase| State { phase, place: Some(here), start: 5, ..State::default() };
     let because = State { because: Some("its data is of epoch 1".to_owned()), ..state(Phase::Abandoned) };
-    let vow = Vow { round: 4, founders: (1..=3).map(node).collect() };
-    let vows = State { vows: vec![vow], ..State::default() };
+    let vote = BootstrapVote { round: 4, founders: (1..=3).map(node).collect() };
+    let voted = State { vows: vec![vote], ..State::default() };
     let identity = Identity { node: node(1), machine: "m".to_owned(), mounted: false, former: vec![] };
-    let recall = Recall { lineage: Some(live.clone()), ..Recall::default() };
+    let recall = SavedClusterState { lineage: Some(live.clone()), ..SavedClusterState::default() };
     let remember = |state: State| Action::Remember(Box::new(state));
     let stop = |why: StopReason| Action::Stop { why };
     let refuse = |why: Refusal| Action::Refuse { why };
-    let said = || "so it says 42".to_owned();
+    let detail = || "so it says 42".to_owned();
     let text = |things: &[&dyn ToString]| things.iter().map(|thing| thing.to_string()).collect::<Vec<_>>();
     let names = |of: &e2d_core::lineage::Lineage| of.members.iter().map(|member| member.member.to_string()).collect();
     vec![
@@ -347,7 +347,7 @@ fn acts() -> Vec<(Action, Vec<String>)> {
         (remember(state(Phase::Member)), text(&[&"member", &"epoch 2", &"start 5"])),
         (remember(state(Phase::Sealed)), text(&[&"paused member", &"epoch 2"])),
         (remember(because), text(&[&"its data is of epoch 1"])),
-        (remember(vows), text(&[&node(1), &node(3), &"round 4"])),
+        (remember(voted), text(&[&node(1), &node(3), &"round 4"])),
         (Action::Recall(Box::new(recall)), text(&[&"epoch 2", &"live", &live.seq])),
         (Action::Recall(Box::default()), vec![]),
         (Action::Interview { start: 5 }, text(&[&"start 5"])),
@@ -370,7 +370,7 @@ fn acts() -> Vec<(Action, Vec<String>)> {
         (stop(StopReason::Reopen), vec![]),
         (stop(StopReason::Shutdown), vec![]),
         (stop(StopReason::Cloned(addr(9))), text(&[&addr(9)])),
-        (Action::MarkRestored { archive }, text(&[&archive])),
+        (Action::MarkRestored { archive: snapshot }, text(&[&snapshot])),
         (Action::AddLearner { node: node(1), peer_url: url(1) }, text(&[&node(1), &url(1)])),
         (Action::Promote { member: MemberId(0xabc) }, text(&[&MemberId(0xabc)])),
         (Action::Archive, vec![]),
@@ -382,28 +382,25 @@ fn acts() -> Vec<(Action, Vec<String>)> {
         ),
         (Action::LiftAlarm { members: vec![MemberId(0xabc), MemberId(7)] }, text(&[&MemberId(0xabc), &MemberId(7)])),
         (Action::Conserve, vec![]),
-        (Action::ReadBack { archive }, text(&[&archive])),
-        (
-            Action::CompareDeltas { snapshot: archive, after: Revision(71), listed: Revision(72) },
-            text(&[&archive, &71]),
-        ),
+        (Action::ReadBack { archive: snapshot }, text(&[&snapshot])),
+        (Action::CompareDeltas { snapshot, after: Revision(71), listed: Revision(72) }, text(&[&snapshot, &71])),
         (Action::Import, vec![]),
-        (Action::Drill { archive }, text(&[&archive])),
+        (Action::Drill { archive: snapshot }, text(&[&snapshot])),
         (stop(StopReason::Sealing(Epoch(2))), text(&[&"epoch 2"])),
         (refuse(Refusal::OtherLineage { disk: "aa".to_owned(), store: "bb".to_owned() }), text(&[&"aa", &"bb"])),
-        (refuse(Refusal::NewerData(said())), vec![said()]),
-        (refuse(Refusal::ForeignOwner(said())), vec![said()]),
-        (refuse(Refusal::ForeignStore(said())), vec![said()]),
-        (refuse(Refusal::StoreNotShared(said())), vec![said()]),
-        (refuse(Refusal::DataMismatch(said())), vec![said()]),
+        (refuse(Refusal::NewerData(detail())), vec![detail()]),
+        (refuse(Refusal::ForeignOwner(detail())), vec![detail()]),
+        (refuse(Refusal::ForeignStore(detail())), vec![detail()]),
+        (refuse(Refusal::StoreNotShared(detail())), vec![detail()]),
+        (refuse(Refusal::DataMismatch(detail())), vec![detail()]),
     ]
 }
 
 #[test]
 fn every_action_message_is_readable_and_has_its_values() {
-    for (action, values) in acts() {
+    for (action, values) in actions() {
         let text = action.to_string();
-        is_a_sentence(&text).unwrap();
+        check_readable(&text).unwrap();
         for value in values {
             assert!(text.contains(&value), "{value:?} is not in {text:?}");
         }

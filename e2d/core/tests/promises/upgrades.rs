@@ -1,17 +1,17 @@
 //! S4, S6: what `e2d upgrade` refuses, and the order of its steps.
 
-use crate::worlds::{archive, leader, lineage, node, see_store};
+use crate::worlds::{leader, lineage, node, see_store, snapshot};
 use e2d_core::action::Action;
 use e2d_core::code::Code;
 use e2d_core::lineage::{ClaimKind, LineageState};
-use e2d_core::observe::{ArchiveSeen, ExitCause, Hold, Process, World};
+use e2d_core::observe::{ExitCause, Hold, Process, SnapshotInfo, World};
 use e2d_core::operator::upgrade::{Change, request};
-use e2d_core::operator::{Will, end};
+use e2d_core::operator::{RequestKind, request_epoch_end};
 use e2d_core::plan::{Verdict, plan, resync, upgrade};
 use e2d_core::rollout::{Step, Target};
 use e2d_core::upgrade::{classify_exit, select};
 use e2d_core::version::{Release, Server, Versions};
-use e2d_core::word::{Departure, Word};
+use e2d_core::word::{Departure, NodeState};
 use std::time::Duration;
 
 const V4: Release = Release { minor: 4, patch: 23 };
@@ -32,7 +32,7 @@ fn cluster(release: Release) -> World {
     world
 }
 
-fn state(world: &mut World, n: usize) -> &mut Word {
+fn state(world: &mut World, n: usize) -> &mut NodeState {
     world.peers.get_mut(&node(n)).unwrap().word.as_mut().unwrap()
 }
 
@@ -43,9 +43,9 @@ fn versions(world: &mut World, n: usize) -> &mut Versions {
 /// Applies a lineage write on all nodes, with a current snapshot in the store.
 fn store(world: &mut World, action: Option<Action>) -> Target {
     let Some(Action::WriteLineage { lineage, .. }) = action else { panic!("{action:?}") };
-    see_store(world, Some(&lineage), vec![ArchiveSeen { index: 900, ..archive(&lineage, 80, node(1), true) }]);
+    see_store(world, Some(&lineage), vec![SnapshotInfo { index: 900, ..snapshot(&lineage, 80, node(1), true) }]);
     for n in [2, 3] {
-        state(world, n).known = Some(crate::worlds::known(&lineage));
+        state(world, n).known = Some(crate::worlds::lineage_summary(&lineage));
     }
     world.recall.lineage = Some((*lineage).clone());
     *lineage.etcd.unwrap()
@@ -154,14 +154,14 @@ fn crashes_of_a_new_binary_are_not_blamed_on_the_data() {
     assert_eq!((resync::obstacle(&world), classify_exit(&world, corrupt())), (None, corrupt()));
     world.binaries.installed = vec![V6];
     for _ in 0..5 {
-        world.started(running.clone());
-        world.exited(Process::Exited { cause: classify_exit(&world, corrupt()), at: world.now });
+        world.on_etcd_started(running.clone());
+        world.on_etcd_exited(Process::Exited { cause: classify_exit(&world, corrupt()), at: world.now });
     }
     assert!(world.crashes.is_looping() && resync::obstacle(&world).is_some());
     assert_eq!(plan(&world).word.data_fault, e2d_core::word::DataFault::None);
     world.binaries.installed = vec![V5];
     assert!(resync::obstacle(&world).is_some(), "the previous binary has not been tried yet");
-    world.started(running);
+    world.on_etcd_started(running);
     assert!(!world.crashes.is_looping());
 }
 
@@ -184,7 +184,7 @@ fn a_binary_replaced_in_place_must_meet_the_upgrade_conditions() {
         let mut world = cluster(from);
         world.etcd.process = Process::Absent;
         world.binaries.installed = vec![V6];
-        let verdict = upgrade::own(&world);
+        let verdict = upgrade::consider_local(&world);
         assert_eq!(verdict == Verdict::Idle, is_allowed, "{from}: {verdict:?}");
     }
 }
@@ -229,7 +229,7 @@ fn a_serving_cluster_is_not_stopped_for_a_snapshot_of_a_newer_etcd() {
         ask(&mut world, Change::To(V5.into()));
         let snapshot = &mut world.store.as_mut().unwrap().value.archives[0];
         snapshot.etcd_minor = Some(minor);
-        let will = Will::Restore { archive: snapshot.id, revision: None };
-        assert_eq!(end(&world, will, &[], "root").err().map(|refused| refused.code()), refusal);
+        let will = RequestKind::Restore { archive: snapshot.id, revision: None };
+        assert_eq!(request_epoch_end(&world, will, &[], "root").err().map(|refused| refused.code()), refusal);
     }
 }

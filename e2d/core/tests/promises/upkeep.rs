@@ -4,40 +4,40 @@
 
 use crate::choices::{Choices, Scene, cases, scenes_of};
 use crate::situations::Situation;
-use crate::worlds::{self, NOW, SMALL, ago, founder, lineage, node};
+use crate::worlds::{self, NOW, SMALL, ago, initial_member, lineage, node};
 use e2d_core::action::Action;
 use e2d_core::id::{MemberId, Revision};
 use e2d_core::lineage::{ClaimKind, LineageState};
 use e2d_core::observe::{Defragmented, Seen, World};
-use e2d_core::operator::{self, Refused};
+use e2d_core::operator::{self, RequestRefusedError};
 use e2d_core::plan::{self, Verdict, defrag, space};
 use e2d_core::quorum;
 use e2d_core::reason::Reason;
-use e2d_core::word::{EtcdWord, Space};
+use e2d_core::word::{DatabaseSize, EtcdState};
 use proptest::prelude::*;
 use std::time::Duration;
 
 const MB: u64 = 1_000_000;
 /// Most of the file is free.
-const HOLES: Space = Space { file_bytes: 900 * MB, used_bytes: 200 * MB, quota_bytes: 8_000 * MB };
+const FRAGMENTED: DatabaseSize = DatabaseSize { file_bytes: 900 * MB, used_bytes: 200 * MB, quota_bytes: 8_000 * MB };
 /// The file has reached its quota, and most of it is free.
-const OVER: Space = Space { file_bytes: 8_000 * MB, used_bytes: 200 * MB, quota_bytes: 8_000 * MB };
+const OVER_QUOTA: DatabaseSize = DatabaseSize { file_bytes: 8_000 * MB, used_bytes: 200 * MB, quota_bytes: 8_000 * MB };
 /// The data in use has itself reached the quota.
-const USED_UP: Space = Space { file_bytes: 8_000 * MB, used_bytes: 7_990 * MB, quota_bytes: 8_000 * MB };
+const USED_UP: DatabaseSize = DatabaseSize { file_bytes: 8_000 * MB, used_bytes: 7_990 * MB, quota_bytes: 8_000 * MB };
 
 /// Generates a cluster that is healthy except for fragmented or full databases.
-pub(crate) fn crowded(choices: &mut Choices<'_>, size: usize) -> World {
+pub(crate) fn large_databases(choices: &mut Choices<'_>, size: usize) -> World {
     let mut world = cluster(size);
-    let common = choices.one_of(&[HOLES, OVER, USED_UP]);
+    let common = choices.one_of(&[FRAGMENTED, OVER_QUOTA, USED_UP]);
     for n in 1..=size {
-        tell(&mut world, n, choices.one_of(&[common, common, SMALL]));
+        set_size(&mut world, n, choices.one_of(&[common, common, SMALL]));
     }
     let some = choices.pick(size + 1);
     if choices.chance(60) {
         world.etcd.full = (1..=some).map(|n| member(&world, n)).collect();
     }
     if choices.chance(60) {
-        world.compacted(Revision(choices.one_of(&[80, 79, 1])));
+        world.on_compacted(Revision(choices.one_of(&[80, 79, 1])));
         world.upkeep.compacted.iter_mut().for_each(|seen| seen.at = NOW - choices.age());
     }
     for n in 1..=choices.one_of(&[0, 0, 1, size]) {
@@ -50,7 +50,7 @@ pub(crate) fn crowded(choices: &mut Choices<'_>, size: usize) -> World {
         0 => world.etcd.listening_since = Some(NOW - choices.age()),
         1 => world.upkeep.archives = true,
         2 => world.peers.values_mut().for_each(|peer| peer.steady_since = NOW - choices.age()),
-        3 => world.peers.values_mut().filter_map(|peer| peer.word.as_mut()).for_each(|word| word.archives = true),
+        3 => world.peers.values_mut().filter_map(|peer| peer.word.as_mut()).for_each(|state| state.archives = true),
         _ => {}
     }
     world
@@ -62,11 +62,11 @@ fn cluster(size: usize) -> World {
 }
 
 fn member(world: &World, n: usize) -> MemberId {
-    world.lineage().unwrap().founder_member(&founder(n))
+    world.lineage().unwrap().initial_member_id(&initial_member(n))
 }
 
 /// Sets the database size of node `n`.
-fn tell(world: &mut World, n: usize, space: Space) {
+fn set_size(world: &mut World, n: usize, space: DatabaseSize) {
     if n == 1 {
         world.etcd.space = Some(Seen { value: space, at: NOW });
     } else {
@@ -74,31 +74,31 @@ fn tell(world: &mut World, n: usize, space: Space) {
     }
 }
 
-fn all(world: &mut World, space: Space) {
-    (1..=world.policy.size).for_each(|n| tell(world, n, space));
+fn set_all_sizes(world: &mut World, space: DatabaseSize) {
+    (1..=world.policy.size).for_each(|n| set_size(world, n, space));
 }
 
 /// Applies the next planned maintenance action, advances time by a few seconds, and returns the first verdict.
 fn step(world: &mut World) -> Verdict {
     let plan = plan::plan(world);
     match &plan.members {
-        Some(Action::Compact { to }) => world.compacted(*to),
-        Some(Action::LiftAlarm { members }) => world.lifted(members),
+        Some(Action::Compact { to }) => world.on_compacted(*to),
+        Some(Action::LiftAlarm { members }) => world.on_nospace_disarmed(members),
         Some(Action::Defragment { member: id, .. }) => {
             let n = (1..=world.policy.size).find(|n| member(world, *n) == *id).unwrap();
             let before = if n == 1 { world.space() } else { world.peers[&node(n)].word.as_ref().unwrap().space };
-            let left = before.map(|space| Space { file_bytes: space.used_bytes, ..space }).unwrap();
-            tell(world, n, left);
-            world.defragmented(*id, Defragmented { took: Duration::from_secs(1), left });
+            let left = before.map(|space| DatabaseSize { file_bytes: space.used_bytes, ..space }).unwrap();
+            set_size(world, n, left);
+            world.on_defragmented(*id, Defragmented { took: Duration::from_secs(1), left });
         }
         _ => {}
     }
-    pass(world, Duration::from_secs(4));
+    advance(world, Duration::from_secs(4));
     plan.report.lines.into_iter().next().map_or(Verdict::Idle, |line| line.verdict)
 }
 
 /// Advances time and refreshes etcd's observations without changing their values.
-fn pass(world: &mut World, time: Duration) {
+fn advance(world: &mut World, time: Duration) {
     world.now = world.now + time;
     let (now, etcd) = (world.now, &mut world.etcd);
     etcd.heard.values_mut().for_each(|at| *at = now);
@@ -119,7 +119,7 @@ fn defragments(verdict: &Verdict) -> Option<(MemberId, Option<MemberId>)> {
 #[test]
 fn members_are_defragmented_one_at_a_time_with_the_leader_last() {
     let mut world = cluster(3);
-    all(&mut world, HOLES);
+    set_all_sizes(&mut world, FRAGMENTED);
     let mut done = Vec::new();
     while let Some(next) = defragments(&step(&mut world)) {
         done.push(next);
@@ -136,23 +136,23 @@ fn defrag_is_skipped_if_it_would_free_little() {
     let mut world = cluster(3);
     for (space, is_due) in [
         (SMALL, false),
-        (HOLES, true),
-        (Space { used_bytes: 500 * MB, ..HOLES }, false),
-        (Space { file_bytes: 90 * MB, used_bytes: 1, ..HOLES }, false),
+        (FRAGMENTED, true),
+        (DatabaseSize { used_bytes: 500 * MB, ..FRAGMENTED }, false),
+        (DatabaseSize { file_bytes: 90 * MB, used_bytes: 1, ..FRAGMENTED }, false),
         (USED_UP, false),
-        (Space { used_bytes: 6_000 * MB, file_bytes: 7_000 * MB, ..OVER }, true),
+        (DatabaseSize { used_bytes: 6_000 * MB, file_bytes: 7_000 * MB, ..OVER_QUOTA }, true),
     ] {
-        tell(&mut world, 2, space);
+        set_size(&mut world, 2, space);
         assert_eq!(defragments(&defrag::consider(&world)).is_some(), is_due, "{space:?}");
     }
     world.policy.defrag_gain_bytes = 0;
     assert_eq!(defrag::consider(&world), Verdict::Idle, "by order alone");
     // A single node has no other member to serve while it is defragmented.
     let mut alone = cluster(1);
-    all(&mut alone, HOLES);
+    set_all_sizes(&mut alone, FRAGMENTED);
     assert_eq!(defrag::consider(&alone), Verdict::Idle);
     assert!(operator::defragment(&alone, member(&alone, 1)).is_ok(), "by order");
-    all(&mut alone, Space { file_bytes: 2_000 * MB, ..HOLES });
+    set_all_sizes(&mut alone, DatabaseSize { file_bytes: 2_000 * MB, ..FRAGMENTED });
     assert_eq!(defragments(&defrag::consider(&alone)), Some((member(&alone, 1), None)));
 }
 
@@ -161,11 +161,11 @@ fn defrag_is_skipped_if_it_would_free_little() {
 #[test]
 fn slow_defrag_postpones_the_other_members() {
     let mut world = cluster(3);
-    all(&mut world, HOLES);
+    set_all_sizes(&mut world, FRAGMENTED);
     let (slow, next) = (member(&world, 2), member(&world, 3));
-    tell(&mut world, 2, SMALL);
+    set_size(&mut world, 2, SMALL);
     let took = Duration::from_secs(8);
-    world.defragmented(slow, Defragmented { took, left: SMALL });
+    world.on_defragmented(slow, Defragmented { took, left: SMALL });
     assert_eq!(defrag::consider(&world), Verdict::Wait(Reason::DefragWasSlow { member: slow, took }));
     assert!(operator::defragment(&world, next).is_ok());
     world.etcd.written_at = Some(ago(61));
@@ -176,31 +176,33 @@ fn slow_defrag_postpones_the_other_members() {
 /// reason.
 #[test]
 fn blocked_defrag_reports_the_reason() {
-    type Trouble = fn(&mut World, MemberId);
-    fn word(world: &mut World) -> &mut e2d_core::word::Word {
+    type Fault = fn(&mut World, MemberId);
+    fn peer_state(world: &mut World) -> &mut e2d_core::word::NodeState {
         world.peers.get_mut(&node(3)).unwrap().word.as_mut().unwrap()
     }
-    let troubles: [(&str, Trouble); 9] = [
+    let faults: [(&str, Fault); 9] = [
         ("is unreachable", |world, id| {
             world.etcd.heard.insert(id, ago(4));
         }),
         ("has not reported its state", |world, _| world.peers.get_mut(&node(3)).unwrap().alive = false),
-        ("is not serving", |world, _| word(world).progress.as_mut().unwrap().serves = false),
+        ("is not serving", |world, _| peer_state(world).progress.as_mut().unwrap().serves = false),
         ("serving for only 5 s", |world, _| world.peers.get_mut(&node(3)).unwrap().steady_since = ago(5)),
-        ("899 raft entries behind", |world, _| word(world).progress.as_mut().unwrap().index = 1),
+        ("899 raft entries behind", |world, _| peer_state(world).progress.as_mut().unwrap().index = 1),
         ("is still a learner", |world, _| world.etcd.members.as_mut().unwrap().value[2].learner = true),
         ("leader for only 7 s", |world, _| world.etcd.listening_since = Some(ago(7))),
         ("quorum: 1 of 2 voters", |world, _| world.etcd.members.as_mut().unwrap().value.truncate(2)),
         ("epoch 1 is pausing", |world, _| world.recall.lineage.as_mut().unwrap().state = LineageState::Pausing),
     ];
-    for (said, trouble) in troubles {
+    for (message, fault) in faults {
         let mut world = cluster(3);
-        tell(&mut world, 2, HOLES);
+        set_size(&mut world, 2, FRAGMENTED);
         let (other, next) = (member(&world, 3), member(&world, 2));
-        trouble(&mut world, other);
-        let Verdict::Wait(reason) = defrag::consider(&world) else { panic!("{said}: {:?}", defrag::consider(&world)) };
-        assert!(reason.to_string().contains(said), "{reason} does not say that it {said}");
-        assert_eq!(operator::defragment(&world, next), Err(Refused::Unsafe(reason)));
+        fault(&mut world, other);
+        let Verdict::Wait(reason) = defrag::consider(&world) else {
+            panic!("{message}: {:?}", defrag::consider(&world))
+        };
+        assert!(reason.to_string().contains(message), "{reason} does not say that it {message}");
+        assert_eq!(operator::defragment(&world, next), Err(RequestRefusedError::Unsafe(reason)));
     }
     // A removed node still leads according to a stale member list, whose only member is another node.
     let mut world = cluster(3);
@@ -222,7 +224,7 @@ fn blocked_defrag_reports_the_reason() {
 fn nospace_recovery_compacts_defragments_and_disarms() {
     let mut world = cluster(3);
     world.etcd.status.as_mut().unwrap().value.revision = Revision(50_000);
-    all(&mut world, OVER);
+    set_all_sizes(&mut world, OVER_QUOTA);
     let gone = MemberId(0xdead);
     world.etcd.full = [member(&world, 2), gone].into();
     assert_eq!(step(&mut world), Verdict::Act(Action::Compact { to: Revision(49_000) }));
@@ -233,7 +235,7 @@ fn nospace_recovery_compacts_defragments_and_disarms() {
     assert_eq!(step(&mut world), Verdict::Act(Action::LiftAlarm { members: full }));
     assert_eq!(step(&mut world), Verdict::Idle);
     // A poll that began before the alarm was disarmed still shows it.
-    world.see_full([gone].into(), world.now - Duration::from_secs(9));
+    world.observe_nospace([gone].into(), world.now - Duration::from_secs(9));
     assert!(world.etcd.full.is_empty());
 }
 
@@ -243,7 +245,7 @@ fn nospace_recovery_first_keeps_history_that_deltas_need() {
     let mut world = cluster(3);
     world.etcd.status.as_mut().unwrap().value.revision = Revision(50_000);
     world.upkeep.recorded = Some(Revision(7_000));
-    all(&mut world, USED_UP);
+    set_all_sizes(&mut world, USED_UP);
     world.etcd.full = [member(&world, 1)].into();
     assert_eq!(step(&mut world), Verdict::Act(Action::Compact { to: Revision(7_000) }));
     (0..3).for_each(|_| assert!(defragments(&step(&mut world)).is_some()));
@@ -253,7 +255,7 @@ fn nospace_recovery_first_keeps_history_that_deltas_need() {
     assert!(matches!(reason, Reason::QuotaUsedUp { .. }), "{reason}");
     // A client deletes keys.
     world.etcd.status.as_mut().unwrap().value.revision = Revision(50_001);
-    pass(&mut world, Duration::from_mins(1));
+    advance(&mut world, Duration::from_mins(1));
     assert_eq!(step(&mut world), Verdict::Act(Action::Compact { to: Revision(50_001) }));
 }
 
@@ -267,7 +269,7 @@ fn nospace_alarm_is_disarmed_if_the_database_is_below_quota() {
     assert!(matches!(space::consider(&world), Verdict::Wait(Reason::NotDefragmented { .. })), "nobody knows");
 }
 
-const CROWDED: &[Situation] = &[crowded];
+const LARGE_DATABASES: &[Situation] = &[large_databases];
 
 proptest! {
     #![proptest_config(cases(3_000))]
@@ -275,18 +277,18 @@ proptest! {
     /// S4, S5: no member is defragmented, automatically or on request, while another is down, catching up or just
     /// started, or if the others lack quorum. No alarm is disarmed for a member near its quota.
     #[test]
-    fn defrag_runs_only_while_all_other_members_serve(scene in scenes_of(CROWDED), nth in 0usize..5) {
+    fn defrag_runs_only_while_all_other_members_serve(scene in scenes_of(LARGE_DATABASES), nth in 0usize..5) {
         let Scene(world) = &scene;
         let Some(members) = world.members() else { return Ok(()) };
-        let ordered = members.get(nth).and_then(|member| operator::defragment(world, member.id).ok());
-        for action in plan::plan(world).members.into_iter().chain(ordered) {
+        let requested = members.get(nth).and_then(|member| operator::defragment(world, member.id).ok());
+        for action in plan::plan(world).members.into_iter().chain(requested) {
             if let Action::LiftAlarm { members: lifted } = &action {
                 let known = |id: &MemberId| members.iter().find(|member| member.id == *id);
                 for member in lifted.iter().filter_map(known) {
-                    let told = member.node().and_then(|node| world.peers.get(&node)?.word.as_ref()?.space);
+                    let reported = member.node().and_then(|node| world.peers.get(&node)?.word.as_ref()?.space);
                     let own = world.state.place.is_some_and(|place| place.member == member.id);
                     let left = world.upkeep.defragmented.get(&member.id).filter(|last| world.now.since(last.at).as_secs() < 10);
-                    let space = left.map(|last| last.value.left).or(if own { world.space() } else { told });
+                    let space = left.map(|last| last.value.left).or(if own { world.space() } else { reported });
                     prop_assert!(space.is_some_and(|space| space.file_bytes * 5 <= space.quota_bytes * 4), "{action}");
                 }
             }
@@ -294,13 +296,13 @@ proptest! {
             prop_assert!(world.leads());
             for other in members.iter().filter(|other| world.state.place.is_none_or(|place| place.member != other.id)) {
                 let peer = other.node().and_then(|node| world.peers.get(&node));
-                let Some(word) = peer.filter(|peer| peer.alive).and_then(|peer| peer.word.as_ref()) else {
+                let Some(state) = peer.filter(|peer| peer.alive).and_then(|peer| peer.word.as_ref()) else {
                     return Err(TestCaseError::fail(format!("{action}, and {} says nothing", other.id)));
                 };
                 let heard = world.etcd.heard.get(&other.id).is_some_and(|at| world.now.since(*at).as_secs() <= 3);
-                let serves = word.etcd == EtcdWord::Open && word.progress.is_some_and(|progress| progress.serves);
+                let serves = state.etcd == EtcdState::Open && state.progress.is_some_and(|progress| progress.serves);
                 prop_assert!(heard && serves && !other.learner, "{action}, and {} is away", other.id);
-                prop_assert!(other.id != *member || !word.archives, "{action}, which is being archived");
+                prop_assert!(other.id != *member || !state.archives, "{action}, which is being archived");
             }
             prop_assert!(members.len() == 1 || quorum::reached(members.len() - 1, members.len()), "{action}");
             prop_assert!(heir.is_none_or(|heir| heir != *member && members.iter().any(|member| member.id == heir)));

@@ -1,15 +1,16 @@
 //! Fixture worlds and their building blocks.
 
-use e2d_core::id::{ArchiveId, BootId, Digest, Epoch, LineageId, MemberId, NodeId, Nonce, Revision};
+use e2d_core::id::{BootId, Digest, Epoch, LineageId, MemberId, NodeId, Nonce, Revision, SnapshotId};
 use e2d_core::layout::Layout;
-use e2d_core::lineage::{Claim, ClaimKind, FORMAT, Founder, Lineage, LineageState, Recorded, Source};
+use e2d_core::lineage::{Claim, ClaimKind, FORMAT, InitialMember, Lineage, LineageState, Source, StoredMember};
 use e2d_core::liveness::{self, LivenessRecord};
-use e2d_core::memory::{Heard, Identity, Phase, Place, Recall, State};
+use e2d_core::memory::{Identity, Membership, PeerPosition, Phase, SavedClusterState, State};
 use e2d_core::observe::{
-    ArchiveSeen, DataDir, DiskData, Gate, Me, Member, Peer, Policy, Process, Seen, Status, StoreView, Version, World,
+    DataDir, DiskData, Gate, LocalNode, Member, Peer, Policy, Process, Seen, SnapshotInfo, Status, StoreView, Version,
+    World,
 };
 use e2d_core::time::Moment;
-use e2d_core::word::{EtcdWord, Invitation, Known, Progress, Space, StoreWord, Word};
+use e2d_core::word::{DatabaseSize, EtcdState, Invitation, LineageSummary, NodeState, Progress, StoreState};
 use std::net::SocketAddr;
 use std::time::Duration;
 
@@ -19,7 +20,8 @@ pub(crate) const NOW: Moment = Moment(100_000_000_000);
 pub(crate) const LINEAGE: LineageId = LineageId(0xa11ce);
 
 /// A database that needs no maintenance.
-pub(crate) const SMALL: Space = Space { file_bytes: 90_000_000, used_bytes: 80_000_000, quota_bytes: 8_000_000_000 };
+pub(crate) const SMALL: DatabaseSize =
+    DatabaseSize { file_bytes: 90_000_000, used_bytes: 80_000_000, quota_bytes: 8_000_000_000 };
 
 /// Returns the moment `seconds` before `NOW`.
 pub(crate) fn ago(seconds: u64) -> Moment {
@@ -44,25 +46,25 @@ pub(crate) fn name(node: NodeId) -> String {
 }
 
 /// Returns the gossiped state of an empty node with ID `node` on machine `n`.
-pub(crate) fn word(n: usize, node: NodeId) -> Word {
-    Word {
+pub(crate) fn empty_state(n: usize, node: NodeId) -> NodeState {
+    NodeState {
         name: name(node),
         peer_url: url(n),
         client_url: format!("http://10.0.0.{n}:2379"),
         machine: format!("machine{n}"),
-        store: StoreWord::Absent,
-        ..Word::default()
+        store: StoreState::Absent,
+        ..NodeState::default()
     }
 }
 
-pub(crate) fn founder(n: usize) -> Founder {
-    Founder { node: node(n), name: name(node(n)), peer_url: url(n) }
+pub(crate) fn initial_member(n: usize) -> InitialMember {
+    InitialMember { node: node(n), name: name(node(n)), peer_url: url(n) }
 }
 
 /// Returns a lineage object with `size` initial members, on machines 1 and up.
 pub(crate) fn lineage(size: usize, epoch: u64, state: LineageState, kind: ClaimKind) -> Lineage {
     let source = Source {
-        archive: ArchiveId(Digest([7; 32])),
+        archive: SnapshotId(Digest([7; 32])),
         epoch: Epoch(epoch.saturating_sub(1)),
         revision: Revision(40),
         bump: 1_000_000_000,
@@ -71,7 +73,7 @@ pub(crate) fn lineage(size: usize, epoch: u64, state: LineageState, kind: ClaimK
         nonce: Nonce(0xc1a1 + u128::from(epoch)),
         by: node(1),
         kind,
-        founders: (1..=size).map(founder).collect(),
+        founders: (1..=size).map(initial_member).collect(),
         source: (kind != ClaimKind::Birth).then_some(source),
         evidence: vec!["told so".to_owned()],
         adopted: None,
@@ -91,14 +93,14 @@ pub(crate) fn lineage(size: usize, epoch: u64, state: LineageState, kind: ClaimK
         layout: Layout::default(),
         etcd: None,
     };
-    lineage.members = (1..=size).map(|n| recorded(&lineage, n)).collect();
+    lineage.members = (1..=size).map(|n| stored_member(&lineage, n)).collect();
     lineage
 }
 
-fn recorded(lineage: &Lineage, n: usize) -> Recorded {
-    Recorded {
+fn stored_member(lineage: &Lineage, n: usize) -> StoredMember {
+    StoredMember {
         node: Some(node(n)),
-        member: lineage.founder_member(&founder(n)),
+        member: lineage.initial_member_id(&initial_member(n)),
         peer_url: url(n),
         instance: None,
         launch: None,
@@ -110,39 +112,39 @@ fn recorded(lineage: &Lineage, n: usize) -> Recorded {
 }
 
 /// Returns the cluster and member IDs of initial member `n`.
-pub(crate) fn place(lineage: &Lineage, n: usize) -> Place {
-    Place {
+pub(crate) fn membership(lineage: &Lineage, n: usize) -> Membership {
+    Membership {
         lineage: lineage.lineage,
         epoch: lineage.epoch,
         claim: lineage.claim.nonce,
         cluster: lineage.cluster_id(),
-        member: lineage.founder_member(&founder(n)),
+        member: lineage.initial_member_id(&initial_member(n)),
         archive: lineage.claim.source.map(|source| source.archive),
     }
 }
 
 /// Returns the gossiped state of healthy member `n`.
-pub(crate) fn member_word(lineage: &Lineage, n: usize) -> Word {
-    Word {
+pub(crate) fn member_state(lineage: &Lineage, n: usize) -> NodeState {
+    NodeState {
         phase: Phase::Member,
-        place: Some(place(lineage, n)),
+        place: Some(membership(lineage, n)),
         start: 1,
         has_data: true,
-        known: Some(known(lineage)),
-        store: StoreWord::Lineage(lineage.lineage),
-        etcd: EtcdWord::Open,
+        known: Some(lineage_summary(lineage)),
+        store: StoreState::Lineage(lineage.lineage),
+        etcd: EtcdState::Open,
         progress: Some(Progress { term: 3, index: 900, revision: Revision(80), leads: false, serves: true }),
         space: Some(SMALL),
-        ..word(n, node(n))
+        ..empty_state(n, node(n))
     }
 }
 
-pub(crate) fn known(lineage: &Lineage) -> Known {
-    Known { lineage: lineage.lineage, epoch: lineage.epoch, seq: lineage.seq, state: lineage.state }
+pub(crate) fn lineage_summary(lineage: &Lineage) -> LineageSummary {
+    LineageSummary { lineage: lineage.lineage, epoch: lineage.epoch, seq: lineage.seq, state: lineage.state }
 }
 
 /// Returns the data directory of a member whose etcd has run.
-pub(crate) fn disk(place: &Place) -> DataDir {
+pub(crate) fn disk(place: &Membership) -> DataDir {
     DataDir::Member(DiskData {
         cluster: place.cluster,
         member: place.member,
@@ -154,9 +156,9 @@ pub(crate) fn disk(place: &Place) -> DataDir {
     })
 }
 
-pub(crate) fn archive(lineage: &Lineage, revision: i64, node: NodeId, verified: bool) -> ArchiveSeen {
-    ArchiveSeen {
-        id: ArchiveId(Digest::of(format!("{} {revision} {node} {verified}", lineage.epoch).as_bytes())),
+pub(crate) fn snapshot(lineage: &Lineage, revision: i64, node: NodeId, verified: bool) -> SnapshotInfo {
+    SnapshotInfo {
+        id: SnapshotId(Digest::of(format!("{} {revision} {node} {verified}", lineage.epoch).as_bytes())),
         lineage: lineage.lineage,
         epoch: lineage.epoch,
         revision: Revision(revision),
@@ -172,39 +174,39 @@ pub(crate) fn archive(lineage: &Lineage, revision: i64, node: NodeId, verified: 
 }
 
 /// Adds a live peer on machine `n`, whose gossiped state has been unchanged for `steady`.
-pub(crate) fn meet(world: &mut World, n: usize, told: Word, steady: Duration) {
-    let node = told.name.rsplit_once('-').and_then(|(_, id)| id.parse().ok()).unwrap_or(node(n));
+pub(crate) fn add_peer(world: &mut World, n: usize, state: NodeState, steady: Duration) {
+    let node = state.name.rsplit_once('-').and_then(|(_, id)| id.parse().ok()).unwrap_or(node(n));
     let peer = Peer {
         boot: BootId(0xb007 + n as u64),
         addr: addr(n),
         alive: true,
         heard_at: Some(world.now),
-        word: Some(told),
+        word: Some(state),
         steady_since: world.now - steady,
         store_since: world.now - steady,
     };
     world.peers.insert(node, peer);
 }
 
-pub(crate) fn see_store(world: &mut World, lineage: Option<&Lineage>, archives: Vec<ArchiveSeen>) {
+pub(crate) fn see_store(world: &mut World, lineage: Option<&Lineage>, snapshots: Vec<SnapshotInfo>) {
     let lineage = lineage.map(|lineage| (lineage.clone(), Version(format!("v{}", lineage.seq))));
-    let value = StoreView { lineage, archives, ..StoreView::default() };
+    let value = StoreView { lineage, archives: snapshots, ..StoreView::default() };
     world.store = Some(Seen { value, at: ago(1) });
 }
 
 /// Returns an empty node 1, which has been running for a while but has seen neither peers nor the store.
-pub(crate) fn quiet(size: usize, has_store: bool) -> World {
+pub(crate) fn empty_node(size: usize, has_store: bool) -> World {
     let policy = Policy { size, has_store, ..Policy::default() };
-    let me = Me {
+    let me = LocalNode {
         label: "host".to_owned(),
         boot: BootId(0xb001),
         peer_url: url(1),
         client_url: "http://10.0.0.1:2379".to_owned(),
         machine: "machine1".to_owned(),
-        ..Me::default()
+        ..LocalNode::default()
     };
     let identity = Identity { node: node(1), machine: me.machine.clone(), mounted: false, former: vec![] };
-    let mut world = World::new(NOW, policy, me, Some(identity), State::default(), Recall::default());
+    let mut world = World::new(NOW, policy, me, Some(identity), State::default(), SavedClusterState::default());
     for (n, byte) in (1..).zip(&mut world.entropy) {
         *byte = n;
     }
@@ -214,22 +216,22 @@ pub(crate) fn quiet(size: usize, has_store: bool) -> World {
 }
 
 /// Returns node 1 with data of `lineage`, and etcd not running.
-pub(crate) fn settled(lineage: &Lineage, phase: Phase) -> World {
-    let mut world = quiet(lineage.claim.founders.len(), true);
+pub(crate) fn node_with_data(lineage: &Lineage, phase: Phase) -> World {
+    let mut world = empty_node(lineage.claim.founders.len(), true);
     world.recall.lineage = Some(lineage.clone());
     let opened = phase != Phase::Founding;
-    world.state = State { phase, place: Some(place(lineage, 1)), start: 1, ran: true, opened, ..State::default() };
+    world.state = State { phase, place: Some(membership(lineage, 1)), start: 1, ran: true, opened, ..State::default() };
     world.state.home = (phase == Phase::Member).then(|| world.me.peer_url.clone());
-    (world.data, world.free_bytes) = (Some(disk(&place(lineage, 1))), Some(100 << 30));
-    world.see_disk_revision(Some(Revision(40)));
+    (world.data, world.free_bytes) = (Some(disk(&membership(lineage, 1))), Some(100 << 30));
+    world.observe_disk_revision(Some(Revision(40)));
     see_store(&mut world, Some(lineage), vec![]);
     world
 }
 
 /// Returns node 1 as the leader of a healthy cluster.
 pub(crate) fn leader(lineage: &Lineage) -> World {
-    let mut world = settled(lineage, Phase::Member);
-    let me = place(lineage, 1).member;
+    let mut world = node_with_data(lineage, Phase::Member);
+    let me = membership(lineage, 1).member;
     world.recall.members.clone_from(&lineage.members);
     world.etcd.process = Process::Running { gate: Gate::Open, since: ago(4_000) };
     let status = Status { leader: Some(me), term: 3, index: 900, revision: Revision(80), learner: false };
@@ -239,18 +241,18 @@ pub(crate) fn leader(lineage: &Lineage) -> World {
     world.etcd.listening_since = Some(ago(4_000));
     let mut listed = Vec::new();
     for n in 1..=lineage.claim.founders.len() {
-        let id = lineage.founder_member(&founder(n));
+        let id = lineage.initial_member_id(&initial_member(n));
         listed.push(Member { id, name: name(node(n)), peer_url: url(n), more_urls: vec![], learner: false });
         if n > 1 {
             world.etcd.heard.insert(id, NOW);
-            meet(&mut world, n, member_word(lineage, n), Duration::from_mins(10));
+            add_peer(&mut world, n, member_state(lineage, n), Duration::from_mins(10));
             world.recall.addresses.insert(node(n), addr(n).to_string());
-            let heard = Heard { start: 1, boot: Some(BootId(0xb007 + n as u64)), term: 3, index: 900 };
+            let heard = PeerPosition { start: 1, boot: Some(BootId(0xb007 + n as u64)), term: 3, index: 900 };
             world.recall.heard.insert(node(n), heard);
         }
     }
     world.etcd.members = Some(Seen { value: listed, at: NOW });
-    world.recall.members = e2d_core::plan::record::of(&world, world.members().unwrap_or_default());
+    world.recall.members = e2d_core::plan::record::build(&world, world.members().unwrap_or_default());
     world.archived = Some(Seen { value: Revision(80), at: ago(60) });
     world.pruned_at = Some(ago(60));
     world
@@ -259,14 +261,14 @@ pub(crate) fn leader(lineage: &Lineage) -> World {
 /// Returns node 1 as a follower in a healthy cluster.
 pub(crate) fn follower(lineage: &Lineage) -> World {
     let mut world = leader(lineage);
-    follow(&mut world, lineage);
+    make_follower(&mut world, lineage);
     world
 }
 
 /// Makes node 2 the leader.
-pub(crate) fn follow(world: &mut World, lineage: &Lineage) {
+pub(crate) fn make_follower(world: &mut World, lineage: &Lineage) {
     if let Some(status) = &mut world.etcd.status {
-        status.value.leader = Some(lineage.founder_member(&founder(2)));
+        status.value.leader = Some(lineage.initial_member_id(&initial_member(2)));
     }
     (world.etcd.listening_since, world.archived) = (None, None);
     world.etcd.heard.clear();
@@ -276,7 +278,7 @@ pub(crate) fn follow(world: &mut World, lineage: &Lineage) {
 }
 
 /// Returns the leader's invitation for node `n` to join as `member`.
-pub(crate) fn offer(lineage: &Lineage, n: usize, member: MemberId) -> Invitation {
+pub(crate) fn invitation_for(lineage: &Lineage, n: usize, member: MemberId) -> Invitation {
     let listed = lineage.members.iter().filter_map(|listed| Some((name(listed.node?), listed.peer_url.clone())));
     Invitation {
         node: node(n),
@@ -289,13 +291,13 @@ pub(crate) fn offer(lineage: &Lineage, n: usize, member: MemberId) -> Invitation
 }
 
 /// Returns the world after a challenge of the members that look replaced, which none of them has answered.
-pub(crate) fn unanswered(world: &World) -> World {
+pub(crate) fn after_unanswered_challenge(world: &World) -> World {
     let mut world = world.clone();
     let Some(duty) = liveness::duty(&world) else { return world };
     let record = duty.update(&LivenessRecord::default()).unwrap_or_default();
     for at in [world.now - liveness::TIMEOUT, world.now] {
         world.now = at;
-        world.see_liveness(duty.cluster, at, Ok(record.clone()));
+        world.observe_liveness(duty.cluster, at, Ok(record.clone()));
     }
     world
 }

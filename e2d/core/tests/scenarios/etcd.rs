@@ -22,9 +22,9 @@ pub(crate) struct Cluster {
 pub(crate) type Clusters = BTreeMap<ClusterId, Cluster>;
 
 /// Creates the cluster of these initial members, deriving member IDs as etcd does.
-pub(crate) fn found(launch: &Launch, revision: Revision) -> Cluster {
+pub(crate) fn bootstrap(launch: &Launch, revision: Revision) -> Cluster {
     let member = |(_, url): &(String, String)| Member {
-        id: raftid::founder(&[url], &launch.token),
+        id: raftid::initial_member_id(&[url], &launch.token),
         name: String::new(),
         peer_url: url.clone(),
         more_urls: vec![],
@@ -36,7 +36,7 @@ pub(crate) fn found(launch: &Launch, revision: Revision) -> Cluster {
 /// Starts etcd on the data of `host`, creating the data if there is none.
 pub(crate) fn start(clusters: &mut Clusters, host: &mut Host, launch: &Launch) {
     if launch.cluster == Founds::New {
-        clusters.entry(launch.place.cluster).or_insert_with(|| found(launch, Revision(1)));
+        clusters.entry(launch.place.cluster).or_insert_with(|| bootstrap(launch, Revision(1)));
     }
     host.disk.data.get_or_insert((launch.place.cluster, launch.place.member, 0));
     host.etcd = Some(launch.gate);

@@ -2,10 +2,10 @@
 
 use crate::store::Access;
 use e2d_core::id::{BootId, ClusterId, MemberId};
-use e2d_core::memory::{Identity, Recall, State};
-use e2d_core::observe::{DataDir, DiskData, Gate, Me, Policy, World};
+use e2d_core::memory::{Identity, SavedClusterState, State};
+use e2d_core::observe::{DataDir, DiskData, Gate, LocalNode, Policy, World};
 use e2d_core::time::Moment;
-use e2d_core::word::Word;
+use e2d_core::word::NodeState;
 use std::net::SocketAddr;
 
 /// A host's persistent state. `data` is etcd's cluster ID, member ID and raft index.
@@ -13,7 +13,7 @@ use std::net::SocketAddr;
 pub(crate) struct Disk {
     pub(crate) identity: Option<Identity>,
     pub(crate) state: State,
-    pub(crate) recall: Recall,
+    pub(crate) recall: SavedClusterState,
     pub(crate) data: Option<(ClusterId, MemberId, u64)>,
     pub(crate) damaged: bool,
 }
@@ -22,11 +22,11 @@ pub(crate) struct Disk {
 pub(crate) struct Host {
     pub(crate) n: usize,
     pub(crate) disk: Disk,
-    pub(crate) kept: Option<Disk>,
+    pub(crate) saved_disk: Option<Disk>,
     pub(crate) readable: bool,
     pub(crate) world: Option<World>,
     pub(crate) etcd: Option<Gate>,
-    pub(crate) word: Option<Word>,
+    pub(crate) gossiped: Option<NodeState>,
     pub(crate) access: Access,
     /// The index of its backup store.
     pub(crate) store: usize,
@@ -47,11 +47,11 @@ impl Host {
         Self {
             n,
             disk: Disk::default(),
-            kept: None,
+            saved_disk: None,
             readable: true,
             world: None,
             etcd: None,
-            word: None,
+            gossiped: None,
             access: Access::Open,
             store: 0,
             gossip_cut: false,
@@ -75,23 +75,23 @@ impl Host {
     /// Starts e2d with the state on its disk.
     pub(crate) fn boot(&mut self, now: Moment, policy: &Policy) {
         self.boots += 1;
-        let me = Me {
+        let me = LocalNode {
             label: format!("host{}", self.n),
             boot: BootId(100 * self.n as u64 + self.boots),
             peer_url: self.peer_url(),
             client_url: self.peer_url().replace("2380", "2379"),
             machine: format!("machine{}", self.n),
             mounted: true,
-            ..Me::default()
+            ..LocalNode::default()
         };
         let Disk { identity, state, recall, .. } = self.disk.clone();
         self.world = Some(World::new(now, policy.clone(), me, identity, state, recall));
-        self.word = None;
+        self.gossiped = None;
     }
 
     /// Stops e2d and etcd, and keeps the disk.
     pub(crate) fn power_off(&mut self) {
-        (self.world, self.etcd, self.word) = (None, None, None);
+        (self.world, self.etcd, self.gossiped) = (None, None, None);
     }
 
     /// Returns the result of inspecting the data directory.
@@ -118,7 +118,7 @@ impl Host {
     }
 
     /// Returns whether this host's gossip reaches the others.
-    pub(crate) fn speaks(&self) -> bool {
+    pub(crate) fn can_gossip(&self) -> bool {
         self.world.is_some() && !self.gossip_cut
     }
 }

@@ -14,27 +14,27 @@ mod story;
 
 #[cfg(test)]
 mod tests {
-    use crate::story::Story;
+    use crate::story::Scenario;
     use std::collections::BTreeSet;
     use std::path::PathBuf;
 
-    fn folder() -> PathBuf {
+    fn scenario_dir() -> PathBuf {
         PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("tests/scenarios")
     }
 
     #[expect(clippy::disallowed_methods, reason = "golden files are written by this test alone")]
     fn check(name: &str) {
-        let script = std::fs::read_to_string(folder().join(name).with_extension("txt")).unwrap();
-        let told = Story::tell(&script);
-        let golden = folder().join(name).with_extension("golden");
+        let script = std::fs::read_to_string(scenario_dir().join(name).with_extension("txt")).unwrap();
+        let output = Scenario::run(&script);
+        let golden = scenario_dir().join(name).with_extension("golden");
         if std::env::var_os("UPDATE_GOLDEN").is_some() {
-            std::fs::write(&golden, &told).unwrap();
+            std::fs::write(&golden, &output).unwrap();
         }
         let expected = std::fs::read_to_string(&golden).unwrap_or_default();
-        let differs = told.lines().zip(expected.lines()).find(|(told, expected)| told != expected);
+        let differs = output.lines().zip(expected.lines()).find(|(output, expected)| output != expected);
         assert!(
-            told == expected,
-            "{name} differs from its golden file, first at {differs:?}:\n{told}\n\
+            output == expected,
+            "{name} differs from its golden file, first at {differs:?}:\n{output}\n\
              if intended: UPDATE_GOLDEN=1 cargo test -p e2d-core --test scenarios"
         );
     }
@@ -51,7 +51,7 @@ mod tests {
             #[test]
             fn every_script_has_a_test() {
                 let listed: BTreeSet<String> = [$($name.to_owned()),*].into();
-                let names = std::fs::read_dir(folder()).unwrap().map(|entry| entry.unwrap().path());
+                let names = std::fs::read_dir(scenario_dir()).unwrap().map(|entry| entry.unwrap().path());
                 let scripts = names.filter(|path| path.extension().is_some_and(|extension| extension == "txt"));
                 let found: BTreeSet<String> =
                     scripts.map(|path| path.file_stem().unwrap().to_string_lossy().into_owned()).collect();

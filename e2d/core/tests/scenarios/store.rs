@@ -2,7 +2,7 @@
 
 use e2d_core::id::Epoch;
 use e2d_core::lineage::Lineage;
-use e2d_core::observe::{ArchiveSeen, DrillSeen, StoreView, Trouble, Version};
+use e2d_core::observe::{DrillInfo, SnapshotInfo, StorePollError, StoreView, Version};
 use e2d_core::time::Moment;
 
 /// How the store responds to a host.
@@ -10,27 +10,29 @@ use e2d_core::time::Moment;
 pub(crate) enum Access {
     Open,
     Denied,
-    Away,
+    Unreachable,
 }
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Store {
     pub(crate) lineage: Option<(Lineage, u64)>,
-    pub(crate) archives: Vec<ArchiveSeen>,
+    pub(crate) snapshots: Vec<SnapshotInfo>,
     /// The epoch and time of the last restore drill.
     pub(crate) drill: Option<(Epoch, Moment)>,
 }
 
 impl Store {
-    pub(crate) fn look(&self, access: Access, now: Moment) -> Result<StoreView, Trouble> {
+    pub(crate) fn poll(&self, access: Access, now: Moment) -> Result<StoreView, StorePollError> {
         match access {
             Access::Open => {}
-            Access::Denied => return Err(Trouble::Denied("GET lineage: 403 AccessDenied".to_owned())),
-            Access::Away => return Err(Trouble::Unreachable("GET lineage: timed out after 5 s".to_owned())),
+            Access::Denied => return Err(StorePollError::Denied("GET lineage: 403 AccessDenied".to_owned())),
+            Access::Unreachable => {
+                return Err(StorePollError::Unreachable("GET lineage: timed out after 5 s".to_owned()));
+            }
         }
         let lineage = self.lineage.as_ref().map(|(lineage, version)| (lineage.clone(), version_of(*version)));
-        let drill = self.drill.map(|(epoch, at)| DrillSeen { epoch, ago: now.since(at), passed: true });
-        Ok(StoreView { lineage, archives: self.archives.clone(), drill, ..StoreView::default() })
+        let drill = self.drill.map(|(epoch, at)| DrillInfo { epoch, ago: now.since(at), passed: true });
+        Ok(StoreView { lineage, archives: self.snapshots.clone(), drill, ..StoreView::default() })
     }
 
     pub(crate) fn swap(&mut self, access: Access, replaces: Option<&Version>, new: &Lineage) -> Result<(), String> {

@@ -26,9 +26,9 @@ use crate::etcd::{self, Cluster, Clusters};
 use crate::host::{Disk, Host};
 use crate::store::{Access, Store};
 use e2d_core::action::Action;
-use e2d_core::id::{ArchiveId, ClusterId, Digest, LineageId, MemberId, Revision};
-use e2d_core::interview::{self, Question};
-use e2d_core::observe::{ArchiveSeen, ExitCause, Hold, Member, Policy, Process, Seen, World};
+use e2d_core::id::{ClusterId, Digest, LineageId, MemberId, Revision, SnapshotId};
+use e2d_core::interview::{self, StartupRequest};
+use e2d_core::observe::{ExitCause, Hold, Member, Policy, Process, Seen, SnapshotInfo, World};
 use e2d_core::plan::{self, Verdict};
 use e2d_core::time::Moment;
 use std::collections::BTreeMap;
@@ -36,10 +36,10 @@ use std::fmt::Write;
 use std::time::Duration;
 
 const TICK: Duration = Duration::from_millis(250);
-const BEGINNING: Moment = Moment(1_000_000_000);
+const START: Moment = Moment(1_000_000_000);
 
 /// A running scenario.
-pub(crate) struct Story {
+pub(crate) struct Scenario {
     now: Moment,
     policy: Policy,
     stores: Vec<Store>,
@@ -47,47 +47,47 @@ pub(crate) struct Story {
     clusters: Clusters,
     hold: Option<String>,
     private: bool,
-    told: String,
+    output: String,
 }
 
-impl Story {
+impl Scenario {
     /// Runs a script and returns its output.
-    pub(crate) fn tell(script: &str) -> String {
+    pub(crate) fn run(script: &str) -> String {
         let policy = Policy { size: 3, archive_interval: Duration::from_hours(1), ..Policy::default() };
-        let mut story = Self {
-            now: BEGINNING,
+        let mut scenario = Self {
+            now: START,
             policy,
             stores: vec![Store::default()],
             hosts: BTreeMap::new(),
             clusters: Clusters::new(),
             hold: None,
             private: false,
-            told: String::new(),
+            output: String::new(),
         };
         for line in script.lines() {
             if line.is_empty() || line.starts_with('#') {
-                story.say(line);
+                scenario.print(line);
                 continue;
             }
-            story.say(&format!("> {line}"));
+            scenario.print(&format!("> {line}"));
             let words: Vec<&str> = line.split_whitespace().collect();
-            story.step(&words);
+            scenario.run_command(&words);
         }
-        story.told
+        scenario.output
     }
 
-    fn say(&mut self, line: &str) {
-        writeln!(self.told, "{}", line.trim_end()).unwrap();
+    fn print(&mut self, line: &str) {
+        writeln!(self.output, "{}", line.trim_end()).unwrap();
     }
 
     /// Prints a line with the elapsed simulated time.
-    fn note(&mut self, line: &str) {
-        let elapsed = self.now.since(BEGINNING);
+    fn print_timed(&mut self, line: &str) {
+        let elapsed = self.now.since(START);
         let (minutes, seconds) = (elapsed.as_secs() / 60, elapsed.as_secs_f64() % 60.0);
-        self.say(&format!("  {minutes:02}:{seconds:05.2} {line}"));
+        self.print(&format!("  {minutes:02}:{seconds:05.2} {line}"));
     }
 
-    fn step(&mut self, words: &[&str]) {
+    fn run_command(&mut self, words: &[&str]) {
         let numbers: Vec<usize> = words.iter().filter_map(|word| word.trim_end_matches('s').parse().ok()).collect();
         match (words[0], numbers.as_slice()) {
             ("size", [n]) => self.policy.size = *n,
@@ -106,24 +106,24 @@ impl Story {
             ("hold", _) => self.hold = Some(words[1..].join(" ")),
             ("release", []) => self.hold = None,
             ("advance", [seconds]) => {
-                self.see_all();
+                self.observe_all();
                 self.now = self.now + Duration::from_secs(*seconds as u64);
             }
             ("run", [seconds]) => {
                 let end = self.now + Duration::from_secs(*seconds as u64);
                 while self.now < end {
                     self.now = self.now + TICK;
-                    self.see_all();
+                    self.observe_all();
                     let hosts: Vec<usize> = self.hosts.keys().copied().collect();
                     for n in hosts {
-                        self.act(n);
+                        self.reconcile(n);
                     }
                 }
             }
             ("plan", hosts) => {
-                self.see_all();
+                self.observe_all();
                 for n in hosts {
-                    self.plan(*n);
+                    self.print_plan(*n);
                 }
             }
             ("status", []) => self.status(),
@@ -134,9 +134,9 @@ impl Story {
             ("room", [n, free]) => self.host(*n).free_bytes = Some((*free as u64) << 20),
             ("lag", [n, behind]) => self.host(*n).behind = *behind as u64,
             ("plain-etcd", hosts) => self.plain_etcd(hosts),
-            (verb, hosts) => hosts.iter().for_each(|n| self.happen(verb, *n)),
+            (verb, hosts) => hosts.iter().for_each(|n| self.run_host_command(verb, *n)),
         }
-        self.see_all();
+        self.observe_all();
     }
 
     fn host(&mut self, n: usize) -> &mut Host {
@@ -150,10 +150,10 @@ impl Story {
     }
 
     /// Runs a command that affects one host.
-    fn happen(&mut self, verb: &str, n: usize) {
+    fn run_host_command(&mut self, command: &str, n: usize) {
         let (now, policy) = (self.now, self.policy.clone());
         let host = self.host(n);
-        match verb {
+        match command {
             "boot" => host.boot(now, &policy),
             "kill" => host.power_off(),
             "wipe" => {
@@ -161,15 +161,15 @@ impl Story {
                 host.disk = Disk::default();
             }
             "deny" => host.access = Access::Denied,
-            "away" => host.access = Access::Away,
+            "away" => host.access = Access::Unreachable,
             "open" => host.access = Access::Open,
             "cut-gossip" => host.gossip_cut = true,
             "cut-peers" => host.peer_port_cut = true,
             "heal" => (host.gossip_cut, host.peer_port_cut) = (false, false),
-            "keep" => host.kept = Some(host.disk.clone()),
+            "keep" => host.saved_disk = Some(host.disk.clone()),
             "set-back" => {
                 host.power_off();
-                host.disk = host.kept.clone().unwrap();
+                host.disk = host.saved_disk.clone().unwrap();
                 host.boot(now, &policy);
             }
             "damage" => {
@@ -177,12 +177,12 @@ impl Story {
                 host.etcd = None;
                 if let Some(world) = &mut host.world {
                     let cause = ExitCause::Corrupt("walpb: crc mismatch".to_owned());
-                    world.exited(Process::Exited { cause, at: now });
+                    world.on_etcd_exited(Process::Exited { cause, at: now });
                 }
             }
             "hide" => host.readable = false,
             "show" => host.readable = true,
-            _ => panic!("unknown command {verb}"),
+            _ => panic!("unknown command {command}"),
         }
     }
 
@@ -208,9 +208,9 @@ impl Story {
     // ---- observe ----
 
     /// Refreshes every node's observations.
-    fn see_all(&mut self) {
+    fn observe_all(&mut self) {
         etcd::elect(&mut self.clusters, &self.hosts);
-        let everybody = self.hosts.clone();
+        let all_hosts = self.hosts.clone();
         let (now, stores, hold) = (self.now, &self.stores, &self.hold);
         for host in self.hosts.values_mut() {
             let data = host.inspect();
@@ -219,41 +219,41 @@ impl Story {
             let remaining = Duration::from_mins(30);
             world.hold = hold.clone().map(|reason| Hold { reason, remaining });
             // No scenario's disk has writes that the backups lack.
-            world.see_disk_revision(Some(Revision(1)));
-            world.see_data(data);
+            world.observe_disk_revision(Some(Revision(1)));
+            world.observe_data_dir(data);
             world.free_bytes = host.free_bytes;
             if world.policy.has_store {
-                world.see_store(stores[host.store].look(host.access, now));
+                world.observe_store(stores[host.store].poll(host.access, now));
             }
-            see_peers(world, host.n, !host.gossip_cut, &everybody);
-            remove_if_removed(&self.clusters, host);
-            etcd::observe(&self.clusters, &everybody, host);
+            see_peers(world, host.n, !host.gossip_cut, &all_hosts);
+            exit_if_removed(&self.clusters, host);
+            etcd::observe(&self.clusters, &all_hosts, host);
             if let (Some((id, _, index)), Some(_)) = (&mut host.disk.data, host.etcd) {
                 *index = self.clusters.get(id).map_or(*index, |cluster| cluster.index.saturating_sub(host.behind));
             }
         }
-        self.answer();
+        self.answer_startup_checks();
     }
 
     /// Has every reachable node answer the startup checks in progress.
-    fn answer(&mut self) {
+    fn answer_startup_checks(&mut self) {
         let hosts: Vec<usize> = self.hosts.keys().copied().collect();
         for n in &hosts {
-            let Some(asker) = self.hosts[n].world.as_ref().filter(|_| self.hosts[n].speaks()) else { continue };
+            let Some(asker) = self.hosts[n].world.as_ref().filter(|_| self.hosts[n].can_gossip()) else { continue };
             let (Some(interview), Some(place), Some(node)) = (&asker.interview, asker.state.place, asker.node()) else {
                 continue;
             };
-            let question = Question { node, boot: asker.me.boot, place, start: interview.start };
+            let question = StartupRequest { node, boot: asker.me.boot, place, start: interview.start };
             for other in hosts.iter().filter(|other| *other != n) {
                 let host = self.hosts.get_mut(other).unwrap();
-                let speaks = host.speaks();
-                let Some(world) = host.world.as_mut().filter(|_| speaks) else { continue };
-                let (testimony, recall) = interview::testify(world, &question);
+                let can_gossip = host.can_gossip();
+                let Some(world) = host.world.as_mut().filter(|_| can_gossip) else { continue };
+                let (reply, recall) = interview::answer_request(world, &question);
                 world.recall = recall;
-                let witness = world.node();
+                let responder = world.node();
                 let asker = self.hosts.get_mut(n).and_then(|host| host.world.as_mut());
-                if let (Some(witness), Some(asker)) = (witness, asker) {
-                    asker.hear_testimony(witness, testimony);
+                if let (Some(responder), Some(asker)) = (responder, asker) {
+                    asker.observe_startup_reply(responder, reply);
                 }
             }
         }
@@ -261,55 +261,55 @@ impl Story {
 
     // ---- plan and apply ----
 
-    fn plan(&mut self, n: usize) {
-        let Some(world) = &self.hosts[&n].world else { return self.say(&format!("  node {n} is off")) };
+    fn print_plan(&mut self, n: usize) {
+        let Some(world) = &self.hosts[&n].world else { return self.print(&format!("  node {n} is off")) };
         for line in plan::plan(world).report.to_string().lines() {
-            self.say(&format!("  node {n}: {line}"));
+            self.print(&format!("  node {n}: {line}"));
         }
     }
 
-    fn act(&mut self, n: usize) {
+    fn reconcile(&mut self, n: usize) {
         let host = self.hosts.get_mut(&n).unwrap();
         let entropy = host.entropy();
         let Some(world) = &mut host.world else { return };
         world.entropy = entropy;
         let plan = plan::plan(world);
-        let actions: Vec<Action> = plan.acts().map(|(_, action)| action.clone()).collect();
-        host.word = world.node().map(|_| plan.word);
-        let acts: Vec<String> = plan
+        let actions: Vec<Action> = plan.actions().map(|(_, action)| action.clone()).collect();
+        host.gossiped = world.node().map(|_| plan.word);
+        let messages: Vec<String> = plan
             .report
             .lines
             .iter()
             .filter(|line| matches!(line.verdict, Verdict::Act(_)))
             .map(ToString::to_string)
             .collect();
-        for (action, text) in actions.into_iter().zip(acts) {
+        for (action, text) in actions.into_iter().zip(messages) {
             // Saving the peers' progress is routine, and is not printed.
             let routine = matches!(&action, Action::Recall(recall) if recall.lineage == self.hosts[&n].world.as_ref().unwrap().recall.lineage);
             if !routine {
-                self.note(&format!("node {n}: {text}"));
+                self.print_timed(&format!("node {n}: {text}"));
             }
-            self.carry_out(n, &action);
+            self.apply(n, &action);
         }
     }
 
-    fn carry_out(&mut self, n: usize, action: &Action) {
+    fn apply(&mut self, n: usize, action: &Action) {
         let now = self.now;
-        let done = self.change(n, action);
+        let done = self.apply_effects(n, action);
         let host = self.hosts.get_mut(&n).unwrap();
         let Some(world) = &mut host.world else { return };
         match action {
-            Action::Identify(identity) => world.identified(identity.clone()),
-            Action::Remember(state) => world.remembered((**state).clone()),
-            Action::Recall(recall) => world.recalled((**recall).clone()),
-            Action::Interview { start } => world.interviewing(*start),
-            Action::Start(launch) => world.started(Process::Running { gate: launch.gate, since: now }),
-            Action::Stop { .. } => world.exited(Process::Exited { cause: ExitCause::Stopped, at: now }),
+            Action::Identify(identity) => world.on_identity_saved(identity.clone()),
+            Action::Remember(state) => world.on_state_saved((**state).clone()),
+            Action::Recall(recall) => world.on_cluster_state_saved((**recall).clone()),
+            Action::Interview { start } => world.on_startup_check_sent(*start),
+            Action::Start(launch) => world.on_etcd_started(Process::Running { gate: launch.gate, since: now }),
+            Action::Stop { .. } => world.on_etcd_exited(Process::Exited { cause: ExitCause::Stopped, at: now }),
             _ => {}
         }
         match done {
-            Ok(()) => world.succeeded(action.kind()),
-            Err(why) => world.failed(action.kind(), why),
+            Ok(()) => world.on_action_succeeded(action.kind()),
+            Err(why) => world.on_action_failed(action.kind(), why),
         }
         if let Action::WriteLineage { .. } | Action::Identify(_) = action {
             host.draws += 1;
@@ -320,11 +320,11 @@ impl Story {
         if let Action::Refuse { .. } = action {
             host.power_off();
         }
-        self.see_all();
+        self.observe_all();
     }
 
     /// Applies an action's effects on the store, etcd and its data.
-    fn change(&mut self, n: usize, action: &Action) -> Result<(), String> {
+    fn apply_effects(&mut self, n: usize, action: &Action) -> Result<(), String> {
         let now = self.now;
         let host = self.hosts.get_mut(&n).unwrap();
         let own = host.disk.data;
@@ -336,7 +336,7 @@ impl Story {
             Action::Restore { source, launch } => {
                 let revision = Revision(source.revision.0 + i64::try_from(source.bump).unwrap());
                 host.disk.data = Some((launch.place.cluster, launch.place.member, 1));
-                self.clusters.entry(launch.place.cluster).or_insert_with(|| etcd::found(launch, revision));
+                self.clusters.entry(launch.place.cluster).or_insert_with(|| etcd::bootstrap(launch, revision));
             }
             Action::Start(launch) => etcd::start(&mut self.clusters, host, launch),
             Action::Stop { .. } => host.etcd = None,
@@ -365,9 +365,9 @@ impl Story {
             }
             Action::Archive => {
                 if let (Some(world), Some(cluster)) = (&mut host.world, cluster) {
-                    let seen = archive(world, cluster);
+                    let seen = snapshot(world, cluster);
                     world.archived = Some(Seen { value: seen.revision, at: now });
-                    self.stores[host.store].archives.push(seen);
+                    self.stores[host.store].snapshots.push(seen);
                 }
             }
             Action::Drill { .. } => {
@@ -392,7 +392,7 @@ impl Story {
                     lineage.members.len()
                 )
             });
-            lines.push(format!("store: {object}; {} snapshots", store.archives.len()));
+            lines.push(format!("store: {object}; {} snapshots", store.snapshots.len()));
         }
         for host in self.hosts.values() {
             let node =
@@ -401,9 +401,9 @@ impl Story {
             let power = if host.world.is_some() { "on" } else { "off" };
             let epoch = host.disk.state.place.map_or(String::new(), |place| format!(" of epoch {}", place.epoch));
             let phase = format!("{:?}", host.disk.state.phase).to_lowercase();
-            let aside =
+            let quarantined =
                 if host.quarantined > 0 { format!(", {} quarantined", host.quarantined) } else { String::new() };
-            lines.push(format!("node {}: {power}, {node}, {phase}{epoch}, {etcd}{aside}", host.n));
+            lines.push(format!("node {}: {power}, {node}, {phase}{epoch}, {etcd}{quarantined}", host.n));
         }
         for cluster in self.clusters.values().filter(|cluster| cluster.leader.is_some()) {
             let kind = |member: &Member| if member.learner { " (learner)" } else { "" };
@@ -412,61 +412,61 @@ impl Story {
             lines.push(format!("etcd: {} at revision {}", members.join(", "), cluster.revision));
         }
         for line in lines {
-            self.say(&format!("  {line}"));
+            self.print(&format!("  {line}"));
         }
     }
 }
 
 /// Simulates gossip: updates the peers' liveness and state, and detects a clone of this node's disk.
-fn see_peers(world: &mut World, own: usize, speaks: bool, everybody: &BTreeMap<usize, Host>) {
+fn see_peers(world: &mut World, own: usize, can_gossip: bool, all_hosts: &BTreeMap<usize, Host>) {
     let me = world.node();
     world.clone_at = None;
-    for (n, host) in everybody.iter().filter(|(n, _)| **n != own) {
+    for (n, host) in all_hosts.iter().filter(|(n, _)| **n != own) {
         let Some(identity) = &host.disk.identity else { continue };
-        let (alive, node) = (speaks && host.speaks(), identity.node);
+        let (alive, node) = (can_gossip && host.can_gossip(), identity.node);
         if Some(node) == me {
             world.clone_at = alive.then(|| host.addr());
             continue;
         }
-        let first = everybody.values().find(|other| other.disk.identity.as_ref().is_some_and(|id| id.node == node));
+        let first = all_hosts.values().find(|other| other.disk.identity.as_ref().is_some_and(|id| id.node == node));
         if first.is_some_and(|first| first.n != *n) || (!alive && !world.peers.contains_key(&node)) {
             continue;
         }
         let boot =
             host.world.as_ref().map_or(world.peers.get(&node).map(|peer| peer.boot), |world| Some(world.me.boot));
-        world.see_peer(node, boot.unwrap_or_default(), host.addr(), alive, alive.then_some(world.now));
-        if let Some(word) = host.word.clone().filter(|_| alive) {
-            world.hear_word(node, word);
+        world.observe_peer(node, boot.unwrap_or_default(), host.addr(), alive, alive.then_some(world.now));
+        if let Some(state) = host.gossiped.clone().filter(|_| alive) {
+            world.observe_peer_state(node, state);
         }
         if let Some(copy) = host.disk.recall.lineage.clone().filter(|_| alive) {
-            world.hear_copy(node, copy);
+            world.observe_lineage_copy(node, copy);
         }
     }
     // Node IDs that no host has any more are marked dead.
     let known: Vec<_> = world.peers.iter().map(|(node, peer)| (*node, peer.boot, peer.addr)).collect();
     for (node, boot, addr) in known {
-        if !everybody.values().any(|host| host.disk.identity.as_ref().is_some_and(|identity| identity.node == node)) {
-            world.see_peer(node, boot, addr, false, None);
+        if !all_hosts.values().any(|host| host.disk.identity.as_ref().is_some_and(|identity| identity.node == node)) {
+            world.observe_peer(node, boot, addr, false, None);
         }
     }
 }
 
 /// Makes etcd exit once it learns that its member was removed.
-fn remove_if_removed(clusters: &Clusters, host: &mut Host) {
+fn exit_if_removed(clusters: &Clusters, host: &mut Host) {
     let (Some(world), Some((id, member, _))) = (&mut host.world, host.disk.data) else { return };
     let Some(cluster) = clusters.get(&id).filter(|cluster| cluster.leader.is_some() && host.etcd.is_some()) else {
         return;
     };
     if !host.peer_port_cut && !cluster.members.iter().any(|listed| listed.id == member) {
         host.etcd = None;
-        world.exited(Process::Exited { cause: ExitCause::Removed, at: world.now });
+        world.on_etcd_exited(Process::Exited { cause: ExitCause::Removed, at: world.now });
     }
 }
 
-fn archive(world: &World, cluster: &Cluster) -> ArchiveSeen {
-    ArchiveSeen {
+fn snapshot(world: &World, cluster: &Cluster) -> SnapshotInfo {
+    SnapshotInfo {
         sealed: false,
-        id: ArchiveId(Digest::of(&cluster.revision.0.to_be_bytes())),
+        id: SnapshotId(Digest::of(&cluster.revision.0.to_be_bytes())),
         lineage: world.state.place.map_or(LineageId(0), |place| place.lineage),
         epoch: world.state.place.map(|place| place.epoch).unwrap_or_default(),
         revision: cluster.revision,

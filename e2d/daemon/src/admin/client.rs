@@ -8,11 +8,11 @@ use tonic::transport::{Channel, Endpoint, Uri};
 use tower::service_fn;
 
 /// The timeout for connecting, and for read-only calls.
-const WITHIN: Duration = Duration::from_secs(10);
+const CALL_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Why a call to the daemon failed.
 #[derive(Debug, thiserror::Error)]
-pub enum AskError {
+pub enum AdminCallError {
     /// Nothing is listening on the socket.
     #[error("cannot connect to the daemon at {socket}")]
     Down { socket: Utf8PathBuf, source: io::Error },
@@ -25,27 +25,31 @@ pub enum AskError {
 }
 
 /// Connects to the admin socket, with a timeout on each call.
-pub async fn connect(socket: &Utf8Path) -> Result<AdminClient<Channel>, AskError> {
-    reach(socket, Endpoint::from(Uri::from_static("http://e2d")).timeout(WITHIN)).await
+pub async fn connect(socket: &Utf8Path) -> Result<AdminClient<Channel>, AdminCallError> {
+    connect_endpoint(socket, Endpoint::from(Uri::from_static("http://e2d")).timeout(CALL_TIMEOUT)).await
 }
 
 /// Connects to the admin socket without a call timeout, for long-running requests.
-pub async fn connect_patiently(socket: &Utf8Path) -> Result<AdminClient<Channel>, AskError> {
-    reach(socket, Endpoint::from(Uri::from_static("http://e2d"))).await
+pub async fn connect_without_call_timeout(socket: &Utf8Path) -> Result<AdminClient<Channel>, AdminCallError> {
+    connect_endpoint(socket, Endpoint::from(Uri::from_static("http://e2d"))).await
 }
 
-async fn reach(socket: &Utf8Path, endpoint: Endpoint) -> Result<AdminClient<Channel>, AskError> {
+async fn connect_endpoint(socket: &Utf8Path, endpoint: Endpoint) -> Result<AdminClient<Channel>, AdminCallError> {
     let path = socket.to_owned();
     // Probe first to get the OS error, which tonic would wrap.
-    drop(e2d_etcd::socket::connect(&path).await.map_err(|source| AskError::Down { socket: path.clone(), source })?);
+    drop(
+        e2d_etcd::socket::connect(&path)
+            .await
+            .map_err(|source| AdminCallError::Down { socket: path.clone(), source })?,
+    );
     let connector = service_fn(move |_: Uri| {
         let path = path.clone();
         async move { e2d_etcd::socket::connect(&path).await.map(hyper_util::rt::TokioIo::new) }
     });
     let channel = endpoint
-        .connect_timeout(WITHIN)
+        .connect_timeout(CALL_TIMEOUT)
         .connect_with_connector(connector)
         .await
-        .map_err(|source| AskError::Broken { socket: socket.to_owned(), source })?;
+        .map_err(|source| AdminCallError::Broken { socket: socket.to_owned(), source })?;
     Ok(AdminClient::new(channel))
 }

@@ -1,16 +1,16 @@
 //! Operator requests and their replies, as passed between the admin API and the reconciler.
 
 use e2d_core::code::Code as CoreCode;
-use e2d_core::id::{ArchiveId, Epoch, MemberId, Revision};
+use e2d_core::id::{Epoch, MemberId, Revision, SnapshotId};
 use e2d_core::observe::Defragmented;
-use e2d_core::operator::Will;
+use e2d_core::operator::RequestKind;
 use e2d_core::operator::upgrade::{Change, Overview};
 use std::time::Duration;
 use tokio::sync::oneshot;
 
 /// An operation that an operator can request.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Order {
+pub enum Operation {
     /// Suspend automatic actions.
     Hold {
         /// The operator's explanation.
@@ -37,7 +37,7 @@ pub enum Order {
     /// Pause, resume, recover or restore the cluster.
     End {
         /// Which of the four operations is requested.
-        will: Will,
+        will: RequestKind,
         /// Members that the operator declares permanently lost.
         lost: Vec<MemberId>,
         /// Only validate the request.
@@ -69,16 +69,16 @@ pub enum Order {
 /// An operator request: the operation, its caller and its reply channel.
 #[derive(Debug)]
 pub struct Request {
-    pub order: Order,
+    pub order: Operation,
     /// The caller, for the decision log.
     pub by: String,
     /// The reply channel. It is closed if the caller has disconnected.
-    pub answer: oneshot::Sender<Result<Answer, Denial>>,
+    pub answer: oneshot::Sender<Result<Reply, RequestError>>,
 }
 
 /// The reply to a successful request.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Answer {
+pub enum Reply {
     /// The new hold, or the one that was released.
     Hold(Option<e2d_core::observe::Hold>),
     /// The current leader.
@@ -100,7 +100,7 @@ pub enum Answer {
     /// The member was defragmented.
     Defragmented(Defragmented),
     /// The snapshot was taken and verified.
-    Saved(Receipt),
+    Saved(SnapshotReceipt),
     /// The result of a pause, resume, recovery, restore or quarantine request.
     Ended {
         /// Whether the lineage object was written: `false` for a dry run.
@@ -118,9 +118,9 @@ pub enum Answer {
 
 /// The details of a verified snapshot.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Receipt {
+pub struct SnapshotReceipt {
     /// The snapshot ID, which is the digest of its manifest.
-    pub id: ArchiveId,
+    pub id: SnapshotId,
     /// The snapshot's name in the backup store.
     pub name: String,
     pub epoch: Epoch,
@@ -136,7 +136,7 @@ pub struct Receipt {
 
 /// Why a request did not succeed.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Denial {
+pub enum RequestError {
     /// A precondition failed. Nothing was changed.
     Refused(String),
     /// The target does not exist.
@@ -149,7 +149,7 @@ pub enum Denial {
     Coded { reason: String, denial: Box<Self> },
 }
 
-impl Denial {
+impl RequestError {
     pub(crate) fn stopping() -> Self {
         Self::Later("this node is stopping".to_owned()).with_reason(CoreCode::ShuttingDown)
     }
@@ -163,7 +163,7 @@ impl Denial {
     }
 }
 
-impl std::fmt::Display for Denial {
+impl std::fmt::Display for RequestError {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
             Self::Refused(why) | Self::NotFound(why) => write!(f, "refused: {why}"),

@@ -1,7 +1,7 @@
 //! Confirms a backup lag of zero with etcd. The published revision can be one poll old, and scripts destroy a cluster
 //! once its status says that every write is backed up.
 
-use crate::metrics::{self, Picture};
+use crate::metrics::{self, PublishedState};
 use e2d_core::id::Revision;
 use jiff::Timestamp;
 use std::fmt;
@@ -27,15 +27,15 @@ impl RevisionProbe {
     }
 
     /// Builds the status reply. The lag is omitted if it appears to be zero and etcd does not respond.
-    pub(super) async fn status(&self, picture: &Picture) -> super::v1::StatusReply {
-        let is_complete = metrics::lag(picture, Timestamp::now()).is_some_and(|lag| lag.revisions == 0);
-        let Some(read) = self.0.as_ref().filter(|_| is_complete) else { return picture.shown() };
+    pub(super) async fn status(&self, published: &PublishedState) -> super::v1::StatusReply {
+        let is_complete = metrics::lag(published, Timestamp::now()).is_some_and(|lag| lag.revisions == 0);
+        let Some(read) = self.0.as_ref().filter(|_| is_complete) else { return published.to_reply() };
         if let Ok(Some(revision)) = tokio::time::timeout(TIMEOUT, read()).await {
-            let mut current = picture.clone();
+            let mut current = published.clone();
             current.status.revision = current.status.revision.max(revision.0);
-            return current.shown();
+            return current.to_reply();
         }
-        let mut reply = picture.shown();
+        let mut reply = published.to_reply();
         if let Some(store) = &mut reply.store {
             (store.lag_revisions, store.lag_seconds) = (None, None);
         }
@@ -64,10 +64,10 @@ mod tests {
             store: Some(Store { verified: 1, newest_epoch: 1, newest_revision: 7, ..Store::default() }),
             ..StatusReply::default()
         };
-        let picture = Picture { status, ..Picture::default() };
+        let published = PublishedState { status, ..PublishedState::default() };
         for (current, lag) in [(Some(7), Some(0)), (Some(9), Some(2)), (None, None)] {
             let probe = RevisionProbe::new(move || async move { current.map(Revision) });
-            assert_eq!(probe.status(&picture).await.store.unwrap().lag_revisions, lag);
+            assert_eq!(probe.status(&published).await.store.unwrap().lag_revisions, lag);
         }
     }
 }

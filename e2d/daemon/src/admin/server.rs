@@ -1,7 +1,7 @@
 //! Serves the admin API on the Unix socket.
 
 use super::relay::Router;
-use super::service::Desk;
+use super::service::AdminService;
 use crate::run::code::Code;
 use camino::{Utf8Path, Utf8PathBuf};
 use std::io;
@@ -23,7 +23,10 @@ pub enum ServeError {
 /// Binds the socket with mode 0600, and returns a server that runs until it is dropped.
 ///
 /// A stale socket is replaced.
-pub async fn serve(path: &Utf8Path, desk: Desk) -> Result<impl Future<Output = ()> + Send + use<>, ServeError> {
+pub async fn serve(
+    path: &Utf8Path,
+    service: AdminService,
+) -> Result<impl Future<Output = ()> + Send + use<>, ServeError> {
     if e2d_etcd::socket::connect(path).await.is_ok() {
         return Err(ServeError::Taken(path.to_owned()));
     }
@@ -31,7 +34,7 @@ pub async fn serve(path: &Utf8Path, desk: Desk) -> Result<impl Future<Output = (
     e2d_etcd::durable::remove(path).map_err(failed)?;
     let listener = bind(path).map_err(failed)?;
     std::fs::set_permissions(path, std::fs::Permissions::from_mode(0o600)).map_err(failed)?;
-    let server = tonic::transport::Server::builder().add_service(Router(desk));
+    let server = tonic::transport::Server::builder().add_service(Router(service));
     Ok(async move {
         if let Err(error) = server.serve_with_incoming(UnixListenerStream::new(listener)).await {
             tracing::error!(%error, reason = %Code::AdminApiFailed, "admin socket server failed");
@@ -41,10 +44,10 @@ pub async fn serve(path: &Utf8Path, desk: Desk) -> Result<impl Future<Output = (
 
 /// Binds through the directory's file descriptor, to avoid the length limit on socket paths.
 fn bind(path: &Utf8Path) -> io::Result<UnixListener> {
-    let (Some(folder), Some(name)) = (path.parent(), path.file_name()) else {
+    let (Some(dir), Some(name)) = (path.parent(), path.file_name()) else {
         return Err(io::ErrorKind::InvalidInput.into());
     };
     let flags = rustix::fs::OFlags::PATH | rustix::fs::OFlags::DIRECTORY | rustix::fs::OFlags::CLOEXEC;
-    let folder = rustix::fs::open(folder.as_std_path(), flags, rustix::fs::Mode::empty())?;
-    UnixListener::bind(format!("/proc/self/fd/{}/{name}", std::os::fd::AsRawFd::as_raw_fd(&folder)))
+    let dir = rustix::fs::open(dir.as_std_path(), flags, rustix::fs::Mode::empty())?;
+    UnixListener::bind(format!("/proc/self/fd/{}/{name}", std::os::fd::AsRawFd::as_raw_fd(&dir)))
 }

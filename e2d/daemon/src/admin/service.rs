@@ -1,17 +1,17 @@
 //! Implements the admin API. Status calls read the last published status, so they never wait for the reconciler. Other
 //! calls are authorized, validated and forwarded to it.
 
-use super::order::{Answer, Denial, Order, Request};
+use super::order::{Operation, Reply, Request, RequestError};
 use super::revision::RevisionProbe;
 use super::session::GossipSession;
 use super::v1;
-use crate::metrics::Picture;
+use crate::metrics::PublishedState;
 use crate::run::code::Code;
 use crate::run::journal::Journal;
-use e2d_core::hold::{LONGEST, MAX_REASON};
-use e2d_core::id::{ArchiveId, MemberId, Revision};
+use e2d_core::hold::{MAX_DURATION, MAX_REASON};
+use e2d_core::id::{MemberId, Revision, SnapshotId};
 use e2d_core::observe;
-use e2d_core::operator::Will;
+use e2d_core::operator::RequestKind;
 use e2d_core::resize::Change;
 use e2d_pki::Role;
 use std::sync::Arc;
@@ -20,7 +20,7 @@ use tokio::sync::{mpsc, oneshot, watch};
 use tonic::transport::server::UdsConnectInfo;
 use tonic::{Response, Status};
 
-const SHORTEST: Duration = Duration::from_mins(1);
+const MIN_HOLD: Duration = Duration::from_mins(1);
 
 /// The gRPC metadata key of an error's reason code.
 const REASON_KEY: &str = "e2d-reason";
@@ -42,21 +42,21 @@ pub(super) fn invalid(message: impl Into<String>) -> Status {
     with_reason(Status::invalid_argument(message), Code::InvalidRequest)
 }
 
-fn denied(denial: Denial) -> Status {
-    match denial {
-        Denial::Refused(why) => Status::failed_precondition(why),
-        Denial::NotFound(why) => Status::not_found(why),
-        Denial::Later(why) => Status::unavailable(why),
-        Denial::Failed(why) => Status::aborted(why),
-        Denial::Coded { reason, denial } => with_reason(denied(*denial), reason),
+fn to_status(error: RequestError) -> Status {
+    match error {
+        RequestError::Refused(why) => Status::failed_precondition(why),
+        RequestError::NotFound(why) => Status::not_found(why),
+        RequestError::Later(why) => Status::unavailable(why),
+        RequestError::Failed(why) => Status::aborted(why),
+        RequestError::Coded { reason, denial: error } => with_reason(to_status(*error), reason),
     }
 }
 
 /// The admin service, shared by both transports.
 #[derive(Clone, Debug)]
-pub struct Desk {
+pub struct AdminService {
     /// The status that the reconciler last published.
-    pub picture: watch::Receiver<Arc<Picture>>,
+    pub picture: watch::Receiver<Arc<PublishedState>>,
     /// The queue of operator requests.
     pub orders: mpsc::Sender<Request>,
     /// The state directory, which contains the decision log.
@@ -89,7 +89,7 @@ impl Caller {
         }
     }
 
-    pub(super) fn may<T>(call: &tonic::Request<T>, role: Role) -> Result<Self, Box<Status>> {
+    pub(super) fn authorize<T>(call: &tonic::Request<T>, role: Role) -> Result<Self, Box<Status>> {
         let caller = Self::of(call);
         if caller.role >= role {
             return Ok(caller);
@@ -101,13 +101,13 @@ impl Caller {
     }
 }
 
-impl Desk {
-    async fn order<T>(&self, call: &tonic::Request<T>, order: Order) -> Result<Answer, Status> {
-        let by = Caller::may(call, Role::Operate).map_err(|refused| *refused)?.name;
+impl AdminService {
+    async fn submit<T>(&self, call: &tonic::Request<T>, submit: Operation) -> Result<Reply, Status> {
+        let by = Caller::authorize(call, Role::Operate).map_err(|refused| *refused)?.name;
         let (answer, answered) = oneshot::channel();
-        let gone = || denied(Denial::stopping());
-        self.orders.send(Request { order, by, answer }).await.map_err(|_| gone())?;
-        answered.await.map_err(|_| gone())?.map_err(denied)
+        let gone = || to_status(RequestError::stopping());
+        self.orders.send(Request { order: submit, by, answer }).await.map_err(|_| gone())?;
+        answered.await.map_err(|_| gone())?.map_err(to_status)
     }
 }
 
@@ -120,24 +120,24 @@ impl From<observe::Hold> for v1::Hold {
 }
 
 /// Parses a pause, resume, recover, restore or quarantine request.
-fn end_order(request: &v1::EndRequest) -> Result<Order, Box<Status>> {
+fn parse_end_request(request: &v1::EndRequest) -> Result<Operation, Box<Status>> {
     let bad = |what: String| Box::new(invalid(what));
     let will = match request.will() {
         v1::end_request::Will::Unspecified => {
             return Err(bad("will: must be one of pause, resume, recover, restore, quarantine".to_owned()));
         }
-        v1::end_request::Will::Pause => Will::Pause,
-        v1::end_request::Will::Resume => Will::Resume,
-        v1::end_request::Will::Recover => Will::Recover,
-        v1::end_request::Will::Restore => Will::Restore {
-            archive: ArchiveId(request.archive.parse().map_err(|error| bad(format!("archive: {error}")))?),
+        v1::end_request::Will::Pause => RequestKind::Pause,
+        v1::end_request::Will::Resume => RequestKind::Resume,
+        v1::end_request::Will::Recover => RequestKind::Recover,
+        v1::end_request::Will::Restore => RequestKind::Restore {
+            archive: SnapshotId(request.archive.parse().map_err(|error| bad(format!("archive: {error}")))?),
             revision: (request.revision > 0).then_some(Revision(request.revision)),
         },
-        v1::end_request::Will::Quarantine => return Ok(Order::Quarantine { dry_run: request.dry_run }),
+        v1::end_request::Will::Quarantine => return Ok(Operation::Quarantine { dry_run: request.dry_run }),
     };
     let lost = request.lost.iter().map(|member| member.parse()).collect::<Result<Vec<MemberId>, _>>();
     let lost = lost.map_err(|error| bad(format!("lost: {error}")))?;
-    Ok(Order::End { will, lost, dry_run: request.dry_run, force: request.force })
+    Ok(Operation::End { will, lost, dry_run: request.dry_run, force: request.force })
 }
 
 fn mismatched_reply() -> Status {
@@ -145,18 +145,18 @@ fn mismatched_reply() -> Status {
 }
 
 #[tonic::async_trait]
-impl v1::admin_server::Admin for Desk {
+impl v1::admin_server::Admin for AdminService {
     async fn status(&self, call: tonic::Request<v1::StatusRequest>) -> Result<Response<v1::StatusReply>, Status> {
-        Caller::may(&call, Role::Read).map_err(|refused| *refused)?;
-        let picture = self.picture.borrow().clone();
-        Ok(Response::new(self.revision.status(&picture).await))
+        Caller::authorize(&call, Role::Read).map_err(|refused| *refused)?;
+        let published = self.picture.borrow().clone();
+        Ok(Response::new(self.revision.status(&published).await))
     }
 
     async fn decisions(
         &self,
         call: tonic::Request<v1::DecisionsRequest>,
     ) -> Result<Response<v1::DecisionsReply>, Status> {
-        Caller::may(&call, Role::Read).map_err(|refused| *refused)?;
+        Caller::authorize(&call, Role::Read).map_err(|refused| *refused)?;
         let reply = super::decisions::read(Journal::new(&self.home), call.into_inner()).await;
         reply.map(Response::new).map_err(|error| {
             with_reason(Status::internal(format!("cannot read the decision log: {error}")), Code::StateFileUnreadable)
@@ -170,18 +170,18 @@ impl v1::admin_server::Admin for Desk {
             let what = format!("reason: must be 1 to {MAX_REASON} characters, without control characters");
             return Err(invalid(what));
         }
-        if !(SHORTEST..=LONGEST).contains(&span) {
+        if !(MIN_HOLD..=MAX_DURATION).contains(&span) {
             return Err(invalid("seconds: must be between 1 minute and 365 days"));
         }
-        match self.order(&call, Order::Hold { reason, span }).await? {
-            Answer::Hold(held) => Ok(Response::new(v1::HoldReply { hold: held.map(v1::Hold::from) })),
+        match self.submit(&call, Operation::Hold { reason, span }).await? {
+            Reply::Hold(held) => Ok(Response::new(v1::HoldReply { hold: held.map(v1::Hold::from) })),
             _ => Err(mismatched_reply()),
         }
     }
 
     async fn upgrade(&self, call: tonic::Request<v1::UpgradeRequest>) -> Result<Response<v1::UpgradeReply>, Status> {
-        let order = super::upgrade::order(call.get_ref()).map_err(invalid)?;
-        let Answer::Upgrade(overview) = self.order(&call, order).await? else { return Err(mismatched_reply()) };
+        let operation = super::upgrade::parse_request(call.get_ref()).map_err(invalid)?;
+        let Reply::Upgrade(overview) = self.submit(&call, operation).await? else { return Err(mismatched_reply()) };
         Ok(Response::new(super::upgrade::reply(overview, call.get_ref().dry_run)))
     }
 
@@ -189,15 +189,15 @@ impl v1::admin_server::Admin for Desk {
         &self,
         call: tonic::Request<v1::UpgradeStatusRequest>,
     ) -> Result<Response<v1::UpgradeReply>, Status> {
-        let Answer::Upgrade(overview) = self.order(&call, Order::UpgradeStatus).await? else {
+        let Reply::Upgrade(overview) = self.submit(&call, Operation::UpgradeStatus).await? else {
             return Err(mismatched_reply());
         };
         Ok(Response::new(super::upgrade::reply(overview, false)))
     }
 
     async fn release(&self, call: tonic::Request<v1::ReleaseRequest>) -> Result<Response<v1::ReleaseReply>, Status> {
-        match self.order(&call, Order::Release).await? {
-            Answer::Hold(held) => Ok(Response::new(v1::ReleaseReply { released: held.map(v1::Hold::from) })),
+        match self.submit(&call, Operation::Release).await? {
+            Reply::Hold(held) => Ok(Response::new(v1::ReleaseReply { released: held.map(v1::Hold::from) })),
             _ => Err(mismatched_reply()),
         }
     }
@@ -206,8 +206,8 @@ impl v1::admin_server::Admin for Desk {
         &self,
         call: tonic::Request<v1::StepDownRequest>,
     ) -> Result<Response<v1::StepDownReply>, Status> {
-        match self.order(&call, Order::StepDown).await? {
-            Answer::Leader { moved, member, name } => {
+        match self.submit(&call, Operation::StepDown).await? {
+            Reply::Leader { moved, member, name } => {
                 Ok(Response::new(v1::StepDownReply { moved, leader: member.to_string(), name }))
             }
             _ => Err(mismatched_reply()),
@@ -218,8 +218,8 @@ impl v1::admin_server::Admin for Desk {
         &self,
         call: tonic::Request<v1::TakeOverRequest>,
     ) -> Result<Response<v1::TakeOverReply>, Status> {
-        match self.order(&call, Order::TakeOver).await? {
-            Answer::Leader { moved, .. } => Ok(Response::new(v1::TakeOverReply { moved })),
+        match self.submit(&call, Operation::TakeOver).await? {
+            Reply::Leader { moved, .. } => Ok(Response::new(v1::TakeOverReply { moved })),
             _ => Err(mismatched_reply()),
         }
     }
@@ -230,8 +230,8 @@ impl v1::admin_server::Admin for Desk {
     ) -> Result<Response<v1::RemoveMemberReply>, Status> {
         let v1::RemoveMemberRequest { member, dry_run } = call.get_ref();
         let member = member.parse().map_err(|error| invalid(format!("member: {error}")))?;
-        match self.order(&call, Order::Remove { member, dry_run: *dry_run }).await? {
-            Answer::Removal { removed, because } => Ok(Response::new(v1::RemoveMemberReply { removed, because })),
+        match self.submit(&call, Operation::Remove { member, dry_run: *dry_run }).await? {
+            Reply::Removal { removed, because } => Ok(Response::new(v1::RemoveMemberReply { removed, because })),
             _ => Err(mismatched_reply()),
         }
     }
@@ -242,8 +242,8 @@ impl v1::admin_server::Admin for Desk {
     ) -> Result<Response<v1::DefragmentReply>, Status> {
         let member = &call.get_ref().member;
         let member = member.parse().map_err(|error| invalid(format!("member: {error}")))?;
-        match self.order(&call, Order::Defragment(member)).await? {
-            Answer::Defragmented(done) => Ok(Response::new(v1::DefragmentReply {
+        match self.submit(&call, Operation::Defragment(member)).await? {
+            Reply::Defragmented(done) => Ok(Response::new(v1::DefragmentReply {
                 database_bytes: done.left.file_bytes,
                 millis: u64::try_from(done.took.as_millis()).unwrap_or(u64::MAX),
             })),
@@ -255,8 +255,8 @@ impl v1::admin_server::Admin for Desk {
         &self,
         call: tonic::Request<v1::SaveSnapshotRequest>,
     ) -> Result<Response<v1::SaveSnapshotReply>, Status> {
-        match self.order(&call, Order::Save).await? {
-            Answer::Saved(receipt) => Ok(Response::new(v1::SaveSnapshotReply {
+        match self.submit(&call, Operation::Save).await? {
+            Reply::Saved(receipt) => Ok(Response::new(v1::SaveSnapshotReply {
                 id: receipt.id.to_string(),
                 name: receipt.name,
                 epoch: receipt.epoch.0,
@@ -276,16 +276,16 @@ impl v1::admin_server::Admin for Desk {
             Some(v1::resize_request::Change::Undrain(node)) => Change::Undrain(node),
             None => return Err(invalid("change: one of size, drain and undrain is required")),
         };
-        match self.order(&call, Order::Resize { change, dry_run: call.get_ref().dry_run }).await? {
-            Answer::Resized(reply) => Ok(Response::new(*reply)),
+        match self.submit(&call, Operation::Resize { change, dry_run: call.get_ref().dry_run }).await? {
+            Reply::Resized(reply) => Ok(Response::new(*reply)),
             _ => Err(mismatched_reply()),
         }
     }
 
     async fn end(&self, call: tonic::Request<v1::EndRequest>) -> Result<Response<v1::EndReply>, Status> {
-        let order = end_order(call.get_ref()).map_err(|refused| *refused)?;
-        match self.order(&call, order).await? {
-            Answer::Ended { ordered, what, seq } => Ok(Response::new(v1::EndReply { ordered, what, seq })),
+        let operation = parse_end_request(call.get_ref()).map_err(|refused| *refused)?;
+        match self.submit(&call, operation).await? {
+            Reply::Ended { ordered, what, seq } => Ok(Response::new(v1::EndReply { ordered, what, seq })),
             _ => Err(mismatched_reply()),
         }
     }
@@ -297,7 +297,7 @@ mod tests {
 
     #[test]
     fn a_reason_code_is_sent_as_metadata_only() {
-        let status = denied(Denial::Later("busy".into()).with_reason(Code::TooManyRequests));
+        let status = to_status(RequestError::Later("busy".into()).with_reason(Code::TooManyRequests));
         assert_eq!((status.code(), status.message()), (tonic::Code::Unavailable, "busy"));
         assert_eq!(status.metadata().get("e2d-reason").unwrap(), "TooManyRequests");
         assert_eq!(reason(&invalid("bad")), Some("InvalidRequest"));

@@ -3,9 +3,9 @@
 //! Each handshake runs in its own task with a timeout, so an idle connection blocks no other caller.
 
 use super::relay::Router;
-use super::service::{Caller, Desk};
+use super::service::{AdminService, Caller};
 use crate::run::code::Code;
-use e2d_gossip::{Place, Places};
+use e2d_gossip::{ConnectionLimiter, ConnectionPermit};
 use e2d_pki::{Certificate, Role};
 use std::io;
 use std::pin::Pin;
@@ -19,52 +19,52 @@ use tokio_rustls::server::TlsStream;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::transport::server::Connected;
 
-const HANDSHAKE_WITHIN: Duration = Duration::from_secs(5);
+const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(5);
 /// The connection limits, in total and per address. Handshakes in progress count.
-const MOST_CONNECTIONS: (usize, usize) = (64, 16);
+const MAX_CONNECTIONS: (usize, usize) = (64, 16);
 
 /// A connection whose handshake is done.
 struct Connection {
     stream: TlsStream<TcpStream>,
     caller: Caller,
-    _place: Place,
+    _slot: ConnectionPermit,
 }
 
 impl Connection {
-    fn new(stream: TlsStream<TcpStream>, place: Place) -> Self {
+    fn new(stream: TlsStream<TcpStream>, slot: ConnectionPermit) -> Self {
         let (tcp, tls) = stream.get_ref();
         let leaf = tls.peer_certificates().and_then(<[_]>::first).cloned();
-        let whom =
+        let subject =
             leaf.and_then(|leaf| Certificate::parse(leaf.into_owned()).ok()).map(|leaf| leaf.subject.to_string());
         let from = tcp.peer_addr().map_or_else(|_| "an unknown address".to_owned(), |addr| addr.ip().to_string());
-        let name = format!("{} at {from}", whom.unwrap_or_else(|| "anonymous".to_owned()));
+        let name = format!("{} at {from}", subject.unwrap_or_else(|| "anonymous".to_owned()));
         let caller = Caller { role: Role::of_peer(tls), name };
-        Self { stream, caller, _place: place }
+        Self { stream, caller, _slot: slot }
     }
 }
 
 /// Serves until the task is aborted.
-pub(crate) async fn serve(listener: TcpListener, tls: TlsAcceptor, desk: Desk) {
+pub(crate) async fn serve(listener: TcpListener, tls: TlsAcceptor, service: AdminService) {
     let (ready, connections) = mpsc::channel(1);
-    let doors = tokio::spawn(accept(listener, tls, ready));
+    let accept_task = tokio::spawn(accept(listener, tls, ready));
     let server = tonic::transport::Server::builder()
         .http2_keepalive_interval(Some(Duration::from_secs(30)))
         .max_concurrent_streams(Some(8))
-        .add_service(Router(desk));
+        .add_service(Router(service));
     if let Err(error) = server.serve_with_incoming(ReceiverStream::new(connections)).await {
         tracing::error!(%error, reason = %Code::AdminApiFailed, "admin TCP server failed");
     }
-    doors.abort();
+    accept_task.abort();
 }
 
 async fn accept(listener: TcpListener, tls: TlsAcceptor, ready: mpsc::Sender<io::Result<Connection>>) {
-    let places = Places::new(MOST_CONNECTIONS.0, MOST_CONNECTIONS.1);
+    let limiter = ConnectionLimiter::new(MAX_CONNECTIONS.0, MAX_CONNECTIONS.1);
     loop {
-        let (stream, place) = crate::http::accept(&listener, &places).await;
+        let (stream, slot) = crate::http::accept(&listener, &limiter).await;
         let (tls, ready) = (tls.clone(), ready.clone());
         tokio::spawn(async move {
-            match tokio::time::timeout(HANDSHAKE_WITHIN, tls.accept(stream)).await {
-                Ok(Ok(stream)) => drop(ready.send(Ok(Connection::new(stream, place))).await),
+            match tokio::time::timeout(HANDSHAKE_TIMEOUT, tls.accept(stream)).await {
+                Ok(Ok(stream)) => drop(ready.send(Ok(Connection::new(stream, slot))).await),
                 Ok(Err(error)) => tracing::debug!(%error, "admin API TLS handshake failed"),
                 Err(_) => tracing::debug!("admin API TLS handshake timed out"),
             }

@@ -1,18 +1,18 @@
 //! Converts the messages of the `Upgrade` and `UpgradeStatus` calls.
 
-use super::order::Order;
+use super::order::Operation;
 use super::v1::{Condition, UpgradeNode, UpgradeReply, UpgradeRequest};
 use e2d_core::operator::upgrade::{Change, Overview};
 use e2d_core::version::Versions;
 use std::collections::BTreeSet;
 
-pub(super) fn order(request: &UpgradeRequest) -> Result<Order, String> {
+pub(super) fn parse_request(request: &UpgradeRequest) -> Result<Operation, String> {
     let change = match (request.abort, request.version.as_str()) {
         (true, "") => Change::Abort,
         (true, _) => return Err("version: must be empty with abort".to_owned()),
         (false, version) => Change::To(version.parse().map_err(|error| format!("version: {error}"))?),
     };
-    Ok(Order::Upgrade { change, dry_run: request.dry_run })
+    Ok(Operation::Upgrade { change, dry_run: request.dry_run })
 }
 
 pub(super) fn reply(overview: Overview, dry_run: bool) -> UpgradeReply {

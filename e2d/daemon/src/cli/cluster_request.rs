@@ -22,7 +22,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Flags that control how a request is followed.
 #[derive(Debug, Clone, Args)]
-pub struct Watching {
+pub struct WaitArgs {
     /// Return once the request is accepted, without waiting for it to complete
     #[arg(long)]
     pub no_wait: bool,
@@ -41,13 +41,13 @@ pub(super) fn parse_timeout(text: &str) -> Result<Duration, String> {
 
 #[derive(Debug, thiserror::Error)]
 #[error("another operator request cancelled the pause: epoch {0} is live")]
-struct Superseded(u64);
+struct SupersededError(u64);
 
 /// Passes the current status to `preview`, submits the request, and follows it as `watching` specifies.
 pub(super) fn run(
     site: &SiteArgs,
     request: EndRequest,
-    watching: &Watching,
+    watching: &WaitArgs,
     preview: fn(&StatusReply),
 ) -> Result<(), Failure> {
     let socket = rpc::socket(site)?;
@@ -102,7 +102,7 @@ pub(super) async fn follow(
         }
         if lineage.seq >= seq && pauses && state == "live" {
             let hint = "run `e2d why` to find the request";
-            return Err(Failure::advise(Superseded(*epoch), hint).reason(Code::RequestSuperseded));
+            return Err(Failure::failed_with_hint(SupersededError(*epoch), hint).reason(Code::RequestSuperseded));
         }
         let step = status.waiting.first().map(|wait| &wait.reason).or(status.acts.first());
         // Actions start with the name of the planner's decision, which means nothing to the caller.

@@ -17,7 +17,7 @@ pub struct CompletionsArgs {
 
 impl CompletionsArgs {
     /// Prints the script.
-    pub fn carry_out(&self) -> Result<(), Failure> {
+    pub fn execute(&self) -> Result<(), Failure> {
         let mut script = Vec::new();
         clap_complete::generate(self.shell, &mut Cli::command(), "e2d", &mut script);
         output::print(&String::from_utf8_lossy(&script))

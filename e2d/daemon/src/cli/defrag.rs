@@ -27,7 +27,7 @@ pub struct DefragArgs {
 
 impl DefragArgs {
     /// Defragments one member, or each in turn.
-    pub fn carry_out(&self) -> Result<(), Failure> {
+    pub fn execute(&self) -> Result<(), Failure> {
         let members = if let Some(member) = self.member {
             vec![member.to_string()]
         } else {

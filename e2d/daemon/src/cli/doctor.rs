@@ -28,12 +28,12 @@ pub struct DoctorArgs {
 
 #[derive(Debug, thiserror::Error)]
 #[error("failed checks: {}", .0.join(", "))]
-struct Failed(Vec<String>);
+struct ChecksFailedError(Vec<String>);
 
 impl DoctorArgs {
     /// Runs all checks and prints the results.
-    pub fn carry_out(&self) -> Result<(), Failure> {
-        let config = self.run.draft()?.settle(config::default_route_address)?;
+    pub fn execute(&self) -> Result<(), Failure> {
+        let config = self.run.draft()?.resolve_host(config::default_route_address)?;
         until_interrupted(async {
             let status = rpc::try_status(&config.site.socket()).await;
             let checks = Box::pin(doctor::run(&config, &status)).await;
@@ -43,7 +43,11 @@ impl DoctorArgs {
             })?;
             let failed: Vec<_> =
                 checks.into_iter().filter(|check| check.status == Status::Fail).map(|check| check.name).collect();
-            if failed.is_empty() { Ok(()) } else { Err(Failure::failed(Failed(failed)).reason(Code::ChecksFailed)) }
+            if failed.is_empty() {
+                Ok(())
+            } else {
+                Err(Failure::failed(ChecksFailedError(failed)).reason(Code::ChecksFailed))
+            }
         })
     }
 }

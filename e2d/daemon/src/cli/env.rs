@@ -9,12 +9,12 @@ use super::output::{Format, json, print};
 use super::rpc;
 use super::site::SiteArgs;
 use crate::admin::v1::StatusReply;
-use crate::config::{self, KeyPair, Reach};
+use crate::config::{self, ClientAccess, KeyPair};
 use crate::status::code::Code;
 use crate::status::disk;
 use camino::{Utf8Path, Utf8PathBuf};
 use clap::Args;
-use e2d_core::memory::Recall;
+use e2d_core::memory::SavedClusterState;
 use std::fmt::Write as _;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
@@ -34,7 +34,7 @@ enum EnvError {
     NoCertificates,
     /// A value contains a NUL byte.
     #[error("cannot quote {0:?} for a shell")]
-    NotForAShell(String),
+    Unquotable(String),
 }
 
 /// Arguments of `e2d env`.
@@ -50,25 +50,25 @@ pub struct EnvArgs {
 
 impl EnvArgs {
     /// Prints the variables.
-    pub fn carry_out(&self) -> Result<(), Failure> {
-        let given = self.site.given(std::env::vars_os()).read_file().map_err(config::Refused::from)?;
-        let mut reach = config::reach(&given)?;
+    pub fn execute(&self) -> Result<(), Failure> {
+        let given = self.site.raw_config(std::env::vars_os()).read_file().map_err(config::InvalidConfigError::from)?;
+        let mut access = config::client_access(&given)?;
         super::print_warnings(&given);
-        let socket = self.site.socket(&reach.site);
+        let socket = self.site.socket(&access.site);
         let endpoints = match rpc::block_on(rpc::status(&socket)) {
             Ok(reply) => {
-                if let (None, Some(files)) = (&reach.authority, &reply.client_files) {
-                    reach.authority = Some(files.authority.clone().into());
+                if let (None, Some(files)) = (&access.authority, &reply.client_files) {
+                    access.authority = Some(files.authority.clone().into());
                     let (cert, key) = (files.certificate.clone().into(), files.key.clone().into());
-                    reach.server = Some(KeyPair { cert, key });
+                    access.server = Some(KeyPair { cert, key });
                 }
-                of_daemon(&reply, &reach)
+                endpoints_from_daemon(&reply, &access)
             }
             // Fall back to the disk, because etcdctl is needed most when the daemon is broken.
-            Err(_) => of_disk(&disk::recall(&reach.site.data_dir)?, &reach),
+            Err(_) => endpoints_from_disk(&disk::recall(&access.site.data_dir)?, &access),
         };
-        let endpoints = if endpoints.is_empty() { vec![own(&reach)] } else { endpoints };
-        let variables = variables(&endpoints, &reach).map_err(|error| {
+        let endpoints = if endpoints.is_empty() { vec![local_endpoint(&access)] } else { endpoints };
+        let variables = variables(&endpoints, &access).map_err(|error| {
             let hint = "pass the daemon's configuration with --config FILE or E2D_CONFIG";
             Failure::with_hint(Exit::BadConfiguration, error, hint).reason(Code::ClientCertificateMissing)
         })?;
@@ -84,49 +84,49 @@ impl EnvArgs {
 }
 
 /// Returns the client URLs of the started voters. A learner rejects most etcdctl requests.
-fn of_daemon(reply: &StatusReply, reach: &Reach) -> Vec<String> {
+fn endpoints_from_daemon(reply: &StatusReply, access: &ClientAccess) -> Vec<String> {
     let voters = reply.members.iter().filter(|member| member.started && !member.learner);
     let url = |member: &crate::admin::v1::Member| match member.client_url.as_str() {
-        "" => client_url(&member.peer_url, reach),
+        "" => client_url(&member.peer_url, access),
         url => Some(url.to_owned()),
     };
     voters.filter_map(url).collect()
 }
 
-fn of_disk(recall: &Recall, reach: &Reach) -> Vec<String> {
-    recall.last_members().iter().filter_map(|member| client_url(&member.peer_url, reach)).collect()
+fn endpoints_from_disk(recall: &SavedClusterState, access: &ClientAccess) -> Vec<String> {
+    recall.last_members().iter().filter_map(|member| client_url(&member.peer_url, access)).collect()
 }
 
 /// Derives a client URL from a peer URL, assuming the same client port as on this node.
-fn client_url(peer_url: &str, reach: &Reach) -> Option<String> {
+fn client_url(peer_url: &str, access: &ClientAccess) -> Option<String> {
     let url: e2d_etcd::launch::Url = peer_url.parse().ok()?;
     let scheme = if url.is_tls() { "https" } else { "http" };
     let host = url.authority().rsplit_once(':').map_or(url.host(), |(host, _)| host);
-    Some(format!("{scheme}://{host}:{}", reach.client_port))
+    Some(format!("{scheme}://{host}:{}", access.client_port))
 }
 
 /// Returns this node's configured client URL. Defaults to loopback, where etcd always listens.
-fn own(reach: &Reach) -> String {
-    let scheme = if reach.authority.is_some() { "https" } else { "http" };
-    let address = SocketAddr::new(reach.host.unwrap_or(IpAddr::V4(Ipv4Addr::LOCALHOST)), reach.client_port);
+fn local_endpoint(access: &ClientAccess) -> String {
+    let scheme = if access.authority.is_some() { "https" } else { "http" };
+    let address = SocketAddr::new(access.host.unwrap_or(IpAddr::V4(Ipv4Addr::LOCALHOST)), access.client_port);
     format!("{scheme}://{address}")
 }
 
-fn variables(endpoints: &[String], reach: &Reach) -> Result<Variables, EnvError> {
+fn variables(endpoints: &[String], access: &ClientAccess) -> Result<Variables, EnvError> {
     let mut variables = vec![(API, "3".to_owned()), ("ETCDCTL_ENDPOINTS", endpoints.join(","))];
     if endpoints.iter().any(|endpoint| endpoint.starts_with("https:")) {
-        let (authority, server) =
-            reach.authority.as_ref().zip(reach.server.as_ref()).ok_or(EnvError::NoCertificates)?;
-        let (cert, key) = of_client(&server.cert).unwrap_or_else(|| (server.cert.clone(), server.key.clone()));
+        let (ca_cert, server) =
+            access.authority.as_ref().zip(access.server.as_ref()).ok_or(EnvError::NoCertificates)?;
+        let (cert, key) = find_client_pair(&server.cert).unwrap_or_else(|| (server.cert.clone(), server.key.clone()));
         let absolute = |path: &Utf8Path| camino::absolute_utf8(path).unwrap_or_else(|_| path.to_owned()).into_string();
-        variables.extend(TLS.into_iter().zip([absolute(authority), absolute(&cert), absolute(&key)]));
+        variables.extend(TLS.into_iter().zip([absolute(ca_cert), absolute(&cert), absolute(&key)]));
     }
     Ok(variables)
 }
 
 /// Finds the client certificate that `e2d pki gencerts` writes next to the server certificate. If there is none, the
 /// caller uses the server certificate, which also allows client authentication.
-fn of_client(server_cert: &Utf8Path) -> Option<(Utf8PathBuf, Utf8PathBuf)> {
+fn find_client_pair(server_cert: &Utf8Path) -> Option<(Utf8PathBuf, Utf8PathBuf)> {
     let pair = (server_cert.with_file_name("client.crt"), server_cert.with_file_name("client.key"));
     (pair.0.is_file() && pair.1.is_file()).then_some(pair)
 }
@@ -135,7 +135,7 @@ fn of_client(server_cert: &Utf8Path) -> Option<(Utf8PathBuf, Utf8PathBuf)> {
 fn for_shell(variables: &Variables) -> Result<String, EnvError> {
     let mut text = format!("unset {API}\n");
     for (name, value) in variables.iter().filter(|(name, _)| *name != API) {
-        let value = shlex::try_quote(value).map_err(|_| EnvError::NotForAShell(value.clone()))?;
+        let value = shlex::try_quote(value).map_err(|_| EnvError::Unquotable(value.clone()))?;
         let _ = writeln!(text, "export {name}={value}");
     }
     if !variables.iter().any(|(name, _)| TLS.contains(name)) {
@@ -148,24 +148,24 @@ fn for_shell(variables: &Variables) -> Result<String, EnvError> {
 mod tests {
     use super::*;
     use crate::admin::v1::Member;
-    use crate::config::Given;
+    use crate::config::RawConfig;
     use e2d_core::id::MemberId;
-    use e2d_core::lineage::Recorded;
+    use e2d_core::lineage::StoredMember;
 
-    fn reach() -> Reach {
-        config::reach(&Given::new([], [])).unwrap()
+    fn plain_access() -> ClientAccess {
+        config::client_access(&RawConfig::new([], [])).unwrap()
     }
 
-    fn keyed() -> Reach {
+    fn tls_access() -> ClientAccess {
         let server = KeyPair { cert: "/k/it's/s.crt".into(), key: "/k/$(id)/s.key".into() };
-        Reach { authority: Some("/k/ca crt".into()), server: Some(server), ..reach() }
+        ClientAccess { authority: Some("/k/ca crt".into()), server: Some(server), ..plain_access() }
     }
 
     #[test]
     fn local_endpoint_follows_host_port_and_tls() {
-        assert_eq!(own(&reach()), "http://127.0.0.1:2379");
-        let reach = Reach { host: Some("::1".parse().unwrap()), client_port: 9, ..keyed() };
-        assert_eq!(own(&reach), "https://[::1]:9");
+        assert_eq!(local_endpoint(&plain_access()), "http://127.0.0.1:2379");
+        let reach = ClientAccess { host: Some("::1".parse().unwrap()), client_port: 9, ..tls_access() };
+        assert_eq!(local_endpoint(&reach), "https://[::1]:9");
     }
 
     #[test]
@@ -184,12 +184,12 @@ mod tests {
             member("http://10.0.0.4:2380", "", false, false),
         ];
         let reply = StatusReply { members, ..StatusReply::default() };
-        assert_eq!(of_daemon(&reply, &reach()), ["http://10.0.0.1:4001", "http://[fd00::2]:2379"]);
+        assert_eq!(endpoints_from_daemon(&reply, &plain_access()), ["http://10.0.0.1:4001", "http://[fd00::2]:2379"]);
     }
 
     #[test]
     fn endpoints_fall_back_to_the_member_list_on_disk() {
-        let recorded = Recorded {
+        let member = StoredMember {
             node: None,
             member: MemberId(1),
             peer_url: "https://10.0.0.1:2380".into(),
@@ -200,15 +200,15 @@ mod tests {
             learner: false,
             started: true,
         };
-        let recall = Recall { members: vec![recorded], ..Recall::default() };
-        assert_eq!(of_disk(&recall, &reach()), ["https://10.0.0.1:2379"]);
-        assert_eq!(of_disk(&Recall::default(), &reach()), Vec::<String>::new());
+        let recall = SavedClusterState { members: vec![member], ..SavedClusterState::default() };
+        assert_eq!(endpoints_from_disk(&recall, &plain_access()), ["https://10.0.0.1:2379"]);
+        assert_eq!(endpoints_from_disk(&SavedClusterState::default(), &plain_access()), Vec::<String>::new());
     }
 
     /// Shell metacharacters in a path are quoted, never executed.
     #[test]
     fn shell_output_quotes_metacharacters() {
-        let variables = variables(&["https://10.0.0.1:2379".into()], &keyed()).unwrap();
+        let variables = variables(&["https://10.0.0.1:2379".into()], &tls_access()).unwrap();
         let script = for_shell(&variables).unwrap() + "env";
         let output = std::process::Command::new("sh").args(["-c", &script]).output().unwrap();
         let seen = String::from_utf8(output.stdout).unwrap();
@@ -221,6 +221,6 @@ mod tests {
 
     #[test]
     fn https_endpoints_require_a_client_certificate() {
-        assert!(matches!(variables(&["https://a:1".into()], &reach()), Err(EnvError::NoCertificates)));
+        assert!(matches!(variables(&["https://a:1".into()], &plain_access()), Err(EnvError::NoCertificates)));
     }
 }

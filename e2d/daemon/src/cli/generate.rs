@@ -4,7 +4,7 @@ use super::code::{Code, RunCode, failure};
 use super::exit::{Exit, Failure};
 use super::output;
 use super::{Cli, RunArgs, run};
-use crate::config::key::{Default, Effect, Places, Shape};
+use crate::config::key::{Default, Shape, Sources, Support};
 use crate::config::{iam, keys, reference};
 use crate::metrics;
 use camino::Utf8PathBuf;
@@ -15,7 +15,7 @@ const IAM_HELP: &str = "Accepts the flags, environment variables and configurati
 
 #[derive(Debug, thiserror::Error)]
 #[error("this configuration does not use AWS, so it needs no IAM policy")]
-struct NoAws;
+struct NoAwsError;
 
 /// Arguments of `generate`.
 #[derive(Debug, Clone, Args)]
@@ -65,13 +65,13 @@ pub enum GenerateVerb {
 
 impl GenerateArgs {
     /// Runs the subcommand.
-    pub fn carry_out(&self) -> Result<(), Failure> {
+    pub fn execute(&self) -> Result<(), Failure> {
         match &self.verb {
             GenerateVerb::IamPolicy { group, partition, run } => {
                 let hint = "pass the daemon's --config, or its --peer-discovery and --snapshot-url";
                 let policy = iam::policy(&run.draft()?, partition, group);
                 let policy = policy.ok_or_else(|| {
-                    Failure::with_hint(Exit::BadConfiguration, NoAws, hint).reason(Code::AwsNotConfigured)
+                    Failure::with_hint(Exit::BadConfiguration, NoAwsError, hint).reason(Code::AwsNotConfigured)
                 })?;
                 output::print(&format!("{policy:#}\n"))
             }
@@ -103,7 +103,7 @@ fn table() -> serde_json::Value {
             "name": key.name,
             "flags": key.flags().collect::<Vec<_>>(),
             "variables": key.variables().collect::<Vec<_>>(),
-            "in_file": key.places == Places::All,
+            "in_file": key.places == Sources::All,
             "shape": match key.shape {
                 Shape::Switch => "switch",
                 Shape::One => "one",
@@ -116,9 +116,9 @@ fn table() -> serde_json::Value {
             "example": key.example,
             "allowed": key.allowed,
             "effect": match key.effect {
-                Effect::Works => "works",
-                Effect::Later(_) => "later",
-                Effect::Gone(_) => "gone",
+                Support::Works => "works",
+                Support::Later(_) => "later",
+                Support::Gone(_) => "gone",
             },
             "secret": key.secret,
         })

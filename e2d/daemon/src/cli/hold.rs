@@ -36,7 +36,7 @@ pub struct ReleaseArgs {
 
 impl HoldArgs {
     /// Sets the hold.
-    pub fn carry_out(&self) -> Result<(), Failure> {
+    pub fn execute(&self) -> Result<(), Failure> {
         let request = HoldRequest { reason: self.reason.clone(), seconds: self.span.as_secs() };
         let reply = rpc::call(&self.site, async |mut client| client.hold(request).await)?;
         let Some(hold) = reply.hold else { return print("no hold is active\n") };
@@ -50,7 +50,7 @@ impl HoldArgs {
 
 impl ReleaseArgs {
     /// Ends the hold, if there is one.
-    pub fn carry_out(&self) -> Result<(), Failure> {
+    pub fn execute(&self) -> Result<(), Failure> {
         let reply = rpc::call(&self.site, async |mut client| client.release(ReleaseRequest {}).await)?;
         print(&match reply.released {
             None => "no hold is active\n".to_owned(),

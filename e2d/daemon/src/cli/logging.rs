@@ -16,7 +16,7 @@ use tracing_subscriber::{Layer, fmt};
 
 /// The properties of stderr that select the default log format and colours.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-struct Surroundings {
+struct TerminalInfo {
     is_terminal: bool,
     no_color: bool,
 }
@@ -29,16 +29,16 @@ pub fn start_for_client(verbose: bool) {
 
 /// Starts logging. Later calls have no effect.
 pub fn start(log: Log) {
-    let surroundings = Surroundings {
+    let terminal = TerminalInfo {
         is_terminal: io::stderr().is_terminal(),
         // Any non-empty value disables colour (https://no-color.org).
         no_color: std::env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty()),
     };
     // This fails only if logging has already been started.
-    let _ = tracing::subscriber::set_global_default(subscriber(log, surroundings, io::stderr));
+    let _ = tracing::subscriber::set_global_default(subscriber(log, terminal, io::stderr));
 }
 
-fn subscriber<W>(log: Log, surroundings: Surroundings, writer: W) -> impl Subscriber + Send + Sync
+fn subscriber<W>(log: Log, terminal: TerminalInfo, writer: W) -> impl Subscriber + Send + Sync
 where
     W: for<'a> MakeWriter<'a> + Send + Sync + 'static,
 {
@@ -52,7 +52,7 @@ where
     let libraries = if log.level == LogLevel::Trace { level } else { level.min(LevelFilter::WARN) };
     // Targets are matched by prefix, and all of e2d's crates are named `e2d` or `e2d_*`.
     let filter = Targets::new().with_default(libraries).with_target("e2d", level);
-    let default = if surroundings.is_terminal { LogFormat::Text } else { LogFormat::Json };
+    let default = if terminal.is_terminal { LogFormat::Text } else { LogFormat::Json };
     let layer = match log.format.unwrap_or(default) {
         LogFormat::Json => fmt::layer()
             .json()
@@ -62,7 +62,7 @@ where
             .with_writer(writer)
             .boxed(),
         LogFormat::Text => {
-            fmt::layer().with_ansi(surroundings.is_terminal && !surroundings.no_color).with_writer(writer).boxed()
+            fmt::layer().with_ansi(terminal.is_terminal && !terminal.no_color).with_writer(writer).boxed()
         }
     };
     registry().with(layer.with_filter(filter))
@@ -90,16 +90,13 @@ mod tests {
     fn logged(format: Option<LogFormat>, level: LogLevel, is_terminal: bool, no_color: bool) -> String {
         let lines = Lines::default();
         let writer = lines.clone();
-        let surroundings = Surroundings { is_terminal, no_color };
-        tracing::subscriber::with_default(
-            subscriber(Log { format, level }, surroundings, move || writer.clone()),
-            || {
-                tracing::info!(target: "e2d_gossip::engine", member = "8e9e05c52164694d", silent_s = 3, "peer suspected");
-                tracing::debug!(target: "e2d::loop", "looked");
-                tracing::info!(target: "hyper::client", "connected");
-                tracing::warn!(target: "rustls", "odd");
-            },
-        );
+        let terminal = TerminalInfo { is_terminal, no_color };
+        tracing::subscriber::with_default(subscriber(Log { format, level }, terminal, move || writer.clone()), || {
+            tracing::info!(target: "e2d_gossip::engine", member = "8e9e05c52164694d", silent_s = 3, "peer suspected");
+            tracing::debug!(target: "e2d::loop", "looked");
+            tracing::info!(target: "hyper::client", "connected");
+            tracing::warn!(target: "rustls", "odd");
+        });
         let bytes = lines.0.lock().unwrap().clone();
         String::from_utf8(bytes).unwrap()
     }

@@ -54,7 +54,7 @@ pub enum MembersVerb {
 
 impl MembersArgs {
     /// Lists the members, or removes one.
-    pub fn carry_out(&self) -> Result<(), Failure> {
+    pub fn execute(&self) -> Result<(), Failure> {
         let repeat = match self.verb {
             Some(MembersVerb::Remove { .. }) if self.watch => {
                 let message = "the argument '--watch' cannot be used with 'remove'";

@@ -1,6 +1,6 @@
 //! `e2d pause`: stops the cluster and saves a final snapshot.
 
-use super::cluster_request::{self, Watching};
+use super::cluster_request::{self, WaitArgs};
 use super::exit::Failure;
 use super::site::SiteArgs;
 use crate::admin::v1::EndRequest;
@@ -24,12 +24,12 @@ pub struct PauseArgs {
     #[arg(long)]
     pub force: bool,
     #[command(flatten)]
-    pub watching: Watching,
+    pub watching: WaitArgs,
 }
 
 impl PauseArgs {
     /// Pauses the cluster, or does a dry run.
-    pub fn carry_out(&self) -> Result<(), Failure> {
+    pub fn execute(&self) -> Result<(), Failure> {
         let request =
             EndRequest { will: Will::Pause.into(), dry_run: !self.yes, force: self.force, ..EndRequest::default() };
         cluster_request::run(&self.site, request, &self.watching, |_| ())

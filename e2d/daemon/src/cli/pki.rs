@@ -17,7 +17,7 @@ use super::exit::Failure;
 use super::output::{self, Table};
 use camino::Utf8PathBuf;
 use clap::{Args, Subcommand, ValueEnum};
-use e2d_pki::{Authority, AuthorityFiles, Existing, Host, HostError, SaveError, Saved};
+use e2d_pki::{Ca, CaFiles, Host, HostError, IfExists, InitOutcome, SaveError};
 use jiff::Timestamp;
 use std::collections::BTreeSet;
 
@@ -99,21 +99,21 @@ pub struct InitArgs {
 pub struct Hosts(BTreeSet<Host>);
 
 fn hosts(text: &str) -> Result<Hosts, HostError> {
-    Host::list(text).map(Hosts)
+    Host::parse_list(text).map(Hosts)
 }
 
 impl PkiArgs {
     /// Runs the subcommand and prints its result.
-    pub fn carry_out(&self) -> Result<(), Failure> {
+    pub fn execute(&self) -> Result<(), Failure> {
         let now = Timestamp::now();
         match &self.verb {
-            PkiVerb::Init(args) => args.carry_out(now),
-            PkiVerb::Gencerts(args) => args.carry_out(now),
-            PkiVerb::Issue(args) => args.carry_out(now),
-            PkiVerb::Renew(args) => args.carry_out(now),
-            PkiVerb::Rotate(args) => args.carry_out(now),
-            PkiVerb::Inspect(args) => args.carry_out(now),
-            PkiVerb::Verify(args) => args.carry_out(now),
+            PkiVerb::Init(args) => args.execute(now),
+            PkiVerb::Gencerts(args) => args.execute(now),
+            PkiVerb::Issue(args) => args.execute(now),
+            PkiVerb::Renew(args) => args.execute(now),
+            PkiVerb::Rotate(args) => args.execute(now),
+            PkiVerb::Inspect(args) => args.execute(now),
+            PkiVerb::Verify(args) => args.execute(now),
             PkiVerb::Backup(args) => args.backup(now),
             PkiVerb::Restore(args) => args.restore(),
         }
@@ -121,18 +121,19 @@ impl PkiArgs {
 }
 
 impl InitArgs {
-    fn carry_out(&self, now: Timestamp) -> Result<(), Failure> {
-        let files = AuthorityFiles { certificate: self.ca_cert.clone(), key: self.ca_key.clone() };
-        let name = Authority::default_name();
-        let made = Authority::init(&files, &name, self.key_type.into(), Existing::Keep, None, now);
-        let (_, saved) = made.map_err(|error| match error {
-            SaveError::Exists(_) | SaveError::KeyElsewhere { .. } => {
-                Failure::advise(error, "use the existing CA, or choose other paths with --ca-cert and --ca-key")
-                    .reason(Code::CaExists)
-            }
+    fn execute(&self, now: Timestamp) -> Result<(), Failure> {
+        let files = CaFiles { certificate: self.ca_cert.clone(), key: self.ca_key.clone() };
+        let name = Ca::default_name();
+        let result = Ca::init(&files, &name, self.key_type.into(), IfExists::Keep, None, now);
+        let (_, saved) = result.map_err(|error| match error {
+            SaveError::Exists(_) | SaveError::KeyElsewhere { .. } => Failure::failed_with_hint(
+                error,
+                "use the existing CA, or choose other paths with --ca-cert and --ca-key",
+            )
+            .reason(Code::CaExists),
             other => Failure::failed(other).reason(Code::CertificateIssueFailed),
         })?;
-        let key = if saved == Saved::Completed { "kept" } else { "created" };
+        let key = if saved == InitOutcome::Completed { "kept" } else { "created" };
         let mut table = Table::new(&["FILE", "RESULT"]);
         table.row([self.ca_key.to_string(), key.to_owned()]);
         table.row([self.ca_cert.to_string(), "created".to_owned()]);

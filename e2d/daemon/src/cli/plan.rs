@@ -21,7 +21,7 @@ pub struct PlanArgs {
 
 impl PlanArgs {
     /// Prints the daemon's latest plan.
-    pub fn carry_out(&self) -> Result<(), Failure> {
+    pub fn execute(&self) -> Result<(), Failure> {
         let reply = rpc::block_on(rpc::status(&rpc::socket(&self.site)?))?;
         let StatusReply { acts, waits, waiting, age_seconds, .. } = &reply;
         print(&match self.output {

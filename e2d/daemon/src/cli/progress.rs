@@ -6,9 +6,9 @@ use std::time::Duration;
 use tokio::time::{Instant, timeout};
 
 /// Interval at which an unchanged step is printed again.
-const HEARTBEAT: Duration = Duration::from_secs(5);
+const REPEAT_INTERVAL: Duration = Duration::from_secs(5);
 /// How long a request that is usually instant may take without a progress line.
-const QUIET: Duration = Duration::from_secs(2);
+const QUIET_PERIOD: Duration = Duration::from_secs(2);
 
 /// Prints each new step at once, and repeats a slow one with the elapsed time.
 pub(super) struct Progress {
@@ -34,7 +34,7 @@ impl Progress {
         let mut work = pin!(work);
         loop {
             self.report(message, message);
-            if let Ok(output) = timeout(HEARTBEAT, &mut work).await {
+            if let Ok(output) = timeout(REPEAT_INTERVAL, &mut work).await {
                 return output;
             }
         }
@@ -43,14 +43,14 @@ impl Progress {
     /// Like [`Self::during`], but prints nothing if `work` completes quickly.
     pub(super) async fn if_slow<T>(self, message: &str, work: impl Future<Output = T>) -> T {
         let mut work = Box::pin(work);
-        match timeout(QUIET, &mut work).await {
+        match timeout(QUIET_PERIOD, &mut work).await {
             Ok(output) => output,
             Err(_) => self.during(message, work).await,
         }
     }
 
     fn line(&mut self, key: &str, message: &str) -> Option<String> {
-        if self.last.as_ref().is_some_and(|(last, at)| last == key && at.elapsed() < HEARTBEAT) {
+        if self.last.as_ref().is_some_and(|(last, at)| last == key && at.elapsed() < REPEAT_INTERVAL) {
             return None;
         }
         self.last = Some((key.to_owned(), Instant::now()));
@@ -70,7 +70,7 @@ mod tests {
         let mut progress = Progress::start();
         assert_eq!(progress.line("wait", "9 s left").as_deref(), Some("9 s left"));
         assert_eq!(progress.line("wait", "8 s left"), None);
-        tokio::time::advance(HEARTBEAT).await;
+        tokio::time::advance(REPEAT_INTERVAL).await;
         assert_eq!(progress.line("wait", "4 s left").as_deref(), Some("4 s left (5 s elapsed)"));
         assert_eq!(progress.line("start", "starting").as_deref(), Some("starting (5 s elapsed)"));
     }

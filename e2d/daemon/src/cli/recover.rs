@@ -1,6 +1,6 @@
 //! `e2d recover`: rebuilds the cluster after permanent quorum loss.
 
-use super::cluster_request::{self, Watching};
+use super::cluster_request::{self, WaitArgs};
 use super::exit::Failure;
 use super::output::note;
 use super::site::SiteArgs;
@@ -29,12 +29,12 @@ pub struct RecoverArgs {
     #[arg(long)]
     pub yes: bool,
     #[command(flatten)]
-    pub watching: Watching,
+    pub watching: WaitArgs,
 }
 
 impl RecoverArgs {
     /// Lists the surviving data, then recovers the cluster or does a dry run.
-    pub fn carry_out(&self) -> Result<(), Failure> {
+    pub fn execute(&self) -> Result<(), Failure> {
         let lost = self.lost.iter().map(ToString::to_string).collect();
         let will = if self.quarantine { Will::Quarantine } else { Will::Recover };
         let request = EndRequest { will: will.into(), lost, dry_run: !self.yes, ..EndRequest::default() };

@@ -41,7 +41,7 @@ struct CreateError {
 
 impl ReportArgs {
     /// Writes the report and prints its path. An unhealthy cluster is not a failure.
-    pub fn carry_out(&self) -> Result<(), Failure> {
+    pub fn execute(&self) -> Result<(), Failure> {
         let site = self.site.site(std::env::vars_os())?;
         let observed = rpc::block_on(async {
             let status = status::fetch(&self.site, &site).await?.reply;
@@ -61,8 +61,10 @@ impl ReportArgs {
 fn create(path: &Utf8Path, html: &str) -> Result<(), Failure> {
     e2d_support::durable::create(path, html.as_bytes(), 0o644, None).map_err(|source| {
         let exists = source.kind() == io::ErrorKind::AlreadyExists;
-        let failure =
-            Failure::advise(CreateError { path: path.to_owned(), source }, "pass another file, or - for stdout");
+        let failure = Failure::failed_with_hint(
+            CreateError { path: path.to_owned(), source },
+            "pass another file, or - for stdout",
+        );
         if exists { failure.reason(Code::DestinationExists) } else { failure.reason(RunCode::LocalWriteFailed) }
     })
 }

@@ -3,7 +3,7 @@
 mod follow;
 mod render;
 
-use super::cluster_request::Watching;
+use super::cluster_request::WaitArgs;
 use super::exit::Failure;
 use super::output::{Format, json, note, print};
 use super::rpc;
@@ -31,7 +31,7 @@ pub struct ResizeArgs {
     #[arg(long)]
     yes: bool,
     #[command(flatten)]
-    watching: Watching,
+    watching: WaitArgs,
 }
 
 /// Arguments of `e2d drain`.
@@ -53,7 +53,7 @@ pub struct DrainArgs {
     #[arg(long)]
     yes: bool,
     #[command(flatten)]
-    watching: Watching,
+    watching: WaitArgs,
 }
 
 fn parse_size(text: &str) -> Result<u32, String> {
@@ -63,14 +63,14 @@ fn parse_size(text: &str) -> Result<u32, String> {
 
 impl ResizeArgs {
     /// Resizes the cluster, or does a dry run.
-    pub fn carry_out(&self) -> Result<(), Failure> {
+    pub fn execute(&self) -> Result<(), Failure> {
         run(&self.site, &Change::Size(self.size), self.yes, &self.watching)
     }
 }
 
 impl DrainArgs {
     /// Drains or undrains a node, or does a dry run.
-    pub fn carry_out(&self) -> Result<(), Failure> {
+    pub fn execute(&self) -> Result<(), Failure> {
         let node = match &self.node {
             Some(node) => node.clone(),
             None => rpc::block_on(rpc::status(&rpc::socket(&self.site)?))?.node,
@@ -80,7 +80,7 @@ impl DrainArgs {
     }
 }
 
-fn run(site: &SiteArgs, change: &Change, yes: bool, watching: &Watching) -> Result<(), Failure> {
+fn run(site: &SiteArgs, change: &Change, yes: bool, watching: &WaitArgs) -> Result<(), Failure> {
     let message = ResizeRequest { change: Some(change.clone()), dry_run: !yes };
     let request = match change {
         Change::Undrain(_) => tonic::Request::new(message),

@@ -12,7 +12,7 @@ mod time;
 
 use super::exit::Failure;
 use super::output::Format;
-use super::snapshot::{ArchiveRef, Catalog, StoreArgs, until_interrupted};
+use super::snapshot::{Catalog, SnapshotRef, StoreArgs, until_interrupted};
 use camino::Utf8PathBuf;
 use clap::Args;
 use e2d_core::id::{MemberId, Revision};
@@ -33,7 +33,7 @@ pub struct RestoreArgs {
     pub store: StoreArgs,
     /// Snapshot ID or ID prefix, or `newest` for the latest snapshot and all its deltas [default: newest]
     #[arg(value_name = "SNAPSHOT", group = "source")]
-    pub archive: Option<ArchiveRef>,
+    pub archive: Option<SnapshotRef>,
     /// Restore to this etcd revision, using a snapshot and deltas
     #[arg(long, value_name = "NUMBER", group = "source", value_parser = revision)]
     pub revision: Option<Revision>,
@@ -76,13 +76,13 @@ pub struct RestoreTarget {
 
 impl RestoreArgs {
     /// Prints the preview, and restores if `--yes` is set.
-    pub fn carry_out(&self) -> Result<(), Failure> {
+    pub fn execute(&self) -> Result<(), Failure> {
         until_interrupted(async {
             let site = self.store.site().await?;
-            let from = Catalog::open(&site).await?;
+            let catalog = Catalog::open(&site).await?;
             match &self.target.into {
-                Some(folder) => into::restore(self, &site, &from, folder).await,
-                None => cluster::restore(self, &site, &from).await,
+                Some(dir) => into::restore(self, &site, &catalog, dir).await,
+                None => cluster::restore(self, &site, &catalog).await,
             }
         })
     }

@@ -1,6 +1,6 @@
 //! `e2d resume`: restarts a paused cluster.
 
-use super::cluster_request::{self, Watching};
+use super::cluster_request::{self, WaitArgs};
 use super::exit::Failure;
 use super::site::SiteArgs;
 use crate::admin::v1::EndRequest;
@@ -16,12 +16,12 @@ pub struct ResumeArgs {
     #[command(flatten)]
     pub site: SiteArgs,
     #[command(flatten)]
-    pub watching: Watching,
+    pub watching: WaitArgs,
 }
 
 impl ResumeArgs {
     /// Resumes the cluster.
-    pub fn carry_out(&self) -> Result<(), Failure> {
+    pub fn execute(&self) -> Result<(), Failure> {
         let request = EndRequest { will: Will::Resume.into(), ..EndRequest::default() };
         cluster_request::run(&self.site, request, &self.watching, |_| ())
     }

@@ -5,7 +5,7 @@ use super::progress::Progress;
 use super::site::SiteArgs;
 use crate::admin::v1::admin_client::AdminClient;
 use crate::admin::v1::{StatusReply, StatusRequest};
-use crate::admin::{self, AskError};
+use crate::admin::{self, AdminCallError};
 use crate::status::code::Code;
 use crate::status::text::duration;
 use camino::{Utf8Path, Utf8PathBuf};
@@ -22,7 +22,7 @@ const LONG_REQUEST_TIMEOUT: Duration = Duration::from_hours(1);
 /// An error message from the daemon.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
-struct Denied(String);
+struct DaemonError(String);
 
 /// Resolves the admin socket of the selected node.
 pub(super) fn socket(site: &SiteArgs) -> Result<Utf8PathBuf, Failure> {
@@ -60,7 +60,7 @@ pub(super) async fn request<T>(
     timeout: Duration,
     send: impl AsyncFnOnce(AdminClient<Channel>) -> Result<tonic::Response<T>, tonic::Status>,
 ) -> Result<T, Failure> {
-    let client = admin::connect_patiently(socket).await.map_err(failure)?;
+    let client = admin::connect_without_call_timeout(socket).await.map_err(failure)?;
     let reply = tokio::time::timeout(timeout, send(client)).await;
     let reply = reply.map_err(|_| timed_out(timeout, "the daemon has not replied"))?;
     reply.map(tonic::Response::into_inner).map_err(|status| failure(status.into()))
@@ -68,7 +68,7 @@ pub(super) async fn request<T>(
 
 /// Builds the failure of a command that stopped waiting in `state`.
 pub(super) fn timed_out(timeout: Duration, state: &str) -> Failure {
-    let error = Denied(format!("timed out after {}: {state}", duration(timeout.as_secs())));
+    let error = DaemonError(format!("timed out after {}: {state}", duration(timeout.as_secs())));
     let hint = "the request may still complete; follow it with `e2d status --watch`";
     Failure::with_hint(Exit::TryAgain, error, hint).reason(Code::RequestTimedOut)
 }
@@ -79,28 +79,28 @@ pub(super) async fn status(socket: &Utf8Path) -> Result<StatusReply, Failure> {
 }
 
 /// Like [`status`], for callers that handle the error.
-pub(super) async fn try_status(socket: &Utf8Path) -> Result<StatusReply, AskError> {
+pub(super) async fn try_status(socket: &Utf8Path) -> Result<StatusReply, AdminCallError> {
     Ok(admin::connect(socket).await?.status(StatusRequest {}).await?.into_inner())
 }
 
 /// Classifies an error that has no reason code from the daemon.
-pub(super) fn code(error: &AskError) -> Code {
+pub(super) fn code(error: &AdminCallError) -> Code {
     match error {
-        AskError::Down { source, .. } if source.kind() == ErrorKind::PermissionDenied => Code::SocketAccessDenied,
-        AskError::Down { .. } => Code::DaemonDown,
+        AdminCallError::Down { source, .. } if source.kind() == ErrorKind::PermissionDenied => Code::SocketAccessDenied,
+        AdminCallError::Down { .. } => Code::DaemonDown,
         // tonic reports its own timeout as a cancellation.
-        AskError::Refused(status) if !matches!(status.code(), Grpc::DeadlineExceeded | Grpc::Cancelled) => {
+        AdminCallError::Refused(status) if !matches!(status.code(), Grpc::DeadlineExceeded | Grpc::Cancelled) => {
             Code::RequestFailed
         }
-        AskError::Refused(_) | AskError::Broken { .. } => Code::DaemonStalled,
+        AdminCallError::Refused(_) | AdminCallError::Broken { .. } => Code::DaemonStalled,
     }
 }
 
 /// Converts an RPC error to the command's failure.
-pub(super) fn failure(error: AskError) -> Failure {
+pub(super) fn failure(error: AdminCallError) -> Failure {
     const STALLED: &str = "retry; if the daemon still does not respond, check its log";
     let code = code(&error);
-    let AskError::Refused(status) = error else {
+    let AdminCallError::Refused(status) = error else {
         let hint = match code {
             Code::DaemonDown => "check that e2d is running, and that --data-dir is its data directory",
             Code::SocketAccessDenied => "run this command as root or as the daemon's user",
@@ -114,7 +114,7 @@ pub(super) fn failure(error: AskError) -> Failure {
         Grpc::FailedPrecondition | Grpc::NotFound => (Exit::Failed, "nothing was changed; see `e2d status`"),
         _ => (Exit::Failed, "see `e2d why` and the daemon's log"),
     };
-    let failure = Failure::with_hint(exit, Denied(status.message().to_owned()), hint);
+    let failure = Failure::with_hint(exit, DaemonError(status.message().to_owned()), hint);
     match admin::reason(&status) {
         Some(reason) => failure.reason(reason),
         None => failure.reason(code),
@@ -128,7 +128,7 @@ mod tests {
 
     #[test]
     fn every_rpc_error_has_a_reason_code() {
-        let down = |kind: ErrorKind| AskError::Down { socket: "e2d.sock".into(), source: kind.into() };
+        let down = |kind: ErrorKind| AdminCallError::Down { socket: "e2d.sock".into(), source: kind.into() };
         let mut coded = Status::failed_precondition("refused");
         coded.metadata_mut().insert("e2d-reason", "NotLeader".parse().unwrap());
         for (error, expected, prefix) in [

@@ -1,7 +1,7 @@
 //! `e2d run`: builds the flags from the configuration key declarations.
 
-use crate::config::key::{Decl, Effect, Places};
-use crate::config::{self, Draft, Given, Refused, keys};
+use crate::config::key::{Decl, Sources, Support};
+use crate::config::{self, DraftConfig, InvalidConfigError, RawConfig, keys};
 use clap::builder::ValueParser;
 use clap::parser::ValueSource;
 use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches};
@@ -21,14 +21,14 @@ impl std::fmt::Debug for RunArgs {
 
 impl RunArgs {
     /// Combines these flags with the environment. Does not read the configuration file.
-    pub fn given(&self, verbose: bool, environment: impl IntoIterator<Item = (OsString, OsString)>) -> Given {
+    pub fn raw_config(&self, verbose: bool, environment: impl IntoIterator<Item = (OsString, OsString)>) -> RawConfig {
         let verbose = verbose.then(|| (keys::VERBOSE.decl.name.to_owned(), OsString::from("true")));
-        Given::new(self.flags.iter().cloned().chain(verbose), environment)
+        RawConfig::new(self.flags.iter().cloned().chain(verbose), environment)
     }
 
     /// Parses these flags, the environment and the configuration file.
-    pub(super) fn draft(&self) -> Result<Draft, Refused> {
-        let given = self.given(false, std::env::vars_os()).read_file()?;
+    pub(super) fn draft(&self) -> Result<DraftConfig, InvalidConfigError> {
+        let given = self.raw_config(false, std::env::vars_os()).read_file()?;
         config::parse(&given).inspect(|_| super::print_warnings(&given))
     }
 }
@@ -50,7 +50,7 @@ fn flag(key: &'static Decl, spelling: &'static str) -> Arg {
         .long_help(key.long_help())
         .action(if key.is_list() { ArgAction::Append } else { ArgAction::Set })
         .hide(spelling != key.name)
-        .hide_short_help(key.effect != Effect::Works);
+        .hide_short_help(key.effect != Support::Works);
     if key.is_switch() {
         arg = arg.num_args(0..=1).require_equals(true).default_missing_value("true").value_name("BOOL");
     } else {
@@ -69,7 +69,7 @@ fn value<'a>(matches: &'a ArgMatches, spelling: &str) -> impl Iterator<Item = &'
 
 impl Args for RunArgs {
     fn augment_args(command: Command) -> Command {
-        let keys = keys::all().filter(|key| key.places != Places::FlagOnly);
+        let keys = keys::all().filter(|key| key.places != Sources::FlagOnly);
         let flags = keys.flat_map(|key| key.flags().map(move |spelling| flag(key, spelling)));
         command.args(flags).after_help(
             "Each flag has an environment variable and a file key, such as --host, E2D_HOST and host.\n\n\
@@ -87,7 +87,7 @@ impl Args for RunArgs {
 
 impl FromArgMatches for RunArgs {
     fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
-        let spellings = keys::all().filter(|key| key.places != Places::FlagOnly).flat_map(Decl::flags);
+        let spellings = keys::all().filter(|key| key.places != Sources::FlagOnly).flat_map(Decl::flags);
         let flags = spellings.flat_map(|name| value(matches, name).map(|value| (name.to_owned(), value.clone())));
         Ok(Self { flags: flags.collect() })
     }

@@ -1,6 +1,6 @@
 //! Flags that select the local node, shared by all client commands.
 
-use crate::config::{self, Given, Refused, Site, keys};
+use crate::config::{self, InvalidConfigError, RawConfig, Site, keys};
 use camino::Utf8PathBuf;
 use clap::Args;
 use std::ffi::OsString;
@@ -21,14 +21,17 @@ pub struct SiteArgs {
 
 impl SiteArgs {
     /// Combines these flags with the environment.
-    pub fn given(&self, environment: impl IntoIterator<Item = (OsString, OsString)>) -> Given {
+    pub fn raw_config(&self, environment: impl IntoIterator<Item = (OsString, OsString)>) -> RawConfig {
         let flags = [("data-dir", &self.data_dir), ("config", &self.config)];
-        Given::new(given_flags(flags), environment)
+        RawConfig::new(given_flags(flags), environment)
     }
 
     /// Resolves the data directory, backup store and etcd binaries. Reads the configuration file, if any.
-    pub fn site(&self, environment: impl IntoIterator<Item = (OsString, OsString)>) -> Result<Site, Refused> {
-        let given = self.given(environment).read_file()?;
+    pub fn site(
+        &self,
+        environment: impl IntoIterator<Item = (OsString, OsString)>,
+    ) -> Result<Site, InvalidConfigError> {
+        let given = self.raw_config(environment).read_file()?;
         config::site(&given).inspect(|_| super::print_warnings(&given))
     }
 
@@ -56,11 +59,11 @@ impl SiteArgs {
 pub(super) fn is_store_named(
     flags: &[(String, OsString)],
     environment: &[(OsString, OsString)],
-) -> Result<bool, Refused> {
+) -> Result<bool, InvalidConfigError> {
     let of_size = |size: &str| {
         let size = (keys::REQUIRED_CLUSTER_SIZE.decl.name.to_owned(), OsString::from(size));
         let others = flags.iter().filter(|(name, _)| *name != size.0).cloned();
-        let given = Given::new(others.chain([size.clone()]), environment.iter().cloned());
+        let given = RawConfig::new(others.chain([size.clone()]), environment.iter().cloned());
         config::site(&given.read_file()?).map(|site| site.store)
     };
     Ok(of_size("1")? == of_size("3")?)

@@ -12,7 +12,7 @@ mod save;
 mod save_file;
 mod verify;
 
-pub(super) use catalog::{Catalog, exit_of, open, short, store_failure};
+pub(super) use catalog::{Catalog, exit_of, open, short_id, store_failure};
 pub(super) use list::summary;
 pub use save_file::SaveFile;
 
@@ -23,7 +23,7 @@ use super::rpc;
 use super::site::{SiteArgs, given_flags, is_store_named};
 use crate::admin::v1::StatusReply;
 use crate::config::store::{self, StoreUrl};
-use crate::config::{self, Given, Refused, Site};
+use crate::config::{self, InvalidConfigError, RawConfig, Site};
 use camino::Utf8PathBuf;
 use catalog::Item;
 use clap::{Args, Subcommand};
@@ -34,9 +34,9 @@ use std::str::FromStr;
 use tokio::signal::unix::{SignalKind, signal};
 
 /// Minimum length of a snapshot ID prefix.
-const SHORTEST_PREFIX: usize = 6;
+const MIN_PREFIX_LEN: usize = 6;
 /// Length of a full snapshot ID.
-const WHOLE_ID: usize = 64;
+const FULL_ID_LEN: usize = 64;
 
 /// Flags that select a node, and optionally override its backup store and keys.
 #[derive(Debug, Clone, Args)]
@@ -77,7 +77,7 @@ pub struct StoreArgs {
 
 #[derive(Debug, thiserror::Error)]
 #[error("this e2d binary does not support the daemon's backup store {url}")]
-struct Unusable {
+struct UnsupportedStoreError {
     url: String,
 }
 
@@ -104,14 +104,14 @@ impl StoreArgs {
         ];
         let flags: Vec<_> = self.site.flags().into_iter().chain(given_flags(flags)).collect();
         let is_named = is_store_named(&flags, &environment)?;
-        let given = Given::new(flags, environment).read_file().map_err(Refused::from)?;
+        let given = RawConfig::new(flags, environment).read_file().map_err(InvalidConfigError::from)?;
         let site = config::site(&given)?;
         super::print_warnings(&given);
         if is_named {
             return Ok(site);
         }
         match rpc::status(&self.site.socket(&site)).await {
-            Ok(reply) => Ok(Site { store: used(&reply)?, ..site }),
+            Ok(reply) => Ok(Site { store: daemon_store(&reply)?, ..site }),
             // The daemon is unreachable, so only the configuration is available.
             Err(_) => Ok(site),
         }
@@ -119,24 +119,24 @@ impl StoreArgs {
 }
 
 /// Returns the daemon's backup store.
-fn used(reply: &StatusReply) -> Result<StoreUrl, Failure> {
-    let Some(used) = &reply.store else { return Ok(StoreUrl::None) };
-    store::parse(&used.url).map_err(|_| {
+fn daemon_store(reply: &StatusReply) -> Result<StoreUrl, Failure> {
+    let Some(info) = &reply.store else { return Ok(StoreUrl::None) };
+    store::parse(&info.url).map_err(|_| {
         let hint = "use the same e2d version as the daemon, or pass --snapshot-url";
-        Failure::advise(Unusable { url: used.url.clone() }, hint).reason(Code::StoreUnsupported)
+        Failure::failed_with_hint(UnsupportedStoreError { url: info.url.clone() }, hint).reason(Code::StoreUnsupported)
     })
 }
 
 /// Selects a snapshot.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum ArchiveRef {
+pub enum SnapshotRef {
     /// The latest verified snapshot.
     Newest,
     /// The snapshot whose ID starts with these 6 to 64 lowercase hexadecimal digits.
     Prefix(String),
 }
 
-impl FromStr for ArchiveRef {
+impl FromStr for SnapshotRef {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
@@ -144,7 +144,7 @@ impl FromStr for ArchiveRef {
             return Ok(Self::Newest);
         }
         let prefix = text.to_ascii_lowercase();
-        if (SHORTEST_PREFIX..=WHOLE_ID).contains(&prefix.len()) && prefix.bytes().all(|b| b.is_ascii_hexdigit()) {
+        if (MIN_PREFIX_LEN..=FULL_ID_LEN).contains(&prefix.len()) && prefix.bytes().all(|b| b.is_ascii_hexdigit()) {
             return Ok(Self::Prefix(prefix));
         }
         Err("expected `newest`, or the first 6 to 64 hexadecimal digits of a snapshot ID".into())
@@ -183,14 +183,14 @@ pub enum SnapshotVerb {
     Show {
         /// Snapshot ID or ID prefix, or `newest`
         #[arg(value_name = "SNAPSHOT", default_value = "newest")]
-        archive: ArchiveRef,
+        archive: SnapshotRef,
     },
     /// Download a snapshot and verify its checksums and database
     #[command(after_help = "Examples:\n  e2d snapshot verify 4f2a91\n  e2d snapshot verify --drill")]
     Verify {
         /// Snapshot ID or ID prefix, or `newest`
         #[arg(value_name = "SNAPSHOT", default_value = "newest")]
-        archive: ArchiveRef,
+        archive: SnapshotRef,
         /// Also run a restore drill (with deltas, for `newest`) and compare the result with the local etcd, if running
         #[arg(long)]
         drill: bool,
@@ -203,7 +203,7 @@ pub enum SnapshotVerb {
     Export {
         /// Snapshot ID or ID prefix, or `newest`
         #[arg(value_name = "SNAPSHOT", default_value = "newest")]
-        archive: ArchiveRef,
+        archive: SnapshotRef,
         /// Destination: a new file, `file://DIR/` or `s3://BUCKET/PREFIX/`
         #[arg(long, value_name = "FILE|URL")]
         to: Utf8PathBuf,
@@ -246,7 +246,7 @@ pub enum SnapshotVerb {
 
 impl SnapshotArgs {
     /// Runs the subcommand and prints its result.
-    pub fn carry_out(&self) -> Result<(), Failure> {
+    pub fn execute(&self) -> Result<(), Failure> {
         if matches!(self.verb, SnapshotVerb::Save) && self.save_file.0.is_none() {
             return save::save(&self.store.site, self.output);
         }
@@ -256,33 +256,33 @@ impl SnapshotArgs {
                 return save_file::save(&site, file, self.output).await;
             }
             match &self.verb {
-                SnapshotVerb::Rewrap => return rewrap::all(site, self.output).await,
+                SnapshotVerb::Rewrap => return rewrap::rewrap_all(site, self.output).await,
                 SnapshotVerb::Prune { yes, dry_run } => return prune::prune(&site, *yes, *dry_run, self.output).await,
                 SnapshotVerb::Import { source, old_ca_key } => {
                     return import::import(&site, source.as_deref(), old_ca_key.as_deref(), self.output).await;
                 }
                 _ => {}
             }
-            let found = Catalog::open(&site).await?;
+            let catalog = Catalog::open(&site).await?;
             match &self.verb {
                 SnapshotVerb::Show { archive } => {
-                    print(&list::show(found.find(archive, Trust::PreferVerified)?, self.output)?)
+                    print(&list::show(catalog.find(archive, Trust::PreferVerified)?, self.output)?)
                 }
                 SnapshotVerb::Verify { archive, drill } => {
-                    let item = found.find(archive, Trust::PreferVerified)?;
+                    let item = catalog.find(archive, Trust::PreferVerified)?;
                     // As in a restore, deltas apply only to `newest`.
                     let reaches = match (archive, item) {
-                        (ArchiveRef::Newest, Item::Good(listed)) => found.contents.reaches(listed),
+                        (SnapshotRef::Newest, Item::Good(listed)) => catalog.contents.reachable_revision(listed),
                         _ => Revision(0),
                     };
-                    verify::verify(&found, item, &site, drill.then_some(reaches), self.output).await
+                    verify::verify(&catalog, item, &site, drill.then_some(reaches), self.output).await
                 }
-                SnapshotVerb::Export { archive, to } => export::export(&found, archive, to, &site, self.output).await,
+                SnapshotVerb::Export { archive, to } => export::export(&catalog, archive, to, &site, self.output).await,
                 SnapshotVerb::List
                 | SnapshotVerb::Save
                 | SnapshotVerb::Rewrap
                 | SnapshotVerb::Prune { .. }
-                | SnapshotVerb::Import { .. } => print(&list::list(&found, self.output)?),
+                | SnapshotVerb::Import { .. } => print(&list::list(&catalog, self.output)?),
             }
         })
     }
@@ -290,7 +290,7 @@ impl SnapshotArgs {
 
 #[derive(Debug, thiserror::Error)]
 #[error("the command was stopped by a signal")]
-struct Interrupted;
+struct InterruptedError;
 
 /// Runs a command until it finishes or is interrupted. Dropping the command removes its temporary files.
 pub(super) fn until_interrupted<T>(command: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
@@ -301,16 +301,16 @@ pub(super) fn until_interrupted<T>(command: impl Future<Output = Result<T, Failu
         let mut int = signal(SignalKind::interrupt()).map_err(internal)?;
         tokio::select! {
             done = command => done,
-            _ = term.recv() => Err(Failure::failed(Interrupted).reason(Code::Interrupted)),
-            _ = int.recv() => Err(Failure::failed(Interrupted).reason(Code::Interrupted)),
+            _ = term.recv() => Err(Failure::failed(InterruptedError).reason(Code::Interrupted)),
+            _ = int.recv() => Err(Failure::failed(InterruptedError).reason(Code::Interrupted)),
         }
     })
 }
 
 /// Returns the directory for temporary databases: the node's state directory if it exists, otherwise the system's
 /// temporary directory.
-pub(super) fn scratch(site: &Site) -> Utf8PathBuf {
-    let home = e2d_etcd::datadir::home(&site.data_dir);
+pub(super) fn scratch_dir(site: &Site) -> Utf8PathBuf {
+    let home = e2d_etcd::datadir::state_dir(&site.data_dir);
     let temporary = || Utf8PathBuf::from_path_buf(std::env::temp_dir()).unwrap_or_else(|_| "/tmp".into());
     if home.is_dir() { home } else { temporary() }
 }

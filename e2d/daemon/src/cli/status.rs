@@ -55,7 +55,7 @@ pub struct StatusArgs {
 
 impl StatusArgs {
     /// Prints the status once, or on every change with `--watch`.
-    pub fn carry_out(&self) -> Result<(), Failure> {
+    pub fn execute(&self) -> Result<(), Failure> {
         let view = show(&self.site, self.watch, |view| match self.output {
             Format::Json => json(&view.reply),
             Format::Table => Ok(render::status(&view.reply, view.source, Timestamp::now())),

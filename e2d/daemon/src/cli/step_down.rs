@@ -17,7 +17,7 @@ pub struct StepDownArgs {
 
 impl StepDownArgs {
     /// Transfers leadership, if this node has it.
-    pub fn carry_out(&self) -> Result<(), Failure> {
+    pub fn execute(&self) -> Result<(), Failure> {
         let reply = rpc::call(&self.site, async |mut client| client.step_down(StepDownRequest {}).await)?;
         let outcome = if reply.moved { "leadership transferred to" } else { "nothing to do: the leader is" };
         print(&format!("{outcome} {} (member {})\n", reply.name, reply.leader))

@@ -18,7 +18,7 @@ pub struct TakeOverArgs {
 
 impl TakeOverArgs {
     /// Moves leadership to this node, unless it already leads.
-    pub fn carry_out(&self) -> Result<(), Failure> {
+    pub fn execute(&self) -> Result<(), Failure> {
         let reply = rpc::call(&self.site, async |mut client| client.take_over(TakeOverRequest {}).await)?;
         print(if reply.moved {
             "leadership transferred to this node\n"

@@ -1,7 +1,7 @@
 //! Tests of argument parsing across all commands.
 
 use super::*;
-use crate::config::{Problem, RouteError};
+use crate::config::{ConfigError, RouteError};
 use clap::CommandFactory as _;
 use std::io;
 
@@ -20,10 +20,10 @@ fn every_command_has_help_with_an_example() {
         let path = format!("{path} {}", command.get_name());
         let example = command.get_after_help().map(ToString::to_string).unwrap_or_default();
         let hidden = command.is_hide_set() || path.contains(" generate ");
-        let group = command.get_subcommands().any(|verb| verb.get_name() != "help");
+        let group = command.get_subcommands().any(|subcommand| subcommand.get_name() != "help");
         assert!(hidden || (path == " e2d") || group || example.contains("Example"), "{path}");
         assert!(command.get_about().is_some(), "{path}");
-        command.get_subcommands().for_each(|verb| check(verb, &path));
+        command.get_subcommands().for_each(|subcommand| check(subcommand, &path));
     }
     check(&Cli::command(), "");
 }
@@ -72,10 +72,10 @@ fn verbose_is_accepted_before_or_after_the_command() {
 
 #[test]
 fn snapshot_ref_is_newest_or_a_hex_prefix() {
-    assert_eq!("newest".parse(), Ok(ArchiveRef::Newest));
-    assert_eq!("4F2A91".parse(), Ok(ArchiveRef::Prefix("4f2a91".into())));
+    assert_eq!("newest".parse(), Ok(SnapshotRef::Newest));
+    assert_eq!("4F2A91".parse(), Ok(SnapshotRef::Prefix("4f2a91".into())));
     for text in ["", "4f2a9", "4f2a9g", &"a".repeat(65)] {
-        assert!(text.parse::<ArchiveRef>().is_err(), "{text}");
+        assert!(text.parse::<SnapshotRef>().is_err(), "{text}");
     }
 }
 
@@ -96,8 +96,10 @@ fn secrets_are_not_in_debug_output() {
 
 #[test]
 fn missing_route_is_retryable_but_a_bad_value_is_not() {
-    let no_route = || Problem::NoHost(RouteError::NoRoute(io::Error::other("network is unreachable")));
-    assert_eq!(Failure::from(Refused::from(no_route())).exit(), Exit::TryAgain);
-    let both = Refused { problems: vec![no_route(), Problem::ElectionTooShort { election_ms: 1, heartbeat_ms: 1 }] };
+    let no_route = || ConfigError::NoHost(RouteError::NoRoute(io::Error::other("network is unreachable")));
+    assert_eq!(Failure::from(InvalidConfigError::from(no_route())).exit(), Exit::TryAgain);
+    let both = InvalidConfigError {
+        problems: vec![no_route(), ConfigError::ElectionTooShort { election_ms: 1, heartbeat_ms: 1 }],
+    };
     assert_eq!(Failure::from(both).exit(), Exit::BadConfiguration);
 }

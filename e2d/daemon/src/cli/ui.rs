@@ -33,7 +33,7 @@ pub struct UiArgs {
 
 impl UiArgs {
     /// Prints the URL, and serves the page until interrupted.
-    pub fn carry_out(&self) -> Result<(), Failure> {
+    pub fn execute(&self) -> Result<(), Failure> {
         let site = self.site.site(std::env::vars_os())?;
         rpc::block_on(async {
             // Report a wrong --data-dir in the terminal instead of the browser.
@@ -55,7 +55,8 @@ impl UiArgs {
 }
 
 fn listen_failed(error: impl std::error::Error + Send + Sync + 'static) -> Failure {
-    Failure::advise(error, "choose another port with --listen; 127.0.0.1:0 picks a free one").reason(Code::ListenFailed)
+    Failure::failed_with_hint(error, "choose another port with --listen; 127.0.0.1:0 picks a free one")
+        .reason(Code::ListenFailed)
 }
 
 fn loopback(text: &str) -> Result<SocketAddr, &'static str> {

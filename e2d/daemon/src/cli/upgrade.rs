@@ -1,6 +1,6 @@
 //! `e2d upgrade`: requests a rolling change of the etcd version, and follows it.
 
-use super::cluster_request::Watching;
+use super::cluster_request::WaitArgs;
 use super::exit::{Exit, Failure};
 use super::output::{Format, Table, json, print};
 use super::progress::Progress;
@@ -8,7 +8,7 @@ use super::rpc;
 use super::site::SiteArgs;
 use super::snapshot::until_interrupted;
 use crate::admin::v1::{UpgradeReply, UpgradeRequest, UpgradeStatusRequest};
-use crate::admin::{self, AskError};
+use crate::admin::{self, AdminCallError};
 use crate::status::code::Code;
 use camino::Utf8Path;
 use clap::Args;
@@ -37,16 +37,16 @@ pub struct UpgradeArgs {
     #[arg(long, requires = "change")]
     yes: bool,
     #[command(flatten)]
-    watching: Watching,
+    watching: WaitArgs,
 }
 
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
-struct Unfinished(String);
+struct UnfinishedError(String);
 
 impl UpgradeArgs {
     /// Lists the versions, does a dry run, or changes the version.
-    pub fn carry_out(&self) -> Result<(), Failure> {
+    pub fn execute(&self) -> Result<(), Failure> {
         let socket = rpc::socket(&self.site)?;
         if self.to.is_none() && !self.abort {
             let reply = rpc::block_on(async { status(&socket).await.map_err(rpc::failure) })?;
@@ -76,7 +76,7 @@ impl UpgradeArgs {
     }
 }
 
-async fn status(socket: &Utf8Path) -> Result<UpgradeReply, AskError> {
+async fn status(socket: &Utf8Path) -> Result<UpgradeReply, AdminCallError> {
     Ok(admin::connect(socket).await?.upgrade_status(UpgradeStatusRequest {}).await?.into_inner())
 }
 
@@ -89,15 +89,17 @@ async fn follow(socket: &Utf8Path, accepted: &UpgradeReply, timeout: Duration) -
             Err(error) => format!("waiting for the local daemon: {error}"),
             Ok(reply) if reply.seq < accepted.seq => "request accepted".to_owned(),
             Ok(reply) if reply.version != *version => {
-                let error = Unfinished(format!("the target changed from etcd {version} to {}", reply.version));
-                return Err(Failure::advise(error, "see `e2d upgrade` and `e2d why`").reason(Code::RequestSuperseded));
+                let error = UnfinishedError(format!("the target changed from etcd {version} to {}", reply.version));
+                return Err(
+                    Failure::failed_with_hint(error, "see `e2d upgrade` and `e2d why`").reason(Code::RequestSuperseded)
+                );
             }
             Ok(reply) if !reply.in_progress => return Ok(reply),
             Ok(reply) => current_step(reply)?,
         };
         progress.report(&step, &step);
         if started.elapsed() >= timeout {
-            let error = Unfinished(format!("timed out after {} s: {step}", timeout.as_secs()));
+            let error = UnfinishedError(format!("timed out after {} s: {step}", timeout.as_secs()));
             let hint = format!("the upgrade continues; follow it with `e2d upgrade {version} --yes`");
             return Err(Failure::with_hint(Exit::TryAgain, error, hint).reason(Code::RequestTimedOut));
         }
@@ -109,7 +111,7 @@ fn current_step(reply: UpgradeReply) -> Result<String, Failure> {
     let (version, condition) = (reply.version, reply.condition.unwrap_or_default());
     if condition.reason == CoreCode::UpgradeHalted.to_string() {
         let hint = format!("run `e2d upgrade --abort --yes`, or fix the cause and run `e2d upgrade {version} --yes`");
-        return Err(Failure::advise(Unfinished(condition.message), hint).reason(condition.reason));
+        return Err(Failure::failed_with_hint(UnfinishedError(condition.message), hint).reason(condition.reason));
     }
     let done = reply.nodes.iter().filter(|node| node.running == version).count();
     Ok(format!("[{done} on {version}] {}", condition.message))

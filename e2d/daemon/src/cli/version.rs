@@ -15,7 +15,7 @@ pub struct VersionArgs {
 
 impl VersionArgs {
     /// Prints the version and commit.
-    pub fn carry_out(&self) -> Result<(), Failure> {
+    pub fn execute(&self) -> Result<(), Failure> {
         e2d_terminal::version::print("e2d", self.output)
     }
 }

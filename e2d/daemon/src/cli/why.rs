@@ -52,9 +52,9 @@ pub struct WhyArgs {
 
 impl WhyArgs {
     /// Prints the decisions, oldest first.
-    pub fn carry_out(&self) -> Result<(), Failure> {
+    pub fn execute(&self) -> Result<(), Failure> {
         let site = self.site.site(std::env::vars_os())?;
-        let home = e2d_etcd::datadir::home(&site.data_dir);
+        let home = e2d_etcd::datadir::state_dir(&site.data_dir);
         let request = DecisionsRequest { containing: self.member.map(|member| member.to_string()), last: self.last };
         let entries = Journal::new(&home).read(request.containing.as_deref(), self.last as usize);
         let entries = entries.map_err(|error| disk::unreadable(home, error))?;

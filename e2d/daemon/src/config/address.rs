@@ -3,12 +3,12 @@
 //! Accepted forms are `10.0.0.5`, `10.0.0.5:2379`, `:2379`, `[fd00::5]:2379` and `fd00::5`. As in Go e2d, a missing or
 //! wildcard listen IP means `--host`, because the address is also advertised.
 
-use super::problem::Fault;
+use super::problem::ValueError;
 use std::fmt;
 use std::net::{IpAddr, SocketAddr};
 
 /// The longest DNS name (RFC 1035, 2.3.4).
-const LONGEST_NAME: usize = 253;
+const MAX_DNS_NAME_LEN: usize = 253;
 
 /// A listen address whose IP may still default to `--host`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -21,7 +21,7 @@ pub struct Listen {
 impl Listen {
     /// Returns the socket address, using `host` if no IP is set.
     #[must_use]
-    pub fn on(self, host: IpAddr) -> SocketAddr {
+    pub fn resolve(self, host: IpAddr) -> SocketAddr {
         SocketAddr::new(self.ip.unwrap_or(host), self.port)
     }
 }
@@ -52,9 +52,9 @@ impl fmt::Display for Seed {
 }
 
 /// Parses the IP address that this node advertises to other nodes.
-pub fn host(text: &str) -> Result<IpAddr, Fault> {
+pub fn host(text: &str) -> Result<IpAddr, ValueError> {
     let ip = ip(text.trim_start_matches('[').trim_end_matches(']'))?;
-    let fault = |reason| Err(Fault::with_hint(reason, "use the IP address at which other nodes reach this node"));
+    let fault = |reason| Err(ValueError::with_hint(reason, "use the IP address at which other nodes reach this node"));
     let broadcast = matches!(ip, IpAddr::V4(v4) if v4.is_broadcast());
     match ip {
         _ if ip.is_unspecified() => fault("a wildcard address cannot be advertised"),
@@ -64,9 +64,9 @@ pub fn host(text: &str) -> Result<IpAddr, Fault> {
 }
 
 /// Parses a listen address. Uses `default_port` if the text has no port.
-pub fn listen(text: &str, default_port: u16) -> Result<Listen, Fault> {
+pub fn listen(text: &str, default_port: u16) -> Result<Listen, ValueError> {
     if text.is_empty() {
-        return Err(Fault::new("missing address or port"));
+        return Err(ValueError::new("missing address or port"));
     }
     let (name, port) = split(text)?;
     let port = port.unwrap_or(default_port);
@@ -81,7 +81,7 @@ pub fn listen(text: &str, default_port: u16) -> Result<Listen, Fault> {
 }
 
 /// Parses a gossip seed address. Uses `default_port` if the text has no port.
-pub fn seed(text: &str, default_port: u16) -> Result<Seed, Fault> {
+pub fn seed(text: &str, default_port: u16) -> Result<Seed, ValueError> {
     let (name, port) = split(text)?;
     let port = port.unwrap_or(default_port);
     if let Ok(ip) = name.parse::<IpAddr>() {
@@ -97,25 +97,27 @@ pub fn seed(text: &str, default_port: u16) -> Result<Seed, Fault> {
     let bare = name.strip_suffix('.').unwrap_or(name);
     // A name whose last label is numeric is a mistyped IP address: the resolver would read 10.0.1 as 10.0.0.1.
     let numeric = bare.rsplit('.').next().is_some_and(|last| last.bytes().all(|b| b.is_ascii_digit()));
-    if bare.len() > LONGEST_NAME || numeric || !bare.split('.').all(label) {
-        return Err(Fault::new(format!("{name:?} is neither an address nor a DNS name")));
+    if bare.len() > MAX_DNS_NAME_LEN || numeric || !bare.split('.').all(label) {
+        return Err(ValueError::new(format!("{name:?} is neither an address nor a DNS name")));
     }
     Ok(Seed { host: SeedHost::Name(bare.to_ascii_lowercase()), port })
 }
 
-fn ip(text: &str) -> Result<IpAddr, Fault> {
+fn ip(text: &str) -> Result<IpAddr, ValueError> {
     // Convert an IPv4-mapped IPv6 address to IPv4, so that loopback checks recognize it.
-    text.parse::<IpAddr>().map(|ip| ip.to_canonical()).map_err(|_| Fault::new(format!("{text:?} is not an IP address")))
+    text.parse::<IpAddr>()
+        .map(|ip| ip.to_canonical())
+        .map_err(|_| ValueError::new(format!("{text:?} is not an IP address")))
 }
 
 /// Splits `host:port`, `[v6]:port`, `:port`, `host` and a bare IPv6 address.
-fn split(text: &str) -> Result<(&str, Option<u16>), Fault> {
+fn split(text: &str) -> Result<(&str, Option<u16>), ValueError> {
     if let Some(rest) = text.strip_prefix('[') {
-        let (inside, after) = rest.split_once(']').ok_or_else(|| Fault::new("missing closing bracket"))?;
+        let (inside, after) = rest.split_once(']').ok_or_else(|| ValueError::new("missing closing bracket"))?;
         return match after.strip_prefix(':') {
             Some(digits) => Ok((inside, Some(port(digits)?))),
             None if after.is_empty() => Ok((inside, None)),
-            None => Err(Fault::new("unexpected text after the closing bracket")),
+            None => Err(ValueError::new("unexpected text after the closing bracket")),
         };
     }
     match text.split_once(':') {
@@ -125,10 +127,10 @@ fn split(text: &str) -> Result<(&str, Option<u16>), Fault> {
     }
 }
 
-fn port(digits: &str) -> Result<u16, Fault> {
+fn port(digits: &str) -> Result<u16, ValueError> {
     match digits.parse::<u16>() {
         Ok(port) if port > 0 && digits.bytes().all(|b| b.is_ascii_digit()) => Ok(port),
-        _ => Err(Fault::new(format!("{digits:?} is not a port from 1 to 65535"))),
+        _ => Err(ValueError::new(format!("{digits:?} is not a port from 1 to 65535"))),
     }
 }
 
@@ -154,7 +156,11 @@ mod tests {
             ("::ffff:127.0.0.1", "127.0.0.1:1"),
             ("[::ffff:0.0.0.0]:7", "10.9.9.9:7"),
         ] {
-            assert_eq!(listen(text, 1).map(|listen| listen.on(host).to_string()), Ok(address.to_owned()), "{text}");
+            assert_eq!(
+                listen(text, 1).map(|listen| listen.resolve(host).to_string()),
+                Ok(address.to_owned()),
+                "{text}"
+            );
         }
     }
 

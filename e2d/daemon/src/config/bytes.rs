@@ -3,7 +3,7 @@
 //! A bare number is bytes. `KiB` to `TiB` are powers of 1024, and `kB` to `TB` powers of 1000. `G` alone is ambiguous
 //! and is rejected.
 
-use super::problem::Fault;
+use super::problem::ValueError;
 use std::ops::RangeInclusive;
 
 /// The units, each with its number of bytes.
@@ -21,28 +21,28 @@ const UNITS: [(&str, u64); 10] = [
 ];
 
 /// Parses a byte size, and checks that it is within `range`.
-pub fn within(range: RangeInclusive<u64>, text: &str) -> Result<u64, Fault> {
+pub fn within(range: RangeInclusive<u64>, text: &str) -> Result<u64, ValueError> {
     let bytes = parse(text)?;
     if bytes < *range.start() {
-        return Err(Fault::new("too small"));
+        return Err(ValueError::new("too small"));
     }
     if bytes > *range.end() {
-        return Err(Fault::new("too large"));
+        return Err(ValueError::new("too large"));
     }
     Ok(bytes)
 }
 
-fn parse(text: &str) -> Result<u64, Fault> {
+fn parse(text: &str) -> Result<u64, ValueError> {
     let end = text.find(|c: char| !c.is_ascii_digit()).unwrap_or(text.len());
     let (number, unit) = text.split_at(end);
     if number.is_empty() {
-        return Err(Fault::new("expected a non-negative integer"));
+        return Err(ValueError::new("expected a non-negative integer"));
     }
     let unit = unit.strip_prefix(' ').unwrap_or(unit);
     let Some((_, scale)) = UNITS.iter().find(|(name, _)| name.eq_ignore_ascii_case(unit)) else {
-        return Err(Fault::new(format!("unknown unit {unit:?}")));
+        return Err(ValueError::new(format!("unknown unit {unit:?}")));
     };
-    let too_large = || Fault::new("too large");
+    let too_large = || ValueError::new("too large");
     number.parse::<u64>().map_err(|_| too_large())?.checked_mul(*scale).ok_or_else(too_large)
 }
 

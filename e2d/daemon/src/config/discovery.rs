@@ -1,6 +1,6 @@
 //! `--peer-discovery` and `--lifecycle-hooks`.
 
-use super::problem::Fault;
+use super::problem::ValueError;
 use std::collections::BTreeSet;
 
 /// AWS's limit on tags per instance, and on group names per request.
@@ -43,17 +43,17 @@ impl Hooks {
 }
 
 /// Parses Go e2d's syntax, `METHOD[:ITEM,...]`.
-pub fn parse(text: &str) -> Result<Discovery, Fault> {
+pub fn parse(text: &str) -> Result<Discovery, ValueError> {
     let (method, list) = text.split_once(':').map_or((text, None), |(method, list)| (method, Some(list)));
     let discovery = match (method.trim().to_ascii_lowercase().as_str(), list) {
         ("aws-autoscaling-group", None) => Discovery::OwnGroup,
         ("aws-autoscaling-group", Some(list)) => Discovery::Groups(names(list, "group name")?),
-        ("ec2-tags", None) => return Err(Fault::new("ec2-tags needs at least one KEY=VALUE")),
+        ("ec2-tags", None) => return Err(ValueError::new("ec2-tags needs at least one KEY=VALUE")),
         ("ec2-tags", Some(list)) => Discovery::Tags(tags(list)?),
         ("do-tags", _) => {
             return Err(unsupported("DigitalOcean discovery was removed", "list the nodes with --bootstrap-addrs"));
         }
-        _ => return Err(Fault::new("unknown discovery method")),
+        _ => return Err(ValueError::new("unknown discovery method")),
     };
     if cfg!(feature = "ec2") {
         Ok(discovery)
@@ -63,7 +63,7 @@ pub fn parse(text: &str) -> Result<Discovery, Fault> {
 }
 
 /// Parses `auto`, `none` or a list of hook names.
-pub fn hooks(text: &str) -> Result<Hooks, Fault> {
+pub fn hooks(text: &str) -> Result<Hooks, ValueError> {
     match text {
         "auto" => Ok(Hooks::Auto),
         "none" => Ok(Hooks::None),
@@ -71,42 +71,42 @@ pub fn hooks(text: &str) -> Result<Hooks, Fault> {
     }
 }
 
-fn unsupported(reason: &str, hint: &str) -> Fault {
-    Fault { hint: Some(hint.to_owned()), ..Fault::unsupported(reason) }
+fn unsupported(reason: &str, hint: &str) -> ValueError {
+    ValueError { hint: Some(hint.to_owned()), ..ValueError::unsupported(reason) }
 }
 
-fn names(list: &str, what: &str) -> Result<Vec<String>, Fault> {
+fn names(list: &str, what: &str) -> Result<Vec<String>, ValueError> {
     items(list)?.map(|name| required(name, what)).collect()
 }
 
-fn tags(list: &str) -> Result<Vec<(String, String)>, Fault> {
+fn tags(list: &str) -> Result<Vec<(String, String)>, ValueError> {
     let mut keys = BTreeSet::new();
     let tag = |item: &str| {
         // As in Go e2d, a key alone stands for an empty value.
         let (key, value) = item.split_once('=').unwrap_or((item, ""));
         let key = required(key, "tag key")?;
         if !keys.insert(key.clone()) {
-            return Err(Fault::new(format!("tag {key:?} is given twice")));
+            return Err(ValueError::new(format!("tag {key:?} is given twice")));
         }
         Ok((key, bounded(value, "tag value")?))
     };
     items(list)?.map(tag).collect()
 }
 
-fn items(list: &str) -> Result<impl Iterator<Item = &str>, Fault> {
+fn items(list: &str) -> Result<impl Iterator<Item = &str>, ValueError> {
     if list.split(',').nth(MAX_ITEMS).is_some() {
-        return Err(Fault::new(format!("more than {MAX_ITEMS} items")));
+        return Err(ValueError::new(format!("more than {MAX_ITEMS} items")));
     }
     Ok(list.split(','))
 }
 
-fn required(text: &str, what: &str) -> Result<String, Fault> {
-    if text.trim().is_empty() { Err(Fault::new(format!("a {what} is empty"))) } else { bounded(text, what) }
+fn required(text: &str, what: &str) -> Result<String, ValueError> {
+    if text.trim().is_empty() { Err(ValueError::new(format!("a {what} is empty"))) } else { bounded(text, what) }
 }
 
-fn bounded(text: &str, what: &str) -> Result<String, Fault> {
+fn bounded(text: &str, what: &str) -> Result<String, ValueError> {
     if text.chars().nth(MAX_CHARS).is_some() {
-        return Err(Fault::new(format!("a {what} is longer than {MAX_CHARS} characters")));
+        return Err(ValueError::new(format!("a {what} is longer than {MAX_CHARS} characters")));
     }
     Ok(text.trim().to_owned())
 }

@@ -3,11 +3,11 @@
 //! [`Extra`] decides which etcd flags e2d manages; this module suggests the e2d key to use instead. The daemon checks
 //! at startup that the installed etcd supports each flag.
 
-use super::problem::Fault;
+use super::problem::ValueError;
 use e2d_etcd::launch::{Extra, ExtraError};
 
 /// Hints for the etcd flags that e2d manages and that have an e2d key to use instead.
-const INSTEAD: [(&str, &str); 19] = [
+const MANAGED_FLAG_HINTS: [(&str, &str); 19] = [
     ("advertise-client-urls", "use client-addr"),
     ("auto-compaction-mode", "use etcd-compaction"),
     ("auto-compaction-retention", "use etcd-compaction"),
@@ -30,16 +30,16 @@ const INSTEAD: [(&str, &str); 19] = [
 ];
 
 /// Validates one `FLAG=VALUE`, and returns it unchanged.
-pub(super) fn parse(text: &str) -> Result<String, Fault> {
+pub(super) fn parse(text: &str) -> Result<String, ValueError> {
     match Extra::parse([text]) {
         Ok(_) => Ok(text.to_owned()),
-        Err(ExtraError::Malformed { .. }) => Err(Fault::new("not of the form FLAG=VALUE")),
+        Err(ExtraError::Malformed { .. }) => Err(ValueError::new("not of the form FLAG=VALUE")),
         Err(ExtraError::Owned { flag }) => {
-            let instead = INSTEAD.iter().find(|(owned, _)| *owned == flag).map(|(_, instead)| *instead);
+            let instead = MANAGED_FLAG_HINTS.iter().find(|(owned, _)| *owned == flag).map(|(_, instead)| *instead);
             let hint = instead.unwrap_or("remove this flag");
-            Err(Fault::with_hint(format!("e2d manages etcd's --{flag}"), hint))
+            Err(ValueError::with_hint(format!("e2d manages etcd's --{flag}"), hint))
         }
-        Err(error @ ExtraError::Twice { .. }) => Err(Fault::new(error.to_string())),
+        Err(error @ ExtraError::Twice { .. }) => Err(ValueError::new(error.to_string())),
     }
 }
 
@@ -58,7 +58,7 @@ mod tests {
     /// Every flag in the hint table must be rejected; otherwise its hint would be wrong.
     #[test]
     fn managed_flags_are_rejected_with_the_key_to_use() {
-        for (flag, instead) in INSTEAD {
+        for (flag, instead) in MANAGED_FLAG_HINTS {
             assert_eq!(parse(&format!("{flag}=x")).unwrap_err().hint.as_deref(), Some(instead), "{flag}");
         }
         assert!(parse("force-new-cluster=true").unwrap_err().hint.is_some());

@@ -1,9 +1,9 @@
 //! Reads the size-limited, flat TOML configuration file. This module checks syntax and key names; `resolve` validates
 //! the values.
 
-use super::key::{Decl, Places};
+use super::key::{Decl, Sources};
 use super::keys;
-use super::problem::{Origin, Problem};
+use super::problem::{ConfigError, Origin};
 use e2d_terminal::{spelling, stray};
 use std::io::Read as _;
 use std::ops::Range;
@@ -15,7 +15,7 @@ use toml::de::{DeTable, DeValue};
 pub const MAX_SIZE_BYTES: u64 = 1 << 20;
 
 /// The maximum number of unknown keys to report. A file with more probably belongs to another application.
-const MOST_UNKNOWN: usize = 20;
+const MAX_UNKNOWN_KEYS: usize = 20;
 
 /// The path and content of a configuration file.
 #[derive(Clone)]
@@ -40,27 +40,27 @@ impl ConfigFile {
     }
 
     /// Reads a UTF-8 file of at most `MAX_SIZE_BYTES`.
-    pub fn read(path: &Path) -> Result<Self, Problem> {
-        let unreadable = |source| Problem::FileUnreadable { path: path.to_owned(), source };
+    pub fn read(path: &Path) -> Result<Self, ConfigError> {
+        let unreadable = |source| ConfigError::FileUnreadable { path: path.to_owned(), source };
         let mut bytes = Vec::new();
         let file = fs_err::File::open(path).map_err(unreadable)?;
         file.take(MAX_SIZE_BYTES + 1).read_to_end(&mut bytes).map_err(unreadable)?;
         if bytes.len() as u64 > MAX_SIZE_BYTES {
-            return Err(Problem::FileTooLarge { path: path.to_owned(), limit_bytes: MAX_SIZE_BYTES });
+            return Err(ConfigError::FileTooLarge { path: path.to_owned(), limit_bytes: MAX_SIZE_BYTES });
         }
         match String::from_utf8(bytes) {
             Ok(text) => Ok(Self::new(path, text)),
             Err(error) => {
                 let valid = &error.as_bytes()[..error.utf8_error().valid_up_to()];
                 let origin = Origin::File(path.to_owned(), last_line(valid));
-                Err(Problem::FileMalformed { origin, reason: "not UTF-8".into() })
+                Err(ConfigError::FileMalformed { origin, reason: "not UTF-8".into() })
             }
         }
     }
 
     /// Parses the file. Returns the entries of known keys, and an error for each unknown key.
-    pub(super) fn entries(&self) -> Result<(Vec<Entry>, Vec<Problem>), Problem> {
-        let table = DeTable::parse(&self.text).map_err(|error| Problem::FileMalformed {
+    pub(super) fn entries(&self) -> Result<(Vec<Entry>, Vec<ConfigError>), ConfigError> {
+        let table = DeTable::parse(&self.text).map_err(|error| ConfigError::FileMalformed {
             origin: self.origin(error.span().unwrap_or_default()),
             reason: self.explain(&error),
         })?;
@@ -71,10 +71,10 @@ impl ConfigFile {
             let text = name.get_ref().as_ref();
             // Lazy, because finding the line number is linear in the file size.
             let origin = || self.origin(name.span());
-            match keys::all().find(|key| key.name == text && key.places == Places::All) {
+            match keys::all().find(|key| key.name == text && key.places == Sources::All) {
                 Some(key) => entries.push(Entry { key, origin: origin(), values: values(key, value) }),
-                None if problems.len() >= MOST_UNKNOWN => {}
-                None => problems.push(Problem::UnknownKey {
+                None if problems.len() >= MAX_UNKNOWN_KEYS => {}
+                None => problems.push(ConfigError::UnknownKey {
                     name: format!("{:?}", text.chars().take(80).collect::<String>()),
                     origin: origin(),
                     hint: unknown_hint(text),
@@ -138,13 +138,13 @@ fn unknown_hint(text: &str) -> String {
     if let Some(key) = keys::all().find(|key| key.old_names.contains(&text)) {
         return format!("rename it to {}", key.name);
     }
-    if let Some(key) = keys::all().find(|key| key.places == Places::All && key.variables().any(|name| name == text)) {
+    if let Some(key) = keys::all().find(|key| key.places == Sources::All && key.variables().any(|name| name == text)) {
         return format!("that is an environment variable; in this file, the key is {}", key.name);
     }
     if let Some(key) = keys::all().find(|key| key.name == text) {
         return format!("{} cannot be set in the file; pass --{}", key.name, key.name);
     }
-    let candidates = keys::all().filter(|key| key.places == Places::All).map(|key| key.name);
+    let candidates = keys::all().filter(|key| key.places == Sources::All).map(|key| key.name);
     match spelling::nearest(text, candidates) {
         Some(near) => format!("did you mean {near}?"),
         None => "use the flag names from `e2d run --help`, without the leading `--` and without sections".into(),
@@ -155,7 +155,7 @@ fn unknown_hint(text: &str) -> String {
 mod tests {
     use super::*;
 
-    fn entries(text: &str) -> (Vec<Entry>, Vec<Problem>) {
+    fn entries(text: &str) -> (Vec<Entry>, Vec<ConfigError>) {
         ConfigFile::new("e2d.toml", text).entries().unwrap()
     }
 
@@ -163,10 +163,10 @@ mod tests {
     fn entries_keep_their_line_number() {
         let (found, problems) = entries("# comment\nhost = \"10.0.0.1\"\n\ninsecure = true\netcd-election-ms = 5\n");
         assert!(problems.is_empty());
-        let said: Vec<_> =
+        let settings: Vec<_> =
             found.iter().map(|e| (e.key.name, e.origin.to_string(), e.values.clone().unwrap())).collect();
         assert_eq!(
-            said,
+            settings,
             [
                 ("host", "file e2d.toml:2".to_owned(), vec!["10.0.0.1".to_owned()]),
                 ("insecure", "file e2d.toml:4".to_owned(), vec!["true".to_owned()]),
@@ -186,9 +186,9 @@ mod tests {
     fn an_unknown_key_is_an_error_with_its_line() {
         let (_, problems) =
             entries("host = \"::1\"\nsnapshot_url = \"none\"\nverbose = true\nsnapshot-backup-url = \"none\"\n");
-        let said: Vec<_> = problems.iter().map(|problem| format!("{problem}; {}", problem.hint())).collect();
+        let messages: Vec<_> = problems.iter().map(|problem| format!("{problem}; {}", problem.hint())).collect();
         assert_eq!(
-            said,
+            messages,
             [
                 "unknown key \"snapshot_url\" (file e2d.toml:2); did you mean snapshot-url?",
                 "unknown key \"verbose\" (file e2d.toml:3); verbose cannot be set in the file; pass --verbose",
@@ -200,7 +200,7 @@ mod tests {
     #[test]
     fn unknown_key_errors_are_capped() {
         let lines: Vec<_> = (0..20_000).map(|number| format!("k{number} = 1\n")).collect();
-        assert_eq!(entries(&lines.concat()).1.len(), MOST_UNKNOWN);
+        assert_eq!(entries(&lines.concat()).1.len(), MAX_UNKNOWN_KEYS);
     }
 
     #[test]
@@ -215,14 +215,14 @@ mod tests {
 
     #[test]
     fn read_rejects_missing_non_utf8_and_oversized_files() {
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("e2d.toml");
-        assert!(matches!(ConfigFile::read(&path), Err(Problem::FileUnreadable { .. })));
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("e2d.toml");
+        assert!(matches!(ConfigFile::read(&path), Err(ConfigError::FileUnreadable { .. })));
         fs_err::write(&path, b"host = \"::1\"\nname = \"\xff\"").unwrap();
-        assert!(matches!(ConfigFile::read(&path), Err(Problem::FileMalformed { origin: Origin::File(_, 2), .. })));
+        assert!(matches!(ConfigFile::read(&path), Err(ConfigError::FileMalformed { origin: Origin::File(_, 2), .. })));
         fs_err::write(&path, vec![b'#'; MAX_SIZE_BYTES as usize]).unwrap();
         assert!(ConfigFile::read(&path).is_ok());
         fs_err::write(&path, vec![b'#'; MAX_SIZE_BYTES as usize + 1]).unwrap();
-        assert!(matches!(ConfigFile::read(&path), Err(Problem::FileTooLarge { .. })));
+        assert!(matches!(ConfigFile::read(&path), Err(ConfigError::FileTooLarge { .. })));
     }
 }

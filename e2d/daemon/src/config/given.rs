@@ -7,7 +7,7 @@
 use super::file::{ConfigFile, Entry};
 use super::key::{Decl, Key, Shape};
 use super::keys;
-use super::problem::{Fault, Origin, Problem, Warning};
+use super::problem::{ConfigError, Origin, ValueError, Warning};
 use super::suspicious;
 use e2d_terminal::spelling;
 use std::ffi::{OsStr, OsString};
@@ -18,7 +18,7 @@ const PREFIX: &str = "E2D_";
 /// The unparsed flags, environment variables and configuration file. They may contain secrets, so this type does not
 /// implement `Debug`.
 #[derive(Clone, Default)]
-pub struct Given {
+pub struct RawConfig {
     flags: Vec<(String, OsString)>,
     variables: Vec<(OsString, OsString)>,
     file: Option<ConfigFile>,
@@ -26,9 +26,9 @@ pub struct Given {
 }
 
 /// The unparsed values of one key, each with its origin. Never empty.
-pub(super) type Said = Vec<(String, Origin)>;
+pub(super) type RawValues = Vec<(String, Origin)>;
 
-impl Given {
+impl RawConfig {
     /// Collects the flags, each under the name or alias that was used and without dashes, and the `E2D_*` variables.
     pub fn new(
         flags: impl IntoIterator<Item = (String, OsString)>,
@@ -49,44 +49,45 @@ impl Given {
     }
 
     /// Reads the configuration file that `--config` or `E2D_CONFIG` names, if any.
-    pub fn read_file(self) -> Result<Self, Problem> {
-        match self.one(&keys::CONFIG)? {
+    pub fn read_file(self) -> Result<Self, ConfigError> {
+        match self.parse_outside_file(&keys::CONFIG)? {
             None => Ok(self),
             Some((path, _)) => Ok(self.with_file(ConfigFile::read(Path::new(path.as_str()))?)),
         }
     }
 
     /// Parses one key from the flags and the environment only.
-    fn one<T>(&self, key: &'static Key<T>) -> Result<Option<(T, Origin)>, Problem> {
-        let Some((text, origin)) = self.said_outside_the_file(&key.decl)?.and_then(|said| said.into_iter().next())
+    fn parse_outside_file<T>(&self, key: &'static Key<T>) -> Result<Option<(T, Origin)>, ConfigError> {
+        let Some((text, origin)) =
+            self.flag_or_variable_values(&key.decl)?.and_then(|values| values.into_iter().next())
         else {
             return Ok(None);
         };
         match (key.parse)(&text) {
             Ok(value) => Ok(Some((value, origin))),
-            Err(fault) => Err(Problem::of(&key.decl, origin, &text, fault)),
+            Err(fault) => Err(ConfigError::of(&key.decl, origin, &text, fault)),
         }
     }
 
     /// Returns the values of `key` from the highest-precedence source that sets it.
-    pub(super) fn said(&self, key: &'static Decl, entries: &[Entry]) -> Result<Option<Said>, Problem> {
-        if let Some(said) = self.said_outside_the_file(key)? {
-            return Ok(Some(said));
+    pub(super) fn raw_values(&self, key: &'static Decl, entries: &[Entry]) -> Result<Option<RawValues>, ConfigError> {
+        if let Some(raw) = self.flag_or_variable_values(key)? {
+            return Ok(Some(raw));
         }
         let Some(entry) = entries.iter().find(|entry| entry.key.name == key.name) else {
             return Ok(None);
         };
         match &entry.values {
             Ok(values) => {
-                let said = values.iter().map(|text| (text.clone(), entry.origin.clone())).collect();
-                Ok(Some(split(key, &said)))
+                let raw = values.iter().map(|text| (text.clone(), entry.origin.clone())).collect();
+                Ok(Some(split(key, &raw)))
             }
-            Err((shown, reason)) => Err(Problem::of(key, entry.origin.clone(), shown, Fault::new(*reason))),
+            Err((shown, reason)) => Err(ConfigError::of(key, entry.origin.clone(), shown, ValueError::new(*reason))),
         }
     }
 
     /// Returns the file's entries, and an error for each unknown key. Both are empty without a file.
-    pub(super) fn entries(&self) -> Result<(Vec<Entry>, Vec<Problem>), Problem> {
+    pub(super) fn entries(&self) -> Result<(Vec<Entry>, Vec<ConfigError>), ConfigError> {
         self.file.as_ref().map_or(Ok((Vec::new(), Vec::new())), ConfigFile::entries)
     }
 
@@ -95,7 +96,7 @@ impl Given {
         let (entries, _) = self.entries().unwrap_or_default();
         let mut warnings = Vec::new();
         for key in keys::all() {
-            let values = self.said(key, &entries).ok().flatten().unwrap_or_default();
+            let values = self.raw_values(key, &entries).ok().flatten().unwrap_or_default();
             warnings.extend(values.iter().filter_map(|(text, origin)| suspicious::setting(key, text, origin)));
         }
         warnings.extend_from_slice(&self.aws_warnings);
@@ -121,47 +122,47 @@ impl Given {
             .collect()
     }
 
-    fn said_outside_the_file(&self, key: &'static Decl) -> Result<Option<Said>, Problem> {
-        let mut spelled = Vec::new();
+    fn flag_or_variable_values(&self, key: &'static Decl) -> Result<Option<RawValues>, ConfigError> {
+        let mut found = Vec::new();
         for name in key.flags() {
             for (_, value) in self.flags.iter().filter(|(flag, _)| flag == name) {
-                spelled.push((text(key, value, Origin::Flag(name.to_owned()))?, Origin::Flag(name.to_owned())));
+                found.push((text(key, value, Origin::Flag(name.to_owned()))?, Origin::Flag(name.to_owned())));
             }
         }
-        if !spelled.is_empty() {
-            return agree(key, spelled).map(|said| Some(split(key, &said)));
+        if !found.is_empty() {
+            return check_conflicts(key, found).map(|values| Some(split(key, &values)));
         }
         for name in key.variables() {
             if let Some((_, value)) = self.variables.iter().find(|(variable, _)| variable == name.as_str()) {
-                spelled.push((text(key, value, Origin::Variable(name.clone()))?, Origin::Variable(name)));
+                found.push((text(key, value, Origin::Variable(name.clone()))?, Origin::Variable(name)));
             }
         }
-        if spelled.is_empty() { Ok(None) } else { agree(key, spelled).map(|said| Some(split(key, &said))) }
+        if found.is_empty() { Ok(None) } else { check_conflicts(key, found).map(|values| Some(split(key, &values))) }
     }
 }
 
-fn text(key: &'static Decl, value: &OsStr, origin: Origin) -> Result<String, Problem> {
+fn text(key: &'static Decl, value: &OsStr, origin: Origin) -> Result<String, ConfigError> {
     match value.to_str() {
         Some(text) => Ok(text.to_owned()),
-        None => Err(Problem::of(key, origin, &value.to_string_lossy(), Fault::new("not UTF-8"))),
+        None => Err(ConfigError::of(key, origin, &value.to_string_lossy(), ValueError::new("not UTF-8"))),
     }
 }
 
 /// Rejects a single-valued key that is set more than once with different values, for example through an alias.
-fn agree(key: &'static Decl, said: Said) -> Result<Said, Problem> {
-    let differs = said.iter().find(|(text, _)| *text != said[0].0);
+fn check_conflicts(key: &'static Decl, values: RawValues) -> Result<RawValues, ConfigError> {
+    let differs = values.iter().find(|(text, _)| *text != values[0].0);
     match differs {
         Some((_, second)) if !key.is_list() => {
-            Err(Problem::Conflict { key, first: said[0].1.clone(), second: second.clone() })
+            Err(ConfigError::Conflict { key, first: values[0].1.clone(), second: second.clone() })
         }
-        _ => Ok(said),
+        _ => Ok(values),
     }
 }
 
 /// Splits list values into items. Empty items are dropped, so that a trailing comma is harmless. If all items are
 /// empty, they are kept, so that the key's parser rejects them.
-fn split(key: &'static Decl, said: &Said) -> Said {
-    let separate = |(text, origin): &(String, Origin)| -> Said {
+fn split(key: &'static Decl, values: &RawValues) -> RawValues {
+    let separate = |(text, origin): &(String, Origin)| -> RawValues {
         let items: Vec<&str> = match (key.shape, origin) {
             (Shape::Commas, _) => text.split(',').map(str::trim).collect(),
             (Shape::Words, Origin::Variable(_)) => text.split_whitespace().collect(),
@@ -169,7 +170,7 @@ fn split(key: &'static Decl, said: &Said) -> Said {
         };
         items.into_iter().map(|item| (item.to_owned(), origin.clone())).collect()
     };
-    let items: Said = said.iter().flat_map(separate).collect();
+    let items: RawValues = values.iter().flat_map(separate).collect();
     if !key.is_list() || items.iter().all(|(text, _)| text.is_empty()) {
         return items;
     }

@@ -1,6 +1,6 @@
 //! Generates the least-privilege IAM policy for a configuration.
 
-use super::Draft;
+use super::DraftConfig;
 use super::discovery::{Discovery, Hooks};
 use super::store::StoreUrl;
 use e2d_backup::store::RuleMode;
@@ -10,12 +10,12 @@ use serde_json::{Value, json};
 ///
 /// Lifecycle actions are limited to `groups`, else to the groups of `--peer-discovery`, else allowed on any group.
 #[must_use]
-pub fn policy(config: &Draft, partition: &str, groups: &[String]) -> Option<Value> {
+pub fn policy(config: &DraftConfig, partition: &str, groups: &[String]) -> Option<Value> {
     let statements = [backups(config, partition), discovery(config, partition, groups)].concat();
     (!statements.is_empty()).then(|| json!({"Version": "2012-10-17", "Statement": statements}))
 }
 
-fn backups(config: &Draft, partition: &str) -> Vec<Value> {
+fn backups(config: &DraftConfig, partition: &str) -> Vec<Value> {
     let mut statements = Vec::new();
     if let StoreUrl::Bucket(bucket) = &config.site.store {
         let arn = format!("arn:{partition}:s3:::{}", bucket.name());
@@ -40,7 +40,7 @@ fn backups(config: &Draft, partition: &str) -> Vec<Value> {
     statements
 }
 
-fn discovery(config: &Draft, partition: &str, groups: &[String]) -> Vec<Value> {
+fn discovery(config: &DraftConfig, partition: &str, groups: &[String]) -> Vec<Value> {
     let Some(method) = config.cluster.discovery() else { return vec![] };
     let has_hooks = config.health.hooks != Hooks::None;
     let actions = [

@@ -3,7 +3,7 @@
 //! A [`Decl`] is the single source of a key's flags, environment variables, file syntax and documentation. A [`Key`]
 //! adds the parser for its value.
 
-use super::problem::Fault;
+use super::problem::ValueError;
 use std::fmt::Write as _;
 
 /// The heading under which a key is listed.
@@ -63,7 +63,7 @@ pub enum Shape {
 
 /// The sources from which a key can be set.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Places {
+pub enum Sources {
     /// A flag, an environment variable or the configuration file.
     All,
     /// A flag or an environment variable, because the key is needed to find the file.
@@ -84,7 +84,7 @@ pub enum Default {
 impl Default {
     /// Returns the default as the reference page shows it.
     #[must_use]
-    pub fn shown(self) -> &'static str {
+    pub fn display_text(self) -> &'static str {
         match self {
             Self::Text(text) | Self::Found(text) => text,
             Self::None => "none",
@@ -94,7 +94,7 @@ impl Default {
 
 /// Whether a key is supported.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Effect {
+pub enum Support {
     /// Supported.
     Works,
     /// Not supported yet. Setting the key is an error with this hint.
@@ -116,7 +116,7 @@ pub struct Decl {
     pub value_name: &'static str,
     pub shape: Shape,
     /// The sources from which the key can be set.
-    pub places: Places,
+    pub places: Sources,
     pub default: Default,
     /// Go e2d's default; `None` if Go e2d had no such key.
     pub old_default: Option<&'static str>,
@@ -130,7 +130,7 @@ pub struct Decl {
     /// An example of a valid value.
     pub example: &'static str,
     /// Whether the key is supported.
-    pub effect: Effect,
+    pub effect: Support,
     /// Whether the value must be hidden in all messages.
     pub secret: bool,
 }
@@ -145,7 +145,7 @@ impl Decl {
             old_names: &[],
             value_name,
             shape: Shape::One,
-            places: Places::All,
+            places: Sources::All,
             default: Default::None,
             old_default: None,
             section,
@@ -153,7 +153,7 @@ impl Decl {
             detail: "",
             allowed: "",
             example: "",
-            effect: Effect::Works,
+            effect: Support::Works,
             secret: false,
         }
     }
@@ -181,8 +181,8 @@ impl Decl {
 
     /// Sets the sources from which the key can be set.
     #[must_use]
-    pub const fn places(mut self, places: Places) -> Self {
-        self.places = places;
+    pub const fn sources(mut self, sources: Sources) -> Self {
+        self.places = sources;
         self
     }
 
@@ -195,7 +195,7 @@ impl Decl {
 
     /// Describes a default that is derived from other keys or from the host.
     #[must_use]
-    pub const fn found(mut self, how: &'static str) -> Self {
+    pub const fn derived_default(mut self, how: &'static str) -> Self {
         self.default = Default::Found(how);
         self
     }
@@ -224,7 +224,7 @@ impl Decl {
 
     /// Marks the key as not supported yet, or as removed.
     #[must_use]
-    pub const fn effect(mut self, effect: Effect) -> Self {
+    pub const fn effect(mut self, effect: Support) -> Self {
         self.effect = effect;
         self
     }
@@ -238,7 +238,7 @@ impl Decl {
 
     /// Completes the declaration with the parser for one value.
     #[must_use]
-    pub const fn read_by<T>(self, parse: fn(&str) -> Result<T, Fault>) -> Key<T> {
+    pub const fn parse_with<T>(self, parse: fn(&str) -> Result<T, ValueError>) -> Key<T> {
         Key { decl: self, parse }
     }
 
@@ -250,7 +250,7 @@ impl Decl {
 
     /// Returns the names of the key's environment variables, the current name first. A flag-only key has none.
     pub fn variables(&self) -> impl Iterator<Item = String> + use<> {
-        let count = if self.places == Places::FlagOnly { 0 } else { usize::MAX };
+        let count = if self.places == Sources::FlagOnly { 0 } else { usize::MAX };
         self.flags().take(count).map(|flag| format!("E2D_{}", flag.replace('-', "_").to_ascii_uppercase()))
     }
 
@@ -287,17 +287,17 @@ impl Decl {
             let _ = write!(text, " {}", self.detail);
         }
         match self.effect {
-            Effect::Works => {}
-            Effect::Later(hint) => {
+            Support::Works => {}
+            Support::Later(hint) => {
                 let _ = write!(text, "\n\nNot supported in this version: {hint}.");
             }
-            Effect::Gone(hint) => {
+            Support::Gone(hint) => {
                 let _ = write!(text, "\n\nNo longer configurable: {hint}.");
             }
         }
         let _ = write!(text, "\n\n[allowed: {}]", self.allowed);
-        if self.effect == Effect::Works {
-            let _ = write!(text, "\n[default: {}]", self.default.shown());
+        if self.effect == Support::Works {
+            let _ = write!(text, "\n[default: {}]", self.default.display_text());
         }
         let variables: Vec<_> = self.variables().collect();
         if !variables.is_empty() {
@@ -312,5 +312,5 @@ impl Decl {
 pub struct Key<T> {
     pub decl: Decl,
     /// Parses one value, without side effects.
-    pub parse: fn(&str) -> Result<T, Fault>,
+    pub parse: fn(&str) -> Result<T, ValueError>,
 }

@@ -5,7 +5,7 @@
 
 use super::key::Decl;
 use super::keys;
-use super::problem::{Origin, Problem};
+use super::problem::{ConfigError, Origin};
 use camino::Utf8PathBuf;
 use e2d_pki::SecretSource;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
@@ -75,11 +75,11 @@ pub enum MetricsTransport {
 
 /// A listener's resolved address, and the setting to name in an error about it.
 #[derive(Debug, Clone)]
-pub(super) struct Place {
+pub(super) struct Listener {
     /// The listener's own key, such as `client-addr`.
     pub(super) service: &'static Decl,
     /// The key that set the IP address, which is the listener's own or `host`, and where it was set.
-    pub(super) blame: (&'static Decl, Origin),
+    pub(super) ip_source: (&'static Decl, Origin),
     pub(super) address: SocketAddr,
 }
 
@@ -100,19 +100,19 @@ impl Network {
     /// Checks that no listener is beyond loopback without TLS or `--insecure`, and that no two share an address.
     pub(super) fn new(
         host: IpAddr,
-        places: &[Place; 5],
+        listeners: &[Listener; 5],
         keys: Option<Keys>,
         insecure: bool,
-    ) -> Result<Self, Vec<Problem>> {
+    ) -> Result<Self, Vec<ConfigError>> {
         let mut problems = Vec::new();
         if keys.is_none() && !insecure {
-            problems.extend(beyond_loopback(places));
+            problems.extend(beyond_loopback(listeners));
         }
-        problems.extend(same_address(places));
+        problems.extend(same_address(listeners));
         if !problems.is_empty() {
             return Err(problems);
         }
-        let addresses = places.each_ref().map(|place| place.address);
+        let addresses = listeners.each_ref().map(|listener| listener.address);
         let plain = keys.is_none() || insecure || addresses[4].ip().is_loopback();
         Ok(Self {
             host,
@@ -186,32 +186,36 @@ fn client_listen(client: SocketAddr) -> Vec<SocketAddr> {
 }
 
 /// Returns one error for each key that sets a non-loopback address, however many listeners use that address.
-fn beyond_loopback(places: &[Place]) -> Vec<Problem> {
-    let mut blamed: Vec<&'static str> = Vec::new();
+fn beyond_loopback(listeners: &[Listener]) -> Vec<ConfigError> {
+    let mut reported: Vec<&'static str> = Vec::new();
     let mut problems = Vec::new();
-    for place in places.iter().filter(|place| !place.address.ip().is_loopback()) {
-        let (key, origin) = &place.blame;
-        if !blamed.contains(&key.name) {
-            blamed.push(key.name);
-            let own = key.name == place.service.name;
-            let address = if own { place.address.to_string() } else { place.address.ip().to_string() };
-            problems.push(Problem::BeyondLoopback { key, origin: origin.clone(), address });
+    for listener in listeners.iter().filter(|listener| !listener.address.ip().is_loopback()) {
+        let (key, origin) = &listener.ip_source;
+        if !reported.contains(&key.name) {
+            reported.push(key.name);
+            let own = key.name == listener.service.name;
+            let address = if own { listener.address.to_string() } else { listener.address.ip().to_string() };
+            problems.push(ConfigError::BeyondLoopback { key, origin: origin.clone(), address });
         }
     }
     problems
 }
 
-fn same_address(places: &[Place; 5]) -> Vec<Problem> {
-    let [client, others @ ..] = places;
+fn same_address(listeners: &[Listener; 5]) -> Vec<ConfigError> {
+    let [client, others @ ..] = listeners;
     let mut taken: Vec<_> =
         client_listen(client.address).into_iter().map(|address| (address, client.service)).collect();
     let mut problems = Vec::new();
-    for place in others {
-        match taken.iter().find(|(address, _)| *address == place.address) {
+    for listener in others {
+        match taken.iter().find(|(address, _)| *address == listener.address) {
             Some((address, first)) => {
-                problems.push(Problem::SameAddress { first, second: place.service, address: address.to_string() });
+                problems.push(ConfigError::SameAddress {
+                    first,
+                    second: listener.service,
+                    address: address.to_string(),
+                });
             }
-            None => taken.push((place.address, place.service)),
+            None => taken.push((listener.address, listener.service)),
         }
     }
     problems

@@ -3,7 +3,7 @@
 //! Each error names the key, the source of the value, the value unless it is secret, and the allowed values. Errors are
 //! collected and reported together, before any file is written or socket opened.
 
-use super::key::{Decl, Effect};
+use super::key::{Decl, Support};
 use super::route::RouteError;
 use e2d_etcd::launch::ExtraError;
 use e2d_terminal::stray;
@@ -11,11 +11,11 @@ use std::fmt;
 use std::path::PathBuf;
 
 /// The maximum number of characters of a value that a message quotes.
-const SHOWN_CHARS: usize = 200;
+const MAX_QUOTED_CHARS: usize = 200;
 
 /// Why a parser rejected a value. Never contains a secret.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Fault {
+pub struct ValueError {
     /// What is wrong, as a phrase to embed in a message.
     pub reason: String,
     /// How to fix it; `None` to derive the hint from the key's declaration.
@@ -24,7 +24,7 @@ pub struct Fault {
     pub unsupported: bool,
 }
 
-impl Fault {
+impl ValueError {
     /// Creates the error for an invalid value.
     #[must_use]
     pub fn new(reason: impl Into<String>) -> Self {
@@ -70,7 +70,7 @@ impl fmt::Display for Origin {
 
 /// One configuration error. Nothing was started or changed.
 #[derive(Debug, thiserror::Error)]
-pub enum Problem {
+pub enum ConfigError {
     /// A value is invalid for its key.
     #[error("{key} = {shown} ({origin}): {reason}; allowed: {allowed}", key = key.name, allowed = key.allowed)]
     BadValue {
@@ -150,14 +150,14 @@ pub enum Problem {
     NoHost(#[source] RouteError),
 }
 
-impl Problem {
+impl ConfigError {
     /// Creates the error for an invalid or unsupported value of `key`.
     #[must_use]
-    pub fn of(key: &'static Decl, origin: Origin, text: &str, fault: Fault) -> Self {
-        let shown = shown(key, text);
+    pub fn of(key: &'static Decl, origin: Origin, text: &str, fault: ValueError) -> Self {
+        let shown = display_value(key, text);
         let hint = fault.hint.unwrap_or_else(|| match key.effect {
-            Effect::Later(hint) | Effect::Gone(hint) => hint.to_owned(),
-            Effect::Works => match stray::find(text) {
+            Support::Later(hint) | Support::Gone(hint) => hint.to_owned(),
+            Support::Works => match stray::find(text) {
                 Some(stray) => format!("the value {stray}; {}, {}", stray.fix(), example(key, &origin)),
                 None => example(key, &origin),
             },
@@ -206,7 +206,7 @@ impl Problem {
 
     /// Returns whether a retry may succeed, because the cause is the host's network rather than the configuration.
     #[must_use]
-    pub fn may_pass(&self) -> bool {
+    pub fn is_transient(&self) -> bool {
         matches!(self, Self::NoHost(_))
     }
 }
@@ -214,21 +214,21 @@ impl Problem {
 /// All errors of a rejected configuration. There is at least one.
 #[derive(Debug, thiserror::Error)]
 #[error("invalid configuration")]
-pub struct Refused {
+pub struct InvalidConfigError {
     /// The errors, in the order in which they were found.
-    pub problems: Vec<Problem>,
+    pub problems: Vec<ConfigError>,
 }
 
-impl Refused {
+impl InvalidConfigError {
     /// Returns whether all the errors are transient.
     #[must_use]
-    pub fn may_pass(&self) -> bool {
-        self.problems.iter().all(Problem::may_pass)
+    pub fn is_transient(&self) -> bool {
+        self.problems.iter().all(ConfigError::is_transient)
     }
 }
 
-impl From<Problem> for Refused {
-    fn from(problem: Problem) -> Self {
+impl From<ConfigError> for InvalidConfigError {
+    fn from(problem: ConfigError) -> Self {
         Self { problems: vec![problem] }
     }
 }
@@ -243,7 +243,7 @@ pub struct Warning {
 
 /// Formats a value for a message: quoted, truncated, and without a URL's credentials. A secret key's value is hidden
 /// entirely.
-pub(super) fn shown(key: &Decl, text: &str) -> String {
+pub(super) fn display_value(key: &Decl, text: &str) -> String {
     if key.secret {
         return "<hidden>".into();
     }
@@ -251,10 +251,10 @@ pub(super) fn shown(key: &Decl, text: &str) -> String {
         (Some((scheme, _)), Some((_, rest))) => format!("{scheme}://<hidden>@{rest}"),
         _ => text.to_owned(),
     };
-    if text.chars().count() <= SHOWN_CHARS {
+    if text.chars().count() <= MAX_QUOTED_CHARS {
         return format!("{text:?}");
     }
-    let start: String = text.chars().take(SHOWN_CHARS).collect();
+    let start: String = text.chars().take(MAX_QUOTED_CHARS).collect();
     format!("{start:?} (truncated)")
 }
 
@@ -277,21 +277,21 @@ mod tests {
     /// S19: errors show neither a secret key's value nor a URL's credentials.
     #[test]
     fn secrets_are_hidden_in_errors() {
-        let fault = || Fault::new("bad");
+        let fault = || ValueError::new("bad");
         let origin = || Origin::Variable("E2D_AWS_SECRET_KEY".into());
-        let problem = Problem::of(&keys::AWS_SECRET_KEY.decl, origin(), "hunter2", fault());
+        let problem = ConfigError::of(&keys::AWS_SECRET_KEY.decl, origin(), "hunter2", fault());
         assert!(!format!("{problem} {problem:?} {}", problem.hint()).contains("hunter2"));
         let url = "https://user:hunter2@nyc3.digitaloceanspaces.com/bucket";
-        let problem = Problem::of(&keys::SNAPSHOT_URL.decl, origin(), url, fault());
+        let problem = ConfigError::of(&keys::SNAPSHOT_URL.decl, origin(), url, fault());
         assert!(!format!("{problem} {problem:?}").contains("hunter2"), "{problem}");
     }
 
     #[test]
     fn quoted_values_are_truncated_and_escaped() {
         let origin = || Origin::Flag("name".into());
-        let long = Problem::of(&keys::NAME.decl, origin(), &"x".repeat(10_000), Fault::new("bad")).to_string();
+        let long = ConfigError::of(&keys::NAME.decl, origin(), &"x".repeat(10_000), ValueError::new("bad")).to_string();
         assert!(long.len() < 400, "{long}");
-        let strange = Problem::of(&keys::NAME.decl, origin(), "a\n\u{1b}[31m", Fault::new("bad")).to_string();
+        let strange = ConfigError::of(&keys::NAME.decl, origin(), "a\n\u{1b}[31m", ValueError::new("bad")).to_string();
         assert!(strange.contains(r#""a\n\u{1b}[31m""#), "{strange}");
     }
 }

@@ -1,6 +1,6 @@
 //! Generates the configuration reference and the sample file from the key declarations.
 
-use super::key::{Decl, Default, Effect, Places, Section};
+use super::key::{Decl, Default, Section, Sources, Support};
 use super::keys;
 use std::fmt::Write as _;
 
@@ -38,7 +38,7 @@ pub fn page() -> String {
     page.push_str("\n## All keys\n\n| key | default | Go e2d default |\n| --- | --- | --- |\n");
     for key in in_order() {
         let default = match (key.effect, key.default) {
-            (Effect::Works, default) => cell(default),
+            (Support::Works, default) => cell(default),
             (_, Default::Text(text)) => format!("`{text}` (fixed)"),
             _ => "not supported".to_owned(),
         };
@@ -73,7 +73,12 @@ pub fn default_file() -> String {
                     let _ = writeln!(file, "#{}", key.file_line(text));
                 }
                 other => {
-                    let _ = writeln!(file, "# Default: {}. Example:\n#{}", other.shown(), key.file_line(key.example));
+                    let _ = writeln!(
+                        file,
+                        "# Default: {}. Example:\n#{}",
+                        other.display_text(),
+                        key.file_line(key.example)
+                    );
                 }
             }
         }
@@ -82,7 +87,7 @@ pub fn default_file() -> String {
 }
 
 fn in_file(key: &Decl) -> bool {
-    key.places == Places::All && key.effect == Effect::Works
+    key.places == Sources::All && key.effect == Support::Works
 }
 
 fn in_order() -> impl Iterator<Item = &'static Decl> {
@@ -112,20 +117,20 @@ fn entry(key: &Decl) -> String {
         let _ = writeln!(entry, "* variable: {}", variables.join(", "));
     }
     match (key.effect, key.default) {
-        (Effect::Works, default) => {
+        (Support::Works, default) => {
             if in_file(key) {
                 let _ = writeln!(entry, "* file: `{}`", key.file_line(key.example));
             }
             let _ = writeln!(entry, "* allowed: {}", key.allowed);
             let _ = writeln!(entry, "* default: {}", cell(default));
         }
-        (Effect::Later(hint) | Effect::Gone(hint), Default::Text(_)) => {
+        (Support::Later(hint) | Support::Gone(hint), Default::Text(_)) => {
             let _ = writeln!(entry, "* allowed: only {} ({hint})", key.allowed);
         }
-        (Effect::Later(hint), _) => {
+        (Support::Later(hint), _) => {
             let _ = writeln!(entry, "* not supported in this version ({hint})");
         }
-        (Effect::Gone(hint), _) => {
+        (Support::Gone(hint), _) => {
             let _ = writeln!(entry, "* no longer supported ({hint})");
         }
     }

@@ -1,25 +1,25 @@
 //! Resolves raw input into a validated configuration.
 //!
-//! [`parse`] is pure. [`Draft::settle`] adds the host's own address. Each reports all errors that it finds together.
+//! [`parse`] is pure. [`DraftConfig::resolve_host`] adds the host's own address. Each reports all errors that it finds together.
 
 mod parts;
 mod reader;
 
 use super::address::Listen;
-use super::given::Given;
+use super::given::RawConfig;
 use super::keys;
-use super::network::{Keys, Network, Place, SERVICES};
-use super::problem::{Origin, Problem, Refused, Warning};
+use super::network::{Keys, Listener, Network, SERVICES};
+use super::problem::{ConfigError, InvalidConfigError, Origin, Warning};
 use super::route::RouteError;
 use super::store::StoreUrl;
 use super::value::{Label, Size};
-use super::{Cluster, Config, Etcd, Health, Log, Reach, Site, Snapshots};
-use reader::{Noted, Read, Reader};
+use super::{ClientAccess, Cluster, Config, Etcd, Health, Log, Site, Snapshots};
+use reader::{Read, Reader, Reported};
 use std::net::{IpAddr, Ipv4Addr};
 
 /// A parsed configuration that lacks only this host's address.
 #[derive(Debug, Clone)]
-pub struct Draft {
+pub struct DraftConfig {
     host: Option<(IpAddr, Origin)>,
     listen: [(Listen, Origin); 5],
     keys: Option<Keys>,
@@ -35,7 +35,7 @@ pub struct Draft {
 }
 
 /// Parses and validates every key, without I/O.
-pub fn parse(given: &Given) -> Result<Draft, Refused> {
+pub fn parse(given: &RawConfig) -> Result<DraftConfig, InvalidConfigError> {
     let mut reader = Reader::new(given)?;
     let draft = draft(&mut reader);
     for key in keys::UNSUPPORTED {
@@ -43,11 +43,11 @@ pub fn parse(given: &Given) -> Result<Draft, Refused> {
         let _ = reader.optional(key);
     }
     let draft = reader.finish(draft)?;
-    Ok(Draft { warnings: [given.unknown_variables(), given.suspicious_values()].concat(), ..draft })
+    Ok(DraftConfig { warnings: [given.unknown_variables(), given.suspicious_values()].concat(), ..draft })
 }
 
 /// Parses only the keys of `Site`, for client commands. The other keys' values are not validated.
-pub fn site(given: &Given) -> Result<Site, Refused> {
+pub fn site(given: &RawConfig) -> Result<Site, InvalidConfigError> {
     let mut reader = Reader::new(given)?;
     let site = reader.one(&keys::REQUIRED_CLUSTER_SIZE).and_then(|(size, _)| reader.site(size));
     reader.finish(site)
@@ -55,14 +55,14 @@ pub fn site(given: &Given) -> Result<Site, Refused> {
 
 /// Parses only the keys that a client needs to connect to this node's etcd, and those of `Site`. The other keys' values
 /// are not validated.
-pub fn reach(given: &Given) -> Result<Reach, Refused> {
+pub fn client_access(given: &RawConfig) -> Result<ClientAccess, InvalidConfigError> {
     let mut reader = Reader::new(given)?;
     let site = reader.one(&keys::REQUIRED_CLUSTER_SIZE).and_then(|(size, _)| reader.site(size));
-    let reach = reader.reach(site);
-    reader.finish(reach)
+    let access = reader.client_access(site);
+    reader.finish(access)
 }
 
-fn draft(reader: &mut Reader<'_>) -> Read<Draft> {
+fn draft(reader: &mut Reader<'_>) -> Read<DraftConfig> {
     // Read every key before returning on an error, so that all errors are reported.
     let host = reader.optional(&keys::HOST);
     let listen = SERVICES.map(|key| reader.one(key));
@@ -77,9 +77,9 @@ fn draft(reader: &mut Reader<'_>) -> Read<Draft> {
     let snapshots = reader.snapshots();
     let log = reader.log();
     let [Ok(client), Ok(peer), Ok(gossip), Ok(admin), Ok(metrics)] = listen else {
-        return Err(Noted);
+        return Err(Reported);
     };
-    Ok(Draft {
+    Ok(DraftConfig {
         host: host?,
         listen: [client, peer, gossip, admin, metrics],
         keys: keys?,
@@ -95,7 +95,7 @@ fn draft(reader: &mut Reader<'_>) -> Read<Draft> {
     })
 }
 
-impl Draft {
+impl DraftConfig {
     /// Returns the logging settings, which are needed before anything can be logged.
     #[must_use]
     pub fn log(&self) -> Log {
@@ -112,22 +112,26 @@ impl Draft {
     ///
     /// Calls `default_route` only if `--host` is not set, and either TLS is configured or other instances must reach
     /// this one through EC2 discovery.
-    pub fn settle(self, default_route: impl FnOnce() -> Result<IpAddr, RouteError>) -> Result<Config, Refused> {
+    pub fn resolve_host(
+        self,
+        default_route: impl FnOnce() -> Result<IpAddr, RouteError>,
+    ) -> Result<Config, InvalidConfigError> {
         let is_discovered = self.cluster.discovery().is_some() && (self.insecure || self.cluster.size() != Size::One);
         let (host, host_origin) = match (self.host, &self.keys) {
-            (Some(said), _) => said,
+            (Some(configured), _) => configured,
             (None, None) if !is_discovered => (IpAddr::V4(Ipv4Addr::LOCALHOST), Origin::Default),
-            (None, _) => (default_route().map_err(Problem::NoHost)?, Origin::Default),
+            (None, _) => (default_route().map_err(ConfigError::NoHost)?, Origin::Default),
         };
-        let places = std::array::from_fn(|i| {
+        let listeners = std::array::from_fn(|i| {
             let (service, (listen, origin)) = (&SERVICES[i].decl, &self.listen[i]);
-            let blame = match listen.ip {
+            let ip_source = match listen.ip {
                 Some(_) => (service, origin.clone()),
                 None => (&keys::HOST.decl, host_origin.clone()),
             };
-            Place { service, blame, address: listen.on(host) }
+            Listener { service, ip_source, address: listen.resolve(host) }
         });
-        let network = Network::new(host, &places, self.keys, self.insecure).map_err(|problems| Refused { problems })?;
+        let network = Network::new(host, &listeners, self.keys, self.insecure)
+            .map_err(|problems| InvalidConfigError { problems })?;
         Ok(Config {
             site: self.site,
             label: self.label,

@@ -8,7 +8,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
 
 /// Pairs of a wildcard source and a documentation address (RFC 5737, RFC 3849). No interface has such an address, so
 /// only the default route leads to it.
-const ELSEWHERE: [(IpAddr, IpAddr); 2] = [
+const PROBE_ADDRESSES: [(IpAddr, IpAddr); 2] = [
     (IpAddr::V4(Ipv4Addr::UNSPECIFIED), IpAddr::V4(Ipv4Addr::new(192, 0, 2, 1))),
     (IpAddr::V6(Ipv6Addr::UNSPECIFIED), IpAddr::V6(Ipv6Addr::new(0x2001, 0xdb8, 0, 0, 0, 0, 0, 1))),
 ];
@@ -26,7 +26,7 @@ pub enum RouteError {
 
 /// Returns the source address of the default route, preferring IPv4 to IPv6.
 pub fn default_route_address() -> Result<IpAddr, RouteError> {
-    let [v4, v6] = ELSEWHERE;
+    let [v4, v6] = PROBE_ADDRESSES;
     let ip = source_address(v4).or_else(|error| source_address(v6).map_err(|_| error)).map_err(RouteError::NoRoute)?;
     if ip.is_loopback() || ip.is_unspecified() { Err(RouteError::Unreachable(ip)) } else { Ok(ip) }
 }

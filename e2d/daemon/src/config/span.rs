@@ -1,58 +1,58 @@
 //! Parses durations in Go's syntax, extended with days (24 hours) and weeks: `90s`, `1h30m`, `1.5h`, `2w`.
 
-use super::problem::Fault;
+use super::problem::ValueError;
 use std::time::Duration;
 
 /// The longest duration that any key accepts.
-pub const LONGEST: Duration = Duration::from_hours(365 * 24);
+pub const MAX_DURATION: Duration = Duration::from_hours(365 * 24);
 
 /// The number of fractional digits that are used. Further digits are below a nanosecond for every unit.
 const FRACTION_DIGITS: usize = 18;
 
-/// Parses a duration between `shortest` and [`LONGEST`].
-pub fn at_least(shortest: Duration, text: &str) -> Result<Duration, Fault> {
+/// Parses a duration between `shortest` and [`MAX_DURATION`].
+pub fn at_least(shortest: Duration, text: &str) -> Result<Duration, ValueError> {
     let span = parse(text)?;
     if span < shortest {
-        return Err(Fault::new("too short"));
+        return Err(ValueError::new("too short"));
     }
-    if span > LONGEST {
-        return Err(Fault::new("too long"));
+    if span > MAX_DURATION {
+        return Err(ValueError::new("too long"));
     }
     Ok(span)
 }
 
 /// Parses a non-negative duration.
-pub fn parse(text: &str) -> Result<Duration, Fault> {
+pub fn parse(text: &str) -> Result<Duration, ValueError> {
     if text == "0" {
         return Ok(Duration::ZERO);
     }
     if text.starts_with('-') {
-        return Err(Fault::new("negative"));
+        return Err(ValueError::new("negative"));
     }
     let mut rest = text.strip_prefix('+').unwrap_or(text);
     if rest.is_empty() {
-        return Err(Fault::new("missing number"));
+        return Err(ValueError::new("missing number"));
     }
     let mut nanos: u128 = 0;
     while !rest.is_empty() {
         let (part, tail) = component(rest)?;
-        nanos = nanos.checked_add(part).ok_or_else(|| Fault::new("too long"))?;
+        nanos = nanos.checked_add(part).ok_or_else(|| ValueError::new("too long"))?;
         rest = tail;
     }
-    u64::try_from(nanos).map(Duration::from_nanos).map_err(|_| Fault::new("too long"))
+    u64::try_from(nanos).map(Duration::from_nanos).map_err(|_| ValueError::new("too long"))
 }
 
 /// Parses one number and its unit. Returns the nanoseconds and the remaining text.
-fn component(text: &str) -> Result<(u128, &str), Fault> {
+fn component(text: &str) -> Result<(u128, &str), ValueError> {
     let (whole, rest) = digits(text);
     let (fraction, rest) = rest.strip_prefix('.').map_or(("", rest), digits);
     if whole.is_empty() && fraction.is_empty() {
-        return Err(Fault::new(format!("missing number before {rest:?}")));
+        return Err(ValueError::new(format!("missing number before {rest:?}")));
     }
     let end = rest.find(|c: char| c.is_ascii_digit() || c == '.').unwrap_or(rest.len());
     let (unit, rest) = rest.split_at(end);
     let unit = unit_nanos(unit)?;
-    let too_long = || Fault::new("too long");
+    let too_long = || ValueError::new("too long");
     let whole: u128 = if whole.is_empty() { 0 } else { whole.parse().map_err(|_| too_long())? };
     let fraction = &fraction[..fraction.len().min(FRACTION_DIGITS)];
     // Cannot overflow: 18 digits times a week in nanoseconds is far below 2^128.
@@ -65,7 +65,7 @@ fn digits(text: &str) -> (&str, &str) {
     text.split_at(text.find(|c: char| !c.is_ascii_digit()).unwrap_or(text.len()))
 }
 
-fn unit_nanos(unit: &str) -> Result<u128, Fault> {
+fn unit_nanos(unit: &str) -> Result<u128, ValueError> {
     let span = match unit {
         "ns" => Duration::from_nanos(1),
         // Go accepts both the micro sign and the Greek letter mu.
@@ -76,8 +76,8 @@ fn unit_nanos(unit: &str) -> Result<u128, Fault> {
         "h" => Duration::from_hours(1),
         "d" => Duration::from_hours(24),
         "w" => Duration::from_hours(7 * 24),
-        "" => return Err(Fault::new("missing unit")),
-        other => return Err(Fault::new(format!("unknown unit {other:?}"))),
+        "" => return Err(ValueError::new("missing unit")),
+        other => return Err(ValueError::new(format!("unknown unit {other:?}"))),
     };
     Ok(span.as_nanos())
 }
@@ -132,7 +132,7 @@ mod tests {
         let second = Duration::from_secs(1);
         assert_eq!(at_least(second, "999ms").unwrap_err().reason, "too short");
         assert_eq!(at_least(second, "366d").unwrap_err().reason, "too long");
-        assert_eq!(at_least(second, "365d"), Ok(LONGEST));
+        assert_eq!(at_least(second, "365d"), Ok(MAX_DURATION));
     }
 
     proptest! {

@@ -1,6 +1,6 @@
 //! Parses the backup store URL.
 
-use super::problem::Fault;
+use super::problem::ValueError;
 use camino::Utf8PathBuf;
 use e2d_aws::Bucket;
 
@@ -19,27 +19,27 @@ pub enum StoreUrl {
 ///
 /// As in Go e2d, the text after `file://` is a literal path, with no host part and no percent-decoding:
 /// `file://backups/` is relative, and `file:///backups/` is absolute.
-pub fn parse(text: &str) -> Result<StoreUrl, Fault> {
+pub fn parse(text: &str) -> Result<StoreUrl, ValueError> {
     if text == "none" {
         return Ok(StoreUrl::None);
     }
     let Some((scheme, rest)) = text.split_once("://") else {
-        return Err(Fault::new("not a URL"));
+        return Err(ValueError::new("not a URL"));
     };
     match scheme {
-        "file" if rest.contains('\0') => Err(Fault::new("contains a NUL byte")),
-        "file" if rest.is_empty() => Err(Fault::new("missing directory")),
+        "file" if rest.contains('\0') => Err(ValueError::new("contains a NUL byte")),
+        "file" if rest.is_empty() => Err(ValueError::new("missing directory")),
         "file" => match rest.trim_end_matches('/') {
-            "" => Err(Fault::new("the root directory is not allowed")),
-            folder => Ok(StoreUrl::Folder(folder.into())),
+            "" => Err(ValueError::new("the root directory is not allowed")),
+            dir => Ok(StoreUrl::Folder(dir.into())),
         },
-        "s3" => Bucket::new(rest).map(StoreUrl::Bucket).map_err(|error| Fault::new(error.to_string())),
+        "s3" => Bucket::new(rest).map(StoreUrl::Bucket).map_err(|error| ValueError::new(error.to_string())),
         "http" | "https" if rest.contains("digitaloceanspaces.com") => {
             let hint = "use s3://BUCKET/PREFIX/ and set AWS_ENDPOINT_URL to the server".to_owned();
-            let fault = Fault::unsupported("DigitalOcean Spaces URLs are no longer accepted");
-            Err(Fault { hint: Some(hint), ..fault })
+            let fault = ValueError::unsupported("DigitalOcean Spaces URLs are no longer accepted");
+            Err(ValueError { hint: Some(hint), ..fault })
         }
-        _ => Err(Fault::new("unknown URL scheme")),
+        _ => Err(ValueError::new("unknown URL scheme")),
     }
 }
 
@@ -49,11 +49,11 @@ mod tests {
 
     #[test]
     fn file_url_is_a_literal_path_with_an_optional_slash() {
-        let folder = |path: &str| Ok(StoreUrl::Folder(path.into()));
-        assert_eq!(parse("file:///var/backups/"), folder("/var/backups"));
-        assert_eq!(parse("file:///var/backups"), folder("/var/backups"));
-        assert_eq!(parse("file://backups/e2d/"), folder("backups/e2d"));
-        assert_eq!(parse("file://./b%20c/"), folder("./b%20c"));
+        let dir = |path: &str| Ok(StoreUrl::Folder(path.into()));
+        assert_eq!(parse("file:///var/backups/"), dir("/var/backups"));
+        assert_eq!(parse("file:///var/backups"), dir("/var/backups"));
+        assert_eq!(parse("file://backups/e2d/"), dir("backups/e2d"));
+        assert_eq!(parse("file://./b%20c/"), dir("./b%20c"));
         assert_eq!(parse("none"), Ok(StoreUrl::None));
     }
 

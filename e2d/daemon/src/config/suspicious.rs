@@ -4,7 +4,7 @@
 
 use super::key::Decl;
 use super::keys;
-use super::problem::{Origin, Warning, shown};
+use super::problem::{Origin, Warning, display_value};
 use e2d_terminal::stray;
 use std::ffi::OsStr;
 
@@ -29,7 +29,7 @@ pub(super) fn setting(key: &Decl, text: &str, origin: &Origin) -> Option<Warning
         message: format!(
             "{} = {} ({origin}) {problem}, which is used as part of the value",
             key.name,
-            shown(key, text)
+            display_value(key, text)
         ),
         hint: format!("{fix}{caution}"),
     })

@@ -1,21 +1,21 @@
 //! Tests of configuration precedence, validation and Go e2d compatibility.
 
 use super::*;
-use crate::config::key::{Default, Effect, Places, Section};
-use e2d_aws::Login;
+use crate::config::key::{Default, Section, Sources, Support};
+use e2d_aws::AwsOptions;
 use e2d_pki::SecretSource;
 use proptest::prelude::*;
 use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::net::IpAddr;
 
-fn given(flags: &[(&str, &str)], variables: &[(&str, &str)], file: &str) -> Given {
+fn given(flags: &[(&str, &str)], variables: &[(&str, &str)], file: &str) -> RawConfig {
     let flags = flags.iter().map(|(name, value)| ((*name).to_owned(), OsString::from(value)));
     let variables = variables.iter().map(|(name, value)| (OsString::from(name), OsString::from(value)));
-    Given::new(flags, variables).with_file(ConfigFile::new("e2d.toml", file))
+    RawConfig::new(flags, variables).with_file(ConfigFile::new("e2d.toml", file))
 }
 
-fn flags(flags: &[(&str, &str)]) -> Given {
+fn flags(flags: &[(&str, &str)]) -> RawConfig {
     given(flags, &[], "")
 }
 
@@ -23,9 +23,9 @@ fn no_route() -> Result<IpAddr, RouteError> {
     panic!("the default route was asked for")
 }
 
-fn resolve(given: &Given) -> Result<Config, Vec<String>> {
-    let told = |refused: Refused| refused.problems.iter().map(ToString::to_string).collect::<Vec<_>>();
-    parse(given).map_err(told)?.settle(no_route).map_err(told)
+fn resolve(given: &RawConfig) -> Result<Config, Vec<String>> {
+    let messages = |refused: InvalidConfigError| refused.problems.iter().map(ToString::to_string).collect::<Vec<_>>();
+    parse(given).map_err(messages)?.resolve_host(no_route).map_err(messages)
 }
 
 const KEYS: [(&str, &str); 6] = [
@@ -37,7 +37,7 @@ const KEYS: [(&str, &str); 6] = [
     ("server-key", "server.key"),
 ];
 
-fn with_keys(more: &[(&str, &str)]) -> Given {
+fn with_tls(more: &[(&str, &str)]) -> RawConfig {
     flags(&[&KEYS[..], more].concat())
 }
 
@@ -81,8 +81,8 @@ fn precedence_is_flag_variable_file_default() {
 /// Go e2d stopped at the first empty variable, and ignored all later ones.
 #[test]
 fn empty_variable_counts_as_unset() {
-    let said = given(&[], &[("E2D_SNAPSHOT_INTERVAL", ""), ("E2D_SNAPSHOT_URL", ""), ("E2D_NAME", "b")], "name = 'c'");
-    let config = resolve(&said).unwrap();
+    let input = given(&[], &[("E2D_SNAPSHOT_INTERVAL", ""), ("E2D_SNAPSHOT_URL", ""), ("E2D_NAME", "b")], "name = 'c'");
+    let config = resolve(&input).unwrap();
     assert_eq!(config.snapshots.interval, Duration::from_hours(1));
     assert_eq!(config.label.unwrap().as_str(), "b");
     assert!(resolve(&flags(&[("name", "")])).is_err());
@@ -90,16 +90,16 @@ fn empty_variable_counts_as_unset() {
 
 #[test]
 fn snapshot_url_alias_is_accepted_unless_it_conflicts() {
-    let store = |given: &Given| resolve(given).map(|config| config.site.store);
-    let folder = |path: &str| Ok(StoreUrl::Folder(path.into()));
+    let store = |given: &RawConfig| resolve(given).map(|config| config.site.store);
+    let dir = |path: &str| Ok(StoreUrl::Folder(path.into()));
     for flag in ["snapshot-url", "snapshot-backup-url"] {
-        assert_eq!(store(&flags(&[(flag, "file://b/")])), folder("b"));
+        assert_eq!(store(&flags(&[(flag, "file://b/")])), dir("b"));
     }
     for variable in ["E2D_SNAPSHOT_URL", "E2D_SNAPSHOT_BACKUP_URL"] {
-        assert_eq!(store(&given(&[], &[(variable, "file://b/")], "")), folder("b"));
+        assert_eq!(store(&given(&[], &[(variable, "file://b/")], "")), dir("b"));
     }
     let same = [("snapshot-url", "file://b/"), ("snapshot-backup-url", "file://b/")];
-    assert_eq!(store(&flags(&same)), folder("b"));
+    assert_eq!(store(&flags(&same)), dir("b"));
     assert_eq!(
         store(&flags(&[("snapshot-url", "file://b/"), ("snapshot-backup-url", "file://c/")])),
         Err(vec!["snapshot-url has conflicting values from flag --snapshot-url and flag --snapshot-backup-url".into()])
@@ -107,7 +107,7 @@ fn snapshot_url_alias_is_accepted_unless_it_conflicts() {
     let variables = [("E2D_SNAPSHOT_URL", "file://b/"), ("E2D_SNAPSHOT_BACKUP_URL", "file://c/")];
     assert!(store(&given(&[], &variables, "")).is_err());
     // Across different sources, precedence applies and there is no conflict.
-    assert_eq!(store(&given(&[("snapshot-backup-url", "file://d/")], &variables[..1], "")), folder("d"));
+    assert_eq!(store(&given(&[("snapshot-backup-url", "file://d/")], &variables[..1], "")), dir("d"));
 }
 
 #[test]
@@ -129,14 +129,14 @@ fn multi_node_cluster_requires_seeds() {
 #[test]
 fn non_loopback_address_requires_tls_or_insecure() {
     for service in ["client-addr", "peer-addr", "gossip-addr", "admin-addr", "metrics-addr"] {
-        let said = [(service, "10.0.0.1:99")];
+        let input = [(service, "10.0.0.1:99")];
         assert_eq!(
-            resolve(&flags(&said)).unwrap_err(),
+            resolve(&flags(&input)).unwrap_err(),
             [format!(
                 "{service} = 10.0.0.1:99 (flag --{service}) is not a loopback address, and TLS is not configured"
             )]
         );
-        let config = resolve(&flags(&[said[0], ("insecure", "true")])).unwrap();
+        let config = resolve(&flags(&[input[0], ("insecure", "true")])).unwrap();
         assert_eq!(config.network.security(), &Security::Insecure);
     }
     assert_eq!(
@@ -151,22 +151,22 @@ fn non_loopback_address_requires_tls_or_insecure() {
 #[test]
 fn host_defaults_to_the_default_route_with_tls() {
     let address: IpAddr = "10.0.0.7".parse().unwrap();
-    let config = parse(&with_keys(&[])).unwrap().settle(|| Ok(address)).unwrap();
+    let config = parse(&with_tls(&[])).unwrap().resolve_host(|| Ok(address)).unwrap();
     assert_eq!(config.network.client().to_string(), "10.0.0.7:2379");
     let listen: Vec<_> = config.network.client_listen().iter().map(ToString::to_string).collect();
     assert_eq!(listen, ["10.0.0.7:2379", "127.0.0.1:2379"]);
     assert_eq!(config.network.metrics().to_string(), "127.0.0.1:7982");
-    let refused = parse(&with_keys(&[])).unwrap().settle(|| Err(RouteError::Unreachable(address))).unwrap_err();
-    assert!(refused.problems.iter().all(Problem::may_pass));
+    let refused = parse(&with_tls(&[])).unwrap().resolve_host(|| Err(RouteError::Unreachable(address))).unwrap_err();
+    assert!(refused.problems.iter().all(ConfigError::is_transient));
     // The default route is not queried if the host is set.
-    assert_eq!(resolve(&with_keys(&[("host", "10.0.0.8")])).unwrap().network.host().to_string(), "10.0.0.8");
+    assert_eq!(resolve(&with_tls(&[("host", "10.0.0.8")])).unwrap().network.host().to_string(), "10.0.0.8");
 }
 
 #[test]
 fn non_loopback_metrics_use_mutual_tls_unless_insecure() {
     let transport = |more: &[(&str, &str)]| {
-        let said = [&[("host", "10.0.0.8")], more].concat();
-        resolve(&with_keys(&said)).unwrap().network.metrics_transport()
+        let input = [&[("host", "10.0.0.8")], more].concat();
+        resolve(&with_tls(&input)).unwrap().network.metrics_transport()
     };
     assert_eq!(transport(&[]), MetricsTransport::Plain);
     assert_eq!(transport(&[("metrics-addr", "0.0.0.0:1")]), MetricsTransport::MutualTls);
@@ -184,7 +184,7 @@ fn tls_and_gossip_key_files_are_validated_together() {
         assert!(resolve(&flags(&[&rest[..], &[("insecure", "true")]].concat())).is_err());
     }
     let gossip = |more: &[(&str, &str)]| {
-        let config = resolve(&with_keys(&[&[("host", "::1")], more].concat()));
+        let config = resolve(&with_tls(&[&[("host", "::1")], more].concat()));
         config.map(|config| match config.network.security() {
             Security::Keys(keys) => keys.gossip.clone(),
             other => panic!("{other:?}"),
@@ -211,8 +211,8 @@ fn two_listeners_cannot_share_an_address() {
         ["client-addr and peer-addr both listen on 127.0.0.1:2379"]
     );
     // etcd also listens for clients on 127.0.0.1.
-    let said = [("host", "10.0.0.8"), ("insecure", "true"), ("metrics-addr", "127.0.0.1:2379")];
-    assert_eq!(resolve(&flags(&said)).unwrap_err(), ["client-addr and metrics-addr both listen on 127.0.0.1:2379"]);
+    let input = [("host", "10.0.0.8"), ("insecure", "true"), ("metrics-addr", "127.0.0.1:2379")];
+    assert_eq!(resolve(&flags(&input)).unwrap_err(), ["client-addr and metrics-addr both listen on 127.0.0.1:2379"]);
 }
 
 #[test]
@@ -226,7 +226,7 @@ fn election_timeout_is_at_least_five_heartbeats() {
 
 #[test]
 fn etcd_args_are_split_according_to_their_source() {
-    let extra = |given: &Given| resolve(given).map(|config| config.etcd.extra);
+    let extra = |given: &RawConfig| resolve(given).map(|config| config.etcd.extra);
     let both = Extra::parse(["cors=a,b", "metrics=extensive"]).unwrap();
     assert_eq!(extra(&flags(&[("etcd-arg", "cors=a,b"), ("etcd-arg", "metrics=extensive")])), Ok(both.clone()));
     assert_eq!(extra(&given(&[], &[("E2D_ETCD_ARG", "cors=a,b  metrics=extensive")], "")), Ok(both.clone()));
@@ -237,7 +237,7 @@ fn etcd_args_are_split_according_to_their_source() {
 
 #[test]
 fn verbose_means_debug() {
-    let level = |given: &Given| resolve(given).map(|config| config.log.level);
+    let level = |given: &RawConfig| resolve(given).map(|config| config.log.level);
     assert_eq!(level(&flags(&[("verbose", "true")])), Ok(LogLevel::Debug));
     assert_eq!(level(&given(&[("verbose", "true")], &[("E2D_LOG_LEVEL", "warn")], "")), Ok(LogLevel::Debug));
     assert_eq!(level(&flags(&[("verbose", "true"), ("log-level", "debug")])), Ok(LogLevel::Debug));
@@ -247,10 +247,10 @@ fn verbose_means_debug() {
 #[test]
 fn an_unknown_variable_is_a_warning() {
     let draft = parse(&given(&[], &[("E2D_SNAPSHOT_URLL", "x"), ("E2D_ZZZ", "x"), ("OTHER", "x")], "")).unwrap();
-    let said: Vec<_> =
+    let messages: Vec<_> =
         draft.warnings().iter().map(|warning| format!("{}; {}", warning.message, warning.hint)).collect();
     assert_eq!(
-        said,
+        messages,
         [
             "unknown environment variable \"E2D_SNAPSHOT_URLL\" is ignored; did you mean E2D_SNAPSHOT_URL?",
             "unknown environment variable \"E2D_ZZZ\" is ignored; unset it if it was meant for e2d",
@@ -260,9 +260,9 @@ fn an_unknown_variable_is_a_warning() {
 
 #[test]
 fn all_errors_are_reported_at_once() {
-    let said =
+    let input =
         given(&[("host", "here")], &[("E2D_NAME", "a b"), ("E2D_DO_ACCESS_TOKEN", "t")], "hosts = 1\nlog-level = 'no'");
-    let problems = resolve(&said).unwrap_err();
+    let problems = resolve(&input).unwrap_err();
     assert_eq!(problems.len(), 5, "{problems:#?}");
 }
 
@@ -288,10 +288,10 @@ fn key_declarations_are_consistent() {
         assert!(!key.help.is_empty() && !key.help.ends_with('.') && !key.allowed.is_empty(), "{name}");
         assert_eq!(key.is_switch(), key.value_name.is_empty(), "{name}");
         assert_eq!(key.section == Section::Refused, name.starts_with("do-"), "{name}");
-        assert!(key.effect != Effect::Works || !key.example.is_empty(), "{name}");
+        assert!(key.effect != Support::Works || !key.example.is_empty(), "{name}");
     }
     let unsupported: BTreeSet<_> = keys::UNSUPPORTED.iter().map(|key| key.decl.name).collect();
-    let refused: BTreeSet<_> = keys::all().filter(|key| key.effect != Effect::Works).map(|key| key.name).collect();
+    let refused: BTreeSet<_> = keys::all().filter(|key| key.effect != Support::Works).map(|key| key.name).collect();
     assert_eq!(unsupported, refused);
 }
 
@@ -331,9 +331,9 @@ fn go_e2d_image_environment_is_accepted() {
         ("E2D_SNAPSHOT_INTERVAL", "30m"),
         ("E2D_SNAPSHOT_RETENTION_TIME", "72h"),
     ];
-    let said = given(&[("ca-cert", "/ca.crt"), ("ca-key", "/ca.key"), ("host", "10.0.0.1")], &variables, "");
-    let config = resolve(&said).unwrap();
-    assert!(parse(&said).unwrap().warnings().is_empty());
+    let input = given(&[("ca-cert", "/ca.crt"), ("ca-key", "/ca.key"), ("host", "10.0.0.1")], &variables, "");
+    let config = resolve(&input).unwrap();
+    assert!(parse(&input).unwrap().warnings().is_empty());
     assert_eq!(config.snapshots.interval, Duration::from_mins(30));
     assert_eq!(config.site.store, StoreUrl::Folder("/mnt/backups/cluster".into()));
 }
@@ -341,20 +341,20 @@ fn go_e2d_image_environment_is_accepted() {
 /// Go e2d's AWS flags become the credentials of the backup store.
 #[test]
 fn go_e2d_aws_flags_set_the_store_credentials() {
-    let said = flags(&[
+    let input = flags(&[
         ("snapshot-backup-url", "s3://bucket/prod/"),
         ("aws-access-key", "AKIA"),
         ("aws-secret-key", "secret"),
         ("aws-role-session-name", "e2d"),
     ]);
     let key = Some(("AKIA".to_owned(), "secret".into()));
-    assert_eq!(resolve(&said).unwrap().site.aws, Login { endpoint: None, key, session: Some("e2d".to_owned()) });
+    assert_eq!(resolve(&input).unwrap().site.aws, AwsOptions { endpoint: None, key, session: Some("e2d".to_owned()) });
 }
 
 /// Every key accepts its own default and example as a flag, as a variable and in the file.
 #[test]
 fn defaults_and_examples_are_valid() {
-    for key in keys::all().filter(|key| key.effect == Effect::Works && key.places == Places::All) {
+    for key in keys::all().filter(|key| key.effect == Support::Works && key.places == Sources::All) {
         let mut texts = vec![key.example];
         if let Default::Text(text) = key.default {
             texts.push(text);
@@ -371,12 +371,12 @@ fn defaults_and_examples_are_valid() {
             let route = || Ok("10.0.0.7".parse().unwrap());
             let variable = key.variables().next().unwrap();
             let file = key.file_line(text);
-            for said in [
+            for input in [
                 flags(&[&others[..], &[(key.name, text)]].concat()),
                 given(&others, &[(variable.as_str(), text)], ""),
                 given(&others, &[], &file),
             ] {
-                let outcome = parse(&said).and_then(|draft| draft.settle(route));
+                let outcome = parse(&input).and_then(|draft| draft.resolve_host(route));
                 assert!(outcome.is_ok(), "{} = {text}: {:?}", key.name, outcome.unwrap_err().problems);
             }
         }
@@ -451,9 +451,9 @@ proptest! {
         if noise.len() % 4 == 0 {
             file.push_str(&noise);
         }
-        let given = Given::new(flags, variables).with_file(ConfigFile::new("e2d.toml", file));
+        let given = RawConfig::new(flags, variables).with_file(ConfigFile::new("e2d.toml", file));
         let _ = site(&given);
-        match parse(&given).and_then(|draft| draft.settle(|| Ok("10.0.0.7".parse().unwrap()))) {
+        match parse(&given).and_then(|draft| draft.resolve_host(|| Ok("10.0.0.7".parse().unwrap()))) {
             Ok(_) => {}
             Err(refused) => {
                 prop_assert!(!refused.problems.is_empty());
@@ -467,11 +467,11 @@ proptest! {
     /// S18: no combination of addresses and sources exposes a listener without TLS or `--insecure`.
     #[test]
     fn no_listener_is_exposed_without_tls_or_insecure(
-        said in prop::collection::vec((any_address_key(), any_address(), 0..3u8), 0..6),
+        settings in prop::collection::vec((any_address_key(), any_address(), 0..3u8), 0..6),
         insecure in any::<bool>(),
         keys in any::<bool>(),
     ) {
-        let at = |place| said.iter().filter(move |(_, _, at)| *at == place);
+        let at = |source| settings.iter().filter(move |(_, _, at)| *at == source);
         let mut flags: Vec<_> = at(0).map(|(key, address, _)| (*key, *address)).collect();
         let variables: Vec<_> = at(1).map(|(key, address, _)| (format!("E2D_{}", key.replace('-', "_").to_uppercase()), *address)).collect();
         let variables: Vec<_> = variables.iter().map(|(name, address)| (name.as_str(), *address)).collect();
@@ -480,14 +480,14 @@ proptest! {
         flags.extend(insecure.then_some(("insecure", "true")));
         flags.extend(keys.then_some(KEYS).into_iter().flatten());
         let parsed = parse(&given(&flags, &variables, &lines.concat()));
-        if let Ok(config) = parsed.and_then(|draft| draft.settle(|| Ok("10.0.0.7".parse().unwrap()))) {
+        if let Ok(config) = parsed.and_then(|draft| draft.resolve_host(|| Ok("10.0.0.7".parse().unwrap()))) {
             let network = &config.network;
-            let sealed = [network.client(), network.peer(), network.gossip(), network.admin()];
+            let protected = [network.client(), network.peer(), network.gossip(), network.admin()];
             let reachable = |address: &std::net::SocketAddr| !address.ip().is_loopback();
             match network.security() {
                 Security::Keys(_) => prop_assert!(keys),
                 Security::Insecure => prop_assert!(insecure && !keys),
-                Security::Loopback => prop_assert!(!sealed.iter().chain([&network.metrics()]).any(reachable)),
+                Security::Loopback => prop_assert!(!protected.iter().chain([&network.metrics()]).any(reachable)),
             }
             let plain = network.metrics_transport() == MetricsTransport::Plain;
             prop_assert!(insecure || !plain || !reachable(&network.metrics()));

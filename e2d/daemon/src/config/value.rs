@@ -1,12 +1,12 @@
 //! Parsers and types for scalar configuration values.
 
-use super::problem::Fault;
+use super::problem::ValueError;
 use camino::Utf8PathBuf;
 use std::fmt;
 use std::ops::RangeInclusive;
 
 /// The maximum length of a node name, in characters: enough for the longest DNS label and a suffix.
-const LONGEST_LABEL: usize = 128;
+const MAX_LABEL_LEN: usize = 128;
 
 /// The required number of voters.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -73,84 +73,84 @@ pub enum LogLevel {
 }
 
 /// Parses a boolean, in any spelling that Go's `strconv.ParseBool` accepts.
-pub fn switch(text: &str) -> Result<bool, Fault> {
+pub fn boolean(text: &str) -> Result<bool, ValueError> {
     match text {
         "1" | "t" | "T" | "true" | "True" | "TRUE" => Ok(true),
         "0" | "f" | "F" | "false" | "False" | "FALSE" => Ok(false),
-        _ => Err(Fault::new("not a boolean")),
+        _ => Err(ValueError::new("not a boolean")),
     }
 }
 
 /// Parses a path. Does not check that it exists.
-pub fn path(text: &str) -> Result<Utf8PathBuf, Fault> {
+pub fn path(text: &str) -> Result<Utf8PathBuf, ValueError> {
     if text.is_empty() {
-        return Err(Fault::new("empty"));
+        return Err(ValueError::new("empty"));
     }
     if text.contains('\0') {
-        return Err(Fault::new("contains a NUL byte"));
+        return Err(ValueError::new("contains a NUL byte"));
     }
     Ok(text.into())
 }
 
 /// Parses an integer, and checks that it is within `range`.
-pub fn whole(range: RangeInclusive<u64>, text: &str) -> Result<u64, Fault> {
+pub fn integer(range: RangeInclusive<u64>, text: &str) -> Result<u64, ValueError> {
     match text.parse::<u64>() {
         Ok(number) if range.contains(&number) => Ok(number),
-        Ok(number) if number < *range.start() => Err(Fault::new("too small")),
-        Ok(_) => Err(Fault::new("too large")),
-        Err(_) => Err(Fault::new("expected a non-negative integer")),
+        Ok(number) if number < *range.start() => Err(ValueError::new("too small")),
+        Ok(_) => Err(ValueError::new("too large")),
+        Err(_) => Err(ValueError::new("expected a non-negative integer")),
     }
 }
 
 /// Parses the cluster size.
-pub fn size(text: &str) -> Result<Size, Fault> {
+pub fn size(text: &str) -> Result<Size, ValueError> {
     match text {
         "1" => Ok(Size::One),
         "3" => Ok(Size::Three),
         "5" => Ok(Size::Five),
-        "2" | "4" => Err(Fault::new("an even number of voters adds no fault tolerance")),
-        _ => Err(Fault::new("unsupported cluster size")),
+        "2" | "4" => Err(ValueError::new("an even number of voters adds no fault tolerance")),
+        _ => Err(ValueError::new("unsupported cluster size")),
     }
 }
 
 /// Parses a node name.
-pub fn label(text: &str) -> Result<Label, Fault> {
+pub fn label(text: &str) -> Result<Label, ValueError> {
     if text.is_empty() {
-        return Err(Fault::new("empty"));
+        return Err(ValueError::new("empty"));
     }
-    if text.len() > LONGEST_LABEL {
-        return Err(Fault::new("too long"));
+    if text.len() > MAX_LABEL_LEN {
+        return Err(ValueError::new("too long"));
     }
     let allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | '_');
     match text.chars().find(|c| !allowed(*c)) {
-        Some(other) => Err(Fault::new(format!("invalid character {other:?}"))),
+        Some(other) => Err(ValueError::new(format!("invalid character {other:?}"))),
         None => Ok(Label(text.to_owned())),
     }
 }
 
 /// Parses an etcd user name.
-pub fn user(text: &str) -> Result<String, Fault> {
-    if text.is_empty() { Err(Fault::new("the name is empty")) } else { Ok(text.to_owned()) }
+pub fn user(text: &str) -> Result<String, ValueError> {
+    if text.is_empty() { Err(ValueError::new("the name is empty")) } else { Ok(text.to_owned()) }
 }
 
 /// Parses the log format.
-pub fn log_format(text: &str) -> Result<LogFormat, Fault> {
+pub fn log_format(text: &str) -> Result<LogFormat, ValueError> {
     match text {
         "text" => Ok(LogFormat::Text),
         "json" => Ok(LogFormat::Json),
-        _ => Err(Fault::new("unknown format")),
+        _ => Err(ValueError::new("unknown format")),
     }
 }
 
 /// Parses the log level.
-pub fn log_level(text: &str) -> Result<LogLevel, Fault> {
+pub fn log_level(text: &str) -> Result<LogLevel, ValueError> {
     match text {
         "error" => Ok(LogLevel::Error),
         "warn" => Ok(LogLevel::Warn),
         "info" => Ok(LogLevel::Info),
         "debug" => Ok(LogLevel::Debug),
         "trace" => Ok(LogLevel::Trace),
-        _ => Err(Fault::new("unknown level")),
+        _ => Err(ValueError::new("unknown level")),
     }
 }
 
@@ -161,9 +161,9 @@ mod tests {
 
     #[test]
     fn booleans_accept_go_spellings() {
-        assert!(["1", "t", "T", "TRUE", "true", "True"].iter().all(|text| switch(text) == Ok(true)));
-        assert!(["0", "f", "F", "FALSE", "false", "False"].iter().all(|text| switch(text) == Ok(false)));
-        assert!(["", "yes", "tRUE", " true"].iter().all(|text| switch(text).is_err()));
+        assert!(["1", "t", "T", "TRUE", "true", "True"].iter().all(|text| boolean(text) == Ok(true)));
+        assert!(["0", "f", "F", "FALSE", "false", "False"].iter().all(|text| boolean(text) == Ok(false)));
+        assert!(["", "yes", "tRUE", " true"].iter().all(|text| boolean(text).is_err()));
     }
 
     #[test]
@@ -176,10 +176,10 @@ mod tests {
 
     #[test]
     fn integer_must_be_within_its_range() {
-        assert_eq!(whole(10..=20, "10"), Ok(10));
-        assert_eq!(whole(10..=20, "9").unwrap_err().reason, "too small");
-        assert_eq!(whole(10..=20, "21").unwrap_err().reason, "too large");
-        assert!(["", "-1", "1.5", "0x10", "99999999999999999999"].iter().all(|text| whole(0..=9, text).is_err()));
+        assert_eq!(integer(10..=20, "10"), Ok(10));
+        assert_eq!(integer(10..=20, "9").unwrap_err().reason, "too small");
+        assert_eq!(integer(10..=20, "21").unwrap_err().reason, "too large");
+        assert!(["", "-1", "1.5", "0x10", "99999999999999999999"].iter().all(|text| integer(0..=9, text).is_err()));
     }
 
     #[test]
@@ -197,7 +197,7 @@ mod tests {
         /// S22: no input makes the parsers panic.
         #[test]
         fn arbitrary_input_does_not_panic(text in "\\PC{0,40}") {
-            let _ = (switch(&text), path(&text), whole(1..=9, &text), size(&text), label(&text));
+            let _ = (boolean(&text), path(&text), integer(1..=9, &text), size(&text), label(&text));
             let _ = (log_format(&text), log_level(&text));
         }
     }

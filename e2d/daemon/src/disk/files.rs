@@ -1,8 +1,8 @@
 //! Reads and durably writes the node's state files.
 
 use camino::{Utf8Path, Utf8PathBuf};
-use e2d_core::hold::Order;
-use e2d_core::memory::{self, DecodeError, Identity, Recall, State};
+use e2d_core::hold::HoldRequest;
+use e2d_core::memory::{self, DecodeError, Identity, SavedClusterState, State};
 use e2d_etcd::durable;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -10,15 +10,15 @@ use std::io;
 
 /// The contents of the state files.
 #[derive(Debug)]
-pub(crate) struct Files {
+pub(crate) struct StateFiles {
     /// The node's identity, or `None` on a new disk.
     pub(crate) identity: Option<Identity>,
     /// The node's role in its lineage.
     pub(crate) state: State,
     /// What the node has recorded about its peers.
-    pub(crate) recall: Recall,
+    pub(crate) recall: SavedClusterState,
     /// The latest hold or release.
-    pub(crate) hold: Option<Order>,
+    pub(crate) hold: Option<HoldRequest>,
 }
 
 /// Why a state file cannot be loaded. The file is left unchanged.
@@ -29,7 +29,7 @@ pub(crate) enum FileError {
     #[error("failed to decode {path}")]
     Decode { path: Utf8PathBuf, source: DecodeError },
     #[error("{path} exists, but the {missing} file is missing")]
-    Torn { path: Utf8PathBuf, missing: &'static str },
+    Incomplete { path: Utf8PathBuf, missing: &'static str },
 }
 
 const IDENTITY: &str = "identity";
@@ -39,21 +39,21 @@ const HOLD: &str = "hold";
 
 impl FileError {
     /// Returns whether this is an I/O error that may be transient.
-    pub(crate) fn may_pass(&self) -> bool {
-        matches!(self, Self::Read { source, .. } if durable::may_pass(source))
+    pub(crate) fn is_transient(&self) -> bool {
+        matches!(self, Self::Read { source, .. } if durable::is_transient(source))
     }
 }
 
 /// Loads all state files. A new node has none. An identity without a state means that initialization was interrupted,
 /// which is harmless.
-pub(crate) fn load(home: &Utf8Path) -> Result<Files, FileError> {
+pub(crate) fn load(home: &Utf8Path) -> Result<StateFiles, FileError> {
     let identity: Option<Identity> = read(home, IDENTITY)?;
     let state: Option<State> = read(home, STATE)?;
     if identity.is_none() && state.as_ref().is_some_and(|state| *state != State::default()) {
-        return Err(FileError::Torn { path: home.join(STATE), missing: IDENTITY });
+        return Err(FileError::Incomplete { path: home.join(STATE), missing: IDENTITY });
     }
-    let (recall, hold) = (read(home, SEEN)?.unwrap_or_default(), read_as(home, HOLD, Order::decode)?);
-    Ok(Files { identity, state: state.unwrap_or_default(), recall, hold })
+    let (recall, hold) = (read(home, SEEN)?.unwrap_or_default(), read_as(home, HOLD, HoldRequest::decode)?);
+    Ok(StateFiles { identity, state: state.unwrap_or_default(), recall, hold })
 }
 
 fn read<T: DeserializeOwned>(home: &Utf8Path, name: &str) -> Result<Option<T>, FileError> {
@@ -81,22 +81,22 @@ fn write<T: Serialize>(home: &Utf8Path, name: &str, content: &T) -> io::Result<(
 
 /// Persists a new identity, then an empty state. A crash in between leaves the old state, whose data is already
 /// quarantined, so the node resets its identity again.
-pub(crate) fn identify(home: &Utf8Path, identity: &Identity) -> io::Result<()> {
+pub(crate) fn write_identity(home: &Utf8Path, identity: &Identity) -> io::Result<()> {
     write(home, IDENTITY, identity)?;
     write(home, STATE, &State::default())
 }
 
-pub(crate) fn remember(home: &Utf8Path, state: &State) -> io::Result<()> {
+pub(crate) fn write_state(home: &Utf8Path, state: &State) -> io::Result<()> {
     write(home, STATE, state)
 }
 
 /// Persists what this node has recorded about its peers.
-pub(crate) fn recall(home: &Utf8Path, recall: &Recall) -> io::Result<()> {
-    write(home, SEEN, recall)
+pub(crate) fn write_recall(home: &Utf8Path, write_recall: &SavedClusterState) -> io::Result<()> {
+    write(home, SEEN, write_recall)
 }
 
 /// Persists a hold or release.
-pub(crate) fn hold(home: &Utf8Path, order: &Order) -> io::Result<()> {
+pub(crate) fn write_hold(home: &Utf8Path, order: &HoldRequest) -> io::Result<()> {
     durable::private_dir(home)?;
     durable::write(&home.join(HOLD), &order.encode())
 }
@@ -119,10 +119,10 @@ mod tests {
         let (_dir, home) = home();
         assert!(load(&home).unwrap().identity.is_none());
         let identity = Identity { node: NodeId(7), machine: "m".into(), mounted: false, former: vec![] };
-        identify(&home, &identity).unwrap();
+        write_identity(&home, &identity).unwrap();
         let state = State { start: 3, ..State::default() };
-        remember(&home, &state).unwrap();
-        recall(&home, &Recall::default()).unwrap();
+        write_state(&home, &state).unwrap();
+        write_recall(&home, &SavedClusterState::default()).unwrap();
         let files = load(&home).unwrap();
         assert_eq!((files.identity, files.state), (Some(identity), state));
         let mode = |path: &Utf8Path| std::fs::metadata(path).unwrap().permissions().mode() & 0o777;
@@ -133,7 +133,7 @@ mod tests {
     #[test]
     fn unusable_file_is_named_in_the_error() {
         let (_dir, home) = home();
-        remember(&home, &State { start: 1, ..State::default() }).unwrap();
+        write_state(&home, &State { start: 1, ..State::default() }).unwrap();
         assert!(load(&home).unwrap_err().to_string().contains("identity file is missing"));
         std::fs::write(home.join(IDENTITY), b"{\"format\":9}").unwrap();
         assert_eq!(load(&home).unwrap_err().to_string(), format!("failed to decode {home}/identity"));

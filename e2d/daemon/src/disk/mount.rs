@@ -10,7 +10,7 @@ use std::fs;
 use std::os::unix::fs::FileTypeExt as _;
 use std::time::Duration;
 
-const INTERVAL: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Waits until the disk is mounted. Returns immediately without `--data-disk`.
 pub(crate) async fn wait(site: &Site) {
@@ -22,7 +22,7 @@ pub(crate) async fn wait(site: &Site) {
             notify_systemd(&format!("waiting for the data disk: {missing}"));
             logged = missing;
         }
-        tokio::time::sleep(INTERVAL).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
     if !logged.is_empty() {
         tracing::info!("data disk is mounted");
@@ -40,26 +40,26 @@ fn notify_systemd(state: &str) {
 /// Checks that the marker file exists, or that the data directory is on the configured device. The device node itself
 /// need not be visible. The error describes what is missing.
 pub(crate) fn check(site: &Site) -> Result<(), String> {
-    let Some(mark) = &site.data_disk else { return Ok(()) };
-    match fs::metadata(mark) {
+    let Some(marker) = &site.data_disk else { return Ok(()) };
+    match fs::metadata(marker) {
         Ok(metadata) if !metadata.file_type().is_block_device() => return Ok(()),
-        Err(error) if !mark.starts_with("/dev") => return Err(format!("{mark}: {error}")),
+        Err(error) if !marker.starts_with("/dev") => return Err(format!("{marker}: {error}")),
         _ => {}
     }
     let absolute = camino::absolute_utf8(&site.data_dir).map_err(|error| format!("{}: {error}", site.data_dir))?;
     // The directory may not exist yet, so check its nearest existing ancestor.
     let dir = absolute.ancestors().find(|dir| dir.exists()).unwrap_or(Utf8Path::new("/"));
     let disk = Disk::of(dir).map_err(|error| format!("{dir}: {error}"))?;
-    if disk.is(mark) { Ok(()) } else { Err(format!("{} is on {disk}, expected {mark}", site.data_dir)) }
+    if disk.is(marker) { Ok(()) } else { Err(format!("{} is on {disk}, expected {marker}", site.data_dir)) }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::config::ArchiveKeys;
+    use crate::config::BackupKeys;
     use crate::config::store::StoreUrl;
     use camino::Utf8PathBuf;
-    use e2d_aws::Login;
+    use e2d_aws::AwsOptions;
 
     fn site(data_disk: Option<&str>) -> Site {
         let data_dir = Utf8PathBuf::from("/proc/self/none/data");
@@ -69,8 +69,8 @@ mod tests {
             data_dir,
             data_disk: data_disk.map(Utf8PathBuf::from),
             store: StoreUrl::None,
-            aws: Login::default(),
-            archive_keys: ArchiveKeys::default(),
+            aws: AwsOptions::default(),
+            archive_keys: BackupKeys::default(),
             ca_key: None,
             etcd_auth: crate::config::EtcdAuth::default(),
             etcd_bin_dir: None,

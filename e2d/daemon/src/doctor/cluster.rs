@@ -2,12 +2,12 @@
 
 use super::Checks;
 use super::host::is_listening;
-use crate::admin::AskError;
+use crate::admin::AdminCallError;
 use crate::admin::v1::{Health, StatusReply};
 use crate::config::Config;
-use crate::disk::files::{self, Files};
+use crate::disk::files::{self, StateFiles};
 use crate::status::{fix, health};
-use e2d_core::lineage::Recorded;
+use e2d_core::lineage::StoredMember;
 use e2d_core::quorum;
 use e2d_etcd::launch::Url;
 use e2d_etcd::{child, datadir};
@@ -18,17 +18,17 @@ use std::io::ErrorKind;
 const NAME: &str = "cluster";
 const START: &str = "start e2d on this node, for example with `systemctl start e2d`";
 
-pub(super) async fn run(checks: &mut Checks, config: &Config, status: &Result<StatusReply, AskError>) {
+pub(super) async fn run(checks: &mut Checks, config: &Config, status: &Result<StatusReply, AdminCallError>) {
     match status {
         Ok(reply) => running(checks, reply),
-        Err(AskError::Down { source, .. }) if source.kind() == ErrorKind::PermissionDenied => {
+        Err(AdminCallError::Down { source, .. }) if source.kind() == ErrorKind::PermissionDenied => {
             checks.warn(
                 NAME,
                 "not checked: permission denied on the daemon's socket",
                 "run this command as the daemon's user",
             );
         }
-        Err(AskError::Down { .. }) => stopped(checks, config).await,
+        Err(AdminCallError::Down { .. }) => stopped(checks, config).await,
         Err(error) => {
             checks.fail(NAME, format!("the daemon does not respond: {}", chain(error)), "check `journalctl -u e2d`");
         }
@@ -58,16 +58,18 @@ fn running(checks: &mut Checks, reply: &StatusReply) {
 /// quorum.
 async fn stopped(checks: &mut Checks, config: &Config) {
     let data_dir = &config.site.data_dir;
-    let Files { state, recall, .. } = match files::load(&datadir::home(data_dir)) {
+    let StateFiles { state, recall, .. } = match files::load(&datadir::state_dir(data_dir)) {
         Ok(files) => files,
         Err(error) => {
             return checks.fail(NAME, chain(&error), "run this command as the daemon's user, and check the disk");
         }
     };
-    let Some(place) = state.place else { return checks.ok(NAME, "e2d has not joined a cluster on this machine yet") };
+    let Some(membership) = state.place else {
+        return checks.ok(NAME, "e2d has not joined a cluster on this machine yet");
+    };
     let is_running = camino::absolute_utf8(data_dir).is_ok_and(|path| matches!(child::user_of(&path), Ok(Some(_))));
-    let voters: Vec<&Recorded> = recall.last_members().iter().filter(|member| !member.learner).collect();
-    let others = voters.iter().filter(|member| member.member != place.member);
+    let voters: Vec<&StoredMember> = recall.last_members().iter().filter(|member| !member.learner).collect();
+    let others = voters.iter().filter(|member| member.member != membership.member);
     let addresses = others.filter_map(|member| Some(member.peer_url.parse::<Url>().ok()?.authority().to_owned()));
     let probes: Vec<_> = addresses.map(|address| tokio::spawn(is_listening(address))).collect();
     let (mut up, total) = (usize::from(is_running), voters.len().max(1));

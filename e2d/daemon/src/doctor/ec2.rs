@@ -4,7 +4,7 @@ use super::{Checks, grant};
 use crate::config::Config;
 use crate::config::discovery::{Discovery, Hooks};
 use crate::ec2::Session;
-use e2d_ec2::{Client, Error, Identity, Membership, Transition};
+use e2d_ec2::{Client, Error, GroupMembership, Identity, Transition};
 use std::net::SocketAddr;
 
 /// The name of a hook that does not exist. AWS evaluates IAM before the name, so a call with it only tests the
@@ -102,7 +102,7 @@ async fn discovery(checks: &mut Checks, session: &Session, method: &Discovery, c
     found.addresses(config.network.gossip()).collect()
 }
 
-async fn hooks(checks: &mut Checks, client: &Client, member: &Membership, selected: &Hooks) {
+async fn hooks(checks: &mut Checks, client: &Client, member: &GroupMembership, selected: &Hooks) {
     let probe = |result: Result<bool, Error>| match result {
         Err(error) if error.has_code("ValidationError") => Ok(false),
         other => other,

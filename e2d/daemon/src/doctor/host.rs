@@ -26,7 +26,8 @@ const TIMEOUT: Duration = Duration::from_secs(3);
 pub(super) async fn etcd(checks: &mut Checks, config: &Config) {
     let path = std::env::var_os("PATH").unwrap_or_default();
     let installed = Installed::find(config.site.etcd_bin_dir.as_deref(), &path).await;
-    let found = installed.as_ref().map(Installed::known).map(|etcd| format!("{} at {}", etcd.version, etcd.path));
+    let found =
+        installed.as_ref().map(Installed::last_checked).map(|etcd| format!("{} at {}", etcd.version, etcd.path));
     checks.result("etcd", found, "install etcd 3.4 to 3.7 in PATH, or set --etcd-bin-dir");
     if let Ok(installed) = installed {
         let found = installed.restore().await.map(|_| "can restore snapshots");

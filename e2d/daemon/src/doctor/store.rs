@@ -12,8 +12,8 @@ use e2d_backup::store::{RuleMode, Store as _, StoreError};
 use e2d_support::error::chain;
 
 const NAME: &str = "backup store";
-const REACH: &str = "check --snapshot-url, the AWS credentials and the network path to the store";
-const KEY_FLAGS: &str = "check --snapshot-key-file, --snapshot-passphrase-file and --snapshot-kms-key";
+const CONNECTIVITY_FIX: &str = "check --snapshot-url, the AWS credentials and the network path to the store";
+const KEY_FIX: &str = "check --snapshot-key-file, --snapshot-passphrase-file and --snapshot-kms-key";
 
 pub(super) async fn run(checks: &mut Checks, config: &Config) {
     let site = &config.site;
@@ -28,10 +28,10 @@ pub(super) async fn run(checks: &mut Checks, config: &Config) {
     let (true, Some(keys), Ok(Some(store))) = (is_readable, keys, store::open(site)) else { return };
     let contents = match catalogue::read(&store, &keys).await {
         Ok(contents) => contents,
-        Err(error) => return checks.fail("snapshots", chain(&error), REACH),
+        Err(error) => return checks.fail("snapshots", chain(&error), CONNECTIVITY_FIX),
     };
-    if let Some(closed) = contents.unreadable.last() {
-        checks.fail("snapshots", format!("cannot open {}: {}", closed.name, closed.reason), KEY_FLAGS);
+    if let Some(unreadable) = contents.unreadable.last() {
+        checks.fail("snapshots", format!("cannot open {}: {}", unreadable.name, unreadable.reason), KEY_FIX);
     } else if let Some(damaged) = contents.damaged.last() {
         checks.warn("snapshots", format!("{} is damaged: {}", damaged.name, damaged.reason), "run `e2d snapshot save`");
     } else {
@@ -42,7 +42,7 @@ pub(super) async fn run(checks: &mut Checks, config: &Config) {
 async fn backup_keys(checks: &mut Checks, site: &Site) -> Option<Keys> {
     let keys = store::keys(site);
     let detail = keys.as_ref().map(|keys| if keys.encrypts() { "loaded" } else { "client-side encryption is off" });
-    checks.result("backup keys", detail, KEY_FLAGS);
+    checks.result("backup keys", detail, KEY_FIX);
     if let Some(arn) = site.archive_keys.kms.first().filter(|_| site.archive_keys.encrypts_with_kms()) {
         let key = KmsKey::new(arn.clone(), site.aws.clone());
         let fix = |action| format!("check that the key is enabled, and {}", grant(action));
@@ -83,7 +83,7 @@ async fn bucket(checks: &mut Checks, store: &S3Store, mode: RuleMode) -> bool {
         if let Err(error) = &result
             && !matches!(error, StoreError::Denied { .. })
         {
-            checks.fail(NAME, chain(error), REACH);
+            checks.fail(NAME, chain(error), CONNECTIVITY_FIX);
             return false;
         }
         checks.result(action, result.map(|()| "allowed"), &grant(action));

@@ -1,6 +1,6 @@
 //! Converts the published state to metric samples.
 
-use super::Picture;
+use super::PublishedState;
 use crate::degraded;
 use e2d_gossip::{Counters, Rejection};
 use jiff::Timestamp;
@@ -21,7 +21,7 @@ impl Samples {
         self.labelled(metric, vec![], value);
     }
 
-    fn maybe(&mut self, metric: &'static str, value: Option<impl Number>) {
+    fn put_optional(&mut self, metric: &'static str, value: Option<impl Number>) {
         if let Some(value) = value {
             self.put(metric, value);
         }
@@ -32,9 +32,9 @@ impl Samples {
     }
 
     /// Adds one sample per possible state: 1 for the current state, and 0 for the others.
-    fn states(&mut self, metric: &'static str, label: &'static str, all: &[&str], is: &str) {
+    fn states(&mut self, metric: &'static str, label: &'static str, all: &[&str], current: &str) {
         for state in all {
-            self.labelled(metric, vec![(label, (*state).to_owned())], u64::from(*state == is));
+            self.labelled(metric, vec![(label, (*state).to_owned())], u64::from(*state == current));
         }
     }
 }
@@ -71,42 +71,42 @@ impl Number for f64 {
 }
 
 /// Returns all samples of the published state.
-pub(super) fn of(picture: &Picture, now: Timestamp) -> Vec<Sample> {
+pub(super) fn collect(published: &PublishedState, now: Timestamp) -> Vec<Sample> {
     let mut samples = Samples::default();
-    node(&mut samples, picture);
-    cluster(&mut samples, picture);
-    plan(&mut samples, picture);
-    backups(&mut samples, picture, now);
+    node(&mut samples, published);
+    cluster(&mut samples, published);
+    plan(&mut samples, published);
+    backups(&mut samples, published, now);
     for reason in degraded::reasons() {
-        let holds = picture.status.degraded.iter().any(|condition| condition.reason == reason);
-        samples.labelled("e2d_degraded", vec![("reason", reason)], u64::from(holds));
+        let is_active = published.status.degraded.iter().any(|condition| condition.reason == reason);
+        samples.labelled("e2d_degraded", vec![("reason", reason)], u64::from(is_active));
     }
-    for certificate in &picture.status.certificates {
+    for certificate in &published.status.certificates {
         let name = vec![("certificate", certificate.kind.clone())];
         samples.labelled("e2d_certificate_expiry_timestamp_seconds", name, certificate.not_after_seconds);
     }
-    if let Some(counters) = &picture.numbers.gossip {
+    if let Some(counters) = &published.numbers.gossip {
         gossip(&mut samples, counters);
     }
     samples.0
 }
 
 /// Returns whether clients can use this node's etcd.
-pub(crate) fn is_ready(picture: &Picture) -> bool {
-    picture.status.serves && picture.status.etcd == "open"
+pub(crate) fn is_ready(published: &PublishedState) -> bool {
+    published.status.serves && published.status.etcd == "open"
 }
 
-fn node(samples: &mut Samples, picture: &Picture) {
-    let status = &picture.status;
+fn node(samples: &mut Samples, published: &PublishedState) {
+    let status = &published.status;
     let versions = vec![("version", status.version.clone()), ("etcd_version", status.etcd_version.clone())];
     samples.labelled("e2d_build_info", versions, 1u64);
-    samples.put("process_start_time_seconds", picture.numbers.started.as_second());
-    samples.put("e2d_ready", u64::from(is_ready(picture)));
+    samples.put("process_start_time_seconds", published.numbers.started.as_second());
+    samples.put("e2d_ready", u64::from(is_ready(published)));
     samples.states("e2d_etcd_state", "state", &["stopped", "gated", "open"], &status.etcd);
     samples.states("e2d_role", "role", &["none", "learner", "follower", "leader"], &status.role);
     let phases = ["empty", "founding", "joining", "member", "sealed", "abandoned"];
     samples.states("e2d_phase", "phase", &phases, &status.phase);
-    samples.put("e2d_etcd_exits_total", picture.numbers.etcd_exits);
+    samples.put("e2d_etcd_exits_total", published.numbers.etcd_exits);
     if status.role != "none" {
         samples.put("e2d_raft_term", status.term);
         samples.put("e2d_raft_index", status.index);
@@ -116,19 +116,20 @@ fn node(samples: &mut Samples, picture: &Picture) {
         samples.put("e2d_database_bytes", database.bytes);
         samples.put("e2d_database_used_bytes", database.used_bytes);
         samples.put("e2d_database_quota_bytes", database.quota_bytes);
-        samples.maybe("e2d_database_full_seconds", database.full_in_seconds);
+        samples.put_optional("e2d_database_full_seconds", database.full_in_seconds);
     }
-    samples.maybe("e2d_defragmentation_seconds", picture.numbers.defragmentation.map(|took| took.as_secs_f64()));
+    samples
+        .put_optional("e2d_defragmentation_seconds", published.numbers.defragmentation.map(|took| took.as_secs_f64()));
 }
 
-fn cluster(samples: &mut Samples, picture: &Picture) {
-    let status = &picture.status;
+fn cluster(samples: &mut Samples, published: &PublishedState) {
+    let status = &published.status;
     if let Some(lineage) = &status.lineage {
         samples.labelled("e2d_lineage_info", vec![("lineage", lineage.id.clone())], 1u64);
     }
-    samples.maybe("e2d_epoch", status.lineage.as_ref().map(|lineage| lineage.epoch));
-    samples.maybe("e2d_paused", status.lineage.as_ref().map(|_| u64::from(status.pause.is_some())));
-    samples.put("e2d_members_wanted", picture.numbers.wanted);
+    samples.put_optional("e2d_epoch", status.lineage.as_ref().map(|lineage| lineage.epoch));
+    samples.put_optional("e2d_paused", status.lineage.as_ref().map(|_| u64::from(status.pause.is_some())));
+    samples.put("e2d_members_wanted", published.numbers.wanted);
     let of_kind = |started: bool, learner: bool| {
         let is =
             |member: &&crate::admin::v1::Member| member.started == started && (!started || member.learner == learner);
@@ -144,37 +145,37 @@ fn cluster(samples: &mut Samples, picture: &Picture) {
         samples.put("e2d_members_present", status.members.iter().filter(|member| member.present == Some(true)).count());
         samples.put("e2d_members_in_doubt", status.members.iter().filter(|member| member.in_doubt).count());
     }
-    for (result, count) in [("equal", picture.numbers.sums_equal), ("different", picture.numbers.sums_different)] {
+    for (result, count) in [("equal", published.numbers.sums_equal), ("different", published.numbers.sums_different)] {
         samples.labelled("e2d_sums_total", vec![("result", result.to_owned())], count);
     }
     let alive = status.peers.iter().filter(|peer| peer.alive).count();
     for (state, count) in [("alive", alive), ("dead", status.peers.len() - alive)] {
         samples.labelled("e2d_peers", vec![("state", state.to_owned())], count);
     }
-    samples.maybe("e2d_detection_seconds", picture.numbers.detection.map(|span| span.as_secs_f64()));
-    samples.maybe("e2d_replacement_seconds", picture.numbers.replacement.map(|span| span.as_secs_f64()));
+    samples.put_optional("e2d_detection_seconds", published.numbers.detection.map(|span| span.as_secs_f64()));
+    samples.put_optional("e2d_replacement_seconds", published.numbers.replacement.map(|span| span.as_secs_f64()));
     samples.put("e2d_hold_seconds", status.hold.as_ref().map_or(0, |hold| hold.seconds));
 }
 
-fn plan(samples: &mut Samples, picture: &Picture) {
+fn plan(samples: &mut Samples, published: &PublishedState) {
     let labels =
         |decision: &str, verdict: &str| vec![("decision", decision.to_owned()), ("verdict", verdict.to_owned())];
-    for (decision, verdict) in &picture.verdicts {
+    for (decision, verdict) in &published.verdicts {
         samples.labelled("e2d_plan", labels(decision, verdict), 1u64);
     }
-    for ((decision, verdict), count) in &picture.numbers.verdicts {
+    for ((decision, verdict), count) in &published.numbers.verdicts {
         samples.labelled("e2d_plan_verdicts_total", labels(decision, verdict), *count);
     }
-    for ((kind, done), count) in &picture.numbers.acts {
+    for ((kind, done), count) in &published.numbers.acts {
         let outcome = if *done { "done" } else { "failed" };
         let labels = vec![("act", format!("{kind:?}").to_lowercase()), ("outcome", outcome.to_owned())];
         samples.labelled("e2d_acts_total", labels, *count);
     }
 }
 
-fn backups(samples: &mut Samples, picture: &Picture, now: Timestamp) {
-    samples.put("e2d_store_errors_total", picture.numbers.store_errors);
-    let Some(store) = &picture.status.store else { return };
+fn backups(samples: &mut Samples, published: &PublishedState, now: Timestamp) {
+    samples.put("e2d_store_errors_total", published.numbers.store_errors);
+    let Some(store) = &published.status.store else { return };
     samples.put("e2d_store_usable", u64::from(store.trouble.is_empty()));
     for (verified, count) in [("yes", store.verified), ("no", store.archives.saturating_sub(store.verified))] {
         samples.labelled("e2d_backup_archives", vec![("verified", verified.to_owned())], u64::from(count));
@@ -185,10 +186,10 @@ fn backups(samples: &mut Samples, picture: &Picture, now: Timestamp) {
     samples.put("e2d_backup_verified_epoch", store.newest_epoch);
     samples.put("e2d_backup_verified_revision", store.newest_revision);
     samples.put("e2d_backup_reaches_revision", store.reaches_revision);
-    samples.maybe("e2d_backup_verified_age_seconds", age(picture, now));
-    if let Some(lag) = lag(picture, now) {
+    samples.put_optional("e2d_backup_verified_age_seconds", snapshot_age(published, now));
+    if let Some(lag) = lag(published, now) {
         samples.put("e2d_backup_lag_revisions", lag.revisions);
-        samples.maybe("e2d_backup_lag_seconds", lag.seconds);
+        samples.put_optional("e2d_backup_lag_seconds", lag.seconds);
     }
     let Some(drill) = &store.drill else { return };
     samples.put("e2d_drill_age_seconds", drill.age_seconds);
@@ -208,8 +209,8 @@ pub(crate) struct Lag {
 }
 
 /// Returns how far the backup store is behind the cluster, or `None` if this node does not know.
-pub(crate) fn lag(picture: &Picture, now: Timestamp) -> Option<Lag> {
-    let (status, numbers) = (&picture.status, &picture.numbers);
+pub(crate) fn lag(published: &PublishedState, now: Timestamp) -> Option<Lag> {
+    let (status, numbers) = (&published.status, &published.numbers);
     let store = status.store.as_ref().filter(|store| store.verified > 0)?;
     let epoch = status.lineage.as_ref().map(|lineage| lineage.epoch);
     if status.role == "none" || epoch != Some(store.newest_epoch) {
@@ -217,7 +218,7 @@ pub(crate) fn lag(picture: &Picture, now: Timestamp) -> Option<Lag> {
     }
     // With deltas enabled, only the node that writes them knows how far they reach.
     let (reaches, since) = match (numbers.records_changes, numbers.changes) {
-        (false, _) => (store.newest_revision, age(picture, now)),
+        (false, _) => (store.newest_revision, snapshot_age(published, now)),
         (true, Some(changes)) => (changes.through.0, Some(changes.complete_at.elapsed().as_secs_f64())),
         (true, None) => return None,
     };
@@ -227,8 +228,8 @@ pub(crate) fn lag(picture: &Picture, now: Timestamp) -> Option<Lag> {
 
 /// Returns the age of the latest verified snapshot in seconds. Clamped to zero, because clock skew between nodes can
 /// make it negative.
-fn age(picture: &Picture, now: Timestamp) -> Option<f64> {
-    picture.numbers.verified_at.map(|at| now.duration_since(at).as_secs_f64().max(0.0))
+fn snapshot_age(published: &PublishedState, now: Timestamp) -> Option<f64> {
+    published.numbers.verified_at.map(|at| now.duration_since(at).as_secs_f64().max(0.0))
 }
 
 fn gossip(samples: &mut Samples, counters: &Counters) {

@@ -5,7 +5,7 @@ use crate::admin::v1::{Certificate, Database, Drill, Hold, Lineage, Member, Peer
 use std::collections::BTreeSet;
 
 /// Returns a published state in which every metric has a value.
-fn full() -> Picture {
+fn full_state() -> PublishedState {
     let member = |present| Member { started: true, present: Some(present), ..Member::default() };
     let status = StatusReply {
         version: "0.1.0".into(),
@@ -36,7 +36,7 @@ fn full() -> Picture {
         certificates: vec![Certificate { kind: "server".into(), not_after_seconds: 2_000, ..Certificate::default() }],
         ..StatusReply::default()
     };
-    let numbers = Numbers {
+    let numbers = Stats {
         acts: [((action::Kind::Start, true), 1), ((action::Kind::Archive, false), 2)].into(),
         verdicts: [(("evict", "waits"), 3)].into(),
         detection: Some(Duration::from_millis(1_500)),
@@ -44,19 +44,24 @@ fn full() -> Picture {
         defragmentation: Some(Duration::from_millis(2_500)),
         verified_at: Some(Timestamp::from_second(1_000).unwrap()),
         gossip: Some(Counters::default()),
-        ..Numbers::default()
+        ..Stats::default()
     };
-    Picture { status, numbers: Arc::new(numbers), verdicts: vec![("evict", "waits")], ..Picture::default() }
+    PublishedState {
+        status,
+        numbers: Arc::new(numbers),
+        verdicts: vec![("evict", "waits")],
+        ..PublishedState::default()
+    }
 }
 
-fn scraped(picture: &Picture) -> String {
-    text(picture, Timestamp::from_second(1_090).unwrap())
+fn scraped(published: &PublishedState) -> String {
+    text(published, Timestamp::from_second(1_090).unwrap())
 }
 
 /// Every sample has a definition with the same labels, and every definition has a sample.
 #[test]
 fn samples_match_the_metric_definitions() {
-    let samples = samples::of(&full(), Timestamp::from_second(1_090).unwrap());
+    let samples = samples::collect(&full_state(), Timestamp::from_second(1_090).unwrap());
     for sample in &samples {
         let metric = ALL.iter().find(|metric| metric.name == sample.metric);
         let metric = metric.unwrap_or_else(|| panic!("{} is not in the table", sample.metric));
@@ -77,7 +82,7 @@ fn committed_metrics_page_is_up_to_date() {
 
 #[test]
 fn scrape_reports_the_published_values() {
-    let text = scraped(&full());
+    let text = scraped(&full_state());
     for line in [
         "e2d_ready 1.0",
         "e2d_paused 0.0",
@@ -107,7 +112,7 @@ fn scrape_reports_the_published_values() {
 #[test]
 fn unknown_values_are_omitted() {
     let status = StatusReply { role: "none".into(), ..StatusReply::default() };
-    let text = scraped(&Picture { status, ..Picture::default() });
+    let text = scraped(&PublishedState { status, ..PublishedState::default() });
     for absent in [
         "e2d_backup_lag",
         "e2d_revision",
@@ -121,16 +126,16 @@ fn unknown_values_are_omitted() {
         assert!(!text.contains(absent), "{absent} in\n{text}");
     }
     // Members that are known only from disk, not listed by etcd, are not counted.
-    let mut remembered = full();
+    let mut remembered = full_state();
     remembered.status.members.iter_mut().for_each(|member| member.remembered = true);
     let text = scraped(&remembered);
     assert!(!text.contains("e2d_members{") && !text.contains("e2d_members_present"), "{text}");
     // A snapshot of another epoch does not determine the current epoch's lag.
-    let mut other = full();
+    let mut other = full_state();
     other.status.lineage = Some(Lineage { epoch: 3, ..Lineage::default() });
     assert!(!scraped(&other).contains("e2d_backup_lag"));
     // Without writes since the snapshot, the lag is zero however old the snapshot is.
-    let mut quiet = full();
+    let mut quiet = full_state();
     quiet.status.revision = 100;
     assert!(scraped(&quiet).contains("e2d_backup_lag_seconds 0.0"));
 }

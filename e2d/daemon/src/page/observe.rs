@@ -30,7 +30,7 @@ pub(crate) async fn observe(status: StatusReply, data_dir: &Utf8Path, socket: &U
     let at = Timestamp::now();
     let daemon = if status.down { None } else { admin::connect(socket).await.ok() };
     let nodes = timeline::nodes(&status, disk::recall(data_dir).unwrap_or_default().last_members());
-    let on_disk = Journal::new(&e2d_etcd::datadir::home(data_dir)).read(None, last as usize);
+    let on_disk = Journal::new(&e2d_etcd::datadir::state_dir(data_dir)).read(None, last as usize);
     let on_disk = on_disk.map_err(|error| format!("{}: {error}", Code::StateFileUnreadable));
     let request = DecisionsRequest { containing: None, last };
     let (leader, timeline) =

@@ -1,7 +1,7 @@
 //! Compares the in-place restore with `etcdutl`'s restore of the whole database.
 
 use super::*;
-use e2d_backup::bolt::{Bolt, Cursor, Extension, Reached};
+use e2d_backup::bolt::{Bolt, Cursor, Extension, ReachedPages};
 use e2d_testkit::{EtcdVersion, Parts};
 use std::collections::BTreeMap;
 use std::os::unix::fs::{FileExt as _, MetadataExt as _};
@@ -20,7 +20,7 @@ fn copy_fixture(name: &str, to: &Utf8Path) {
 
 fn dump(path: &Utf8Path) -> BTreeMap<Vec<u8>, Records> {
     let mut bolt = Bolt::open(File::open(path).unwrap()).unwrap();
-    let mut reached = Reached::none(bolt.meta());
+    let mut reached = ReachedPages::new(bolt.meta());
     let mut buckets = BTreeMap::new();
     for (name, bucket) in bolt.buckets(&mut reached).unwrap() {
         let (mut cursor, mut records) = (Cursor::new(bucket), Records::new());
@@ -41,7 +41,7 @@ async fn assert_same_result(version: EtcdVersion, fixture: &str) {
         let database = dir.join("db");
         copy_fixture(fixture, &database);
         let inode = database.metadata().unwrap().ino();
-        let whole = alone(&dir.join("whole")).unwrap();
+        let whole = standalone_launch(&dir.join("whole")).unwrap();
         let in_place = Launch { data_dir: dir.join("in-place"), ..whole.clone() };
         restore::restore(&programs, &whole, &database, bump).await.unwrap();
         restore::restore_in_place(&programs, &in_place, &database, bump, Skeleton { extract, merge }).await.unwrap();

@@ -31,7 +31,7 @@ use e2d_core::id::Revision;
 use e2d_core::observe::{ExitCause, World};
 use e2d_core::plan::Track;
 use e2d_etcd::child::{self, Cause, Child, FindError, Found};
-use e2d_etcd::client::{CallError, Client, Place};
+use e2d_etcd::client::{CallError, Client, MemberAddress};
 use e2d_etcd::datadir::quarantine;
 use e2d_etcd::socket;
 use e2d_support::error::chain;
@@ -43,7 +43,8 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 /// Retention of quarantined data.
-const KEEP: quarantine::Keep = quarantine::Keep { count: 3, age: Duration::from_hours(24 * 30) };
+const QUARANTINE_RETENTION: quarantine::QuarantineLimits =
+    quarantine::QuarantineLimits { count: 3, age: Duration::from_hours(24 * 30) };
 
 /// Runs actions, and owns the etcd child process.
 pub(super) struct Executor {
@@ -111,7 +112,7 @@ impl Executor {
 
     /// Connects to the local etcd over its Unix socket.
     pub(super) async fn client(&self) -> Result<Client, CallError> {
-        let client = Client::new(Place::Unix(self.context.home.join(socket::CLIENT)), None, None).await?;
+        let client = Client::new(MemberAddress::Unix(self.context.state_dir.join(socket::CLIENT)), None, None).await?;
         client.with_session(self.context.etcd_session.clone()).await
     }
 
@@ -132,9 +133,9 @@ impl Executor {
         let Some(child) = self.child() else { return };
         let executor = self.clone();
         self.tasks.spawn(async move {
-            let ended = child.ended().await;
+            let ended = child.wait_for_exit().await;
             // A kill by e2d itself, deliberate or after a stop timeout, is not a failure.
-            let is_ours = ended.cause == Cause::Killed && child.was_told_to_end();
+            let is_ours = ended.cause == Cause::Killed && child.was_signaled();
             let cause = if is_ours { ExitCause::Stopped } else { exit(ended) };
             executor.clear_child(&child);
             executor.context.set_config_drift(None);
@@ -163,15 +164,15 @@ impl Executor {
         match action {
             Action::Identify(identity) => {
                 let identity = identity.clone();
-                self.durable(move |home| files::identify(home, &identity)).await
+                self.write_state_file(move |home| files::write_identity(home, &identity)).await
             }
             Action::Remember(state) => {
                 let state = state.clone();
-                self.durable(move |home| files::remember(home, &state)).await
+                self.write_state_file(move |home| files::write_state(home, &state)).await
             }
             Action::Recall(recall) => {
                 let recall = recall.clone();
-                self.durable(move |home| files::recall(home, &recall)).await
+                self.write_state_file(move |home| files::write_recall(home, &recall)).await
             }
             Action::Interview { .. } | Action::Refuse { .. } => Outcome::Done,
             Action::WriteLineage { replaces, lineage } => self.write_lineage(replaces.as_ref(), lineage).await,
@@ -205,11 +206,14 @@ impl Executor {
         }
     }
 
-    async fn durable(&self, write: impl FnOnce(&camino::Utf8Path) -> std::io::Result<()> + Send + 'static) -> Outcome {
-        let home = self.context.home.clone();
+    async fn write_state_file(
+        &self,
+        write: impl FnOnce(&camino::Utf8Path) -> std::io::Result<()> + Send + 'static,
+    ) -> Outcome {
+        let home = self.context.state_dir.clone();
         match tokio::task::spawn_blocking(move || write(&home)).await {
             Ok(Ok(())) => Outcome::Done,
-            Ok(Err(error)) => Outcome::Failed(format!("{}: {error}", self.context.home)),
+            Ok(Err(error)) => Outcome::Failed(format!("{}: {error}", self.context.state_dir)),
             Err(error) => Outcome::Failed(error.to_string()),
         }
     }
@@ -217,9 +221,9 @@ impl Executor {
     async fn quarantine(&self, because: &str) -> Outcome {
         let (data_dir, because) = (self.context.data_dir.clone(), because.to_owned());
         let moved = tokio::task::spawn_blocking(move || {
-            quarantine::put_aside(&data_dir, None, &because)?;
+            quarantine::quarantine_data(&data_dir, None, &because)?;
             // An operator may have write-protected expired data, so this is not fatal.
-            if let Err(error) = quarantine::prune(&data_dir, None, KEEP, std::time::SystemTime::now()) {
+            if let Err(error) = quarantine::prune(&data_dir, None, QUARANTINE_RETENTION, std::time::SystemTime::now()) {
                 tracing::warn!(
                     error = chain(&error),
                     reason = %Code::CleanupFailed,

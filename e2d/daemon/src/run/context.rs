@@ -11,12 +11,12 @@ use crate::drill;
 use crate::run::code::Code;
 use crate::store;
 use camino::{Utf8Path, Utf8PathBuf};
-use e2d_backup::store::{Base, FolderStore, Store};
+use e2d_backup::store::{DirectoryStore, RootPolicy, Store};
 use e2d_core::code::Code as CoreCode;
 use e2d_core::id::BootId;
-use e2d_core::observe::{Me, Policy};
+use e2d_core::observe::{LocalNode, Policy};
 use e2d_core::time::Moment;
-use e2d_etcd::client::{Login, Place, Session};
+use e2d_etcd::client::{Login, MemberAddress, Session};
 use e2d_etcd::datadir;
 use e2d_etcd::durable;
 use e2d_etcd::programs::Alternatives;
@@ -40,16 +40,16 @@ pub(crate) struct Context {
     /// The absolute path of the data directory.
     pub(crate) data_dir: Utf8PathBuf,
     /// The state directory: `e2d/` in the data directory.
-    pub(crate) home: Utf8PathBuf,
+    pub(crate) state_dir: Utf8PathBuf,
     /// The installed etcd binaries.
-    pub(crate) programs: Alternatives,
+    pub(crate) binaries: Alternatives,
     /// Why this node could not restore a backup, as checked at startup.
     pub(crate) restore_unavailable: Option<String>,
     pub(crate) store: Option<Arc<dyn Store>>,
     /// The backup encryption keys.
-    pub(crate) archive_keys: e2d_backup::keys::Keys,
+    pub(crate) backup_keys: e2d_backup::keys::Keys,
     /// This node's name and URLs.
-    pub(crate) me: Me,
+    pub(crate) me: LocalNode,
     /// The part of the configuration that the core uses.
     pub(crate) policy: Policy,
     /// The certificates, if TLS is configured.
@@ -61,7 +61,7 @@ pub(crate) struct Context {
     /// Gossip addresses from peer discovery.
     pub(crate) discovered: watch::Sender<BTreeSet<SocketAddr>>,
     /// Gossip addresses of the members in the lineage object, for when discovery is down.
-    pub(crate) recorded: watch::Sender<BTreeSet<SocketAddr>>,
+    pub(crate) stored_member_addresses: watch::Sender<BTreeSet<SocketAddr>>,
     keyring: RwLock<Keyring>,
     config_drift: RwLock<Option<String>>,
     epoch: Instant,
@@ -71,9 +71,9 @@ pub(crate) struct Context {
 impl Context {
     /// Validates binaries, keys and the store path, and only then creates and locks the state directory.
     pub(crate) async fn prepare(config: Config) -> Result<Self, Failure> {
-        let (programs, restore_unavailable) = programs(&config.site).await?;
-        programs.known().takes(&config.etcd.extra).await.map_err(|error| {
-            permanent(
+        let (binaries, restore_unavailable) = find_binaries(&config.site).await?;
+        binaries.last_checked().check_arguments(&config.etcd.extra).await.map_err(|error| {
+            permanent_failure(
                 Code::EtcdArgRejected,
                 error.into(),
                 "check --etcd-arg against `etcd --help`; nothing was changed",
@@ -81,17 +81,17 @@ impl Context {
         })?;
         if let Some(program) = config.health.cloud_program.as_ref().filter(|program| !program.is_file()) {
             let error = format!("cloud-program: {program} does not exist or is not a file");
-            return Err(permanent(
+            return Err(permanent_failure(
                 Code::CloudProgramFailed,
                 error.into(),
                 "use the program's absolute path; nothing was changed",
             ));
         }
         let data_dir = camino::absolute_utf8(&config.site.data_dir).map_err(|error| {
-            permanent(CoreCode::DataDirInaccessible, error.into(), "use an absolute path in --data-dir")
+            permanent_failure(CoreCode::DataDirInaccessible, error.into(), "use an absolute path in --data-dir")
         })?;
         let bad_store = |error: io::Error| {
-            permanent(Code::StorePathInvalid, error.into(), "use an absolute path in --snapshot-url")
+            permanent_failure(Code::StorePathInvalid, error.into(), "use an absolute path in --snapshot-url")
         };
         let dir = store_dir(&config.site.store).map(camino::absolute_utf8).transpose().map_err(bad_store)?;
         let store = match &dir {
@@ -106,23 +106,23 @@ impl Context {
         let keyring = keys::keyring(keys).map_err(|error| {
             key_failure(Code::GossipKeyInvalid, error, "the gossip key is derived from --ca-key or --gossip-key-file")
         })?;
-        let archive_keys = store::keys(&config.site).map_err(|error| {
+        let backup_keys = store::keys(&config.site).map_err(|error| {
             key_failure(Code::BackupKeyInvalid, error.into(), "check the backup encryption keys; nothing was changed")
         })?;
         let etcd_session = etcd_session(&config, certificates.as_ref(), &data_dir).map_err(|error| {
-            permanent(Code::AuthCredentialsInvalid, error, "fix the etcd credentials; nothing was changed")
+            permanent_failure(Code::AuthCredentialsInvalid, error, "fix the etcd credentials; nothing was changed")
         })?;
-        let (me, policy) = (me(&config, &data_dir), policy(&config, store.is_some()));
-        let (home, lock) = prepare_state_dir(&data_dir, dir.as_deref())?;
-        name::save(config.label.as_ref(), &home);
+        let (me, policy) = (local_node(&config, &data_dir), policy(&config, store.is_some()));
+        let (state_dir, lock) = prepare_state_dir(&data_dir, dir.as_deref())?;
+        name::save(config.label.as_ref(), &state_dir);
         Ok(Self {
             config,
             data_dir,
-            home,
-            programs,
+            state_dir,
+            binaries,
             restore_unavailable,
             store,
-            archive_keys,
+            backup_keys,
             me,
             policy,
             certificates,
@@ -131,7 +131,7 @@ impl Context {
             config_drift: RwLock::new(None),
             degraded: Degraded::default(),
             discovered: watch::Sender::default(),
-            recorded: watch::Sender::default(),
+            stored_member_addresses: watch::Sender::default(),
             epoch: Instant::now(),
             _lock: lock,
         })
@@ -208,12 +208,12 @@ fn etcd_session(
     }
     let certificates = certificates.ok_or("--etcd-cert-auth requires TLS, but --peer-cert is not set")?;
     let tls = certificates.client(&config.network.client().ip().to_string())?;
-    let socket = datadir::home(data_dir).join(e2d_etcd::socket::CLIENT_TLS);
-    Ok(Some(Session::new(Login::Certificate(Place::Unix(socket), tls))))
+    let socket = datadir::state_dir(data_dir).join(e2d_etcd::socket::CLIENT_TLS);
+    Ok(Some(Session::new(Login::Certificate(MemberAddress::Unix(socket), tls))))
 }
 
 /// Builds a failure that a restart cannot fix.
-fn permanent(code: impl std::fmt::Display, error: Box<dyn Error + Send + Sync>, hint: &str) -> Failure {
+fn permanent_failure(code: impl std::fmt::Display, error: Box<dyn Error + Send + Sync>, hint: &str) -> Failure {
     Failure::boxed(Exit::BadConfiguration, error, Some(hint.to_owned())).reason(code)
 }
 
@@ -223,18 +223,19 @@ fn key_failure(code: Code, error: Box<dyn Error + Send + Sync>, hint: &str) -> F
         let first: &(dyn Error + 'static) = &*error;
         std::iter::once(first).chain(e2d_support::error::sources(first))
     };
-    let read = causes().filter_map(|cause| cause.downcast_ref::<io::Error>()).any(durable::may_pass);
-    let early = causes().any(|cause| matches!(cause.downcast_ref(), Some(IdentityError::NotYetValid { .. })));
-    if read || early {
-        let hint = if early { hint } else { "if this persists, check the disk" }.to_owned();
+    let is_transient_io = causes().filter_map(|cause| cause.downcast_ref::<io::Error>()).any(durable::is_transient);
+    let is_not_yet_valid =
+        causes().any(|cause| matches!(cause.downcast_ref(), Some(IdentityError::NotYetValid { .. })));
+    if is_transient_io || is_not_yet_valid {
+        let hint = if is_not_yet_valid { hint } else { "if this persists, check the disk" }.to_owned();
         return Failure::boxed(Exit::TryAgain, error, Some(hint)).reason(code);
     }
-    permanent(code, error, hint)
+    permanent_failure(code, error, hint)
 }
 
 /// Classifies an I/O error in the data directory as transient or permanent.
 fn io_failure(source: &io::Error, error: Box<dyn Error + Send + Sync>) -> Failure {
-    if durable::may_pass(source) {
+    if durable::is_transient(source) {
         Failure::boxed(Exit::TryAgain, error, Some("if this persists, check the disk".to_owned()))
             .reason(CoreCode::DataDirInaccessible)
     } else {
@@ -243,30 +244,30 @@ fn io_failure(source: &io::Error, error: Box<dyn Error + Send + Sync>) -> Failur
             io::ErrorKind::PermissionDenied => "check the owner and permissions of --data-dir and its parents",
             _ => "set --data-dir to a directory on a writable file system",
         };
-        permanent(CoreCode::DataDirInaccessible, error, hint)
+        permanent_failure(CoreCode::DataDirInaccessible, error, hint)
     }
 }
 
 /// Finds the etcd binaries. Also returns why a restore is impossible, if it is.
-async fn programs(site: &Site) -> Result<(Alternatives, Option<String>), Failure> {
+async fn find_binaries(site: &Site) -> Result<(Alternatives, Option<String>), Failure> {
     let path = std::env::var_os("PATH").unwrap_or_default();
     let programs =
         Alternatives::find(site.etcd_bin_dir.as_deref(), &site.etcd_versions_dir, &path).await.map_err(|error| {
-            if error.may_pass() {
+            if error.is_transient() {
                 return Failure::with_hint(Exit::TryAgain, error, "if this persists, check the machine's load")
                     .reason(Code::EtcdBinaryUnusable);
             }
-            permanent(
+            permanent_failure(
                 Code::EtcdBinaryUnusable,
                 error.into(),
                 "e2d does not bundle etcd; install it on PATH, or set --etcd-bin-dir",
             )
         })?;
-    let etcd = programs.known();
+    let etcd = programs.last_checked();
     tracing::info!(version = %etcd.version, path = %etcd.path, "etcd found");
     let restore_unavailable = match programs.restore().await {
         Ok(_) => None,
-        Err(error) if error.may_pass() => {
+        Err(error) if error.is_transient() => {
             tracing::warn!(
                 %error,
                 reason = %Code::RestoreToolUnavailable,
@@ -290,10 +291,10 @@ fn directory_store(data_dir: &Utf8Path, dir: &Utf8Path) -> Result<Arc<dyn Store>
     {
         let error = format!("{dir} cannot hold backups: the path is reserved for etcd's and e2d's own files");
         let hint = format!("use a dedicated directory, such as file://{data_dir}/e2d/store/ or one on another disk");
-        return Err(permanent(Code::StorePathInvalid, error.into(), &hint));
+        return Err(permanent_failure(Code::StorePathInvalid, error.into(), &hint));
     }
-    let base = if own.is_ok() { Base::Create } else { Base::MustExist };
-    Ok(Arc::new(FolderStore::new(dir, base)))
+    let base = if own.is_ok() { RootPolicy::Create } else { RootPolicy::MustExist };
+    Ok(Arc::new(DirectoryStore::new(dir, base)))
 }
 
 /// Returns whether a path in the data directory belongs to etcd, or is moved or deleted by e2d.
@@ -302,16 +303,16 @@ fn is_reserved(inside: &Utf8Path) -> bool {
     match (names.next().as_deref(), names.next().as_deref()) {
         (None | Some("member"), _) => true,
         (Some("e2d"), second) => {
-            matches!(second, None | Some("quarantine" | "restore" | SCRATCH | drill::FOLDER))
+            matches!(second, None | Some("quarantine" | "restore" | SCRATCH | drill::DRILL_DIR))
         }
         _ => false,
     }
 }
 
-fn me(config: &Config, data_dir: &Utf8Path) -> Me {
+fn local_node(config: &Config, data_dir: &Utf8Path) -> LocalNode {
     let scheme = if matches!(config.network.security(), Security::Keys(_)) { "https" } else { "http" };
-    Me {
-        label: name::resolve(config.label.as_ref(), &datadir::home(data_dir)),
+    LocalNode {
+        label: name::resolve(config.label.as_ref(), &datadir::state_dir(data_dir)),
         boot: BootId(rand::random::<u64>().max(1)),
         peer_url: format!("{scheme}://{}", config.network.peer()),
         client_url: format!("{scheme}://{}", config.network.client()),
@@ -349,38 +350,38 @@ fn policy(config: &Config, has_store: bool) -> Policy {
 
 /// Creates and locks the state directory. Ownership is checked first, so a foreign directory is left untouched.
 fn prepare_state_dir(data_dir: &Utf8Path, store: Option<&Utf8Path>) -> Result<(Utf8PathBuf, File), Failure> {
-    let foreign = datadir::stranger(data_dir, None, store);
+    let foreign = datadir::detect_foreign(data_dir, None, store);
     let foreign =
         foreign.map_err(|error| io_failure(&error.source, format!("invalid --data-dir: {}", chain(&error)).into()))?;
     if let Some(what) = foreign.as_ref().and_then(foreign_owner) {
         let error = format!("refusing to use the data directory {data_dir}: {what}");
-        return Err(permanent(
+        return Err(permanent_failure(
             CoreCode::DataDirWrongOwner,
             error.into(),
             "choose another directory with --data-dir; nothing was changed",
         ));
     }
-    let home = datadir::home(data_dir);
+    let state_dir = datadir::state_dir(data_dir);
     datadir::create(data_dir)
-        .and_then(|()| durable::private_dir(&home))
+        .and_then(|()| durable::private_dir(&state_dir))
         .map_err(|error| io_failure(&error, format!("cannot create --data-dir {data_dir}: {error}").into()))?;
-    let lock = lock(&home)?;
+    let lock = lock(&state_dir)?;
     // An interrupted restore leaves unencrypted copies of the database (S19).
     let cleared = e2d_etcd::restore::clear_at(data_dir, None)
-        .and_then(|()| durable::remove(&home.join(RESTORED_DATABASE)))
-        .and_then(|()| durable::remove_tree(&home.join(SCRATCH)))
-        .and_then(|()| durable::remove_tree(&home.join(drill::FOLDER)))
-        .and_then(|()| e2d_backup::archive::clear_hidden(&home));
+        .and_then(|()| durable::remove(&state_dir.join(RESTORED_DATABASE)))
+        .and_then(|()| durable::remove_tree(&state_dir.join(SCRATCH)))
+        .and_then(|()| durable::remove_tree(&state_dir.join(drill::DRILL_DIR)))
+        .and_then(|()| e2d_backup::archive::remove_stale_temp_files(&state_dir));
     cleared.map_err(|error| {
-        let what = format!("failed to clean up an interrupted restore in {home}: {error}");
+        let what = format!("failed to clean up an interrupted restore in {state_dir}: {error}");
         io_failure(&error, what.into())
     })?;
-    Ok((home, lock))
+    Ok((state_dir, lock))
 }
 
 /// Locks the data directory until the returned file is closed.
-fn lock(home: &Utf8Path) -> Result<File, Failure> {
-    let path = home.join("lock");
+fn lock(state_dir: &Utf8Path) -> Result<File, Failure> {
+    let path = state_dir.join("lock");
     let hint = "another e2d is using this data directory; stop it, or change --data-dir";
     let failed = |error: io::Error| {
         let error = io::Error::new(error.kind(), format!("failed to lock {path}: {error}"));

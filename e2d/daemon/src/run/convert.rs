@@ -5,10 +5,10 @@ use crate::config::{KeyPair, Security};
 use crate::disk::foreign_owner;
 use crate::status::full_disk::DISK_FULL;
 use camino::Utf8Path;
-use e2d_backup::archive::{Archive, Manifest};
-use e2d_backup::catalogue::{Contents, Unreadable};
+use e2d_backup::archive::{Manifest, StoredSnapshot};
+use e2d_backup::catalogue::{self, Contents};
 use e2d_core::action::{Cluster, Launch};
-use e2d_core::observe::{self, ClosedArchive, DamagedArchive, DataDir, DiskData, ExitCause};
+use e2d_core::observe::{self, DamagedSnapshot, DataDir, DiskData, ExitCause, UnreadableSnapshot};
 use e2d_etcd::child::{Cause, Exit};
 use e2d_etcd::datadir::Contents as Data;
 use e2d_etcd::launch::{self, Start, Tls, Tuning, Url, UrlError, Urls};
@@ -18,34 +18,34 @@ use e2d_etcd::version::EtcdVersion;
 const MAX_UNREADABLE: usize = 16;
 
 /// Lists the newest snapshots that this node cannot decrypt or parse.
-pub(crate) fn closed(contents: &Contents) -> Vec<ClosedArchive> {
-    let seen = |closed: &Unreadable| ClosedArchive {
+pub(crate) fn unreadable(contents: &Contents) -> Vec<UnreadableSnapshot> {
+    let seen = |closed: &catalogue::UnreadableSnapshot| UnreadableSnapshot {
         lineage: closed.lineage,
         epoch: closed.name.epoch,
         revision: closed.name.revision,
         why: closed.reason.clone(),
     };
-    let mut newest: Vec<&Unreadable> = contents.unreadable.iter().collect();
+    let mut newest: Vec<&catalogue::UnreadableSnapshot> = contents.unreadable.iter().collect();
     newest.sort_by_key(|closed| std::cmp::Reverse(closed.name));
     newest.into_iter().take(MAX_UNREADABLE).map(seen).collect()
 }
 
 /// Lists the damaged snapshots whose manifest is readable.
-pub(crate) fn damaged(contents: &Contents) -> Vec<DamagedArchive> {
+pub(crate) fn damaged(contents: &Contents) -> Vec<DamagedSnapshot> {
     let archives = contents.damaged.iter().filter_map(|damaged| damaged.archive.as_deref());
-    let convert = |Archive { id, manifest, .. }: &Archive| {
+    let convert = |StoredSnapshot { id, manifest, .. }: &StoredSnapshot| {
         let Manifest { lineage, epoch, revision, sealed, .. } = *manifest;
-        DamagedArchive { id: *id, lineage, epoch, revision, sealed }
+        DamagedSnapshot { id: *id, lineage, epoch, revision, sealed }
     };
     archives.map(convert).collect()
 }
 
 /// Classifies the contents of the data directory.
-pub(crate) fn data(contents: Data, program: EtcdVersion) -> DataDir {
+pub(crate) fn data(contents: Data, etcd_version: EtcdVersion) -> DataDir {
     match contents {
-        Data::Member(data) if data.is_newer_than(program) => {
+        Data::Member(data) if data.is_newer_than(etcd_version) => {
             let (major, minor) = data.cluster_version.unwrap_or_default();
-            DataDir::NewerData(format!("the cluster version is {major}.{minor}, but etcd {program} is installed"))
+            DataDir::NewerData(format!("the cluster version is {major}.{minor}, but etcd {etcd_version} is installed"))
         }
         Data::Absent | Data::Empty => DataDir::Empty,
         Data::Member(data) => DataDir::Member(DiskData {
@@ -92,7 +92,7 @@ fn may_be_damage(exit: &Exit) -> bool {
 
 /// Describes the cause, the exit status and the error that etcd logged.
 fn describe_exit(exit: &Exit) -> String {
-    let by = match (exit.code, exit.signal) {
+    let status = match (exit.code, exit.signal) {
         (Some(code), _) => format!(" (exit code {code})"),
         (_, Some(signal)) => format!(" (signal {signal})"),
         _ => String::new(),
@@ -112,7 +112,7 @@ fn describe_exit(exit: &Exit) -> String {
         (None, Cause::Other, _) => " without logging an error".to_owned(),
         (None, ..) => String::new(),
     };
-    format!("{what}{by}{detail}")
+    format!("{what}{status}{detail}")
 }
 
 /// Builds etcd's launch parameters for a planned start.
@@ -177,7 +177,7 @@ pub(crate) fn configured(
     })
 }
 
-fn tls(pair: &KeyPair, authority: &Utf8Path) -> Tls {
+fn tls(pair: &KeyPair, ca_cert: &Utf8Path) -> Tls {
     let absolute = |path: &Utf8Path| camino::absolute_utf8(path).unwrap_or_else(|_| path.to_owned());
-    Tls { certificate: absolute(&pair.cert), key: absolute(&pair.key), authority: absolute(authority) }
+    Tls { certificate: absolute(&pair.cert), key: absolute(&pair.key), authority: absolute(ca_cert) }
 }

@@ -13,10 +13,10 @@ use super::context::Context;
 use super::event::{DeltaProgress, Event};
 use crate::run::code::Code;
 use e2d_backup::database::{Lease, Position, Record};
-use e2d_backup::segment::{self, Joint, Packed, Segment, Stream, WriteError, Writer};
+use e2d_backup::segment::{self, Delta, EncodedDelta, RevisionDigest, Stream, WriteError, Writer};
 use e2d_backup::store::{Disposition, Store};
 use e2d_core::id::{Digest, Nonce, Revision};
-use e2d_core::plan::changes::Recording;
+use e2d_core::plan::changes::DeltaStream;
 use e2d_etcd::client::{Change, Changes, Client, Kind};
 use e2d_support::error::chain;
 use jiff::Timestamp;
@@ -42,10 +42,10 @@ const EXPIRED_TTL: i64 = 1;
 /// The amount of data that takes about as long to restore as etcd takes to index one change.
 const CHANGE_COST_BYTES: usize = 1024;
 
-type Wanted = watch::Receiver<Option<Recording>>;
+type RecordingReceiver = watch::Receiver<Option<DeltaStream>>;
 
 /// Why a session ended.
-enum End {
+enum SessionEnd {
     /// The plan stopped the writer, or moved it to another cluster.
     Cancelled,
     /// The deltas up to this revision cannot be decrypted.
@@ -56,7 +56,7 @@ enum End {
     Failed(String),
 }
 
-impl<E: Error> From<E> for End {
+impl<E: Error> From<E> for SessionEnd {
     fn from(error: E) -> Self {
         Self::Failed(chain(&error))
     }
@@ -67,11 +67,11 @@ pub(super) async fn run(
     context: Arc<Context>,
     executor: Arc<Executor>,
     events: mpsc::Sender<Event>,
-    mut wanted: Wanted,
+    mut wanted: RecordingReceiver,
 ) {
     let Some(store) = context.store.clone() else { return };
     // Where the new chain starts, after a chain broke.
-    let mut restarted: Option<Recording> = None;
+    let mut restarted: Option<DeltaStream> = None;
     let mut unreadable_since: Option<Instant> = None;
     let mut failing_since: Option<Instant> = None;
     loop {
@@ -82,11 +82,12 @@ pub(super) async fn run(
             }
             continue;
         };
-        let is_current = |restarted: &Recording| restarted.place == recording.place && restarted.from >= recording.from;
+        let is_current =
+            |restarted: &DeltaStream| restarted.place == recording.place && restarted.from >= recording.from;
         let (recording, is_new_chain) =
             restarted.filter(is_current).map_or((recording, false), |restarted| (restarted, true));
         let end = {
-            let _open = executor.watch_permit.acquire().await;
+            let _permit = executor.watch_permit.acquire().await;
             match Session::begin(&context, &executor, &store, recording, is_new_chain).await {
                 Ok(mut session) => {
                     failing_since = None;
@@ -95,12 +96,13 @@ pub(super) async fn run(
                 Err(end) => end,
             }
         };
-        unreadable_since = matches!(end, End::Unreadable(..)).then(|| unreadable_since.unwrap_or_else(Instant::now));
+        unreadable_since =
+            matches!(end, SessionEnd::Unreadable(..)).then(|| unreadable_since.unwrap_or_else(Instant::now));
         let may_be_transient = unreadable_since.is_some_and(|since| since.elapsed() < UNREADABLE_GRACE);
         let progress = match end {
-            End::Cancelled => continue,
-            End::Unreadable(after, why) if may_be_transient => DeltaProgress::Stalled(after, why),
-            End::Broken(after, why) | End::Unreadable(after, why) => match executor.applied().await {
+            SessionEnd::Cancelled => continue,
+            SessionEnd::Unreadable(after, why) if may_be_transient => DeltaProgress::Stalled(after, why),
+            SessionEnd::Broken(after, why) | SessionEnd::Unreadable(after, why) => match executor.applied().await {
                 Ok(at) => {
                     tracing::warn!(
                         %after,
@@ -108,12 +110,12 @@ pub(super) async fn run(
                         reason = %Code::DeltaChainBroken,
                         "delta chain is broken; a new snapshot is required"
                     );
-                    restarted = Some(Recording { from: at, ..recording });
+                    restarted = Some(DeltaStream { from: at, ..recording });
                     DeltaProgress::Restarted(at)
                 }
                 Err(error) => DeltaProgress::Stalled(after, chain(&error)),
             },
-            End::Failed(error) => {
+            SessionEnd::Failed(error) => {
                 tracing::debug!(error, "restarting the delta writer");
                 DeltaProgress::Stalled(recording.from, error)
             }
@@ -131,7 +133,7 @@ struct Session {
     client: Client,
     changes: Changes,
     writer: Writer,
-    recording: Recording,
+    recording: DeltaStream,
     /// The stored digest of the revision at which this session resumes.
     stored: Option<Digest>,
     interval: Duration,
@@ -139,9 +141,9 @@ struct Session {
     leases: HashSet<i64>,
     batch: Batch,
     /// The encoded batch, frozen until its upload succeeds.
-    packed: Option<Packed>,
+    packed: Option<EncodedDelta>,
     /// The latest revision received, and a digest of its changes, which links the next delta to this one.
-    joint: Joint,
+    joint: RevisionDigest,
 }
 
 /// Changes that are not uploaded yet.
@@ -153,13 +155,13 @@ struct Batch {
     /// When the first change arrived.
     since: Option<Instant>,
     /// When the last change arrived.
-    known_at: Timestamp,
+    last_change_at: Timestamp,
 }
 
 impl Batch {
-    fn after(joint: &Joint) -> Self {
-        let (follows, joint, known_at) = (joint.revision(), joint.digest(), Timestamp::default());
-        Self { follows, joint, records: Vec::new(), bytes: 0, since: None, known_at }
+    fn after(joint: &RevisionDigest) -> Self {
+        let (follows, joint, last_change_at) = (joint.revision(), joint.digest(), Timestamp::default());
+        Self { follows, joint, records: Vec::new(), bytes: 0, since: None, last_change_at }
     }
 }
 
@@ -169,22 +171,24 @@ impl Session {
         context: &Context,
         executor: &Executor,
         store: &Arc<dyn Store>,
-        recording: Recording,
+        recording: DeltaStream,
         is_new_chain: bool,
-    ) -> Result<Self, End> {
-        let (keys, place) = (&context.archive_keys, recording.place);
+    ) -> Result<Self, SessionEnd> {
+        let (keys, place) = (&context.backup_keys, recording.place);
         let stream = Stream { epoch: place.epoch, cluster: place.cluster };
         // The previous writer may have uploaded more since this node last polled the store.
-        let end = match segment::end(&**store, keys, stream, recording.from).await {
+        let end = match segment::find_chain_end(&**store, keys, stream, recording.from).await {
             // A new chain does not depend on the undecryptable deltas.
-            Err(error) if error.is_closed() && is_new_chain => segment::End { revision: recording.from, joint: None },
-            Err(error) if error.is_closed() => return Err(End::Unreadable(recording.from, chain(&error))),
+            Err(error) if error.is_unusable() && is_new_chain => {
+                segment::ChainEnd { revision: recording.from, joint: None }
+            }
+            Err(error) if error.is_unusable() => return Err(SessionEnd::Unreadable(recording.from, chain(&error))),
             other => other?,
         };
         let client = executor.client().await?;
         let changes = client.follow(end.revision).await?;
         let writer = Writer::new(store.clone(), keys, stream, Nonce(rand::random())).await?;
-        let joint = Joint::at(end.revision);
+        let joint = RevisionDigest::at(end.revision);
         let snapshots = &context.config.snapshots;
         Ok(Self {
             client,
@@ -201,7 +205,7 @@ impl Session {
         })
     }
 
-    async fn run(&mut self, events: &mpsc::Sender<Event>, wanted: &mut Wanted) -> End {
+    async fn run(&mut self, events: &mpsc::Sender<Event>, wanted: &mut RecordingReceiver) -> SessionEnd {
         loop {
             let due = self.batch.since.map(|since| since + self.interval);
             let is_due = async {
@@ -214,20 +218,20 @@ impl Session {
                 biased;
                 () = cancelled(wanted, self.recording) => {
                     // Best effort: the next writer uploads whatever is missing.
-                    let _ = tokio::time::timeout(FLUSH_TIMEOUT, self.store_once()).await;
-                    return End::Cancelled;
+                    let _ = tokio::time::timeout(FLUSH_TIMEOUT, self.upload_once()).await;
+                    return SessionEnd::Cancelled;
                 }
-                () = is_due => self.store(events, wanted).await,
+                () = is_due => self.upload(events, wanted).await,
                 revision = self.changes.next() => match revision {
-                    Ok(revision) => self.take(revision),
+                    Ok(revision) => self.add_revision(revision),
                     Err(error) if error.kind == Kind::Compacted => {
-                        Err(End::Broken(self.batch.follows, "later revisions were compacted".to_owned()))
+                        Err(SessionEnd::Broken(self.batch.follows, "later revisions were compacted".to_owned()))
                     }
                     Err(error) => Err(error.into()),
                 },
             };
             let stored = match step {
-                Ok(()) if self.batch.bytes >= self.size_bytes => self.store(events, wanted).await,
+                Ok(()) if self.batch.bytes >= self.size_bytes => self.upload(events, wanted).await,
                 Ok(()) if self.batch.since.is_none() => Ok(()),
                 Ok(()) => continue,
                 Err(end) => Err(end),
@@ -236,13 +240,13 @@ impl Session {
                 return end;
             }
             if events.send(Event::DeltaProgress(DeltaProgress::Through(self.batch.follows))).await.is_err() {
-                return End::Cancelled;
+                return SessionEnd::Cancelled;
             }
         }
     }
 
     /// Adds the changes of one revision to the batch.
-    fn take(&mut self, changes: Vec<Change>) -> Result<(), End> {
+    fn add_revision(&mut self, changes: Vec<Change>) -> Result<(), SessionEnd> {
         let Some(revision) = changes.first().map(|change| change.revision) else { return Ok(()) };
         let at = self.joint.revision();
         let records = changes.into_iter().zip(0..).map(|(Change { revision, deletion, record, .. }, change)| Record {
@@ -253,28 +257,31 @@ impl Session {
         if revision <= at && self.batch.records.is_empty() {
             // The last stored revision is replayed to compute its digest. Some etcd versions wrongly send older ones
             // too.
-            records.filter(|record| record.position.revision == at).for_each(|record| self.joint.note(&record));
+            records.filter(|record| record.position.revision == at).for_each(|record| self.joint.add(&record));
             self.batch.joint = self.joint.digest();
             return Ok(());
         }
         if revision.0 != at.0 + 1 {
-            return Err(End::Broken(self.batch.follows, format!("the watch jumped from revision {at} to {revision}")));
+            return Err(SessionEnd::Broken(
+                self.batch.follows,
+                format!("the watch jumped from revision {at} to {revision}"),
+            ));
         }
         if self.stored.take().is_some_and(|stored| stored != self.batch.joint) {
-            return Err(End::Broken(at, format!("revision {at} differs from the stored delta")));
+            return Err(SessionEnd::Broken(at, format!("revision {at} differs from the stored delta")));
         }
         for record in records {
-            self.joint.note(&record);
+            self.joint.add(&record);
             self.batch.bytes += record.value.len();
             self.batch.records.push(record);
         }
         self.batch.since.get_or_insert_with(Instant::now);
-        self.batch.known_at = Timestamp::now();
+        self.batch.last_change_at = Timestamp::now();
         Ok(())
     }
 
     /// Uploads the batch, retrying until it succeeds or until [`FLUSH_TIMEOUT`] after the writer is stopped.
-    async fn store(&mut self, events: &mpsc::Sender<Event>, wanted: &mut Wanted) -> Result<(), End> {
+    async fn upload(&mut self, events: &mpsc::Sender<Event>, wanted: &mut RecordingReceiver) -> Result<(), SessionEnd> {
         let recording = self.recording;
         let cost = self.batch.bytes + self.batch.records.len() * CHANGE_COST_BYTES;
         let deadline = async {
@@ -282,24 +289,24 @@ impl Session {
             tokio::time::sleep(FLUSH_TIMEOUT).await;
         };
         let stored = async {
-            let mut pause = Duration::from_millis(100);
-            while let Err(end) = self.store_once().await {
-                let End::Failed(error) = end else { return Err(end) };
+            let mut delay = Duration::from_millis(100);
+            while let Err(end) = self.upload_once().await {
+                let SessionEnd::Failed(error) = end else { return Err(end) };
                 tracing::debug!(error, "failed to upload delta; retrying");
                 let _ = events.send(Event::DeltaProgress(DeltaProgress::Stalled(self.batch.follows, error))).await;
-                tokio::time::sleep(pause).await;
-                pause = (pause * 2).min(RETRY_DELAY);
+                tokio::time::sleep(delay).await;
+                delay = (delay * 2).min(RETRY_DELAY);
             }
             let _ = events.send(Event::DeltaProgress(DeltaProgress::Uploaded(cost as u64))).await;
             Ok(())
         };
         tokio::select! {
             stored = stored => stored,
-            () = deadline => Err(End::Cancelled),
+            () = deadline => Err(SessionEnd::Cancelled),
         }
     }
 
-    async fn store_once(&mut self) -> Result<(), End> {
+    async fn upload_once(&mut self) -> Result<(), SessionEnd> {
         if self.batch.records.is_empty() && self.packed.is_none() {
             return Ok(());
         }
@@ -313,23 +320,23 @@ impl Session {
         Ok(())
     }
 
-    async fn pack(&mut self) -> Result<Packed, End> {
+    async fn pack(&mut self) -> Result<EncodedDelta, SessionEnd> {
         let leases = self.new_leases().await?;
         self.leases.extend(leases.iter().map(|lease| lease.id));
-        let Batch { follows, joint, known_at, .. } = self.batch;
-        let segment = Segment { follows, joint, leases, records: std::mem::take(&mut self.batch.records) };
+        let Batch { follows, joint, last_change_at: known_at, .. } = self.batch;
+        let segment = Delta { follows, joint, leases, records: std::mem::take(&mut self.batch.records) };
         self.writer.pack(segment, known_at).await.map_err(|error| self.classify(&error))
     }
 
-    fn classify(&self, error: &WriteError) -> End {
+    fn classify(&self, error: &WriteError) -> SessionEnd {
         match error.disposition() {
-            Disposition::Fatal => End::Broken(self.batch.follows, chain(error)),
-            _ => End::Failed(chain(error)),
+            Disposition::Fatal => SessionEnd::Broken(self.batch.follows, chain(error)),
+            _ => SessionEnd::Failed(chain(error)),
         }
     }
 
     /// Returns the leases that the batch refers to and that are not stored yet.
-    async fn new_leases(&mut self) -> Result<Vec<Lease>, End> {
+    async fn new_leases(&mut self) -> Result<Vec<Lease>, SessionEnd> {
         // Revoking a lease deletes its keys, and its ID can then be reused.
         if self.leases.len() > MAX_LEASES || self.batch.records.iter().any(|record| record.deletion) {
             self.leases.clear();
@@ -348,7 +355,7 @@ impl Session {
 }
 
 /// Waits until the plan stops the writer, or moves it to another cluster.
-async fn cancelled(wanted: &mut Wanted, recording: Recording) {
-    let is_other = |now: &Option<Recording>| now.is_none_or(|now| now.place != recording.place);
+async fn cancelled(wanted: &mut RecordingReceiver, recording: DeltaStream) {
+    let is_other = |now: &Option<DeltaStream>| now.is_none_or(|now| now.place != recording.place);
     let _ = wanted.wait_for(is_other).await;
 }

@@ -1,22 +1,22 @@
 //! The events that observers and the executor send to the reconciler.
 
-use crate::admin::order::{Receipt, Request};
-use crate::metrics::Drilled;
+use crate::admin::order::{Request, SnapshotReceipt};
+use crate::metrics::RecordedDrill;
 use e2d_core::action::Action;
 use e2d_core::auth::AuthState;
 use e2d_core::cloud::Listing;
 use e2d_core::divergence::HashReport;
 use e2d_core::id::{ClusterId, MemberId, NodeId, Revision};
-use e2d_core::interview::Testimony;
+use e2d_core::interview::StartupReply;
 use e2d_core::lifecycle::Readiness;
 use e2d_core::lineage::LaunchInfo;
 use e2d_core::liveness::LivenessRecord;
-use e2d_core::observe::{DataDir, Defragmented, ExitCause, Gate, Member, Status, StoreView, Trouble};
+use e2d_core::observe::{DataDir, Defragmented, ExitCause, Gate, Member, Status, StorePollError, StoreView};
 use e2d_core::plan::Track;
 use e2d_core::time::Moment;
 use e2d_core::version::{Release, Server};
-use e2d_core::word::{KvHash, Space};
-use e2d_gossip::{Incoming, View};
+use e2d_core::word::{DatabaseSize, KvHash};
+use e2d_gossip::{IncomingRequest, View};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
@@ -38,14 +38,14 @@ pub(super) enum Event {
     Exited(ExitCause),
     Store {
         /// The sequence number of the latest poll request when this poll started.
-        asked: u64,
-        poll: Box<Result<StorePoll, Trouble>>,
+        request_seq: u64,
+        poll: Box<Result<StorePoll, StorePollError>>,
     },
     /// A cluster's liveness record was polled, starting at `at`.
     Liveness {
         cluster: ClusterId,
         at: Moment,
-        poll: Result<LivenessRecord, Trouble>,
+        poll: Result<LivenessRecord, StorePollError>,
     },
     /// This machine's name at the cloud provider.
     Machine(String),
@@ -70,9 +70,9 @@ pub(super) enum Event {
     TerminationCancelled,
     Gossip(Arc<View>),
     /// A peer asks for a startup check, which detects a rolled-back disk.
-    Question(Incoming),
+    StartupCheck(IncomingRequest),
     /// A peer answered this node's startup check.
-    Testimony(NodeId, Testimony),
+    StartupReply(NodeId, StartupReply),
     /// The revision in the stopped etcd's database, if it is readable. It precedes [`Event::Data`].
     DiskRevision(Option<Revision>),
     /// The data directory was inspected.
@@ -141,11 +141,11 @@ pub(super) struct StorePoll {
     /// The time span of the backups. For display only.
     pub(super) restorable: Option<crate::admin::v1::Restorable>,
     /// The last restore drill of this lineage.
-    pub(super) drilled: Option<Drilled>,
+    pub(super) drilled: Option<RecordedDrill>,
     /// The number of snapshots beyond the listing limit.
-    pub(super) left_out: u32,
+    pub(super) omitted_snapshots: u32,
     /// The key that signed the lineage object.
-    pub(super) mark: OwnerKey,
+    pub(super) owner_key: OwnerKey,
 }
 
 /// The gossip key that produced the lineage object's owner MAC.
@@ -168,7 +168,7 @@ pub(super) enum Outcome {
     Started(Gate),
     Added(MemberId),
     /// A snapshot was taken and verified.
-    Archived(Box<Receipt>),
+    SnapshotTaken(Box<SnapshotReceipt>),
     /// A final snapshot was compared with the deltas.
     Compared(e2d_backup::segment::Compared),
     Defragmented(Defragmented),
@@ -199,9 +199,9 @@ pub(super) struct EtcdPoll {
     /// Whether the CORRUPT alarm is raised, if etcd responded.
     pub(super) corrupt: Option<bool>,
     /// The members with a NOSPACE alarm, if etcd responded.
-    pub(super) full: Option<BTreeSet<MemberId>>,
+    pub(super) nospace: Option<BTreeSet<MemberId>>,
     /// The database size, if metrics were scraped.
-    pub(super) space: Option<Space>,
+    pub(super) space: Option<DatabaseSize>,
     /// Free space on the data directory's file system.
     pub(super) free_bytes: Option<u64>,
     /// The member list, if there is a quorum.

@@ -5,18 +5,20 @@
 
 use super::context::Context;
 use super::event::Event;
-use crate::admin::{Desk, Responder};
+use crate::admin::{AdminService, Responder};
 use crate::run::code::Code;
 use bytes::Bytes;
 use e2d_core::divergence::HashReport;
-use e2d_core::hold::Order;
+use e2d_core::hold::HoldRequest;
 use e2d_core::id::{BootId, NodeId};
-use e2d_core::interview::{self, Question, Testimony};
+use e2d_core::interview::{self, StartupReply, StartupRequest};
 use e2d_core::lineage::Lineage;
 use e2d_core::observe::World;
 use e2d_core::plan::Plan;
-use e2d_core::word::Word;
-use e2d_gossip::{Gossip, Incoming, Keyring, PeerStatus, Settings, ShellSettings, StartError, State, Timing, View};
+use e2d_core::word::NodeState;
+use e2d_gossip::{
+    Gossip, IncomingRequest, Keyring, PeerStatus, Settings, StartError, State, Timing, TransportSettings, View,
+};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -33,7 +35,7 @@ const HOLD: u8 = 3;
 /// Gossip topic for the node's keyspace hash.
 const HASH: u8 = 4;
 /// The timeout and retry interval of startup checks.
-const ROUND: Duration = Duration::from_secs(2);
+const STARTUP_CHECK_TIMEOUT: Duration = Duration::from_secs(2);
 /// How often seed hostnames are resolved.
 const RESOLVE_INTERVAL: Duration = Duration::from_secs(10);
 
@@ -42,21 +44,26 @@ pub(super) struct GossipHandle {
     context: Arc<Context>,
     events: mpsc::Sender<Event>,
     tasks: TaskTracker,
-    desk: Desk,
+    desk: AdminService,
     session: Option<Session>,
-    asked: Option<(u64, tokio::time::Instant)>,
+    last_startup_check: Option<(u64, tokio::time::Instant)>,
 }
 
 struct Session {
     node: NodeId,
     gossip: Gossip,
     published: BTreeMap<u8, Bytes>,
-    copy: Option<(e2d_core::id::Nonce, Bytes)>,
+    encoded_lineage: Option<(e2d_core::id::Nonce, Bytes)>,
 }
 
 impl GossipHandle {
-    pub(super) fn new(context: Arc<Context>, events: mpsc::Sender<Event>, tasks: TaskTracker, desk: Desk) -> Self {
-        Self { context, events, tasks, desk, session: None, asked: None }
+    pub(super) fn new(
+        context: Arc<Context>,
+        events: mpsc::Sender<Event>,
+        tasks: TaskTracker,
+        desk: AdminService,
+    ) -> Self {
+        Self { context, events, tasks, desk, session: None, last_startup_check: None }
     }
 
     /// Starts a session for the current node ID if there is none. Returns the boot ID of a new session.
@@ -69,22 +76,22 @@ impl GossipHandle {
         let boot = BootId(rand::random::<u64>().max(1));
         let listen = self.context.config.network.gossip();
         let engine = Settings { node, boot, addr: listen, keys: self.context.keyring(), timing: Timing::default() };
-        let settings = ShellSettings { engine, listen, epoch: self.context.epoch() };
+        let settings = TransportSettings { engine, listen, epoch: self.context.epoch() };
         let (gossip, incoming) = Gossip::start(settings).await?;
         self.tasks.spawn(forward_views(gossip.view(), self.events.clone()));
         self.desk.gossip.set(gossip.clone());
         let responder = Responder::new(self.desk.clone(), boot);
-        self.tasks.spawn(forward_questions(incoming, gossip.clone(), responder, self.events.clone()));
+        self.tasks.spawn(forward_queries(incoming, gossip.clone(), responder, self.events.clone()));
         let known = world.recall.addresses.values().filter_map(|addr| addr.parse().ok()).collect();
         self.tasks.spawn(update_seeds(self.context.clone(), gossip.clone(), known));
-        self.session = Some(Session { node, gossip, published: BTreeMap::new(), copy: None });
+        self.session = Some(Session { node, gossip, published: BTreeMap::new(), encoded_lineage: None });
         Ok(Some(boot))
     }
 
     /// Switches to new gossip keys.
     pub(super) async fn rekey(&self, keys: Keyring) {
         if let Some(session) = &self.session {
-            session.gossip.keys(keys).await;
+            session.gossip.set_keys(keys).await;
         }
     }
 
@@ -100,21 +107,21 @@ impl GossipHandle {
         &mut self,
         world: &World,
         plan: &Plan,
-        hold: Option<&Order>,
+        hold: Option<&HoldRequest>,
         hash: Option<&HashReport>,
     ) {
         let Some(session) = &mut self.session else { return };
         let mut items = vec![(NODE_STATE, Bytes::from(plan.word.encode()))];
         if let Some(lineage) = world.lineage() {
-            if session.copy.as_ref().is_none_or(|(nonce, _)| *nonce != lineage.nonce) {
-                session.copy = Some((lineage.nonce, lineage.encode("").into()));
+            if session.encoded_lineage.as_ref().is_none_or(|(nonce, _)| *nonce != lineage.nonce) {
+                session.encoded_lineage = Some((lineage.nonce, lineage.encode("").into()));
                 if world.policy.discovers {
                     self.context
-                        .recorded
+                        .stored_member_addresses
                         .send_replace(member_addresses(lineage, self.context.config.network.gossip().port()));
                 }
             }
-            items.extend(session.copy.iter().map(|(_, copy)| (LINEAGE, copy.clone())));
+            items.extend(session.encoded_lineage.iter().map(|(_, copy)| (LINEAGE, copy.clone())));
         }
         items.extend(hold.map(|hold| (HOLD, hold.encode().into())));
         items.extend(hash.map(|hash| (HASH, hash.encode().into())));
@@ -136,29 +143,31 @@ impl GossipHandle {
     /// Sends the pending startup check to every node that may be a member.
     pub(super) fn send_startup_check(&mut self, world: &World) {
         let (Some(session), Some(interview), Some(place)) = (&self.session, &world.interview, world.state.place) else {
-            self.asked = None;
+            self.last_startup_check = None;
             return;
         };
-        let due = self.asked.is_none_or(|(start, at)| start != interview.start || at.elapsed() >= ROUND);
+        let due = self
+            .last_startup_check
+            .is_none_or(|(start, at)| start != interview.start || at.elapsed() >= STARTUP_CHECK_TIMEOUT);
         if !due {
             return;
         }
-        self.asked = Some((interview.start, tokio::time::Instant::now()));
-        let question = Question { node: session.node, boot: world.me.boot, place, start: interview.start };
+        self.last_startup_check = Some((interview.start, tokio::time::Instant::now()));
+        let question = StartupRequest { node: session.node, boot: world.me.boot, place, start: interview.start };
         let Ok(body) = serde_json::to_vec(&question).map(Bytes::from) else { return };
         for to in check_targets(world) {
             let (gossip, events, body) = (session.gossip.clone(), self.events.clone(), body.clone());
             self.tasks.spawn(async move {
-                let Ok((from, body)) = gossip.ask(to, body, ROUND).await else { return };
-                if let Ok(testimony) = serde_json::from_slice::<Testimony>(&body) {
-                    let _ = events.send(Event::Testimony(from.node, testimony)).await;
+                let Ok((from, body)) = gossip.ask(to, body, STARTUP_CHECK_TIMEOUT).await else { return };
+                if let Ok(testimony) = serde_json::from_slice::<StartupReply>(&body) {
+                    let _ = events.send(Event::StartupReply(from.node, testimony)).await;
                 }
             });
         }
     }
 
     /// Answers a peer's startup check. The caller must have persisted the check first.
-    pub(super) async fn answer(&self, incoming: &Incoming, testimony: &Testimony) {
+    pub(super) async fn answer(&self, incoming: &IncomingRequest, testimony: &StartupReply) {
         let (Some(session), Ok(body)) = (&self.session, serde_json::to_vec(testimony)) else { return };
         session.gossip.answer(incoming, body.into()).await;
     }
@@ -173,8 +182,8 @@ fn member_addresses(lineage: &Lineage, gossip_port: u16) -> BTreeSet<SocketAddr>
 /// Returns the last known addresses of the other members, and those of all visible nodes.
 fn check_targets(world: &World) -> BTreeSet<SocketAddr> {
     let Some(place) = world.state.place else { return BTreeSet::new() };
-    let nodes = interview::fellows(world, &place).nodes;
-    let mut to: BTreeSet<SocketAddr> = world.visible().map(|(_, peer)| peer.addr).collect();
+    let nodes = interview::known_voters(world, &place).nodes;
+    let mut to: BTreeSet<SocketAddr> = world.live_peers().map(|(_, peer)| peer.addr).collect();
     to.extend(nodes.iter().filter_map(|node| world.recall.addresses.get(node)?.parse::<SocketAddr>().ok()));
     to
 }
@@ -186,7 +195,7 @@ pub(super) type PayloadCache = BTreeMap<(NodeId, u8), Bytes>;
 #[derive(Debug, Default)]
 pub(super) struct Received {
     /// Holds and releases.
-    pub(super) holds: Vec<Order>,
+    pub(super) holds: Vec<HoldRequest>,
     /// Keyspace hashes by node.
     pub(super) hashes: Vec<(NodeId, HashReport)>,
 }
@@ -203,7 +212,7 @@ pub(super) fn ingest(world: &mut World, view: &View, cache: &mut PayloadCache) -
     }
     for status in one_per_node(others()).into_values() {
         let peer = status.peer;
-        world.see_peer(peer.node, peer.boot, peer.addr, status.state != State::Down, status.last_heard);
+        world.observe_peer(peer.node, peer.boot, peer.addr, status.state != State::Down, status.last_heard);
     }
     let before = std::mem::take(cache);
     for item in view.items.iter().filter(|item| Some(item.origin) != me) {
@@ -215,15 +224,15 @@ pub(super) fn ingest(world: &mut World, view: &View, cache: &mut PayloadCache) -
         match item.topic {
             NODE_STATE if old && peer.is_some_and(|peer| peer.word.is_some()) => {}
             LINEAGE if old && world.copies.contains_key(&item.origin) => {}
-            NODE_STATE if current => match Word::decode(&item.body) {
-                Ok(state) => world.hear_word(item.origin, state),
+            NODE_STATE if current => match NodeState::decode(&item.body) {
+                Ok(state) => world.observe_peer_state(item.origin, state),
                 Err(error) => tracing::debug!(%error, node = %item.origin, "failed to decode a peer's node state"),
             },
             LINEAGE => match Lineage::decode(&item.body) {
-                Ok((copy, _)) => world.hear_copy(item.origin, copy),
+                Ok((copy, _)) => world.observe_lineage_copy(item.origin, copy),
                 Err(error) => tracing::debug!(%error, node = %item.origin, "failed to decode a peer's lineage object"),
             },
-            HOLD => match Order::decode(&item.body) {
+            HOLD => match HoldRequest::decode(&item.body) {
                 Ok(hold) => received.holds.push(hold),
                 Err(error) => tracing::debug!(%error, node = %item.origin, "failed to decode a peer's hold"),
             },
@@ -244,8 +253,8 @@ pub(super) fn ingest(world: &mut World, view: &View, cache: &mut PayloadCache) -
 /// between its old and new entries.
 fn one_per_node<'a>(peers: impl Iterator<Item = &'a PeerStatus>) -> BTreeMap<NodeId, &'a PeerStatus> {
     let rank = |status: &PeerStatus| {
-        let life = [State::Down, State::Suspect, State::Alive].iter().position(|state| *state == status.state);
-        (life, status.since)
+        let liveness = [State::Down, State::Suspect, State::Alive].iter().position(|state| *state == status.state);
+        (liveness, status.since)
     };
     let mut rows: BTreeMap<NodeId, &PeerStatus> = BTreeMap::new();
     for status in peers {
@@ -267,16 +276,16 @@ async fn forward_views(mut views: tokio::sync::watch::Receiver<Arc<View>>, event
 }
 
 /// Answers relayed admin calls, and passes startup checks to the reconciler.
-async fn forward_questions(
-    mut incoming: mpsc::Receiver<Incoming>,
+async fn forward_queries(
+    mut incoming: mpsc::Receiver<IncomingRequest>,
     gossip: Gossip,
     mut responder: Responder,
     events: mpsc::Sender<Event>,
 ) {
-    while let Some(question) = incoming.recv().await {
-        if let Some(answer) = responder.answer(&question.body) {
-            gossip.answer(&question, answer).await;
-        } else if events.send(Event::Question(question)).await.is_err() {
+    while let Some(query) = incoming.recv().await {
+        if let Some(answer) = responder.answer(&query.body) {
+            gossip.answer(&query, answer).await;
+        } else if events.send(Event::StartupCheck(query)).await.is_err() {
             return;
         }
     }
@@ -288,7 +297,7 @@ async fn update_seeds(context: Arc<Context>, gossip: Gossip, known: BTreeSet<Soc
     let mut names: BTreeMap<String, BTreeSet<SocketAddr>> = BTreeMap::new();
     let mut view = gossip.view();
     let mut discovered = context.discovered.subscribe();
-    let mut recorded = context.recorded.subscribe();
+    let mut recorded = context.stored_member_addresses.subscribe();
     let all = |names: &BTreeMap<String, BTreeSet<SocketAddr>>| -> Vec<SocketAddr> {
         let given = context.config.cluster.seeds().iter().filter_map(|seed| match seed.host {
             SeedHost::Ip(ip) => Some(SocketAddr::new(ip, seed.port)),
@@ -297,12 +306,12 @@ async fn update_seeds(context: Arc<Context>, gossip: Gossip, known: BTreeSet<Soc
         let mut seeds: BTreeSet<SocketAddr> =
             known.iter().copied().chain(given).chain(names.values().flatten().copied()).collect();
         seeds.extend(context.discovered.borrow().iter());
-        seeds.extend(context.recorded.borrow().iter());
+        seeds.extend(context.stored_member_addresses.borrow().iter());
         seeds.into_iter().filter(|seed| *seed != context.config.network.gossip()).collect()
     };
     loop {
         // Use known addresses first, because DNS may be slow or down (S17).
-        gossip.seeds(all(&names)).await;
+        gossip.set_seeds(all(&names)).await;
         for seed in context.config.cluster.seeds() {
             // A name that fails to resolve keeps its previous addresses.
             let SeedHost::Name(name) = &seed.host else { continue };
@@ -313,7 +322,7 @@ async fn update_seeds(context: Arc<Context>, gossip: Gossip, known: BTreeSet<Soc
                 Err(_) => tracing::debug!(name, "timed out resolving seed"),
             }
         }
-        gossip.seeds(all(&names)).await;
+        gossip.set_seeds(all(&names)).await;
         tokio::select! {
             () = tokio::time::sleep(RESOLVE_INTERVAL) => {}
             _ = discovered.changed() => {}

@@ -33,8 +33,8 @@ pub(crate) struct Journal {
 
 impl Journal {
     /// Locates the log in the state directory.
-    pub(crate) fn new(home: &Utf8Path) -> Self {
-        Self { path: home.join("decisions.log") }
+    pub(crate) fn new(state_dir: &Utf8Path) -> Self {
+        Self { path: state_dir.join("decisions.log") }
     }
 
     /// Appends an entry.

@@ -17,7 +17,7 @@ use e2d_etcd::client::TlsSettings;
 use e2d_gossip::{Keyring, MasterSecret};
 use e2d_pki::gossip::SecretError;
 use e2d_pki::inspect::{self, Content};
-use e2d_pki::tls::{self, Live};
+use e2d_pki::tls::{self, LiveIdentity};
 use e2d_pki::{GossipSecret, GossipSecrets, Identity, IdentityError, IdentityFiles, SecretSource, Usage, Validity};
 use e2d_support::error::chain;
 use jiff::Timestamp;
@@ -37,8 +37,8 @@ const PEER: &str = keys::PEER_CERT.decl.name;
 pub(crate) struct Certificates {
     keys: Keys,
     hosts: [(IpAddr, bool); 2],
-    server: Arc<Live>,
-    peer: Arc<Live>,
+    server: Arc<LiveIdentity>,
+    peer: Arc<LiveIdentity>,
     expiries: RwLock<Vec<Certificate>>,
     /// Descriptions of the TLS handshake errors between members that etcd keeps logging.
     rejections: RwLock<Vec<String>>,
@@ -109,7 +109,7 @@ fn load(
         tracing::warn!(what = %warning, reason = %Code::CertificateWarning, "certificate needs attention");
     }
     let usage = if flag == PEER { Usage::ServerAndClient } else { Usage::Server };
-    if let Err(error) = identity.is_accepted(usage, host, now) {
+    if let Err(error) = identity.verify_own_certificate(usage, host, now) {
         let (path, authority, why) = (pair.cert.clone(), keys.ca_cert.clone(), error.to_string());
         if requires_san || !is_san_mismatch(&error) {
             return Err(CertificateError::Refused { flag, path, authority, why });
@@ -139,8 +139,8 @@ impl Certificates {
         is_new: bool,
     ) -> Result<Self, CertificateError> {
         let hosts = [(client_ip, false), (peer_ip, is_new)];
-        let server = Live::new(load(keys, SERVER, &keys.server, hosts[0])?);
-        let peer = Live::new(load(keys, PEER, &keys.peer, hosts[1])?);
+        let server = LiveIdentity::new(load(keys, SERVER, &keys.server, hosts[0])?);
+        let peer = LiveIdentity::new(load(keys, PEER, &keys.peer, hosts[1])?);
         let all = Self {
             keys: keys.clone(),
             hosts,
@@ -207,7 +207,7 @@ impl Certificates {
     }
 
     fn update_expiries(&self) {
-        let leaf = |kind: &str, live: &Live, path: &Utf8Path| {
+        let leaf = |kind: &str, live: &LiveIdentity, path: &Utf8Path| {
             let used = live.current().certificate().validity;
             // etcd reads the file itself, so a certificate that e2d refused to load is still served.
             let stored = validities(path).first().copied().unwrap_or(used);

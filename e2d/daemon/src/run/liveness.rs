@@ -6,11 +6,11 @@ use super::code::Code;
 use super::context::Context;
 use super::event::Event;
 use super::observe::disk;
-use crate::store::trouble;
+use crate::store::classify_error;
 use e2d_backup::segment::Stream;
 use e2d_backup::store::Store;
 use e2d_core::liveness::{self, Duty, LivenessRecord};
-use e2d_core::observe::{Trouble, World};
+use e2d_core::observe::{StorePollError, World};
 use e2d_support::error::chain;
 use std::sync::Arc;
 use std::time::Duration;
@@ -39,8 +39,10 @@ pub(super) async fn run(context: Arc<Context>, events: mpsc::Sender<Event>, mut 
         loop {
             let (poll, is_done) = match tokio::time::timeout(POLL_TIMEOUT, &mut task).await {
                 Ok(Ok(poll)) => (poll, true),
-                Ok(Err(failed)) => (Err(Trouble::Unreachable(failed.to_string())), true),
-                Err(_) => (Err(Trouble::Unreachable(format!("timed out after {} s", POLL_TIMEOUT.as_secs()))), false),
+                Ok(Err(failed)) => (Err(StorePollError::Unreachable(failed.to_string())), true),
+                Err(_) => {
+                    (Err(StorePollError::Unreachable(format!("timed out after {} s", POLL_TIMEOUT.as_secs()))), false)
+                }
             };
             if events.send(Event::Liveness { cluster, at, poll }).await.is_err() {
                 return;
@@ -55,14 +57,14 @@ pub(super) async fn run(context: Arc<Context>, events: mpsc::Sender<Event>, mut 
     }
 }
 
-async fn poll(store: &dyn Store, duty: &Duty) -> Result<LivenessRecord, Trouble> {
+async fn poll(store: &dyn Store, duty: &Duty) -> Result<LivenessRecord, StorePollError> {
     let stream = Stream { epoch: duty.epoch, cluster: duty.cluster };
     let before = std::sync::OnceLock::new();
     let change = |stored: &LivenessRecord| {
         before.get_or_init(|| stored.clone());
         duty.update(stored)
     };
-    let record = e2d_backup::liveness::update(store, stream, change).await.map_err(|error| trouble(&error))?;
+    let record = e2d_backup::liveness::update(store, stream, change).await.map_err(|error| classify_error(&error))?;
     for challenge in record.challenges.iter().filter(|challenge| challenge.answered.contains(&duty.node)) {
         let earlier = before.get().and_then(|before| before.challenge_by(challenge.by));
         if earlier.is_none_or(|earlier| !earlier.answered.contains(&duty.node)) {
@@ -79,7 +81,7 @@ async fn poll(store: &dyn Store, duty: &Duty) -> Result<LivenessRecord, Trouble>
 /// Records that this member has stopped and stored its last delta, so that a restore need not challenge it.
 pub(super) async fn record_shutdown(context: &Context, world: &World) {
     let (Some(store), Some(place)) = (&context.store, world.state.place) else { return };
-    if world.stored().is_none_or(|(stored, _)| stored.claim.nonce != place.claim) {
+    if world.stored_lineage().is_none_or(|(stored, _)| stored.claim.nonce != place.claim) {
         return;
     }
     let Some(revision) = disk::read_revision(context).await else { return };

@@ -8,8 +8,8 @@ use e2d_etcd::durable;
 const FILE: &str = "name";
 
 /// Returns the configured name, else the last configured one, else the hostname.
-pub(super) fn resolve(configured: Option<&Label>, home: &Utf8Path) -> String {
-    if let Some(label) = configured.cloned().or_else(|| saved(home)) {
+pub(super) fn resolve(configured: Option<&Label>, state_dir: &Utf8Path) -> String {
+    if let Some(label) = configured.cloned().or_else(|| saved(state_dir)) {
         return label.to_string();
     }
     let name = rustix::system::uname().nodename().to_string_lossy().into_owned();
@@ -18,14 +18,14 @@ pub(super) fn resolve(configured: Option<&Label>, home: &Utf8Path) -> String {
 }
 
 /// Saves a configured name. Failures are only logged, because a full disk must not prevent startup.
-pub(super) fn save(configured: Option<&Label>, home: &Utf8Path) {
-    if let Some(label) = configured.filter(|label| saved(home).as_ref() != Some(label))
-        && let Err(error) = durable::write(&home.join(FILE), format!("{label}\n").as_bytes())
+pub(super) fn save(configured: Option<&Label>, state_dir: &Utf8Path) {
+    if let Some(label) = configured.filter(|label| saved(state_dir).as_ref() != Some(label))
+        && let Err(error) = durable::write(&state_dir.join(FILE), format!("{label}\n").as_bytes())
     {
         tracing::warn!(%error, reason = %Code::LocalWriteFailed, "failed to save the node name");
     }
 }
 
-fn saved(home: &Utf8Path) -> Option<Label> {
-    value::label(std::fs::read_to_string(home.join(FILE)).ok()?.trim()).ok()
+fn saved(state_dir: &Utf8Path) -> Option<Label> {
+    value::label(std::fs::read_to_string(state_dir.join(FILE)).ok()?.trim()).ok()
 }

@@ -16,7 +16,7 @@ use super::delta_writer;
 use super::event::{Event, Lifecycle};
 use e2d_core::lifecycle::Readiness;
 use e2d_core::liveness::Duty;
-use e2d_core::plan::changes::Recording;
+use e2d_core::plan::changes::DeltaStream;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
@@ -30,7 +30,7 @@ pub(super) struct Observers {
     /// The activity level and the count of membership changes. Any change triggers a poll of etcd.
     pub(super) etcd: watch::Sender<(Activity, u64)>,
     /// What the delta writer should record.
-    pub(super) changes: watch::Sender<Option<Recording>>,
+    pub(super) recording: watch::Sender<Option<DeltaStream>>,
     /// The auth state to record in the backup store.
     pub(super) auth: watch::Sender<Option<auth_recorder::Observed>>,
     /// What to do with the epoch's liveness record.
@@ -79,5 +79,5 @@ pub(super) fn start(
     let lifecycle = watch::Sender::new(Lifecycle::Running(Readiness::Searching));
     #[cfg(feature = "ec2")]
     super::ec2::start(context, events, machines.subscribe(), lifecycle.subscribe(), tasks);
-    Observers { store, etcd, changes, auth, liveness, machines, lifecycle }
+    Observers { store, etcd, recording: changes, auth, liveness, machines, lifecycle }
 }

@@ -18,8 +18,8 @@ use super::context::Context;
 use super::event::Event;
 use super::gossip::{self, GossipHandle};
 use super::observe::{self, Observers};
-use crate::disk::files::Files;
-use crate::metrics::Picture;
+use crate::disk::files::StateFiles;
+use crate::metrics::PublishedState;
 use crate::run::code::Code;
 use e2d_core::action::{Action, Kind, Refusal};
 use e2d_core::id::NodeId;
@@ -47,7 +47,7 @@ const IDLE_TICK: Duration = Duration::from_secs(1);
 /// The maximum number of queued events handled between two plans.
 const EVENT_BATCH: usize = 64;
 /// The interval of systemd watchdog pings. The unit's timeout is one minute.
-const WATCHDOG: Duration = Duration::from_secs(10);
+const WATCHDOG_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Why the reconcile loop returned.
 pub(super) enum LoopExit {
@@ -56,7 +56,7 @@ pub(super) enum LoopExit {
     /// A re-exec was requested. etcd keeps running.
     Reexec,
     /// Operator action is required.
-    Refused(RefusedRun),
+    Refused(RefusedRunError),
     /// Gossip failed to start.
     GossipFailed(e2d_gossip::StartError),
 }
@@ -64,9 +64,9 @@ pub(super) enum LoopExit {
 /// A refusal to run, which exits with code 78.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
-pub(super) struct RefusedRun(pub(super) Refusal);
+pub(super) struct RefusedRunError(pub(super) Refusal);
 
-impl RefusedRun {
+impl RefusedRunError {
     /// Returns the next step for the operator.
     pub(super) fn hint(&self) -> &'static str {
         match self.0 {
@@ -99,7 +99,7 @@ pub(super) struct Reconciler {
     hashes: Hashes,
     forecast: Forecast,
     /// Each peer's latest unanswered startup check.
-    startup_checks: BTreeMap<NodeId, e2d_gossip::Incoming>,
+    startup_checks: BTreeMap<NodeId, e2d_gossip::IncomingRequest>,
 }
 
 /// Signals received from the service manager, and notifications sent to it.
@@ -119,17 +119,17 @@ impl Reconciler {
     /// Creates a reconciler from the persisted state.
     pub(super) fn new(
         context: Arc<Context>,
-        files: Files,
+        files: StateFiles,
         executor: Arc<Executor>,
         observers: Observers,
         gossip: GossipHandle,
-        picture: watch::Sender<Arc<Picture>>,
+        picture: watch::Sender<Arc<PublishedState>>,
     ) -> Self {
-        let Files { identity, state, recall, hold } = files;
+        let StateFiles { identity, state, recall, hold } = files;
         let mut world = World::new(context.now(), context.policy.clone(), context.me.clone(), identity, state, recall);
         if let Some(child) = executor.child() {
             let gate = if child.gate() == e2d_etcd::launch::Gate::Gated { Gate::Gated } else { Gate::Open };
-            world.started(Process::Running { gate, since: context.now() });
+            world.on_etcd_started(Process::Running { gate, since: context.now() });
         }
         Self {
             world,
@@ -141,7 +141,7 @@ impl Reconciler {
             gossip,
             gossip_cache: gossip::PayloadCache::new(),
             service: Service::default(),
-            log: DecisionLog::new(&context.home),
+            log: DecisionLog::new(&context.state_dir),
             metrics: Metrics::new(&context.policy, picture),
             holds: Holds::new(hold, context.now()),
             requests: Requests::default(),
@@ -200,14 +200,14 @@ impl Reconciler {
             self.world.now = self.context.now();
             if let Some(refusal) = self.reconcile().await {
                 self.gossip.leave().await;
-                return LoopExit::Refused(RefusedRun(refusal));
+                return LoopExit::Refused(RefusedRunError(refusal));
             }
         }
     }
 
     /// Pings the systemd watchdog if it is due.
     fn ping_watchdog(&mut self) {
-        if self.world.now.since(self.service.pinged_at) >= WATCHDOG {
+        if self.world.now.since(self.service.pinged_at) >= WATCHDOG_INTERVAL {
             self.service.pinged_at = self.world.now;
             if let Err(error) = sd_notify::notify(&[sd_notify::NotifyState::Watchdog]) {
                 tracing::warn!(%error, reason = %Code::SystemdNotifyFailed, "failed to notify systemd");
@@ -221,22 +221,22 @@ impl Reconciler {
             Event::Versions(event) => self.on_versions(event),
             Event::Exited(cause) => self.on_etcd_exited(cause),
             // The poll predates this node's last write.
-            Event::Store { asked, poll } if asked < self.store_polling.valid_from && poll.is_ok() => {}
-            Event::Store { asked, poll } => {
+            Event::Store { request_seq: asked, poll } if asked < self.store_polling.valid_from && poll.is_ok() => {}
+            Event::Store { request_seq: asked, poll } => {
                 if poll.is_ok() {
                     self.store_polling.completed = asked;
                 }
                 self.on_store_poll(*poll);
             }
-            Event::Liveness { cluster, at, poll } => self.world.see_liveness(cluster, at, poll),
-            Event::DiskRevision(revision) => self.world.see_disk_revision(revision),
-            Event::Data(data) => self.world.see_data(data),
+            Event::Liveness { cluster, at, poll } => self.world.observe_liveness(cluster, at, poll),
+            Event::DiskRevision(revision) => self.world.observe_disk_revision(revision),
+            Event::Data(data) => self.world.observe_data_dir(data),
             Event::Machine(name) => self.world.me.instance = Some(name),
-            Event::Terminated(machines) => self.world.end_machines(machines),
+            Event::Terminated(machines) => self.world.observe_terminated(machines),
             Event::Zone(zone) => self.world.me.zone = Some(zone),
             Event::Zones(zones) => self.world.cloud.zones = Some(zones),
             Event::Launch(launch) => self.world.me.launch = Some(launch),
-            Event::Instances(listing) => self.world.see_instances(listing),
+            Event::Instances(listing) => self.world.observe_instances(listing),
             Event::Terminating { cause, grace } => self.notice_termination(cause, grace),
             Event::TerminationCancelled => self.world.terminating = None,
             Event::Gossip(view) => {
@@ -251,13 +251,13 @@ impl Reconciler {
             }
             Event::Request(request) => self.on_request(request).await,
             Event::LeaderMoved { request, successor, outcome } => self.on_leader_moved(request, successor, outcome),
-            Event::Testimony(witness, testimony) => self.world.hear_testimony(witness, testimony),
-            Event::Question(question) => drop(self.startup_checks.insert(question.from.node, question)),
+            Event::StartupReply(peer, reply) => self.world.observe_startup_reply(peer, reply),
+            Event::StartupCheck(check) => drop(self.startup_checks.insert(check.from.node, check)),
             Event::Done { track, action, outcome } => self.on_action_done(track, &action, &outcome),
             Event::Hashed { hash, took } => self.on_hashed(hash, took),
-            Event::DeltaProgress(recorded) => self.on_delta_progress(recorded),
+            Event::DeltaProgress(progress) => self.on_delta_progress(progress),
             Event::Reload => self.reload().await,
-            Event::Restoring(bytes) => self.world.restoring(Some(bytes)),
+            Event::Restoring(bytes) => self.world.on_restore_progress(Some(bytes)),
             Event::Reexec => self.service.reexec = !self.service.exiting,
             Event::Stop => self.exit(),
         }
@@ -302,7 +302,7 @@ impl Reconciler {
     async fn reconcile(&mut self) -> Option<Refusal> {
         self.world.entropy = rand::random();
         self.follow_lifecycle();
-        self.context.programs.select(e2d_core::upgrade::select(&self.world));
+        self.context.binaries.select(e2d_core::upgrade::select(&self.world));
         let plan = plan::plan(&self.world);
         let (order, hash) = (self.holds.current(self.world.now), self.own_hash());
         self.gossip.publish(&self.world, &plan, order.as_ref(), hash.as_ref()).await;
@@ -311,15 +311,15 @@ impl Reconciler {
         self.track_backup_lag(plan.recording);
         self.update_degraded(&plan.report);
         self.publish(&plan.report);
-        let acts: Vec<(Track, Action)> = plan.acts().map(|(track, action)| (track, action.clone())).collect();
-        self.observers.changes.send_if_modified(|before| std::mem::replace(before, plan.recording) != plan.recording);
+        let actions: Vec<(Track, Action)> = plan.actions().map(|(track, action)| (track, action.clone())).collect();
+        self.observers.recording.send_if_modified(|before| std::mem::replace(before, plan.recording) != plan.recording);
         let awaits_listing = self.awaits_listing(plan.node.as_ref());
         let Plan { look_every, report, .. } = plan;
         self.log_waits(&report);
         self.log_quota_exceeded(&report);
         self.poll_for_new_lineage();
         self.pace_etcd_polling(&report);
-        let suspects = safety::doubted_machines(&self.world);
+        let suspects = safety::suspect_instances(&self.world);
         self.observers.machines.send_if_modified(|before| std::mem::replace(before, suspects.clone()) != suspects);
         self.pace_store_polling(look_every);
         let duty = e2d_core::liveness::duty(&self.world);
@@ -328,7 +328,7 @@ impl Reconciler {
         let mut names = decisions.map(|line| line.decision);
         // Operator requests take precedence over planned actions.
         self.start_requests();
-        for (track, action) in acts {
+        for (track, action) in actions {
             let name = names.next().unwrap_or_default();
             // Exiting during a start would leave etcd unsupervised.
             if let Action::Refuse { why } = action {

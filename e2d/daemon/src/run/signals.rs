@@ -38,7 +38,7 @@ impl Signals {
     }
 
     /// Blocks signals until after the re-exec, and re-raises an unhandled stop. A re-exec implies a reload.
-    pub(super) fn keep(&self) {
+    pub(super) fn block_for_reexec(&self) {
         let kept = SigSet::from_iter(ALL).thread_block().and_then(|()| {
             let stop = self.received().any(|signal| matches!(to_event(signal), Event::Stop));
             if stop { raise(Signal::SIGTERM) } else { Ok(()) }

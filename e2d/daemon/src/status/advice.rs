@@ -3,7 +3,7 @@
 use crate::auth::NEEDS_CREDENTIALS;
 use e2d_core::auth::AuthVeto;
 use e2d_core::id::{Epoch, LineageId, NodeId};
-use e2d_core::lineage::Recorded;
+use e2d_core::lineage::StoredMember;
 use e2d_core::observe::World;
 use e2d_core::plan::Verdict;
 use e2d_core::quorum;
@@ -24,9 +24,9 @@ fn remedies(world: &World, reason: &Reason) -> Vec<String> {
     let one = |text: &str| vec![text.to_owned()];
     match reason {
         Reason::AnswersMissing { away, .. } if !away.is_empty() => {
-            away.iter().filter_map(|node| reattach(world, *node)).chain(majority(world, away)).collect()
+            away.iter().filter_map(|node| reattach(world, *node)).chain(quorum_advice(world, away)).collect()
         }
-        Reason::NoQuorum | Reason::AnswersMissing { .. } | Reason::NotProvedGone(_) => majority(world, &[]),
+        Reason::NoQuorum | Reason::AnswersMissing { .. } | Reason::NotProvedGone(_) => quorum_advice(world, &[]),
         Reason::QuorumAtRisk { .. } => {
             one("restart an unreachable voter first; e2d makes no membership change that would lose quorum")
         }
@@ -116,7 +116,7 @@ fn competing_histories(world: &World, reason: &Reason) -> Vec<String> {
     match reason {
         Reason::ClusterAlive { .. } => {
             let unreachable = world.lineage().into_iter().flat_map(|lineage| &lineage.members).filter(|member| {
-                member.node != world.node() && !world.visible().any(|(node, _)| Some(node) == member.node)
+                member.node != world.node() && !world.live_peers().any(|(node, _)| Some(node) == member.node)
             });
             let lost = unreachable.map(|member| format!("--lost {}", member.member)).collect::<Vec<_>>().join(" ");
             vec![
@@ -136,7 +136,7 @@ fn competing_histories(world: &World, reason: &Reason) -> Vec<String> {
             format!("to keep epoch {newer} instead: `e2d recover --quarantine --yes --no-wait` on each of these nodes"),
         ],
         // With `--lineage`, there is no lineage object that could hold a restore request.
-        Reason::BackupsConflict { snapshot, .. } if world.stored().is_none() => {
+        Reason::BackupsConflict { snapshot, .. } if world.stored_lineage().is_none() => {
             vec![format!("to keep the backups up to the gap, move snapshot {snapshot} out of the backup store")]
         }
         Reason::BackupsConflict { snapshot, left, .. } => {
@@ -153,30 +153,30 @@ fn competing_histories(world: &World, reason: &Reason) -> Vec<String> {
 /// Lists the lineages that have snapshots in the store, excluding imports.
 fn lineages(world: &World) -> BTreeSet<LineageId> {
     let view = || world.store_view().into_iter();
-    let archives = view().flat_map(|view| &view.archives).filter(|archive| archive.epoch > Epoch(0));
-    let closed = view().flat_map(|view| &view.closed).filter_map(|archive| archive.lineage);
-    archives.map(|archive| archive.lineage).chain(closed).collect()
+    let snapshots = view().flat_map(|view| &view.archives).filter(|archive| archive.epoch > Epoch(0));
+    let unreadable = view().flat_map(|view| &view.closed).filter_map(|archive| archive.lineage);
+    snapshots.map(|archive| archive.lineage).chain(unreadable).collect()
 }
 
 /// Advises where to return a disk that is attached to another machine.
 fn reattach(world: &World, node: NodeId) -> Option<String> {
-    let home = &world.lineage()?.recorded(node)?.peer_url;
+    let home = &world.lineage()?.stored_member(node)?.peer_url;
     Some(format!("reattach the disk of node {node} to the machine at {home}"))
 }
 
 /// Lists the unreachable members and how many of them a quorum needs. The disks in `moved` may be clones, so they do
 /// not count as reachable.
-fn majority(world: &World, moved: &[NodeId]) -> Vec<String> {
+fn quorum_advice(world: &World, moved: &[NodeId]) -> Vec<String> {
     let Some(lineage) = world.lineage() else { return Vec::new() };
-    let is_moved = |member: &&Recorded| member.node.is_some_and(|node| moved.contains(&node));
-    let is_reachable = |member: &&Recorded| {
+    let is_moved = |member: &&StoredMember| member.node.is_some_and(|node| moved.contains(&node));
+    let is_reachable = |member: &&StoredMember| {
         let own = member.node.is_some() && member.node == world.node();
         let alive = || member.node.and_then(|node| world.peers.get(&node)).is_some_and(|peer| peer.alive);
         own || alive() && !is_moved(member)
     };
     let total = lineage.members.len();
     let present = lineage.members.iter().filter(is_reachable).count();
-    let lost: Vec<&Recorded> =
+    let lost: Vec<&StoredMember> =
         lineage.members.iter().filter(|member| !is_reachable(member) && !is_moved(member)).collect();
     if lost.is_empty() || quorum::reached(present, total) {
         return Vec::new();
@@ -200,7 +200,7 @@ fn majority(world: &World, moved: &[NodeId]) -> Vec<String> {
         return lines;
     }
     let newest = world.store_view().and_then(|view| {
-        let verified = view.archives.iter().filter(|archive| archive.verified && archive.counts_for(lineage));
+        let verified = view.archives.iter().filter(|archive| archive.verified && archive.is_usable_for(lineage));
         verified.map(|archive| (archive.epoch, archive.reaches)).max()
     });
     let backups = newest.map_or_else(

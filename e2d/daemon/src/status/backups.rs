@@ -1,12 +1,12 @@
 //! Summarizes the snapshots and the latest restore drill in a backup store.
 
 use crate::admin::v1;
-use crate::metrics::Drilled;
-use e2d_backup::archive::{DrillResult, Took};
-use e2d_backup::catalogue::{Contents, Listed};
+use crate::metrics::RecordedDrill;
+use e2d_backup::archive::{DrillResult, DrillTimings};
+use e2d_backup::catalogue::{Contents, ListedSnapshot};
 use e2d_core::id::LineageId;
 use e2d_core::lineage::Lineage;
-use e2d_core::observe::ArchiveSeen;
+use e2d_core::observe::SnapshotInfo;
 use jiff::Timestamp;
 use std::time::Duration;
 
@@ -14,25 +14,25 @@ use std::time::Duration;
 const CLOCK_SKEW: Duration = Duration::from_mins(1);
 
 /// The absolute time between two timestamps, so that a clock set back does not postpone periodic work indefinitely.
-fn apart(one: Timestamp, other: Timestamp) -> Duration {
+fn abs_difference(one: Timestamp, other: Timestamp) -> Duration {
     one.duration_since(other).unsigned_abs()
 }
 
 /// Returns a drill's age for scheduling. A drill dated in the future has an unknown age, so the next one is due.
 pub(crate) fn drill_age(now: Timestamp, ended_at: Timestamp) -> Duration {
-    if is_in_future(ended_at, now) { Duration::MAX } else { apart(now, ended_at) }
+    if is_in_future(ended_at, now) { Duration::MAX } else { abs_difference(now, ended_at) }
 }
 
 fn is_in_future(time: Timestamp, now: Timestamp) -> bool {
-    time > now && apart(time, now) > CLOCK_SKEW
+    time > now && abs_difference(time, now) > CLOCK_SKEW
 }
 
 /// Finds the latest restore drill of a lineage. A drill dated in the future counts only if it restored newer data.
-pub(crate) fn last_drill(contents: &Contents, owner: Option<LineageId>, now: Timestamp) -> Option<Drilled> {
+pub(crate) fn last_drill(contents: &Contents, owner: Option<LineageId>, now: Timestamp) -> Option<RecordedDrill> {
     let ours = contents.archives.iter().filter(|listed| owner == Some(listed.archive.manifest.lineage));
     let drilled = ours.filter_map(|listed| {
         let (archive, drill) = (&listed.archive, listed.drill.clone()?);
-        Some(Drilled { archive: archive.id, epoch: archive.manifest.epoch, drill })
+        Some(RecordedDrill { archive: archive.id, epoch: archive.manifest.epoch, drill })
     });
     let (future, past): (Vec<_>, Vec<_>) = drilled.partition(|drilled| is_in_future(drilled.drill.ended_at, now));
     let latest = past.into_iter().max_by_key(|drilled| drilled.drill.ended_at);
@@ -42,11 +42,11 @@ pub(crate) fn last_drill(contents: &Contents, owner: Option<LineageId>, now: Tim
 
 /// Finds the time span of a lineage's verified snapshots and their deltas.
 pub(crate) fn restorable(contents: &Contents, owner: Option<&Lineage>) -> Option<v1::Restorable> {
-    let counts = |seen: &ArchiveSeen| seen.verified && owner.is_none_or(|lineage| seen.counts_for(lineage));
-    let all = contents.archives.iter().zip(crate::store::archives(contents));
+    let counts = |seen: &SnapshotInfo| seen.verified && owner.is_none_or(|lineage| seen.is_usable_for(lineage));
+    let all = contents.archives.iter().zip(crate::store::snapshots(contents));
     let usable = all.filter(|(_, seen)| counts(seen));
     // Rounded up, because `restore --at` only uses a snapshot taken at or before that time.
-    let taken = |listed: &Listed| listed.archive.manifest.created_at.as_second() + 1;
+    let taken = |listed: &ListedSnapshot| listed.archive.manifest.created_at.as_second() + 1;
     let (oldest, _) = usable.clone().min_by_key(|(listed, _)| taken(listed))?;
     let (newest, seen) = usable.max_by_key(|(listed, seen)| (seen.epoch, seen.reaches, taken(listed)))?;
     let deltas = contents.ways.get(&newest.stream()).filter(|_| seen.reaches > seen.revision);
@@ -58,9 +58,9 @@ pub(crate) fn restorable(contents: &Contents, owner: Option<&Lineage>) -> Option
 }
 
 /// Converts a drill to its API message.
-pub(super) fn drill_status(drilled: &Drilled, now: Timestamp) -> v1::Drill {
-    let Drilled { archive, drill, .. } = drilled;
-    let seconds = |part: fn(&Took) -> u64| match &drill.result {
+pub(super) fn drill_status(drilled: &RecordedDrill, now: Timestamp) -> v1::Drill {
+    let RecordedDrill { archive, drill, .. } = drilled;
+    let seconds = |part: fn(&DrillTimings) -> u64| match &drill.result {
         DrillResult::Equal(took) => Some(Duration::from_millis(part(took)).as_secs_f64()),
         DrillResult::Failed { .. } => None,
     };
@@ -68,8 +68,8 @@ pub(super) fn drill_status(drilled: &Drilled, now: Timestamp) -> v1::Drill {
         archive: archive.to_string(),
         revision: drill.revision.0,
         node: drill.by.to_string(),
-        age_seconds: apart(now, drill.ended_at).as_secs(),
-        fault: drill.fault().unwrap_or_default().to_owned(),
+        age_seconds: abs_difference(now, drill.ended_at).as_secs(),
+        fault: drill.failure_reason().unwrap_or_default().to_owned(),
         fetch_seconds: seconds(|took| took.fetch_ms),
         restore_seconds: seconds(|took| took.restore_ms),
         start_seconds: seconds(|took| took.start_ms),
@@ -77,8 +77,8 @@ pub(super) fn drill_status(drilled: &Drilled, now: Timestamp) -> v1::Drill {
 }
 
 /// Summarizes the snapshots of a lineage, or all snapshots if the lineage is unknown.
-pub(super) fn summary(archives: &[ArchiveSeen], owner: Option<&Lineage>) -> v1::Store {
-    let ours = || archives.iter().filter(|archive| owner.is_none_or(|lineage| archive.counts_for(lineage)));
+pub(super) fn summary(archives: &[SnapshotInfo], owner: Option<&Lineage>) -> v1::Store {
+    let ours = || archives.iter().filter(|archive| owner.is_none_or(|lineage| archive.is_usable_for(lineage)));
     let verified = || ours().filter(|archive| archive.verified);
     let newest = verified().max_by_key(|archive| (archive.epoch, archive.revision));
     v1::Store {
@@ -108,9 +108,9 @@ mod tests {
     fn last(drills: &[(i64, i64)], now: i64) -> i64 {
         let archive = Manifest::decode(include_bytes!("../../../backup/tests/data/golden/manifest-v1.json")).unwrap();
         let listed = |&(revision, at): &(i64, i64)| {
-            let result = DrillResult::Equal(Took::default());
+            let result = DrillResult::Equal(DrillTimings::default());
             let drill = Some(Drill { ended_at: hour(at), by: NodeId(1), revision: Revision(revision), result });
-            Listed { archive: archive.clone(), verified: None, drill, unread: None }
+            ListedSnapshot { archive: archive.clone(), verified: None, drill, unread: None }
         };
         let contents = Contents { archives: drills.iter().map(listed).collect(), ..Contents::default() };
         last_drill(&contents, Some(archive.manifest.lineage), hour(now)).unwrap().drill.ended_at.as_second() / 3600

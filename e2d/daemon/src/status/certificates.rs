@@ -15,7 +15,7 @@ const CA: &str = "authority";
 pub(crate) fn problems(certificates: &[Certificate], now: Timestamp) -> Vec<Health> {
     let problem = |certificate: &Certificate| {
         let code = match certificate.not_after_seconds - now.as_second() {
-            _ if is_early(certificate, now) => Code::CertificateNotYetValid,
+            _ if is_not_yet_valid(certificate, now) => Code::CertificateNotYetValid,
             ..0 => Code::CertificateExpired,
             0..EXPIRY_SECONDS => Code::CertificateExpiring,
             _ => return None,
@@ -33,7 +33,7 @@ pub(crate) fn problems(certificates: &[Certificate], now: Timestamp) -> Vec<Heal
     certificates.iter().filter_map(problem).collect()
 }
 
-fn is_early(certificate: &Certificate, now: Timestamp) -> bool {
+fn is_not_yet_valid(certificate: &Certificate, now: Timestamp) -> bool {
     now.as_second() < certificate.not_before_seconds
 }
 
@@ -41,7 +41,7 @@ fn is_early(certificate: &Certificate, now: Timestamp) -> bool {
 pub(super) fn describe(certificate: &Certificate, now: Timestamp) -> String {
     let Certificate { kind, path, not_after, not_after_seconds, not_before_seconds } = certificate;
     let kind = if kind == CA { "CA" } else { kind };
-    if is_early(certificate, now) {
+    if is_not_yet_valid(certificate, now) {
         let start = Timestamp::from_second(*not_before_seconds).unwrap_or(Timestamp::MAX);
         return format!("the {kind} certificate is not valid before {start}, and the clock shows {now:.0}: {path}");
     }

@@ -1,8 +1,8 @@
 //! Converts core types to the API messages that live and offline status share.
 
 use crate::admin::v1;
-use e2d_core::ending::Next;
-use e2d_core::lineage::{Lineage, LineageState, Recorded};
+use e2d_core::ending::AfterPause;
+use e2d_core::lineage::{Lineage, LineageState, StoredMember};
 use std::fmt::Display;
 
 pub(super) fn condition(reason: impl Display, message: impl Into<String>) -> v1::Condition {
@@ -24,12 +24,12 @@ pub(super) fn lineage(object: &Lineage) -> v1::Lineage {
 
 /// Returns the requested pause. The state alone does not identify one: restores and recoveries pass through it too.
 pub(super) fn pause(object: &Lineage) -> Option<v1::Pause> {
-    let request = object.ending.as_ref().filter(|request| request.next == Next::Rest)?;
+    let request = object.ending.as_ref().filter(|request| request.next == AfterPause::Rest)?;
     Some(v1::Pause { requested_by: request.by.clone(), complete: object.state == LineageState::Paused })
 }
 
 /// Converts an entry of a saved member list.
-pub(super) fn remembered(recorded: &Recorded) -> v1::Member {
+pub(super) fn remembered(recorded: &StoredMember) -> v1::Member {
     v1::Member {
         id: recorded.member.to_string(),
         peer_url: recorded.peer_url.clone(),

@@ -2,7 +2,7 @@
 
 use crate::run::code::Code;
 use camino::{Utf8Path, Utf8PathBuf};
-use e2d_core::memory::{self, DecodeError, Identity, Recall};
+use e2d_core::memory::{self, DecodeError, Identity, SavedClusterState};
 use e2d_terminal::exit::{Exit, Failure};
 use serde::de::DeserializeOwned;
 use std::io;
@@ -16,7 +16,7 @@ enum DiskError {
 }
 
 /// Reads the saved member list and lineage; empty if the node never ran.
-pub(crate) fn recall(data_dir: &Utf8Path) -> Result<Recall, Failure> {
+pub(crate) fn recall(data_dir: &Utf8Path) -> Result<SavedClusterState, Failure> {
     Ok(read(data_dir, "seen")?.unwrap_or_default())
 }
 
@@ -28,11 +28,11 @@ pub(crate) fn identity(data_dir: &Utf8Path) -> Result<Option<Identity>, Failure>
 /// Reports an I/O error on a state file.
 pub(crate) fn unreadable(path: Utf8PathBuf, source: io::Error) -> Failure {
     let hint = "run this command as root or as the daemon's user";
-    Failure::advise(DiskError::Read { path, source }, hint).reason(Code::StateFileUnreadable)
+    Failure::failed_with_hint(DiskError::Read { path, source }, hint).reason(Code::StateFileUnreadable)
 }
 
 fn read<T: DeserializeOwned>(data_dir: &Utf8Path, name: &str) -> Result<Option<T>, Failure> {
-    let path = e2d_etcd::datadir::home(data_dir).join(name);
+    let path = e2d_etcd::datadir::state_dir(data_dir).join(name);
     let bytes = match std::fs::read(&path) {
         Ok(bytes) => bytes,
         Err(error) if matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::NotADirectory) => {

@@ -79,14 +79,20 @@ pub(crate) fn assess(reply: &StatusReply, now: Timestamp) -> Health {
 /// Lists all problems, the most severe first.
 pub(crate) fn problems(reply: &StatusReply, now: Timestamp) -> Vec<Health> {
     let mut found: Vec<Health> = daemon(reply).into_iter().chain(alarms(reply)).chain(outage(reply)).collect();
-    found.extend(reply.waiting.iter().filter(|wait| is(wait, HARMFUL_WAITS)).map(|wait| of(DEGRADED, wait, reply)));
+    found.extend(
+        reply
+            .waiting
+            .iter()
+            .filter(|wait| has_code(wait, HARMFUL_WAITS))
+            .map(|wait| from_condition(DEGRADED, wait, reply)),
+    );
     // A rejected certificate comes before the unhealthy member that it explains.
     let (rejected, degraded): (Vec<_>, Vec<_>) =
-        reply.degraded.iter().partition(|condition| is(condition, &[Run::PeerCertificateRejected]));
-    found.extend(rejected.into_iter().map(|condition| of(DEGRADED, condition, reply)));
+        reply.degraded.iter().partition(|condition| has_code(condition, &[Run::PeerCertificateRejected]));
+    found.extend(rejected.into_iter().map(|condition| from_condition(DEGRADED, condition, reply)));
     found.extend(membership(reply));
     found.extend(reply.store.iter().flat_map(backups));
-    found.extend(degraded.into_iter().map(|condition| of(DEGRADED, condition, reply)));
+    found.extend(degraded.into_iter().map(|condition| from_condition(DEGRADED, condition, reply)));
     for failure in reply.failures.iter().filter(|failure| failure.retrying && failure.count >= PERSISTENT_FAILURES) {
         let message = format!("{} consecutive failures; last error: {}", failure.count, failure.message);
         found.push(health(DEGRADED, &failure.reason, message, WHY));
@@ -104,17 +110,17 @@ fn health(state: &str, reason: impl Display, message: impl Into<String>, next: &
     Health { state: state.to_owned(), reason: format!("{reason}"), message: message.into(), next: next.to_owned() }
 }
 
-fn of(state: &str, condition: &Condition, reply: &StatusReply) -> Health {
-    health(state, &condition.reason, &condition.message, next(condition, reply))
+fn from_condition(state: &str, condition: &Condition, reply: &StatusReply) -> Health {
+    health(state, &condition.reason, &condition.message, next_command(condition, reply))
 }
 
-fn is(condition: &Condition, codes: &[impl Display]) -> bool {
+fn has_code(condition: &Condition, codes: &[impl Display]) -> bool {
     codes.iter().any(|code| code.to_string() == condition.reason)
 }
 
 /// Returns whether this node is a spare: the cluster has all its members, or the node was drained.
 fn is_spare(reply: &StatusReply) -> bool {
-    reply.waiting.iter().any(|wait| is(wait, &[Core::ClusterFull, Core::NodeDrained]))
+    reply.waiting.iter().any(|wait| has_code(wait, &[Core::ClusterFull, Core::NodeDrained]))
 }
 
 fn serving_peers(reply: &StatusReply) -> usize {
@@ -150,7 +156,7 @@ pub(super) fn stalled(age: u64) -> String {
 fn alarms(reply: &StatusReply) -> impl Iterator<Item = Health> {
     reply.alarms.iter().map(|alarm| {
         let (code, cause) = match alarm.as_str() {
-            "NOSPACE" if reply.waiting.iter().any(|wait| is(wait, &[Core::QuotaExceeded])) => {
+            "NOSPACE" if reply.waiting.iter().any(|wait| has_code(wait, &[Core::QuotaExceeded])) => {
                 (Core::QuotaExceeded.to_string(), "delete keys or raise the quota")
             }
             "NOSPACE" => (Run::NoSpaceAlarm.to_string(), "a database reached its quota"),
@@ -174,11 +180,11 @@ fn outage(reply: &StatusReply) -> Option<Health> {
         let lost = || health(UNAVAILABLE, Core::QuorumLost, message, "e2d status  # on a member");
         return (serving_peers(reply) == 0).then(lost);
     }
-    let degraded = |code: Run| reply.degraded.iter().find(|condition| is(condition, &[code]));
+    let degraded = |code: Run| reply.degraded.iter().find(|condition| has_code(condition, &[code]));
     // A joining member that its peers reject crash-loops.
     let rejected = degraded(Run::PeerCertificateRejected).filter(|_| !full_disk::is_cause(reply));
     if let Some(cause) = rejected.or(degraded(Run::EtcdCrashLoop)).or(reply.waiting.first()) {
-        return Some(of(UNAVAILABLE, cause, reply));
+        return Some(from_condition(UNAVAILABLE, cause, reply));
     }
     // There is no wait with a reason code: an action is in progress, or the daemon predates reason codes.
     if reply.acts.is_empty() && reply.lineage.as_ref().is_some_and(|lineage| lineage.state == "paused") {
@@ -216,7 +222,7 @@ fn membership(reply: &StatusReply) -> Vec<Health> {
     };
     let wanted = reply.members_wanted as usize;
     if (1..wanted).contains(&count) {
-        let is_drained = reply.waiting.iter().any(|wait| is(wait, &[Core::NodeDrained]));
+        let is_drained = reply.waiting.iter().any(|wait| has_code(wait, &[Core::NodeDrained]));
         let is_joining = !is_drained && (is_spare(reply) || reply.members.len() > count);
         let remedy = if is_joining { "a replacement is pending" } else { "start a replacement node" };
         let message = format!("the cluster has {count} of {wanted} voting members; {remedy}");
@@ -243,9 +249,9 @@ fn backups(store: &Store) -> Vec<Health> {
 }
 
 /// Chooses the command to run for a wait or a degraded condition. None of them discards data.
-fn next(condition: &Condition, reply: &StatusReply) -> &'static str {
-    let core = |codes: &[Core]| is(condition, codes);
-    let run = |codes: &[Run]| is(condition, codes);
+fn next_command(condition: &Condition, reply: &StatusReply) -> &'static str {
+    let core = |codes: &[Core]| has_code(condition, codes);
+    let run = |codes: &[Run]| has_code(condition, codes);
     let no_quorum = core(&[Core::QuorumLost, Core::QuorumPending, Core::MemberLossUnconfirmed]);
     let rules = [
         ((run(&[Run::EtcdCrashLoop]) || core(&[Core::RetryBackoff])) && full_disk::is_cause(reply), full_disk::NEXT),
@@ -256,7 +262,7 @@ fn next(condition: &Condition, reply: &StatusReply) -> &'static str {
         ),
         (no_quorum || core(&[Core::NotEnoughNodes, Core::PeerHasData]), "e2d status  # on the other nodes"),
         (
-            is(condition, &[Code::RestoreAbandoned]) || core(&[Core::FencedWithWrites]),
+            has_code(condition, &[Code::RestoreAbandoned]) || core(&[Core::FencedWithWrites]),
             "e2d recover --quarantine  # dry run",
         ),
         (core(TRANSIENT_WAITS), WATCH),
@@ -274,8 +280,8 @@ fn next(condition: &Condition, reply: &StatusReply) -> &'static str {
         (run(&[Run::DiscoveryFailed, Run::LifecycleHookFailed]), DOCTOR),
         (run(&[Run::PeerCertificateRejected]), "e2d doctor  # on each node, with the daemon's --config or flags"),
         (run(&[Run::DataDiskMissing]), "lsblk"),
-        (run(&[Run::EtcdCrashLoop]) || is(condition, &[Code::DaemonStalled]), LOG),
-        (is(condition, &[Code::SocketAccessDenied]), "sudo e2d status"),
+        (run(&[Run::EtcdCrashLoop]) || has_code(condition, &[Code::DaemonStalled]), LOG),
+        (has_code(condition, &[Code::SocketAccessDenied]), "sudo e2d status"),
         (reply.down, "systemctl status e2d"),
     ];
     rules.into_iter().find_map(|(applies, command)| applies.then_some(command)).unwrap_or(WHY)

@@ -8,7 +8,7 @@ use crate::admin::v1::{
     Certificate, ClientFiles, Condition, Database, Failure, Hold, Member, Peer, Recovery, StatusReply, Store,
 };
 use crate::config::{Config, Security};
-use crate::metrics::{self, Numbers, Picture};
+use crate::metrics::{self, PublishedState, Stats};
 use camino::Utf8Path;
 use e2d_core::code::Code;
 use e2d_core::id::MemberId;
@@ -16,7 +16,7 @@ use e2d_core::observe::{Gate, World};
 use e2d_core::plan::{Verdict, changes};
 use e2d_core::reason::Reason;
 use e2d_core::report::Report;
-use e2d_core::word::EtcdWord;
+use e2d_core::word::EtcdState;
 use e2d_core::{cloud, lifecycle, operator, recovery, safety, upgrade};
 use jiff::Timestamp;
 use std::collections::BTreeSet;
@@ -34,9 +34,9 @@ pub(crate) struct Daemon<'a> {
     pub(crate) advice: Vec<String>,
 }
 
-impl Picture {
+impl PublishedState {
     /// Completes the published status with the fields that depend on the time of the request.
-    pub(crate) fn shown(&self) -> StatusReply {
+    pub(crate) fn to_reply(&self) -> StatusReply {
         let now = Timestamp::now();
         let mut reply = StatusReply { age_seconds: self.at.elapsed().as_secs(), ..self.status.clone() };
         if let (Some(store), Some(lag)) = (&mut reply.store, metrics::lag(self, now)) {
@@ -47,11 +47,12 @@ impl Picture {
 }
 
 /// Builds the status that the reconciler publishes after each plan.
-pub(crate) fn collect(daemon: Daemon<'_>, world: &World, report: &Report, numbers: &Numbers) -> StatusReply {
+pub(crate) fn collect(daemon: Daemon<'_>, world: &World, report: &Report, numbers: &Stats) -> StatusReply {
     let status = world.status();
     let actions = report.lines.iter().filter(|line| matches!(line.verdict, Verdict::Act(_)));
     let (waits, waiting) = waits(world, report).into_iter().unzip();
-    let drill_advice = numbers.drilled.as_ref().and_then(|last| last.drill.fault()).map(|_| DRILL_ADVICE.to_owned());
+    let drill_advice =
+        numbers.drilled.as_ref().and_then(|last| last.drill.failure_reason()).map(|_| DRILL_ADVICE.to_owned());
     let mut reply = StatusReply {
         version: env!("CARGO_PKG_VERSION").to_owned(),
         commit: e2d_terminal::version::commit().to_owned(),
@@ -222,7 +223,7 @@ fn role(world: &World) -> &'static str {
     }
 }
 
-fn members(world: &World, in_doubt: &BTreeSet<MemberId>) -> Vec<Member> {
+fn members(world: &World, diverged: &BTreeSet<MemberId>) -> Vec<Member> {
     let Some(listed) = &world.etcd.members else {
         return world.recall.last_members().iter().map(remembered).collect();
     };
@@ -233,7 +234,7 @@ fn members(world: &World, in_doubt: &BTreeSet<MemberId>) -> Vec<Member> {
         learner: member.learner,
         started: member.has_started(),
         present: world.leads().then(|| safety::is_present(world, member)),
-        in_doubt: in_doubt.contains(&member.id),
+        in_doubt: diverged.contains(&member.id),
         client_url: client_url(world, member),
         remembered: false,
     };
@@ -261,9 +262,9 @@ fn peers(world: &World) -> Vec<Peer> {
             phase: reported.map(|state| lower(&state.phase)).unwrap_or_default(),
             etcd: reported
                 .map(|state| match state.etcd {
-                    EtcdWord::Stopped => "stopped",
-                    EtcdWord::Gated => "gated",
-                    EtcdWord::Open => "open",
+                    EtcdState::Stopped => "stopped",
+                    EtcdState::Gated => "gated",
+                    EtcdState::Open => "open",
                 })
                 .unwrap_or_default()
                 .to_owned(),
@@ -279,22 +280,22 @@ fn peers(world: &World) -> Vec<Peer> {
     world.peers.iter().map(convert).collect()
 }
 
-fn store(url: String, world: &World, numbers: &Numbers) -> Store {
-    let trouble = world.trouble.as_ref().map(|seen| &seen.value);
+fn store(url: String, world: &World, numbers: &Stats) -> Store {
+    let error = world.trouble.as_ref().map(|seen| &seen.value);
     let view = world.store.as_ref().map(|seen| &seen.value);
-    let archives = view.map(|view| view.archives.as_slice()).unwrap_or_default();
+    let snapshots = view.map(|view| view.archives.as_slice()).unwrap_or_default();
     // Clock skew can make the age negative.
     let age = |taken| u64::try_from(Timestamp::now().duration_since(taken).as_secs()).unwrap_or_default();
-    let store = backups::summary(archives, world.lineage());
-    let is_broken = changes::recording(world).is_some() && !changes::leads_on(world);
+    let store = backups::summary(snapshots, world.lineage());
+    let is_broken = changes::stream_to_write(world).is_some() && !changes::are_restorable(world);
     let broken = || is_broken.then(|| "the delta chain is broken until the next snapshot".to_owned());
     let not_recorded = Some(numbers.not_recorded.clone()).filter(|why| !why.is_empty()).or_else(broken);
     // Count the deltas that this node wrote since it last polled the store.
     let recorded = numbers.changes.map_or(0, |changes| changes.through.0);
     Store {
         url,
-        trouble: trouble.map(ToString::to_string).unwrap_or_default(),
-        reason: trouble.map(|trouble| trouble.code().to_string()).unwrap_or_default(),
+        trouble: error.map(ToString::to_string).unwrap_or_default(),
+        reason: error.map(|error| error.code().to_string()).unwrap_or_default(),
         left_out: numbers.left_out,
         restorable: numbers.restorable,
         closed: view.map_or(0, |view| u32::try_from(view.closed.len()).unwrap_or(u32::MAX)),

@@ -35,8 +35,8 @@ impl Names {
     /// Adds the names from the lineage object, which is a node's only source of names after it restarts alone.
     pub(super) fn with(mut self, lineage: Option<&Lineage>) -> Self {
         let Some(lineage) = lineage else { return self };
-        for founder in &lineage.claim.founders {
-            self.add(&founder.node.to_string(), &founder.name);
+        for initial_member in &lineage.claim.founders {
+            self.add(&initial_member.node.to_string(), &initial_member.name);
         }
         for member in &lineage.members {
             if let Some(name) = member.node.and_then(|node| self.0.get(&node.to_string()).cloned()) {
@@ -54,8 +54,9 @@ impl Names {
 
     fn shortest<'a>(&self, name: &'a str) -> &'a str {
         let Some((label, _)) = split(name) else { return name };
-        let is_namesake = |other: &String| other != name && split(other).map_or(other.as_str(), |(of, _)| of) == label;
-        if self.0.values().any(is_namesake) { name } else { label }
+        let has_same_label =
+            |other: &String| other != name && split(other).map_or(other.as_str(), |(of, _)| of) == label;
+        if self.0.values().any(has_same_label) { name } else { label }
     }
 
     /// Replaces the known IDs in a message.

@@ -8,17 +8,17 @@ use super::{backups, disk};
 use crate::admin::v1::{StatusReply, Store};
 use crate::config::Site;
 use crate::config::store::StoreUrl;
-use crate::disk::files::{self, Files};
+use crate::disk::files::{self, StateFiles};
 use crate::disk::{inspect, mount};
 use crate::run::code::Code as Run;
-use crate::store::{archives, trouble};
+use crate::store::{classify_error, snapshots};
 use camino::Utf8Path;
 use e2d_backup::{catalogue, lineage};
 use e2d_core::code::Code as Core;
-use e2d_core::hold::Standing;
-use e2d_core::lineage::{Lineage, Recorded};
-use e2d_core::memory::Recall;
-use e2d_core::observe::Trouble;
+use e2d_core::hold::HoldState;
+use e2d_core::lineage::{Lineage, StoredMember};
+use e2d_core::memory::SavedClusterState;
+use e2d_core::observe::StorePollError;
 use e2d_core::time::Moment;
 use e2d_etcd::child;
 use e2d_etcd::datadir::{self, Contents};
@@ -90,16 +90,16 @@ fn read_disk(data_dir: &Utf8Path, store: &StoreUrl) -> StatusReply {
         waiting: problem.into_iter().collect(),
         ..StatusReply::default()
     };
-    let Files { identity, state, recall, hold } = match files::load(&datadir::home(data_dir)) {
+    let StateFiles { identity, state, recall, hold } = match files::load(&datadir::state_dir(data_dir)) {
         Ok(files) => files,
         Err(error) => {
             reply.waiting.push(condition(Run::StateFileUnreadable, chain(&error)));
             return reply;
         }
     };
-    let mut standing = Standing::default();
+    let mut standing = HoldState::default();
     if let Some(hold) = hold {
-        standing.take(hold, Moment::default());
+        standing.merge(hold, Moment::default());
     }
     StatusReply {
         node: identity.map(|identity| identity.node.to_string()).unwrap_or_default(),
@@ -139,12 +139,12 @@ async fn read_store(site: &Site) -> Option<(Store, Option<Lineage>)> {
     let keys = crate::store::keys(site).unwrap_or_default();
     let mut stored = None;
     let read = async {
-        if let Some(object) = lineage::read(&*store).await.map_err(|error| trouble(&error))? {
-            stored = Some(Lineage::decode(&object.bytes).map_err(|error| Trouble::Malformed(chain(&error)))?.0);
+        if let Some(object) = lineage::read(&*store).await.map_err(|error| classify_error(&error))? {
+            stored = Some(Lineage::decode(&object.bytes).map_err(|error| StorePollError::Malformed(chain(&error)))?.0);
         }
-        catalogue::read(&store, &keys).await.map_err(|error| trouble(&error))
+        catalogue::read(&store, &keys).await.map_err(|error| classify_error(&error))
     };
-    let timed_out = |_| Err(Trouble::Unreachable(format!("timed out after {} s", STORE_TIMEOUT.as_secs())));
+    let timed_out = |_| Err(StorePollError::Unreachable(format!("timed out after {} s", STORE_TIMEOUT.as_secs())));
     let contents = tokio::time::timeout(STORE_TIMEOUT, read).await.unwrap_or_else(timed_out);
     let url = store.describe();
     let summary = match contents {
@@ -158,7 +158,7 @@ async fn read_store(site: &Site) -> Option<(Store, Option<Lineage>)> {
                 restorable: backups::restorable(&contents, stored.as_ref()),
                 drill: drilled.map(|drilled| backups::drill_status(&drilled, now)),
                 closed: u32::try_from(contents.unreadable.len()).unwrap_or(u32::MAX),
-                ..backups::summary(&archives(&contents), stored.as_ref())
+                ..backups::summary(&snapshots(&contents), stored.as_ref())
             }
         }
     };
@@ -166,7 +166,7 @@ async fn read_store(site: &Site) -> Option<(Store, Option<Lineage>)> {
 }
 
 /// Picks the most recent saved member list, and names its source.
-fn members(recall: &Recall, stored: Option<&Lineage>) -> (Vec<Recorded>, &'static str) {
+fn members(recall: &SavedClusterState, stored: Option<&Lineage>) -> (Vec<StoredMember>, &'static str) {
     let own = recall.lineage.as_ref();
     let is_newer = |stored: &&Lineage| {
         own.is_none_or(|own| own.lineage == stored.lineage && (own.epoch, own.seq) < (stored.epoch, stored.seq))
@@ -188,8 +188,8 @@ mod tests {
     use e2d_core::layout::Layout;
     use e2d_core::lineage::{Claim, ClaimKind, FORMAT, LineageState};
 
-    fn recorded(member: u64) -> Recorded {
-        Recorded {
+    fn stored_member(member: u64) -> StoredMember {
+        StoredMember {
             node: None,
             member: MemberId(member),
             peer_url: format!("http://10.0.0.{member}:2380"),
@@ -220,7 +220,7 @@ mod tests {
             epoch: Epoch(epoch),
             state: LineageState::Live,
             claim,
-            members: members.iter().copied().map(recorded).collect(),
+            members: members.iter().copied().map(stored_member).collect(),
             ending: None,
             pinned: None,
             history: vec![],
@@ -231,30 +231,30 @@ mod tests {
 
     #[test]
     fn recovery_is_not_reported_as_a_pause() {
-        use e2d_core::ending::{Ending, Next};
+        use e2d_core::ending::{AfterPause, EpochEndRequest};
         let is_complete = |state, next| {
-            let ending = Some(Ending { next, lost: vec![], by: "operator".into(), automatic: false });
+            let ending = Some(EpochEndRequest { next, lost: vec![], by: "operator".into(), automatic: false });
             convert::pause(&Lineage { state, ending, ..lineage(1, 1, 1, &[]) }).map(|pause| pause.complete)
         };
-        assert_eq!(is_complete(LineageState::Pausing, Next::Rest), Some(false));
-        assert_eq!(is_complete(LineageState::Paused, Next::Rest), Some(true));
-        assert_eq!(is_complete(LineageState::Paused, Next::GoOn), None);
+        assert_eq!(is_complete(LineageState::Pausing, AfterPause::Rest), Some(false));
+        assert_eq!(is_complete(LineageState::Paused, AfterPause::Rest), Some(true));
+        assert_eq!(is_complete(LineageState::Paused, AfterPause::GoOn), None);
     }
 
     /// S21: the most recent member list wins, and another lineage's is ignored.
     #[test]
     fn newest_member_list_is_used() {
-        let listed = |recall: &Recall, stored: Option<Lineage>| {
+        let listed = |recall: &SavedClusterState, stored: Option<Lineage>| {
             let (members, source) = members(recall, stored.as_ref());
             (members.iter().map(|member| member.member.0).collect::<Vec<_>>(), source)
         };
-        let (disk, record, store, nobody) = (FROM_DISK, FROM_LINEAGE, FROM_STORE, UNKNOWN);
-        let empty = Recall::default();
-        assert_eq!(listed(&empty, None), (vec![], nobody));
+        let (disk, lineage_copy, store, unknown) = (FROM_DISK, FROM_LINEAGE, FROM_STORE, UNKNOWN);
+        let empty = SavedClusterState::default();
+        assert_eq!(listed(&empty, None), (vec![], unknown));
         assert_eq!(listed(&empty, Some(lineage(1, 1, 1, &[7]))), (vec![7], store));
-        let recall = Recall { lineage: Some(lineage(1, 2, 5, &[1, 2])), ..Recall::default() };
-        assert_eq!(listed(&recall, Some(lineage(1, 2, 5, &[1, 2]))), (vec![1, 2], record));
-        let recall = Recall { members: vec![recorded(1), recorded(3)], ..recall };
+        let recall = SavedClusterState { lineage: Some(lineage(1, 2, 5, &[1, 2])), ..SavedClusterState::default() };
+        assert_eq!(listed(&recall, Some(lineage(1, 2, 5, &[1, 2]))), (vec![1, 2], lineage_copy));
+        let recall = SavedClusterState { members: vec![stored_member(1), stored_member(3)], ..recall };
         for (stored, expected) in [
             (lineage(1, 2, 5, &[1, 2]), (vec![1, 3], disk)),
             (lineage(1, 1, 9, &[8]), (vec![1, 3], disk)),

@@ -32,7 +32,7 @@ pub(crate) async fn show(
     loop {
         let mut view = poll().await?;
         let text = render(&view)?;
-        let is_open = text == previous || output::offer(&frame(&text, clears))?;
+        let is_open = text == previous || output::try_print(&frame(&text, clears))?;
         if !repeat || !is_open {
             return view.failure.take().map_or(Ok(view), Err);
         }

@@ -2,7 +2,7 @@
 //! Pure.
 
 use crate::admin::v1::{Peer, StatusReply};
-use e2d_core::lineage::Recorded;
+use e2d_core::lineage::StoredMember;
 
 /// A node of the cluster.
 #[derive(Clone, Debug, Default)]
@@ -18,7 +18,7 @@ pub(crate) struct Node {
 }
 
 /// Lists all known nodes, starting with the local one.
-pub(crate) fn nodes(status: &StatusReply, saved: &[Recorded]) -> Vec<Node> {
+pub(crate) fn nodes(status: &StatusReply, saved: &[StoredMember]) -> Vec<Node> {
     let node = |id: &str, name: &str, fallback: &str| {
         let name = if name.is_empty() { fallback } else { name };
         Node { id: id.to_owned(), name: name.to_owned(), ..Node::default() }

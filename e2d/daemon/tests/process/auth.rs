@@ -2,8 +2,8 @@
 
 mod slow;
 
-use crate::orders::calm;
-use crate::rig::{Cluster, PATIENCE, is_waiting};
+use crate::orders::base_log_gate;
+use crate::rig::{Cluster, WAIT_TIMEOUT, is_waiting};
 use anyhow::{Context as _, Result, ensure};
 use camino::Utf8PathBuf;
 use e2d_testkit::{EtcdVersion, LogGate, wait_for};
@@ -12,134 +12,134 @@ use std::os::unix::fs::PermissionsExt as _;
 
 const PASSWORD: &str = "made-up password";
 /// etcdctl's own timeouts are too short for a login on a busy machine.
-const PATIENT: [&str; 2] = ["--command-timeout=1m", "--dial-timeout=1m"];
+const LONG_TIMEOUTS: [&str; 2] = ["--command-timeout=1m", "--dial-timeout=1m"];
 
-fn gate() -> LogGate {
-    calm()
+fn log_gate() -> LogGate {
+    base_log_gate()
         .allow("EtcdAuthEnabled", "e2d is locked out on purpose")
         .allow("AuthChangesLost", "an older snapshot is restored on purpose")
         .allow("quarantined etcd data", "a restore quarantines the data")
 }
 
-fn beside(cluster: &Cluster, name: &str) -> Utf8PathBuf {
+fn sibling_path(cluster: &Cluster, name: &str) -> Utf8PathBuf {
     cluster.data_dir(0).with_file_name(name)
 }
 
 /// Writes the password file, and configures it for later starts.
 fn set_password(cluster: &mut Cluster, password: &str) -> Result<String> {
-    let path = beside(cluster, "password");
+    let path = sibling_path(cluster, "password");
     fs_err::write(&path, format!("{password}\n"))?;
     fs_err::set_permissions(&path, std::fs::Permissions::from_mode(0o600))?;
-    cluster.set("E2D_ETCD_PASSWORD_FILE", path.as_str());
+    cluster.set_env("E2D_ETCD_PASSWORD_FILE", path.as_str());
     Ok(format!("--etcd-password-file={path}"))
 }
 
-fn as_root(cluster: &Cluster, n: usize, words: &[&str]) -> Result<String> {
-    cluster.etcdctl(n, &[&PATIENT[..], &["--user", "root", "--password", PASSWORD], words].concat())
+fn as_root(cluster: &Cluster, n: usize, args: &[&str]) -> Result<String> {
+    cluster.etcdctl(n, &[&LONG_TIMEOUTS[..], &["--user", "root", "--password", PASSWORD], args].concat())
 }
 
 fn enable_auth(cluster: &Cluster) -> Result<()> {
     let root = format!("root:{PASSWORD}");
-    for words in [&["user", "add", &root][..], &["user", "grant-role", "root", "root"], &["auth", "enable"]] {
-        cluster.etcdctl(0, &[&PATIENT[..], words].concat())?;
+    for args in [&["user", "add", &root][..], &["user", "grant-role", "root", "root"], &["auth", "enable"]] {
+        cluster.etcdctl(0, &[&LONG_TIMEOUTS[..], args].concat())?;
     }
     Ok(())
 }
 
 /// Waits until the store has this many verified snapshots, and reaches `revision`.
-fn backed_up(cluster: &Cluster, snapshots: u64, revision: i64) -> Result<()> {
+fn wait_backed_up(cluster: &Cluster, snapshots: u64, revision: i64) -> Result<()> {
     let is_complete = |status: &Value| {
         let store = &status["store"];
         store["verified"].as_u64() >= Some(snapshots) && store["reaches_revision"].as_i64() >= Some(revision)
     };
-    cluster.until(cluster.leader()?, "the backup", is_complete).map(drop)
+    cluster.wait_status(cluster.leader()?, "the backup", is_complete).map(drop)
 }
 
-fn recorded(cluster: &Cluster, enabled: bool) -> Result<()> {
-    wait_for(PATIENCE, "the auth record", || -> Result<()> {
-        let file = beside(cluster, "store/auth").read_dir_utf8()?.next().context("no record")??;
+fn wait_auth_record(cluster: &Cluster, enabled: bool) -> Result<()> {
+    wait_for(WAIT_TIMEOUT, "the auth record", || -> Result<()> {
+        let file = sibling_path(cluster, "store/auth").read_dir_utf8()?.next().context("no record")??;
         let record: Value = serde_json::from_slice(&fs_err::read(file.path())?)?;
         ensure!(record["state"]["enabled"] == enabled, "{record}");
         Ok(())
     })
 }
 
-fn lose(cluster: &mut Cluster, n: usize) -> Result<()> {
+fn kill_and_wipe(cluster: &mut Cluster, n: usize) -> Result<()> {
     cluster.kill(n)?;
-    wait_for(PATIENCE, "the disk to go", || fs_err::remove_dir_all(cluster.data_dir(n)))
+    wait_for(WAIT_TIMEOUT, "the disk to go", || fs_err::remove_dir_all(cluster.data_dir(n)))
 }
 
 /// Checks that root can read the key `late`, and that an anonymous client cannot.
-fn is_protected(cluster: &Cluster, n: usize) -> Result<()> {
+fn assert_auth_enforced(cluster: &Cluster, n: usize) -> Result<()> {
     assert_eq!(as_root(cluster, n, &["get", "late", "--print-value-only"])?, "1\n");
-    let anonymous = cluster.etcdctl(n, &[&PATIENT[..], &["get", "late"]].concat());
+    let anonymous = cluster.etcdctl(n, &[&LONG_TIMEOUTS[..], &["get", "late"]].concat());
     ensure!(anonymous.as_ref().is_err_and(|error| error.to_string().contains("user name is empty")), "{anonymous:?}");
     Ok(())
 }
 
 /// Starts a cluster, enables authentication and writes `late`. Both of its snapshots have revision 1.
-fn protected(cluster: &mut Cluster) -> Result<String> {
+fn start_with_auth(cluster: &mut Cluster) -> Result<String> {
     let flag = set_password(cluster, PASSWORD)?;
-    cluster.serve()?;
-    backed_up(cluster, 1, 1)?;
+    cluster.start_all()?;
+    wait_backed_up(cluster, 1, 1)?;
     enable_auth(cluster)?;
-    backed_up(cluster, 2, 1)?;
-    recorded(cluster, true)?;
+    wait_backed_up(cluster, 2, 1)?;
+    wait_auth_record(cluster, true)?;
     as_root(cluster, 0, &["put", "late", "1"])?;
-    backed_up(cluster, 2, 2)?;
+    wait_backed_up(cluster, 2, 2)?;
     Ok(flag)
 }
 
 /// Waits for the refusal, then runs the override that `status` prints.
 fn override_refusal(cluster: &Cluster) -> Result<()> {
-    let status = cluster.until(0, "the refusal", |status| is_waiting(status, "AuthRollback"))?;
+    let status = cluster.wait_status(0, "the refusal", |status| is_waiting(status, "AuthRollback"))?;
     ensure!(status["serves"] == false, "{status}");
-    ensure!(cluster.refuses(0, 1, &["restore", "--cluster", "--yes"])?.contains("AuthRollback"));
+    ensure!(cluster.run_err(0, 1, &["restore", "--cluster", "--yes"])?.contains("AuthRollback"));
     let advice = status["advice"].to_string();
     let command = advice.split('`').find_map(|text| text.strip_prefix("e2d ")).context("no command")?;
-    cluster.say(0, &command.split(' ').collect::<Vec<_>>())?;
-    cluster.serves(0)?;
-    recorded(cluster, false)
+    cluster.run_ok(0, &command.split(' ').collect::<Vec<_>>())?;
+    cluster.wait_serving(0)?;
+    wait_auth_record(cluster, false)
 }
 
 #[test]
 fn restore_and_import_keep_authentication() -> Result<()> {
     let mut cluster = Cluster::new("auth", EtcdVersion::V3_6, 1)?;
-    let flag = protected(&mut cluster)?;
-    let (file, store) = (beside(&cluster, "auth.db"), beside(&cluster, "store"));
-    cluster.say(0, &["snapshot", "save", file.as_str(), &flag])?;
-    lose(&mut cluster, 0)?;
-    cluster.serve()?;
-    is_protected(&cluster, 0)?;
+    let flag = start_with_auth(&mut cluster)?;
+    let (file, store) = (sibling_path(&cluster, "auth.db"), sibling_path(&cluster, "store"));
+    cluster.run_ok(0, &["snapshot", "save", file.as_str(), &flag])?;
+    kill_and_wipe(&mut cluster, 0)?;
+    cluster.start_all()?;
+    assert_auth_enforced(&cluster, 0)?;
 
-    lose(&mut cluster, 0)?;
+    kill_and_wipe(&mut cluster, 0)?;
     fs_err::remove_dir_all(&store)?;
     fs_err::create_dir(&store)?;
     let import = ["snapshot", "import", file.as_str(), &format!("--snapshot-url=file://{store}/"), &flag];
-    ensure!(cluster.refuses(0, 1, &import[..4])?.contains("--etcd-password-file"));
-    cluster.say(0, &import)?;
-    cluster.serve()?;
-    is_protected(&cluster, 0)?;
+    ensure!(cluster.run_err(0, 1, &import[..4])?.contains("--etcd-password-file"));
+    cluster.run_ok(0, &import)?;
+    cluster.start_all()?;
+    assert_auth_enforced(&cluster, 0)?;
     ensure!(!cluster.log(0)?.contains(PASSWORD));
-    cluster.passed(&gate())
+    cluster.finish(&log_gate())
 }
 
 #[test]
 fn pre_auth_snapshot_needs_the_override_without_credentials() -> Result<()> {
     let mut cluster = Cluster::new("auth-refused", EtcdVersion::V3_6, 1)?;
-    cluster.serve()?;
+    cluster.start_all()?;
     cluster.etcdctl(0, &["put", "early", "1"])?;
-    backed_up(&cluster, 1, 2)?;
+    wait_backed_up(&cluster, 1, 2)?;
     enable_auth(&cluster)?;
-    recorded(&cluster, true)?;
-    let into = beside(&cluster, "into");
+    wait_auth_record(&cluster, true)?;
+    let into = sibling_path(&cluster, "into");
     ensure!(
-        cluster.refuses(0, 1, &["restore", "--revision=2", "--into", into.as_str(), "--yes"])?.contains("AuthRollback")
+        cluster.run_err(0, 1, &["restore", "--revision=2", "--into", into.as_str(), "--yes"])?.contains("AuthRollback")
     );
     ensure!(!into.exists());
-    lose(&mut cluster, 0)?;
+    kill_and_wipe(&mut cluster, 0)?;
     cluster.start(0)?;
     override_refusal(&cluster)?;
     assert_eq!(cluster.etcdctl(0, &["get", "early", "--print-value-only"])?, "1\n");
-    cluster.passed(&gate())
+    cluster.finish(&log_gate())
 }

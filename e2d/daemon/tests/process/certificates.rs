@@ -1,9 +1,9 @@
 //! Certificates that are expired or not yet valid, and clients of a node with TLS.
 
-use crate::orders::calm;
-use crate::rig::{Cluster, PATIENCE};
+use crate::orders::base_log_gate;
+use crate::rig::{Cluster, WAIT_TIMEOUT};
 use anyhow::{Context as _, Result, ensure};
-use e2d_pki::tls::{self, Live};
+use e2d_pki::tls::{self, LiveIdentity};
 use e2d_pki::{Identity, IdentityFiles};
 use e2d_testkit::{EtcdVersion, wait_for};
 use rustls::time_provider::DefaultTimeProvider;
@@ -38,14 +38,14 @@ fn with_tls(test: &str, version: EtcdVersion, has_ca_key: bool) -> Result<Cluste
         ("E2D_SERVER_KEY", "node/server.key"),
     ] {
         let path = cluster.path(file);
-        cluster.set(name, path.as_str());
+        cluster.set_env(name, path.as_str());
     }
     Ok(cluster)
 }
 
 fn clients_connect(cluster: &Cluster) -> Result<()> {
-    wait_for(PATIENCE, "a client to connect", || cluster.sh(0, GET))?;
-    cluster.health(0, "healthy").map(drop)
+    wait_for(WAIT_TIMEOUT, "a client to connect", || cluster.sh(0, GET))?;
+    cluster.wait_health(0, "healthy").map(drop)
 }
 
 fn starts_in_the_future(status: &Value) -> bool {
@@ -72,31 +72,31 @@ fn certificates_renewed_in_the_future_are_reissued_automatically() -> Result<()>
     let clock = cluster.clock()?;
     for is_running in [true, false] {
         clock.set(300 * DAY)?;
-        cluster.serve()?;
-        cluster.until(0, "a renewal", starts_in_the_future)?;
+        cluster.start_all()?;
+        cluster.wait_status(0, "a renewal", starts_in_the_future)?;
         ensure!(cluster.sh(0, GET).is_err(), "etcdctl has the right time");
         if !is_running {
             cluster.stop(0)?;
         }
         clock.set(0)?;
         if !is_running {
-            cluster.serve()?;
+            cluster.start_all()?;
         }
         clients_connect(&cluster)?;
         cluster.stop(0)?;
     }
-    cluster.passed(&calm())
+    cluster.finish(&base_log_gate())
 }
 
 #[test]
 fn certificates_expired_by_a_clock_step_are_renewed_at_once() -> Result<()> {
     let mut cluster = with_tls("overtaken", EtcdVersion::V3_6, true)?;
     let clock = cluster.clock()?;
-    cluster.serve()?;
+    cluster.start_all()?;
     clock.set(400 * DAY)?;
-    cluster.until(0, "a renewal", starts_in_the_future)?;
-    cluster.health(0, "healthy")?;
-    cluster.passed(&calm())
+    cluster.wait_status(0, "a renewal", starts_in_the_future)?;
+    cluster.wait_health(0, "healthy")?;
+    cluster.finish(&base_log_gate())
 }
 
 #[test]
@@ -105,10 +105,10 @@ fn status_and_doctor_print_the_renew_command_without_a_ca_key() -> Result<()> {
     let ahead = e2d_testkit::Clock::open(&cluster.path(""), "ahead")?;
     ahead.set(300 * DAY)?;
     let environment = ahead.environment().map(|(name, value)| format!("{name}={value}")).join(" ");
-    cluster.serve()?;
+    cluster.start_all()?;
     // e2d refuses to load these files, but etcd serves them.
     cluster.sh(0, &format!("{environment} e2d pki renew ca node"))?;
-    let status = cluster.health(0, "degraded: CertificateNotYetValid")?;
+    let status = cluster.wait_health(0, "degraded: CertificateNotYetValid")?;
     ensure!(cluster.sh(0, GET).is_err());
     let (code, check) = doctor(&cluster, "certificates")?;
     ensure!(code == Some(1) && check["status"] == "fail", "{check}");
@@ -117,7 +117,7 @@ fn status_and_doctor_print_the_renew_command_without_a_ca_key() -> Result<()> {
     ensure!(next.starts_with(quoted(check["fix"].as_str().unwrap_or_default())?), "{next}\n{check}");
     ensure!(cluster.sh(0, next)?.contains("issued"));
     clients_connect(&cluster)?;
-    cluster.passed(&calm().allow("CertificateInvalid", "the files are not yet valid"))
+    cluster.finish(&base_log_gate().allow("CertificateInvalid", "the files are not yet valid"))
 }
 
 #[test]
@@ -130,8 +130,8 @@ fn expired_certificate_error_prints_a_working_renew_command() -> Result<()> {
     let (_, check) = doctor(&cluster, "certificates")?;
     assert_eq!(quoted(check["fix"].as_str().unwrap_or_default())?, quoted(&error)?);
     cluster.sh(0, quoted(&error)?)?;
-    cluster.serve()?;
-    cluster.passed(&calm())
+    cluster.start_all()?;
+    cluster.finish(&base_log_gate())
 }
 
 /// Posts to etcd's HTTP gateway with a client certificate, and returns the body of the response.
@@ -141,7 +141,7 @@ fn post(cluster: &Cluster, certificate: &str, path: &str, token: &str, body: &st
         key: cluster.path(&format!("client/{certificate}.key")),
         authorities: vec![cluster.path("ca/ca.crt")],
     };
-    let identity = Live::new(Identity::load(&files, jiff::Timestamp::now())?);
+    let identity = LiveIdentity::new(Identity::load(&files, jiff::Timestamp::now())?);
     let config = tls::client_config(&identity, Arc::new(DefaultTimeProvider))?;
     let address = IpAddr::from(cluster.address(0));
     let connection = ClientConnection::new(Arc::new(config), address.into())?;
@@ -156,8 +156,8 @@ fn post(cluster: &Cluster, certificate: &str, path: &str, token: &str, body: &st
 #[test]
 fn http_gateway_accepts_a_certificate_without_a_common_name() -> Result<()> {
     let mut cluster = with_tls("gateway", EtcdVersion::V3_6, true)?;
-    cluster.set("E2D_ETCD_CERT_AUTH", "true");
-    cluster.serve()?;
+    cluster.set_env("E2D_ETCD_CERT_AUTH", "true");
+    cluster.start_all()?;
     cluster.sh(
         0,
         r#"eval "$(e2d env)" && export ETCDCTL_COMMAND_TIMEOUT=1m &&
@@ -176,19 +176,19 @@ fn http_gateway_accepts_a_certificate_without_a_common_name() -> Result<()> {
     ensure!(!cluster.sh(0, "e2d pki renew ca client")?.contains("kept"));
     let files: Value = serde_json::from_str(&cluster.sh(0, "e2d pki inspect client/gateway-client.crt -o json")?)?;
     assert_eq!(files["files"][0]["content"]["certificates"][0]["subject"], "O=etcd", "a renewal adds no CN");
-    cluster.passed(&calm())
+    cluster.finish(&base_log_gate())
 }
 
 #[test]
 fn env_output_causes_no_etcdctl_warning() -> Result<()> {
     let mut cluster = with_tls("env", EtcdVersion::V3_6, true)?;
-    cluster.serve()?;
+    cluster.start_all()?;
     for version in EtcdVersion::covered()?.into_iter().chain([EtcdVersion::V3_4]) {
-        cluster.install(version)?;
+        cluster.use_etcd_version(version)?;
         let output = cluster.shell(0, &cluster.path(""), &format!("export ETCDCTL_API=2 && {GET}"))?;
         ensure!(output.status.success() && output.stderr.is_empty(), "etcdctl {version}: {output:?}");
     }
-    cluster.passed(&calm())
+    cluster.finish(&base_log_gate())
 }
 
 #[test]
@@ -200,13 +200,13 @@ fn doctor_passes_before_the_first_start_and_fails_without_a_cluster() -> Result<
         Ok(())
     };
     expect(&cluster, 0, "ok")?;
-    cluster.serve()?;
-    cluster.health(0, "healthy")?;
+    cluster.start_all()?;
+    cluster.wait_health(0, "healthy")?;
     expect(&cluster, 0, "ok")?;
     // etcd keeps running after e2d is killed.
-    cluster.crash(0)?;
+    cluster.kill_daemon(0)?;
     expect(&cluster, 0, "warn")?;
     cluster.kill_etcd(0);
-    wait_for(PATIENCE, "doctor to fail", || expect(&cluster, 1, "fail"))?;
-    cluster.passed(&calm())
+    wait_for(WAIT_TIMEOUT, "doctor to fail", || expect(&cluster, 1, "fail"))?;
+    cluster.finish(&base_log_gate())
 }

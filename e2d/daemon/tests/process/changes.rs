@@ -1,17 +1,17 @@
 //! T4, S3, S15: deltas reproduce every revision between snapshots, and a graceful stop loses no write.
 
-use crate::orders::calm;
-use crate::rig::{Cluster, PATIENCE};
+use crate::orders::base_log_gate;
+use crate::rig::{Cluster, WAIT_TIMEOUT};
 use anyhow::{Context as _, Result, bail, ensure};
 use camino::Utf8Path;
-use e2d_backup::archive::{self, ArchiveName, SnapshotForm};
+use e2d_backup::archive::{self, SnapshotForm, SnapshotName};
 use e2d_backup::catalogue;
 use e2d_backup::database::{Database, KeyValue};
 use e2d_backup::keys::Keys;
 use e2d_backup::segment::replay;
-use e2d_backup::store::{Base, FolderStore, Store};
+use e2d_backup::store::{DirectoryStore, RootPolicy, Store};
 use e2d_core::id::{Epoch, Revision};
-use e2d_testkit::{EtcdVersion, Fate, LogGate, Parts, Process, Signal};
+use e2d_testkit::{EtcdVersion, LogGate, Parts, Process, ProxyAction, Signal};
 use etcd_client::{Client, CompactionOptions, DeleteOptions, GetOptions, PutOptions, Txn, TxnOp};
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
@@ -27,8 +27,8 @@ type Keyspace = BTreeMap<Vec<u8>, KeyValue>;
 
 /// Returns etcd's current revision, and the keyspace at revision `at` (the current one if `at` is 0).
 async fn keyspace(client: &mut Client, at: i64) -> Result<(i64, Keyspace)> {
-    let answer = client.get("", Some(GetOptions::new().with_all_keys().with_revision(at))).await?;
-    let all = answer.kvs().iter().map(|kv| {
+    let response = client.get("", Some(GetOptions::new().with_all_keys().with_revision(at))).await?;
+    let all = response.kvs().iter().map(|kv| {
         let key_value = KeyValue {
             key: kv.key().to_vec(),
             create_revision: kv.create_revision(),
@@ -39,12 +39,17 @@ async fn keyspace(client: &mut Client, at: i64) -> Result<(i64, Keyspace)> {
         };
         (kv.key().to_vec(), key_value)
     });
-    Ok((answer.header().context("no header")?.revision(), all.collect()))
+    Ok((response.header().context("no header")?.revision(), all.collect()))
 }
 
 /// Performs one random put, delete, transaction or lease operation. Short leases, if enabled, expire after a second,
 /// which deletes their keys.
-async fn disturb(client: &mut Client, random: &mut StdRng, leases: &mut Vec<i64>, brief: bool) -> Result<()> {
+async fn random_write(
+    client: &mut Client,
+    random: &mut StdRng,
+    leases: &mut Vec<i64>,
+    short_leases: bool,
+) -> Result<()> {
     let mut key = || format!("/k/{}", random.random_range(0..60));
     let (one, other) = (key(), key());
     let value = vec![b'v'; random.random_range(0..3000)];
@@ -56,17 +61,17 @@ async fn disturb(client: &mut Client, random: &mut StdRng, leases: &mut Vec<i64>
             client.delete(one, Some(DeleteOptions::new().with_range(other))).await?;
         }
         2 => {
-            let seconds = if brief && random.random() { 1 } else { random.random_range(100..5000) };
+            let seconds = if short_leases && random.random() { 1 } else { random.random_range(100..5000) };
             leases.push(client.lease_grant(seconds, None).await?.id());
         }
         3 if !leases.is_empty() => {
             let lease = leases.swap_remove(random.random_range(0..leases.len()));
-            unless_it_ran_out(client.lease_revoke(lease).await.map(drop))?;
+            ignore_expired_lease(client.lease_revoke(lease).await.map(drop))?;
         }
         4 | 5 if !leases.is_empty() => {
             let lease = leases[random.random_range(0..leases.len())];
             let put = client.put(one, value, Some(PutOptions::new().with_lease(lease))).await;
-            unless_it_ran_out(put.map(drop))?;
+            ignore_expired_lease(put.map(drop))?;
         }
         6 | 7 if one != other => {
             let second = if random.random() { TxnOp::put(other, "both", None) } else { TxnOp::delete(other, None) };
@@ -80,7 +85,7 @@ async fn disturb(client: &mut Client, random: &mut StdRng, leases: &mut Vec<i64>
     Ok(())
 }
 
-fn unless_it_ran_out(outcome: Result<(), etcd_client::Error>) -> Result<()> {
+fn ignore_expired_lease(outcome: Result<(), etcd_client::Error>) -> Result<()> {
     match outcome {
         Err(error) if error.to_string().contains("requested lease not found") => Ok(()),
         outcome => Ok(outcome?),
@@ -88,11 +93,11 @@ fn unless_it_ran_out(outcome: Result<(), etcd_client::Error>) -> Result<()> {
 }
 
 /// Restores revision `at` from the backup store alone, and returns its keys and lease IDs.
-async fn restored(store: &Arc<dyn Store>, folder: &Utf8Path, at: i64) -> Result<(Keyspace, Vec<i64>)> {
+async fn restore_revision(store: &Arc<dyn Store>, dir: &Utf8Path, at: i64) -> Result<(Keyspace, Vec<i64>)> {
     let contents = catalogue::read(store, &Keys::default()).await?;
-    let fits = |listed: &&catalogue::Listed| listed.verified.is_some() && listed.revision().0 <= at;
+    let fits = |listed: &&catalogue::ListedSnapshot| listed.verified.is_some() && listed.revision().0 <= at;
     let base = contents.archives.iter().rfind(fits).with_context(|| format!("no archive for {at}"))?;
-    let path = folder.join(format!("{at}.db"));
+    let path = dir.join(format!("{at}.db"));
     archive::fetch(&**store, &Keys::default(), &base.archive, SnapshotForm::Bare, &path).await?;
     let reached = replay(store, &Keys::default(), base.stream(), &path, Revision(at), &AtomicU64::new(0)).await?;
     ensure!(reached == Revision(at), "{reached} instead of {at}");
@@ -111,22 +116,22 @@ async fn restored(store: &Arc<dyn Store>, folder: &Utf8Path, at: i64) -> Result<
 async fn every_sampled_revision_is_restored_exactly() -> Result<()> {
     let mut cluster = Cluster::new("changes", EtcdVersion::V3_6, 1)?;
     cluster.start_with(0, &["--delta-interval", "100ms", "--delta-size", "16KiB", "--snapshot-interval", "1s"])?;
-    cluster.serves(0)?;
-    cluster.until(0, "a verified archive", |status| status["store"]["verified"] == 1)?;
+    cluster.wait_serving(0)?;
+    cluster.wait_status(0, "a verified archive", |status| status["store"]["verified"] == 1)?;
     let mut client = Client::connect([format!("http://{}:2379", cluster.address(0))], None).await?;
-    let (mut random, mut leases, mut moments) = (StdRng::seed_from_u64(7), Vec::new(), BTreeMap::new());
-    let (mut compacted, mut archives) = (1, 0);
-    while moments.len() < 50 || archives < 4 {
+    let (mut random, mut leases, mut samples) = (StdRng::seed_from_u64(7), Vec::new(), BTreeMap::new());
+    let (mut compacted, mut snapshots) = (1, 0);
+    while samples.len() < 50 || snapshots < 4 {
         for _ in 0..random.random_range(1..30) {
-            disturb(&mut client, &mut random, &mut leases, moments.len() > 25).await?;
+            random_write(&mut client, &mut random, &mut leases, samples.len() > 25).await?;
         }
         let (newest, _) = keyspace(&mut client, 0).await?;
         let revision = random.random_range(compacted..=newest);
-        moments.insert(revision, keyspace(&mut client, revision).await?.1);
-        if moments.len() % 10 == 0 {
+        samples.insert(revision, keyspace(&mut client, revision).await?.1);
+        if samples.len() % 10 == 0 {
             // Compact only up to the backed-up revision: going further would break the delta chain.
             let store = cluster.status(0)?["store"].take();
-            archives = store["verified"].as_i64().unwrap_or_default();
+            snapshots = store["verified"].as_i64().unwrap_or_default();
             let reaches = store["reaches_revision"].as_i64().unwrap_or_default();
             if reaches > compacted {
                 client.compact(reaches, Some(CompactionOptions::new().with_physical())).await?;
@@ -134,41 +139,44 @@ async fn every_sampled_revision_is_restored_exactly() -> Result<()> {
             }
         }
     }
-    let last = moments.last_key_value().map_or(0, |(revision, _)| *revision);
-    cluster.until(0, "the store to have all", |status| status["store"]["reaches_revision"].as_i64() >= Some(last))?;
+    let last = samples.last_key_value().map_or(0, |(revision, _)| *revision);
+    cluster
+        .wait_status(0, "the store to have all", |status| status["store"]["reaches_revision"].as_i64() >= Some(last))?;
 
     let store: Arc<dyn Store> =
-        Arc::new(FolderStore::new(cluster.data_dir(0).with_file_name("store"), Base::MustExist));
-    let folder = tempfile::tempdir()?;
-    let folder = Utf8Path::from_path(folder.path()).context("a path that is no text")?;
-    for (revision, expected) in &moments {
-        let (keys, leases) = restored(&store, folder, *revision).await?;
+        Arc::new(DirectoryStore::new(cluster.data_dir(0).with_file_name("store"), RootPolicy::MustExist));
+    let temp = tempfile::tempdir()?;
+    let temp = Utf8Path::from_path(temp.path()).context("a path that is no text")?;
+    for (revision, expected) in &samples {
+        let (keys, leases) = restore_revision(&store, temp, *revision).await?;
         ensure!(keys == *expected, "revision {revision} is not what it was");
-        let bound = keys.values().map(|kv| kv.lease).filter(|lease| *lease != 0);
-        ensure!(bound.into_iter().all(|lease| leases.contains(&lease)), "a lease is missing at revision {revision}");
+        let lease_ids = keys.values().map(|kv| kv.lease).filter(|lease| *lease != 0);
+        ensure!(
+            lease_ids.into_iter().all(|lease| leases.contains(&lease)),
+            "a lease is missing at revision {revision}"
+        );
     }
     // Pick an early sample, which has no short leases that could expire during the check.
-    let (at, expected) = moments.iter().nth(20).context("no moment")?;
-    let data_dir = folder.join("etcd");
-    let programs = Parts::locate()?.etcd(EtcdVersion::V3_6)?;
+    let (at, expected) = samples.iter().nth(20).context("no moment")?;
+    let data_dir = temp.join("etcd");
+    let bin_dir = Parts::locate()?.etcd(EtcdVersion::V3_6)?;
     let at = at.to_string();
-    let words =
-        ["restore", "--revision", &at, "--into", data_dir.as_str(), "--etcd-bin-dir", programs.as_str(), "--yes"];
-    cluster.say(0, &words)?;
-    serves_again(&data_dir, expected).await?;
-    cluster.passed(&calm())
+    let args = ["restore", "--revision", &at, "--into", data_dir.as_str(), "--etcd-bin-dir", bin_dir.as_str(), "--yes"];
+    cluster.run_ok(0, &args)?;
+    assert_plain_etcd_serves(&data_dir, expected).await?;
+    cluster.finish(&base_log_gate())
 }
 
 /// Starts a plain etcd on the restored data, and checks that it accepts writes: key versions continue, and keys keep
 /// their leases.
-async fn serves_again(folder: &Utf8Path, expected: &Keyspace) -> Result<()> {
+async fn assert_plain_etcd_serves(data_dir: &Utf8Path, expected: &Keyspace) -> Result<()> {
     let etcd = Parts::locate()?.etcd(EtcdVersion::V3_6)?.join("etcd");
     let mut command = Command::new(etcd);
-    command.args(["--data-dir", folder.as_str(), "--listen-client-urls", "http://127.0.0.1:23790"]);
+    command.args(["--data-dir", data_dir.as_str(), "--listen-client-urls", "http://127.0.0.1:23790"]);
     command.args(["--advertise-client-urls", "http://127.0.0.1:23790", "--listen-peer-urls", "http://127.0.0.1:23800"]);
-    let mut process = Process::spawn("etcd", &mut command, &folder.with_extension("log"))?;
+    let mut process = Process::spawn("etcd", &mut command, &data_dir.with_extension("log"))?;
     let mut client = Client::connect(["http://127.0.0.1:23790"], None).await?;
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + WAIT_TIMEOUT;
     let keys = loop {
         match keyspace(&mut client, 0).await {
             Ok((_, keys)) => break keys,
@@ -189,15 +197,15 @@ async fn serves_again(folder: &Utf8Path, expected: &Keyspace) -> Result<()> {
     client.compact(revision, Some(CompactionOptions::new().with_physical())).await?;
     client.defragment().await?;
     process.terminate()?;
-    process.wait(PATIENCE).map(drop)
+    process.wait(WAIT_TIMEOUT).map(drop)
 }
 
 /// T4: a graceful stop loses no write, even those that e2d had not yet received from its watch when it got SIGTERM.
 #[tokio::test(flavor = "multi_thread")]
 async fn graceful_stop_backs_up_every_write() -> Result<()> {
     let mut cluster = Cluster::new("stopped", EtcdVersion::V3_6, 1)?;
-    cluster.serve()?;
-    cluster.until(0, "a verified archive", |status| status["store"]["verified"] == 1)?;
+    cluster.start_all()?;
+    cluster.wait_status(0, "a verified archive", |status| status["store"]["verified"] == 1)?;
     let mut client = Client::connect([format!("http://{}:2379", cluster.address(0))], None).await?;
     cluster.signal(0, Signal::STOP)?;
     for _ in 0..300 {
@@ -205,35 +213,35 @@ async fn graceful_stop_backs_up_every_write() -> Result<()> {
     }
     cluster.signal(0, Signal::TERM)?;
     cluster.signal(0, Signal::CONT)?;
-    ensure!(cluster.ended(0)? == Some(0));
-    let folder = cluster.data_dir(0).with_file_name("restored");
+    ensure!(cluster.wait_exit(0)? == Some(0));
+    let dir = cluster.data_dir(0).with_file_name("restored");
     let store = format!("file://{}/", cluster.data_dir(0).with_file_name("store"));
-    let programs = Parts::locate()?.etcd(EtcdVersion::V3_6)?;
-    let words =
-        ["restore", "--snapshot-url", &store, "--into", folder.as_str(), "--etcd-bin-dir", programs.as_str(), "--yes"];
-    let said = cluster.say(0, &words)?;
-    ensure!(said.contains("plus deltas to revision 301"), "{said}");
-    cluster.passed(&calm())
+    let bin_dir = Parts::locate()?.etcd(EtcdVersion::V3_6)?;
+    let args =
+        ["restore", "--snapshot-url", &store, "--into", dir.as_str(), "--etcd-bin-dir", bin_dir.as_str(), "--yes"];
+    let output = cluster.run_ok(0, &args)?;
+    ensure!(output.contains("plus deltas to revision 301"), "{output}");
+    cluster.finish(&base_log_gate())
 }
 
 /// Stopping a node during a snapshot cancels the snapshot, and is not logged as a failed action.
 #[tokio::test(flavor = "multi_thread")]
 async fn stop_cancels_a_running_snapshot_without_a_failure() -> Result<()> {
     let mut cluster = Cluster::new("broken-off", EtcdVersion::V3_6, 1)?;
-    let begun =
+    let snapshots_started =
         |cluster: &Cluster| Ok::<_, anyhow::Error>(cluster.log(0)?.matches("take and verify a snapshot").count());
     let mut random = StdRng::seed_from_u64(7);
     // Retry, because a snapshot may finish before the stop arrives.
     for _ in 0..10 {
         cluster.start_with(0, &["--snapshot-interval", "1s"])?;
-        cluster.serves(0)?;
+        cluster.wait_serving(0)?;
         let mut client = Client::connect([format!("http://{}:2379", cluster.address(0))], None).await?;
         for n in 0..100 {
             client.put(format!("/{n}"), (0..1 << 16).map(|_| random.random()).collect::<Vec<u8>>(), None).await?;
         }
-        let (before, deadline) = (begun(&cluster)?, Instant::now() + PATIENCE);
+        let (before, deadline) = (snapshots_started(&cluster)?, Instant::now() + WAIT_TIMEOUT);
         let mut written_at = None;
-        while begun(&cluster)? == before {
+        while snapshots_started(&cluster)? == before {
             ensure!(Instant::now() < deadline, "no archive is begun");
             // A snapshot in progress may already contain all earlier writes, so write again to trigger the next one.
             if written_at.is_none_or(|at: Instant| at.elapsed() > Duration::from_secs(2)) {
@@ -246,7 +254,7 @@ async fn stop_cancels_a_running_snapshot_without_a_failure() -> Result<()> {
         let log = cluster.log(0)?;
         ensure!(!log.contains("action failed"), "a stop is taken for a failure");
         if log.contains("action cancelled by shutdown") {
-            return cluster.passed(&LogGate::new());
+            return cluster.finish(&LogGate::new());
         }
     }
     bail!("each archive was faster than the stop")
@@ -257,32 +265,33 @@ async fn stop_cancels_a_running_snapshot_without_a_failure() -> Result<()> {
 #[tokio::test(flavor = "multi_thread")]
 async fn compaction_breaks_the_delta_chain_and_a_new_one_starts() -> Result<()> {
     let mut cluster = Cluster::new("cut-off", EtcdVersion::V3_6, 1)?;
-    let line = cluster.keep_backups_in_a_bucket()?;
-    cluster.serve()?;
-    cluster.until(0, "a verified archive", |status| status["store"]["verified"] == 1)?;
+    let proxy = cluster.use_s3_store()?;
+    cluster.start_all()?;
+    cluster.wait_status(0, "a verified archive", |status| status["store"]["verified"] == 1)?;
     let mut client = Client::connect([format!("http://{}:2379", cluster.address(0))], None).await?;
     client.put("k", "0", None).await?;
-    cluster.until(0, "the first change to be recorded", |status| status["store"]["reaches_revision"] == 2)?;
+    cluster.wait_status(0, "the first change to be recorded", |status| status["store"]["reaches_revision"] == 2)?;
     // Write more than etcd buffers for a stalled watcher: 128 responses, plus the connection's buffers.
     cluster.signal(0, Signal::STOP)?;
     for _ in 0..300 {
         client.put("k", vec![b'v'; 1 << 16], None).await?;
     }
     client.compact(302, Some(CompactionOptions::new().with_physical())).await?;
-    line.judge(|request| {
-        let is_archive = request.method() == "PUT" && request.uri().path().contains("/archives/");
-        if is_archive { Fate::Refused(503) } else { Fate::Pass }
+    proxy.set_handler(|request| {
+        let is_snapshot = request.method() == "PUT" && request.uri().path().contains("/archives/");
+        if is_snapshot { ProxyAction::Reject(503) } else { ProxyAction::Pass }
     });
     cluster.signal(0, Signal::CONT)?;
-    cluster
-        .until(0, "it to say so", |status| status["store"]["not_recorded"].to_string().contains("chain is broken"))?;
-    cluster.health(0, "degraded: DeltasStalled")?;
-    line.judge(|_| Fate::Pass);
-    cluster.until(0, "another archive", |status| status["store"]["newest_revision"] == 302)?;
+    cluster.wait_status(0, "it to say so", |status| {
+        status["store"]["not_recorded"].to_string().contains("chain is broken")
+    })?;
+    cluster.wait_health(0, "degraded: DeltasStalled")?;
+    proxy.set_handler(|_| ProxyAction::Pass);
+    cluster.wait_status(0, "another archive", |status| status["store"]["newest_revision"] == 302)?;
     client.put("k", "1", None).await?;
-    cluster.until(0, "the record to go on", |status| status["store"]["reaches_revision"] == 303)?;
+    cluster.wait_status(0, "the record to go on", |status| status["store"]["reaches_revision"] == 303)?;
     let message = "DeltaChainBroken";
-    cluster.passed(&calm().allow(message, "history was compacted before it was recorded"))
+    cluster.finish(&base_log_gate().allow(message, "history was compacted before it was recorded"))
 }
 
 /// S15: a rolled-back disk reuses revision numbers that the store already has for other writes. The delta chain must
@@ -291,13 +300,13 @@ async fn compaction_breaks_the_delta_chain_and_a_new_one_starts() -> Result<()> 
 fn rolled_back_disk_starts_a_new_delta_chain() -> Result<()> {
     let mut cluster = Cluster::new("went-back", EtcdVersion::V3_6, 1)?;
     let put = |cluster: &Cluster, value: &str| cluster.etcdctl(0, &["put", "k", value]).map(drop);
-    cluster.serve()?;
-    cluster.until(0, "a verified archive", |status| status["store"]["verified"] == 1)?;
+    cluster.start_all()?;
+    cluster.wait_status(0, "a verified archive", |status| status["store"]["verified"] == 1)?;
     put(&cluster, "both")?;
     ensure!(cluster.stop(0)?.success());
     let (now, before) = (cluster.data_dir(0), cluster.data_dir(0).with_file_name("before"));
     copy(&now, &before)?;
-    cluster.serve()?;
+    cluster.start_all()?;
     for value in ["one", "one", "one"] {
         put(&cluster, value)?;
     }
@@ -305,24 +314,24 @@ fn rolled_back_disk_starts_a_new_delta_chain() -> Result<()> {
     fs_err::remove_dir_all(&now)?;
     fs_err::rename(&before, &now)?;
     // Delete the later snapshots: one taken from this disk would reveal the rollback and keep etcd from starting.
-    let archives = now.with_file_name("store").join(ArchiveName::folder(Epoch(1)));
-    for entry in archives.read_dir_utf8()? {
+    let snapshots = now.with_file_name("store").join(SnapshotName::epoch_prefix(Epoch(1)));
+    for entry in snapshots.read_dir_utf8()? {
         let entry = entry?;
         if !entry.file_name().starts_with("00000000000000000001-") {
             fs_err::remove_file(entry.path())?;
         }
     }
 
-    cluster.serve()?;
-    cluster.until(0, "the archive of a start", |status| status["store"]["newest_revision"] == 2)?;
+    cluster.start_all()?;
+    cluster.wait_status(0, "the archive of a start", |status| status["store"]["newest_revision"] == 2)?;
     for value in ["other", "other", "other", "other"] {
         put(&cluster, value)?;
     }
-    cluster.until(0, "another archive", |status| status["store"]["newest_revision"] == 6)?;
+    cluster.wait_status(0, "another archive", |status| status["store"]["newest_revision"] == 6)?;
     put(&cluster, "last")?;
-    cluster.until(0, "the record to go on", |status| status["store"]["reaches_revision"] == 7)?;
+    cluster.wait_status(0, "the record to go on", |status| status["store"]["reaches_revision"] == 7)?;
     let message = "DeltaChainBroken";
-    cluster.passed(&calm().allow(message, "the disk went back"))
+    cluster.finish(&base_log_gate().allow(message, "the disk went back"))
 }
 
 fn copy(from: &Utf8Path, to: &Utf8Path) -> Result<()> {
@@ -340,23 +349,23 @@ fn expired_backups_are_pruned_automatically() -> Result<()> {
         0,
         &["--snapshot-interval", "1s", "--snapshot-retention-time", "1s", "--delta-interval", "100ms"],
     )?;
-    cluster.serves(0)?;
-    let (mut most, end) = (0, Instant::now() + PATIENCE);
+    cluster.wait_serving(0)?;
+    let (mut most, end) = (0, Instant::now() + WAIT_TIMEOUT);
     loop {
         cluster.etcdctl(0, &["put", "k", "v"])?;
         let status = cluster.status(0)?;
-        let archives = status["store"]["archives"].as_i64().unwrap_or_default();
-        most = most.max(archives);
-        if most > 5 && archives <= 4 {
-            ensure!(archives >= 3, "{status:#}");
+        let snapshots = status["store"]["archives"].as_i64().unwrap_or_default();
+        most = most.max(snapshots);
+        if most > 5 && snapshots <= 4 {
+            ensure!(snapshots >= 3, "{status:#}");
             break;
         }
-        ensure!(Instant::now() < end, "{most} archives, and now {archives}");
+        ensure!(Instant::now() < end, "{most} archives, and now {snapshots}");
     }
     let store = cluster.data_dir(0).with_file_name("store");
     let url = format!("file://{store}/");
     let left = cluster
-        .say(0, &["snapshot", "prune", "--snapshot-url", &url, "--snapshot-retention-time", "1h", "--dry-run"])?;
+        .run_ok(0, &["snapshot", "prune", "--snapshot-url", &url, "--snapshot-retention-time", "1h", "--dry-run"])?;
     ensure!(left == "would delete  0 deltas\n", "{left}");
-    cluster.passed(&calm())
+    cluster.finish(&base_log_gate())
 }

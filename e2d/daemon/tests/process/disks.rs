@@ -1,7 +1,7 @@
 //! Mismatched, missing, corrupt and full data directories, and the status that each one produces.
 
-use crate::orders::calm;
-use crate::rig::{Cluster, PATIENCE, is_waiting};
+use crate::orders::base_log_gate;
+use crate::rig::{Cluster, WAIT_TIMEOUT, is_waiting};
 use anyhow::{Result, ensure};
 use camino::Utf8Path;
 use e2d_testkit::{EtcdVersion, wait_for};
@@ -12,18 +12,18 @@ use std::os::unix::fs::FileExt as _;
 #[test]
 fn data_of_a_newer_etcd_is_refused_and_untouched() -> Result<()> {
     let mut cluster = Cluster::new("newer", EtcdVersion::V3_6, 1)?;
-    cluster.serve()?;
+    cluster.start_all()?;
     cluster.etcdctl(0, &["put", "kept", "yes"])?;
     ensure!(cluster.stop(0)?.success());
-    cluster.install(EtcdVersion::V3_4)?;
+    cluster.use_etcd_version(EtcdVersion::V3_4)?;
     cluster.start(0)?;
-    let code = cluster.ended(0)?;
+    let code = cluster.wait_exit(0)?;
     let log = cluster.log(0)?;
     ensure!(code == Some(78) && log.contains("cluster version is 3.6, but etcd 3.4"), "{code:?}: {log}");
-    cluster.install(EtcdVersion::V3_6)?;
-    cluster.serve()?;
+    cluster.use_etcd_version(EtcdVersion::V3_6)?;
+    cluster.start_all()?;
     ensure!(cluster.etcdctl(0, &["get", "kept", "--print-value-only"])?.trim() == "yes");
-    cluster.passed(&calm().allow("DataTooNew", "the etcd was too old"))
+    cluster.finish(&base_log_gate().allow("DataTooNew", "the etcd was too old"))
 }
 
 /// S6, S14: a member configured with another cluster's backup store exits with code 78, and changes neither its data
@@ -36,9 +36,9 @@ fn another_clusters_store_is_refused_and_untouched() -> Result<()> {
     let url = |store: &Utf8Path| format!("file://{store}/");
     for store in [&theirs, &ours] {
         fs_err::create_dir(store)?;
-        cluster.keep_backups_in(&url(store));
-        cluster.serve()?;
-        cluster.until(0, "an archive", |status| status["store"]["verified"] == 1)?;
+        cluster.set_store_url(&url(store));
+        cluster.start_all()?;
+        cluster.wait_status(0, "an archive", |status| status["store"]["verified"] == 1)?;
         if *store == theirs {
             ensure!(cluster.stop(0)?.success());
             fs_err::remove_dir_all(cluster.data_dir(0))?;
@@ -46,35 +46,38 @@ fn another_clusters_store_is_refused_and_untouched() -> Result<()> {
     }
     cluster.etcdctl(0, &["put", "kept", "yes"])?;
     let object = fs_err::read(theirs.join("lineage"))?;
-    cluster.crash(0)?;
-    cluster.keep_backups_in(&url(&theirs));
+    cluster.kill_daemon(0)?;
+    cluster.set_store_url(&url(&theirs));
     cluster.start_with(0, &["--snapshot-interval", "1s"])?;
-    cluster.until(0, "it to serve and to say whose the store is", |status| {
+    cluster.wait_status(0, "it to serve and to say whose the store is", |status| {
         status["serves"] == true && is_waiting(status, "LineageMismatch")
     })?;
-    cluster.health(0, "degraded: LineageMismatch")?;
+    cluster.wait_health(0, "degraded: LineageMismatch")?;
     ensure!(cluster.stop(0)?.success());
     cluster.start(0)?;
-    let (code, log) = (cluster.ended(0)?, cluster.log(0)?);
+    let (code, log) = (cluster.wait_exit(0)?, cluster.log(0)?);
     ensure!(code == Some(78) && log.contains("error: LineageMismatch: "), "{code:?}: {log}");
     ensure!(fs_err::read(theirs.join("lineage"))? == object, "the store was written to");
-    cluster.keep_backups_in(&url(&ours));
-    cluster.serve()?;
+    cluster.set_store_url(&url(&ours));
+    cluster.start_all()?;
     ensure!(cluster.etcdctl(0, &["get", "kept", "--print-value-only"])?.trim() == "yes");
-    cluster.passed(&calm().allow("LineageMismatch", "the store is another cluster's"))
+    cluster.finish(&base_log_gate().allow("LineageMismatch", "the store is another cluster's"))
 }
 
 /// S19: an interrupted restore leaves no copy of the database behind.
 #[test]
 fn startup_removes_the_files_of_an_interrupted_restore() -> Result<()> {
     let mut cluster = Cluster::new("torn", EtcdVersion::V3_6, 1)?;
-    let home = cluster.data_dir(0).join("e2d");
-    fs_err::create_dir_all(home.join("restore/member/snap"))?;
-    fs_err::write(home.join("restore/member/snap/db"), "half a database")?;
-    fs_err::write(home.join("restore.db"), "a database")?;
-    cluster.serve()?;
-    ensure!(!home.join("restore").exists() && !home.join("restore.db").exists(), "copies are left in {home}");
-    cluster.passed(&calm())
+    let state_dir = cluster.data_dir(0).join("e2d");
+    fs_err::create_dir_all(state_dir.join("restore/member/snap"))?;
+    fs_err::write(state_dir.join("restore/member/snap/db"), "half a database")?;
+    fs_err::write(state_dir.join("restore.db"), "a database")?;
+    cluster.start_all()?;
+    ensure!(
+        !state_dir.join("restore").exists() && !state_dir.join("restore.db").exists(),
+        "copies are left in {state_dir}"
+    );
+    cluster.finish(&base_log_gate())
 }
 
 /// S21: while the daemon is down, `e2d status` and `e2d members` report that, show what the disk and the backup store
@@ -82,19 +85,19 @@ fn startup_removes_the_files_of_an_interrupted_restore() -> Result<()> {
 #[test]
 fn offline_status_reads_the_disk_and_the_store() -> Result<()> {
     let mut cluster = Cluster::new("down", EtcdVersion::V3_6, 1)?;
-    for verb in ["status", "members"] {
-        let nothing = cluster.refuses(0, 75, &[verb])?;
-        ensure!(nothing.contains("error: DaemonDown: ") && !cluster.data_dir(0).exists(), "{nothing}");
+    for command in ["status", "members"] {
+        let error = cluster.run_err(0, 75, &[command])?;
+        ensure!(error.contains("error: DaemonDown: ") && !cluster.data_dir(0).exists(), "{error}");
     }
-    cluster.serve()?;
-    let up = cluster.until(0, "a verified archive", |status| status["store"]["verified"] == 1)?;
+    cluster.start_all()?;
+    let up = cluster.wait_status(0, "a verified archive", |status| status["store"]["verified"] == 1)?;
     ensure!(up["down"] == false);
-    ensure!(up["store"]["newest_age_seconds"].as_u64().is_some_and(|age| age <= PATIENCE.as_secs()), "{up:#}");
+    ensure!(up["store"]["newest_age_seconds"].as_u64().is_some_and(|age| age <= WAIT_TIMEOUT.as_secs()), "{up:#}");
     ensure!(cluster.stop(0)?.success());
     let config = cluster.data_dir(0).with_extension("toml");
     fs_err::write(&config, format!("snapshot-url = \"{}\"\n", up["store"]["url"].as_str().unwrap_or_default()))?;
-    let words = ["status", "--output", "json", "--config", config.as_str()];
-    let output = cluster.run(0, &words)?;
+    let args = ["status", "--output", "json", "--config", config.as_str()];
+    let output = cluster.run(0, &args)?;
     ensure!(output.status.code() == Some(75), "it is no success: {}", output.status);
     ensure!(String::from_utf8_lossy(&output.stderr).contains("error: DaemonDown: "));
     let down: serde_json::Value = serde_json::from_slice(&output.stdout)?;
@@ -122,37 +125,37 @@ fn offline_status_reads_the_disk_and_the_store() -> Result<()> {
     ensure!(table.contains("\nbackups   file://") && table.contains(member), "{table}");
     ensure!(table.contains("DaemonDown: "), "{table}");
     // The commands were read-only, so the node starts normally.
-    cluster.serve()?;
-    cluster.passed(&calm())
+    cluster.start_all()?;
+    cluster.finish(&base_log_gate())
 }
 
 /// S21: a daemon that waits for its data disk has no admin socket, but `e2d status` still reports the missing disk.
 #[test]
 fn status_reports_a_missing_data_disk() -> Result<()> {
     let mut cluster = Cluster::new("no-disk", EtcdVersion::V3_6, 1)?;
-    let mark = cluster.data_dir(0).with_extension("mark");
-    cluster.start_with(0, &["--data-disk", mark.as_str()])?;
+    let marker = cluster.data_dir(0).with_extension("mark");
+    cluster.start_with(0, &["--data-disk", marker.as_str()])?;
     let waiting = "DataDiskMissing";
-    e2d_testkit::wait_for(PATIENCE, "the node to wait", || -> Result<()> {
+    e2d_testkit::wait_for(WAIT_TIMEOUT, "the node to wait", || -> Result<()> {
         ensure!(cluster.log(0)?.contains(waiting));
         Ok(())
     })?;
     let config = cluster.data_dir(0).with_extension("toml");
-    fs_err::write(&config, format!("data-disk = \"{mark}\"\n"))?;
+    fs_err::write(&config, format!("data-disk = \"{marker}\"\n"))?;
     let shown = cluster.run(0, &["status", "--config", config.as_str()])?;
     let shown = String::from_utf8(shown.stdout)?;
-    ensure!(shown.starts_with("unavailable: DataDiskMissing: ") && shown.contains(mark.as_str()), "{shown}");
+    ensure!(shown.starts_with("unavailable: DataDiskMissing: ") && shown.contains(marker.as_str()), "{shown}");
     ensure!(!shown.contains("DaemonDown") && !cluster.data_dir(0).exists(), "{shown}");
-    fs_err::write(&mark, "")?;
-    cluster.serves(0)?;
-    cluster.passed(&calm().allow(waiting, "it is not there"))
+    fs_err::write(&marker, "")?;
+    cluster.wait_serving(0)?;
+    cluster.finish(&base_log_gate().allow(waiting, "it is not there"))
 }
 
 /// The reason code that is logged when etcd raises the CORRUPT alarm.
-const NOTICED: &str = "CorruptAlarm";
+const CORRUPT_ALARM: &str = "CorruptAlarm";
 
 /// The reason code that is logged when e2d disarms an alarm that was restored from a snapshot.
-const TAKEN_BACK: &str = "RestoredAlarmDisarmed";
+const ALARM_DISARMED: &str = "RestoredAlarmDisarmed";
 
 /// S3 S6 S13: a running follower or leader whose database is silently corrupted is detected and resynced. If etcd also
 /// detects it (3.4 does not here), the CORRUPT alarm blocks writes until the resync, and is then disarmed
@@ -160,23 +163,23 @@ const TAKEN_BACK: &str = "RestoredAlarmDisarmed";
 #[test]
 fn silently_corrupted_member_is_resynced() -> Result<()> {
     let (right, wrong) = (b"the-right-words", b"the-wrong-words");
-    for (version, notices) in [(EtcdVersion::V3_4, false), (EtcdVersion::V3_6, true)] {
+    for (version, etcd_detects) in [(EtcdVersion::V3_4, false), (EtcdVersion::V3_6, true)] {
         let mut cluster = Cluster::new("bad", version, 3)?;
         // e2d compares hashes every ten health check intervals. If etcd is to detect the corruption first, give it a
         // minute.
-        let words = if notices {
+        let args = if etcd_detects {
             &["--health-check-interval", "6s", "--etcd-arg", "compact-hash-check-time=1s"][..]
         } else {
             &["--health-check-interval", "1s"]
         };
-        (0..3).try_for_each(|n| cluster.start_with(n, words))?;
-        (0..3).try_for_each(|n| cluster.serves(n))?;
+        (0..3).try_for_each(|n| cluster.start_with(n, args))?;
+        (0..3).try_for_each(|n| cluster.wait_serving(n))?;
         let leader = cluster.leader()?;
         cluster.etcdctl(leader, &["put", "here", "the-right-words"])?;
-        let bad = if notices { leader } else { (leader + 1) % 3 };
+        let bad = if etcd_detects { leader } else { (leader + 1) % 3 };
         let good = (bad + 1) % 3;
         let database = cluster.data_dir(bad).join("member/snap/db");
-        let bytes = wait_for(PATIENCE, "the write to reach the disk", || {
+        let bytes = wait_for(WAIT_TIMEOUT, "the write to reach the disk", || {
             let bytes = fs_err::read(&database)?;
             let there = bytes.windows(right.len()).any(|window| window == right);
             if there { Ok(bytes) } else { Err(std::io::Error::other("not there")) }
@@ -185,33 +188,36 @@ fn silently_corrupted_member_is_resynced() -> Result<()> {
         for (at, _) in bytes.windows(right.len()).enumerate().filter(|(_, window)| window == right) {
             file.write_all_at(wrong, at as u64)?;
         }
-        if notices {
+        if etcd_detects {
             // Nothing is written after this, so the only revision left to hash is already compacted.
             cluster.etcdctl(leader, &["compact", "2"])?;
-            wait_for(PATIENCE, "etcd's alarm", || -> Result<()> {
-                ensure!(cluster.log(leader)?.contains(NOTICED), "none");
+            wait_for(WAIT_TIMEOUT, "etcd's alarm", || -> Result<()> {
+                ensure!(cluster.log(leader)?.contains(CORRUPT_ALARM), "none");
                 Ok(())
             })?;
         }
         // Keep writing: unless a mismatch is suspected, e2d hashes only new revisions.
         let mut n = 0;
-        cluster.until(good, "the member to be filled again", |status| {
+        cluster.wait_status(good, "the member to be filled again", |status| {
             n += 1;
             let writes = cluster.etcdctl(good, &["put", "tick", &n.to_string()]).is_ok();
             let voters = status["members"].as_array().into_iter().flatten().filter(|member| member["learner"] != true);
-            let aside = cluster.data_dir(bad).join("e2d/quarantine").exists();
+            let is_quarantined = cluster.data_dir(bad).join("e2d/quarantine").exists();
             let reads = || cluster.etcdctl(bad, &["get", "here", "--print-value-only", "--consistency", "s"]);
-            writes && aside && voters.count() == 3 && reads().is_ok_and(|words| words.trim() == "the-right-words")
+            writes
+                && is_quarantined
+                && voters.count() == 3
+                && reads().is_ok_and(|args| args.trim() == "the-right-words")
         })?;
         let why = (0..3).map(|n| cluster.why(n, &[])).collect::<Result<String>>()?;
-        let found = if notices { "this leader's keyspace hash differs" } else { "its keyspace hash at revision" };
+        let found = if etcd_detects { "this leader's keyspace hash differs" } else { "its keyspace hash at revision" };
         ensure!(why.contains(found), "{why}");
-        ensure!(why.matches("disarm the CORRUPT alarm").count() == usize::from(notices), "{why}");
-        let gate = calm()
+        ensure!(why.matches("disarm the CORRUPT alarm").count() == usize::from(etcd_detects), "{why}");
+        let gate = base_log_gate()
             .allow("DataDiverged", "its disk lies")
-            .allow(NOTICED, "so etcd found")
+            .allow(CORRUPT_ALARM, "so etcd found")
             .allow("quarantined etcd data", "its place is needed");
-        cluster.passed(&gate)?;
+        cluster.finish(&gate)?;
     }
     Ok(())
 }
@@ -222,43 +228,43 @@ fn silently_corrupted_member_is_resynced() -> Result<()> {
 fn restore_disarms_an_alarm_from_the_snapshot() -> Result<()> {
     for version in [EtcdVersion::V3_4, EtcdVersion::V3_6] {
         let mut cluster = Cluster::new("alarm", version, 1)?;
-        cluster.own_programs()?;
-        ["etcd", "etcdctl"].iter().try_for_each(|name| cluster.replace(name, version))?;
-        cluster.replace("etcdutl", EtcdVersion::V3_6)?;
+        cluster.use_empty_bin_dir()?;
+        ["etcd", "etcdctl"].iter().try_for_each(|name| cluster.install_binary(name, version))?;
+        cluster.install_binary("etcdutl", EtcdVersion::V3_6)?;
         let small = ["--etcd-quota-bytes", "16MiB", "--snapshot-interval", "1s"];
         cluster.start_with(0, &small)?;
-        cluster.serves(0)?;
+        cluster.wait_serving(0)?;
         cluster.etcdctl(0, &["put", "first", "1"])?;
         let value = "v".repeat(100_000);
         let full = (0..300).find_map(|n| cluster.etcdctl(0, &["put", &format!("bulk{n}"), &value]).err());
         ensure!(full.is_some_and(|why| why.to_string().contains("space exceeded")), "the quota was not used up");
-        cluster.until(0, "it to call for a person", |status| {
+        cluster.wait_status(0, "it to call for a person", |status| {
             // Also fill any space that e2d has reclaimed meanwhile.
             let _ = cluster.etcdctl(0, &["put", "more", &value]);
             status["advice"].to_string().contains("--etcd-quota-bytes")
         })?;
-        cluster.health(0, "unavailable: QuotaExceeded")?;
+        cluster.wait_health(0, "unavailable: QuotaExceeded")?;
         // etcd accepts deletes during NOSPACE. This creates a new revision, which triggers a snapshot.
         cluster.etcdctl(0, &["del", "first"])?;
         let read: serde_json::Value = serde_json::from_str(&cluster.etcdctl(0, &["get", "first", "-w", "json"])?)?;
         let revision = read["header"]["revision"].as_u64();
-        cluster.until(0, "an archive", |status| status["store"]["newest_revision"].as_u64() == revision)?;
+        cluster.wait_status(0, "an archive", |status| status["store"]["newest_revision"].as_u64() == revision)?;
         cluster.kill(0)?;
         fs_err::remove_dir_all(cluster.data_dir(0))?;
         cluster.start_with(0, &small)?;
-        cluster.serves(0)?;
+        cluster.wait_serving(0)?;
         ensure!(cluster.etcdctl(0, &["alarm", "list"])?.trim().is_empty(), "the alarm came back");
-        let taken = cluster.log(0)?.matches(TAKEN_BACK).count();
-        ensure!(taken >= 1, "it says nothing of it");
+        let disarmed = cluster.log(0)?.matches(ALARM_DISARMED).count();
+        ensure!(disarmed >= 1, "it says nothing of it");
         ensure!(cluster.stop(0)?.success());
         cluster.start_with(0, &["--etcd-quota-bytes", "64MiB"])?;
-        cluster.serves(0)?;
+        cluster.wait_serving(0)?;
         cluster.etcdctl(0, &["put", "then", "1"])?;
-        let gate = calm()
-            .allow(TAKEN_BACK, "that is what is shown")
+        let gate = base_log_gate()
+            .allow(ALARM_DISARMED, "that is what is shown")
             .allow("NoSpaceAlarm", "so it is")
             .allow("etcd quota is exhausted; delete keys or raise the quota", "and nothing of that is history");
-        cluster.passed(&gate)?;
+        cluster.finish(&gate)?;
     }
     Ok(())
 }
@@ -270,22 +276,22 @@ fn auth_lockout_is_reported_until_auth_is_disabled() -> Result<()> {
     for version in [EtcdVersion::V3_4, EtcdVersion::V3_6] {
         let mut cluster = Cluster::new("locked", version, 1)?;
         cluster.start(0)?;
-        cluster.serves(0)?;
+        cluster.wait_serving(0)?;
         // etcdctl times out after five seconds, or after two when it logs in with a password. A busy machine may need
         // longer.
-        let patient = ["--command-timeout=1m", "--dial-timeout=1m"];
-        for words in [&["user", "add", "root:secret"][..], &["user", "grant-role", "root", "root"], &["auth", "enable"]]
+        let long_timeouts = ["--command-timeout=1m", "--dial-timeout=1m"];
+        for args in [&["user", "add", "root:secret"][..], &["user", "grant-role", "root", "root"], &["auth", "enable"]]
         {
-            cluster.etcdctl(0, &[&patient[..], words].concat())?;
+            cluster.etcdctl(0, &[&long_timeouts[..], args].concat())?;
         }
         let locked = |status: &serde_json::Value| {
             is_waiting(status, "EtcdAuthEnabled") && status["advice"].to_string().contains("auth disable")
         };
-        cluster.until(0, "it to be said", locked)?;
-        cluster.etcdctl(0, &[&patient[..], &["--user", "root:secret", "auth", "disable"]].concat())?;
-        cluster.serves(0)?;
-        cluster.until(0, "it to be over", |status| !locked(status))?;
-        cluster.passed(&calm().allow("EtcdAuthEnabled", "e2d has no credentials"))?;
+        cluster.wait_status(0, "it to be said", locked)?;
+        cluster.etcdctl(0, &[&long_timeouts[..], &["--user", "root:secret", "auth", "disable"]].concat())?;
+        cluster.wait_serving(0)?;
+        cluster.wait_status(0, "it to be over", |status| !locked(status))?;
+        cluster.finish(&base_log_gate().allow("EtcdAuthEnabled", "e2d has no credentials"))?;
     }
     Ok(())
 }
@@ -295,19 +301,19 @@ fn auth_lockout_is_reported_until_auth_is_disabled() -> Result<()> {
 #[test]
 fn sole_survivor_reports_the_lost_members_and_the_remedy() -> Result<()> {
     let mut cluster = Cluster::new("alone", EtcdVersion::V3_6, 3)?;
-    cluster.serve()?;
-    cluster.until(0, "a verified archive", |status| status["store"]["verified"] != 0)?;
+    cluster.start_all()?;
+    cluster.wait_status(0, "a verified archive", |status| status["store"]["verified"] != 0)?;
     cluster.kill(1)?;
     cluster.kill(2)?;
-    let advised = |status: &serde_json::Value, words: &[&str]| {
+    let advised = |status: &serde_json::Value, parts: &[&str]| {
         let lines = status["advice"].as_array().map(Vec::as_slice).unwrap_or_default();
         let text: Vec<&str> = lines.iter().filter_map(serde_json::Value::as_str).collect();
-        words.iter().all(|word| text.join("; ").contains(word))
+        parts.iter().all(|part| text.join("; ").contains(part))
     };
     let (one, two) = (cluster.address(1).to_string(), cluster.address(2).to_string());
-    let words = [one.as_str(), two.as_str(), "1 of 3 members are reachable", "at least 1 of", "`e2d recover` rebuilds"];
-    cluster.until(0, "the lost to be named", |status| advised(status, &words))?;
-    let shown = cluster.health(0, "unavailable: QuorumLost")?;
+    let parts = [one.as_str(), two.as_str(), "1 of 3 members are reachable", "at least 1 of", "`e2d recover` rebuilds"];
+    cluster.wait_status(0, "the lost to be named", |status| advised(status, &parts))?;
+    let shown = cluster.wait_health(0, "unavailable: QuorumLost")?;
     ensure!(shown.contains("\nadvice ") && shown.contains("\nNext: e2d recover "), "{shown}");
     let status = cluster.status(0)?;
     for peer in status["peers"].as_array().into_iter().flatten() {
@@ -324,7 +330,8 @@ fn sole_survivor_reports_the_lost_members_and_the_remedy() -> Result<()> {
     // Without --check, any reply from the daemon is a success.
     ensure!(cluster.status(0)?["health"]["state"] == "unavailable");
     cluster.start(1)?;
-    cluster
-        .until(0, "the cluster to recover", |status| status["serves"] == true && !advised(status, &["unreachable"]))?;
-    cluster.passed(&calm())
+    cluster.wait_status(0, "the cluster to recover", |status| {
+        status["serves"] == true && !advised(status, &["unreachable"])
+    })?;
+    cluster.finish(&base_log_gate())
 }

@@ -1,13 +1,13 @@
 //! The daemon's listeners and their certificates: health and metrics over HTTP, and the admin API over mutual TLS.
 
-use crate::orders::calm;
-use crate::rig::{Cluster, PATIENCE, e2d};
+use crate::orders::base_log_gate;
+use crate::rig::{Cluster, WAIT_TIMEOUT, e2d};
 use anyhow::{Context as _, Result, ensure};
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d::admin::v1::admin_client::AdminClient;
 use e2d::admin::v1::{ReleaseRequest, StatusRequest};
-use e2d_pki::tls::{Live, client_config};
-use e2d_pki::{Authority, AuthorityFiles, Existing, Host, Identity, IdentityFiles, KeyType, Role, issue};
+use e2d_pki::tls::{LiveIdentity, client_config};
+use e2d_pki::{Ca, CaFiles, Host, Identity, IdentityFiles, IfExists, KeyType, Role, issue};
 use e2d_testkit::{EtcdVersion, LogGate, Scratch, wait_for};
 use jiff::{SignedDuration, Timestamp};
 use rustls::time_provider::DefaultTimeProvider;
@@ -22,7 +22,7 @@ use tonic::transport::{Channel, Endpoint, Uri};
 /// Sends a GET request to the metrics port, and returns the status code and the whole response.
 pub(crate) fn get(address: Ipv4Addr, path: &str) -> Result<(u16, String)> {
     let mut stream = TcpStream::connect((address, 7982))?;
-    stream.set_read_timeout(Some(PATIENCE))?;
+    stream.set_read_timeout(Some(WAIT_TIMEOUT))?;
     write!(stream, "GET {path} HTTP/1.1\r\nHost: e2d\r\nConnection: close\r\n\r\n")?;
     let mut text = String::new();
     stream.read_to_string(&mut text)?;
@@ -35,16 +35,16 @@ pub(crate) fn get(address: Ipv4Addr, path: &str) -> Result<(u16, String)> {
 fn health_readiness_and_metrics_reflect_the_node_state() -> Result<()> {
     for version in [EtcdVersion::V3_4, EtcdVersion::V3_6] {
         let mut cluster = Cluster::new("doors", version, 1)?;
-        cluster.serve()?;
+        cluster.start_all()?;
         cluster.leader()?;
         let address = cluster.address(0);
         ensure!(get(address, "/healthz")?.0 == 200);
         ensure!(get(address, "/readyz")?.0 == 200);
         ensure!(get(address, "/else")?.0 == 404);
-        let (code, of_etcd) = get(address, "/metrics/etcd")?;
-        ensure!(code == 200 && of_etcd.contains("\netcd_server_has_leader 1"), "{of_etcd}");
+        let (code, etcd_metrics) = get(address, "/metrics/etcd")?;
+        ensure!(code == 200 && etcd_metrics.contains("\netcd_server_has_leader 1"), "{etcd_metrics}");
         cluster.etcdctl(0, &["put", "a", "1"])?;
-        let metrics = wait_for(PATIENCE, "metrics of a record", || -> Result<String> {
+        let metrics = wait_for(WAIT_TIMEOUT, "metrics of a record", || -> Result<String> {
             let (code, text) = get(address, "/metrics")?;
             ensure!(code == 200 && text.contains("e2d_backup_reaches_revision 2.0"), "{text}");
             Ok(text)
@@ -65,36 +65,38 @@ fn health_readiness_and_metrics_reflect_the_node_state() -> Result<()> {
         // While etcd is frozen, e2d stays healthy but is not ready, so that clients use another node.
         let pid = cluster.etcd_pid(0).and_then(rustix::process::Pid::from_raw).context("no etcd")?;
         rustix::process::kill_process(pid, rustix::process::Signal::STOP)?;
-        wait_for(PATIENCE, "readiness to end", || -> Result<()> {
+        wait_for(WAIT_TIMEOUT, "readiness to end", || -> Result<()> {
             ensure!(get(address, "/readyz")?.0 == 503, "still ready");
             Ok(())
         })?;
         ensure!(get(address, "/healthz")?.0 == 200);
         rustix::process::kill_process(pid, rustix::process::Signal::CONT)?;
-        wait_for(PATIENCE, "readiness to return", || -> Result<()> {
+        wait_for(WAIT_TIMEOUT, "readiness to return", || -> Result<()> {
             ensure!(get(address, "/readyz")?.0 == 200, "not ready");
             Ok(())
         })?;
-        cluster.passed(&calm())?;
+        cluster.finish(&base_log_gate())?;
     }
     Ok(())
 }
 
 /// A directory with a CA and certificates, created with `e2d pki`.
-pub(crate) struct Tree(Utf8PathBuf);
+pub(crate) struct PkiDir(Utf8PathBuf);
 
-impl Tree {
+impl PkiDir {
     /// Creates the directory and a CA in it.
-    pub(crate) fn new(folder: &Utf8Path) -> Result<Self> {
-        fs_err::create_dir_all(folder)?;
-        let tree = Self(folder.to_owned());
-        tree.pki("init", &["--key-type", "ecdsa"])?;
-        Ok(tree)
+    pub(crate) fn new(dir: &Utf8Path) -> Result<Self> {
+        fs_err::create_dir_all(dir)?;
+        let pki_dir = Self(dir.to_owned());
+        pki_dir.pki("init", &["--key-type", "ecdsa"])?;
+        Ok(pki_dir)
     }
 
-    fn pki(&self, verb: &str, more: &[&str]) -> Result<()> {
+    fn pki(&self, subcommand: &str, more: &[&str]) -> Result<()> {
         let mut command = e2d();
-        command.args(["pki", verb, "--ca-cert", &self.file("ca.crt"), "--ca-key", &self.file("ca.key")]).args(more);
+        command
+            .args(["pki", subcommand, "--ca-cert", &self.file("ca.crt"), "--ca-key", &self.file("ca.key")])
+            .args(more);
         let output = command.output()?;
         ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
         Ok(())
@@ -102,9 +104,9 @@ impl Tree {
 
     /// Issues server, peer and client certificates for `host` into the subdirectory `name`. `role` is the client
     /// certificate's role.
-    pub(crate) fn leaves(&self, name: &str, host: Ipv4Addr, role: &str) -> Result<()> {
-        let (host, folder) = (host.to_string(), self.file(name));
-        let options = ["--hosts", &host, "--output-dir", &folder, "--client-role", role, "--key-type", "ecdsa"];
+    pub(crate) fn issue_certs(&self, name: &str, host: Ipv4Addr, role: &str) -> Result<()> {
+        let (host, dir) = (host.to_string(), self.file(name));
+        let options = ["--hosts", &host, "--output-dir", &dir, "--client-role", role, "--key-type", "ecdsa"];
         self.pki("gencerts", &options)
     }
 
@@ -113,7 +115,7 @@ impl Tree {
     }
 
     /// Returns the TLS flags of a node that uses the certificates in the subdirectory `leaves`.
-    pub(crate) fn arguments(&self, leaves: &str) -> Vec<String> {
+    pub(crate) fn tls_flags(&self, leaves: &str) -> Vec<String> {
         let file = |name: &str| self.file(&format!("{leaves}/{name}"));
         let pairs = [
             ("--ca-cert", self.file("ca.crt")),
@@ -134,7 +136,7 @@ impl Tree {
             key: self.file(&format!("{leaves}/client.key")).into(),
             authorities: vec![trusted.file("ca.crt").into()],
         };
-        let live = Live::new(Identity::load(&files, Timestamp::now())?);
+        let live = LiveIdentity::new(Identity::load(&files, Timestamp::now())?);
         let mut config = client_config(&live, Arc::new(DefaultTimeProvider))?;
         config.alpn_protocols = vec![b"h2".to_vec()];
         let connector = TlsConnector::from(Arc::new(config));
@@ -146,7 +148,7 @@ impl Tree {
                 connector.connect(name, stream).await.map(hyper_util::rt::TokioIo::new)
             }
         });
-        let endpoint = Endpoint::from(Uri::from_static("http://e2d")).timeout(PATIENCE);
+        let endpoint = Endpoint::from(Uri::from_static("http://e2d")).timeout(WAIT_TIMEOUT);
         Ok(AdminClient::new(endpoint.connect_with_connector(connect).await?))
     }
 }
@@ -158,16 +160,16 @@ async fn admin_api_requires_mutual_tls_and_enforces_roles() -> Result<()> {
     let scratch = Scratch::new("tree")?;
     let mut cluster = Cluster::new("tls", EtcdVersion::V3_6, 1)?;
     let address = cluster.address(0);
-    let ours = Tree::new(&scratch.path().join("ours"))?;
-    let theirs = Tree::new(&scratch.path().join("theirs"))?;
-    ours.leaves("reader", address, "read")?;
-    ours.leaves("operator", address, "operate")?;
-    ours.leaves("plain", address, "none")?;
-    theirs.leaves("operator", address, "operate")?;
-    let arguments = ours.arguments("operator");
+    let ours = PkiDir::new(&scratch.path().join("ours"))?;
+    let theirs = PkiDir::new(&scratch.path().join("theirs"))?;
+    ours.issue_certs("reader", address, "read")?;
+    ours.issue_certs("operator", address, "operate")?;
+    ours.issue_certs("plain", address, "none")?;
+    theirs.issue_certs("operator", address, "operate")?;
+    let arguments = ours.tls_flags("operator");
     let arguments: Vec<&str> = arguments.iter().map(String::as_str).collect();
     cluster.start_with(0, &arguments)?;
-    cluster.serves(0)?;
+    cluster.wait_serving(0)?;
 
     let status = async |mut client: AdminClient<Channel>| client.status(StatusRequest {}).await;
     let release = async |mut client: AdminClient<Channel>| client.release(ReleaseRequest {}).await;
@@ -180,15 +182,15 @@ async fn admin_api_requires_mutual_tls_and_enforces_roles() -> Result<()> {
     ensure!(refused.metadata().get("e2d-reason").is_some_and(|reason| reason == "PermissionDenied"), "{refused:?}");
     let refused = status(ours.client("plain", &ours, address).await?).await.err().context("no role was enough")?;
     ensure!(refused.code() == Code::PermissionDenied, "{refused:?}");
-    let stranger = theirs.client("operator", &ours, address).await;
-    let stranger = match stranger {
+    let foreign = theirs.client("operator", &ours, address).await;
+    let foreign = match foreign {
         Ok(client) => status(client).await.map(drop).map_err(anyhow::Error::from),
         Err(error) => Err(error),
     };
-    ensure!(stranger.is_err(), "another authority's certificate was let in");
+    ensure!(foreign.is_err(), "another authority's certificate was let in");
     // A plaintext HTTP/2 connection gets no HTTP response.
     let mut plain = TcpStream::connect(SocketAddr::from((address, 7981)))?;
-    plain.set_read_timeout(Some(PATIENCE))?;
+    plain.set_read_timeout(Some(WAIT_TIMEOUT))?;
     plain.write_all(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")?;
     let mut answer = Vec::new();
     let _ = plain.read_to_end(&mut answer);
@@ -199,41 +201,41 @@ async fn admin_api_requires_mutual_tls_and_enforces_roles() -> Result<()> {
 
     // An invalid certificate file is not loaded, and the previous certificate stays in use.
     let file = ours.file("operator/server.crt");
-    let former = fs_err::read(&file)?;
+    let previous = fs_err::read(&file)?;
     fs_err::write(&file, "no certificate at all")?;
     cluster.signal(0, rustix::process::Signal::HUP)?;
-    wait_for(PATIENCE, "the broken file to be told", || -> Result<()> {
+    wait_for(WAIT_TIMEOUT, "the broken file to be told", || -> Result<()> {
         let log = cluster.log(0)?;
         ensure!(log.contains("CertificateInvalid") && log.contains("operator/server.crt"), "{log}");
         Ok(())
     })?;
     ensure!(status(ours.client("reader", &ours, address).await?).await.is_ok(), "the former serves on");
     // A renewed certificate is loaded.
-    fs_err::write(&file, &former)?;
+    fs_err::write(&file, &previous)?;
     let before = shown.certificates[0].not_after_seconds;
     // Validity has a resolution of one second, so wait for the renewed certificate to get a later expiry.
     let second = || std::time::UNIX_EPOCH.elapsed().map(|since| since.as_secs()).unwrap_or_default();
     let now = second();
-    wait_for(PATIENCE, "the next second", || -> Result<()> {
+    wait_for(WAIT_TIMEOUT, "the next second", || -> Result<()> {
         ensure!(second() > now, "it is still {now}");
         Ok(())
     })?;
-    ours.leaves("renewed", address, "operate")?;
+    ours.issue_certs("renewed", address, "operate")?;
     for name in ["server.key", "server.crt"] {
         fs_err::copy(ours.file(&format!("renewed/{name}")), ours.file(&format!("operator/{name}")))?;
     }
     cluster.signal(0, rustix::process::Signal::HUP)?;
-    cluster.until(0, "the renewed certificate to be used", |status| {
+    cluster.wait_status(0, "the renewed certificate to be used", |status| {
         status["certificates"][0]["not_after_seconds"].as_i64() > Some(before)
     })?;
     ensure!(status(ours.client("reader", &ours, address).await?).await.is_ok(), "the new one serves");
     // S19: no private key appears in the log, the status or the metrics.
     let key = fs_err::read_to_string(ours.file("operator/server.key"))?;
     let secret = key.lines().nth(1).context("no key")?;
-    let said = [cluster.log(0)?, format!("{shown:?}"), get(address, "/metrics")?.1];
-    ensure!(said.iter().all(|text| !text.contains(secret) && !text.contains("PRIVATE KEY")), "a key was shown");
-    let gate = calm().allow("CertificateInvalid", "it was broken on purpose");
-    cluster.passed(&gate)?;
+    let outputs = [cluster.log(0)?, format!("{shown:?}"), get(address, "/metrics")?.1];
+    ensure!(outputs.iter().all(|text| !text.contains(secret) && !text.contains("PRIVATE KEY")), "a key was shown");
+    let gate = base_log_gate().allow("CertificateInvalid", "it was broken on purpose");
+    cluster.finish(&gate)?;
     scratch.passed(&LogGate::new())
 }
 
@@ -243,40 +245,41 @@ async fn admin_api_requires_mutual_tls_and_enforces_roles() -> Result<()> {
 fn certificates_are_renewed_while_a_node_runs() -> Result<()> {
     let scratch = Scratch::new("renewals")?;
     let mut cluster = Cluster::new("renewed", EtcdVersion::V3_6, 1)?;
-    let (address, tree) = (cluster.address(0), Tree::new(&scratch.path().join("ours"))?);
+    let (address, pki) = (cluster.address(0), PkiDir::new(&scratch.path().join("ours"))?);
     let days = |days: i64| SignedDuration::from_hours(24 * days);
-    let files = AuthorityFiles { certificate: tree.file("old.crt").into(), key: tree.file("old.key").into() };
-    let issue = |folder: &str, at: Timestamp| -> Result<()> {
+    let files = CaFiles { certificate: pki.file("old.crt").into(), key: pki.file("old.key").into() };
+    let issue = |dir: &str, at: Timestamp| -> Result<()> {
         let hosts = [Host::Ip(address.into())].into();
         let leaves = e2d_pki::leaf::etcd(&hosts, KeyType::EcdsaP256, Role::Operate);
-        issue::run(tree.file(folder).as_str().into(), &leaves, &Authority::load(&files)?, None, at)?;
+        issue::run(pki.file(dir).as_str().into(), &leaves, &Ca::load(&files)?, None, at)?;
         Ok(())
     };
     let now = Timestamp::now();
-    let name = Authority::default_name();
-    Authority::init(&files, &name, KeyType::EcdsaP256, Existing::Keep, None, now - days(400))?;
+    let name = Ca::default_name();
+    Ca::init(&files, &name, KeyType::EcdsaP256, IfExists::Keep, None, now - days(400))?;
     issue("leaves", now - days(300))?;
-    let arguments = tree.arguments("leaves");
+    let arguments = pki.tls_flags("leaves");
     let arguments: Vec<String> = arguments.iter().map(|text| text.replace("/ca.", "/old.")).collect();
     cluster.start_with(0, &arguments.iter().map(String::as_str).collect::<Vec<_>>())?;
-    cluster.serves(0)?;
-    let ends = |status: &serde_json::Value| {
+    cluster.wait_serving(0)?;
+    let expiries = |status: &serde_json::Value| {
         [0, 1].map(|index| status["certificates"][index]["not_after_seconds"].as_i64().unwrap_or_default())
     };
-    let is_later = |ends: [i64; 2], than: Timestamp| ends.iter().all(|end| *end > than.as_second());
-    cluster.until(0, "both certificates to be renewed", |status| is_later(ends(status), now + days(360)))?;
+    let is_later = |expiries: [i64; 2], than: Timestamp| expiries.iter().all(|end| *end > than.as_second());
+    cluster.wait_status(0, "both certificates to be renewed", |status| is_later(expiries(status), now + days(360)))?;
 
     // Validity has a resolution of one second, so wait for the external renewal to get a later expiry.
-    let former = ends(&cluster.status(0)?);
-    wait_for(PATIENCE, "the next second", || -> Result<()> {
-        ensure!((Timestamp::now() + days(365)).as_second() > former[0].max(former[1]), "it is still that one");
+    let previous = expiries(&cluster.status(0)?);
+    wait_for(WAIT_TIMEOUT, "the next second", || -> Result<()> {
+        ensure!((Timestamp::now() + days(365)).as_second() > previous[0].max(previous[1]), "it is still that one");
         Ok(())
     })?;
-    fs_err::remove_dir_all(tree.file("leaves"))?;
+    fs_err::remove_dir_all(pki.file("leaves"))?;
     issue("leaves", Timestamp::now())?;
-    cluster
-        .until(0, "what others renewed", |status| ends(status).iter().zip(former).all(|(end, former)| *end > former))?;
-    cluster.passed(&calm())?;
+    cluster.wait_status(0, "what others renewed", |status| {
+        expiries(status).iter().zip(previous).all(|(end, previous)| *end > previous)
+    })?;
+    cluster.finish(&base_log_gate())?;
     scratch.passed(&LogGate::new())
 }
 
@@ -286,26 +289,26 @@ fn certificates_are_renewed_while_a_node_runs() -> Result<()> {
 fn owner_mac_follows_gossip_key_rotation() -> Result<()> {
     let scratch = Scratch::new("marks")?;
     let mut cluster = Cluster::new("marked", EtcdVersion::V3_6, 1)?;
-    let tree = Tree::new(&scratch.path().join("ours"))?;
-    tree.leaves("node", cluster.address(0), "operate")?;
+    let pki = PkiDir::new(&scratch.path().join("ours"))?;
+    pki.issue_certs("node", cluster.address(0), "operate")?;
     let store = cluster.data_dir(0).join("e2d/store");
-    cluster.keep_backups_in(&format!("file://{store}/"));
+    cluster.set_store_url(&format!("file://{store}/"));
     let owner = || -> Result<String> {
         let object: serde_json::Value = serde_json::from_slice(&fs_err::read(store.join("lineage"))?)?;
         Ok(object["owner"].as_str().context("no mark")?.to_owned())
     };
-    let follows = |former: &str| -> Result<String> {
-        wait_for(PATIENCE, "the mark to follow", || -> Result<String> {
+    let wait_for_new_mac = |previous: &str| -> Result<String> {
+        wait_for(WAIT_TIMEOUT, "the mark to follow", || -> Result<String> {
             let now = owner()?;
-            ensure!(now != former, "it is still {former}");
+            ensure!(now != previous, "it is still {previous}");
             Ok(now)
         })
     };
-    cluster.serve()?;
+    cluster.start_all()?;
     let keyless = owner()?;
     cluster.stop(0)?;
 
-    let (first, second) = (tree.file("first"), tree.file("second"));
+    let (first, second) = (pki.file("first"), pki.file("second"));
     let key = |salt: u64| {
         (1..=2)
             .map(|n| {
@@ -324,19 +327,19 @@ fn owner_mac_follows_gossip_key_rotation() -> Result<()> {
     };
     write(&a, &b)?;
     let keys = format!("{first},{second}");
-    let mut arguments = tree.arguments("node");
+    let mut arguments = pki.tls_flags("node");
     arguments.extend(["--gossip-key-file".to_owned(), keys]);
     let arguments: Vec<&str> = arguments.iter().map(String::as_str).collect();
     cluster.start_with(0, &arguments)?;
-    cluster.serves(0)?;
-    let by_a = follows(&keyless)?;
+    cluster.wait_serving(0)?;
+    let by_a = wait_for_new_mac(&keyless)?;
     write(&b, &a)?;
     cluster.signal(0, rustix::process::Signal::HUP)?;
-    follows(&by_a)?;
+    wait_for_new_mac(&by_a)?;
     write(&b, &c)?;
     cluster.signal(0, rustix::process::Signal::HUP)?;
-    cluster.say(0, &["snapshot", "save"])?;
-    cluster.passed(&calm())?;
+    cluster.run_ok(0, &["snapshot", "save"])?;
+    cluster.finish(&base_log_gate())?;
     scratch.passed(&LogGate::new())
 }
 
@@ -347,43 +350,46 @@ fn invalid_certificate_is_reported_at_startup() -> Result<()> {
     let scratch = Scratch::new("bad-tree")?;
     let mut cluster = Cluster::new("bad-tls", EtcdVersion::V3_6, 1)?;
     let address = cluster.address(0);
-    let tree = Tree::new(&scratch.path().join("ours"))?;
-    tree.leaves("good", address, "none")?;
-    tree.leaves("other", address, "none")?;
-    fs_err::copy(tree.file("other/server.key"), tree.file("good/server.key"))?;
-    let arguments = tree.arguments("good");
+    let pki = PkiDir::new(&scratch.path().join("ours"))?;
+    pki.issue_certs("good", address, "none")?;
+    pki.issue_certs("other", address, "none")?;
+    fs_err::copy(pki.file("other/server.key"), pki.file("good/server.key"))?;
+    let arguments = pki.tls_flags("good");
     let arguments: Vec<&str> = arguments.iter().map(String::as_str).collect();
     cluster.start_with(0, &arguments)?;
-    let code = cluster.ended(0)?;
+    let code = cluster.wait_exit(0)?;
     let log = cluster.log(0)?;
-    let said = "CertificateInvalid: failed to load --server-key\n";
+    let expected = "CertificateInvalid: failed to load --server-key\n";
     ensure!(
-        code == Some(78) && log.contains(said) && log.contains("good/server.key does not match"),
+        code == Some(78) && log.contains(expected) && log.contains("good/server.key does not match"),
         "{code:?}: {log}"
     );
     for flag in ["--ca-cert", "--ca-key", "--server-cert", "--peer-cert", "--peer-key", "--gossip-key-file"] {
-        let nowhere = tree.file(&format!("nowhere{flag}"));
-        let mut arguments = tree.arguments("other");
+        let missing = pki.file(&format!("nowhere{flag}"));
+        let mut arguments = pki.tls_flags("other");
         match arguments.iter().position(|argument| argument == flag) {
-            Some(at) => arguments[at + 1].clone_from(&nowhere),
-            None => arguments.extend([flag.to_owned(), nowhere.clone()]),
+            Some(at) => arguments[at + 1].clone_from(&missing),
+            None => arguments.extend([flag.to_owned(), missing.clone()]),
         }
         let arguments: Vec<&str> = arguments.iter().map(String::as_str).collect();
         cluster.start_with(0, &arguments)?;
-        let code = cluster.ended(0)?;
+        let code = cluster.wait_exit(0)?;
         let log = cluster.log(0)?;
-        let said = [format!("failed to load {flag}\n"), format!("{nowhere} does not exist")];
-        ensure!(code == Some(78) && said.iter().all(|part| log.contains(part)), "{code:?}: {said:?} is not in {log}");
+        let expected = [format!("failed to load {flag}\n"), format!("{missing} does not exist")];
+        ensure!(
+            code == Some(78) && expected.iter().all(|part| log.contains(part)),
+            "{code:?}: {expected:?} is not in {log}"
+        );
     }
     // An expired certificate whose CA is still valid.
-    let expired = expired(&scratch, address)?;
+    let expired = expired_tls_flags(&scratch, address)?;
     let arguments: Vec<&str> = expired.iter().map(String::as_str).collect();
     cluster.start_with(0, &arguments)?;
-    let code = cluster.ended(0)?;
+    let code = cluster.wait_exit(0)?;
     let log = cluster.log(0)?;
     ensure!(code == Some(78) && log.contains("server.crt expired at 20"), "{code:?}: {log}");
     ensure!(!cluster.data_dir(0).join("member").exists(), "etcd was not started");
-    cluster.passed(&LogGate::new())?;
+    cluster.finish(&LogGate::new())?;
     scratch.passed(&LogGate::new())
 }
 
@@ -393,47 +399,47 @@ fn invalid_certificate_is_reported_at_startup() -> Result<()> {
 fn path_of_the_wrong_type_is_reported_at_startup() -> Result<()> {
     let scratch = Scratch::new("kinds-tree")?;
     let mut cluster = Cluster::new("kinds", EtcdVersion::V3_6, 1)?;
-    let tree = Tree::new(&scratch.path().join("ours"))?;
-    tree.leaves("node", cluster.address(0), "none")?;
-    let good = tree.arguments("node");
+    let pki = PkiDir::new(&scratch.path().join("ours"))?;
+    pki.issue_certs("node", cluster.address(0), "none")?;
+    let good = pki.tls_flags("node");
     let refused = |cluster: &mut Cluster, arguments: &[String], path: &str| -> Result<()> {
         cluster.start_with(0, &arguments.iter().map(String::as_str).collect::<Vec<_>>())?;
-        let (code, log) = (cluster.ended(0)?, cluster.log(0)?);
+        let (code, log) = (cluster.wait_exit(0)?, cluster.log(0)?);
         ensure!(code == Some(78) && log.contains(path), "{path}: {code:?}: {log}");
         Ok(())
     };
     let with_key_file = [&good[..], &["--gossip-key-file".to_owned(), String::new()]].concat();
     for value in (1..with_key_file.len()).step_by(2) {
-        let folder = tree.file(&format!("folder{}", with_key_file[value - 1]));
-        fs_err::create_dir(&folder)?;
+        let dir = pki.file(&format!("folder{}", with_key_file[value - 1]));
+        fs_err::create_dir(&dir)?;
         // The CA key is read only if there is no gossip key file, so omit that flag for the other cases.
         let mut wrong = if value < good.len() { good.clone() } else { with_key_file.clone() };
-        wrong[value].clone_from(&folder);
-        refused(&mut cluster, &wrong, &folder)?;
+        wrong[value].clone_from(&dir);
+        refused(&mut cluster, &wrong, &dir)?;
     }
     let data = cluster.data_dir(0);
     ensure!(!data.exists(), "something was made");
     fs_err::write(&data, "")?;
     refused(&mut cluster, &good, data.as_str())?;
     fs_err::remove_file(&data)?;
-    let programs = cluster.own_programs()?;
-    fs_err::remove_dir(&programs)?;
-    fs_err::write(&programs, "")?;
-    refused(&mut cluster, &good, &format!("in {programs}"))?;
-    cluster.passed(&LogGate::new())?;
+    let bin_dir = cluster.use_empty_bin_dir()?;
+    fs_err::remove_dir(&bin_dir)?;
+    fs_err::write(&bin_dir, "")?;
+    refused(&mut cluster, &good, &format!("in {bin_dir}"))?;
+    cluster.finish(&LogGate::new())?;
     scratch.passed(&LogGate::new())
 }
 
 /// Returns the TLS flags of a node whose one-year certificates were issued two years ago.
-fn expired(scratch: &Scratch, address: Ipv4Addr) -> Result<Vec<String>> {
-    use e2d_pki::{Authority, AuthorityFiles, Existing, Host, KeyType, Role, issue, leaf};
-    let folder = scratch.path().join("expired");
-    fs_err::create_dir_all(&folder)?;
+fn expired_tls_flags(scratch: &Scratch, address: Ipv4Addr) -> Result<Vec<String>> {
+    use e2d_pki::{Ca, CaFiles, Host, IfExists, KeyType, Role, issue, leaf};
+    let dir = scratch.path().join("expired");
+    fs_err::create_dir_all(&dir)?;
     let then = Timestamp::now() - jiff::SignedDuration::from_hours(2 * 365 * 24);
-    let files = AuthorityFiles { certificate: folder.join("ca.crt"), key: folder.join("ca.key") };
-    Authority::init(&files, &Authority::default_name(), KeyType::EcdsaP256, Existing::Keep, None, then)?;
-    let authority = Authority::load(&files)?;
-    let leaves = leaf::etcd(&Host::list(&address.to_string())?, KeyType::EcdsaP256, Role::None);
-    issue::run(&folder.join("leaves"), &leaves, &authority, None, then)?;
-    Ok(Tree(folder).arguments("leaves"))
+    let files = CaFiles { certificate: dir.join("ca.crt"), key: dir.join("ca.key") };
+    Ca::init(&files, &Ca::default_name(), KeyType::EcdsaP256, IfExists::Keep, None, then)?;
+    let ca = Ca::load(&files)?;
+    let leaves = leaf::etcd(&Host::parse_list(&address.to_string())?, KeyType::EcdsaP256, Role::None);
+    issue::run(&dir.join("leaves"), &leaves, &ca, None, then)?;
+    Ok(PkiDir(dir).tls_flags("leaves"))
 }

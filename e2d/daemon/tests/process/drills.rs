@@ -1,8 +1,8 @@
 //! S15, S19, S21: restore drills run, publish their result, and leave no copy of the database behind.
 
 use crate::doors::get;
-use crate::orders::calm;
-use crate::rig::{Cluster, PATIENCE};
+use crate::orders::base_log_gate;
+use crate::rig::{Cluster, WAIT_TIMEOUT};
 use anyhow::{Context as _, Result, ensure};
 use camino::Utf8Path;
 use e2d_testkit::{EtcdVersion, wait_for};
@@ -15,7 +15,7 @@ const PASSED: &str = "restore drill passed";
 const FAILED: &str = "restore drill failed; the backup no longer counts as verified";
 
 /// Returns whether the status shows that the last drill passed, at `revision` or later.
-fn passed(status: &Value, revision: i64) -> bool {
+fn drill_passed(status: &Value, revision: i64) -> bool {
     let drill = &status["store"]["drill"];
     drill["fault"] == "" && drill["revision"].as_i64() >= Some(revision)
 }
@@ -30,32 +30,32 @@ fn is_complete(status: &Value) -> bool {
 /// only member runs the drill.
 #[test]
 fn drills_pass_under_write_load() -> Result<()> {
-    practises(&[(EtcdVersion::V3_6, 3)])
+    run_drills_under_load(&[(EtcdVersion::V3_6, 3)])
 }
 
 #[test]
 fn drills_pass_on_older_etcd_versions() -> Result<()> {
-    practises(&[(EtcdVersion::V3_4, 1), (EtcdVersion::V3_5, 1)])
+    run_drills_under_load(&[(EtcdVersion::V3_4, 1), (EtcdVersion::V3_5, 1)])
 }
 
-fn practises(clusters: &[(EtcdVersion, usize)]) -> Result<()> {
+fn run_drills_under_load(clusters: &[(EtcdVersion, usize)]) -> Result<()> {
     for &(version, size) in clusters {
         let mut cluster = Cluster::new("practice", version, size)?;
-        cluster.own_programs()?;
-        ["etcd", "etcdctl"].iter().try_for_each(|name| cluster.replace(name, version))?;
-        cluster.replace("etcdutl", if version == EtcdVersion::V3_4 { EtcdVersion::V3_6 } else { version })?;
+        cluster.use_empty_bin_dir()?;
+        ["etcd", "etcdctl"].iter().try_for_each(|name| cluster.install_binary(name, version))?;
+        cluster.install_binary("etcdutl", if version == EtcdVersion::V3_4 { EtcdVersion::V3_6 } else { version })?;
         let flags = ["--drill-interval", "1s", "--delta-interval", "100ms"];
         (0..size).try_for_each(|n| cluster.start_with(n, &flags))?;
-        (0..size).try_for_each(|n| cluster.serves(n))?;
+        (0..size).try_for_each(|n| cluster.wait_serving(n))?;
         let leader = cluster.leader()?;
         let mut n = 0;
         let mut drilled = |from: i64| {
-            cluster.until(leader, "a backup to be restored under writes", |status| {
+            cluster.wait_status(leader, "a backup to be restored under writes", |status| {
                 n += 1;
                 let (key, value) = (format!("k{}", n % 7), n.to_string());
                 let _ = cluster.etcdctl(leader, &["put", &key, &value]);
                 let _ = cluster.etcdctl(leader, &["del", &format!("k{}", n % 3)]);
-                passed(status, from)
+                drill_passed(status, from)
             })
         };
         let status = drilled(2)?;
@@ -64,27 +64,30 @@ fn practises(clusters: &[(EtcdVersion, usize)]) -> Result<()> {
         let revision = |status: &Value| status["revision"].as_i64().context("no revision");
         drilled(revision(&cluster.status(leader)?)? + 1)?;
         // Stop writing, and compact all history. A drill may already be running, so wait for two more.
-        let head = revision(&cluster.until(leader, "the store to have all", is_complete)?)?;
+        let head = revision(&cluster.wait_status(leader, "the store to have all", is_complete)?)?;
         cluster.etcdctl(leader, &["compact", &head.to_string()])?;
         let count = || (0..size).map(|n| Ok(cluster.log(n)?.matches(PASSED).count())).sum::<Result<usize>>();
         for wanted in [count()? + 1, count()? + 2] {
-            wait_for(PATIENCE, "another drill", || -> Result<()> {
+            wait_for(WAIT_TIMEOUT, "another drill", || -> Result<()> {
                 ensure!(count()? >= wanted, "{} of {wanted}", count()?);
                 Ok(())
             })?;
         }
-        let status = cluster.until(leader, "the last to be known", |status| passed(status, head))?;
+        let status = cluster.wait_status(leader, "the last to be known", |status| drill_passed(status, head))?;
         let drill = &status["store"]["drill"];
         for step in ["fetch_seconds", "restore_seconds", "start_seconds"] {
-            ensure!(drill[step].as_f64().is_some_and(|seconds| seconds < PATIENCE.as_secs_f64()), "{step}: {drill:#}");
+            ensure!(
+                drill[step].as_f64().is_some_and(|seconds| seconds < WAIT_TIMEOUT.as_secs_f64()),
+                "{step}: {drill:#}"
+            );
         }
         ensure!((drill["node"] == status["node"]) == (size == 1), "a follower does it: {status:#}");
         let (_, metrics) = get(cluster.address(leader), "/metrics")?;
         for line in ["e2d_drill_passed 1.0", "e2d_drill_seconds{step=\"restore\"} ", "e2d_drill_age_seconds "] {
             ensure!(metrics.lines().any(|found| found.starts_with(line)), "{line} is not in\n{metrics}");
         }
-        ensure!(cluster.say(leader, &["status"])?.contains("drill     passed "));
-        cluster.passed(&calm())?;
+        ensure!(cluster.run_ok(leader, &["status"])?.contains("drill     passed "));
+        cluster.finish(&base_log_gate())?;
     }
     Ok(())
 }
@@ -95,21 +98,21 @@ fn practises(clusters: &[(EtcdVersion, usize)]) -> Result<()> {
 fn manual_drill_works_with_and_without_a_running_node() -> Result<()> {
     let mut cluster = Cluster::new("by-hand", EtcdVersion::V3_6, 1)?;
     cluster.start_with(0, &["--drill-interval", "0"])?;
-    cluster.serves(0)?;
+    cluster.wait_serving(0)?;
     cluster.etcdctl(0, &["put", "k", "v"])?;
-    cluster.until(0, "the store to have it", |status| is_complete(status) && status["revision"] == 2)?;
+    cluster.wait_status(0, "the store to have it", |status| is_complete(status) && status["revision"] == 2)?;
     let store = format!("file://{}/", cluster.data_dir(0).with_file_name("store"));
-    let programs = cluster.programs().to_string();
-    let words = ["snapshot", "verify", "--drill", "--snapshot-url", &store, "--etcd-bin-dir", &programs];
-    let said = cluster.say(0, &words)?;
+    let bin_dir = cluster.bin_dir().to_string();
+    let args = ["snapshot", "verify", "--drill", "--snapshot-url", &store, "--etcd-bin-dir", &bin_dir];
+    let output = cluster.run_ok(0, &args)?;
     ensure!(
-        said.contains("reached revision 2 in ") && said.contains("the restored data matches the cluster"),
-        "{said}"
+        output.contains("reached revision 2 in ") && output.contains("the restored data matches the cluster"),
+        "{output}"
     );
-    let status = cluster.until(0, "the daemon to know", |status| passed(status, 2))?;
+    let status = cluster.wait_status(0, "the daemon to know", |status| drill_passed(status, 2))?;
     ensure!(cluster.stop(0)?.success());
-    let said = cluster.say(0, &words)?;
-    ensure!(said.contains("not compared with a cluster: no local etcd is running"), "{said}");
+    let output = cluster.run_ok(0, &args)?;
+    ensure!(output.contains("not compared with a cluster: no local etcd is running"), "{output}");
     ensure!(!cluster.data_dir(0).join("e2d/drill").exists(), "a copy of the database is left");
     let config = cluster.data_dir(0).with_extension("toml");
     fs_err::write(&config, format!("snapshot-url = \"{store}\"\n"))?;
@@ -117,7 +120,7 @@ fn manual_drill_works_with_and_without_a_running_node() -> Result<()> {
     let down: Value = serde_json::from_slice(&down)?;
     let drilled = |status: &Value| status["store"]["drill"]["archive"].clone();
     ensure!(down["down"] == true && drilled(&down) == drilled(&status), "{down:#}");
-    cluster.passed(&calm())
+    cluster.finish(&base_log_gate())
 }
 
 /// Silent corruption of the member's database makes it differ from the intact backup. The drill fails, the status gives
@@ -128,36 +131,36 @@ fn drill_detects_a_backup_that_differs_from_the_cluster() -> Result<()> {
     let mut cluster = Cluster::new("differs", EtcdVersion::V3_6, 1)?;
     // The next drill passes, so the interval must be long enough to read the status in between.
     cluster.start_with(0, &["--drill-interval", "4s"])?;
-    cluster.serves(0)?;
+    cluster.wait_serving(0)?;
     cluster.etcdctl(0, &["put", "here", "the-right-words"])?;
     cluster.etcdctl(0, &["put", "after", "it"])?;
-    let before = cluster.until(0, "a backup that is right", |status| passed(status, 3))?;
+    let before = cluster.wait_status(0, "a backup that is right", |status| drill_passed(status, 3))?;
     let database = cluster.data_dir(0).join("member/snap/db");
     let file = std::fs::OpenOptions::new().read(true).write(true).open(&database)?;
-    let spoil = || {
+    let corrupt = || {
         // The data is at the start of the file, and searching all of it would be slow.
         let mut bytes = vec![0; 1 << 20];
         file.read_exact_at(&mut bytes, 0)?;
-        let mut places = bytes.windows(right.len()).enumerate().filter(|(_, window)| window == right).peekable();
-        places.peek().ok_or_else(|| std::io::Error::other("it is not there"))?;
-        places.try_for_each(|(at, _)| file.write_all_at(wrong, at as u64))
+        let mut matches = bytes.windows(right.len()).enumerate().filter(|(_, window)| window == right).peekable();
+        matches.peek().ok_or_else(|| std::io::Error::other("it is not there"))?;
+        matches.try_for_each(|(at, _)| file.write_all_at(wrong, at as u64))
     };
-    wait_for(PATIENCE, "the write to reach the disk", spoil)?;
-    cluster.until(0, "the difference to be told", |status| {
+    wait_for(WAIT_TIMEOUT, "the write to reach the disk", corrupt)?;
+    cluster.wait_status(0, "the difference to be told", |status| {
         // etcd may have moved the value to another page meanwhile.
-        let _ = spoil();
+        let _ = corrupt();
         let fault = status["store"]["drill"]["fault"].as_str().unwrap_or_default();
         fault.contains("differs from the cluster")
             && status["health"]["reason"] == "BackupUnrestorable"
             && status["advice"].to_string().contains("--drill")
     })?;
-    let archives = before["store"]["archives"].as_i64();
-    cluster.until(0, "another backup", |status| status["store"]["archives"].as_i64() > archives)?;
-    let list: Value = serde_json::from_str(&cluster.say(0, &["snapshot", "list", "--output", "json"])?)?;
+    let snapshots = before["store"]["archives"].as_i64();
+    cluster.wait_status(0, "another backup", |status| status["store"]["archives"].as_i64() > snapshots)?;
+    let list: Value = serde_json::from_str(&cluster.run_ok(0, &["snapshot", "list", "--output", "json"])?)?;
     let states: Vec<&Value> = list.as_array().into_iter().flatten().map(|row| &row["state"]).collect();
     ensure!(states.iter().any(|state| **state == "not verified"), "the one that differs counts: {list:#}");
-    cluster.until(0, "a backup of what there is now", |status| passed(status, 3))?;
-    cluster.passed(&calm().allow(FAILED, "the disk lies"))
+    cluster.wait_status(0, "a backup of what there is now", |status| drill_passed(status, 3))?;
+    cluster.finish(&base_log_gate().allow(FAILED, "the disk lies"))
 }
 
 /// S19: an interrupted drill leaves no copy of the database. A graceful stop does not wait for the drill, and removes
@@ -165,35 +168,36 @@ fn drill_detects_a_backup_that_differs_from_the_cluster() -> Result<()> {
 #[test]
 fn interrupted_drill_leaves_no_database_copy() -> Result<()> {
     let mut cluster = Cluster::new("cut-short", EtcdVersion::V3_6, 1)?;
-    let programs = cluster.own_programs()?;
-    ["etcd", "etcdctl", "etcdutl"].iter().try_for_each(|name| cluster.replace(name, EtcdVersion::V3_6))?;
-    let (real, begun) = (programs.join("etcdutl-real"), programs.join("begun"));
-    fs_err::rename(programs.join("etcdutl"), &real)?;
-    let slow = format!("#!/bin/sh\n[ \"$1\" = snapshot ] || exec {real} \"$@\"\necho $$ > {begun}\nexec sleep 600\n");
-    fs_err::write(programs.join("etcdutl"), slow)?;
-    fs_err::set_permissions(programs.join("etcdutl"), std::fs::Permissions::from_mode(0o755))?;
-    let folder = cluster.data_dir(0).join("e2d/drill");
+    let bin_dir = cluster.use_empty_bin_dir()?;
+    ["etcd", "etcdctl", "etcdutl"].iter().try_for_each(|name| cluster.install_binary(name, EtcdVersion::V3_6))?;
+    let (real, pid_file) = (bin_dir.join("etcdutl-real"), bin_dir.join("begun"));
+    fs_err::rename(bin_dir.join("etcdutl"), &real)?;
+    let slow =
+        format!("#!/bin/sh\n[ \"$1\" = snapshot ] || exec {real} \"$@\"\necho $$ > {pid_file}\nexec sleep 600\n");
+    fs_err::write(bin_dir.join("etcdutl"), slow)?;
+    fs_err::set_permissions(bin_dir.join("etcdutl"), std::fs::Permissions::from_mode(0o755))?;
+    let drill_dir = cluster.data_dir(0).join("e2d/drill");
     for is_killed in [false, true] {
         cluster.start_with(0, &["--drill-interval", "1s"])?;
-        cluster.serves(0)?;
-        let pid = wait_for(PATIENCE, "a drill to begin", || -> Result<i32> {
-            Ok(fs_err::read_to_string(&begun)?.trim().parse()?)
+        cluster.wait_serving(0)?;
+        let pid = wait_for(WAIT_TIMEOUT, "a drill to begin", || -> Result<i32> {
+            Ok(fs_err::read_to_string(&pid_file)?.trim().parse()?)
         })?;
-        ensure!(folder.join("restore.db").exists(), "the tool was given another file");
+        ensure!(drill_dir.join("restore.db").exists(), "the tool was given another file");
         if is_killed {
             cluster.kill(0)?;
-            ensure!(folder.join("restore.db").exists(), "there is nothing for the next start to remove");
+            ensure!(drill_dir.join("restore.db").exists(), "there is nothing for the next start to remove");
         } else {
-            ensure!(cluster.stop(0)?.success() && !folder.exists(), "a copy of the database is left");
+            ensure!(cluster.stop(0)?.success() && !drill_dir.exists(), "a copy of the database is left");
         }
-        wait_for(PATIENCE, "the tool to end", || {
+        wait_for(WAIT_TIMEOUT, "the tool to end", || {
             ensure!(!Utf8Path::new(&format!("/proc/{pid}")).exists(), "it runs");
             Ok(())
         })?;
-        fs_err::remove_file(&begun)?;
+        fs_err::remove_file(&pid_file)?;
     }
     cluster.start_with(0, &["--drill-interval", "0"])?;
-    cluster.serves(0)?;
-    ensure!(!folder.exists(), "a copy of the database is left");
-    cluster.passed(&calm())
+    cluster.wait_serving(0)?;
+    ensure!(!drill_dir.exists(), "a copy of the database is left");
+    cluster.finish(&base_log_gate())
 }

@@ -1,6 +1,6 @@
 //! Runs the examples in the help of every command against a single node.
 
-use crate::orders::calm;
+use crate::orders::base_log_gate;
 use crate::rig::Cluster;
 use anyhow::{Context as _, Result, ensure};
 use clap::CommandFactory as _;
@@ -48,8 +48,8 @@ fn help_examples_work_as_printed() -> Result<()> {
     // The first snapshot must be old enough for the examples with a relative time.
     let clock = cluster.clock()?;
     clock.set(-3 * 3600)?;
-    cluster.serve()?;
-    cluster.backed_up(0, 1)?;
+    cluster.start_all()?;
+    cluster.wait_backed_up(0, 1)?;
     clock.set(0)?;
     cluster.sh(
         0,
@@ -74,7 +74,7 @@ fn help_examples_work_as_printed() -> Result<()> {
                 continue;
             }
             if name != "e2d-resume" {
-                cluster.serves(0)?;
+                cluster.wait_serving(0)?;
             }
             let command = localize(&cluster, &example)?;
             let output = cluster.shell(0, &directory, &command)?;
@@ -87,7 +87,7 @@ fn help_examples_work_as_printed() -> Result<()> {
     }
     ensure!(failures.is_empty(), "{}", failures.join("\n"));
     ensure!(count > 50, "only {count} examples were run");
-    cluster.passed(&calm().allow("quarantined etcd data", "a restore quarantines the data"))
+    cluster.finish(&base_log_gate().allow("quarantined etcd data", "a restore quarantines the data"))
 }
 
 /// Replaces an example's paths, bucket and IDs with this test's.
@@ -98,7 +98,7 @@ fn localize(cluster: &Cluster, example: &str) -> Result<String> {
         return Ok(format!("unset E2D_SNAPSHOT_URL; {command}"));
     }
     if command.contains("4f2a91") {
-        let list: serde_json::Value = serde_json::from_str(&cluster.say(0, &["snapshot", "list", "-o", "json"])?)?;
+        let list: serde_json::Value = serde_json::from_str(&cluster.run_ok(0, &["snapshot", "list", "-o", "json"])?)?;
         command = command.replace("4f2a91", list[0]["id"].as_str().and_then(|id| id.get(..6)).context("no snapshot")?);
     }
     let member = cluster.status(0)?["members"][0]["id"].take();

@@ -1,12 +1,12 @@
 //! Conditions that need an operator are resolved by the command that `e2d status` prints.
 
-use crate::orders::calm;
-use crate::rig::{Cluster, PATIENCE, is_waiting};
+use crate::orders::base_log_gate;
+use crate::rig::{Cluster, WAIT_TIMEOUT, is_waiting};
 use anyhow::{Result, ensure};
 use e2d_testkit::{EtcdVersion, LogGate, wait_for};
 
-fn gate() -> LogGate {
-    calm()
+fn log_gate() -> LogGate {
+    base_log_gate()
         .allow("action failed", "etcd fails on damaged data")
         .allow("degraded", "the crash loop is reported")
         .allow("DataCorrupt", "the damage is reported")
@@ -23,7 +23,7 @@ fn cluster(name: &str, size: usize) -> Result<Cluster> {
 }
 
 fn seeded(mut cluster: Cluster) -> Result<Cluster> {
-    cluster.serve()?;
+    cluster.start_all()?;
     cluster.etcdctl(0, &["put", "key", &value()])?;
     assert_backed_up(&cluster)?;
     Ok(cluster)
@@ -32,7 +32,7 @@ fn seeded(mut cluster: Cluster) -> Result<Cluster> {
 fn assert_backed_up(cluster: &Cluster) -> Result<()> {
     let leader = cluster.leader()?;
     cluster.etcdctl(leader, &["put", "marker", ""])?;
-    let backed_up = cluster.until(leader, "a backup", |status| {
+    let backed_up = cluster.wait_status(leader, "a backup", |status| {
         let store = &status["store"];
         let is_current = store["newest_epoch"] == status["lineage"]["epoch"] && store["lag_revisions"] == 0;
         is_current && store["reaches_revision"].as_i64() >= Some(3)
@@ -41,9 +41,9 @@ fn assert_backed_up(cluster: &Cluster) -> Result<()> {
 }
 
 fn assert_serves(cluster: &Cluster, epoch: u64) -> Result<()> {
-    cluster.serves(0)?;
+    cluster.wait_serving(0)?;
     assert_eq!(cluster.status(0)?["lineage"]["epoch"], epoch);
-    let found = wait_for(PATIENCE, "a read", || cluster.etcdctl(0, &["get", "key", "--print-value-only"]))?;
+    let found = wait_for(WAIT_TIMEOUT, "a read", || cluster.etcdctl(0, &["get", "key", "--print-value-only"]))?;
     ensure!(found.trim() == value(), "the key was lost");
     Ok(())
 }
@@ -64,14 +64,14 @@ fn tear_database(cluster: &mut Cluster, n: usize) -> Result<()> {
 fn torn_database_is_restored_by_the_printed_command() -> Result<()> {
     let mut cluster = Cluster::new("torn", EtcdVersion::V3_6, 1)?;
     // The default store is inside the data directory, and must survive the quarantine.
-    cluster.keep_backups_in("");
+    cluster.set_store_url("");
     let mut cluster = seeded(cluster)?;
     tear_database(&mut cluster, 0)?;
     cluster.start(0)?;
     cluster.run_fix(0, "e2d recover --yes")?;
     assert_serves(&cluster, 2)?;
     assert_eq!(cluster.log(0)?.matches("quarantined etcd data").count(), 1);
-    cluster.passed(&gate())
+    cluster.finish(&log_gate())
 }
 
 mod slow {
@@ -90,14 +90,14 @@ mod slow {
 
         tear_database(&mut cluster, 0)?;
         cluster.start(0)?;
-        cluster.until(0, "etcd to fail", |status| !status["recovery"].is_null())?;
-        cluster.say(0, &["restore", "--cluster", "--yes", "--timeout", "1m"])?;
+        cluster.wait_status(0, "etcd to fail", |status| !status["recovery"].is_null())?;
+        cluster.run_ok(0, &["restore", "--cluster", "--yes", "--timeout", "1m"])?;
         assert_serves(&cluster, 3)?;
 
-        cluster.say(0, &["pause", "--yes"])?;
+        cluster.run_ok(0, &["pause", "--yes"])?;
         cluster.run_fix(0, "e2d resume")?;
         assert_serves(&cluster, 3)?;
-        cluster.passed(&gate())
+        cluster.finish(&log_gate())
     }
 
     /// S3 S21
@@ -107,9 +107,9 @@ mod slow {
         (0..3).try_for_each(|n| cluster.kill(n))?;
         cluster.readdress();
         (0..3).try_for_each(|n| cluster.start(n))?;
-        cluster.health(0, "unavailable: DiskMoved")?;
+        cluster.wait_health(0, "unavailable: DiskMoved")?;
         cluster.run_fix(0, "e2d recover --yes")?;
-        (0..3).try_for_each(|n| cluster.serves(n))?;
+        (0..3).try_for_each(|n| cluster.wait_serving(n))?;
         assert_serves(&cluster, 2)?;
 
         cluster.kill(0)?;
@@ -117,7 +117,7 @@ mod slow {
         (0..3).try_for_each(|n| cluster.start(n))?;
         cluster.run_fix(1, "e2d recover --yes")?;
         assert_serves(&cluster, 3)?;
-        cluster.passed(&gate())
+        cluster.finish(&log_gate())
     }
 
     /// S4 S21
@@ -126,28 +126,28 @@ mod slow {
         let mut cluster = cluster("unsupervised", 3)?;
         let old = cluster.leader()?;
         let (new, follower) = ((old + 1) % 3, (old + 2) % 3);
-        ensure!(cluster.say(follower, &["snapshot", "save"])?.contains("saved and verified"));
-        ensure!(cluster.refuses(follower, 1, &["recover"])?.contains("RecoveryNotNeeded"));
+        ensure!(cluster.run_ok(follower, &["snapshot", "save"])?.contains("saved and verified"));
+        ensure!(cluster.run_err(follower, 1, &["recover"])?.contains("RecoveryNotNeeded"));
 
-        cluster.crash(old)?;
-        ensure!(cluster.refuses(follower, 75, &["snapshot", "save"])?.contains("PeerUnreachable"));
+        cluster.kill_daemon(old)?;
+        ensure!(cluster.run_err(follower, 75, &["snapshot", "save"])?.contains("PeerUnreachable"));
         cluster.run_fix(new, "e2d take-over")?;
-        cluster.health(new, "degraded: MemberUnsupervised")?;
+        cluster.wait_health(new, "degraded: MemberUnsupervised")?;
 
         cluster.kill_etcd(old);
-        cluster.health(new, "degraded: MemberUnreachable")?;
+        cluster.wait_health(new, "degraded: MemberUnreachable")?;
         let removed = cluster.run_fix(follower, "e2d members remove")?;
         ensure!(removed.contains("requested by local operator") && removed.contains(" via "), "{removed}");
-        cluster.health(follower, "degraded: MembersMissing")?;
+        cluster.wait_health(follower, "degraded: MembersMissing")?;
 
         // This node still reports quorum when the command starts.
         cluster.kill(new)?;
-        let refused = cluster.refuses(follower, 1, &["recover"])?;
+        let refused = cluster.run_err(follower, 1, &["recover"])?;
         ensure!(
             refused.contains("confirming that quorum is lost") && refused.contains("MemberLossUnconfirmed"),
             "{refused}"
         );
-        cluster.passed(&gate())
+        cluster.finish(&log_gate())
     }
 
     /// S1 S21: nothing proves that the old machine is gone.
@@ -155,14 +155,14 @@ mod slow {
     fn node_on_another_machine_restores_with_the_printed_command() -> Result<()> {
         let mut cluster = cluster("elsewhere", 1)?;
         cluster.kill(0)?;
-        wait_for(PATIENCE, "the disk to go", || fs_err::remove_dir_all(cluster.data_dir(0)))?;
+        wait_for(WAIT_TIMEOUT, "the disk to go", || fs_err::remove_dir_all(cluster.data_dir(0)))?;
         cluster.readdress();
         cluster.start(0)?;
-        let status = cluster.until(0, "it to wait", |status| is_waiting(status, "MemberLossUnconfirmed"))?;
+        let status = cluster.wait_status(0, "it to wait", |status| is_waiting(status, "MemberLossUnconfirmed"))?;
         assert_eq!(status["recovery"]["lost"][0], status["members"][0]["id"]);
         cluster.run_fix(0, "e2d recover --lost ")?;
         assert_serves(&cluster, 2)?;
-        cluster.passed(&gate())
+        cluster.finish(&log_gate())
     }
 
     /// S3 S11 S21
@@ -172,18 +172,18 @@ mod slow {
         cluster.stop(0)?;
         let (data, copy) = (cluster.data_dir(0), cluster.data_dir(0).with_file_name("copy"));
         ensure!(std::process::Command::new("cp").arg("-a").args([&data, &copy]).status()?.success());
-        cluster.serve()?;
+        cluster.start_all()?;
         cluster.etcdctl(0, &["put", "later", "kept"])?;
-        cluster.say(0, &["snapshot", "save"])?;
+        cluster.run_ok(0, &["snapshot", "save"])?;
         cluster.stop(0)?;
         fs_err::remove_dir_all(&data)?;
         fs_err::rename(copy, data)?;
         cluster.start(0)?;
-        cluster.health(0, "unavailable: DiskRolledBack")?;
+        cluster.wait_health(0, "unavailable: DiskRolledBack")?;
         cluster.run_fix(0, "e2d recover --yes")?;
         assert_serves(&cluster, 2)?;
         assert_eq!(cluster.etcdctl(0, &["get", "later", "--print-value-only"])?, "kept\n");
-        cluster.passed(&gate())
+        cluster.finish(&log_gate())
     }
 
     /// S16 S21
@@ -195,40 +195,40 @@ mod slow {
         disks.iter().try_for_each(|(data, old)| fs_err::rename(data, old))?;
 
         // Empty nodes claim epoch 2, cannot restore, and are lost.
-        let real = cluster.programs().join("etcdutl");
-        let tool = cluster.own_programs()?.join("etcdutl");
-        cluster.replace("etcd", EtcdVersion::V3_6)?;
+        let real = cluster.bin_dir().join("etcdutl");
+        let tool = cluster.use_empty_bin_dir()?.join("etcdutl");
+        cluster.install_binary("etcd", EtcdVersion::V3_6)?;
         fs_err::write(&tool, format!("#!/bin/sh\n[ \"$1\" = version ] && exec '{real}' version\nexit 1\n"))?;
         fs_err::set_permissions(&tool, std::fs::Permissions::from_mode(0o755))?;
         (0..3).try_for_each(|n| cluster.start(n))?;
-        cluster.until(0, "the claim", |status| status["lineage"]["epoch"] == 2)?;
+        cluster.wait_status(0, "the claim", |status| status["lineage"]["epoch"] == 2)?;
         (0..3).try_for_each(|n| cluster.stop(n).map(drop))?;
-        cluster.install(EtcdVersion::V3_6)?;
+        cluster.use_etcd_version(EtcdVersion::V3_6)?;
         disks
             .iter()
             .try_for_each(|(data, old)| fs_err::remove_dir_all(data).and_then(|()| fs_err::rename(old, data)))?;
 
         (0..3).try_for_each(|n| cluster.start(n))?;
-        cluster.health(0, "unavailable: EpochForming")?;
-        ensure!(cluster.refuses(0, 1, &["recover", "--quarantine", "--yes"])?.contains("RecoveryNotNeeded"));
-        cluster.health(0, "unavailable: RestoreAbandoned")?;
-        ensure!(cluster.refuses(0, 1, &["recover", "--yes"])?.contains("EpochForming"));
-        let dry_run = cluster.say(0, &["recover", "--quarantine"])?;
+        cluster.wait_health(0, "unavailable: EpochForming")?;
+        ensure!(cluster.run_err(0, 1, &["recover", "--quarantine", "--yes"])?.contains("RecoveryNotNeeded"));
+        cluster.wait_health(0, "unavailable: RestoreAbandoned")?;
+        ensure!(cluster.run_err(0, 1, &["recover", "--yes"])?.contains("EpochForming"));
+        let dry_run = cluster.run_ok(0, &["recover", "--quarantine"])?;
         ensure!(dry_run.contains("would quarantine this node's data of epoch 1"), "{dry_run}");
         assert_eq!(cluster.status(0)?["phase"], "member");
 
         for n in 0..2 {
             let expected = format!("has {n} of the 2 nodes that it needs");
-            cluster.until(n, &expected, |status| status["waiting"].to_string().contains(&expected))?;
+            cluster.wait_status(n, &expected, |status| status["waiting"].to_string().contains(&expected))?;
             cluster.run_fix(n, "e2d recover --quarantine --yes --no-wait")?;
         }
         // The third node follows once the epoch is live.
         for n in 0..3 {
-            cluster.serves(n)?;
+            cluster.wait_serving(n)?;
             assert_eq!(cluster.log(n)?.matches("quarantined etcd data").count(), 1);
         }
         assert_serves(&cluster, 3)?;
-        cluster.passed(&gate())
+        cluster.finish(&log_gate())
     }
 
     /// S21
@@ -236,9 +236,9 @@ mod slow {
     fn mixed_release_corrupt_alarm_is_disarmed_by_the_printed_command() -> Result<()> {
         let mut cluster = seeded(Cluster::new("mixed-alarm", EtcdVersion::V3_5, 3)?)?;
         cluster.stop(2)?;
-        cluster.install(EtcdVersion::V3_6)?;
+        cluster.use_etcd_version(EtcdVersion::V3_6)?;
         cluster.start(2)?;
-        cluster.serves(2)?;
+        cluster.wait_serving(2)?;
         assert!(cluster.status(2)?["etcd_version"].as_str().is_some_and(|version| version.starts_with("3.6")));
 
         tokio::runtime::Runtime::new()?.block_on(async {
@@ -248,26 +248,26 @@ mod slow {
             etcd.alarm(AlarmAction::Activate, AlarmType::Corrupt, Some(options)).await
         })?;
         let leader = cluster.leader()?;
-        cluster.health(leader, "unavailable: CorruptAlarm")?;
+        cluster.wait_health(leader, "unavailable: CorruptAlarm")?;
         ensure!(cluster.etcdctl(0, &["put", "after", ""]).is_err(), "the alarm does not block writes");
         cluster.run_fix((leader + 1) % 3, "eval ")?;
         cluster.etcdctl(leader, &["put", "after", ""])?;
-        cluster.until(leader, "the alarm to clear", |status| !is_waiting(status, "CorruptAlarmStuck"))?;
+        cluster.wait_status(leader, "the alarm to clear", |status| !is_waiting(status, "CorruptAlarmStuck"))?;
         assert_serves(&cluster, 1)?;
-        cluster.passed(&gate().allow("CorruptAlarm", "the test raised it"))
+        cluster.finish(&log_gate().allow("CorruptAlarm", "the test raised it"))
     }
 
     #[test]
     fn blocked_request_times_out_with_its_cause() -> Result<()> {
         let mut cluster = cluster("timeout", 1)?;
-        cluster.say(0, &["pause", "--yes"])?;
+        cluster.run_ok(0, &["pause", "--yes"])?;
         tear_database(&mut cluster, 0)?;
         cluster.start(0)?;
-        cluster.health(0, "unavailable: Paused")?;
-        let error = cluster.refuses(0, 75, &["resume", "--timeout", "2s"])?;
+        cluster.wait_health(0, "unavailable: Paused")?;
+        let error = cluster.run_err(0, 75, &["resume", "--timeout", "2s"])?;
         ensure!(error.contains("RequestTimedOut: timed out after 2 s: epoch 1 is "), "{error}");
         cluster.run_fix(0, "e2d recover --yes")?;
         assert_serves(&cluster, 2)?;
-        cluster.passed(&gate())
+        cluster.finish(&log_gate())
     }
 }

@@ -1,10 +1,10 @@
 //! Lost and unreachable backup encryption keys.
 
-use crate::orders::calm;
+use crate::orders::base_log_gate;
 use crate::rig::{Cluster, is_waiting};
 use anyhow::{Result, ensure};
 use e2d_core::id::Digest;
-use e2d_testkit::{EtcdVersion, Fate, LogGate, Proxy, S3Server, Scratch};
+use e2d_testkit::{EtcdVersion, LogGate, Proxy, ProxyAction, S3Server, Scratch};
 use std::os::unix::fs::PermissionsExt as _;
 
 /// S17: deltas encrypted with a lost key are unusable, so a new delta chain starts with the new key.
@@ -17,16 +17,17 @@ fn lost_key_starts_a_new_delta_chain() -> Result<()> {
         fs_err::write(&file, Digest(secret).to_string())?;
         fs_err::set_permissions(&file, std::fs::Permissions::from_mode(0o600))?;
         cluster.start_with(0, &["--snapshot-key-file", file.as_str()])?;
-        cluster.serves(0)?;
-        cluster.until(0, "a verified archive", |status| status["store"]["verified"] == 1)?;
+        cluster.wait_serving(0)?;
+        cluster.wait_status(0, "a verified archive", |status| status["store"]["verified"] == 1)?;
         cluster.etcdctl(0, &["put", "k", "v"])?;
         let revision = 2 + n;
-        cluster.until(0, "the change to be recorded", |status| status["store"]["reaches_revision"] == revision)?;
+        cluster
+            .wait_status(0, "the change to be recorded", |status| status["store"]["reaches_revision"] == revision)?;
         ensure!(cluster.stop(0)?.success());
     }
     let because = "its key is lost";
-    let gate = calm().allow("DeltaChainBroken", because);
-    cluster.passed(&gate.allow("SnapshotUnreadable", because))
+    let gate = base_log_gate().allow("DeltaChainBroken", because);
+    cluster.finish(&gate.allow("SnapshotUnreadable", because))
 }
 
 /// S2 S15 S17: while KMS is unreachable, a node with its disk still starts. A node without one waits and names the KMS
@@ -35,35 +36,35 @@ fn lost_key_starts_a_new_delta_chain() -> Result<()> {
 fn kms_outage_blocks_only_a_restore() -> Result<()> {
     let scratch = Scratch::new("kms-server")?;
     let kms = S3Server::moto(&scratch)?;
-    let line = Proxy::start(kms.address(), None)?;
+    let proxy = Proxy::start(kms.address(), None)?;
     let key = kms.kms_key()?;
     let mut cluster = Cluster::new("kms", EtcdVersion::V3_6, 1)?;
     for (name, value) in kms.environment() {
-        cluster.set(name, &value);
+        cluster.set_env(name, &value);
     }
-    cluster.set("AWS_ENDPOINT_URL", &line.endpoint());
+    cluster.set_env("AWS_ENDPOINT_URL", &proxy.endpoint());
     let flags = ["--snapshot-kms-key", &key];
     cluster.start_with(0, &flags)?;
-    cluster.until(0, "a verified archive", |status| status["store"]["verified"] == 1)?;
+    cluster.wait_status(0, "a verified archive", |status| status["store"]["verified"] == 1)?;
     cluster.etcdctl(0, &["put", "k", "v"])?;
-    cluster.until(0, "the change to be recorded", |status| status["store"]["reaches_revision"] == 2)?;
+    cluster.wait_status(0, "the change to be recorded", |status| status["store"]["reaches_revision"] == 2)?;
 
-    line.judge(|_| Fate::Unheard);
+    proxy.set_handler(|_| ProxyAction::DropRequest);
     cluster.kill(0)?;
     cluster.start_with(0, &flags)?;
-    cluster.serves(0)?;
+    cluster.wait_serving(0)?;
     ensure!(cluster.etcdctl(0, &["get", "k", "--print-value-only"])?.trim() == "v", "its disk is there");
     cluster.kill(0)?;
     fs_err::remove_dir_all(cluster.data_dir(0))?;
     cluster.start_with(0, &flags)?;
-    cluster.until(0, "it to name the key", |status| {
+    cluster.wait_status(0, "it to name the key", |status| {
         let waits = status["waits"].to_string();
         waits.contains(&key) && waits.contains("master key is unavailable") && is_waiting(status, "SnapshotUnreadable")
     })?;
-    line.judge(|_| Fate::Pass);
-    cluster.serves(0)?;
+    proxy.set_handler(|_| ProxyAction::Pass);
+    cluster.wait_serving(0)?;
     ensure!(cluster.etcdctl(0, &["get", "k", "--print-value-only"])?.trim() == "v", "its backup is there");
-    cluster.passed(&calm().allow("SnapshotUnreadable", "their key is out of reach"))?;
+    cluster.finish(&base_log_gate().allow("SnapshotUnreadable", "their key is out of reach"))?;
     drop(kms);
     scratch.passed(&LogGate::new())
 }

@@ -1,25 +1,25 @@
 //! Slow restores, and point-in-time restores of a running cluster.
 
-use crate::orders::calm;
-use crate::rig::{Cluster, PATIENCE};
+use crate::orders::base_log_gate;
+use crate::rig::{Cluster, WAIT_TIMEOUT};
 use anyhow::{Context as _, Result, ensure};
-use e2d_backup::archive::ArchiveName;
+use e2d_backup::archive::SnapshotName;
 use e2d_core::id::Epoch;
-use e2d_testkit::{EtcdVersion, Fate, wait_for};
+use e2d_testkit::{EtcdVersion, ProxyAction, wait_for};
 use etcd_client::Client;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 use std::time::{Duration, Instant};
 
 /// How long the snapshot download takes: longer than Go e2d's one-minute timeout.
-const ON_ITS_WAY: Duration = Duration::from_secs(65);
+const DOWNLOAD_TIME: Duration = Duration::from_secs(65);
 
 /// S2 S3: a slow snapshot download does not time out.
 #[tokio::test(flavor = "multi_thread")]
 async fn restore_may_take_longer_than_a_minute() -> Result<()> {
     let mut cluster = Cluster::new("slow", EtcdVersion::V3_6, 1)?;
-    let line = cluster.keep_backups_in_a_bucket()?;
-    cluster.serve()?;
+    let proxy = cluster.use_s3_store()?;
+    cluster.start_all()?;
     let endpoints = [format!("http://{}:2379", cluster.address(0))];
     let mut client = Client::connect(&endpoints, None).await?;
     let mut random = StdRng::seed_from_u64(1);
@@ -28,31 +28,33 @@ async fn restore_may_take_longer_than_a_minute() -> Result<()> {
         random.fill(&mut noise[..]);
         client.put(key, noise.clone(), None).await?;
     }
-    cluster.say(0, &["snapshot", "save"])?;
+    cluster.run_ok(0, &["snapshot", "save"])?;
     cluster.kill(0)?;
     fs_err::remove_dir_all(cluster.data_dir(0))?;
 
-    let archives = cluster.data_dir(0).with_file_name("store").join(ArchiveName::folder(Epoch(1)));
-    let sizes = archives.read_dir_utf8()?.map(|entry| Ok(entry?.metadata()?.len())).collect::<Result<Vec<u64>>>()?;
+    let snapshots = cluster.data_dir(0).with_file_name("store").join(SnapshotName::epoch_prefix(Epoch(1)));
+    let sizes = snapshots.read_dir_utf8()?.map(|entry| Ok(entry?.metadata()?.len())).collect::<Result<Vec<u64>>>()?;
     let stored = sizes.into_iter().max().context("there is no archive")?;
-    let bytes_per_second = usize::try_from(stored / ON_ITS_WAY.as_secs())?;
-    line.judge(
-        move |request| {
-            if request.uri().path().contains(".db.zst") { Fate::Slow(bytes_per_second) } else { Fate::Pass }
-        },
-    );
-    let begun = Instant::now();
+    let bytes_per_second = usize::try_from(stored / DOWNLOAD_TIME.as_secs())?;
+    proxy.set_handler(move |request| {
+        if request.uri().path().contains(".db.zst") {
+            ProxyAction::Throttle(bytes_per_second)
+        } else {
+            ProxyAction::Pass
+        }
+    });
+    let started = Instant::now();
     cluster.start(0)?;
-    wait_for(ON_ITS_WAY + PATIENCE, "the restore to end", || -> Result<()> {
+    wait_for(DOWNLOAD_TIME + WAIT_TIMEOUT, "the restore to end", || -> Result<()> {
         let status = cluster.status(0)?;
         ensure!(status["serves"] == true && status["etcd"] == "open", "{status}");
         Ok(())
     })?;
-    ensure!(begun.elapsed() > ON_ITS_WAY, "it took {:?} alone", begun.elapsed());
-    cluster.serves(0)?;
+    ensure!(started.elapsed() > DOWNLOAD_TIME, "it took {:?} alone", started.elapsed());
+    cluster.wait_serving(0)?;
     let last = Client::connect(&endpoints, None).await?.get("d", None).await?;
     ensure!(last.kvs().first().context("it is lost")?.value() == noise, "it is another one");
-    cluster.passed(&calm())
+    cluster.finish(&base_log_gate())
 }
 
 /// S9 S21: the cluster is restored to an earlier revision, after a dry run. It can then be restored to the later
@@ -60,36 +62,36 @@ async fn restore_may_take_longer_than_a_minute() -> Result<()> {
 #[test]
 fn cluster_is_restored_to_an_earlier_revision_and_back() -> Result<()> {
     let mut cluster = Cluster::new("revision", EtcdVersion::V3_6, 1)?;
-    cluster.serve()?;
-    cluster.until(0, "a verified archive", |status| status["store"]["verified"] == 1)?;
+    cluster.start_all()?;
+    cluster.wait_status(0, "a verified archive", |status| status["store"]["verified"] == 1)?;
     for value in ["2", "3", "4"] {
         cluster.etcdctl(0, &["put", "revision", value])?;
     }
-    cluster.until(0, "the changes to be recorded", |status| status["store"]["reaches_revision"] == 4)?;
+    cluster.wait_status(0, "the changes to be recorded", |status| status["store"]["reaches_revision"] == 4)?;
     for revision in ["3", "4"] {
-        let words = ["restore", "--revision", revision, "--cluster"];
-        let shown = cluster.say(0, &words)?;
+        let args = ["restore", "--revision", revision, "--cluster"];
+        let shown = cluster.run_ok(0, &args)?;
         ensure!(shown.contains(&format!("all writes after revision {revision}")), "{shown}");
-        cluster.say(0, &[&words[..], &["--yes"]].concat())?;
-        cluster.serves(0)?;
+        cluster.run_ok(0, &[&args[..], &["--yes"]].concat())?;
+        cluster.wait_serving(0)?;
         let found = cluster.etcdctl(0, &["get", "revision", "--print-value-only"])?;
         ensure!(found.trim() == revision, "{found}");
     }
-    let refused = cluster.refuses(0, 1, &["restore", "--revision", "999999999999", "--cluster", "--yes"])?;
+    let refused = cluster.run_err(0, 1, &["restore", "--revision", "999999999999", "--cluster", "--yes"])?;
     ensure!(refused.contains("999999999999"), "{refused}");
-    let gate = calm().allow("quarantined etcd data", "what the cluster held is kept on the disk as well");
-    cluster.passed(&gate)
+    let gate = base_log_gate().allow("quarantined etcd data", "what the cluster held is kept on the disk as well");
+    cluster.finish(&gate)
 }
 
 #[test]
 fn restore_into_makes_a_copy_that_e2d_can_run() -> Result<()> {
     let mut cluster = Cluster::new("copy", EtcdVersion::V3_6, 1)?;
-    cluster.serve()?;
-    cluster.backed_up(0, 1)?;
+    cluster.start_all()?;
+    cluster.wait_backed_up(0, 1)?;
     cluster.etcdctl(0, &["put", "key", "value"])?;
-    cluster.backed_up(0, 2)?;
+    cluster.wait_backed_up(0, 2)?;
     let has_key = |cluster: &Cluster| -> Result<()> {
-        cluster.health(0, "healthy")?;
+        cluster.wait_health(0, "healthy")?;
         ensure!(cluster.etcdctl(0, &["get", "key", "--print-value-only"])?.trim() == "value");
         Ok(())
     };
@@ -103,17 +105,17 @@ fn restore_into_makes_a_copy_that_e2d_can_run() -> Result<()> {
     let refused = cluster.shell(0, &cluster.path("store"), "e2d restore --into ../n0 --yes")?;
     let error = String::from_utf8(refused.stderr)?;
     ensure!(refused.status.code() == Some(1) && error.contains("RestoreIntoDataDir"), "{error}");
-    cluster.serve()?;
+    cluster.start_all()?;
     has_key(&cluster)?;
 
     // With a new backup store, e2d runs on the copy.
     cluster.stop(0)?;
     fs_err::remove_dir_all(cluster.data_dir(0))?;
     fs_err::create_dir(cluster.path("new"))?;
-    cluster.keep_backups_in(&format!("file://{}/", cluster.path("new")));
+    cluster.set_store_url(&format!("file://{}/", cluster.path("new")));
     cluster.sh(0, "e2d restore --snapshot-url file://$PWD/store/ --into $E2D_DATA_DIR --yes")?;
-    cluster.serve()?;
-    cluster.backed_up(0, 2)?;
+    cluster.start_all()?;
+    cluster.wait_backed_up(0, 2)?;
     has_key(&cluster)?;
-    cluster.passed(&calm())
+    cluster.finish(&base_log_gate())
 }

@@ -10,10 +10,10 @@ use std::sync::atomic::{AtomicU8, Ordering};
 use std::time::Duration;
 
 /// The timeout of every wait in these tests.
-pub(crate) const PATIENCE: Duration = Duration::from_mins(1);
+pub(crate) const WAIT_TIMEOUT: Duration = Duration::from_mins(1);
 
 /// Returns an unused loopback address. It includes the PID, so that concurrent test processes do not collide.
-fn address() -> Ipv4Addr {
+fn next_address() -> Ipv4Addr {
     static NEXT: AtomicU8 = AtomicU8::new(128);
     let [_, _, b, c] = std::process::id().to_be_bytes();
     Ipv4Addr::new(127, NEXT.fetch_add(1, Ordering::Relaxed).max(128), b, c)
@@ -23,9 +23,9 @@ fn address() -> Ipv4Addr {
 pub(crate) struct Cluster {
     s3: Option<S3Server>,
     scratch: Option<Scratch>,
-    folder: Utf8PathBuf,
-    etcd: Utf8PathBuf,
-    store: String,
+    dir: Utf8PathBuf,
+    bin_dir: Utf8PathBuf,
+    store_url: String,
     variables: Vec<(String, String)>,
     nodes: Vec<Node>,
 }
@@ -39,12 +39,12 @@ impl Cluster {
     /// Creates a cluster of `size` nodes without starting them.
     pub(crate) fn new(test: &str, version: EtcdVersion, size: usize) -> Result<Self> {
         let scratch = Scratch::new(test)?;
-        let folder = scratch.path().to_owned();
-        fs_err::create_dir(folder.join("store"))?;
-        let etcd = Parts::locate()?.etcd(version)?;
-        let nodes = (0..size).map(|_| Node { address: address(), process: None }).collect();
-        let store = format!("file://{}/", folder.join("store"));
-        Ok(Self { s3: None, scratch: Some(scratch), folder, etcd, store, variables: Vec::new(), nodes })
+        let dir = scratch.path().to_owned();
+        fs_err::create_dir(dir.join("store"))?;
+        let bin_dir = Parts::locate()?.etcd(version)?;
+        let nodes = (0..size).map(|_| Node { address: next_address(), process: None }).collect();
+        let store_url = format!("file://{}/", dir.join("store"));
+        Ok(Self { s3: None, scratch: Some(scratch), dir, bin_dir, store_url, variables: Vec::new(), nodes })
     }
 
     pub(crate) fn address(&self, n: usize) -> Ipv4Addr {
@@ -52,68 +52,68 @@ impl Cluster {
     }
 
     pub(crate) fn data_dir(&self, n: usize) -> Utf8PathBuf {
-        self.folder.join(format!("n{n}"))
+        self.dir.join(format!("n{n}"))
     }
 
     /// Sets the backup store URL for later starts. An empty URL selects the default store.
-    pub(crate) fn keep_backups_in(&mut self, url: &str) {
-        url.clone_into(&mut self.store);
+    pub(crate) fn set_store_url(&mut self, url: &str) {
+        url.clone_into(&mut self.store_url);
     }
 
     /// Starts an S3 server as the backup store for later starts, and returns the proxy in front of it. The bucket's
     /// objects are the files in the test's `store` directory.
-    pub(crate) fn keep_backups_in_a_bucket(&mut self) -> Result<Proxy> {
+    pub(crate) fn use_s3_store(&mut self) -> Result<Proxy> {
         let scratch = self.scratch.as_ref().context("the test is over")?;
-        let server = S3Server::versitygw(scratch, &self.folder, None)?;
-        let line = Proxy::start(server.address(), None)?;
+        let server = S3Server::versitygw(scratch, &self.dir, None)?;
+        let proxy = Proxy::start(server.address(), None)?;
         self.variables.extend(server.environment().map(|(name, value)| (name.to_owned(), value)));
-        self.set("AWS_ENDPOINT_URL", &line.endpoint());
-        self.keep_backups_in(&format!("s3://{}/", S3Server::BUCKET));
+        self.set_env("AWS_ENDPOINT_URL", &proxy.endpoint());
+        self.set_store_url(&format!("s3://{}/", S3Server::BUCKET));
         self.s3 = Some(server);
-        Ok(line)
+        Ok(proxy)
     }
 
     /// Selects the etcd version for later starts.
-    pub(crate) fn install(&mut self, version: EtcdVersion) -> Result<()> {
-        self.etcd = Parts::locate()?.etcd(version)?;
+    pub(crate) fn use_etcd_version(&mut self, version: EtcdVersion) -> Result<()> {
+        self.bin_dir = Parts::locate()?.etcd(version)?;
         Ok(())
     }
 
     /// Returns the directory of the etcd binaries.
-    pub(crate) fn programs(&self) -> &Utf8Path {
-        &self.etcd
+    pub(crate) fn bin_dir(&self) -> &Utf8Path {
+        &self.bin_dir
     }
 
     /// Switches to a new, empty directory for the etcd binaries, and returns its path.
-    pub(crate) fn own_programs(&mut self) -> Result<Utf8PathBuf> {
-        self.etcd = self.folder.join("bin");
-        fs_err::create_dir(&self.etcd)?;
-        Ok(self.etcd.clone())
+    pub(crate) fn use_empty_bin_dir(&mut self) -> Result<Utf8PathBuf> {
+        self.bin_dir = self.dir.join("bin");
+        fs_err::create_dir(&self.bin_dir)?;
+        Ok(self.bin_dir.clone())
     }
 
     /// Atomically installs `version` of the binary `name` as a symlink, replacing any existing one as a package upgrade
     /// does.
-    pub(crate) fn replace(&self, name: &str, version: EtcdVersion) -> Result<()> {
-        let (place, new) = (self.etcd.join(name), self.etcd.join("new"));
+    pub(crate) fn install_binary(&self, name: &str, version: EtcdVersion) -> Result<()> {
+        let (target, new) = (self.bin_dir.join(name), self.bin_dir.join("new"));
         std::os::unix::fs::symlink(Parts::locate()?.etcd(version)?.join(name), &new)?;
-        Ok(fs_err::rename(new, place)?)
+        Ok(fs_err::rename(new, target)?)
     }
 
     /// Sets an environment variable for every node, from its next start.
-    pub(crate) fn set(&mut self, name: &str, value: &str) {
+    pub(crate) fn set_env(&mut self, name: &str, value: &str) {
         self.variables.push((name.to_owned(), value.to_owned()));
     }
 
     /// Returns a path in the test's directory.
     pub(crate) fn path(&self, name: &str) -> Utf8PathBuf {
-        self.folder.join(name)
+        self.dir.join(name)
     }
 
     /// Gives every e2d a wall clock that the test can set, from its next start.
     pub(crate) fn clock(&mut self) -> Result<Clock> {
-        let clock = Clock::open(&self.folder, "clock")?;
+        let clock = Clock::open(&self.dir, "clock")?;
         for (name, value) in clock.environment() {
-            self.set(name, value);
+            self.set_env(name, value);
         }
         Ok(clock)
     }
@@ -124,25 +124,25 @@ impl Cluster {
         let binary = Utf8Path::new(env!("CARGO_BIN_EXE_e2d")).parent().context("the binary has no directory")?;
         let mut shell = Command::new("/bin/sh");
         shell.args(["-c", command]).current_dir(directory).env_clear().envs(self.variables.iter().cloned());
-        shell.env("PATH", format!("{binary}:{}:/usr/bin:/bin", self.etcd)).env("AWS_EC2_METADATA_DISABLED", "true");
-        shell.env("E2D_HOST", self.address(n).to_string()).env("E2D_SNAPSHOT_URL", &self.store);
+        shell.env("PATH", format!("{binary}:{}:/usr/bin:/bin", self.bin_dir)).env("AWS_EC2_METADATA_DISABLED", "true");
+        shell.env("E2D_HOST", self.address(n).to_string()).env("E2D_SNAPSHOT_URL", &self.store_url);
         Ok(shell.env("E2D_DATA_DIR", self.data_dir(n)).output()?)
     }
 
     /// Runs a shell command that must succeed in the test's directory, and returns its stdout.
     pub(crate) fn sh(&self, n: usize, command: &str) -> Result<String> {
-        let Output { status, stdout, stderr } = self.shell(n, &self.folder, command)?;
+        let Output { status, stdout, stderr } = self.shell(n, &self.dir, command)?;
         let stdout = String::from_utf8(stdout)?;
         ensure!(status.success(), "{command}: {status}\n{stdout}{}", String::from_utf8_lossy(&stderr));
         Ok(stdout)
     }
 
     /// Waits until a node's backups reach `revision`.
-    pub(crate) fn backed_up(&self, n: usize, revision: i64) -> Result<()> {
+    pub(crate) fn wait_backed_up(&self, n: usize, revision: i64) -> Result<()> {
         let is_complete = |status: &Value| {
             status["store"]["verified"] != 0 && status["store"]["reaches_revision"].as_i64() >= Some(revision)
         };
-        self.until(n, "the backup", is_complete).map(drop)
+        self.wait_status(n, "the backup", is_complete).map(drop)
     }
 
     /// Starts a node with extra arguments.
@@ -152,8 +152,8 @@ impl Cluster {
         run.args(["run", "--log-format", "json", "--host", &peers[n]])
             .args(["--required-cluster-size", &peers.len().to_string()])
             .args(["--metrics-addr", &format!("{}:7982", peers[n])])
-            .args((!self.store.is_empty()).then_some(["--snapshot-url", &self.store]).into_iter().flatten())
-            .args(["--etcd-bin-dir", self.etcd.as_str(), "--data-dir", self.data_dir(n).as_str()])
+            .args((!self.store_url.is_empty()).then_some(["--snapshot-url", &self.store_url]).into_iter().flatten())
+            .args(["--etcd-bin-dir", self.bin_dir.as_str(), "--data-dir", self.data_dir(n).as_str()])
             .args(more)
             .envs(self.variables.iter().cloned());
         if peers.len() > 1 {
@@ -169,20 +169,20 @@ impl Cluster {
     }
 
     /// Starts all nodes, and waits until each serves and the leader is in contact with every member.
-    pub(crate) fn serve(&mut self) -> Result<()> {
+    pub(crate) fn start_all(&mut self) -> Result<()> {
         (0..self.nodes.len()).try_for_each(|n| self.start(n))?;
-        (0..self.nodes.len()).try_for_each(|n| self.serves(n))?;
+        (0..self.nodes.len()).try_for_each(|n| self.wait_serving(n))?;
         let leader = self.leader()?;
-        let hears = |status: &Value| {
+        let all_present = |status: &Value| {
             status["members"].as_array().is_some_and(|members| members.iter().all(|member| member["present"] == true))
         };
-        self.until(leader, "it to hear every member", hears).map(drop)
+        self.wait_status(leader, "it to hear every member", all_present).map(drop)
     }
 
     /// Waits until a node serves, lists all members and, if it is the leader, is in contact with them.
-    pub(crate) fn serves(&self, n: usize) -> Result<()> {
+    pub(crate) fn wait_serving(&self, n: usize) -> Result<()> {
         let size = self.nodes.len();
-        self.until(n, "it to serve", |status| {
+        self.wait_status(n, "it to serve", |status| {
             let members = status["members"].as_array().map(Vec::as_slice).unwrap_or_default();
             let all = members.len() == size && members.iter().all(|member| member["present"] != false);
             status["serves"] == true && status["etcd"] == "open" && all
@@ -191,24 +191,25 @@ impl Cluster {
     }
 
     /// Waits until a node's status satisfies `wanted`, and returns that status.
-    pub(crate) fn until(&self, n: usize, what: &str, mut wanted: impl FnMut(&Value) -> bool) -> Result<Value> {
-        wait_for(PATIENCE, &format!("n{n}: {what}"), || -> Result<Value> {
+    pub(crate) fn wait_status(&self, n: usize, what: &str, mut wanted: impl FnMut(&Value) -> bool) -> Result<Value> {
+        wait_for(WAIT_TIMEOUT, &format!("n{n}: {what}"), || -> Result<Value> {
             let status = self.status(n)?;
             ensure!(wanted(&status), "{status:#}");
             Ok(status)
         })
     }
 
-    /// Waits until the output of `e2d status --check` starts with `health`, then checks its exit code. Returns the
+    /// Waits until the output of `e2d status --check` starts with `wait_health`, then checks its exit code. Returns the
     /// output.
-    pub(crate) fn health(&self, n: usize, health: &str) -> Result<String> {
-        let (text, code) = wait_for(PATIENCE, &format!("n{n}: {health}"), || -> Result<(String, Option<i32>)> {
-            let output = self.run(n, &["status", "--check"])?;
-            let text = String::from_utf8(output.stdout)?;
-            ensure!(text.starts_with(&format!("{health}: ")), "{text}");
-            Ok((text, output.status.code()))
-        })?;
-        let expected = match health.split(':').next() {
+    pub(crate) fn wait_health(&self, n: usize, wait_health: &str) -> Result<String> {
+        let (text, code) =
+            wait_for(WAIT_TIMEOUT, &format!("n{n}: {wait_health}"), || -> Result<(String, Option<i32>)> {
+                let output = self.run(n, &["status", "--check"])?;
+                let text = String::from_utf8(output.stdout)?;
+                ensure!(text.starts_with(&format!("{wait_health}: ")), "{text}");
+                Ok((text, output.status.code()))
+            })?;
+        let expected = match wait_health.split(':').next() {
             Some("healthy") => 0,
             Some("degraded") => 1,
             _ => 75,
@@ -221,19 +222,20 @@ impl Cluster {
 
     /// Returns the output of `e2d why --local`, unwrapped to one line per entry.
     pub(crate) fn why(&self, n: usize, arguments: &[&str]) -> Result<String> {
-        let text = self.say(n, &[&["why", "--local"], arguments].concat())?;
+        let text = self.run_ok(n, &[&["why", "--local"], arguments].concat())?;
         Ok(text.split("\n ").map(str::trim_start).collect::<Vec<_>>().join(" "))
     }
 
     /// Waits until `e2d status` prints a fix that starts with `prefix`, and runs it in a shell exactly as printed.
     pub(crate) fn run_fix(&self, n: usize, prefix: &str) -> Result<String> {
-        let command = wait_for(PATIENCE, &format!("n{n}: the fix `{prefix}`"), || -> Result<String> {
-            let text = self.say(n, &["status"])?;
+        let command = wait_for(WAIT_TIMEOUT, &format!("n{n}: the fix `{prefix}`"), || -> Result<String> {
+            let text = self.run_ok(n, &["status"])?;
             let mut fixes = text.split("\nFix, ").skip(1).filter_map(|fix| fix.lines().nth(1));
             Ok(fixes.find(|line| line.trim_start().starts_with(prefix)).context(text.clone())?.to_owned())
         })?;
         let binary = std::path::PathBuf::from(e2d().get_program());
-        let path = std::env::join_paths([binary.parent().context("the binary has no directory")?, self.etcd.as_ref()])?;
+        let path =
+            std::env::join_paths([binary.parent().context("the binary has no directory")?, self.bin_dir.as_ref()])?;
         let output = Command::new("/bin/sh").args(["-c", &command]).env_clear().env("PATH", path).output()?;
         ensure!(output.status.success(), "{command}: {}", String::from_utf8_lossy(&output.stderr));
         Ok(String::from_utf8(output.stdout)?)
@@ -242,53 +244,53 @@ impl Cluster {
     /// Gives every node a new address from its next start.
     pub(crate) fn readdress(&mut self) {
         for node in &mut self.nodes {
-            node.address = address();
+            node.address = next_address();
         }
     }
 
     /// Runs a command that must succeed, and returns its stdout and stderr.
-    pub(crate) fn outputs(&self, n: usize, words: &[&str]) -> Result<(String, String)> {
-        let output = self.run(n, words)?;
+    pub(crate) fn outputs(&self, n: usize, args: &[&str]) -> Result<(String, String)> {
+        let output = self.run(n, args)?;
         let errors = String::from_utf8(output.stderr)?;
-        ensure!(output.status.success(), "{words:?}: {}", errors.trim());
+        ensure!(output.status.success(), "{args:?}: {}", errors.trim());
         Ok((String::from_utf8(output.stdout)?, errors))
     }
 
     /// Returns the JSON output of `e2d status`.
     pub(crate) fn status(&self, n: usize) -> Result<Value> {
-        Ok(serde_json::from_str(&self.say(n, &["status", "--output", "json"])?)?)
+        Ok(serde_json::from_str(&self.run_ok(n, &["status", "--output", "json"])?)?)
     }
 
     /// Runs an e2d command against a node, without checking its exit code.
-    pub(crate) fn run(&self, n: usize, words: &[&str]) -> Result<Output> {
-        Ok(e2d().args(words).args(["--data-dir", self.data_dir(n).as_str()]).output()?)
+    pub(crate) fn run(&self, n: usize, args: &[&str]) -> Result<Output> {
+        Ok(e2d().args(args).args(["--data-dir", self.data_dir(n).as_str()]).output()?)
     }
 
     /// Starts an e2d command in the background, with the nodes' environment variables.
-    pub(crate) fn begin(&self, n: usize, words: &[&str]) -> Result<Process> {
-        let mut verb = e2d();
-        verb.args(words).args(["--data-dir", self.data_dir(n).as_str()]).envs(self.variables.iter().cloned());
-        self.scratch.as_ref().context("the test is over")?.spawn("verb", &mut verb)
+    pub(crate) fn spawn(&self, n: usize, args: &[&str]) -> Result<Process> {
+        let mut command = e2d();
+        command.args(args).args(["--data-dir", self.data_dir(n).as_str()]).envs(self.variables.iter().cloned());
+        self.scratch.as_ref().context("the test is over")?.spawn("verb", &mut command)
     }
 
     /// Runs an e2d command that must succeed, and returns its stdout.
-    pub(crate) fn say(&self, n: usize, words: &[&str]) -> Result<String> {
-        Ok(self.outputs(n, words)?.0)
+    pub(crate) fn run_ok(&self, n: usize, args: &[&str]) -> Result<String> {
+        Ok(self.outputs(n, args)?.0)
     }
 
     /// Runs an e2d command that must exit with `code`, and returns its stderr.
-    pub(crate) fn refuses(&self, n: usize, code: i32, words: &[&str]) -> Result<String> {
-        let output = self.run(n, words)?;
+    pub(crate) fn run_err(&self, n: usize, code: i32, args: &[&str]) -> Result<String> {
+        let output = self.run(n, args)?;
         let text = String::from_utf8_lossy(&output.stderr).into_owned();
-        ensure!(output.status.code() == Some(code), "{words:?} ended with {}: {text}", output.status);
+        ensure!(output.status.code() == Some(code), "{args:?} ended with {}: {text}", output.status);
         Ok(text)
     }
 
     /// Runs an etcdctl command that must succeed against a node, and returns its stdout.
-    pub(crate) fn etcdctl(&self, n: usize, words: &[&str]) -> Result<String> {
-        let mut command = Command::new(self.etcd.join("etcdctl"));
+    pub(crate) fn etcdctl(&self, n: usize, args: &[&str]) -> Result<String> {
+        let mut command = Command::new(self.bin_dir.join("etcdctl"));
         let endpoint = format!("http://{}:2379", self.address(n));
-        command.env("ETCDCTL_API", "3").args(["--endpoints", &endpoint, "--command-timeout", "3s"]).args(words);
+        command.env("ETCDCTL_API", "3").args(["--endpoints", &endpoint, "--command-timeout", "3s"]).args(args);
         let output = command.output()?;
         ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr).trim());
         Ok(String::from_utf8(output.stdout)?)
@@ -296,7 +298,7 @@ impl Cluster {
 
     /// Waits until a running node reports that it is the leader, and returns its index.
     pub(crate) fn leader(&self) -> Result<usize> {
-        wait_for(PATIENCE, "a leader", || -> Result<usize> {
+        wait_for(WAIT_TIMEOUT, "a leader", || -> Result<usize> {
             for n in 0..self.nodes.len() {
                 if self.nodes[n].process.is_some() && self.status(n)?["role"] == "leader" {
                     return Ok(n);
@@ -308,13 +310,13 @@ impl Cluster {
 
     /// Kills a node's e2d and its etcd.
     pub(crate) fn kill(&mut self, n: usize) -> Result<()> {
-        self.crash(n)?;
+        self.kill_daemon(n)?;
         self.kill_etcd(n);
         Ok(())
     }
 
     /// Kills a node's e2d, and leaves its etcd running.
-    pub(crate) fn crash(&mut self, n: usize) -> Result<()> {
+    pub(crate) fn kill_daemon(&mut self, n: usize) -> Result<()> {
         match self.nodes[n].process.take() {
             Some(mut process) => process.kill().map(drop),
             None => Ok(()),
@@ -325,7 +327,7 @@ impl Cluster {
     pub(crate) fn stop(&mut self, n: usize) -> Result<std::process::ExitStatus> {
         let mut process = self.nodes[n].process.take().context("it does not run")?;
         process.terminate()?;
-        process.wait(PATIENCE)
+        process.wait(WAIT_TIMEOUT)
     }
 
     /// Sends a node's e2d a signal.
@@ -334,14 +336,14 @@ impl Cluster {
     }
 
     /// Waits until a node's e2d exits, and returns its exit code.
-    pub(crate) fn ended(&mut self, n: usize) -> Result<Option<i32>> {
+    pub(crate) fn wait_exit(&mut self, n: usize) -> Result<Option<i32>> {
         let mut process = self.nodes[n].process.take().context("it does not run")?;
-        Ok(process.wait(PATIENCE)?.code())
+        Ok(process.wait(WAIT_TIMEOUT)?.code())
     }
 
     /// Returns a node's e2d log.
     pub(crate) fn log(&self, n: usize) -> Result<String> {
-        Ok(fs_err::read_to_string(self.folder.join(format!("n{n}.log")))?)
+        Ok(fs_err::read_to_string(self.dir.join(format!("n{n}.log")))?)
     }
 
     /// Returns the PID of a node's etcd, from the `child` file in its state directory.
@@ -358,7 +360,7 @@ impl Cluster {
     }
 
     /// Stops every node gracefully, and fails if the logs have a warning or error that `gate` does not allow.
-    pub(crate) fn passed(mut self, gate: &LogGate) -> Result<()> {
+    pub(crate) fn finish(mut self, gate: &LogGate) -> Result<()> {
         for n in 0..self.nodes.len() {
             if self.nodes[n].process.is_some() {
                 let status = self.stop(n)?;

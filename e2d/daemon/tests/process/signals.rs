@@ -1,14 +1,14 @@
 //! Signal handling: re-exec, graceful stop, and a suspended daemon.
 
-use crate::orders::calm;
-use crate::rig::{Cluster, PATIENCE};
+use crate::orders::base_log_gate;
+use crate::rig::{Cluster, WAIT_TIMEOUT};
 use anyhow::{Result, ensure};
 use e2d_testkit::{EtcdVersion, wait_for};
 use rustix::process::Signal;
 use std::time::Duration;
 
 /// Returns how many times node 0 has re-executed its binary.
-fn again(cluster: &Cluster) -> Result<usize> {
+fn reexec_count(cluster: &Cluster) -> Result<usize> {
     Ok(cluster.log(0)?.matches("re-executing e2d").count())
 }
 
@@ -16,27 +16,27 @@ fn again(cluster: &Cluster) -> Result<usize> {
 #[test]
 fn reexec_keeps_etcd_running() -> Result<()> {
     let mut cluster = Cluster::new("reload", EtcdVersion::V3_6, 1)?;
-    cluster.serve()?;
+    cluster.start_all()?;
     let pid = cluster.etcd_pid(0);
     for times in 1..=2 {
         cluster.signal(0, Signal::USR2)?;
-        wait_for(PATIENCE, "the program to be executed", || {
-            ensure!(again(&cluster)? == times, "not yet");
+        wait_for(WAIT_TIMEOUT, "the program to be executed", || {
+            ensure!(reexec_count(&cluster)? == times, "not yet");
             Ok(())
         })?;
-        cluster.serves(0)?;
+        cluster.wait_serving(0)?;
         ensure!(pid.is_some() && cluster.etcd_pid(0) == pid, "etcd was started again");
     }
     // The process is still the same, so SIGTERM stops it and its etcd.
     ensure!(cluster.stop(0)?.success() && cluster.etcd_pid(0).is_none());
-    cluster.passed(&calm())
+    cluster.finish(&base_log_gate())
 }
 
 /// S21: if the daemon hangs, `e2d status` falls back to the disk and the backup store.
 #[test]
 fn status_falls_back_to_the_disk_if_the_daemon_hangs() -> Result<()> {
     let mut cluster = Cluster::new("hangs", EtcdVersion::V3_6, 1)?;
-    cluster.serve()?;
+    cluster.start_all()?;
     cluster.signal(0, Signal::STOP)?;
     let shown = cluster.run(0, &["status"])?;
     let (text, errors) = (String::from_utf8_lossy(&shown.stdout), String::from_utf8_lossy(&shown.stderr));
@@ -45,22 +45,22 @@ fn status_falls_back_to_the_disk_if_the_daemon_hangs() -> Result<()> {
     ensure!(errors.contains("error: DaemonStalled: "), "{errors}");
     ensure!(text.starts_with("unavailable: DaemonStalled: "), "{text}");
     cluster.signal(0, Signal::CONT)?;
-    cluster.serves(0)?;
-    cluster.passed(&calm())
+    cluster.wait_serving(0)?;
+    cluster.finish(&base_log_gate())
 }
 
 /// S13: a SIGTERM that arrives together with SIGUSR2 stops e2d and its etcd, and is not lost in a re-exec.
 #[test]
 fn stop_takes_precedence_over_a_simultaneous_reexec() -> Result<()> {
     let mut cluster = Cluster::new("stop", EtcdVersion::V3_6, 1)?;
-    cluster.serve()?;
+    cluster.start_all()?;
     // Freeze the process, so that both signals are delivered at the same time.
     for signal in [Signal::STOP, Signal::USR2, Signal::TERM, Signal::CONT] {
         cluster.signal(0, signal)?;
     }
-    let code = cluster.ended(0)?;
-    ensure!(code == Some(0) && again(&cluster)? == 0 && cluster.etcd_pid(0).is_none(), "{code:?}");
-    cluster.passed(&calm())
+    let code = cluster.wait_exit(0)?;
+    ensure!(code == Some(0) && reexec_count(&cluster)? == 0 && cluster.etcd_pid(0).is_none(), "{code:?}");
+    cluster.finish(&base_log_gate())
 }
 
 /// S13: a SIGTERM that arrives at any point during a re-exec is not lost.
@@ -68,12 +68,12 @@ fn stop_takes_precedence_over_a_simultaneous_reexec() -> Result<()> {
 fn stop_during_a_reexec_is_not_lost() -> Result<()> {
     let mut cluster = Cluster::new("within", EtcdVersion::V3_6, 1)?;
     for milliseconds in [0, 1, 2, 3, 4, 6, 8, 12] {
-        cluster.serve()?;
+        cluster.start_all()?;
         cluster.signal(0, Signal::USR2)?;
         std::thread::sleep(Duration::from_millis(milliseconds));
         cluster.signal(0, Signal::TERM)?;
-        let code = cluster.ended(0)?;
+        let code = cluster.wait_exit(0)?;
         ensure!(code == Some(0) && cluster.etcd_pid(0).is_none(), "after {milliseconds} ms: {code:?}");
     }
-    cluster.passed(&calm())
+    cluster.finish(&base_log_gate())
 }

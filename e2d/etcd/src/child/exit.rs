@@ -15,7 +15,7 @@ pub struct Exit {
     pub code: Option<i32>,
     /// The terminating signal. `None` if etcd exited normally or was not a child of this process.
     pub signal: Option<i32>,
-    /// The relevant final log lines, oldest first: at most [`MOST_LINES`] of at most [`LONGEST_LINE`] characters.
+    /// The relevant final log lines, oldest first: at most [`MAX_LINES`] of at most [`MAX_LINE_CHARS`] characters.
     pub lines: Vec<String>,
     /// The log line that explains the exit, if one does. A process that was killed has none.
     pub error: Option<String>,
@@ -51,8 +51,8 @@ pub enum Cause {
 impl Exit {
     /// Attributes an unexplained exit to a full disk if little space is left. The log is on the same disk, so etcd may
     /// have been unable to write its final error.
-    pub(super) fn on_a_disk_with(mut self, available_bytes: u64) -> Self {
-        if self.cause == Cause::Other && available_bytes < LEAST_ROOM_BYTES {
+    pub(super) fn with_free_space(mut self, available_bytes: u64) -> Self {
+        if self.cause == Cause::Other && available_bytes < MIN_FREE_BYTES {
             self.cause = Cause::DiskFull;
         }
         self
@@ -61,15 +61,15 @@ impl Exit {
 
 /// Below this much free space, an unexplained exit counts as a full disk. It is not zero because the next WAL segment
 /// needs 64 MB, and a failed write leaves part of that unused.
-const LEAST_ROOM_BYTES: u64 = 16 << 20;
+const MIN_FREE_BYTES: u64 = 16 << 20;
 
 /// How many lines an [`Exit`] keeps.
-pub const MOST_LINES: usize = 8;
+pub const MAX_LINES: usize = 8;
 /// How many characters of a line an [`Exit`] keeps.
-pub const LONGEST_LINE: usize = 400;
+pub const MAX_LINE_CHARS: usize = 400;
 
 /// Substrings of fatal, panic and error log lines, by cause. The first cause that matches wins.
-const SIGNS: &[(Cause, &[&str])] = &[
+const CAUSE_PATTERNS: &[(Cause, &[&str])] = &[
     (Cause::DiskFull, &["no space left on device", "disk quota exceeded"]),
     (Cause::PortInUse, &["bind: address already in use"]),
     (Cause::NewerData, &["server version is lower than determined cluster version", "version \""]),
@@ -113,8 +113,8 @@ const SIGNS: &[(Cause, &[&str])] = &[
     ),
 ];
 
-const REMOVED: &str = "has been permanently removed from the cluster";
-const ASKED: &str = "received signal; shutting down";
+const REMOVED_MESSAGE: &str = "has been permanently removed from the cluster";
+const SHUTDOWN_MESSAGE: &str = "received signal; shutting down";
 
 #[derive(Deserialize)]
 struct Line<'a> {
@@ -127,8 +127,8 @@ struct Line<'a> {
 }
 
 /// A log line, reduced to the parts that are safe to quote.
-struct Read {
-    grave: bool,
+struct ParsedLine {
+    severe: bool,
     fatal: bool,
     /// Whether the line could explain an exit: plain text, an error, or a warning with an `error` field.
     suspect: bool,
@@ -137,20 +137,20 @@ struct Read {
 
 /// Determines why etcd exited from its exit status, if known, and the tail of its log.
 pub(super) fn classify(status: Option<Status>, tail: &str) -> Exit {
-    let lines: Vec<Read> = tail.lines().filter(|line| !line.trim().is_empty()).map(read).collect();
+    let lines: Vec<ParsedLine> = tail.lines().filter(|line| !line.trim().is_empty()).map(parse_line).collect();
     let (code, signal) = match status {
         Some(Status::Code(code)) => (Some(code), None),
         Some(Status::Signal(signal)) => (None, Some(signal)),
         None => (None, None),
     };
     let fatal = lines.iter().position(|line| line.fatal);
-    let cause = if lines.iter().any(|line| line.text.contains(REMOVED)) {
+    let cause = if lines.iter().any(|line| line.text.contains(REMOVED_MESSAGE)) {
         Cause::RemovedFromCluster
     } else if signal.is_some_and(|signal| signal != TERM) {
         Cause::Killed
     } else if let Some(first) = fatal {
-        of_signs(lines.get(first..).unwrap_or_default())
-    } else if signal == Some(TERM) || lines.iter().any(|line| line.text.contains(ASKED)) {
+        cause_from_patterns(lines.get(first..).unwrap_or_default())
+    } else if signal == Some(TERM) || lines.iter().any(|line| line.text.contains(SHUTDOWN_MESSAGE)) {
         // After a graceful shutdown, etcd kills itself with SIGTERM. As PID 1 it exits with code 0 instead.
         Cause::Stopped
     } else if status.is_none() {
@@ -159,32 +159,33 @@ pub(super) fn classify(status: Option<Status>, tail: &str) -> Exit {
         Cause::Other
     };
     let error = explanation(&lines, fatal, cause).map(|line| line.text.clone());
-    Exit { cause, code, signal, lines: telling(lines, fatal), error }
+    Exit { cause, code, signal, lines: relevant_lines(lines, fatal), error }
 }
 
 /// Warnings that a running etcd logs about other processes.
 const ROUTINE: [&str; 2] = ["rejected connection", "prober detected"];
 
 /// Finds the line that gave the cause, or else the first fatal one. Without one, only the last line can be the cause.
-fn explanation(lines: &[Read], fatal: Option<usize>, cause: Cause) -> Option<&Read> {
+fn explanation(lines: &[ParsedLine], fatal: Option<usize>, cause: Cause) -> Option<&ParsedLine> {
     let Some(first) = fatal else {
-        let is_error = |line: &&Read| line.suspect && !ROUTINE.iter().any(|routine| line.text.starts_with(routine));
+        let is_error =
+            |line: &&ParsedLine| line.suspect && !ROUTINE.iter().any(|routine| line.text.starts_with(routine));
         return lines.last().filter(is_error).filter(|_| cause == Cause::Other);
     };
-    let signs = SIGNS.iter().filter(|(of, _)| *of == cause).flat_map(|(_, signs)| *signs);
-    let is_sign = |line: &&Read| line.grave && signs.clone().any(|sign| line.text.contains(sign));
-    lines.iter().skip(first).find(is_sign).or(lines.get(first))
+    let patterns = CAUSE_PATTERNS.iter().filter(|(of, _)| *of == cause).flat_map(|(_, patterns)| *patterns);
+    let matches_cause = |line: &&ParsedLine| line.severe && patterns.clone().any(|sign| line.text.contains(sign));
+    lines.iter().skip(first).find(matches_cause).or(lines.get(first))
 }
 
 const TERM: i32 = 15;
 
-fn of_signs(lines: &[Read]) -> Cause {
-    let mut grave = lines.iter().filter(|line| line.grave);
-    let has = |sign: &str| lines.iter().any(|line| line.grave && line.text.contains(sign));
-    if let Some((cause, _)) = SIGNS.iter().find(|(_, signs)| signs.iter().any(|sign| has(sign))) {
+fn cause_from_patterns(lines: &[ParsedLine]) -> Cause {
+    let mut severe = lines.iter().filter(|line| line.severe);
+    let has = |sign: &str| lines.iter().any(|line| line.severe && line.text.contains(sign));
+    if let Some((cause, _)) = CAUSE_PATTERNS.iter().find(|(_, signs)| signs.iter().any(|sign| has(sign))) {
         return *cause;
     }
-    match grave.next().map(|line| line.text.as_str()) {
+    match severe.next().map(|line| line.text.as_str()) {
         Some(text) if is_bad_flag(text) => Cause::BadFlag,
         Some(text) if is_panic(text) => Cause::Panicked,
         _ => Cause::Other,
@@ -203,33 +204,33 @@ fn is_panic(text: &str) -> bool {
 }
 
 /// Selects the lines to report: the errors from the first fatal line on, without stack traces, or else the last lines.
-fn telling(lines: Vec<Read>, fatal: Option<usize>) -> Vec<String> {
-    let texts = |lines: &mut dyn Iterator<Item = Read>| lines.map(|line| line.text).collect();
+fn relevant_lines(lines: Vec<ParsedLine>, fatal: Option<usize>) -> Vec<String> {
+    let texts = |lines: &mut dyn Iterator<Item = ParsedLine>| lines.map(|line| line.text).collect();
     if let Some(first) = fatal {
-        return texts(&mut lines.into_iter().skip(first).filter(|line| line.grave).take(MOST_LINES));
+        return texts(&mut lines.into_iter().skip(first).filter(|line| line.severe).take(MAX_LINES));
     }
-    let skipped = lines.len().saturating_sub(MOST_LINES);
+    let skipped = lines.len().saturating_sub(MAX_LINES);
     texts(&mut lines.into_iter().skip(skipped))
 }
 
-fn read(line: &str) -> Read {
-    let cut = |text: &str| text.chars().take(LONGEST_LINE).collect::<String>();
+fn parse_line(line: &str) -> ParsedLine {
+    let cut = |text: &str| text.chars().take(MAX_LINE_CHARS).collect::<String>();
     if let Ok(Line { level, msg, error }) = serde_json::from_str(line) {
         let error = match error {
             Some(serde_json::Value::String(error)) => format!(": {error}"),
             _ => String::new(),
         };
         let fatal = matches!(&*level, "fatal" | "panic" | "dpanic");
-        let grave = fatal || level == "error";
-        let suspect = grave || (level == "warn" && !error.is_empty());
-        return Read { grave, fatal, suspect, text: cut(&format!("{msg}{error}")) };
+        let severe = fatal || level == "error";
+        let suspect = severe || (level == "warn" && !error.is_empty());
+        return ParsedLine { severe, fatal, suspect, text: cut(&format!("{msg}{error}")) };
     }
     // etcd writes plain text before its logger is initialized, and panics are always plain text.
     let fatal = is_panic(line) || is_bad_flag(line);
-    let grave = fatal || line.starts_with("[signal ");
+    let severe = fatal || line.starts_with("[signal ");
     // This may be a stack trace, usage text or a torn line. Truncate it, and drop partial JSON entirely.
     let text = if line.starts_with('{') { String::new() } else { cut(line) };
-    Read { grave, fatal, suspect: !text.is_empty(), text }
+    ParsedLine { severe, fatal, suspect: !text.is_empty(), text }
 }
 
 #[cfg(test)]
@@ -288,14 +289,14 @@ mod tests {
 
     #[test]
     fn graceful_shutdown_is_distinguished_from_a_kill() {
-        let asked = r#"{"level":"info","msg":"received signal; shutting down","signal":"terminated"}
+        let shutdown = r#"{"level":"info","msg":"received signal; shutting down","signal":"terminated"}
 {"level":"error","msg":"setting up serving from embedded etcd failed.","error":"http: Server closed"}"#;
-        assert_eq!(cause(Some(Status::Signal(15)), asked), Cause::Stopped);
+        assert_eq!(cause(Some(Status::Signal(15)), shutdown), Cause::Stopped);
         assert_eq!(cause(Some(Status::Signal(15)), ""), Cause::Stopped);
-        assert_eq!(cause(Some(Status::Code(0)), asked), Cause::Stopped);
-        assert_eq!(cause(None, asked), Cause::Stopped);
+        assert_eq!(cause(Some(Status::Code(0)), shutdown), Cause::Stopped);
+        assert_eq!(cause(None, shutdown), Cause::Stopped);
         assert_eq!(cause(Some(Status::Signal(9)), ""), Cause::Killed);
-        assert_eq!(cause(Some(Status::Signal(9)), asked), Cause::Killed);
+        assert_eq!(cause(Some(Status::Signal(9)), shutdown), Cause::Killed);
         assert_eq!(cause(None, r#"{"level":"info","msg":"ready"}"#), Cause::Killed);
     }
 
@@ -333,10 +334,10 @@ mod tests {
     #[test]
     fn unexplained_exit_on_a_full_disk_is_classified_as_disk_full() {
         let silent = || classify(Some(Status::Code(1)), "");
-        assert_eq!(silent().on_a_disk_with(1 << 20).cause, Cause::DiskFull);
-        assert_eq!(silent().on_a_disk_with(1 << 30).cause, Cause::Other);
+        assert_eq!(silent().with_free_space(1 << 20).cause, Cause::DiskFull);
+        assert_eq!(silent().with_free_space(1 << 30).cause, Cause::Other);
         let killed = classify(Some(Status::Signal(9)), "");
-        assert_eq!(killed.on_a_disk_with(0).cause, Cause::Killed);
+        assert_eq!(killed.with_free_space(0).cause, Cause::Killed);
     }
 
     #[test]
@@ -346,15 +347,15 @@ mod tests {
         let exit = classify(Some(Status::Code(1)), log);
         assert_eq!(exit.lines, ["apply request took too long", ""]);
         let exit = classify(None, &"é".repeat(100_000));
-        assert_eq!(exit.lines[0].chars().count(), LONGEST_LINE);
+        assert_eq!(exit.lines[0].chars().count(), MAX_LINE_CHARS);
     }
 
     proptest::proptest! {
         #[test]
         fn exit_lines_are_bounded_for_any_log(log in ".{0,2000}") {
             let exit = classify(None, &log);
-            assert!(exit.lines.len() <= MOST_LINES);
-            assert!(exit.lines.iter().all(|line| line.chars().count() <= LONGEST_LINE));
+            assert!(exit.lines.len() <= MAX_LINES);
+            assert!(exit.lines.iter().all(|line| line.chars().count() <= MAX_LINE_CHARS));
         }
     }
 }

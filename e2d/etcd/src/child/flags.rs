@@ -5,10 +5,10 @@ use e2d_core::id::Digest;
 use std::collections::BTreeMap;
 
 /// Flags that etcd reads only when its data directory is empty.
-const AT_BIRTH: &[&str] = &["initial-cluster", "initial-cluster-state", "initial-cluster-token"];
+const BOOTSTRAP_FLAGS: &[&str] = &["initial-cluster", "initial-cluster-state", "initial-cluster-token"];
 
 /// Reads a process's arguments from `/proc`. Returns `None` unless they match `digest`.
-pub(super) fn of(pid: i32, digest: Digest) -> Option<Vec<String>> {
+pub(super) fn read(pid: i32, digest: Digest) -> Option<Vec<String>> {
     let line = std::fs::read(format!("/proc/{pid}/cmdline")).ok()?;
     let line = String::from_utf8(line).ok()?;
     let args: Vec<String> = line.strip_suffix('\0')?.split('\0').skip(1).map(str::to_owned).collect();
@@ -21,7 +21,7 @@ pub(super) fn differences(running: &[String], wanted: &[String]) -> Vec<String> 
     let mut names: Vec<&str> = running.keys().chain(wanted.keys()).copied().collect();
     names.sort_unstable();
     names.dedup();
-    let differs = |name: &&str| !AT_BIRTH.contains(name) && running.get(name) != wanted.get(name);
+    let differs = |name: &&str| !BOOTSTRAP_FLAGS.contains(name) && running.get(name) != wanted.get(name);
     names.into_iter().filter(differs).map(str::to_owned).collect()
 }
 
@@ -50,7 +50,7 @@ mod tests {
     fn arguments_are_returned_only_if_their_digest_matches() {
         let own: Vec<String> = std::env::args().skip(1).collect();
         let pid = std::process::id().cast_signed();
-        assert_eq!(of(pid, process::digest(&own)), Some(own));
-        assert_eq!(of(pid, process::digest(&args("--else"))), None);
+        assert_eq!(read(pid, process::digest(&own)), Some(own));
+        assert_eq!(read(pid, process::digest(&args("--else"))), None);
     }
 }

@@ -23,29 +23,29 @@ const TAIL_BYTES: u64 = 256 << 10;
 
 /// Opens the log for a new run and writes the run's start marker.
 pub(super) fn open(home: &Utf8Path, run: RunId) -> io::Result<File> {
-    trim(home)?;
-    let mut file = fs_err::OpenOptions::new().create(true).append(true).mode(0o600).open(current(home))?;
+    rotate(home)?;
+    let mut file = fs_err::OpenOptions::new().create(true).append(true).mode(0o600).open(current_path(home))?;
     file.write_all(format!("\n{}\n", marker(run)).as_bytes())?;
     Ok(file.into_parts().0)
 }
 
 /// Rotates the log if it exceeds the limit, and returns whether it did.
-pub(super) fn trim(home: &Utf8Path) -> io::Result<bool> {
-    trim_past(home, LIMIT_BYTES, durable::free_bytes(home)?)
+pub(super) fn rotate(home: &Utf8Path) -> io::Result<bool> {
+    rotate_above(home, LIMIT_BYTES, durable::free_bytes(home)?)
 }
 
-fn trim_past(home: &Utf8Path, limit: u64, room: u64) -> io::Result<bool> {
-    let mut file = match fs_err::OpenOptions::new().read(true).write(true).open(current(home)) {
+fn rotate_above(home: &Utf8Path, limit: u64, free_bytes: u64) -> io::Result<bool> {
+    let mut file = match fs_err::OpenOptions::new().read(true).write(true).open(current_path(home)) {
         Ok(file) => file,
         Err(e) if e.kind() == io::ErrorKind::NotFound => return Ok(false),
         Err(e) => return Err(e),
     };
     let length = file.metadata()?.len();
-    if length <= limit || room < length.saturating_mul(2) {
+    if length <= limit || free_bytes < length.saturating_mul(2) {
         return Ok(false);
     }
     let temporary = home.join("etcd.log.1.tmp");
-    if let Err(error) = set_aside(&mut file, &temporary, &earlier(home)) {
+    if let Err(error) = copy_atomically(&mut file, &temporary, &rotated_path(home)) {
         // A partial copy is useless and wastes space on a disk that may be full.
         let _ = std::fs::remove_file(&temporary);
         return Err(error);
@@ -54,10 +54,10 @@ fn trim_past(home: &Utf8Path, limit: u64, room: u64) -> io::Result<bool> {
     Ok(true)
 }
 
-fn set_aside(file: &mut fs_err::File, temporary: &Utf8Path, place: &Utf8Path) -> io::Result<()> {
-    let mut aside = fs_err::OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(temporary)?;
-    io::copy(file, &mut aside)?;
-    fs_err::rename(temporary, place)
+fn copy_atomically(file: &mut fs_err::File, temporary: &Utf8Path, destination: &Utf8Path) -> io::Result<()> {
+    let mut copy = fs_err::OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(temporary)?;
+    io::copy(file, &mut copy)?;
+    fs_err::rename(temporary, destination)
 }
 
 /// Returns the tail of this run's log output, which may be empty. Invalid UTF-8 is replaced.
@@ -66,16 +66,16 @@ fn set_aside(file: &mut fs_err::File, temporary: &Utf8Path, place: &Utf8Path) ->
 /// used only after the marker, so that an earlier run's final errors are not attributed to this one.
 pub(super) fn tail(home: &Utf8Path, run: RunId) -> io::Result<String> {
     let marker = marker(run);
-    let text = end_of(&current(home))?;
+    let text = read_tail(&current_path(home))?;
     if let Some((_, after)) = text.rsplit_once(&marker) {
         return Ok(after.to_owned());
     }
-    let before = end_of(&earlier(home))?;
+    let before = read_tail(&rotated_path(home))?;
     let before = before.rsplit_once(&marker).map_or("", |(_, after)| after);
     Ok(format!("{before}{text}"))
 }
 
-pub(super) fn end_of(path: &Utf8Path) -> io::Result<String> {
+pub(super) fn read_tail(path: &Utf8Path) -> io::Result<String> {
     let mut file = match fs_err::File::open(path) {
         Ok(file) => file,
         Err(e) if e.kind() == io::ErrorKind::NotFound => return Ok(String::new()),
@@ -92,11 +92,11 @@ fn marker(run: RunId) -> String {
     format!(r#"{{"level":"info","caller":"e2d","msg":"starting etcd","run":"{run}"}}"#)
 }
 
-pub(super) fn current(home: &Utf8Path) -> Utf8PathBuf {
+pub(super) fn current_path(home: &Utf8Path) -> Utf8PathBuf {
     home.join("etcd.log")
 }
 
-fn earlier(home: &Utf8Path) -> Utf8PathBuf {
+fn rotated_path(home: &Utf8Path) -> Utf8PathBuf {
     home.join("etcd.log.1")
 }
 
@@ -122,10 +122,10 @@ mod tests {
         let run = RunId::fixed(3);
         let mut writer = open(home, run).unwrap();
         writer.write_all(b"early\n").unwrap();
-        assert!(!trim_past(home, 1000, u64::MAX).unwrap());
-        assert!(trim_past(home, 10, u64::MAX).unwrap());
+        assert!(!rotate_above(home, 1000, u64::MAX).unwrap());
+        assert!(rotate_above(home, 10, u64::MAX).unwrap());
         writer.write_all(b"late\n").unwrap();
-        assert_eq!(std::fs::read_to_string(current(home)).unwrap(), "late\n");
+        assert_eq!(std::fs::read_to_string(current_path(home)).unwrap(), "late\n");
         assert_eq!(tail(home, run).unwrap(), "\nearly\nlate\n");
     }
 
@@ -134,12 +134,12 @@ mod tests {
     fn skipped_or_failed_rotation_leaves_no_partial_copy() {
         let dir = tempfile::tempdir().unwrap();
         let home = Utf8Path::from_path(dir.path()).unwrap();
-        std::fs::write(current(home), vec![b'x'; 100]).unwrap();
-        assert!(!trim_past(home, 10, 199).unwrap(), "less room than twice the log");
-        std::fs::create_dir_all(earlier(home).join("in the way")).unwrap();
-        assert!(trim_past(home, 10, 200).is_err());
+        std::fs::write(current_path(home), vec![b'x'; 100]).unwrap();
+        assert!(!rotate_above(home, 10, 199).unwrap(), "less room than twice the log");
+        std::fs::create_dir_all(rotated_path(home).join("in the way")).unwrap();
+        assert!(rotate_above(home, 10, 200).is_err());
         assert_eq!(home.read_dir_utf8().unwrap().count(), 2, "the log and what is in the way");
-        assert_eq!(std::fs::metadata(current(home)).unwrap().len(), 100, "nothing is lost");
+        assert_eq!(std::fs::metadata(current_path(home)).unwrap().len(), 100, "nothing is lost");
     }
 
     /// When a run's marker is beyond the tail, the rotated log of an earlier run must not be attributed to it.
@@ -149,7 +149,7 @@ mod tests {
         let home = Utf8Path::from_path(dir.path()).unwrap();
         let (first, second) = (RunId::fixed(5), RunId::fixed(6));
         open(home, first).unwrap().write_all(b"removed\n").unwrap();
-        assert!(trim_past(home, 1, u64::MAX).unwrap());
+        assert!(rotate_above(home, 1, u64::MAX).unwrap());
         let mut writer = open(home, second).unwrap();
         writer.write_all(&vec![b'x'; 2 * TAIL_BYTES as usize]).unwrap();
         writer.write_all(b"\nrunning\n").unwrap();

@@ -66,7 +66,7 @@ impl Identity {
 }
 
 /// Returns whether the process has exited, whether or not it has been reaped.
-pub(super) fn has_ended(pidfd: &OwnedFd) -> bool {
+pub(super) fn has_exited(pidfd: &OwnedFd) -> bool {
     // A pidfd becomes readable when its process exits.
     let mut ended = [PollFd::new(pidfd, PollFlags::IN)];
     rustix::event::poll(&mut ended, Some(&Timespec::default())).is_ok_and(|count| count > 0)
@@ -82,11 +82,11 @@ pub(super) fn reap(pidfd: &OwnedFd) -> Option<Status> {
 /// Finds a process with `name=value` in its environment. Processes with an unreadable environment are skipped.
 pub(super) fn with_environment(name: &str, value: &str) -> io::Result<Option<Identity>> {
     let wanted = format!("{name}={value}").into_bytes();
-    let is_it = |pid| {
+    let has_variable = |pid| {
         let environment = std::fs::read(format!("/proc/{pid}/environ")).unwrap_or_default();
         environment.split(|&b| b == 0).any(|variable| variable == wanted)
     };
-    match pids()?.find(|&pid| is_it(pid)) {
+    match pids()?.find(|&pid| has_variable(pid)) {
         Some(pid) => Ok(Identity::of(pid).ok()),
         None => Ok(None),
     }
@@ -98,16 +98,16 @@ pub(super) fn with_environment(name: &str, value: &str) -> io::Result<Option<Ide
 /// another PID namespace is not visible.
 pub(super) fn user_of(data_dir: &Utf8Path) -> io::Result<Option<User>> {
     let data_dir_flag = format!("--data-dir={data_dir}").into_bytes();
-    let runs_on_it = |pid| {
+    let uses_data_dir = |pid| {
         let line = std::fs::read(format!("/proc/{pid}/cmdline")).unwrap_or_default();
-        let words: Vec<&[u8]> = line.split(|&b| b == 0).collect();
-        let pair = words
+        let args: Vec<&[u8]> = line.split(|&b| b == 0).collect();
+        let pair = args
             .windows(2)
             .any(|pair| matches!(pair[0], b"--data-dir" | b"-data-dir") && pair[1] == data_dir.as_str().as_bytes());
-        let is_etcd = words.first().is_some_and(|program| program.ends_with(b"etcd"));
-        is_etcd && (pair || words.iter().any(|word| *word == data_dir_flag || Some(*word) == data_dir_flag.get(1..)))
+        let is_etcd = args.first().is_some_and(|program| program.ends_with(b"etcd"));
+        is_etcd && (pair || args.iter().any(|arg| *arg == data_dir_flag || Some(*arg) == data_dir_flag.get(1..)))
     };
-    if let Some(pid) = pids()?.find(|&pid| runs_on_it(pid)) {
+    if let Some(pid) = pids()?.find(|&pid| uses_data_dir(pid)) {
         return Ok(Some(User::Process(pid)));
     }
     let database = match fs_err::File::open(data_dir.join("member/snap/db")) {

@@ -43,7 +43,7 @@ impl fmt::Debug for RunId {
 
 /// The contents of the state file: how an etcd process was started.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Record {
+pub struct ProcessRecord {
     pub run: RunId,
     /// `None` until the process has been spawned.
     pub(super) identity: Option<Identity>,
@@ -69,7 +69,7 @@ struct Stored {
     gate: Gate,
 }
 
-impl Record {
+impl ProcessRecord {
     /// Writes the state file durably.
     pub(super) fn save(&self, home: &Utf8Path) -> io::Result<()> {
         let stored = Stored {
@@ -86,7 +86,7 @@ impl Record {
 
     /// Adds the process identity and saves the state file. A failure is only logged, because the process can still be
     /// found by the run ID in its environment.
-    pub(super) fn complete(&mut self, identity: Identity, home: &Utf8Path) {
+    pub(super) fn save_identity(&mut self, identity: Identity, home: &Utf8Path) {
         self.identity = Some(identity);
         if let Err(error) = self.save(home) {
             tracing::warn!(
@@ -132,7 +132,7 @@ impl Record {
     }
 
     /// Deletes the state file.
-    pub(super) fn forget(home: &Utf8Path) -> io::Result<()> {
+    pub(super) fn remove(home: &Utf8Path) -> io::Result<()> {
         durable::remove(&path(home))
     }
 }
@@ -149,32 +149,32 @@ mod tests {
 
     #[test]
     fn format_1_matches_the_golden_file() {
-        let record = Record::parse(GOLDEN.as_bytes()).unwrap();
+        let record = ProcessRecord::parse(GOLDEN.as_bytes()).unwrap();
         assert_eq!((record.run, record.gate), (RunId(7), Gate::Gated));
         assert_eq!(record.identity.unwrap().pid(), 12);
         let dir = tempfile::tempdir().unwrap();
         let home = Utf8Path::from_path(dir.path()).unwrap();
         record.save(home).unwrap();
         assert_eq!(std::fs::read_to_string(home.join("child")).unwrap(), GOLDEN);
-        assert_eq!(Record::load(home).unwrap(), Some(record));
-        Record::forget(home).unwrap();
-        assert_eq!(Record::load(home).unwrap(), None);
+        assert_eq!(ProcessRecord::load(home).unwrap(), Some(record));
+        ProcessRecord::remove(home).unwrap();
+        assert_eq!(ProcessRecord::load(home).unwrap(), None);
     }
 
     #[test]
     fn newer_or_corrupt_state_file_fails_to_parse_and_is_ignored() {
         assert!(
-            Record::parse(GOLDEN.replace(":1,\"run", ":2,\"run").as_bytes())
+            ProcessRecord::parse(GOLDEN.replace(":1,\"run", ":2,\"run").as_bytes())
                 .unwrap_err()
                 .to_string()
                 .contains("unsupported format")
         );
         for cut in 0..GOLDEN.len() {
-            assert!(Record::parse(&GOLDEN.as_bytes()[..cut]).is_err());
+            assert!(ProcessRecord::parse(&GOLDEN.as_bytes()[..cut]).is_err());
         }
         let dir = tempfile::tempdir().unwrap();
         let home = Utf8Path::from_path(dir.path()).unwrap();
         std::fs::write(path(home), "{").unwrap();
-        assert_eq!(Record::load(home).unwrap(), None, "it stands in nobody's way");
+        assert_eq!(ProcessRecord::load(home).unwrap(), None, "it stands in nobody's way");
     }
 }

@@ -53,13 +53,14 @@ impl Client {
         let options = WatchOptions::new().with_all_keys().with_start_revision(from.0.max(1));
         let options = if fragments { options.with_fragment() } else { options };
         let mut watcher = self.raw.watch_client().max_decoding_message_size(MAX_MESSAGE_BYTES);
-        self.wait(self.asks("watch"), watcher.watch(b"", Some(options))).await
+        self.send(self.read_call("watch"), watcher.watch(b"", Some(options))).await
     }
 
     /// Returns the TTL that a lease was granted with, in seconds, or `None` if the lease no longer exists.
     pub async fn lease_ttl(&self, lease: i64) -> Result<Option<i64>, CallError> {
-        let answer = self.wait(self.asks("get lease TTL"), self.raw.lease_client().time_to_live(lease, None)).await?;
-        Ok((answer.ttl() >= 0).then(|| answer.granted_ttl()))
+        let response =
+            self.send(self.read_call("get lease TTL"), self.raw.lease_client().time_to_live(lease, None)).await?;
+        Ok((response.ttl() >= 0).then(|| response.granted_ttl()))
     }
 }
 
@@ -80,7 +81,7 @@ impl Changes {
             self.stream = Some(Box::pin(self.client.watch(self.from, self.fragments)).await?);
             return Ok(());
         };
-        let call = self.client.asks("watch");
+        let call = self.client.read_call("watch");
         let message = match stream.message().await {
             Err(error) if !self.fragments && is_too_large(&error) => {
                 (self.stream, self.fragments) = (None, true);
@@ -94,13 +95,13 @@ impl Changes {
             let detail = Some(message.cancel_reason().chars().take(200).collect());
             return Err(CallError {
                 call: call.name,
-                place: call.place.to_owned(),
+                place: call.address.to_owned(),
                 kind,
                 effect: Effect::None,
                 detail,
             });
         }
-        let (is_part, message) = (message.0.fragment, message.0);
+        let (is_fragment, message) = (message.0.fragment, message.0);
         for event in message.events {
             let Some(mut kv) = event.kv else { return Err(call.malformed("watch event has no key")) };
             let (revision, lease) = (Revision(kv.mod_revision), kv.lease);
@@ -115,7 +116,7 @@ impl Changes {
             self.pending.push(Change { revision, deletion, lease, record: kv.encode_to_vec() });
         }
         // A response ends on a revision boundary unless it is marked as a fragment.
-        if !is_part && let Some(last) = self.pending.last() {
+        if !is_fragment && let Some(last) = self.pending.last() {
             self.from = self.from.max(Revision(last.revision.0 + 1));
             if self.fragments {
                 (self.stream, self.fragments) = (None, false);
@@ -134,6 +135,6 @@ fn is_too_large(error: &etcd_client::Error) -> bool {
 
 impl std::fmt::Debug for Changes {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Changes").field("place", &self.client.place).finish_non_exhaustive()
+        f.debug_struct("Changes").field("place", &self.client.address).finish_non_exhaustive()
     }
 }

@@ -3,7 +3,7 @@
 //! The channel connects lazily and reconnects indefinitely, each time with the current TLS settings, so certificates
 //! can be rotated. It never retries a call.
 
-use super::error::NotConnected;
+use super::error::ConnectError;
 use crate::socket;
 use camino::Utf8PathBuf;
 use hyper_util::rt::TokioIo;
@@ -19,21 +19,21 @@ use tokio::sync::watch;
 use tonic::transport::{Channel, Endpoint, Uri};
 use tower::service_fn;
 
-const CONNECT_WITHIN: Duration = Duration::from_secs(3);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 /// The HTTP/2 ping interval on an idle stream. etcd disconnects clients that ping more than once in 5 s.
-const SIGN_OF_LIFE_EVERY: Duration = Duration::from_secs(10);
-const SIGN_OF_LIFE_WITHIN: Duration = Duration::from_secs(5);
+const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(10);
+const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The client endpoint of an etcd member.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Place {
+pub enum MemberAddress {
     /// A Unix socket. The path may have any length.
     Unix(Utf8PathBuf),
     /// `HOST:PORT`, with brackets around an IPv6 address.
     Tcp(String),
 }
 
-impl fmt::Display for Place {
+impl fmt::Display for MemberAddress {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Unix(path) => path.fmt(f),
@@ -58,28 +58,28 @@ impl fmt::Debug for TlsSettings {
 }
 
 /// Creates a channel to a member, which connects on first use.
-pub(super) fn open(place: Place, tls: Option<TlsSettings>) -> Channel {
+pub(super) fn open(address: MemberAddress, tls: Option<TlsSettings>) -> Channel {
     // The URI is a placeholder that etcd ignores. The connector below uses the real address.
     let endpoint = Endpoint::from(Uri::from_static("http://etcd"))
-        .http2_keep_alive_interval(SIGN_OF_LIFE_EVERY)
-        .keep_alive_timeout(SIGN_OF_LIFE_WITHIN)
+        .http2_keep_alive_interval(KEEPALIVE_INTERVAL)
+        .keep_alive_timeout(KEEPALIVE_TIMEOUT)
         .keep_alive_while_idle(false);
     endpoint.connect_with_connector_lazy(service_fn(move |_: Uri| {
-        let (place, tls) = (place.clone(), tls.clone());
+        let (address, tls) = (address.clone(), tls.clone());
         async move {
-            match tokio::time::timeout(CONNECT_WITHIN, connect(&place, tls)).await {
+            match tokio::time::timeout(CONNECT_TIMEOUT, connect(&address, tls)).await {
                 Ok(Ok(stream)) => Ok(TokioIo::new(stream)),
-                Ok(Err(error)) => Err(NotConnected(error)),
-                Err(_) => Err(NotConnected(io::ErrorKind::TimedOut.into())),
+                Ok(Err(error)) => Err(ConnectError(error)),
+                Err(_) => Err(ConnectError(io::ErrorKind::TimedOut.into())),
             }
         }
     }))
 }
 
-async fn connect(place: &Place, tls: Option<TlsSettings>) -> io::Result<Box<dyn Stream>> {
-    let stream: Box<dyn Stream> = match place {
-        Place::Unix(path) => Box::new(socket::connect(path).await?),
-        Place::Tcp(authority) => {
+async fn connect(address: &MemberAddress, tls: Option<TlsSettings>) -> io::Result<Box<dyn Stream>> {
+    let stream: Box<dyn Stream> = match address {
+        MemberAddress::Unix(path) => Box::new(socket::connect(path).await?),
+        MemberAddress::Tcp(authority) => {
             let stream = TcpStream::connect(authority).await?;
             stream.set_nodelay(true)?;
             Box::new(stream)

@@ -163,22 +163,22 @@ impl Kind {
 
 /// Marks a connection failure in an error's source chain, which shows that the request was never sent.
 #[derive(Debug)]
-pub(super) struct NotConnected(pub(super) io::Error);
+pub(super) struct ConnectError(pub(super) io::Error);
 
-impl fmt::Display for NotConnected {
+impl fmt::Display for ConnectError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.0.fmt(f)
     }
 }
 
-impl std::error::Error for NotConnected {}
+impl std::error::Error for ConnectError {}
 
 /// The context of a call, used to build its errors.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Call<'a> {
     pub(super) name: &'static str,
-    pub(super) place: &'a str,
-    pub(super) changes: bool,
+    pub(super) address: &'a str,
+    pub(super) is_write: bool,
 }
 
 impl Call<'_> {
@@ -191,7 +191,7 @@ impl Call<'_> {
             return self.error(Kind::Other, Some(error.to_string()));
         };
         for error in e2d_support::error::sources(status) {
-            if let Some(NotConnected(reason)) = error.downcast_ref() {
+            if let Some(ConnectError(reason)) = error.downcast_ref() {
                 return self.error(Kind::NotConnected, Some(reason.to_string()));
             }
         }
@@ -213,9 +213,9 @@ impl Call<'_> {
     }
 
     fn error(self, kind: Kind, detail: Option<String>) -> CallError {
-        let effect = if self.changes { kind.effect() } else { Effect::None };
+        let effect = if self.is_write { kind.effect() } else { Effect::None };
         let detail = detail.filter(|detail| !detail.is_empty()).map(|detail| detail.chars().take(200).collect());
-        CallError { call: self.name, place: self.place.to_owned(), kind, effect, detail }
+        CallError { call: self.name, place: self.address.to_owned(), kind, effect, detail }
     }
 }
 
@@ -224,8 +224,8 @@ mod tests {
     use super::*;
     use tonic::{Code, Status};
 
-    fn error(changes: bool, code: Code, message: &str) -> CallError {
-        let call = Call { name: "add learner", place: "/run/etcd", changes };
+    fn error(is_write: bool, code: Code, message: &str) -> CallError {
+        let call = Call { name: "add learner", address: "/run/etcd", is_write };
         call.failed(&etcd_client::Error::GRpcStatus(Status::new(code, message)))
     }
 
@@ -247,26 +247,26 @@ mod tests {
 
     #[test]
     fn effect_is_unknown_only_for_ambiguous_write_failures() {
-        let doubtful = |message| error(true, Code::Unavailable, message).effect == Effect::Unknown;
+        let is_ambiguous = |message| error(true, Code::Unavailable, message).effect == Effect::Unknown;
         for message in ["", "etcdserver: request timed out", "etcdserver: leader changed", "etcdserver: server stopped"]
         {
-            assert!(doubtful(message), "{message}");
+            assert!(is_ambiguous(message), "{message}");
         }
-        assert!(doubtful("etcdserver: mvcc: database space exceeded"), "a put that passed the quota was applied");
+        assert!(is_ambiguous("etcdserver: mvcc: database space exceeded"), "a put that passed the quota was applied");
         for message in ["etcdserver: unhealthy cluster", "etcdserver: not leader", "etcdserver: member not found"] {
-            assert!(!doubtful(message), "{message}");
+            assert!(!is_ambiguous(message), "{message}");
         }
         assert_eq!(error(false, Code::Unavailable, "").effect, Effect::None, "nothing was asked to change");
-        let promote = Call { name: "promote", place: "", changes: true };
+        let promote = Call { name: "promote", address: "", is_write: true };
         assert_eq!(promote.timed_out().effect, Effect::Unknown);
-        assert_eq!(Call { changes: false, ..promote }.timed_out().effect, Effect::None);
+        assert_eq!(Call { is_write: false, ..promote }.timed_out().effect, Effect::None);
     }
 
     #[test]
     fn error_message_names_the_call_and_is_truncated() {
-        let said = error(true, Code::Unknown, &"x".repeat(10_000)).to_string();
-        assert!(said.starts_with("add learner at /run/etcd: failed (xxx"), "{said}");
-        assert!(said.len() < 300);
+        let message = error(true, Code::Unknown, &"x".repeat(10_000)).to_string();
+        assert!(message.starts_with("add learner at /run/etcd: failed (xxx"), "{message}");
+        assert!(message.len() < 300);
         assert_eq!(
             error(true, Code::Unknown, "etcdserver: not leader").to_string(),
             "add learner at /run/etcd: not the leader"

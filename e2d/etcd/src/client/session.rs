@@ -4,7 +4,7 @@
 //! expired tokens and changed passwords without ever sending a change twice.
 
 use super::error::Call;
-use super::{CallError, Client, Credentials, DEADLINE, Kind, MARKER, Place, TlsSettings, channel};
+use super::{CallError, Client, Credentials, DEFAULT_TIMEOUT, Kind, MARKER, MemberAddress, TlsSettings, channel};
 use etcd_client::{Client as Raw, GetOptions};
 use hyper::header::HeaderValue;
 use secrecy::{ExposeSecret as _, SecretString};
@@ -23,7 +23,7 @@ pub enum Login {
     /// With the first password that etcd accepts. They are loaded at each login, so that they can be rotated.
     Passwords(Box<dyn Fn() -> Result<Vec<Credentials>, String> + Send + Sync>),
     /// As the common name of a client certificate, at a TLS listener of the same member.
-    Certificate(Place, TlsSettings),
+    Certificate(MemberAddress, TlsSettings),
     /// With a token that does not expire.
     Token(SecretString),
 }
@@ -105,7 +105,7 @@ impl Client {
         if let Some((_, error)) = rejected.as_ref().filter(|(at, _)| at.elapsed() < RETRY_DELAY) {
             return Err(error.clone());
         }
-        let client = self.within(DEADLINE);
+        let client = self.with_timeout(DEFAULT_TIMEOUT);
         // A task, because a login can take longer than the caller's deadline.
         let login = tokio::spawn(async move {
             match client.log_in(&session).await {
@@ -131,7 +131,7 @@ impl Client {
             // etcd 3.4 rejects old tokens after `auth disable`.
             _ if !self.is_auth_enabled().await? => Grant::Anonymous,
             Login::Passwords(load) => self.authenticate(load().map_err(|error| self.denied(&error))?).await?,
-            Login::Certificate(place, tls) => Grant::Channel(channel::open(place.clone(), Some(tls.clone()))),
+            Login::Certificate(address, tls) => Grant::Channel(channel::open(address.clone(), Some(tls.clone()))),
             Login::Token(token) => self.grant(token.expose_secret())?,
         });
         match (self.probe(&self.raw).await, &session.login) {
@@ -179,7 +179,7 @@ impl Client {
     }
 
     fn login_call(&self) -> Call<'_> {
-        self.asks("authenticate")
+        self.read_call("authenticate")
     }
 
     fn denied(&self, detail: &str) -> CallError {

@@ -12,8 +12,8 @@ use std::time::Duration;
 /// A snapshot stream from a member.
 pub struct Snapshot {
     pub(super) stream: SnapshotStreaming,
-    pub(super) place: String,
-    pub(super) patience: Duration,
+    pub(super) address: String,
+    pub(super) chunk_timeout: Duration,
 }
 
 /// One message of a snapshot stream.
@@ -29,15 +29,15 @@ impl Snapshot {
     ///
     /// Fails if no chunk arrives within the client's timeout.
     pub async fn next(&mut self) -> Result<Option<Chunk>, CallError> {
-        let call = Call { name: "snapshot", place: &self.place, changes: false };
-        let answer = tokio::time::timeout(self.patience, self.stream.message()).await;
-        let part = answer.map_err(|_| call.timed_out())?.map_err(|error| call.failed(&error))?;
+        let call = Call { name: "snapshot", address: &self.address, is_write: false };
+        let response = tokio::time::timeout(self.chunk_timeout, self.stream.message()).await;
+        let part = response.map_err(|_| call.timed_out())?.map_err(|error| call.failed(&error))?;
         Ok(part.map(|part| Chunk { bytes: part.blob().to_vec(), remaining: part.remaining_bytes() }))
     }
 }
 
 impl std::fmt::Debug for Snapshot {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Snapshot").field("place", &self.place).finish_non_exhaustive()
+        f.debug_struct("Snapshot").field("place", &self.address).finish_non_exhaustive()
     }
 }

@@ -19,13 +19,13 @@ impl Client {
     }
 
     async fn set_downgrade(&self, enabled: bool, options: DowngradeOptions) -> Result<(), CallError> {
-        let result = self.wait(self.changes("downgrade"), self.raw.maintenance_client().downgrade(options)).await;
+        let result = self.send(self.write_call("downgrade"), self.raw.maintenance_client().downgrade(options)).await;
         if result.is_err() && self.is_downgrading().await? == enabled { Ok(()) } else { result.map(drop) }
     }
 
     /// Returns whether downgrade mode is enabled. Always false before etcd 3.6.
     pub async fn is_downgrading(&self) -> Result<bool, CallError> {
-        let status = self.wait(self.asks("status"), self.raw.maintenance_client().status()).await?;
+        let status = self.send(self.read_call("status"), self.raw.maintenance_client().status()).await?;
         Ok(status.downgrade_info().is_some_and(DowngradeInfo::enabled))
     }
 

@@ -30,23 +30,23 @@ impl fmt::Display for Disk {
 
 impl Disk {
     /// Finds the disk of an existing directory.
-    pub fn of(folder: &Utf8Path) -> io::Result<Self> {
+    pub fn of(dir: &Utf8Path) -> io::Result<Self> {
         let table = std::fs::read(MOUNTINFO)?;
-        let found = rustix::fs::statx(CWD, folder.as_std_path(), AtFlags::empty(), StatxFlags::MNT_ID)?;
+        let found = rustix::fs::statx(CWD, dir.as_std_path(), AtFlags::empty(), StatxFlags::MNT_ID)?;
         // Linux 5.8 and newer report the mount ID.
         let mount =
             StatxFlags::from_bits_retain(found.stx_mask).contains(StatxFlags::MNT_ID).then_some(found.stx_mnt_id);
-        let found = find(&String::from_utf8_lossy(&table), mount, &folder.canonicalize_utf8()?);
-        found.ok_or_else(|| io::Error::new(io::ErrorKind::NotFound, format!("no mount found for `{folder}`")))
+        let found = find(&String::from_utf8_lossy(&table), mount, &dir.canonicalize_utf8()?);
+        found.ok_or_else(|| io::Error::new(io::ErrorKind::NotFound, format!("no mount found for `{dir}`")))
     }
 
     /// Whether `device` names this disk.
     #[must_use]
     pub fn is(&self, device: &Utf8Path) -> bool {
-        self.is_by(&Names::default(), device)
+        self.is_by(&DeviceResolver::default(), device)
     }
 
-    fn is_by(&self, names: &Names, device: &Utf8Path) -> bool {
+    fn is_by(&self, names: &DeviceResolver, device: &Utf8Path) -> bool {
         let source = Utf8Path::new(&self.source);
         match names.numbers(device) {
             Some(wanted) => wanted == self.numbers || names.numbers(source) == Some(wanted),
@@ -57,30 +57,30 @@ impl Disk {
 }
 
 /// Finds a directory's mount by ID, or else by longest path prefix. Of stacked mounts, the last wins.
-fn find(table: &str, mount: Option<u64>, folder: &Utf8Path) -> Option<Disk> {
+fn find(table: &str, mount: Option<u64>, dir: &Utf8Path) -> Option<Disk> {
     let mut mounts = mounts::parse(table);
     let found = match mount {
         Some(id) => mounts.find(|mount| mount.id == id),
-        None => mounts.filter(|mount| folder.starts_with(&mount.point)).max_by_key(|mount| mount.point.as_str().len()),
+        None => mounts.filter(|mount| dir.starts_with(&mount.point)).max_by_key(|mount| mount.point.as_str().len()),
     };
     found.map(|mount| Disk { source: mount.source, numbers: mount.device })
 }
 
 /// The directories used to resolve device names.
-struct Names {
+struct DeviceResolver {
     /// sysfs: one directory per device, with its numbers in a file.
     kernel: Utf8PathBuf,
     /// udev: one file per device, named `bMAJOR:MINOR`, with a line for each link.
     links: Utf8PathBuf,
 }
 
-impl Default for Names {
+impl Default for DeviceResolver {
     fn default() -> Self {
         Self { kernel: "/sys/class/block".into(), links: "/run/udev/data".into() }
     }
 }
 
-impl Names {
+impl DeviceResolver {
     /// Resolves a device's numbers, even if its device node is missing.
     fn numbers(&self, device: &Utf8Path) -> Option<Numbers> {
         if let Ok(node) = std::fs::metadata(device)
@@ -123,14 +123,14 @@ mod tests {
 
     #[test]
     fn directory_resolves_to_its_enclosing_mount() {
-        for (folder, source) in [
+        for (dir, source) in [
             ("/srv", "/dev/vda"),
             ("/var/lib/etcd", "/dev/nvme1n1p3"),
             ("/var/lib/etcd-old", "/dev/vda"),
             ("/var/lib/etcd/data/member", "/dev/mapper/data-etcd"),
             ("/srv/a b/data", "/dev/nvme2n1"),
         ] {
-            assert_eq!(find(TABLE, None, folder.into()).unwrap().to_string(), source, "{folder}");
+            assert_eq!(find(TABLE, None, dir.into()).unwrap().to_string(), source, "{dir}");
         }
         assert_eq!(find(TABLE, Some(43), "/srv".into()).unwrap().to_string(), "10.0.0.1:/backups");
         assert_eq!(find(TABLE, Some(99), "/srv".into()), None);
@@ -143,7 +143,7 @@ mod tests {
     fn device_matches_by_number_kernel_name_or_udev_link() {
         let dir = tempfile::tempdir().unwrap();
         let root = Utf8Path::from_path(dir.path()).unwrap();
-        let names = Names { kernel: root.join("block"), links: root.join("data") };
+        let names = DeviceResolver { kernel: root.join("block"), links: root.join("data") };
         for (name, numbers) in
             [("nvme9n1p3", "259:3"), ("nvme9n2", "259:9"), ("dm-1", "253:1"), ("cciss!c0d0", "104:0")]
         {

@@ -1,13 +1,13 @@
 //! Quarantines etcd data instead of deleting it.
 //!
-//! [`put_aside`] moves the data to `<data-dir>/e2d/quarantine/<n>-<reason>/`, making each rename durable before the
+//! [`quarantine_data`] moves the data to `<data-dir>/e2d/quarantine/<n>-<reason>/`, making each rename durable before the
 //! next. A retry after an interruption moves the rest to a new directory. A WAL on another file system is quarantined
 //! there, next to the WAL directory, because etcd empties that directory when it creates a WAL. [`prune`] deletes the
 //! oldest entries to stay within limits, and always keeps the newest.
 //!
 //! The caller must establish that quarantining is safe.
 
-use super::home;
+use super::state_dir;
 use crate::child::{self, User};
 use crate::durable;
 use camino::{Utf8Path, Utf8PathBuf};
@@ -16,7 +16,7 @@ use std::time::{Duration, SystemTime};
 
 /// Retention limits for quarantined data. The newest entry is always kept.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Keep {
+pub struct QuarantineLimits {
     /// The maximum number of entries, including the newest.
     pub count: usize,
     /// The maximum age of an entry.
@@ -25,7 +25,7 @@ pub struct Keep {
 
 /// One quarantined copy of etcd's data.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Aside {
+pub struct QuarantineEntry {
     /// The sequence number, starting at 1.
     pub number: u64,
     /// The reason, as sanitized for the directory name.
@@ -54,11 +54,11 @@ pub enum QuarantineError {
 /// Moves etcd's data into quarantine. Returns `None` if there is no data.
 ///
 /// `reason` becomes part of the directory name. Only its lowercase letters, digits and dashes are kept.
-pub fn put_aside(
+pub fn quarantine_data(
     data_dir: &Utf8Path,
     wal_dir: Option<&Utf8Path>,
     reason: &str,
-) -> Result<Option<Aside>, QuarantineError> {
+) -> Result<Option<QuarantineEntry>, QuarantineError> {
     let failed = |path: &Utf8Path| {
         let path = path.to_owned();
         move |source| QuarantineError::Io { path, what: "quarantine", source }
@@ -72,13 +72,13 @@ pub fn put_aside(
         return Err(QuarantineError::InUse { data_dir: data_dir.to_owned(), user });
     }
     let number = 1 + list(data_dir, wal_dir).map_err(failed(data_dir))?.last().map_or(0, |newest| newest.number);
-    let name = format!("{number:06}-{}", plain(reason));
-    let path = place(data_dir).join(&name);
+    let name = format!("{number:06}-{}", sanitize(reason));
+    let path = quarantine_dir(data_dir).join(&name);
     durable::private_dir(&path).map_err(failed(&path))?;
     let mut wal_path = None;
     if let Some(wal) = wal {
-        let to = wal_place(wal).join(&name);
-        durable::private_dir(&wal_place(wal)).map_err(failed(wal))?;
+        let to = wal_quarantine_dir(wal).join(&name);
+        durable::private_dir(&wal_quarantine_dir(wal)).map_err(failed(wal))?;
         durable::rename(wal, &to).map_err(failed(wal))?;
         wal_path = Some(to);
     }
@@ -87,14 +87,14 @@ pub fn put_aside(
     }
     let reason_code = e2d_support::code::Code::DataQuarantined;
     tracing::warn!(from = %data_dir, to = %path, reason, %reason_code, "quarantined etcd data");
-    Ok(Some(Aside { number, reason: plain(reason), path, wal_path }))
+    Ok(Some(QuarantineEntry { number, reason: sanitize(reason), path, wal_path }))
 }
 
 /// Lists the quarantine entries, oldest first.
-pub fn list(data_dir: &Utf8Path, wal_dir: Option<&Utf8Path>) -> io::Result<Vec<Aside>> {
-    let place = place(data_dir);
+pub fn list(data_dir: &Utf8Path, wal_dir: Option<&Utf8Path>) -> io::Result<Vec<QuarantineEntry>> {
+    let root = quarantine_dir(data_dir);
     let mut found = Vec::new();
-    let entries = match place.read_dir_utf8() {
+    let entries = match root.read_dir_utf8() {
         Ok(entries) => entries,
         Err(e) if e.kind() == io::ErrorKind::NotFound => return Ok(found),
         Err(e) => return Err(e),
@@ -103,8 +103,8 @@ pub fn list(data_dir: &Utf8Path, wal_dir: Option<&Utf8Path>) -> io::Result<Vec<A
         let name = entry?.file_name().to_owned();
         let Some((number, reason)) = name.split_once('-') else { continue };
         let Ok(number) = number.parse() else { continue };
-        let wal_path = wal_dir.map(|wal| wal_place(wal).join(&name)).filter(|path| path.exists());
-        found.push(Aside { number, reason: reason.to_owned(), path: place.join(&name), wal_path });
+        let wal_path = wal_dir.map(|wal| wal_quarantine_dir(wal).join(&name)).filter(|path| path.exists());
+        found.push(QuarantineEntry { number, reason: reason.to_owned(), path: root.join(&name), wal_path });
     }
     found.sort_by_key(|aside| aside.number);
     Ok(found)
@@ -114,9 +114,9 @@ pub fn list(data_dir: &Utf8Path, wal_dir: Option<&Utf8Path>) -> io::Result<Vec<A
 pub fn prune(
     data_dir: &Utf8Path,
     wal_dir: Option<&Utf8Path>,
-    keep: Keep,
+    keep: QuarantineLimits,
     now: SystemTime,
-) -> Result<Vec<Aside>, QuarantineError> {
+) -> Result<Vec<QuarantineEntry>, QuarantineError> {
     let failed = |path: &Utf8Path| {
         let path = path.to_owned();
         move |source| QuarantineError::Io { path, what: "delete quarantined data", source }
@@ -128,9 +128,10 @@ pub fn prune(
     while !kept.is_empty() {
         let too_many = kept.len() + 1 > keep.count;
         let oldest = kept.remove(0);
-        let made = std::fs::metadata(&oldest.path).and_then(|found| found.modified()).map_err(failed(&oldest.path))?;
+        let modified =
+            std::fs::metadata(&oldest.path).and_then(|found| found.modified()).map_err(failed(&oldest.path))?;
         // If the clock went backward, the entry's age is zero.
-        if !too_many && now.duration_since(made).unwrap_or_default() <= keep.age {
+        if !too_many && now.duration_since(modified).unwrap_or_default() <= keep.age {
             break;
         }
         // Delete the WAL first. Entries are listed by their main directory, so an interrupted deletion is retried.
@@ -143,12 +144,12 @@ pub fn prune(
     Ok(deleted)
 }
 
-fn place(data_dir: &Utf8Path) -> Utf8PathBuf {
-    home(data_dir).join("quarantine")
+fn quarantine_dir(data_dir: &Utf8Path) -> Utf8PathBuf {
+    state_dir(data_dir).join("quarantine")
 }
 
 /// Returns the quarantine directory for a separate WAL: a sibling of `wal_dir`, on the same file system.
-fn wal_place(wal_dir: &Utf8Path) -> Utf8PathBuf {
+fn wal_quarantine_dir(wal_dir: &Utf8Path) -> Utf8PathBuf {
     Utf8PathBuf::from(format!("{}.e2d-quarantine", wal_dir.as_str().trim_end_matches('/')))
 }
 
@@ -156,7 +157,7 @@ fn has_entries(dir: &Utf8Path) -> bool {
     dir.read_dir_utf8().is_ok_and(|mut entries| entries.next().is_some())
 }
 
-fn plain(reason: &str) -> String {
+fn sanitize(reason: &str) -> String {
     let fits = |c: &char| c.is_ascii_lowercase() || c.is_ascii_digit() || *c == '-';
     reason.chars().filter(fits).take(40).collect()
 }
@@ -184,7 +185,7 @@ mod tests {
         }
 
         fn numbers(&self) -> Vec<u64> {
-            list(&self.data, Some(&self.wal)).unwrap().iter().map(|aside| aside.number).collect()
+            list(&self.data, Some(&self.wal)).unwrap().iter().map(|entry| entry.number).collect()
         }
     }
 
@@ -193,15 +194,15 @@ mod tests {
     #[test]
     fn data_is_moved_to_sequentially_numbered_directories() {
         let fixture = Fixture::new();
-        assert_eq!(put_aside(&fixture.data, None, "x").unwrap(), None, "there is nothing");
+        assert_eq!(quarantine_data(&fixture.data, None, "x").unwrap(), None, "there is nothing");
         fixture.fill("first");
-        let aside = put_aside(&fixture.data, None, "Removed from/cluster 7").unwrap().unwrap();
-        assert_eq!(aside.path, fixture.data.join("e2d/quarantine/000001-emovedfromcluster7"));
-        assert_eq!(std::fs::read_to_string(aside.path.join("member/snap/db")).unwrap(), "first");
+        let entry = quarantine_data(&fixture.data, None, "Removed from/cluster 7").unwrap().unwrap();
+        assert_eq!(entry.path, fixture.data.join("e2d/quarantine/000001-emovedfromcluster7"));
+        assert_eq!(std::fs::read_to_string(entry.path.join("member/snap/db")).unwrap(), "first");
         assert!(!fixture.data.join("member").exists());
-        assert_eq!(put_aside(&fixture.data, None, "again").unwrap(), None, "it is done");
+        assert_eq!(quarantine_data(&fixture.data, None, "again").unwrap(), None, "it is done");
         fixture.fill("second");
-        assert_eq!(put_aside(&fixture.data, None, "y").unwrap().unwrap().number, 2);
+        assert_eq!(quarantine_data(&fixture.data, None, "y").unwrap().unwrap().number, 2);
     }
 
     #[test]
@@ -210,12 +211,12 @@ mod tests {
         fixture.fill("db");
         std::fs::create_dir_all(&fixture.wal).unwrap();
         std::fs::write(fixture.wal.join("0.wal"), b"log").unwrap();
-        let aside = put_aside(&fixture.data, Some(&fixture.wal), "corrupt").unwrap().unwrap();
-        let kept = aside.wal_path.clone().unwrap();
+        let entry = quarantine_data(&fixture.data, Some(&fixture.wal), "corrupt").unwrap().unwrap();
+        let kept = entry.wal_path.clone().unwrap();
         assert_eq!(kept.parent().unwrap(), fixture.wal.with_file_name("wal.e2d-quarantine"));
         assert_eq!(std::fs::read(kept.join("0.wal")).unwrap(), b"log");
         assert!(!fixture.wal.exists());
-        assert_eq!(list(&fixture.data, Some(&fixture.wal)).unwrap(), [aside]);
+        assert_eq!(list(&fixture.data, Some(&fixture.wal)).unwrap(), [entry]);
     }
 
     #[test]
@@ -224,7 +225,7 @@ mod tests {
         fixture.fill("db");
         let database = std::fs::File::open(fixture.data.join("member/snap/db")).unwrap();
         rustix::fs::flock(&database, rustix::fs::FlockOperation::LockExclusive).unwrap();
-        let error = put_aside(&fixture.data, None, "x").unwrap_err();
+        let error = quarantine_data(&fixture.data, None, "x").unwrap_err();
         assert!(matches!(error, QuarantineError::InUse { .. }), "{error}");
         assert!(fixture.data.join("member/snap/db").exists());
     }
@@ -236,12 +237,12 @@ mod tests {
         std::fs::create_dir_all(&fixture.wal).unwrap();
         std::fs::write(fixture.wal.join("0.wal"), b"log").unwrap();
         // Simulate a crash after only the WAL was renamed.
-        let moved = wal_place(&fixture.wal).join("000001-corrupt");
-        durable::private_dir(&place(&fixture.data).join("000001-corrupt")).unwrap();
-        durable::private_dir(&wal_place(&fixture.wal)).unwrap();
+        let moved = wal_quarantine_dir(&fixture.wal).join("000001-corrupt");
+        durable::private_dir(&quarantine_dir(&fixture.data).join("000001-corrupt")).unwrap();
+        durable::private_dir(&wal_quarantine_dir(&fixture.wal)).unwrap();
         std::fs::rename(&fixture.wal, &moved).unwrap();
-        let aside = put_aside(&fixture.data, Some(&fixture.wal), "corrupt").unwrap().unwrap();
-        assert_eq!((aside.number, aside.wal_path), (2, None));
+        let entry = quarantine_data(&fixture.data, Some(&fixture.wal), "corrupt").unwrap().unwrap();
+        assert_eq!((entry.number, entry.wal_path), (2, None));
         assert!(!fixture.data.join("member").exists());
         assert_eq!(list(&fixture.data, Some(&fixture.wal)).unwrap()[0].wal_path, Some(moved));
     }
@@ -251,16 +252,18 @@ mod tests {
         let fixture = Fixture::new();
         for n in 0..4 {
             fixture.fill(&n.to_string());
-            put_aside(&fixture.data, None, "r").unwrap();
+            quarantine_data(&fixture.data, None, "r").unwrap();
         }
         let now = SystemTime::now();
-        let prune = |count, age, now| prune(&fixture.data, Some(&fixture.wal), Keep { count, age }, now).unwrap().len();
+        let prune = |count, age, now| {
+            prune(&fixture.data, Some(&fixture.wal), QuarantineLimits { count, age }, now).unwrap().len()
+        };
         assert_eq!((prune(4, DAY, now), fixture.numbers()), (0, vec![1, 2, 3, 4]));
         assert_eq!((prune(3, DAY, now), fixture.numbers()), (1, vec![2, 3, 4]));
         assert_eq!(prune(9, DAY, now - 3 * DAY), 0, "a clock that went back makes nothing old");
         assert_eq!((prune(9, DAY, now + 2 * DAY), fixture.numbers()), (2, vec![4]));
         assert_eq!((prune(0, Duration::ZERO, now + 9 * DAY), fixture.numbers()), (0, vec![4]));
         fixture.fill("5");
-        assert_eq!(put_aside(&fixture.data, None, "r").unwrap().unwrap().number, 5, "numbers are not used again");
+        assert_eq!(quarantine_data(&fixture.data, None, "r").unwrap().unwrap().number, 5, "numbers are not used again");
     }
 }

@@ -10,7 +10,7 @@ use prost::Message;
 use std::io::{self, Read};
 
 /// How much of a snapshot's tail is buffered. The metadata is at the end and is always smaller than this.
-const END_BYTES: usize = 4096;
+const TAIL_BYTES: usize = 4096;
 
 /// A raft snapshot.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -84,24 +84,24 @@ fn voters(path: &Utf8Path) -> io::Result<Option<Vec<MemberId>>> {
         sum = crc32c::crc32c_append(sum, part);
         read += count as u64;
         end.extend_from_slice(part);
-        end.drain(..end.len().saturating_sub(END_BYTES));
+        end.drain(..end.len().saturating_sub(TAIL_BYTES));
     }
-    let is_whole = read == length && u64::from(sum) == crc;
-    Ok(is_whole.then(|| metadata(&start, &end, length).unwrap_or_default()))
+    let is_intact = read == length && u64::from(sum) == crc;
+    Ok(is_intact.then(|| metadata(&start, &end, length).unwrap_or_default()))
 }
 
 /// Parses the voters from the metadata, given the payload's first bytes, last bytes and total length. Returns `None` if
 /// the metadata is missing.
 fn metadata(mut start: &[u8], end: &[u8], length: u64) -> Option<Vec<MemberId>> {
     let before = start.len();
-    let behind = match byte(&mut start).ok()?? {
+    let data_end = match byte(&mut start).ok()?? {
         0x0a => {
             let data = varint(&mut start).ok()??;
             (before - start.len()) as u64 + data
         }
         _ => 0,
     };
-    let at = end.len().checked_sub(usize::try_from(length.checked_sub(behind)?).ok()?)?;
+    let at = end.len().checked_sub(usize::try_from(length.checked_sub(data_end)?).ok()?)?;
     let mut rest = end.get(at..)?;
     let (Some(0x12), Some(length)) = (byte(&mut rest).ok()?, varint(&mut rest).ok()?) else { return None };
     let metadata = Metadata::decode(rest.get(..usize::try_from(length).ok()?)?).ok()?;

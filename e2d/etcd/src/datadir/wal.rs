@@ -26,7 +26,7 @@ pub(super) struct Wal {
     pub(super) snapshot: Position,
     pub(super) hard_state: HardState,
     pub(super) cluster_version: Option<(u16, u16)>,
-    pub(super) changes: Vec<Change>,
+    pub(super) changes: Vec<VoterChange>,
     pub(super) torn: Option<Torn>,
     end: End,
 }
@@ -41,10 +41,10 @@ struct End {
 
 /// A membership change that affects whether a member is a voter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Change {
+pub(super) struct VoterChange {
     pub(super) index: u64,
     pub(super) member: MemberId,
-    pub(super) votes: bool,
+    pub(super) is_voter: bool,
 }
 
 /// An incomplete final WAL record. A crash leaves one, and etcd truncates it on its next start.
@@ -136,7 +136,7 @@ struct ClusterVersion {
 
 /// A v2 store request, which etcd 3.4 and 3.5 use to set the cluster version.
 #[derive(Message)]
-struct OldProposal {
+struct V2Proposal {
     #[prost(string, tag = "2")]
     method: String,
     #[prost(string, tag = "3")]
@@ -152,15 +152,15 @@ pub(super) fn read(dir: &Utf8Path) -> Result<Wal, WalError> {
     let mut crc = 0;
     let mut torn = None;
     let mut end = None;
-    for (place, name) in names.iter().enumerate() {
-        let is_last = place + 1 == names.len();
+    for (index, name) in names.iter().enumerate() {
+        let is_last = index + 1 == names.len();
         let path = dir.join(name);
         let failed = |source| WalError::Io { path: path.clone(), source };
         let mut segment = Segment::open(&path, crc).map_err(failed)?;
         loop {
             let offset = segment.offset();
             let what = match segment.next(is_last).map_err(failed)? {
-                Step::Record { kind, data } => match reader.take(kind, data) {
+                Step::Record { kind, data } => match reader.apply(kind, data) {
                     Ok(()) => continue,
                     Err(what) => what.to_owned(),
                 },
@@ -202,7 +202,7 @@ pub(super) fn commit_all(dir: &Utf8Path) -> Result<(), WalError> {
         let mut file = fs_err::OpenOptions::new().write(true).open(&path)?;
         file.set_len(wal.end.offset)?;
         file.seek(io::SeekFrom::End(0))?;
-        file.write_all(&segment::frame(wal.end.crc, &state.encode_to_vec()))
+        file.write_all(&segment::encode_state_frame(wal.end.crc, &state.encode_to_vec()))
     };
     append().map_err(|source| WalError::Io { path: path.clone(), source })
 }
@@ -251,11 +251,11 @@ struct Reader {
     state: State,
     snapshots: Option<Position>,
     cluster_version: Option<(u16, u16)>,
-    changes: Vec<Change>,
+    changes: Vec<VoterChange>,
 }
 
 impl Reader {
-    fn take(&mut self, kind: segment::Kind, data: &[u8]) -> Result<(), &'static str> {
+    fn apply(&mut self, kind: segment::Kind, data: &[u8]) -> Result<(), &'static str> {
         match kind {
             segment::Kind::Metadata => {
                 let metadata = Metadata::decode(data).map_err(|_| "invalid metadata record")?;
@@ -276,7 +276,7 @@ impl Reader {
                 while self.changes.pop_if(|change| change.index >= entry.index).is_some() {}
                 match entry.kind {
                     NORMAL => self.cluster_version = version_set_by(&entry.data).or(self.cluster_version),
-                    CONF_CHANGE => self.changes.extend(change_by(&entry)?),
+                    CONF_CHANGE => self.changes.extend(voter_change(&entry)?),
                     _ => {}
                 }
             }
@@ -291,15 +291,15 @@ impl Reader {
 }
 
 /// Returns an entry's effect on the voters. The WAL does not show whether etcd rejected the change when applying it.
-fn change_by(entry: &Entry) -> Result<Option<Change>, &'static str> {
+fn voter_change(entry: &Entry) -> Result<Option<VoterChange>, &'static str> {
     let change = ConfChange::decode(entry.data.as_slice()).map_err(|_| "invalid membership change")?;
-    let votes = match change.kind {
+    let is_voter = match change.kind {
         0 => true,
         1 | 3 => false,
         // `ConfChangeUpdateNode` changes only a peer URL.
         _ => return Ok(None),
     };
-    Ok(Some(Change { index: entry.index, member: MemberId(change.node), votes }))
+    Ok(Some(VoterChange { index: entry.index, member: MemberId(change.node), is_voter }))
 }
 
 /// Returns the cluster version that an entry sets, if any.
@@ -307,7 +307,7 @@ fn version_set_by(data: &[u8]) -> Option<(u16, u16)> {
     if let Ok(Proposal { cluster_version: Some(ClusterVersion { version }) }) = Proposal::decode(data) {
         return parse_version(&version);
     }
-    let old = OldProposal::decode(data).ok()?;
+    let old = V2Proposal::decode(data).ok()?;
     if old.method == "PUT" && old.path == "/0/version" { parse_version(&old.value) } else { None }
 }
 

@@ -6,13 +6,13 @@ use std::collections::BTreeMap;
 use std::fmt::Display;
 
 /// The flag that makes etcd 3.4 and 3.5 compare their data with their peers' before serving.
-pub(super) const COMPARES: &str = "experimental-initial-corrupt-check";
+pub(super) const INITIAL_CORRUPT_CHECK: &str = "experimental-initial-corrupt-check";
 
-/// The feature gates that e2d sets from etcd 3.6 on. The first replaces [`COMPARES`].
-const OUR_GATES: [&str; 2] = ["InitialCorruptCheck", "CompactHashCheck"];
+/// The feature gates that e2d sets from etcd 3.6 on. The first replaces [`INITIAL_CORRUPT_CHECK`].
+const MANAGED_GATES: [&str; 2] = ["InitialCorruptCheck", "CompactHashCheck"];
 
 /// Flags that e2d sets itself, or that would break one of its guarantees.
-const OWNED: &[&str] = &[
+const MANAGED_FLAGS: &[&str] = &[
     "advertise-client-urls",
     "auto-compaction-mode",
     "auto-compaction-retention",
@@ -122,7 +122,8 @@ impl Extra {
             return self.add_gates(value);
         }
         let plain = flag.strip_prefix("experimental-").unwrap_or(flag);
-        if OWNED.binary_search(&plain).is_ok() || plain.starts_with("discovery-") || plain.starts_with("proxy-") {
+        if MANAGED_FLAGS.binary_search(&plain).is_ok() || plain.starts_with("discovery-") || plain.starts_with("proxy-")
+        {
             return Err(ExtraError::Owned { flag: flag.to_owned() });
         }
         match self.flags.insert(flag.to_owned(), value.to_owned()) {
@@ -135,7 +136,7 @@ impl Extra {
         let name = |gate: &str| gate.split('=').next().unwrap_or_default().trim().to_owned();
         for gate in value.split(',').filter(|gate| !gate.trim().is_empty()) {
             // `AllAlpha` and `AllBeta` would also change the gates that e2d manages.
-            if name(gate).starts_with("All") || OUR_GATES.contains(&name(gate).as_str()) {
+            if name(gate).starts_with("All") || MANAGED_GATES.contains(&name(gate).as_str()) {
                 return Err(ExtraError::Owned { flag: format!("feature-gates={}", name(gate)) });
             }
             self.gates.push(gate.trim().to_owned());
@@ -154,8 +155,9 @@ impl Extra {
     }
 
     /// Returns the value of `--feature-gates` for etcd 3.6 and later: e2d's gates, then the operator's.
-    pub(super) fn gates(&self, compares: bool) -> impl Display + use<> {
-        let ours = OUR_GATES.into_iter().zip([compares, true]).map(|(gate, on)| format!("{gate}={on}"));
+    pub(super) fn gates(&self, initial_corrupt_check: bool) -> impl Display + use<> {
+        let ours =
+            MANAGED_GATES.into_iter().zip([initial_corrupt_check, true]).map(|(gate, on)| format!("{gate}={on}"));
         ours.chain(self.gates.iter().cloned()).collect::<Vec<_>>().join(",")
     }
 
@@ -188,10 +190,10 @@ impl Extra {
 
 /// Returns whether an etcd's flags enable the initial corruption check.
 #[must_use]
-pub(crate) fn compares(flag: impl Fn(&str) -> Option<String>) -> bool {
-    let gate = format!("{}=true", OUR_GATES[0]);
+pub(crate) fn has_initial_corrupt_check(flag: impl Fn(&str) -> Option<String>) -> bool {
+    let gate = format!("{}=true", MANAGED_GATES[0]);
     let gates = flag("feature-gates").unwrap_or_default();
-    flag(COMPARES).is_some_and(|on| on == "true") || gates.split(',').any(|on| on == gate)
+    flag(INITIAL_CORRUPT_CHECK).is_some_and(|on| on == "true") || gates.split(',').any(|on| on == gate)
 }
 
 #[cfg(test)]
@@ -200,7 +202,7 @@ mod tests {
 
     #[test]
     fn managed_flags_are_sorted_for_binary_search() {
-        assert!(OWNED.is_sorted());
+        assert!(MANAGED_FLAGS.is_sorted());
     }
 
     #[test]

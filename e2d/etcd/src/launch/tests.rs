@@ -115,7 +115,7 @@ fn initial_corrupt_check_follows_the_configuration() {
                 let start = format!("--{name}=");
                 args.iter().find_map(|arg| arg.strip_prefix(&start).map(str::to_owned))
             };
-            assert_eq!(extra::compares(flag), compares, "{version}: {args:#?}");
+            assert_eq!(extra::has_initial_corrupt_check(flag), compares, "{version}: {args:#?}");
         }
     }
 }

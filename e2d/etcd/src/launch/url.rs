@@ -42,7 +42,7 @@ impl Url {
     }
 
     /// Returns whether the host is an IP address, which etcd requires for listen URLs.
-    pub(super) fn is_address(&self) -> bool {
+    pub(super) fn has_ip_host(&self) -> bool {
         self.host().parse::<IpAddr>().is_ok()
     }
 }

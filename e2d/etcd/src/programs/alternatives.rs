@@ -51,14 +51,14 @@ impl Alternatives {
         self.state().found = found;
         // A broken default binary keeps its last version here, and is reported when it is started.
         let _ = self.default.etcd().await;
-        self.all().iter().map(|installed| installed.known().version.into()).collect()
+        self.all().iter().map(|installed| installed.last_checked().version.into()).collect()
     }
 
     async fn check(&self, directory: &Utf8Path) -> Result<Arc<Installed>, FindError> {
         let known = self.state().found.get(directory).cloned();
         let Some(known) = known else { return Installed::find(Some(directory), &self.path).await.map(Arc::new) };
         match known.etcd().await {
-            Err(error) if !error.may_pass() => Err(error),
+            Err(error) if !error.is_transient() => Err(error),
             _ => Ok(known),
         }
     }
@@ -66,7 +66,7 @@ impl Alternatives {
     /// Returns the installation of a release.
     #[must_use]
     pub fn get(&self, release: Release) -> Option<Arc<Installed>> {
-        self.all().into_iter().find(|installed| Release::from(installed.known().version) == release)
+        self.all().into_iter().find(|installed| Release::from(installed.last_checked().version) == release)
     }
 
     /// Selects the release that the other methods use; `None` selects the default.
@@ -76,8 +76,8 @@ impl Alternatives {
 
     /// Returns the selected server as it was last checked.
     #[must_use]
-    pub fn known(&self) -> Program {
-        self.selected().known()
+    pub fn last_checked(&self) -> Program {
+        self.selected().last_checked()
     }
 
     /// Returns the selected server, checking it again if its file has changed.
@@ -87,7 +87,7 @@ impl Alternatives {
 
     /// Returns the server with the highest version.
     pub async fn newest(&self) -> Result<Program, FindError> {
-        let newest = self.all().into_iter().max_by_key(|installed| installed.known().version);
+        let newest = self.all().into_iter().max_by_key(|installed| installed.last_checked().version);
         newest.as_ref().unwrap_or(&self.default).etcd().await
     }
 
@@ -100,7 +100,7 @@ impl Alternatives {
     pub async fn closest(self, wanted: Option<Release>) -> Programs {
         let installed = self.scan().await;
         self.select(wanted.and_then(|wanted| e2d_core::upgrade::closest(&installed, wanted)));
-        Programs { etcd: self.known(), restore: self.restore().await }
+        Programs { etcd: self.last_checked(), restore: self.restore().await }
     }
 
     fn selected(&self) -> Arc<Installed> {

@@ -1,6 +1,6 @@
 //! Checks that etcd accepts the operator's extra arguments.
 
-use super::{ANSWER_WITHIN, Program, cut_short};
+use super::{Program, VERSION_CHECK_TIMEOUT, transient_failure};
 use crate::launch::{Extra, LaunchError};
 use camino::Utf8PathBuf;
 use std::process::Stdio;
@@ -24,20 +24,20 @@ impl Program {
     /// Checks that the binary accepts these arguments, without starting a server: etcd parses all flags before it
     /// handles `--version` (`parse` in etcd's `etcdmain/config.go`). If the check cannot run, it passes, and any error
     /// surfaces when etcd starts.
-    pub async fn takes(&self, extra: &Extra) -> Result<(), ArgumentError> {
+    pub async fn check_arguments(&self, extra: &Extra) -> Result<(), ArgumentError> {
         let args = extra.args(self.version)?;
         if args.is_empty() {
             return Ok(());
         }
         let mut command = tokio::process::Command::new(&self.path);
         command.args(args).arg("--version").env_clear().stdin(Stdio::null()).kill_on_drop(true);
-        let Ok(Ok(output)) = tokio::time::timeout(ANSWER_WITHIN, command.output()).await else { return Ok(()) };
-        if output.status.success() || cut_short(&output).is_some() {
+        let Ok(Ok(output)) = tokio::time::timeout(VERSION_CHECK_TIMEOUT, command.output()).await else { return Ok(()) };
+        if output.status.success() || transient_failure(&output).is_some() {
             return Ok(());
         }
-        let said = String::from_utf8_lossy(&output.stderr);
-        let said = crate::output::cause(&said)
+        let stderr = String::from_utf8_lossy(&output.stderr);
+        let stderr = crate::output::cause(&stderr)
             .map_or_else(|| output.status.to_string(), |cause| cause.chars().take(200).collect());
-        Err(ArgumentError::Refused { path: self.path.clone(), said })
+        Err(ArgumentError::Refused { path: self.path.clone(), said: stderr })
     }
 }

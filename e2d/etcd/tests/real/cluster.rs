@@ -1,36 +1,36 @@
 //! Tests multi-member clusters: bootstrap, leadership, learners, removal and failure detection.
 
-use crate::rig::{Cluster, Node, Parts, get, put, until, url};
+use crate::rig::{Binaries, Cluster, Node, get, put, until, url};
 use e2d_core::id::MemberId;
 use e2d_core::time::Moment;
 use e2d_etcd::child::Cause;
-use e2d_etcd::client::{CallError, Client, Effect, Kind, Member, Reading};
+use e2d_etcd::client::{CallError, Client, Consistency, Effect, Kind, Member};
 use e2d_etcd::launch::Start;
-use e2d_etcd::observe::{Ask, Observer};
+use e2d_etcd::observe::{Observer, PollOptions};
 use e2d_etcd::restore;
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 on_each_version!(
-    three_form_a_gated_cluster_with_known_ids,
-    leadership_moves_when_asked,
-    a_lone_survivor_says_what_it_knows,
-    a_removed_member_says_so,
+    three_members_bootstrap_with_the_predicted_ids,
+    leadership_transfers_on_request,
+    member_without_quorum_serves_only_local_reads,
+    removed_member_exits_as_removed_from_cluster,
     a_learner_joins_and_is_promoted,
-    a_leader_hears_who_lives,
+    leader_detects_a_frozen_follower_by_its_traffic,
 );
 
-async fn three_form_a_gated_cluster_with_known_ids(parts: Parts) {
+async fn three_members_bootstrap_with_the_predicted_ids(parts: Binaries) {
     let mut cluster = Cluster::new(&parts, 3);
     let clients = cluster.serve().await;
-    let expected: Vec<_> = cluster.iter().map(|node| restore::expected(&node.launch).unwrap()).collect();
+    let expected: Vec<_> = cluster.iter().map(|node| restore::expected_ids(&node.launch).unwrap()).collect();
     for (client, expected) in clients.iter().zip(&expected) {
         let status = client.status().await.unwrap();
         assert_eq!((status.cluster, status.member), (expected.cluster, expected.member));
     }
     let ids: BTreeSet<MemberId> = expected.iter().map(|restored| restored.member).collect();
     for client in &clients {
-        let listed = client.members(Reading::Linearizable).await.unwrap();
+        let listed = client.members(Consistency::Linearizable).await.unwrap();
         assert_eq!(listed.iter().map(|member| member.id).collect::<BTreeSet<_>>(), ids);
         assert!(listed.iter().all(|member| !member.name.is_empty() && !member.learner));
     }
@@ -40,9 +40,9 @@ async fn three_form_a_gated_cluster_with_known_ids(parts: Parts) {
     }
     // All members have the same keyspace hash.
     let mut hashes = Vec::new();
-    let revision = clients[0].revision(Reading::Linearizable).await.unwrap();
+    let revision = clients[0].revision(Consistency::Linearizable).await.unwrap();
     for client in &clients {
-        client.revision(Reading::Linearizable).await.unwrap();
+        client.revision(Consistency::Linearizable).await.unwrap();
         let hash = client.hash_kv(revision).await.unwrap();
         hashes.push((hash.hash, hash.compacted, hash.hashed));
     }
@@ -57,7 +57,7 @@ async fn three_form_a_gated_cluster_with_known_ids(parts: Parts) {
     }
 }
 
-async fn leadership_moves_when_asked(parts: Parts) {
+async fn leadership_transfers_on_request(parts: Binaries) {
     let mut cluster = Cluster::new(&parts, 3);
     let clients = cluster.serve().await;
     let leader = cluster.leader(&clients).await;
@@ -106,24 +106,24 @@ async fn leadership_moves_when_asked(parts: Parts) {
     println!("etcd {}: longest write gap while the leader hands over and stops: {longest:?}", parts.minor);
 }
 
-async fn a_lone_survivor_says_what_it_knows(parts: Parts) {
+async fn member_without_quorum_serves_only_local_reads(parts: Binaries) {
     let mut cluster = Cluster::new(&parts, 3);
     let clients = cluster.serve().await;
-    let all = clients[0].members(Reading::Linearizable).await.unwrap();
+    let all = clients[0].members(Consistency::Linearizable).await.unwrap();
     for node in &mut cluster[1..] {
-        node.let_go().kill().await;
+        node.take_child().kill().await;
     }
-    let client = clients[0].within(Duration::from_millis(500));
+    let client = clients[0].with_timeout(Duration::from_millis(500));
     until("the loss of the leader", async || match client.status().await {
         Ok(status) if status.leader.is_none() => Ok(()),
         other => Err(format!("{other:?}")),
     })
     .await;
-    assert_eq!(client.members(Reading::Local).await.unwrap(), all);
-    client.revision(Reading::Local).await.unwrap();
+    assert_eq!(client.members(Consistency::Local).await.unwrap(), all);
+    client.revision(Consistency::Local).await.unwrap();
     for result in [
-        client.members(Reading::Linearizable).await.map(drop),
-        client.revision(Reading::Linearizable).await.map(drop),
+        client.members(Consistency::Linearizable).await.map(drop),
+        client.revision(Consistency::Linearizable).await.map(drop),
         client.mark_restored(b"").await.map(drop),
     ] {
         let error = result.unwrap_err();
@@ -147,26 +147,26 @@ async fn remove(client: &Client, member: MemberId) -> Vec<Member> {
     left
 }
 
-async fn a_removed_member_says_so(parts: Parts) {
+async fn removed_member_exits_as_removed_from_cluster(parts: Binaries) {
     let mut cluster = Cluster::new(&parts, 3);
     let clients = cluster.serve().await;
     let leader = cluster.leader(&clients).await;
     let (victim, rest) = ((leader + 1) % 3, (leader + 2) % 3);
     let id = clients[victim].status().await.unwrap().member;
     assert_eq!(remove(&clients[rest], id).await.len(), 2);
-    let exit = cluster[victim].ended().await;
+    let exit = cluster[victim].wait_for_exit().await;
     assert_eq!(exit.cause, Cause::RemovedFromCluster, "{exit:?}");
     assert!(matches!(exit.code, Some(0 | 1)), "{exit:?}");
     // A restart on the old data has the same result.
     cluster[victim].launch.start = Start::Resume;
-    let exit = cluster[victim].dies().await;
+    let exit = cluster[victim].run_until_exit().await;
     assert_eq!(exit.cause, Cause::RemovedFromCluster, "{exit:?}");
     let error = clients[rest].remove(id).await.unwrap_err();
     assert_eq!((error.kind, error.effect), (Kind::MemberNotFound, Effect::None), "{error}");
     put(&clients[rest], 1).await;
 }
 
-async fn a_learner_joins_and_is_promoted(parts: Parts) {
+async fn a_learner_joins_and_is_promoted(parts: Binaries) {
     let mut first = Node::new(&parts, "n0");
     let client = first.serve().await;
     put(&client, 10).await;
@@ -197,26 +197,26 @@ async fn a_learner_joins_and_is_promoted(parts: Parts) {
     .await;
     let status = joined.status().await.unwrap();
     assert_eq!((status.member, status.learner), (learner, true));
-    assert_eq!(refused(joined.revision(Reading::Linearizable).await.map(drop)), Kind::NotForLearners);
-    assert_eq!(joined.revision(Reading::Local).await.unwrap(), status.revision);
+    assert_eq!(refused(joined.revision(Consistency::Linearizable).await.map(drop)), Kind::NotForLearners);
+    assert_eq!(joined.revision(Consistency::Local).await.unwrap(), status.revision);
     until("the promotion", async || match client.promote(learner).await {
         Ok(_) => Ok(()),
         Err(error) if error.kind == Kind::LearnerNotReady => Err(error.to_string()),
         Err(error) => panic!("{error}"),
     })
     .await;
-    second.served().await;
+    second.wait_until_serving().await;
     assert_eq!(refused(client.promote(learner).await.map(drop)), Kind::NotLearner);
-    let members = client.members(Reading::Linearizable).await.unwrap();
+    let members = client.members(Consistency::Linearizable).await.unwrap();
     assert!(members.len() == 2 && members.iter().all(|member| !member.learner), "{members:?}");
 
     // Remove the new member, which leaves a single-member cluster with quorum.
     assert_eq!(remove(&client, learner).await.len(), 1);
-    assert_eq!(second.ended().await.cause, Cause::RemovedFromCluster);
+    assert_eq!(second.wait_for_exit().await.cause, Cause::RemovedFromCluster);
     assert_eq!(get(&client, "k9").await.as_deref(), Some("v9"));
 }
 
-async fn a_leader_hears_who_lives(parts: Parts) {
+async fn leader_detects_a_frozen_follower_by_its_traffic(parts: Binaries) {
     let mut cluster = Cluster::new(&parts, 3);
     let clients = cluster.serve().await;
     let leader = cluster.leader(&clients).await;
@@ -225,12 +225,12 @@ async fn a_leader_hears_who_lives(parts: Parts) {
     let (frozen_id, other_id) = (id(frozen).await, id(other).await);
     let mut leading = Observer::new(clients[leader].clone(), cluster[leader].launch.data_dir.clone());
     let mut following = Observer::new(clients[other].clone(), cluster[other].launch.data_dir.clone());
-    let ask = Ask { metrics: true, members: false };
+    let options = PollOptions { metrics: true, members: false };
     let begun = Instant::now();
     let now = || Moment(begun.elapsed().as_micros() as u64 + 1);
 
     until("the leader to hear both", async || {
-        let seen = leading.look(Some(cluster[leader].child()), now(), ask).await;
+        let seen = leading.poll(Some(cluster[leader].child()), now(), options).await;
         let hears = |member| seen.heard.contains_key(&member);
         if hears(frozen_id) && hears(other_id) { Ok(()) } else { Err(format!("{:?}", seen.heard)) }
     })
@@ -239,7 +239,7 @@ async fn a_leader_hears_who_lives(parts: Parts) {
     let stopped = now();
     // Wait for ten heartbeats of the live follower. By then, everything that the frozen one sent has been read.
     until("silence of the frozen one alone", async || {
-        let seen = leading.look(Some(cluster[leader].child()), now(), ask).await;
+        let seen = leading.poll(Some(cluster[leader].child()), now(), options).await;
         assert!(seen.listening_since.is_some(), "the others are a quorum, and it leads on");
         let (silent, heard) = (seen.heard[&frozen_id], seen.heard[&other_id]);
         if heard.since(stopped) >= Duration::from_secs(1) && heard.since(silent) >= Duration::from_secs(1) {
@@ -250,14 +250,14 @@ async fn a_leader_hears_who_lives(parts: Parts) {
     })
     .await;
     // A follower receives traffic only from the leader, so it cannot detect the other follower's failure.
-    let seen = following.look(Some(cluster[other].child()), now(), ask).await;
+    let seen = following.poll(Some(cluster[other].child()), now(), options).await;
     assert_eq!(seen.listening_since, None);
     let metrics = seen.metrics.unwrap().unwrap();
     assert!(!metrics.received_bytes.contains_key(&frozen_id) || !metrics.is_leader.unwrap());
     cluster[frozen].thaw();
     let thawed = now();
     until("the thawed one to be heard", async || {
-        let seen = leading.look(Some(cluster[leader].child()), now(), ask).await;
+        let seen = leading.poll(Some(cluster[leader].child()), now(), options).await;
         if seen.heard[&frozen_id] > thawed { Ok(()) } else { Err(format!("{:?}", seen.heard)) }
     })
     .await;

@@ -1,6 +1,6 @@
 //! Tests exit classification and what inspecting the data directory detects beforehand.
 
-use crate::rig::{Node, Parts, get, put, until};
+use crate::rig::{Binaries, Node, get, put, until};
 use e2d_etcd::child::{Cause, Exit};
 use e2d_etcd::datadir::Contents;
 use e2d_etcd::launch::{Extra, Gate, Start, Tls};
@@ -11,23 +11,23 @@ use std::os::unix::fs::FileExt;
 use std::time::Duration;
 
 on_each_version!(
-    what_is_misconfigured_is_named,
-    a_flipped_byte_in_the_log,
-    a_torn_end_of_the_log,
-    a_damaged_length_in_the_log,
-    a_damaged_database,
-    data_of_a_newer_etcd,
+    misconfigurations_have_distinct_exit_causes,
+    flipped_wal_byte_is_detected_by_e2d_and_etcd,
+    torn_wal_tail_is_reported_and_repaired_by_etcd,
+    corrupt_wal_length_is_detected_even_if_etcd_misses_it,
+    corrupt_database_exits_as_data_corrupt,
+    data_of_a_newer_etcd_is_detected,
 );
 
-async fn what_is_misconfigured_is_named(parts: Parts) {
+async fn misconfigurations_have_distinct_exit_causes(parts: Binaries) {
     let mut node = Node::new(&parts, "n0");
     let taken = std::net::TcpListener::bind(node.launch.peer.listen[0].authority()).unwrap();
-    let exit = node.dies().await;
+    let exit = node.run_until_exit().await;
     assert_eq!((exit.cause, exit.code), (Cause::PortInUse, Some(1)), "{exit:?}");
     drop(taken);
 
     node.launch.extra = Extra::parse(["no-such-flag=1"]).unwrap();
-    let exit = node.dies().await;
+    let exit = node.run_until_exit().await;
     assert_eq!((exit.cause, exit.code), (Cause::BadFlag, Some(2)), "{exit:?}");
     assert_eq!(exit.lines, ["flag provided but not defined: -no-such-flag"]);
     node.launch.extra = Extra::default();
@@ -37,7 +37,7 @@ async fn what_is_misconfigured_is_named(parts: Parts) {
     node.launch.client.listen = vec![format!("https://{ip}:{port}").parse().unwrap()];
     let missing = node.launch.data_dir.join("none.pem");
     node.launch.client_tls = Some(Tls { certificate: missing.clone(), key: missing.clone(), authority: missing });
-    let exit = node.dies().await;
+    let exit = node.run_until_exit().await;
     assert_eq!((exit.cause, exit.code), (Cause::Certificate, Some(1)), "{exit:?}");
 
     // With a valid configuration, etcd starts despite the earlier failures.
@@ -47,7 +47,7 @@ async fn what_is_misconfigured_is_named(parts: Parts) {
 }
 
 /// Returns a gracefully stopped member with twenty keys.
-async fn stopped(parts: &Parts) -> Node {
+async fn stopped(parts: &Binaries) -> Node {
     let mut node = Node::new(parts, "n0");
     let client = node.serve().await;
     put(&client, 20).await;
@@ -74,7 +74,7 @@ fn frames(node: &Node) -> (File, Vec<u64>) {
 }
 
 /// Asserts that inspection reports corruption matching `what`, then starts etcd and returns its exit.
-async fn both_find(node: &mut Node, what: &str) -> Exit {
+async fn assert_corrupt_and_run(node: &mut Node, what: &str) -> Exit {
     let ids = match node.inspect() {
         Contents::Damaged(damage) => {
             assert!(damage.what.contains(what), "{damage:?}");
@@ -83,10 +83,10 @@ async fn both_find(node: &mut Node, what: &str) -> Exit {
         other => panic!("{other:?}"),
     };
     assert!(ids.is_some(), "it is known whose data that was");
-    node.dies().await
+    node.run_until_exit().await
 }
 
-async fn a_flipped_byte_in_the_log(parts: Parts) {
+async fn flipped_wal_byte_is_detected_by_e2d_and_etcd(parts: Binaries) {
     let mut node = stopped(&parts).await;
     let (file, frames) = frames(&node);
     let mut byte = [0];
@@ -94,11 +94,11 @@ async fn a_flipped_byte_in_the_log(parts: Parts) {
     let at = frames[frames.len() / 2 + 1] - 9;
     file.read_exact_at(&mut byte, at).unwrap();
     file.write_all_at(&[!byte[0]], at).unwrap();
-    let exit = both_find(&mut node, "CRC mismatch").await;
+    let exit = assert_corrupt_and_run(&mut node, "CRC mismatch").await;
     assert_eq!(exit.cause, Cause::DataCorrupt, "{exit:?}");
 }
 
-async fn a_torn_end_of_the_log(parts: Parts) {
+async fn torn_wal_tail_is_reported_and_repaired_by_etcd(parts: Binaries) {
     let mut node = stopped(&parts).await;
     let whole = node.data();
     let (file, frames) = frames(&node);
@@ -115,7 +115,7 @@ async fn a_torn_end_of_the_log(parts: Parts) {
 
 /// etcd 3.5 and later miss this corruption. They truncate the WAL there, and either drop the acknowledged entries after
 /// it or hang because the database is ahead. The test pins this undesirable behavior so that a change is noticed.
-async fn a_damaged_length_in_the_log(parts: Parts) {
+async fn corrupt_wal_length_is_detected_even_if_etcd_misses_it(parts: Binaries) {
     let mut node = stopped(&parts).await;
     let (file, frames) = frames(&node);
     let middle = frames[frames.len() / 2];
@@ -125,11 +125,11 @@ async fn a_damaged_length_in_the_log(parts: Parts) {
         other => panic!("{other:?}"),
     }
     match parts.minor {
-        Minor::V3_4 => assert_eq!(node.dies().await.cause, Cause::DataCorrupt),
+        Minor::V3_4 => assert_eq!(node.run_until_exit().await.cause, Cause::DataCorrupt),
         Minor::V3_5 | Minor::V3_6 | Minor::V3_7 => {
             node.start();
             until("a leader", async || {
-                assert!(!node.child().has_ended(), "{:?}", node.child().ended().await);
+                assert!(!node.child().has_exited(), "{:?}", node.child().wait_for_exit().await);
                 match scrape::metrics(&node.launch.data_dir, Duration::from_secs(5)).await {
                     Ok(metrics) if metrics.is_leader == Some(true) => Ok(()),
                     other => Err(format!("{other:?}")),
@@ -142,15 +142,15 @@ async fn a_damaged_length_in_the_log(parts: Parts) {
     }
 }
 
-async fn a_damaged_database(parts: Parts) {
+async fn corrupt_database_exits_as_data_corrupt(parts: Binaries) {
     let mut node = stopped(&parts).await;
     let database = File::options().write(true).open(node.launch.data_dir.join("member/snap/db")).unwrap();
     database.write_all_at(&[0xaa; 8192], 0).unwrap();
-    let exit = node.dies().await;
+    let exit = node.run_until_exit().await;
     assert_eq!((exit.cause, exit.code), (Cause::DataCorrupt, Some(2)), "{exit:?}");
     assert!(exit.lines.iter().any(|line| line.contains("failed to open database")), "{exit:?}");
     database.set_len(8192).unwrap();
-    let exit = node.dies().await;
+    let exit = node.run_until_exit().await;
     assert_eq!(exit.cause, Cause::DataCorrupt, "{exit:?}");
     // The WAL is complete and there is no raft snapshot yet, so etcd can rebuild the database without loss.
     std::fs::remove_file(node.launch.data_dir.join("member/snap/db")).unwrap();
@@ -159,7 +159,7 @@ async fn a_damaged_database(parts: Parts) {
     assert_eq!(get(&client, "k19").await.as_deref(), Some("v19"));
 }
 
-async fn data_of_a_newer_etcd(parts: Parts) {
+async fn data_of_a_newer_etcd_is_detected(parts: Binaries) {
     let newer = match parts.minor {
         Minor::V3_4 => Minor::V3_5,
         Minor::V3_5 => Minor::V3_6,
@@ -167,10 +167,10 @@ async fn data_of_a_newer_etcd(parts: Parts) {
         // There is no newer version to test with.
         Minor::V3_7 => return,
     };
-    let mut node = stopped(&Parts::of(newer).await).await;
+    let mut node = stopped(&Binaries::of(newer).await).await;
     assert!(!node.data().is_newer_than(node.program.version));
     node.program = parts.programs.etcd;
     assert!(node.data().is_newer_than(node.program.version));
-    let exit = node.dies().await;
+    let exit = node.run_until_exit().await;
     assert_eq!((exit.cause, exit.code), (Cause::NewerData, Some(1)), "{exit:?}");
 }

@@ -17,7 +17,7 @@ macro_rules! on_each_version {
             $(
                 #[tokio::test]
                 async fn $scenario() {
-                    super::$scenario(crate::rig::Parts::of(e2d_etcd::version::Minor::$minor).await).await;
+                    super::$scenario(crate::rig::Binaries::of(e2d_etcd::version::Minor::$minor).await).await;
                 }
             )+
         }

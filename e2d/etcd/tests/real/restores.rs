@@ -1,11 +1,11 @@
 //! Tests streaming and restoring snapshots.
 
-use crate::rig::{Node, Parts, get, put, url};
+use crate::rig::{Binaries, Node, get, put, url};
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_core::id::{MemberId, Revision};
 use e2d_core::raftid;
 use e2d_etcd::child::Cause;
-use e2d_etcd::client::{Alarm, AlarmKind, Client, Kind, MARKER, Reading};
+use e2d_etcd::client::{Alarm, AlarmKind, Client, Consistency, Kind, MARKER};
 use e2d_etcd::datadir::{Contents, quarantine};
 use e2d_etcd::launch::{Start, Url};
 use e2d_etcd::programs::{Program, RestorePrograms};
@@ -13,12 +13,16 @@ use e2d_etcd::restore::{self, RestoreError};
 use e2d_etcd::version::Minor;
 use std::io::Write;
 
-on_each_version!(a_restore_raises_the_revision, a_failed_restore_changes_nothing, one_of_three_founders_is_restored);
+on_each_version!(
+    restore_bumps_the_revision,
+    a_failed_restore_changes_nothing,
+    restore_creates_one_member_of_a_three_member_cluster
+);
 
 const BUMP: u64 = 1_000_000_000;
 
 /// Streams a snapshot into a file.
-async fn archive(client: &Client, path: &Utf8Path) {
+async fn save_snapshot(client: &Client, path: &Utf8Path) {
     let mut file = std::fs::File::create(path).unwrap();
     let mut snapshot = client.snapshot().await.unwrap();
     let mut remaining = u64::MAX;
@@ -32,41 +36,41 @@ async fn archive(client: &Client, path: &Utf8Path) {
 
 /// Returns a stopped member with ten keys plus some under and next to the volatile prefix, its snapshot, and its
 /// revision.
-async fn archived(parts: &Parts) -> (Node, Utf8PathBuf, Revision) {
+async fn node_with_snapshot(parts: &Binaries) -> (Node, Utf8PathBuf, Revision) {
     let mut node = Node::new(parts, "n0");
     let client = node.serve().await;
     put(&client, 10).await;
     for key in ["/_e2d", "/_e2d/a", "/_e2d/snapshot/old", "/_e2e"] {
         client.raw().kv_client().put(key, "old", None).await.unwrap();
     }
-    let path = node.home().join("archive");
-    archive(&client, &path).await;
-    let revision = client.revision(Reading::Linearizable).await.unwrap();
+    let path = node.state_dir().join("archive");
+    save_snapshot(&client, &path).await;
+    let revision = client.revision(Consistency::Linearizable).await.unwrap();
     node.stop().await;
     (node, path, revision)
 }
 
-fn token(node: &mut Node, text: &str) {
+fn set_cluster_token(node: &mut Node, text: &str) {
     if let Start::Found { token, .. } = &mut node.launch.start {
         text.clone_into(token);
     }
 }
 
-async fn a_restore_raises_the_revision(parts: Parts) {
-    let (mut node, path, before) = archived(&parts).await;
+async fn restore_bumps_the_revision(parts: Binaries) {
+    let (mut node, path, before) = node_with_snapshot(&parts).await;
     let old = node.data();
     let programs = parts.programs.restore.as_ref().unwrap();
     let refused = restore::restore(programs, &node.launch, &path, BUMP).await.unwrap_err();
     assert!(matches!(refused, RestoreError::NotEmpty { .. }), "{refused}");
     assert_eq!(node.data(), old);
 
-    quarantine::put_aside(&node.launch.data_dir, None, "test").unwrap().unwrap();
-    token(&mut node, "e2d-test-2");
+    quarantine::quarantine_data(&node.launch.data_dir, None, "test").unwrap().unwrap();
+    set_cluster_token(&mut node, "e2d-test-2");
     let restored = restore::restore(programs, &node.launch, &path, BUMP).await.unwrap();
     assert_ne!((restored.cluster, restored.member), (old.cluster, old.member), "another token, other ids");
     let data = node.data();
     assert_eq!((data.cluster, data.member), (restored.cluster, restored.member));
-    assert!(!node.home().join("restore").exists(), "no copy is left");
+    assert!(!node.state_dir().join("restore").exists(), "no copy is left");
 
     let client = node.serve().await;
     let status = client.status().await.unwrap();
@@ -100,22 +104,22 @@ async fn a_restore_raises_the_revision(parts: Parts) {
     assert_eq!(node.stop().await.cause, Cause::Stopped);
 }
 
-async fn a_failed_restore_changes_nothing(parts: Parts) {
+async fn a_failed_restore_changes_nothing(parts: Binaries) {
     let mut node = Node::new(&parts, "n0");
     let programs = parts.programs.restore.as_ref().unwrap();
-    std::fs::create_dir_all(node.home()).unwrap();
-    let garbage = node.home().join("garbage");
+    std::fs::create_dir_all(node.state_dir()).unwrap();
+    let garbage = node.state_dir().join("garbage");
     std::fs::write(&garbage, vec![7; 8192]).unwrap();
     let error = restore::restore(programs, &node.launch, &garbage, BUMP).await.unwrap_err();
     assert!(matches!(error, RestoreError::Tool { .. }), "{error}");
     assert!(error.to_string().contains(" database"), "{error}");
-    let error = restore::restore(programs, &node.launch, &node.home().join("absent"), BUMP).await.unwrap_err();
+    let error = restore::restore(programs, &node.launch, &node.state_dir().join("absent"), BUMP).await.unwrap_err();
     assert!(matches!(error, RestoreError::Io { .. }), "{error}");
     assert_eq!(node.inspect(), Contents::Empty);
-    assert!(!node.home().join("restore").exists(), "no copy is left");
+    assert!(!node.state_dir().join("restore").exists(), "no copy is left");
 
     // A wrong trailing checksum, as after an undetected transfer error.
-    let (source, path, _) = archived(&parts).await;
+    let (source, path, _) = node_with_snapshot(&parts).await;
     let mut bytes = std::fs::read(&path).unwrap();
     *bytes.last_mut().unwrap() ^= 1;
     std::fs::write(&garbage, bytes).unwrap();
@@ -124,7 +128,7 @@ async fn a_failed_restore_changes_nothing(parts: Parts) {
     assert_eq!(node.inspect(), Contents::Empty);
 
     // Leftovers of an interrupted restore or an interrupted start do not block the next restore.
-    std::fs::create_dir_all(node.home().join("restore/made/member/wal")).unwrap();
+    std::fs::create_dir_all(node.state_dir().join("restore/made/member/wal")).unwrap();
     std::fs::create_dir_all(node.launch.data_dir.join("member/snap")).unwrap();
     restore::restore(programs, &node.launch, &path, BUMP).await.unwrap();
     let client = node.serve().await;
@@ -132,11 +136,11 @@ async fn a_failed_restore_changes_nothing(parts: Parts) {
     drop(source);
 }
 
-async fn one_of_three_founders_is_restored(parts: Parts) {
-    let (source, path, _) = archived(&parts).await;
-    let founders: Vec<(String, Vec<Url>)> = (0..3).map(|n| (format!("r{n}"), vec![url("http")])).collect();
-    let start = Start::Found { founders: founders.clone(), token: "e2d-three".to_owned() };
-    let mut node = Node::with(&parts, "r1", founders[1].1[0].clone(), start);
+async fn restore_creates_one_member_of_a_three_member_cluster(parts: Binaries) {
+    let (source, path, _) = node_with_snapshot(&parts).await;
+    let members: Vec<(String, Vec<Url>)> = (0..3).map(|n| (format!("r{n}"), vec![url("http")])).collect();
+    let start = Start::Found { founders: members.clone(), token: "e2d-three".to_owned() };
+    let mut node = Node::with(&parts, "r1", members[1].1[0].clone(), start);
     // Put the WAL on a separate disk.
     let other_disk = tempfile::tempdir_in("/dev/shm").unwrap();
     let wal_dir = Utf8Path::from_path(other_disk.path()).unwrap().join("wal");
@@ -144,8 +148,8 @@ async fn one_of_three_founders_is_restored(parts: Parts) {
     let programs = parts.programs.restore.as_ref().unwrap();
     let restored = restore::restore(programs, &node.launch, &path, BUMP).await.unwrap();
     let ids: Vec<MemberId> =
-        founders.iter().map(|(_, urls)| raftid::founder(&[urls[0].as_str()], "e2d-three")).collect();
-    assert_eq!((restored.member, restored.cluster), (ids[1], raftid::cluster(&ids)));
+        members.iter().map(|(_, urls)| raftid::initial_member_id(&[urls[0].as_str()], "e2d-three")).collect();
+    assert_eq!((restored.member, restored.cluster), (ids[1], raftid::cluster_id(&ids)));
     assert_eq!((node.data().member, node.data().cluster), (restored.member, restored.cluster));
     assert!(wal_dir.exists() && !node.launch.data_dir.join("member/wal").exists());
 
@@ -157,23 +161,25 @@ async fn one_of_three_founders_is_restored(parts: Parts) {
         if metrics.is_ok_and(|metrics| metrics.has_leader == Some(false)) { Ok(()) } else { Err("silent".to_owned()) }
     })
     .await;
-    assert!(client.within(std::time::Duration::from_millis(200)).revision(Reading::Linearizable).await.is_err());
+    assert!(
+        client.with_timeout(std::time::Duration::from_millis(200)).revision(Consistency::Linearizable).await.is_err()
+    );
     node.stop().await;
-    let aside = quarantine::put_aside(&node.launch.data_dir, Some(&wal_dir), "test").unwrap().unwrap();
-    assert!(aside.wal_path.is_some() && node.inspect() == Contents::Empty);
+    let entry = quarantine::quarantine_data(&node.launch.data_dir, Some(&wal_dir), "test").unwrap().unwrap();
+    assert!(entry.wal_path.is_some() && node.inspect() == Contents::Empty);
     drop(source);
 }
 
 const DATA_DIR: &str = "E2D_TEST_RESTORE_INTO";
 
 /// Runs in a subprocess: starts a restore, and is killed during it.
-async fn predecessor(data_dir: &str) {
-    let mut node = Node::new(&Parts::of(Minor::V3_6).await, "n0");
-    node.settle_in(data_dir);
-    let beside = Utf8Path::new(data_dir).parent().unwrap();
-    let etcdutl = Program { path: beside.join("etcdutl"), version: node.program.version };
+async fn restore_until_killed(data_dir: &str) {
+    let mut node = Node::new(&Binaries::of(Minor::V3_6).await, "n0");
+    node.use_data_dir(data_dir);
+    let root = Utf8Path::new(data_dir).parent().unwrap();
+    let etcdutl = Program { path: root.join("etcdutl"), version: node.program.version };
     let programs = RestorePrograms { etcdutl, etcdctl: None };
-    let _ = restore::restore(&programs, &node.launch, &beside.join("database"), 0).await;
+    let _ = restore::restore(&programs, &node.launch, &root.join("database"), 0).await;
 }
 
 /// S19: the restore tool dies with e2d, so no orphan keeps writing a copy of the database.
@@ -181,25 +187,24 @@ async fn predecessor(data_dir: &str) {
 async fn restore_tool_is_killed_when_e2d_exits() {
     // This test is also the entry point of its subprocess.
     if let Ok(data_dir) = std::env::var(DATA_DIR) {
-        return predecessor(&data_dir).await;
+        return restore_until_killed(&data_dir).await;
     }
     let dir = tempfile::tempdir().unwrap();
-    let beside = Utf8Path::from_path(dir.path()).unwrap();
-    std::fs::write(beside.join("database"), vec![0; 512]).unwrap();
-    let tool =
-        format!("printf '#!/bin/sh\necho $$ > {beside}/pid\nkill -9 $PPID\nexec sleep 60\n' > $0 && chmod 755 $0");
-    let written = std::process::Command::new("sh").args(["-c", &tool, beside.join("etcdutl").as_str()]).status();
+    let root = Utf8Path::from_path(dir.path()).unwrap();
+    std::fs::write(root.join("database"), vec![0; 512]).unwrap();
+    let tool = format!("printf '#!/bin/sh\necho $$ > {root}/pid\nkill -9 $PPID\nexec sleep 60\n' > $0 && chmod 755 $0");
+    let written = std::process::Command::new("sh").args(["-c", &tool, root.join("etcdutl").as_str()]).status();
     assert!(written.unwrap().success());
     let run = tokio::process::Command::new(std::env::current_exe().unwrap())
         .args(["--exact", "restores::restore_tool_is_killed_when_e2d_exits"])
-        .env(DATA_DIR, beside.join("data"))
+        .env(DATA_DIR, root.join("data"))
         .stdout(std::process::Stdio::null())
         .stderr(std::process::Stdio::null())
         .status()
         .await
         .unwrap();
     assert_eq!(std::os::unix::process::ExitStatusExt::signal(&run), Some(9), "{run:?}");
-    let pid = std::fs::read_to_string(beside.join("pid")).unwrap();
+    let pid = std::fs::read_to_string(root.join("pid")).unwrap();
     let process = Utf8PathBuf::from(format!("/proc/{}", pid.trim()));
     crate::rig::until("the end of the tool", async || {
         let state = std::fs::read_to_string(process.join("stat")).unwrap_or_default();

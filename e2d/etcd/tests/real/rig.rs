@@ -2,7 +2,7 @@
 
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_etcd::child::{self, Child, Exit, SpawnError};
-use e2d_etcd::client::{Client, Place, Reading};
+use e2d_etcd::client::{Client, Consistency, MemberAddress};
 use e2d_etcd::datadir::{self, Contents, MemberData};
 use e2d_etcd::launch::{Extra, Gate, Launch, Start, Tuning, Url, Urls};
 use e2d_etcd::programs::{self, Programs};
@@ -15,25 +15,25 @@ use std::sync::atomic::{AtomicU16, Ordering};
 use std::time::{Duration, Instant};
 
 /// The timeout for every wait in these tests.
-const PATIENCE: Duration = Duration::from_secs(30);
+const WAIT_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The binaries of one etcd version.
-pub(crate) struct Parts {
+pub(crate) struct Binaries {
     pub(crate) minor: Minor,
     pub(crate) programs: Programs,
 }
 
-impl Parts {
+impl Binaries {
     /// Locates the binaries. etcd 3.4 has no `etcdutl`, so it uses the one from 3.5.
     pub(crate) async fn of(minor: Minor) -> Self {
         let root = match std::env::var("E2D_TEST_PARTS") {
             Ok(root) => Utf8PathBuf::from(root),
             Err(_) => Utf8PathBuf::from(std::env::var("HOME").unwrap()).join(".cache/e2d/parts"),
         };
-        let folder = root.join(format!("etcd-{minor}"));
-        let programs = programs::find(Some(&folder), root.join("etcd-3.5").as_os_str()).await;
-        let programs = programs.unwrap_or_else(|e| panic!("these tests need etcd {minor} in {folder}: {e}"));
-        assert_eq!(programs.etcd.version.minor, minor, "{folder} holds another version");
+        let dir = root.join(format!("etcd-{minor}"));
+        let programs = programs::find(Some(&dir), root.join("etcd-3.5").as_os_str()).await;
+        let programs = programs.unwrap_or_else(|e| panic!("these tests need etcd {minor} in {dir}: {e}"));
+        assert_eq!(programs.etcd.version.minor, minor, "{dir} holds another version");
         Self { minor, programs }
     }
 }
@@ -61,12 +61,12 @@ pub(crate) struct Node {
 }
 
 /// The parent of each data directory. Its name is longer than a Unix socket path may be.
-const DEEP: &str =
+const LONG_DIR_NAME: &str =
     "a-folder-whose-name-is-so-long-that-no-unix-socket-below-it-could-be-bound-or-reached-by-its-path-of-108-bytes";
 
 impl Node {
     /// Creates a node that bootstraps a single-member cluster.
-    pub(crate) fn new(parts: &Parts, name: &str) -> Self {
+    pub(crate) fn new(parts: &Binaries, name: &str) -> Self {
         let peer = url("http");
         let start =
             Start::Found { founders: vec![(name.to_owned(), vec![peer.clone()])], token: "e2d-test".to_owned() };
@@ -74,12 +74,12 @@ impl Node {
     }
 
     /// Creates a node with this peer URL and start mode.
-    pub(crate) fn with(parts: &Parts, name: &str, peer: Url, start: Start) -> Self {
+    pub(crate) fn with(parts: &Binaries, name: &str, peer: Url, start: Start) -> Self {
         let dir = match std::fs::metadata("/dev/shm") {
             Ok(_) => tempfile::tempdir_in("/dev/shm").unwrap(),
             Err(_) => tempfile::tempdir().unwrap(),
         };
-        let data_dir = Utf8Path::from_path(dir.path()).unwrap().join(DEEP).join(name);
+        let data_dir = Utf8Path::from_path(dir.path()).unwrap().join(LONG_DIR_NAME).join(name);
         let client = url("http");
         let launch = Launch {
             name: name.to_owned(),
@@ -101,7 +101,7 @@ impl Node {
     }
 
     /// Switches to a data directory that the caller created and will remove.
-    pub(crate) fn settle_in(&mut self, data_dir: &str) {
+    pub(crate) fn use_data_dir(&mut self, data_dir: &str) {
         self.launch.data_dir = data_dir.into();
         self.dir = None;
     }
@@ -118,15 +118,15 @@ impl Node {
     /// Starts etcd and waits until it serves linearizable reads.
     pub(crate) async fn serve(&mut self) -> Client {
         self.start();
-        self.served().await
+        self.wait_until_serving().await
     }
 
     /// Waits until etcd serves linearizable reads.
-    pub(crate) async fn served(&self) -> Client {
+    pub(crate) async fn wait_until_serving(&self) -> Client {
         let client = self.client().await;
         until("a linearizable read", async || {
-            assert!(!self.child().has_ended(), "etcd ended: {:?}", self.child().ended().await);
-            client.revision(Reading::Linearizable).await.map(drop).map_err(|e| e.to_string())
+            assert!(!self.child().has_exited(), "etcd ended: {:?}", self.child().wait_for_exit().await);
+            client.revision(Consistency::Linearizable).await.map(drop).map_err(|e| e.to_string())
         })
         .await;
         client
@@ -134,7 +134,7 @@ impl Node {
 
     /// Returns a client on etcd's Unix socket.
     pub(crate) async fn client(&self) -> Client {
-        Client::new(Place::Unix(self.home().join(socket::CLIENT)), None, None).await.unwrap()
+        Client::new(MemberAddress::Unix(self.state_dir().join(socket::CLIENT)), None, None).await.unwrap()
     }
 
     pub(crate) fn child(&self) -> &Child {
@@ -147,26 +147,26 @@ impl Node {
     }
 
     /// Gives up ownership of the process without stopping it.
-    pub(crate) fn let_go(&mut self) -> Child {
+    pub(crate) fn take_child(&mut self) -> Child {
         self.child.take().unwrap()
     }
 
     /// Stops etcd gracefully.
     pub(crate) async fn stop(&mut self) -> Exit {
-        self.child.take().unwrap().stop(PATIENCE).await.clone()
+        self.child.take().unwrap().stop(WAIT_TIMEOUT).await.clone()
     }
 
     /// Waits for etcd to exit without signaling it.
-    pub(crate) async fn ended(&mut self) -> Exit {
+    pub(crate) async fn wait_for_exit(&mut self) -> Exit {
         let child = self.child.take().unwrap();
-        let ended = tokio::time::timeout(PATIENCE, child.ended()).await;
+        let ended = tokio::time::timeout(WAIT_TIMEOUT, child.wait_for_exit()).await;
         ended.unwrap_or_else(|_| panic!("etcd did not end: {}", self.log())).clone()
     }
 
     /// Starts an etcd that is expected to fail, and waits for its exit.
-    pub(crate) async fn dies(&mut self) -> Exit {
+    pub(crate) async fn run_until_exit(&mut self) -> Exit {
         self.start();
-        self.ended().await
+        self.wait_for_exit().await
     }
 
     /// Sends SIGSTOP and waits until every thread has stopped.
@@ -190,8 +190,8 @@ impl Node {
         kill_process(Pid::from_raw(self.child().pid()).unwrap(), Signal::CONT).unwrap();
     }
 
-    pub(crate) fn home(&self) -> Utf8PathBuf {
-        datadir::home(&self.launch.data_dir)
+    pub(crate) fn state_dir(&self) -> Utf8PathBuf {
+        datadir::state_dir(&self.launch.data_dir)
     }
 
     pub(crate) fn inspect(&self) -> Contents {
@@ -214,7 +214,7 @@ impl Node {
     }
 
     fn log(&self) -> String {
-        let log = std::fs::read_to_string(self.home().join("etcd.log")).unwrap_or_default();
+        let log = std::fs::read_to_string(self.state_dir().join("etcd.log")).unwrap_or_default();
         let lines: Vec<&str> = log.lines().collect();
         lines[lines.len().saturating_sub(30)..].join("\n")
     }
@@ -225,7 +225,7 @@ impl Drop for Node {
         if std::thread::panicking() {
             eprintln!("--- last lines of etcd {} of {} ---\n{}", self.program.version, self.launch.name, self.log());
         }
-        if let Some(child) = self.child.as_ref().filter(|child| !child.has_ended()) {
+        if let Some(child) = self.child.as_ref().filter(|child| !child.has_exited()) {
             // The PID cannot have been reused, because the process has not been reaped.
             let _ = kill_process(Pid::from_raw(child.pid()).unwrap(), Signal::KILL);
         }
@@ -237,13 +237,13 @@ pub(crate) struct Cluster(pub(crate) Vec<Node>);
 
 impl Cluster {
     /// Configures nodes `n0`, `n1`, … as initial members, without starting them.
-    pub(crate) fn new(parts: &Parts, size: usize) -> Self {
-        let founders: Vec<(String, Vec<Url>)> = (0..size).map(|n| (format!("n{n}"), vec![url("http")])).collect();
+    pub(crate) fn new(parts: &Binaries, size: usize) -> Self {
+        let members: Vec<(String, Vec<Url>)> = (0..size).map(|n| (format!("n{n}"), vec![url("http")])).collect();
         let node = |(name, urls): &(String, Vec<Url>)| {
-            let start = Start::Found { founders: founders.clone(), token: "e2d-test-cluster".to_owned() };
+            let start = Start::Found { founders: members.clone(), token: "e2d-test-cluster".to_owned() };
             Node::with(parts, name, urls[0].clone(), start)
         };
-        Self(founders.iter().map(node).collect())
+        Self(members.iter().map(node).collect())
     }
 
     /// Starts all nodes and waits until each serves linearizable reads.
@@ -251,7 +251,7 @@ impl Cluster {
         self.iter_mut().for_each(Node::start);
         let mut clients = Vec::new();
         for node in self.iter() {
-            clients.push(node.served().await);
+            clients.push(node.wait_until_serving().await);
         }
         clients
     }
@@ -288,12 +288,12 @@ impl DerefMut for Cluster {
 }
 
 /// Polls until the condition returns `Ok`. On timeout, panics with `what` and the condition's last error.
-pub(crate) async fn until(what: &str, mut holds: impl AsyncFnMut() -> Result<(), String>) {
+pub(crate) async fn until(what: &str, mut condition: impl AsyncFnMut() -> Result<(), String>) {
     let begun = Instant::now();
     loop {
-        match holds().await {
+        match condition().await {
             Ok(()) => return,
-            Err(state) if begun.elapsed() > PATIENCE => panic!("{what} did not come: {state}"),
+            Err(state) if begun.elapsed() > WAIT_TIMEOUT => panic!("{what} did not come: {state}"),
             Err(_) => tokio::time::sleep(Duration::from_millis(20)).await,
         }
     }
@@ -308,6 +308,6 @@ pub(crate) async fn put(client: &Client, count: usize) {
 
 /// Reads a key linearizably.
 pub(crate) async fn get(client: &Client, key: &str) -> Option<String> {
-    let answer = client.raw().kv_client().get(key, None).await.unwrap();
-    answer.kvs().first().map(|found| found.value_str().unwrap().to_owned())
+    let response = client.raw().kv_client().get(key, None).await.unwrap();
+    response.kvs().first().map(|found| found.value_str().unwrap().to_owned())
 }

@@ -1,18 +1,18 @@
 //! Tests temporary etcd servers on copied data.
 
-use crate::rig::{Cluster, Parts, get, put, until};
+use crate::rig::{Binaries, Cluster, get, put, until};
 use camino::Utf8Path;
 use e2d_core::id::MemberId;
-use e2d_etcd::client::Reading;
+use e2d_etcd::client::Consistency;
 use e2d_etcd::datadir;
 use e2d_etcd::scratch::{Scratch, ScratchError};
 use std::time::Duration;
 
-on_each_version!(a_copy_serves_what_was_never_agreed_on);
+on_each_version!(copy_serves_uncommitted_entries);
 
 /// An entry beyond one disk's commit index may still have been acknowledged, because that disk can lack the leader's
 /// last message.
-async fn a_copy_serves_what_was_never_agreed_on(parts: Parts) {
+async fn copy_serves_uncommitted_entries(parts: Binaries) {
     let mut cluster = Cluster::new(&parts, 3);
     // Low enough to trigger a raft snapshot.
     cluster.iter_mut().for_each(|node| node.launch.tuning.snapshot_entries = 20);
@@ -42,20 +42,20 @@ async fn a_copy_serves_what_was_never_agreed_on(parts: Parts) {
     let data = cluster[leader].data();
     assert_eq!((&data.voters, &data.electors), (&members, &members));
     assert!(data.hard_state.commit < data.last.index && data.snapshot.is_some(), "{data:?}");
-    let home = cluster[leader].home().join("scratch");
-    datadir::copy_whole(&cluster[leader].launch.data_dir, None, &home.join("data")).unwrap();
+    let home = cluster[leader].state_dir().join("scratch");
+    datadir::copy_as_committed(&cluster[leader].launch.data_dir, None, &home.join("data")).unwrap();
     let scratch = Scratch::start(&parts.programs.etcd, &home).await.unwrap();
     assert_eq!(get(scratch.client(), "k59").await.as_deref(), Some("v59"));
     assert_eq!(get(scratch.client(), "late").await.as_deref(), Some("x"));
-    assert_eq!(scratch.client().members(Reading::Linearizable).await.unwrap().len(), 1);
-    scratch.end().await;
+    assert_eq!(scratch.client().members(Consistency::Linearizable).await.unwrap().len(), 1);
+    scratch.kill().await;
     assert_eq!(cluster[leader].data(), data, "the disk is as it was");
 }
 
 /// An etcd that cannot start returns its error instead of blocking.
 #[tokio::test]
 async fn start_on_a_corrupt_database_returns_the_etcd_error() {
-    let parts = Parts::of(e2d_etcd::version::Minor::V3_6).await;
+    let parts = Binaries::of(e2d_etcd::version::Minor::V3_6).await;
     let dir = tempfile::tempdir().unwrap();
     let home = Utf8Path::from_path(dir.path()).unwrap();
     std::fs::create_dir_all(home.join("data/member/snap")).unwrap();

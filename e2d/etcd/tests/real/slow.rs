@@ -1,15 +1,15 @@
 //! Logins, and watches of large responses.
 
-use crate::rig::{Node, Parts, until};
+use crate::rig::{Binaries, Node, until};
 use e2d_core::id::Revision;
-use e2d_etcd::client::{Credentials, Login, Reading, Session};
+use e2d_etcd::client::{Consistency, Credentials, Login, Session};
 use e2d_etcd::launch::Extra;
 use e2d_etcd::version::Minor;
 use std::time::Duration;
 
 on_each_version!(a_session_survives_token_expiry_and_auth_changes);
 
-async fn a_session_survives_token_expiry_and_auth_changes(parts: Parts) {
+async fn a_session_survives_token_expiry_and_auth_changes(parts: Binaries) {
     let mut node = Node::new(&parts, "auth");
     node.launch.extra = Extra::parse(["--auth-token-ttl=1", "--bcrypt-cost=4"]).unwrap();
     let credentials = |password: &str| Credentials { user: "root".into(), password: password.into() };
@@ -29,9 +29,9 @@ async fn a_session_survives_token_expiry_and_auth_changes(parts: Parts) {
     .await;
     client.mark_restored(b"after expiry").await.unwrap();
     raw.user_change_password("root", "new").await.unwrap();
-    client.members(Reading::Linearizable).await.unwrap();
+    client.members(Consistency::Linearizable).await.unwrap();
     raw.auth_disable().await.unwrap();
-    assert_eq!(client.revision(Reading::Linearizable).await.unwrap(), Revision(2));
+    assert_eq!(client.revision(Consistency::Linearizable).await.unwrap(), Revision(2));
     assert!(!client.is_auth_enabled().await.unwrap());
 }
 
@@ -44,8 +44,8 @@ async fn responses(node: &Node) -> u64 {
 
 #[tokio::test]
 async fn only_an_oversized_watch_response_is_fragmented() {
-    let mut node = Node::new(&Parts::of(Minor::V3_6).await, "watch");
-    let client = node.serve().await.within(Duration::from_mins(1));
+    let mut node = Node::new(&Binaries::of(Minor::V3_6).await, "watch");
+    let client = node.serve().await.with_timeout(Duration::from_mins(1));
     let mut raw = client.raw();
     for key in 0..70 {
         raw.put(vec![key + 1; 256 << 10], vec![0; 768 << 10], None).await.unwrap();

@@ -1,9 +1,9 @@
 //! Tests mutual TLS on the client port and reloading a client's TLS settings.
 
-use crate::rig::{Node, Parts, address, get, put};
+use crate::rig::{Binaries, Node, address, get, put};
 use camino::Utf8Path;
 use e2d_etcd::child::Cause;
-use e2d_etcd::client::{Client, Kind, Place, Reading, TlsSettings};
+use e2d_etcd::client::{Client, Consistency, Kind, MemberAddress, TlsSettings};
 use e2d_etcd::launch::{Gate, Tls};
 use rcgen::{CertificateParams, CertifiedIssuer, ExtendedKeyUsagePurpose, IsCa, KeyPair};
 use rustls::pki_types::{PrivateKeyDer, ServerName};
@@ -12,11 +12,11 @@ use std::net::Ipv4Addr;
 use std::sync::Arc;
 use tokio::sync::watch;
 
-on_each_version!(the_open_port_takes_mutual_tls);
+on_each_version!(open_client_port_requires_mutual_tls);
 
-struct Authority(CertifiedIssuer<'static, KeyPair>);
+struct TestCa(CertifiedIssuer<'static, KeyPair>);
 
-impl Authority {
+impl TestCa {
     fn new() -> Self {
         let mut params = CertificateParams::default();
         params.is_ca = IsCa::Ca(rcgen::BasicConstraints::Unconstrained);
@@ -61,32 +61,32 @@ impl Authority {
     }
 }
 
-async fn the_open_port_takes_mutual_tls(parts: Parts) {
+async fn open_client_port_requires_mutual_tls(parts: Binaries) {
     let mut node = Node::new(&parts, "n0");
     let files = tempfile::tempdir_in("/dev/shm").unwrap();
     let files = Utf8Path::from_path(files.path()).unwrap();
     let (ip, port) = address();
-    let (authority, stranger) = (Authority::new(), Authority::new());
-    node.launch.client_tls = Some(authority.files(files, ip));
+    let (ca, other_ca) = (TestCa::new(), TestCa::new());
+    node.launch.client_tls = Some(ca.files(files, ip));
     node.launch.client.listen = vec![format!("https://{ip}:{port}").parse().unwrap()];
     node.launch.client.advertise = node.launch.client.listen.clone();
     node.launch.gate = Gate::Open;
     let socket = node.serve().await;
     put(&socket, 1).await;
 
-    let (settings, config) = watch::channel(authority.client(None));
+    let (settings, config) = watch::channel(ca.client(None));
     let name = ServerName::from(std::net::IpAddr::V4(ip));
     let tls = TlsSettings { name, config };
-    let client = Client::new(Place::Tcp(format!("{ip}:{port}")), Some(tls), None).await.unwrap();
+    let client = Client::new(MemberAddress::Tcp(format!("{ip}:{port}")), Some(tls), None).await.unwrap();
     assert!(client.status().await.is_err(), "nobody without a certificate");
-    let identity = || authority.issue(ip);
-    settings.send_replace(stranger.client(Some(identity())));
+    let identity = || ca.issue(ip);
+    settings.send_replace(other_ca.client(Some(identity())));
     let error = client.status().await.unwrap_err();
     assert_eq!(error.kind, Kind::NotConnected, "a server of another authority: {error}");
-    settings.send_replace(authority.client(Some(stranger.issue(ip))));
+    settings.send_replace(ca.client(Some(other_ca.issue(ip))));
     assert!(client.status().await.is_err(), "a client of another authority");
-    settings.send_replace(authority.client(Some(identity())));
-    assert_eq!(client.revision(Reading::Linearizable).await.unwrap().0, 2, "and the same client, once it may");
+    settings.send_replace(ca.client(Some(identity())));
+    assert_eq!(client.revision(Consistency::Linearizable).await.unwrap().0, 2, "and the same client, once it may");
     assert_eq!(get(&client, "k0").await.as_deref(), Some("v0"));
     assert_eq!(node.stop().await.cause, Cause::Stopped);
 }

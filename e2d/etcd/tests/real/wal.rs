@@ -1,22 +1,22 @@
 //! Tests the WAL reader on randomly corrupted real logs.
 
-use crate::rig::{Node, Parts, put};
+use crate::rig::{Binaries, Node, put};
 use camino::Utf8Path;
 use e2d_etcd::datadir::{Contents, inspect};
 use proptest::prelude::*;
 use proptest::test_runner::{Config, TestRunner};
 
-on_each_version!(a_damaged_log_is_judged_and_never_believed);
+on_each_version!(corrupt_wal_never_yields_wrong_ids_or_extra_entries);
 
 #[derive(Clone, Debug)]
-enum Harm {
+enum Corruption {
     Cut,
     Zero(usize),
     Write(Vec<u8>),
     Repeat(usize),
 }
 
-async fn a_damaged_log_is_judged_and_never_believed(parts: Parts) {
+async fn corrupt_wal_never_yields_wrong_ids_or_extra_entries(parts: Binaries) {
     let mut node = Node::new(&parts, "n0");
     let client = node.serve().await;
     put(&client, 30).await;
@@ -41,24 +41,24 @@ async fn a_damaged_log_is_judged_and_never_believed(parts: Parts) {
     };
     assert_eq!((as_found.last, as_found.hard_state), (whole.last, whole.hard_state));
 
-    let harm = prop_oneof![
-        Just(Harm::Cut),
-        (1_usize..2000).prop_map(Harm::Zero),
-        prop::collection::vec(any::<u8>(), 1..16).prop_map(Harm::Write),
-        (1_usize..400).prop_map(Harm::Repeat),
+    let corruption = prop_oneof![
+        Just(Corruption::Cut),
+        (1_usize..2000).prop_map(Corruption::Zero),
+        prop::collection::vec(any::<u8>(), 1..16).prop_map(Corruption::Write),
+        (1_usize..400).prop_map(Corruption::Repeat),
     ];
     let mut runner = TestRunner::new(Config { cases: 400, failure_persistence: None, ..Config::default() });
-    let judged = runner.run(&(0..used, harm), |(at, harm)| {
+    let result = runner.run(&(0..used, corruption), |(at, corruption)| {
         let mut bytes = bytes.clone();
-        match &harm {
-            Harm::Cut => bytes.truncate(at),
-            Harm::Zero(count) => bytes[at..used.min(at + count)].fill(0),
-            Harm::Write(with) => {
+        match &corruption {
+            Corruption::Cut => bytes.truncate(at),
+            Corruption::Zero(count) => bytes[at..used.min(at + count)].fill(0),
+            Corruption::Write(with) => {
                 for (place, byte) in bytes[at..].iter_mut().zip(with) {
                     *place = *byte;
                 }
             }
-            Harm::Repeat(count) => {
+            Corruption::Repeat(count) => {
                 let part = bytes[at..used.min(at + count)].to_vec();
                 bytes.splice(at..at, part);
             }
@@ -73,7 +73,7 @@ async fn a_damaged_log_is_judged_and_never_believed(parts: Parts) {
                 // boundary.
                 let shorter = data.last < whole.last;
                 prop_assert!(
-                    !shorter || data.torn.is_some() || matches!(harm, Harm::Cut | Harm::Zero(_)),
+                    !shorter || data.torn.is_some() || matches!(corruption, Corruption::Cut | Corruption::Zero(_)),
                     "{:?}",
                     data
                 );
@@ -83,5 +83,5 @@ async fn a_damaged_log_is_judged_and_never_believed(parts: Parts) {
         }
         Ok(())
     });
-    judged.unwrap();
+    result.unwrap();
 }

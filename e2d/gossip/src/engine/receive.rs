@@ -5,7 +5,7 @@ use crate::counters::Rejection;
 use crate::event::Event;
 use crate::identity::Peer;
 use crate::packet::{self, Header, MAX_DATAGRAM_BYTES, MAX_FRAME_BYTES};
-use crate::wire::{Hello, HelloReply, Message, Unreadable};
+use crate::wire::{DecodeError, Hello, HelloReply, Message};
 use bytes::Bytes;
 use std::net::SocketAddr;
 
@@ -21,8 +21,8 @@ impl Engine {
     fn receive(&mut self, source: Option<SocketAddr>, bytes: &[u8], limit: usize) {
         self.counters.packets_in += 1;
         self.counters.bytes_in += bytes.len() as u64;
-        if let Err(why) = self.try_receive(source, bytes, limit) {
-            self.counters.reject(why);
+        if let Err(reason) = self.try_receive(source, bytes, limit) {
+            self.counters.reject(reason);
         }
     }
 
@@ -38,7 +38,7 @@ impl Engine {
                 _ => Err(Rejection::Unbound),
             },
             Some(boot) if boot != self.me.peer.boot => {
-                self.greet_back(&header, source);
+                self.challenge_sender(&header, source);
                 Err(Rejection::OtherBoot)
             }
             Some(_) => self.receive_bound(&header, source, payload),
@@ -52,24 +52,24 @@ impl Engine {
         payload: Vec<u8>,
     ) -> Result<(), Rejection> {
         match self.sessions.accept(header.node, header.boot, header.counter) {
-            Some(true) => return self.take_fresh(header, &payload),
+            Some(true) => return self.handle_fresh_packet(header, &payload),
             Some(false) => return Err(Rejection::Replayed),
             None => {}
         }
         let Ok(Message::HelloReply(reply)) = Message::decode(&payload) else {
-            self.early.keep(header.node, header.boot, header.counter, payload);
+            self.early.buffer(header.node, header.boot, header.counter, payload);
             if !self.early.is_about_to_confirm(header.node, header.boot, self.now) {
-                self.greet_back(header, source);
+                self.challenge_sender(header, source);
             }
             return Err(Rejection::NoSession);
         };
         self.open_session(header, &reply)?;
-        self.take_fresh(header, &payload)?;
+        self.handle_fresh_packet(header, &payload)?;
         for (counter, payload) in self.early.take(header.node, header.boot, header.counter) {
             if self.sessions.accept(header.node, header.boot, counter) == Some(true)
-                && let Err(why) = self.take_fresh(header, &payload)
+                && let Err(reason) = self.handle_fresh_packet(header, &payload)
             {
-                self.counters.reject(why);
+                self.counters.reject(reason);
             }
         }
         Ok(())
@@ -88,40 +88,40 @@ impl Engine {
         is_open.then_some(()).ok_or(Rejection::Full)
     }
 
-    fn take_fresh(&mut self, header: &Header, payload: &[u8]) -> Result<(), Rejection> {
-        self.note_heard(header);
+    fn handle_fresh_packet(&mut self, header: &Header, payload: &[u8]) -> Result<(), Rejection> {
+        self.record_contact(header);
         let session = self.sessions.of(header.node, header.boot).ok_or(Rejection::NoSession)?;
         match Message::decode(payload) {
-            Ok(message) => self.take_message(session.peer, message),
-            Err(Unreadable::UnknownKind) => Err(Rejection::UnknownKind),
-            Err(Unreadable::Malformed) => Err(Rejection::Malformed),
+            Ok(message) => self.handle_message(session.peer, message),
+            Err(DecodeError::UnknownKind) => Err(Rejection::UnknownKind),
+            Err(DecodeError::Malformed) => Err(Rejection::Malformed),
         }
     }
 
-    fn note_heard(&mut self, header: &Header) {
+    fn record_contact(&mut self, header: &Header) {
         let clones = if header.node == self.me.peer.node {
-            let is_news = self.sessions.mark_clone(header.node, header.boot);
+            let is_new_clone = self.sessions.mark_clone(header.node, header.boot);
             let other = self.sessions.of(header.node, header.boot).map(|session| session.peer);
-            other.filter(|_| is_news).map(|other| (self.me.peer, other))
+            other.filter(|_| is_new_clone).map(|other| (self.me.peer, other))
         } else {
             None
         };
-        let clones = self.sessions.hear(header.node, header.boot, self.now).or(clones);
+        let clones = self.sessions.record_contact(header.node, header.boot, self.now).or(clones);
         if let Some((one, other)) = clones {
             self.events.push(Event::Cloned { one, other });
         }
     }
 
-    fn take_message(&mut self, from: Peer, message: Message<'_>) -> Result<(), Rejection> {
+    fn handle_message(&mut self, from: Peer, message: Message<'_>) -> Result<(), Rejection> {
         match message {
             Message::Hello(_) => return Err(Rejection::Malformed),
             Message::HelloReply(reply) if reply.from.peer != from => return Err(Rejection::Malformed),
             Message::HelloReply(reply) => self.receive_hello_reply(&reply),
             Message::Swim(packet) => self.receive_swim(from, packet),
-            Message::Words(words) => self.receive_words(from, &words),
+            Message::Items(batch) => self.receive_items(from, &batch),
             Message::Digest(digest) => self.receive_digest(from, digest),
             Message::Members(members) => self.receive_members(members),
-            Message::Sums(sums) => return self.receive_sums(from, sums.0),
+            Message::BucketHashes(sums) => return self.receive_bucket_hashes(from, sums.0),
             Message::Heads(heads) => self.receive_heads(from, &heads),
             Message::Pull(keys) => self.push(&[from], &keys, false),
             Message::Question(question) => {
@@ -152,19 +152,19 @@ impl Engine {
         }
         let challenge = session.is_none().then(|| self.challenges.for_addr(peer.addr, self.now));
         if challenge.is_some() {
-            self.early.answer(header.node, header.boot, self.now);
+            self.early.record_challenge(header.node, header.boot, self.now);
         }
-        self.reply(hello.from, Some(hello.challenge), challenge);
+        self.send_hello_reply(hello.from, Some(hello.challenge), challenge);
         Ok(())
     }
 
     /// Sends a hello in response to a packet from an unknown process, or for an earlier process at this address. The
     /// packet is either a replay or the result of an unnoticed restart on either side, and a handshake resolves which.
-    fn greet_back(&mut self, header: &Header, source: Option<SocketAddr>) {
+    fn challenge_sender(&mut self, header: &Header, source: Option<SocketAddr>) {
         let known = self.sessions.of_node(header.node).map(|session| session.peer.addr);
         let Some(to) = known.or(source) else { return };
         if to != self.me.peer.addr && self.limiter.allow(self.now, (to, header.boot)) {
-            self.say_hello(to);
+            self.send_hello(to);
         }
     }
 }

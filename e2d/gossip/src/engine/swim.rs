@@ -4,7 +4,7 @@
 //! clusters forward membership updates immediately. Probing continues after an identity renewal even if no peer
 //! responds. Dead peers expire by the engine's rules.
 
-use super::{Engine, SMALL};
+use super::{Engine, SMALL_CLUSTER_PEERS};
 use crate::counters::{Counters, Rejection};
 use crate::event::Event;
 use crate::identity::{Identity, Peer};
@@ -28,7 +28,7 @@ const MAX_PACKET: NonZeroUsize = NonZeroUsize::new(MAX_DATAGRAM_PAYLOAD - 1).unw
 const PINGS_PER_RTT: u32 = 3;
 
 /// How often pending membership updates are gossiped, in addition to being piggybacked on pings.
-const RUMOURS: Duration = Duration::from_millis(200);
+const GOSSIP_INTERVAL: Duration = Duration::from_millis(200);
 
 /// The maximum number of members, dead or alive. Packets that would add another are rejected.
 const MAX_MEMBERS: usize = 4096;
@@ -37,11 +37,11 @@ const MAX_MEMBERS: usize = 4096;
 const MEMBER_BYTES: usize = 48;
 
 /// The refill interval of the rate limit on member lists that exceed a datagram.
-const LIST_PAUSE: Duration = Duration::from_secs(5);
+const MEMBER_LIST_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Up to this many members, suspicions are checked after every foca call. Larger clusters are checked periodically.
-const SURVEYED_ALWAYS: usize = 32;
-const SURVEY: Duration = Duration::from_millis(250);
+const ALWAYS_SCAN_MEMBERS: usize = 32;
+const SCAN_INTERVAL: Duration = Duration::from_millis(250);
 
 type Node = Foca<Identity, PostcardCodec, ChaCha8Rng, NoCustomBroadcast>;
 type Effects = AccumulatingRuntime<Identity>;
@@ -52,8 +52,8 @@ pub(super) struct Swim {
     effects: Effects,
     /// The last ping, until it is acknowledged.
     probe: Option<Probe>,
-    tells: bool,
-    surveyed: Moment,
+    gossip_timer_set: bool,
+    last_scan: Moment,
     tuned: (NonZeroU8, Duration),
 }
 
@@ -72,13 +72,13 @@ impl Swim {
             foca: Foca::new(me, config, rng, PostcardCodec),
             effects: AccumulatingRuntime::new(),
             probe: None,
-            tells: false,
-            surveyed: Moment::default(),
+            gossip_timer_set: false,
+            last_scan: Moment::default(),
         }
     }
 
     /// Returns whether there are membership updates to gossip and a live peer to receive them.
-    fn has_rumours(&self) -> bool {
+    fn has_pending_updates(&self) -> bool {
         self.foca.updates_backlog() > 0 && self.live_count() > 0
     }
 
@@ -97,18 +97,18 @@ impl Swim {
     }
 
     /// Returns `false` if the member table is full and the packet names a new member.
-    fn has_room_for(&self, packet: &[u8]) -> bool {
+    fn has_capacity_for(&self, packet: &[u8]) -> bool {
         let is_known = |id: &Identity| self.member_at(id.peer.addr).is_some();
-        self.room() > 0 || names(packet).is_some_and(|names| names.iter().all(is_known))
+        self.free_slots() > 0 || member_identities(packet).is_some_and(|names| names.iter().all(is_known))
     }
 
-    fn room(&self) -> usize {
+    fn free_slots(&self) -> usize {
         MAX_MEMBERS.saturating_sub(self.foca.iter_membership_state().len())
     }
 }
 
 /// Returns the sender and the members that a foca packet mentions.
-fn names(packet: &[u8]) -> Option<Vec<Identity>> {
+fn member_identities(packet: &[u8]) -> Option<Vec<Identity>> {
     let (header, rest) = postcard::take_from_bytes::<foca::Header<Identity>>(packet).ok()?;
     let mut names = vec![header.src];
     let Some((count, mut rest)) = rest.split_first_chunk::<2>() else { return Some(names) };
@@ -127,7 +127,7 @@ fn message(packet: &[u8]) -> Option<foca::Message<Identity>> {
 
 impl Engine {
     pub(super) fn receive_swim(&mut self, from: Peer, packet: &[u8]) {
-        if self.swim.has_room_for(packet) {
+        if self.swim.has_capacity_for(packet) {
             self.run_swim(|foca, effects| foca.handle_data(packet, effects));
         } else {
             self.counters.reject(Rejection::Full);
@@ -141,7 +141,7 @@ impl Engine {
     /// Cancels the retry and indirect probe timers after an ack, to avoid needless wakeups.
     fn end_probe(&mut self) {
         self.swim.probe = None;
-        self.timers.take(|timer| *timer == Timer::PingAgain);
+        self.timers.take(|timer| *timer == Timer::RetryPing);
         // foca still expects this timer to fire, although it does nothing after an ack.
         let next = self.timers.take(|timer| matches!(timer, Timer::Swim(foca::Timer::SendIndirectProbe { .. })));
         if let Some(Timer::Swim(next)) = next {
@@ -164,21 +164,21 @@ impl Engine {
         self.run_swim(|foca, effects| foca.change_identity(me, effects));
     }
 
-    pub(super) fn tell_leaving(&mut self) {
+    pub(super) fn announce_leave(&mut self) {
         self.run_swim(|foca, effects| foca.leave_cluster(&mut *effects).and_then(|()| foca.gossip(effects)));
     }
 
     /// Removes a dead peer from the peer table and from foca.
-    pub(super) fn forget(&mut self, identity: Identity) {
+    pub(super) fn remove_peer(&mut self, identity: Identity) {
         self.peers.remove(identity.peer.addr);
         self.run_swim(|foca, effects| foca.handle_timer(foca::Timer::RemoveDown(identity), effects));
     }
 
     /// Sends the list of live members, so that anti-entropy repairs updates that SWIM's gossip missed.
-    pub(super) fn tell_members(&mut self, to: Peer) {
+    pub(super) fn send_members(&mut self, to: Peer) {
         let live = self.swim.live_count();
         let is_short = live * MEMBER_BYTES <= MAX_DATAGRAM_PAYLOAD;
-        if live == 0 || !is_short && !self.member_lists.take(self.now, 4, LIST_PAUSE) {
+        if live == 0 || !is_short && !self.member_lists.take(self.now, 4, MEMBER_LIST_INTERVAL) {
             return;
         }
         let first = self.rng.random_range(0..live);
@@ -188,44 +188,44 @@ impl Engine {
     }
 
     pub(super) fn receive_members(&mut self, members: Vec<foca::Member<Identity>>) {
-        if members.len() > self.swim.room() {
+        if members.len() > self.swim.free_slots() {
             return self.counters.reject(Rejection::Full);
         }
         self.run_swim(|foca, effects| foca.apply_many(members.into_iter(), true, effects));
     }
 
-    fn run_swim(&mut self, act: impl FnOnce(&mut Node, &mut Effects) -> Result<(), foca::Error>) {
+    fn run_swim(&mut self, operation: impl FnOnce(&mut Node, &mut Effects) -> Result<(), foca::Error>) {
         let Swim { foca, effects, .. } = &mut self.swim;
-        let is_by_itself = act(foca, effects).is_ok();
+        let succeeded = operation(foca, effects).is_ok();
         // After an identity change, foca stays disconnected with no timers until it receives a packet. If no peer is
         // left, it would consider them all alive forever. Applying an empty update reconnects it.
         let is_reconnected = foca.apply_many(std::iter::empty(), false, effects).is_ok();
-        if !is_by_itself || !is_reconnected {
+        if !succeeded || !is_reconnected {
             self.counters.reject(Rejection::Swim);
         }
-        let is_news = self.take_notifications();
-        if is_news && self.is_small() {
+        let changed = self.apply_notifications();
+        if changed && self.is_small() {
             let Swim { foca, effects, .. } = &mut self.swim;
             if foca.gossip(effects).is_err() {
                 self.counters.reject(Rejection::Swim);
             }
         }
-        self.take_effects();
-        if self.swim.has_rumours() && !self.swim.tells {
-            self.swim.tells = true;
-            self.timers.set(self.now + RUMOURS, Timer::Rumours);
+        self.apply_effects();
+        if self.swim.has_pending_updates() && !self.swim.gossip_timer_set {
+            self.swim.gossip_timer_set = true;
+            self.timers.set(self.now + GOSSIP_INTERVAL, Timer::Gossip);
         }
-        self.survey();
+        self.scan_suspicions();
     }
 
-    pub(super) fn tell_rumours(&mut self) {
-        self.swim.tells = false;
-        if self.swim.has_rumours() {
+    pub(super) fn gossip_updates(&mut self) {
+        self.swim.gossip_timer_set = false;
+        if self.swim.has_pending_updates() {
             self.run_swim(|foca, effects| foca.gossip(effects));
         }
     }
 
-    fn take_effects(&mut self) {
+    fn apply_effects(&mut self) {
         while let Some((after, timer)) = self.swim.effects.to_schedule() {
             self.timers.set(self.now + after, Timer::Swim(timer));
         }
@@ -234,71 +234,71 @@ impl Engine {
             if let Some(foca::Message::Ping(number)) = message(&packet) {
                 let ends = self.now + self.timing.probe_period;
                 self.swim.probe = Some(Probe { peer: to.peer, number, payload: payload.clone(), ends });
-                self.timers.take(|timer| *timer == Timer::PingAgain);
-                self.timers.set(self.now + self.timing.probe_rtt / PINGS_PER_RTT, Timer::PingAgain);
+                self.timers.take(|timer| *timer == Timer::RetryPing);
+                self.timers.set(self.now + self.timing.probe_rtt / PINGS_PER_RTT, Timer::RetryPing);
             }
             self.send(to.peer, payload);
         }
     }
 
-    pub(super) fn ping_again(&mut self) {
+    pub(super) fn retry_ping(&mut self) {
         let next = self.now + self.timing.probe_rtt / PINGS_PER_RTT;
         let Some(probe) = self.swim.probe.as_ref().filter(|probe| next < probe.ends) else { return };
         let (peer, payload) = (probe.peer, probe.payload.clone());
-        self.timers.set(next, Timer::PingAgain);
+        self.timers.set(next, Timer::RetryPing);
         self.send(peer, payload);
     }
 
     /// Applies foca's notifications, and returns whether the membership changed.
-    fn take_notifications(&mut self) -> bool {
-        let mut is_news = false;
+    fn apply_notifications(&mut self) -> bool {
+        let mut changed = false;
         while let Some(notification) = self.swim.effects.to_notify() {
             match notification {
-                OwnedNotification::MemberUp(id) => self.note_up(id),
-                OwnedNotification::MemberDown(id) => self.note_down(id),
-                OwnedNotification::Rename(old, new) => self.note_rename(old, new),
+                OwnedNotification::MemberUp(id) => self.on_member_up(id),
+                OwnedNotification::MemberDown(id) => self.on_member_down(id),
+                OwnedNotification::Rename(old, new) => self.on_member_renamed(old, new),
                 OwnedNotification::Rejoin(id) => {
                     self.me = id;
                     self.counters.renewals += 1;
                 }
                 OwnedNotification::Active | OwnedNotification::Idle | OwnedNotification::Defunct => continue,
             }
-            is_news = true;
+            changed = true;
         }
-        if is_news {
+        if changed {
             self.tune();
         }
-        is_news
+        changed
     }
 
-    fn note_up(&mut self, id: Identity) {
+    fn on_member_up(&mut self, id: Identity) {
         let former = self.peers.set(id, State::Alive, self.now);
         if former.is_some_and(|row| row.state == State::Down && row.identity.is_same_process(&id)) {
             self.counters.false_deaths += 1;
         }
-        self.crown(id);
+        self.set_current_process(id);
         self.events.push(Event::Up(id.peer));
         if self.is_small() && self.sessions.of(id.peer.node, id.peer.boot).is_none() {
-            self.ask(id.peer.addr);
+            self.start_handshake(id.peer.addr);
         }
     }
 
-    fn note_down(&mut self, id: Identity) {
+    fn on_member_down(&mut self, id: Identity) {
         self.peers.set(id, State::Down, self.now);
         self.events.push(Event::Down(id.peer));
         if !self.peers.has_live(id.peer.node) {
-            self.items.bury(id.peer.node, self.now);
+            self.items.mark_down(id.peer.node, self.now);
         }
         let mut lost = self.contacts.seeds_of(id.peer.addr);
         self.contacts.forget_aliases_of(id.peer.addr);
         lost.push(id.peer.addr);
         for addr in lost {
-            self.ask(addr);
+            self.start_handshake(addr);
         }
     }
 
     /// Handles a new identity at an address. foca reports this first, and any resulting up or down change afterwards.
-    fn note_rename(&mut self, old: Identity, new: Identity) {
+    fn on_member_renamed(&mut self, old: Identity, new: Identity) {
         let was_live = self.peers.at(old.peer.addr).is_some_and(crate::peers::Row::is_live);
         if old.is_same_process(&new) {
             let state = self.peers.at(old.peer.addr).map_or(State::Down, |row| row.state);
@@ -308,23 +308,23 @@ impl Engine {
         self.events.push(Event::Replaced { old: old.peer, new: new.peer });
         let is_live = self.swim.member_at(new.peer.addr).is_some_and(|(_, state)| state != SwimState::Down);
         if was_live && is_live {
-            self.note_up(new);
+            self.on_member_up(new);
         } else if is_live {
             self.peers.remove(old.peer.addr);
         } else {
             self.peers.set(new, State::Down, self.now);
         }
         if !self.peers.has_live(old.peer.node) {
-            self.items.bury(old.peer.node, self.now);
+            self.items.mark_down(old.peer.node, self.now);
         }
     }
 
-    fn crown(&mut self, id: Identity) {
+    fn set_current_process(&mut self, id: Identity) {
         let Peer { node, boot, .. } = id.peer;
         if node == self.me.peer.node {
             return;
         }
-        if let Some(boot) = self.items.crown(node, id.bump, boot) {
+        if let Some(boot) = self.items.set_current_process(node, id.bump, boot) {
             self.events.push(Event::ItemsEnded { origin: node, boot });
         }
     }
@@ -338,19 +338,19 @@ impl Engine {
     }
 
     /// Detects suspicions by comparing foca's members with the peer table, because foca sends no notification for them.
-    fn survey(&mut self) {
+    fn scan_suspicions(&mut self) {
         let members = self.swim.foca.iter_membership_state();
-        if members.len() > SURVEYED_ALWAYS && self.now.since(self.swim.surveyed) < SURVEY {
+        if members.len() > ALWAYS_SCAN_MEMBERS && self.now.since(self.swim.last_scan) < SCAN_INTERVAL {
             return;
         }
-        self.swim.surveyed = self.now;
+        self.swim.last_scan = self.now;
         for member in members {
-            survey(&mut self.peers, &mut self.counters, *member.id(), member.state(), self.now);
+            update_suspicion(&mut self.peers, &mut self.counters, *member.id(), member.state(), self.now);
         }
     }
 }
 
-fn survey(peers: &mut Peers, counters: &mut Counters, id: Identity, state: SwimState, now: Moment) {
+fn update_suspicion(peers: &mut Peers, counters: &mut Counters, id: Identity, state: SwimState, now: Moment) {
     match (peers.at(id.peer.addr).map(|row| row.state), state) {
         (Some(State::Alive), SwimState::Suspect) => {
             counters.suspicions += 1;
@@ -364,4 +364,4 @@ fn survey(peers: &mut Peers, counters: &mut Counters, id: Identity, state: SwimS
     }
 }
 
-const _: () = assert!(SMALL <= SURVEYED_ALWAYS, "small clusters see suspicions at once");
+const _: () = assert!(SMALL_CLUSTER_PEERS <= ALWAYS_SCAN_MEMBERS, "small clusters see suspicions at once");

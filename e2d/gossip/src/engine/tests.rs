@@ -15,17 +15,17 @@ fn settings(n: u8) -> Settings {
 fn pair() -> (Engine, Engine) {
     let now = Moment(1_000_000);
     let [mut a, mut b] = [1, 2].map(|n| Engine::new(settings(n), now, n.into()).unwrap());
-    let mut flying = a.handle(now, Input::Seeds(vec![settings(2).addr])).sends;
-    while let Some(send) = flying.pop() {
+    let mut in_flight = a.handle(now, Input::Seeds(vec![settings(2).addr])).sends;
+    while let Some(send) = in_flight.pop() {
         let (to, from) = if send.to == a.me().addr { (&mut a, &b) } else { (&mut b, &a) };
         let input = Input::Datagram { from: from.me().addr, bytes: send.bytes };
-        flying.extend(to.handle(now, input).sends);
+        in_flight.extend(to.handle(now, input).sends);
     }
     assert_eq!([a.peers().count(), b.peers().count()], [1, 1]);
     (a, b)
 }
 
-fn give(to: &mut Engine, from: &mut Engine, payload: &[u8]) -> Output {
+fn deliver(to: &mut Engine, from: &mut Engine, payload: &[u8]) -> Output {
     let bytes = from.sealer.seal(Some(to.me().boot), payload).unwrap().into();
     to.handle(Moment(1_000_001), Input::Stream { bytes })
 }
@@ -44,7 +44,7 @@ fn invalid_settings_are_rejected_with_a_specific_error() {
 #[test]
 fn unknown_message_kind_is_counted_and_ignored() {
     let (mut a, mut b) = pair();
-    let output = give(&mut a, &mut b, &[200, 1, 2, 3]);
+    let output = deliver(&mut a, &mut b, &[200, 1, 2, 3]);
     assert_eq!((output.sends.len(), output.events.len()), (0, 0));
     assert_eq!(a.counters().rejected(Rejection::UnknownKind), 1);
     assert_eq!(a.peers().count(), 1);
@@ -73,7 +73,7 @@ fn member_table_is_bounded() {
             let peer = Peer { node: NodeId(n.into()), boot: BootId(1), addr };
             foca::Member::alive(Identity { peer, bump: 0 })
         });
-        give(&mut a, &mut b, &Message::Members(members.collect()).encode());
+        deliver(&mut a, &mut b, &Message::Members(members.collect()).encode());
     }
     assert!(a.peers().count() <= 4096, "{}", a.peers().count());
     assert!(a.counters().rejected(Rejection::Full) > 0);
@@ -86,7 +86,7 @@ fn response_to_a_huge_pull_is_bounded() {
         a.handle(Moment(1_000_001), Input::Publish { topic, body: vec![0; MAX_ITEM_BYTES].into() });
     }
     let pull = Message::Pull(vec![(NodeId(1), 0); 5_000]).encode();
-    let sent: usize = give(&mut a, &mut b, &pull).sends.iter().map(|send| send.bytes.len()).sum();
+    let sent: usize = deliver(&mut a, &mut b, &pull).sends.iter().map(|send| send.bytes.len()).sum();
     assert!(sent <= 17 * 66 * 1024, "{sent} bytes");
 }
 
@@ -98,7 +98,7 @@ proptest! {
     ) {
         let (mut a, mut b) = pair();
         for (kind, bytes) in payloads {
-            let output = give(&mut a, &mut b, &[vec![kind], bytes].concat());
+            let output = deliver(&mut a, &mut b, &[vec![kind], bytes].concat());
             prop_assert!(output.sends.len() < 100);
         }
         a.handle(Moment(3_000_000), Input::Tick);
@@ -119,11 +119,11 @@ proptest! {
             let member = foca::Member::new(if n == 0 { me } else { other }, n, foca::State::Suspect);
             packet.extend(postcard::to_allocvec(&member).unwrap());
         }
-        give(&mut a, &mut b, &Message::Swim(&packet).encode());
+        deliver(&mut a, &mut b, &Message::Swim(&packet).encode());
         for (at, byte) in flips {
             let at = at.index(packet.len());
             packet[at] = byte;
-            give(&mut a, &mut b, &Message::Swim(&packet).encode());
+            deliver(&mut a, &mut b, &Message::Swim(&packet).encode());
         }
         a.handle(Moment(3_000_000), Input::Tick);
     }
@@ -137,8 +137,8 @@ proptest! {
             version: crate::items::Version { bump, boot: BootId(boot), counter },
         };
         let heads = heads.into_iter().map(head).collect();
-        give(&mut a, &mut b, &Message::Heads(Heads { mask, heads }).encode());
-        give(&mut a, &mut b, &Message::Digest(Digest { items: mask, live: mask }).encode());
+        deliver(&mut a, &mut b, &Message::Heads(Heads { mask, heads }).encode());
+        deliver(&mut a, &mut b, &Message::Digest(Digest { items: mask, live: mask }).encode());
     }
 }
 

@@ -29,15 +29,15 @@ fn hash(head: &Head) -> u64 {
 
 /// The hash of each bucket.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct Sums([u64; BUCKETS]);
+pub(crate) struct BucketHashes([u64; BUCKETS]);
 
-impl Default for Sums {
+impl Default for BucketHashes {
     fn default() -> Self {
         Self([0; BUCKETS])
     }
 }
 
-impl Sums {
+impl BucketHashes {
     /// Adds a head to its bucket's hash, or removes it if it is already included.
     pub(crate) fn toggle(&mut self, head: &Head) {
         self.0[bucket(head.origin)] ^= hash(head);

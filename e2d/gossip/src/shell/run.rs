@@ -1,7 +1,7 @@
 //! The event loop: feeds packets, frames, commands and timers to the engine and applies its output.
 
-use super::view::{Remembered, ShellCounters};
-use super::{Incoming, View, stream};
+use super::view::{EventHistory, TransportCounters};
+use super::{IncomingRequest, View, stream};
 use crate::engine::Engine;
 use crate::event::{Event, Input, Output, Via};
 use crate::identity::Peer;
@@ -23,19 +23,19 @@ use tokio_util::task::TaskTracker;
 const MAX_SENDING: usize = 32;
 
 /// The maximum number of pending outgoing requests.
-const MAX_OPEN: usize = 1024;
+const MAX_PENDING_REQUESTS: usize = 1024;
 
 /// How many queued datagrams are read before timers fire, so that a process that was frozen sees its peers' packets
 /// before it times them out.
-const READ_FIRST: usize = 256;
+const MAX_READS_BEFORE_TICK: usize = 256;
 
-/// The maximum age of the view when there are no events. In large clusters, `LARGE_GAP` is also its minimum age.
-const REFRESH: Duration = Duration::from_secs(2);
-const LARGE: usize = 64;
-const LARGE_GAP: Duration = Duration::from_millis(50);
+/// The maximum age of the view when there are no events. In large clusters, `LARGE_CLUSTER_VIEW_INTERVAL` is also its minimum age.
+const VIEW_REFRESH_INTERVAL: Duration = Duration::from_secs(2);
+const LARGE_CLUSTER_PEERS: usize = 64;
+const LARGE_CLUSTER_VIEW_INTERVAL: Duration = Duration::from_millis(50);
 
 /// How long to wait for a full socket buffer to accept one datagram.
-const SEND_WAIT: Duration = Duration::from_millis(5);
+const SEND_TIMEOUT: Duration = Duration::from_millis(5);
 
 /// A command from a `Gossip` handle to the event loop.
 pub(super) enum Command {
@@ -55,29 +55,29 @@ enum Step {
     Timer,
 }
 
-pub(super) struct Run {
+pub(super) struct EventLoop {
     engine: Engine,
     udp: UdpSocket,
     epoch: Instant,
-    questions: mpsc::Sender<Incoming>,
+    requests: mpsc::Sender<IncomingRequest>,
     view: watch::Sender<Arc<View>>,
     tasks: TaskTracker,
     sending: Arc<Semaphore>,
-    open: BTreeMap<u64, oneshot::Sender<(Peer, Bytes)>>,
-    asked: u64,
-    remembered: Remembered,
-    counters: ShellCounters,
+    pending: BTreeMap<u64, oneshot::Sender<(Peer, Bytes)>>,
+    last_request_id: u64,
+    history: EventHistory,
+    counters: TransportCounters,
     wake_at: Option<Moment>,
-    shown_at: Moment,
-    is_news: bool,
+    view_updated_at: Moment,
+    is_view_stale: bool,
 }
 
-impl Run {
+impl EventLoop {
     pub(super) fn new(
         engine: Engine,
         udp: UdpSocket,
         epoch: Instant,
-        questions: mpsc::Sender<Incoming>,
+        requests: mpsc::Sender<IncomingRequest>,
         view: watch::Sender<Arc<View>>,
         tasks: TaskTracker,
     ) -> Self {
@@ -85,17 +85,17 @@ impl Run {
             engine,
             udp,
             epoch,
-            questions,
+            requests,
             view,
             tasks,
             sending: Arc::new(Semaphore::new(MAX_SENDING)),
-            open: BTreeMap::new(),
-            asked: 0,
-            remembered: Remembered::default(),
-            counters: ShellCounters::default(),
+            pending: BTreeMap::new(),
+            last_request_id: 0,
+            history: EventHistory::default(),
+            counters: TransportCounters::default(),
             wake_at: Some(Moment::default()),
-            shown_at: Moment::default(),
-            is_news: false,
+            view_updated_at: Moment::default(),
+            is_view_stale: false,
         }
     }
 
@@ -114,21 +114,21 @@ impl Run {
                 () = tokio::time::sleep_until(self.next_timer()) => Step::Timer,
             };
             match step {
-                Step::Datagram(Ok((len, from))) => self.take_datagram(from, &buffer[..len]).await,
-                Step::Datagram(Err(error)) => self.note_receive_error(&error).await,
+                Step::Datagram(Ok((len, from))) => self.handle_datagram(from, &buffer[..len]).await,
+                Step::Datagram(Err(error)) => self.handle_receive_error(&error).await,
                 Step::Frame(bytes) => self.feed(Input::Stream { bytes }).await,
                 Step::Command(Some(Command::Leave)) => {
                     self.feed(Input::Leave).await;
                     break;
                 }
-                Step::Command(Some(command)) => self.obey(command).await,
+                Step::Command(Some(command)) => self.handle_command(command).await,
                 Step::Command(None) => break,
-                Step::Timer => self.take_timer(&mut buffer).await,
+                Step::Timer => self.handle_timer(&mut buffer).await,
             }
-            self.show();
+            self.update_view();
         }
-        self.is_news = true;
-        self.show();
+        self.is_view_stale = true;
+        self.update_view();
         tracing::info!(addr = %self.engine.me().addr, "gossip stopped");
     }
 
@@ -137,55 +137,55 @@ impl Run {
     }
 
     fn next_timer(&self) -> tokio::time::Instant {
-        let view_at = self.is_news.then(|| self.shown_at + self.view_gap());
+        let view_at = self.is_view_stale.then(|| self.view_updated_at + self.min_view_interval());
         let first = [self.wake_at, view_at].into_iter().flatten().min();
-        let first = first.unwrap_or(self.shown_at + REFRESH);
+        let first = first.unwrap_or(self.view_updated_at + VIEW_REFRESH_INTERVAL);
         (self.epoch + first.since(Moment::default())).into()
     }
 
-    async fn take_timer(&mut self, buffer: &mut [u8]) {
-        for _ in 0..READ_FIRST {
+    async fn handle_timer(&mut self, buffer: &mut [u8]) {
+        for _ in 0..MAX_READS_BEFORE_TICK {
             match self.udp.try_recv_from(buffer) {
-                Ok((len, from)) => self.take_datagram(from, &buffer[..len]).await,
+                Ok((len, from)) => self.handle_datagram(from, &buffer[..len]).await,
                 Err(_) => break,
             }
         }
         self.feed(Input::Tick).await;
     }
 
-    async fn take_datagram(&mut self, from: SocketAddr, bytes: &[u8]) {
+    async fn handle_datagram(&mut self, from: SocketAddr, bytes: &[u8]) {
         self.feed(Input::Datagram { from, bytes: Bytes::copy_from_slice(bytes) }).await;
     }
 
     /// Some systems report the errors of earlier sends here. They need no action, but a persistent one must not cause a
     /// busy loop.
-    async fn note_receive_error(&mut self, error: &io::Error) {
+    async fn handle_receive_error(&mut self, error: &io::Error) {
         tracing::debug!(%error, "failed to receive gossip datagram");
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
 
-    async fn obey(&mut self, command: Command) {
+    async fn handle_command(&mut self, command: Command) {
         let input = match command {
             Command::Seeds(seeds) => Input::Seeds(seeds),
             Command::Keys(keys) => Input::Keys(keys),
             Command::Publish { topic, body } => {
-                self.is_news = true;
+                self.is_view_stale = true;
                 Input::Publish { topic, body }
             }
             Command::Ask { to, id, body } => Input::Ask { to, id, body },
             Command::Answer { to, id, body } => Input::Answer { to, id, body },
             Command::Leave => Input::Leave,
-            Command::Open { answer, id } => return self.open_question(answer, id),
+            Command::Open { answer, id } => return self.register_request(answer, id),
         };
         self.feed(input).await;
     }
 
-    fn open_question(&mut self, answer: oneshot::Sender<(Peer, Bytes)>, id: oneshot::Sender<Option<u64>>) {
-        self.open.retain(|_, answer| !answer.is_closed());
-        let given = (self.open.len() < MAX_OPEN).then(|| {
-            self.asked += 1;
-            self.open.insert(self.asked, answer);
-            self.asked
+    fn register_request(&mut self, answer: oneshot::Sender<(Peer, Bytes)>, id: oneshot::Sender<Option<u64>>) {
+        self.pending.retain(|_, answer| !answer.is_closed());
+        let given = (self.pending.len() < MAX_PENDING_REQUESTS).then(|| {
+            self.last_request_id += 1;
+            self.pending.insert(self.last_request_id, answer);
+            self.last_request_id
         });
         // This fails only if the requester has given up.
         let _ = id.send(given);
@@ -201,14 +201,14 @@ impl Run {
             }
         }
         for event in events {
-            self.tell(event);
+            self.handle_event(event);
         }
     }
 
     async fn send_datagram(&mut self, to: SocketAddr, bytes: &[u8]) {
         let sent = match self.udp.try_send_to(bytes, to) {
             Err(error) if error.kind() == io::ErrorKind::WouldBlock => {
-                let sending = tokio::time::timeout(SEND_WAIT, self.udp.send_to(bytes, to));
+                let sending = tokio::time::timeout(SEND_TIMEOUT, self.udp.send_to(bytes, to));
                 sending.await.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()))
             }
             sent => sent,
@@ -232,17 +232,17 @@ impl Run {
         });
     }
 
-    fn tell(&mut self, event: Event) {
-        self.remembered.note(&event);
+    fn handle_event(&mut self, event: Event) {
+        self.history.record(&event);
         match event {
             Event::Question { from, id, body } => {
-                if self.questions.try_send(Incoming { from, id, body }).is_err() {
+                if self.requests.try_send(IncomingRequest { from, id, body }).is_err() {
                     self.counters.untaken_questions += 1;
                 }
                 return;
             }
             Event::Answer { from, id, body } => {
-                if let Some(answer) = self.open.remove(&id) {
+                if let Some(answer) = self.pending.remove(&id) {
                     // This fails only if the requester has given up.
                     let _ = answer.send((from, body));
                 }
@@ -267,20 +267,20 @@ impl Run {
             }
             Event::ItemsEnded { origin, boot } => tracing::debug!(%origin, %boot, "dropped a peer's gossip items"),
         }
-        self.is_news = true;
+        self.is_view_stale = true;
     }
 
-    fn view_gap(&self) -> Duration {
-        if self.view.borrow().peers.len() > LARGE { LARGE_GAP } else { Duration::ZERO }
+    fn min_view_interval(&self) -> Duration {
+        if self.view.borrow().peers.len() > LARGE_CLUSTER_PEERS { LARGE_CLUSTER_VIEW_INTERVAL } else { Duration::ZERO }
     }
 
-    fn show(&mut self) {
+    fn update_view(&mut self) {
         let now = self.now();
-        let age = now.since(self.shown_at);
-        if age >= REFRESH || self.is_news && age >= self.view_gap() {
-            self.view.send_replace(Arc::new(self.remembered.view(&self.engine, now, self.counters)));
-            self.shown_at = now;
-            self.is_news = false;
+        let age = now.since(self.view_updated_at);
+        if age >= VIEW_REFRESH_INTERVAL || self.is_view_stale && age >= self.min_view_interval() {
+            self.view.send_replace(Arc::new(self.history.view(&self.engine, now, self.counters)));
+            self.view_updated_at = now;
+            self.is_view_stale = false;
         }
     }
 }

@@ -4,7 +4,7 @@
 //! repairs lost frames.
 
 use crate::packet::MAX_FRAME_BYTES;
-use crate::places::Places;
+use crate::places::ConnectionLimiter;
 use bytes::Bytes;
 use e2d_support::code::Code;
 use std::io;
@@ -21,33 +21,33 @@ const MAX_CONNECTIONS: usize = 128;
 const MAX_PER_ADDRESS: usize = 16;
 
 /// How long a connection may take to transfer its frame, in either direction.
-const DEADLINE: Duration = Duration::from_secs(3);
+const FRAME_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The capacity of the event loop's queue of received frames.
 const MAX_WAITING: usize = 16;
 
 /// The delay after a failed `accept`, for example for lack of file descriptors.
-const PAUSE: Duration = Duration::from_millis(100);
+const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(100);
 
 /// Accepts connections until stopped, and returns the receiver for their frames.
 pub(super) fn accept(listener: TcpListener, tasks: &TaskTracker, stop: &CancellationToken) -> mpsc::Receiver<Bytes> {
     let (frames, arriving) = mpsc::channel(MAX_WAITING);
     let (tasks, stop) = (tasks.clone(), stop.clone());
     tasks.clone().spawn(async move {
-        let places = Places::new(MAX_CONNECTIONS, MAX_PER_ADDRESS);
+        let limiter = ConnectionLimiter::new(MAX_CONNECTIONS, MAX_PER_ADDRESS);
         while let Some(connection) = stop.run_until_cancelled(listener.accept()).await {
             match connection {
                 Ok((stream, from)) => {
-                    let Some(place) = places.take(from.ip()) else { continue };
+                    let Some(permit) = limiter.try_acquire(from.ip()) else { continue };
                     let (frames, stop) = (frames.clone(), stop.clone());
                     tasks.spawn(async move {
-                        let _place = place;
-                        stop.run_until_cancelled(tokio::time::timeout(DEADLINE, receive(stream, frames))).await;
+                        let _permit = permit;
+                        stop.run_until_cancelled(tokio::time::timeout(FRAME_TIMEOUT, receive(stream, frames))).await;
                     });
                 }
                 Err(error) => {
                     tracing::warn!(reason = %Code::GossipAcceptFailed, %error, "failed to accept gossip connection");
-                    stop.run_until_cancelled(tokio::time::sleep(PAUSE)).await;
+                    stop.run_until_cancelled(tokio::time::sleep(ACCEPT_RETRY_DELAY)).await;
                 }
             }
         }
@@ -77,5 +77,5 @@ pub(super) async fn send(to: SocketAddr, frame: Bytes) -> io::Result<()> {
         stream.write_all(&frame).await?;
         stream.shutdown().await
     };
-    tokio::time::timeout(DEADLINE, sending).await?
+    tokio::time::timeout(FRAME_TIMEOUT, sending).await?
 }

@@ -9,7 +9,7 @@ use crate::peers::PeerStatus;
 use e2d_core::time::Moment;
 
 /// How many replacements, and how many clones, the view retains.
-const MAX_REMEMBERED: usize = 64;
+const MAX_HISTORY: usize = 64;
 
 /// The gossip state at one point in time. Missing a view loses nothing, because the next one supersedes it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -29,12 +29,12 @@ pub struct View {
     /// The engine's counters.
     pub counters: Counters,
     /// The transport's counters.
-    pub shell: ShellCounters,
+    pub shell: TransportCounters,
 }
 
 /// What the transport has dropped since it started.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct ShellCounters {
+pub struct TransportCounters {
     /// Datagrams that the operating system did not accept.
     pub unsent_datagrams: u64,
     /// Frames dropped because too many outgoing connections were open.
@@ -53,32 +53,32 @@ impl View {
             replaced: Vec::new(),
             cloned: Vec::new(),
             counters: engine.counters().clone(),
-            shell: ShellCounters::default(),
+            shell: TransportCounters::default(),
         }
     }
 }
 
 /// Retains one-time events so that later views include them.
 #[derive(Default)]
-pub(super) struct Remembered {
+pub(super) struct EventHistory {
     replaced: Vec<(Peer, Peer)>,
     cloned: Vec<(Peer, Peer)>,
 }
 
-impl Remembered {
-    pub(super) fn note(&mut self, event: &Event) {
+impl EventHistory {
+    pub(super) fn record(&mut self, event: &Event) {
         let (list, pair) = match event {
             Event::Replaced { old, new } => (&mut self.replaced, (*old, *new)),
             Event::Cloned { one, other } => (&mut self.cloned, (*one, *other)),
             _ => return,
         };
-        if list.len() == MAX_REMEMBERED {
+        if list.len() == MAX_HISTORY {
             list.remove(0);
         }
         list.push(pair);
     }
 
-    pub(super) fn view(&self, engine: &Engine, now: Moment, shell: ShellCounters) -> View {
+    pub(super) fn view(&self, engine: &Engine, now: Moment, shell: TransportCounters) -> View {
         View { replaced: self.replaced.clone(), cloned: self.cloned.clone(), shell, ..View::of(engine, now) }
     }
 }

@@ -19,7 +19,7 @@ fn head() -> Head {
 fn messages() -> Vec<(Message<'static>, &'static str)> {
     let addr: SocketAddr = "[2001:db8::1]:7980".parse().unwrap();
     let challenge = Challenge { number: 0x0807_0605_0403_0201, addr };
-    let word = Word { head: head(), gone_for_secs: 5, body: Blob(b"body") };
+    let item = WireItem { head: head(), gone_for_secs: 5, body: Blob(b"body") };
     let exchange = Exchange { id: 9, body: Blob(b"body") };
     let member = foca::Member::new(identity(), 7, foca::State::Suspect);
     let reply = HelloReply { echo: Some(challenge), challenge: None, from: identity(), exceed: Some(4) };
@@ -33,9 +33,9 @@ fn messages() -> Vec<(Message<'static>, &'static str)> {
             "020181848ca0d0c0c183080120010db8000000000000000000000001ac3e00888e98a8c0e08081019222000a010203ac3e030104",
         ),
         (Message::Swim(b"swim"), "037377696d"),
-        (Message::Words(Words { hot: true, words: vec![word] }), "04010121020131ac020504626f6479"),
+        (Message::Items(ItemBatch { hot: true, words: vec![item] }), "04010121020131ac020504626f6479"),
         (Message::Digest(Digest { items: 0x41, live: 0x42 }), "054142"),
-        (Message::Sums(Blob(b"sums")), "060473756d73"),
+        (Message::BucketHashes(Blob(b"sums")), "060473756d73"),
         (Message::Heads(Heads { mask: 0x80, heads: vec![head()] }), "0780010121020131ac02"),
         (Message::Pull(vec![(NodeId(0x21), 2)]), "08012102"),
         (Message::Question(exchange), "090904626f6479"),
@@ -86,9 +86,9 @@ fn newer_releases_can_add_message_kinds_and_fields() {
         assert_eq!(Message::decode(&longer), Ok(message));
     }
     for kind in [0, 12, 255] {
-        assert_eq!(Message::decode(&[kind, 1, 2]), Err(Unreadable::UnknownKind));
+        assert_eq!(Message::decode(&[kind, 1, 2]), Err(DecodeError::UnknownKind));
     }
-    assert_eq!(Message::decode(&[]), Err(Unreadable::Malformed));
+    assert_eq!(Message::decode(&[]), Err(DecodeError::Malformed));
 }
 
 proptest! {

@@ -13,7 +13,7 @@ struct Chaos {
     world: World,
     size: u32,
     frozen: BTreeSet<u32>,
-    said: u32,
+    publish_count: u32,
     last: BTreeMap<u32, String>,
     disks: u64,
     nodes: BTreeMap<u32, u64>,
@@ -22,11 +22,11 @@ struct Chaos {
 impl Chaos {
     fn new(seed: u64) -> Self {
         let mut world = World::new(seed);
-        world.tape = Some(Vec::new());
+        world.capture = Some(Vec::new());
         let size = 3 + world.random(4) as u32;
         let nodes = (0..size).map(|n| (n, u64::from(n) + 1)).collect();
         let mut chaos =
-            Self { world, size, frozen: BTreeSet::new(), said: 0, last: BTreeMap::new(), disks: 100, nodes };
+            Self { world, size, frozen: BTreeSet::new(), publish_count: 0, last: BTreeMap::new(), disks: 100, nodes };
         for n in 0..size {
             chaos.restart(n);
         }
@@ -39,14 +39,14 @@ impl Chaos {
         let seeds = [(n + 1) % self.size, (n + 2) % self.size];
         self.world.start_as(n, self.nodes[&n], &ring(1, None), &seeds);
         self.last.remove(&n);
-        self.speak(n);
+        self.publish(n);
     }
 
-    fn speak(&mut self, n: u32) {
-        self.said += 1;
-        let words = format!("{n} says {}", self.said);
-        self.world.publish(n, 0, &words);
-        self.last.insert(n, words);
+    fn publish(&mut self, n: u32) {
+        self.publish_count += 1;
+        let body = format!("{n} says {}", self.publish_count);
+        self.world.publish(n, 0, &body);
+        self.last.insert(n, body);
     }
 
     fn one_fault(&mut self) {
@@ -63,23 +63,23 @@ impl Chaos {
             3 if self.world.is_running(n) && self.frozen.insert(n) => self.world.freeze(n),
             4 => self.thaw(n),
             5 if n != m => self.world.cut(n, m),
-            6 => self.world.part(&[n], &(0..self.size).filter(|other| *other != n).collect::<Vec<_>>()),
+            6 => self.world.partition(&[n], &(0..self.size).filter(|other| *other != n).collect::<Vec<_>>()),
             7 => self.world.heal(),
             8 => self.replay(),
             9 => self.world.loss = self.world.random(4) as f64 / 10.0,
-            _ if self.world.is_running(n) && !self.frozen.contains(&n) => self.speak(n),
+            _ if self.world.is_running(n) && !self.frozen.contains(&n) => self.publish(n),
             _ => {}
         }
     }
 
     /// Replays 100 random captured packets, as an attacker could.
     fn replay(&mut self) {
-        let tape = self.world.take_tape();
+        let tape = self.world.take_capture();
         for _ in 0..100 {
             let at = self.world.random(tape.len() as u64) as usize;
-            self.world.carry(tape[at].clone());
+            self.world.transmit(tape[at].clone());
         }
-        self.world.tape = Some(tape);
+        self.world.capture = Some(tape);
     }
 
     fn thaw(&mut self, n: u32) {
@@ -110,32 +110,32 @@ fn membership_and_items_converge_after_random_faults() {
             chaos.one_fault();
         }
         chaos.end_of_faults();
-        chaos.world.until(&format!("seed {seed}: together"), SECOND * 5, World::is_whole);
+        chaos.world.until(&format!("seed {seed}: together"), SECOND * 5, World::is_converged);
         let (nodes, last) = (chaos.nodes.clone(), chaos.last.clone());
         chaos.world.until(&format!("seed {seed}: agreement"), SECOND * 3, |world| {
-            last.iter().all(|(n, words)| world.all_have(nodes[n], 0, words))
+            last.iter().all(|(n, body)| world.all_have(nodes[n], 0, body))
         });
-        check_what_was_told(&chaos.world, seed);
+        assert_items_reported_in_order(&chaos.world, seed);
         let machines = 0..chaos.size;
         assert!(machines.clone().all(|n| chaos.world.engine(n).counters().rejected(Rejection::Forged) == 0));
         chaos.world.run(SECOND * 20);
-        assert!(chaos.world.is_whole(), "seed {seed}: and stay together");
+        assert!(chaos.world.is_converged(), "seed {seed}: and stay together");
     }
 }
 
 /// Asserts that no node reports a process's items out of order. An item may be reported again only when its origin
 /// confirms it, or after it was dropped.
-fn check_what_was_told(world: &World, seed: u64) {
-    let mut told: BTreeMap<(BootId, NodeId, BootId), (u64, bool)> = BTreeMap::new();
+fn assert_items_reported_in_order(world: &World, seed: u64) {
+    let mut reported: BTreeMap<(BootId, NodeId, BootId), (u64, bool)> = BTreeMap::new();
     for seen in &world.seen {
         match &seen.event {
             Event::Item { origin, boot, counter, direct, .. } => {
-                let before = told.insert((seen.boot, *origin, *boot), (*counter, *direct));
+                let before = reported.insert((seen.boot, *origin, *boot), (*counter, *direct));
                 let is_later = before.is_none_or(|last| *counter > last.0 || (*counter, *direct) == (last.0, true));
                 assert!(is_later, "seed {seed}: {seen:?} after {before:?}");
             }
             Event::ItemsEnded { origin, boot } => {
-                told.remove(&(seen.boot, *origin, *boot));
+                reported.remove(&(seen.boot, *origin, *boot));
             }
             _ => {}
         }

@@ -9,12 +9,12 @@ use std::time::Duration;
 const SECOND: Duration = Duration::from_secs(1);
 const ALL: [u32; 3] = [0, 1, 2];
 
-fn three(seed: u64) -> World {
+fn three_node_cluster(seed: u64) -> World {
     let mut world = World::new(seed);
     for n in ALL {
         world.start(n, &ALL);
     }
-    world.until("birth", SECOND, World::is_whole);
+    world.until("birth", SECOND, World::is_converged);
     let pause = millis(world.random(5_000));
     world.run(pause);
     world
@@ -27,12 +27,12 @@ fn replaced(world: &World, viewer: u32, old: Peer, new: Peer) -> usize {
 #[test]
 fn restarted_process_supersedes_the_old_one_immediately() {
     for seed in 0..20 {
-        let mut world = three(seed);
+        let mut world = three_node_cluster(seed);
         for _ in 0..5 {
             let old = world.engine(2).me();
             let new = world.start(2, &ALL);
             assert_eq!((old.node, old.addr), (new.node, new.addr));
-            world.until("restart seen", millis(100), World::is_whole);
+            world.until("restart seen", millis(100), World::is_converged);
             assert_eq!([replaced(&world, 0, old, new), replaced(&world, 1, old, new)], [1, 1]);
             let renewals = world.engine(2).counters().renewals;
             assert!(renewals <= 1, "it was told which bump to exceed, and did not climb there: {renewals}");
@@ -44,10 +44,10 @@ fn restarted_process_supersedes_the_old_one_immediately() {
 #[test]
 fn replacement_at_the_same_address_is_recognized_immediately() {
     for seed in 0..20 {
-        let mut world = three(seed);
+        let mut world = three_node_cluster(seed);
         let old = world.engine(2).me();
         let new = world.start_as(2, 77 + seed, &ring(1, None), &ALL);
-        world.until("successor seen", millis(100), World::is_whole);
+        world.until("successor seen", millis(100), World::is_converged);
         assert_eq!([replaced(&world, 0, old, new), replaced(&world, 1, old, new)], [1, 1]);
         world.until("a direct answer from its address", millis(100), |w| {
             [0, 1].iter().all(|n| w.engine(*n).peers().any(|s| s.peer == new && s.last_heard.is_some()))
@@ -58,18 +58,18 @@ fn replacement_at_the_same_address_is_recognized_immediately() {
 #[test]
 fn restarted_process_without_seeds_is_found_within_a_second() {
     for seed in 0..20 {
-        let mut world = three(seed);
+        let mut world = three_node_cluster(seed);
         for n in ALL {
-            world.give(n, Input::Seeds(vec![]));
+            world.send_input(n, Input::Seeds(vec![]));
         }
         world.start(2, &[]);
-        world.until("found", SECOND, World::is_whole);
+        world.until("found", SECOND, World::is_converged);
     }
 }
 
 #[test]
 fn long_dead_node_rejoins_immediately() {
-    let mut world = three(4);
+    let mut world = three_node_cluster(4);
     world.kill(2);
     world.run(SECOND * 700);
     let new = world.start(2, &ALL);
@@ -81,28 +81,28 @@ fn long_dead_node_rejoins_immediately() {
 #[test]
 fn bump_known_to_only_some_peers_is_still_exceeded() {
     for seed in 0..20 {
-        let mut world = three(seed);
+        let mut world = three_node_cluster(seed);
         for _ in 0..4 {
             world.start(2, &ALL);
-            world.until("restart seen", millis(100), World::is_whole);
+            world.until("restart seen", millis(100), World::is_converged);
         }
         world.kill(2);
-        world.part(&[1], &[0, 2]);
+        world.partition(&[1], &[0, 2]);
         world.start(0, &[2]);
         let new = world.start(2, &[0]);
         world.publish(2, 0, "fresh");
         world.until("two", SECOND, |w| w.sees(0, new));
-        world.until("its word", millis(20), |w| w.word(0, 3, 0).as_deref() == Some("fresh"));
+        world.until("its word", millis(20), |w| w.item_body(0, 3, 0).as_deref() == Some("fresh"));
         world.heal();
-        world.give(1, Input::Seeds(vec![addr(0)]));
-        world.until("three", SECOND * 5, World::is_whole);
+        world.send_input(1, Input::Seeds(vec![addr(0)]));
+        world.until("three", SECOND * 5, World::is_converged);
         world.until("the fresh word", SECOND * 2, |w| w.all_have(3, 0, "fresh"));
     }
 }
 
 #[test]
 fn node_that_changes_address_is_not_reported_as_a_clone() {
-    let mut world = three(6);
+    let mut world = three_node_cluster(6);
     let old = world.engine(2).me();
     world.publish(2, 0, "here");
     world.run(millis(100));
@@ -115,13 +115,13 @@ fn node_that_changes_address_is_not_reported_as_a_clone() {
     assert_eq!(world.times(0, |event| matches!(event, Event::Cloned { .. })), []);
     assert_eq!(old.node, new.node);
     world.run(SECOND * 900);
-    assert_eq!(world.word(0, 3, 0).as_deref(), Some("there"), "its word outlives its old address");
+    assert_eq!(world.item_body(0, 3, 0).as_deref(), Some("there"), "its word outlives its old address");
 }
 
 #[test]
 fn clone_is_reported_by_all_nodes_without_runaway_bumps() {
     for seed in 0..5 {
-        let mut world = three(seed);
+        let mut world = three_node_cluster(seed);
         world.start_as(3, 3, &ring(1, None), &ALL);
         world.publish(2, 0, "one");
         world.publish(3, 0, "other");
@@ -130,7 +130,7 @@ fn clone_is_reported_by_all_nodes_without_runaway_bumps() {
             let cloned = world.times(n, |event| matches!(event, Event::Cloned { .. }));
             assert!(!cloned.is_empty() && cloned.len() <= 2, "{n} told {cloned:?}");
         }
-        assert!(world.is_whole(), "both are visible");
+        assert!(world.is_converged(), "both are visible");
         let renewals = world.engine(2).counters().renewals + world.engine(3).counters().renewals;
         assert!(renewals <= 40, "{renewals} renewals in a minute");
         assert!(world.packets < 20_000, "{} packets", world.packets);
@@ -140,22 +140,22 @@ fn clone_is_reported_by_all_nodes_without_runaway_bumps() {
 /// A process can replace another only by responding at its address. Merely advertising the address is not enough.
 #[test]
 fn advertising_another_nodes_address_does_not_displace_it() {
-    let mut world = three(8);
+    let mut world = three_node_cluster(8);
     let real = world.engine(2).me();
     // The other nodes also have the impostor's real address as a seed, and it has theirs.
-    let liar = world.start_advertising(9, addr(2), 99, &ring(1, None), &ALL);
+    let impostor = world.start_advertising(9, addr(2), 99, &ring(1, None), &ALL);
     world.alias(8, 2);
     for n in ALL {
-        world.give(n, Input::Seeds([0, 1, 2, 8, 9].map(addr).to_vec()));
+        world.send_input(n, Input::Seeds([0, 1, 2, 8, 9].map(addr).to_vec()));
     }
-    world.give(9, Input::Seeds([0, 1, 8].map(addr).to_vec()));
+    world.send_input(9, Input::Seeds([0, 1, 8].map(addr).to_vec()));
     world.run(SECOND * 30);
     for n in [0, 1] {
-        assert!(world.sees(n, real) && !world.sees(n, liar));
+        assert!(world.sees(n, real) && !world.sees(n, impostor));
         assert_eq!(world.times(n, |e| matches!(e, Event::Replaced { .. } | Event::Down(_))), []);
     }
     assert!(world.engine(2).counters().rejected(Rejection::AddressClash) > 0, "and it can be seen");
-    world.give(0, Input::Ask { to: addr(2), id: 1, body: Bytes::new() });
+    world.send_input(0, Input::Ask { to: addr(2), id: 1, body: Bytes::new() });
     world.run(millis(50));
     assert_eq!(world.times(2, |event| matches!(event, Event::Question { .. })).len(), 1, "the real one is asked");
 }

@@ -14,19 +14,19 @@ fn cluster(seed: u64, size: u32) -> World {
     for n in &all {
         world.start(*n, &all);
     }
-    world.until("birth", SECOND, World::is_whole);
+    world.until("birth", SECOND, World::is_converged);
     world
 }
 
 #[test]
 fn item_reaches_five_nodes_in_one_hop() {
     let mut world = cluster(1, 5);
-    for word in ["one", "two", "three"] {
-        world.publish(3, 1, word);
-        world.until("one trip", millis(2), |w| w.all_have(4, 1, word));
+    for body in ["one", "two", "three"] {
+        world.publish(3, 1, body);
+        world.until("one trip", millis(2), |w| w.all_have(4, 1, body));
     }
-    let told = world.times(0, |event| matches!(event, Event::Item { direct: true, .. }));
-    assert_eq!(told.len(), 3, "each once, by the origin itself");
+    let reported = world.times(0, |event| matches!(event, Event::Item { direct: true, .. }));
+    assert_eq!(reported.len(), 3, "each once, by the origin itself");
 }
 
 #[test]
@@ -64,7 +64,7 @@ fn joining_node_receives_all_items_including_large_ones() {
 #[test]
 fn oversized_item_and_ninth_topic_are_refused() {
     let mut world = cluster(3, 1);
-    world.give(0, Input::Publish { topic: 0, body: Bytes::from(vec![0; MAX_ITEM_BYTES + 1]) });
+    world.send_input(0, Input::Publish { topic: 0, body: Bytes::from(vec![0; MAX_ITEM_BYTES + 1]) });
     for topic in 0..9 {
         world.publish(0, topic, "word");
     }
@@ -86,15 +86,15 @@ fn items_of_a_process_are_dropped_when_its_restart_is_seen() {
     let new = world.start(2, &[0, 1]);
     world.until("seen", millis(100), |w| w.sees(0, new) && w.sees(1, new));
     for n in 0..2 {
-        assert_eq!((world.word(n, 3, 0), world.word(n, 3, 1)), (None, None));
+        assert_eq!((world.item_body(n, 3, 0), world.item_body(n, 3, 1)), (None, None));
         let ended = world.times(n, |e| *e == Event::ItemsEnded { origin: old.node, boot: old.boot });
         assert_eq!(ended.len(), 1);
     }
-    world.until("whole", millis(100), World::is_whole);
+    world.until("whole", millis(100), World::is_converged);
     world.publish(2, 0, "starting");
     world.until("new word", millis(10), |w| w.all_have(3, 0, "starting"));
     world.run(SECOND * 30);
-    assert_eq!(world.word(0, 3, 1), None, "the old word does not come back");
+    assert_eq!(world.item_body(0, 3, 1), None, "the old word does not come back");
 }
 
 #[test]
@@ -104,24 +104,24 @@ fn stale_item_never_overrides_a_newer_one() {
         world.publish(0, 0, "old");
         world.run(SECOND);
         // Two nodes miss the update, which comes from the same or a restarted process, and keep offering the old item.
-        world.part(&[0, 1], &[2, 3]);
+        world.partition(&[0, 1], &[2, 3]);
         if seed % 2 == 0 {
             world.start(0, &[1]);
         }
         world.publish(0, 0, "fresh");
         world.run(SECOND * 2);
-        assert_eq!(world.word(2, 1, 0).as_deref(), Some("old"));
+        assert_eq!(world.item_body(2, 1, 0).as_deref(), Some("old"));
         world.heal();
         world.start(4, &[1, 2, 3]);
         world.until("fresh for all", SECOND * 6, |w| w.all_have(1, 0, "fresh"));
-        let told = world.seen.iter().filter(|seen| seen.by == crate::world::addr(1));
-        let words: Vec<&Bytes> = told
+        let events = world.seen.iter().filter(|seen| seen.by == crate::world::addr(1));
+        let bodies: Vec<&Bytes> = events
             .filter_map(|seen| match &seen.event {
                 Event::Item { origin: NodeId(1), body, .. } => Some(body),
                 _ => None,
             })
             .collect();
-        assert_eq!(words, ["old", "fresh"], "node 1 was told each once and in order");
+        assert_eq!(bodies, ["old", "fresh"], "node 1 was told each once and in order");
     }
 }
 
@@ -139,10 +139,10 @@ fn items_of_a_dead_node_expire_permanently_after_ten_minutes() {
     assert!(world.all_have(3, 0, "last words"));
     world.start(3, &[0, 1]);
     world.until("told late", SECOND * 2, |w| w.all_have(3, 0, "last words"));
-    world.until("dropped", SECOND * 30, |w| [0, 1, 3].iter().all(|n| w.word(*n, 3, 0).is_none()));
+    world.until("dropped", SECOND * 30, |w| [0, 1, 3].iter().all(|n| w.item_body(*n, 3, 0).is_none()));
     for _ in 0..60 {
         world.run(SECOND * 10);
-        assert!([0, 1, 3].iter().all(|n| world.word(*n, 3, 0).is_none()));
+        assert!([0, 1, 3].iter().all(|n| world.item_body(*n, 3, 0).is_none()));
     }
 }
 
@@ -153,14 +153,14 @@ fn large_cluster_forwards_items_instead_of_broadcasting() {
     for n in 0..size {
         world.start_as(n, u64::from(n) + 1, &ring(1, None), &[0, 1]);
     }
-    world.until("birth", SECOND * 60, World::is_whole);
+    world.until("birth", SECOND * 60, World::is_converged);
     world.run(SECOND * 30);
     let before = world.engine(7).counters().packets_out;
     world.publish(7, 0, "news");
     let by_origin = world.engine(7).counters().packets_out - before;
     assert!(by_origin <= 4, "{by_origin} packets by the origin");
     world.run(millis(50));
-    let informed = (0..size).filter(|n| world.word(*n, 8, 0).is_some()).count();
+    let informed = (0..size).filter(|n| world.item_body(*n, 8, 0).is_some()).count();
     assert!(informed >= 54, "{informed} of {size} after a few trips");
     world.until("all", SECOND * 5, |w| w.all_have(8, 0, "news"));
 }

@@ -11,7 +11,7 @@ fn cluster(world: &mut World, size: u32) -> Vec<u32> {
     for n in &all {
         world.start(*n, &all);
     }
-    world.until("birth", SECOND, World::is_whole);
+    world.until("birth", SECOND, World::is_converged);
     all
 }
 
@@ -28,7 +28,7 @@ fn three_nodes_converge_within_300_ms_of_the_last_start() {
                 let pause = millis(world.random(3_000));
                 world.run(if n == 2 { Duration::ZERO } else { pause });
             }
-            world.until("all three up", millis(300), World::is_whole);
+            world.until("all three up", millis(300), World::is_converged);
         }
     }
 }
@@ -55,10 +55,10 @@ fn failure_detected_by_one_node_reaches_all_immediately() {
         cluster(&mut world, 5);
         world.kill(0);
         world.until("death", SECOND * 10, |w| (1..5).all(|n| w.state(n, 0) == Some(State::Down)));
-        let told = (1..5).flat_map(|n| world.times(n, |event| matches!(event, Event::Down(_))));
-        let told: Vec<Duration> = told.collect();
-        let spread = told.iter().max().unwrap().abs_diff(*told.iter().min().unwrap());
-        assert!(told.len() == 4 && spread < millis(10), "seed {seed}: {told:?}");
+        let down_times = (1..5).flat_map(|n| world.times(n, |event| matches!(event, Event::Down(_))));
+        let down_times: Vec<Duration> = down_times.collect();
+        let spread = down_times.iter().max().unwrap().abs_diff(*down_times.iter().min().unwrap());
+        assert!(down_times.len() == 4 && spread < millis(10), "seed {seed}: {down_times:?}");
     }
 }
 
@@ -91,7 +91,7 @@ fn frozen_node_rejoins_automatically_and_marks_no_peer_down() {
         world.thaw(1);
         world.until("back", SECOND, |w| [0, 2].iter().all(|n| w.sees(*n, frozen)));
         world.run(SECOND * 5);
-        assert!(world.is_whole());
+        assert!(world.is_converged());
         assert_eq!(world.times(1, |event| matches!(event, Event::Down(_))), [], "it slept, not they");
         assert_eq!(world.engine(0).counters().false_deaths, 1);
         assert_eq!(world.engine(1).counters().freezes, 1);
@@ -116,7 +116,7 @@ fn suspicion_timeout_excludes_the_time_spent_frozen() {
         world.heal();
         world.thaw(1);
         world.run(SECOND * 10);
-        assert!(world.is_whole());
+        assert!(world.is_converged());
         assert_eq!(world.times(1, |event| matches!(event, Event::Down(_))), [], "seed {seed}");
     }
 }
@@ -137,7 +137,7 @@ fn frozen_node_is_marked_alive_soon_after_it_thaws() {
             world.run(pause);
         }
         world.run(SECOND * 5);
-        assert!(world.is_whole());
+        assert!(world.is_converged());
         let longest = world.longest_false_death();
         assert!(longest > SECOND && longest < SECOND * 6, "seed {seed}: {longest:?}");
     }
@@ -150,16 +150,16 @@ fn healed_partition_merges_within_seconds_with_or_without_seeds() {
             let mut world = World::new(seed);
             let all = cluster(&mut world, 5);
             for n in all {
-                world.give(n, Input::Seeds(seeds.clone()));
+                world.send_input(n, Input::Seeds(seeds.clone()));
             }
-            world.part(&[0, 1], &[2, 3, 4]);
+            world.partition(&[0, 1], &[2, 3, 4]);
             world.until("parted", SECOND * 10, |w| {
                 (0..2).all(|n| (2..5).all(|m| w.state(n, m) == Some(State::Down) && w.state(m, n) == Some(State::Down)))
             });
             let pause = SECOND * (1 + world.random(600) as u32);
             world.run(pause);
             world.heal();
-            world.until("merged", SECOND * 5, World::is_whole);
+            world.until("merged", SECOND * 5, World::is_converged);
         }
     }
 }
@@ -168,12 +168,12 @@ fn healed_partition_merges_within_seconds_with_or_without_seeds() {
 fn fully_partitioned_cluster_merges_after_healing() {
     let mut world = World::new(1);
     cluster(&mut world, 3);
-    world.part(&[0], &[1, 2]);
-    world.part(&[1], &[2]);
+    world.partition(&[0], &[1, 2]);
+    world.partition(&[1], &[2]);
     world.run(SECOND * 60);
     assert!((0..3).all(|n| (0..3).filter(|m| *m != n).all(|m| world.state(n, m) == Some(State::Down))));
     world.heal();
-    world.until("together", SECOND * 5, World::is_whole);
+    world.until("together", SECOND * 5, World::is_converged);
 }
 
 #[test]
@@ -198,7 +198,7 @@ fn node_partitioned_right_after_a_renewal_still_detects_failures() {
     world.run(SECOND * 5);
     world.thaw(1);
     world.until("renewed", SECOND, |w| w.engine(1).counters().renewals == 1);
-    world.part(&[1], &[0, 2]);
+    world.partition(&[1], &[0, 2]);
     world.until("noticed", SECOND * 10, |w| [0, 2].iter().all(|n| w.state(1, *n) == Some(State::Down)));
 }
 
@@ -206,7 +206,7 @@ fn node_partitioned_right_after_a_renewal_still_detects_failures() {
 fn leaving_node_is_marked_down_immediately() {
     let mut world = World::new(5);
     cluster(&mut world, 5);
-    world.give(2, Input::Leave);
+    world.send_input(2, Input::Leave);
     world.until("told", millis(10), |w| [0, 1, 3, 4].iter().all(|n| w.state(*n, 2) == Some(State::Down)));
     world.run(SECOND * 30);
     let sent = world.engine(2).counters().packets_out;
@@ -227,7 +227,7 @@ fn simulation_is_deterministic_for_a_seed() {
         }
         world.run(SECOND * 10);
         world.kill(3);
-        world.part(&[0, 1, 2], &[4, 5, 6]);
+        world.partition(&[0, 1, 2], &[4, 5, 6]);
         world.run(SECOND * 10);
         world.heal();
         world.start(3, &[0, 1]);

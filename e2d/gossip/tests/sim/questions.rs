@@ -8,10 +8,10 @@ use std::time::Duration;
 const SECOND: Duration = Duration::from_secs(1);
 
 fn ask(world: &mut World, from: u32, to: u32, id: u64, body: &[u8]) {
-    world.give(from, Input::Ask { to: addr(to), id, body: Bytes::copy_from_slice(body) });
+    world.send_input(from, Input::Ask { to: addr(to), id, body: Bytes::copy_from_slice(body) });
 }
 
-fn questions(world: &World, at: u32) -> Vec<(Peer, u64, Bytes)> {
+fn requests_received(world: &World, at: u32) -> Vec<(Peer, u64, Bytes)> {
     let at_it = world.seen.iter().filter(|seen| seen.by == addr(at));
     let question = |event: &Event| match event {
         Event::Question { from, id, body } => Some((*from, *id, body.clone())),
@@ -27,10 +27,10 @@ fn request_reaches_a_non_member() {
     let other = world.start(1, &[]);
     for (id, size) in [(1, 3), (2, 64 * 1024)] {
         ask(&mut world, 0, 1, id, &vec![b'q'; size]);
-        world.until("question", millis(50), |w| questions(w, 1).len() as u64 == id);
-        let (from, got, body) = questions(&world, 1).pop().unwrap();
+        world.until("question", millis(50), |w| requests_received(w, 1).len() as u64 == id);
+        let (from, got, body) = requests_received(&world, 1).pop().unwrap();
         assert_eq!((from, got, body.len()), (asker, id, size));
-        world.give(1, Input::Answer { to: from, id, body: Bytes::from(vec![b'a'; size]) });
+        world.send_input(1, Input::Answer { to: from, id, body: Bytes::from(vec![b'a'; size]) });
         world.until("answer", millis(50), |w| {
             let body = Bytes::from(vec![b'a'; size]);
             w.seen.iter().any(|seen| seen.event == Event::Answer { from: other, id, body: body.clone() })
@@ -45,13 +45,13 @@ fn retried_request_reaches_a_restarted_process() {
         world.start(0, &[]);
         world.start(1, &[]);
         ask(&mut world, 0, 1, 1, b"who");
-        world.until("first", millis(50), |w| questions(w, 1).len() == 1);
+        world.until("first", millis(50), |w| requests_received(w, 1).len() == 1);
         world.run(SECOND);
         world.start(1, &[]);
         ask(&mut world, 0, 1, 2, b"who");
         world.run(millis(50));
         ask(&mut world, 0, 1, 3, b"who");
-        world.until("again", millis(50), |w| questions(w, 1).iter().any(|(_, id, _)| *id == 3));
+        world.until("again", millis(50), |w| requests_received(w, 1).iter().any(|(_, id, _)| *id == 3));
     }
 }
 
@@ -62,7 +62,7 @@ fn request_is_queued_for_a_starting_process() {
     ask(&mut world, 0, 1, 1, b"there?");
     world.run(SECOND);
     world.start(1, &[]);
-    world.until("question", millis(500), |w| questions(w, 1).len() == 1);
+    world.until("question", millis(500), |w| requests_received(w, 1).len() == 1);
 }
 
 #[test]
@@ -85,7 +85,7 @@ fn seed_that_advertises_a_different_address_is_reachable() {
         let asker = world.start(0, &[9]);
         world.until("found", millis(300), |w| w.sees(0, other) && w.sees(1, asker));
         ask(&mut world, 0, 9, 1, b"there?");
-        world.until("question", millis(50), |w| questions(w, 1).len() == 1);
+        world.until("question", millis(50), |w| requests_received(w, 1).len() == 1);
         let before = world.packets;
         world.run(SECOND * 10);
         assert!(world.packets - before < 300, "the seed is not asked on and on: {} packets", world.packets - before);

@@ -48,7 +48,7 @@ struct Process {
     frozen: Option<Vec<Packet>>,
 }
 
-enum Happening {
+enum SimEvent {
     Arrival(Packet),
     Wake(SocketAddr),
 }
@@ -66,7 +66,7 @@ pub struct Seen {
 pub struct World {
     now: u64,
     seq: u64,
-    queue: BTreeMap<(u64, u64), Happening>,
+    queue: BTreeMap<(u64, u64), SimEvent>,
     processes: BTreeMap<SocketAddr, Process>,
     cuts: BTreeSet<(SocketAddr, SocketAddr)>,
     /// Extra addresses at which a machine is reachable, mapped to its advertised address.
@@ -78,13 +78,13 @@ pub struct World {
     pub latency: std::ops::Range<u64>,
     pub timing: Timing,
     /// If `Some`, every packet sent is appended here.
-    pub tape: Option<Vec<Packet>>,
+    pub capture: Option<Vec<Packet>>,
     pub seen: Vec<Seen>,
     /// Whether events are recorded in `seen`.
     pub keep_seen: bool,
     pub packets: u64,
     pub bytes: u64,
-    pub happenings: u64,
+    pub steps: u64,
     trace: DefaultHasher,
 }
 
@@ -101,12 +101,12 @@ impl World {
             loss: 0.0,
             latency: 200..2_000,
             timing: Timing::default(),
-            tape: None,
+            capture: None,
             seen: Vec::new(),
             keep_seen: true,
             packets: 0,
             bytes: 0,
-            happenings: 0,
+            steps: 0,
             trace: DefaultHasher::new(),
         }
     }
@@ -144,7 +144,7 @@ impl World {
         let seed = self.rng.next_u64();
         let engine = Engine::new(settings, Moment(self.now + clock_ahead), seed).unwrap();
         self.processes.insert(addr(n), Process { engine, clock_ahead, wake: None, frozen: None });
-        self.give(n, Input::Seeds(seeds.iter().map(|n| addr(*n)).collect()));
+        self.send_input(n, Input::Seeds(seeds.iter().map(|n| addr(*n)).collect()));
         peer
     }
 
@@ -167,7 +167,7 @@ impl World {
         for packet in late {
             self.arrive(packet);
         }
-        self.give(n, Input::Tick);
+        self.send_input(n, Input::Tick);
     }
 
     /// Cuts a link in one direction.
@@ -176,7 +176,7 @@ impl World {
     }
 
     /// Cuts both directions between all of `left` and all of `right`.
-    pub fn part(&mut self, left: &[u32], right: &[u32]) {
+    pub fn partition(&mut self, left: &[u32], right: &[u32]) {
         for (l, r) in left.iter().flat_map(|l| right.iter().map(move |r| (*l, *r))) {
             self.cut(l, r);
             self.cut(r, l);
@@ -201,16 +201,16 @@ impl World {
     }
 
     pub fn publish(&mut self, n: u32, topic: u8, body: &str) {
-        self.give(n, Input::Publish { topic, body: Bytes::copy_from_slice(body.as_bytes()) });
+        self.send_input(n, Input::Publish { topic, body: Bytes::copy_from_slice(body.as_bytes()) });
     }
 
-    pub fn give(&mut self, n: u32, input: Input) {
+    pub fn send_input(&mut self, n: u32, input: Input) {
         self.feed(addr(n), input);
     }
 
     fn feed(&mut self, at: SocketAddr, input: Input) {
         let Some(process) = self.processes.get_mut(&at) else { return };
-        self.happenings += 1;
+        self.steps += 1;
         let boot = process.engine.me().boot;
         let output = process.engine.handle(Moment(self.now + process.clock_ahead), input);
         if let Some(key) = process.wake.take() {
@@ -220,11 +220,11 @@ impl World {
             self.seq += 1;
             let key = (wake_at.0.saturating_sub(process.clock_ahead).max(self.now), self.seq);
             process.wake = Some(key);
-            self.queue.insert(key, Happening::Wake(at));
+            self.queue.insert(key, SimEvent::Wake(at));
         }
         for send in output.sends {
             (self.now, at, &send.to, &send.bytes).hash(&mut self.trace);
-            self.carry(Packet { from: at, to: send.to, via: send.via, bytes: send.bytes });
+            self.transmit(Packet { from: at, to: send.to, via: send.via, bytes: send.bytes });
         }
         for event in output.events {
             (self.now, at, format!("{event:?}")).hash(&mut self.trace);
@@ -235,10 +235,10 @@ impl World {
     }
 
     /// Sends a packet through the simulated network, with its latency, loss and cuts.
-    pub fn carry(&mut self, packet: Packet) {
+    pub fn transmit(&mut self, packet: Packet) {
         self.packets += 1;
         self.bytes += packet.bytes.len() as u64;
-        if let Some(tape) = &mut self.tape {
+        if let Some(tape) = &mut self.capture {
             tape.push(packet.clone());
         }
         let is_lost = packet.via == Via::Datagram && self.loss > 0.0 && self.rng.random_bool(self.loss);
@@ -249,20 +249,20 @@ impl World {
         let trips = if packet.via == Via::Stream { 3 } else { 1 };
         let at = self.now + (0..trips).map(|_| self.rng.random_range(self.latency.clone())).sum::<u64>();
         self.seq += 1;
-        self.queue.insert((at, self.seq), Happening::Arrival(packet));
+        self.queue.insert((at, self.seq), SimEvent::Arrival(packet));
     }
 
     /// Stops capturing and returns the captured packets.
-    pub fn take_tape(&mut self) -> Vec<Packet> {
-        self.tape.take().unwrap_or_default()
+    pub fn take_capture(&mut self) -> Vec<Packet> {
+        self.capture.take().unwrap_or_default()
     }
 
     /// Delivers a packet immediately, as an attacker on the receiver's network could. Returns the packets sent in
     /// response.
     pub fn inject(&mut self, packet: Packet) -> Vec<Packet> {
-        let tape = self.tape.replace(Vec::new());
+        let saved = self.capture.replace(Vec::new());
         self.arrive(packet);
-        std::mem::replace(&mut self.tape, tape).unwrap_or_default()
+        std::mem::replace(&mut self.capture, saved).unwrap_or_default()
     }
 
     fn arrive(&mut self, packet: Packet) {
@@ -292,13 +292,13 @@ impl World {
         Duration::from_micros(self.now - start)
     }
 
-    fn run_while(&mut self, end: u64, go_on: impl Fn(&Self) -> bool) {
-        while go_on(self) {
+    fn run_while(&mut self, end: u64, should_continue: impl Fn(&Self) -> bool) {
+        while should_continue(self) {
             let Some(next) = self.queue.first_entry().filter(|next| next.key().0 <= end) else { break };
             self.now = next.key().0;
             match next.remove() {
-                Happening::Arrival(packet) => self.arrive(packet),
-                Happening::Wake(at) => self.feed(at, Input::Tick),
+                SimEvent::Arrival(packet) => self.arrive(packet),
+                SimEvent::Wake(at) => self.feed(at, Input::Tick),
             }
         }
     }
@@ -315,7 +315,7 @@ impl World {
     }
 
     /// Returns whether every running process considers exactly the running processes alive.
-    pub fn is_whole(&self) -> bool {
+    pub fn is_converged(&self) -> bool {
         let running: BTreeSet<Peer> = self.processes.values().map(|process| process.engine.me()).collect();
         self.processes.values().all(|process| {
             let live = process.engine.peers().filter(|status| status.state != State::Down).map(|status| status.peer);
@@ -326,7 +326,7 @@ impl World {
     }
 
     /// Returns the body of the item that `viewer` has for `node` and `topic`.
-    pub fn word(&self, viewer: u32, node: u64, topic: u8) -> Option<String> {
+    pub fn item_body(&self, viewer: u32, node: u64, topic: u8) -> Option<String> {
         let item = self.engine(viewer).item(NodeId(node), topic)?;
         Some(String::from_utf8_lossy(&item.body).into_owned())
     }
@@ -340,8 +340,8 @@ impl World {
     }
 
     /// Returns the times at which `viewer` reported a matching event.
-    pub fn times(&self, viewer: u32, is_it: impl Fn(&Event) -> bool) -> Vec<Duration> {
-        self.seen.iter().filter(|seen| seen.by == addr(viewer) && is_it(&seen.event)).map(|seen| seen.at).collect()
+    pub fn times(&self, viewer: u32, predicate: impl Fn(&Event) -> bool) -> Vec<Duration> {
+        self.seen.iter().filter(|seen| seen.by == addr(viewer) && predicate(&seen.event)).map(|seen| seen.at).collect()
     }
 
     /// Returns the longest time that any node marked a peer down that then came back as the same process.

@@ -5,11 +5,11 @@ use e2d_tests_cli::Run;
 use serde_json::{Value, json};
 
 fn statements(flags: &str) -> Value {
-    let ended = e2d(&["generate", "iam-policy"].into_iter().chain(flags.split(' ')).collect::<Vec<_>>());
+    let output = e2d(&["generate", "iam-policy"].into_iter().chain(flags.split(' ')).collect::<Vec<_>>());
     // A name with `${...}` is valid, but looks like an unexpanded variable.
     let warnings = usize::from(flags.contains("${"));
-    assert_eq!((ended.code, ended.stderr.lines().count()), (0, warnings), "{ended:#?}");
-    serde_json::from_str::<Value>(&ended.stdout).unwrap()["Statement"].take()
+    assert_eq!((output.code, output.stderr.lines().count()), (0, warnings), "{output:#?}");
+    serde_json::from_str::<Value>(&output.stdout).unwrap()["Statement"].take()
 }
 
 #[test]
@@ -43,9 +43,9 @@ fn an_alias_is_granted_by_condition_and_an_old_key_only_decrypts() {
 fn doctor_gives_a_fix_for_each_failure_and_leaves_nothing_behind() {
     let directory = scratch();
     let line = "doctor -o json --peer-discovery aws-autoscaling-group --snapshot-url file:///nonexistent/ --snapshot-key-file absent";
-    let ended = Run::new(directory.path(), line.split(' ')).variable("AWS_EC2_METADATA_DISABLED", "true").end();
-    assert!(ended.failed(1, "ChecksFailed"), "{ended:?}");
-    let report: Value = serde_json::from_str(&ended.stdout).unwrap();
+    let output = Run::new(directory.path(), line.split(' ')).env("AWS_EC2_METADATA_DISABLED", "true").output();
+    assert!(output.failed(1, "ChecksFailed"), "{output:?}");
+    let report: Value = serde_json::from_str(&output.stdout).unwrap();
     let failed = report["checks"]
         .as_array()
         .unwrap()

@@ -1,19 +1,19 @@
 //! `e2d pki`: CA creation, issuance, renewal, verification and secrets backups.
 
 use crate::scratch;
-use e2d_tests_cli::{Ended, Run};
+use e2d_tests_cli::{CommandOutput, Run};
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 
-fn pki(folder: &Path, arguments: &[&str]) -> Ended {
-    Run::new(folder, ["pki"].iter().chain(arguments)).end()
+fn pki(dir: &Path, arguments: &[&str]) -> CommandOutput {
+    Run::new(dir, ["pki"].iter().chain(arguments)).output()
 }
 
 #[test]
 fn init_and_gencerts_create_a_ca_and_certificates() {
-    let folder = scratch();
-    let path = folder.path();
+    let dir = scratch();
+    let path = dir.path();
     let init = pki(path, &["init", "--key-type", "ecdsa"]);
     assert_eq!((init.code, init.stderr.as_str()), (0, ""));
     assert_eq!(init.stdout, "FILE    RESULT\nca.key  created\nca.crt  created\n");
@@ -32,9 +32,9 @@ fn init_and_gencerts_create_a_ca_and_certificates() {
     assert_eq!((made.code, made.stderr.as_str()), (0, ""));
     assert_eq!(made.stdout.matches("  issued  ").count(), 3, "{}", made.stdout);
     for stem in ["server", "peer", "client"] {
-        let rights =
+        let mode =
             |kind: &str| fs::metadata(path.join(format!("out/{stem}.{kind}"))).unwrap().permissions().mode() & 0o777;
-        assert_eq!((rights("key"), rights("crt")), (0o600, 0o644), "{stem}");
+        assert_eq!((mode("key"), mode("crt")), (0o600, 0o644), "{stem}");
     }
     // `gencerts` is idempotent.
     let again = pki(path, &gencerts);
@@ -58,44 +58,48 @@ fn init_and_gencerts_create_a_ca_and_certificates() {
 /// Without the CA key, `renew` skips the certificates instead, because it could not issue any.
 #[test]
 fn renew_keeps_certificates_that_are_not_due() {
-    let folder = scratch();
-    let path = folder.path();
+    let dir = scratch();
+    let path = dir.path();
     assert_eq!(pki(path, &["init", "--key-type", "ecdsa"]).code, 0);
     assert_eq!(pki(path, &["gencerts", "--hosts", "10.0.0.1", "--key-type", "ecdsa"]).code, 0);
     let kept = pki(path, &["renew"]);
     assert_eq!((kept.code, kept.stdout.matches("  kept  ").count()), (0, 3), "{kept:#?}");
     fs::remove_file(path.join("ca.key")).unwrap();
-    let alone = pki(path, &["renew"]);
-    assert_eq!((alone.code, alone.stdout.matches("  skipped  ").count()), (0, 3), "{alone:#?}");
+    let without_ca_key = pki(path, &["renew"]);
+    assert_eq!(
+        (without_ca_key.code, without_ca_key.stdout.matches("  skipped  ").count()),
+        (0, 3),
+        "{without_ca_key:#?}"
+    );
 }
 
 #[test]
 fn init_never_overwrites_a_ca() {
-    let folder = scratch();
-    assert_eq!(pki(folder.path(), &["init", "--key-type", "ecdsa"]).code, 0);
-    let before = fs::read(folder.path().join("ca.key")).unwrap();
-    let again = pki(folder.path(), &["init", "--key-type", "ecdsa"]);
+    let dir = scratch();
+    assert_eq!(pki(dir.path(), &["init", "--key-type", "ecdsa"]).code, 0);
+    let before = fs::read(dir.path().join("ca.key")).unwrap();
+    let again = pki(dir.path(), &["init", "--key-type", "ecdsa"]);
     assert_eq!((again.code, again.stdout.as_str()), (1, ""));
-    assert_eq!(fs::read(folder.path().join("ca.key")).unwrap(), before);
-    insta::assert_snapshot!("pki_init_again", again.shown(folder.path()));
+    assert_eq!(fs::read(dir.path().join("ca.key")).unwrap(), before);
+    insta::assert_snapshot!("pki_init_again", again.render(dir.path()));
 }
 
 #[test]
 fn gencerts_requires_a_ca_and_valid_hosts() {
-    let folder = scratch();
-    let ended = pki(folder.path(), &["gencerts", "--hosts", "10.0.0.1"]);
-    assert_eq!((ended.code, ended.stdout.as_str()), (1, ""));
-    insta::assert_snapshot!("pki_gencerts_without_authority", ended.shown(folder.path()));
-    let ended = pki(folder.path(), &["gencerts", "--hosts", "10.0.0.1:2379"]);
-    assert_eq!((ended.code, ended.stdout.as_str()), (2, ""));
+    let dir = scratch();
+    let output = pki(dir.path(), &["gencerts", "--hosts", "10.0.0.1"]);
+    assert_eq!((output.code, output.stdout.as_str()), (1, ""));
+    insta::assert_snapshot!("pki_gencerts_without_authority", output.render(dir.path()));
+    let output = pki(dir.path(), &["gencerts", "--hosts", "10.0.0.1:2379"]);
+    assert_eq!((output.code, output.stdout.as_str()), (2, ""));
 }
 
 /// Issues custom client and server certificates. `verify` accepts the directory for the right host and rejects it for
 /// another.
 #[test]
 fn issue_creates_custom_client_and_server_certificates() {
-    let folder = scratch();
-    let path = folder.path();
+    let dir = scratch();
+    let path = dir.path();
     assert_eq!(pki(path, &["init", "--key-type", "ecdsa"]).code, 0);
     let issue = |more: &[&str]| pki(path, &[&["issue", "--key-type", "ecdsa"], more].concat());
     let client = ["monitoring", "--common-name", "prometheus", "--organization", "operators"];
@@ -113,14 +117,14 @@ fn issue_creates_custom_client_and_server_certificates() {
 
     let good = pki(path, &["verify", "--hosts", "10.0.0.1"]);
     assert_eq!((good.code, good.stdout.as_str(), good.stderr.as_str()), (0, "", ""));
-    insta::assert_snapshot!("pki_verify_another_host", pki(path, &["verify", "--hosts", "10.0.0.2"]).shown(path));
+    insta::assert_snapshot!("pki_verify_another_host", pki(path, &["verify", "--hosts", "10.0.0.2"]).render(path));
 }
 
 /// S22: no certificate name makes `issue` overwrite an irreplaceable key.
 #[test]
 fn issue_never_overwrites_an_unrelated_key() {
-    let folder = scratch();
-    let path = folder.path();
+    let dir = scratch();
+    let path = dir.path();
     assert_eq!(pki(path, &["init", "--key-type", "ecdsa"]).code, 0);
     fs::write(path.join("backup.key"), "ABEiM0RVZneImaq7zN3u/wARIjNEVWZ3iJmqu8zd7v8=\n").unwrap();
     fs::create_dir(path.join("out")).unwrap();
@@ -134,10 +138,10 @@ fn issue_never_overwrites_an_unrelated_key() {
     let text = |name: &str| fs::read(path.join(name)).unwrap();
     let before = ["ca.key", "ca.crt", "backup.key", "other.key", "signer.key"].map(text);
     for name in ["ca", "backup", "other", "signer"] {
-        let ended = pki(path, &["issue", name, "--common-name", "x", "--key-type", "ecdsa"]);
+        let output = pki(path, &["issue", name, "--common-name", "x", "--key-type", "ecdsa"]);
         assert!(
-            ended.failed(1, "CertificateIssueFailed") && ended.stdout.contains("  not issued  skipped: "),
-            "{ended:#?}"
+            output.failed(1, "CertificateIssueFailed") && output.stdout.contains("  not issued  skipped: "),
+            "{output:#?}"
         );
     }
     for name in ["", "out/x", "../x", ".x"] {
@@ -152,9 +156,9 @@ const ED25519: &str = "-----BEGIN PRIVATE KEY-----\nMC4CAQAwBQYDK2VwBCIEINTuctv5
 /// An omitted `--client-role` keeps its earlier value, and a reissue reports what changed.
 #[test]
 fn gencerts_keeps_omitted_settings_and_reports_changes() {
-    let folder = scratch();
-    let gencerts = |more: &[&str]| pki(folder.path(), &[&["gencerts", "--key-type", "ecdsa"], more].concat());
-    assert_eq!(pki(folder.path(), &["init", "--key-type", "ecdsa"]).code, 0);
+    let dir = scratch();
+    let gencerts = |more: &[&str]| pki(dir.path(), &[&["gencerts", "--key-type", "ecdsa"], more].concat());
+    assert_eq!(pki(dir.path(), &["init", "--key-type", "ecdsa"]).code, 0);
     assert_eq!(gencerts(&["--hosts", "10.0.0.1", "--client-role", "operate"]).code, 0);
     let again = gencerts(&["--hosts", "10.0.0.1"]);
     assert_eq!((again.code, again.stdout.matches("  kept  ").count()), (0, 3), "{again:#?}");
@@ -165,13 +169,13 @@ fn gencerts_keeps_omitted_settings_and_reports_changes() {
 /// `verify` succeeds only if it found something to check, and it follows symlinks.
 #[test]
 fn verify_fails_on_missing_or_mismatched_certificates() {
-    let folder = scratch();
-    let path = folder.path();
+    let dir = scratch();
+    let path = dir.path();
     let verify = |name: &str| pki(path, &["verify", name]);
     fs::create_dir_all(path.join("own/empty")).unwrap();
     for (name, why) in [("nowhere", "does not exist"), ("own", "error: CertificateNotFound: ")] {
-        let ended = verify(name);
-        assert!(ended.code == 1 && format!("{}{}", ended.stdout, ended.stderr).contains(why), "{ended:#?}");
+        let output = verify(name);
+        assert!(output.code == 1 && format!("{}{}", output.stdout, output.stderr).contains(why), "{output:#?}");
     }
     assert_eq!(pki(path, &["init", "--key-type", "ecdsa"]).code, 0);
     assert_eq!(
@@ -184,10 +188,10 @@ fn verify_fails_on_missing_or_mismatched_certificates() {
     assert_eq!(verify("links").code, 0);
     fs::copy(path.join("ca.key"), path.join("own/ca.key")).unwrap();
     for name in ["own", "links"] {
-        let ended = verify(name);
+        let output = verify(name);
         assert!(
-            ended.failed(1, "CertificateCheckFailed") && ended.rows().contains("ca.key does not match"),
-            "{ended:#?}"
+            output.failed(1, "CertificateCheckFailed") && output.rows().contains("ca.key does not match"),
+            "{output:#?}"
         );
     }
 }
@@ -196,8 +200,8 @@ fn verify_fails_on_missing_or_mismatched_certificates() {
 /// plaintext.
 #[test]
 fn secrets_are_backed_up_encrypted_and_restored() {
-    let folder = scratch();
-    let path = folder.path();
+    let dir = scratch();
+    let path = dir.path();
     let names = [
         "etcd/gossip.key",
         "etcd/pki/ca.crt",
@@ -224,13 +228,13 @@ fn secrets_are_backed_up_encrypted_and_restored() {
         fs::set_permissions(path.join(name), fs::Permissions::from_mode(0o600)).unwrap();
     }
     let store = format!("file://{}/store/", path.to_str().unwrap());
-    let secrets = |verb: &str, folder: &str, more: &[&str]| {
-        pki(path, &[&[verb, folder, "--snapshot-url", &store], more].concat())
+    let secrets = |command: &str, dir: &str, more: &[&str]| {
+        pki(path, &[&[command, dir, "--snapshot-url", &store], more].concat())
     };
     let key = ["--snapshot-key-file", "backup.key"];
 
-    insta::assert_snapshot!("pki_backup_in_clear", secrets("backup", "here", &[]).shown(path));
-    insta::assert_snapshot!("pki_restore_nothing", secrets("restore", "there", &key).shown(path));
+    insta::assert_snapshot!("pki_backup_in_clear", secrets("backup", "here", &[]).render(path));
+    insta::assert_snapshot!("pki_restore_nothing", secrets("restore", "there", &key).render(path));
     let kept = secrets("backup", "here", &key);
     assert!(kept.code == 0 && kept.stdout.starts_with("10 secrets saved to file://"), "{kept:#?}");
     assert!(secrets("backup", "here", &key).stdout.ends_with("is up to date\n"));
@@ -239,7 +243,7 @@ fn secrets_are_backed_up_encrypted_and_restored() {
     assert!(other.failed(1, "SecretsUnreadable") && other.stderr.contains("master key file-"), "{other:#?}");
     let rewrapped =
         Run::new(path, ["snapshot", "rewrap", "--snapshot-url", &store, "--snapshot-key-file", "other.key,backup.key"])
-            .end();
+            .output();
     assert!(rewrapped.code == 0 && rewrapped.stdout.starts_with("1 keys wrapped"), "{rewrapped:#?}");
     let restored = secrets("restore", "there", &["--snapshot-key-file", "other.key"]);
     assert_eq!((restored.code, restored.stdout.matches("  written").count()), (0, names.len()), "{restored:#?}");
@@ -258,21 +262,21 @@ fn secrets_are_backed_up_encrypted_and_restored() {
         names.len()
     );
     // A certificate that differs from the backed-up one must not be paired with the backed-up key.
-    let made = |name: &str| {
-        let files = ["crt", "key"].map(|ending| format!("{name}.{ending}"));
+    let create_ca = |name: &str| {
+        let files = ["crt", "key"].map(|extension| format!("{name}.{extension}"));
         assert_eq!(pki(path, &["init", "--key-type", "ecdsa", "--ca-cert", &files[0], "--ca-key", &files[1]]).code, 0);
     };
-    for place in ["here", "there"] {
-        fs::remove_file(path.join(place).join("pki/ca.crt")).unwrap();
-        fs::remove_file(path.join(place).join("pki/ca.key")).unwrap();
-        made(&format!("{place}/pki/ca"));
+    for root in ["here", "there"] {
+        fs::remove_file(path.join(root).join("pki/ca.crt")).unwrap();
+        fs::remove_file(path.join(root).join("pki/ca.key")).unwrap();
+        create_ca(&format!("{root}/pki/ca"));
     }
     assert_eq!(secrets("backup", "here", &key).code, 0);
     fs::remove_file(path.join("there/pki/ca.key")).unwrap();
-    let stranger = secrets("restore", "there", &key);
+    let mismatch = secrets("restore", "there", &key);
     assert!(
-        stranger.failed(1, "SecretsMismatch") && stranger.stderr.contains("pki/ca.key does not match pki/ca.crt"),
-        "{stranger:#?}"
+        mismatch.failed(1, "SecretsMismatch") && mismatch.stderr.contains("pki/ca.key does not match pki/ca.crt"),
+        "{mismatch:#?}"
     );
     assert!(!path.join("there/pki/ca.key").exists());
     for entry in fs::read_dir(path.join("store/secrets")).unwrap() {

@@ -1,29 +1,29 @@
 //! Help, version, completions and usage errors.
 
-use crate::{e2d, scratch, verbs};
+use crate::{commands, e2d, scratch};
 use e2d_tests_cli::Run;
 use std::fmt::Write as _;
 
 /// Help goes to stdout and does not depend on the machine or directory.
 #[test]
 fn every_command_has_help() {
-    let folder = scratch();
-    let verbs = verbs(folder.path());
+    let dir = scratch();
+    let verbs = commands(dir.path());
     assert!(verbs.len() >= 31, "{verbs:?}");
-    for verb in [vec![]].into_iter().chain(verbs) {
-        let arguments: Vec<&str> = verb.iter().map(String::as_str).chain(["--help"]).collect();
-        let ended = Run::new(folder.path(), &arguments).end();
-        assert_eq!((ended.code, ended.stderr.as_str()), (0, ""), "{verb:?}");
-        insta::assert_snapshot!(format!("help {}", verb.join(" ")).trim().replace(' ', "_"), ended.stdout);
+    for command in [vec![]].into_iter().chain(verbs) {
+        let arguments: Vec<&str> = command.iter().map(String::as_str).chain(["--help"]).collect();
+        let output = Run::new(dir.path(), &arguments).output();
+        assert_eq!((output.code, output.stderr.as_str()), (0, ""), "{command:?}");
+        insta::assert_snapshot!(format!("help {}", command.join(" ")).trim().replace(' ', "_"), output.stdout);
     }
 }
 
 #[test]
 fn short_help_omits_unsupported_flags() {
-    let ended = e2d(&["run", "-h"]);
-    assert!(ended.stdout.contains("--snapshot-url") && !ended.stdout.contains("--do-access-token"));
-    let ended = e2d(&["run", "--help"]);
-    assert!(ended.stdout.contains("--snapshot-kms-key"));
+    let output = e2d(&["run", "-h"]);
+    assert!(output.stdout.contains("--snapshot-url") && !output.stdout.contains("--do-access-token"));
+    let output = e2d(&["run", "--help"]);
+    assert!(output.stdout.contains("--snapshot-kms-key"));
 }
 
 #[test]
@@ -42,7 +42,7 @@ fn version_and_commit_are_shown_everywhere() {
     assert_eq!(e2d(&["--version"]).stdout, format!("e2d {version} ({commit})\n"));
     let directory = scratch();
     std::fs::create_dir_all(directory.path().join("data/e2d")).unwrap();
-    let e2d = |arguments: &[&str]| Run::new(directory.path(), arguments).end();
+    let e2d = |arguments: &[&str]| Run::new(directory.path(), arguments).output();
     assert!(e2d(&["status"]).stdout.contains(&format!("\ne2d       {version} ({commit})\n")));
     let status: serde_json::Value = serde_json::from_str(&e2d(&["status", "--output", "json"]).stdout).unwrap();
     assert_eq!((&status["version"], &status["commit"]), (&json["version"], &json["commit"]));
@@ -51,16 +51,16 @@ fn version_and_commit_are_shown_everywhere() {
 #[test]
 fn completions_and_its_alias_support_every_shell() {
     for shell in ["bash", "zsh", "fish", "powershell", "elvish"] {
-        let ended = e2d(&["completions", shell]);
-        assert!(ended.code == 0 && ended.stderr.is_empty() && ended.stdout.contains("snapshot"), "{shell}");
-        assert_eq!(ended, e2d(&["completion", shell]), "{shell}");
+        let output = e2d(&["completions", shell]);
+        assert!(output.code == 0 && output.stderr.is_empty() && output.stdout.contains("snapshot"), "{shell}");
+        assert_eq!(output, e2d(&["completion", shell]), "{shell}");
     }
 }
 
 /// Each case exits with code 2, prints clap's suggestion to stderr, and prints nothing to stdout.
 #[test]
 fn invalid_arguments_are_usage_errors() {
-    let folder = scratch();
+    let dir = scratch();
     let cases: &[&[&str]] = &[
         &[],
         &["statsu"],
@@ -87,9 +87,9 @@ fn invalid_arguments_are_usage_errors() {
     ];
     let mut shown = String::new();
     for case in cases {
-        let ended = Run::new(folder.path(), *case).end();
-        assert_eq!((ended.code, ended.stdout.as_str()), (2, ""), "{case:?}");
-        writeln!(shown, "$ e2d {}\n{}", case.join(" "), ended.stderr).unwrap();
+        let output = Run::new(dir.path(), *case).output();
+        assert_eq!((output.code, output.stdout.as_str()), (2, ""), "{case:?}");
+        writeln!(shown, "$ e2d {}\n{}", case.join(" "), output.stderr).unwrap();
     }
     insta::assert_snapshot!("usage", shown);
 }

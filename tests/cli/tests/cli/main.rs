@@ -15,12 +15,12 @@ mod streams;
 mod suspicious_values;
 mod values;
 
-use e2d_tests_cli::{Ended, Run};
+use e2d_tests_cli::{CommandOutput, Run};
 use std::path::Path;
 
 /// Runs e2d in a new temporary directory with an empty environment.
-fn e2d(arguments: &[&str]) -> Ended {
-    Run::new(scratch().path(), arguments).end()
+fn e2d(arguments: &[&str]) -> CommandOutput {
+    Run::new(scratch().path(), arguments).output()
 }
 
 fn scratch() -> tempfile::TempDir {
@@ -29,9 +29,9 @@ fn scratch() -> tempfile::TempDir {
 
 /// Returns every configuration key, as listed by `e2d generate keys`.
 fn keys() -> Vec<serde_json::Value> {
-    let ended = e2d(&["generate", "keys"]);
-    assert_eq!((ended.code, ended.stderr.as_str()), (0, ""));
-    serde_json::from_str(&ended.stdout).unwrap()
+    let output = e2d(&["generate", "keys"]);
+    assert_eq!((output.code, output.stderr.as_str()), (0, ""));
+    serde_json::from_str(&output.stdout).unwrap()
 }
 
 fn strings(value: &serde_json::Value) -> Vec<&str> {
@@ -39,12 +39,12 @@ fn strings(value: &serde_json::Value) -> Vec<&str> {
 }
 
 /// Returns every command and subcommand that has a man page, such as `["snapshot", "list"]`.
-fn verbs(folder: &Path) -> Vec<Vec<String>> {
-    let ended = Run::new(folder, ["generate", "man", "--dir", "man"]).end();
-    assert_eq!((ended.code, ended.stdout.as_str(), ended.stderr.as_str()), (0, "", ""));
+fn commands(dir: &Path) -> Vec<Vec<String>> {
+    let output = Run::new(dir, ["generate", "man", "--dir", "man"]).output();
+    assert_eq!((output.code, output.stdout.as_str(), output.stderr.as_str()), (0, "", ""));
     // Pages are named like `e2d-snapshot-list.1`, but three commands have a dash in their own name.
     let page = |entry: std::io::Result<std::fs::DirEntry>| entry.unwrap().file_name().into_string().unwrap();
-    let pages = std::fs::read_dir(folder.join("man")).unwrap().map(page);
+    let pages = std::fs::read_dir(dir.join("man")).unwrap().map(page);
     let names = pages.filter_map(|page| {
         Some(
             page.strip_prefix("e2d-")?
@@ -54,8 +54,8 @@ fn verbs(folder: &Path) -> Vec<Vec<String>> {
                 .replace("iam-policy", "iam_policy"),
         )
     });
-    let mut verbs: Vec<Vec<String>> =
-        names.map(|name| name.split('-').map(|verb| verb.replace('_', "-")).collect()).collect();
-    verbs.sort();
-    verbs
+    let mut commands: Vec<Vec<String>> =
+        names.map(|name| name.split('-').map(|part| part.replace('_', "-")).collect()).collect();
+    commands.sort();
+    commands
 }

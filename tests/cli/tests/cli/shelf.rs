@@ -1,34 +1,36 @@
 //! Test fixture: a directory backup store with snapshots.
 
 use camino::{Utf8Path, Utf8PathBuf};
-use e2d_backup::archive::{self, Archive, ArchiveName, Compression, Outcome, Part, SnapshotForm, Statement};
+use e2d_backup::archive::{
+    self, Compression, Outcome, Part, SnapshotForm, SnapshotMetadata, SnapshotName, StoredSnapshot,
+};
 use e2d_backup::keys::Keys;
-use e2d_backup::store::{Base, FolderStore};
+use e2d_backup::store::{DirectoryStore, RootPolicy};
 use e2d_core::id::{ClusterId, Epoch, LineageId, MemberId, NodeId, Nonce, Revision};
 
 /// The default lineage of the test snapshots.
 pub(crate) const LINEAGE: LineageId = LineageId(0xabc);
 
 /// A real snapshot of etcd 3.6, at revision 14.
-pub(crate) fn snapshot() -> Vec<u8> {
+pub(crate) fn etcd_snapshot() -> Vec<u8> {
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../e2d/backup/tests/data/etcd-3.6/snap.db");
     std::fs::read(path).unwrap()
 }
 
 /// A backup store in the `store` subdirectory of a test's directory.
-pub(crate) struct Shelf {
-    pub(crate) folder: Utf8PathBuf,
-    store: FolderStore,
+pub(crate) struct StoreFixture {
+    pub(crate) dir: Utf8PathBuf,
+    store: DirectoryStore,
     keys: Keys,
     runtime: tokio::runtime::Runtime,
 }
 
-impl Shelf {
+impl StoreFixture {
     pub(crate) fn new(base: &std::path::Path) -> Self {
-        let folder = Utf8Path::from_path(base).unwrap().join("store");
-        std::fs::create_dir(&folder).unwrap();
+        let dir = Utf8Path::from_path(base).unwrap().join("store");
+        std::fs::create_dir(&dir).unwrap();
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-        Self { store: FolderStore::new(folder.clone(), Base::MustExist), keys: Keys::default(), folder, runtime }
+        Self { store: DirectoryStore::new(dir.clone(), RootPolicy::MustExist), keys: Keys::default(), dir, runtime }
     }
 
     /// Encrypts the snapshots written from now on with these keys.
@@ -37,12 +39,12 @@ impl Shelf {
     }
 
     pub(crate) fn url(&self) -> String {
-        format!("file://{}/", self.folder)
+        format!("file://{}/", self.dir)
     }
 
     /// Writes an unverified snapshot. Different nonces give different snapshot IDs.
-    pub(crate) fn write(&self, lineage: LineageId, epoch: u64, nonce: u128) -> Archive {
-        let statement = Statement {
+    pub(crate) fn write(&self, lineage: LineageId, epoch: u64, nonce: u128) -> StoredSnapshot {
+        let statement = SnapshotMetadata {
             lineage,
             epoch: Epoch(epoch),
             nonce: Nonce(nonce),
@@ -56,7 +58,7 @@ impl Shelf {
             sealed: false,
             created_at: "2026-11-22T09:28:37Z".parse().unwrap(),
         };
-        let bytes = snapshot();
+        let bytes = etcd_snapshot();
         let mut source = bytes.as_slice();
         let written = archive::write(
             &self.store,
@@ -70,28 +72,28 @@ impl Shelf {
     }
 
     /// Verifies a snapshot as a node does, and records the result in the store.
-    pub(crate) fn verify(&self, archive: &Archive) -> Outcome {
-        let scratch = self.folder.parent().unwrap();
+    pub(crate) fn verify(&self, snapshot: &StoredSnapshot) -> Outcome {
+        let scratch = self.dir.parent().unwrap();
         let now = "2026-11-22T09:30:00Z".parse().unwrap();
-        let check = archive::check(&self.store, &self.keys, archive, scratch, NodeId(0xe), Nonce(9), now);
+        let check = archive::check(&self.store, &self.keys, snapshot, scratch, NodeId(0xe), Nonce(9), now);
         self.runtime.block_on(check).unwrap().outcome
     }
 
     /// Writes a snapshot and verifies it.
-    pub(crate) fn verified(&self, epoch: u64, nonce: u128) -> Archive {
-        let archive = self.write(LINEAGE, epoch, nonce);
-        assert!(matches!(self.verify(&archive), Outcome::Sound(_)));
-        archive
+    pub(crate) fn write_verified(&self, epoch: u64, nonce: u128) -> StoredSnapshot {
+        let snapshot = self.write(LINEAGE, epoch, nonce);
+        assert!(matches!(self.verify(&snapshot), Outcome::Sound(_)));
+        snapshot
     }
 
     /// Returns the path of one part of a snapshot.
-    pub(crate) fn file(&self, name: ArchiveName, part: Part) -> Utf8PathBuf {
-        self.folder.join(name.key(part).as_str())
+    pub(crate) fn file(&self, name: SnapshotName, part: Part) -> Utf8PathBuf {
+        self.dir.join(name.key(part).as_str())
     }
 
     /// Flips a bit in the middle of a snapshot's data.
-    pub(crate) fn spoil(&self, archive: &Archive) {
-        let file = self.file(archive.name(), Part::Data);
+    pub(crate) fn corrupt(&self, snapshot: &StoredSnapshot) {
+        let file = self.file(snapshot.name(), Part::Data);
         let mut bytes = std::fs::read(&file).unwrap();
         let middle = bytes.len() / 2;
         bytes[middle] ^= 1;
@@ -100,6 +102,6 @@ impl Shelf {
 }
 
 /// Returns the first 12 digits of a snapshot's ID.
-pub(crate) fn short(archive: &Archive) -> String {
-    archive.id.to_string()[..12].to_owned()
+pub(crate) fn short_id(snapshot: &StoredSnapshot) -> String {
+    snapshot.id.to_string()[..12].to_owned()
 }

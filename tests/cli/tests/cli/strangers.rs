@@ -1,6 +1,6 @@
 //! Checks that the documented snapshot format is enough to write an independent reader.
 
-use crate::shelf::{LINEAGE, Shelf, snapshot};
+use crate::shelf::{LINEAGE, StoreFixture, etcd_snapshot};
 use e2d_backup::archive::Part;
 use e2d_backup::keys::{FileKey, Keys};
 use e2d_core::id::Digest;
@@ -15,22 +15,21 @@ const REFERENCE: &str = include_str!("../../../../docs/reference/backup-format.m
 /// in moto's Python environment, which has the libraries that it needs.
 #[test]
 fn documented_reader_reads_an_encrypted_snapshot_moto() {
-    let folder = crate::scratch();
+    let dir = crate::scratch();
     let secret = Digest(std::array::from_fn(|n| 100 + n as u8));
     let keys = Keys::new(vec![Arc::new(FileKey::new(&secret.0))]);
-    let shelf = Shelf::new(folder.path()).with_keys(keys);
-    let archive = shelf.write(LINEAGE, 1, 1);
-    let (reader, key, out) =
-        (folder.path().join("reader.py"), folder.path().join("key"), folder.path().join("snap.db"));
-    let program = REFERENCE.split("```python\n").nth(1).and_then(|rest| rest.split("```").next()).unwrap();
-    fs::write(&reader, program).unwrap();
+    let store = StoreFixture::new(dir.path()).with_keys(keys);
+    let written = store.write(LINEAGE, 1, 1);
+    let (reader, key, out) = (dir.path().join("reader.py"), dir.path().join("key"), dir.path().join("snap.db"));
+    let script = REFERENCE.split("```python\n").nth(1).and_then(|rest| rest.split("```").next()).unwrap();
+    fs::write(&reader, script).unwrap();
     fs::write(&key, secret.to_string()).unwrap();
 
-    let python = Parts::locate().unwrap().program("moto_server").unwrap().with_file_name("python");
-    let name = shelf.file(archive.name(), Part::Manifest).with_extension("");
-    let ended = Command::new(python).arg(reader).args([name.as_std_path(), &key, &out]).output().unwrap();
-    assert!(ended.status.success(), "{}", String::from_utf8_lossy(&ended.stderr));
+    let python = Parts::locate().unwrap().binary("moto_server").unwrap().with_file_name("python");
+    let name = store.file(written.name(), Part::Manifest).with_extension("");
+    let output = Command::new(python).arg(reader).args([name.as_std_path(), &key, &out]).output().unwrap();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     // etcd's trailing 32-byte digest is not part of the database.
-    let whole = snapshot();
-    assert!(fs::read(out).unwrap() == whole[..whole.len() - 32], "another database");
+    let original = etcd_snapshot();
+    assert!(fs::read(out).unwrap() == original[..original.len() - 32], "another database");
 }

@@ -1,7 +1,7 @@
 //! Warnings about comments, quotes and spaces inside configuration values.
 
 use crate::scratch;
-use crate::shelf::{LINEAGE, Shelf};
+use crate::shelf::{LINEAGE, StoreFixture};
 use e2d_tests_cli::Run;
 
 #[test]
@@ -10,16 +10,16 @@ fn store_url_with_stray_text_opens_with_a_warning() {
         [(" # backups", "contains a comment"), (" ", "ends with whitespace"), ("?a=b", "has a query")]
     {
         let directory = scratch();
-        let shelf = Shelf::new(directory.path());
-        shelf.write(LINEAGE, 1, 1);
+        let store = StoreFixture::new(directory.path());
+        store.write(LINEAGE, 1, 1);
         let list = |url: &str| {
-            Run::new(directory.path(), ["snapshot", "list", "--output=json"]).variable("E2D_SNAPSHOT_URL", url).end()
+            Run::new(directory.path(), ["snapshot", "list", "--output=json"]).env("E2D_SNAPSHOT_URL", url).output()
         };
-        let clean = list(&shelf.url());
+        let clean = list(&store.url());
         assert!(clean.stdout.contains("\"revision\": 14") && !clean.stderr.contains("ConfigWarning"), "{clean:#?}");
 
-        std::fs::rename(&shelf.folder, format!("{}{suffix}", shelf.folder)).unwrap();
-        let stray = list(&format!("file://{}{suffix}", shelf.folder));
+        std::fs::rename(&store.dir, format!("{}{suffix}", store.dir)).unwrap();
+        let stray = list(&format!("file://{}{suffix}", store.dir));
         assert_eq!((stray.code, &stray.stdout), (0, &clean.stdout), "{stray:#?}");
         assert_eq!(stray.stderr.matches("warning: ConfigWarning: snapshot-url = ").count(), 1, "{stray:#?}");
         assert!(stray.stderr.contains(expected) && stray.stderr.contains("copy any existing backups"), "{stray:#?}");
@@ -31,14 +31,14 @@ fn the_daemon_warns_about_every_source_without_printing_secrets() {
     let directory = scratch();
     std::fs::write(directory.path().join("e2d.toml"), "etcd-user = \"'root'\"\n").unwrap();
     // The missing etcd stops the daemon after it has logged the warnings.
-    let ended = Run::new(directory.path(), ["run", "--config=e2d.toml", "--etcd-bin-dir=$HOME/bin"])
-        .variable("E2D_SNAPSHOT_URL", "file://backups/ # nightly")
-        .variable("E2D_AWS_ACCESS_KEY", "id")
-        .variable("E2D_AWS_SECRET_KEY", "'hunter2'")
-        .variable("AWS_SESSION_TOKEN", "\"hunter2\"")
-        .variable("AWS_CONFIG_FILE", "~/.aws/config")
-        .end();
-    let warnings: Vec<&str> = ended.stderr.lines().filter(|line| line.contains("ConfigWarning")).collect();
+    let output = Run::new(directory.path(), ["run", "--config=e2d.toml", "--etcd-bin-dir=$HOME/bin"])
+        .env("E2D_SNAPSHOT_URL", "file://backups/ # nightly")
+        .env("E2D_AWS_ACCESS_KEY", "id")
+        .env("E2D_AWS_SECRET_KEY", "'hunter2'")
+        .env("AWS_SESSION_TOKEN", "\"hunter2\"")
+        .env("AWS_CONFIG_FILE", "~/.aws/config")
+        .output();
+    let warnings: Vec<&str> = output.stderr.lines().filter(|line| line.contains("ConfigWarning")).collect();
     let expected = [
         "(file e2d.toml:1) starts or ends with a quotation mark",
         "(flag --etcd-bin-dir) contains an unexpanded variable",
@@ -46,8 +46,8 @@ fn the_daemon_warns_about_every_source_without_printing_secrets() {
         "(variable E2D_AWS_SECRET_KEY) starts or ends with a quotation mark",
         "variable AWS_SESSION_TOKEN starts or ends with a quotation mark",
     ];
-    assert!(expected.iter().all(|text| warnings.iter().any(|line| line.contains(text))), "{ended:#?}");
-    assert!(warnings.len() == expected.len() && !ended.stderr.contains("hunter2"), "{ended:#?}");
+    assert!(expected.iter().all(|text| warnings.iter().any(|line| line.contains(text))), "{output:#?}");
+    assert!(warnings.len() == expected.len() && !output.stderr.contains("hunter2"), "{output:#?}");
 }
 
 #[test]
@@ -57,10 +57,10 @@ fn the_hint_for_an_invalid_value_names_the_stray_text() {
         ("E2D_SNAPSHOT_URL", "\"s3://backups/prod/\"", "starts or ends with a quotation mark"),
         ("E2D_REQUIRED_CLUSTER_SIZE", "3\r", "starts or ends with whitespace"),
     ] {
-        let ended = Run::new(scratch().path(), ["run"]).variable(name, value).end();
+        let output = Run::new(scratch().path(), ["run"]).env(name, value).output();
         assert!(
-            ended.failed(78, "ConfigInvalid") && ended.stderr.contains(&format!("hint: the value {expected}")),
-            "{ended:#?}"
+            output.failed(78, "ConfigInvalid") && output.stderr.contains(&format!("hint: the value {expected}")),
+            "{output:#?}"
         );
     }
 }
@@ -79,8 +79,8 @@ fn a_syntax_error_in_the_file_names_its_cause() {
         ("E2D_NAME=\"a\"", "in this file, the key is name"),
     ] {
         std::fs::write(directory.path().join("e2d.toml"), text).unwrap();
-        let ended = Run::new(directory.path(), ["run", "--config=e2d.toml"]).end();
-        assert!(ended.failed(78, "ConfigInvalid") && ended.stderr.contains(expected), "{text}: {ended:#?}");
-        assert!(!ended.stderr.contains("hunter2"), "{ended:#?}");
+        let output = Run::new(directory.path(), ["run", "--config=e2d.toml"]).output();
+        assert!(output.failed(78, "ConfigInvalid") && output.stderr.contains(expected), "{text}: {output:#?}");
+        assert!(!output.stderr.contains("hunter2"), "{output:#?}");
     }
 }

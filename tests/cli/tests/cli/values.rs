@@ -1,7 +1,7 @@
 //! Invalid values for every configuration key, from every source.
 
 use crate::{keys, scratch, strings};
-use e2d_tests_cli::{Ended, Run};
+use e2d_tests_cli::{CommandOutput, Run};
 use serde_json::Value;
 use std::fmt::Write as _;
 use std::fs;
@@ -117,45 +117,45 @@ fn every_key_lists_invalid_values() {
 /// value and the allowed values, and gives a hint.
 #[test]
 fn invalid_value_is_reported_with_its_source() {
-    let folder = scratch();
+    let dir = scratch();
     for key in keys().iter().filter(|key| !ELSEWHERE.contains(&key["name"].as_str().unwrap())) {
         let name = key["name"].as_str().unwrap();
         let wrong = WRONG.iter().find(|(key, _)| *key == name).unwrap().1;
         for flag in strings(&key["flags"]) {
             for text in wrong.iter().chain(&[""]) {
-                let ended = Run::new(folder.path(), ["run".to_owned(), format!("--{flag}={text}")]).end();
-                judge(key, text, &format!("(flag --{flag})"), &ended);
+                let output = Run::new(dir.path(), ["run".to_owned(), format!("--{flag}={text}")]).output();
+                assert_rejected(key, text, &format!("(flag --{flag})"), &output);
             }
         }
         for variable in strings(&key["variables"]) {
             for text in wrong {
-                let ended = Run::new(folder.path(), ["run"]).variable(variable, text).end();
-                judge(key, text, &format!("(variable {variable})"), &ended);
+                let output = Run::new(dir.path(), ["run"]).env(variable, text).output();
+                assert_rejected(key, text, &format!("(variable {variable})"), &output);
             }
         }
         for text in wrong.iter().chain(&[""]) {
-            let ended = in_file(folder.path(), &format!("# a comment\n{name} = {text:?}\n"));
-            judge(key, text, "(file e2d.toml:2)", &ended);
+            let output = run_with_config(dir.path(), &format!("# a comment\n{name} = {text:?}\n"));
+            assert_rejected(key, text, "(file e2d.toml:2)", &output);
         }
     }
 }
 
-fn in_file(folder: &Path, text: &str) -> Ended {
-    fs::write(folder.join("e2d.toml"), text).unwrap();
-    Run::new(folder, ["run", "--config", "e2d.toml"]).end()
+fn run_with_config(dir: &Path, text: &str) -> CommandOutput {
+    fs::write(dir.join("e2d.toml"), text).unwrap();
+    Run::new(dir, ["run", "--config", "e2d.toml"]).output()
 }
 
-fn judge(key: &Value, text: &str, place: &str, ended: &Ended) {
+fn assert_rejected(key: &Value, text: &str, source: &str, output: &CommandOutput) {
     let name = key["name"].as_str().unwrap();
-    let context = format!("{name} = {text:?} {place}: {ended:#?}");
-    assert_eq!((ended.code, ended.stdout.as_str()), (78, ""), "{context}");
-    let line = ended.stderr.lines().find(|line| line.starts_with(&format!("error: ConfigInvalid: {name} = ")));
+    let context = format!("{name} = {text:?} {source}: {output:#?}");
+    assert_eq!((output.code, output.stdout.as_str()), (78, ""), "{context}");
+    let line = output.stderr.lines().find(|line| line.starts_with(&format!("error: ConfigInvalid: {name} = ")));
     let line = line.unwrap_or_else(|| panic!("{context}"));
-    assert!(line.contains(place), "{context}");
+    assert!(line.contains(source), "{context}");
     assert!(line.contains("; allowed: ") || line.contains(" is not supported: "), "{context}");
-    assert!(ended.stderr.lines().any(|line| line.starts_with("hint: ") && line.len() > "hint: ".len()), "{context}");
+    assert!(output.stderr.lines().any(|line| line.starts_with("hint: ") && line.len() > "hint: ".len()), "{context}");
     if key["secret"].as_bool().unwrap() {
-        assert!(line.contains("<hidden>") && !ended.stderr.contains("hunter2"), "{context}");
+        assert!(line.contains("<hidden>") && !output.stderr.contains("hunter2"), "{context}");
     } else {
         // For a list, only the invalid item is shown.
         let shown = key["shape"] == "list" || line.contains(&format!("{text:?}"));
@@ -166,14 +166,17 @@ fn judge(key: &Value, text: &str, place: &str, ended: &Ended) {
 /// Floats, dates, tables and nested arrays are invalid for every key.
 #[test]
 fn unsupported_toml_types_are_rejected_for_every_key() {
-    let folder = scratch();
+    let dir = scratch();
     for key in keys().iter().filter(|key| key["in_file"] == true) {
         let name = key["name"].as_str().unwrap();
         for value in ["1.5", "2026-11-22", "{ a = 1 }", "[[1]]"] {
-            let ended = in_file(folder.path(), &format!("{name} = {value}\n"));
-            assert_eq!((ended.code, ended.stdout.as_str()), (78, ""), "{name} = {value}: {ended:#?}");
-            assert!(ended.stderr.contains(&format!("error: ConfigInvalid: {name} = ")), "{name} = {value}: {ended:#?}");
-            assert!(ended.stderr.contains("(file e2d.toml:1)"), "{name} = {value}: {ended:#?}");
+            let output = run_with_config(dir.path(), &format!("{name} = {value}\n"));
+            assert_eq!((output.code, output.stdout.as_str()), (78, ""), "{name} = {value}: {output:#?}");
+            assert!(
+                output.stderr.contains(&format!("error: ConfigInvalid: {name} = ")),
+                "{name} = {value}: {output:#?}"
+            );
+            assert!(output.stderr.contains("(file e2d.toml:1)"), "{name} = {value}: {output:#?}");
         }
     }
 }
@@ -181,8 +184,8 @@ fn unsupported_toml_types_are_rejected_for_every_key() {
 /// Compares one message of each kind with the insta snapshot.
 #[test]
 fn config_error_messages_are_stable() {
-    let folder = scratch();
-    let path = folder.path();
+    let dir = scratch();
+    let path = dir.path();
     fs::write(
         path.join("keys.toml"),
         "host = '10.0.0.1'\nca-cert = 'ca.crt'\npeer-cert = 'p.crt'\npeer-key = 'p.key'\n",
@@ -224,10 +227,10 @@ fn config_error_messages_are_stable() {
     ];
     let mut shown = String::new();
     for flags in cases {
-        let ended = Run::new(path, ["run"].iter().chain(*flags)).end();
-        assert_eq!((ended.code, ended.stdout.as_str()), (78, ""), "{flags:?}: {ended:#?}");
-        assert!(!ended.stderr.contains("hunter2"), "{flags:?}: {ended:#?}");
-        writeln!(shown, "$ e2d run {}\n{}", flags.join(" "), ended.stderr).unwrap();
+        let output = Run::new(path, ["run"].iter().chain(*flags)).output();
+        assert_eq!((output.code, output.stdout.as_str()), (78, ""), "{flags:?}: {output:#?}");
+        assert!(!output.stderr.contains("hunter2"), "{flags:?}: {output:#?}");
+        writeln!(shown, "$ e2d run {}\n{}", flags.join(" "), output.stderr).unwrap();
     }
     insta::assert_snapshot!("messages", shown);
 }
@@ -235,17 +238,17 @@ fn config_error_messages_are_stable() {
 #[test]
 fn non_utf8_value_is_rejected() {
     use std::os::unix::ffi::OsStrExt as _;
-    let folder = scratch();
+    let dir = scratch();
     let bytes = std::ffi::OsStr::from_bytes(b"data\xff");
-    let flag = Run::new(folder.path(), [std::ffi::OsStr::new("run"), "--data-dir".as_ref(), bytes]).end();
+    let flag = Run::new(dir.path(), [std::ffi::OsStr::new("run"), "--data-dir".as_ref(), bytes]).output();
     assert!(flag.code == 78 && flag.stderr.contains("(flag --data-dir): not UTF-8"), "{flag:#?}");
-    let variable = Run::new(folder.path(), ["run"]).variable("E2D_DATA_DIR", bytes).end();
+    let variable = Run::new(dir.path(), ["run"]).env("E2D_DATA_DIR", bytes).output();
     assert!(variable.code == 78 && variable.stderr.contains("(variable E2D_DATA_DIR): not UTF-8"), "{variable:#?}");
 }
 
 /// e2d limits how much of the configuration file it reads into memory.
 #[test]
 fn oversized_config_file_is_rejected() {
-    let ended = crate::e2d(&["run", "--config", "/dev/zero"]);
-    assert!(ended.code == 78 && ended.stderr.contains("larger than 1048576 bytes"), "{ended:#?}");
+    let output = crate::e2d(&["run", "--config", "/dev/zero"]);
+    assert!(output.code == 78 && output.stderr.contains("larger than 1048576 bytes"), "{output:#?}");
 }

@@ -3,7 +3,7 @@
 
 mod stack;
 
-use crate::machine::{Ended, Machine, PATIENCE, gate, mounted};
+use crate::machine::{CommandOutput, Machine, WAIT_TIMEOUT, e2d_with_mounts, log_gate};
 use anyhow::{Context as _, Result, ensure};
 use e2d_testkit::{EtcdVersion, Parts, wait_for};
 use serde_json::Value;
@@ -26,16 +26,16 @@ fn unpack(test: &str, release: &str) -> Result<Machine> {
 
 /// Runs a node on the fixture, checks its keys and that it can write and back up, and returns etcd's cluster ID.
 fn serve_expected_keys(machine: &Machine) -> Result<u64> {
-    let directory = machine.folder();
+    let directory = machine.dir();
     // An overlay in the node's own mount namespace, because a container may have no /etc/machine-id to mount over.
     let setup =
         format!("mkdir etc; echo {MACHINE_ID} > etc/machine-id; mount -t overlay -o lowerdir=etc:/etc overlay /etc");
-    let mut run = mounted(machine, &setup, &["run", "--log-format", "json"])?;
+    let mut run = e2d_with_mounts(machine, &setup, &["run", "--log-format", "json"])?;
     run.arg("--data-dir").arg(&machine.data).arg("--etcd-bin-dir").arg(&machine.etcd);
     run.arg(format!("--snapshot-url=file://{directory}/store/"))
         .arg(format!("--snapshot-passphrase-file={directory}/passphrase"));
     let node = machine.scratch.spawn("node", &mut run)?;
-    wait_for(PATIENCE, "the node to serve", || -> Result<()> {
+    wait_for(WAIT_TIMEOUT, "the node to serve", || -> Result<()> {
         let status = machine.status()?;
         ensure!(status["serves"] == true && status["etcd"] == "open", "{status}");
         Ok(())
@@ -45,7 +45,7 @@ fn serve_expected_keys(machine: &Machine) -> Result<u64> {
     let found: Value = serde_json::from_str(&machine.etcdctl(&[], "get --prefix k/ -w json")?)?;
     ensure!(found["kvs"] == expected, "found {found}, expected {expected}");
     machine.etcdctl(&[], "put after upgrade")?;
-    machine.done(&["snapshot", "save"])?;
+    machine.cli_ok(&["snapshot", "save"])?;
     Machine::stop(node)?;
     found["header"]["cluster_id"].as_u64().context("the response has no cluster ID")
 }
@@ -58,7 +58,7 @@ fn starts_on_a_released_data_directory() -> Result<()> {
             serve_expected_keys(&machine)? == cluster_id,
             "the node restored instead of using the data of {release}"
         );
-        machine.passed(&gate())?;
+        machine.passed(&log_gate())?;
     }
     Ok(())
 }
@@ -72,7 +72,7 @@ fn restores_from_a_released_backup_store() -> Result<()> {
             serve_expected_keys(&machine)? != cluster_id,
             "the restored cluster reuses the cluster ID of {release}"
         );
-        machine.passed(&gate())?;
+        machine.passed(&log_gate())?;
     }
     Ok(())
 }
@@ -90,7 +90,7 @@ fn released_commands_and_flags_still_exist() -> Result<()> {
     }
     let e2d = Parts::e2d()?;
     for (command, flags) in commands {
-        let help = |flag: Option<&str>| -> Result<Ended> {
+        let help = |flag: Option<&str>| -> Result<CommandOutput> {
             let mut binary = Command::new(e2d.with_file_name(command[0]));
             Ok(binary.env_clear().args(&command[1..]).args(flag).arg("--help").output()?.into())
         };
@@ -98,7 +98,7 @@ fn released_commands_and_flags_still_exist() -> Result<()> {
         ensure!(plain.code == Some(0), "{command:?}: {}", plain.stderr);
         // Ask the parser, since help text may mention a flag that is gone or omit one that is hidden.
         let accepts = |flag| {
-            help(Some(flag)).map(|ended| ended.code == Some(0) || ended.stderr.contains(&format!("for '{flag} <")))
+            help(Some(flag)).map(|output| output.code == Some(0) || output.stderr.contains(&format!("for '{flag} <")))
         };
         ensure!(!accepts("--no-such-flag")?, "{command:?} accepts any flag");
         for flag in flags {

@@ -8,7 +8,7 @@ use std::process::{Command, Output};
 use std::time::Duration;
 
 /// Timeout for anything that a node does automatically.
-pub(crate) const PATIENCE: Duration = Duration::from_mins(1);
+pub(crate) const WAIT_TIMEOUT: Duration = Duration::from_mins(1);
 
 pub(crate) struct Machine {
     pub(crate) scratch: Scratch,
@@ -19,13 +19,13 @@ pub(crate) struct Machine {
 
 /// The exit code and output of one command.
 #[derive(Debug)]
-pub(crate) struct Ended {
+pub(crate) struct CommandOutput {
     pub(crate) code: Option<i32>,
     pub(crate) stdout: String,
     pub(crate) stderr: String,
 }
 
-impl From<Output> for Ended {
+impl From<Output> for CommandOutput {
     fn from(output: Output) -> Self {
         let text = |bytes: Vec<u8>| String::from_utf8_lossy(&bytes).into_owned();
         Self { code: output.status.code(), stdout: text(output.stdout), stderr: text(output.stderr) }
@@ -33,14 +33,14 @@ impl From<Output> for Ended {
 }
 
 impl Machine {
-    pub(crate) fn new(story: &str, version: EtcdVersion) -> Result<Self> {
-        let scratch = Scratch::new(story)?;
+    pub(crate) fn new(scenario: &str, version: EtcdVersion) -> Result<Self> {
+        let scratch = Scratch::new(scenario)?;
         let etcd = Parts::locate()?.etcd(version)?;
         let data = scratch.path().join("data");
         Ok(Self { scratch, network: Network::new(1)?, etcd, data })
     }
 
-    pub(crate) fn folder(&self) -> &Utf8Path {
+    pub(crate) fn dir(&self) -> &Utf8Path {
         self.scratch.path()
     }
 
@@ -55,7 +55,7 @@ impl Machine {
         for (name, _) in std::env::vars().filter(|(name, _)| name.starts_with("E2D_")) {
             command.env_remove(name);
         }
-        command.current_dir(self.folder());
+        command.current_dir(self.dir());
         command
     }
 
@@ -70,20 +70,20 @@ impl Machine {
 
     /// Creates a CA and this machine's certificates in the subdirectory `name`. Returns a configuration file that uses
     /// them.
-    pub(crate) fn keys(&self, name: &str) -> Result<Utf8PathBuf> {
-        let (folder, config) = (self.folder().join(name), self.folder().join("e2d.toml"));
+    pub(crate) fn create_pki(&self, name: &str) -> Result<Utf8PathBuf> {
+        let (dir, config) = (self.dir().join(name), self.dir().join("e2d.toml"));
         let run = |arguments: &[&str]| -> Result<()> {
             let output = self.command(Parts::e2d()?).arg("pki").args(arguments).output()?;
             ensure!(output.status.success(), "{output:?}");
             Ok(())
         };
-        let (ca_cert, ca_key) = (folder.join("ca.crt"), folder.join("ca.key"));
-        let authority = ["--ca-cert", ca_cert.as_str(), "--ca-key", ca_key.as_str(), "--key-type", "ecdsa"];
-        fs_err::create_dir(&folder)?;
-        run(&[&["init"], &authority[..]].concat())?;
+        let (ca_cert, ca_key) = (dir.join("ca.crt"), dir.join("ca.key"));
+        let ca_flags = ["--ca-cert", ca_cert.as_str(), "--ca-key", ca_key.as_str(), "--key-type", "ecdsa"];
+        fs_err::create_dir(&dir)?;
+        run(&[&["init"], &ca_flags[..]].concat())?;
         let hosts = format!("{},127.0.0.1", self.address());
-        run(&[&["gencerts", "--hosts", &hosts, "--output-dir", folder.as_str()], &authority[..]].concat())?;
-        let file = |name: &str, file: &str| format!("{name} = {:?}\n", folder.join(file));
+        run(&[&["gencerts", "--hosts", &hosts, "--output-dir", dir.as_str()], &ca_flags[..]].concat())?;
+        let file = |name: &str, file: &str| format!("{name} = {:?}\n", dir.join(file));
         let keys = [
             file("ca-cert", "ca.crt"),
             file("ca-key", "ca.key"),
@@ -103,16 +103,16 @@ impl Machine {
     }
 
     /// Runs a node that is expected to exit, and returns its exit code and log.
-    pub(crate) fn run_to_end(&self, more: &[&str]) -> Result<Ended> {
+    pub(crate) fn run_until_exit(&self, more: &[&str]) -> Result<CommandOutput> {
         let mut process = self.run(more)?;
-        let status = process.wait(PATIENCE)?;
-        Ok(Ended { code: status.code(), stdout: String::new(), stderr: process.log()? })
+        let status = process.wait(WAIT_TIMEOUT)?;
+        Ok(CommandOutput { code: status.code(), stdout: String::new(), stderr: process.log()? })
     }
 
     /// Starts the node and waits until it serves.
     pub(crate) fn serve(&self, more: &[&str]) -> Result<Process> {
         let node = self.run(more)?;
-        wait_for(PATIENCE, "the node to serve", || -> Result<()> {
+        wait_for(WAIT_TIMEOUT, "the node to serve", || -> Result<()> {
             let status = self.status()?;
             ensure!(status["serves"] == true && status["etcd"] == "open", "{}", node.last_line());
             Ok(())
@@ -123,24 +123,24 @@ impl Machine {
     /// Gracefully stops the node and its etcd.
     pub(crate) fn stop(mut node: Process) -> Result<()> {
         node.terminate()?;
-        ensure!(node.wait(PATIENCE)?.success(), "{}", node.last_line());
+        ensure!(node.wait(WAIT_TIMEOUT)?.success(), "{}", node.last_line());
         Ok(())
     }
 
     /// Runs an e2d command.
-    pub(crate) fn verb(&self, arguments: &[&str]) -> Result<Ended> {
+    pub(crate) fn cli(&self, arguments: &[&str]) -> Result<CommandOutput> {
         Ok(self.e2d(arguments)?.output()?.into())
     }
 
     /// Runs an e2d command that must succeed, and returns its stdout.
-    pub(crate) fn done(&self, arguments: &[&str]) -> Result<String> {
-        let ended = self.verb(arguments)?;
-        ensure!(ended.code == Some(0), "{arguments:?}: {ended:#?}");
-        Ok(ended.stdout)
+    pub(crate) fn cli_ok(&self, arguments: &[&str]) -> Result<String> {
+        let output = self.cli(arguments)?;
+        ensure!(output.code == Some(0), "{arguments:?}: {output:#?}");
+        Ok(output.stdout)
     }
 
     pub(crate) fn json(&self, arguments: &[&str]) -> Result<Value> {
-        serde_json::from_str(&self.done(&[arguments, &["--output", "json"]].concat())?).context("not JSON")
+        serde_json::from_str(&self.cli_ok(&[arguments, &["--output", "json"]].concat())?).context("not JSON")
     }
 
     pub(crate) fn status(&self) -> Result<Value> {
@@ -149,13 +149,13 @@ impl Machine {
 
     /// Runs etcdctl from a shell that has evaluated the output of `e2d env`.
     pub(crate) fn etcdctl(&self, env: &[&str], arguments: &str) -> Result<String> {
-        let variables = self.done(&[&["env"], env].concat())?;
+        let variables = self.cli_ok(&[&["env"], env].concat())?;
         let script = format!("{variables}exec {}/etcdctl {arguments}", self.etcd);
-        let ended = Ended::from(self.command("sh").args(["-c", &script]).output()?);
-        if ended.code != Some(0) {
-            bail!("{arguments}: {ended:#?}");
+        let output = CommandOutput::from(self.command("sh").args(["-c", &script]).output()?);
+        if output.code != Some(0) {
+            bail!("{arguments}: {output:#?}");
         }
-        Ok(ended.stdout)
+        Ok(output.stdout)
     }
 
     /// Ends the test, and fails if the logs contain a warning or error that `gate` does not allow.
@@ -165,7 +165,7 @@ impl Machine {
 }
 
 /// Builds an e2d command that runs in its own mount namespace, after the shell commands in `setup`.
-pub(crate) fn mounted(machine: &Machine, setup: &str, arguments: &[&str]) -> Result<Command> {
+pub(crate) fn e2d_with_mounts(machine: &Machine, setup: &str, arguments: &[&str]) -> Result<Command> {
     let mut command = machine.command("unshare");
     let script = format!("set -e; {setup}; exec \"$@\"");
     command.args(["--mount", "sh", "-c", &script, "sh", Parts::e2d()?.as_str()]).args(arguments);
@@ -173,6 +173,6 @@ pub(crate) fn mounted(machine: &Machine, setup: &str, arguments: &[&str]) -> Res
 }
 
 /// Returns the log messages that every test here allows.
-pub(crate) fn gate() -> LogGate {
+pub(crate) fn log_gate() -> LogGate {
     LogGate::new().allow("RestoreToolUnavailable", "etcd 3.4 may stand without etcdutl")
 }

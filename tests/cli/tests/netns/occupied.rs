@@ -1,20 +1,20 @@
 //! Ports and locks in use, wrong ownership, unusable binaries, and read-only or full backup stores.
 
-use crate::machine::{Ended, Machine, PATIENCE, gate, mounted};
+use crate::machine::{CommandOutput, Machine, WAIT_TIMEOUT, e2d_with_mounts, log_gate};
 use anyhow::{Result, ensure};
 use e2d_testkit::{EtcdVersion, LogGate, Parts, wait_for};
 use std::os::unix::fs::PermissionsExt as _;
 
-fn machine(story: &str) -> Result<Machine> {
-    Machine::new(story, EtcdVersion::DEFAULT)
+fn machine(scenario: &str) -> Result<Machine> {
+    Machine::new(scenario, EtcdVersion::DEFAULT)
 }
 
 /// Checks that the node exits with `code`, and prints an error, a hint and every string in `expected`.
-fn refused(machine: &Machine, code: i32, more: &[&str], said: &[&str]) -> Result<()> {
-    let ended = machine.run_to_end(more)?;
-    ensure!(ended.code == Some(code), "{more:?}: {ended:#?}");
-    for part in said.iter().chain(&["error: ", "hint: "]) {
-        ensure!(ended.stderr.contains(part), "{more:?}: {part:?} is not said: {ended:#?}");
+fn expect_startup_error(machine: &Machine, code: i32, more: &[&str], expected: &[&str]) -> Result<()> {
+    let output = machine.run_until_exit(more)?;
+    ensure!(output.code == Some(code), "{more:?}: {output:#?}");
+    for part in expected.iter().chain(&["error: ", "hint: "]) {
+        ensure!(output.stderr.contains(part), "{more:?}: {part:?} is not said: {output:#?}");
     }
     Ok(())
 }
@@ -25,8 +25,8 @@ fn lock_or_port_in_use_exits_with_code_75() -> Result<()> {
     let machine = machine("second")?;
     let node = machine.serve(&[])?;
     // Both nodes log to the same file, but only the second logs these messages.
-    refused(&machine, 75, &[], &["error: DataDirLocked: ", "e2d/lock", "another e2d"])?;
-    let other = machine.folder().join("other");
+    expect_startup_error(&machine, 75, &[], &["error: DataDirLocked: ", "e2d/lock", "another e2d"])?;
+    let other = machine.dir().join("other");
     // The error for each port in use names its flag.
     let mut given = vec!["--data-dir", other.as_str()];
     for (flag, free) in [
@@ -35,16 +35,16 @@ fn lock_or_port_in_use_exits_with_code_75() -> Result<()> {
         ("--metrics-addr", "127.0.0.1:17982"),
         ("--gossip-addr", "127.0.0.1:17980"),
     ] {
-        refused(&machine, 75, &given, &["error: ListenFailed: ", flag])?;
+        expect_startup_error(&machine, 75, &given, &["error: ListenFailed: ", flag])?;
         given.extend([flag, free]);
     }
     // The admin API listens on a port only if certificates are configured.
-    let config = machine.keys("keys")?;
+    let config = machine.create_pki("keys")?;
     given.extend(["--config", config.as_str(), "--admin-addr", "127.0.0.1:2379"]);
-    refused(&machine, 75, &given, &["--admin-addr"])?;
+    expect_startup_error(&machine, 75, &given, &["--admin-addr"])?;
     ensure!(!other.join("member").exists(), "etcd was started");
     Machine::stop(node)?;
-    machine.passed(&gate())
+    machine.passed(&log_gate())
 }
 
 /// Exit code 78 means that a retry will not help. The data is unchanged.
@@ -56,23 +56,23 @@ fn data_owned_by_another_user_exits_with_code_78() -> Result<()> {
     let member = machine.data.join("member");
     std::os::unix::fs::chown(&member, Some(4242), None)?;
     let before = fs_err::read_dir(&member)?.count();
-    refused(&machine, 78, &[], &["error: DataDirWrongOwner: ", " 4242"])?;
+    expect_startup_error(&machine, 78, &[], &["error: DataDirWrongOwner: ", " 4242"])?;
     ensure!(fs_err::read_dir(&member)?.count() == before && member.exists());
-    machine.passed(&gate().allow("DataDirWrongOwner", "another user owns the data directory"))
+    machine.passed(&log_gate().allow("DataDirWrongOwner", "another user owns the data directory"))
 }
 
 #[test]
 fn unusable_etcd_binary_exits_with_code_78() -> Result<()> {
     let machine = machine("programs")?;
-    let empty = machine.folder().join("empty");
+    let empty = machine.dir().join("empty");
     fs_err::create_dir(&empty)?;
-    let with = |more: &[&str]| -> Result<Ended> {
+    let with = |more: &[&str]| -> Result<CommandOutput> {
         let output =
             machine.command(Parts::e2d()?).args(["run", "--data-dir", machine.data.as_str()]).args(more).output()?;
         Ok(output.into())
     };
     let etcd = empty.join("etcd");
-    for (script, mode, said) in [
+    for (script, mode, expected) in [
         (None, 0, "etcd not found in "),
         (Some("#!/bin/sh\necho hello\n"), 0o755, "unsupported version"),
         (Some("#!/bin/sh\necho 'etcd Version: 2.3.8'\n"), 0o755, "unsupported version"),
@@ -84,10 +84,10 @@ fn unusable_etcd_binary_exits_with_code_78() -> Result<()> {
             fs_err::set_permissions(&etcd, std::fs::Permissions::from_mode(mode))?;
         }
         let ended = with(&["--etcd-bin-dir", empty.as_str()])?;
-        ensure!(ended.code == Some(78) && ended.stderr.contains(said), "{said}: {ended:#?}");
-        ensure!(ended.stderr.contains("hint: ") && ended.stdout.is_empty(), "{said}: {ended:#?}");
-        ensure!(ended.stderr.contains("error: EtcdBinaryUnusable: "), "{said}: {ended:#?}");
-        ensure!(!machine.data.exists(), "{said}: a data directory was made");
+        ensure!(ended.code == Some(78) && ended.stderr.contains(expected), "{expected}: {ended:#?}");
+        ensure!(ended.stderr.contains("hint: ") && ended.stdout.is_empty(), "{expected}: {ended:#?}");
+        ensure!(ended.stderr.contains("error: EtcdBinaryUnusable: "), "{expected}: {ended:#?}");
+        ensure!(!machine.data.exists(), "{expected}: a data directory was made");
     }
     machine.passed(&LogGate::new())
 }
@@ -96,11 +96,11 @@ fn unusable_etcd_binary_exits_with_code_78() -> Result<()> {
 #[test]
 fn read_only_store_is_reported_and_the_node_keeps_serving() -> Result<()> {
     let machine = machine("read-only")?;
-    let store = machine.folder().join("store");
+    let store = machine.dir().join("store");
     fs_err::create_dir(&store)?;
     let url = format!("file://{store}/");
     let node = machine.serve(&["--snapshot-url", &url])?;
-    wait_for(PATIENCE, "an archive", || -> Result<()> {
+    wait_for(WAIT_TIMEOUT, "an archive", || -> Result<()> {
         let listed = machine.json(&["snapshot", "list", "--snapshot-url", &url])?;
         ensure!(listed[0]["state"] == "verified", "{listed}");
         Ok(())
@@ -108,26 +108,26 @@ fn read_only_store_is_reported_and_the_node_keeps_serving() -> Result<()> {
     Machine::stop(node)?;
     let read_only = format!("mount --bind {store} {store}; mount -o remount,bind,ro {store}");
     let common = ["--snapshot-url", &url, "--data-dir", machine.data.as_str()];
-    let out = machine.folder().join("out.db");
-    let verb = |arguments: &[&str]| -> Result<Ended> {
-        Ok(mounted(&machine, &read_only, &[arguments, &common[..]].concat())?.output()?.into())
+    let out = machine.dir().join("out.db");
+    let cli = |arguments: &[&str]| -> Result<CommandOutput> {
+        Ok(e2d_with_mounts(&machine, &read_only, &[arguments, &common[..]].concat())?.output()?.into())
     };
-    let listed = verb(&["snapshot", "list"])?;
+    let listed = cli(&["snapshot", "list"])?;
     ensure!(listed.code == Some(0) && listed.stdout.contains("verified"), "{listed:#?}");
-    let verified = verb(&["snapshot", "verify"])?;
+    let verified = cli(&["snapshot", "verify"])?;
     ensure!(verified.code == Some(0) && verified.stdout.contains("  verified: "), "{verified:#?}");
     ensure!(verified.stderr.contains("note: the result is not recorded"), "{verified:#?}");
-    let exported = verb(&["snapshot", "export", "--to", out.as_str()])?;
+    let exported = cli(&["snapshot", "export", "--to", out.as_str()])?;
     ensure!(exported.code == Some(0) && out.exists(), "{exported:#?}");
 
     let run = ["run", "--etcd-bin-dir", machine.etcd.as_str(), "--log-format", "json", "--snapshot-interval", "1s"];
-    let mut command = mounted(&machine, &read_only, &[&run[..], &common[..]].concat())?;
+    let mut command = e2d_with_mounts(&machine, &read_only, &[&run[..], &common[..]].concat())?;
     let node = machine.scratch.spawn("read-only", &mut command)?;
     // e2d takes a snapshot only if the data has changed.
-    wait_for(PATIENCE, "a write", || machine.etcdctl(&[], "put a b"))?;
-    says_that_no_archive_is_taken(&machine)?;
+    wait_for(WAIT_TIMEOUT, "a write", || machine.etcdctl(&[], "put a b"))?;
+    wait_for_snapshot_failure(&machine)?;
     Machine::stop(node)?;
-    let gate = gate().allow("action failed", "the store takes no archive");
+    let gate = log_gate().allow("action failed", "the store takes no archive");
     machine.passed(&gate.allow("FinalDeltaFailed", "nor anything else"))
 }
 
@@ -135,14 +135,14 @@ fn read_only_store_is_reported_and_the_node_keeps_serving() -> Result<()> {
 #[test]
 fn full_store_is_reported_and_the_node_keeps_serving() -> Result<()> {
     let machine = machine("full")?;
-    let store = machine.folder().join("store");
+    let store = machine.dir().join("store");
     fs_err::create_dir(&store)?;
     let url = format!("file://{store}/");
     let small = format!("mount -t tmpfs -o size=1m tmpfs {store}");
     let run = ["run", "--etcd-bin-dir", machine.etcd.as_str(), "--log-format", "json", "--snapshot-interval", "1s"];
     let arguments = [&run[..], &["--snapshot-url", &url, "--data-dir", machine.data.as_str()]].concat();
-    let node = machine.scratch.spawn("full", &mut mounted(&machine, &small, &arguments)?)?;
-    wait_for(PATIENCE, "the first archive", || -> Result<()> {
+    let node = machine.scratch.spawn("full", &mut e2d_with_mounts(&machine, &small, &arguments)?)?;
+    wait_for(WAIT_TIMEOUT, "the first archive", || -> Result<()> {
         let status = machine.status()?;
         ensure!(status["store"]["verified"].as_u64() >= Some(1), "{status:#}");
         Ok(())
@@ -151,15 +151,15 @@ fn full_store_is_reported_and_the_node_keeps_serving() -> Result<()> {
     for n in 0..12 {
         machine.etcdctl(&[], &format!("put full-{n} \"$(head -c 90000 /dev/urandom | base64 -w0)\""))?;
     }
-    says_that_no_archive_is_taken(&machine)?;
+    wait_for_snapshot_failure(&machine)?;
     machine.etcdctl(&[], "put after full")?;
     Machine::stop(node)?;
-    let gate = gate().allow("action failed", "the store takes no archive");
+    let gate = log_gate().allow("action failed", "the store takes no archive");
     machine.passed(&gate.allow("FinalDeltaFailed", "nor anything else"))
 }
 
-fn says_that_no_archive_is_taken(machine: &Machine) -> Result<()> {
-    wait_for(PATIENCE, "the node to serve and to say that its archives fail", || -> Result<()> {
+fn wait_for_snapshot_failure(machine: &Machine) -> Result<()> {
+    wait_for(WAIT_TIMEOUT, "the node to serve and to say that its archives fail", || -> Result<()> {
         let status = machine.status()?;
         ensure!(status["serves"] == true && status["etcd"] == "open", "{status:#}");
         let mut failures = status["failures"].as_array().into_iter().flatten();

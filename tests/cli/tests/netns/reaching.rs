@@ -1,6 +1,6 @@
 //! Commands discover the endpoints and the backup store from the running daemon.
 
-use crate::machine::{Ended, Machine, PATIENCE, gate};
+use crate::machine::{CommandOutput, Machine, WAIT_TIMEOUT, log_gate};
 use anyhow::{Result, ensure};
 use e2d_testkit::{EtcdVersion, Parts, wait_for};
 
@@ -11,14 +11,14 @@ fn env_output_lets_etcdctl_reach_the_cluster() -> Result<()> {
         let machine = Machine::new("env", version)?;
         let mut node = machine.serve(&["--client-addr", "127.0.0.1:4001"])?;
         // The command's own configuration does not have the port, so it must come from the daemon.
-        ensure!(machine.done(&["env"])?.contains("ETCDCTL_ENDPOINTS=http://127.0.0.1:4001\n"));
+        ensure!(machine.cli_ok(&["env"])?.contains("ETCDCTL_ENDPOINTS=http://127.0.0.1:4001\n"));
         machine.etcdctl(&[], "put a b")?;
         node.kill()?;
         // The data directory records the member, but not its client port.
-        ensure!(machine.done(&["env"])?.contains("ETCDCTL_ENDPOINTS=http://127.0.0.1:2379\n"));
+        ensure!(machine.cli_ok(&["env"])?.contains("ETCDCTL_ENDPOINTS=http://127.0.0.1:2379\n"));
         let node = machine.serve(&["--client-addr", "127.0.0.1:4001"])?;
         Machine::stop(node)?;
-        machine.passed(&gate())?;
+        machine.passed(&log_gate())?;
     }
     Ok(())
 }
@@ -27,64 +27,64 @@ fn env_output_lets_etcdctl_reach_the_cluster() -> Result<()> {
 #[test]
 fn env_output_includes_the_client_certificate() -> Result<()> {
     let machine = Machine::new("env-tls", EtcdVersion::DEFAULT)?;
-    let config = machine.keys("it's keys")?;
+    let config = machine.create_pki("it's keys")?;
     let node = machine.serve(&["--config", config.as_str()])?;
-    let variables = machine.done(&["env", "--config", config.as_str()])?;
-    ensure!(machine.done(&["env"])? == variables, "the daemon says the same");
+    let variables = machine.cli_ok(&["env", "--config", config.as_str()])?;
+    ensure!(machine.cli_ok(&["env"])? == variables, "the daemon says the same");
     ensure!(variables.contains(&format!("https://{}:2379", machine.address())) && variables.contains("client.key"));
     machine.etcdctl(&["--config", config.as_str()], "put a b")?;
     Machine::stop(node)?;
-    let bare = machine.verb(&["env"])?;
+    let bare = machine.cli(&["env"])?;
     ensure!(bare.code == Some(78) && bare.stdout.is_empty(), "https without certificates: {bare:#?}");
-    machine.passed(&gate())
+    machine.passed(&log_gate())
 }
 
 /// A command uses the daemon's backup store unless its own flags or file name one.
 #[test]
 fn commands_default_to_the_daemon_store() -> Result<()> {
     let machine = Machine::new("store", EtcdVersion::DEFAULT)?;
-    let (used, other) = (machine.folder().join("used"), machine.folder().join("other"));
-    for folder in [&used, &other] {
-        fs_err::create_dir(folder)?;
+    let (used, other) = (machine.dir().join("used"), machine.dir().join("other"));
+    for dir in [&used, &other] {
+        fs_err::create_dir(dir)?;
     }
     let node = machine.serve(&["--snapshot-url", &format!("file://{used}/")])?;
-    let saved = wait_for(PATIENCE, "an archive", || machine.json(&["snapshot", "save"]))?;
+    let saved = wait_for(WAIT_TIMEOUT, "an archive", || machine.json(&["snapshot", "save"]))?;
     let id = saved["id"].as_str().unwrap_or_default();
-    for verb in [
+    for command in [
         &["snapshot", "show", &id[..12]][..],
         &["restore", &id[..12], "--into", "into", "--dry-run", "--etcd-bin-dir", machine.etcd.as_str()],
     ] {
-        let shown = machine.json(verb)?;
-        ensure!(shown.to_string().contains(id), "{verb:?}: {shown:#}");
+        let shown = machine.json(command)?;
+        ensure!(shown.to_string().contains(id), "{command:?}: {shown:#}");
     }
-    machine.done(&["snapshot", "export", id, "--to", machine.folder().join("out.db").as_str()])?;
-    machine.done(&["snapshot", "verify", id])?;
+    machine.cli_ok(&["snapshot", "export", id, "--to", machine.dir().join("out.db").as_str()])?;
+    machine.cli_ok(&["snapshot", "verify", id])?;
 
     let other = format!("file://{other}/");
     let list = |more: &[&str]| machine.json(&[&["snapshot", "list"], more].concat());
     ensure!(list(&["--snapshot-url", &other])?.as_array().is_some_and(Vec::is_empty), "a flag says otherwise");
-    let config = machine.folder().join("e2d.toml");
+    let config = machine.dir().join("e2d.toml");
     fs_err::write(&config, format!("snapshot-url = {other:?}\n"))?;
     ensure!(list(&["--config", config.as_str()])?.as_array().is_some_and(Vec::is_empty), "a file says otherwise");
     // A file that sets only other keys does not override the store.
     fs_err::write(&config, "required-cluster-size = 3\n")?;
     ensure!(list(&["--config", config.as_str()])?.as_array().is_some_and(|rows| !rows.is_empty()));
     Machine::stop(node)?;
-    let down = machine.verb(&["snapshot", "list"])?;
+    let down = machine.cli(&["snapshot", "list"])?;
     ensure!(down.code == Some(75) && down.stdout.is_empty(), "the daemon cannot be asked: {down:#?}");
 
     let node = machine.serve(&["--snapshot-url", "none"])?;
-    let listed = machine.verb(&["snapshot", "list"])?;
+    let listed = machine.cli(&["snapshot", "list"])?;
     ensure!(listed.code == Some(78) && listed.stderr.contains("error: StoreNotConfigured: "), "{listed:#?}");
     Machine::stop(node)?;
-    machine.passed(&gate())
+    machine.passed(&log_gate())
 }
 
 /// The environment variables that Go e2d's units set configure both the daemon and the commands.
 #[test]
 fn go_e2d_environment_variables_configure_a_node() -> Result<()> {
     let machine = Machine::new("former", EtcdVersion::V3_4)?;
-    let store = machine.folder().join("store");
+    let store = machine.dir().join("store");
     fs_err::create_dir(&store)?;
     let url = format!("file://{store}/");
     let variables = [
@@ -99,15 +99,15 @@ fn go_e2d_environment_variables_configure_a_node() -> Result<()> {
         ("E2D_HEALTH_CHECK_INTERVAL", "1m"),
         ("E2D_HEALTH_CHECK_TIMEOUT", "5m"),
     ];
-    let e2d = |words: &[&str]| -> Result<std::process::Command> {
+    let e2d = |arguments: &[&str]| -> Result<std::process::Command> {
         let mut command = machine.command(Parts::e2d()?);
-        command.args(words).envs(variables);
+        command.args(arguments).envs(variables);
         Ok(command)
     };
     let mut run = e2d(&["run", "-n", "1", "--etcd-bin-dir", machine.etcd.as_str(), "--log-format", "json"])?;
     let node = machine.scratch.spawn("node", &mut run)?;
-    wait_for(PATIENCE, "a backup", || -> Result<()> {
-        let shown: Ended = e2d(&["status", "--output", "json"])?.output()?.into();
+    wait_for(WAIT_TIMEOUT, "a backup", || -> Result<()> {
+        let shown: CommandOutput = e2d(&["status", "--output", "json"])?.output()?.into();
         let status: serde_json::Value = serde_json::from_str(&shown.stdout)?;
         ensure!(status["store"]["verified"].as_i64() >= Some(1), "{status:#}");
         ensure!(status["client_url"] == "http://127.0.0.1:4001", "{status:#}");
@@ -117,5 +117,5 @@ fn go_e2d_environment_variables_configure_a_node() -> Result<()> {
     let members = machine.etcdctl(&[], "member list")?;
     ensure!(members.contains(", former-name-") && members.contains("http://127.0.0.1:4001"), "{members}");
     Machine::stop(node)?;
-    machine.passed(&gate())
+    machine.passed(&log_gate())
 }

@@ -1,6 +1,6 @@
 //! Runs the README's example.
 
-use crate::machine::{Ended, Machine, gate};
+use crate::machine::{CommandOutput, Machine, log_gate};
 use anyhow::{Context as _, Result, ensure};
 use e2d_testkit::{EtcdVersion, Parts};
 
@@ -18,13 +18,13 @@ fn commands(heading: &str) -> Result<&'static str> {
 fn readme_restore_example_works() -> Result<()> {
     let machine = Machine::new("readme", EtcdVersion::DEFAULT)?;
     let e2d = Parts::e2d()?;
-    let folder = e2d.parent().context("e2d is in no folder")?;
-    let path = format!("{folder}:{}:{}", machine.etcd, std::env::var("PATH")?);
+    let dir = e2d.parent().context("e2d is in no folder")?;
+    let path = format!("{dir}:{}:{}", machine.etcd, std::env::var("PATH")?);
     let script = format!("{}wait", commands("Restore a lost node")?);
     let mut shell = machine.command("timeout");
-    shell.args(["60", "bash", "-c", &script]).env("PATH", path).env("TMPDIR", machine.folder());
-    let ended = Ended::from(shell.output()?);
-    ensure!(ended.code == Some(0) && ended.stdout.contains("\nworld\n"), "{ended:#?}");
-    ensure!(ended.stdout.contains(" epoch 2 live"), "{ended:#?}");
-    machine.passed(&gate())
+    shell.args(["60", "bash", "-c", &script]).env("PATH", path).env("TMPDIR", machine.dir());
+    let output = CommandOutput::from(shell.output()?);
+    ensure!(output.code == Some(0) && output.stdout.contains("\nworld\n"), "{output:#?}");
+    ensure!(output.stdout.contains(" epoch 2 live"), "{output:#?}");
+    machine.passed(&log_gate())
 }

@@ -1,6 +1,6 @@
 //! Saves a snapshot, restores it, and serves it with a standalone etcd.
 
-use crate::machine::{Machine, PATIENCE, gate};
+use crate::machine::{Machine, WAIT_TIMEOUT, log_gate};
 use anyhow::{Result, ensure};
 use e2d_testkit::{EtcdVersion, wait_for};
 use serde_json::Value;
@@ -9,7 +9,7 @@ use serde_json::Value;
 #[test]
 fn snapshot_save_stores_a_verified_snapshot() -> Result<()> {
     let machine = Machine::new("save", EtcdVersion::DEFAULT)?;
-    let down = machine.verb(&["snapshot", "save"])?;
+    let down = machine.cli(&["snapshot", "save"])?;
     ensure!(down.code == Some(75) && down.stdout.is_empty(), "{down:#?}");
     let node = machine.serve(&[])?;
     machine.etcdctl(&[], "put a b")?;
@@ -17,9 +17,9 @@ fn snapshot_save_stores_a_verified_snapshot() -> Result<()> {
     let id = saved["id"].as_str().unwrap_or_default();
     let shown = machine.json(&["snapshot", "show", &id[..12]])?;
     ensure!(shown["state"] == "verified" && shown["check"]["keys"] == 1, "{shown:#}");
-    ensure!(machine.done(&["snapshot", "save"])?.contains("saved and verified: 1 keys at revision 2"));
+    ensure!(machine.cli_ok(&["snapshot", "save"])?.contains("saved and verified: 1 keys at revision 2"));
     Machine::stop(node)?;
-    machine.passed(&gate())
+    machine.passed(&log_gate())
 }
 
 /// S7 S9 S15: a plain etcd of the same version serves a restored snapshot. Its revision is above any that clients have
@@ -29,7 +29,7 @@ fn plain_etcd_serves_a_restored_snapshot() -> Result<()> {
     for version in EtcdVersion::covered()? {
         let machine = Machine::new("restore", version)?;
         // etcd 3.4 has no etcdutl, so it uses that of a newer version.
-        let newer = machine.folder().join("bin");
+        let newer = machine.dir().join("bin");
         fs_err::create_dir(&newer)?;
         let parts = e2d_testkit::Parts::locate()?;
         let etcdutl = parts.etcd(EtcdVersion::DEFAULT)?.join("etcdutl");
@@ -46,13 +46,13 @@ fn plain_etcd_serves_a_restored_snapshot() -> Result<()> {
         }
         let before: Value = serde_json::from_str(&machine.etcdctl(&[], "get key-19 -w json")?)?;
         let revision = before["header"]["revision"].as_i64().unwrap_or_default();
-        let taken = wait_for(PATIENCE, "an archive with everything in it", || -> Result<Value> {
+        let taken = wait_for(WAIT_TIMEOUT, "an archive with everything in it", || -> Result<Value> {
             let listed = machine.json(&["snapshot", "list"])?;
             let rows = listed.as_array().cloned().unwrap_or_default();
-            let whole = rows.into_iter().find(|row| row["check"]["revision"].as_i64() == Some(revision));
-            whole.ok_or_else(|| anyhow::anyhow!("{listed}"))
+            let complete = rows.into_iter().find(|row| row["check"]["revision"].as_i64() == Some(revision));
+            complete.ok_or_else(|| anyhow::anyhow!("{listed}"))
         })?;
-        let into = machine.folder().join("restored");
+        let into = machine.dir().join("restored");
         let id = taken["id"].as_str().unwrap_or_default();
         let restore = ["restore", &id[..12], "--into", into.as_str(), "--etcd-bin-dir", newer.as_str()];
         let shown = machine.json(&[&restore[..], &["--dry-run"]].concat())?;
@@ -63,7 +63,7 @@ fn plain_etcd_serves_a_restored_snapshot() -> Result<()> {
         let mut etcd = machine.command(machine.etcd.join("etcd"));
         let mut plain = machine.scratch.spawn("plain-etcd.out", etcd.args(["--data-dir", into.as_str()]))?;
         let get = |arguments: &str| machine.etcdctl(&[], arguments);
-        let found = wait_for(PATIENCE, "the plain etcd to serve", || get("get key-19 -w json"))?;
+        let found = wait_for(WAIT_TIMEOUT, "the plain etcd to serve", || get("get key-19 -w json"))?;
         let found: Value = serde_json::from_str(&found)?;
         ensure!(found["kvs"] == before["kvs"], "{found}");
         ensure!(found["header"]["cluster_id"] != before["header"]["cluster_id"], "it passes for the old cluster");
@@ -73,8 +73,8 @@ fn plain_etcd_serves_a_restored_snapshot() -> Result<()> {
         ensure!(old.is_some_and(|error| error.contains("compacted")), "what was before is not compacted");
         ensure!(get("get key- --prefix --keys-only")?.matches("key-").count() == 20);
         plain.terminate()?;
-        plain.wait(PATIENCE)?;
-        machine.passed(&gate())?;
+        plain.wait(WAIT_TIMEOUT)?;
+        machine.passed(&log_gate())?;
     }
     Ok(())
 }

@@ -1,6 +1,6 @@
 //! Snapshot verification when the data disk is full.
 
-use crate::machine::{Ended, Machine, PATIENCE, gate, mounted};
+use crate::machine::{CommandOutput, Machine, WAIT_TIMEOUT, e2d_with_mounts, log_gate};
 use anyhow::{Context as _, Result, ensure};
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_testkit::{EtcdVersion, Process, wait_for};
@@ -9,23 +9,23 @@ use std::io::Write as _;
 
 /// A node whose state directory (`<data-dir>/e2d`) is a small tmpfs in its own mount namespace. Its backup store is on
 /// another file system.
-struct Narrow {
+struct SmallDiskNode {
     machine: Machine,
     node: Process,
     url: String,
 }
 
-impl Narrow {
-    fn start(story: &str) -> Result<Self> {
-        let machine = Machine::new(story, EtcdVersion::DEFAULT)?;
-        let (backups, home) = (machine.folder().join("store"), machine.data.join("e2d"));
+impl SmallDiskNode {
+    fn start(scenario: &str) -> Result<Self> {
+        let machine = Machine::new(scenario, EtcdVersion::DEFAULT)?;
+        let (backups, state_dir) = (machine.dir().join("store"), machine.data.join("e2d"));
         fs_err::create_dir(&backups)?;
-        fs_err::create_dir_all(&home)?;
+        fs_err::create_dir_all(&state_dir)?;
         let url = format!("file://{backups}/");
-        let setup = format!("mount -t tmpfs -o size=8m tmpfs {home}");
+        let setup = format!("mount -t tmpfs -o size=8m tmpfs {state_dir}");
         let run = ["run", "--etcd-bin-dir", machine.etcd.as_str(), "--log-format", "json", "--snapshot-url", &url];
         let arguments = [&run[..], &["--data-dir", machine.data.as_str()]].concat();
-        let node = machine.scratch.spawn("narrow", &mut mounted(&machine, &setup, &arguments)?)?;
+        let node = machine.scratch.spawn("narrow", &mut e2d_with_mounts(&machine, &setup, &arguments)?)?;
         Ok(Self { machine, node, url })
     }
 
@@ -41,34 +41,34 @@ impl Narrow {
     }
 
     /// Runs `e2d snapshot save` in the node's mount namespace, where its state directory is visible.
-    fn save(&self) -> Result<Ended> {
+    fn save(&self) -> Result<CommandOutput> {
         let pid = self.node.pid().to_string();
         let mut command = self.machine.command("nsenter");
         command.args(["--target", &pid, "--mount", e2d_testkit::Parts::e2d()?.as_str(), "snapshot", "save"]);
         Ok(command.args(["--output", "json", "--data-dir", self.machine.data.as_str()]).output()?.into())
     }
 
-    fn saved(&self) -> Result<Value> {
+    fn save_ok(&self) -> Result<Value> {
         let saved = self.save()?;
         ensure!(saved.code == Some(0), "{saved:#?}");
         Ok(serde_json::from_str(&saved.stdout)?)
     }
 
     /// Returns a path to the state directory as the node sees it.
-    fn home(&self) -> Utf8PathBuf {
+    fn state_dir(&self) -> Utf8PathBuf {
         let root = Utf8PathBuf::from(format!("/proc/{}/root", self.node.pid()));
         root.join(self.machine.data.join("e2d").as_str().trim_start_matches('/'))
     }
 }
 
 /// Fills a file system until 512 KiB are free, and returns the path of the ballast file.
-fn fill(folder: &Utf8Path) -> Result<Utf8PathBuf> {
-    let path = folder.join("ballast");
+fn fill(dir: &Utf8Path) -> Result<Utf8PathBuf> {
+    let path = dir.join("ballast");
     let mut ballast = fs_err::File::create(&path)?;
     let chunk = vec![1; 1 << 16];
     while ballast.write_all(&chunk).is_ok() {}
-    let taken = ballast.metadata()?.len();
-    ballast.set_len(taken.saturating_sub(1 << 19))?;
+    let size = ballast.metadata()?.len();
+    ballast.set_len(size.saturating_sub(1 << 19))?;
     Ok(path)
 }
 
@@ -76,37 +76,37 @@ fn fill(folder: &Utf8Path) -> Result<Utf8PathBuf> {
 /// directory and the space needed. Once there is space, it verifies the pending snapshot first.
 #[test]
 fn unverified_snapshot_is_verified_before_another_is_taken() -> Result<()> {
-    let narrow = Narrow::start("scratch")?;
-    wait_for(PATIENCE, "the first archive", || -> Result<()> {
-        let states = narrow.states()?;
+    let fixture = SmallDiskNode::start("scratch")?;
+    wait_for(WAIT_TIMEOUT, "the first archive", || -> Result<()> {
+        let states = fixture.states()?;
         ensure!(states == ["verified"], "{states:?}");
         Ok(())
     })?;
-    let ballast = fill(&narrow.home())?;
-    narrow.machine.etcdctl(&[], "put a b")?;
+    let ballast = fill(&fixture.state_dir())?;
+    fixture.machine.etcdctl(&[], "put a b")?;
     for _ in 0..3 {
-        let refused = narrow.save()?;
-        let place = format!("{}/e2d: need ", narrow.machine.data);
-        ensure!(refused.code == Some(1) && refused.stderr.contains(&place), "{refused:#?}");
+        let refused = fixture.save()?;
+        let expected = format!("{}/e2d: need ", fixture.machine.data);
+        ensure!(refused.code == Some(1) && refused.stderr.contains(&expected), "{refused:#?}");
         ensure!(refused.stderr.contains("was uploaded but not verified"), "{refused:#?}");
         // Keep changing the data, so that a new snapshot would differ.
-        narrow.machine.etcdctl(&[], "put a c")?;
-        let states = narrow.states()?;
+        fixture.machine.etcdctl(&[], "put a c")?;
+        let states = fixture.states()?;
         ensure!(states == ["not verified", "verified"], "{states:?}");
     }
     fs_err::remove_file(ballast)?;
     // The pending snapshot is outdated by now, so e2d verifies it and then takes a new one.
-    let saved = narrow.saved()?;
-    ensure!(narrow.states()? == ["verified", "verified", "verified"], "{:?}", narrow.list()?);
+    let saved = fixture.save_ok()?;
+    ensure!(fixture.states()? == ["verified", "verified", "verified"], "{:?}", fixture.list()?);
 
     // Simulate a leader that died before verifying its snapshot, with no writes since.
-    let newest = narrow.list()?[0].clone();
+    let newest = fixture.list()?[0].clone();
     ensure!(newest["id"] == saved["id"], "{newest:#} {saved:#}");
     let name = newest["name"].as_str().context("no name")?;
-    fs_err::remove_file(narrow.machine.folder().join("store").join(format!("{name}.check")))?;
-    let again = narrow.saved()?;
+    fs_err::remove_file(fixture.machine.dir().join("store").join(format!("{name}.check")))?;
+    let again = fixture.save_ok()?;
     ensure!(again == saved, "{again:#} {saved:#}");
-    ensure!(narrow.states()? == ["verified", "verified", "verified"], "{:?}", narrow.list()?);
-    Machine::stop(narrow.node)?;
-    narrow.machine.passed(&gate().allow("action failed", "there is no room for a read-back"))
+    ensure!(fixture.states()? == ["verified", "verified", "verified"], "{:?}", fixture.list()?);
+    Machine::stop(fixture.node)?;
+    fixture.machine.passed(&log_gate().allow("action failed", "there is no room for a read-back"))
 }

@@ -109,7 +109,7 @@ impl Stack {
                 Resource { stack, logical_id, kind, properties, definition, ..kept.clone().unwrap_or_default() };
             self.record(&new, &format!("{verb}_IN_PROGRESS"), "");
             let result = self.inject_failure(api, &new).and_then(|()| provider::apply(api, &mut new));
-            self.conclude(&new, verb, result)?;
+            self.record_outcome(&new, verb, result)?;
             for list in [&mut self.resources, &mut lock(&api.state).resources] {
                 list.retain(|resource| Some(resource) != kept.as_ref());
                 list.push(new.clone());
@@ -142,7 +142,7 @@ impl Stack {
                     continue;
                 }
                 self.record(resource, "DELETE_IN_PROGRESS", "");
-                self.conclude(resource, "DELETE", result.map(drop))?;
+                self.record_outcome(resource, "DELETE", result.map(drop))?;
                 lock(&api.state).resources.retain(|other| other != resource);
             }
             self.resources.retain(|other| other != resource);
@@ -159,7 +159,7 @@ impl Stack {
 
     /// Records the outcome of a resource operation. As on AWS, the cause of a failure appears only in the resource's
     /// event.
-    fn conclude(&mut self, resource: &Resource, verb: &str, result: Result<()>) -> Result<()> {
+    fn record_outcome(&mut self, resource: &Resource, verb: &str, result: Result<()>) -> Result<()> {
         if let Err(error) = result {
             let reason = format!("Resource handler returned message: \"{error:#}\"");
             self.record(resource, &format!("{verb}_FAILED"), &reason);

@@ -43,7 +43,7 @@ fn check_identical(cluster: &Cluster) -> Result<()> {
     Ok(())
 }
 
-fn heals(seeds: RangeInclusive<u64>) -> Result<()> {
+fn check_recovery(seeds: RangeInclusive<u64>) -> Result<()> {
     let mut cluster = Cluster::new("corruption")?;
     let voters = cluster.bootstrap()?;
     for n in 0..200 {
@@ -65,20 +65,20 @@ fn heals(seeds: RangeInclusive<u64>) -> Result<()> {
 
 #[test]
 fn corrupt_follower_recovers_with_seeds_1_to_5() -> Result<()> {
-    heals(1..=5)
+    check_recovery(1..=5)
 }
 
 #[test]
 fn corrupt_follower_recovers_with_seeds_6_to_10() -> Result<()> {
-    heals(6..=10)
+    check_recovery(6..=10)
 }
 
 #[test]
 fn corrupt_follower_recovers_with_seeds_11_to_15() -> Result<()> {
-    heals(11..=15)
+    check_recovery(11..=15)
 }
 
 #[test]
 fn corrupt_follower_recovers_with_seeds_16_to_20() -> Result<()> {
-    heals(16..=20)
+    check_recovery(16..=20)
 }

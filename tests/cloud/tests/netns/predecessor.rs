@@ -53,7 +53,7 @@ fn boot(host: &Host) -> Result<Command> {
 fn etcdctl(cluster: &Cluster, args: &[&str]) -> Result<Vec<String>> {
     let mut outputs = Vec::new();
     for instance in cluster.cloud.running()? {
-        let etcdctl = Parts::locate()?.etcd(EtcdVersion::of_long_stories()?)?.join("etcdctl");
+        let etcdctl = Parts::locate()?.etcd(EtcdVersion::for_long_scenarios()?)?.join("etcdctl");
         let mut command = cluster.cloud.host(&instance.id)?.command(etcdctl);
         command.args(["--cacert", CA[1], "--cert=server.crt", "--key=server.key"]);
         command.arg(format!("--endpoints=https://{}:2379", instance.address)).args(args);

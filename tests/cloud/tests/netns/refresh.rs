@@ -4,7 +4,7 @@ use crate::{text, wait_terminated_by_hook};
 use anyhow::{Result, ensure};
 use e2d_tests_cloud::{Cluster, FLAGS, GROUP, HookResult, LAUNCH_HOOK, TERMINATION_HOOK};
 
-fn refreshed(name: &str, min_healthy: u8, max_healthy: u8) -> Result<Cluster> {
+fn run_refresh(name: &str, min_healthy: u8, max_healthy: u8) -> Result<Cluster> {
     let mut cluster = Cluster::new(name)?;
     cluster.cloud.configure(|conditions| conditions.skip_os_shutdown = true);
     let old = cluster.bootstrap()?;
@@ -16,21 +16,21 @@ fn refreshed(name: &str, min_healthy: u8, max_healthy: u8) -> Result<Cluster> {
 
 #[test]
 fn terminate_first_refresh_keeps_quorum() -> Result<()> {
-    let cluster = refreshed("terminate-first", 66, 100)?;
+    let cluster = run_refresh("terminate-first", 66, 100)?;
     cluster.check_epoch(1)?;
     cluster.finish()
 }
 
 #[test]
 fn launch_first_refresh_keeps_quorum() -> Result<()> {
-    let cluster = refreshed("launch-first", 100, 110)?;
+    let cluster = run_refresh("launch-first", 100, 110)?;
     cluster.check_epoch(1)?;
     cluster.finish()
 }
 
 #[test]
 fn refresh_that_launches_all_at_once_keeps_quorum() -> Result<()> {
-    let cluster = refreshed("launch-all", 100, 200)?;
+    let cluster = run_refresh("launch-all", 100, 200)?;
     cluster.check_epoch(1)?;
     cluster.finish()
 }
@@ -38,7 +38,7 @@ fn refresh_that_launches_all_at_once_keeps_quorum() -> Result<()> {
 /// No spare exists when the members are told to leave, so the cluster may have to be restored.
 #[test]
 fn refresh_that_terminates_all_at_once_loses_no_writes() -> Result<()> {
-    refreshed("terminate-all", 0, 100)?.allow_recovery().finish()
+    run_refresh("terminate-all", 0, 100)?.allow_recovery().finish()
 }
 
 #[test]

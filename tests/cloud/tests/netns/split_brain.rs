@@ -34,7 +34,11 @@ fn stopped_instances_block_a_restore_until_terminated() -> Result<()> {
 }
 
 /// The old cluster keeps serving, but the new instances can neither reach it nor see it in EC2.
-fn invisible(name: &str, reason: &str, hide: impl FnOnce(&Cluster, &[Instance]) -> Result<()>) -> Result<()> {
+fn check_hidden_cluster(
+    name: &str,
+    reason: &str,
+    hide: impl FnOnce(&Cluster, &[Instance]) -> Result<()>,
+) -> Result<()> {
     let mut cluster = Cluster::new(name)?;
     let old = cluster.bootstrap()?;
     cluster.cloud.partition_from_next(&old, 3)?;
@@ -44,8 +48,8 @@ fn invisible(name: &str, reason: &str, hide: impl FnOnce(&Cluster, &[Instance]) 
     cluster.allow("DiscoveryFailed", "the old instances can be unlisted").finish()
 }
 
-fn elsewhere(reason: &str, moved: Conditions) -> Result<()> {
-    invisible("elsewhere", reason, |cluster, _| {
+fn check_other_account_or_region(reason: &str, moved: Conditions) -> Result<()> {
+    check_hidden_cluster("elsewhere", reason, |cluster, _| {
         cluster
             .cloud
             .configure(|conditions| *conditions = Conditions { launch_time_offset: Duration::from_hours(48), ..moved });
@@ -55,17 +59,17 @@ fn elsewhere(reason: &str, moved: Conditions) -> Result<()> {
 
 #[test]
 fn member_unlisted_in_another_account_is_not_presumed_gone() -> Result<()> {
-    elsewhere("account", Conditions { account: Some("210987654321"), ..Conditions::default() })
+    check_other_account_or_region("account", Conditions { account: Some("210987654321"), ..Conditions::default() })
 }
 
 #[test]
 fn member_unlisted_in_another_region_is_not_presumed_gone() -> Result<()> {
-    elsewhere("region", Conditions { region: Some("eu-west-1"), ..Conditions::default() })
+    check_other_account_or_region("region", Conditions { region: Some("eu-west-1"), ..Conditions::default() })
 }
 
 #[test]
 fn recently_launched_unlisted_member_is_not_presumed_gone() -> Result<()> {
-    invisible("unlisted", "is not listed", |cluster, old| cluster.cloud.set_listed(old, false))
+    check_hidden_cluster("unlisted", "is not listed", |cluster, old| cluster.cloud.set_listed(old, false))
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! Runs the model test's members as real etcd servers, each in its own network namespace.
 
-use super::{Change, Etcds};
+use super::{Change, EtcdCluster};
 use anyhow::{Context as _, Result, bail, ensure};
 use camino::Utf8PathBuf;
 use e2d_sim::raft::Refusal;
@@ -10,18 +10,18 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 /// How long the cluster gets to settle after a change. An election takes one to two seconds.
-const REST: Duration = Duration::from_secs(4);
+const SETTLE_TIME: Duration = Duration::from_secs(4);
 /// How long a write is retried before it counts as failed.
-const WRITTEN: Duration = Duration::from_secs(10);
+const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long etcd may take to give an expected answer.
-const PATIENCE: Duration = Duration::from_secs(20);
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(20);
 
 pub(super) struct Real {
     // Fields are dropped in this order.
     running: BTreeMap<u8, Process>,
     scratch: Scratch,
     network: Network,
-    programs: Utf8PathBuf,
+    bin_dir: Utf8PathBuf,
     joined: Option<String>,
     all_run: bool,
 }
@@ -32,13 +32,13 @@ impl Real {
             running: BTreeMap::new(),
             scratch: Scratch::new("model")?,
             network: Network::new(5)?,
-            programs: Parts::locate()?.etcd(version)?,
+            bin_dir: Parts::locate()?.etcd(version)?,
             joined: None,
             all_run: false,
         })
     }
 
-    pub(super) fn passed(self) -> Result<()> {
+    pub(super) fn finish(self) -> Result<()> {
         let Self { running, scratch, .. } = self;
         drop(running);
         scratch.passed(&LogGate::new())
@@ -49,37 +49,34 @@ impl Real {
     }
 
     /// Runs `etcdctl` against one member. The inner result is its stdout on success, or its stderr on failure.
-    fn ask(&self, n: u8, words: &[&str]) -> Result<std::result::Result<String, String>> {
-        let mut command = self.network.node(Network::HUB).command(self.programs.join("etcdctl"));
-        command
-            .env("ETCDCTL_API", "3")
-            .args(["--endpoints", &self.url(n, 2379), "--command-timeout", "3s"])
-            .args(words);
+    fn etcdctl(&self, n: u8, args: &[&str]) -> Result<std::result::Result<String, String>> {
+        let mut command = self.network.node(Network::HUB).command(self.bin_dir.join("etcdctl"));
+        command.env("ETCDCTL_API", "3").args(["--endpoints", &self.url(n, 2379), "--command-timeout", "3s"]).args(args);
         let output = command.output()?;
         let text = |bytes: Vec<u8>| String::from_utf8_lossy(&bytes).into_owned();
         Ok(if output.status.success() { Ok(text(output.stdout)) } else { Err(text(output.stderr)) })
     }
 
-    fn change(&mut self, by: u8, words: &[&str]) -> Result<Change> {
-        let Err(told) = self.ask(by, words)? else { return Ok(Change::Done) };
+    fn change(&mut self, by: u8, args: &[&str]) -> Result<Change> {
+        let Err(stderr) = self.etcdctl(by, args)? else { return Ok(Change::Done) };
         let known = [
             ("unhealthy cluster", Refusal::Unhealthy),
             ("Peer URLs already exists", Refusal::UrlTaken),
             ("too many learner members", Refusal::TooManyLearners),
             ("can only promote a learner member", Refusal::NotReady),
         ];
-        match known.iter().find(|(sign, _)| told.contains(sign)) {
+        match known.iter().find(|(sign, _)| stderr.contains(sign)) {
             Some((_, refusal)) => Ok(Change::Refused(*refusal)),
-            None if ["deadline exceeded", "no leader", "timed out"].iter().any(|sign| told.contains(sign)) => {
+            None if ["deadline exceeded", "no leader", "timed out"].iter().any(|sign| stderr.contains(sign)) => {
                 Ok(Change::NoAnswer)
             }
-            None => bail!("{words:?}: {}", told.trim()),
+            None => bail!("{args:?}: {}", stderr.trim()),
         }
     }
 
     fn list(&self, by: u8) -> Result<Vec<Value>> {
-        let read = || self.ask(by, &["member", "list", "-w", "json"])?.map_err(anyhow::Error::msg);
-        let list = wait_for(PATIENCE, "a list of the members", read)?;
+        let read = || self.etcdctl(by, &["member", "list", "-w", "json"])?.map_err(anyhow::Error::msg);
+        let list = wait_for(ANSWER_TIMEOUT, "a list of the members", read)?;
         let list: Value = serde_json::from_str(&list)?;
         list["members"].as_array().cloned().context("no members")
     }
@@ -93,14 +90,14 @@ impl Real {
     }
 }
 
-impl Etcds for Real {
+impl EtcdCluster for Real {
     fn start(&mut self, n: u8) -> Result<()> {
-        let founders: Vec<String> = (1..=3).map(|n| format!("m{n}={}", self.url(n, 2380))).collect();
+        let initial_members: Vec<String> = (1..=3).map(|n| format!("m{n}={}", self.url(n, 2380))).collect();
         let (state, members) = match (&self.joined, n) {
             (Some(members), 4..) => ("existing", members.clone()),
-            _ => ("new", founders.join(",")),
+            _ => ("new", initial_members.join(",")),
         };
-        let mut etcd = self.network.node(n).command(self.programs.join("etcd"));
+        let mut etcd = self.network.node(n).command(self.bin_dir.join("etcd"));
         etcd.args(["--name", &format!("m{n}"), "--data-dir", self.scratch.path().join(format!("m{n}")).as_str()])
             .args(["--listen-peer-urls", &self.url(n, 2380), "--initial-advertise-peer-urls", &self.url(n, 2380)])
             .args(["--listen-client-urls", &self.url(n, 2379), "--advertise-client-urls", &self.url(n, 2379)])
@@ -110,7 +107,7 @@ impl Etcds for Real {
         self.running.insert(n, Process::spawn(&format!("m{n}"), &mut etcd, &log)?);
         self.all_run = (1..=3).all(|n| self.running.contains_key(&n));
         if self.all_run || self.joined.is_some() {
-            std::thread::sleep(REST);
+            std::thread::sleep(SETTLE_TIME);
         }
         Ok(())
     }
@@ -118,41 +115,41 @@ impl Etcds for Real {
     fn kill(&mut self, n: u8) -> Result<()> {
         drop(self.running.remove(&n).context("it does not run")?);
         self.all_run = false;
-        std::thread::sleep(REST);
+        std::thread::sleep(SETTLE_TIME);
         Ok(())
     }
 
     fn cut_one_way(&mut self, from: u8, to: u8) -> Result<()> {
         self.network.cut_one_way(from, to)?;
-        std::thread::sleep(REST);
+        std::thread::sleep(SETTLE_TIME);
         Ok(())
     }
 
     fn isolate(&mut self, n: u8) -> Result<()> {
         self.network.isolate(n)?;
-        std::thread::sleep(REST);
+        std::thread::sleep(SETTLE_TIME);
         Ok(())
     }
 
     fn heal(&mut self) -> Result<()> {
         self.network.heal_all()?;
-        std::thread::sleep(REST);
+        std::thread::sleep(SETTLE_TIME);
         Ok(())
     }
 
     fn put(&mut self, n: u8, write: u64) -> Result<bool> {
-        let end = Instant::now() + WRITTEN;
+        let end = Instant::now() + WRITE_TIMEOUT;
         loop {
-            let written = self.ask(n, &["put", &format!("write{write}"), "x"])?.is_ok();
+            let written = self.etcdctl(n, &["put", &format!("write{write}"), "x"])?.is_ok();
             if written || Instant::now() >= end {
                 return Ok(written);
             }
         }
     }
 
-    fn holds(&mut self, n: u8, write: u64) -> Result<bool> {
-        let read = || self.ask(n, &["get", &format!("write{write}")])?.map_err(anyhow::Error::msg);
-        Ok(!wait_for(PATIENCE, "a read", read)?.trim().is_empty())
+    fn has_write(&mut self, n: u8, write: u64) -> Result<bool> {
+        let read = || self.etcdctl(n, &["get", &format!("write{write}")])?.map_err(anyhow::Error::msg);
+        Ok(!wait_for(ANSWER_TIMEOUT, "a read", read)?.trim().is_empty())
     }
 
     fn add_learner(&mut self, by: u8, n: u8) -> Result<Change> {
@@ -160,7 +157,7 @@ impl Etcds for Real {
         let add = ["member", "add", &name, "--learner", "--peer-urls", &url];
         let mut done = self.change(by, &add)?;
         // On a busy host, running members take longer to count as connected.
-        let end = Instant::now() + PATIENCE;
+        let end = Instant::now() + ANSWER_TIMEOUT;
         while self.all_run && done == Change::Refused(Refusal::Unhealthy) && Instant::now() < end {
             std::thread::sleep(Duration::from_secs(1));
             done = self.change(by, &add)?;
@@ -177,20 +174,20 @@ impl Etcds for Real {
         let id = self.member(by, n)?;
         let may = self.running.contains_key(&n) && self.members(by)?.1.contains(&n);
         // A running learner eventually catches up, which can take a while on a busy host.
-        let end = Instant::now() + PATIENCE;
+        let end = Instant::now() + ANSWER_TIMEOUT;
         loop {
             let done = self.change(by, &["member", "promote", &id])?;
             if done != Change::Refused(Refusal::NotReady) || !may || Instant::now() >= end {
                 return Ok(done);
             }
-            std::thread::sleep(REST / 4);
+            std::thread::sleep(SETTLE_TIME / 4);
         }
     }
 
     fn remove(&mut self, by: u8, n: u8) -> Result<Change> {
         let id = self.member(by, n)?;
         let done = self.change(by, &["member", "remove", &id]);
-        std::thread::sleep(REST);
+        std::thread::sleep(SETTLE_TIME);
         done
     }
 
@@ -205,13 +202,13 @@ impl Etcds for Real {
         Ok((voters, learners))
     }
 
-    fn is_out(&mut self, n: u8) -> Result<bool> {
+    fn is_removed(&mut self, n: u8) -> Result<bool> {
         let running = self.running.get_mut(&n).context("it was not started")?;
-        let ended = wait_for(WRITTEN, "it to end", || -> Result<()> {
-            ensure!(running.ended()?.is_some(), "it runs");
+        let exited = wait_for(WRITE_TIMEOUT, "it to end", || -> Result<()> {
+            ensure!(running.exit_status()?.is_some(), "it runs");
             Ok(())
         });
-        if ended.is_err() {
+        if exited.is_err() {
             return Ok(false);
         }
         ensure!(running.log()?.contains("removed"), "m{n} has ended otherwise: {}", running.last_line());
@@ -219,12 +216,12 @@ impl Etcds for Real {
     }
 
     fn leader(&mut self) -> Result<u8> {
-        wait_for(PATIENCE, "a leader", || -> Result<u8> {
+        wait_for(ANSWER_TIMEOUT, "a leader", || -> Result<u8> {
             let running: Vec<u8> = self.running.keys().copied().collect();
             for n in running {
-                let Ok(told) = self.ask(n, &["endpoint", "status", "-w", "json"])? else { continue };
-                let told: Value = serde_json::from_str(&told)?;
-                let status = &told[0]["Status"];
+                let Ok(output) = self.etcdctl(n, &["endpoint", "status", "-w", "json"])? else { continue };
+                let output: Value = serde_json::from_str(&output)?;
+                let status = &output[0]["Status"];
                 if status["leader"].as_u64() == status["header"]["member_id"].as_u64() && status["leader"] != 0 {
                     return Ok(n);
                 }

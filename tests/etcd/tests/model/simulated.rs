@@ -1,15 +1,15 @@
 //! Runs the model test's members in the simulator.
 
-use super::{Change, Etcds};
+use super::{Change, EtcdCluster};
 use anyhow::{Context as _, Result};
 use e2d_core::id::{ClusterId, MemberId, Revision};
-use e2d_sim::raft::{self, Disk, Entry, Keys, Op, Pair, Refusal, Seat, Server};
+use e2d_sim::raft::{self, Disk, Entry, Keyspace, MemberSlot, Op, Pair, Refusal, Server};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// How many heartbeats each step of the script lasts, which is enough for a few elections.
-const STEP: u32 = 200;
+const STEP_TICKS: u32 = 200;
 /// How many heartbeats a proposal may take to commit.
-const ANSWER: u32 = 100;
+const COMMIT_TICKS: u32 = 100;
 
 pub(super) struct Simulated {
     tick: u64,
@@ -29,15 +29,15 @@ fn url(n: u8) -> String {
 
 impl Simulated {
     pub(super) fn new() -> Self {
-        let seat = |n: u8| (id(n), Seat { name: format!("m{n}"), peer_url: url(n), voter: true });
-        let seats: BTreeMap<MemberId, Seat> = (1..=3).map(seat).collect();
-        let keys = Keys { revision: Revision(1), ..Keys::default() };
-        let disk = |n: u8| (n, Disk::new(ClusterId(1), id(n), seats.clone(), keys.clone(), u64::from(n)));
+        let slot = |n: u8| (id(n), MemberSlot { name: format!("m{n}"), peer_url: url(n), voter: true });
+        let slots: BTreeMap<MemberId, MemberSlot> = (1..=3).map(slot).collect();
+        let keys = Keyspace { revision: Revision(1), ..Keyspace::default() };
+        let disk = |n: u8| (n, Disk::new(ClusterId(1), id(n), slots.clone(), keys.clone(), u64::from(n)));
         let disks = (1..=3).map(disk).collect();
         Self { tick: 0, disks, servers: BTreeMap::new(), cuts: BTreeSet::new(), elections: 0 }
     }
 
-    fn pass(&mut self, ticks: u32) {
+    fn advance(&mut self, ticks: u32) {
         for _ in 0..ticks {
             self.tick += 1;
             let running: Vec<u8> = self.servers.keys().copied().collect();
@@ -52,7 +52,7 @@ impl Simulated {
         }
     }
 
-    fn reach(&self, a: u8, b: u8) -> bool {
+    fn connected(&self, a: u8, b: u8) -> bool {
         a == b || (!self.cuts.contains(&(a, b)) && !self.cuts.contains(&(b, a)))
     }
 
@@ -63,7 +63,7 @@ impl Simulated {
             let last = disk.applied.index.checked_sub(1).and_then(|last| disk.log.get(last));
             server.has_quorum() && !server.removed && last.is_some_and(|last| last.term == disk.term)
         };
-        let reached = self.servers.keys().filter(|other| self.servers.contains_key(&n) && self.reach(n, **other));
+        let reached = self.servers.keys().filter(|other| self.servers.contains_key(&n) && self.connected(n, **other));
         reached.filter(|other| leads(other)).max_by_key(|other| self.disks[*other].term).copied()
     }
 
@@ -74,7 +74,7 @@ impl Simulated {
         let term = disk.term;
         disk.log.push(Entry { term, op });
         let index = disk.log.len();
-        self.pass(ANSWER);
+        self.advance(COMMIT_TICKS);
         let disk = &self.disks[&leader];
         disk.applied.index >= index && disk.log.get(index - 1).is_some_and(|entry| entry.term == term)
     }
@@ -89,35 +89,35 @@ impl Simulated {
     }
 }
 
-impl Etcds for Simulated {
+impl EtcdCluster for Simulated {
     fn start(&mut self, n: u8) -> Result<()> {
         self.servers.insert(n, Server::new(format!("m{n}"), 10 + u32::from(n)));
-        self.pass(STEP);
+        self.advance(STEP_TICKS);
         Ok(())
     }
 
     fn kill(&mut self, n: u8) -> Result<()> {
         self.servers.remove(&n);
-        self.pass(STEP);
+        self.advance(STEP_TICKS);
         Ok(())
     }
 
     fn cut_one_way(&mut self, from: u8, to: u8) -> Result<()> {
         self.cuts.insert((from, to));
-        self.pass(STEP);
+        self.advance(STEP_TICKS);
         Ok(())
     }
 
     fn isolate(&mut self, n: u8) -> Result<()> {
         let others: Vec<u8> = self.disks.keys().copied().filter(|other| *other != n).collect();
         self.cuts.extend(others.iter().flat_map(|other| [(n, *other), (*other, n)]));
-        self.pass(STEP);
+        self.advance(STEP_TICKS);
         Ok(())
     }
 
     fn heal(&mut self) -> Result<()> {
         self.cuts.clear();
-        self.pass(STEP);
+        self.advance(STEP_TICKS);
         Ok(())
     }
 
@@ -125,7 +125,7 @@ impl Etcds for Simulated {
         Ok(self.commit(n, Op::Put(write)))
     }
 
-    fn holds(&mut self, n: u8, write: u64) -> Result<bool> {
+    fn has_write(&mut self, n: u8, write: u64) -> Result<bool> {
         let leader = self.leader_for(n).context("no leader")?;
         Ok(self.disks[&leader].applied.keys.writes.contains_key(&write))
     }
@@ -138,7 +138,7 @@ impl Etcds for Simulated {
             Op::AddLearner(id(n), url(n)),
         );
         if done == Change::Done {
-            self.disks.insert(n, Disk::new(ClusterId(1), id(n), BTreeMap::new(), Keys::default(), u64::from(n)));
+            self.disks.insert(n, Disk::new(ClusterId(1), id(n), BTreeMap::new(), Keyspace::default(), u64::from(n)));
         }
         Ok(done)
     }
@@ -153,12 +153,12 @@ impl Etcds for Simulated {
 
     fn members(&mut self, by: u8) -> Result<(Vec<u8>, Vec<u8>)> {
         let leader = self.leader_for(by).context("no leader")?;
-        let seats = &self.disks[&leader].applied.seats;
-        let of = |voter: bool| seats.iter().filter(|(_, seat)| seat.voter == voter).map(|(id, _)| id.0 as u8).collect();
+        let slots = &self.disks[&leader].applied.members;
+        let of = |voter: bool| slots.iter().filter(|(_, seat)| seat.voter == voter).map(|(id, _)| id.0 as u8).collect();
         Ok((of(true), of(false)))
     }
 
-    fn is_out(&mut self, n: u8) -> Result<bool> {
+    fn is_removed(&mut self, n: u8) -> Result<bool> {
         Ok(self.servers.get(&n).is_some_and(|server| server.removed))
     }
 

@@ -1,135 +1,135 @@
 //! Restoring a cluster after losing keys, the lineage object, the backup store or all machines.
 
-use crate::gate;
+use crate::log_gate;
 use anyhow::{Context as _, Result, bail, ensure};
 use e2d_testkit::blocks;
 use e2d_tests_etcd::{Cluster, Setup, Store, key_file};
 use std::time::Duration;
 
 const WRONG_KEY: &str = include_str!("../../../../docs/runbooks/wrong-key.md");
-const BUCKET_GONE: &str = include_str!("../../../../docs/runbooks/backup-store-unavailable.md");
+const STORE_UNAVAILABLE: &str = include_str!("../../../../docs/runbooks/backup-store-unavailable.md");
 
 /// S2 S15 S19: a node without the backup encryption key starts no cluster, and reports which key it needs. With that
 /// key everything is restored, even if a new key has replaced it in the meantime.
 #[test]
 fn restore_waits_for_the_encryption_key() -> Result<()> {
     let mut cluster = Setup::new("backup_keys", 1).build()?;
-    let key = |name: &str, number| key_file(&cluster.folder().join(name), number);
+    let key = |name: &str, number| key_file(&cluster.dir().join(name), number);
     let (former, other, new) = (key("former", 1)?, key("other", 2)?, key("new", 3)?);
-    cluster.flags(1, &["--snapshot-key-file", &former]);
+    cluster.set_flags(1, &["--snapshot-key-file", &former]);
     cluster.start(1)?;
-    cluster.is_whole("at birth")?;
-    cluster.archived()?;
+    cluster.wait_healthy("at birth")?;
+    cluster.wait_for_snapshot()?;
     cluster.power_off(1)?;
     cluster.wipe(1)?;
-    let (_, archived) = cluster.newest_archive()?;
-    cluster.forgive_above(archived);
+    let (_, backed_up) = cluster.latest_snapshot()?;
+    cluster.allow_loss_above(backed_up);
     for flags in [&[][..], &["--snapshot-key-file", &other]] {
-        cluster.flags(1, flags);
+        cluster.set_flags(1, flags);
         cluster.start(1)?;
-        cluster.waits_with(1, "SnapshotUnreadable", "encrypted with master key file-")?;
+        cluster.wait_for_reason_with(1, "SnapshotUnreadable", "encrypted with master key file-")?;
         ensure!(cluster.write().is_err(), "somebody serves with {flags:?}");
-        cluster.unplug(1)?;
+        cluster.ensure_off(1)?;
     }
     for block in blocks(WRONG_KEY) {
-        cluster.types(1, block, &[("KEY", &former), ("NEW", &new)])?;
+        cluster.run_runbook(1, block, &[("KEY", &former), ("NEW", &new)])?;
     }
-    cluster.flags(1, &["--snapshot-key-file", &new]);
+    cluster.set_flags(1, &["--snapshot-key-file", &new]);
     cluster.start(1)?;
-    cluster.is_whole("with the new key")?;
-    cluster.lost_nothing("that was archived")?;
-    cluster.archived()?;
-    let plain = cluster.archives_of(1)?.into_iter().chain(cluster.archives_of(2)?);
+    cluster.wait_healthy("with the new key")?;
+    cluster.assert_no_loss("that was archived")?;
+    cluster.wait_for_snapshot()?;
+    let plain = cluster.snapshot_files(1)?.into_iter().chain(cluster.snapshot_files(2)?);
     ensure!(!plain.into_iter().any(|path| path.extension() == Some("zst")), "something is not encrypted");
-    cluster.passed(&gate().allow("SnapshotUnreadable", "their key is not given"))
+    cluster.finish(&log_gate().allow("SnapshotUnreadable", "their key is not given"))
 }
 
 /// S2 S14 S15: the CA is lost with all machines, and a new CA replaces it. The store then looks like another cluster's,
 /// so the nodes refuse it until an operator passes `--lineage`.
 #[test]
 fn backups_are_restorable_after_the_ca_is_lost() -> Result<()> {
-    let mut cluster = Setup::new("authority_lost", 3).store(Store::Bucket).with_keys().build()?;
+    let mut cluster = Setup::new("authority_lost", 3).store(Store::Bucket).with_tls().build()?;
     cluster.start_all()?;
-    cluster.is_whole("at birth")?;
-    cluster.archived()?;
+    cluster.wait_healthy("at birth")?;
+    cluster.wait_for_snapshot()?;
     for n in cluster.all() {
         cluster.power_off(n)?;
         cluster.wipe(n)?;
     }
-    let (_, archived) = cluster.newest_archive()?;
-    cluster.forgive_above(archived);
+    let (_, backed_up) = cluster.latest_snapshot()?;
+    cluster.allow_loss_above(backed_up);
     let lineage = cluster.lineage()?["lineage"].as_str().context("no lineage")?.to_owned();
-    cluster.lose_authority()?;
+    cluster.replace_ca()?;
     cluster.start_all()?;
-    for (n, code) in cluster.some_end(3)? {
+    for (n, code) in cluster.wait_for_exits(3)? {
         ensure!(code == Some(78) && cluster.log(n)?.contains(&lineage), "n{n}: {code:?}");
     }
-    let key = cluster.folder().join("backup.key").to_string();
+    let key = cluster.dir().join("backup.key").to_string();
     for n in cluster.all() {
-        cluster.flags(n, &["--snapshot-key-file", &key, "--lineage", &lineage]);
+        cluster.set_flags(n, &["--snapshot-key-file", &key, "--lineage", &lineage]);
     }
     cluster.start_all()?;
-    cluster.is_whole("under another authority")?;
-    cluster.lost_nothing("that was archived")?;
-    cluster.passed(&gate().allow("StoreOwnerMismatch", "the store bears the mark of a lost key"))
+    cluster.wait_healthy("under another authority")?;
+    cluster.assert_no_loss("that was archived")?;
+    cluster.finish(&log_gate().allow("StoreOwnerMismatch", "the store bears the mark of a lost key"))
 }
 
 /// S3 S14: the lineage object is deleted and all disks are lost. No cluster starts until an operator passes
 /// `--lineage`.
 #[test]
 fn lost_lineage_object_is_rebuilt_from_snapshots() -> Result<()> {
-    let mut cluster = Setup::new("record_lost", 3).archives_every("1h").build()?;
+    let mut cluster = Setup::new("record_lost", 3).snapshot_interval("1h").build()?;
     cluster.start_all()?;
-    cluster.is_whole("at birth")?;
-    cluster.records()?;
-    let before = cluster.newest();
+    cluster.wait_healthy("at birth")?;
+    cluster.wait_for_delta()?;
+    let before = cluster.latest_revision();
     cluster.stop_all(Duration::ZERO)?;
     cluster.all().try_for_each(|n| cluster.wipe(n))?;
     let lineage = cluster.lineage()?["lineage"].as_str().context("no lineage")?.to_owned();
-    fs_err::remove_file(cluster.folder().join("store/lineage"))?;
+    fs_err::remove_file(cluster.dir().join("store/lineage"))?;
     cluster.start_all()?;
-    cluster.tells(&format!("start all nodes with `--lineage {lineage}`"))?;
+    cluster.wait_status_contains(&format!("start all nodes with `--lineage {lineage}`"))?;
     for n in cluster.all() {
-        cluster.unplug(n)?;
-        cluster.flags(n, &["--lineage", &lineage]);
+        cluster.ensure_off(n)?;
+        cluster.set_flags(n, &["--lineage", &lineage]);
     }
     cluster.start_all()?;
-    cluster.is_whole("from what the archives tell")?;
-    cluster.lost_nothing("that was recorded")?;
+    cluster.wait_healthy("from what the archives tell")?;
+    cluster.assert_no_loss("that was recorded")?;
     ensure!(cluster.header()?.1 > before, "S9");
-    cluster.passed(&gate())
+    cluster.finish(&log_gate())
 }
 
 /// S14 S17: if a running cluster's store is deleted, the cluster repopulates it once the directory exists again.
 #[test]
 fn deleted_store_is_repopulated() -> Result<()> {
-    let mut cluster = Setup::new("store_gone", 1).archives_every("1h").build()?;
+    let mut cluster = Setup::new("store_gone", 1).snapshot_interval("1h").build()?;
     cluster.start(1)?;
-    cluster.is_whole("at birth")?;
-    let store = cluster.folder().join("store");
+    cluster.wait_healthy("at birth")?;
+    let store = cluster.dir().join("store");
     fs_err::remove_dir_all(&store)?;
-    let typed = blocks(BUCKET_GONE);
-    let [look, save] = typed[..] else { bail!("{typed:?}") };
-    cluster.tells("does not exist")?;
-    cluster.types(1, look, &[])?;
-    cluster.serves("without its store")?;
+    let commands = blocks(STORE_UNAVAILABLE);
+    let [inspect, save] = commands[..] else { bail!("{commands:?}") };
+    cluster.wait_status_contains("does not exist")?;
+    cluster.run_runbook(1, inspect, &[])?;
+    cluster.wait_serving("without its store")?;
     fs_err::create_dir(&store)?;
-    cluster.archived()?;
-    let said = cluster.types(1, save, &[])?;
-    ensure!(said.contains("verified"), "{said}");
-    cluster.unplug(1)?;
-    reborn(&mut cluster, "from the new store")?;
-    cluster.lost_nothing("that was archived anew")?;
-    cluster.passed(&gate())
+    cluster.wait_for_snapshot()?;
+    let output = cluster.run_runbook(1, save, &[])?;
+    ensure!(output.contains("verified"), "{output}");
+    cluster.ensure_off(1)?;
+    wipe_and_restore(&mut cluster, "from the new store")?;
+    cluster.assert_no_loss("that was archived anew")?;
+    cluster.finish(&log_gate())
 }
 
 /// Wipes every disk, starts the empty machines, and waits for the restore.
-fn reborn(cluster: &mut Cluster, what: &str) -> Result<()> {
+fn wipe_and_restore(cluster: &mut Cluster, what: &str) -> Result<()> {
     for n in cluster.all() {
         cluster.wipe(n)?;
     }
     cluster.start_all()?;
-    cluster.is_whole(what).map(drop)
+    cluster.wait_healthy(what).map(drop)
 }
 
 /// T4 S3 S9: three machines are stopped in quick succession under writes, and lose their disks. The deltas preserve
@@ -137,26 +137,26 @@ fn reborn(cluster: &mut Cluster, what: &str) -> Result<()> {
 /// writes may be lost.
 #[test]
 fn losing_all_machines_loses_at_most_two_seconds_of_writes() -> Result<()> {
-    let mut cluster = Setup::new("all_gone", 3).archives_every("1h").build()?;
+    let mut cluster = Setup::new("all_gone", 3).snapshot_interval("1h").build()?;
     cluster.start_all()?;
-    cluster.is_whole("at birth")?;
+    cluster.wait_healthy("at birth")?;
     cluster.start_writing();
-    cluster.records()?;
-    cluster.lasts(Duration::from_secs(3));
+    cluster.wait_for_delta()?;
+    cluster.sleep(Duration::from_secs(3));
     cluster.stop_all(Duration::from_millis(400))?;
-    reborn(&mut cluster, "after a stop")?;
-    cluster.lost_nothing("by a stop")?;
+    wipe_and_restore(&mut cluster, "after a stop")?;
+    cluster.assert_no_loss("by a stop")?;
 
-    cluster.records()?;
-    cluster.lasts(Duration::from_secs(3));
-    let (safe, before) = (cluster.last_write(), cluster.newest());
-    cluster.lasts(Duration::from_secs(2));
+    cluster.wait_for_delta()?;
+    cluster.sleep(Duration::from_secs(3));
+    let (safe, before) = (cluster.last_write(), cluster.latest_revision());
+    cluster.sleep(Duration::from_secs(2));
     for n in cluster.all() {
         cluster.power_off(n)?;
     }
-    reborn(&mut cluster, "after the power went")?;
-    let lost = cluster.lost()?;
+    wipe_and_restore(&mut cluster, "after the power went")?;
+    let lost = cluster.lost_writes()?;
     ensure!(lost.iter().all(|write| *write > safe), "lost {lost:?}, and {safe} was acknowledged two seconds before");
     ensure!(cluster.header()?.1 > before, "S9");
-    cluster.passed(&gate())
+    cluster.finish(&log_gate())
 }

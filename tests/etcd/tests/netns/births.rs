@@ -1,22 +1,22 @@
 //! Bootstrap creates exactly one cluster, and never an empty one by accident.
 
-use crate::gate;
+use crate::log_gate;
 use anyhow::{Result, ensure};
 use e2d_testkit::wait_for;
-use e2d_tests_etcd::{BOUND_BY_MODES, Cluster, PATIENCE, Setup, Store, copy, mode};
+use e2d_tests_etcd::{Cluster, ENFORCE_PERMISSIONS, Setup, Store, WAIT_TIMEOUT, copy, set_mode};
 use std::time::Duration;
 
 /// The logged action that starts a bootstrap.
 const BOOTSTRAP: &str = "begin bootstrap of epoch";
 
 /// Checks that exactly one cluster has ever existed, and that it was bootstrapped once.
-fn one_birth(cluster: &Cluster) -> Result<()> {
+fn assert_single_bootstrap(cluster: &Cluster) -> Result<()> {
     ensure!(cluster.all().any(|n| cluster.log(n).is_ok_and(|log| log.contains(BOOTSTRAP))), "no bootstrap was logged");
-    let ever = cluster.clusters_ever()?;
+    let ever = cluster.logged_cluster_ids()?;
     ensure!(ever.len() == 1, "etcd has run in the clusters {ever:?}");
     let lineage = cluster.lineage()?;
-    let born_once = lineage["epoch"] == 1 && lineage["history"].as_array().is_some_and(Vec::is_empty);
-    ensure!(born_once && lineage["state"] == "live", "the lineage is {lineage}");
+    let is_first_epoch = lineage["epoch"] == 1 && lineage["history"].as_array().is_some_and(Vec::is_empty);
+    ensure!(is_first_epoch && lineage["state"] == "live", "the lineage is {lineage}");
     for n in cluster.all() {
         let log = cluster.log(n)?;
         ensure!(!log.contains("quarantined etcd data"), "n{n} had data of another cluster");
@@ -31,19 +31,19 @@ fn staggered_nodes_bootstrap_one_cluster() -> Result<()> {
     let mut cluster = Setup::new("start_apart", 3).build()?;
     for n in [1, 2] {
         cluster.start(n)?;
-        cluster.lasts(Duration::from_secs(20));
-        cluster.waits_with(n, "NotEnoughNodes", &format!("{n} of 3"))?;
-        ensure!(cluster.clusters_ever()?.is_empty(), "{n} of 3 have started an etcd");
+        cluster.sleep(Duration::from_secs(20));
+        cluster.wait_for_reason_with(n, "NotEnoughNodes", &format!("{n} of 3"))?;
+        ensure!(cluster.logged_cluster_ids()?.is_empty(), "{n} of 3 have started an etcd");
     }
     cluster.start(3)?;
     // The first snapshot is the last step of a bootstrap.
-    let (_, archived) = wait_for(PATIENCE, "the first archive", || cluster.newest_archive())?;
+    let (_, backed_up) = wait_for(WAIT_TIMEOUT, "the first archive", || cluster.latest_snapshot())?;
     let (_, revision) = cluster.header()?;
     let keys = cluster.etcdctl(&["get", "", "--prefix", "--keys-only"])?;
-    ensure!((archived, revision, keys.trim()) == (1, 1, ""), "born at revision {revision}, with the keys {keys:?}");
-    cluster.is_whole("when the last has come")?;
-    one_birth(&cluster)?;
-    cluster.passed(&gate())
+    ensure!((backed_up, revision, keys.trim()) == (1, 1, ""), "born at revision {revision}, with the keys {keys:?}");
+    cluster.wait_healthy("when the last has come")?;
+    assert_single_bootstrap(&cluster)?;
+    cluster.finish(&log_gate())
 }
 
 /// S1 S2: three nodes that are first fully and then partly partitioned form one cluster, and only once the network
@@ -57,23 +57,23 @@ fn partitioned_nodes_bootstrap_one_cluster() -> Result<()> {
     }
     cluster.start_all()?;
     for n in cluster.all() {
-        cluster.waits_with(n, "NotEnoughNodes", "1 of 3")?;
+        cluster.wait_for_reason_with(n, "NotEnoughNodes", "1 of 3")?;
     }
     cluster.network().heal(1, 2)?;
     for n in [1, 2] {
-        cluster.waits_with(n, "NotEnoughNodes", "2 of 3")?;
+        cluster.wait_for_reason_with(n, "NotEnoughNodes", "2 of 3")?;
     }
-    ensure!(cluster.clusters_ever()?.is_empty(), "two of three have started an etcd");
+    ensure!(cluster.logged_cluster_ids()?.is_empty(), "two of three have started an etcd");
     // Heal one direction first: one-way contact with a node may not be enough to bootstrap with it.
     cluster.network().heal_all()?;
     for other in [1, 2] {
         cluster.network().cut_one_way(other, 3)?;
     }
-    cluster.lasts(Duration::from_secs(5));
+    cluster.sleep(Duration::from_secs(5));
     cluster.network().heal_all()?;
-    cluster.is_whole("when all see each other")?;
-    one_birth(&cluster)?;
-    cluster.passed(&gate())
+    cluster.wait_healthy("when all see each other")?;
+    assert_single_bootstrap(&cluster)?;
+    cluster.finish(&log_gate())
 }
 
 /// S1 S2: three nodes that each use a private directory as their store form no cluster. They detect that the store is
@@ -82,13 +82,13 @@ fn partitioned_nodes_bootstrap_one_cluster() -> Result<()> {
 fn unshared_store_directories_block_bootstrap() -> Result<()> {
     let mut cluster = Setup::new("private_folders", 3).store(Store::Private).build()?;
     cluster.start_all()?;
-    let refused = cluster.some_end(3)?;
+    let refused = cluster.wait_for_exits(3)?;
     for (n, code) in refused {
         ensure!(code == Some(78), "n{n} ended with {code:?}");
         ensure!(cluster.log(n)?.contains("error: StoreNotShared: "), "n{n} does not say why");
     }
-    ensure!(cluster.clusters_ever()?.is_empty(), "somebody has started an etcd");
-    cluster.passed(&gate().allow("StoreNotShared", "that is what is shown"))
+    ensure!(cluster.logged_cluster_ids()?.is_empty(), "somebody has started an etcd");
+    cluster.finish(&log_gate().allow("StoreNotShared", "that is what is shown"))
 }
 
 /// S2 S21: a store that is missing, is a file, denies access, or has only a corrupt snapshot or lineage object does not
@@ -97,14 +97,14 @@ fn unshared_store_directories_block_bootstrap() -> Result<()> {
 #[test]
 fn unusable_store_is_not_treated_as_empty() -> Result<()> {
     let mut cluster = Setup::new("store_trouble", 3).build()?;
-    let store = cluster.folder().join("mnt/store");
-    cluster.store_at(&store);
+    let store = cluster.dir().join("mnt/store");
+    cluster.set_store_dir(&store);
     for n in cluster.all() {
-        cluster.wrap(n, &BOUND_BY_MODES);
+        cluster.set_wrapper(n, &ENFORCE_PERMISSIONS);
     }
     let all_wait = |cluster: &Cluster, code: &str, detail: &str| -> Result<()> {
-        cluster.all().try_for_each(|n| cluster.waits_with(n, code, detail))?;
-        ensure!(cluster.clusters_ever()?.is_empty(), "somebody has started an etcd");
+        cluster.all().try_for_each(|n| cluster.wait_for_reason_with(n, code, detail))?;
+        ensure!(cluster.logged_cluster_ids()?.is_empty(), "somebody has started an etcd");
         for n in cluster.all() {
             ensure!(!cluster.log(n)?.contains(BOOTSTRAP), "n{n} has claimed a birth");
         }
@@ -114,24 +114,24 @@ fn unusable_store_is_not_treated_as_empty() -> Result<()> {
     cluster.start_all()?;
     all_wait(&cluster, "StoreUnreachable", "mnt/store does not exist")?;
 
-    fs_err::create_dir(cluster.folder().join("mnt"))?;
+    fs_err::create_dir(cluster.dir().join("mnt"))?;
     fs_err::write(&store, "a file where a folder was")?;
     all_wait(&cluster, "StoreInvalid", "Not a directory")?;
 
     fs_err::remove_file(&store)?;
     fs_err::create_dir(&store)?;
-    mode(&store, 0o000)?;
+    set_mode(&store, 0o000)?;
     all_wait(&cluster, "StoreAccessDenied", "")?;
 
     // Fill the directory while it is moved away, so that no node sees it empty.
-    mode(&store, 0o700)?;
+    set_mode(&store, 0o700)?;
     fs_err::rename(&store, store.with_extension("aside"))?;
     all_wait(&cluster, "StoreUnreachable", "mnt/store does not exist")?;
-    let archive = store.with_extension("aside").join("archives/00000000000000000001");
-    fs_err::create_dir_all(&archive)?;
+    let snapshot_dir = store.with_extension("aside").join("archives/00000000000000000001");
+    fs_err::create_dir_all(&snapshot_dir)?;
     let name = format!("{:020}-{:032x}", 7, 7);
-    for ending in ["db.zst", "manifest", "check"] {
-        fs_err::write(archive.join(format!("{name}.{ending}")), "damaged")?;
+    for extension in ["db.zst", "manifest", "check"] {
+        fs_err::write(snapshot_dir.join(format!("{name}.{extension}")), "damaged")?;
     }
     fs_err::rename(store.with_extension("aside"), &store)?;
     all_wait(&cluster, "OrphanedBackups", "")?;
@@ -142,8 +142,8 @@ fn unusable_store_is_not_treated_as_empty() -> Result<()> {
     all_wait(&cluster, "StoreInvalid", "lineage object")?;
 
     fs_err::remove_file(lineage)?;
-    cluster.is_whole("when the store is there")?;
-    cluster.passed(&gate())
+    cluster.wait_healthy("when the store is there")?;
+    cluster.finish(&log_gate())
 }
 
 /// S2 S21: the store is a network share that is not mounted. Its empty mount point does not count as an empty store,
@@ -151,22 +151,22 @@ fn unusable_store_is_not_treated_as_empty() -> Result<()> {
 #[test]
 fn an_empty_mount_point_is_not_an_empty_store() -> Result<()> {
     let mut cluster = Setup::new("mount_point", 3).build()?;
-    let share = cluster.folder().join("mnt");
-    cluster.store_at(&share);
+    let share = cluster.dir().join("mnt");
+    cluster.set_store_dir(&share);
     for n in cluster.all() {
         cluster.expect_mount(n, "mnt")?;
     }
     cluster.start_all()?;
     for n in cluster.all() {
-        cluster.waits_with(n, "StoreUnreachable", "is not mounted")?;
+        cluster.wait_for_reason_with(n, "StoreUnreachable", "is not mounted")?;
         ensure!(!cluster.log(n)?.contains(BOOTSTRAP), "n{n} has claimed a birth");
     }
     for n in cluster.all() {
         cluster.mount_now(n, "store", "mnt")?;
     }
-    cluster.is_whole("when the share is mounted")?;
-    one_birth(&cluster)?;
-    cluster.passed(&gate())
+    cluster.wait_healthy("when the share is mounted")?;
+    assert_single_bootstrap(&cluster)?;
+    cluster.finish(&log_gate())
 }
 
 /// S2 S3 S21: every disk is lost, and the store is first missing and then has only corrupt snapshots. No empty cluster
@@ -175,28 +175,28 @@ fn an_empty_mount_point_is_not_an_empty_store() -> Result<()> {
 fn restore_waits_for_a_missing_or_corrupt_store() -> Result<()> {
     let mut cluster = Setup::new("store_away", 3).build()?;
     cluster.start_all()?;
-    let before = cluster.is_whole("at birth")?;
+    let before = cluster.wait_healthy("at birth")?;
     let (id, _) = cluster.header()?;
-    cluster.archived()?;
+    cluster.wait_for_snapshot()?;
     for n in cluster.all() {
         cluster.power_off(n)?;
         cluster.wipe(n)?;
     }
-    let (store, away) = (cluster.folder().join("store"), cluster.folder().join("away"));
+    let (store, away) = (cluster.dir().join("store"), cluster.dir().join("away"));
     fs_err::rename(&store, &away)?;
     cluster.start_all()?;
-    cluster.all().try_for_each(|n| cluster.waits_with(n, "StoreUnreachable", "does not exist"))?;
+    cluster.all().try_for_each(|n| cluster.wait_for_reason_with(n, "StoreUnreachable", "does not exist"))?;
 
     copy(&away, &store)?;
-    ensure!(cluster.damage_archives()? > 0, "there was nothing to damage");
-    cluster.tells("cannot decode snapshot")?;
+    ensure!(cluster.corrupt_snapshots()? > 0, "there was nothing to damage");
+    cluster.wait_status_contains("cannot decode snapshot")?;
     ensure!(cluster.write().is_err(), "somebody serves");
     // Repair the store from another copy of the snapshots.
     fs_err::remove_dir_all(store.join("archives"))?;
     copy(&away.join("archives"), &store.join("archives"))?;
-    cluster.is_whole_without(&before, "when the store is back")?;
-    cluster.lost_nothing("that was archived")?;
+    cluster.wait_all_replaced(&before, "when the store is back")?;
+    cluster.assert_no_loss("that was archived")?;
     let (after, _) = cluster.header()?;
     ensure!(after != id, "a restored cluster has an id of its own");
-    cluster.passed(&gate().allow("SnapshotDamaged", "every snapshot is damaged"))
+    cluster.finish(&log_gate().allow("SnapshotDamaged", "every snapshot is damaged"))
 }

@@ -1,29 +1,29 @@
 //! Replacing machines that the cloud program reports as terminated.
 
-use crate::gate;
+use crate::log_gate;
 use anyhow::{Result, ensure};
 use e2d_testkit::wait_for;
-use e2d_tests_etcd::{Cluster, PATIENCE, Setup, mode};
+use e2d_tests_etcd::{Cluster, Setup, WAIT_TIMEOUT, set_mode};
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
 /// Gives each of these machines a fake `--cloud-program`, and starts the cluster. The script calls machine N `i-N`, and
 /// reports it as terminated if a file of that name exists.
-fn ask_the_cloud(cluster: &mut Cluster, machines: RangeInclusive<u8>, more: &[&str]) -> Result<()> {
-    let folder = cluster.folder().to_owned();
+fn start_with_cloud_program(cluster: &mut Cluster, machines: RangeInclusive<u8>, more: &[&str]) -> Result<()> {
+    let dir = cluster.dir().to_owned();
     for n in machines {
-        let cloud = folder.join(format!("cloud{n}"));
+        let cloud = dir.join(format!("cloud{n}"));
         let script = format!(
             "#!/bin/sh\n[ $# -gt 0 ] || echo i-{n}\n\
-             for name; do if [ -e {folder}/$name ]; then echo $name gone; else echo $name running; fi; done\n"
+             for name; do if [ -e {dir}/$name ]; then echo $name gone; else echo $name running; fi; done\n"
         );
         fs_err::write(&cloud, script)?;
-        mode(&cloud, 0o755)?;
-        cluster.flags(n, &[&["--cloud-program", cloud.as_str()], more].concat());
+        set_mode(&cloud, 0o755)?;
+        cluster.set_flags(n, &[&["--cloud-program", cloud.as_str()], more].concat());
     }
     cluster.start_all()?;
-    cluster.is_whole("at birth")?;
-    wait_for(PATIENCE, "the record to name the machines", || -> Result<()> {
+    cluster.wait_healthy("at birth")?;
+    wait_for(WAIT_TIMEOUT, "the record to name the machines", || -> Result<()> {
         let members = cluster.lineage()?["members"].to_string();
         ensure!(cluster.all().all(|n| members.contains(&format!("i-{n}"))), "{members}");
         Ok(())
@@ -31,14 +31,14 @@ fn ask_the_cloud(cluster: &mut Cluster, machines: RangeInclusive<u8>, more: &[&s
 }
 
 /// Terminates a machine: powers it off, wipes its disk, and makes the cloud program report it as gone.
-fn end(cluster: &mut Cluster, n: u8) -> Result<()> {
+fn terminate(cluster: &mut Cluster, n: u8) -> Result<()> {
     cluster.power_off(n)?;
     cluster.wipe(n)?;
-    Ok(fs_err::write(cluster.folder().join(format!("i-{n}")), "")?)
+    Ok(fs_err::write(cluster.dir().join(format!("i-{n}")), "")?)
 }
 
-fn votes(cluster: &Cluster, number: usize) -> Result<()> {
-    wait_for(PATIENCE, &format!("{number} voters"), || -> Result<()> {
+fn wait_for_voters(cluster: &Cluster, number: usize) -> Result<()> {
+    wait_for(WAIT_TIMEOUT, &format!("{number} voters"), || -> Result<()> {
         let voters = cluster.voters()?;
         ensure!(voters.len() == number, "{voters:x?}");
         Ok(())
@@ -48,29 +48,30 @@ fn votes(cluster: &Cluster, number: usize) -> Result<()> {
 /// S12: a machine that the cloud reports as terminated is removed long before `--health-check-timeout` expires.
 #[test]
 fn terminated_machine_is_removed_before_the_timeout() -> Result<()> {
-    let mut cluster = Setup::new("ended", 3).silence("1h").build()?;
-    ask_the_cloud(&mut cluster, 1..=3, &[])?;
-    end(&mut cluster, 3)?;
-    votes(&cluster, 2)?;
-    cluster.passed(&gate())
+    let mut cluster = Setup::new("ended", 3).health_check_timeout("1h").build()?;
+    start_with_cloud_program(&mut cluster, 1..=3, &[])?;
+    terminate(&mut cluster, 3)?;
+    wait_for_voters(&cluster, 2)?;
+    cluster.finish(&log_gate())
 }
 
 /// S3 S12: two of three machines are terminated under writes, and replaced at other addresses. The cloud's report is
 /// sufficient evidence, so quorum is recovered without an operator, and no write that the survivor has is lost.
 #[test]
 fn quorum_is_recovered_after_a_majority_is_terminated() -> Result<()> {
-    let mut cluster = Setup::new("ended_two", 3).spares(2).silence("1h").archives_every("1h").build()?;
-    let store = cluster.folder().join("store");
-    cluster.store_at(&store);
-    ask_the_cloud(&mut cluster, 1..=5, &["--quorum-loss-policy", "auto", "--delta-interval", "0"])?;
+    let mut cluster =
+        Setup::new("ended_two", 3).spares(2).health_check_timeout("1h").snapshot_interval("1h").build()?;
+    let store = cluster.dir().join("store");
+    cluster.set_store_dir(&store);
+    start_with_cloud_program(&mut cluster, 1..=5, &["--quorum-loss-policy", "auto", "--delta-interval", "0"])?;
     cluster.start_writing();
-    cluster.lasts(Duration::from_secs(3));
+    cluster.sleep(Duration::from_secs(3));
     for (gone, new) in [(2, 4), (3, 5)] {
-        end(&mut cluster, gone)?;
+        terminate(&mut cluster, gone)?;
         cluster.start(new)?;
     }
-    votes(&cluster, 3)?;
-    cluster.serves("with new machines")?;
-    cluster.lost_nothing("that one disk had")?;
-    cluster.passed(&gate())
+    wait_for_voters(&cluster, 3)?;
+    cluster.wait_serving("with new machines")?;
+    cluster.assert_no_loss("that one disk had")?;
+    cluster.finish(&log_gate())
 }

@@ -1,14 +1,14 @@
 //! `e2d status` and `e2d doctor` name the cause of an outage, and a fix that works.
 
-use crate::gate;
+use crate::log_gate;
 use anyhow::{Result, ensure};
 use e2d_testkit::{EtcdVersion, Parts, wait_for};
-use e2d_tests_etcd::{Cluster, PATIENCE, Setup};
+use e2d_tests_etcd::{Cluster, Setup, WAIT_TIMEOUT};
 use serde_json::Value;
 
 /// Waits until a node's health has this reason code, and its message contains `detail`.
-fn reports(cluster: &Cluster, n: u8, reason: &str, detail: &str) -> Result<Value> {
-    wait_for(PATIENCE, &format!("n{n} to report {reason}"), || -> Result<Value> {
+fn wait_for_health(cluster: &Cluster, n: u8, reason: &str, detail: &str) -> Result<Value> {
+    wait_for(WAIT_TIMEOUT, &format!("n{n} to report {reason}"), || -> Result<Value> {
         let status = cluster.status(n)?;
         let health = &status["health"];
         ensure!(health["reason"] == reason && health["message"].to_string().contains(detail), "{status:#}");
@@ -19,7 +19,7 @@ fn reports(cluster: &Cluster, n: u8, reason: &str, detail: &str) -> Result<Value
 /// Runs `e2d` with the words of `line` on a machine, in the directory of the CA. Returns its exit code and stdout.
 fn e2d(cluster: &Cluster, n: u8, line: &str) -> Result<(Option<i32>, String)> {
     let mut command = cluster.network().node(n).command(Parts::e2d()?);
-    let output = command.args(line.split_whitespace()).current_dir(cluster.folder().join("pki")).output()?;
+    let output = command.args(line.split_whitespace()).current_dir(cluster.dir().join("pki")).output()?;
     Ok((output.status.code(), String::from_utf8(output.stdout)?))
 }
 
@@ -49,7 +49,7 @@ fn add_source_address(cluster: &Cluster, n: u8) -> Result<String> {
 #[test]
 fn source_address_missing_from_the_sans_is_diagnosed() -> Result<()> {
     for version in EtcdVersion::covered()? {
-        let mut cluster = Setup::new("source_address", 3).version(version).with_keys().build()?;
+        let mut cluster = Setup::new("source_address", 3).version(version).with_tls().build()?;
         let sources = cluster.all().map(|n| add_source_address(&cluster, n)).collect::<Result<Vec<_>>>()?;
         let (code, report) = doctor(&cluster, 1)?;
         let expected = format!("FAIL  certificates: this node connects to its peers from {}", sources[0]);
@@ -57,10 +57,13 @@ fn source_address_missing_from_the_sans_is_diagnosed() -> Result<()> {
 
         cluster.start_all()?;
         for (n, source) in cluster.all().zip(&sources) {
-            let status = reports(&cluster, n, "PeerCertificateRejected", source)?;
+            let status = wait_for_health(&cluster, n, "PeerCertificateRejected", source)?;
             assert_eq!(status["health"]["state"], "unavailable");
         }
-        cluster.tells(&format!("a peer connects from {}, but its certificate has SANs only for", sources[0]))?;
+        cluster.wait_status_contains(&format!(
+            "a peer connects from {}, but its certificate has SANs only for",
+            sources[0]
+        ))?;
         let (code, report) = doctor(&cluster, 2)?;
         ensure!(code == Some(1) && report.contains("FAIL  certificates: a peer connects from"), "{report}");
         ensure!(report.contains("FAIL  cluster: unavailable: PeerCertificateRejected"), "{report}");
@@ -70,11 +73,11 @@ fn source_address_missing_from_the_sans_is_diagnosed() -> Result<()> {
             let (code, _) = e2d(&cluster, n, &format!("pki gencerts --hosts {own},{source} --output-dir n{n}"))?;
             assert_eq!(code, Some(0));
         }
-        cluster.is_whole("with both addresses in the SANs")?;
-        reports(&cluster, 2, "", "etcd is serving")?;
+        cluster.wait_healthy("with both addresses in the SANs")?;
+        wait_for_health(&cluster, 2, "", "etcd is serving")?;
         let (code, report) = doctor(&cluster, 2)?;
         ensure!(code == Some(0), "{report}");
-        cluster.passed(&gate().allow("PeerCertificateRejected", "the SANs are incomplete"))?;
+        cluster.finish(&log_gate().allow("PeerCertificateRejected", "the SANs are incomplete"))?;
     }
     Ok(())
 }
@@ -82,24 +85,29 @@ fn source_address_missing_from_the_sans_is_diagnosed() -> Result<()> {
 /// S21
 #[test]
 fn peer_certificate_from_another_ca_is_diagnosed_on_both_sides() -> Result<()> {
-    let mut cluster = Setup::new("other_ca", 3).with_keys().spares(1).silence("5m").build()?;
-    cluster.other_keys(4)?;
-    cluster.flags(1, &["--name", "first"]);
+    let mut cluster = Setup::new("other_ca", 3).with_tls().spares(1).health_check_timeout("5m").build()?;
+    cluster.use_untrusted_ca(4)?;
+    cluster.set_flags(1, &["--name", "first"]);
     cluster.start_all()?;
-    cluster.is_whole("at bootstrap")?;
+    cluster.wait_healthy("at bootstrap")?;
     // e2d keeps its previous certificate, but etcd reads the file, and needs it for its new connections.
-    cluster.spoil("peer", e2d_tests_etcd::Wrong::Authority)?;
+    cluster.set_certificate_fault("peer", e2d_tests_etcd::CertificateFault::OtherCa)?;
     cluster.kill_etcd(1)?;
-    reports(&cluster, 1, "PeerCertificateRejected", "rejects this node's certificate")?;
-    let status =
-        reports(&cluster, 2, "PeerCertificateRejected", "member first is rejected: certificate signed by unknown")?;
+    wait_for_health(&cluster, 1, "PeerCertificateRejected", "rejects this node's certificate")?;
+    let status = wait_for_health(
+        &cluster,
+        2,
+        "PeerCertificateRejected",
+        "member first is rejected: certificate signed by unknown",
+    )?;
     assert_eq!(status["health"]["state"], "degraded");
-    cluster.spoil("peer", e2d_tests_etcd::Wrong::Nothing)?;
-    cluster.is_whole("with its own certificate")?;
-    reports(&cluster, 2, "", "etcd is serving")?;
-    let gate =
-        gate().allow("CertificateInvalid", "another CA signed it").allow("EtcdCrashLoop", "it cannot reach its peers");
-    cluster.passed(&gate.allow("PeerCertificateRejected", "another CA signed it"))
+    cluster.set_certificate_fault("peer", e2d_tests_etcd::CertificateFault::Valid)?;
+    cluster.wait_healthy("with its own certificate")?;
+    wait_for_health(&cluster, 2, "", "etcd is serving")?;
+    let gate = log_gate()
+        .allow("CertificateInvalid", "another CA signed it")
+        .allow("EtcdCrashLoop", "it cannot reach its peers");
+    cluster.finish(&gate.allow("PeerCertificateRejected", "another CA signed it"))
 }
 
 /// S21
@@ -108,19 +116,19 @@ fn single_node_with_a_full_disk_advises_freeing_space() -> Result<()> {
     let mut cluster = Setup::new("single_full_disk", 1).build()?;
     cluster.mount_small(1, "n1", "200m", &[])?;
     cluster.start(1)?;
-    let members = cluster.is_whole("at bootstrap")?;
+    let members = cluster.wait_healthy("at bootstrap")?;
 
     cluster.kill_etcd(1)?;
-    wait_for(PATIENCE, "the kill to be logged with its cause", || -> Result<()> {
+    wait_for(WAIT_TIMEOUT, "the kill to be logged with its cause", || -> Result<()> {
         ensure!(cluster.log(1)?.contains("etcd was killed (signal 9); check `dmesg`"));
         Ok(())
     })?;
-    cluster.is_whole("after the kill")?;
+    cluster.wait_healthy("after the kill")?;
 
-    let filler = cluster.fill(1, "n1/e2d")?;
+    let filler = cluster.fill_disk(1, "n1/e2d")?;
     let value = "x".repeat(100_000);
     ensure!((0..200).any(|n| cluster.etcdctl(&["put", &format!("bulk/{n}"), &value]).is_err()), "every write fits");
-    let status = wait_for(PATIENCE, "the advice", || -> Result<Value> {
+    let status = wait_for(WAIT_TIMEOUT, "the advice", || -> Result<Value> {
         let status = cluster.status(1)?;
         ensure!(status["advice"][0].to_string().contains("free at least 256 MiB"), "{status:#}");
         Ok(status)
@@ -131,10 +139,12 @@ fn single_node_with_a_full_disk_advises_freeing_space() -> Result<()> {
     );
     ensure!(status["fixes"].as_array().into_iter().flatten().all(|fix| fix["command"] == ""), "{status:#}");
     fs_err::remove_file(filler)?;
-    ensure!(cluster.is_whole("with free space")? == members, "the member has changed");
-    cluster.lost_nothing("by a full disk")?;
+    ensure!(cluster.wait_healthy("with free space")? == members, "the member has changed");
+    cluster.assert_no_loss("by a full disk")?;
     let because = "the disk is full";
-    let gate =
-        gate().allow("LocalWriteFailed", because).allow("EtcdCrashLoop", because).allow("EtcdPidFileError", because);
-    cluster.passed(&gate.allow("failed to write the decision log", because))
+    let gate = log_gate()
+        .allow("LocalWriteFailed", because)
+        .allow("EtcdCrashLoop", because)
+        .allow("EtcdPidFileError", because);
+    cluster.finish(&gate.allow("failed to write the decision log", because))
 }

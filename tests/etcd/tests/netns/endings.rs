@@ -1,6 +1,6 @@
 //! Pause, quorum loss recovery and point-in-time restore, following the runbooks.
 
-use crate::gate;
+use crate::log_gate;
 use anyhow::{Result, bail, ensure};
 use e2d_testkit::blocks;
 use e2d_tests_etcd::{Cluster, Setup, Store};
@@ -8,13 +8,13 @@ use jiff::Timestamp;
 use std::time::Duration;
 
 const PAUSE: &str = include_str!("../../../../docs/e2d/pause-resume.md");
-const LOST: &str = include_str!("../../../../docs/runbooks/quorum-loss.md");
-const BACK: &str = include_str!("../../../../docs/runbooks/point-in-time-restore.md");
+const QUORUM_LOSS: &str = include_str!("../../../../docs/runbooks/quorum-loss.md");
+const POINT_IN_TIME_RESTORE: &str = include_str!("../../../../docs/runbooks/point-in-time-restore.md");
 
 /// Replaces every machine with one that has an empty disk.
 fn replace_all(cluster: &mut Cluster) -> Result<()> {
     for n in cluster.all() {
-        cluster.unplug(n)?;
+        cluster.ensure_off(n)?;
         cluster.wipe(n)?;
     }
     cluster.start_all()
@@ -24,38 +24,38 @@ fn replace_all(cluster: &mut Cluster) -> Result<()> {
 /// they are wiped, from the store.
 #[test]
 fn pause_and_resume_lose_no_writes() -> Result<()> {
-    let mut cluster = Setup::new("paused", 3).archives_every("1h").build()?;
+    let mut cluster = Setup::new("paused", 3).snapshot_interval("1h").build()?;
     cluster.start_all()?;
-    let born = cluster.is_whole("at birth")?;
+    let initial = cluster.wait_healthy("at birth")?;
     cluster.start_writing();
-    cluster.records()?;
-    let typed = blocks(PAUSE);
-    let [pause, resume] = typed[..] else { bail!("{typed:?}") };
-    let said = cluster.types(2, pause, &[])?;
-    ensure!(said.contains("epoch 1 is paused"), "{said}");
+    cluster.wait_for_delta()?;
+    let commands = blocks(PAUSE);
+    let [pause, resume] = commands[..] else { bail!("{commands:?}") };
+    let output = cluster.run_runbook(2, pause, &[])?;
+    ensure!(output.contains("epoch 1 is paused"), "{output}");
     ensure!(cluster.write().is_err(), "a paused cluster serves");
-    cluster.types(3, resume, &[])?;
-    ensure!(cluster.is_whole("on its disks")? == born, "all are the members they were");
-    cluster.lost_nothing("by a pause")?;
+    cluster.run_runbook(3, resume, &[])?;
+    ensure!(cluster.wait_healthy("on its disks")? == initial, "all are the members they were");
+    cluster.assert_no_loss("by a pause")?;
 
-    cluster.lasts(Duration::from_secs(2));
-    cluster.types(1, pause, &[])?;
-    let before = cluster.newest();
+    cluster.sleep(Duration::from_secs(2));
+    cluster.run_runbook(1, pause, &[])?;
+    let before = cluster.latest_revision();
     replace_all(&mut cluster)?;
-    cluster.waits(1, "Paused")?;
-    cluster.types(1, resume, &[])?;
-    cluster.is_whole("without its disks")?;
-    cluster.lost_nothing("by a pause, with the disks")?;
+    cluster.wait_for_reason(1, "Paused")?;
+    cluster.run_runbook(1, resume, &[])?;
+    cluster.wait_healthy("without its disks")?;
+    cluster.assert_no_loss("by a pause, with the disks")?;
     ensure!(cluster.header()?.1 > before, "S9");
-    cluster.passed(&gate())
+    cluster.finish(&log_gate())
 }
 
 /// Starts the cluster and a writer, and then restarts two of the three machines with empty disks.
-fn lose_two(cluster: &mut Cluster) -> Result<()> {
+fn lose_two_disks(cluster: &mut Cluster) -> Result<()> {
     cluster.start_all()?;
-    cluster.is_whole("at birth")?;
+    cluster.wait_healthy("at birth")?;
     cluster.start_writing();
-    cluster.lasts(Duration::from_secs(3));
+    cluster.sleep(Duration::from_secs(3));
     for n in [2, 3] {
         cluster.power_off(n)?;
         cluster.wipe(n)?;
@@ -68,86 +68,86 @@ fn lose_two(cluster: &mut Cluster) -> Result<()> {
 /// every acknowledged write.
 #[test]
 fn automatic_quorum_recovery_loses_no_writes() -> Result<()> {
-    let mut cluster = Setup::new("two_lost", 3).archives_every("1h").build()?;
+    let mut cluster = Setup::new("two_lost", 3).snapshot_interval("1h").build()?;
     for n in cluster.all() {
-        cluster.flags(n, &["--quorum-loss-policy", "auto", "--delta-interval", "0"]);
+        cluster.set_flags(n, &["--quorum-loss-policy", "auto", "--delta-interval", "0"]);
     }
-    lose_two(&mut cluster)?;
-    cluster.is_whole("after two disks were lost")?;
-    cluster.lost_nothing("that one disk had")?;
-    cluster.passed(&gate())
+    lose_two_disks(&mut cluster)?;
+    cluster.wait_healthy("after two disks were lost")?;
+    cluster.assert_no_loss("that one disk had")?;
+    cluster.finish(&log_gate())
 }
 
 /// S3 S21: after two of three disks are lost, an operator follows the quorum loss runbook, and no write is lost.
 #[test]
 fn operator_recovers_from_quorum_loss() -> Result<()> {
-    let mut cluster = Setup::new("recovered", 3).archives_every("1h").build()?;
-    lose_two(&mut cluster)?;
-    cluster.tells("`e2d recover` rebuilds")?;
+    let mut cluster = Setup::new("recovered", 3).snapshot_interval("1h").build()?;
+    lose_two_disks(&mut cluster)?;
+    cluster.wait_status_contains("`e2d recover` rebuilds")?;
     // The new nodes give this advice before the survivor, where the commands are typed, has noticed the loss.
-    cluster.waits(1, "QuorumLost")?;
+    cluster.wait_for_reason(1, "QuorumLost")?;
     ensure!(cluster.write().is_err(), "one of three serves");
-    let mut said = String::new();
-    for block in blocks(LOST) {
-        said += &cluster.types(1, block, &[])?;
+    let mut output = String::new();
+    for block in blocks(QUORUM_LOSS) {
+        output += &cluster.run_runbook(1, block, &[])?;
     }
-    let told = ["this node: ", ", term ", ", no data", "restorable to revision "];
-    ensure!(said.contains("are at the same revision") || said.contains("uses the more recent source"), "{said}");
-    ensure!(told.iter().all(|part| said.contains(part)), "{said}");
-    cluster.is_whole("after a recovery")?;
-    cluster.lost_nothing("that one disk had")?;
-    cluster.passed(&gate())
+    let expected = ["this node: ", ", term ", ", no data", "restorable to revision "];
+    ensure!(output.contains("are at the same revision") || output.contains("uses the more recent source"), "{output}");
+    ensure!(expected.iter().all(|part| output.contains(part)), "{output}");
+    cluster.wait_healthy("after a recovery")?;
+    cluster.assert_no_loss("that one disk had")?;
+    cluster.finish(&log_gate())
 }
 
 /// S3 S21: a cluster without a backup store recovers from quorum loss once its nodes are restarted with one.
 #[test]
 fn quorum_loss_without_a_store_is_recovered_after_adding_one() -> Result<()> {
-    let mut cluster = Setup::new("given_a_store", 3).store(Store::None).archives_every("1h").build()?;
-    lose_two(&mut cluster)?;
-    cluster.tells("restart all nodes with a backup store")?;
-    let store = cluster.folder().join("store");
-    cluster.store_at(&store);
+    let mut cluster = Setup::new("given_a_store", 3).store(Store::None).snapshot_interval("1h").build()?;
+    lose_two_disks(&mut cluster)?;
+    cluster.wait_status_contains("restart all nodes with a backup store")?;
+    let store = cluster.dir().join("store");
+    cluster.set_store_dir(&store);
     for n in cluster.all() {
-        cluster.unplug(n)?;
+        cluster.ensure_off(n)?;
         cluster.start(n)?;
     }
-    cluster.tells("`e2d recover` rebuilds")?;
-    for block in blocks(LOST) {
-        cluster.types(1, block, &[])?;
+    cluster.wait_status_contains("`e2d recover` rebuilds")?;
+    for block in blocks(QUORUM_LOSS) {
+        cluster.run_runbook(1, block, &[])?;
     }
-    cluster.is_whole("after a recovery")?;
-    cluster.lost_nothing("that one disk had")?;
-    cluster.passed(&gate())
+    cluster.wait_healthy("after a recovery")?;
+    cluster.assert_no_loss("that one disk had")?;
+    cluster.finish(&log_gate())
 }
 
 /// S9 S14: a point-in-time restore keeps the writes from before that time and bumps the revision. Inspecting the
 /// backups first does not affect the cluster.
 #[test]
 fn point_in_time_restore_keeps_earlier_writes() -> Result<()> {
-    let mut cluster = Setup::new("goes_back", 3).archives_every("1h").build()?;
+    let mut cluster = Setup::new("goes_back", 3).snapshot_interval("1h").build()?;
     cluster.start_all()?;
-    cluster.is_whole("at birth")?;
-    cluster.serves("before")?;
-    let kept = cluster.newest();
+    cluster.wait_healthy("at birth")?;
+    cluster.wait_serving("before")?;
+    let kept = cluster.latest_revision();
     // Deltas are written once per second, so restore times have a resolution of one second.
-    cluster.lasts(Duration::from_secs(3));
+    cluster.sleep(Duration::from_secs(3));
     let instant = Timestamp::now().to_string();
-    cluster.lasts(Duration::from_secs(2));
+    cluster.sleep(Duration::from_secs(2));
     for _ in 0..5 {
-        cluster.serves("after that")?;
+        cluster.wait_serving("after that")?;
     }
-    let before = cluster.newest();
-    cluster.records()?;
-    let folder = cluster.folder().join("looked");
-    let given = [("TIME", instant.as_str()), ("DIR", folder.as_str())];
-    let typed = blocks(BACK);
-    let [look, beside, go] = typed[..] else { bail!("{typed:?}") };
-    let shown = cluster.types(1, look, &given)? + &cluster.types(2, beside, &given)?;
+    let before = cluster.latest_revision();
+    cluster.wait_for_delta()?;
+    let dir = cluster.dir().join("looked");
+    let given = [("TIME", instant.as_str()), ("DIR", dir.as_str())];
+    let commands = blocks(POINT_IN_TIME_RESTORE);
+    let [preview, restore_to_dir, restore] = commands[..] else { bail!("{commands:?}") };
+    let shown = cluster.run_runbook(1, preview, &given)? + &cluster.run_runbook(2, restore_to_dir, &given)?;
     ensure!(shown.contains("lost") && cluster.write().is_ok(), "the cluster was touched: {shown}");
-    cluster.types(1, go, &given)?;
-    cluster.forgive_above(kept);
-    cluster.is_whole("of an earlier state")?;
-    cluster.lost_nothing("from before the instant")?;
+    cluster.run_runbook(1, restore, &given)?;
+    cluster.allow_loss_above(kept);
+    cluster.wait_healthy("of an earlier state")?;
+    cluster.assert_no_loss("from before the instant")?;
     ensure!(cluster.header()?.1 > before, "S9");
-    cluster.passed(&gate())
+    cluster.finish(&log_gate())
 }

@@ -1,97 +1,97 @@
 //! The failure matrix, under continuous writes.
 
-use crate::gate;
+use crate::log_gate;
 use anyhow::{Result, ensure};
 use e2d_testkit::{EtcdVersion, wait_for};
-use e2d_tests_etcd::{Cluster, PATIENCE, Setup, copy};
+use e2d_tests_etcd::{Cluster, Setup, WAIT_TIMEOUT, copy};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// How long a partition lasts. It exceeds both etcd's election timeout and gossip's suspicion timeout.
-const CUT: Duration = Duration::from_secs(4);
-const FREEZE: Duration = Duration::from_mins(1);
+const PARTITION_DURATION: Duration = Duration::from_secs(4);
+const FREEZE_DURATION: Duration = Duration::from_mins(1);
 /// How long both gossip and etcd must have lost contact with a member before it is removed.
-const SILENCE: Duration = Duration::from_secs(10);
+const HEALTH_CHECK_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// S1 S3 S4 S6 S7 S9 S11 S12 S13 S16: three machines go through power losses, partitions, a freeze and disk losses. No
 /// acknowledged write is lost while a quorum of disks survives, and otherwise none that is in the last snapshot.
 /// Revisions never decrease, and the cluster heals without an operator.
 #[test]
 fn three_nodes_under_every_fault() -> Result<()> {
-    let mut cluster = Setup::new("every_fault", 3).version(EtcdVersion::of_long_stories()?).build()?;
+    let mut cluster = Setup::new("every_fault", 3).version(EtcdVersion::for_long_scenarios()?).build()?;
     cluster.start_all()?;
-    let born = cluster.is_whole("at birth")?;
+    let initial = cluster.wait_healthy("at birth")?;
     let (id, _) = cluster.header()?;
     cluster.start_writing();
 
     for n in cluster.all() {
-        power_cut(&mut cluster, &[n])?;
+        power_cycle(&mut cluster, &[n])?;
     }
     let leader = cluster.leader()?;
-    power_cut(&mut cluster, &[leader])?;
-    power_cut(&mut cluster, &[1, 2])?;
-    power_cut(&mut cluster, &[1, 2, 3])?;
-    ensure!(cluster.voters()? == born, "a member that keeps its disk stays who it is");
+    power_cycle(&mut cluster, &[leader])?;
+    power_cycle(&mut cluster, &[1, 2])?;
+    power_cycle(&mut cluster, &[1, 2, 3])?;
+    ensure!(cluster.voters()? == initial, "a member that keeps its disk stays who it is");
 
     for (a, b) in [(1, 2), (1, 3), (2, 3)] {
         cluster.network().cut(a, b)?;
-        lives_through(&mut cluster, &format!("with {a} and {b} cut apart"))?;
+        survive_partition(&mut cluster, &format!("with {a} and {b} cut apart"))?;
         for (from, to) in [(a, b), (b, a)] {
             cluster.network().cut_one_way(from, to)?;
-            lives_through(&mut cluster, &format!("with {from} cut off from {to}, one way"))?;
+            survive_partition(&mut cluster, &format!("with {from} cut off from {to}, one way"))?;
         }
     }
-    ensure!(cluster.voters()? == born, "a short cut evicts nobody");
+    ensure!(cluster.voters()? == initial, "a short cut evicts nobody");
 
     let frozen = cluster.leader()?;
     cluster.freeze(frozen)?;
-    cluster.serves("while its leader is frozen")?;
-    cluster.lasts(FREEZE);
+    cluster.wait_serving("while its leader is frozen")?;
+    cluster.sleep(FREEZE_DURATION);
     cluster.thaw(frozen)?;
-    let before = cluster.one_replaced(&born, "after the thaw")?;
-    ensure!(cluster.set_aside(frozen)?.len() == 1, "what the frozen member held is not kept");
-    cluster.lost_nothing("by a freeze")?;
+    let before = cluster.wait_one_replaced(&initial, "after the thaw")?;
+    ensure!(cluster.quarantined(frozen)?.len() == 1, "what the frozen member held is not kept");
+    cluster.assert_no_loss("by a freeze")?;
 
     cluster.power_off(3)?;
     cluster.wipe(3)?;
-    cluster.serves("without a disk")?;
+    cluster.wait_serving("without a disk")?;
     cluster.start(3)?;
-    let before = cluster.one_replaced(&before, "after one disk was lost")?;
-    cluster.lost_nothing("with one disk")?;
+    let before = cluster.wait_one_replaced(&before, "after one disk was lost")?;
+    cluster.assert_no_loss("with one disk")?;
     ensure!(cluster.header()?.0 == id, "it is the same cluster all the time");
 
-    let kept = cluster.folder().join("kept");
+    let kept = cluster.dir().join("kept");
     cluster.power_off(3)?;
     copy(cluster.disk(3), &kept)?;
     cluster.start(3)?;
-    cluster.is_whole("after the copy")?;
-    let held = cluster.set_aside(3)?.len();
-    loses_every_disk(&mut cluster, &before)?;
+    cluster.wait_healthy("after the copy")?;
+    let quarantined = cluster.quarantined(3)?.len();
+    restore_after_losing_every_disk(&mut cluster, &before)?;
     ensure!(cluster.header()?.0 != id, "a new epoch is another cluster");
 
     // A disk from the previous epoch reappears on its original machine.
-    let reborn = cluster.voters()?;
-    let written = cluster.archives_of(1)?;
+    let restored = cluster.voters()?;
+    let written = cluster.snapshot_files(1)?;
     cluster.power_off(3)?;
     cluster.wipe(3)?;
     copy(&kept, cluster.disk(3))?;
-    cluster.serves("beside a disk of the former epoch")?;
+    cluster.wait_serving("beside a disk of the former epoch")?;
     cluster.start(3)?;
-    cluster.one_replaced(&reborn, "after a disk of the former epoch was found")?;
-    ensure!(cluster.set_aside(3)?.len() == held + 1, "what the found disk held is not kept");
-    ensure!(cluster.archives_of(1)? == written, "the former epoch was written to");
-    cluster.lost_nothing("to a disk of the former epoch")?;
-    cluster.agrees()?;
-    cluster.passed(&gate())
+    cluster.wait_one_replaced(&restored, "after a disk of the former epoch was found")?;
+    ensure!(cluster.quarantined(3)?.len() == quarantined + 1, "what the found disk held is not kept");
+    ensure!(cluster.snapshot_files(1)? == written, "the former epoch was written to");
+    cluster.assert_no_loss("to a disk of the former epoch")?;
+    cluster.wait_hashes_match()?;
+    cluster.finish(&log_gate())
 }
 
 /// S6 S12: a member is not removed while either gossip or etcd reaches it, even past the failure timeout. The cases are
 /// a partition from the leader only, a blocked etcd peer port, and a blocked gossip port.
 #[test]
 fn member_reachable_by_gossip_or_raft_is_not_removed() -> Result<()> {
-    let mut cluster = Setup::new("heard", 3).version(EtcdVersion::of_long_stories()?).build()?;
+    let mut cluster = Setup::new("heard", 3).version(EtcdVersion::for_long_scenarios()?).build()?;
     cluster.start_all()?;
-    let born = cluster.is_whole("at birth")?;
+    let initial = cluster.wait_healthy("at birth")?;
     cluster.start_writing();
     let cut_off = |cluster: &Cluster, n: u8, port: u16| -> Result<()> {
         let mut others = cluster.all().filter(|&other| other != n);
@@ -105,108 +105,108 @@ fn member_reachable_by_gossip_or_raft_is_not_removed() -> Result<()> {
             "one without etcd's port" => cut_off(&cluster, other, 2380)?,
             _ => cut_off(&cluster, other, 7980)?,
         }
-        cluster.lasts(SILENCE * 3 / 2);
-        cluster.serves(what)?;
+        cluster.sleep(HEALTH_CHECK_TIMEOUT * 3 / 2);
+        cluster.wait_serving(what)?;
         // Retry, because the request may go to the partitioned member, which cannot answer it.
-        let voters = wait_for(PATIENCE, "somebody to list the members", || cluster.voters())?;
-        ensure!(voters == born, "with {what}: {voters:x?} of {born:x?}");
+        let voters = wait_for(WAIT_TIMEOUT, "somebody to list the members", || cluster.voters())?;
+        ensure!(voters == initial, "with {what}: {voters:x?} of {initial:x?}");
         cluster.network().heal_all()?;
-        ensure!(cluster.is_whole("after a cut")? == born, "after {what}");
+        ensure!(cluster.wait_healthy("after a cut")? == initial, "after {what}");
     }
-    cluster.lost_nothing("by long cuts")?;
-    cluster.passed(&gate())
+    cluster.assert_no_loss("by long cuts")?;
+    cluster.finish(&log_gate())
 }
 
 /// S3 S4 S8 S9 S10 S11 S13: two of five machines at a time are killed, partitioned or wiped. The other three keep
 /// serving, no acknowledged write is lost, and the cluster heals without an operator.
 #[test]
 fn five_nodes_survive_two_failures() -> Result<()> {
-    let mut cluster = Setup::new("five", 5).version(EtcdVersion::of_long_stories()?).build()?;
+    let mut cluster = Setup::new("five", 5).version(EtcdVersion::for_long_scenarios()?).build()?;
     cluster.start_all()?;
-    let born = cluster.is_whole("at birth")?;
+    let initial = cluster.wait_healthy("at birth")?;
     let (id, _) = cluster.header()?;
     cluster.start_writing();
 
     let leader = cluster.leader()?;
-    power_cut(&mut cluster, &[leader, leader % 5 + 1])?;
-    power_cut(&mut cluster, &[1, 3, 5])?;
-    power_cut(&mut cluster, &[1, 2, 3, 4, 5])?;
+    power_cycle(&mut cluster, &[leader, leader % 5 + 1])?;
+    power_cycle(&mut cluster, &[1, 3, 5])?;
+    power_cycle(&mut cluster, &[1, 2, 3, 4, 5])?;
     let leader = cluster.leader()?;
     for n in [leader, leader % 5 + 1] {
         cluster.network().isolate(n)?;
     }
-    lives_through(&mut cluster, "with two cut off")?;
-    ensure!(cluster.voters()? == born, "a member that keeps its disk stays who it is");
+    survive_partition(&mut cluster, "with two cut off")?;
+    ensure!(cluster.voters()? == initial, "a member that keeps its disk stays who it is");
 
     let two = [2, 4];
     for n in two {
         cluster.power_off(n)?;
         cluster.wipe(n)?;
     }
-    cluster.serves("without two disks")?;
+    cluster.wait_serving("without two disks")?;
     for n in two {
         cluster.start(n)?;
     }
-    wait_for(PATIENCE, "two lost disks to be replaced", || -> Result<()> {
+    wait_for(WAIT_TIMEOUT, "two lost disks to be replaced", || -> Result<()> {
         let voters = cluster.voters()?;
-        ensure!(voters.len() == 5 && voters.intersection(&born).count() == 3, "voters {voters:x?} of {born:x?}");
+        ensure!(voters.len() == 5 && voters.intersection(&initial).count() == 3, "voters {voters:x?} of {initial:x?}");
         Ok(())
     })?;
-    let before = cluster.is_whole("after two disks were lost")?;
-    cluster.lost_nothing("with two disks")?;
+    let before = cluster.wait_healthy("after two disks were lost")?;
+    cluster.assert_no_loss("with two disks")?;
     ensure!(cluster.header()?.0 == id, "it is the same cluster all the time");
 
-    loses_every_disk(&mut cluster, &before)?;
-    cluster.agrees()?;
-    cluster.passed(&gate())
+    restore_after_losing_every_disk(&mut cluster, &before)?;
+    cluster.wait_hashes_match()?;
+    cluster.finish(&log_gate())
 }
 
 /// Wipes every disk, and checks the restored cluster. It must have none of the members in `before`, every write from
 /// the latest snapshot, and no key under `/_e2d` except the restore marker.
-fn loses_every_disk(cluster: &mut Cluster, before: &BTreeSet<u64>) -> Result<()> {
-    wait_for(PATIENCE, "a volatile key", || cluster.etcdctl(&["put", "/_e2d/volatile", "x"]))?;
-    cluster.serves("after a volatile key")?;
-    cluster.archived()?;
+fn restore_after_losing_every_disk(cluster: &mut Cluster, before: &BTreeSet<u64>) -> Result<()> {
+    wait_for(WAIT_TIMEOUT, "a volatile key", || cluster.etcdctl(&["put", "/_e2d/volatile", "x"]))?;
+    cluster.wait_serving("after a volatile key")?;
+    cluster.wait_for_snapshot()?;
     for n in cluster.all() {
         cluster.power_off(n)?;
         cluster.wipe(n)?;
     }
-    let (_, archived) = cluster.newest_archive()?;
-    cluster.forgive_above(archived);
+    let (_, backed_up) = cluster.latest_snapshot()?;
+    cluster.allow_loss_above(backed_up);
     cluster.start_all()?;
-    cluster.is_whole_without(before, "after every disk was lost")?;
-    let read = |what: &[&str]| wait_for(PATIENCE, "e2d's keys", || cluster.etcdctl(&[&["get"], what].concat()));
+    cluster.wait_all_replaced(before, "after every disk was lost")?;
+    let read = |what: &[&str]| wait_for(WAIT_TIMEOUT, "e2d's keys", || cluster.etcdctl(&[&["get"], what].concat()));
     let ours = read(&["/_e2d", "--prefix", "--keys-only"])?;
     ensure!(ours.split_whitespace().eq(["/_e2d/snapshot"]), "after a restore there are {ours:?}");
     let marker: serde_json::Value = serde_json::from_str(&read(&["/_e2d/snapshot", "--print-value-only"])?)?;
     let claim = &cluster.lineage()?["claim"];
-    let tells = marker["claim"] == claim["nonce"] && marker["archive"] == claim["source"]["archive"];
-    ensure!(tells && marker["archive"].is_string(), "the marker is {marker}, the claim {claim}");
-    cluster.lost_nothing("that was archived")
+    let matches_claim = marker["claim"] == claim["nonce"] && marker["archive"] == claim["source"]["archive"];
+    ensure!(matches_claim && marker["archive"].is_string(), "the marker is {marker}, the claim {claim}");
+    cluster.assert_no_loss("that was archived")
 }
 
 /// Powers these machines off together and back on, with their disks intact.
-fn power_cut(cluster: &mut Cluster, machines: &[u8]) -> Result<()> {
+fn power_cycle(cluster: &mut Cluster, machines: &[u8]) -> Result<()> {
     let what = format!("after {machines:?} lost power");
     for &n in machines {
         cluster.power_off(n)?;
     }
     if machines.len() * 2 < cluster.all().count() {
-        cluster.serves(&format!("while {machines:?} are off"))?;
+        cluster.wait_serving(&format!("while {machines:?} are off"))?;
     }
     for &n in machines {
         cluster.start(n)?;
     }
-    cluster.is_whole(&what)?;
-    cluster.lost_nothing(&what)
+    cluster.wait_healthy(&what)?;
+    cluster.assert_no_loss(&what)
 }
 
 /// Checks that the cluster serves during the current partition, then heals the network and waits until the cluster is
 /// healthy.
-fn lives_through(cluster: &mut Cluster, what: &str) -> Result<()> {
-    cluster.lasts(CUT);
-    cluster.serves(what)?;
+fn survive_partition(cluster: &mut Cluster, what: &str) -> Result<()> {
+    cluster.sleep(PARTITION_DURATION);
+    cluster.wait_serving(what)?;
     cluster.network().heal_all()?;
-    cluster.is_whole(&format!("after it lived {what}"))?;
-    cluster.lost_nothing(what)
+    cluster.wait_healthy(&format!("after it lived {what}"))?;
+    cluster.assert_no_loss(what)
 }

@@ -1,9 +1,9 @@
 //! Graceful stops and crashes of e2d, and operation without a backup store.
 
-use crate::gate;
+use crate::log_gate;
 use anyhow::{Result, ensure};
 use e2d_testkit::wait_for;
-use e2d_tests_etcd::{PATIENCE, Setup, Store};
+use e2d_tests_etcd::{Setup, Store, WAIT_TIMEOUT};
 
 /// S3 S17: etcd keeps running when its e2d is killed. The next e2d adopts the running server, and restarts it when it
 /// dies.
@@ -11,26 +11,26 @@ use e2d_tests_etcd::{PATIENCE, Setup, Store};
 fn etcd_outlives_its_e2d() -> Result<()> {
     let mut cluster = Setup::new("e2d_dies", 3).build()?;
     cluster.start_all()?;
-    let members = cluster.is_whole("at birth")?;
+    let members = cluster.wait_healthy("at birth")?;
     cluster.start_writing();
     let leader = cluster.leader()?;
     let etcd = cluster.etcd_pid(leader)?;
     cluster.e2d(leader)?.kill()?;
-    cluster.serves("while the leader's e2d is dead")?;
+    cluster.wait_serving("while the leader's e2d is dead")?;
     ensure!(cluster.etcd_pid(leader)? == etcd, "the leader's etcd did not live on");
 
     cluster.start(leader)?;
-    wait_for(PATIENCE, "the new e2d to take its etcd up", || -> Result<()> {
+    wait_for(WAIT_TIMEOUT, "the new e2d to take its etcd up", || -> Result<()> {
         let status = cluster.status(leader)?;
         ensure!(status["serves"] == true, "it says {}", status["waits"]);
         Ok(())
     })?;
     ensure!(cluster.etcd_pid(leader)? == etcd, "the new e2d has started another etcd");
     cluster.kill_etcd(leader)?;
-    wait_for(PATIENCE, "another etcd", || cluster.etcd_pid(leader).map(drop))?;
-    ensure!(cluster.is_whole("after both died")? == members, "the members have changed");
-    cluster.lost_nothing("by dead processes")?;
-    cluster.passed(&gate())
+    wait_for(WAIT_TIMEOUT, "another etcd", || cluster.etcd_pid(leader).map(drop))?;
+    ensure!(cluster.wait_healthy("after both died")? == members, "the members have changed");
+    cluster.assert_no_loss("by dead processes")?;
+    cluster.finish(&log_gate())
 }
 
 /// S3 S4: on SIGTERM, a leader transfers leadership, stops its etcd gracefully and exits with 0. It restarts with the
@@ -39,46 +39,46 @@ fn etcd_outlives_its_e2d() -> Result<()> {
 fn stopping_leader_transfers_leadership() -> Result<()> {
     let mut cluster = Setup::new("hand_over", 3).build()?;
     cluster.start_all()?;
-    let members = cluster.is_whole("at birth")?;
+    let members = cluster.wait_healthy("at birth")?;
     cluster.start_writing();
     for _ in 0..3 {
         let leader = cluster.leader()?;
         cluster.e2d(leader)?.terminate()?;
-        let status = cluster.ends(leader)?;
+        let status = cluster.wait_for_exit(leader)?;
         ensure!(status.success(), "n{leader} ended with {status}");
         ensure!(cluster.etcd_pid(leader).is_err(), "its etcd runs on");
         ensure!(cluster.log(leader)?.contains("\"leadership transferred\""), "n{leader} did not hand over");
-        cluster.serves("without the former leader")?;
+        cluster.wait_serving("without the former leader")?;
         cluster.start(leader)?;
-        ensure!(cluster.is_whole("after its return")? == members, "the members have changed");
+        ensure!(cluster.wait_healthy("after its return")? == members, "the members have changed");
     }
-    cluster.lost_nothing("by planned stops")?;
-    cluster.passed(&gate())
+    cluster.assert_no_loss("by planned stops")?;
+    cluster.finish(&log_gate())
 }
 
 /// S3 S17: all machines lose power, and boot without the store or DNS. They find each other by the addresses on their
 /// disks, and serve as the same members. A single machine that restarts afterwards does so too.
 #[test]
 fn intact_disks_need_neither_store_nor_dns() -> Result<()> {
-    let mut cluster = Setup::new("no_store_no_dns", 3).named().build()?;
+    let mut cluster = Setup::new("no_store_no_dns", 3).with_hostnames().build()?;
     cluster.start_all()?;
-    let members = cluster.is_whole("at birth")?;
-    cluster.archived()?;
+    let members = cluster.wait_healthy("at birth")?;
+    cluster.wait_for_snapshot()?;
     cluster.start_writing();
-    cluster.serves("before the power cut")?;
+    cluster.wait_serving("before the power cut")?;
     for n in cluster.all() {
         cluster.power_off(n)?;
-        cluster.resolve(n, false)?;
+        cluster.set_name_resolution(n, false)?;
     }
-    fs_err::rename(cluster.folder().join("store"), cluster.folder().join("away"))?;
+    fs_err::rename(cluster.dir().join("store"), cluster.dir().join("away"))?;
     cluster.start_all()?;
-    ensure!(cluster.is_whole("with neither store nor DNS")? == members, "the members have changed");
+    ensure!(cluster.wait_healthy("with neither store nor DNS")? == members, "the members have changed");
     cluster.power_off(1)?;
-    cluster.serves("without one machine")?;
+    cluster.wait_serving("without one machine")?;
     cluster.start(1)?;
-    ensure!(cluster.is_whole("after its return")? == members, "the members have changed");
-    cluster.lost_nothing("without store and DNS")?;
-    cluster.passed(&gate())
+    ensure!(cluster.wait_healthy("after its return")? == members, "the members have changed");
+    cluster.assert_no_loss("without store and DNS")?;
+    cluster.finish(&log_gate())
 }
 
 /// S1 S2 S3 S10 S11: without a store, two of three nodes wait, and three bootstrap one cluster by vote. A lost disk is
@@ -89,25 +89,25 @@ fn three_nodes_without_a_store() -> Result<()> {
     cluster.start(1)?;
     cluster.start(2)?;
     for n in [1, 2] {
-        cluster.waits_with(n, "NotEnoughNodes", "2 of 3")?;
+        cluster.wait_for_reason_with(n, "NotEnoughNodes", "2 of 3")?;
     }
-    ensure!(cluster.clusters_ever()?.is_empty(), "two of three have started an etcd");
+    ensure!(cluster.logged_cluster_ids()?.is_empty(), "two of three have started an etcd");
     cluster.start(3)?;
-    let born = cluster.is_whole("by vows")?;
-    ensure!(cluster.clusters_ever()?.len() == 1, "etcd has run in {:?}", cluster.clusters_ever()?);
+    let initial = cluster.wait_healthy("by vows")?;
+    ensure!(cluster.logged_cluster_ids()?.len() == 1, "etcd has run in {:?}", cluster.logged_cluster_ids()?);
     cluster.start_writing();
 
     cluster.power_off(2)?;
     cluster.wipe(2)?;
-    cluster.serves("without a disk")?;
+    cluster.wait_serving("without a disk")?;
     cluster.start(2)?;
-    let healed = cluster.one_replaced(&born, "after its disk was lost")?;
+    let healed = cluster.wait_one_replaced(&initial, "after its disk was lost")?;
     for n in cluster.all() {
         cluster.power_off(n)?;
     }
     cluster.start_all()?;
-    ensure!(cluster.is_whole("after all lost power")? == healed, "a member that keeps its disk stays who it is");
-    ensure!(cluster.clusters_ever()?.len() == 1, "etcd has run in {:?}", cluster.clusters_ever()?);
-    cluster.lost_nothing("without a store")?;
-    cluster.passed(&gate())
+    ensure!(cluster.wait_healthy("after all lost power")? == healed, "a member that keeps its disk stays who it is");
+    ensure!(cluster.logged_cluster_ids()?.len() == 1, "etcd has run in {:?}", cluster.logged_cluster_ids()?);
+    cluster.assert_no_loss("without a store")?;
+    cluster.finish(&log_gate())
 }

@@ -48,18 +48,19 @@ mod slow {
 
     #[test]
     fn prometheus_fills_the_dashboard_and_alerts_on_a_killed_member() -> Result<()> {
-        let mut cluster = Setup::new("monitoring", 3).with_keys().silence("5m").archives_every("1h").build()?;
+        let mut cluster =
+            Setup::new("monitoring", 3).with_tls().health_check_timeout("5m").snapshot_interval("1h").build()?;
         for n in cluster.all() {
             let address = format!("{}:7982", cluster.network().node(n).address());
-            cluster.flags(n, &["--metrics-addr", &address, "--drill-interval", "10s"]);
+            cluster.set_flags(n, &["--metrics-addr", &address, "--drill-interval", "10s"]);
         }
         cluster.start_all()?;
         let prometheus = Prometheus::start(&cluster, &repository("deploy/prometheus")?)?;
-        cluster.is_whole("after bootstrap")?;
+        cluster.wait_healthy("after bootstrap")?;
         prometheus.wait_for("sum(up) == 6 and sum(e2d_ready) == 3")?;
         // The latency histograms need a write after the first scrape.
         prometheus.wait_for("e2d_backup_lag_seconds == 0")?;
-        cluster.serves("while it is scraped")?;
+        cluster.wait_serving("while it is scraped")?;
         for query in dashboard_queries()? {
             prometheus.wait_for(&query)?;
         }
@@ -77,7 +78,7 @@ mod slow {
         prometheus.wait_for(&format!(r#"ALERTS{{alertname="E2dScrapeFailed",instance="{address}:7982"}}"#))?;
         prometheus.wait_for(r#"absent(ALERTS{alertname="E2dClusterUnavailable"})"#)?;
         drop(prometheus);
-        cluster.passed(&crate::gate())
+        cluster.finish(&crate::log_gate())
     }
 
     /// Returns the query of every panel, with Grafana's variables expanded.

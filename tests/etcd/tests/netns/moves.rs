@@ -1,25 +1,25 @@
 //! Migration from Go e2d, using its disks or its last backup.
 
-use crate::gate;
+use crate::log_gate;
 use anyhow::{Context as _, Result, bail, ensure};
 use camino::Utf8Path;
 use e2d_testkit::{EtcdVersion, blocks, wait_for};
-use e2d_tests_etcd::{Cluster, PATIENCE, Setup, Store, mode};
+use e2d_tests_etcd::{Cluster, Setup, Store, WAIT_TIMEOUT, set_mode};
 use serde_json::Value;
 
-const OLD_CLUSTERS: &str = include_str!("../../../../docs/e2d/migration.md");
+const MIGRATION_GUIDE: &str = include_str!("../../../../docs/e2d/migration.md");
 
 /// Returns the path of a Go e2d fixture: a backup, its CA key or its expected contents.
-fn old(file: &str) -> String {
+fn go_fixture(file: &str) -> String {
     format!("{}/../../e2d/backup/tests/data/old-encrypted/{file}", env!("CARGO_MANIFEST_DIR"))
 }
 
 const BACKUP: &str = "etcd.snapshot.1795339755";
 
 /// Puts a Go e2d backup into the store, and calls `point` to create its `LATEST` pointer.
-fn leave_backup(cluster: &Cluster, point: impl Fn(&Utf8Path) -> std::io::Result<()>) -> Result<()> {
-    let store = cluster.folder().join("store");
-    fs_err::copy(old(BACKUP), store.join(BACKUP))?;
+fn install_go_backup(cluster: &Cluster, point: impl Fn(&Utf8Path) -> std::io::Result<()>) -> Result<()> {
+    let store = cluster.dir().join("store");
+    fs_err::copy(go_fixture(BACKUP), store.join(BACKUP))?;
     Ok(point(&store.join("etcd.snapshot.LATEST"))?)
 }
 
@@ -36,27 +36,27 @@ fn keys(printed: &str) -> Result<Vec<Value>> {
 /// new lineage.
 #[test]
 fn go_e2d_data_directories_are_adopted() -> Result<()> {
-    let mut cluster = Setup::new("old_disks", 3).version(EtcdVersion::V3_4).with_keys().build()?;
-    leave_backup(&cluster, |pointer| std::os::unix::fs::symlink(BACKUP, pointer))?;
+    let mut cluster = Setup::new("old_disks", 3).version(EtcdVersion::V3_4).with_tls().build()?;
+    install_go_backup(&cluster, |pointer| std::os::unix::fs::symlink(BACKUP, pointer))?;
     let mut plain = cluster.start_plain()?;
-    let members = cluster.is_whole("under the program before")?;
+    let members = cluster.wait_healthy("under the program before")?;
     for key in ["/_e2d/Cluster/1", "/_e2d/Cluster/_table"] {
         cluster.etcdctl(&["put", key, "a record of its own"])?;
     }
     let (id, _) = cluster.header()?;
     for _ in 0..20 {
-        cluster.serves("under the program before")?;
+        cluster.wait_serving("under the program before")?;
     }
     // Go e2d handles no signals, so its etcd never shuts down gracefully.
     for etcd in &mut plain {
         etcd.kill()?;
     }
     cluster.start_all()?;
-    ensure!(cluster.is_whole("on the same disks")? == members, "the members have changed");
+    ensure!(cluster.wait_healthy("on the same disks")? == members, "the members have changed");
     ensure!(cluster.header()?.0 == id, "it is another cluster");
-    cluster.lost_nothing("by the change of programs")?;
+    cluster.assert_no_loss("by the change of programs")?;
     let names = cluster.etcdctl(&["member", "list"])?;
-    let lineage = wait_for(PATIENCE, "a lineage with all nodes", || -> Result<Value> {
+    let lineage = wait_for(WAIT_TIMEOUT, "a lineage with all nodes", || -> Result<Value> {
         let lineage = cluster.lineage()?;
         let members = lineage["members"].as_array().context("no members")?;
         let is_ours = |member: &Value| member["node"].as_str().is_some_and(|node| names.contains(&format!("-{node}")));
@@ -64,17 +64,17 @@ fn go_e2d_data_directories_are_adopted() -> Result<()> {
         Ok(lineage)
     })?;
     ensure!(lineage["claim"]["kind"] == "adopt" && lineage["epoch"] == 1, "{lineage:#}");
-    cluster.archived()?;
-    let shown = cluster.types(1, blocks(OLD_CLUSTERS)[0], &[])?;
+    cluster.wait_for_snapshot()?;
+    let shown = cluster.run_runbook(1, blocks(MIGRATION_GUIDE)[0], &[])?;
     ensure!(members.iter().all(|member| shown.contains(&format!("{member:016x}"))), "{shown}");
-    cluster.passed(&gate())
+    cluster.finish(&log_gate())
 }
 
 /// Checks that every key of the Go e2d backup was imported unchanged, and that only the restore marker remains under
 /// `/_e2d`.
-fn holds_everything(cluster: &Cluster) -> Result<()> {
+fn assert_fully_imported(cluster: &Cluster) -> Result<()> {
     let found = keys(&cluster.etcdctl(&["get", "", "--prefix", "-w", "json"])?)?;
-    let expected = keys(&fs_err::read_to_string(old("expected.json"))?)?;
+    let expected = keys(&fs_err::read_to_string(go_fixture("expected.json"))?)?;
     ensure!(expected.iter().all(|kv| found.contains(kv)), "{found:#?}");
     let own = cluster.etcdctl(&["get", "/_e2d", "--prefix", "--keys-only"])?;
     ensure!(own.trim() == "/_e2d/snapshot", "{own}");
@@ -86,54 +86,53 @@ fn holds_everything(cluster: &Cluster) -> Result<()> {
 /// e2d backup in the bucket, all restore from it, and no etcd key is missing. The converted snapshot is encrypted too.
 #[test]
 fn encrypted_go_e2d_backup_is_imported_from_s3() -> Result<()> {
-    let authority = old("ca.key");
-    let mut cluster =
-        Setup::new("old_backup", 3).store(Store::Bucket).with_keys_of(Utf8Path::new(&authority)).build()?;
+    let ca_key = go_fixture("ca.key");
+    let mut cluster = Setup::new("old_backup", 3).store(Store::Bucket).with_ca_key(Utf8Path::new(&ca_key)).build()?;
     let pointer = format!(r#"{{"Path":"{BACKUP}","Timestamp":"2026-11-22T09:29:15+0000"}}"#);
-    leave_backup(&cluster, |path| std::fs::write(path, &pointer))?;
+    install_go_backup(&cluster, |path| std::fs::write(path, &pointer))?;
     for object in [BACKUP, "etcd.snapshot.LATEST"] {
-        cluster.tag(object)?;
+        cluster.set_etag(object)?;
     }
     cluster.start_all()?;
-    let key = cluster.folder().join("backup.key").to_string();
+    let key = cluster.dir().join("backup.key").to_string();
     for n in cluster.all() {
-        cluster.waits(n, "ImportRequired")?;
-        cluster.unplug(n)?;
-        cluster.flags(n, &["--import", "--snapshot-key-file", &key]);
+        cluster.wait_for_reason(n, "ImportRequired")?;
+        cluster.ensure_off(n)?;
+        cluster.set_flags(n, &["--import", "--snapshot-key-file", &key]);
     }
-    ensure!(cluster.clusters_ever()?.is_empty(), "somebody has started an etcd");
+    ensure!(cluster.logged_cluster_ids()?.is_empty(), "somebody has started an etcd");
     cluster.start_all()?;
-    cluster.is_whole("from the old backup")?;
-    holds_everything(&cluster)?;
-    let (ever, imported) = (cluster.clusters_ever()?, cluster.archives_of(0)?);
-    let endings: Vec<_> = imported.iter().filter_map(|path| path.extension()).collect();
-    let is_one = endings == ["check", "enc", "key", "manifest"];
+    cluster.wait_healthy("from the old backup")?;
+    assert_fully_imported(&cluster)?;
+    let (ever, imported) = (cluster.logged_cluster_ids()?, cluster.snapshot_files(0)?);
+    let extensions: Vec<_> = imported.iter().filter_map(|path| path.extension()).collect();
+    let is_one = extensions == ["check", "enc", "key", "manifest"];
     ensure!(ever.len() == 1 && is_one, "clusters {ever:?} have begun, from {imported:?}");
-    cluster.agrees()?;
-    cluster.passed(&gate())
+    cluster.wait_hashes_match()?;
+    cluster.finish(&log_gate())
 }
 
 /// S2 S7 S9 S21: an operator follows the migration guide to import a Go e2d backup, and then to export one for a
 /// rollback.
 #[test]
 fn manual_migration_and_rollback_follow_the_guide() -> Result<()> {
-    let mut cluster = Setup::new("by_hand", 3).archives_every("1h").build()?;
-    leave_backup(&cluster, |pointer| std::os::unix::fs::symlink(BACKUP, pointer))?;
-    let (key, before) = (cluster.folder().join("ca.key"), cluster.folder().join("before"));
-    fs_err::copy(old("ca.key"), &key)?;
-    mode(&key, 0o600)?;
+    let mut cluster = Setup::new("by_hand", 3).snapshot_interval("1h").build()?;
+    install_go_backup(&cluster, |pointer| std::os::unix::fs::symlink(BACKUP, pointer))?;
+    let (key, before) = (cluster.dir().join("ca.key"), cluster.dir().join("before"));
+    fs_err::copy(go_fixture("ca.key"), &key)?;
+    set_mode(&key, 0o600)?;
     fs_err::create_dir(&before)?;
     cluster.start_all()?;
-    cluster.waits(2, "ImportRequired")?;
-    cluster.tells("`e2d snapshot import`")?;
-    let typed = blocks(OLD_CLUSTERS);
-    let [_, import, back] = typed[..] else { bail!("{typed:?}") };
-    cluster.types(2, import, &[("CA_KEY", key.as_str())])?;
-    cluster.is_whole("from the old backup")?;
-    holds_everything(&cluster)?;
+    cluster.wait_for_reason(2, "ImportRequired")?;
+    cluster.wait_status_contains("`e2d snapshot import`")?;
+    let commands = blocks(MIGRATION_GUIDE);
+    let [_, import, rollback] = commands[..] else { bail!("{commands:?}") };
+    cluster.run_runbook(2, import, &[("CA_KEY", key.as_str())])?;
+    cluster.wait_healthy("from the old backup")?;
+    assert_fully_imported(&cluster)?;
     let leader = cluster.leader()?;
-    cluster.types(leader, back, &[("OLD_URL", &format!("file://{before}/"))])?;
+    cluster.run_runbook(leader, rollback, &[("OLD_URL", &format!("file://{before}/"))])?;
     let newest = before.join("etcd.snapshot.LATEST");
     ensure!(newest.is_symlink() && newest.is_file(), "nothing is where the program before looks");
-    cluster.passed(&gate())
+    cluster.finish(&log_gate())
 }

@@ -1,15 +1,15 @@
 //! A restore rehearsal in a duplicate network, with production's addresses and backup store (S1, S16).
 
-use crate::gate;
+use crate::log_gate;
 use anyhow::{Context as _, Result, ensure};
 use e2d_testkit::wait_for;
-use e2d_tests_etcd::{Cluster, PATIENCE, Setup};
+use e2d_tests_etcd::{Cluster, Setup, WAIT_TIMEOUT};
 use std::time::Duration;
 
 const ANSWERED: (&str, &str) = ("ChallengeAnswered", "the rehearsal challenges production");
 
 fn machines(name: &str, size: u8) -> Result<Cluster> {
-    let mut cluster = Setup::new(name, size).archives_every("1h").build()?;
+    let mut cluster = Setup::new(name, size).snapshot_interval("1h").build()?;
     cluster.all().try_for_each(|n| cluster.new_machine_id(n))?;
     Ok(cluster)
 }
@@ -18,14 +18,14 @@ fn machines(name: &str, size: u8) -> Result<Cluster> {
 fn production_and_rehearsal(name: &str, size: u8) -> Result<(Cluster, Cluster)> {
     let (mut production, mut rehearsal) = (machines(name, size)?, machines(&format!("{name}_copy"), size)?);
     production.start_all()?;
-    production.is_whole("after bootstrap")?;
-    wait_for(PATIENCE, "a snapshot", || production.verb(production.leader()?, &["snapshot", "save"]))?;
-    rehearsal.store_at(&production.folder().join("store"));
+    production.wait_healthy("after bootstrap")?;
+    wait_for(WAIT_TIMEOUT, "a snapshot", || production.run_e2d(production.leader()?, &["snapshot", "save"]))?;
+    rehearsal.set_store_dir(&production.dir().join("store"));
     Ok((production, rehearsal))
 }
 
 fn lineage(cluster: &Cluster) -> Result<String> {
-    Ok(fs_err::read_to_string(cluster.folder().join("store/lineage"))?)
+    Ok(fs_err::read_to_string(cluster.dir().join("store/lineage"))?)
 }
 
 /// Lets the rehearsal take over the lineage. Production's e2d is frozen, so it cannot answer the challenge, while its
@@ -33,13 +33,13 @@ fn lineage(cluster: &Cluster) -> Result<String> {
 fn take_over(production: &mut Cluster, rehearsal: &mut Cluster) -> Result<()> {
     production.all().try_for_each(|n| production.e2d(n)?.freeze())?;
     rehearsal.start_all()?;
-    rehearsal.is_whole("after an unanswered challenge")?;
-    production.serves("beside the rehearsal")?;
+    rehearsal.wait_healthy("after an unanswered challenge")?;
+    production.wait_serving("beside the rehearsal")?;
     for n in production.all() {
         production.e2d(n)?.kill()?;
     }
     production.start_all()?;
-    production.all().try_for_each(|n| production.waits(n, "FencedWithWrites"))?;
+    production.all().try_for_each(|n| production.wait_for_reason(n, "FencedWithWrites"))?;
     ensure!(production.write().is_err(), "the fenced cluster serves");
     Ok(())
 }
@@ -49,29 +49,31 @@ fn an_idle_cluster_blocks_the_rehearsal() -> Result<()> {
     let (mut production, mut rehearsal) = production_and_rehearsal("rehearsal", 3)?;
     let before = lineage(&production)?;
     rehearsal.start_all()?;
-    rehearsal.all().try_for_each(|n| rehearsal.waits_with(n, "ClusterAlive", "answered through the backup store"))?;
+    rehearsal
+        .all()
+        .try_for_each(|n| rehearsal.wait_for_reason_with(n, "ClusterAlive", "answered through the backup store"))?;
     for request in [&["recover", "--yes"][..], &["resume"]] {
-        ensure!(rehearsal.verb(1, request).is_err(), "the rehearsal accepted {request:?}");
+        ensure!(rehearsal.run_e2d(1, request).is_err(), "the rehearsal accepted {request:?}");
     }
     // Production's answer to the challenge still counts while it restarts, although the restart records a graceful
     // shutdown.
     production.stop_all(Duration::ZERO)?;
-    rehearsal.lasts(Duration::from_secs(7));
+    rehearsal.sleep(Duration::from_secs(7));
     production.start_all()?;
-    production.is_whole("after its restart")?;
-    production.lost_nothing("beside the rehearsal")?;
+    production.wait_healthy("after its restart")?;
+    production.assert_no_loss("beside the rehearsal")?;
     ensure!(lineage(&production)? == before, "the lineage object changed");
-    rehearsal.tells("copy the backup store to another prefix")?;
-    rehearsal.passed(&gate())?;
-    production.passed(&gate().allow(ANSWERED.0, ANSWERED.1))
+    rehearsal.wait_status_contains("copy the backup store to another prefix")?;
+    rehearsal.finish(&log_gate())?;
+    production.finish(&log_gate().allow(ANSWERED.0, ANSWERED.1))
 }
 
 #[test]
 fn new_machines_restore_at_once_after_a_graceful_shutdown() -> Result<()> {
     let (mut production, mut successor) = production_and_rehearsal("shutdown", 3)?;
-    production.serves("after the snapshot")?;
+    production.wait_serving("after the snapshot")?;
     // Followers flush their last delta only once they know the epoch's first snapshot.
-    wait_for(PATIENCE, "all nodes to see the snapshot", || {
+    wait_for(WAIT_TIMEOUT, "all nodes to see the snapshot", || {
         production.all().try_for_each(|n| {
             ensure!(production.status(n)?["store"]["verified"].as_u64() > Some(0), "n{n} has seen none");
             Ok(())
@@ -79,67 +81,67 @@ fn new_machines_restore_at_once_after_a_graceful_shutdown() -> Result<()> {
     })?;
     production.stop_all(Duration::ZERO)?;
     successor.start_all()?;
-    successor.is_whole("after the restore")?;
+    successor.wait_healthy("after the restore")?;
     ensure!(lineage(&production)?.contains("recorded a graceful shutdown"), "{}", lineage(&production)?);
-    successor.passed(&gate())?;
-    production.passed(&gate())
+    successor.finish(&log_gate())?;
+    production.finish(&log_gate())
 }
 
 #[test]
 fn a_fenced_cluster_keeps_its_writes_and_continues_as_status_advises() -> Result<()> {
     let (mut production, mut rehearsal) = production_and_rehearsal("taken_over", 3)?;
     take_over(&mut production, &mut rehearsal)?;
-    production.tells("move `e2d` out of the data directory")?;
+    production.wait_status_contains("move `e2d` out of the data directory")?;
     production.stop_all(Duration::ZERO)?;
     for n in production.all() {
-        fs_err::rename(production.disk(n).join("e2d"), production.folder().join(format!("e2d{n}")))?;
+        fs_err::rename(production.disk(n).join("e2d"), production.dir().join(format!("e2d{n}")))?;
     }
-    let store = production.folder().join("new-store");
+    let store = production.dir().join("new-store");
     fs_err::create_dir(&store)?;
-    production.store_at(&store);
+    production.set_store_dir(&store);
     production.start_all()?;
-    production.is_whole("as a separate cluster")?;
-    production.lost_nothing("by being fenced")?;
-    wait_for(PATIENCE, "a snapshot", || production.verb(production.leader()?, &["snapshot", "save"]))?;
-    rehearsal.passed(&gate().allow(ANSWERED.0, "fenced nodes challenge the newer epoch"))?;
-    production.passed(&gate().allow(ANSWERED.0, ANSWERED.1))
+    production.wait_healthy("as a separate cluster")?;
+    production.assert_no_loss("by being fenced")?;
+    wait_for(WAIT_TIMEOUT, "a snapshot", || production.run_e2d(production.leader()?, &["snapshot", "save"]))?;
+    rehearsal.finish(&log_gate().allow(ANSWERED.0, "fenced nodes challenge the newer epoch"))?;
+    production.finish(&log_gate().allow(ANSWERED.0, ANSWERED.1))
 }
 
 #[test]
 fn fenced_node_discards_its_writes_with_the_printed_command() -> Result<()> {
     let (mut production, mut rehearsal) = production_and_rehearsal("given_up", 1)?;
-    let restored = production.newest();
+    let restored = production.latest_revision();
     take_over(&mut production, &mut rehearsal)?;
-    wait_for(PATIENCE, "a snapshot", || rehearsal.verb(1, &["snapshot", "save"]))?;
-    rehearsal.passed(&gate().allow(ANSWERED.0, "fenced nodes challenge the newer epoch"))?;
+    wait_for(WAIT_TIMEOUT, "a snapshot", || rehearsal.run_e2d(1, &["snapshot", "save"]))?;
+    rehearsal.finish(&log_gate().allow(ANSWERED.0, "fenced nodes challenge the newer epoch"))?;
     let status = production.status(1)?;
-    production.types(1, status["fixes"][0]["command"].as_str().context("no command")?, &[])?;
-    production.forgive_above(restored);
-    production.is_whole("after restoring the newer epoch")?;
-    production.lost_nothing("that was backed up")?;
-    production.passed(&gate().allow(ANSWERED.0, ANSWERED.1))
+    production.run_runbook(1, status["fixes"][0]["command"].as_str().context("no command")?, &[])?;
+    production.allow_loss_above(restored);
+    production.wait_healthy("after restoring the newer epoch")?;
+    production.assert_no_loss("that was backed up")?;
+    production.finish(&log_gate().allow(ANSWERED.0, ANSWERED.1))
 }
 
 #[test]
 fn old_disk_image_warns_while_the_store_is_down_and_is_then_fenced() -> Result<()> {
     let mut cluster = Setup::new("old_image", 1).build()?;
     cluster.start(1)?;
-    cluster.is_whole("after bootstrap")?;
-    cluster.archived()?;
+    cluster.wait_healthy("after bootstrap")?;
+    cluster.wait_for_snapshot()?;
     cluster.stop_all(Duration::ZERO)?;
-    let [image, store, away] = ["image", "store", "away"].map(|name| cluster.folder().join(name));
+    let [image, store, away] = ["image", "store", "away"].map(|name| cluster.dir().join(name));
     fs_err::rename(cluster.disk(1), &image)?;
     cluster.start(1)?;
-    cluster.is_whole("after a restore")?;
+    cluster.wait_healthy("after a restore")?;
     cluster.stop_all(Duration::ZERO)?;
     cluster.wipe(1)?;
     fs_err::rename(&image, cluster.disk(1))?;
     fs_err::rename(&store, &away)?;
     cluster.start(1)?;
-    cluster.waits(1, "EpochUnconfirmed")?;
-    wait_for(PATIENCE, "a write to the old data", || cluster.etcdctl(&["put", "stale", "x"]))?;
+    cluster.wait_for_reason(1, "EpochUnconfirmed")?;
+    wait_for(WAIT_TIMEOUT, "a write to the old data", || cluster.etcdctl(&["put", "stale", "x"]))?;
     fs_err::rename(&away, &store)?;
-    cluster.waits(1, "FencedWithWrites")?;
+    cluster.wait_for_reason(1, "FencedWithWrites")?;
     ensure!(cluster.write().is_err(), "the old image still serves");
-    cluster.passed(&gate())
+    cluster.finish(&log_gate())
 }

@@ -1,26 +1,26 @@
 //! Recovery from one surviving disk keeps every acknowledged write that is on that disk or in a delta (S3).
 
-use crate::gate;
+use crate::log_gate;
 use anyhow::{Context as _, Result, ensure};
 use e2d_testkit::wait_for;
-use e2d_tests_etcd::{Cluster, PATIENCE, Setup};
+use e2d_tests_etcd::{Cluster, Setup, WAIT_TIMEOUT};
 
 /// Starts a cluster in which each node has taken a snapshot, so that a new leader takes none. Returns the leader.
 fn start(name: &str) -> Result<(Cluster, u8)> {
-    let mut cluster = Setup::new(name, 3).archives_every("1h").silence("5m").build()?;
+    let mut cluster = Setup::new(name, 3).snapshot_interval("1h").health_check_timeout("5m").build()?;
     for n in cluster.all() {
-        cluster.flags(n, &["--quorum-loss-policy", "auto"]);
+        cluster.set_flags(n, &["--quorum-loss-policy", "auto"]);
     }
     cluster.start_all()?;
-    cluster.is_whole("after bootstrap")?;
+    cluster.wait_healthy("after bootstrap")?;
     for n in cluster.all() {
-        wait_for(PATIENCE, "a leadership transfer", || {
-            cluster.verb(n, &["take-over"])?;
+        wait_for(WAIT_TIMEOUT, "a leadership transfer", || {
+            cluster.run_e2d(n, &["take-over"])?;
             ensure!(cluster.leader()? == n, "n{n} is not the leader");
             Ok(())
         })?;
-        cluster.serves("under each leader")?;
-        wait_for(PATIENCE, "a snapshot", || cluster.verb(n, &["snapshot", "save"]))?;
+        cluster.wait_serving("under each leader")?;
+        wait_for(WAIT_TIMEOUT, "a snapshot", || cluster.run_e2d(n, &["snapshot", "save"]))?;
     }
     let leader = cluster.leader()?;
     Ok((cluster, leader))
@@ -28,8 +28,8 @@ fn start(name: &str) -> Result<(Cluster, u8)> {
 
 /// Waits until the deltas reach this revision, and returns their files, oldest first.
 fn deltas_up_to(cluster: &Cluster, revision: i64) -> Result<Vec<std::path::PathBuf>> {
-    wait_for(PATIENCE, &format!("a delta with revision {revision}"), || {
-        let epoch = fs_err::read_dir(cluster.folder().join("store/segments"))?.next().context("no deltas")??;
+    wait_for(WAIT_TIMEOUT, &format!("a delta with revision {revision}"), || {
+        let epoch = fs_err::read_dir(cluster.dir().join("store/segments"))?.next().context("no deltas")??;
         let stream = fs_err::read_dir(epoch.path())?.next().context("no deltas")??;
         let mut files = fs_err::read_dir(stream.path())?.map(|entry| Ok(entry?.path())).collect::<Result<Vec<_>>>()?;
         files.sort();
@@ -41,12 +41,12 @@ fn deltas_up_to(cluster: &Cluster, revision: i64) -> Result<Vec<std::path::PathB
 /// Partitions the leader with six uncommitted puts. The others then acknowledge and back up three writes, one in each
 /// delta.
 fn diverge(cluster: &mut Cluster, leader: u8) -> Result<Vec<std::path::PathBuf>> {
-    cluster.strand(leader, 6)?;
+    cluster.strand_leader(leader, 6)?;
     cluster.power_off(leader)?;
     let mut deltas = Vec::new();
     for _ in 0..3 {
-        cluster.serves("without the old leader")?;
-        deltas = deltas_up_to(cluster, cluster.newest())?;
+        cluster.wait_serving("without the old leader")?;
+        deltas = deltas_up_to(cluster, cluster.latest_revision())?;
     }
     Ok(deltas)
 }
@@ -65,12 +65,12 @@ fn uncommitted_writes_do_not_replace_acknowledged_ones() -> Result<()> {
     diverge(&mut cluster, leader)?;
     lose_the_others(&mut cluster, leader)?;
     cluster.start_all()?;
-    cluster.is_whole("after the recovery")?;
-    cluster.lost_nothing("that was in a delta")?;
+    cluster.wait_healthy("after the recovery")?;
+    cluster.assert_no_loss("that was in a delta")?;
     let failed = cluster.etcdctl(&["get", "failed/", "--prefix", "--keys-only"])?;
     ensure!(failed.trim().is_empty(), "failed writes appeared: {failed}");
     ensure!(cluster.log(leader)?.contains("contradicts the deltas"), "the survivor had no uncommitted writes");
-    cluster.passed(&gate())
+    cluster.finish(&log_gate())
 }
 
 #[test]
@@ -80,14 +80,14 @@ fn a_conflict_after_a_gap_in_the_deltas_waits_for_the_printed_command() -> Resul
     lose_the_others(&mut cluster, leader)?;
     fs_err::remove_file(&deltas[deltas.len() - 2])?;
     cluster.start_all()?;
-    cluster.waits(leader, "BackupsConflict")?;
+    cluster.wait_for_reason(leader, "BackupsConflict")?;
     let status = cluster.status(leader)?;
     let restorable = status["recovery"]["revision"].as_i64().context("no revision to restore")?;
-    cluster.types(leader, status["fixes"][0]["command"].as_str().context("no command")?, &[])?;
-    cluster.forgive_above(restorable);
-    cluster.is_whole("after the restore")?;
-    cluster.lost_nothing("before the gap")?;
-    cluster.passed(&gate())
+    cluster.run_runbook(leader, status["fixes"][0]["command"].as_str().context("no command")?, &[])?;
+    cluster.allow_loss_above(restorable);
+    cluster.wait_healthy("after the restore")?;
+    cluster.assert_no_loss("before the gap")?;
+    cluster.finish(&log_gate())
 }
 
 /// Deltas are re-encoded from watch events, so they must compare equal to etcd's own records of every kind.
@@ -109,12 +109,12 @@ fn a_survivor_that_agrees_with_the_deltas_keeps_its_later_writes() -> Result<()>
     deltas_up_to(&cluster, cluster.header()?.1)?;
     // With every e2d frozen, these writes reach no delta.
     cluster.all().try_for_each(|n| cluster.e2d(n)?.freeze())?;
-    cluster.serves("without backups")?;
+    cluster.wait_serving("without backups")?;
     cluster.power_off(leader)?;
     lose_the_others(&mut cluster, leader)?;
     cluster.start_all()?;
-    cluster.is_whole("after the recovery")?;
-    cluster.lost_nothing("that the survivor had")?;
+    cluster.wait_healthy("after the recovery")?;
+    cluster.assert_no_loss("that the survivor had")?;
     ensure!(cluster.log(leader)?.contains("compare final snapshot"), "nothing was compared");
-    cluster.passed(&gate())
+    cluster.finish(&log_gate())
 }

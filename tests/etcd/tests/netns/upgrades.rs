@@ -5,7 +5,7 @@ mod slow {
     use camino::Utf8PathBuf;
     use e2d_testkit::EtcdVersion::{self, V3_4, V3_5, V3_6, V3_7};
     use e2d_testkit::{LogGate, Parts, blocks, wait_for};
-    use e2d_tests_etcd::{Cluster, PATIENCE, Setup, mode};
+    use e2d_tests_etcd::{Cluster, Setup, WAIT_TIMEOUT, set_mode};
     use serde_json::Value;
     use std::collections::BTreeSet;
 
@@ -16,36 +16,38 @@ mod slow {
     fn three_members_move_through_every_version() -> Result<()> {
         let (mut cluster, members) = start("upgrade_all", 3, V3_4, &[V3_5, V3_6, V3_7])?;
         fs_err::remove_file(directory(&cluster, 3).join("3.5"))?;
-        refuses(&cluster, "3.6", "UpgradeUnsupported")?;
-        wait_for(PATIENCE, "the removal to be noticed", || fails(&cluster, &["upgrade", "3.5"], "EtcdVersionMissing"))?;
+        assert_upgrade_refused(&cluster, "3.6", "UpgradeUnsupported")?;
+        wait_for(WAIT_TIMEOUT, "the removal to be noticed", || {
+            assert_fails(&cluster, &["upgrade", "3.5"], "EtcdVersionMissing")
+        })?;
         unpack(&cluster, 3, V3_5)?;
 
-        let upgraded = begin(&cluster, V3_5)?;
+        let upgraded = begin_upgrade(&cluster, V3_5)?;
         compact_at_a_tombstone(&cluster)?;
-        cluster.unplug(upgraded)?;
+        cluster.ensure_off(upgraded)?;
         cluster.start(upgraded)?;
-        finish(&mut cluster, V3_5)?;
-        refuses(&cluster, "3.4", "UpgradeUnsupported")?;
+        finish_upgrade(&mut cluster, V3_5)?;
+        assert_upgrade_refused(&cluster, "3.4", "UpgradeUnsupported")?;
         for (version, kills_leader) in [(V3_6, false), (V3_7, true), (V3_6, false)] {
-            let restarted = begin(&cluster, version)?;
+            let restarted = begin_upgrade(&cluster, version)?;
             let victim = if kills_leader { cluster.leader()? } else { restarted % 3 + 1 };
-            cluster.unplug(victim)?;
+            cluster.ensure_off(victim)?;
             cluster.start(victim)?;
-            finish(&mut cluster, version)?;
+            finish_upgrade(&mut cluster, version)?;
         }
         ensure!(cluster.voters()? == members, "a member was replaced");
 
-        let downgraded = begin(&cluster, V3_5)?;
-        cluster.is_whole("during the downgrade")?;
+        let downgraded = begin_upgrade(&cluster, V3_5)?;
+        cluster.wait_healthy("during the downgrade")?;
         replace(&mut cluster, downgraded % 3 + 1)?;
-        finish(&mut cluster, V3_5)?;
+        finish_upgrade(&mut cluster, V3_5)?;
         replace(&mut cluster, 1)?;
-        runs(&mut cluster, V3_5)?;
-        wait_for(PATIENCE, "a stable cluster", || cluster.verb(1, &["upgrade", "3.6"]))?;
-        cluster.types(2, blocks(RUNBOOK)[0], &[("VERSION", "3.6")])?;
-        runs(&mut cluster, V3_6)?;
-        cluster.agrees()?;
-        cluster.passed(&gate())
+        assert_runs_version(&mut cluster, V3_5)?;
+        wait_for(WAIT_TIMEOUT, "a stable cluster", || cluster.run_e2d(1, &["upgrade", "3.6"]))?;
+        cluster.run_runbook(2, blocks(RUNBOOK)[0], &[("VERSION", "3.6")])?;
+        assert_runs_version(&mut cluster, V3_6)?;
+        cluster.wait_hashes_match()?;
+        cluster.finish(&gate())
     }
 
     /// S6: a binary that crashes halts the upgrade and costs no data. The version survives a restore.
@@ -57,75 +59,78 @@ mod slow {
         let script = "#!/bin/sh\n[ \"$1\" = --version ] && exec echo etcd Version: 3.7.99\n\
             echo 'panic: failed to open database' >&2\nexit 2\n";
         fs_err::write(broken.join("etcd"), script)?;
-        mode(&broken.join("etcd"), 0o755)?;
+        set_mode(&broken.join("etcd"), 0o755)?;
         std::os::unix::fs::symlink(Parts::locate()?.etcd(V3_7)?.join("etcdutl"), broken.join("etcdutl"))?;
-        wait_for(PATIENCE, "the preview", || cluster.verb(1, &["upgrade", "3.7.99"]))?;
-        fails(&cluster, &["upgrade", "3.7.99", "--yes", "--timeout", "90s"], "UpgradeHalted")?;
-        cluster.tells("so the data is kept")?;
-        let fix = wait_for(PATIENCE, "the fix", || {
+        wait_for(WAIT_TIMEOUT, "the preview", || cluster.run_e2d(1, &["upgrade", "3.7.99"]))?;
+        assert_fails(&cluster, &["upgrade", "3.7.99", "--yes", "--timeout", "90s"], "UpgradeHalted")?;
+        cluster.wait_status_contains("so the data is kept")?;
+        let fix = wait_for(WAIT_TIMEOUT, "the fix", || {
             let fixes = cluster.status(1)?["fixes"].take();
             let fix = fixes.as_array().into_iter().flatten().find(|fix| fix["reason"] == "UpgradeHalted");
             anyhow::Ok(fix.and_then(|fix| fix["command"].as_str()).with_context(|| fixes.to_string())?.to_owned())
         })?;
         let (command, _) = fix.split_once(" --data-dir").context("the fix names no data directory")?;
         ensure!(blocks(RUNBOOK)[1].starts_with(command), "the runbook differs from `{fix}`");
-        cluster.types(1, &fix, &[])?;
-        ensure!(cluster.is_whole("after the abort")? == members, "the member was replaced");
+        cluster.run_runbook(1, &fix, &[])?;
+        ensure!(cluster.wait_healthy("after the abort")? == members, "the member was replaced");
 
-        fails(&cluster, &["upgrade", "3.6", "--yes", "--timeout", "1s"], "RequestTimedOut")?;
-        fails(&cluster, &["resize", "3"], "UpgradeInProgress")?;
-        finish(&mut cluster, V3_6)?;
-        cluster.agrees()?;
+        assert_fails(&cluster, &["upgrade", "3.6", "--yes", "--timeout", "1s"], "RequestTimedOut")?;
+        assert_fails(&cluster, &["resize", "3"], "UpgradeInProgress")?;
+        finish_upgrade(&mut cluster, V3_6)?;
+        cluster.wait_hashes_match()?;
         cluster.stop_all(std::time::Duration::ZERO)?;
         cluster.wipe(1)?;
         cluster.start(1)?;
-        runs(&mut cluster, V3_6)?;
-        cluster.passed(&gate().allow("EtcdCrashLoop", "the broken binary crashes"))
+        assert_runs_version(&mut cluster, V3_6)?;
+        cluster.finish(&gate().allow("EtcdCrashLoop", "the broken binary crashes"))
     }
 
     /// The released e2d is replaced one node at a time, and then etcd through new images.
     #[test]
     fn previous_e2d_release_and_old_etcd_images_are_replaced() -> Result<()> {
-        let mut cluster = Setup::new("upgrade_images", 3).version(V3_5).silence("2m").build()?;
+        let mut cluster = Setup::new("upgrade_images", 3).version(V3_5).health_check_timeout("2m").build()?;
         for n in cluster.all() {
-            cluster.e2d_from(n, Some(Parts::locate()?.released_e2d()?));
+            cluster.set_e2d_binary(n, Some(Parts::locate()?.released_e2d()?));
         }
         cluster.start_all()?;
-        cluster.is_whole("on the released e2d")?;
+        cluster.wait_healthy("on the released e2d")?;
         cluster.start_writing();
         // A released leader admits a current node, and the reverse.
         let first = cluster.leader()? % 3 + 1;
-        cluster.e2d_from(first, None);
+        cluster.set_e2d_binary(first, None);
         replace(&mut cluster, first)?;
-        let refusal = cluster.verb(first, &["upgrade", "3.5", "--yes"]).err().context("accepted with older nodes")?;
+        let refusal =
+            cluster.run_e2d(first, &["upgrade", "3.5", "--yes"]).err().context("accepted with older nodes")?;
         ensure!(refusal.to_string().contains("runs an older e2d"), "{refusal}");
         let (second, third) = (first % 3 + 1, (first + 1) % 3 + 1);
         upgrade_e2d(&mut cluster, second)?;
         replace(&mut cluster, third)?;
         upgrade_e2d(&mut cluster, third)?;
-        cluster.archived()?;
-        wait_for(PATIENCE, "the version to be set", || cluster.verb(1, &["upgrade", "3.5", "--yes"]))?;
+        cluster.wait_for_snapshot()?;
+        wait_for(WAIT_TIMEOUT, "the version to be set", || cluster.run_e2d(1, &["upgrade", "3.5", "--yes"]))?;
 
-        cluster.unplug(3)?;
-        wait_for(PATIENCE, "the loss to be noticed", || fails(&cluster, &["upgrade", "3.5"], "UpgradeBlocked"))?;
+        cluster.ensure_off(3)?;
+        wait_for(WAIT_TIMEOUT, "the loss to be noticed", || {
+            assert_fails(&cluster, &["upgrade", "3.5"], "UpgradeBlocked")
+        })?;
         cluster.wipe(3)?;
-        cluster.install(3, V3_7)?;
+        cluster.install_etcd(3, V3_7)?;
         cluster.start(3)?;
-        cluster.waits_with(3, "EtcdVersionIncompatible", "cannot skip")?;
+        cluster.wait_for_reason_with(3, "EtcdVersionIncompatible", "cannot skip")?;
         for n in [3, 2, 1] {
-            cluster.install(n, V3_6)?;
+            cluster.install_etcd(n, V3_6)?;
             replace(&mut cluster, n)?;
         }
-        runs(&mut cluster, V3_6)?;
+        assert_runs_version(&mut cluster, V3_6)?;
         // The raft log still has the entries of 3.5.
-        cluster.install(1, V3_7)?;
+        cluster.install_etcd(1, V3_7)?;
         replace(&mut cluster, 1)?;
-        cluster.lost_nothing("with a 3.7 member")?;
-        cluster.agrees()?;
+        cluster.assert_no_loss("with a 3.7 member")?;
+        cluster.wait_hashes_match()?;
         let gate = gate()
             .allow("an act failed", "this is the released e2d's wording of `action failed`")
             .allow("EtcdConfigDrift", "the released e2d sets no watch progress interval");
-        cluster.passed(&gate)
+        cluster.finish(&gate)
     }
 
     fn gate() -> LogGate {
@@ -135,7 +140,7 @@ mod slow {
     }
 
     fn directory(cluster: &Cluster, n: u8) -> Utf8PathBuf {
-        cluster.folder().join(format!("versions{n}"))
+        cluster.dir().join(format!("versions{n}"))
     }
 
     fn unpack(cluster: &Cluster, n: u8, version: EtcdVersion) -> Result<()> {
@@ -146,28 +151,29 @@ mod slow {
 
     /// Starts a cluster that compares hashes every 10 s and takes no periodic snapshots.
     fn start(name: &str, size: u8, default: EtcdVersion, others: &[EtcdVersion]) -> Result<(Cluster, BTreeSet<u64>)> {
-        let mut cluster = Setup::new(name, size).version(default).silence("2m").archives_every("1h").build()?;
+        let mut cluster =
+            Setup::new(name, size).version(default).health_check_timeout("2m").snapshot_interval("1h").build()?;
         for n in cluster.all() {
             others.iter().try_for_each(|version| unpack(&cluster, n, *version))?;
             let versions = directory(&cluster, n);
-            cluster.flags(n, &["--etcd-versions-dir", versions.as_str(), "--health-check-interval", "1s"]);
+            cluster.set_flags(n, &["--etcd-versions-dir", versions.as_str(), "--health-check-interval", "1s"]);
         }
         cluster.start_all()?;
-        let members = cluster.is_whole("after bootstrap")?;
+        let members = cluster.wait_healthy("after bootstrap")?;
         cluster.start_writing();
-        wait_for(PATIENCE, "a stable cluster", || cluster.verb(1, &["upgrade", &default.to_string()]))?;
+        wait_for(WAIT_TIMEOUT, "a stable cluster", || cluster.run_e2d(1, &["upgrade", &default.to_string()]))?;
         Ok((cluster, members))
     }
 
-    fn fails(cluster: &Cluster, command: &[&str], code: &str) -> Result<()> {
-        let error = cluster.verb(1, command).err().with_context(|| format!("{command:?} succeeded"))?;
+    fn assert_fails(cluster: &Cluster, command: &[&str], code: &str) -> Result<()> {
+        let error = cluster.run_e2d(1, command).err().with_context(|| format!("{command:?} succeeded"))?;
         ensure!(error.to_string().contains(code), "{command:?}: {error}");
         Ok(())
     }
 
-    fn refuses(cluster: &Cluster, version: &str, code: &str) -> Result<()> {
+    fn assert_upgrade_refused(cluster: &Cluster, version: &str, code: &str) -> Result<()> {
         let before = cluster.lineage()?["etcd"].take();
-        fails(cluster, &["upgrade", version, "--yes", "--no-wait"], code)?;
+        assert_fails(cluster, &["upgrade", version, "--yes", "--no-wait"], code)?;
         ensure!(cluster.lineage()?["etcd"] == before, "a refused request changed the lineage object");
         Ok(())
     }
@@ -180,32 +186,32 @@ mod slow {
     }
 
     /// Starts a rollout, and returns the first node that runs `version`.
-    fn begin(cluster: &Cluster, version: EtcdVersion) -> Result<u8> {
-        cluster.verb(1, &["upgrade", &version.to_string(), "--yes", "--no-wait"])?;
-        wait_for(PATIENCE * 2, "the first restart", || nodes_on(cluster, version)?.pop().context("none yet"))
+    fn begin_upgrade(cluster: &Cluster, version: EtcdVersion) -> Result<u8> {
+        cluster.run_e2d(1, &["upgrade", &version.to_string(), "--yes", "--no-wait"])?;
+        wait_for(WAIT_TIMEOUT * 2, "the first restart", || nodes_on(cluster, version)?.pop().context("none yet"))
     }
 
     /// Waits for the rollout without repeating the request, which would resume a halted one.
-    fn finish(cluster: &mut Cluster, version: EtcdVersion) -> Result<()> {
-        wait_for(PATIENCE * 2, "the rollout", || {
-            let reply: Value = serde_json::from_str(&cluster.verb(1, &["upgrade", "-o", "json"])?)?;
+    fn finish_upgrade(cluster: &mut Cluster, version: EtcdVersion) -> Result<()> {
+        wait_for(WAIT_TIMEOUT * 2, "the rollout", || {
+            let reply: Value = serde_json::from_str(&cluster.run_e2d(1, &["upgrade", "-o", "json"])?)?;
             let is_current = reply["version"].as_str().is_some_and(|of| of.starts_with(&version.to_string()));
             ensure!(is_current && reply["in_progress"] == false && reply["snapshot"] != "", "{reply}");
             Ok(())
         })?;
-        runs(cluster, version)
+        assert_runs_version(cluster, version)
     }
 
-    fn runs(cluster: &mut Cluster, version: EtcdVersion) -> Result<()> {
-        cluster.is_whole(&format!("on etcd {version}"))?;
+    fn assert_runs_version(cluster: &mut Cluster, version: EtcdVersion) -> Result<()> {
+        cluster.wait_healthy(&format!("on etcd {version}"))?;
         let nodes = nodes_on(cluster, version)?;
         ensure!(nodes.len() == cluster.all().count(), "only {nodes:?} run etcd {version}");
-        wait_for(PATIENCE, "the stored version", || {
+        wait_for(WAIT_TIMEOUT, "the stored version", || {
             let stored = cluster.lineage()?["etcd"].take();
             ensure!(format!("3.{}", stored["version"]["minor"]) == version.to_string(), "{stored}");
             Ok(())
         })?;
-        cluster.lost_nothing(&format!("on etcd {version}"))
+        cluster.assert_no_loss(&format!("on etcd {version}"))
     }
 
     /// Makes the databases differ: 3.4.23 drops a tombstone at the compaction revision, and later releases keep it.
@@ -217,22 +223,22 @@ mod slow {
 
     /// Replaces a node by one with an empty disk.
     fn replace(cluster: &mut Cluster, n: u8) -> Result<()> {
-        cluster.unplug(n)?;
+        cluster.ensure_off(n)?;
         cluster.wipe(n)?;
         cluster.start(n)?;
-        cluster.is_whole(&format!("after replacing n{n}")).map(drop)
+        cluster.wait_healthy(&format!("after replacing n{n}")).map(drop)
     }
 
     fn upgrade_e2d(cluster: &mut Cluster, n: u8) -> Result<()> {
         let etcd = cluster.etcd_pid(n)?;
         cluster.e2d(n)?.kill()?;
-        cluster.e2d_from(n, None);
+        cluster.set_e2d_binary(n, None);
         cluster.start(n)?;
-        wait_for(PATIENCE, "the new e2d", || {
+        wait_for(WAIT_TIMEOUT, "the new e2d", || {
             ensure!(cluster.status(n)?["serves"] == true, "n{n} is not serving");
             Ok(())
         })?;
         ensure!(cluster.etcd_pid(n)? == etcd, "etcd was restarted");
-        cluster.lost_nothing("after upgrading e2d")
+        cluster.assert_no_loss("after upgrading e2d")
     }
 }

@@ -1,107 +1,107 @@
 //! Defragmentation and NOSPACE recovery in a running cluster.
 
-use crate::gate;
+use crate::log_gate;
 use anyhow::{Context as _, Result, ensure};
 use e2d_testkit::{EtcdVersion, wait_for};
-use e2d_tests_etcd::{Cluster, PATIENCE, Setup};
+use e2d_tests_etcd::{Cluster, Setup, WAIT_TIMEOUT};
 use std::time::Duration;
 
 /// S21: history fills the quota, so etcd raises NOSPACE and rejects writes. e2d recovers without an operator: no
 /// acknowledged write is lost, writes resume, and no alarm remains.
 #[test]
 fn nospace_alarm_is_cleared_automatically() -> Result<()> {
-    fills_up(EtcdVersion::V3_6)
+    recover_from_nospace(EtcdVersion::V3_6)
 }
 
 /// NOSPACE recovery also works on the oldest supported etcd.
 #[test]
 fn nospace_alarm_is_cleared_on_etcd_3_4() -> Result<()> {
-    fills_up(EtcdVersion::V3_4)
+    recover_from_nospace(EtcdVersion::V3_4)
 }
 
-fn fills_up(version: EtcdVersion) -> Result<()> {
+fn recover_from_nospace(version: EtcdVersion) -> Result<()> {
     const OUT_OF_SPACE: &str = "NoSpaceAlarm";
-    let mut cluster = Setup::new("out_of_space", 3).version(version).archives_every("1h").build()?;
+    let mut cluster = Setup::new("out_of_space", 3).version(version).snapshot_interval("1h").build()?;
     for n in cluster.all() {
-        cluster.flags(n, &["--etcd-quota-bytes", "16MiB"]);
+        cluster.set_flags(n, &["--etcd-quota-bytes", "16MiB"]);
     }
     cluster.start_all()?;
-    let members = cluster.is_whole("at birth")?;
+    let members = cluster.wait_healthy("at birth")?;
     cluster.start_writing();
     // Each write is retried until it succeeds, and the value that it overwrites remains as history.
     for _ in 0..20 {
         cluster.write_bulk(2)?;
     }
-    let said = |n: u8, text: &str| cluster.log(n).is_ok_and(|log| log.contains(text));
-    ensure!(cluster.all().any(|n| said(n, OUT_OF_SPACE)), "the quota was never used up");
-    ensure!(cluster.all().any(|n| said(n, "NOSPACE alarm cleared")), "it did not say that it is over");
-    cluster.serves("after it was full")?;
-    wait_for(PATIENCE, "the last alarm to be taken back", || -> Result<()> {
+    let logged = |n: u8, text: &str| cluster.log(n).is_ok_and(|log| log.contains(text));
+    ensure!(cluster.all().any(|n| logged(n, OUT_OF_SPACE)), "the quota was never used up");
+    ensure!(cluster.all().any(|n| logged(n, "NOSPACE alarm cleared")), "it did not say that it is over");
+    cluster.wait_serving("after it was full")?;
+    wait_for(WAIT_TIMEOUT, "the last alarm to be taken back", || -> Result<()> {
         let alarms = cluster.etcdctl(&["alarm", "list"])?;
         ensure!(alarms.trim().is_empty(), "{alarms}");
         Ok(())
     })?;
-    ensure!(cluster.is_whole("in the end")? == members, "the members have changed");
-    one_at_a_time(&cluster)?;
-    cluster.lost_nothing("for want of space")?;
-    cluster.agrees()?;
-    cluster.passed(&gate().allow(OUT_OF_SPACE, "that is what is shown"))
+    ensure!(cluster.wait_healthy("in the end")? == members, "the members have changed");
+    assert_one_at_a_time(&cluster)?;
+    cluster.assert_no_loss("for want of space")?;
+    cluster.wait_hashes_match()?;
+    cluster.finish(&log_gate().allow(OUT_OF_SPACE, "that is what is shown"))
 }
 
 /// S4 S5: members whose databases are mostly free space are defragmented one at a time, and none while a member is
 /// down. The leader transfers leadership before its turn.
 #[test]
 fn members_are_defragmented_one_at_a_time() -> Result<()> {
-    has_holes(EtcdVersion::V3_6)
+    defragment_after_compaction(EtcdVersion::V3_6)
 }
 
 /// Defragmentation also works on the oldest supported etcd, without TLS.
 #[test]
 fn members_are_defragmented_one_at_a_time_on_etcd_3_4() -> Result<()> {
-    has_holes(EtcdVersion::V3_4)
+    defragment_after_compaction(EtcdVersion::V3_4)
 }
 
-fn has_holes(version: EtcdVersion) -> Result<()> {
-    let setup = Setup::new("has_holes", 3).version(version).archives_every("1h").silence("5m");
+fn defragment_after_compaction(version: EtcdVersion) -> Result<()> {
+    let setup = Setup::new("has_holes", 3).version(version).snapshot_interval("1h").health_check_timeout("5m");
     // Use TLS in one variant, because e2d reaches the other members through their client URLs.
-    let mut cluster = if version == EtcdVersion::V3_6 { setup.with_keys() } else { setup }.build()?;
+    let mut cluster = if version == EtcdVersion::V3_6 { setup.with_tls() } else { setup }.build()?;
     for n in cluster.all() {
-        cluster.flags(n, &["--etcd-defrag", "8MiB"]);
+        cluster.set_flags(n, &["--etcd-defrag", "8MiB"]);
     }
     cluster.start_all()?;
-    let members = cluster.is_whole("at birth")?;
+    let members = cluster.wait_healthy("at birth")?;
     cluster.write_bulk(20)?;
     let leader = cluster.leader()?;
-    let away = cluster.all().find(|n| *n != leader).context("nobody else")?;
-    cluster.power_off(away)?;
+    let down = cluster.all().find(|n| *n != leader).context("nobody else")?;
+    cluster.power_off(down)?;
     cluster.etcdctl(&["del", "bulk/", "--prefix"])?;
     let (_, revision) = cluster.header()?;
     cluster.etcdctl(&["compact", "--physical", &revision.to_string(), "--command-timeout", "30s"])?;
     // Wait longer than the cluster must be stable before a defragmentation starts.
-    cluster.lasts(Duration::from_secs(25));
-    ensure!(cluster.defragmented()?.is_empty(), "{:?} while n{away} is away", cluster.defragmented()?);
+    cluster.sleep(Duration::from_secs(25));
+    ensure!(cluster.defragmentations()?.is_empty(), "{:?} while n{down} is away", cluster.defragmentations()?);
 
-    cluster.start(away)?;
-    wait_for(PATIENCE, "all members to be defragmented", || -> Result<()> {
+    cluster.start(down)?;
+    wait_for(WAIT_TIMEOUT, "all members to be defragmented", || -> Result<()> {
         // etcd notices the space that a compaction freed only at the next write.
         cluster.write()?;
-        let done = cluster.defragmented()?;
+        let done = cluster.defragmentations()?;
         ensure!(done.len() >= 3, "{done:?}");
         Ok(())
     })?;
-    let done = one_at_a_time(&cluster)?;
+    let done = assert_one_at_a_time(&cluster)?;
     // Check every node, because on a busy host the leader may have changed.
-    let gave_way = |n: u8| cluster.log(n).is_ok_and(|log| log.contains("\"leadership transferred\""));
-    ensure!(cluster.all().any(gave_way), "nobody handed leadership over before its turn: {done:?}");
-    ensure!(cluster.is_whole("in the end")? == members, "the members have changed");
-    cluster.lost_nothing("by defragmentations")?;
-    cluster.agrees()?;
-    cluster.passed(&gate())
+    let transferred = |n: u8| cluster.log(n).is_ok_and(|log| log.contains("\"leadership transferred\""));
+    ensure!(cluster.all().any(transferred), "nobody handed leadership over before its turn: {done:?}");
+    ensure!(cluster.wait_healthy("in the end")? == members, "the members have changed");
+    cluster.assert_no_loss("by defragmentations")?;
+    cluster.wait_hashes_match()?;
+    cluster.finish(&log_gate())
 }
 
 /// Checks in the etcd logs that no two defragmentations overlapped, and returns their machines in order.
-fn one_at_a_time(cluster: &Cluster) -> Result<Vec<u8>> {
-    let turns = cluster.defragmented()?;
+fn assert_one_at_a_time(cluster: &Cluster) -> Result<Vec<u8>> {
+    let turns = cluster.defragmentations()?;
     for pair in turns.windows(2) {
         ensure!(pair[0].1 <= pair[1].0, "two at once: {pair:?}");
     }

@@ -1,30 +1,30 @@
 //! Backups over an unreliable connection to S3, and from deposed leaders.
 
-use crate::gate;
+use crate::log_gate;
 use anyhow::{Context as _, Result, ensure};
-use e2d_testkit::{Fate, Hold, wait_for};
-use e2d_tests_etcd::{Cluster, PATIENCE, Setup, Store};
+use e2d_testkit::{ProxyAction, ProxyBarrier, wait_for};
+use e2d_tests_etcd::{Cluster, Setup, Store, WAIT_TIMEOUT};
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 /// How long each kind of fault lasts, which is enough for several snapshots and deltas.
-const WEATHER: Duration = Duration::from_secs(3);
+const FAULT_DURATION: Duration = Duration::from_secs(3);
 /// How many initial reads show an empty bucket. That covers at least a second of polling by all machines.
 const STALE_READS: usize = 60;
 
 /// Injects these faults into two of three S3 requests, chosen pseudo-randomly so that they do not align with the
 /// clients' request pattern.
-fn spoil(cluster: &mut Cluster, fates: &[Fate]) -> Result<()> {
-    let (asked, fates) = (AtomicUsize::new(0), fates.to_vec());
-    cluster.line()?.judge(move |request| {
-        let asked = asked.fetch_add(1, Ordering::Relaxed);
-        let draw = asked.wrapping_mul(0x9e37_79b9) >> 8;
-        match &fates[asked % fates.len()] {
-            _ if draw.is_multiple_of(3) => Fate::Pass,
+fn inject_faults(cluster: &mut Cluster, faults: &[ProxyAction]) -> Result<()> {
+    let (requests, faults) = (AtomicUsize::new(0), faults.to_vec());
+    cluster.s3_proxy()?.set_handler(move |request| {
+        let requests = requests.fetch_add(1, Ordering::Relaxed);
+        let draw = requests.wrapping_mul(0x9e37_79b9) >> 8;
+        match &faults[requests % faults.len()] {
+            _ if draw.is_multiple_of(3) => ProxyAction::Pass,
             // Only reads are sent to the stale copy, because no store accepts a write and then loses it.
-            Fate::Elsewhere(_) if request.method() != "GET" => Fate::Pass,
+            ProxyAction::ForwardTo(_) if request.method() != "GET" => ProxyAction::Pass,
             fate => fate.clone(),
         }
     });
@@ -32,58 +32,58 @@ fn spoil(cluster: &mut Cluster, fates: &[Fate]) -> Result<()> {
 }
 
 /// Drops the reply to the first write of the lineage object, and serves the first reads from an empty bucket.
-fn hide(cluster: &mut Cluster, empty: SocketAddr) -> Result<()> {
+fn serve_stale_empty_bucket(cluster: &mut Cluster, empty: SocketAddr) -> Result<()> {
     let (writes, reads) = (AtomicUsize::new(0), AtomicUsize::new(0));
-    cluster.line()?.judge(move |request| match request.method().as_str() {
+    cluster.s3_proxy()?.set_handler(move |request| match request.method().as_str() {
         "PUT" if request.uri().path().ends_with("/lineage") && writes.fetch_add(1, Ordering::Relaxed) == 0 => {
-            Fate::Unanswered
+            ProxyAction::DropResponse
         }
-        "GET" if reads.fetch_add(1, Ordering::Relaxed) < STALE_READS => Fate::Elsewhere(empty),
-        _ => Fate::Pass,
+        "GET" if reads.fetch_add(1, Ordering::Relaxed) < STALE_READS => ProxyAction::ForwardTo(empty),
+        _ => ProxyAction::Pass,
     });
     Ok(())
 }
 
 /// Waits until the deltas have every write acknowledged so far.
-fn recorded(cluster: &Cluster, what: &str) -> Result<()> {
-    let newest = cluster.newest();
-    wait_for(PATIENCE, &format!("revision {newest} to be recorded {what}"), || -> Result<()> {
-        let recorded = cluster.recorded()?;
-        ensure!(recorded >= newest, "{recorded} is the last");
+fn wait_for_deltas(cluster: &Cluster, what: &str) -> Result<()> {
+    let newest = cluster.latest_revision();
+    wait_for(WAIT_TIMEOUT, &format!("revision {newest} to be recorded {what}"), || -> Result<()> {
+        let latest = cluster.latest_delta_revision()?;
+        ensure!(latest >= newest, "{latest} is the last");
         Ok(())
     })
 }
 
 /// Freezes the leader while one of its deltas is in flight to S3. A new leader backs up the same changes and continues.
 /// The old leader then thaws, still believing that it leads, and its delta arrives.
-fn two_leaders_record(cluster: &mut Cluster) -> Result<()> {
+fn write_deltas_from_two_leaders(cluster: &mut Cluster) -> Result<()> {
     let leader = cluster.leader()?;
-    let (hold, sent) = (Arc::new(Hold::default()), Arc::new(OnceLock::new()));
+    let (hold, sent) = (Arc::new(ProxyBarrier::default()), Arc::new(OnceLock::new()));
     let (stop, path) = (hold.clone(), sent.clone());
-    cluster.line()?.judge(move |request| {
-        let is_segment = request.method() == "PUT" && request.uri().path().contains("/segments/");
-        if is_segment && path.set(request.uri().path().to_owned()).is_ok() {
-            return Fate::Held(stop.clone());
+    cluster.s3_proxy()?.set_handler(move |request| {
+        let is_delta = request.method() == "PUT" && request.uri().path().contains("/segments/");
+        if is_delta && path.set(request.uri().path().to_owned()).is_ok() {
+            return ProxyAction::BlockRequest(stop.clone());
         }
-        Fate::Pass
+        ProxyAction::Pass
     });
-    wait_for(PATIENCE, "changes to be on their way", || {
+    wait_for(WAIT_TIMEOUT, "changes to be on their way", || {
         ensure!(hold.is_reached());
         Ok(())
     })?;
     cluster.freeze(leader)?;
-    cluster.serves("while its leader is frozen")?;
-    recorded(cluster, "by another leader")?;
+    cluster.wait_serving("while its leader is frozen")?;
+    wait_for_deltas(cluster, "by another leader")?;
     let sent = sent.get().context("nothing was sent")?;
-    let object = cluster.folder().join(sent.trim_start_matches('/'));
+    let object = cluster.dir().join(sent.trim_start_matches('/'));
     ensure!(!object.exists(), "it has arrived before");
     cluster.thaw(leader)?;
-    hold.let_go();
-    wait_for(PATIENCE, "what the first had sent", || {
+    hold.release();
+    wait_for(WAIT_TIMEOUT, "what the first had sent", || {
         ensure!(object.exists(), "{object} is not there");
         Ok(())
     })?;
-    cluster.is_whole("after the thaw").map(drop)
+    cluster.wait_healthy("after the thaw").map(drop)
 }
 
 /// S1 S2 S3 S15 S17 T4: three machines whose clocks differ by two days back up to an S3 endpoint that is slow, drops
@@ -92,51 +92,51 @@ fn two_leaders_record(cluster: &mut Cluster) -> Result<()> {
 /// lost, only the last two seconds of writes may be missing.
 #[test]
 fn unreliable_s3_connection_loses_no_backed_up_writes() -> Result<()> {
-    let mut cluster = Setup::new("bad_line", 3).store(Store::Bucket).silence("30s").spares(2).build()?;
-    let empty = cluster.bucket_as_it_is(4)?;
-    hide(&mut cluster, empty.address())?;
-    cluster.clocks()?;
+    let mut cluster = Setup::new("bad_line", 3).store(Store::Bucket).health_check_timeout("30s").spares(2).build()?;
+    let empty = cluster.serve_bucket_copy(4)?;
+    serve_stale_empty_bucket(&mut cluster, empty.address())?;
+    cluster.enable_fake_clocks()?;
     cluster.set_clock(1, 86_400)?;
     cluster.set_clock(2, -86_400)?;
     cluster.start_all()?;
-    let born = cluster.is_whole("at birth")?;
-    ensure!(cluster.clusters_ever()?.len() == 1, "etcd has run in {:?}", cluster.clusters_ever()?);
+    let initial = cluster.wait_healthy("at birth")?;
+    ensure!(cluster.logged_cluster_ids()?.len() == 1, "etcd has run in {:?}", cluster.logged_cluster_ids()?);
     cluster.start_writing();
-    recorded(&cluster, "at birth")?;
+    wait_for_deltas(&cluster, "at birth")?;
 
-    let past = cluster.bucket_as_it_is(5)?;
-    for fate in [
-        Fate::Late(Duration::from_secs(1)),
-        Fate::Unheard,
-        Fate::Halved,
-        Fate::Unanswered,
-        Fate::Refused(500),
-        Fate::Refused(503),
-        Fate::Refused(403),
-        Fate::Refused(412),
-        Fate::Cut(7),
-        Fate::Elsewhere(past.address()),
+    let stale = cluster.serve_bucket_copy(5)?;
+    for fault in [
+        ProxyAction::Delay(Duration::from_secs(1)),
+        ProxyAction::DropRequest,
+        ProxyAction::TruncateRequest,
+        ProxyAction::DropResponse,
+        ProxyAction::Reject(500),
+        ProxyAction::Reject(503),
+        ProxyAction::Reject(403),
+        ProxyAction::Reject(412),
+        ProxyAction::TruncateResponse(7),
+        ProxyAction::ForwardTo(stale.address()),
     ] {
-        spoil(&mut cluster, std::slice::from_ref(&fate))?;
-        cluster.lasts(WEATHER);
-        cluster.serves(&format!("with {fate:?}"))?;
-        cluster.line()?.judge(|_| Fate::Pass);
-        recorded(&cluster, &format!("after {fate:?}"))?;
+        inject_faults(&mut cluster, std::slice::from_ref(&fault))?;
+        cluster.sleep(FAULT_DURATION);
+        cluster.wait_serving(&format!("with {fault:?}"))?;
+        cluster.s3_proxy()?.set_handler(|_| ProxyAction::Pass);
+        wait_for_deltas(&cluster, &format!("after {fault:?}"))?;
     }
-    two_leaders_record(&mut cluster)?;
-    ensure!(cluster.voters()? == born && cluster.lineage()?["epoch"] == 1, "the line has cost a member");
+    write_deltas_from_two_leaders(&mut cluster)?;
+    ensure!(cluster.voters()? == initial && cluster.lineage()?["epoch"] == 1, "the line has cost a member");
 
-    let (safe, before) = (cluster.last_write(), cluster.newest());
-    cluster.lasts(Duration::from_secs(2));
+    let (safe, before) = (cluster.last_write(), cluster.latest_revision());
+    cluster.sleep(Duration::from_secs(2));
     for n in cluster.all() {
         cluster.power_off(n)?;
         cluster.wipe(n)?;
     }
-    hide(&mut cluster, empty.address())?;
+    serve_stale_empty_bucket(&mut cluster, empty.address())?;
     cluster.start_all()?;
-    cluster.is_whole_without(&born, "after all machines were lost")?;
-    let lost = cluster.lost()?;
+    cluster.wait_all_replaced(&initial, "after all machines were lost")?;
+    let lost = cluster.lost_writes()?;
     ensure!(lost.iter().all(|write| *write > safe), "lost {lost:?}, and {safe} was acknowledged two seconds before");
     ensure!(cluster.header()?.1 > before, "S9");
-    cluster.passed(&gate().allow("SnapshotUnreadable", "some look while the past is shown"))
+    cluster.finish(&log_gate().allow("SnapshotUnreadable", "some look while the past is shown"))
 }

@@ -4,7 +4,7 @@
 
 use anyhow::{Context, Result, ensure};
 use e2d_testkit::LogGate;
-use e2d_tests_kube::{Laptop, measured};
+use e2d_tests_kube::{Laptop, print_measurement};
 
 /// Default number of runs. The first argument overrides it.
 const RUNS: usize = 5;
@@ -38,13 +38,13 @@ fn main() -> Result<()> {
         baseline.push(measure(&laptop, BASELINE)?);
         stop(laptop)?;
     }
-    measured("first apply", &first[0].output.trim());
-    measured("objects applied by kubectl", &baseline[0].output.lines().count());
+    print_measurement("first apply", &first[0].output.trim());
+    print_measurement("objects applied by kubectl", &baseline[0].output.lines().count());
     for (name, mut samples) in [("first apply", first), ("second apply", second), ("kubectl", baseline)] {
         samples.sort_by(|a, b| a.seconds.total_cmp(&b.seconds));
         let [min, median, max] = [0, runs / 2, runs - 1].map(|index| samples[index].seconds);
         let peak = samples.iter().map(|sample| sample.megabytes).fold(0.0, f64::max);
-        measured(name, &format_args!("median {median} s ({min} to {max}), peak RSS {peak:.0} MB"));
+        print_measurement(name, &format_args!("median {median} s ({min} to {max}), peak RSS {peak:.0} MB"));
     }
     Ok(())
 }
@@ -52,8 +52,8 @@ fn main() -> Result<()> {
 fn start() -> Result<Laptop> {
     let laptop = Laptop::new("addons-bench")?;
     laptop.up(1)?;
-    fs_err::write(laptop.place().0.with_file_name("clusters.yaml"), CLUSTERS)?;
-    fs_err::write(laptop.place().0.with_file_name("facts.json"), FACTS)?;
+    fs_err::write(laptop.state_dir().0.with_file_name("clusters.yaml"), CLUSTERS)?;
+    fs_err::write(laptop.state_dir().0.with_file_name("facts.json"), FACTS)?;
     Ok(laptop)
 }
 
@@ -67,15 +67,16 @@ fn render(laptop: &Laptop) -> Result<()> {
     let (last, first): (Vec<_>, Vec<_>) =
         yaml.split("\n---\n").partition(|object| object.lines().any(|line| line == "kind: ENIConfig"));
     for (name, objects) in [("first.yaml", first), ("last.yaml", last)] {
-        fs_err::write(laptop.place().0.with_file_name(name), objects.join("\n---\n"))?;
+        fs_err::write(laptop.state_dir().0.with_file_name(name), objects.join("\n---\n"))?;
     }
     Ok(())
 }
 
 fn measure(laptop: &Laptop, command: &str) -> Result<Sample> {
-    let place = laptop.place();
-    let environment = format!("KUBECONFIG='{}' KUBECACHEDIR=cache", place.kubeconfig());
-    let [output, log] = laptop.types(&format!("cd '{}/..'; env {environment} time -f '%e %M' {command}", place.0))?;
+    let state_dir = laptop.state_dir();
+    let environment = format!("KUBECONFIG='{}' KUBECACHEDIR=cache", state_dir.kubeconfig());
+    let [output, log] =
+        laptop.shell(&format!("cd '{}/..'; env {environment} time -f '%e %M' {command}", state_dir.0))?;
     let (seconds, kibibytes) =
         log.lines().last().and_then(|line| line.split_once(' ')).context("no output from GNU time")?;
     Ok(Sample { seconds: seconds.parse()?, megabytes: kibibytes.parse::<f64>()? * 1024.0 / 1e6, output })

@@ -3,7 +3,7 @@
 use crate::machines::login;
 use anyhow::{Context, Result, ensure};
 use e2d_testkit::wait_for;
-use e2d_tests_kube::{Machine, measured};
+use e2d_tests_kube::{Machine, print_measurement};
 use serde_json::{Value, json};
 use std::net::TcpListener;
 use std::time::{Duration, Instant};
@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 const TIMEOUT: Duration = Duration::from_mins(2);
 
 pub(crate) fn pid(machine: &Machine, unit: &str) -> Result<String> {
-    machine.said("systemctl", &["show", "--property=MainPID", "--value", unit])
+    machine.run("systemctl", &["show", "--property=MainPID", "--value", unit])
 }
 
 /// A Service whose Pods never run, but get their addresses from the test. Holds a `kubectl` function.
@@ -59,30 +59,30 @@ const NO_LEASE: &str =
 /// Endpoints are still updated after a restore has rolled their generation back, even one that the watchdog missed.
 pub(crate) fn endpoints_follow_pods_after_a_restore(machine: &Machine) -> Result<()> {
     machine.write("/run/systemd/system/kube-controller-manager.service.d/lease.conf", NO_LEASE)?;
-    machine.types("systemctl daemon-reload; systemctl restart kube-controller-manager", &[])?;
-    let e2d = |command: &str| machine.types(&format!("e2d {command} --data-dir /var/lib/etcd/data"), &[]);
+    machine.shell("systemctl daemon-reload; systemctl restart kube-controller-manager", &[])?;
+    let e2d = |command: &str| machine.shell(&format!("e2d {command} --data-dir /var/lib/etcd/data"), &[]);
     let backends = Backends::create(login(machine)?)?;
     backends.replace("10.88.1.1")?;
     let revision = revision(machine)?;
     backends.replace("10.88.1.2")?;
     let scheduler = pid(machine, "kube-scheduler")?;
 
-    machine.said("systemctl", &["stop", "kube-watchdog"])?;
+    machine.run("systemctl", &["stop", "kube-watchdog"])?;
     let restore = format!("restore --cluster --revision {revision}");
     wait_for(TIMEOUT, "the revision to be backed up", || e2d(&format!("{restore} --dry-run")))?;
     e2d(&format!("{restore} --yes"))?;
     backends.wait_for("10.88.1.1")?;
-    machine.said("systemctl", &["start", "kube-watchdog"])?;
+    machine.run("systemctl", &["start", "kube-watchdog"])?;
     backends.replace("10.88.1.3")?;
     ensure!(pid(machine, "kube-scheduler")? != scheduler, "the scheduler was not restarted");
-    let log = machine.said("journalctl", &["--unit=kube-watchdog", "--output=cat"])?;
+    let log = machine.run("journalctl", &["--unit=kube-watchdog", "--output=cat"])?;
     ensure!(log.matches("EtcdEpochChanged").count() == 1, "{log}");
     Ok(())
 }
 
 fn etcdctl(machine: &Machine, command: &str) -> Result<String> {
     let flags = "--endpoints=https://127.0.0.1:2379 --cacert=ca.crt --cert=peer.crt --key=peer.key";
-    machine.types(&format!("cd /etc/kubernetes/etcd/pki; etcdctl {flags} {command}"), &[])
+    machine.shell(&format!("cd /etc/kubernetes/etcd/pki; etcdctl {flags} {command}"), &[])
 }
 
 fn revision(machine: &Machine) -> Result<u64> {
@@ -94,7 +94,7 @@ fn revision(machine: &Machine) -> Result<u64> {
 fn stream(machine: &Machine, name: &str, arguments: &[&str]) -> Result<()> {
     let output = format!("--property=StandardOutput=file:/run/{name}");
     let command = ["--unit", name, &output, "kubectl", "--kubeconfig=/root/kubeconfig"];
-    machine.said("systemd-run", &[&command, arguments].concat()).map(drop)
+    machine.run("systemd-run", &[&command, arguments].concat()).map(drop)
 }
 
 fn wait_for_output(machine: &Machine, name: &str, text: &str) -> Result<()> {
@@ -116,7 +116,7 @@ pub(crate) fn a_quiet_watch_survives_an_etcd_restart(machine: &Machine) -> Resul
     etcdctl(machine, &format!("compact {}", revision(machine)?))?;
     // Two progress intervals. Asking the API server for its revision would itself request a notification.
     std::thread::sleep(Duration::from_secs(12));
-    machine.types("kill -KILL $(pidof etcd)", &[])?;
+    machine.shell("kill -KILL $(pidof etcd)", &[])?;
     wait_for(TIMEOUT, "a write", || kubectl(&["create", "priorityclass", "after-restart"]))?;
     wait_for_output(machine, "watcher", "after-restart")
 }
@@ -145,7 +145,7 @@ webhooks:
 
 /// The API server connects to a webhook on Nodes although no kube-proxy routes its `ClusterIP`.
 pub(crate) fn a_webhook_is_reached_without_kube_proxy(machine: &Machine) -> Result<()> {
-    let (kubectl, namespace, address) = (login(machine)?, machine.door()?, machine.address());
+    let (kubectl, namespace, address) = (login(machine)?, machine.network_namespace()?, machine.address());
     machine.write("/root/webhook.yaml", &format!("---{}", WEBHOOK.replace("ADDRESS", &address)))?;
     let bind = std::thread::spawn(move || -> Result<TcpListener> {
         namespace.enter()?;
@@ -166,13 +166,13 @@ pub(crate) fn an_open_stream_does_not_block_shutdown(machine: &Machine, pod: &st
     stream(machine, "follower", &["logs", "--follow", pod])?;
     wait_for_output(machine, "follower", "hello")?;
     let started = Instant::now();
-    machine.said("systemctl", &["stop", "--no-block", "kube-apiserver"])?;
+    machine.run("systemctl", &["stop", "--no-block", "kube-apiserver"])?;
     // A blocked shutdown lasts for the request timeout of 60 s.
     wait_for(Duration::from_secs(55), "the API server to stop", || {
-        let state = machine.said("systemctl", &["show", "--property=ActiveState", "--value", "kube-apiserver"])?;
+        let state = machine.run("systemctl", &["show", "--property=ActiveState", "--value", "kube-apiserver"])?;
         ensure!(state == "inactive\n", "{state}");
         Ok(())
     })?;
-    measured("API server shutdown with an open log stream", &started.elapsed());
+    print_measurement("API server shutdown with an open log stream", &started.elapsed());
     Ok(())
 }

@@ -3,13 +3,13 @@
 use anyhow::{Context, Result, ensure};
 use camino::Utf8Path;
 use e2d_testkit::{LogGate, Signal, blocks, wait_for};
-use e2d_tests_kube::{Caller, Laptop, measured, said};
+use e2d_tests_kube::{Laptop, Writer, print_measurement, run_command};
 use std::io::{Read, Write};
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 
-const SOON: Duration = Duration::from_mins(1);
-const AWAY: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_mins(1);
+const FAILURE_DETECTION_DELAY: Duration = Duration::from_secs(10);
 
 const GUIDE: &str = include_str!("../../../../docs/kubernetes/controllers.md");
 
@@ -19,16 +19,16 @@ fn the_guides_local_example_works() -> Result<()> {
     let laptop = Laptop::new("readme")?;
     let up = "control-plane local up --controllers 3";
     let block = blocks(GUIDE).into_iter().find(|block| block.contains(up)).context("it says nothing of it")?;
-    let [said, progress] = laptop.types(&block[block.find(up).context("it is there")?..])?;
-    ensure!(said.lines().any(|line| line.starts_with("kept ")), "{said}");
+    let [output, progress] = laptop.shell(&block[block.find(up).context("it is there")?..])?;
+    ensure!(output.lines().any(|line| line.starts_with("kept ")), "{output}");
     let start = ["starting the control plane", "ComponentNotReady: ", "control plane is ready"];
     let pause = ["EtcdPausing: ", "ControllersStopping: ", "control plane is paused"];
     let mut notes = progress.lines().filter_map(|line| line.strip_prefix("note: "));
     for expected in [start, pause, start].concat() {
         ensure!(notes.any(|note| note.starts_with(expected)), "{expected:?} is missing or out of order: {progress}");
     }
-    ensure!(!said.contains("note: "), "{said}");
-    ensure!(!laptop.place().0.exists());
+    ensure!(!output.contains("note: "), "{output}");
+    ensure!(!laptop.state_dir().0.exists());
     laptop.passed(&LogGate::new())
 }
 
@@ -44,37 +44,37 @@ fn objects_survive_controller_replacement_and_shutdown() -> Result<()> {
     ensure!(servers.len() == 3 && servers.iter().all(|line| line.contains("ready")), "{status}");
 
     laptop.deploy()?;
-    wait_for(SOON, "two Pods to be bound", || laptop.has_bound(2))?;
+    wait_for(TIMEOUT, "two Pods to be bound", || laptop.ensure_bound(2))?;
 
     laptop.local(&["kill", "1"])?;
     // Kill the replacement too, right after it starts.
     laptop.local(&["kill", "1"])?;
     // A request can fail while etcd has no leader, so retry.
-    wait_for(SOON, "the API to take a change", || laptop.scale(3))?;
-    wait_for(SOON, "a third Pod to be bound", || laptop.has_bound(3))?;
-    let is_whole = || if laptop.picture()?.is_ready() { Ok(()) } else { anyhow::bail!("{:?}", laptop.picture()?) };
-    wait_for(2 * SOON, "the successor", is_whole)?;
+    wait_for(TIMEOUT, "the API to take a change", || laptop.scale(3))?;
+    wait_for(TIMEOUT, "a third Pod to be bound", || laptop.ensure_bound(3))?;
+    let all_ready = || if laptop.status()?.is_ready() { Ok(()) } else { anyhow::bail!("{:?}", laptop.status()?) };
+    wait_for(2 * TIMEOUT, "the successor", all_ready)?;
 
     // Restart with a different number of controllers, at a different address.
     laptop.local(&["down"])?;
-    ensure!(!laptop.place().disks().exists() && laptop.kubectl(&["get", "namespaces"]).is_err());
+    ensure!(!laptop.state_dir().disks().exists() && laptop.kubectl(&["get", "namespaces"]).is_err());
     laptop.up(1)?;
-    wait_for(SOON, "three bound Pods", || laptop.has_bound(3))?;
+    wait_for(TIMEOUT, "three bound Pods", || laptop.ensure_bound(3))?;
     // Simulate a `down` that was interrupted after pausing etcd.
-    laptop.tell_e2d(&["pause", "--yes"])?;
+    laptop.run_e2d(&["pause", "--yes"])?;
     laptop.up(1)?;
 
     // All components exit with the supervisor. No final snapshot can be taken, so `down` keeps the disk.
-    laptop.lose_supervisor()?;
+    laptop.kill_supervisor()?;
     laptop.local(&["down"])?;
     ensure!(laptop.kubectl(&["get", "--raw=/readyz"]).is_err());
     let refused = laptop.up(3).err().context("three began with the disk of one")?;
     let refused = format!("{refused:#}");
     ensure!(refused.contains("ControllerCountMismatch") && refused.contains("1-controller"), "{refused}");
     laptop.up(1)?;
-    wait_for(SOON, "three bound Pods", || laptop.has_bound(3))?;
+    wait_for(TIMEOUT, "three bound Pods", || laptop.ensure_bound(3))?;
     laptop.local(&["down"])?;
-    ensure!(!laptop.place().disks().exists());
+    ensure!(!laptop.state_dir().disks().exists());
     laptop.passed(&LogGate::new().allow("LeadershipTransferFailed", "all members stop at once"))
 }
 
@@ -84,80 +84,72 @@ fn objects_survive_controller_replacement_and_shutdown() -> Result<()> {
 fn the_api_survives_killed_frozen_and_partitioned_controllers() -> Result<()> {
     let laptop = Laptop::new("disturbed")?;
     laptop.up(3)?;
-    let caller = Caller::start(&laptop)?;
-    let whole = || {
-        let picture = laptop.picture()?;
-        ensure!(picture.is_ready(), "{picture:?}");
+    let caller = Writer::start(&laptop)?;
+    let all_ready = || {
+        let status = laptop.status()?;
+        ensure!(status.is_ready(), "{status:?}");
         Ok(())
     };
     // Waits for a write that starts at least `after` from now, which gives the cluster time to detect the fault.
-    let writes = |what: &str, after: Duration| {
+    let wait_for_write = |what: &str, after: Duration| {
         let moment = Instant::now() + after;
-        wait_for(SOON, what, || caller.has_written_since(moment))
+        wait_for(TIMEOUT, what, || caller.has_written_since(moment))
     };
-    let heal = |what: &str| {
+    let wait_for_recovery = |what: &str| {
         // Allow extra time for the restart delay of processes that exited during the outage.
-        wait_for(2 * SOON, "all to be ready again", whole)?;
-        measured(&format!("longest gap between writes, {what}"), &caller.longest_gap());
+        wait_for(2 * TIMEOUT, "all to be ready again", all_ready)?;
+        print_measurement(&format!("longest gap between writes, {what}"), &caller.longest_gap());
         Ok::<_, anyhow::Error>(())
     };
-    writes("the first write", Duration::ZERO)?;
-    heal("undisturbed")?;
+    wait_for_write("the first write", Duration::ZERO)?;
+    wait_for_recovery("undisturbed")?;
     for numbers in [&[1][..], &[2], &[3], &[1, 2]] {
         laptop.signal(numbers, Signal::KILL)?;
-        writes("a write after a death", Duration::ZERO)?;
-        heal(&format!("{numbers:?} killed"))?;
+        wait_for_write("a write after a death", Duration::ZERO)?;
+        wait_for_recovery(&format!("{numbers:?} killed"))?;
     }
     laptop.signal(&[1], Signal::STOP)?;
-    writes("a write while one hangs", AWAY)?;
+    wait_for_write("a write while one hangs", FAILURE_DETECTION_DELAY)?;
     laptop.signal(&[1], Signal::CONT)?;
-    heal("1 hung")?;
+    wait_for_recovery("1 hung")?;
 
-    let link = |state: &str| said(laptop.on_controller(2, "ip")?.args(["link", "set", "eth0", state]));
+    let link = |state: &str| run_command(laptop.on_controller(2, "ip")?.args(["link", "set", "eth0", state]));
     link("down")?;
-    writes("a write while one is cut off", AWAY)?;
+    wait_for_write("a write while one is cut off", FAILURE_DETECTION_DELAY)?;
     link("up")?;
-    heal("2 cut off")?;
+    wait_for_recovery("2 cut off")?;
     laptop.local(&["down"])?;
     laptop.passed(&LogGate::new().allow("LeadershipTransferFailed", "all members stop at once"))
 }
 
 /// Sends a GET request to the first API server, and returns the response. The client is anonymous, or presents the
-/// front proxy certificate if `vouches` is set.
-fn ask(laptop: &Laptop, folder: &Utf8Path, question: &str, vouches: bool) -> Result<String> {
+/// front proxy certificate if `as_proxy` is set.
+fn http_get(laptop: &Laptop, dir: &Utf8Path, request: &str, as_proxy: bool) -> Result<String> {
     let mut client = laptop.on_controller(1, "openssl")?;
-    let [authority, certificate, key] = ["pki/ca.crt", "pki/proxy.crt", "pki/proxy.key"].map(|file| folder.join(file));
-    client.args([
-        "s_client",
-        "-quiet",
-        "-verify_return_error",
-        "-connect",
-        "127.0.0.1:6443",
-        "-CAfile",
-        authority.as_str(),
-    ]);
-    if vouches {
+    let [ca, certificate, key] = ["pki/ca.crt", "pki/proxy.crt", "pki/proxy.key"].map(|file| dir.join(file));
+    client.args(["s_client", "-quiet", "-verify_return_error", "-connect", "127.0.0.1:6443", "-CAfile", ca.as_str()]);
+    if as_proxy {
         client.args(["-cert", certificate.as_str(), "-key", key.as_str()]);
     }
     let mut client = client.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn()?;
     let mut input = client.stdin.take().context("no standard input")?;
-    write!(input, "GET {question}\r\n\r\n")?;
+    write!(input, "GET {request}\r\n\r\n")?;
     // `openssl s_client` exits when its input closes, so keep that open until the response has arrived.
-    let mut answer = String::new();
-    client.stdout.take().context("no standard output")?.read_to_string(&mut answer)?;
+    let mut response = String::new();
+    client.stdout.take().context("no standard output")?.read_to_string(&mut response)?;
     drop(input);
     client.wait()?;
-    Ok(answer)
+    Ok(response)
 }
 
 /// S19: a Secret is encrypted in etcd, its value is not in the audit log, and anonymous clients can read only the
 /// health endpoint.
 #[test]
 fn secrets_are_encrypted_unlogged_and_need_authentication() -> Result<()> {
-    let laptop = Laptop::new("secrets")?.of_anybody()?;
+    let laptop = Laptop::new("secrets")?.unprivileged()?;
     laptop.up(1)?;
     laptop.kubectl(&["create", "secret", "generic", "quiet", "--from-literal=word=abracadabra"])?;
-    let folder = laptop.place().disk(1).join("etc/kubernetes");
+    let dir = laptop.state_dir().disk(1).join("etc/kubernetes");
     let mut etcdctl = laptop.on_controller(1, "etcdctl")?;
     etcdctl.args([
         "--endpoints=https://127.0.0.1:2379",
@@ -166,30 +158,30 @@ fn secrets_are_encrypted_unlogged_and_need_authentication() -> Result<()> {
         "--print-value-only",
     ]);
     for (flag, file) in [("cacert", "etcd/pki/ca.crt"), ("cert", "etcd/pki/peer.crt"), ("key", "etcd/pki/peer.key")] {
-        etcdctl.arg(format!("--{flag}={}", folder.join(file)));
+        etcdctl.arg(format!("--{flag}={}", dir.join(file)));
     }
     // The ciphertext is not UTF-8.
     let value = etcdctl.output()?.stdout;
     ensure!(value.starts_with(b"k8s:enc:secretbox:v1:key1:"), "{:?}", String::from_utf8_lossy(&value));
 
     laptop.kubectl(&["get", "pods"])?;
-    let audit = laptop.place().disk(1).join("var/log/kubernetes/apiserver.audit.log");
+    let audit = laptop.state_dir().disk(1).join("var/log/kubernetes/apiserver.audit.log");
     let audit = fs_err::read_to_string(audit)?;
     ensure!(audit.contains("\"quiet\"") && !audit.contains("abracadabra") && !audit.contains("YWJyYWNhZGFicmE"));
     // Reads of Pods are audited at the `Metadata` level.
-    let looks: Vec<&str> =
+    let reads: Vec<&str> =
         audit.lines().filter(|line| line.contains(r#""requestURI":"/api/v1/namespaces/default/pods"#)).collect();
-    ensure!(!looks.is_empty() && looks.iter().all(|line| line.contains(r#""level":"Metadata""#)), "{looks:?}");
+    ensure!(!reads.is_empty() && reads.iter().all(|line| line.contains(r#""level":"Metadata""#)), "{reads:?}");
 
     for (path, status) in [("/readyz", "200 OK"), ("/api", "401"), ("/version", "401"), ("/api/v1/secrets", "401")] {
-        let answer = ask(&laptop, &folder, &format!("{path} HTTP/1.0"), false)?;
-        ensure!(answer.starts_with(&format!("HTTP/1.0 {status}")), "{path}: {answer}");
+        let response = http_get(&laptop, &dir, &format!("{path} HTTP/1.0"), false)?;
+        ensure!(response.starts_with(&format!("HTTP/1.0 {status}")), "{path}: {response}");
     }
     // The `X-Remote-*` headers are trusted only with the front proxy certificate.
-    let passed_on = "/api/v1/secrets HTTP/1.0\r\nX-Remote-User: ada\r\nX-Remote-Group: system:masters";
-    for (vouches, status) in [(true, "200 OK"), (false, "401")] {
-        let answer = ask(&laptop, &folder, passed_on, vouches)?;
-        ensure!(answer.starts_with(&format!("HTTP/1.0 {status}")), "{answer}");
+    let proxied = "/api/v1/secrets HTTP/1.0\r\nX-Remote-User: ada\r\nX-Remote-Group: system:masters";
+    for (as_proxy, status) in [(true, "200 OK"), (false, "401")] {
+        let response = http_get(&laptop, &dir, proxied, as_proxy)?;
+        ensure!(response.starts_with(&format!("HTTP/1.0 {status}")), "{response}");
     }
     laptop.local(&["down"])?;
     laptop.passed(&LogGate::new())
@@ -206,7 +198,7 @@ fn addons_apply_to_a_local_control_plane() -> Result<()> {
         kubectl --namespace kube-system get deployment coredns
         control-plane init --cluster local
         control-plane addons apply";
-    let [output, _] = laptop.types(script)?;
+    let [output, _] = laptop.shell(script)?;
     let lines: Vec<&str> = output.lines().collect();
     ensure!(lines[0].contains(" changed, 0 unchanged") && output.contains("\ncoredns "), "{output}");
     ensure!(lines.last().is_some_and(|line| line.starts_with("0 changed, ")), "{output}");
@@ -222,7 +214,7 @@ fn a_crash_loop_is_reported_with_its_cause() -> Result<()> {
         chmod +x broken/kube-apiserver
         if control-plane local up --programs broken; then exit 1; fi
         control-plane local down --delete"#;
-    let [_, errors] = laptop.types(script)?;
+    let [_, errors] = laptop.shell(script)?;
     let error =
         errors.lines().find(|line| line.starts_with("error: ComponentCrashLooping: ")).context(errors.clone())?;
     ensure!(error.contains("exit status: 1; ") && error.contains("unknown flag: --no-such-flag"), "{error}");

@@ -2,11 +2,11 @@
 
 use crate::components;
 use anyhow::{Context, Result, bail, ensure};
-use e2d_pki::cluster::{Trust, secrets};
-use e2d_pki::vault::Folder;
-use e2d_pki::{Authority, KeyType, Leaf, Name, Usage};
+use e2d_pki::cluster::{ClusterCa, secrets};
+use e2d_pki::vault::DirectorySecretStore;
+use e2d_pki::{Ca, KeyType, Leaf, Name, Usage};
 use e2d_testkit::{Parts, blocks, wait_for};
-use e2d_tests_kube::{Machine, identities, only_child, said};
+use e2d_tests_kube::{Machine, identities, only_child, run_command};
 use jiff::{SignedDuration, Timestamp};
 use std::io::{BufRead, BufReader};
 use std::net::TcpListener;
@@ -14,16 +14,16 @@ use std::process::{Command, Output, Stdio};
 use std::sync::mpsc::{Receiver, channel};
 use std::time::Duration;
 
-const SOON: Duration = Duration::from_mins(1);
+const TIMEOUT: Duration = Duration::from_mins(1);
 const RUNBOOK: &str = include_str!("../../../../docs/runbooks/controller-does-not-boot.md");
 const GUIDE: &str = include_str!("../../../../docs/kubernetes/controllers.md");
 const DROP_IN: &str = "/etc/containerd/conf.d/cri.toml";
 const STEPS: [&str; 6] = ["secrets", "certificates", "files", "programs", "rights", "node"];
 pub(crate) const CLUSTERS: &str = "clusters: [{name: real, service_cidr: 10.96.0.0/16, api_port: 6443, fail_cgroup_v1: false, key_type: ecdsa, \
                         docker_registry_cache: 'http://127.0.0.1:5000'}]";
-pub(crate) const FILE: &str = "/etc/kubernetes/clusters.yaml";
-pub(crate) const MACHINE: &str = "/etc/kubernetes/machine.yaml";
-pub(crate) const VAULT: &str = "/root/vault";
+pub(crate) const CLUSTER_FILE: &str = "/etc/kubernetes/clusters.yaml";
+pub(crate) const MACHINE_FILE: &str = "/etc/kubernetes/machine.yaml";
+pub(crate) const SECRET_STORE: &str = "/root/vault";
 
 /// Returns the manifest of a busybox Pod that logs one line and keeps running.
 fn pod(name: &str) -> String {
@@ -36,12 +36,12 @@ fn pod(name: &str) -> String {
 
 /// Starts a machine with the input files of `boot`, but does not run `boot`. The cluster's secrets are generated as of
 /// `at`.
-pub(crate) fn told(test: &str, at: Timestamp) -> Result<Machine> {
-    told_all(test, 1, at)?.pop().context("there is no machine")
+pub(crate) fn configured_machine(test: &str, at: Timestamp) -> Result<Machine> {
+    configured_machines(test, 1, at)?.pop().context("there is no machine")
 }
 
 /// Starts and configures the machines of one cluster. Each gets a copy of the cluster's secrets.
-pub(crate) fn told_all(test: &str, controllers: u8, at: Timestamp) -> Result<Vec<Machine>> {
+pub(crate) fn configured_machines(test: &str, controllers: u8, at: Timestamp) -> Result<Vec<Machine>> {
     let machines = Machine::start_all(test, controllers)?;
     configure(&machines, at)?;
     Ok(machines)
@@ -52,26 +52,31 @@ pub(crate) fn configure(machines: &[Machine], at: Timestamp) -> Result<()> {
     let addresses = machines.iter().map(Machine::address).collect::<Vec<_>>().join(",");
     for (number, machine) in (1..).zip(machines) {
         let address = machine.address();
-        machine.write(FILE, CLUSTERS)?;
-        machine.write(MACHINE, &format!("{{node: n{number}, address: {address}, zone: a, region: local}}"))?;
-        machine
-            .write("/etc/kubernetes/boot.env", &format!("ARGUMENTS=--secrets {VAULT} --controllers {addresses}\n"))?;
+        machine.write(CLUSTER_FILE, CLUSTERS)?;
+        machine.write(MACHINE_FILE, &format!("{{node: n{number}, address: {address}, zone: a, region: local}}"))?;
+        machine.write(
+            "/etc/kubernetes/boot.env",
+            &format!("ARGUMENTS=--secrets {SECRET_STORE} --controllers {addresses}\n"),
+        )?;
     }
     let first = &machines[0];
-    let vault = Folder(first.file(VAULT));
-    let owner = secrets::Owner { cluster: "real", environment: "real", key_type: KeyType::EcdsaP256 };
-    tokio::runtime::Builder::new_current_thread().build()?.block_on(secrets::complete(&vault, owner, at))?;
-    let said = first.said("control-plane", &["secrets", VAULT, "--file", FILE])?;
-    ensure!(said.lines().all(|line| !line.contains("created") || line.starts_with("services/gossip.key")), "{said}");
+    let store = DirectorySecretStore(first.file(SECRET_STORE));
+    let owner = secrets::ClusterIdentity { cluster: "real", environment: "real", key_type: KeyType::EcdsaP256 };
+    tokio::runtime::Builder::new_current_thread().build()?.block_on(secrets::create_missing(&store, owner, at))?;
+    let output = first.run("control-plane", &["secrets", SECRET_STORE, "--file", CLUSTER_FILE])?;
+    ensure!(
+        output.lines().all(|line| !line.contains("created") || line.starts_with("services/gossip.key")),
+        "{output}"
+    );
     share_secrets(machines)
 }
 
 /// Copies the first machine's secret store to the other machines.
 pub(crate) fn share_secrets(machines: &[Machine]) -> Result<()> {
-    let program = Parts::e2d()?.with_file_name("control-plane");
+    let binary = Parts::e2d()?.with_file_name("control-plane");
     for machine in &machines[1..] {
-        let [from, to] = [&machines[0], machine].map(|machine| machine.file(VAULT));
-        said(Command::new(&program).args(["secrets", to.as_str(), "--from", from.as_str(), "--replace"]))?;
+        let [from, to] = [&machines[0], machine].map(|machine| machine.file(SECRET_STORE));
+        run_command(Command::new(&binary).args(["secrets", to.as_str(), "--from", from.as_str(), "--replace"]))?;
     }
     Ok(())
 }
@@ -80,14 +85,16 @@ pub(crate) fn share_secrets(machines: &[Machine]) -> Result<()> {
 pub(crate) fn login(machine: &Machine) -> Result<impl Fn(&[&str]) -> Result<String> + Copy> {
     let server = "--server=https://127.0.0.1:6443";
     let kubeconfig = "/root/kubeconfig";
-    machine
-        .said("control-plane", &["kubeconfig", "--secrets", VAULT, "--file", FILE, server, "--output", kubeconfig])?;
-    Ok(move |arguments: &[&str]| machine.said("kubectl", &[&["--kubeconfig", kubeconfig], arguments].concat()))
+    machine.run(
+        "control-plane",
+        &["kubeconfig", "--secrets", SECRET_STORE, "--file", CLUSTER_FILE, server, "--output", kubeconfig],
+    )?;
+    Ok(move |arguments: &[&str]| machine.run("kubectl", &[&["--kubeconfig", kubeconfig], arguments].concat()))
 }
 
 fn boot(machine: &Machine) -> Command {
     let mut boot = machine.command("control-plane");
-    boot.args(["boot", "--secrets", VAULT, "--controllers", &machine.address()]);
+    boot.args(["boot", "--secrets", SECRET_STORE, "--controllers", &machine.address()]);
     // `boot` must not use this unreachable proxy for connections to its own machine.
     boot.env("HTTPS_PROXY", "http://127.0.0.1:9");
     boot
@@ -96,8 +103,8 @@ fn boot(machine: &Machine) -> Command {
 /// Starts `boot`, and kills it as soon as it reports `step`.
 fn kill_after(machine: &Machine, step: &str) -> Result<()> {
     let mut outside = boot(machine).stdout(Stdio::piped()).spawn()?;
-    let said = BufReader::new(outside.stdout.take().context("no standard output")?);
-    for line in said.lines() {
+    let stdout = BufReader::new(outside.stdout.take().context("no standard output")?);
+    for line in stdout.lines() {
         if line?.starts_with(step) {
             break;
         }
@@ -113,8 +120,8 @@ fn kill_after(machine: &Machine, step: &str) -> Result<()> {
 /// runs Pods, and its kubelet can read only what they need.
 #[test]
 fn boot_resumes_after_kills_and_yields_a_working_controller() -> Result<()> {
-    let machine = told("machine", Timestamp::now())?;
-    let forwards = machine.said("cat", &["/proc/sys/net/ipv4/ip_forward"])?;
+    let machine = configured_machine("machine", Timestamp::now())?;
+    let forwards = machine.run("cat", &["/proc/sys/net/ipv4/ip_forward"])?;
     ensure!(forwards == "1\n", "{forwards}");
     // An operator's drop-in may add arguments.
     machine.write(
@@ -125,36 +132,36 @@ fn boot_resumes_after_kills_and_yields_a_working_controller() -> Result<()> {
         "/etc/systemd/system/kube-node-controller.service.d/no-cloud.conf",
         "[Service]\nEnvironment=AWS_EC2_METADATA_DISABLED=true\n",
     )?;
-    machine.said("systemctl", &["daemon-reload"])?;
-    let known = fs_err::read_to_string(machine.file(MACHINE))?;
-    machine.write(MACHINE, &known.replace("zone", "instance: {id: i-0abc, kind: t3.large}, zone"))?;
-    machine.types("echo '#!/bin/sh\ncat >> /run/asked' > /usr/bin/ecr-credential-provider; chmod +x /usr/bin/ecr-credential-provider", &[])?;
+    machine.run("systemctl", &["daemon-reload"])?;
+    let machine_file = fs_err::read_to_string(machine.file(MACHINE_FILE))?;
+    machine.write(MACHINE_FILE, &machine_file.replace("zone", "instance: {id: i-0abc, kind: t3.large}, zone"))?;
+    machine.shell("echo '#!/bin/sh\ncat >> /run/asked' > /usr/bin/ecr-credential-provider; chmod +x /usr/bin/ecr-credential-provider", &[])?;
     for step in &STEPS[..STEPS.len() - 1] {
         kill_after(&machine, step)?;
     }
-    machine.said("systemctl", &["start", "control-plane-boot"])?;
-    let again = String::from_utf8(boot(&machine).output()?.stdout)?;
-    let lines: Vec<Vec<&str>> = again.lines().skip(1).map(|line| line.split_whitespace().collect()).collect();
-    ensure!(lines == STEPS.map(|step| vec![step, "nothing"]), "{again}");
+    machine.run("systemctl", &["start", "control-plane-boot"])?;
+    let second_run = String::from_utf8(boot(&machine).output()?.stdout)?;
+    let lines: Vec<Vec<&str>> = second_run.lines().skip(1).map(|line| line.split_whitespace().collect()).collect();
+    ensure!(lines == STEPS.map(|step| vec![step, "nothing"]), "{second_run}");
     let last = String::from_utf8(boot(&machine).args(["--from", "node"]).output()?.stdout)?;
     ensure!(last.lines().count() == 2 && last.contains("node"), "{last}");
-    machine.said("systemctl", &["is-active", "e2d-renew.timer"])?;
+    machine.run("systemctl", &["is-active", "e2d-renew.timer"])?;
 
     let kubectl = login(&machine)?;
     machine.write("/etc/kubernetes/manifests/fixed.yaml", &pod("fixed"))?;
     machine.write("/root/free.yaml", &pod("free"))?;
     // Retry until the controller manager has created the namespace's default service account.
-    wait_for(SOON, "a Pod to be taken", || kubectl(&["apply", "-f", "/root/free.yaml"]))?;
+    wait_for(TIMEOUT, "a Pod to be taken", || kubectl(&["apply", "-f", "/root/free.yaml"]))?;
     // The machine claims to be an instance, but there is no EC2 API, so the node controller cannot approve its CSR.
-    wait_for(SOON, "the kubelet's request", || {
+    wait_for(TIMEOUT, "the kubelet's request", || {
         let requests = kubectl(&["get", "certificatesigningrequests", "--output=name"])?;
         kubectl(&[&["certificate", "approve"][..], &requests.lines().collect::<Vec<_>>()].concat())
     })?;
     for name in ["fixed-n1", "free"] {
-        let word = format!("hello from {}", name.trim_end_matches("-n1"));
-        wait_for(SOON, name, || {
+        let greeting = format!("hello from {}", name.trim_end_matches("-n1"));
+        wait_for(TIMEOUT, name, || {
             let log = kubectl(&["logs", name])?;
-            ensure!(log.contains(&word), "{log}");
+            ensure!(log.contains(&greeting), "{log}");
             Ok(())
         })?;
     }
@@ -163,40 +170,40 @@ fn boot_resumes_after_kills_and_yields_a_working_controller() -> Result<()> {
 
     // The kubelet gets ECR credentials from the credential provider.
     let image = "--image=123456789012.dkr.ecr.us-east-1.amazonaws.com/app:1";
-    kubectl(&["run", "private", image, &format!("--overrides={TOLERANT}")])?;
-    wait_for(SOON, "a password to be asked for", || {
-        let asked = machine.said("cat", &["/run/asked"])?;
-        ensure!(asked.contains("123456789012.dkr.ecr.us-east-1.amazonaws.com/app"), "{asked}");
+    kubectl(&["run", "private", image, &format!("--overrides={TOLERATION}")])?;
+    wait_for(TIMEOUT, "a password to be asked for", || {
+        let requested = machine.run("cat", &["/run/asked"])?;
+        ensure!(requested.contains("123456789012.dkr.ecr.us-east-1.amazonaws.com/app"), "{requested}");
         Ok(())
     })?;
 
-    let questions = listen(&machine, 5000)?;
-    kubectl(&["run", "absent", "--image=docker.io/library/absent:1", &format!("--overrides={TOLERANT}")])?;
-    wait_for(SOON, "the mirror to be asked for an image", || {
-        let asked: Vec<String> = questions.try_iter().collect();
-        ensure!(asked.iter().any(|line| line.contains("/v2/library/absent/manifests/1")), "{asked:?}");
+    let mirror_requests = listen(&machine, 5000)?;
+    kubectl(&["run", "absent", "--image=docker.io/library/absent:1", &format!("--overrides={TOLERATION}")])?;
+    wait_for(TIMEOUT, "the mirror to be asked for an image", || {
+        let requested: Vec<String> = mirror_requests.try_iter().collect();
+        ensure!(requested.iter().any(|line| line.contains("/v2/library/absent/manifests/1")), "{requested:?}");
         Ok(())
     })?;
 
     // dnsmasq forwards only cluster names to the cluster's DNS server, which a stub replaces here.
-    machine.types(RESOLVER, &[])?;
+    machine.shell(RESOLVER, &[])?;
     for (name, address) in
         [("a.real.thunder", "10.1.1.1"), ("b.other.thunder", "10.1.1.1"), ("example.com", "10.2.2.2")]
     {
-        let said = machine.types(&format!("busybox nslookup -type=a -port=5300 {name} 127.0.0.1"), &[])?;
-        ensure!(said.contains(address), "{name}: {said}");
+        let output = machine.shell(&format!("busybox nslookup -type=a -port=5300 {name} 127.0.0.1"), &[])?;
+        ensure!(output.contains(address), "{name}: {output}");
     }
 
     // `boot` reports a drop-in that omits its arguments, and restarts the unit once the drop-in is removed.
-    machine.types(DEAF, &[])?;
-    let (code, complained) = refusal(&machine)?;
-    ensure!(code == 1 && complained.contains("UnitArgumentsIgnored"), "{code}: {complained}");
-    machine.types("rm /etc/systemd/system/kube-scheduler.service.d/zz.conf; systemctl daemon-reload", &[])?;
+    machine.shell(OVERRIDE_SCHEDULER_ARGUMENTS, &[])?;
+    let (code, stderr) = run_boot(&machine)?;
+    ensure!(code == 1 && stderr.contains("UnitArgumentsIgnored"), "{code}: {stderr}");
+    machine.shell("rm /etc/systemd/system/kube-scheduler.service.d/zz.conf; systemctl daemon-reload", &[])?;
 
     // Simulate a package upgrade that replaces a binary, and a `boot` that was killed between writing the resolver's
     // configuration and restarting the resolver.
-    machine.types("cp /usr/bin/containerd /usr/bin/fresh; mv /usr/bin/fresh /usr/bin/containerd", &[])?;
-    machine.types("touch /etc/dnsmasq.d/cluster.conf", &[])?;
+    machine.shell("cp /usr/bin/containerd /usr/bin/fresh; mv /usr/bin/fresh /usr/bin/containerd", &[])?;
+    machine.shell("touch /etc/dnsmasq.d/cluster.conf", &[])?;
     let later = String::from_utf8(boot(&machine).output()?.stdout)?;
     for change in ["restart systemd-resolved", "restart containerd (binary replaced)", "restart kube-scheduler"] {
         ensure!(later.contains(change), "{later}");
@@ -210,7 +217,7 @@ fn boot_resumes_after_kills_and_yields_a_working_controller() -> Result<()> {
 /// A kubelet can read what its own Pods need, and cannot change other Nodes.
 fn a_kubelet_is_confined_to_its_node(machine: &Machine) -> Result<()> {
     let kubectl = login(machine)?;
-    machine.write("/root/other.json", OTHER)?;
+    machine.write("/root/other.json", OTHER_NODE)?;
     kubectl(&["create", "--filename=/root/other.json"])?;
     for (pod, secret, node) in [("near", "own", "n1"), ("far", "quiet", "n2")] {
         kubectl(&["create", "secret", "generic", secret, "--from-literal=word=abracadabra"])?;
@@ -220,10 +227,10 @@ fn a_kubelet_is_confined_to_its_node(machine: &Machine) -> Result<()> {
     }
     let kubelet = |arguments: &[&str]| {
         let login = "--kubeconfig=/etc/kubernetes/kubelet/kubeconfig.yaml";
-        machine.said("kubectl", &[&[login], arguments].concat())
+        machine.run("kubectl", &[&[login], arguments].concat())
     };
     kubelet(&["label", "node", "n1", "own=yes"])?;
-    wait_for(SOON, "a kubelet to see what its Pod needs", || kubelet(&["get", "secret", "own"]))?;
+    wait_for(TIMEOUT, "a kubelet to see what its Pod needs", || kubelet(&["get", "secret", "own"]))?;
     for forbidden in [
         &["label", "node", "n2", "own=yes"][..],
         &["delete", "pod", "far"],
@@ -239,29 +246,29 @@ fn a_kubelet_is_confined_to_its_node(machine: &Machine) -> Result<()> {
 }
 
 /// A second Node, whose Pods and Secrets this machine's kubelet must not access.
-const OTHER: &str = r#"{"apiVersion": "v1", "kind": "Node", "metadata": {"name": "n2"}}"#;
+const OTHER_NODE: &str = r#"{"apiVersion": "v1", "kind": "Node", "metadata": {"name": "n2"}}"#;
 
 /// Adds a drop-in that hard-codes the scheduler's arguments and omits `--bind-address`.
-const DEAF: &str = r#"arguments=$(tr '\0' ' ' < /proc/$(pidof kube-scheduler)/cmdline | sed 's/--v=1//; s/--bind-address=[^ ]*//')
+const OVERRIDE_SCHEDULER_ARGUMENTS: &str = r#"arguments=$(tr '\0' ' ' < /proc/$(pidof kube-scheduler)/cmdline | sed 's/--v=1//; s/--bind-address=[^ ]*//')
     printf '[Service]\nExecStart=\nExecStart=%s\n' "$arguments" > /etc/systemd/system/kube-scheduler.service.d/zz.conf
     systemctl daemon-reload; systemctl restart kube-scheduler"#;
 
 /// Lets a Pod run on a controller.
-const TOLERANT: &str = r#"{"spec": {"tolerations": [{"key": "node-role.kubernetes.io/control-plane"}]}}"#;
+const TOLERATION: &str = r#"{"spec": {"tolerations": [{"key": "node-role.kubernetes.io/control-plane"}]}}"#;
 
 /// Listens on a port of the machine, and reports the first line of each request. It sends no responses.
 fn listen(machine: &Machine, port: u16) -> Result<Receiver<String>> {
-    let (door, (asked, questions)) = (machine.door()?, channel());
+    let (namespace, (sender, requests)) = (machine.network_namespace()?, channel());
     std::thread::spawn(move || -> Result<()> {
-        door.enter()?;
+        namespace.enter()?;
         for client in TcpListener::bind(("127.0.0.1", port))?.incoming() {
             let mut line = String::new();
             BufReader::new(client?).read_line(&mut line)?;
-            asked.send(line)?;
+            sender.send(line)?;
         }
         Ok(())
     });
-    Ok(questions)
+    Ok(requests)
 }
 
 /// Starts a dnsmasq with the configuration that `boot` wrote, and two stubs behind it: one at the cluster DNS address,
@@ -272,7 +279,7 @@ const RESOLVER: &str = "ip address add 10.96.0.10/32 dev lo
     dnsmasq --conf-dir=/etc/dnsmasq.d --no-resolv --port=5300 --server=127.0.0.1#5301 --pid-file=/run/three";
 
 /// Runs `boot`, and returns its exit code and standard error.
-fn refusal(machine: &Machine) -> Result<(i32, String)> {
+fn run_boot(machine: &Machine) -> Result<(i32, String)> {
     let Output { status, stderr, .. } = boot(machine).output()?;
     Ok((status.code().context("it was killed")?, String::from_utf8(stderr)?))
 }
@@ -280,26 +287,29 @@ fn refusal(machine: &Machine) -> Result<(i32, String)> {
 /// S22: `boot` stops at the first error and reports its cause.
 #[test]
 fn a_failed_boot_reports_its_cause() -> Result<()> {
-    let machine = told("refusals", Timestamp::now())?;
-    let expect = |code: i32, words: &[&str]| {
-        let (ended, said) = refusal(&machine)?;
-        ensure!(ended == code && words.iter().all(|word| said.contains(word)), "exit code {ended}: {said}");
+    let machine = configured_machine("refusals", Timestamp::now())?;
+    let expect = |code: i32, expected: &[&str]| {
+        let (exit_code, stderr) = run_boot(&machine)?;
+        ensure!(
+            exit_code == code && expected.iter().all(|text| stderr.contains(text)),
+            "exit code {exit_code}: {stderr}"
+        );
         Ok(())
     };
-    let vault = |name: &str| machine.file(&format!("{VAULT}/{name}"));
-    let known = fs_err::read(machine.file(MACHINE))?;
-    machine.write(MACHINE, "{node: n1, address: nowhere, zone: a, region: local}")?;
-    expect(78, &[MACHINE, "InvalidMachineFile", "address"])?;
-    fs_err::write(machine.file(MACHINE), known)?;
+    let secret_path = |name: &str| machine.file(&format!("{SECRET_STORE}/{name}"));
+    let machine_file = fs_err::read(machine.file(MACHINE_FILE))?;
+    machine.write(MACHINE_FILE, "{node: n1, address: nowhere, zone: a, region: local}")?;
+    expect(78, &[MACHINE_FILE, "InvalidMachineFile", "address"])?;
+    fs_err::write(machine.file(MACHINE_FILE), machine_file)?;
 
-    let authority = fs_err::read(vault("pki/ca.crt"))?;
-    fs_err::remove_file(vault("pki/ca.crt"))?;
+    let ca = fs_err::read(secret_path("pki/ca.crt"))?;
+    fs_err::remove_file(secret_path("pki/ca.crt"))?;
     expect(1, &["SecretNotFound", "pki/ca.crt"])?;
-    fs_err::copy(vault("etcd/pki/ca.crt"), vault("pki/ca.crt"))?;
+    fs_err::copy(secret_path("etcd/pki/ca.crt"), secret_path("pki/ca.crt"))?;
     expect(1, &["InvalidClusterCa: step certificates failed", "/etc/kubernetes/pki/ca.crt"])?;
-    fs_err::write(vault("pki/ca.crt"), authority)?;
+    fs_err::write(secret_path("pki/ca.crt"), ca)?;
 
-    machine.said("umount", &["/usr/bin/e2d"])?;
+    machine.run("umount", &["/usr/bin/e2d"])?;
     expect(
         1,
         &[
@@ -309,29 +319,29 @@ fn a_failed_boot_reports_its_cause() -> Result<()> {
             "/usr/bin/e2d",
         ],
     )?;
-    let own = Parts::e2d()?;
-    fs_err::copy(own, machine.file("/usr/bin/e2d"))?;
+    let e2d = Parts::e2d()?;
+    fs_err::copy(e2d, machine.file("/usr/bin/e2d"))?;
 
-    let mut stranger = machine.command("busybox").args(["httpd", "-f", "-p", "6443"]).spawn()?;
-    machine.said("systemctl", &["start", "--no-block", "control-plane-boot"])?;
-    let [look] = blocks(RUNBOOK)[..] else { bail!("{RUNBOOK}") };
-    wait_for(2 * SOON, "the reason", || {
-        let said = machine.types(look, &[])?;
+    let mut port_holder = machine.command("busybox").args(["httpd", "-f", "-p", "6443"]).spawn()?;
+    machine.run("systemctl", &["start", "--no-block", "control-plane-boot"])?;
+    let [diagnose] = blocks(RUNBOOK)[..] else { bail!("{RUNBOOK}") };
+    wait_for(2 * TIMEOUT, "the reason", || {
+        let stderr = machine.shell(diagnose, &[])?;
         let reason = [
             "ComponentCrashLooping: step programs failed",
             "--unit kube-apiserver",
             "address already in use",
             "status=1/FAILURE",
         ];
-        let is_planned = said.lines().any(|line| line.starts_with("programs ") && line.contains("kube-apiserver"));
-        ensure!(reason.iter().all(|word| said.contains(word)) && is_planned, "{said}");
+        let is_planned = stderr.lines().any(|line| line.starts_with("programs ") && line.contains("kube-apiserver"));
+        ensure!(reason.iter().all(|text| stderr.contains(text)) && is_planned, "{stderr}");
         Ok(())
     })?;
     // Once the port is free, the boot resumes automatically.
-    let inside = only_child(stranger.id())?;
-    said(Command::new("kill").arg(inside.to_string()))?;
-    stranger.wait()?;
-    wait_for(2 * SOON, "the boot to be done", || machine.said("systemctl", &["is-active", "control-plane-boot"]))?;
+    let inside = only_child(port_holder.id())?;
+    run_command(Command::new("kill").arg(inside.to_string()))?;
+    port_holder.wait()?;
+    wait_for(2 * TIMEOUT, "the boot to be done", || machine.run("systemctl", &["is-active", "control-plane-boot"]))?;
     let running = components::pid(&machine, "containerd")?;
     machine.write(DROP_IN, "version = 2\n[plugins.'io.containerd.grpc.v1.cri']\nmax_concurrent_downloads = 5\n")?;
     expect(1, &["InvalidContainerdConfig", "SystemdCgroup = true", "config_path"])?;
@@ -339,18 +349,18 @@ fn a_failed_boot_reports_its_cause() -> Result<()> {
     expect(1, &["InvalidContainerdConfig", DROP_IN])?;
     ensure!(components::pid(&machine, "containerd")? == running);
     let copy = blocks(GUIDE).into_iter().find(|block| block.contains(DROP_IN));
-    machine.types(copy.context("the guide has no containerd drop-in")?, &[])?;
+    machine.shell(copy.context("the guide has no containerd drop-in")?, &[])?;
     expect(0, &[])?;
     // Until systemd executes a unit's binary, the main process is a fork of systemd. `boot` must wait for it instead of
     // planning a restart.
-    let said = machine.types(SLOW, &[("VAULT", VAULT), ("ADDRESS", &machine.address())])?;
-    ensure!(said.contains("rights        nothing") && !said.contains("restart "), "{said}");
+    let stderr = machine.shell(PLAN_DURING_SLOW_START, &[("VAULT", SECRET_STORE), ("ADDRESS", &machine.address())])?;
+    ensure!(stderr.contains("rights        nothing") && !stderr.contains("restart "), "{stderr}");
     machine.passed()
 }
 
 /// Blocks the scheduler's start on a FIFO as standard input, runs `boot --plan` meanwhile, then unblocks it and prints
 /// the plan.
-const SLOW: &str = "mkfifo /run/door; mkdir -p /run/systemd/system/kube-scheduler.service.d
+const PLAN_DURING_SLOW_START: &str = "mkfifo /run/door; mkdir -p /run/systemd/system/kube-scheduler.service.d
     printf '[Service]\nStandardInput=file:/run/door\n' > /run/systemd/system/kube-scheduler.service.d/door.conf
     systemctl daemon-reload; systemctl stop kube-scheduler; systemctl start kube-scheduler
     control-plane boot --secrets $VAULT --controllers $ADDRESS --plan > /run/plan & plan=$!
@@ -364,18 +374,18 @@ const SLOW: &str = "mkfifo /run/door; mkdir -p /run/systemd/system/kube-schedule
 #[test]
 fn each_certificate_grants_only_its_intended_access() -> Result<()> {
     let days = |days: i64| SignedDuration::from_hours(24 * days);
-    let machine = told("leaves", Timestamp::now() - days(1000))?;
-    machine.said("systemctl", &["start", "control-plane-boot"])?;
+    let machine = configured_machine("leaves", Timestamp::now() - days(1000))?;
+    machine.run("systemctl", &["start", "control-plane-boot"])?;
     let kubectl = |stem: &str, arguments: &[&str]| {
         let login = format!(
             "--server=https://127.0.0.1:6443 --certificate-authority=pki/ca.crt --client-certificate={stem}.crt --client-key={stem}.key"
         );
-        machine.types(&format!("cd /etc/kubernetes; kubectl {login} {}", arguments.join(" ")), &[])
+        machine.shell(&format!("cd /etc/kubernetes; kubectl {login} {}", arguments.join(" ")), &[])
     };
     let etcdctl = |stem: &str| {
         let login =
             format!("--endpoints=https://127.0.0.1:2379 --cacert=etcd/pki/ca.crt --cert={stem}.crt --key={stem}.key");
-        machine.types(&format!("cd /etc/kubernetes; etcdctl {login} get any"), &[])
+        machine.shell(&format!("cd /etc/kubernetes; etcdctl {login} get any"), &[])
     };
     let user_of = |stem: &str| kubectl(stem, &["auth", "whoami", "--output=jsonpath={.status.userInfo.username}"]);
     let users = [
@@ -404,8 +414,8 @@ fn each_certificate_grants_only_its_intended_access() -> Result<()> {
         ),
     ];
     for (stem, user, may, may_not) in users {
-        let said = user_of(stem)?;
-        ensure!(said == user, "{stem} is {said}");
+        let actual = user_of(stem)?;
+        ensure!(actual == user, "{stem} is {actual}");
         kubectl(stem, &["auth", "can-i", may]).with_context(|| format!("{user} may not {may}"))?;
         ensure!(kubectl(stem, &["auth", "can-i", may_not]).is_err(), "{user} may {may_not}");
         ensure!(etcdctl(stem).is_err(), "etcd lets {user} in");
@@ -418,15 +428,17 @@ fn each_certificate_grants_only_its_intended_access() -> Result<()> {
     }
 
     // An expired or not yet valid certificate is rejected.
-    for (trust, lets_in) in [(Trust::Kubernetes, &user_of as &dyn Fn(&str) -> Result<String>), (Trust::Etcd, &etcdctl)]
+    for (trust, authenticate) in
+        [(ClusterCa::Kubernetes, &user_of as &dyn Fn(&str) -> Result<String>), (ClusterCa::Etcd, &etcdctl)]
     {
-        let authority = Authority::load(&trust.files(&machine.file("/etc/kubernetes")))?;
-        let leaf = Leaf::new("dated", Name::new("system:kube-scheduler"), Usage::Client).with_key(KeyType::EcdsaP256);
-        for (since, is_good) in [(-366, false), (-364, true), (1, false)] {
-            let (certificate, key) = authority.lend(&leaf, Timestamp::now() + days(since))?;
+        let ca = Ca::load(&trust.files(&machine.file("/etc/kubernetes")))?;
+        let leaf =
+            Leaf::new("dated", Name::new("system:kube-scheduler"), Usage::Client).with_key_type(KeyType::EcdsaP256);
+        for (since, is_valid) in [(-366, false), (-364, true), (1, false)] {
+            let (certificate, key) = ca.issue_in_memory(&leaf, Timestamp::now() + days(since))?;
             machine.write("/etc/kubernetes/dated.crt", &certificate)?;
             machine.write("/etc/kubernetes/dated.key", &key)?;
-            ensure!(lets_in("dated").is_ok() == is_good, "{trust:?}, {since} days: {:?}", lets_in("dated"));
+            ensure!(authenticate("dated").is_ok() == is_valid, "{trust:?}, {since} days: {:?}", authenticate("dated"));
         }
     }
 
@@ -435,19 +447,22 @@ fn each_certificate_grants_only_its_intended_access() -> Result<()> {
     let admin = login(&machine)?;
     machine.write("/root/aws-auth.json", AWS_AUTH)?;
     admin(&["apply", "--filename=/root/aws-auth.json"])?;
-    let everybody = ["--aws", "--server=https://127.0.0.1:6443", "--output=/root/everybody"];
-    machine.said("control-plane", &[&["kubeconfig", "--secrets", VAULT, "--file", FILE][..], &everybody].concat())?;
+    let iam_flags = ["--aws", "--server=https://127.0.0.1:6443", "--output=/root/everybody"];
+    machine.run(
+        "control-plane",
+        &[&["kubeconfig", "--secrets", SECRET_STORE, "--file", CLUSTER_FILE][..], &iam_flags].concat(),
+    )?;
     // The mock STS does not verify the token's cluster ID, although AWS does, so check it in the kubeconfig.
     let text = fs_err::read_to_string(machine.file("/root/everybody"))?;
     ensure!(text.contains(r#"["token", "-i", "real"]"#), "{text}");
-    let who = |key: &str| {
+    let whoami = |key: &str| {
         let token = "kubectl --kubeconfig=/root/everybody auth whoami --output=jsonpath={.status.userInfo}";
-        let signs = [("AWS_ACCESS_KEY_ID", key), ("AWS_SECRET_ACCESS_KEY", "any"), ("AWS_REGION", "us-east-1")];
-        machine.types(token, &signs)
+        let credentials = [("AWS_ACCESS_KEY_ID", key), ("AWS_SECRET_ACCESS_KEY", "any"), ("AWS_REGION", "us-east-1")];
+        machine.shell(token, &credentials)
     };
-    let ada = wait_for(SOON, "Ada to be known", || who(identities::KEY))?;
+    let ada = wait_for(TIMEOUT, "Ada to be known", || whoami(identities::KEY))?;
     ensure!(ada.contains(r#""username":"person:ada""#) && ada.contains(r#""readers""#), "{ada}");
-    ensure!(who("AKIASOMEBODYELSE").is_err());
+    ensure!(whoami("AKIASOMEBODYELSE").is_err());
 
     components::a_webhook_is_reached_without_kube_proxy(&machine)?;
     components::endpoints_follow_pods_after_a_restore(&machine)?;

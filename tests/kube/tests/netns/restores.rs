@@ -3,30 +3,31 @@
 use crate::components::Backends;
 use anyhow::{Context, Result, ensure};
 use e2d_testkit::{LogGate, wait_for};
-use e2d_tests_kube::{Informer, Laptop, measured};
+use e2d_tests_kube::{Informer, Laptop, print_measurement};
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
-const SOON: Duration = Duration::from_mins(1);
+const TIMEOUT: Duration = Duration::from_mins(1);
 
 /// Lists the names of the `ConfigMaps` through the API.
 fn names(laptop: &Laptop) -> Result<BTreeSet<String>> {
-    let said = laptop.kubectl(&["get", "configmaps", "-o", "jsonpath={.items[*].metadata.name}"])?;
-    Ok(said.split_whitespace().map(str::to_owned).collect())
+    let output = laptop.kubectl(&["get", "configmaps", "-o", "jsonpath={.items[*].metadata.name}"])?;
+    Ok(output.split_whitespace().map(str::to_owned).collect())
 }
 
 /// Returns the `resourceVersion` of a list response, which precedes those of its items.
 fn revision(laptop: &Laptop) -> Result<u64> {
-    let said = laptop.kubectl(&["get", "--raw", "/api/v1/namespaces/default/configmaps"])?;
-    let revision = said.split("\"resourceVersion\":\"").nth(1).and_then(|rest| rest.split('"').next());
-    revision.and_then(|revision| revision.parse().ok()).with_context(|| format!("no revision in {said}"))
+    let response = laptop.kubectl(&["get", "--raw", "/api/v1/namespaces/default/configmaps"])?;
+    let revision = response.split("\"resourceVersion\":\"").nth(1).and_then(|rest| rest.split('"').next());
+    revision.and_then(|revision| revision.parse().ok()).with_context(|| format!("no revision in {response}"))
 }
 
 /// The process IDs of the components that must not outlive a restore.
 fn managers_and_schedulers(laptop: &Laptop) -> Result<BTreeSet<u32>> {
-    let all = laptop.picture()?.controllers.into_iter().flat_map(|controller| controller.programs);
-    let stale = all.filter(|program| ["kube-controller-manager", "kube-scheduler"].contains(&program.name.as_str()));
-    Ok(stale.filter_map(|program| program.pid).collect())
+    let all = laptop.status()?.controllers.into_iter().flat_map(|controller| controller.programs);
+    let stale =
+        all.filter(|component| ["kube-controller-manager", "kube-scheduler"].contains(&component.name.as_str()));
+    Ok(stale.filter_map(|component| component.pid).collect())
 }
 
 /// S7, S9: after a restore, watchers converge on the restored state and no revision is reused. They also recover from a
@@ -35,66 +36,66 @@ fn managers_and_schedulers(laptop: &Laptop) -> Result<BTreeSet<u32>> {
 fn watchers_converge_after_a_restore() -> Result<()> {
     let laptop = Laptop::new("restores")?;
     laptop.up(3)?;
-    let make = |name: &str| laptop.kubectl(&["create", "configmap", name]);
-    make("kept")?;
+    let create = |name: &str| laptop.kubectl(&["create", "configmap", name]);
+    create("kept")?;
     laptop.deploy()?;
-    wait_for(SOON, "two Pods to be bound", || laptop.has_bound(2))?;
+    wait_for(TIMEOUT, "two Pods to be bound", || laptop.ensure_bound(2))?;
 
     let informer = Informer::start(&laptop)?;
     let mut watch = laptop.watch("configmaps")?;
-    let knows = |name: &str| {
+    let ensure_cached = |name: &str| {
         let names = informer.names();
         ensure!(names.contains(name), "the informer knows of {names:?}");
         Ok(())
     };
-    wait_for(SOON, "the informer to know of what there is", || knows("kept"))?;
+    wait_for(TIMEOUT, "the informer to know of what there is", || ensure_cached("kept"))?;
     let backends = Backends::create(|arguments: &[&str]| laptop.kubectl(arguments))?;
     backends.replace("10.88.1.1")?;
     let stale = managers_and_schedulers(&laptop)?;
-    laptop.tell_e2d(&["snapshot", "save"])?;
+    laptop.run_e2d(&["snapshot", "save"])?;
     let mut before = 0;
-    laptop.lose_etcd(|| {
-        make("lost")?;
+    laptop.destroy_etcd(|| {
+        create("lost")?;
         backends.replace("10.88.1.2")?;
         before = revision(&laptop)?;
-        wait_for(SOON, "the informer to know of what will be lost", || knows("lost"))
+        wait_for(TIMEOUT, "the informer to know of what will be lost", || ensure_cached("lost"))
     })?;
 
-    let begun = Instant::now();
-    wait_for(3 * SOON, "the API to take a change", || make("new"))?;
-    measured("from the loss of all disks to a write", &begun.elapsed());
+    let started = Instant::now();
+    wait_for(3 * TIMEOUT, "the API to take a change", || create("new"))?;
+    print_measurement("from the loss of all disks to a write", &started.elapsed());
     let names = names(&laptop)?;
     ensure!(names.contains("kept") && names.contains("new") && !names.contains("lost"), "{names:?}");
-    wait_for(SOON, "the informer to know what the API has", || {
+    wait_for(TIMEOUT, "the informer to know what the API has", || {
         ensure!(informer.names() == names, "the informer knows of {:?}", informer.names());
         Ok(())
     })?;
     // Either `kubectl` exits because its watch was closed, or it prints the new object.
-    wait_for(SOON, "the watch", || {
-        ensure!(watch.ended()?.is_some() || watch.log()?.contains("new"), "{}", watch.last_line());
+    wait_for(TIMEOUT, "the watch", || {
+        ensure!(watch.exit_status()?.is_some() || watch.log()?.contains("new"), "{}", watch.last_line());
         Ok(())
     })?;
     let after = revision(&laptop)?;
     ensure!(after > before, "revision {after} after {before}");
 
-    wait_for(SOON, "the API to take a change", || laptop.scale(3))?;
-    wait_for(SOON, "a third Pod to be bound", || laptop.has_bound(3))?;
-    wait_for(SOON, "the API servers to announce themselves", || {
+    wait_for(TIMEOUT, "the API to take a change", || laptop.scale(3))?;
+    wait_for(TIMEOUT, "a third Pod to be bound", || laptop.ensure_bound(3))?;
+    wait_for(TIMEOUT, "the API servers to announce themselves", || {
         let fields = "jsonpath={.endpoints[*].addresses[0]}";
-        let said = laptop.kubectl(&["get", "endpointslice", "kubernetes", "-o", fields])?;
-        ensure!(said.split_whitespace().count() == 3, "{said}");
+        let addresses = laptop.kubectl(&["get", "endpointslice", "kubernetes", "-o", fields])?;
+        ensure!(addresses.split_whitespace().count() == 3, "{addresses}");
         Ok(())
     })?;
 
     backends.replace("10.88.1.3")?;
-    ensure!(stale.len() == 6 && stale.is_disjoint(&managers_and_schedulers(&laptop)?), "{:?}", laptop.picture()?);
+    ensure!(stale.len() == 6 && stale.is_disjoint(&managers_and_schedulers(&laptop)?), "{:?}", laptop.status()?);
 
     // The API servers and the informer also survive a pause.
-    laptop.tell_e2d(&["pause", "--yes"])?;
-    ensure!(make("refused").is_err());
-    laptop.tell_e2d(&["resume"])?;
-    wait_for(SOON, "the API to take a change after a pause", || make("resumed"))?;
-    wait_for(SOON, "the informer to know of it", || knows("resumed"))?;
+    laptop.run_e2d(&["pause", "--yes"])?;
+    ensure!(create("refused").is_err());
+    laptop.run_e2d(&["resume"])?;
+    wait_for(TIMEOUT, "the API to take a change after a pause", || create("resumed"))?;
+    wait_for(TIMEOUT, "the informer to know of it", || ensure_cached("resumed"))?;
     laptop.local(&["down"])?;
     laptop.passed(&LogGate::new().allow("LeadershipTransferFailed", "all members stop at once"))
 }

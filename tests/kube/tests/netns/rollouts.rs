@@ -2,10 +2,10 @@
 
 use crate::components::pid;
 use crate::failover;
-use crate::machines::{VAULT, configure, login, share_secrets, told_all};
+use crate::machines::{SECRET_STORE, configure, configured_machines, login, share_secrets};
 use anyhow::{Context, Result, ensure};
 use e2d_testkit::{blocks, wait_for};
-use e2d_tests_kube::{Machine, measured};
+use e2d_tests_kube::{Machine, print_measurement};
 use jiff::Timestamp;
 use std::collections::BTreeSet;
 use std::net::{IpAddr, TcpStream};
@@ -14,8 +14,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
-const SOON: Duration = Duration::from_mins(1);
-const NEW: &str = include_str!("../../../../docs/runbooks/rotate-ca.md");
+const TIMEOUT: Duration = Duration::from_mins(1);
+const ROTATE_CA_RUNBOOK: &str = include_str!("../../../../docs/runbooks/rotate-ca.md");
 /// One Pod on each of the three controllers.
 const DEPLOYMENT: &str = r#"{"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web"}, "spec": {
     "replicas": 3, "selector": {"matchLabels": {"app": "web"}}, "template": {"metadata": {"labels": {"app": "web"}}, "spec": {
@@ -27,61 +27,62 @@ const DEPLOYMENT: &str = r#"{"apiVersion": "apps/v1", "kind": "Deployment", "met
 const PORTS: [&[u16]; 2] = [&[2379], &[6443, 7443]];
 
 /// Continuously probes each controller's etcd and API server ports, and records which are down.
-struct Watch {
-    is_over: Arc<AtomicBool>,
-    looks: JoinHandle<Result<[Vec<BTreeSet<IpAddr>>; 2]>>,
+struct PortMonitor {
+    should_stop: Arc<AtomicBool>,
+    samples: JoinHandle<Result<[Vec<BTreeSet<IpAddr>>; 2]>>,
 }
 
-impl Watch {
+impl PortMonitor {
     fn start(machines: &[Machine]) -> Result<Self> {
-        let door = machines[0].door()?;
+        let namespace = machines[0].network_namespace()?;
         let addresses: Vec<IpAddr> =
             machines.iter().map(|machine| machine.address().parse()).collect::<Result<_, _>>()?;
-        let is_over = Arc::new(AtomicBool::new(false));
-        let ends = Arc::clone(&is_over);
-        let looks = std::thread::spawn(move || {
-            door.enter()?;
-            let mut looks = [Vec::new(), Vec::new()];
-            while !ends.load(Ordering::Relaxed) {
-                for (ports, looks) in PORTS.iter().zip(&mut looks) {
-                    let refuses =
-                        |address: IpAddr, port: u16| TcpStream::connect_timeout(&(address, port).into(), SOON).is_err();
-                    let is_away = |address: &&IpAddr| ports.iter().all(|port| refuses(**address, *port));
-                    looks.push(addresses.iter().filter(is_away).copied().collect());
+        let should_stop = Arc::new(AtomicBool::new(false));
+        let stop_flag = Arc::clone(&should_stop);
+        let samples = std::thread::spawn(move || {
+            namespace.enter()?;
+            let mut samples = [Vec::new(), Vec::new()];
+            while !stop_flag.load(Ordering::Relaxed) {
+                for (ports, samples) in PORTS.iter().zip(&mut samples) {
+                    let refuses = |address: IpAddr, port: u16| {
+                        TcpStream::connect_timeout(&(address, port).into(), TIMEOUT).is_err()
+                    };
+                    let is_down = |address: &&IpAddr| ports.iter().all(|port| refuses(**address, *port));
+                    samples.push(addresses.iter().filter(is_down).copied().collect());
                 }
                 std::thread::sleep(Duration::from_millis(50));
             }
-            Ok(looks)
+            Ok(samples)
         });
-        Ok(Self { is_over, looks })
+        Ok(Self { should_stop, samples })
     }
 
     /// Stops probing, and returns how many etcds and how many API servers were ever down. Fails if two of a kind were
     /// down at once.
-    fn end(self) -> Result<[usize; 2]> {
-        self.is_over.store(true, Ordering::Relaxed);
-        let looks = self.looks.join().ok().context("the thread ended")??;
-        let most = looks.each_ref().map(|looks| looks.iter().map(BTreeSet::len).max());
-        ensure!(most.iter().all(|most| *most <= Some(1)), "{most:?} were away at once");
-        Ok(looks.map(|looks| looks.into_iter().flatten().collect::<BTreeSet<_>>().len()))
+    fn finish(self) -> Result<[usize; 2]> {
+        self.should_stop.store(true, Ordering::Relaxed);
+        let samples = self.samples.join().ok().context("the thread ended")??;
+        let max_down = samples.each_ref().map(|samples| samples.iter().map(BTreeSet::len).max());
+        ensure!(max_down.iter().all(|max_down| *max_down <= Some(1)), "{max_down:?} were away at once");
+        Ok(samples.map(|samples| samples.into_iter().flatten().collect::<BTreeSet<_>>().len()))
     }
 }
 
-fn begin(machines: &[Machine]) -> Result<()> {
+fn start_boot(machines: &[Machine]) -> Result<()> {
     let restart = ["restart", "--no-block", "control-plane-boot"];
-    machines.iter().try_for_each(|machine| machine.said("systemctl", &restart).map(drop))
+    machines.iter().try_for_each(|machine| machine.run("systemctl", &restart).map(drop))
 }
 
 fn boot(machines: &[Machine]) -> Result<()> {
-    begin(machines)?;
+    start_boot(machines)?;
     for machine in machines {
-        wait_for(5 * SOON, "a boot", || machine.said("systemctl", &["is-active", "control-plane-boot"]))?;
+        wait_for(5 * TIMEOUT, "a boot", || machine.run("systemctl", &["is-active", "control-plane-boot"]))?;
     }
     Ok(())
 }
 
 /// An admission policy that makes healthy API servers deny writes to the restart Lease.
-const NO_TURNS: &str = "
+const DENY_RESTART_LEASE: &str = "
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata: {name: no-turns}
@@ -108,44 +109,46 @@ fn a_bad_setting_stops_the_rollout_at_one_controller() -> Result<()> {
     let worker = machines.pop().context("no machine for the worker")?;
     configure(&machines, Timestamp::now())?;
     boot(&machines)?;
-    let well = fs_err::read_to_string(machines[0].file(ARGUMENTS))?;
-    let tell = |text: &str| machines.iter().try_for_each(|machine| machine.write(ARGUMENTS, text));
-    tell(&format!("{} --backups nowhere://at-all/\n", well.trim_end()))?;
+    let valid = fs_err::read_to_string(machines[0].file(ARGUMENTS))?;
+    let set_arguments = |text: &str| machines.iter().try_for_each(|machine| machine.write(ARGUMENTS, text));
+    set_arguments(&format!("{} --backups nowhere://at-all/\n", valid.trim_end()))?;
     // No controller restarts while the Lease is denied, even after the minute that an API server outage needs to
     // trigger the fallback to address order.
     let kubectl = login(&machines[0])?;
-    machines[0].write("/root/policy.yaml", NO_TURNS)?;
+    machines[0].write("/root/policy.yaml", DENY_RESTART_LEASE)?;
     kubectl(&["apply", "--filename=/root/policy.yaml"])?;
     let lease = ["create", "--filename=/root/lease.yaml", "--dry-run=server"];
     for machine in &machines {
         machine.write("/root/lease.yaml", LEASE)?;
         let kubectl = login(machine)?;
-        wait_for(SOON, "its API server to refuse Leases", || match kubectl(&lease) {
+        wait_for(TIMEOUT, "its API server to refuse Leases", || match kubectl(&lease) {
             Err(error) if format!("{error:#}").contains("no turns") => Ok(()),
             outcome => anyhow::bail!("{outcome:?}"),
         })?;
     }
-    let watch = Watch::start(&machines)?;
-    begin(&machines)?;
-    std::thread::sleep(SOON + Duration::from_secs(10));
-    let away = watch.end()?;
-    ensure!(away == [0; 2], "{away:?} were restarted without a turn");
+    let monitor = PortMonitor::start(&machines)?;
+    start_boot(&machines)?;
+    std::thread::sleep(TIMEOUT + Duration::from_secs(10));
+    let down = monitor.finish()?;
+    ensure!(down == [0; 2], "{down:?} were restarted without a turn");
     for machine in &machines {
-        let log = machine.said("journalctl", &["--unit=control-plane-boot", "--output=cat"])?;
+        let log = machine.run("journalctl", &["--unit=control-plane-boot", "--output=cat"])?;
         ensure!(log.contains("RestartLeaseUnavailable: waiting to restart e2d"), "{log}");
     }
     kubectl(&["delete", "--filename=/root/policy.yaml"])?;
 
-    let watch = Watch::start(&machines)?;
-    let has_ended = |machine: &&Machine| machine.said("systemctl", &["is-failed", "e2d"]).is_ok();
-    wait_for(SOON, "one of them to give up", || machines.iter().find(has_ended).map(drop).context("all of them run"))?;
+    let monitor = PortMonitor::start(&machines)?;
+    let has_failed = |machine: &&Machine| machine.run("systemctl", &["is-failed", "e2d"]).is_ok();
+    wait_for(TIMEOUT, "one of them to give up", || {
+        machines.iter().find(has_failed).map(drop).context("all of them run")
+    })?;
     // The others must not restart even after the failed controller has lost the Lease.
-    let other = machines.iter().find(|machine| !has_ended(machine)).context("none of them runs")?;
+    let other = machines.iter().find(|machine| !has_failed(machine)).context("none of them runs")?;
     login(other)?(&["delete", "lease", "control-plane-boot", "--namespace=kube-system"])?;
     std::thread::sleep(Duration::from_secs(10));
-    let [away, _] = watch.end()?;
-    ensure!(away == 1, "{away} took it");
-    tell(&well)?;
+    let [down, _] = monitor.finish()?;
+    ensure!(down == 1, "{down} took it");
+    set_arguments(&valid)?;
     boot(&machines)?;
 
     a_bad_encryption_key_stops_at_one_api_server(&machines)?;
@@ -155,7 +158,7 @@ fn a_bad_setting_stops_the_rollout_at_one_controller() -> Result<()> {
 
 /// All controllers get a key that cannot decrypt the existing Secrets. Two keep serving them until it is reverted.
 fn a_bad_encryption_key_stops_at_one_api_server(machines: &[Machine]) -> Result<()> {
-    let path = format!("{VAULT}/pki/encryption.keys");
+    let path = format!("{SECRET_STORE}/pki/encryption.keys");
     let good = fs_err::read_to_string(machines[0].file(&path))?;
     let set_keys = |keys: &str| machines.iter().try_for_each(|machine| machine.write(&path, keys));
     let pids = || machines.iter().map(|machine| pid(machine, "kube-apiserver")).collect::<Result<Vec<_>>>();
@@ -165,8 +168,8 @@ fn a_bad_encryption_key_stops_at_one_api_server(machines: &[Machine]) -> Result<
     let before = pids()?;
 
     set_keys(&format!("other {}=\n", "A".repeat(43)))?;
-    begin(machines)?;
-    wait_for(2 * SOON, "one API server to load the key", || {
+    start_boot(machines)?;
+    wait_for(2 * TIMEOUT, "one API server to load the key", || {
         let errors: Vec<String> = read().filter_map(|outcome| Some(format!("{:#}", outcome.err()?))).collect();
         ensure!(errors.iter().any(|error| error.contains("InternalError")), "{errors:?}");
         Ok(())
@@ -185,45 +188,46 @@ fn a_bad_encryption_key_stops_at_one_api_server(machines: &[Machine]) -> Result<
 /// restarts one controller at a time.
 #[test]
 fn ca_rotation_restarts_one_controller_at_a_time() -> Result<()> {
-    let machines = told_all("rollouts", 3, Timestamp::now())?;
-    let begun = Instant::now();
+    let machines = configured_machines("rollouts", 3, Timestamp::now())?;
+    let started = Instant::now();
     boot(&machines)?;
-    measured("three machines become controllers", &begun.elapsed());
+    print_measurement("three machines become controllers", &started.elapsed());
     let first = &machines[0];
     let kubectl = login(first)?;
     first.write("/root/web.json", DEPLOYMENT)?;
     kubectl(&["apply", "--filename=/root/web.json"])?;
-    wait_for(SOON, "a Pod on each Node", || {
+    wait_for(TIMEOUT, "a Pod on each Node", || {
         let fields = "--output=jsonpath={range .items[?(@.status.phase==\"Running\")]}{.spec.nodeName} {end}";
-        let said = kubectl(&["get", "pods", fields])?;
-        let mut nodes: Vec<&str> = said.split_whitespace().collect();
+        let output = kubectl(&["get", "pods", fields])?;
+        let mut nodes: Vec<&str> = output.split_whitespace().collect();
         nodes.sort_unstable();
-        ensure!(nodes == ["n1", "n2", "n3"], "{said}");
+        ensure!(nodes == ["n1", "n2", "n3"], "{output}");
         Ok(())
     })?;
 
-    let [rotate, ..] = blocks(NEW)[..] else { anyhow::bail!("{NEW}") };
+    let [rotate, ..] = blocks(ROTATE_CA_RUNBOOK)[..] else { anyhow::bail!("{ROTATE_CA_RUNBOOK}") };
     for step in ["trust", "issue", "drop"] {
-        let what = [("SECRETS", VAULT), ("CAS", "etcd/pki/ca pki/ca pki/proxy-ca"), ("STEP", step)];
-        first.types(rotate, &what)?;
+        let variables = [("SECRETS", SECRET_STORE), ("CAS", "etcd/pki/ca pki/ca pki/proxy-ca"), ("STEP", step)];
+        first.shell(rotate, &variables)?;
         share_secrets(&machines)?;
         if step == "drop" {
             // Also change the API port. No API server listens on the new one yet, so the first controller cannot
             // request the Lease.
-            let move_to = |machine: &Machine| machine.types("sed -i s/6443/7443/ /etc/kubernetes/clusters.yaml", &[]);
-            machines.iter().try_for_each(|machine| move_to(machine).map(drop))?;
+            let change_port =
+                |machine: &Machine| machine.shell("sed -i s/6443/7443/ /etc/kubernetes/clusters.yaml", &[]);
+            machines.iter().try_for_each(|machine| change_port(machine).map(drop))?;
         }
-        let (watch, begun) = (Watch::start(&machines)?, Instant::now());
+        let (monitor, started) = (PortMonitor::start(&machines)?, Instant::now());
         boot(&machines)?;
-        let away = watch.end()?;
-        measured(&format!("three controllers take the step {step}"), &begun.elapsed());
+        let down = monitor.finish()?;
+        print_measurement(&format!("three controllers take the step {step}"), &started.elapsed());
         // The `issue` step changes only the issuing CA, which needs no restart.
-        ensure!(away == if step == "issue" { [0; 2] } else { [3; 2] }, "{away:?} were restarted after {step}");
+        ensure!(down == if step == "issue" { [0; 2] } else { [3; 2] }, "{down:?} were restarted after {step}");
         let port = if step == "drop" { 7443 } else { 6443 };
         let ready = "--output=jsonpath={.items[*].status.conditions[?(@.type==\"Ready\")].status}";
-        wait_for(SOON, "all Nodes to be ready", || {
-            let said = login(first)?(&["get", "nodes", &format!("--server=https://127.0.0.1:{port}"), ready])?;
-            ensure!(said == "True True True", "{said}");
+        wait_for(TIMEOUT, "all Nodes to be ready", || {
+            let output = login(first)?(&["get", "nodes", &format!("--server=https://127.0.0.1:{port}"), ready])?;
+            ensure!(output == "True True True", "{output}");
             Ok(())
         })?;
     }

@@ -12,7 +12,7 @@ use rand::Rng;
 use std::time::Duration;
 
 /// How long a client waits for a proposal to commit.
-const PATIENCE: Duration = Duration::from_secs(5);
+const PROPOSAL_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A log entry that a leader has appended, and that may or may not commit.
 #[derive(Clone, Debug)]
@@ -33,28 +33,28 @@ pub fn propose(sim: &mut Sim, h: usize, action: &Action) -> Result<Proposal, Str
     let (op, added) = match action {
         Action::MarkRestored { .. } => (Op::Mark, None),
         Action::AddLearner { peer_url, .. } => {
-            may_change(sim, leader, |disk, server| raft::may_add(sim.tick, disk, server, peer_url))?;
+            validate_change(sim, leader, |disk, server| raft::may_add(sim.tick, disk, server, peer_url))?;
             let voter = sim.setup.mutant == Some(Mutant::JoinAsVoter);
             let url = peer_url.clone();
             (if voter { Op::AddVoter(fresh, url) } else { Op::AddLearner(fresh, url) }, Some(fresh))
         }
         Action::Promote { member } => {
-            may_change(sim, leader, |disk, server| raft::may_promote(disk, server, *member))?;
+            validate_change(sim, leader, |disk, server| raft::may_promote(disk, server, *member))?;
             (Op::Promote(*member), None)
         }
-        Action::Remove(evidence) => (Op::Remove(named(sim, disk, evidence.subject().member)), None),
+        Action::Remove(evidence) => (Op::Remove(removal_target(sim, disk, evidence.subject().member)), None),
         _ => return Err("not a proposal".into()),
     };
     if op.is_change() {
         if disk.pending_changes().next().is_some() && sim.setup.mutant != Some(Mutant::ManyChanges) {
             return Err("another change is pending".into());
         }
-        invariants::one_change::proposed(sim, leader, &op);
-        invariants::learner_first::proposed(sim, leader, &op);
+        invariants::one_change::on_proposal(sim, leader, &op);
+        invariants::learner_first::on_proposal(sim, leader, &op);
     }
     if let Op::Remove(member) = &op {
-        invariants::two_witnesses::removes(sim, h, leader, *member);
-        invariants::below_quorum::removes(sim, h, leader, *member);
+        invariants::two_witnesses::on_remove(sim, h, leader, *member);
+        invariants::below_quorum::on_remove(sim, h, leader, *member);
         sim.ledger.evictions += 1;
     }
     let at = sim.queue.now();
@@ -64,7 +64,7 @@ pub fn propose(sim: &mut Sim, h: usize, action: &Action) -> Result<Proposal, Str
 }
 
 /// Returns the outcome of a proposal, or `None` while it is pending and has not timed out.
-pub fn settled(sim: &Sim, proposal: &Proposal, _action: &Action) -> Option<Outcome> {
+pub fn proposal_outcome(sim: &Sim, proposal: &Proposal, _action: &Action) -> Option<Outcome> {
     let failed = |why: &str| Some(Outcome::Failed(why.into()));
     let disk = sim.hosts[proposal.leader].volume.data.as_ref().filter(|disk| disk.cluster == proposal.cluster);
     let Some(disk) = disk else { return failed("the leader is gone") };
@@ -74,22 +74,22 @@ pub fn settled(sim: &Sim, proposal: &Proposal, _action: &Action) -> Option<Outco
     if disk.applied.index >= proposal.index {
         return Some(proposal.added.map_or(Outcome::Ok, Outcome::Added));
     }
-    if sim.queue.now().since(proposal.at) > PATIENCE { failed("request timed out") } else { None }
+    if sim.queue.now().since(proposal.at) > PROPOSAL_TIMEOUT { failed("request timed out") } else { None }
 }
 
 /// Returns the member to remove. Under [`Mutant::LateEviction`], that is whichever member now has the target's peer
 /// URL.
-fn named(sim: &Sim, disk: &Disk, member: MemberId) -> MemberId {
+fn removal_target(sim: &Sim, disk: &Disk, member: MemberId) -> MemberId {
     if sim.setup.mutant != Some(Mutant::LateEviction) {
         return member;
     }
-    let url = sim.ledger.urls.get(&member);
-    let at_url = disk.applied.seats.iter().find(|(_, seat)| Some(&seat.peer_url) == url);
+    let url = sim.ledger.removal_urls.get(&member);
+    let at_url = disk.applied.members.iter().find(|(_, seat)| Some(&seat.peer_url) == url);
     at_url.map_or(member, |(id, _)| *id)
 }
 
 /// Runs etcd's own validation of a membership change on the leader.
-fn may_change(
+fn validate_change(
     sim: &Sim,
     leader: usize,
     check: impl FnOnce(&Disk, &raft::Server) -> Result<(), Refusal>,

@@ -4,37 +4,37 @@ use super::Outcome;
 use crate::invariants;
 use crate::mutants::Mutant;
 use crate::sim::Sim;
-use e2d_core::retention::{Rules, Step};
+use e2d_core::retention::{Rules, Tier};
 use rand::RngExt;
 use std::time::Duration;
 
 /// Returns retention rules that are scaled down to a scenario of a few minutes.
 fn rules() -> Rules {
-    let step = |age, every| Step { age: Duration::from_secs(age), every: Duration::from_secs(every) };
+    let step = |age, every| Tier { age: Duration::from_secs(age), every: Duration::from_secs(every) };
     Rules { steps: vec![step(20, 0), step(60, 30)] }
 }
 
 pub(super) fn prune(sim: &mut Sim, h: usize) -> Outcome {
     let failed = |why: &str| Outcome::Failed(why.into());
     let host = &sim.hosts[h];
-    let (true, Some(place)) = (host.access.answers(), host.volume.state.place) else { return failed("no store") };
+    let (true, Some(place)) = (host.access.is_available(), host.volume.state.place) else { return failed("no store") };
     let (s, now) = (host.store, sim.queue.now());
     // Pruning works from a listing that is up to 3 s old.
-    let found_at = now - sim.millis(0, 3_000);
-    let Some(lineage) = sim.stores[s].lineage_at(found_at).cloned() else { return failed("no lineage") };
+    let listed_at = now - sim.millis(0, 3_000);
+    let Some(lineage) = sim.stores[s].lineage_at(listed_at).cloned() else { return failed("no lineage") };
     if lineage.claim.nonce != place.claim {
         return failed("another epoch has begun");
     }
     // In one of five runs, the clock is wrong by up to three years.
-    let wrong = if sim.rng.random_bool(0.2) { sim.rng.random_range(-100_000_000..100_000_000) } else { 0 };
-    let before = sim.stores[s].archives.len();
+    let skew_secs = if sim.rng.random_bool(0.2) { sim.rng.random_range(-100_000_000..100_000_000) } else { 0 };
+    let before = sim.stores[s].snapshots.len();
     if sim.setup.mutant == Some(Mutant::AgeAlone) {
-        crate::mutants::bends::prune_by_age(&mut sim.stores[s], found_at);
+        crate::mutants::bends::prune_by_age(&mut sim.stores[s], listed_at);
     } else {
-        sim.stores[s].prune(&lineage, found_at, wrong, &rules());
+        sim.stores[s].prune(&lineage, listed_at, skew_secs, &rules());
     }
-    let gone = before - sim.stores[s].archives.len();
-    sim.note(|| format!("host{h} prunes {gone} of {before} snapshots"));
-    invariants::outlive::pruned(sim, s);
+    let deleted = before - sim.stores[s].snapshots.len();
+    sim.note(|| format!("host{h} prunes {deleted} of {before} snapshots"));
+    invariants::outlive::on_prune(sim, s);
     Outcome::Ok
 }

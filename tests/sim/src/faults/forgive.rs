@@ -9,12 +9,12 @@ use e2d_core::quorum;
 use std::collections::BTreeMap;
 
 /// Updates the exemptions after a disk was lost or replaced.
-pub fn lost(sim: &mut Sim) {
+pub fn on_disk_lost(sim: &mut Sim) {
     let holds = |host: &crate::host::Host| host.volume.data.is_some() && !host.gone;
-    let nowhere = !sim.hosts.iter().any(holds);
+    let no_disk_has_data = !sim.hosts.iter().any(holds);
     // A store that was never written, or that was emptied, has no trace of the cluster either.
-    let is_empty = |store: &crate::store::Store| store.lineage().is_none() && store.archives.is_empty();
-    if nowhere && (!sim.setup.has_store || sim.stores.iter().all(is_empty)) {
+    let is_empty = |store: &crate::store::Store| store.lineage().is_none() && store.snapshots.is_empty();
+    if no_disk_has_data && (!sim.setup.has_store || sim.stores.iter().all(is_empty)) {
         sim.ledger.acked.clear();
         sim.ledger.live.clear();
         sim.ledger.served.clear();
@@ -22,27 +22,28 @@ pub fn lost(sim: &mut Sim) {
     }
     let clusters: Vec<ClusterId> = sim.ledger.acked.keys().copied().collect();
     for cluster in clusters {
-        let of = |host: &&crate::host::Host| host.volume.data.as_ref().is_some_and(|disk| disk.cluster == cluster);
-        if sim.hosts.iter().any(|host| host.volume.set_back && of(&host)) {
-            forgive(sim, cluster);
+        let in_cluster =
+            |host: &&crate::host::Host| host.volume.data.as_ref().is_some_and(|disk| disk.cluster == cluster);
+        if sim.hosts.iter().any(|host| host.volume.rolled_back && in_cluster(&host)) {
+            exempt_rolled_back_writes(sim, cluster);
         }
     }
 }
 
 /// Exempts earlier clusters when `cluster` bootstraps without a store while all their disks are unreachable (S2).
-pub(crate) fn replaced_unseen(sim: &mut Sim, cluster: ClusterId) {
+pub(crate) fn exempt_unreachable_clusters(sim: &mut Sim, cluster: ClusterId) {
     let ledger = &mut sim.ledger;
     let earlier: Vec<ClusterId> = ledger.acked.keys().copied().filter(|other| *other != cluster).collect();
     for other in earlier {
         ledger.acked.remove(&other);
-        ledger.forgiven.insert(other);
+        ledger.exempt.insert(other);
         ledger.revision = Revision(0);
     }
 }
 
 /// Exempts the acknowledged writes that a majority of a cluster's voters may lack.
-fn forgive(sim: &mut Sim, cluster: ClusterId) {
-    let Some(newest) = crate::ledger::newest(sim, cluster) else { return };
+fn exempt_rolled_back_writes(sim: &mut Sim, cluster: ClusterId) {
+    let Some(newest) = crate::ledger::latest_disk(sim, cluster) else { return };
     let voters = newest.applied.voters();
     let Some(acked) = sim.ledger.acked.get(&cluster) else { return };
     let mut kept = acked.clone();
@@ -58,9 +59,9 @@ fn forgive(sim: &mut Sim, cluster: ClusterId) {
     });
     // A single-member cluster may have exposed the revision of a write that it never acknowledged. No peer saw that
     // write.
-    let unanswered = voters.len() == 1 && newest.applied.keys.revision < sim.ledger.revision;
-    if kept.len() < acked.len() || unanswered {
+    let lost_revision = voters.len() == 1 && newest.applied.keys.revision < sim.ledger.revision;
+    if kept.len() < acked.len() || lost_revision {
         sim.ledger.acked.insert(cluster, kept);
-        sim.ledger.forgiven.insert(cluster);
+        sim.ledger.exempt.insert(cluster);
     }
 }

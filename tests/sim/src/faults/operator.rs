@@ -2,10 +2,10 @@
 
 use super::Fault;
 use crate::sim::{Event, Sim};
-use e2d_core::ending::Next;
+use e2d_core::ending::AfterPause;
 use e2d_core::id::MemberId;
 use e2d_core::lineage::{LineageState, Source};
-use e2d_core::operator::{self, Will, abandoned};
+use e2d_core::operator::{self, RequestKind, abandoned};
 use e2d_core::plan::Track;
 use rand::Rng;
 use std::time::Duration;
@@ -14,23 +14,23 @@ use std::time::Duration;
 pub(crate) const OPERATOR: &str = "an operator";
 
 /// How long an operator waits before retrying a refused request.
-const TRY_AGAIN: Duration = Duration::from_secs(2);
+const RETRY_INTERVAL: Duration = Duration::from_secs(2);
 
 /// Submits a cluster-wide operator request on host `h`. The operator declares exactly those members lost that really
 /// are.
-pub(super) fn order(sim: &mut Sim, h: usize, will: Will, tries: u32) {
-    let lost = lost(sim);
+pub(super) fn submit_request(sim: &mut Sim, h: usize, kind: RequestKind, retries: u32) {
+    let lost = lost_members(sim);
     let mut entropy = [0; 32];
     sim.rng.fill_bytes(&mut entropy);
     let runs = sim.hosts[h].runs();
-    let ordered = match &mut sim.hosts[h].process {
+    let validated = match &mut sim.hosts[h].process {
         Some(process) if runs && !process.busy[Track::Members as usize] => {
             process.world.entropy = entropy;
-            operator::end(&process.world, will, &lost, OPERATOR).map_err(|refused| refused.to_string())
+            operator::request_epoch_end(&process.world, kind, &lost, OPERATOR).map_err(|refused| refused.to_string())
         }
         _ => Err("e2d is down or busy".to_owned()),
     };
-    match ordered {
+    match validated {
         Ok(action) => {
             if let Some(process) = &mut sim.hosts[h].process {
                 process.busy[Track::Members as usize] = true;
@@ -41,45 +41,45 @@ pub(super) fn order(sim: &mut Sim, h: usize, will: Will, tries: u32) {
             sim.hosts[h].held = held;
         }
         Err(why) => {
-            sim.note(|| format!("host{h} refuses to {will:?}: {why}"));
-            sim.look_again(h);
-            if tries > 0 {
-                sim.queue.after(TRY_AGAIN, Event::Fault(Fault::Order(h, will, tries - 1)));
+            sim.note(|| format!("host{h} refuses to {kind:?}: {why}"));
+            sim.poll_store_now(h);
+            if retries > 0 {
+                sim.queue.after(RETRY_INTERVAL, Event::Fault(Fault::Order(h, kind, retries - 1)));
             }
         }
     }
 }
 
 /// Returns the members in the stored member list whose disks are permanently lost.
-fn lost(sim: &Sim) -> Vec<MemberId> {
+fn lost_members(sim: &Sim) -> Vec<MemberId> {
     let Some(lineage) = sim.stores[0].lineage() else { return vec![] };
-    let is_there = |member: MemberId| {
+    let has_disk = |member: MemberId| {
         let holds = |host: &crate::host::Host| host.volume.data.as_ref().is_some_and(|disk| disk.member == member);
         sim.hosts.iter().any(|host| !host.gone && holds(host))
     };
-    lineage.members.iter().map(|member| member.member).filter(|member| !is_there(*member)).collect()
+    lineage.members.iter().map(|member| member.member).filter(|member| !has_disk(*member)).collect()
 }
 
 /// The step of the liveness phase from which an operator runs `e2d recover` on a cluster that has not healed.
-const PATIENCE: usize = 20;
+const RECOVER_AFTER: usize = 20;
 
 /// Acts as the operator in the liveness phase: resumes a paused cluster, or recovers one that has not healed for a long
 /// time.
 pub(crate) fn operate(sim: &mut Sim, step: usize) {
     let Some(lineage) = sim.stores[0].lineage() else { return };
-    let is_there = |source: &Source| sim.stores[0].archive(source.archive).is_some();
-    let rests = match lineage.ending.as_ref().map(|ending| ending.next) {
-        None | Some(Next::Rest) => true,
-        Some(Next::GoOn) => false,
-        Some(Next::Restore(source)) => !is_there(&source),
+    let is_stored = |source: &Source| sim.stores[0].snapshot(source.archive).is_some();
+    let needs_resume = match lineage.ending.as_ref().map(|ending| ending.next) {
+        None | Some(AfterPause::Rest) => true,
+        Some(AfterPause::GoOn) => false,
+        Some(AfterPause::Restore(source)) => !is_stored(&source),
     };
-    let will = match lineage.state {
-        LineageState::Pausing | LineageState::Paused if rests => Will::Resume,
-        LineageState::Live if step >= PATIENCE && step.is_multiple_of(4) => Will::Recover,
+    let kind = match lineage.state {
+        LineageState::Pausing | LineageState::Paused if needs_resume => RequestKind::Resume,
+        LineageState::Live if step >= RECOVER_AFTER && step.is_multiple_of(4) => RequestKind::Recover,
         _ => return,
     };
     if let Some(h) = sim.hosts.iter().position(|host| host.process.is_some()) {
-        sim.queue.after(Duration::from_secs(1), Event::Fault(Fault::Order(h, will, 1)));
+        sim.queue.after(Duration::from_secs(1), Event::Fault(Fault::Order(h, kind, 1)));
     }
 }
 

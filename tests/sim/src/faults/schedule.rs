@@ -3,7 +3,7 @@
 use super::Fault;
 use crate::sim::{Event, Sim};
 use crate::store::Access;
-use e2d_core::operator::Will;
+use e2d_core::operator::RequestKind;
 use rand::RngExt;
 use std::time::Duration;
 
@@ -28,52 +28,55 @@ pub fn schedule(sim: &mut Sim, from: Duration, span: Duration) {
         let at = from + sim.millis(0, span.as_millis() as u64);
         let times = Span { at, short: at + sim.millis(500, 30_000), long: at + sim.millis(5_000, 60_000) };
         let h = sim.rng.random_range(0..sim.setup.size);
-        let drawn = if sim.rng.random_bool(0.25) { environment(sim, h, times) } else { draw(sim, h, times) };
-        plan(sim, drawn);
+        let drawn =
+            if sim.rng.random_bool(0.25) { environment_fault(sim, h, times) } else { random_fault(sim, h, times) };
+        enqueue(sim, drawn);
     }
     // Every third seed also has operator requests.
     if sim.setup.mutant.is_none() && sim.setup.seed % 3 == 1 {
         let at = from + sim.millis(0, span.as_millis() as u64);
-        let drawn = orders(sim, at);
-        plan(sim, drawn);
+        let drawn = operator_requests(sim, at);
+        enqueue(sim, drawn);
     }
 }
 
 /// Picks cluster-wide operator requests, regardless of the other faults.
-fn orders(sim: &mut Sim, at: Duration) -> Drawn {
+fn operator_requests(sim: &mut Sim, at: Duration) -> Drawn {
     let hosts = sim.hosts.len();
     let (h, other) = (sim.rng.random_range(0..hosts), sim.rng.random_range(0..hosts));
     let later = at + sim.millis(200, 40_000);
     match sim.rng.random_range(0..6) {
-        0..3 => vec![(at, Fault::Order(h, Will::Pause, 3)), (later, Fault::Order(other, Will::Resume, 3))],
-        3 => vec![(at, Fault::Order(h, Will::Recover, 3))],
+        0..3 => {
+            vec![(at, Fault::Order(h, RequestKind::Pause, 3)), (later, Fault::Order(other, RequestKind::Resume, 3))]
+        }
+        3 => vec![(at, Fault::Order(h, RequestKind::Recover, 3))],
         4 => vec![(at, Fault::GoBack(h))],
-        _ => vec![(at, Fault::Order(h, Will::Pause, 3)), (later, Fault::GoBack(other))],
+        _ => vec![(at, Fault::Order(h, RequestKind::Pause, 3)), (later, Fault::GoBack(other))],
     }
 }
 
 /// Adds faults to the event queue.
-pub fn plan(sim: &mut Sim, drawn: Drawn) {
+pub fn enqueue(sim: &mut Sim, drawn: Drawn) {
     for (when, fault) in drawn {
         sim.queue.after(when, Event::Fault(fault));
     }
 }
 
 /// Picks a random fault of a process, machine, link or the store. It affects host `h`, or all hosts.
-pub(crate) fn draw(sim: &mut Sim, h: usize, times: Span) -> Drawn {
+pub(crate) fn random_fault(sim: &mut Sim, h: usize, times: Span) -> Drawn {
     match sim.rng.random_range(0..4) {
-        0 => processes(sim, h, times),
-        1 => machines(sim, h, times),
-        2 => links(sim, h, times),
-        _ => stores(sim, h, times),
+        0 => process_fault(sim, h, times),
+        1 => machine_fault(sim, h, times),
+        2 => network_fault(sim, h, times),
+        _ => store_fault(sim, h, times),
     }
 }
 
 /// Faults of the cloud and of the data: replaced machines, termination notices, a duplicate network, divergence.
-fn environment(sim: &mut Sim, h: usize, Span { at, short, long }: Span) -> Drawn {
+fn environment_fault(sim: &mut Sim, h: usize, Span { at, short, long }: Span) -> Drawn {
     match sim.rng.random_range(0..12) {
         0 => vec![(at, Fault::Replace(h))],
-        1 => everybody(sim, |n| vec![(at, Fault::Replace(n))]),
+        1 => on_all_hosts(sim, |n| vec![(at, Fault::Replace(n))]),
         2 => vec![(at, Fault::Terminate(h))],
         3 | 4 => crate::termination::notices(sim, at, sim.setup.size),
         5 | 6 => vec![(at, Fault::Rehearse)],
@@ -85,14 +88,14 @@ fn environment(sim: &mut Sim, h: usize, Span { at, short, long }: Span) -> Drawn
     }
 }
 
-fn processes(sim: &mut Sim, h: usize, Span { at, short, long }: Span) -> Drawn {
+fn process_fault(sim: &mut Sim, h: usize, Span { at, short, long }: Span) -> Drawn {
     let second = Duration::from_secs(1);
     match sim.rng.random_range(0..9) {
         0 | 1 => vec![(at, Fault::KillE2d(h)), (short, Fault::StartE2d(h))],
         2 => vec![(at, Fault::KillEtcd(h))],
         3 => (0..10).map(|n| (at + second * n * 2, Fault::KillEtcd(h))).collect(),
         4 => vec![(at, Fault::StopE2d(h)), (short, Fault::StartE2d(h))],
-        5 => everybody(sim, |n| vec![(at, Fault::StopE2d(n)), (short, Fault::StartE2d(n))]),
+        5 => on_all_hosts(sim, |n| vec![(at, Fault::StopE2d(n)), (short, Fault::StartE2d(n))]),
         6 => (0..6)
             .flat_map(|n| [(at + second * n * 4, Fault::KillE2d(h)), (at + second * (n * 4 + 2), Fault::StartE2d(h))])
             .collect(),
@@ -101,7 +104,7 @@ fn processes(sim: &mut Sim, h: usize, Span { at, short, long }: Span) -> Drawn {
     }
 }
 
-fn machines(sim: &mut Sim, h: usize, Span { at, short, long }: Span) -> Drawn {
+fn machine_fault(sim: &mut Sim, h: usize, Span { at, short, long }: Span) -> Drawn {
     let second = Duration::from_secs(1);
     let other = other_than(sim, h);
     match sim.rng.random_range(0..15) {
@@ -109,9 +112,9 @@ fn machines(sim: &mut Sim, h: usize, Span { at, short, long }: Span) -> Drawn {
         2 => vec![(at, Fault::PowerOff(h)), (long, Fault::PowerOn(h))],
         3 | 4 => vec![(at, Fault::Wipe(h))],
         5 => vec![(at, Fault::Wipe(h)), (at, Fault::Wipe(other))],
-        6 => everybody(sim, |n| vec![(at, Fault::Wipe(n))]),
-        7 => everybody(sim, |n| vec![(at, Fault::TearRestore(n)), (at, Fault::Wipe(n))]),
-        8 => everybody(sim, |n| {
+        6 => on_all_hosts(sim, |n| vec![(at, Fault::Wipe(n))]),
+        7 => on_all_hosts(sim, |n| vec![(at, Fault::TearRestore(n)), (at, Fault::Wipe(n))]),
+        8 => on_all_hosts(sim, |n| {
             vec![(at, Fault::PowerOff(n)), (short + second * u32::try_from(n).unwrap_or(0), Fault::PowerOn(n))]
         }),
         9 => vec![(at, Fault::Copy(h)), (at + second * 40, Fault::SetBack(h))],
@@ -128,7 +131,7 @@ fn machines(sim: &mut Sim, h: usize, Span { at, short, long }: Span) -> Drawn {
     }
 }
 
-fn links(sim: &mut Sim, h: usize, Span { at, short, long }: Span) -> Drawn {
+fn network_fault(sim: &mut Sim, h: usize, Span { at, short, long }: Span) -> Drawn {
     let other = other_than(sim, h);
     let others: Vec<usize> = (0..sim.hosts.len()).filter(|n| *n != h).collect();
     match sim.rng.random_range(0..8) {
@@ -145,23 +148,24 @@ fn links(sim: &mut Sim, h: usize, Span { at, short, long }: Span) -> Drawn {
     }
 }
 
-fn stores(sim: &mut Sim, h: usize, Span { at, short, long }: Span) -> Drawn {
-    let treat = |n: usize, access: Access| vec![(at, Fault::Store(n, access)), (long, Fault::Store(n, Access::Open))];
+fn store_fault(sim: &mut Sim, h: usize, Span { at, short, long }: Span) -> Drawn {
+    let with_access =
+        |n: usize, access: Access| vec![(at, Fault::Store(n, access)), (long, Fault::Store(n, Access::Open))];
     match sim.rng.random_range(0..12) {
-        0..3 => everybody(sim, |n| treat(n, Access::Down)),
-        3 => treat(h, Access::Denied),
-        4 => treat(h, Access::Down),
-        5 => treat(h, Access::Slow),
-        6 => everybody(sim, |n| treat(n, Access::Slow)),
+        0..3 => on_all_hosts(sim, |n| with_access(n, Access::Down)),
+        3 => with_access(h, Access::Denied),
+        4 => with_access(h, Access::Down),
+        5 => with_access(h, Access::Slow),
+        6 => on_all_hosts(sim, |n| with_access(n, Access::Slow)),
         7 => vec![(at, Fault::Lossy(h, true)), (long, Fault::Lossy(h, false))],
-        8 => everybody(sim, |n| vec![(at, Fault::Stale(n, true)), (long, Fault::Stale(n, false))]),
+        8 => on_all_hosts(sim, |n| vec![(at, Fault::Stale(n, true)), (long, Fault::Stale(n, false))]),
         9 => vec![(at, Fault::DeleteLineage)],
         10 => vec![(at, Fault::DamageArchives)],
-        _ => everybody(sim, |n| vec![(at, Fault::Hold(n, true)), (short, Fault::Hold(n, false))]),
+        _ => on_all_hosts(sim, |n| vec![(at, Fault::Hold(n, true)), (short, Fault::Hold(n, false))]),
     }
 }
 
-fn everybody(sim: &Sim, faults: impl Fn(usize) -> Drawn) -> Drawn {
+fn on_all_hosts(sim: &Sim, faults: impl Fn(usize) -> Drawn) -> Drawn {
     (0..sim.hosts.len()).flat_map(faults).collect()
 }
 

@@ -3,17 +3,17 @@
 //! Each has a fixed setup and sequence, with timing that varies by seed. All must pass without a mutant.
 
 use super::Fault;
-use super::schedule::{Drawn, plan, schedule};
+use super::schedule::{Drawn, enqueue, schedule};
 use crate::setup::Setup;
 use crate::sim::Sim;
 use crate::store::Access;
-use e2d_core::operator::Will;
+use e2d_core::operator::RequestKind;
 use rand::RngExt;
 use std::time::Duration;
 
 /// A fault scenario. The variant names are the values of `--story`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Story {
+pub enum Scenario {
     /// A random fault schedule.
     Any,
     /// No faults, except those that the caller injects.
@@ -71,41 +71,41 @@ pub enum Story {
 }
 
 /// Every scenario except `Nothing`.
-pub const ALL: [Story; 25] = [
-    Story::Any,
-    Story::AllLost,
-    Story::PartedRestore,
-    Story::LostInTheDark,
-    Story::PartedBirth,
-    Story::PartedVows,
-    Story::PartedSpares,
-    Story::LaggingRecord,
-    Story::Straggler,
-    Story::Endings,
-    Story::Outlived,
-    Story::Unseen,
-    Story::Replacements,
-    Story::Gone,
-    Story::TwoHalves,
-    Story::Outages,
-    Story::Imported,
-    Story::Ec2,
-    Story::Divergence,
-    Story::Upgrade,
-    Story::Resize,
-    Story::Survivor,
-    Story::Rehearsal,
-    Story::Terminations,
-    Story::OldImage,
+pub const ALL: [Scenario; 25] = [
+    Scenario::Any,
+    Scenario::AllLost,
+    Scenario::PartedRestore,
+    Scenario::LostInTheDark,
+    Scenario::PartedBirth,
+    Scenario::PartedVows,
+    Scenario::PartedSpares,
+    Scenario::LaggingRecord,
+    Scenario::Straggler,
+    Scenario::Endings,
+    Scenario::Outlived,
+    Scenario::Unseen,
+    Scenario::Replacements,
+    Scenario::Gone,
+    Scenario::TwoHalves,
+    Scenario::Outages,
+    Scenario::Imported,
+    Scenario::Ec2,
+    Scenario::Divergence,
+    Scenario::Upgrade,
+    Scenario::Resize,
+    Scenario::Survivor,
+    Scenario::Rehearsal,
+    Scenario::Terminations,
+    Scenario::OldImage,
 ];
 
-impl Story {
+impl Scenario {
     /// Adjusts a setup to this scenario's requirements.
     #[must_use]
-    pub fn stage(self, setup: Setup) -> Setup {
-        use crate::setup::{Begin, Sharing};
-        let setup = Setup { story: self, ..setup };
-        let plain = Setup { begin: Begin::Empty, sharing: Sharing::One, has_store: true, ..setup };
+    pub fn configure(self, setup: Setup) -> Setup {
+        use crate::setup::{InitialData, StoreSharing};
+        let setup = Setup { scenario: self, ..setup };
+        let plain = Setup { initial_data: InitialData::Empty, sharing: StoreSharing::Shared, has_store: true, ..setup };
         match self {
             Self::Any | Self::Nothing => setup,
             Self::AllLost
@@ -117,7 +117,7 @@ impl Story {
             | Self::Rehearsal => plain,
             Self::Ec2 => Setup { size: 3, hosts: 6, replace_after: Duration::from_mins(5), ..plain },
             Self::Divergence => Setup { size: setup.size.max(3), hosts: setup.hosts.max(3), ..plain },
-            Self::Resize => crate::resize::stage(plain),
+            Self::Resize => crate::resize::configure(plain),
             Self::TwoHalves => Setup { size: 3, hosts: 6, ..plain },
             Self::PartedVows => Setup { size: 3, hosts: 5, has_store: false, ..plain },
             Self::PartedRestore | Self::PartedSpares | Self::LaggingRecord | Self::Unseen => {
@@ -128,18 +128,18 @@ impl Story {
             Self::Outlived | Self::Survivor => Setup { size: 3, hosts: 3, ..plain },
             Self::Straggler | Self::Gone => Setup { size: 3, hosts: 4, ..plain },
             Self::Replacements => Setup { size: setup.size.max(3), hosts: setup.hosts.max(4), ..plain },
-            Self::Imported => Setup { begin: Begin::Import, ..plain },
+            Self::Imported => Setup { initial_data: InitialData::Import, ..plain },
         }
     }
 
     /// Returns whether the spares boot only after bootstrap, so that the first hosts are known to be the members.
     #[must_use]
-    pub fn holds_spares_back(self) -> bool {
+    pub fn delays_spares(self) -> bool {
         !matches!(self, Self::Any | Self::Nothing | Self::PartedBirth | Self::PartedVows | Self::TwoHalves)
     }
 
     /// Schedules this scenario's faults, and returns the length of the safety phase.
-    pub fn tell(self, sim: &mut Sim) -> Duration {
+    pub fn schedule_faults(self, sim: &mut Sim) -> Duration {
         let drawn = match self {
             Self::Any => {
                 let from = Duration::from_secs(sim.rng.random_range(0..25));
@@ -148,34 +148,34 @@ impl Story {
                 return from + span + Duration::from_mins(1);
             }
             Self::Nothing => vec![],
-            Self::AllLost => all_lost(sim),
-            Self::PartedRestore => parted_restore(sim),
-            Self::LostInTheDark => lost_in_the_dark(sim),
-            Self::PartedBirth => parted_birth(sim),
-            Self::PartedVows => parted_vows(sim),
-            Self::PartedSpares => parted_spares(sim),
-            Self::LaggingRecord => lagging_record(sim),
+            Self::AllLost => all_disks_lost(sim),
+            Self::PartedRestore => partitioned_restore(sim),
+            Self::LostInTheDark => disks_lost_with_unusable_store(sim),
+            Self::PartedBirth => partitioned_bootstrap(sim),
+            Self::PartedVows => partitioned_bootstrap_vote(sim),
+            Self::PartedSpares => partitioned_spares(sim),
+            Self::LaggingRecord => outdated_member_list(sim),
             Self::Straggler => straggler(sim),
-            Self::Endings => endings(sim),
-            Self::Outlived => outlived(sim),
-            Self::Unseen => unseen(sim),
+            Self::Endings => operator_requests(sim),
+            Self::Outlived => disks_lost_after_resume(sim),
+            Self::Unseen => resume_without_members(sim),
             Self::Replacements => replacements(sim),
-            Self::Gone => gone(sim),
+            Self::Gone => member_lost(sim),
             Self::TwoHalves => two_halves(sim),
             Self::Outages => outages(sim),
             Self::Imported => imported(sim),
             Self::Resize => crate::resize::faults(sim),
             Self::Upgrade => crate::upgrade::faults(sim),
-            Self::Survivor => vec![(about(sim, 35), Fault::StrandLeader(sim.millis(4_000, 9_000)))],
+            Self::Survivor => vec![(jittered(sim, 35), Fault::StrandLeader(sim.millis(4_000, 9_000)))],
             Self::Rehearsal => crate::rehearsal::faults(sim),
             Self::Terminations => {
-                let at = about(sim, 35);
+                let at = jittered(sim, 35);
                 let mut drawn = crate::termination::notices(sim, at, sim.setup.size - 1);
                 if !sim.setup.seed.is_multiple_of(4) {
                     let at = at.saturating_sub(Duration::from_secs(20)) + sim.millis(0, 25_000);
                     let (short, long) = (at + sim.millis(500, 30_000), at + sim.millis(5_000, 60_000));
                     let h = sim.rng.random_range(0..sim.setup.size);
-                    drawn.extend(super::schedule::draw(sim, h, super::schedule::Span { at, short, long }));
+                    drawn.extend(super::schedule::random_fault(sim, h, super::schedule::Span { at, short, long }));
                 }
                 drawn
             }
@@ -184,33 +184,33 @@ impl Story {
             Self::Divergence => crate::divergence::faults(sim),
         };
         let last = drawn.iter().map(|(when, _)| *when).max().unwrap_or_default();
-        plan(sim, drawn);
+        enqueue(sim, drawn);
         last + Duration::from_secs(30)
     }
 }
 
 /// Returns `seconds` plus up to 4 s of jitter.
-fn about(sim: &mut Sim, seconds: u64) -> Duration {
+fn jittered(sim: &mut Sim, seconds: u64) -> Duration {
     Duration::from_secs(seconds) + sim.millis(0, 4_000)
 }
 
-fn some_host(sim: &mut Sim) -> usize {
+fn random_host(sim: &mut Sim) -> usize {
     sim.rng.random_range(0..sim.setup.size)
 }
 
-pub(crate) fn part(at: Duration, left: &[usize], right: &[usize]) -> Drawn {
+pub(crate) fn partition(at: Duration, left: &[usize], right: &[usize]) -> Drawn {
     let both = |(a, b): (usize, usize)| [(at, Fault::Cut(a, b)), (at, Fault::Cut(b, a))];
     left.iter().flat_map(|a| right.iter().map(move |b| (*a, *b))).flat_map(both).collect()
 }
 
-fn treat(at: Duration, hosts: impl IntoIterator<Item = usize>, access: Access) -> Drawn {
+fn set_store_access(at: Duration, hosts: impl IntoIterator<Item = usize>, access: Access) -> Drawn {
     hosts.into_iter().map(|h| (at, Fault::Store(h, access))).collect()
 }
 
-fn all_lost(sim: &mut Sim) -> Drawn {
+fn all_disks_lost(sim: &mut Sim) -> Drawn {
     let mut drawn = Drawn::new();
     for round in 0..2 {
-        let at = about(sim, 30 + 60 * round);
+        let at = jittered(sim, 30 + 60 * round);
         let hosts = 0..sim.hosts.len();
         drawn.extend(hosts.clone().map(|h| (at, Fault::Wipe(h))));
         for h in hosts {
@@ -232,10 +232,10 @@ fn all_lost(sim: &mut Sim) -> Drawn {
 }
 
 fn old_image(sim: &mut Sim) -> Drawn {
-    let (at, back) = (about(sim, 20), about(sim, 110));
+    let (at, back) = (jittered(sim, 20), jittered(sim, 110));
     vec![
         (at, Fault::Copy(0)),
-        (about(sim, 26), Fault::Wipe(0)),
+        (jittered(sim, 26), Fault::Wipe(0)),
         (back, Fault::Store(0, Access::Down)),
         (back, Fault::SetBack(0)),
         (back + sim.millis(1_000, 20_000), Fault::Store(0, Access::Open)),
@@ -244,7 +244,7 @@ fn old_image(sim: &mut Sim) -> Drawn {
 }
 
 fn imported(sim: &mut Sim) -> Drawn {
-    let mut drawn = all_lost(sim);
+    let mut drawn = all_disks_lost(sim);
     for h in 0..sim.hosts.len() {
         let (from, to) = (sim.millis(1_000, 8_000), sim.millis(9_000, 20_000));
         drawn.extend(match sim.rng.random_range(0..4) {
@@ -257,8 +257,8 @@ fn imported(sim: &mut Sim) -> Drawn {
     drawn
 }
 
-fn parted_restore(sim: &mut Sim) -> Drawn {
-    let at = about(sim, 30);
+fn partitioned_restore(sim: &mut Sim) -> Drawn {
+    let at = jittered(sim, 30);
     let cut = at + sim.millis(500, 8_000);
     let mut left: Vec<usize> = (0..5).collect();
     for n in (1..5).rev() {
@@ -266,36 +266,36 @@ fn parted_restore(sim: &mut Sim) -> Drawn {
     }
     let right = left.split_off(2);
     let mut drawn: Drawn = (0..5).map(|h| (at, Fault::Wipe(h))).collect();
-    drawn.extend(part(cut, &left, &right));
-    drawn.extend(treat(cut, left.clone(), Access::Denied));
+    drawn.extend(partition(cut, &left, &right));
+    drawn.extend(set_store_access(cut, left.clone(), Access::Denied));
     let end = cut + Duration::from_mins(1);
-    drawn.extend(treat(end, left, Access::Open));
+    drawn.extend(set_store_access(end, left, Access::Open));
     drawn.push((end, Fault::Heal));
     drawn
 }
 
-fn lost_in_the_dark(sim: &mut Sim) -> Drawn {
-    let (at, hosts) = (about(sim, 30), 0..sim.hosts.len());
+fn disks_lost_with_unusable_store(sim: &mut Sim) -> Drawn {
+    let (at, hosts) = (jittered(sim, 30), 0..sim.hosts.len());
     let mut drawn: Drawn = hosts.clone().map(|h| (at, Fault::Wipe(h))).collect();
     if sim.rng.random_bool(0.5) {
         drawn.push((at, Fault::DamageArchives));
     } else {
         let access = if sim.rng.random_bool(0.5) { Access::Down } else { Access::Denied };
-        drawn.extend(treat(at, hosts.clone(), access));
-        drawn.extend(treat(at + Duration::from_secs(40), hosts, Access::Open));
+        drawn.extend(set_store_access(at, hosts.clone(), access));
+        drawn.extend(set_store_access(at + Duration::from_secs(40), hosts, Access::Open));
     }
     drawn
 }
 
-fn parted_birth(sim: &mut Sim) -> Drawn {
+fn partitioned_bootstrap(sim: &mut Sim) -> Drawn {
     let mut drawn = Drawn::new();
     let mut at = Duration::ZERO;
     for _ in 0..20 {
         at += sim.millis(500, 3_000);
-        let h = some_host(sim);
+        let h = random_host(sim);
         let others: Vec<usize> = (0..sim.hosts.len()).filter(|other| *other != h).collect();
         match sim.rng.random_range(0..4) {
-            0 => drawn.extend(part(at, &[h], &others)),
+            0 => drawn.extend(partition(at, &[h], &others)),
             1 => drawn.push((at, Fault::Heal)),
             2 => drawn.push((at, Fault::Lossy(h, true))),
             _ => {
@@ -307,7 +307,7 @@ fn parted_birth(sim: &mut Sim) -> Drawn {
     drawn
 }
 
-fn parted_vows(sim: &mut Sim) -> Drawn {
+fn partitioned_bootstrap_vote(sim: &mut Sim) -> Drawn {
     let mut drawn = Drawn::new();
     let mut at = Duration::from_secs(1);
     for _ in 0..60 {
@@ -331,17 +331,17 @@ fn parted_vows(sim: &mut Sim) -> Drawn {
 }
 
 fn two_halves(sim: &mut Sim) -> Drawn {
-    let mut drawn = part(Duration::ZERO, &[0, 1, 2], &[3, 4, 5]);
-    drawn.extend(treat(sim.millis(0, 3_000), 0..6, Access::Slow));
-    let end = about(sim, 40);
-    drawn.extend(treat(end, 0..6, Access::Open));
+    let mut drawn = partition(Duration::ZERO, &[0, 1, 2], &[3, 4, 5]);
+    drawn.extend(set_store_access(sim.millis(0, 3_000), 0..6, Access::Slow));
+    let end = jittered(sim, 40);
+    drawn.extend(set_store_access(end, 0..6, Access::Open));
     drawn.push((end, Fault::Heal));
     drawn
 }
 
 fn outages(sim: &mut Sim) -> Drawn {
     let mut drawn = Drawn::new();
-    let mut at = about(sim, 25);
+    let mut at = jittered(sim, 25);
     for _ in 0..3 {
         let services = sim.rng.random_bool(0.5);
         for h in 0..sim.hosts.len() {
@@ -357,36 +357,36 @@ fn outages(sim: &mut Sim) -> Drawn {
     drawn
 }
 
-fn parted_spares(sim: &mut Sim) -> Drawn {
-    let (at, end) = (about(sim, 30), about(sim, 90));
-    let mut drawn = part(at, &[3, 4], &[0, 1, 2]);
+fn partitioned_spares(sim: &mut Sim) -> Drawn {
+    let (at, end) = (jittered(sim, 30), jittered(sim, 90));
+    let mut drawn = partition(at, &[3, 4], &[0, 1, 2]);
     drawn.push((end, Fault::Heal));
     drawn
 }
 
-fn lagging_record(sim: &mut Sim) -> Drawn {
-    let dark = about(sim, 28);
-    let mut drawn = treat(dark, 0..5, Access::Down);
-    drawn.push((about(sim, 34), Fault::PowerOff(0)));
-    drawn.push((about(sim, 72), Fault::PowerOff(1)));
-    let at = about(sim, 112);
-    drawn.extend(part(at, &[0, 1, 2], &[3, 4]));
+fn outdated_member_list(sim: &mut Sim) -> Drawn {
+    let outage_at = jittered(sim, 28);
+    let mut drawn = set_store_access(outage_at, 0..5, Access::Down);
+    drawn.push((jittered(sim, 34), Fault::PowerOff(0)));
+    drawn.push((jittered(sim, 72), Fault::PowerOff(1)));
+    let at = jittered(sim, 112);
+    drawn.extend(partition(at, &[0, 1, 2], &[3, 4]));
     drawn.extend((0..3).map(|h| (at, Fault::Wipe(h))));
-    drawn.extend(treat(at, 0..3, Access::Open));
+    drawn.extend(set_store_access(at, 0..3, Access::Open));
     let end = at + Duration::from_secs(50);
-    drawn.extend(treat(end, 3..5, Access::Open));
+    drawn.extend(set_store_access(end, 3..5, Access::Open));
     drawn.push((end, Fault::Heal));
     drawn
 }
 
 fn straggler(sim: &mut Sim) -> Drawn {
-    let mut drawn = vec![(about(sim, 15), Fault::PowerOff(0)), (about(sim, 60), Fault::PowerOn(0))];
-    let cut = about(sim, 66);
-    drawn.extend(part(cut, &[3], &[0, 1, 2]));
+    let mut drawn = vec![(jittered(sim, 15), Fault::PowerOff(0)), (jittered(sim, 60), Fault::PowerOn(0))];
+    let cut = jittered(sim, 66);
+    drawn.extend(partition(cut, &[3], &[0, 1, 2]));
     drawn.push((cut, Fault::Store(3, Access::Slow)));
     let without_e2d = sim.rng.random_bool(0.5);
     drawn.extend(without_e2d.then_some((cut, Fault::KillE2d(3))));
-    let at = about(sim, 112);
+    let at = jittered(sim, 112);
     drawn.extend((0..3).map(|h| (at, Fault::Wipe(h))));
     let end = at + Duration::from_secs(40);
     drawn.extend([(end, Fault::Heal), (end, Fault::Store(3, Access::Open))]);
@@ -394,45 +394,45 @@ fn straggler(sim: &mut Sim) -> Drawn {
     drawn
 }
 
-fn unseen(sim: &mut Sim) -> Drawn {
-    let at = about(sim, 35);
+fn resume_without_members(sim: &mut Sim) -> Drawn {
+    let at = jittered(sim, 35);
     let cut = at + sim.millis(9_000, 14_000);
-    let mut drawn = vec![(at, Fault::Order(0, Will::Pause, 1)), (cut, Fault::Order(3, Will::Resume, 5))];
-    drawn.extend(part(cut, &[0, 1, 2], &[3, 4]));
-    drawn.extend(treat(cut, 0..3, Access::Down));
+    let mut drawn = vec![(at, Fault::Order(0, RequestKind::Pause, 1)), (cut, Fault::Order(3, RequestKind::Resume, 5))];
+    drawn.extend(partition(cut, &[0, 1, 2], &[3, 4]));
+    drawn.extend(set_store_access(cut, 0..3, Access::Down));
     let end = cut + Duration::from_secs(40);
-    drawn.extend(treat(end, 0..3, Access::Open));
+    drawn.extend(set_store_access(end, 0..3, Access::Open));
     drawn.push((end, Fault::Heal));
     drawn
 }
 
-fn endings(sim: &mut Sim) -> Drawn {
+fn operator_requests(sim: &mut Sim) -> Drawn {
     let mut drawn = Drawn::new();
-    let mut at = about(sim, 20);
+    let mut at = jittered(sim, 20);
     for _ in 0..3 {
-        let (h, other) = (some_host(sim), some_host(sim));
+        let (h, other) = (random_host(sim), random_host(sim));
         let soon = at + sim.millis(100, 15_000);
         let later = soon + sim.millis(5_000, 25_000);
         match sim.rng.random_range(0..10) {
             // One member is partitioned from all others and lags behind, but still reaches the store.
             8 | 9 => {
                 let others: Vec<usize> = (0..sim.hosts.len()).filter(|n| *n != h).collect();
-                drawn.extend(part(at.saturating_sub(Duration::from_secs(14)), &[h], &others));
-                drawn.extend(others.first().map(|other| (at, Fault::Order(*other, Will::Pause, 2))));
-                drawn.extend([(later, Fault::Heal), (later, Fault::Order(other, Will::Resume, 2))]);
+                drawn.extend(partition(at.saturating_sub(Duration::from_secs(14)), &[h], &others));
+                drawn.extend(others.first().map(|other| (at, Fault::Order(*other, RequestKind::Pause, 2))));
+                drawn.extend([(later, Fault::Heal), (later, Fault::Order(other, RequestKind::Resume, 2))]);
             }
             0..4 => {
-                drawn.push((at, Fault::Order(h, Will::Pause, 1)));
-                drawn.extend(meanwhile(sim, soon, later));
-                drawn.push((later, Fault::Order(other, Will::Resume, 2)));
+                drawn.push((at, Fault::Order(h, RequestKind::Pause, 1)));
+                drawn.extend(fault_during_request(sim, soon, later));
+                drawn.push((later, Fault::Order(other, RequestKind::Resume, 2)));
             }
             4 | 5 => {
                 drawn.extend((0..sim.setup.size).filter(|lost| *lost != h).map(|lost| (at, Fault::Wipe(lost))));
-                drawn.push((soon, Fault::Order(h, Will::Recover, 2)));
+                drawn.push((soon, Fault::Order(h, RequestKind::Recover, 2)));
             }
             _ => {
                 drawn.push((at, Fault::GoBack(h)));
-                drawn.extend(meanwhile(sim, soon, later));
+                drawn.extend(fault_during_request(sim, soon, later));
             }
         }
         at = later + sim.millis(15_000, 30_000);
@@ -440,26 +440,26 @@ fn endings(sim: &mut Sim) -> Drawn {
     drawn
 }
 
-fn outlived(sim: &mut Sim) -> Drawn {
+fn disks_lost_after_resume(sim: &mut Sim) -> Drawn {
     let mut drawn = Drawn::new();
-    let mut at = about(sim, 20);
+    let mut at = jittered(sim, 20);
     for _ in 0..4 {
-        let (goes_on, ends) = (at + sim.millis(8_000, 12_000), at + sim.millis(20_000, 26_000));
+        let (resume_at, wipe_at) = (at + sim.millis(8_000, 12_000), at + sim.millis(20_000, 26_000));
         drawn.extend([
             (at, Fault::DeafLeader),
-            (at + sim.millis(0, 600), Fault::Order(some_host(sim), Will::Pause, 2)),
+            (at + sim.millis(0, 600), Fault::Order(random_host(sim), RequestKind::Pause, 2)),
             (at + sim.millis(2_000, 4_000), Fault::Heal),
-            (goes_on, Fault::Order(some_host(sim), Will::Resume, 2)),
+            (resume_at, Fault::Order(random_host(sim), RequestKind::Resume, 2)),
         ]);
-        drawn.extend((0..3).map(|n| (ends, Fault::Wipe(n))));
-        at = ends + sim.millis(20_000, 25_000);
+        drawn.extend((0..3).map(|n| (wipe_at, Fault::Wipe(n))));
+        at = wipe_at + sim.millis(20_000, 25_000);
     }
     drawn
 }
 
 /// Picks a fault that lasts from `from` to `to`, while the cluster is pausing, paused or restoring.
-fn meanwhile(sim: &mut Sim, from: Duration, to: Duration) -> Drawn {
-    let (h, hosts) = (some_host(sim), 0..sim.hosts.len());
+fn fault_during_request(sim: &mut Sim, from: Duration, to: Duration) -> Drawn {
+    let (h, hosts) = (random_host(sim), 0..sim.hosts.len());
     match sim.rng.random_range(0..8) {
         0 => hosts.flat_map(|n| [(from, Fault::PowerOff(n)), (to, Fault::PowerOn(n))]).collect(),
         1 => hosts.map(|n| (from, Fault::Wipe(n))).collect(),
@@ -468,24 +468,27 @@ fn meanwhile(sim: &mut Sim, from: Duration, to: Duration) -> Drawn {
         4 => vec![(from, Fault::KillE2d(h)), (to, Fault::StartE2d(h))],
         5 => {
             let others: Vec<usize> = hosts.filter(|n| *n != h).collect();
-            let mut drawn = part(from, &[h], &others);
+            let mut drawn = partition(from, &[h], &others);
             drawn.push((to, Fault::Heal));
             drawn
         }
-        6 => treat(from, hosts.clone(), Access::Down).into_iter().chain(treat(to, hosts, Access::Open)).collect(),
+        6 => set_store_access(from, hosts.clone(), Access::Down)
+            .into_iter()
+            .chain(set_store_access(to, hosts, Access::Open))
+            .collect(),
         _ => vec![],
     }
 }
 
 fn replacements(sim: &mut Sim) -> Drawn {
     let mut drawn = Drawn::new();
-    let mut at = about(sim, 15);
+    let mut at = jittered(sim, 15);
     for _ in 0..3 {
-        let h = some_host(sim);
+        let h = random_host(sim);
         let end = at + sim.millis(15_000, 45_000);
         let others: Vec<usize> = (0..sim.hosts.len()).filter(|other| *other != h).collect();
         match sim.rng.random_range(0..7) {
-            0 => drawn.extend(part(at, &[h], &others)),
+            0 => drawn.extend(partition(at, &[h], &others)),
             1 => drawn.push((at, Fault::BlockGossip(h))),
             2 => drawn.push((at, Fault::BlockRaft(h))),
             3 => drawn.push((at, Fault::Wipe(h))),
@@ -499,18 +502,21 @@ fn replacements(sim: &mut Sim) -> Drawn {
     drawn
 }
 
-fn gone(sim: &mut Sim) -> Drawn {
-    let h = some_host(sim);
+fn member_lost(sim: &mut Sim) -> Drawn {
+    let h = random_host(sim);
     let others: Vec<usize> = (0..3).filter(|other| *other != h).collect();
-    let at = about(sim, 20);
+    let at = jittered(sim, 20);
     let mut drawn = vec![(at, Fault::Gone(h))];
     for n in 1..=8 {
         let flap = at + Duration::from_secs(n * 6);
         drawn.extend([(flap, Fault::BlockGossip(3)), (flap + Duration::from_secs(4), Fault::Heal)]);
     }
-    let dark = at + sim.millis(2_000, 30_000);
+    let outage_at = at + sim.millis(2_000, 30_000);
     for other in others {
-        drawn.extend([(dark, Fault::PowerOff(other)), (dark + sim.millis(1_000, 5_000), Fault::PowerOn(other))]);
+        drawn.extend([
+            (outage_at, Fault::PowerOff(other)),
+            (outage_at + sim.millis(1_000, 5_000), Fault::PowerOn(other)),
+        ]);
     }
     drawn
 }

@@ -1,9 +1,9 @@
 //! S6, S13: every diverged member is replaced, and no healthy member loses its data.
 //!
-//! The second part applies only to [`Story::Divergence`], in which no other fault justifies a quarantine. Not checked:
+//! The second part applies only to [`Scenario::Divergence`], in which no other fault justifies a quarantine. Not checked:
 //! reads and snapshots served by a diverged member before it is detected.
 
-use crate::faults::stories::Story;
+use crate::faults::stories::Scenario;
 use crate::raft::{Disk, Write};
 use crate::sim::Sim;
 use e2d_core::quorum;
@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 
 /// Checks that only diverged data is in quarantine.
 pub fn check(sim: &mut Sim) {
-    if sim.setup.story != Story::Divergence {
+    if sim.setup.scenario != Scenario::Divergence {
         return;
     }
     let mut quarantined = sim.hosts.iter().flat_map(|host| &host.volume.quarantine).map(|disk| disk.member);
@@ -24,7 +24,8 @@ pub fn check(sim: &mut Sim) {
 #[must_use]
 pub fn is_healed(sim: &Sim) -> bool {
     let mut disks = sim.hosts.iter().filter(|host| !host.gone).filter_map(|host| host.volume.data.as_ref());
-    disks.all(|disk| !sim.ledger.diverged.contains(&disk.member)) && (!sim.setup.hashes() || histories(sim).len() <= 1)
+    disks.all(|disk| !sim.ledger.diverged.contains(&disk.member))
+        && (!sim.setup.compares_hashes() || histories(sim).len() <= 1)
 }
 
 /// Returns whether the serving voters' data differs and no majority agrees, so that only an operator can choose.

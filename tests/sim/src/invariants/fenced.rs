@@ -14,14 +14,14 @@ use std::time::Duration;
 
 /// The time allowed for fencing: a settled member's poll interval, plus a slow poll that was in flight, plus stopping
 /// etcd.
-const FENCED_WITHIN: Duration = Duration::from_secs(45);
+const FENCING_TIMEOUT: Duration = Duration::from_secs(45);
 
 /// Returns whether a host runs a sole voter's disk image of a superseded epoch. It has no peer to ask, and starts
 /// without the store (S17), so S1 and S9 exempt it. [`check`] bounds how long it runs.
 #[must_use]
 pub fn is_old_image(sim: &Sim, h: usize) -> bool {
     let volume = &sim.hosts[h].volume;
-    let is_alone = volume.set_back && volume.data.as_ref().is_some_and(|disk| disk.applied.voters().len() == 1);
+    let is_alone = volume.rolled_back && volume.data.as_ref().is_some_and(|disk| disk.applied.voters().len() == 1);
     let is_superseded = |epoch| sim.ledger.live.keys().next_back().is_some_and(|newest| *newest > epoch);
     is_alone && volume.state.place.is_some_and(|place| is_superseded(place.epoch))
 }
@@ -38,16 +38,17 @@ pub fn check(sim: &mut Sim) {
             .zip(sim.store(h).lineage())
             .is_some_and(|(place, stored)| stored.lineage == place.lineage && stored.epoch > place.epoch);
         let can_know = host.process.is_some() && host.access == Access::Open;
-        let since = (host.speaks().is_some() && is_superseded && can_know).then(|| host.unfenced_since.unwrap_or(now));
+        let since =
+            (host.running_member().is_some() && is_superseded && can_know).then(|| host.unfenced_since.unwrap_or(now));
         sim.hosts[h].unfenced_since = since;
-        if since.is_some_and(|since| now.since(since) > FENCED_WITHIN) {
+        if since.is_some_and(|since| now.since(since) > FENCING_TIMEOUT) {
             sim.breach("S16", &format!("host{h} keeps running in a superseded epoch, although the store responds"));
         }
     }
 }
 
 /// Checks that a member which was fenced with quorum discards its newer writes only at an operator's request.
-pub fn begins(sim: &mut Sim, h: usize, action: &Action) {
+pub fn on_action_start(sim: &mut Sim, h: usize, action: &Action) {
     let volume = &sim.hosts[h].volume;
     let is_member = volume.state.phase == Phase::Member && !volume.damaged;
     match action {
@@ -74,7 +75,7 @@ pub(super) fn is_requested(state: &e2d_core::memory::State) -> bool {
 }
 
 /// Checks that a snapshot which is stored under an epoch comes from that epoch's cluster.
-pub fn archives(sim: &mut Sim, h: usize, epoch: Epoch) {
+pub fn on_snapshot(sim: &mut Sim, h: usize, epoch: Epoch) {
     let cluster = sim.hosts[h].volume.data.as_ref().map(|disk| disk.cluster);
     if sim.ledger.live.get(&epoch).is_some_and(|live| Some(*live) != cluster) {
         sim.breach("S16", &format!("host{h} writes another cluster's snapshot into epoch {epoch}"));
@@ -82,21 +83,21 @@ pub fn archives(sim: &mut Sim, h: usize, epoch: Epoch) {
 }
 
 /// Checks that a starting etcd does not share its cluster ID with a running member of another cluster.
-pub fn starts(sim: &mut Sim, h: usize) {
+pub fn on_etcd_start(sim: &mut Sim, h: usize) {
     let Some(disk) = &sim.hosts[h].volume.data else { return };
-    let (wire, cluster) = (disk.wire, disk.cluster);
-    let mixes = (0..sim.hosts.len()).filter(|other| *other != h).find(|other| {
+    let (wire, cluster) = (disk.wire_id, disk.cluster);
+    let colliding = (0..sim.hosts.len()).filter(|other| *other != h).find(|other| {
         let host = &sim.hosts[*other];
         let theirs = host.volume.data.as_ref().filter(|_| host.etcd.is_some());
-        theirs.is_some_and(|theirs| theirs.wire == wire && theirs.cluster != cluster)
+        theirs.is_some_and(|theirs| theirs.wire_id == wire && theirs.cluster != cluster)
     });
-    if let Some(other) = mixes {
+    if let Some(other) = colliding {
         sim.breach("S16", &format!("host{h} and host{other} share a cluster ID across epochs"));
     }
 }
 
 /// Checks that the lineage object never reverts to an older epoch.
-pub fn written(sim: &mut Sim, lineage: &Lineage) {
+pub fn on_lineage_write(sim: &mut Sim, lineage: &Lineage) {
     let newest = sim.ledger.live.keys().next_back().copied();
     if newest.is_some_and(|newest| newest > lineage.epoch) {
         sim.breach("S16", &format!("epoch {} was written after epoch {newest:?} was live", lineage.epoch));

@@ -6,11 +6,11 @@
 use crate::sim::Sim;
 use e2d_core::action::Action;
 
-pub fn begins(sim: &mut Sim, h: usize, action: &Action) {
+pub fn on_action_start(sim: &mut Sim, h: usize, action: &Action) {
     let host = &sim.hosts[h];
     let lineage = host.process.as_ref().and_then(|process| process.world.lineage());
-    let is_ordered = lineage.and_then(|lineage| lineage.ending.as_ref()).is_some_and(|ending| !ending.automatic);
-    if host.held && action.is_held() && !is_ordered {
+    let is_requested = lineage.and_then(|lineage| lineage.ending.as_ref()).is_some_and(|ending| !ending.automatic);
+    if host.held && action.is_blocked_by_hold() && !is_requested {
         sim.breach("hold", &format!("host{h} starts an action during a hold: {action}"));
     }
 }

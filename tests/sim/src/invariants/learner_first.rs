@@ -7,27 +7,27 @@ use crate::raft::Op;
 use crate::sim::Sim;
 
 /// How many log entries a learner may lag behind the leader when it is promoted.
-const BEHIND: usize = 500;
+const MAX_LAG: usize = 500;
 
 /// The lag in entries that is always allowed, even if it exceeds 10 % of a short log. It covers writes that arrive
 /// while the learner's progress is reported.
-const MOMENT: usize = 10;
+const MIN_ALLOWED_LAG: usize = 10;
 
 /// Checks that a learner has caught up when its promotion is proposed.
-pub fn proposed(sim: &mut Sim, leader: usize, op: &Op) {
+pub fn on_proposal(sim: &mut Sim, leader: usize, op: &Op) {
     let Op::Promote(member) = op else { return };
     let applied = |h: usize| sim.hosts[h].volume.data.as_ref().map_or(0, |disk| disk.applied.index);
-    let speaks = (0..sim.hosts.len()).filter(|h| sim.hosts[*h].speaks() == Some(*member)).map(applied).max();
+    let running = (0..sim.hosts.len()).filter(|h| sim.hosts[*h].running_member() == Some(*member)).map(applied).max();
     // A learner's last known index counts for 5 s after it was last heard, because no node can know yet that it is
     // down.
     let presence = sim.ledger.presence.get(member);
     let lately = presence.is_some_and(|presence| sim.queue.now().since(presence.heard).as_secs() < 5);
-    let last = sim.ledger.speakers.get(member).filter(|_| lately).map(|(_, applied)| *applied);
-    let learner = speaks.max(last);
-    let leads = applied(leader);
-    let near = (leads * 9 / 10).min(leads.saturating_sub(MOMENT));
-    if learner.is_none_or(|index| index < near || index + BEHIND < leads) {
-        let why = format!("member {member} is promoted with {learner:?} of {leads} entries applied");
+    let last = sim.ledger.last_run.get(member).filter(|_| lately).map(|(_, applied)| *applied);
+    let learner = running.max(last);
+    let leader_index = applied(leader);
+    let near = (leader_index * 9 / 10).min(leader_index.saturating_sub(MIN_ALLOWED_LAG));
+    if learner.is_none_or(|index| index < near || index + MAX_LAG < leader_index) {
+        let why = format!("member {member} is promoted with {learner:?} of {leader_index} entries applied");
         sim.breach("S10", &why);
     }
 }
@@ -37,8 +37,8 @@ pub fn check(sim: &mut Sim) {
     let mut broken = None;
     for host in &sim.hosts {
         let Some(disk) = host.volume.data.as_ref().filter(|_| host.etcd.is_some()) else { continue };
-        let mut seats = disk.applied.seats.iter();
-        let early = seats.find(|(id, seat)| seat.voter && seat.name.is_empty() && !disk.base.seats.contains_key(id));
+        let mut seats = disk.applied.members.iter();
+        let early = seats.find(|(id, seat)| seat.voter && seat.name.is_empty() && !disk.base.members.contains_key(id));
         broken = broken.or(early.map(|(id, _)| *id));
     }
     if let Some(member) = broken {

@@ -28,9 +28,9 @@ pub fn check(sim: &mut Sim) {
 
 /// Checks a write of the lineage object. A new epoch may be claimed or go live only if no older cluster still has a
 /// quorum of intact disks.
-pub fn written(sim: &mut Sim, lineage: &Lineage) {
+pub fn on_lineage_write(sim: &mut Sim, lineage: &Lineage) {
     if lineage.state == LineageState::Paused {
-        keeps_everything(sim, lineage);
+        check_final_snapshot(sim, lineage);
     }
     let claimed = lineage.state == LineageState::Forming;
     let live = sim.ledger.live.get(&lineage.epoch) == Some(&lineage.cluster_id());
@@ -38,28 +38,28 @@ pub fn written(sim: &mut Sim, lineage: &Lineage) {
         return;
     }
     if claimed {
-        leaves_nothing(sim, lineage);
-        has_no_holes(sim, lineage);
+        check_restore_is_latest(sim, lineage);
+        check_restore_has_no_gaps(sim, lineage);
     }
     for past in &lineage.history {
-        let (could, voters) = ledger::intact(sim, past.cluster_id, None);
+        let (available, voters) = ledger::count_intact_voters(sim, past.cluster_id, None);
         let was_live = sim.ledger.live.get(&past.epoch) == Some(&past.cluster_id);
-        if past.cluster_id != lineage.cluster_id() && quorum::reached(could, voters) && was_live {
+        if past.cluster_id != lineage.cluster_id() && quorum::reached(available, voters) && was_live {
             let (epoch, old) = (lineage.epoch, past.epoch);
-            sim.breach("S3", &format!("epoch {epoch} began with {could} of {voters} disks of epoch {old} intact"));
+            sim.breach("S3", &format!("epoch {epoch} began with {available} of {voters} disks of epoch {old} intact"));
         }
     }
 }
 
 /// Checks that a pause's final snapshot has every acknowledged write that is on a sealed disk.
-fn keeps_everything(sim: &mut Sim, lineage: &Lineage) {
+fn check_final_snapshot(sim: &mut Sim, lineage: &Lineage) {
     let (Some(pinned), cluster) = (lineage.pinned, lineage.cluster_id()) else { return };
-    if sim.ledger.forgiven.contains(&cluster) || pinned.epoch != lineage.epoch {
+    if sim.ledger.exempt.contains(&cluster) || pinned.epoch != lineage.epoch {
         return;
     }
     let Pinned { archive, epoch, revision } = pinned;
     let source = Source { archive, epoch, revision, bump: 0 };
-    let Some(kept) = sim.stores.iter().find_map(|store| store.source(&source)) else {
+    let Some(kept) = sim.stores.iter().find_map(|store| store.expected_restore(&source)) else {
         return sim.breach("S14", "the final snapshot of a paused epoch is not in the store");
     };
     let is_sealed = |host: &&crate::host::Host| {
@@ -77,17 +77,18 @@ fn keeps_everything(sim: &mut Sim, lineage: &Lineage) {
 
 /// Checks that a restore has every acknowledged write up to its revision. A survivor's snapshot may lack those that are
 /// in no backup.
-fn has_no_holes(sim: &mut Sim, lineage: &Lineage) {
-    let Some(source) = lineage.claim.source.filter(|source| !sim.ledger.named.contains(&source.archive)) else {
-        return;
-    };
-    let Some(cluster) = sim.ledger.live.get(&source.epoch).filter(|cluster| !sim.ledger.forgiven.contains(cluster))
+fn check_restore_has_no_gaps(sim: &mut Sim, lineage: &Lineage) {
+    let Some(source) = lineage.claim.source.filter(|source| !sim.ledger.requested_snapshots.contains(&source.archive))
     else {
         return;
     };
-    let Some(restored) = sim.stores.iter().find_map(|store| store.source(&source)) else { return };
+    let Some(cluster) = sim.ledger.live.get(&source.epoch).filter(|cluster| !sim.ledger.exempt.contains(cluster))
+    else {
+        return;
+    };
+    let Some(restored) = sim.stores.iter().find_map(|store| store.expected_restore(&source)) else { return };
     let acked = sim.ledger.acked.get(cluster).into_iter().flatten();
-    let last = sim.stores.iter().find_map(|store| store.archive(source.archive)).filter(|archive| archive.seen.sealed);
+    let last = sim.stores.iter().find_map(|store| store.snapshot(source.archive)).filter(|archive| archive.seen.sealed);
     let must_survive = |write: Write| last.is_none() || sim.stores.iter().any(|store| store.holds(*cluster, write));
     let mut missing =
         acked.filter(|(write, _)| !restored.writes.contains_key(*write)).filter(|(write, _)| must_survive(**write));
@@ -102,19 +103,19 @@ fn has_no_holes(sim: &mut Sim, lineage: &Lineage) {
 
 /// Checks that a restore reaches the highest revision in the claiming node's listing. Not checked: listings from a
 /// cache, which can grow afterwards.
-fn leaves_nothing(sim: &mut Sim, lineage: &Lineage) {
+fn check_restore_is_latest(sim: &mut Sim, lineage: &Lineage) {
     let (Some(source), Some(ended)) = (lineage.claim.source, lineage.history.last()) else { return };
     let claimer = sim.hosts.iter().find(|host| host.volume.node() == Some(lineage.claim.by));
     let claimer = claimer.filter(|host| !host.stale && !sim.ledger.claims.contains(&lineage.claim.nonce));
     let view = claimer.and_then(|host| host.process.as_ref()?.world.store.as_ref());
     let archives = view.into_iter().flat_map(|seen| &seen.value.archives);
     let ours = archives.filter(|archive| (archive.lineage, archive.epoch) == (lineage.lineage, ended.epoch));
-    if sim.ledger.named.contains(&source.archive) {
+    if sim.ledger.requested_snapshots.contains(&source.archive) {
         return;
     }
-    let led = ours.filter(|archive| archive.verified && !archive.sealed).map(|archive| archive.reaches).max();
-    if let Some(led) = led.filter(|led| *led > source.revision) {
+    let latest = ours.filter(|archive| archive.verified && !archive.sealed).map(|archive| archive.reaches).max();
+    if let Some(latest) = latest.filter(|latest| *latest > source.revision) {
         let wanted = source.revision;
-        sim.breach("S3", &format!("revision {wanted} is restored, but the backups reach {led}"));
+        sim.breach("S3", &format!("revision {wanted} is restored, but the backups reach {latest}"));
     }
 }

@@ -10,28 +10,28 @@ use crate::sim::Sim;
 use e2d_core::id::MemberId;
 
 /// Checks a membership change before the leader appends it.
-pub fn proposed(sim: &mut Sim, leader: usize, op: &Op) {
+pub fn on_proposal(sim: &mut Sim, leader: usize, op: &Op) {
     let Some(disk) = &sim.hosts[leader].volume.data else { return };
     let pending = disk.pending_changes().next().cloned();
-    let learner = disk.applied.seats.iter().find(|(_, seat)| !seat.voter).map(|(id, _)| *id);
+    let learner = disk.applied.members.iter().find(|(_, seat)| !seat.voter).map(|(id, _)| *id);
     let subject = match op {
         Op::Promote(member) | Op::Remove(member) => Some(*member),
         _ => None,
     };
     let adds = matches!(op, Op::AddLearner(..) | Op::AddVoter(..));
-    let heals = matches!(op, Op::Remove(_));
-    let away: Option<MemberId> = disk
+    let removes = matches!(op, Op::Remove(_));
+    let down: Option<MemberId> = disk
         .applied
         .voters()
         .into_iter()
-        .find(|id| *id != disk.member && Some(*id) != subject && !heals && is_absent(sim, *id));
+        .find(|id| *id != disk.member && Some(*id) != subject && !removes && is_absent(sim, *id));
     if let Some(pending) = pending {
         sim.breach("S5", &format!("{op:?} is proposed while {pending:?} is pending"));
     }
     if let Some(learner) = learner.filter(|_| adds) {
         sim.breach("S5", &format!("{op:?} is proposed while {learner} is a learner"));
     }
-    if let Some(away) = away {
-        sim.breach("S5", &format!("{op:?} is proposed while member {away} is down"));
+    if let Some(down) = down {
+        sim.breach("S5", &format!("{op:?} is proposed while member {down} is down"));
     }
 }

@@ -6,14 +6,14 @@
 use crate::sim::Sim;
 
 /// Checks that pruning has kept the snapshots that a restore needs.
-pub fn pruned(sim: &mut Sim, store: usize) {
+pub fn on_prune(sim: &mut Sim, store: usize) {
     let store = &sim.stores[store];
     let Some(lineage) = store.lineage() else { return };
     let newest = store.newest_verified.get(&lineage.cluster_id()).copied();
     let source = lineage.claim.source.map(|source| source.archive).filter(|_| newest.is_none());
     let pinned = lineage.pinned.map(|pinned| pinned.archive);
     let needed = newest.into_iter().chain(source).chain(pinned);
-    if let Some(lost) = needed.into_iter().find(|id| store.archive(*id).is_none()) {
+    if let Some(lost) = needed.into_iter().find(|id| store.snapshot(*id).is_none()) {
         sim.breach("S14", &format!("snapshot {lost} was pruned, but a restore needs it"));
     }
 }

@@ -29,7 +29,7 @@ pub fn size(sim: &Sim) -> usize {
 }
 
 /// Checks a stored lineage object. One that was deleted may be rewritten from an older copy.
-pub fn written(sim: &mut Sim, lineage: &Lineage) {
+pub fn on_lineage_write(sim: &mut Sim, lineage: &Lineage) {
     let (layouts, new) = (&mut sim.ledger.layouts, &lineage.layout);
     let old = std::mem::replace(&mut layouts.stored, new.clone());
     let follows = std::mem::replace(&mut layouts.seq, lineage.seq) < lineage.seq;
@@ -51,7 +51,7 @@ pub fn may_remove(sim: &Sim, h: usize, leader: usize, member: MemberId) -> bool 
     });
     let floor = known.layout.pending.as_ref().filter(|_| drains).map_or(size, |pending| pending.voters);
     let is_safe = member != disk.member && !rest.iter().any(|id| is_absent(sim, *id));
-    rest.len() >= floor && (is_safe || !disk.applied.votes(member))
+    rest.len() >= floor && (is_safe || !disk.applied.is_voter(member))
 }
 
 /// Returns whether the last request has finished, and no drained host runs etcd.
@@ -62,9 +62,9 @@ pub fn is_settled(sim: &Sim) -> bool {
 }
 
 /// Checks that host `h` does not add a node that it knows to be drained.
-pub fn adds(sim: &mut Sim, h: usize, peer_url: &str) {
+pub fn on_add_learner(sim: &mut Sim, h: usize, peer_url: &str) {
     let Some(known) = &sim.hosts[h].volume.recall.lineage else { return };
-    let is_out = |host: &Host| is_drained(&known.layout, host) && !host.volume.set_back;
+    let is_out = |host: &Host| is_drained(&known.layout, host) && !host.volume.rolled_back;
     if sim.hosts.iter().any(|host| host.peer_url == peer_url && is_out(host)) {
         sim.breach("resize", &format!("host{h} adds the drained node at {peer_url}"));
     }

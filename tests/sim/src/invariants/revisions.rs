@@ -7,19 +7,19 @@ use e2d_core::observe::Gate;
 
 pub fn check(sim: &mut Sim) {
     let mut seen = sim.ledger.revision;
-    let mut back = None;
+    let mut decreased = None;
     for (h, host) in sim.hosts.iter().enumerate() {
         let open = host.runs() && host.etcd.as_ref().is_some_and(|etcd| etcd.gate == Gate::Open);
         let open = open && !super::fenced::is_old_image(sim, h);
-        let judged = |disk: &&crate::raft::Disk| open && !sim.ledger.forgiven.contains(&disk.cluster);
-        let Some(disk) = host.volume.data.as_deref().filter(judged) else { continue };
+        let is_checked = |disk: &&crate::raft::Disk| open && !sim.ledger.exempt.contains(&disk.cluster);
+        let Some(disk) = host.volume.data.as_deref().filter(is_checked) else { continue };
         seen = seen.max(disk.applied.keys.revision);
         let served = sim.serving(h).map(|applied| applied.keys.revision);
-        back = back.or(served.filter(|served| *served < sim.ledger.revision));
+        decreased = decreased.or(served.filter(|served| *served < sim.ledger.revision));
     }
-    if let Some(back) = back {
+    if let Some(decreased) = decreased {
         let before = sim.ledger.revision;
-        sim.breach("S9", &format!("revision {back} is served after {before} was seen"));
+        sim.breach("S9", &format!("revision {decreased} is served after {before} was seen"));
     }
     sim.ledger.revision = seen;
 }

@@ -4,14 +4,14 @@
 //! Not checked: failures in the last few seconds before a restart, which no node can know yet.
 
 use super::below_quorum::is_absent;
-use crate::faults::stories::Story;
+use crate::faults::stories::Scenario;
 use crate::sim::Sim;
 use e2d_core::action::{Action, StopReason};
 use e2d_core::id::Epoch;
 use e2d_core::plan::Track;
 
 /// Checks the decision to stop a member for an upgrade.
-pub fn begins(sim: &mut Sim, h: usize, action: &Action) {
+pub fn on_action_start(sim: &mut Sim, h: usize, action: &Action) {
     let (Action::Stop { why: StopReason::Upgrade(release) }, Some(disk)) = (action, &sim.hosts[h].volume.data) else {
         return;
     };
@@ -21,7 +21,7 @@ pub fn begins(sim: &mut Sim, h: usize, action: &Action) {
         sim.breach("S4", &format!("host{h} restarts for an upgrade while another member is down"));
     }
     let snapshot = sim.store(h).lineage().and_then(|lineage| lineage.etcd.as_ref()?.snapshot);
-    let snapshot = snapshot.and_then(|snapshot| sim.store(h).archive(snapshot.archive));
+    let snapshot = snapshot.and_then(|snapshot| sim.store(h).snapshot(snapshot.archive));
     if *release == sim.upgrade.to && !snapshot.is_some_and(|snapshot| snapshot.seen.verified) {
         sim.breach("S15", &format!("host{h} changes its etcd version without a verified snapshot"));
     }
@@ -30,15 +30,15 @@ pub fn begins(sim: &mut Sim, h: usize, action: &Action) {
 
 /// Checks the running versions, and that no voter's data is in quarantine.
 pub fn check(sim: &mut Sim) {
-    if sim.setup.story != Story::Upgrade {
+    if sim.setup.scenario != Scenario::Upgrade {
         return;
     }
     for h in 0..sim.hosts.len() {
-        if sim.hosts[h].volume.quarantine.iter().any(|disk| disk.applied.votes(disk.member)) {
+        if sim.hosts[h].volume.quarantine.iter().any(|disk| disk.applied.is_voter(disk.member)) {
             sim.breach("S6", &format!("host{h} quarantined healthy data during an upgrade"));
         }
         let host = &sim.hosts[h];
-        let (Some(member), Some(disk)) = (host.speaks(), &host.volume.data) else { continue };
+        let (Some(member), Some(disk)) = (host.running_member(), &host.volume.data) else { continue };
         let is_stopping = host.process.as_ref().is_some_and(|process| process.busy[Track::Node as usize]);
         if !is_stopping && sim.serving(h).is_some() {
             sim.upgrade.restarting.remove(&member);
@@ -59,5 +59,5 @@ pub fn is_finished(sim: &Sim) -> bool {
         let mut running = sim.upgrade.running.iter().filter(|(h, _)| sim.hosts[**h].etcd.is_some());
         Some(is_expected && running.all(|(_, release)| *release == version))
     };
-    sim.setup.story != Story::Upgrade || is_finished() == Some(true)
+    sim.setup.scenario != Scenario::Upgrade || is_finished() == Some(true)
 }

@@ -7,23 +7,23 @@ use crate::sim::Sim;
 use e2d_core::memory::Phase;
 
 /// The etcd data that was on a disk before an action.
-pub struct Held {
+pub struct DataBefore {
     serial: u64,
-    is_free: bool,
+    may_quarantine: bool,
 }
 
 /// Captures a host's etcd data before an action takes effect.
 #[must_use]
-pub fn held(sim: &Sim, h: usize) -> Option<Held> {
+pub fn before_action(sim: &Sim, h: usize) -> Option<DataBefore> {
     let volume = &sim.hosts[h].volume;
     let never_served = volume.state.phase == Phase::Founding && !volume.state.opened;
-    let is_free = volume.state.phase == Phase::Abandoned || never_served;
-    volume.data.as_ref().map(|data| Held { serial: data.serial, is_free })
+    let may_quarantine = volume.state.phase == Phase::Abandoned || never_served;
+    volume.data.as_ref().map(|data| DataBefore { serial: data.serial, may_quarantine })
 }
 
 /// Checks that an action either kept the host's data, or quarantined it when that was allowed.
-pub fn acted(sim: &mut Sim, h: usize, held: Option<Held>) {
-    let (Some(Held { serial, is_free }), volume) = (held, &sim.hosts[h].volume) else { return };
+pub fn after_action(sim: &mut Sim, h: usize, before: Option<DataBefore>) {
+    let (Some(DataBefore { serial, may_quarantine: is_free }), volume) = (before, &sim.hosts[h].volume) else { return };
     if volume.data.as_ref().is_some_and(|data| data.serial == serial) {
         return;
     }

@@ -14,13 +14,13 @@ use std::collections::BTreeMap;
 pub fn check(sim: &mut Sim) {
     let mut seen: BTreeMap<(ClusterId, usize, u64), (&Disk, u32)> = BTreeMap::new();
     let mut broken = None;
-    for host in sim.hosts.iter().filter(|host| host.speaks().is_some()) {
+    for host in sim.hosts.iter().filter(|host| host.running_member().is_some()) {
         let Some(disk) = host.volume.data.as_deref() else { continue };
         let index = disk.applied.index;
         let Some(last) = index.checked_sub(1).and_then(|last| disk.log.get(last)) else { continue };
         let hash = hash(&disk.applied.keys);
         let (other, first) = *seen.entry((disk.cluster, index, last.term)).or_insert((disk, hash));
-        let has_forked = || sim.ledger.forgiven.contains(&disk.cluster) && disk.log[..index] != other.log[..index];
+        let has_forked = || sim.ledger.exempt.contains(&disk.cluster) && disk.log[..index] != other.log[..index];
         if first != hash && !has_forked() {
             broken = Some((disk.member, other.member));
         }

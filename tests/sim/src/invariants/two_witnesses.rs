@@ -9,7 +9,7 @@ use e2d_core::id::MemberId;
 use e2d_core::memory::Phase;
 
 /// Checks that a member which the leader removes is unhealthy by both Raft and gossip.
-pub fn removes(sim: &mut Sim, h: usize, leader: usize, member: MemberId) {
+pub fn on_remove(sim: &mut Sim, h: usize, leader: usize, member: MemberId) {
     if sim.ledger.diverged.contains(&member) || super::resized::may_remove(sim, h, leader, member) {
         return;
     }
@@ -18,18 +18,18 @@ pub fn removes(sim: &mut Sim, h: usize, leader: usize, member: MemberId) {
         let steady = presence.heard.since(presence.missed).as_secs() >= 5;
         steady && now.since(presence.heard).as_secs() < 1
     });
-    let speaks = sim.hosts.iter().any(|host| host.speaks() == Some(member));
-    if heard && speaks && sim.hosts[leader].etcd.is_some() {
+    let is_running = sim.hosts.iter().any(|host| host.running_member() == Some(member));
+    if heard && is_running && sim.hosts[leader].etcd.is_some() {
         sim.breach("S12", &format!("host{h} removes member {member}, which is reachable by raft"));
     }
     // The gossip check applies only to voters. S10 covers learners.
-    let votes = sim.hosts[leader].volume.data.as_ref().is_some_and(|disk| disk.applied.votes(member));
+    let votes = sim.hosts[leader].volume.data.as_ref().is_some_and(|disk| disk.applied.is_voter(member));
     let healthy = (0..sim.hosts.len()).find(|&other| {
-        let (host, talks) = (&sim.hosts[other], sim.gossips(h, other) && sim.is_settled(h, other));
+        let (host, reachable) = (&sim.hosts[other], sim.gossip_connected(h, other) && sim.is_settled(h, other));
         let volume = &host.volume;
         let holds = volume.data.as_ref().is_some_and(|disk| disk.member == member) && !volume.damaged;
-        let stands = volume.state.phase == Phase::Member && !volume.set_back;
-        talks && holds && stands && host.process.is_some() && sim.network.loss == 0 && has_been_up(sim, other)
+        let is_member = volume.state.phase == Phase::Member && !volume.rolled_back;
+        reachable && holds && is_member && host.process.is_some() && sim.network.loss == 0 && has_been_up(sim, other)
     });
     if let Some(other) = healthy.filter(|_| votes) {
         sim.breach("S12", &format!("host{h} removes member {member}, whose host{other} is reachable by gossip"));

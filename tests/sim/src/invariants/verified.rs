@@ -3,15 +3,15 @@
 //! Not checked: the verification itself, which the backup crate tests.
 
 use crate::sim::Sim;
-use crate::store::Archive;
-use e2d_core::id::ArchiveId;
+use crate::store::SimSnapshot;
+use e2d_core::id::SnapshotId;
 
 /// Checks the snapshot that a host has just restored.
-pub fn restored(sim: &mut Sim, h: usize, id: ArchiveId) {
-    let sound = sim.store(h).archive(id).is_some_and(|archive| {
-        let intact = !archive.damaged && archive.keys == archive.whole;
-        let is_better = |other: &Archive| other.seen.verified && !other.damaged && !other.seen.sealed;
-        intact && (archive.seen.verified || !sim.store(h).archives.iter().any(is_better))
+pub fn on_restore(sim: &mut Sim, h: usize, id: SnapshotId) {
+    let sound = sim.store(h).snapshot(id).is_some_and(|archive| {
+        let intact = !archive.damaged && archive.keys == archive.original;
+        let is_better = |other: &SimSnapshot| other.seen.verified && !other.damaged && !other.seen.sealed;
+        intact && (archive.seen.verified || !sim.store(h).snapshots.iter().any(is_better))
     });
     if !sound {
         sim.breach("S15", &format!("host{h} restored damaged or unverified snapshot {id}"));

@@ -1,45 +1,45 @@
 //! Mutants that falsify a node's observations.
 
 use super::Mutant;
-use e2d_core::id::{ArchiveId, Digest, NodeId, Revision};
-use e2d_core::interview::Testimony;
+use e2d_core::id::{Digest, NodeId, Revision, SnapshotId};
+use e2d_core::interview::StartupReply;
 use e2d_core::lineage::{Lineage, LineageState, Source};
 use e2d_core::memory::Phase;
 use e2d_core::observe::{DataDir, Seen, StoreView, World};
-use e2d_core::word::Word;
+use e2d_core::word::NodeState;
 use std::collections::BTreeMap;
 
 /// The state that a mutant keeps between plans.
 #[derive(Clone, Debug, Default)]
-pub struct Memo {
-    first: BTreeMap<NodeId, Word>,
-    ran: Option<Word>,
-    wrote: Option<Lineage>,
-    seen: Option<usize>,
+pub struct MutantState {
+    first_states: BTreeMap<NodeId, NodeState>,
+    last_member_state: Option<NodeState>,
+    last_written: Option<Lineage>,
+    visible_peers: Option<usize>,
     forgotten: Vec<NodeId>,
-    is_blind: bool,
+    ignores_store: bool,
 }
 
-impl Memo {
+impl MutantState {
     /// Records the first state that each node gossiped.
-    pub fn heard(&mut self, node: NodeId, word: &Word) {
-        self.first.entry(node).or_insert_with(|| word.clone());
+    pub fn record_node_state(&mut self, node: NodeId, state: &NodeState) {
+        self.first_states.entry(node).or_insert_with(|| state.clone());
     }
 
     /// Records a lineage write that succeeded, or was treated as successful.
-    pub fn wrote(&mut self, lineage: &Lineage) {
-        self.wrote = Some(lineage.clone());
+    pub fn record_write(&mut self, lineage: &Lineage) {
+        self.last_written = Some(lineage.clone());
     }
 }
 
 impl Mutant {
     /// Returns the falsified `World` that a node with this mutant plans from.
     #[must_use]
-    pub fn lie(self, world: &World, memo: &mut Memo) -> World {
+    pub fn falsify_world(self, world: &World, memo: &mut MutantState) -> World {
         let mut world = world.clone();
         match self {
-            Self::RestoreOnSilence => bury_the_silent(&mut world),
-            Self::NoRecordLimit => widen_record(&mut world),
+            Self::RestoreOnSilence => treat_unreachable_as_lost(&mut world),
+            Self::NoRecordLimit => fake_current_member_list(&mut world),
             Self::UnsealAnyTime if world.state.phase == Phase::Sealed && world.trouble.is_some() => {
                 (world.state.phase, world.state.seal) = (Phase::Member, None);
                 world.recall.lineage.iter_mut().for_each(|lineage| lineage.state = LineageState::Live);
@@ -48,11 +48,11 @@ impl Mutant {
                 world.policy.has_store = false;
                 world.peers.values_mut().filter_map(|peer| peer.word.as_mut()).for_each(|word| word.known = None);
             }
-            Self::TimeoutIsSuccess => believe(&mut world, memo),
-            Self::VowsFall => fall_back(&mut world),
-            Self::VowsPart => part_vows(&mut world),
+            Self::TimeoutIsSuccess => assume_write_succeeded(&mut world, memo),
+            Self::VowsFall => accept_earlier_round(&mut world),
+            Self::VowsPart => accept_disjoint_votes(&mut world),
             Self::RestartRestores => restart_restores(&mut world),
-            Self::SelfDestruct => self_destruct(&mut world),
+            Self::SelfDestruct => fake_removal_on_slow_start(&mut world),
             Self::DataFirst if world.runs().is_none() && world.state.phase == Phase::Member => {
                 world.state.phase = Phase::Abandoned;
             }
@@ -61,24 +61,24 @@ impl Mutant {
                     seen.value.archives.iter_mut().for_each(|archive| archive.verified = true);
                 }
             }
-            Self::UnfencedWriter => any_writer(&mut world),
+            Self::UnfencedWriter => make_every_member_writer(&mut world),
             Self::StaleWords => {
                 for (node, peer) in &mut world.peers {
                     let runs = peer.word.as_ref().is_some_and(|word| word.phase == Phase::Member);
-                    if let Some(first) = memo.first.get(node).filter(|_| runs) {
+                    if let Some(first) = memo.first_states.get(node).filter(|_| runs) {
                         peer.word = Some(first.clone());
                     }
                 }
             }
-            Self::LateEviction => lead(&mut world),
+            Self::LateEviction => pretend_to_lead(&mut world),
             Self::AddressIsIdentity => {
                 let answers = world.interview.iter_mut().flat_map(|interview| interview.answers.values_mut());
                 answers.for_each(|testimony| testimony.heard = None);
             }
-            Self::EveryMemberNeeded => every_member(&mut world),
+            Self::EveryMemberNeeded => require_every_member(&mut world),
             Self::SuspectsForgotten => forget_suspects(&mut world, memo),
-            Self::GossipIsHealth => deafen_etcd(&mut world),
-            Self::EtcdIsHealth => deafen_gossip(&mut world),
+            Self::GossipIsHealth => copy_gossip_failures_to_etcd(&mut world),
+            Self::EtcdIsHealth => copy_etcd_failures_to_gossip(&mut world),
             Self::LeaderHashWins => blame_majority(&mut world),
             Self::RestoreForgetsSize if world.state.place.is_none() => {
                 let stored = world.store.iter_mut().flat_map(|seen| &mut seen.value.lineage).map(|(stored, _)| stored);
@@ -89,10 +89,10 @@ impl Mutant {
             }
             Self::UpgradeSkipsSnapshot => invent_upgrade_snapshot(&mut world),
             Self::AddressIsProof => forget_machines(&mut world),
-            Self::FencingDiscardsWrites => world.see_disk_revision(Some(Revision(0))),
+            Self::FencingDiscardsWrites => world.observe_disk_revision(Some(Revision(0))),
             Self::StoreIgnoredAfterStart => {
-                memo.is_blind |= world.runs().is_some() && world.store.is_none();
-                world.store.take_if(|_| memo.is_blind);
+                memo.ignores_store |= world.runs().is_some() && world.store.is_none();
+                world.store.take_if(|_| memo.ignores_store);
             }
             Self::DivergenceIgnored => world.etcd.accord.strays.clear(),
             Self::LoneVote => {
@@ -116,24 +116,29 @@ impl Mutant {
 
     /// Returns the node state that a node with this mutant gossips.
     #[must_use]
-    pub fn word(self, word: Word, memo: &mut Memo) -> Word {
+    pub fn falsify_node_state(self, falsify_node_state: NodeState, memo: &mut MutantState) -> NodeState {
         if self != Self::StatusSticks {
-            return word;
+            return falsify_node_state;
         }
-        if word.phase == Phase::Member {
-            memo.ran = Some(word.clone());
+        if falsify_node_state.phase == Phase::Member {
+            memo.last_member_state = Some(falsify_node_state.clone());
         }
-        memo.ran.clone().map_or(word.clone(), |ran| Word { phase: ran.phase, has_data: true, place: ran.place, ..word })
+        memo.last_member_state.clone().map_or(falsify_node_state.clone(), |ran| NodeState {
+            phase: ran.phase,
+            has_data: true,
+            place: ran.place,
+            ..falsify_node_state
+        })
     }
 }
 
 /// Lists unreachable members as this disk's former node IDs, which is proof that their data is lost.
-fn bury_the_silent(world: &mut World) {
-    let alive: Vec<NodeId> = world.visible().map(|(node, _)| node).collect();
+fn treat_unreachable_as_lost(world: &mut World) {
+    let alive: Vec<NodeId> = world.live_peers().map(|(node, _)| node).collect();
     let recorded = world.lineage().map(|lineage| lineage.members.clone()).unwrap_or_default();
-    let silent = recorded.iter().filter_map(|member| member.node).filter(|node| !alive.contains(node));
+    let unreachable = recorded.iter().filter_map(|member| member.node).filter(|node| !alive.contains(node));
     if let Some(identity) = world.identity.as_mut().filter(|_| world.state.phase == Phase::Empty) {
-        identity.former.extend(silent);
+        identity.former.extend(unreachable);
     }
 }
 
@@ -147,16 +152,16 @@ fn forget_machines(world: &mut World) {
 }
 
 /// Makes the stored member list appear to match etcd's current one.
-fn widen_record(world: &mut World) {
-    let members = world.members().map(|members| e2d_core::plan::record::of(world, members));
+fn fake_current_member_list(world: &mut World) {
+    let members = world.members().map(|members| e2d_core::plan::record::build(world, members));
     if let (Some(members), Some(lineage)) = (members, &mut world.recall.lineage) {
         lineage.members = members;
     }
 }
 
 /// Makes the last lineage write appear in the store, whatever the store returned.
-fn believe(world: &mut World, memo: &Memo) {
-    let Some(wrote) = &memo.wrote else { return };
+fn assume_write_succeeded(world: &mut World, memo: &MutantState) {
+    let Some(wrote) = &memo.last_written else { return };
     let seen = world.recall.lineage.as_ref().map_or(0, |lineage| lineage.seq);
     if wrote.seq < seen {
         return;
@@ -170,9 +175,9 @@ fn believe(world: &mut World, memo: &Memo) {
 }
 
 /// Makes the node accept a bootstrap proposal of an earlier round.
-fn fall_back(world: &mut World) {
+fn accept_earlier_round(world: &mut World) {
     let (Some(me), Some(last)) = (world.node(), world.state.vows.last().cloned()) else { return };
-    let earlier = world.words().find_map(|(node, word)| {
+    let earlier = world.peer_states().find_map(|(node, word)| {
         let vow = word.vow.clone().filter(|vow| vow.founders.first() == Some(&node) && vow.founders.contains(&me))?;
         (vow.round < last.round).then_some(vow)
     });
@@ -183,11 +188,11 @@ fn fall_back(world: &mut World) {
 }
 
 /// Rewrites the node's earlier bootstrap votes to name the same initial members as the next proposal.
-fn part_vows(world: &mut World) {
+fn accept_disjoint_votes(world: &mut World) {
     let me = world.node();
-    let next = world.words().filter_map(|(_, word)| word.vow.clone()).max_by_key(|vow| vow.round);
-    let everybody = world.visible().map(|(node, _)| node).chain(me).collect();
-    let founders = next.map_or(everybody, |vow| vow.founders);
+    let next = world.peer_states().filter_map(|(_, word)| word.vow.clone()).max_by_key(|vow| vow.round);
+    let all_nodes = world.live_peers().map(|(node, _)| node).chain(me).collect();
+    let founders = next.map_or(all_nodes, |vow| vow.founders);
     for vow in &mut world.state.vows {
         vow.founders.clone_from(&founders);
     }
@@ -195,8 +200,8 @@ fn part_vows(world: &mut World) {
 
 /// Makes all disks appear empty when no member is running, which triggers a restore.
 fn restart_restores(world: &mut World) {
-    let somebody = world.words().any(|(_, word)| word.progress.is_some_and(|progress| progress.serves));
-    if somebody || world.runs().is_some() || world.state.phase != Phase::Member {
+    let any_serves = world.peer_states().any(|(_, word)| word.progress.is_some_and(|progress| progress.serves));
+    if any_serves || world.runs().is_some() || world.state.phase != Phase::Member {
         return;
     }
     (world.state, world.data) = (e2d_core::memory::State::default(), Some(DataDir::Empty));
@@ -213,24 +218,25 @@ fn restart_restores(world: &mut World) {
 }
 
 /// Fakes a reply that the member was removed from a serving cluster, if its startup check takes 3 s or longer.
-fn self_destruct(world: &mut World) {
+fn fake_removal_on_slow_start(world: &mut World) {
     let waits = world.runs().is_none();
     let Some(interview) = world.interview.as_mut().filter(|_| waits) else { return };
     if world.now.since(interview.since).as_secs() >= 3 {
         let (start, others) = (interview.start, NodeId(1));
-        let sure = Testimony { start, known: None, removed: true, serves: true, heard: None, away: false, index: 0 };
-        interview.answers.insert(others, sure);
+        let reply =
+            StartupReply { start, known: None, removed: true, serves: true, heard: None, away: false, index: 0 };
+        interview.answers.insert(others, reply);
         interview.heard.insert(others, world.now);
     }
 }
 
 /// Makes every member write backups as if it were the leader, and see the latest epoch as its own.
-fn any_writer(world: &mut World) {
+fn make_every_member_writer(world: &mut World) {
     if !world.leads() {
         // Hide the member list, so that a follower does not also change the membership.
         world.etcd.members = None;
     }
-    lead(world);
+    pretend_to_lead(world);
     let place = world.state.place;
     if let (Some(place), Some(seen)) = (place, &mut world.store)
         && let Some((lineage, _)) = &mut seen.value.lineage
@@ -242,14 +248,14 @@ fn any_writer(world: &mut World) {
     world.etcd.read_at = world.etcd.status.as_ref().map(|seen| seen.at);
 }
 
-fn lead(world: &mut World) {
+fn pretend_to_lead(world: &mut World) {
     if let (Some(place), Some(status)) = (world.state.place, &mut world.etcd.status) {
         status.value.leader = Some(place.member);
     }
 }
 
 /// Discards all replies to the startup check until every known member has replied.
-fn every_member(world: &mut World) {
+fn require_every_member(world: &mut World) {
     let Some(interview) = &mut world.interview else { return };
     let all = world.recall.members.iter().filter_map(|member| member.node);
     let me = world.identity.as_ref().map(|identity| identity.node);
@@ -260,9 +266,9 @@ fn every_member(world: &mut World) {
 }
 
 /// Whenever the number of visible peers changes, stops timing the members that are down, for as long as they stay down.
-fn forget_suspects(world: &mut World, memo: &mut Memo) {
-    let (alive, now) = (world.visible().count(), world.now);
-    let seen = memo.seen.replace(alive).unwrap_or(alive);
+fn forget_suspects(world: &mut World, memo: &mut MutantState) {
+    let (alive, now) = (world.live_peers().count(), world.now);
+    let seen = memo.visible_peers.replace(alive).unwrap_or(alive);
     let members = world.recall.members.iter().filter_map(|member| member.node);
     let absent: Vec<NodeId> = members.filter(|node| !world.peers.get(node).is_some_and(|peer| peer.alive)).collect();
     if alive != seen {
@@ -275,7 +281,7 @@ fn forget_suspects(world: &mut World, memo: &mut Memo) {
 }
 
 /// Makes etcd appear to have lost contact with each member that gossip cannot reach.
-fn deafen_etcd(world: &mut World) {
+fn copy_gossip_failures_to_etcd(world: &mut World) {
     let listed = world.members().map(<[_]>::to_vec).unwrap_or_default();
     for member in listed {
         let peer = member.node().and_then(|node| world.peers.get(&node));
@@ -286,7 +292,7 @@ fn deafen_etcd(world: &mut World) {
 }
 
 /// Makes gossip appear to have lost contact with each member that etcd cannot reach.
-fn deafen_gossip(world: &mut World) {
+fn copy_etcd_failures_to_gossip(world: &mut World) {
     let listed = world.members().map(<[_]>::to_vec).unwrap_or_default();
     for member in listed {
         let heard = world.etcd.heard.get(&member.id).copied();
@@ -309,7 +315,7 @@ fn blame_majority(world: &mut World) {
 fn invent_upgrade_snapshot(world: &mut World) {
     let stored = world.store.iter_mut().flat_map(|seen| &mut seen.value.lineage).map(|(stored, _)| stored);
     for lineage in stored.chain(&mut world.recall.lineage) {
-        let archive = ArchiveId(Digest([0; 32]));
+        let archive = SnapshotId(Digest([0; 32]));
         let absent = Source { archive, epoch: lineage.epoch, revision: Revision(1), bump: 0 };
         lineage.etcd.iter_mut().for_each(|target| target.snapshot = Some(absent));
     }

@@ -1,10 +1,10 @@
 //! Runs the planner for a process, publishes its node state and starts one action per track.
 
 use super::{Event, Sim};
-use crate::gossip::{COPY, WORD};
+use crate::gossip::{LINEAGE_COPY, NODE_STATE};
 use e2d_core::action::Action;
 use e2d_core::plan::Track;
-use e2d_core::word::Word;
+use e2d_core::word::NodeState;
 use e2d_gossip::Input;
 use rand::Rng;
 use std::time::Duration;
@@ -13,15 +13,15 @@ impl Sim {
     /// Queues a planner run in 2 ms, unless one is already queued.
     pub fn plan_soon(&mut self, h: usize) {
         let Some(process) = &mut self.hosts[h].process else { return };
-        if !process.planned {
-            process.planned = true;
+        if !process.plan_queued {
+            process.plan_queued = true;
             let boot = process.boot;
             self.queue.after(Duration::from_millis(2), Event::Plan(h, boot));
         }
     }
 
     pub(super) fn plan(&mut self, h: usize) {
-        self.meet_peers(h);
+        self.refresh_peers(h);
         crate::upgrade::observe(self, h);
         crate::termination::follow(self, h);
         crate::liveness::follow_duty(self, h);
@@ -29,7 +29,7 @@ impl Sim {
         self.rng.fill_bytes(&mut entropy);
         let mutant = self.setup.mutant;
         let Some(process) = &mut self.hosts[h].process else { return };
-        process.planned = false;
+        process.plan_queued = false;
         process.world.entropy = entropy;
         if process.world.stopping && process.world.runs().is_none() {
             self.note(|| format!("host{h} e2d exits"));
@@ -38,19 +38,19 @@ impl Sim {
         }
         let plan = match mutant {
             None => e2d_core::plan::plan(&process.world),
-            Some(mutant) => e2d_core::plan::plan(&mutant.lie(&process.world, &mut process.memo)),
+            Some(mutant) => e2d_core::plan::plan(&mutant.falsify_world(&process.world, &mut process.memo)),
         };
-        let begins = plan.recording.is_some() && !process.records;
-        (process.recording, process.records) = (plan.recording, process.records || begins);
-        if begins {
-            self.queue.after(super::record::EVERY, Event::Record(h, process.boot));
+        let starts_writer = plan.recording.is_some() && !process.writes_deltas;
+        (process.delta_stream, process.writes_deltas) = (plan.recording, process.writes_deltas || starts_writer);
+        if starts_writer {
+            self.queue.after(super::record::DELTA_INTERVAL, Event::WriteDelta(h, process.boot));
         }
-        let actions: Vec<_> = plan.acts().map(|(track, action)| (track, action.clone())).collect();
-        let word = match mutant {
+        let actions: Vec<_> = plan.actions().map(|(track, action)| (track, action.clone())).collect();
+        let node_state = match mutant {
             None => plan.word,
-            Some(mutant) => mutant.word(plan.word, &mut process.memo),
+            Some(mutant) => mutant.falsify_node_state(plan.word, &mut process.memo),
         };
-        self.tell(h, word);
+        self.publish_state(h, node_state);
         let awaits_listing = self.awaits_listing(h, plan.node.as_ref());
         for (track, action) in actions {
             let Some(process) = &mut self.hosts[h].process else { return };
@@ -68,29 +68,30 @@ impl Sim {
         if !action.is_some_and(Action::chooses_backup) || process.busy[Track::Node as usize] {
             return false;
         }
-        process.awaited_poll = Some(awaited.unwrap_or(process.looks + 1)).filter(|poll| process.completed_poll < *poll);
+        process.awaited_poll =
+            Some(awaited.unwrap_or(process.store_polls + 1)).filter(|poll| process.completed_poll < *poll);
         let waits = process.awaited_poll.is_some();
         if awaited.is_none() {
-            self.look_again(h);
+            self.poll_store_now(h);
         }
         waits
     }
 
     /// Gossips the node state and the lineage copy, each only if it has changed.
-    fn tell(&mut self, h: usize, word: Word) {
+    fn publish_state(&mut self, h: usize, node_state: NodeState) {
         let Some(process) = &mut self.hosts[h].process else { return };
         let Some(gossip) = &mut process.gossip else { return };
-        let body = (gossip.word.as_ref() != Some(&word)).then(|| word.encode());
-        gossip.word = Some(word);
+        let body = (gossip.published_state.as_ref() != Some(&node_state)).then(|| node_state.encode());
+        gossip.published_state = Some(node_state);
         let lineage = process.world.lineage();
         let copy = lineage.map(|lineage| (lineage.lineage, lineage.seq, lineage.nonce));
-        let encoded = lineage.filter(|_| gossip.copy != copy).map(|lineage| lineage.encode(""));
-        gossip.copy = copy;
+        let encoded = lineage.filter(|_| gossip.published_lineage != copy).map(|lineage| lineage.encode(""));
+        gossip.published_lineage = copy;
         if let Some(body) = body {
-            self.feed(h, Input::Publish { topic: WORD, body: body.into() });
+            self.feed_gossip(h, Input::Publish { topic: NODE_STATE, body: body.into() });
         }
         if let Some(body) = encoded {
-            self.feed(h, Input::Publish { topic: COPY, body: body.into() });
+            self.feed_gossip(h, Input::Publish { topic: LINEAGE_COPY, body: body.into() });
         }
     }
 }

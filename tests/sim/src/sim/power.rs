@@ -2,13 +2,13 @@
 
 use super::{Event, Sim};
 use crate::divergence::Hashing;
-use crate::faults::stories::Story;
+use crate::faults::stories::Scenario;
 use crate::gossip::Gossip;
 use crate::host::Process;
-use crate::mutants::Memo;
-use crate::setup::Begin;
+use crate::mutants::MutantState;
+use crate::setup::InitialData;
 use e2d_core::id::{BootId, Revision};
-use e2d_core::observe::{self, Hold, Me, Policy, World};
+use e2d_core::observe::{self, Hold, LocalNode, Policy, World};
 use e2d_gossip::{Input, Peer};
 use rand::{Rng, RngExt};
 use std::net::SocketAddr;
@@ -33,7 +33,7 @@ impl Sim {
         let host = &mut self.hosts[h];
         (host.up, host.frozen, host.changed) = (false, false, now);
         (host.process, host.etcd, host.exit, host.etcd_changed) = (None, None, None, now);
-        host.waiting.clear();
+        host.deferred.clear();
     }
 
     /// Suspends all processes of a host, as SIGSTOP would.
@@ -47,14 +47,15 @@ impl Sim {
             return;
         }
         self.hosts[h].changed = self.queue.now();
-        let (packets, others): (Vec<_>, Vec<_>) =
-            std::mem::take(&mut self.hosts[h].waiting).into_iter().partition(|event| matches!(event, Event::Arrive(_)));
+        let (packets, others): (Vec<_>, Vec<_>) = std::mem::take(&mut self.hosts[h].deferred)
+            .into_iter()
+            .partition(|event| matches!(event, Event::Arrive(_)));
         for event in packets.into_iter().chain(others) {
             self.queue.after(Duration::ZERO, event);
         }
         // etcd has heard nothing during the freeze, so a leader must confirm its quorum again.
         if let Some(etcd) = &mut self.hosts[h].etcd {
-            etcd.server.quiet += 1;
+            etcd.server.idle_ticks += 1;
         }
     }
 
@@ -66,60 +67,60 @@ impl Sim {
         }
         let boot = BootId(self.rng.next_u64().max(1));
         let ahead = Duration::from_micros(self.rng.random_range(0..1_000_000_000_000));
-        let has_rare_snapshots = matches!(self.setup.story, Story::Outlived | Story::Survivor);
+        let has_rare_snapshots = matches!(self.setup.scenario, Scenario::Outlived | Scenario::Survivor);
         let policy = Policy {
             size: self.setup.size,
             has_store: self.setup.has_store,
-            imports: self.setup.begin == Begin::Import,
+            imports: self.setup.initial_data == InitialData::Import,
             replace_after: self.setup.replace_after,
             learner_patience: Duration::from_secs(15),
             archive_interval: if has_rare_snapshots { HOUR } else { Duration::from_secs(15) },
             prune_interval: Duration::from_secs(20),
             discovers: self.setup.has_ec2(),
-            recovers: matches!(self.setup.story, Story::Ec2 | Story::Survivor)
+            recovers: matches!(self.setup.scenario, Scenario::Ec2 | Scenario::Survivor)
                 || (self.setup.mutant.is_none() && self.setup.seed.is_multiple_of(2)),
             resumes: self.setup.mutant.is_none() && self.setup.seed % 7 == 1,
             ..Policy::default()
         };
         let host = &mut self.hosts[h];
-        let me = Me {
+        let me = LocalNode {
             label: format!("host{h}"),
             boot,
             peer_url: host.peer_url.clone(),
             client_url: host.peer_url.replace("2380", "2379"),
             machine: format!("machine{h}.{}", host.generation),
-            ..Me::default()
+            ..LocalNode::default()
         };
         let now = self.queue.now() + ahead;
         let volume = &host.volume;
         let (identity, state, recall) = (volume.identity.clone(), volume.state.clone(), volume.recall.clone());
         let mut world = World::new(now, policy, me, identity, state, recall);
         if let Some(etcd) = &host.etcd {
-            world.started(observe::Process::Running { gate: etcd.gate, since: now });
+            world.on_etcd_started(observe::Process::Running { gate: etcd.gate, since: now });
         }
         host.process = Some(Process {
             boot,
-            ahead,
+            clock_offset: ahead,
             world,
             gossip: None,
             busy: Default::default(),
-            planned: false,
-            recording: None,
-            records: false,
-            recorded: None,
-            looks: 0,
+            plan_queued: false,
+            delta_stream: None,
+            writes_deltas: false,
+            last_delta: None,
+            store_polls: 0,
             completed_poll: 0,
             awaited_poll: None,
             round: None,
-            memo: Memo::default(),
+            memo: MutantState::default(),
             hashing: Hashing::default(),
             duty: None,
             liveness_polls: 0,
         });
         self.note(|| format!("host{h} e2d starts, boot {boot}"));
-        self.hold(h);
+        self.sync_hold(h);
         self.join_gossip(h);
-        self.wind_up(h);
+        self.start_timers(h);
     }
 
     /// Kills e2d, and leaves its etcd running.
@@ -128,7 +129,7 @@ impl Sim {
     }
 
     /// Terminates a host's etcd. e2d notices at its next observation.
-    pub fn end_etcd(&mut self, h: usize, cause: observe::ExitCause) {
+    pub fn terminate_etcd(&mut self, h: usize, cause: observe::ExitCause) {
         let now = self.queue.now();
         let host = &mut self.hosts[h];
         if host.etcd.take().is_some() {
@@ -137,7 +138,7 @@ impl Sim {
     }
 
     /// Passes the host's hold state to its e2d.
-    pub fn hold(&mut self, h: usize) {
+    pub fn sync_hold(&mut self, h: usize) {
         let host = &mut self.hosts[h];
         let hold = host.held.then(|| Hold { reason: "maintenance".into(), remaining: Duration::from_mins(1) });
         if let Some(process) = &mut host.process {
@@ -152,38 +153,38 @@ impl Sim {
         let (Some(process), Some(keys)) = (&mut self.hosts[h].process, self.keys.clone()) else { return };
         let Some(node) = process.world.node() else { return };
         let me = Peer { node, boot: process.boot, addr };
-        match Gossip::new(me, keys, process.local(now), seed) {
+        match Gossip::new(me, keys, process.local_time(now), seed) {
             Ok(gossip) => process.gossip = Some(gossip),
             Err(error) => self.breach("harness", &error.to_string()),
         }
-        self.feed(h, Input::Seeds(seeds));
+        self.feed_gossip(h, Input::Seeds(seeds));
     }
 
     /// Starts a process's periodic gossip, observation and store events. They must be started again after its boot ID
     /// changes.
-    pub fn wind_up(&mut self, h: usize) {
+    pub fn start_timers(&mut self, h: usize) {
         let Some(process) = &mut self.hosts[h].process else { return };
-        process.looks += 1;
-        (process.planned, process.duty) = (false, None);
-        let (boot, looks) = (process.boot, process.looks);
+        process.store_polls += 1;
+        (process.plan_queued, process.duty) = (false, None);
+        let (boot, poll) = (process.boot, process.store_polls);
         self.queue.after(Duration::ZERO, Event::Wake(h, boot));
         self.queue.after(Duration::ZERO, Event::Observe(h, boot));
-        self.queue.after(Duration::ZERO, Event::Look(h, boot, looks));
+        self.queue.after(Duration::ZERO, Event::PollStore(h, boot, poll));
     }
 
     /// Gives the first `size` hosts the data of a plain etcd cluster that predates e2d.
     pub(super) fn install_plain_etcd(&mut self) {
         let ids: Vec<_> = (0..self.setup.size).map(|_| e2d_core::id::MemberId(self.rng.next_u64())).collect();
-        let seat = |(h, id): (usize, &e2d_core::id::MemberId)| {
+        let slot = |(h, id): (usize, &e2d_core::id::MemberId)| {
             let (name, peer_url) = (format!("plain{h}"), self.hosts[h].peer_url.clone());
-            (*id, crate::raft::Seat { name, peer_url, voter: true })
+            (*id, crate::raft::MemberSlot { name, peer_url, voter: true })
         };
-        let seats: std::collections::BTreeMap<_, _> = ids.iter().enumerate().map(seat).collect();
-        let cluster = e2d_core::raftid::cluster(&ids);
-        let keys = crate::raft::Keys { revision: Revision(1), ..crate::raft::Keys::default() };
+        let slots: std::collections::BTreeMap<_, _> = ids.iter().enumerate().map(slot).collect();
+        let cluster = e2d_core::raftid::cluster_id(&ids);
+        let keys = crate::raft::Keyspace { revision: Revision(1), ..crate::raft::Keyspace::default() };
         for (h, id) in ids.into_iter().enumerate() {
             self.ledger.serials += 1;
-            let disk = crate::raft::Disk::new(cluster, id, seats.clone(), keys.clone(), self.ledger.serials);
+            let disk = crate::raft::Disk::new(cluster, id, slots.clone(), keys.clone(), self.ledger.serials);
             self.hosts[h].volume.data = Some(Box::new(disk));
         }
         self.ledger.plain = Some(cluster);

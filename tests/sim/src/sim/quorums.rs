@@ -1,6 +1,6 @@
 //! Drives the etcd model: heartbeats, leadership and linearizable reads.
 
-use super::{Event, HEARTBEAT, Sim};
+use super::{Event, HEARTBEAT_INTERVAL, Sim};
 use crate::host::Etcd;
 use crate::raft::{self, Entry, Op, Server};
 use e2d_core::id::ClusterId;
@@ -14,7 +14,7 @@ impl Sim {
     pub fn serving(&self, h: usize) -> Option<&raft::Applied> {
         let host = &self.hosts[h];
         let (Some(_), Some(disk)) = (&host.etcd, &host.volume.data) else { return None };
-        if !host.runs() || disk.applied.seats.get(&disk.member).is_some_and(|seat| !seat.voter) {
+        if !host.runs() || disk.applied.members.get(&disk.member).is_some_and(|seat| !seat.voter) {
             return None;
         }
         let leader = self.leader_for(h)?;
@@ -25,7 +25,10 @@ impl Sim {
     #[must_use]
     pub fn leader_for(&self, h: usize) -> Option<usize> {
         let cluster = self.hosts[h].volume.data.as_ref()?.cluster;
-        self.leaders(cluster).filter(|(l, _)| self.rafts(h, *l)).max_by_key(|(_, disk)| disk.term).map(|(l, _)| l)
+        self.leaders(cluster)
+            .filter(|(l, _)| self.raft_connected(h, *l))
+            .max_by_key(|(_, disk)| disk.term)
+            .map(|(l, _)| l)
     }
 
     /// Returns the leaders of a cluster that have quorum and have committed an entry in their own term, which Raft's
@@ -40,7 +43,7 @@ impl Sim {
     }
 
     pub(super) fn heartbeat(&mut self) {
-        self.queue.after(HEARTBEAT, Event::Heartbeat);
+        self.queue.after(HEARTBEAT_INTERVAL, Event::Heartbeat);
         self.tick += 1;
         let mut clusters: BTreeMap<ClusterId, (Vec<usize>, Vec<raft::Pair<'_>>)> = BTreeMap::new();
         for (h, host) in self.hosts.iter_mut().enumerate().filter(|(_, host)| host.runs()) {
@@ -57,7 +60,7 @@ impl Sim {
         }
         for h in 0..self.hosts.len() {
             self.publish_name(h);
-            self.catch_up(h);
+            self.clear_rollback_if_caught_up(h);
         }
         crate::client::acknowledge(self);
     }
@@ -66,36 +69,36 @@ impl Sim {
     fn publish_name(&mut self, h: usize) {
         let host = &self.hosts[h];
         let (true, Some(etcd), Some(disk)) = (host.runs(), &host.etcd, &host.volume.data) else { return };
-        let seat = disk.applied.seats.get(&disk.member);
-        if seat.is_none_or(|seat| seat.name == etcd.server.name) {
+        let slot = disk.applied.members.get(&disk.member);
+        if slot.is_none_or(|slot| slot.name == etcd.server.name) {
             return;
         }
         let (id, op) = (disk.member, Op::Publish(disk.member, etcd.server.name.clone()));
         let Some(leader) = self.leader_for(h) else { return };
         let Some(disk) = &mut self.hosts[leader].volume.data else { return };
         let is_new = !disk.log.iter().rev().take(20).any(|entry| entry.op == op);
-        if is_new && disk.applied.seats.contains_key(&id) {
+        if is_new && disk.applied.members.contains_key(&id) {
             disk.log.push(Entry { term: disk.term, op });
         }
     }
 
     /// Stops treating a disk as rolled back once its log matches the leader's.
-    fn catch_up(&mut self, h: usize) {
-        if !self.hosts[h].volume.set_back || self.hosts[h].etcd.is_none() {
+    fn clear_rollback_if_caught_up(&mut self, h: usize) {
+        if !self.hosts[h].volume.rolled_back || self.hosts[h].etcd.is_none() {
             return;
         }
         let Some(leader) = self.leader_for(h) else { return };
         let last = |h: usize| self.hosts[h].volume.data.as_ref().map(|disk| disk.last());
         if leader != h && last(leader) == last(h) {
-            self.hosts[h].volume.set_back = false;
+            self.hosts[h].volume.rolled_back = false;
         }
     }
 
     /// Starts etcd on the host's data.
     pub fn start_etcd(&mut self, h: usize, name: String, gate: Gate) {
-        let patience = self.rng.random_range(10..20);
+        let election_timeout = self.rng.random_range(10..20);
         let since = self.queue.now();
-        self.hosts[h].etcd = Some(Etcd { server: Server::new(name, patience), gate, since });
+        self.hosts[h].etcd = Some(Etcd { server: Server::new(name, election_timeout), gate, since });
         (self.hosts[h].exit, self.hosts[h].etcd_changed) = (None, since);
     }
 }

@@ -1,12 +1,12 @@
 //! Feeds observations of etcd, the disk and the store to a process, and sends its startup checks.
 
-use super::{Event, HEARTBEAT, Sim};
-use crate::host::Round;
+use super::{Event, HEARTBEAT_INTERVAL, Sim};
+use crate::host::StartupCheckRound;
 use crate::mutants::Mutant;
 use e2d_core::action::Kind;
 use e2d_core::id::BootId;
-use e2d_core::interview::{self, Question};
-use e2d_core::observe::{ExitCause, Gate, Member, Process, Seen, Status, StoreView, Trouble};
+use e2d_core::interview::{self, StartupRequest};
+use e2d_core::observe::{ExitCause, Gate, Member, Process, Seen, Status, StorePollError, StoreView};
 use e2d_core::word::KvHash;
 use e2d_gossip::Input;
 use std::collections::BTreeSet;
@@ -14,56 +14,62 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 /// How long a round of startup check requests lasts before all peers are asked again.
-const ROUND: Duration = Duration::from_secs(2);
+const ROUND_INTERVAL: Duration = Duration::from_secs(2);
 
 impl Sim {
-    pub(super) fn look(&mut self, h: usize, boot: BootId, count: u64) {
-        let current = self.hosts[h].process.as_ref().is_some_and(|process| process.looks == count);
+    pub(super) fn poll_store(&mut self, h: usize, boot: BootId, count: u64) {
+        let current = self.hosts[h].process.as_ref().is_some_and(|process| process.store_polls == count);
         if !self.setup.has_store || !current {
             return;
         }
         let age = if self.hosts[h].stale { self.millis(0, 2_000) } else { Duration::ZERO };
         let access = self.hosts[h].access;
         let moment = self.queue.now() - age;
-        let look = match self.setup.mutant {
-            Some(Mutant::NothingVerified) => crate::mutants::bends::blind(self.store(h)).look(access, moment),
-            _ => self.store(h).look(access, moment),
+        let result = match self.setup.mutant {
+            Some(Mutant::NothingVerified) => crate::mutants::bends::hide_corruption(self.store(h)).poll(access, moment),
+            _ => self.store(h).poll(access, moment),
         };
         let delay = if access == crate::store::Access::Slow { self.millis(1_000, 8_000) } else { self.millis(3, 60) };
-        self.queue.after(delay, Event::Looked(h, boot, count, Box::new(look)));
+        self.queue.after(delay, Event::StorePolled(h, boot, count, Box::new(result)));
     }
 
     /// Starts a store poll immediately, superseding any pending one.
-    pub fn look_again(&mut self, h: usize) {
+    pub fn poll_store_now(&mut self, h: usize) {
         if let Some(process) = &mut self.hosts[h].process {
-            process.looks += 1;
-            let (boot, count) = (process.boot, process.looks);
-            self.queue.after(Duration::ZERO, Event::Look(h, boot, count));
+            process.store_polls += 1;
+            let (boot, count) = (process.boot, process.store_polls);
+            self.queue.after(Duration::ZERO, Event::PollStore(h, boot, count));
         }
     }
 
-    pub(super) fn looked(&mut self, h: usize, boot: BootId, count: u64, look: Result<StoreView, Trouble>) {
+    pub(super) fn finish_store_poll(
+        &mut self,
+        h: usize,
+        boot: BootId,
+        count: u64,
+        result: Result<StoreView, StorePollError>,
+    ) {
         let Some(process) = &mut self.hosts[h].process else { return };
-        if process.looks != count {
+        if process.store_polls != count {
             return;
         }
-        if look.is_ok() {
+        if result.is_ok() {
             process.completed_poll = count;
         }
-        process.world.see_store(look);
-        process.looks += 1;
-        let next = process.looks;
-        let every = e2d_core::plan::say::look_every(&process.world);
-        self.queue.after(every, Event::Look(h, boot, next));
+        process.world.observe_store(result);
+        process.store_polls += 1;
+        let next = process.store_polls;
+        let every = e2d_core::plan::say::store_poll_interval(&process.world);
+        self.queue.after(every, Event::PollStore(h, boot, next));
         self.plan_soon(h);
     }
 
     pub(super) fn observe(&mut self, h: usize, boot: BootId) {
         self.queue.after(Duration::from_millis(250), Event::Observe(h, boot));
-        self.note_exit(h);
+        self.observe_etcd_exit(h);
         crate::ec2::poll(self, h);
         let tick = self.tick;
-        let serving = self.serving(h).map(|applied| (applied.seats.clone(), applied.keys.marked));
+        let serving = self.serving(h).map(|applied| (applied.members.clone(), applied.keys.marked));
         let host = &mut self.hosts[h];
         let Some(process) = &mut host.process else { return };
         host.volume.report_to(&mut process.world);
@@ -74,13 +80,13 @@ impl Sim {
                 term: disk.term,
                 index: disk.applied.index as u64,
                 revision: disk.applied.keys.revision,
-                learner: disk.applied.seats.get(&disk.member).is_some_and(|seat| !seat.voter),
+                learner: disk.applied.members.get(&disk.member).is_some_and(|seat| !seat.voter),
             };
             let seen = &mut process.world.etcd;
             seen.status = Some(Seen { value: status, at: now });
             seen.listening_since = if etcd.server.leads { seen.listening_since.or(Some(now)) } else { None };
             for (member, heard) in &etcd.server.heard {
-                let ago = HEARTBEAT * u32::try_from(tick.saturating_sub(*heard)).unwrap_or(u32::MAX);
+                let ago = HEARTBEAT_INTERVAL * u32::try_from(tick.saturating_sub(*heard)).unwrap_or(u32::MAX);
                 seen.heard.insert(*member, now - ago);
             }
             let gated = etcd.gate == Gate::Gated;
@@ -94,7 +100,7 @@ impl Sim {
                 });
                 let members = members.collect();
                 seen.marked = if gated { Some(marked) } else { seen.marked };
-                process.world.see_members(members, now);
+                process.world.observe_members(members, now);
             }
             if gated {
                 process.world.etcd.hash = Some(KvHash {
@@ -106,12 +112,12 @@ impl Sim {
         }
         crate::divergence::poll(self, h);
         crate::upgrade::poll(self, h);
-        self.ask(h);
+        self.send_startup_checks(h);
         self.plan_soon(h);
     }
 
     /// Sends the current startup check to every possible member that has not replied in this round.
-    pub(crate) fn ask(&mut self, h: usize) {
+    pub(crate) fn send_startup_checks(&mut self, h: usize) {
         let now = self.queue.now();
         let Some(process) = &mut self.hosts[h].process else { return };
         let world = &process.world;
@@ -120,29 +126,29 @@ impl Sim {
             return;
         };
         let start = interview.start;
-        if process.round.as_ref().is_none_or(|round| round.start != start || now.since(round.began) >= ROUND) {
-            process.round = Some(Round { start, began: now, answered: BTreeSet::new() });
+        if process.round.as_ref().is_none_or(|round| round.start != start || now.since(round.began) >= ROUND_INTERVAL) {
+            process.round = Some(StartupCheckRound { start, began: now, answered: BTreeSet::new() });
         }
-        let question = Question { node, boot: world.me.boot, place, start };
+        let question = StartupRequest { node, boot: world.me.boot, place, start };
         let body = bytes::Bytes::from(serde_json::to_vec(&question).unwrap_or_default());
-        let known = interview::fellows(world, &place).nodes.into_iter().filter_map(|node| {
+        let known = interview::known_voters(world, &place).nodes.into_iter().filter_map(|node| {
             let remembered = world.recall.addresses.get(&node).and_then(|addr| addr.parse().ok());
             Some((node, world.peers.get(&node).map(|peer| peer.addr).or(remembered)?))
         });
-        let everybody = known.chain(world.visible().map(|(node, peer)| (node, peer.addr)));
+        let candidates = known.chain(world.live_peers().map(|(node, peer)| (node, peer.addr)));
         let answered = process.round.iter().flat_map(|round| &round.answered).collect::<BTreeSet<_>>();
-        let silent: BTreeSet<SocketAddr> =
-            everybody.filter(|(node, _)| !answered.contains(node)).map(|(_, addr)| addr).collect();
-        for to in silent {
-            self.feed(h, Input::Ask { to, id: start, body: body.clone() });
+        let unanswered: BTreeSet<SocketAddr> =
+            candidates.filter(|(node, _)| !answered.contains(node)).map(|(_, addr)| addr).collect();
+        for to in unanswered {
+            self.feed_gossip(h, Input::Ask { to, id: start, body: body.clone() });
         }
     }
 
     /// Exits an etcd that has learned of its removal, and reports any etcd exit to e2d.
-    fn note_exit(&mut self, h: usize) {
+    fn observe_etcd_exit(&mut self, h: usize) {
         if self.hosts[h].etcd.as_ref().is_some_and(|etcd| etcd.server.removed) {
             self.note(|| format!("host{h} etcd exits: the member was removed"));
-            self.end_etcd(h, ExitCause::Removed);
+            self.terminate_etcd(h, ExitCause::Removed);
         }
         let stays_down = self.setup.mutant == Some(Mutant::RemovedStaysDown);
         let host = &mut self.hosts[h];
@@ -156,9 +162,9 @@ impl Sim {
                 return self.kill_e2d(h);
             }
             if let ExitCause::Failed(why) | ExitCause::Crashed(why) = &cause {
-                process.world.failed(Kind::Start, why.clone());
+                process.world.on_action_failed(Kind::Start, why.clone());
             }
-            process.world.exited(Process::Exited { cause, at });
+            process.world.on_etcd_exited(Process::Exited { cause, at });
         }
     }
 }

@@ -3,7 +3,7 @@
 mod slow {
     use anyhow::{Context, Result};
     use e2d_testkit::{EtcdVersion, Parts, blocks};
-    use e2d_tests_kube::said;
+    use e2d_tests_kube::run_command;
     use e2d_tests_stack::{Account, CLUSTER, Machines};
     use serde_json::{Value, json};
 
@@ -33,7 +33,7 @@ mod slow {
         let mut shell = account.command("sh");
         shell.envs([("SYSENV", SYSENV), ("CLUSTER", CLUSTER), ("ACCOUNT", "123456789012"), ("BUCKET", "migrated")]);
         shell.env("AWS_REGION", "us-east-1").env("BINARIES", Parts::e2d()?.with_file_name(""));
-        said(shell.env("E2D_ETCD_BIN_DIR", Parts::locate()?.etcd(EtcdVersion::DEFAULT)?).args(["-euc", &script]))
+        run_command(shell.env("E2D_ETCD_BIN_DIR", Parts::locate()?.etcd(EtcdVersion::DEFAULT)?).args(["-euc", &script]))
     }
 
     #[test]

@@ -76,7 +76,7 @@ fn start_coredns(cluster: &Cluster<'_>, scratch: &Scratch) -> Result<Process> {
         serde_saphyr::from_multiple(&cluster.run(CONTROL_PLANE, "addons render --facts facts.json")?)?;
     let corefile = objects.iter().find_map(|object| object["data"]["Corefile"].as_str()).context("no Corefile")?;
     write("Corefile", &(corefile.replace(":53 ", ":1053 ").replace("pods insecure", "kubeconfig admin") + UPSTREAM))?;
-    scratch.spawn("coredns", &mut cluster.command(Parts::locate()?.program("coredns")?, ""))
+    scratch.spawn("coredns", &mut cluster.command(Parts::locate()?.binary("coredns")?, ""))
 }
 
 fn dig(query: &str, expected: &str) -> Result<()> {

@@ -1,7 +1,7 @@
 //! Copies buckets from another bbolt file.
 
 use super::{Extension, Tail};
-use crate::bolt::{Bolt, BoltError, Bucket, Cursor, Meta, Reached};
+use crate::bolt::{Bolt, BoltError, Bucket, Cursor, Meta, ReachedPages};
 use std::collections::BTreeMap;
 use std::io::{Read, Seek, SeekFrom, Write};
 
@@ -9,10 +9,10 @@ impl<F: Read + Write + Seek> Extension<F> {
     /// Starts a database without buckets in an empty file.
     pub(crate) fn create(mut file: F, page_size_bytes: u32) -> Result<Self, BoltError> {
         let meta = Meta { page_size_bytes, pages: 3, transaction: 0, root: 2, freelist: None };
-        file.seek(SeekFrom::Start(meta.start()))?;
-        file.write_all(&meta.page())?;
-        let (first_waiting, bolt) = (meta.root, Bolt { file, meta });
-        let mut created = Self { bolt, buckets: BTreeMap::new(), waiting: Vec::new(), first_waiting };
+        file.seek(SeekFrom::Start(meta.offset()))?;
+        file.write_all(&meta.encode())?;
+        let (first_pending, bolt) = (meta.root, Bolt { file, meta });
+        let mut created = Self { bolt, buckets: BTreeMap::new(), pending: Vec::new(), first_pending };
         // Writes the empty root page.
         created.close(&mut Tail::default())?;
         Ok(created)
@@ -27,12 +27,12 @@ impl<F: Read + Write + Seek> Extension<F> {
         from: &[u8],
     ) -> Result<(), BoltError> {
         self.buckets.retain(|name, _| name == log);
-        let mut reached = Reached::none(source.meta());
+        let mut reached = ReachedPages::new(source.meta());
         let mut value = Vec::new();
         for (name, header) in source.bucket_values(&mut reached)? {
             let first = if name == log { from } else { &[] };
             let mut cursor = Cursor::seek(source, Bucket::parse(&header)?, &mut reached, first)?;
-            let mut tail = self.behind(&name)?;
+            let mut tail = self.begin_append(&name)?;
             while cursor.advance(source, &mut reached)? {
                 if cursor.is_bucket() {
                     return Err(BoltError::Page { page: source.meta.root, what: "unexpected nested bucket" });

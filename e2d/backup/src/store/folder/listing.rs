@@ -5,23 +5,28 @@
 //! whose contents are unknown.
 
 use super::super::{Entry, Key, LIST_LIMIT, Page, Prefix, Stamp};
-use super::place::{self, Location, Trouble};
+use super::place::{self, DirectoryError, Location};
 use rustix::fs::{AtFlags, Dir, FileType, Stat};
 use rustix::io::Errno;
 use std::collections::BTreeMap;
 use std::os::fd::OwnedFd;
 
 /// The directory that the file system keeps at the root of a disk. Only root can read it.
-const NOT_OURS: &str = "lost+found";
+const LOST_AND_FOUND: &str = "lost+found";
 
 /// Lists up to `limit` objects with a key prefix, starting after `after`.
-pub(super) fn list(location: &Location, prefix: &Prefix, after: Option<&Key>, limit: usize) -> Result<Page, Trouble> {
-    let (folders, start) = prefix.split();
-    let names = folders.split('/').filter(|name| !name.is_empty());
-    let Some(folder) = place::descend(location.open()?, names)? else { return Ok(Page::default()) };
+pub(super) fn list(
+    location: &Location,
+    prefix: &Prefix,
+    after: Option<&Key>,
+    limit: usize,
+) -> Result<Page, DirectoryError> {
+    let (dir_path, start) = prefix.split();
+    let names = dir_path.split('/').filter(|name| !name.is_empty());
+    let Some(dir) = place::descend(location.open()?, names)? else { return Ok(Page::default()) };
     let limit = limit.min(LIST_LIMIT);
     let mut walk = Walk { after: after.map_or("", Key::as_str), wanted: limit + 1, entries: Vec::new() };
-    walk.folder(&folder, folders, start)?;
+    walk.visit_dir(&dir, dir_path, start)?;
     let more = walk.entries.len() > limit;
     walk.entries.truncate(limit);
     Ok(Page { entries: walk.entries, more })
@@ -35,30 +40,30 @@ struct Walk<'a> {
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Kind {
-    Folder,
+    Directory,
     Object,
 }
 
 impl Walk<'_> {
-    fn missing(&self) -> usize {
+    fn remaining(&self) -> usize {
         self.wanted - self.entries.len()
     }
 
     /// Lists a directory recursively. `path` is its key prefix with a trailing slash, or empty for the root.
-    fn folder(&mut self, folder: &OwnedFd, path: &str, start: &str) -> Result<(), Trouble> {
+    fn visit_dir(&mut self, visit_dir: &OwnedFd, path: &str, start: &str) -> Result<(), DirectoryError> {
         let mut done: Option<String> = None;
-        while self.missing() > 0 {
-            let (names, all) = self.names(folder, path, start, done.as_deref())?;
+        while self.remaining() > 0 {
+            let (names, all) = self.names(visit_dir, path, start, done.as_deref())?;
             for (name, kind) in &names {
                 match kind {
-                    Kind::Object => self.object(folder, path, name)?,
-                    Kind::Folder => {
-                        if let Some(below) = place::descend_one(folder, name.trim_end_matches('/'))? {
-                            self.folder(&below, &format!("{path}{name}"), "")?;
+                    Kind::Object => self.visit_object(visit_dir, path, name)?,
+                    Kind::Directory => {
+                        if let Some(below) = place::descend_one(visit_dir, name.trim_end_matches('/'))? {
+                            self.visit_dir(&below, &format!("{path}{name}"), "")?;
                         }
                     }
                 }
-                if self.missing() == 0 {
+                if self.remaining() == 0 {
                     return Ok(());
                 }
             }
@@ -74,29 +79,29 @@ impl Walk<'_> {
     /// slash, so that they sort like keys.
     fn names(
         &self,
-        folder: &OwnedFd,
+        dir: &OwnedFd,
         path: &str,
         start: &str,
         done: Option<&str>,
-    ) -> Result<(BTreeMap<String, Kind>, bool), Trouble> {
+    ) -> Result<(BTreeMap<String, Kind>, bool), DirectoryError> {
         let (mut names, mut all) = (BTreeMap::new(), true);
-        for entry in Dir::read_from(folder)? {
+        for entry in Dir::read_from(dir)? {
             let entry = entry?;
             let Ok(name) = entry.file_name().to_str() else { continue };
             if !name.starts_with(start) || Key::new(format!("{path}{name}")).is_err() {
                 continue;
             }
-            if path.is_empty() && name == NOT_OURS {
+            if path.is_empty() && name == LOST_AND_FOUND {
                 continue;
             }
-            let kind = kind(folder, name, entry.file_type())?;
-            let name = if kind == Kind::Folder { format!("{name}/") } else { name.to_owned() };
+            let kind = kind(dir, name, entry.file_type())?;
+            let name = if kind == Kind::Directory { format!("{name}/") } else { name.to_owned() };
             let key = format!("{path}{name}");
-            let relevant = key.as_str() > self.after || (kind == Kind::Folder && self.after.starts_with(&key));
+            let relevant = key.as_str() > self.after || (kind == Kind::Directory && self.after.starts_with(&key));
             if relevant && done.is_none_or(|done| name.as_str() > done) {
                 names.insert(name, kind);
             }
-            if names.len() > self.missing() {
+            if names.len() > self.remaining() {
                 names.pop_last();
                 all = false;
             }
@@ -104,11 +109,11 @@ impl Walk<'_> {
         Ok((names, all))
     }
 
-    fn object(&mut self, folder: &OwnedFd, path: &str, name: &str) -> Result<(), Trouble> {
-        match rustix::fs::statat(folder, name, AtFlags::SYMLINK_NOFOLLOW) {
+    fn visit_object(&mut self, dir: &OwnedFd, path: &str, name: &str) -> Result<(), DirectoryError> {
+        match rustix::fs::statat(dir, name, AtFlags::SYMLINK_NOFOLLOW) {
             Ok(stat) => {
                 let size_bytes = u64::try_from(stat.st_size).unwrap_or_default();
-                let key = Key::known(format!("{path}{name}"));
+                let key = Key::trusted(format!("{path}{name}"));
                 self.entries.push(Entry { key, size_bytes, stamp: stamp(&stat) });
                 Ok(())
             }
@@ -129,9 +134,9 @@ fn stamp(stat: &Stat) -> Stamp {
     Stamp::of(&bytes)
 }
 
-fn kind(folder: &OwnedFd, name: &str, hint: FileType) -> Result<Kind, Trouble> {
+fn kind(dir: &OwnedFd, name: &str, hint: FileType) -> Result<Kind, DirectoryError> {
     let file_type = match hint {
-        FileType::Unknown => match rustix::fs::statat(folder, name, AtFlags::SYMLINK_NOFOLLOW) {
+        FileType::Unknown => match rustix::fs::statat(dir, name, AtFlags::SYMLINK_NOFOLLOW) {
             Ok(stat) => FileType::from_raw_mode(stat.st_mode),
             Err(Errno::NOENT) => return Ok(Kind::Object),
             Err(errno) => return Err(errno.into()),
@@ -139,9 +144,9 @@ fn kind(folder: &OwnedFd, name: &str, hint: FileType) -> Result<Kind, Trouble> {
         known => known,
     };
     match file_type {
-        FileType::Directory => Ok(Kind::Folder),
-        FileType::Symlink if place::leads_to_folder(folder, name) => {
-            Err(Trouble::Malformed("symbolic links to directories are not supported in the backup store"))
+        FileType::Directory => Ok(Kind::Directory),
+        FileType::Symlink if place::resolves_to_dir(dir, name) => {
+            Err(DirectoryError::Malformed("symbolic links to directories are not supported in the backup store"))
         }
         _ => Ok(Kind::Object),
     }

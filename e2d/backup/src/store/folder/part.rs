@@ -5,9 +5,9 @@
 
 use super::super::{Key, Version};
 use super::lock;
-use super::place::{self, Location, State, Trouble};
+use super::place::{self, DirectoryError, Location, StateDir};
 use super::room;
-use crate::rename::rename_new;
+use crate::rename::rename_no_replace;
 use e2d_support::code::Code;
 use rustix::fs::{AtFlags, Dir, FlockOperation, Mode, OFlags};
 use rustix::io::Errno;
@@ -18,16 +18,16 @@ use std::os::fd::OwnedFd;
 const SUFFIX: &str = ".part";
 
 /// A temporary file in the state directory. It is deleted on drop unless it was renamed into place.
-struct Part {
+struct StagedFile {
     state: OwnedFd,
     name: String,
     file: File,
-    placed: bool,
+    committed: bool,
 }
 
-impl Part {
-    fn new(state: State) -> Result<Self, Trouble> {
-        let State { folder: state, owner } = state;
+impl StagedFile {
+    fn new(state: StateDir) -> Result<Self, DirectoryError> {
+        let StateDir { dir: state, owner } = state;
         loop {
             let mut random = [0; 16];
             aws_lc_rs::rand::fill(&mut random).map_err(|_| std::io::Error::other("random number generator failed"))?;
@@ -39,53 +39,53 @@ impl Part {
                 Ok(()) if rustix::fs::fstat(&file)?.st_nlink == 0 => {}
                 Err(Errno::WOULDBLOCK) => {}
                 Ok(()) => {
-                    let part = Self { state, name, file: file.into(), placed: false };
-                    return owner.give(&part.file).map(|()| part).map_err(Trouble::from);
+                    let part = Self { state, name, file: file.into(), committed: false };
+                    return owner.chown(&part.file).map(|()| part).map_err(DirectoryError::from);
                 }
                 Err(errno) => return Err(errno.into()),
             }
         }
     }
 
-    fn sync(&self) -> Result<(), Trouble> {
+    fn sync(&self) -> Result<(), DirectoryError> {
         Ok(rustix::fs::fsync(&self.file)?)
     }
 
     /// Renames the file into place. Fails with a conflict if the name exists.
-    fn create(mut self, folder: &OwnedFd, name: &str) -> Result<(), Trouble> {
-        match rename_new(&self.state, &self.name, folder, name) {
-            Ok(()) => self.placed = true,
-            Err(Errno::EXIST) => return Err(Trouble::Conflict),
-            Err(errno) => return Err(Trouble::while_changing(errno)),
+    fn create(mut self, dir: &OwnedFd, name: &str) -> Result<(), DirectoryError> {
+        match rename_no_replace(&self.state, &self.name, dir, name) {
+            Ok(()) => self.committed = true,
+            Err(Errno::EXIST) => return Err(DirectoryError::Conflict),
+            Err(errno) => return Err(DirectoryError::while_changing(errno)),
         }
-        rustix::fs::fsync(folder).map_err(|errno| Trouble::Unsure(errno.into()))
+        rustix::fs::fsync(dir).map_err(|errno| DirectoryError::Ambiguous(errno.into()))
     }
 
     /// Renames the file over an existing one. The caller must hold the lock.
-    fn replace(mut self, folder: &OwnedFd, name: &str) -> Result<(), Trouble> {
-        rustix::fs::renameat(&self.state, &*self.name, folder, name).map_err(Trouble::while_changing)?;
-        self.placed = true;
-        rustix::fs::fsync(folder).map_err(|errno| Trouble::Unsure(errno.into()))
+    fn replace(mut self, dir: &OwnedFd, name: &str) -> Result<(), DirectoryError> {
+        rustix::fs::renameat(&self.state, &*self.name, dir, name).map_err(DirectoryError::while_changing)?;
+        self.committed = true;
+        rustix::fs::fsync(dir).map_err(|errno| DirectoryError::Ambiguous(errno.into()))
     }
 }
 
-impl Drop for Part {
+impl Drop for StagedFile {
     fn drop(&mut self) {
-        if !self.placed {
+        if !self.committed {
             let _ = rustix::fs::unlinkat(&self.state, &*self.name, AtFlags::empty());
         }
     }
 }
 
-/// Creates an object from a source, unless it exists. With `leaves_room`, fails rather than use the disk reserve.
+/// Creates an object from a source, unless it exists. With `keeps_reserve`, fails rather than use the disk reserve.
 pub(super) fn create(
     location: &Location,
     key: &Key,
     source: &mut impl Read,
-    leaves_room: bool,
-) -> Result<u64, Trouble> {
-    let mut part = Part::new(location.open_state()?)?;
-    let size_bytes = if leaves_room {
+    keeps_reserve: bool,
+) -> Result<u64, DirectoryError> {
+    let mut part = StagedFile::new(location.open_state()?)?;
+    let size_bytes = if keeps_reserve {
         room::copy(source, &mut part.file, location.space)?
     } else {
         io::copy(source, &mut part.file)?
@@ -96,38 +96,38 @@ pub(super) fn create(
 }
 
 /// Replaces an object if it still has the version `seen`.
-pub(super) fn replace(location: &Location, key: &Key, bytes: &[u8], seen: &Version) -> Result<(), Trouble> {
+pub(super) fn replace(location: &Location, key: &Key, bytes: &[u8], seen: &Version) -> Result<(), DirectoryError> {
     let state = location.open_state()?;
-    let Some(folder) = location.open_parent(key)? else { return Err(Trouble::Conflict) };
-    let mut part = Part::new(location.open_state()?)?;
+    let Some(dir) = location.open_parent(key)? else { return Err(DirectoryError::Conflict) };
+    let mut part = StagedFile::new(location.open_state()?)?;
     part.file.write_all(bytes)?;
     part.sync()?;
-    let _held = lock::acquire(&state, location.patience)?;
-    match place::open_file(&folder, key.split().1)? {
+    let _held = lock::acquire(&state, location.lock_timeout)?;
+    match place::open_file(&dir, key.split().1)? {
         Some(file) if place::version_of(&place::read_at_most(&file, u64::MAX - 1)?) == *seen => {
-            part.replace(&folder, key.split().1)
+            part.replace(&dir, key.split().1)
         }
-        _ => Err(Trouble::Conflict),
+        _ => Err(DirectoryError::Conflict),
     }
 }
 
 /// Deletes an object if it exists.
-pub(super) fn delete(location: &Location, key: &Key) -> Result<(), Trouble> {
-    let Some(folder) = location.open_parent(key)? else { return Ok(()) };
+pub(super) fn delete(location: &Location, key: &Key) -> Result<(), DirectoryError> {
+    let Some(dir) = location.open_parent(key)? else { return Ok(()) };
     // The lock keeps a delete from happening between another writer's version check and its rename.
-    let _held = lock::acquire(&location.open_state()?, location.patience)?;
-    match rustix::fs::unlinkat(&folder, key.split().1, AtFlags::empty()) {
-        Ok(()) => rustix::fs::fsync(&folder).map_err(|errno| Trouble::Unsure(errno.into())),
+    let _held = lock::acquire(&location.open_state()?, location.lock_timeout)?;
+    match rustix::fs::unlinkat(&dir, key.split().1, AtFlags::empty()) {
+        Ok(()) => rustix::fs::fsync(&dir).map_err(|errno| DirectoryError::Ambiguous(errno.into())),
         Err(Errno::NOENT) => Ok(()),
-        Err(errno) => Err(Trouble::while_changing(errno)),
+        Err(errno) => Err(DirectoryError::while_changing(errno)),
     }
 }
 
 /// Removes staged files left by crashed writers.
 ///
 /// A failure to remove one does not block the write. It is retried before the next streaming upload.
-pub(super) fn sweep(location: &Location) -> Result<(), Trouble> {
-    let state = location.open_state()?.folder;
+pub(super) fn sweep(location: &Location) -> Result<(), DirectoryError> {
+    let state = location.open_state()?.dir;
     for entry in Dir::read_from(&state)? {
         let entry = entry?;
         let name = entry.file_name();

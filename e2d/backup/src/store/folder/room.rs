@@ -2,8 +2,8 @@
 //! other than backup data are exempt: they are small and the cluster needs them.
 
 use super::super::Key;
-use super::place::Trouble;
-use crate::room::Space;
+use super::place::DirectoryError;
+use crate::room::DiskSpace;
 use crate::segment;
 use rustix::fs::Advice;
 use rustix::io::Errno;
@@ -16,8 +16,8 @@ const STEP_BYTES: u64 = 1024 * 1024;
 
 /// Returns whether a small object is a delta, which can arrive every second and so must respect the reserve. Streamed
 /// objects always do.
-pub(super) fn is_one_of_many(key: &Key) -> bool {
-    key.as_str().starts_with(segment::FOLDER)
+pub(super) fn is_delta(key: &Key) -> bool {
+    key.as_str().starts_with(segment::PREFIX)
 }
 
 /// Copies a source into a file, and fails if free space drops below the reserve.
@@ -26,8 +26,8 @@ pub(super) fn is_one_of_many(key: &Key) -> bool {
 pub(super) fn copy(
     source: &mut impl Read,
     file: &mut File,
-    space: fn(&File) -> Result<Space, Errno>,
-) -> Result<u64, Trouble> {
+    space: fn(&File) -> Result<DiskSpace, Errno>,
+) -> Result<u64, DirectoryError> {
     let mut size_bytes = 0;
     loop {
         let step = io::copy(&mut source.take(STEP_BYTES), file)?;
@@ -35,9 +35,9 @@ pub(super) fn copy(
         let _ = rustix::fs::fadvise(&*file, size_bytes, NonZeroU64::new(step), Advice::DontNeed);
         size_bytes += step;
         let found = space(file)?;
-        let (left_bytes, kept_bytes) = (found.left_bytes, found.kept_bytes());
-        if left_bytes < kept_bytes {
-            return Err(Trouble::NoRoom { left_bytes, kept_bytes });
+        let (available_bytes, reserved_bytes) = (found.available_bytes, found.reserved_bytes());
+        if available_bytes < reserved_bytes {
+            return Err(DirectoryError::ReserveReached { available_bytes, reserved_bytes });
         }
         if step < STEP_BYTES {
             return Ok(size_bytes);

@@ -1,26 +1,26 @@
 //! Directory store tests beyond the conformance suite: missing directories, OS errors, links and crashes.
 
 use super::super::{Condition, Disposition, Key, Prefix, Store, StoreError};
-use super::place::STATE_FOLDER;
-use super::{Base, FolderStore};
+use super::place::STATE_DIR;
+use super::{DirectoryStore, RootPolicy};
 use crate::contract;
-use crate::room::Space;
+use crate::room::DiskSpace;
 use camino::{Utf8Path, Utf8PathBuf};
 use std::fs;
 use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _, symlink};
 use std::sync::Arc;
 
-struct Scene {
+struct Fixture {
     _temp: tempfile::TempDir,
     root: Utf8PathBuf,
-    store: FolderStore,
+    store: DirectoryStore,
 }
 
-fn scene() -> Scene {
+fn fixture() -> Fixture {
     let temp = tempfile::tempdir().unwrap();
     let root = Utf8Path::from_path(temp.path()).unwrap().join("store");
     fs::create_dir(&root).unwrap();
-    Scene { _temp: temp, store: FolderStore::new(root.clone(), Base::MustExist), root }
+    Fixture { _temp: temp, store: DirectoryStore::new(root.clone(), RootPolicy::MustExist), root }
 }
 
 fn key(text: &str) -> Key {
@@ -28,7 +28,7 @@ fn key(text: &str) -> Key {
 }
 
 /// Calls five read and write methods, and returns their errors.
-async fn errors(store: &FolderStore, name: &str) -> Vec<StoreError> {
+async fn errors(store: &DirectoryStore, name: &str) -> Vec<StoreError> {
     let key = key(name);
     let prefix = Prefix::new(format!("{name}/")).unwrap();
     let mut errors = vec![];
@@ -46,12 +46,12 @@ fn all(errors: &[StoreError], count: usize, disposition: Disposition) -> bool {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn two_handles_on_one_directory_pass_the_conformance_suite() {
-    let mut scenes = vec![];
+    let mut fixtures = vec![];
     contract::check(|| {
-        let scene = scene();
-        let other = FolderStore::new(format!("{}/", scene.root), Base::MustExist);
+        let scene = fixture();
+        let other = DirectoryStore::new(format!("{}/", scene.root), RootPolicy::MustExist);
         let handles: contract::Handles = vec![Arc::new(scene.store.clone()), Arc::new(other)];
-        scenes.push(scene);
+        fixtures.push(scene);
         async { handles }
     })
     .await
@@ -61,8 +61,8 @@ async fn two_handles_on_one_directory_pass_the_conformance_suite() {
 /// S2: a configured directory that does not exist is not an empty store.
 #[tokio::test]
 async fn missing_directory_is_unreachable_and_not_created() {
-    let scene = scene();
-    let store = FolderStore::new(scene.root.join("share"), Base::MustExist);
+    let scene = fixture();
+    let store = DirectoryStore::new(scene.root.join("share"), RootPolicy::MustExist);
     let errors = errors(&store, "lineage").await;
     assert!(all(&errors, 5, Disposition::Retry), "{errors:?}");
     assert!(errors.iter().all(|error| matches!(error, StoreError::Unreachable { .. })));
@@ -72,11 +72,11 @@ async fn missing_directory_is_unreachable_and_not_created() {
 
 #[tokio::test]
 async fn default_directory_is_created_but_not_its_parent() {
-    let scene = scene();
-    let store = FolderStore::new(scene.root.join("store"), Base::Create);
+    let scene = fixture();
+    let store = DirectoryStore::new(scene.root.join("store"), RootPolicy::Create);
     assert_eq!(store.get(&key("lineage"), 9).await.unwrap(), None);
     assert_eq!(fs::metadata(scene.root.join("store")).unwrap().mode() & 0o777, 0o700);
-    let store = FolderStore::new(scene.root.join("disk/store"), Base::Create);
+    let store = DirectoryStore::new(scene.root.join("disk/store"), RootPolicy::Create);
     let errors = errors(&store, "lineage").await;
     assert!(all(&errors, 5, Disposition::Retry) && !scene.root.join("disk").exists(), "{errors:?}");
 }
@@ -84,24 +84,24 @@ async fn default_directory_is_created_but_not_its_parent() {
 /// S2: an empty mount point is not an empty store.
 #[tokio::test]
 async fn unmounted_directory_is_unreachable() {
-    let mut scene = scene();
+    let mut scene = fixture();
     let table = scene.root.join("../fstab");
     fs::write(&table, format!("nas:/b {} nfs4 rw 0 0\n", scene.root)).unwrap();
-    scene.store.location.mounts.wanted = table.into();
+    scene.store.location.mounts.fstab = table.into();
     let errors = errors(&scene.store, "lineage").await;
     assert!(all(&errors, 5, Disposition::Retry), "{errors:?}");
     assert!(format!("{:?}", errors[0]).contains("is not mounted"), "{errors:?}");
     let table = scene.root.join("../mountinfo");
     fs::write(&table, format!("40 22 0:5 / {} rw - nfs4 nas:/b rw\n", scene.root)).unwrap();
-    scene.store.location.mounts.present = table.into();
+    scene.store.location.mounts.mountinfo = table.into();
     assert_eq!(scene.store.get(&key("lineage"), 9).await.unwrap(), None);
 }
 
 #[tokio::test]
 async fn wrong_file_type_is_malformed() {
-    let scene = scene();
+    let scene = fixture();
     fs::write(scene.root.join("file"), "x").unwrap();
-    let on_file = errors(&FolderStore::new(scene.root.join("file"), Base::Create), "lineage").await;
+    let on_file = errors(&DirectoryStore::new(scene.root.join("file"), RootPolicy::Create), "lineage").await;
     assert!(all(&on_file, 5, Disposition::Wait), "{on_file:?}");
     let below_file = errors(&scene.store, "file/lineage").await;
     assert!(all(&below_file, 5, Disposition::Wait), "{below_file:?}");
@@ -119,7 +119,7 @@ async fn wrong_file_type_is_malformed() {
 /// S22: no content of the directory can make the store read or write outside it.
 #[tokio::test]
 async fn symlinks_are_never_followed() {
-    let scene = scene();
+    let scene = fixture();
     let outside = scene.root.join("../outside");
     fs::create_dir(&outside).unwrap();
     fs::write(outside.join("secret"), "secret").unwrap();
@@ -148,7 +148,7 @@ async fn symlinks_are_never_followed() {
 
 #[test]
 fn os_errors_map_to_the_right_disposition() {
-    use super::place::Trouble;
+    use super::place::DirectoryError;
     use rustix::io::Errno;
     for (errno, disposition) in [
         (Errno::ACCESS, Disposition::Wait),
@@ -161,37 +161,37 @@ fn os_errors_map_to_the_right_disposition() {
         (Errno::HOSTDOWN, Disposition::Retry),
         (Errno::MFILE, Disposition::Retry),
     ] {
-        let error = Trouble::from(errno).about("x".into());
+        let error = DirectoryError::from(errno).for_object("x".into());
         assert_eq!(error.disposition(), disposition, "{error:?}");
         // During a rename, a transient error makes the write ambiguous.
-        let changing = Trouble::while_changing(errno).about("x".into());
+        let changing = DirectoryError::while_changing(errno).for_object("x".into());
         let expected = if disposition == Disposition::Retry { Disposition::LookAgain } else { disposition };
         assert_eq!(changing.disposition(), expected, "{changing:?}");
     }
-    let full = Trouble::from(Errno::NOSPC).about("x".into());
+    let full = DirectoryError::from(Errno::NOSPC).for_object("x".into());
     assert!(matches!(full, StoreError::Full { .. }));
-    assert!(matches!(Trouble::from(Errno::ROFS).about("x".into()), StoreError::Denied { .. }));
+    assert!(matches!(DirectoryError::from(Errno::ROFS).for_object("x".into()), StoreError::Denied { .. }));
 }
 
 /// S19.
 #[tokio::test]
 async fn files_and_directories_are_private_to_the_owner() {
-    let scene = scene();
+    let scene = fixture();
     scene.store.put(&key("archives/1/m"), b"x", Condition::Absent).await.unwrap();
     scene.store.put_stream(&key("archives/1/d"), &mut b"x".as_slice()).await.unwrap();
     for (name, mode) in [("archives", 0o700), ("archives/1", 0o700), ("archives/1/m", 0o600), ("archives/1/d", 0o600)] {
         assert_eq!(fs::metadata(scene.root.join(name)).unwrap().mode() & 0o777, mode, "{name}");
     }
-    let state = fs::metadata(scene.root.join(STATE_FOLDER)).unwrap();
+    let state = fs::metadata(scene.root.join(STATE_DIR)).unwrap();
     assert_eq!(state.mode() & 0o777, 0o700);
 }
 
 #[tokio::test]
 async fn crashed_writers_staged_file_is_unlisted_and_swept() {
-    let scene = scene();
+    let scene = fixture();
     scene.store.put(&key("lineage"), b"x", Condition::Absent).await.unwrap();
-    let left = scene.root.join(STATE_FOLDER).join("00000000000000000000000000000001.part");
-    let live = scene.root.join(STATE_FOLDER).join("00000000000000000000000000000002.part");
+    let left = scene.root.join(STATE_DIR).join("00000000000000000000000000000001.part");
+    let live = scene.root.join(STATE_DIR).join("00000000000000000000000000000002.part");
     fs::write(&left, "half an archive").unwrap();
     let writer = fs::File::create(&live).unwrap();
     rustix::fs::flock(&writer, rustix::fs::FlockOperation::LockExclusive).unwrap();
@@ -206,10 +206,10 @@ async fn crashed_writers_staged_file_is_unlisted_and_swept() {
 /// Replacements and deletes take the lock. Creates do not need it.
 #[tokio::test]
 async fn replace_and_delete_wait_for_the_store_lock() {
-    let mut scene = scene();
+    let mut scene = fixture();
     let version = scene.store.put(&key("lineage"), b"one", Condition::Absent).await.unwrap();
-    scene.store.location.patience = std::time::Duration::ZERO;
-    let held = super::lock::acquire(&scene.store.location.open_state().unwrap(), super::lock::PATIENCE).unwrap();
+    scene.store.location.lock_timeout = std::time::Duration::ZERO;
+    let held = super::lock::acquire(&scene.store.location.open_state().unwrap(), super::lock::LOCK_TIMEOUT).unwrap();
     let replaced = scene.store.put(&key("lineage"), b"two", Condition::Matches(version.clone())).await;
     let deleted = scene.store.delete(&key("lineage")).await;
     assert!(matches!(replaced, Err(StoreError::Unreachable { .. })), "{replaced:?}");
@@ -224,13 +224,13 @@ async fn replace_and_delete_wait_for_the_store_lock() {
 /// An unreadable directory is never silently omitted. Root can read everything, so as root this tests nothing.
 #[tokio::test]
 async fn unreadable_directory_fails_the_listing() {
-    let scene = scene();
+    let scene = fixture();
     scene.store.put(&key("archives/1/m"), b"x", Condition::Absent).await.unwrap();
-    let folder = scene.root.join("archives/1");
-    fs::set_permissions(&folder, fs::Permissions::from_mode(0o000)).unwrap();
-    let forbidden = fs::read_dir(&folder).is_err();
+    let dir = scene.root.join("archives/1");
+    fs::set_permissions(&dir, fs::Permissions::from_mode(0o000)).unwrap();
+    let forbidden = fs::read_dir(&dir).is_err();
     let listed = scene.store.list(&Prefix::new("archives/").unwrap(), None, 9).await;
-    fs::set_permissions(&folder, fs::Permissions::from_mode(0o700)).unwrap();
+    fs::set_permissions(&dir, fs::Permissions::from_mode(0o700)).unwrap();
     match listed {
         Err(StoreError::Denied { .. }) => assert!(forbidden),
         other => assert!(!forbidden, "{other:?}"),
@@ -243,19 +243,18 @@ async fn files_created_by_root_belong_to_the_directory_owner() {
     if !rustix::process::geteuid().is_root() {
         return;
     }
-    let scene = scene();
+    let scene = fixture();
     let owner = |path: &Utf8Path| fs::metadata(path).map(|found| (found.uid(), found.gid())).unwrap();
     std::os::unix::fs::chown(&scene.root, Some(4242), Some(4343)).unwrap();
     let created = scene.store.put(&key("archives/1/m.check"), b"one", Condition::Absent).await.unwrap();
     scene.store.put(&key("archives/1/m.check"), b"two", Condition::Matches(created)).await.unwrap();
     scene.store.put_stream(&key("archives/1/d"), &mut b"x".as_slice()).await.unwrap();
-    let state = Utf8Path::new(STATE_FOLDER);
-    for made in
-        ["archives", "archives/1", "archives/1/m.check", "archives/1/d", STATE_FOLDER, state.join("lock").as_str()]
+    let state = Utf8Path::new(STATE_DIR);
+    for made in ["archives", "archives/1", "archives/1/m.check", "archives/1/d", STATE_DIR, state.join("lock").as_str()]
     {
         assert_eq!(owner(&scene.root.join(made)), (4242, 4343), "{made}");
     }
-    let below = FolderStore::new(scene.root.join("store"), Base::Create);
+    let below = DirectoryStore::new(scene.root.join("store"), RootPolicy::Create);
     below.put(&key("lineage"), b"x", Condition::Absent).await.unwrap();
     assert_eq!(owner(&scene.root.join("store")), (4242, 4343), "a store that is made inside a folder of somebody's");
     assert_eq!(owner(&scene.root.join("store/lineage")), (4242, 4343));
@@ -266,26 +265,26 @@ async fn files_created_by_root_belong_to_the_directory_owner() {
 #[tokio::test]
 async fn backups_respect_the_disk_reserve() {
     const MIB: u64 = 1 << 20;
-    let mut scene = scene();
+    let mut scene = fixture();
     // 16 MiB are free, of which 10 MiB are reserved.
     scene.store.location.space = |file| {
         let written = rustix::fs::fstat(file)?.st_size.cast_unsigned();
-        Ok(Space { size_bytes: 100 * MIB, left_bytes: (16 * MIB).saturating_sub(written) })
+        Ok(DiskSpace { size_bytes: 100 * MIB, available_bytes: (16 * MIB).saturating_sub(written) })
     };
     let bytes = vec![7; 20 << 20];
     let store = &scene.store;
-    let archive = async |mib: usize| store.put_stream(&key("archives/a"), &mut &bytes[..mib << 20]).await;
-    let error = archive(20).await.unwrap_err();
+    let upload = async |mib: usize| store.put_stream(&key("archives/a"), &mut &bytes[..mib << 20]).await;
+    let error = upload(20).await.unwrap_err();
     assert_eq!(error.disposition(), Disposition::Wait);
     assert!(format!("{error:?}").contains("would leave 9 MiB free, but 10 MiB are reserved"), "{error:?}");
-    assert_eq!(fs::read_dir(scene.root.join(STATE_FOLDER)).unwrap().count(), 0, "a part was left");
+    assert_eq!(fs::read_dir(scene.root.join(STATE_DIR)).unwrap().count(), 0, "a part was left");
     assert!(!scene.root.join("archives").exists());
-    assert_eq!(archive(5).await.unwrap(), 5 * MIB);
+    assert_eq!(upload(5).await.unwrap(), 5 * MIB);
     // A sealed disk's snapshot may use the reserve, because etcd is no longer running.
     let all = scene.store.to_the_last_byte().unwrap();
     assert_eq!(all.put_stream(&key("archives/b"), &mut &bytes[..]).await.unwrap(), 20 * MIB);
 
-    scene.store.location.space = |_| Ok(Space { size_bytes: 1 << 50, left_bytes: 1000 * MIB });
+    scene.store.location.space = |_| Ok(DiskSpace { size_bytes: 1 << 50, available_bytes: 1000 * MIB });
     let put = async |name: &str| scene.store.put(&key(name), b"x", Condition::Absent).await;
     assert!(matches!(put("segments/s").await, Err(StoreError::Full { .. })), "of a large one 1 GiB stays free");
     put("lineage").await.unwrap();

@@ -3,11 +3,11 @@
 use super::*;
 use crate::id::{BootId, Epoch, LineageId, MemberId, NodeId};
 use crate::layout::Layout;
-use crate::lineage::{Claim, ClaimKind, FORMAT, Recorded};
-use crate::memory::{Identity, Phase, Place, Recall, State};
-use crate::observe::{Gate, Me, Member, Policy, Process, Seen, Status, StoreView, Version};
+use crate::lineage::{Claim, ClaimKind, FORMAT, StoredMember};
+use crate::memory::{Identity, Membership, Phase, SavedClusterState, State};
+use crate::observe::{Gate, LocalNode, Member, Policy, Process, Seen, Status, StoreView, Version};
 use crate::time::Moment;
-use crate::word::{Past, Word};
+use crate::word::{NodeState, RunHistory};
 use std::net::SocketAddr;
 use std::time::Duration;
 
@@ -20,7 +20,8 @@ fn member(id: u64, name: &str) -> Member {
 fn leader() -> World {
     let now = Moment(1_000_000_000);
     let identity = Identity { node: NodeId(0x11), machine: "m1".to_owned(), mounted: true, former: vec![] };
-    let me = Me { machine: "m1".to_owned(), instance: Some("i-1".to_owned()), mounted: true, ..Me::default() };
+    let me =
+        LocalNode { machine: "m1".to_owned(), instance: Some("i-1".to_owned()), mounted: true, ..LocalNode::default() };
     let claim = Claim {
         nonce: Nonce(7),
         by: NodeId(0x11),
@@ -45,7 +46,7 @@ fn leader() -> World {
         layout: Layout::default(),
         etcd: None,
     };
-    let place = Place {
+    let membership = Membership {
         lineage: LineageId(1),
         epoch: Epoch(1),
         claim: Nonce(7),
@@ -53,14 +54,14 @@ fn leader() -> World {
         member: MemberId(1),
         archive: None,
     };
-    let state = State { phase: Phase::Member, place: Some(place), ..State::default() };
-    let recall = Recall { lineage: Some(lineage), ..Recall::default() };
-    let mut world = World::new(now, Policy::default(), me, Some(identity), state, recall);
+    let state = State { phase: Phase::Member, place: Some(membership), ..State::default() };
+    let saved = SavedClusterState { lineage: Some(lineage), ..SavedClusterState::default() };
+    let mut world = World::new(now, Policy::default(), me, Some(identity), state, saved);
     world.etcd.process = Process::Running { gate: Gate::Open, since: now };
     world.etcd.status = Some(Seen { value: Status { leader: Some(MemberId(1)), ..Status::default() }, at: now });
     world.etcd.read_at = Some(now);
     list(&mut world, vec![member(1, "host-0000000000000011"), member(2, "host-0000000000000022")]);
-    let members = of(&world, world.members().unwrap());
+    let members = build(&world, world.members().unwrap());
     stored(&mut world).members = members;
     world
 }
@@ -78,7 +79,7 @@ fn stored(world: &mut World) -> &mut Lineage {
     view.and_then(|view| view.lineage.as_mut()).map(|(lineage, _)| lineage).unwrap()
 }
 
-fn written(world: &World) -> Vec<Recorded> {
+fn written(world: &World) -> Vec<StoredMember> {
     match consider(world) {
         Verdict::Act(Action::WriteLineage { lineage, replaces: Some(_) }) => lineage.members,
         other => panic!("{other:?}"),
@@ -94,7 +95,7 @@ fn unchanged_member_list_is_not_rewritten() {
 #[test]
 fn node_id_is_parsed_from_the_member_name() {
     let nodes: Vec<Option<NodeId>> =
-        of(&leader(), &[member(3, "host-0000000000000033"), member(4, "etcd4"), member(5, "")])
+        build(&leader(), &[member(3, "host-0000000000000033"), member(4, "etcd4"), member(5, "")])
             .into_iter()
             .map(|r| r.node)
             .collect();
@@ -112,23 +113,24 @@ fn unstarted_learner_maps_to_the_node_it_was_added_for() {
     assert_eq!((record[1].node, record[1].started), (Some(NodeId(0x33)), false));
     world.sponsored.clear();
     world.recall.lineage.as_mut().unwrap().members = record;
-    assert_eq!(of(&world, world.members().unwrap())[1].node, Some(NodeId(0x33)));
+    assert_eq!(build(&world, world.members().unwrap())[1].node, Some(NodeId(0x33)));
 }
 
 /// A later proof that a member is gone relies on its machine details as they were first stored.
 #[test]
 fn stored_machine_details_are_preserved() {
     let mut world = leader();
-    let told = Word { machine: "m2".to_owned(), instance: Some("i-2".to_owned()), mounted: true, ..Word::default() };
-    world.see_peer(NodeId(0x22), BootId(2), SocketAddr::from(([10, 0, 0, 2], 7980)), true, None);
-    world.hear_word(NodeId(0x22), told.clone());
-    let record = of(&world, world.members().unwrap());
+    let reported =
+        NodeState { machine: "m2".to_owned(), instance: Some("i-2".to_owned()), mounted: true, ..NodeState::default() };
+    world.observe_peer(NodeId(0x22), BootId(2), SocketAddr::from(([10, 0, 0, 2], 7980)), true, None);
+    world.observe_peer_state(NodeId(0x22), reported.clone());
+    let record = build(&world, world.members().unwrap());
     let machines: Vec<Option<&str>> = record.iter().map(|member| member.instance.as_deref()).collect();
     assert_eq!(machines, [Some("i-1"), Some("i-2")]);
     assert!(record.iter().all(|member| member.mounted));
     world.recall.lineage.as_mut().unwrap().members.clone_from(&record);
-    world.hear_word(NodeId(0x22), Word { mounted: false, instance: None, ..told });
-    assert_eq!(of(&world, world.members().unwrap()), record, "a lost mount does not rewrite the record");
+    world.observe_peer_state(NodeId(0x22), NodeState { mounted: false, instance: None, ..reported });
+    assert_eq!(build(&world, world.members().unwrap()), record, "a lost mount does not rewrite the record");
 }
 
 /// S1: etcd's member list must be read after the lineage version that it replaces, or a change between the two reads is
@@ -171,7 +173,7 @@ fn deleted_lineage_object_is_recreated() {
 /// a late member has started.
 #[test]
 fn restored_member_counts_as_started_only_once_observed() {
-    let founder = |n: u64| crate::lineage::Founder {
+    let initial_member = |n: u64| crate::lineage::InitialMember {
         node: NodeId(n * 0x11),
         name: format!("host-{}", NodeId(n * 0x11)),
         peer_url: format!("http://10.0.0.{n}:2380"),
@@ -179,34 +181,37 @@ fn restored_member_counts_as_started_only_once_observed() {
     let world = |kind: ClaimKind| {
         let mut world = leader();
         let claim = &mut world.recall.lineage.as_mut().unwrap().claim;
-        (claim.kind, claim.founders) = (kind, vec![founder(1), founder(2)]);
+        (claim.kind, claim.founders) = (kind, vec![initial_member(1), initial_member(2)]);
         let lineage = world.recall.lineage.clone().unwrap();
-        let id = |n: u64| lineage.founder_member(&founder(n));
+        let id = |n: u64| lineage.initial_member_id(&initial_member(n));
         world.state.place.as_mut().unwrap().member = id(1);
-        let members = [1, 2].map(|n| Member { id: id(n), ..member(n, &founder(n).name) });
+        let members = [1, 2].map(|n| Member { id: id(n), ..member(n, &initial_member(n).name) });
         list(&mut world, members.to_vec());
         (world, id(2))
     };
     let started = |world: &World, id: MemberId| {
-        let record = of(world, world.members().unwrap());
+        let record = build(world, world.members().unwrap());
         assert!(record.iter().any(|member| member.started), "the leader itself runs");
         record.iter().find(|member| member.member == id).unwrap().started
     };
-    let (birth, id) = world(ClaimKind::Birth);
-    assert!(started(&birth, id), "nobody is born late");
+    let (bootstrap, id) = world(ClaimKind::Birth);
+    assert!(started(&bootstrap, id), "nobody is born late");
     let (restore, id) = world(ClaimKind::Restore);
     assert!(!started(&restore, id));
     let mut heard = restore.clone();
     heard.etcd.heard.insert(id, heard.now);
     assert!(started(&heard, id));
     let mut recorded = restore.clone();
-    let members = of(&heard, heard.members().unwrap());
+    let members = build(&heard, heard.members().unwrap());
     recorded.recall.lineage.as_mut().unwrap().members = members;
     assert!(started(&recorded, id), "what was once seen holds");
-    let mut told = restore;
-    told.see_peer(NodeId(0x22), BootId(2), SocketAddr::from(([10, 0, 0, 2], 7980)), true, None);
-    told.hear_word(NodeId(0x22), Word { phase: Phase::Founding, ..Word::default() });
-    assert!(!started(&told, id));
-    told.hear_word(NodeId(0x22), Word { phase: Phase::Founding, past: Past::Ran, ..Word::default() });
-    assert!(started(&told, id));
+    let mut gossiped = restore;
+    gossiped.observe_peer(NodeId(0x22), BootId(2), SocketAddr::from(([10, 0, 0, 2], 7980)), true, None);
+    gossiped.observe_peer_state(NodeId(0x22), NodeState { phase: Phase::Founding, ..NodeState::default() });
+    assert!(!started(&gossiped, id));
+    gossiped.observe_peer_state(
+        NodeId(0x22),
+        NodeState { phase: Phase::Founding, past: RunHistory::Ran, ..NodeState::default() },
+    );
+    assert!(started(&gossiped, id));
 }

@@ -1,7 +1,7 @@
 //! Converts between gRPC over HTTP and plain bytes, so that the relay needs no code for individual RPCs.
 
 use super::wire::{CHUNK_BYTES, Call, MAX_REPLY_BYTES};
-use crate::admin::service::{Caller, Desk, invalid, with_reason};
+use crate::admin::service::{AdminService, Caller, invalid, with_reason};
 use crate::admin::v1::admin_server::AdminServer;
 use crate::status::code::Code;
 use bytes::Bytes;
@@ -17,18 +17,18 @@ use tower::ServiceExt as _;
 pub(super) async fn read(request: Request<Body>) -> Result<Call, Status> {
     let path = request.uri().path().to_owned();
     let request = tonic::Request::from_http(request);
-    let caller = Caller::may(&request, Role::Read).map_err(|refused| *refused)?;
+    let caller = Caller::authorize(&request, Role::Read).map_err(|refused| *refused)?;
     let body = Limited::new(request.into_inner(), CHUNK_BYTES).collect().await;
     let body = body.map_err(|error| invalid(format!("cannot relay the request: {error}")))?.to_bytes();
     Ok(Call { path, body, caller: caller.name, may_operate: caller.role >= Role::Operate })
 }
 
 /// Runs a call on this node, and returns the reply body.
-pub(super) async fn run(desk: Desk, call: Call) -> Result<Bytes, Status> {
+pub(super) async fn run(service: AdminService, call: Call) -> Result<Bytes, Status> {
     let role = if call.may_operate { Role::Operate } else { Role::Read };
     let request = Request::post(call.path).extension(Caller { role, name: call.caller });
     let request = request.body(Body::new(Full::new(call.body))).map_err(|error| invalid(error.to_string()))?;
-    let Ok(response) = AdminServer::new(desk).oneshot(request).await;
+    let Ok(response) = AdminServer::new(service).oneshot(request).await;
     let (head, body) = response.into_parts();
     let body = Limited::new(body, MAX_REPLY_BYTES).collect().await.map_err(|error| {
         with_reason(Status::aborted(format!("cannot relay the reply: {error}")), Code::RequestFailed)

@@ -2,7 +2,7 @@
 
 use super::grpc;
 use super::wire::{Call, Part, Query};
-use crate::admin::service::{Desk, invalid, with_reason};
+use crate::admin::service::{AdminService, invalid, with_reason};
 use crate::admin::v1::admin_server::SERVICE_NAME;
 use crate::run::code::Code as Run;
 use crate::status::code::Code;
@@ -27,7 +27,7 @@ const MAX_READER_CALLS: usize = 32;
 
 /// Answers relay queries for one gossip session.
 pub(crate) struct Responder {
-    desk: Desk,
+    service: AdminService,
     boot: BootId,
     /// The calls by query ID. Each call is owned by its task, so its reply is freed even if no further query arrives.
     calls: BTreeMap<u64, std::sync::Weak<Running>>,
@@ -41,9 +41,9 @@ struct Running {
 
 impl Running {
     /// Runs the call until its sender stops polling. A request that is still queued by then is cancelled.
-    async fn serve(self: Arc<Self>, desk: Desk, call: Call) {
+    async fn serve(self: Arc<Self>, service: AdminService, call: Call) {
         tokio::select! {
-            reply = grpc::run(desk, call) => drop(self.reply.set(reply)),
+            reply = grpc::run(service, call) => drop(self.reply.set(reply)),
             () = self.abandoned() => return,
         }
         self.abandoned().await;
@@ -55,8 +55,8 @@ impl Running {
 }
 
 impl Responder {
-    pub(crate) fn new(desk: Desk, boot: BootId) -> Self {
-        Self { desk, boot, calls: BTreeMap::new() }
+    pub(crate) fn new(service: AdminService, boot: BootId) -> Self {
+        Self { service, boot, calls: BTreeMap::new() }
     }
 
     /// Returns the answer to a gossip query, or `None` if it is not a relay query.
@@ -90,7 +90,7 @@ impl Responder {
         }
         let running = Arc::<Running>::default();
         self.calls.insert(query.id, Arc::downgrade(&running));
-        tokio::spawn(running.clone().serve(self.desk.clone(), call));
+        tokio::spawn(running.clone().serve(self.service.clone(), call));
         Ok(running)
     }
 }

@@ -3,7 +3,7 @@
 use super::target::Target;
 use super::wire::Call;
 use super::{grpc, sender};
-use crate::admin::service::{Desk, reason};
+use crate::admin::service::{AdminService, reason};
 use crate::admin::v1::admin_server::{AdminServer, SERVICE_NAME};
 use bytes::Bytes;
 use e2d_core::code::Code;
@@ -25,7 +25,7 @@ const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Routes calls by their `e2d-target` metadata.
 #[derive(Clone)]
-pub(in crate::admin) struct Router(pub(in crate::admin) Desk);
+pub(in crate::admin) struct Router(pub(in crate::admin) AdminService);
 
 impl NamedService for Router {
     const NAME: &'static str = SERVICE_NAME;
@@ -41,21 +41,23 @@ impl Service<Request<Body>> for Router {
     }
 
     fn call(&mut self, request: Request<Body>) -> Self::Future {
-        let desk = self.0.clone();
+        let service = self.0.clone();
         let Some(target) = Target::of(request.headers()) else {
-            return AdminServer::new(desk).max_decoding_message_size(MAX_REQUEST_BYTES).call(request);
+            return AdminServer::new(service).max_decoding_message_size(MAX_REQUEST_BYTES).call(request);
         };
-        Box::pin(async move { Ok(route(&desk, &target, request).await.map_or_else(Status::into_http, grpc::response)) })
+        Box::pin(
+            async move { Ok(route(&service, &target, request).await.map_or_else(Status::into_http, grpc::response)) },
+        )
     }
 }
 
 /// Delivers a call to its target. Retries only if it missed the leader, because a call that is refused for that reason
 /// has had no effect.
-async fn route(desk: &Desk, target: &Target, request: Request<Body>) -> Result<Bytes, Status> {
+async fn route(service: &AdminService, target: &Target, request: Request<Body>) -> Result<Bytes, Status> {
     let call = grpc::read(request).await?;
     let deadline = Instant::now() + ELECTION_TIMEOUT;
     loop {
-        match deliver(desk, target, call.clone()).await {
+        match deliver(service, target, call.clone()).await {
             Err(status) if *target == Target::Leader && missed_leader(&status) && Instant::now() < deadline => {
                 tokio::time::sleep(RETRY_INTERVAL).await;
             }
@@ -68,9 +70,9 @@ fn missed_leader(status: &Status) -> bool {
     [Code::NotLeader, Code::NoLeader].iter().any(|code| reason(status) == Some(code.to_string().as_str()))
 }
 
-async fn deliver(desk: &Desk, target: &Target, call: Call) -> Result<Bytes, Status> {
-    let picture = desk.picture.borrow().clone();
-    let Some(peer) = target.resolve(&picture.status)? else { return grpc::run(desk.clone(), call).await };
-    let caller = format!("{} via {}", call.caller, picture.status.name);
-    sender::send(&desk.gossip, peer, Call { caller, ..call }).await
+async fn deliver(service: &AdminService, target: &Target, call: Call) -> Result<Bytes, Status> {
+    let published = service.picture.borrow().clone();
+    let Some(peer) = target.resolve(&published.status)? else { return grpc::run(service.clone(), call).await };
+    let caller = format!("{} via {}", call.caller, published.status.name);
+    sender::send(&service.gossip, peer, Call { caller, ..call }).await
 }

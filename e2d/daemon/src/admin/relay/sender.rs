@@ -13,8 +13,8 @@ use tonic::Status;
 
 /// How long the peer may take to answer one query. It also answers while the call is running.
 const QUERY_TIMEOUT: Duration = Duration::from_secs(5);
-const FIRST_POLL: Duration = Duration::from_millis(5);
-const MAX_POLL: Duration = Duration::from_millis(250);
+const MIN_POLL_INTERVAL: Duration = Duration::from_millis(5);
+const MAX_POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 /// Runs a call on `peer`, and returns the reply body.
 pub(super) async fn send(session: &GossipSession, peer: &Peer, call: Call) -> Result<Bytes, Status> {
@@ -26,7 +26,8 @@ pub(super) async fn send(session: &GossipSession, peer: &Peer, call: Call) -> Re
     if peer.accepts_relay == Some(false) {
         return Err(too_old());
     }
-    let Some((process, gossip)) = session.get().and_then(|gossip| Some((process(&gossip, peer)?, gossip))) else {
+    let Some((process, gossip)) = session.get().and_then(|gossip| Some((running_process(&gossip, peer)?, gossip)))
+    else {
         return Err(with_reason(Status::unavailable(format!("e2d on {name} is unreachable")), Code::PeerUnreachable));
     };
     let lost = |error: &dyn std::fmt::Display| {
@@ -34,7 +35,7 @@ pub(super) async fn send(session: &GossipSession, peer: &Peer, call: Call) -> Re
         with_reason(Status::unavailable(message), Code::PeerUnreachable)
     };
     let mut query = Query { id: rand::random(), boot: process.boot.0, call: Some(call), offset: 0 };
-    let (mut body, mut pause) = (Vec::new(), FIRST_POLL);
+    let (mut body, mut pause) = (Vec::new(), MIN_POLL_INTERVAL);
     while body.len() <= MAX_REPLY_BYTES {
         let (_, part) =
             gossip.ask(process.addr, query.to_bytes(), QUERY_TIMEOUT).await.map_err(|error| lost(&error))?;
@@ -49,14 +50,14 @@ pub(super) async fn send(session: &GossipSession, peer: &Peer, call: Call) -> Re
         (query.call, query.offset) = (None, body.len() as u64);
         if part.body.is_empty() {
             tokio::time::sleep(pause).await;
-            pause = MAX_POLL.min(pause * 2);
+            pause = MAX_POLL_INTERVAL.min(pause * 2);
         }
     }
     Err(lost(&"the reply is too large"))
 }
 
 /// Returns the gossip entry, with the boot ID, of the e2d process that is running on `peer`.
-fn process(gossip: &Gossip, peer: &Peer) -> Option<e2d_gossip::Peer> {
+fn running_process(gossip: &Gossip, peer: &Peer) -> Option<e2d_gossip::Peer> {
     let view = gossip.view().borrow().clone();
     let mut running = view.peers.iter().filter(|status| status.state != State::Down).map(|status| status.peer);
     running.find(|process| process.node.to_string() == peer.node && process.addr.to_string() == peer.address)

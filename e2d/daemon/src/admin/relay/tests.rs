@@ -4,7 +4,7 @@ use super::wire::{CHUNK_BYTES, Call, Part, Query};
 use super::{Responder, Target, sender};
 use crate::admin::order::Request;
 use crate::admin::v1::{Member, Peer, StatusReply};
-use crate::admin::{Desk, GossipSession, reason};
+use crate::admin::{AdminService, GossipSession, reason};
 use bytes::Bytes;
 use e2d_core::id::BootId;
 use prost::Message as _;
@@ -13,15 +13,15 @@ use std::time::Duration;
 use tokio::sync::{mpsc, watch};
 
 fn responder() -> (Responder, mpsc::Receiver<Request>) {
-    let (orders, requests) = mpsc::channel(4);
-    let desk = Desk {
+    let (sender, requests) = mpsc::channel(4);
+    let service = AdminService {
         picture: watch::channel(Arc::default()).1,
-        orders,
+        orders: sender,
         home: "e2d".into(),
         gossip: GossipSession::default(),
         revision: crate::admin::RevisionProbe::default(),
     };
-    (Responder::new(desk, BootId(7)), requests)
+    (Responder::new(service, BootId(7)), requests)
 }
 
 fn query(method: &str, may_operate: bool) -> Query {

@@ -7,11 +7,11 @@ use crate::cli::snapshot::{StoreArgs, exit_of, open, store_failure, until_interr
 use camino::Utf8PathBuf;
 use clap::Args;
 use e2d_backup::keys::Keys;
-use e2d_backup::secrets::{self, Kept, Secrets, SecretsError};
+use e2d_backup::secrets::{self, Secrets, SecretsBackup, SecretsError};
 use e2d_backup::store::Store;
 use e2d_core::id::Nonce;
-use e2d_pki::cluster::secrets::{check, names};
-use e2d_pki::vault::{Folder, Vault as _};
+use e2d_pki::cluster::secrets::{check_ca_pairs, names};
+use e2d_pki::vault::{DirectorySecretStore, SecretStore as _};
 use jiff::Timestamp;
 use std::sync::Arc;
 use zeroize::Zeroizing;
@@ -27,13 +27,13 @@ pub struct SecretsArgs {
 }
 
 #[derive(Debug, thiserror::Error)]
-enum RefusedError {
+enum SecretsCommandError {
     #[error("secret {name} is missing from {folder}")]
     Missing { folder: Utf8PathBuf, name: String },
     #[error("{0} has no secrets backup")]
     Empty(String),
     #[error("secret {0} is not valid UTF-8")]
-    NoText(String),
+    NotUtf8(String),
 }
 
 impl SecretsArgs {
@@ -41,15 +41,15 @@ impl SecretsArgs {
         until_interrupted(async {
             let (store, keys) = self.open().await?;
             let secrets = self.read().await?;
-            let kept = match secrets::newest(&*store, &keys).await {
+            let latest = match secrets::newest(&*store, &keys).await {
                 // An unreadable backup must not block a new one.
                 Err(SecretsError::Key(_) | SecretsError::Damaged { .. }) => None,
-                kept => kept.map_err(failed)?,
+                latest => latest.map_err(failed)?,
             };
-            if kept.is_some_and(|kept| kept.secrets == secrets) {
+            if latest.is_some_and(|latest| latest.secrets == secrets) {
                 return output::print(&format!("the secrets backup in {} is up to date\n", store.describe()));
             }
-            let object = secrets::keep(&*store, &keys, &secrets, Nonce(rand::random()), now).await.map_err(failed)?;
+            let object = secrets::save(&*store, &keys, &secrets, Nonce(rand::random()), now).await.map_err(failed)?;
             output::print(&format!("{} secrets saved to {}{object}\n", secrets.len(), store.describe()))
         })
     }
@@ -57,21 +57,23 @@ impl SecretsArgs {
     pub(super) fn restore(&self) -> Result<(), Failure> {
         until_interrupted(async {
             let (store, keys) = self.open().await?;
-            let Some(Kept { secrets, passed_over }) = secrets::newest(&*store, &keys).await.map_err(failed)? else {
+            let Some(SecretsBackup { secrets, passed_over }) = secrets::newest(&*store, &keys).await.map_err(failed)?
+            else {
                 let hint = "check --snapshot-url, or create a backup with `e2d pki backup DIR`";
-                return Err(Failure::advise(RefusedError::Empty(store.describe()), hint).reason(Code::SecretsNotFound));
+                return Err(Failure::failed_with_hint(SecretsCommandError::Empty(store.describe()), hint)
+                    .reason(Code::SecretsNotFound));
             };
             for object in passed_over {
                 output::note(&format!("skipping newer backup {object}: it is encrypted with another master key"));
             }
-            check(&self.vault(), &secrets).await.map_err(|error| {
+            check_ca_pairs(&self.secret_store(), &secrets).await.map_err(|error| {
                 let hint = "restore into an empty directory, and compare it with the existing files";
-                Failure::advise(error, hint).reason(Code::SecretsMismatch)
+                Failure::failed_with_hint(error, hint).reason(Code::SecretsMismatch)
             })?;
             let mut table = Table::new(&["FILE", "RESULT"]);
             for (name, text) in &secrets {
                 let is_private = names().all(|(known, is_private)| known != *name || is_private);
-                let written = self.vault().create(name, text.as_bytes(), is_private).await;
+                let written = self.secret_store().create(name, text.as_bytes(), is_private).await;
                 let written = written.map_err(failure(RunCode::LocalWriteFailed))?;
                 table.row([self.folder.join(name).into_string(), if written { "written" } else { "kept" }.into()]);
             }
@@ -79,8 +81,8 @@ impl SecretsArgs {
         })
     }
 
-    fn vault(&self) -> Folder {
-        Folder(self.folder.clone())
+    fn secret_store(&self) -> DirectorySecretStore {
+        DirectorySecretStore(self.folder.clone())
     }
 
     async fn open(&self) -> Result<(Arc<dyn Store>, Keys), Failure> {
@@ -90,15 +92,16 @@ impl SecretsArgs {
     async fn read(&self) -> Result<Secrets, Failure> {
         let mut secrets = Secrets::new();
         for (name, _) in names() {
-            let read = self.vault().read(&name).await.map_err(failure(Code::SecretsUnreadable))?;
-            let missing = || RefusedError::Missing { folder: self.folder.clone(), name: name.clone() };
+            let read = self.secret_store().read(&name).await.map_err(failure(Code::SecretsUnreadable))?;
+            let missing = || SecretsCommandError::Missing { folder: self.folder.clone(), name: name.clone() };
             let value = read.ok_or_else(|| {
                 let hint =
                     "pass a controller's /etc/kubernetes, or the directory given to `control-plane` as --secrets";
-                Failure::advise(missing(), hint).reason(Code::SecretsNotFound)
+                Failure::failed_with_hint(missing(), hint).reason(Code::SecretsNotFound)
             })?;
-            let text = str::from_utf8(&value)
-                .map_err(|_| Failure::failed(RefusedError::NoText(name.clone())).reason(Code::SecretsUnreadable))?;
+            let text = str::from_utf8(&value).map_err(|_| {
+                Failure::failed(SecretsCommandError::NotUtf8(name.clone())).reason(Code::SecretsUnreadable)
+            })?;
             secrets.insert(name, Zeroizing::new(text.to_owned()));
         }
         Ok(secrets)

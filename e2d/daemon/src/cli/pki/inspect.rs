@@ -22,7 +22,7 @@ pub struct InspectArgs {
 }
 
 impl InspectArgs {
-    pub(super) fn carry_out(&self, now: Timestamp) -> Result<(), Failure> {
+    pub(super) fn execute(&self, now: Timestamp) -> Result<(), Failure> {
         let inspection = inspect(&self.paths, now);
         output::print(&match self.output {
             Format::Table if std::io::stdout().is_terminal() => blocks(&inspection, now),

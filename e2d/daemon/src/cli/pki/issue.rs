@@ -7,8 +7,8 @@ use crate::cli::output::{self, Table};
 use crate::config::{RouteError, default_route_address};
 use camino::{Utf8Path, Utf8PathBuf};
 use clap::{Args, ValueEnum};
-use e2d_pki::renew::{self, State};
-use e2d_pki::{Attribute, Authority, AuthorityFiles, Certificate, Host, Leaf, Name, Role, Usage, issue, leaf};
+use e2d_pki::renew::{self, RenewalResult};
+use e2d_pki::{Attribute, Ca, CaFiles, Certificate, Host, Leaf, Name, Role, Usage, issue, leaf};
 use jiff::Timestamp;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
@@ -109,46 +109,49 @@ pub struct RenewArgs {
 
 #[derive(Debug, thiserror::Error)]
 #[error("cannot detect this host's address")]
-struct NoAddress(#[source] RouteError);
+struct NoAddressError(#[source] RouteError);
 
 #[derive(Debug, thiserror::Error)]
 #[error("some certificates could not be issued")]
-struct NotAll;
+struct IncompleteError;
 
 impl IssuerArgs {
     /// Issues the certificates that are missing, invalid or due, and prints a row for each.
     fn issue(&self, wanted: &[Leaf], now: Timestamp) -> Result<(), Failure> {
-        let files = AuthorityFiles { certificate: self.ca_cert.clone(), key: self.ca_key.clone() };
-        let authority = Authority::load(&files).map_err(|error| {
-            Failure::advise(error, "check --ca-cert and --ca-key, or create a CA with `e2d pki init`")
+        let files = CaFiles { certificate: self.ca_cert.clone(), key: self.ca_key.clone() };
+        let ca = Ca::load(&files).map_err(|error| {
+            Failure::failed_with_hint(error, "check --ca-cert and --ca-key, or create a CA with `e2d pki init`")
                 .reason(Code::CaUnusable)
         })?;
-        let outcome = issue::run(&self.output_dir, wanted, &authority, None, now)
-            .map_err(failure(Code::CertificateIssueFailed))?;
+        let outcome =
+            issue::run(&self.output_dir, wanted, &ca, None, now).map_err(failure(Code::CertificateIssueFailed))?;
         print(&self.output_dir, &outcome)
     }
 
     /// Returns the certificate `STEM.crt` in the output directory, if it exists and parses.
-    fn former(&self, stem: &str) -> Option<Certificate> {
+    fn existing_certificate(&self, stem: &str) -> Option<Certificate> {
         let text = std::fs::read(self.output_dir.join(format!("{stem}.crt"))).ok()?;
         Certificate::parse(CertificateDer::from_pem_slice(&text).ok()?).ok()
     }
 }
 
 impl GencertsArgs {
-    pub(super) fn carry_out(&self, now: Timestamp) -> Result<(), Failure> {
+    pub(super) fn execute(&self, now: Timestamp) -> Result<(), Failure> {
         let hosts = if let Some(Hosts(hosts)) = &self.hosts {
             hosts.clone()
         } else {
             let address = default_route_address().map_err(|error| {
-                Failure::advise(NoAddress(error), "pass the node's addresses with --hosts")
+                Failure::failed_with_hint(NoAddressError(error), "pass the node's addresses with --hosts")
                     .reason(Code::HostAddressUnknown)
             })?;
-            let known = self.issuer.former("server").map(|former| former.hosts);
+            let known = self.issuer.existing_certificate("server").map(|existing| existing.hosts);
             known.filter(|hosts| hosts.contains(&Host::Ip(address))).unwrap_or_else(|| [Host::Ip(address)].into())
         };
         let role = match self.client_role {
-            None => self.issuer.former("client").map_or(Role::None, |former| Role::of_name(&former.subject)),
+            None => self
+                .issuer
+                .existing_certificate("client")
+                .map_or(Role::None, |existing| Role::of_name(&existing.subject)),
             Some(ClientRole::None) => Role::None,
             Some(ClientRole::Read) => Role::Read,
             Some(ClientRole::Operate) => Role::Operate,
@@ -158,7 +161,7 @@ impl GencertsArgs {
 }
 
 impl IssueArgs {
-    pub(super) fn carry_out(&self, now: Timestamp) -> Result<(), Failure> {
+    pub(super) fn execute(&self, now: Timestamp) -> Result<(), Failure> {
         let subject = match (self.common_name.as_str(), self.organization.as_deref()) {
             // A certificate without SANs must have a subject (RFC 5280, section 4.1.2.6).
             ("", organization) => Name::default().with(Attribute::Organization, organization.unwrap_or("etcd")),
@@ -170,36 +173,41 @@ impl IssueArgs {
             (Some(_), false) => Usage::Server,
             (Some(_), true) => Usage::ServerAndClient,
         };
-        let leaf = Leaf::new(&self.name, subject, usage).with_key(self.issuer.key_type.into());
+        let leaf = Leaf::new(&self.name, subject, usage).with_key_type(self.issuer.key_type.into());
         let leaf = match &self.hosts {
-            Some(Hosts(hosts)) => leaf.serving(hosts),
+            Some(Hosts(hosts)) => leaf.with_hosts(hosts),
             None => leaf,
         };
         self.issuer.issue(&[leaf], now)
     }
 }
 
-fn print(folder: &Utf8Path, outcome: &issue::Outcome) -> Result<(), Failure> {
-    let made: BTreeMap<&str, String> = outcome.done.iter().map(|action| (stem(action), why(action))).collect();
+fn print(dir: &Utf8Path, outcome: &issue::Outcome) -> Result<(), Failure> {
+    let issued: BTreeMap<&str, String> =
+        outcome.done.iter().map(|action| (stem(action), replacement_reason(action))).collect();
     let mut table = Table::new(&["CERTIFICATE", "KEY", "RESULT", "STATE"]);
     let mut all_good = true;
     for (stem, verdict) in &outcome.plan.report {
         let good = is_good(verdict);
         all_good &= good;
-        let (what, why) = match (made.get(stem.as_str()), good) {
+        let (what, why) = match (issued.get(stem.as_str()), good) {
             (Some(why), _) => ("issued", why.as_str()),
             (None, true) => ("kept", ""),
             (None, false) => ("not issued", ""),
         };
-        let file = |kind| folder.join(format!("{stem}.{kind}")).into_string();
+        let file = |kind| dir.join(format!("{stem}.{kind}")).into_string();
         table.row([file("crt"), file("key"), what.to_owned(), format!("{verdict}{why}")]);
     }
     output::print(&table.wrapped())?;
-    conclude(all_good, Code::CertificateIssueFailed)
+    require_all_good(all_good, Code::CertificateIssueFailed)
 }
 
-fn conclude(all_good: bool, code: impl std::fmt::Display) -> Result<(), Failure> {
-    if all_good { Ok(()) } else { Err(Failure::advise(NotAll, "see the STATE column for the cause").reason(code)) }
+fn require_all_good(all_good: bool, code: impl std::fmt::Display) -> Result<(), Failure> {
+    if all_good {
+        Ok(())
+    } else {
+        Err(Failure::failed_with_hint(IncompleteError, "see the STATE column for the cause").reason(code))
+    }
 }
 
 fn is_good(verdict: &issue::Verdict) -> bool {
@@ -207,7 +215,7 @@ fn is_good(verdict: &issue::Verdict) -> bool {
 }
 
 /// Explains why an existing certificate was replaced.
-fn why(action: &issue::Action) -> String {
+fn replacement_reason(action: &issue::Action) -> String {
     match action {
         issue::Action::Issue { because: issue::Reason::Missing(_), .. } | issue::Action::Finish { .. } => String::new(),
         issue::Action::Issue { because, .. } => format!("; previous certificate: {because}"),
@@ -223,7 +231,7 @@ fn stem(action: &issue::Action) -> &str {
 
 impl RenewArgs {
     /// Prints a row for each key pair. Fails if a due certificate was not renewed.
-    pub(super) fn carry_out(&self, now: Timestamp) -> Result<(), Failure> {
+    pub(super) fn execute(&self, now: Timestamp) -> Result<(), Failure> {
         let found = renew::find(&self.paths);
         let mut table = Table::new(&["CERTIFICATE", "RESULT", "STATE"]);
         let mut all_good = found.unusable.is_empty() && found.unseen.is_empty();
@@ -235,24 +243,24 @@ impl RenewArgs {
         }
         for (path, state) in renew::run(&found.leaves, &found.issuers, now) {
             let (what, state) = match state {
-                State::Left { why, is_due } => {
+                RenewalResult::Left { why, is_due } => {
                     all_good &= !is_due;
                     ("skipped", why)
                 }
-                State::Failed(error) => {
+                RenewalResult::Failed(error) => {
                     all_good = false;
                     ("not issued", error.to_string())
                 }
-                State::Seen(outcome) => {
+                RenewalResult::Seen(outcome) => {
                     all_good &= outcome.plan.report.iter().all(|(_, verdict)| is_good(verdict));
                     let what = if outcome.done.is_empty() { "kept" } else { "issued" };
                     let verdicts = outcome.plan.report.iter().map(|(_, verdict)| verdict.to_string());
-                    (what, verdicts.chain(outcome.done.iter().map(why)).collect())
+                    (what, verdicts.chain(outcome.done.iter().map(replacement_reason)).collect())
                 }
             };
             table.row([path.into_string(), what.into(), state]);
         }
         output::print(&table.wrapped())?;
-        conclude(all_good, RunCode::CertificateRenewalFailed)
+        require_all_good(all_good, RunCode::CertificateRenewalFailed)
     }
 }

@@ -6,7 +6,7 @@ use crate::cli::exit::Failure;
 use crate::cli::output;
 use camino::Utf8PathBuf;
 use clap::{Args, ValueEnum};
-use e2d_pki::{AuthorityFiles, rotate};
+use e2d_pki::{CaFiles, rotate};
 use jiff::Timestamp;
 
 /// Arguments of `pki rotate`.
@@ -44,8 +44,8 @@ pub enum Step {
 }
 
 impl RotateArgs {
-    pub(super) fn carry_out(&self, now: Timestamp) -> Result<(), Failure> {
-        let files = AuthorityFiles { certificate: self.ca_cert.clone(), key: self.ca_key.clone() };
+    pub(super) fn execute(&self, now: Timestamp) -> Result<(), Failure> {
+        let files = CaFiles { certificate: self.ca_cert.clone(), key: self.ca_key.clone() };
         let (step, done, next) = match self.step {
             Step::Trust => (
                 rotate::Step::Trust,

@@ -28,27 +28,27 @@ pub struct VerifyArgs {
 
 #[derive(Debug, thiserror::Error)]
 #[error("problems found: {0}")]
-struct ProblemsFound(usize);
+struct ProblemsFoundError(usize);
 
 #[derive(Debug, thiserror::Error)]
 #[error("no certificates or keys found")]
-struct NothingError;
+struct NoCertificatesError;
 
 impl VerifyArgs {
-    pub(super) fn carry_out(&self, now: Timestamp) -> Result<(), Failure> {
+    pub(super) fn execute(&self, now: Timestamp) -> Result<(), Failure> {
         let hosts = self.hosts.clone().map_or_else(BTreeSet::new, |Hosts(hosts)| hosts);
         let inspection = inspect(&self.paths, now);
         if inspection.files.is_empty() {
             let hint = "pass the certificate files or their directories";
-            return Err(Failure::advise(NothingError, hint).reason(Code::CertificateNotFound));
+            return Err(Failure::failed_with_hint(NoCertificatesError, hint).reason(Code::CertificateNotFound));
         }
         let problems = problems(&inspection, &hosts, now);
         if self.output == Format::Json {
             output::print(&output::json(&problems)?)?;
         } else if !problems.is_empty() {
             let mut table = Table::new(&["FILE", "PROBLEM"]);
-            for one in &problems {
-                table.row([one.path.to_string(), one.what.clone()]);
+            for problem in &problems {
+                table.row([problem.path.to_string(), problem.what.clone()]);
             }
             output::print(&table.wrapped())?;
         }
@@ -56,7 +56,9 @@ impl VerifyArgs {
             "`e2d pki renew` reissues certificates that are expiring or not yet valid; `e2d pki inspect` shows details";
         match problems.len() {
             0 => Ok(()),
-            count => Err(Failure::advise(ProblemsFound(count), hint).reason(Code::CertificateCheckFailed)),
+            count => {
+                Err(Failure::failed_with_hint(ProblemsFoundError(count), hint).reason(Code::CertificateCheckFailed))
+            }
         }
     }
 }

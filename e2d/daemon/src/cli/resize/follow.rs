@@ -18,7 +18,7 @@ const LEADER_TIMEOUT: Duration = Duration::from_secs(2);
 
 #[derive(Debug, thiserror::Error)]
 #[error("another operator request reverted this one")]
-struct Reverted;
+struct RevertedError;
 
 /// Waits until the local daemon knows that the request has finished. That daemon may restart meanwhile.
 pub(super) async fn until_done(
@@ -53,7 +53,7 @@ fn is_done(status: &StatusReply, change: &Change, reply: &ResizeReply) -> Result
     };
     if is_reverted {
         let hint = "run `e2d why` to find the request";
-        return Err(Failure::advise(Reverted, hint).reason(Code::RequestSuperseded));
+        return Err(Failure::failed_with_hint(RevertedError, hint).reason(Code::RequestSuperseded));
     }
     Ok(status.resize.is_empty())
 }

@@ -4,38 +4,43 @@ use crate::auth;
 use crate::cli::code::{CoreCode, RunCode};
 use crate::cli::exit::Failure;
 use crate::cli::output::note;
-use crate::cli::snapshot::{Catalog, scratch, short};
+use crate::cli::snapshot::{Catalog, scratch_dir, short_id};
 use crate::config::Site;
-use e2d_backup::archive::Archive;
+use e2d_backup::archive::StoredSnapshot;
 use e2d_core::auth::AuthVeto;
 
 #[derive(Debug, thiserror::Error)]
 #[error("snapshot {0} {1}")]
-struct Vetoed(String, AuthVeto);
+struct AuthRollbackError(String, AuthVeto);
 
 /// Checks a snapshot, and warns about auth changes that it lacks. Returns whether the override was needed.
-pub(super) async fn check(catalog: &Catalog, site: &Site, archive: &Archive, allow: bool) -> Result<bool, Failure> {
-    let view = auth::inspect((&*catalog.store, &catalog.keys), &catalog.contents, archive, &scratch(site)).await;
+pub(super) async fn check(
+    catalog: &Catalog,
+    site: &Site,
+    archive: &StoredSnapshot,
+    allow: bool,
+) -> Result<bool, Failure> {
+    let view = auth::inspect((&*catalog.store, &catalog.keys), &catalog.contents, archive, &scratch_dir(site)).await;
     let hint = "nothing was changed; check the snapshot with `e2d snapshot verify`, and retry";
-    let view = view.map_err(|error| Failure::advise(error, hint).reason(CoreCode::RestoreFailed))?;
+    let view = view.map_err(|error| Failure::failed_with_hint(error, hint).reason(CoreCode::RestoreFailed))?;
     let Some(veto) = view.veto(archive.id, archive.manifest.epoch) else {
         if auth::is_outdated(&view, archive) {
-            note(auth::OLDER_USERS);
+            note(auth::OUTDATED_USERS_WARNING);
         }
         return Ok(false);
     };
-    let error = Vetoed(short(archive), veto);
+    let error = AuthRollbackError(short_id(archive), veto);
     if !allow {
         let hint = "choose a later snapshot, or block client access and add --allow-auth-rollback";
-        return Err(Failure::advise(error, hint).reason(CoreCode::AuthRollback));
+        return Err(Failure::failed_with_hint(error, hint).reason(CoreCode::AuthRollback));
     }
     note(&error.to_string());
     Ok(true)
 }
 
 /// Records `--allow-auth-rollback` for this snapshot in the backup store. The nodes do not restore it until then.
-pub(super) async fn allow(catalog: &Catalog, archive: &Archive) -> Result<(), Failure> {
+pub(super) async fn allow(catalog: &Catalog, archive: &StoredSnapshot) -> Result<(), Failure> {
     let allowed = e2d_backup::auth::allow(&*catalog.store, archive.manifest.lineage, archive.id).await;
     let hint = "the restore waits for this override; repeat the command with write access to the backup store";
-    allowed.map_err(|error| Failure::advise(error, hint).reason(RunCode::AuthRecordFailed))
+    allowed.map_err(|error| Failure::failed_with_hint(error, hint).reason(RunCode::AuthRecordFailed))
 }

@@ -13,20 +13,19 @@ use crate::cli::output::{note, print};
 use crate::cli::snapshot::Catalog;
 use crate::cli::{cluster_request, rpc};
 use crate::config::Site;
-use e2d_core::lineage::Recorded;
+use e2d_core::lineage::StoredMember;
 
 #[derive(Debug, thiserror::Error)]
 #[error("{store} has no lineage object, so there is no cluster to roll back")]
-struct NoLineage {
+struct NoLineageError {
     store: String,
 }
 
 pub(super) async fn restore(args: &RestoreArgs, site: &Site, catalog: &Catalog) -> Result<(), Failure> {
     let Some(lineage) = catalog.lineage()? else {
         let hint = "run `e2d status` on a node for the next step, or use `e2d restore --into DIR`";
-        return Err(
-            Failure::advise(NoLineage { store: catalog.store.describe() }, hint).reason(CoreCode::LineageMissing)
-        );
+        return Err(Failure::failed_with_hint(NoLineageError { store: catalog.store.describe() }, hint)
+            .reason(CoreCode::LineageMissing));
     };
     let source = args.source(catalog).await?;
     let needs_override = auth::check(catalog, site, &source.listed.archive, args.allow_auth_rollback).await?;
@@ -58,7 +57,7 @@ pub(super) async fn restore(args: &RestoreArgs, site: &Site, catalog: &Catalog) 
 }
 
 /// Describes a member's state, as seen by the local node.
-fn describe(member: &Recorded, reply: &StatusReply) -> String {
+fn describe(member: &StoredMember, reply: &StatusReply) -> String {
     let node = member.node.map(|node| node.to_string()).unwrap_or_default();
     let state = if node == reply.node {
         format!("this node, {}, etcd {}", reply.phase, reply.etcd)

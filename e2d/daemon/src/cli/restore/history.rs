@@ -8,7 +8,7 @@
 //! Limitation: a clock that was only ever set forward looks like a period without writes.
 
 use crate::status::text::duration;
-use e2d_core::id::{ArchiveId, Epoch, Revision};
+use e2d_core::id::{Epoch, Revision, SnapshotId};
 use jiff::{SignedDuration, Timestamp};
 use std::fmt;
 
@@ -24,7 +24,7 @@ pub(super) struct Backup {
     pub(super) epoch: Epoch,
     pub(super) revision: Revision,
     /// The ID and Raft index of a snapshot; `None` for a delta.
-    pub(super) snapshot: Option<(ArchiveId, u64)>,
+    pub(super) snapshot: Option<(SnapshotId, u64)>,
     /// The time by the writer's clock.
     pub(super) time: Timestamp,
 }
@@ -78,7 +78,7 @@ pub(super) struct Ambiguity {
 struct Reading {
     /// The timestamp, minus the size of the step if the clock is known to have been ahead.
     estimate: Timestamp,
-    doubt: Option<ClockStep>,
+    suspect_step: Option<ClockStep>,
 }
 
 /// Sorts backups into the order in which they were written.
@@ -89,13 +89,13 @@ pub(super) fn sort(backups: &mut [Backup]) {
 /// Returns the prefix of the sorted `backups` that was written up to `at`.
 pub(super) fn until(backups: &[Backup], at: Timestamp, now: Timestamp) -> Result<&[Backup], Box<Ambiguity>> {
     let readings = readings(backups, now);
-    let is_reliable = |reading: &Reading| reading.doubt.is_none();
+    let is_reliable = |reading: &Reading| reading.suspect_step.is_none();
     let count =
         readings.iter().rposition(|reading| is_reliable(reading) && reading.estimate <= at).map_or(0, |i| i + 1);
     let end = readings[count..].iter().position(is_reliable).map_or(readings.len(), |offset| count + offset);
     let known = &backups[..count];
     let changes_data = |i: &usize| known.last().is_none_or(|last| last.position() != backups[*i].position());
-    let Some(step) = (count..end).filter(changes_data).find_map(|i| readings[i].doubt) else { return Ok(known) };
+    let Some(step) = (count..end).filter(changes_data).find_map(|i| readings[i].suspect_step) else { return Ok(known) };
     let first = count.saturating_sub(1);
     let is_match = |i: &usize| readings[*i].estimate <= at && readings.get(i + 1).is_none_or(|next| next.estimate > at);
     let mut likely: Vec<Revision> = (first..end).filter(is_match).map(|i| backups[i].revision).collect();
@@ -104,7 +104,8 @@ pub(super) fn until(backups: &[Backup], at: Timestamp, now: Timestamp) -> Result
 }
 
 fn readings(backups: &[Backup], now: Timestamp) -> Vec<Reading> {
-    let mut readings: Vec<_> = backups.iter().map(|backup| Reading { estimate: backup.time, doubt: None }).collect();
+    let mut readings: Vec<_> =
+        backups.iter().map(|backup| Reading { estimate: backup.time, suspect_step: None }).collect();
     let next_time = |i: usize| backups.get(i + 1).map_or(now, |next| next.time);
     let gap_after = |i: usize| next_time(i).duration_since(backups[i].time);
     for (last, before) in backups.iter().enumerate() {
@@ -121,7 +122,7 @@ fn readings(backups: &[Backup], now: Timestamp) -> Vec<Reading> {
         for i in start..=later_jump.unwrap_or(last) {
             if size > DRIFT || (step.next_time..=before.time).contains(&backups[i].time) {
                 let reading = &mut readings[i];
-                reading.doubt.get_or_insert(step);
+                reading.suspect_step.get_or_insert(step);
                 if later_jump.is_none() {
                     reading.estimate = reading.estimate.checked_sub(size).unwrap_or(Timestamp::MIN);
                 }
@@ -214,7 +215,7 @@ mod tests {
     #[test]
     fn misdated_snapshot_of_unchanged_data_is_not_ambiguous() {
         let mut backups = deltas([10, 20 + 2 * HOUR]);
-        let snapshot = Some((ArchiveId(e2d_core::id::Digest([1; 32])), 5));
+        let snapshot = Some((SnapshotId(e2d_core::id::Digest([1; 32])), 5));
         (backups[1].revision, backups[1].snapshot) = (Revision(1), snapshot);
         assert_eq!(revision(&backups, 30, 40), Ok(1));
     }

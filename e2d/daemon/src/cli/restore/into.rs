@@ -12,12 +12,12 @@ use crate::cli::code::{Code, CoreCode, RunCode, failure};
 use crate::cli::exit::{Exit, Failure};
 use crate::cli::output::print;
 use crate::cli::rpc;
-use crate::cli::snapshot::{Catalog, exit_of, short};
+use crate::cli::snapshot::{Catalog, exit_of, short_id};
 use crate::config::Site;
-use crate::restore::{Backup, BackupError, alone};
+use crate::restore::{Backup, RestoreBackupError, standalone_launch};
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_backup::archive::FetchError;
-use e2d_backup::catalogue::Listed;
+use e2d_backup::catalogue::ListedSnapshot;
 use e2d_core::observe::Policy;
 use e2d_etcd::launch::{Launch, UrlError};
 use e2d_etcd::programs::{FindError, RestorePrograms};
@@ -34,11 +34,11 @@ enum IntoError {
     #[error("cannot read directory {directory}")]
     Read { directory: Utf8PathBuf, source: io::Error },
     #[error("cannot create directory {directory}")]
-    Make { directory: Utf8PathBuf, source: io::Error },
+    Create { directory: Utf8PathBuf, source: io::Error },
     #[error("cannot find usable etcd and etcdutl binaries")]
-    Programs(#[source] FindError),
+    Binaries(#[source] FindError),
     #[error("cannot restore snapshot {0}")]
-    Restore(String, #[source] BackupError),
+    Restore(String, #[source] RestoreBackupError),
     #[error("cannot build the URLs of the restored member")]
     Url(#[from] UrlError),
     #[error("nothing was restored")]
@@ -65,42 +65,44 @@ pub(super) async fn restore(
     // With --snapshot-url on the command line, the node itself may be configured with another store.
     if is_data_dir && !args.store.has_url_flag() && catalog.lineage()?.is_some() {
         let error = IntoError::DataDir { directory, store: catalog.store.describe() };
-        return Err(Failure::advise(error, DATA_DIR_HINT).reason(Code::RestoreIntoDataDir));
+        return Err(Failure::failed_with_hint(error, DATA_DIR_HINT).reason(Code::RestoreIntoDataDir));
     }
     let source = args.source(catalog).await?;
     auth::check(catalog, site, &source.listed.archive, args.allow_auth_rollback).await?;
-    let found = catalog.programs(site).await;
+    let found = catalog.find_binaries(site).await;
     let programs = found.and_then(|programs| programs.restore);
     let hint = "install etcd and etcdutl (3.5.10 or newer, even for an older etcd) in PATH or --etcd-bin-dir";
     let programs =
-        programs.map_err(|error| bad(IntoError::Programs(error), hint).reason(RunCode::RestoreToolUnavailable))?;
+        programs.map_err(|error| bad(IntoError::Binaries(error), hint).reason(RunCode::RestoreToolUnavailable))?;
     let running = rpc::status(&args.store.site.socket(site)).await.ok();
 
     let bump = bump(catalog, source.listed)?;
-    let raised = source.revision.0.saturating_add(i64::try_from(bump).unwrap_or(i64::MAX));
+    let bumped_revision = source.revision.0.saturating_add(i64::try_from(bump).unwrap_or(i64::MAX));
     let mut preview = Preview::new(args, catalog, &source, running.as_ref());
     preview.before =
-        vec![format!("{directory} {}", if before == Before::Absent { "does not exist" } else { "is empty" })];
+        vec![format!("{directory} {}", if before == InitialState::Absent { "does not exist" } else { "is empty" })];
     preview.after = vec![
-        format!("{directory} contains a new single-member cluster at revision {raised}, with history compacted"),
+        format!(
+            "{directory} contains a new single-member cluster at revision {bumped_revision}, with history compacted"
+        ),
         format!("start it with `etcd --data-dir {directory}`"),
         "`e2d run` on this directory needs a new, empty backup store, because the copy is a separate cluster"
             .to_owned(),
     ];
     if args.yes {
-        make(catalog, &source, &programs, &directory, before, bump).await?;
+        create_data_dir(catalog, &source, &programs, &directory, before, bump).await?;
         preview.done = true;
     }
     print(&preview.render(args.output)?)?;
     if args.yes || args.dry_run {
         return Ok(());
     }
-    Err(Failure::advise(IntoError::NotConfirmed, "add --yes to restore, or --dry-run to only preview")
+    Err(Failure::failed_with_hint(IntoError::NotConfirmed, "add --yes to restore, or --dry-run to only preview")
         .reason(Code::ConfirmationRequired))
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Before {
+enum InitialState {
     Absent,
     Empty,
 }
@@ -114,13 +116,13 @@ fn is_same_directory(one: &Utf8Path, other: &Utf8Path) -> bool {
     resolve(one).is_some_and(|one| Some(one) == resolve(other))
 }
 
-fn check_empty(directory: &Utf8Path, hint: &str) -> Result<Before, Failure> {
+fn check_empty(directory: &Utf8Path, hint: &str) -> Result<InitialState, Failure> {
     let failed = |source| {
-        Failure::advise(IntoError::Read { directory: directory.to_owned(), source }, hint)
+        Failure::failed_with_hint(IntoError::Read { directory: directory.to_owned(), source }, hint)
             .reason(CoreCode::RestoreFailed)
     };
     let entries = match directory.read_dir_utf8() {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Before::Absent),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(InitialState::Absent),
         other => other.map_err(failed)?,
     };
     for entry in entries {
@@ -128,14 +130,14 @@ fn check_empty(directory: &Utf8Path, hint: &str) -> Result<Before, Failure> {
         // A fresh file system contains this directory.
         if name != "lost+found" {
             let error = IntoError::NotEmpty { directory: directory.to_owned(), first: name };
-            return Err(Failure::advise(error, hint).reason(Code::DestinationExists));
+            return Err(Failure::failed_with_hint(error, hint).reason(Code::DestinationExists));
         }
     }
-    Ok(Before::Empty)
+    Ok(InitialState::Empty)
 }
 
 /// Returns the revision bump of a cluster restore: one step per epoch since the snapshot.
-fn bump(catalog: &Catalog, source: &Listed) -> Result<u64, Failure> {
+fn bump(catalog: &Catalog, source: &ListedSnapshot) -> Result<u64, Failure> {
     let manifest = &source.archive.manifest;
     let lineage = catalog.lineage()?.filter(|lineage| lineage.lineage == manifest.lineage);
     let epochs = lineage.map_or(1, |lineage| lineage.epoch.next().0.saturating_sub(manifest.epoch.0)).max(1);
@@ -146,58 +148,66 @@ fn bump(catalog: &Catalog, source: &Listed) -> Result<u64, Failure> {
 struct Cleanup<'a> {
     launch: &'a Launch,
     database: Utf8PathBuf,
-    before: Before,
+    before: InitialState,
 }
 
 impl Drop for Cleanup<'_> {
     fn drop(&mut self) {
         let _ = std::fs::remove_file(&self.database);
         let _ = e2d_etcd::restore::clear(self.launch);
-        let _ = std::fs::remove_dir(datadir::home(&self.launch.data_dir));
-        if self.before == Before::Absent {
+        let _ = std::fs::remove_dir(datadir::state_dir(&self.launch.data_dir));
+        if self.before == InitialState::Absent {
             let _ = std::fs::remove_dir(&self.launch.data_dir);
         }
     }
 }
 
-async fn make(
+async fn create_data_dir(
     catalog: &Catalog,
     source: &Source<'_>,
     programs: &RestorePrograms,
     directory: &Utf8Path,
-    before: Before,
+    before: InitialState,
     bump: u64,
 ) -> Result<(), Failure> {
     let archive = &source.listed.archive;
-    let launch = alone(directory).map_err(IntoError::Url).map_err(failure(CoreCode::RestoreFailed))?;
-    let home = datadir::home(directory);
+    let launch = standalone_launch(directory).map_err(IntoError::Url).map_err(failure(CoreCode::RestoreFailed))?;
+    let home = datadir::state_dir(directory);
     let cleanup = Cleanup { launch: &launch, database: home.join("restore.db"), before };
     for directory in [directory, &home] {
         durable::private_dir(directory).map_err(|source| {
             let hint = "check the permissions of the parent directory";
-            Failure::advise(IntoError::Make { directory: directory.to_owned(), source }, hint)
+            Failure::failed_with_hint(IntoError::Create { directory: directory.to_owned(), source }, hint)
                 .reason(CoreCode::RestoreFailed)
         })?;
     }
     let is_verified = source.listed.verified.is_some();
-    let backup = Backup { store: &catalog.store, keys: &catalog.keys, archive, revision: source.revision, is_verified };
+    let backup = Backup {
+        store: &catalog.store,
+        keys: &catalog.keys,
+        snapshot: archive,
+        revision: source.revision,
+        is_verified,
+    };
     let restored = backup.restore(programs, &launch, &cleanup.database, bump, &AtomicU64::new(0)).await;
     restored.map(drop).map_err(|error| {
         let exit = match &error {
-            BackupError::Fetch(FetchError::NoSpace { .. } | FetchError::File { .. })
-            | BackupError::Restore(_)
-            | BackupError::File(_) => Exit::Failed,
-            BackupError::Fetch(error) => exit_of(error.disposition()),
-            BackupError::Replay(error) => exit_of(error.disposition()),
+            RestoreBackupError::Fetch(FetchError::NoSpace { .. } | FetchError::File { .. })
+            | RestoreBackupError::Restore(_)
+            | RestoreBackupError::File(_) => Exit::Failed,
+            RestoreBackupError::Fetch(error) => exit_of(error.disposition()),
+            RestoreBackupError::Replay(error) => exit_of(error.disposition()),
         };
         let hint = match &error {
-            BackupError::Fetch(_) => {
+            RestoreBackupError::Fetch(_) => {
                 "partial files were removed; check the snapshot with `e2d snapshot verify ID`, and that the disk has \
                  space for the database and its deltas, or three times that with etcd 3.4"
             }
-            BackupError::Replay(_) => "partial files were removed; pass a snapshot ID to restore without deltas",
-            BackupError::Restore(_) | BackupError::File(_) => "partial files were removed; fix the cause and retry",
+            RestoreBackupError::Replay(_) => "partial files were removed; pass a snapshot ID to restore without deltas",
+            RestoreBackupError::Restore(_) | RestoreBackupError::File(_) => {
+                "partial files were removed; fix the cause and retry"
+            }
         };
-        Failure::with_hint(exit, IntoError::Restore(short(archive), error), hint).reason(CoreCode::RestoreFailed)
+        Failure::with_hint(exit, IntoError::Restore(short_id(archive), error), hint).reason(CoreCode::RestoreFailed)
     })
 }

@@ -6,15 +6,15 @@ use crate::admin::v1::StatusReply;
 use crate::cli::exit::Failure;
 use crate::cli::output::{Format, json};
 use crate::cli::snapshot::{Catalog, summary};
-use e2d_backup::catalogue::Listed;
-use e2d_core::id::{ArchiveId, Epoch, Revision};
+use e2d_backup::catalogue::ListedSnapshot;
+use e2d_core::id::{Epoch, Revision, SnapshotId};
 use serde::Serialize;
 
 /// The source and the effects of a restore.
 #[derive(Debug, Serialize)]
 pub(super) struct Preview {
     /// The snapshot ID.
-    pub(super) archive: ArchiveId,
+    pub(super) archive: SnapshotId,
     pub(super) epoch: Epoch,
     /// The target revision.
     pub(super) revision: Revision,
@@ -90,12 +90,13 @@ fn excluded(catalog: &Catalog, source: &Source<'_>, running: Option<&StatusReply
     } else {
         format!("all writes after revision {}", source.revision)
     }];
-    let place = |listed: &Listed| (listed.archive.manifest.epoch, catalog.contents.reaches(listed));
+    let position =
+        |listed: &ListedSnapshot| (listed.archive.manifest.epoch, catalog.contents.reachable_revision(listed));
     let same = catalog.contents.archives.iter().filter(|listed| listed.archive.manifest.lineage == manifest.lineage);
     if let Some(newest) =
-        same.max_by_key(|listed| place(listed)).filter(|newest| place(newest) > (manifest.epoch, source.revision))
+        same.max_by_key(|listed| position(listed)).filter(|newest| position(newest) > (manifest.epoch, source.revision))
     {
-        let (epoch, revision) = place(newest);
+        let (epoch, revision) = position(newest);
         lost.push(format!("snapshot {} reaches revision {revision} of epoch {epoch}", newest.archive.id));
     }
     let ours = running.filter(|reply| {

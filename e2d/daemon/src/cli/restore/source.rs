@@ -5,18 +5,18 @@ use super::history::{self, Ambiguity, Backup, ClockStep};
 use crate::cli::code::Code;
 use crate::cli::exit::Failure;
 use crate::cli::output::note;
-use crate::cli::snapshot::{ArchiveRef, Catalog, short, store_failure};
-use e2d_backup::catalogue::{Contents, Listed};
-use e2d_backup::segment::{self, Chain, SegmentName, Stream};
+use crate::cli::snapshot::{Catalog, SnapshotRef, short_id, store_failure};
+use e2d_backup::catalogue::{Contents, ListedSnapshot};
+use e2d_backup::segment::{self, Chain, DeltaName, Stream};
 use e2d_backup::store::StoreError;
-use e2d_core::id::{ArchiveId, Epoch, LineageId, Revision};
+use e2d_core::id::{Epoch, LineageId, Revision, SnapshotId};
 use jiff::Timestamp;
 use std::collections::BTreeSet;
 
 /// A snapshot, and the revision to reach with its deltas.
 #[derive(Clone, Copy)]
 pub(super) struct Source<'a> {
-    pub(super) listed: &'a Listed,
+    pub(super) listed: &'a ListedSnapshot,
     pub(super) revision: Revision,
 }
 
@@ -31,61 +31,61 @@ enum SourceError {
     #[error("cannot determine the revision at {at:.0}, because {step}")]
     Clock { at: Timestamp, step: Box<ClockStep> },
     #[error("cannot reach revision {wanted}: the deltas of snapshot {archive} end at revision {reaches}")]
-    Short { archive: String, wanted: Revision, reaches: Revision },
+    DeltasEnd { archive: String, wanted: Revision, reaches: Revision },
     #[error("cannot list the deltas")]
     List(#[source] StoreError),
 }
 
 impl RestoreArgs {
     /// Resolves `--revision`, `--at` or the snapshot argument. A snapshot ID is restored without deltas.
-    pub(super) async fn source<'a>(&self, from: &'a Catalog) -> Result<Source<'a>, Failure> {
+    pub(super) async fn source<'a>(&self, catalog: &'a Catalog) -> Result<Source<'a>, Failure> {
         match (self.revision, self.at, &self.archive) {
             (Some(wanted), ..) => {
-                let listed = self.newest(from, |listed| listed.revision() <= wanted)?;
-                let names = deltas(from, listed.stream(), listed.revision()).await?;
+                let listed = self.newest(catalog, |listed| listed.revision() <= wanted)?;
+                let names = deltas(catalog, listed.stream(), listed.revision()).await?;
                 let Chain { reaches, .. } = Chain::find(names, listed.revision(), wanted);
                 if reaches >= wanted {
                     return Ok(Source { listed, revision: wanted });
                 }
-                let error = SourceError::Short { archive: short(&listed.archive), wanted, reaches };
+                let error = SourceError::DeltasEnd { archive: short_id(&listed.archive), wanted, reaches };
                 let hint = format!("use `--revision {reaches}`, the closest earlier revision");
-                Err(Failure::advise(error, hint).reason(Code::RestorePointUnavailable))
+                Err(Failure::failed_with_hint(error, hint).reason(Code::RestorePointUnavailable))
             }
-            (_, Some(at), _) => self.source_at(from, at).await,
-            (_, _, Some(archive @ ArchiveRef::Prefix(_))) => {
-                let listed = from.find_good(archive)?;
+            (_, Some(at), _) => self.source_at(catalog, at).await,
+            (_, _, Some(archive @ SnapshotRef::Prefix(_))) => {
+                let listed = catalog.find_good(archive)?;
                 Ok(Source { listed, revision: listed.revision() })
             }
-            (_, _, None | Some(ArchiveRef::Newest)) => {
-                let listed = from.find_good(&ArchiveRef::Newest)?;
-                Ok(Source { listed, revision: from.contents.reaches(listed) })
+            (_, _, None | Some(SnapshotRef::Newest)) => {
+                let listed = catalog.find_good(&SnapshotRef::Newest)?;
+                Ok(Source { listed, revision: catalog.contents.reachable_revision(listed) })
             }
         }
     }
 
     /// Finds the last backup written up to `at`, and the latest snapshot that leads to it.
-    async fn source_at<'a>(&self, from: &'a Catalog, at: Timestamp) -> Result<Source<'a>, Failure> {
+    async fn source_at<'a>(&self, catalog: &'a Catalog, at: Timestamp) -> Result<Source<'a>, Failure> {
         let now = Timestamp::now();
         if at > now {
             let (error, hint) = (SourceError::Future { at, now }, "check the date and UTC offset of --at");
-            return Err(Failure::advise(error, hint).reason(Code::RestorePointUnavailable));
+            return Err(Failure::failed_with_hint(error, hint).reason(Code::RestorePointUnavailable));
         }
-        let is_early = |listed: &Listed| listed.archive.manifest.created_at <= at;
+        let is_early = |listed: &ListedSnapshot| listed.archive.manifest.created_at <= at;
         let lineages: BTreeSet<_> =
-            from.contents.archives.iter().map(|listed| listed.archive.manifest.lineage).collect();
-        let lineage = match (from.lineage()?, lineages.first()) {
+            catalog.contents.archives.iter().map(|listed| listed.archive.manifest.lineage).collect();
+        let lineage = match (catalog.lineage()?, lineages.first()) {
             (Some(lineage), _) => lineage.lineage,
             (None, Some(only)) if lineages.len() == 1 => *only,
-            (None, _) => self.newest(from, is_early)?.archive.manifest.lineage,
+            (None, _) => self.newest(catalog, is_early)?.archive.manifest.lineage,
         };
-        let (backups, names) = backups(from, lineage, at).await?;
+        let (backups, names) = backups(catalog, lineage, at).await?;
         let written = history::until(&backups, at, now).map_err(|ambiguity| clock_failure(at, &ambiguity))?;
-        let ids = |backups: &[Backup]| -> BTreeSet<ArchiveId> {
+        let ids = |backups: &[Backup]| -> BTreeSet<SnapshotId> {
             backups.iter().filter_map(|backup| Some(backup.snapshot?.0)).collect()
         };
         let (usable, early) = (ids(&backups), ids(written));
         // Include unusable snapshots only so that they are reported as skipped.
-        let listed = self.newest(from, |listed| {
+        let listed = self.newest(catalog, |listed| {
             early.contains(&listed.archive.id) || (!usable.contains(&listed.archive.id) && is_early(listed))
         })?;
         let stream = listed.stream();
@@ -100,19 +100,25 @@ impl RestoreArgs {
     }
 
     /// Returns the latest verified snapshot that satisfies `fits`.
-    fn newest<'a>(&self, from: &'a Catalog, fits: impl Fn(&Listed) -> bool) -> Result<&'a Listed, Failure> {
-        let store = || from.store.describe();
-        let archives: Vec<Listed> = from.contents.archives.iter().filter(|listed| fits(listed)).cloned().collect();
-        if archives.is_empty() {
+    fn newest<'a>(
+        &self,
+        catalog: &'a Catalog,
+        fits: impl Fn(&ListedSnapshot) -> bool,
+    ) -> Result<&'a ListedSnapshot, Failure> {
+        let store = || catalog.store.describe();
+        let snapshots: Vec<ListedSnapshot> =
+            catalog.contents.archives.iter().filter(|listed| fits(listed)).cloned().collect();
+        if snapshots.is_empty() {
             let error = match (self.revision, self.at) {
                 (Some(revision), _) => SourceError::Revision { store: store(), revision },
                 (None, at) => SourceError::Instant { store: store(), at: at.unwrap_or_default() },
             };
             let hint = "choose a later point; `e2d snapshot list` shows the available snapshots";
-            return Err(Failure::advise(error, hint).reason(Code::RestorePointUnavailable));
+            return Err(Failure::failed_with_hint(error, hint).reason(Code::RestorePointUnavailable));
         }
-        let chosen = from.newest_then(&Contents { archives, ..Contents::default() })?.archive.id;
-        from.find_good(&ArchiveRef::Prefix(chosen.to_string()))
+        let chosen =
+            catalog.newest_including_discarded(&Contents { archives: snapshots, ..Contents::default() })?.archive.id;
+        catalog.find_good(&SnapshotRef::Prefix(chosen.to_string()))
     }
 }
 
@@ -121,15 +127,16 @@ async fn backups(
     catalog: &Catalog,
     lineage: LineageId,
     at: Timestamp,
-) -> Result<(Vec<Backup>, Vec<SegmentName>), Failure> {
-    let referenced: Option<Vec<ArchiveId>> = catalog.lineage()?.map(|lineage| lineage.named().collect());
-    let is_restorable = |listed: &&Listed| {
+) -> Result<(Vec<Backup>, Vec<DeltaName>), Failure> {
+    let referenced: Option<Vec<SnapshotId>> =
+        catalog.lineage()?.map(|lineage| lineage.referenced_snapshots().collect());
+    let is_restorable = |listed: &&ListedSnapshot| {
         let manifest = &listed.archive.manifest;
         let is_outdated = manifest.sealed && referenced.as_ref().is_some_and(|ids| !ids.contains(&listed.archive.id));
         listed.verified.is_some() && manifest.lineage == lineage && !is_outdated
     };
-    let snapshots: Vec<&Listed> = catalog.contents.archives.iter().filter(is_restorable).collect();
-    let of_snapshot = |listed: &&Listed| {
+    let snapshots: Vec<&ListedSnapshot> = catalog.contents.archives.iter().filter(is_restorable).collect();
+    let of_snapshot = |listed: &&ListedSnapshot| {
         let manifest = &listed.archive.manifest;
         let snapshot = Some((listed.archive.id, manifest.raft_index));
         Backup { epoch: manifest.epoch, revision: listed.revision(), snapshot, time: manifest.created_at }
@@ -145,11 +152,11 @@ async fn backups(
     for stream in streams.into_iter().filter(|stream| stream.epoch >= epoch) {
         names.extend(deltas(catalog, stream, if stream.epoch == epoch { revision } else { Revision(0) }).await?);
     }
-    let of_delta = |name: &SegmentName| Backup {
+    let of_delta = |name: &DeltaName| Backup {
         epoch: name.stream.epoch,
         revision: name.last,
         snapshot: None,
-        time: name.instant(),
+        time: name.timestamp(),
     };
     backups.extend(names.iter().map(of_delta));
     history::sort(&mut backups);
@@ -163,12 +170,12 @@ fn clock_failure(at: Timestamp, Ambiguity { step, range: (oldest, newest), likel
         "the cluster was at a revision from {oldest} to {newest}{likely}; inspect one with `e2d restore --revision N \
          --into DIR --yes`, and use --revision instead of --at"
     );
-    Failure::advise(SourceError::Clock { at, step: Box::new(*step) }, hint).reason(Code::RestoreTimeAmbiguous)
+    Failure::failed_with_hint(SourceError::Clock { at, step: Box::new(*step) }, hint).reason(Code::RestoreTimeAmbiguous)
 }
 
 /// Lists the deltas of a stream that extend past a revision.
-async fn deltas(catalog: &Catalog, stream: Stream, after: Revision) -> Result<Vec<SegmentName>, Failure> {
-    let names = segment::usable(&*catalog.store, &catalog.keys, stream, after).await;
+async fn deltas(catalog: &Catalog, stream: Stream, after: Revision) -> Result<Vec<DeltaName>, Failure> {
+    let names = segment::list_usable(&*catalog.store, &catalog.keys, stream, after).await;
     let hint = "retry, or pass a snapshot ID to restore without deltas";
     Ok(names.map_err(|error| store_failure(error, SourceError::List, hint))?.into_keys().collect())
 }

@@ -1,15 +1,15 @@
 //! Reads the backup store's catalog and resolves snapshot references, without the daemon.
 
-use super::ArchiveRef;
+use super::SnapshotRef;
 use super::progress::ProgressStore;
 use crate::cli::code::{Code, CoreCode, RunCode};
 use crate::cli::exit::{Exit, Failure};
 use crate::cli::output::note;
 use crate::config::Site;
 use crate::store;
-use e2d_backup::archive::Archive;
-use e2d_backup::catalogue::{self, Contents, Damaged, Listed};
-use e2d_backup::choice::{Choice, Trust, Wanted, choose};
+use e2d_backup::archive::StoredSnapshot;
+use e2d_backup::catalogue::{self, Contents, DamagedSnapshot, ListedSnapshot};
+use e2d_backup::choice::{Choice, SelectionCriteria, Trust, choose};
 use e2d_backup::keys::Keys;
 use e2d_backup::lineage as object;
 use e2d_backup::store::{Disposition, Store, StoreError};
@@ -38,13 +38,13 @@ pub(in crate::cli) struct Catalog {
 #[derive(Clone, Copy)]
 pub(in crate::cli) enum Item<'a> {
     /// Not known to be damaged.
-    Good(&'a Listed),
+    Good(&'a ListedSnapshot),
     /// Cannot be restored.
-    Damaged(&'a Archive, &'a Damaged),
+    Damaged(&'a StoredSnapshot, &'a DamagedSnapshot),
 }
 
 impl<'a> Item<'a> {
-    pub(in crate::cli) fn archive(self) -> &'a Archive {
+    pub(in crate::cli) fn snapshot(self) -> &'a StoredSnapshot {
         match self {
             Self::Good(listed) => &listed.archive,
             Self::Damaged(archive, _) => archive,
@@ -85,7 +85,7 @@ pub(in crate::cli) fn store_failure<E>(error: StoreError, context: impl FnOnce(S
 where
     E: std::error::Error + Send + Sync + 'static,
 {
-    let (exit, code) = (exit_of(error.disposition()), store::trouble(&error).code());
+    let (exit, code) = (exit_of(error.disposition()), store::classify_error(&error).code());
     Failure::with_hint(exit, context(error), hint).reason(code)
 }
 
@@ -98,7 +98,7 @@ fn unreadable(error: StoreError) -> Failure {
 }
 
 /// Returns the abbreviated snapshot ID.
-pub(in crate::cli) fn short(archive: &Archive) -> String {
+pub(in crate::cli) fn short_id(archive: &StoredSnapshot) -> String {
     archive.id.to_string().chars().take(SHOWN_DIGITS).collect()
 }
 
@@ -135,12 +135,13 @@ impl Catalog {
     pub(in crate::cli) fn lineage(&self) -> Result<Option<&Lineage>, Failure> {
         self.lineage.as_ref().map(Option::as_ref).map_err(|error| {
             let error = CatalogError::Lineage { store: self.store.describe(), source: error.clone() };
-            Failure::advise(error, "use the e2d version that wrote it, or a newer one").reason(CoreCode::StoreInvalid)
+            Failure::failed_with_hint(error, "use the e2d version that wrote it, or a newer one")
+                .reason(CoreCode::StoreInvalid)
         })
     }
 
     /// Finds the etcd binaries for the version that the lineage object records, or else the default ones.
-    pub(in crate::cli) async fn programs(&self, site: &Site) -> Result<Programs, FindError> {
+    pub(in crate::cli) async fn find_binaries(&self, site: &Site) -> Result<Programs, FindError> {
         let path = std::env::var_os("PATH").unwrap_or_default();
         let target = self.lineage.as_ref().ok().and_then(|lineage| lineage.as_ref()?.etcd.as_ref());
         let installed = Alternatives::find(site.etcd_bin_dir.as_deref(), &site.etcd_versions_dir, &path).await?;
@@ -152,60 +153,74 @@ impl Catalog {
         let damaged = self.contents.damaged.iter();
         let damaged = damaged.filter_map(|bad| Some(Item::Damaged(bad.archive.as_deref()?, bad)));
         let mut items: Vec<_> = self.contents.archives.iter().map(Item::Good).chain(damaged).collect();
-        items.sort_by_key(|item| std::cmp::Reverse(item.archive().name()));
+        items.sort_by_key(|item| std::cmp::Reverse(item.snapshot().name()));
         items
     }
 
     /// Resolves a snapshot reference.
-    pub(in crate::cli) fn find(&self, named: &ArchiveRef, trust: Trust) -> Result<Item<'_>, Failure> {
-        let prefix = match named {
-            ArchiveRef::Newest => return self.newest(&self.contents, trust).map(Item::Good),
-            ArchiveRef::Prefix(prefix) => prefix.clone(),
+    pub(in crate::cli) fn find(&self, reference: &SnapshotRef, trust: Trust) -> Result<Item<'_>, Failure> {
+        let prefix = match reference {
+            SnapshotRef::Newest => return self.newest(&self.contents, trust).map(Item::Good),
+            SnapshotRef::Prefix(prefix) => prefix.clone(),
         };
         let items = self.items();
-        let fitting = |item: &&Item<'_>| item.archive().id.to_string().starts_with(&prefix);
+        let fitting = |item: &&Item<'_>| item.snapshot().id.to_string().starts_with(&prefix);
         let found: Vec<Item<'_>> = items.iter().filter(fitting).copied().collect();
         let store = self.store.describe();
         match found.as_slice() {
             [one] => Ok(*one),
-            [] => Err(Failure::advise(CatalogError::Unknown { store, prefix }, candidates(&items, SHOWN_DIGITS))
-                .reason(CoreCode::SnapshotNotFound)),
+            [] => Err(Failure::failed_with_hint(
+                CatalogError::Unknown { store, prefix },
+                candidates(&items, SHOWN_DIGITS),
+            )
+            .reason(CoreCode::SnapshotNotFound)),
             many => {
                 let error = CatalogError::Ambiguous { store, prefix, count: many.len() };
-                Err(Failure::advise(error, candidates(many, 64)).reason(Code::SnapshotAmbiguous))
+                Err(Failure::failed_with_hint(error, candidates(many, 64)).reason(Code::SnapshotAmbiguous))
             }
         }
     }
 
     /// Resolves a snapshot reference, and rejects a damaged snapshot.
-    pub(in crate::cli) fn find_good(&self, named: &ArchiveRef) -> Result<&Listed, Failure> {
-        match self.find(named, Trust::Verified)? {
+    pub(in crate::cli) fn find_good(&self, reference: &SnapshotRef) -> Result<&ListedSnapshot, Failure> {
+        match self.find(reference, Trust::Verified)? {
             Item::Good(listed) => {
                 if listed.verified.is_none() {
-                    note(&format!("snapshot {} has not been verified", short(&listed.archive)));
+                    note(&format!("snapshot {} has not been verified", short_id(&listed.archive)));
                 }
                 Ok(listed)
             }
-            Item::Damaged(archive, Damaged { reason, .. }) => {
-                let error = CatalogError::Damaged { id: short(archive), reason: reason.clone() };
+            Item::Damaged(archive, DamagedSnapshot { reason, .. }) => {
+                let error = CatalogError::Damaged { id: short_id(archive), reason: reason.clone() };
                 let hint = "choose another from `e2d snapshot list`, or recheck it with `e2d snapshot verify ID`";
-                Err(Failure::advise(error, hint).reason(CoreCode::SnapshotDamaged))
+                Err(Failure::failed_with_hint(error, hint).reason(CoreCode::SnapshotDamaged))
             }
         }
     }
 
     /// Returns the snapshot in `contents` that a restore would choose, and reports newer ones that it skips.
-    pub(in crate::cli) fn newest<'a>(&self, contents: &'a Contents, trust: Trust) -> Result<&'a Listed, Failure> {
+    pub(in crate::cli) fn newest<'a>(
+        &self,
+        contents: &'a Contents,
+        trust: Trust,
+    ) -> Result<&'a ListedSnapshot, Failure> {
         self.choose(contents, self.wanted(contents, trust)?)
     }
 
     /// Like [`Self::newest`], but includes history that a later restore discarded.
-    pub(in crate::cli) fn newest_then<'a>(&self, contents: &'a Contents) -> Result<&'a Listed, Failure> {
+    pub(in crate::cli) fn newest_including_discarded<'a>(
+        &self,
+        contents: &'a Contents,
+    ) -> Result<&'a ListedSnapshot, Failure> {
         let wanted = self.wanted(contents, Trust::Verified)?;
-        self.choose(contents, wanted.map(|wanted| Wanted { bounds: vec![], ..wanted }))
+        self.choose(contents, wanted.map(|wanted| SelectionCriteria { bounds: vec![], ..wanted }))
     }
 
-    fn choose<'a>(&self, contents: &'a Contents, wanted: Option<Wanted>) -> Result<&'a Listed, Failure> {
+    fn choose<'a>(
+        &self,
+        contents: &'a Contents,
+        wanted: Option<SelectionCriteria>,
+    ) -> Result<&'a ListedSnapshot, Failure> {
         let store = || self.store.describe();
         let Some(wanted) = wanted else {
             return Err(none_verified(store(), "take a snapshot with `e2d snapshot save`"));
@@ -224,12 +239,18 @@ impl Catalog {
     }
 
     /// Returns the lineage and epoch to choose from; `None` if the store has neither a lineage nor snapshots.
-    fn wanted(&self, contents: &Contents, trust: Trust) -> Result<Option<Wanted>, Failure> {
+    fn wanted(&self, contents: &Contents, trust: Trust) -> Result<Option<SelectionCriteria>, Failure> {
         if let Some(lineage) = self.lineage()? {
             // Use the verified revision, as `choose` does.
-            let bounds = lineage.bounds(|archive| self.contents.find(archive).map(Listed::revision));
-            let named = Some(lineage.named().collect());
-            return Ok(Some(Wanted { lineage: lineage.lineage, epoch: lineage.epoch, bounds, named, trust }));
+            let bounds = lineage.bounds(|archive| self.contents.find(archive).map(ListedSnapshot::revision));
+            let named = Some(lineage.referenced_snapshots().collect());
+            return Ok(Some(SelectionCriteria {
+                lineage: lineage.lineage,
+                epoch: lineage.epoch,
+                bounds,
+                named,
+                trust,
+            }));
         }
         let all = || contents.archives.iter().map(|listed| &listed.archive.manifest);
         let lineages: BTreeSet<LineageId> = all().map(|manifest| manifest.lineage).collect();
@@ -238,21 +259,24 @@ impl Catalog {
             None => Ok(None),
             Some(_) if lineages.len() > 1 => {
                 let error = CatalogError::Several { store: self.store.describe(), count: lineages.len() };
-                Err(Failure::advise(error, candidates(&self.items(), SHOWN_DIGITS)).reason(Code::SnapshotAmbiguous))
+                Err(Failure::failed_with_hint(error, candidates(&self.items(), SHOWN_DIGITS))
+                    .reason(Code::SnapshotAmbiguous))
             }
-            Some(lineage) => Ok(Some(Wanted { lineage: *lineage, epoch, bounds: vec![], named: None, trust })),
+            Some(lineage) => {
+                Ok(Some(SelectionCriteria { lineage: *lineage, epoch, bounds: vec![], named: None, trust }))
+            }
         }
     }
 }
 
 fn none_verified(store: String, hint: &str) -> Failure {
-    Failure::advise(CatalogError::NoneVerified { store }, hint).reason(Code::NoVerifiedSnapshot)
+    Failure::failed_with_hint(CatalogError::NoneVerified { store }, hint).reason(Code::NoVerifiedSnapshot)
 }
 
 /// Lists snapshots for a hint.
 fn candidates(items: &[Item<'_>], digits: usize) -> String {
     let one = |item: &Item<'_>| {
-        let archive = item.archive();
+        let archive = item.snapshot();
         let id: String = archive.id.to_string().chars().take(digits).collect();
         format!("{id} (epoch {}, revision {})", archive.manifest.epoch, archive.manifest.revision)
     };
@@ -269,7 +293,7 @@ fn candidates(items: &[Item<'_>], digits: usize) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cli::exit::Complaint;
+    use crate::cli::exit::ErrorReport;
     use crate::cli::output::Format;
     use crate::cli::snapshot::list;
     use e2d_backup::store::MemoryStore;
@@ -292,18 +316,23 @@ mod tests {
         let manifest = include_str!("../../../../backup/tests/data/golden/manifest-v1.json");
         let archive = |text: &str| e2d_backup::archive::Manifest::decode(text.as_bytes()).unwrap();
         let all = [archive(manifest), archive(&format!("{manifest} ")), archive(&format!("{manifest}  "))];
-        let listed = |archive: &Archive| Listed { archive: archive.clone(), verified: None, drill: None, unread: None };
+        let listed = |archive: &StoredSnapshot| ListedSnapshot {
+            archive: archive.clone(),
+            verified: None,
+            drill: None,
+            unread: None,
+        };
         let contents = Contents { archives: all.iter().map(listed).collect(), ..Contents::default() };
         let catalog =
             Catalog { store: Arc::new(MemoryStore::new()), keys: Keys::default(), contents, lineage: Ok(None) };
-        let Err(Failure::Other { complaints, .. }) = catalog.find(&ArchiveRef::Prefix(String::new()), Trust::Verified)
+        let Err(Failure::Other { complaints, .. }) = catalog.find(&SnapshotRef::Prefix(String::new()), Trust::Verified)
         else {
             panic!("one was taken")
         };
-        let [Complaint { error, hint }] = &complaints[..] else { panic!("{complaints:?}") };
+        let [ErrorReport { error, hint }] = &complaints[..] else { panic!("{complaints:?}") };
         assert!(error.to_string().starts_with("SnapshotAmbiguous: 3 snapshot IDs in "), "{error}");
         assert!(all.iter().all(|archive| hint.as_ref().unwrap().contains(&archive.id.to_string())), "{hint:?}");
-        let one = ArchiveRef::Prefix(all[1].id.to_string());
-        assert_eq!(catalog.find(&one, Trust::Verified).ok().map(|item| item.archive().id), Some(all[1].id));
+        let one = SnapshotRef::Prefix(all[1].id.to_string());
+        assert_eq!(catalog.find(&one, Trust::Verified).ok().map(|item| item.snapshot().id), Some(all[1].id));
     }
 }

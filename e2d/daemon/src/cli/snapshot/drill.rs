@@ -2,17 +2,17 @@
 //!
 //! Without a local etcd to compare with, the drill only shows that the backup restores and how long that takes.
 
-use super::catalog::{Catalog, short};
+use super::catalog::{Catalog, short_id};
 use crate::cli::code::{Code, CoreCode, RunCode};
 use crate::cli::exit::{Exit, Failure};
 use crate::config::Site;
-use crate::drill::{DrillError, Folder, Held, drill};
+use crate::drill::{ClusterHash, DrillDir, DrillError, drill};
 use crate::restore::Backup;
 use camino::{Utf8Path, Utf8PathBuf};
-use e2d_backup::archive::{Archive, DrillResult};
+use e2d_backup::archive::{DrillResult, StoredSnapshot};
 use e2d_core::id::Revision;
-use e2d_core::plan::drill::room_bytes;
-use e2d_etcd::client::{Client, Kind, Place};
+use e2d_core::plan::drill::required_disk_bytes;
+use e2d_etcd::client::{Client, Kind, MemberAddress};
 use e2d_etcd::programs::{FindError, Programs};
 use e2d_etcd::{durable, socket};
 use e2d_support::error::chain;
@@ -33,7 +33,7 @@ pub(super) struct DrillReport {
 #[derive(Debug, thiserror::Error)]
 enum CommandError {
     #[error("cannot find usable etcd and etcdutl binaries")]
-    Programs(#[from] FindError),
+    Binaries(#[from] FindError),
     #[error("cannot prepare a directory for the restore drill")]
     Directory(#[from] io::Error),
     #[error("{directory} has {free_bytes} bytes free, but the restore drill needs {needed_bytes}")]
@@ -45,7 +45,7 @@ enum CommandError {
 /// Restores a snapshot and its deltas up to `revision` into a temporary etcd.
 pub(super) async fn restore(
     catalog: &Catalog,
-    archive: &Archive,
+    archive: &StoredSnapshot,
     revision: Revision,
     site: &Site,
 ) -> Result<DrillReport, Failure> {
@@ -53,37 +53,44 @@ pub(super) async fn restore(
         let hint = "install etcd and etcdutl (3.5.10 or newer, even for an older etcd) in PATH or --etcd-bin-dir";
         Failure::with_hint(Exit::BadConfiguration, error, hint).reason(RunCode::RestoreToolUnavailable)
     };
-    let found = catalog.programs(site).await;
+    let found = catalog.find_binaries(site).await;
     let Programs { etcd, restore } = found.map_err(|error| bad(error.into()))?;
     let programs = restore.map_err(|error| bad(error.into()))?;
 
-    let node = e2d_etcd::datadir::home(&site.data_dir);
-    let expected = expected(site, &node, archive, revision).await;
+    let state_dir = e2d_etcd::datadir::state_dir(&site.data_dir);
+    let expected = expected_hash(site, &state_dir, archive, revision).await;
     let hint = "check free space and permissions in the node's data directory, or else in TMPDIR";
-    let failed = |error: CommandError| Failure::advise(error, hint).reason(Code::DrillAborted);
+    let failed = |error: CommandError| Failure::failed_with_hint(error, hint).reason(Code::DrillAborted);
     // Removed when this function returns.
-    let temporary = if node.is_dir() { None } else { Some(tempfile::tempdir().map_err(|error| failed(error.into()))?) };
+    let temporary =
+        if state_dir.is_dir() { None } else { Some(tempfile::tempdir().map_err(|error| failed(error.into()))?) };
     let temporary = temporary.as_ref().and_then(|directory| Utf8Path::from_path(directory.path()));
-    let home = camino::absolute_utf8(temporary.unwrap_or(&node)).map_err(|error| failed(error.into()))?;
+    let home = camino::absolute_utf8(temporary.unwrap_or(&state_dir)).map_err(|error| failed(error.into()))?;
     let free_bytes = durable::free_bytes(&home).map_err(|error| failed(error.into()))?;
-    let needed_bytes = room_bytes(archive.manifest.plain.size_bytes);
+    let needed_bytes = required_disk_bytes(archive.manifest.plain.size_bytes);
     if free_bytes < needed_bytes {
         let error = CommandError::NoSpace { directory: home, free_bytes, needed_bytes };
-        return Err(Failure::advise(error, hint).reason(CoreCode::InsufficientDiskSpace));
+        return Err(Failure::failed_with_hint(error, hint).reason(CoreCode::InsufficientDiskSpace));
     }
     let stopped = |error| {
         let hint = "retry; this error does not mean that the backup is damaged";
-        Failure::with_hint(Exit::TryAgain, CommandError::Drill(short(archive), error), hint).reason(Code::DrillAborted)
+        Failure::with_hint(Exit::TryAgain, CommandError::Drill(short_id(archive), error), hint)
+            .reason(Code::DrillAborted)
     };
-    let directory = Folder::new(&home).map_err(stopped)?;
-    let backup = Backup { store: &catalog.store, keys: &catalog.keys, archive, revision, is_verified: true };
+    let directory = DrillDir::new(&home).map_err(stopped)?;
+    let backup = Backup { store: &catalog.store, keys: &catalog.keys, snapshot: archive, revision, is_verified: true };
     let result = drill(backup, &etcd, &programs, expected.as_ref().ok(), &directory).await.map_err(stopped)?;
     Ok(DrillReport { revision, result, uncompared: expected.err() })
 }
 
 /// Returns the local etcd's keyspace hash at `revision`, or why it is unavailable.
-async fn expected(site: &Site, node: &Utf8Path, archive: &Archive, revision: Revision) -> Result<Held, String> {
-    let client = Client::new(Place::Unix(node.join(socket::CLIENT)), None, None).await;
+async fn expected_hash(
+    site: &Site,
+    state_dir: &Utf8Path,
+    archive: &StoredSnapshot,
+    revision: Revision,
+) -> Result<ClusterHash, String> {
+    let client = Client::new(MemberAddress::Unix(state_dir.join(socket::CLIENT)), None, None).await;
     let client = client.map_err(|error| chain(&error))?;
     let client = client.with_session(crate::auth::password_session(&site.etcd_auth)).await;
     let client = client.map_err(|error| chain(&error))?;
@@ -93,6 +100,6 @@ async fn expected(site: &Site, node: &Utf8Path, archive: &Archive, revision: Rev
         Ok(status) if status.cluster != archive.manifest.cluster_id => {
             Err("the local etcd belongs to another cluster or epoch".to_owned())
         }
-        Ok(_) => Held::by(&client, revision).await.map_err(|error| chain(&error)),
+        Ok(_) => ClusterHash::fetch(&client, revision).await.map_err(|error| chain(&error)),
     }
 }

@@ -1,7 +1,7 @@
 //! `e2d snapshot export`.
 
-use super::catalog::{Catalog, exit_of, short};
-use super::{ArchiveRef, scratch};
+use super::catalog::{Catalog, exit_of, short_id};
+use super::{SnapshotRef, scratch_dir};
 use crate::cli::code::{Code, failure};
 use crate::cli::exit::{Exit, Failure};
 use crate::cli::output::{Format, json, print};
@@ -27,7 +27,7 @@ enum ExportError {
 /// Exports a snapshot to a new file, or to a URL in Go e2d's format.
 pub(super) async fn export(
     catalog: &Catalog,
-    archive: &ArchiveRef,
+    archive: &SnapshotRef,
     to: &Utf8Path,
     site: &Site,
     format: Format,
@@ -37,12 +37,17 @@ pub(super) async fn export(
     }
     if to.symlink_metadata().is_ok() {
         let hint = "choose another file with --to; e2d does not overwrite files";
-        return Err(Failure::advise(ExportError::Exists(to.to_owned()), hint).reason(Code::DestinationExists));
+        return Err(Failure::failed_with_hint(ExportError::Exists(to.to_owned()), hint).reason(Code::DestinationExists));
     }
     to_file(catalog, &catalog.find_good(archive)?.archive, to, format).await
 }
 
-async fn to_file(catalog: &Catalog, archive: &archive::Archive, to: &Utf8Path, format: Format) -> Result<(), Failure> {
+async fn to_file(
+    catalog: &Catalog,
+    archive: &archive::StoredSnapshot,
+    to: &Utf8Path,
+    format: Format,
+) -> Result<(), Failure> {
     let done = archive::fetch(&*catalog.store, &catalog.keys, archive, SnapshotForm::WithDigest, to).await;
     done.map_err(|error| {
         let exit = match &error {
@@ -50,35 +55,35 @@ async fn to_file(catalog: &Catalog, archive: &archive::Archive, to: &Utf8Path, f
             other => exit_of(other.disposition()),
         };
         let hint = "no file was written; check that the directory of --to exists and has free space";
-        Failure::with_hint(exit, ExportError::Fetch(short(archive), error), hint).reason(Code::ExportFailed)
+        Failure::with_hint(exit, ExportError::Fetch(short_id(archive), error), hint).reason(Code::ExportFailed)
     })?;
     let size_bytes = std::fs::metadata(to).map_err(failure(Code::ExportFailed))?.len();
     print(&match format {
         Format::Json => json(&serde_json::json!({
             "id": archive.id, "file": to, "size_bytes": size_bytes, "revision": archive.manifest.revision,
         }))?,
-        Format::Table => format!("{}  written to {to}, {size_bytes} bytes\n", short(archive)),
+        Format::Table => format!("{}  written to {to}, {size_bytes} bytes\n", short_id(archive)),
     })
 }
 
 /// Writes a snapshot to a directory or bucket in Go e2d's format.
 async fn to_url(
     catalog: &Catalog,
-    archive: &archive::Archive,
+    archive: &archive::StoredSnapshot,
     to: &str,
     site: &Site,
     format: Format,
 ) -> Result<(), Failure> {
     let hint = "set --to to an existing directory (file://DIR/) or bucket (s3://BUCKET/PREFIX/)";
-    let failed = |error| Failure::advise(error, hint).reason(Code::ExportFailed);
+    let failed = |error| Failure::failed_with_hint(error, hint).reason(Code::ExportFailed);
     let url = store::parse(to).map_err(|fault| failed(ExportError::Destination(to.to_owned(), fault.reason)))?;
-    let target =
-        old::shelf(&url, &site.aws).map_err(|error| Failure::advise(error, hint).reason(Code::ExportFailed))?;
-    let done = target.put((&*catalog.store, &catalog.keys), archive, &scratch(site), Timestamp::now()).await;
-    let key = done.map_err(|error| failed(ExportError::Put(short(archive), error)))?;
+    let target = old::open_store(&url, &site.aws)
+        .map_err(|error| Failure::failed_with_hint(error, hint).reason(Code::ExportFailed))?;
+    let done = target.put((&*catalog.store, &catalog.keys), archive, &scratch_dir(site), Timestamp::now()).await;
+    let key = done.map_err(|error| failed(ExportError::Put(short_id(archive), error)))?;
     let name = target.describe(&key);
     print(&match format {
         Format::Json => json(&serde_json::json!({ "id": archive.id, "object": name }))?,
-        Format::Table => format!("{}  written to {name} in Go e2d's format\n", short(archive)),
+        Format::Table => format!("{}  written to {name} in Go e2d's format\n", short_id(archive)),
     })
 }

@@ -1,7 +1,7 @@
 //! `e2d snapshot import`: imports a Go e2d or etcdctl snapshot to bootstrap a cluster.
 
-use super::catalog::{Catalog, exit_of, short};
-use super::scratch;
+use super::catalog::{Catalog, exit_of, short_id};
+use super::scratch_dir;
 use crate::cli::code::{Code, CoreCode};
 use crate::cli::exit::Failure;
 use crate::cli::output::{Format, json, print};
@@ -10,17 +10,17 @@ use crate::old::{self, ImportError};
 use crate::status::disk;
 use camino::Utf8Path;
 use e2d_backup::archive::{self, CheckError, Outcome};
-use e2d_backup::old::OldError;
+use e2d_backup::old::BackupImportError;
 use e2d_core::id::{LineageId, NodeId, Nonce};
-use e2d_core::observe::Others;
+use e2d_core::observe::OtherBackups;
 use jiff::Timestamp;
 
 #[derive(Debug, thiserror::Error)]
-enum RefusedError {
+enum ImportCommandError {
     #[error("{store} is already used by the cluster with lineage {lineage}")]
     Lineage { store: String, lineage: LineageId },
     #[error("{0} already contains e2d snapshots")]
-    Archives(String),
+    HasSnapshots(String),
     #[error("cannot verify the imported snapshot")]
     Check(#[source] CheckError),
     #[error("the imported snapshot is damaged: {0}")]
@@ -37,24 +37,26 @@ pub(super) async fn import(
     let catalog = Catalog::open(site).await?;
     let store = || catalog.store.describe();
     if let Some(lineage) = catalog.lineage()? {
-        let error = RefusedError::Lineage { store: store(), lineage: lineage.lineage };
+        let error = ImportCommandError::Lineage { store: store(), lineage: lineage.lineage };
         let hint = "set --snapshot-url to a backup store that is empty or has only Go e2d backups";
-        return Err(Failure::advise(error, hint).reason(Code::StoreNotEmpty));
+        return Err(Failure::failed_with_hint(error, hint).reason(Code::StoreNotEmpty));
     }
     // An interrupted import does not block another attempt.
     let is_taken =
         catalog.contents.archives.iter().any(|listed| listed.verified.is_some() || listed.stream().epoch.0 > 0);
-    if is_taken || catalog.contents.others() == Others::Ours {
+    if is_taken || catalog.contents.others() == OtherBackups::Ours {
         let hint = "use another --snapshot-url, or, if the snapshots come from an earlier import, move archives/ out \
             of this store";
-        return Err(Failure::advise(RefusedError::Archives(store()), hint).reason(Code::StoreNotEmpty));
+        return Err(
+            Failure::failed_with_hint(ImportCommandError::HasSnapshots(store()), hint).reason(Code::StoreNotEmpty)
+        );
     }
     let found = match source {
-        Some(source) => old::find(source, &site.aws).await,
-        None => old::newest(&site.store, &site.aws).await,
+        Some(source) => old::open_source(source, &site.aws).await,
+        None => old::open_newest(&site.store, &site.aws).await,
     };
     let found = found.map_err(failed)?;
-    let (name, scratch) = (found.name.clone(), scratch(site));
+    let (name, scratch) = (found.name.clone(), scratch_dir(site));
     let key = old_ca_key.or(site.ca_key.as_deref());
     let archive =
         old::import(found, key, &site.etcd_auth, (&*catalog.store, &catalog.keys), &scratch).await.map_err(failed)?;
@@ -63,14 +65,20 @@ pub(super) async fn import(
     let check = archive::check(&*catalog.store, &catalog.keys, &archive, &scratch, by, nonce, now).await;
     let check = check.map_err(|error| {
         let exit = exit_of(error.disposition());
-        Failure::with_hint(exit, RefusedError::Check(error), "retry the import; nodes ignore an unverified import")
-            .reason(CoreCode::SnapshotVerifyFailed)
+        Failure::with_hint(
+            exit,
+            ImportCommandError::Check(error),
+            "retry the import; nodes ignore an unverified import",
+        )
+        .reason(CoreCode::SnapshotVerifyFailed)
     })?;
     let found = match check.outcome {
         Outcome::Sound(found) => found,
         Outcome::Damaged { reason } => {
             let hint = "retry the import, or import another snapshot";
-            return Err(Failure::advise(RefusedError::Damaged(reason), hint).reason(CoreCode::SnapshotDamaged));
+            return Err(
+                Failure::failed_with_hint(ImportCommandError::Damaged(reason), hint).reason(CoreCode::SnapshotDamaged)
+            );
         }
     };
     print(&match format {
@@ -79,7 +87,7 @@ pub(super) async fn import(
         }))?,
         Format::Table => format!(
             "{}  imported from {name}: {} keys at revision {}; empty nodes will bootstrap from it\n",
-            short(&archive),
+            short_id(&archive),
             found.keys,
             found.revision
         ),
@@ -91,16 +99,21 @@ fn failed(error: ImportError) -> Failure {
         ImportError::NoCredentials(_) => {
             let hint = "nothing was imported; give this command and every node the root password that the snapshot \
                 has, with --etcd-password-file, or set E2D_ETCD_CERT_AUTH=true";
-            return Failure::advise(error, hint).reason(CoreCode::AuthCredentialsMissing);
+            return Failure::failed_with_hint(error, hint).reason(CoreCode::AuthCredentialsMissing);
         }
-        ImportError::Key { .. } | ImportError::Read { source: OldError::NoKey | OldError::OtherKey, .. } => {
+        ImportError::Key { .. }
+        | ImportError::Read { source: BackupImportError::NoKey | BackupImportError::OtherKey, .. } => {
             "pass the old cluster's etcd CA key with --old-ca-key"
         }
-        ImportError::Read { source: OldError::Scratch { .. }, .. } => {
+        ImportError::Read { source: BackupImportError::Scratch { .. }, .. } => {
             "free up space for one copy of the database, in the node's data directory or else in TMPDIR"
         }
         ImportError::Read {
-            source: OldError::UnknownFormat | OldError::Encrypted(_) | OldError::Ambiguous(..) | OldError::TooDeep(_),
+            source:
+                BackupImportError::UnknownFormat
+                | BackupImportError::Encrypted(_)
+                | BackupImportError::Ambiguous(..)
+                | BackupImportError::TooDeep(_),
             ..
         } => "nothing was imported; decrypt or extract the snapshot file yourself, and import that",
         _ => "nothing was imported; pass a snapshot file, or the URL of Go e2d's backups",

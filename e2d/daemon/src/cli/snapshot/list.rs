@@ -3,8 +3,8 @@
 use super::catalog::{Catalog, Item};
 use crate::cli::exit::Failure;
 use crate::cli::output::{Format, Table, json};
-use e2d_backup::archive::{Check, FOLDER, Manifest, Outcome};
-use e2d_core::id::ArchiveId;
+use e2d_backup::archive::{Check, Manifest, Outcome, PREFIX};
+use e2d_core::id::SnapshotId;
 use indicatif::BinaryBytes;
 use serde::Serialize;
 
@@ -18,7 +18,7 @@ const FOREIGN: &str = "not an archive";
 #[derive(Serialize)]
 struct Row {
     #[serde(skip_serializing_if = "Option::is_none")]
-    id: Option<ArchiveId>,
+    id: Option<SnapshotId>,
     /// The object key, without the extension.
     name: String,
     state: &'static str,
@@ -38,11 +38,12 @@ impl Row {
     }
 
     fn of(item: Item<'_>) -> Self {
-        let archive = item.archive();
+        let archive = item.snapshot();
         let (state, reason, check) = match item {
             Item::Good(listed) => {
                 let state = if listed.verified.is_some() { "verified" } else { "not verified" };
-                let fault = || listed.drill.as_ref()?.fault().map(|fault| format!("restore drill failed: {fault}"));
+                let fault =
+                    || listed.drill.as_ref()?.failure_reason().map(|fault| format!("restore drill failed: {fault}"));
                 (state, listed.unread.clone().or_else(fault), listed.verified.clone())
             }
             Item::Damaged(_, bad) => ("damaged", Some(bad.reason.clone()), None),
@@ -104,7 +105,7 @@ pub(super) fn list(catalog: &Catalog, format: Format) -> Result<String, Failure>
     rows.extend(contents.incomplete.iter().map(|name| Row::bare(name.to_string(), "incomplete", None)));
     if contents.left_out > 0 {
         let reason = format!("{} older snapshots", contents.left_out);
-        rows.push(Row::bare(FOLDER.to_owned(), SKIPPED, Some(reason)));
+        rows.push(Row::bare(PREFIX.to_owned(), SKIPPED, Some(reason)));
     }
     rows.extend(
         contents
@@ -129,7 +130,7 @@ pub(super) fn list(catalog: &Catalog, format: Format) -> Result<String, Failure>
 pub(super) fn show(item: Item<'_>, format: Format) -> Result<String, Failure> {
     let row = Row::of(item);
     let Format::Table = format else { return json(&row) };
-    let archive = item.archive();
+    let archive = item.snapshot();
     let manifest = &archive.manifest;
     let sized = |bytes: u64| format!("{} ({bytes} bytes)", BinaryBytes(bytes));
     let mut lines = vec![

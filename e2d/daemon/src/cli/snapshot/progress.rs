@@ -11,14 +11,14 @@ use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
 use tokio::io::{AsyncRead, ReadBuf};
 
-const LINE_EVERY: Duration = Duration::from_secs(10);
+const REPORT_INTERVAL: Duration = Duration::from_secs(10);
 const BAR: &str = "{wide_bar} {binary_bytes} of {binary_total_bytes}, {binary_bytes_per_sec}, {eta} left";
 
 /// Awaits `work`, periodically calling `report` with the elapsed time.
 pub(super) async fn with_progress<T>(work: impl Future<Output = T>, report: impl Fn(&str)) -> T {
     let (began, mut work) = (tokio::time::Instant::now(), pin!(work));
     loop {
-        match tokio::time::timeout(LINE_EVERY, &mut work).await {
+        match tokio::time::timeout(REPORT_INTERVAL, &mut work).await {
             Ok(done) => return done,
             Err(_) => report(&duration(began.elapsed().as_secs())),
         }
@@ -104,7 +104,7 @@ impl ProgressReader {
 
     fn advance(&mut self, bytes: usize) {
         self.bar.inc(bytes as u64);
-        if self.bar.is_hidden() && self.reported_at.elapsed() >= LINE_EVERY {
+        if self.bar.is_hidden() && self.reported_at.elapsed() >= REPORT_INTERVAL {
             self.reported_at = Instant::now();
             let (done, all) = (BinaryBytes(self.bar.position()), BinaryBytes(self.bar.length().unwrap_or_default()));
             note(&format!("downloaded {done} of {all} at {}/s", BinaryBytes(self.bar.per_sec() as u64)));
@@ -140,11 +140,11 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn slow_work_reports_progress_every_ten_seconds() {
-        let told = RefCell::new(Vec::new());
-        let say = |span: &str| told.borrow_mut().push(span.to_owned());
-        with_progress(tokio::time::sleep(Duration::from_secs(9)), say).await;
-        assert_eq!(*told.borrow(), [""; 0]);
-        with_progress(tokio::time::sleep(Duration::from_secs(65)), say).await;
-        assert_eq!(*told.borrow(), ["10 s", "20 s", "30 s", "40 s", "50 s", "1 min"]);
+        let reports = RefCell::new(Vec::new());
+        let report = |span: &str| reports.borrow_mut().push(span.to_owned());
+        with_progress(tokio::time::sleep(Duration::from_secs(9)), report).await;
+        assert_eq!(*reports.borrow(), [""; 0]);
+        with_progress(tokio::time::sleep(Duration::from_secs(65)), report).await;
+        assert_eq!(*reports.borrow(), ["10 s", "20 s", "30 s", "40 s", "50 s", "1 min"]);
     }
 }

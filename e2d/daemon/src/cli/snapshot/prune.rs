@@ -47,7 +47,7 @@ pub(super) async fn prune(site: &Site, yes: bool, dry_run: bool, format: Format)
         let deleted = retention::delete(&catalog.store, &found, lineage).await;
         deleted.map_err(|error| store_failure(error, PruneError::Delete, hint))?;
     }
-    let names = |names: &[e2d_backup::archive::ArchiveName]| names.iter().map(ToString::to_string).collect();
+    let names = |names: &[e2d_backup::archive::SnapshotName]| names.iter().map(ToString::to_string).collect();
     let preview = Preview {
         archives: names(&found.archives),
         remains: names(&found.remains),
@@ -61,14 +61,17 @@ pub(super) async fn prune(site: &Site, yes: bool, dry_run: bool, format: Format)
     if yes || dry_run || found.is_empty() {
         return Ok(());
     }
-    Err(Failure::advise(PruneError::NotConfirmed, "add --yes to delete these backups, or --dry-run to only list them")
-        .reason(Code::ConfirmationRequired))
+    Err(Failure::failed_with_hint(
+        PruneError::NotConfirmed,
+        "add --yes to delete these backups, or --dry-run to only list them",
+    )
+    .reason(Code::ConfirmationRequired))
 }
 
 fn table(preview: &Preview) -> String {
     let action = if preview.done { "deleted" } else { "would delete" };
-    let archives = preview.archives.iter().map(|name| format!("{action}  {name}\n"));
-    let remains = preview.remains.iter().map(|name| format!("{action}  {name} (incomplete)\n"));
-    let segments = format!("{action}  {} deltas\n", preview.segments);
-    archives.chain(remains).chain([segments]).collect()
+    let snapshots = preview.archives.iter().map(|name| format!("{action}  {name}\n"));
+    let incomplete = preview.remains.iter().map(|name| format!("{action}  {name} (incomplete)\n"));
+    let deltas = format!("{action}  {} deltas\n", preview.segments);
+    snapshots.chain(incomplete).chain([deltas]).collect()
 }

@@ -16,9 +16,9 @@ enum RewrapError {
     #[error("no backup master key is configured")]
     NoKey,
     #[error("cannot list the data keys of deltas and secrets")]
-    Unlisted(#[source] StoreError),
+    List(#[source] StoreError),
     #[error("{0} data keys were not rewrapped")]
-    Left(usize),
+    Incomplete(usize),
 }
 
 /// Number of data keys per outcome.
@@ -32,19 +32,19 @@ struct Count {
 }
 
 /// Wraps every data key with the first master key.
-pub(super) async fn all(mut site: Site, format: Format) -> Result<(), Failure> {
+pub(super) async fn rewrap_all(mut site: Site, format: Format) -> Result<(), Failure> {
     // Accept unencrypted snapshots, so that they are counted.
     site.archive_keys.encrypts = false;
     let catalog = Catalog::open(&site).await?;
-    let Some(master_key) = catalog.keys.first() else {
+    let Some(master_key) = catalog.keys.primary_id() else {
         let hint = "list the new key before the old one: --snapshot-key-file new.key,old.key";
         return Err(
             Failure::with_hint(Exit::BadConfiguration, RewrapError::NoKey, hint).reason(Code::MasterKeyRequired)
         );
     };
     let mut count = Count { master_key, rewrapped: 0, as_before: 0, not_encrypted: 0, failed: 0 };
-    for closed in &catalog.contents.unreadable {
-        note(&format!("{}: {}", closed.name, closed.reason));
+    for unreadable in &catalog.contents.unreadable {
+        note(&format!("{}: {}", unreadable.name, unreadable.reason));
         count.failed += 1;
     }
     let mut tally = |outcome: Result<Rewrapped, KeyError>| match outcome {
@@ -57,13 +57,14 @@ pub(super) async fn all(mut site: Site, format: Format) -> Result<(), Failure> {
         }
     };
     for item in catalog.items() {
-        tally(catalog.keys.rewrap(&*catalog.store, item.archive()).await);
+        tally(catalog.keys.rewrap(&*catalog.store, item.snapshot()).await);
     }
-    let unlisted = |error| store_failure(error, RewrapError::Unlisted, "retry; keys that are done are skipped");
-    let of_segments = segment::key_places(&*catalog.store).await.map_err(unlisted)?.into_iter().map(|(_, place)| place);
-    let of_secrets = secrets::key_places(&*catalog.store).await.map_err(unlisted)?;
-    for place in of_segments.chain(of_secrets) {
-        tally(catalog.keys.rewrap_place(&*catalog.store, &place).await);
+    let unlisted = |error| store_failure(error, RewrapError::List, "retry; keys that are done are skipped");
+    let delta_keys =
+        segment::key_locations(&*catalog.store).await.map_err(unlisted)?.into_iter().map(|(_, location)| location);
+    let secrets_keys = secrets::key_locations(&*catalog.store).await.map_err(unlisted)?;
+    for location in delta_keys.chain(secrets_keys) {
+        tally(catalog.keys.rewrap_data_key(&*catalog.store, &location).await);
     }
     let Count { master_key, rewrapped, as_before, not_encrypted, failed } = &count;
     print(&match format {
@@ -77,5 +78,5 @@ pub(super) async fn all(mut site: Site, format: Format) -> Result<(), Failure> {
         return Ok(());
     }
     let hint = "keep the old master keys, list them all after the new one, and retry";
-    Err(Failure::advise(RewrapError::Left(*failed), hint).reason(Code::RewrapIncomplete))
+    Err(Failure::failed_with_hint(RewrapError::Incomplete(*failed), hint).reason(Code::RewrapIncomplete))
 }

@@ -9,7 +9,7 @@ use crate::config::Site;
 use camino::{Utf8Path, Utf8PathBuf};
 use clap::{Arg, ArgMatches, Args, Command, FromArgMatches, value_parser};
 use e2d_backup::database::{Database, DatabaseError, Facts};
-use e2d_etcd::client::{CallError, Client, Kind, Place};
+use e2d_etcd::client::{CallError, Client, Kind, MemberAddress};
 use e2d_etcd::{datadir, socket};
 use std::io::{self, Write as _};
 use std::time::Duration;
@@ -90,9 +90,10 @@ async fn write(site: &Site, path: &Utf8Path) -> Result<Facts, SaveError> {
     }
     let directory = path.parent().unwrap_or(&path);
     let mut file = NamedTempFile::new_in(directory)?;
-    let client = Client::new(Place::Unix(datadir::home(&site.data_dir).join(socket::CLIENT)), None, None).await?;
+    let client =
+        Client::new(MemberAddress::Unix(datadir::state_dir(&site.data_dir).join(socket::CLIENT)), None, None).await?;
     let client = client.with_session(auth::password_session(&site.etcd_auth)).await?;
-    let mut snapshot = client.within(CHUNK_TIMEOUT).snapshot().await?;
+    let mut snapshot = client.with_timeout(CHUNK_TIMEOUT).snapshot().await?;
     while let Some(chunk) = snapshot.next().await? {
         file.write_all(&chunk.bytes)?;
     }

@@ -1,15 +1,15 @@
 //! `e2d snapshot verify`.
 
-use super::catalog::{Catalog, Item, exit_of, short};
+use super::catalog::{Catalog, Item, exit_of, short_id};
 use super::drill::{self, DrillReport};
-use super::{scratch, summary};
+use super::{scratch_dir, summary};
 use crate::cli::code::CoreCode;
 use crate::cli::exit::Failure;
 use crate::cli::output::{Format, json, note, print};
 use crate::config::Site;
 use crate::status::disk;
 use e2d_backup::archive::{self, CheckError, Drill, DrillResult, Outcome};
-use e2d_core::id::{ArchiveId, NodeId, Nonce, Revision};
+use e2d_core::id::{NodeId, Nonce, Revision, SnapshotId};
 use e2d_support::error::chain;
 use jiff::Timestamp;
 use serde::Serialize;
@@ -34,13 +34,14 @@ pub(super) async fn verify(
     reaches: Option<Revision>,
     format: Format,
 ) -> Result<(), Failure> {
-    let archive = item.archive();
-    let scratch = scratch(site);
+    let archive = item.snapshot();
+    let scratch = scratch_dir(site);
     let failed = |error: CheckError| {
         let exit = exit_of(error.disposition());
         let hint = "verification needs free disk space for one copy of the database, in the node's data directory or \
             else in TMPDIR";
-        Failure::with_hint(exit, VerifyError::Check(short(archive), error), hint).reason(CoreCode::SnapshotVerifyFailed)
+        Failure::with_hint(exit, VerifyError::Check(short_id(archive), error), hint)
+            .reason(CoreCode::SnapshotVerifyFailed)
     };
     let outcome = archive::read_back(&*catalog.store, &catalog.keys, archive, &scratch).await.map_err(failed)?;
     let identity = disk::identity(&site.data_dir)?;
@@ -52,7 +53,8 @@ pub(super) async fn verify(
         Some(identity) => {
             let nonce = Nonce(rand::random());
             let now = Timestamp::now();
-            let done = archive::record(&*catalog.store, archive, outcome.clone(), identity.node, nonce, now).await;
+            let done =
+                archive::record_check(&*catalog.store, archive, outcome.clone(), identity.node, nonce, now).await;
             done.map_err(|error| note(&format!("the result is not recorded in the backup store: {}", chain(&error))))
                 .is_ok()
         }
@@ -67,19 +69,19 @@ pub(super) async fn verify(
         }
         _ => None,
     };
-    print(&verdict(item, &outcome, report.as_ref(), recorded, format)?)?;
+    print(&render_result(item, &outcome, report.as_ref(), recorded, format)?)?;
     let (error, code) = match (outcome, report.map(|report| report.result)) {
-        (Outcome::Damaged { .. }, _) => (VerifyError::Damaged(short(archive)), CoreCode::SnapshotDamaged),
-        (_, Some(DrillResult::Failed { .. })) => (VerifyError::DrillFailed(short(archive)), CoreCode::DrillFailed),
+        (Outcome::Damaged { .. }, _) => (VerifyError::Damaged(short_id(archive)), CoreCode::SnapshotDamaged),
+        (_, Some(DrillResult::Failed { .. })) => (VerifyError::DrillFailed(short_id(archive)), CoreCode::DrillFailed),
         _ => return Ok(()),
     };
     let hint = "choose another snapshot from `e2d snapshot list`, or take a new one with `e2d snapshot save`";
-    Err(Failure::advise(error, hint).reason(code))
+    Err(Failure::failed_with_hint(error, hint).reason(code))
 }
 
 /// Records the drill in the backup store. A pass without a comparison to the cluster is not recorded, so that the
 /// scheduled drill still runs.
-async fn record_drill(catalog: &Catalog, archive: &archive::Archive, report: &DrillReport, by: NodeId) {
+async fn record_drill(catalog: &Catalog, archive: &archive::StoredSnapshot, report: &DrillReport, by: NodeId) {
     let DrillReport { revision, result, uncompared } = report;
     if uncompared.is_some() && matches!(result, DrillResult::Equal(_)) {
         return;
@@ -91,7 +93,7 @@ async fn record_drill(catalog: &Catalog, archive: &archive::Archive, report: &Dr
 }
 
 /// Renders the verification result.
-fn verdict(
+fn render_result(
     item: Item<'_>,
     outcome: &Outcome,
     report: Option<&DrillReport>,
@@ -100,7 +102,7 @@ fn verdict(
 ) -> Result<String, Failure> {
     #[derive(Serialize)]
     struct Verdict<'a> {
-        id: ArchiveId,
+        id: SnapshotId,
         #[serde(flatten)]
         outcome: &'a Outcome,
         recorded: bool,
@@ -108,17 +110,17 @@ fn verdict(
         drill: Option<&'a DrillReport>,
     }
     match format {
-        Format::Json => json(&Verdict { id: item.archive().id, outcome, recorded, drill: report }),
+        Format::Json => json(&Verdict { id: item.snapshot().id, outcome, recorded, drill: report }),
         Format::Table => {
             let sound = if matches!(outcome, Outcome::Sound(_)) { "verified: " } else { "" };
-            let drilled = report.map(drilled).unwrap_or_default();
-            Ok(format!("{}  {sound}{}\n{drilled}", short(item.archive()), summary(outcome)))
+            let drilled = report.map(render_drill).unwrap_or_default();
+            Ok(format!("{}  {sound}{}\n{drilled}", short_id(item.snapshot()), summary(outcome)))
         }
     }
 }
 
 /// Renders the drill result.
-fn drilled(DrillReport { revision, result, uncompared }: &DrillReport) -> String {
+fn render_drill(DrillReport { revision, result, uncompared }: &DrillReport) -> String {
     let seconds = |ms: u64| Duration::from_millis(ms).as_secs_f64();
     match (result, uncompared) {
         (DrillResult::Failed { reason }, _) => format!("restore drill failed: {reason}\n"),

@@ -4,7 +4,7 @@ use super::table;
 use crate::config::address::{self, Seed};
 use crate::config::discovery::{self, Discovery, Hooks};
 use crate::config::key::{Decl, Key, Section, Shape};
-use crate::config::problem::Fault;
+use crate::config::problem::ValueError;
 use crate::config::span;
 use crate::config::value::{self, Size};
 use camino::Utf8PathBuf;
@@ -16,28 +16,28 @@ pub const GOSSIP_PORT: u16 = 7980;
 
 const SECOND: Duration = Duration::from_secs(1);
 
-fn seed(text: &str) -> Result<Seed, Fault> {
+fn seed(text: &str) -> Result<Seed, ValueError> {
     address::seed(text, GOSSIP_PORT)
 }
 
-fn seconds(text: &str) -> Result<Duration, Fault> {
+fn seconds(text: &str) -> Result<Duration, ValueError> {
     span::at_least(SECOND, text)
 }
 
 /// [`PEER_DISCOVERY`] with its parsed value.
-pub static DISCOVERY: Key<Discovery> = PEER_DISCOVERY.decl.read_by(discovery::parse);
+pub static DISCOVERY: Key<Discovery> = PEER_DISCOVERY.decl.parse_with(discovery::parse);
 
 /// Parses `--quorum-loss-policy`. Returns whether recovery is automatic.
-fn auto(text: &str) -> Result<bool, Fault> {
+fn quorum_loss_policy(text: &str) -> Result<bool, ValueError> {
     match text {
         "ask" => Ok(false),
         "auto" => Ok(true),
-        _ => Err(Fault::new("unknown policy")),
+        _ => Err(ValueError::new("unknown policy")),
     }
 }
 
-fn lineage(text: &str) -> Result<LineageId, Fault> {
-    text.parse().map_err(|_| Fault::new("not a lineage ID"))
+fn lineage(text: &str) -> Result<LineageId, ValueError> {
+    text.parse().map_err(|_| ValueError::new("not a lineage ID"))
 }
 
 table! {
@@ -53,7 +53,7 @@ table! {
         .detail("3 tolerates one node failure and 5 tolerates two; both need `bootstrap-addrs` or `peer-discovery`. \
                  After `e2d resize` or `e2d drain`, the size in the backup store takes precedence.")
         .allowed("1, 3 or 5", "3")
-        .read_by(value::size);
+        .parse_with(value::size);
 
     BOOTSTRAP_ADDRS: Seed = Decl::new(Section::Cluster, "bootstrap-addrs", "ADDR,...", "Gossip addresses of other nodes")
         .shape(Shape::Commas)
@@ -63,7 +63,7 @@ table! {
              addresses while any node is missing.",
         )
         .allowed("comma-separated IP addresses or DNS names, with optional ports", "10.0.0.1,10.0.0.2,10.0.0.3")
-        .read_by(seed);
+        .parse_with(seed);
 
     /// Only validates the value; `DISCOVERY` returns it parsed.
     PEER_DISCOVERY: () = Decl::new(Section::Cluster, "peer-discovery", "KIND[:...]", "Discover the other nodes through EC2")
@@ -74,7 +74,7 @@ table! {
              that a member is gone, spreads members over availability zones, and drains the node before its instance is terminated.",
         )
         .allowed("aws-autoscaling-group[:NAME,...] or ec2-tags:KEY=VALUE,...", "aws-autoscaling-group")
-        .read_by(|text| discovery::parse(text).map(drop));
+        .parse_with(|text| discovery::parse(text).map(drop));
 
     LIFECYCLE_HOOKS: Hooks = Decl::new(Section::Cluster, "lifecycle-hooks", "NAME,...", "Auto Scaling lifecycle hooks that e2d completes")
         .default("auto")
@@ -83,7 +83,7 @@ table! {
              healthy cluster; a termination hook once etcd has stopped and the last delta is stored. Applies only with `peer-discovery`.",
         )
         .allowed("auto, none, or hook names separated by commas", "etcd-launch,etcd-terminate")
-        .read_by(discovery::hooks);
+        .parse_with(discovery::hooks);
 
     DRAIN_WAIT_FILE: Utf8PathBuf = Decl::new(
         Section::Cluster,
@@ -96,7 +96,7 @@ table! {
              `peer-discovery`.",
         )
         .allowed("a path", "/run/kube-drain/serving")
-        .read_by(value::path);
+        .parse_with(value::path);
 
     HEALTH_CHECK_INTERVAL: Duration = Decl::new(
         Section::Cluster,
@@ -108,7 +108,7 @@ table! {
         .old_default("1m (ignored)")
         .detail("Events such as gossip updates are handled immediately, regardless of this interval.")
         .allowed("a duration from 1s to 365d", "1m")
-        .read_by(seconds);
+        .parse_with(seconds);
 
     HEALTH_CHECK_TIMEOUT: Duration = Decl::new(
         Section::Cluster,
@@ -124,7 +124,7 @@ table! {
              `cloud-program`).",
         )
         .allowed("a duration from 1s to 365d", "5m")
-        .read_by(seconds);
+        .parse_with(seconds);
 
     /// `true` means `auto`.
     QUORUM_LOSS_POLICY: bool = Decl::new(
@@ -133,7 +133,7 @@ table! {
         "POLICY",
         "Recovery policy for permanent quorum loss",
     )
-        .found("`auto` with `peer-discovery` and a backup store, else `ask`")
+        .derived_default("`auto` with `peer-discovery` and a backup store, else `ask`")
         .detail(
             "With `ask`, e2d leaves the surviving data untouched, and `e2d status` shows the recovery options. With \
              `auto`, the cluster recovers from the latest surviving data once every other member is proved gone: \
@@ -142,7 +142,7 @@ table! {
              Being unreachable is never proof. `auto` needs a backup store.",
         )
         .allowed("ask or auto", "auto")
-        .read_by(auto);
+        .parse_with(quorum_loss_policy);
 
     CLOUD_PROGRAM: Utf8PathBuf = Decl::new(
         Section::Cluster,
@@ -150,7 +150,7 @@ table! {
         "FILE",
         "Executable that reports terminated instances, so that their members are replaced without a timeout",
     )
-        .found("none: with `peer-discovery`, e2d queries EC2 itself")
+        .derived_default("none: with `peer-discovery`, e2d queries EC2 itself")
         .detail(
             "Without arguments, it must print this machine's instance ID. With instance IDs as arguments (this \
              machine's first), it must print one line for each: `ID running`, or `ID gone` if the instance can never \
@@ -158,14 +158,14 @@ table! {
              background every 10 seconds while a member is unreachable.",
         )
         .allowed("a path", "/usr/local/bin/e2d-cloud")
-        .read_by(value::path);
+        .parse_with(value::path);
 
     RESUME: bool = Decl::new(Section::Cluster, "resume", "", "Resume a paused cluster when this node starts")
         .shape(Shape::Switch)
         .default("false")
         .detail("Use it if the instances exist only while the cluster should run. Otherwise, run `e2d resume`.")
         .allowed("true or false", "true")
-        .read_by(value::switch);
+        .parse_with(value::boolean);
 
     IMPORT: bool = Decl::new(
         Section::Cluster,
@@ -181,7 +181,7 @@ table! {
              import` is the one-time equivalent.",
         )
         .allowed("true or false", "true")
-        .read_by(value::switch);
+        .parse_with(value::boolean);
 
     LINEAGE: LineageId = Decl::new(
         Section::Cluster,
@@ -189,7 +189,7 @@ table! {
         "ID",
         "Lineage to adopt when the lineage object, or the gossip key that signed it, is lost",
     )
-        .found("read from the lineage object in the backup store")
+        .derived_default("read from the lineage object in the backup store")
         .detail(
             "Nodes rebuilt with new keys reject the backup store as another cluster's, and report its lineage ID. \
              This setting confirms that the lineage is theirs; it has no effect on a node that has data. If the \
@@ -197,5 +197,5 @@ table! {
              remove it once they are serving.",
         )
         .allowed("a lineage ID of 32 hexadecimal digits", "58414a4634c73af8302b9534434b8ecb")
-        .read_by(lineage);
+        .parse_with(lineage);
 }

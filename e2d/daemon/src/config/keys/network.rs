@@ -4,59 +4,59 @@ use super::cluster::GOSSIP_PORT;
 use super::table;
 use crate::config::address::{self, Listen};
 use crate::config::key::{Decl, Key, Section};
-use crate::config::problem::Fault;
+use crate::config::problem::ValueError;
 use std::net::IpAddr;
 
 const LISTEN: &str = "IP, :PORT or IP:PORT";
 
-fn client(text: &str) -> Result<Listen, Fault> {
+fn client(text: &str) -> Result<Listen, ValueError> {
     address::listen(text, 2379)
 }
 
-fn peer(text: &str) -> Result<Listen, Fault> {
+fn peer(text: &str) -> Result<Listen, ValueError> {
     address::listen(text, 2380)
 }
 
-fn gossip(text: &str) -> Result<Listen, Fault> {
+fn gossip(text: &str) -> Result<Listen, ValueError> {
     address::listen(text, GOSSIP_PORT)
 }
 
-fn admin(text: &str) -> Result<Listen, Fault> {
+fn admin(text: &str) -> Result<Listen, ValueError> {
     address::listen(text, 7981)
 }
 
-fn metrics(text: &str) -> Result<Listen, Fault> {
+fn metrics(text: &str) -> Result<Listen, ValueError> {
     address::listen(text, 7982)
 }
 
 table! {
     HOST: IpAddr = Decl::new(Section::Network, "host", "IP", "IP address to advertise to other nodes")
-        .found("the default route's source address with TLS or `peer-discovery`, otherwise 127.0.0.1")
+        .derived_default("the default route's source address with TLS or `peer-discovery`, otherwise 127.0.0.1")
         .old_default("the first non-loopback IPv4 address")
         .detail("Listeners bind to this address unless they specify their own.")
         .allowed("a unicast IP address", "10.0.0.1")
-        .read_by(address::host);
+        .parse_with(address::host);
 
     CLIENT_ADDR: Listen = Decl::new(Section::Network, "client-addr", "ADDR", "Listen address for etcd client traffic")
         .default("0.0.0.0:2379")
         .old_default("0.0.0.0:2379")
         .detail("`0.0.0.0` means the `host` address. etcd also listens on 127.0.0.1, on the same port.")
         .allowed(LISTEN, "10.0.0.1:2379")
-        .read_by(client);
+        .parse_with(client);
 
     PEER_ADDR: Listen = Decl::new(Section::Network, "peer-addr", "ADDR", "Listen address for etcd peer traffic")
         .default("0.0.0.0:2380")
         .old_default("0.0.0.0:2380")
         .detail("`0.0.0.0` means the `host` address.")
         .allowed(LISTEN, "10.0.0.1:2380")
-        .read_by(peer);
+        .parse_with(peer);
 
     GOSSIP_ADDR: Listen = Decl::new(Section::Network, "gossip-addr", "ADDR", "Listen address for gossip (UDP and TCP)")
         .default("0.0.0.0:7980")
         .old_default("0.0.0.0:7980")
         .detail("`0.0.0.0` means the `host` address.")
         .allowed(LISTEN, "10.0.0.1:7980")
-        .read_by(gossip);
+        .parse_with(gossip);
 
     ADMIN_ADDR: Listen = Decl::new(Section::Network, "admin-addr", "ADDR", "Listen address for the admin API")
         .default("0.0.0.0:7981")
@@ -66,7 +66,7 @@ table! {
              directory instead.",
         )
         .allowed(LISTEN, "10.0.0.1:7981")
-        .read_by(admin);
+        .parse_with(admin);
 
     METRICS_ADDR: Listen = Decl::new(
         Section::Network,
@@ -80,5 +80,5 @@ table! {
              `0.0.0.0` means the `host` address.",
         )
         .allowed(LISTEN, "127.0.0.1:7982")
-        .read_by(metrics);
+        .parse_with(metrics);
 }

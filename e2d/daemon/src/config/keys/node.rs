@@ -1,7 +1,7 @@
 //! Configuration keys for the local node.
 
 use super::table;
-use crate::config::key::{Decl, Key, Places, Section};
+use crate::config::key::{Decl, Key, Section, Sources};
 use crate::config::value::{self, Label};
 use camino::Utf8PathBuf;
 
@@ -14,7 +14,7 @@ table! {
              A relative path is resolved against the working directory.",
         )
         .allowed("a directory, created if missing", "/var/lib/etcd/data")
-        .read_by(value::path);
+        .parse_with(value::path);
 
     DATA_DISK: Utf8PathBuf = Decl::new(Section::Node, "data-disk", "FILE", "Device or marker file to wait for at startup")
         .detail(
@@ -23,21 +23,21 @@ table! {
              empty one.",
         )
         .allowed("a device, or a file on the disk", "/var/lib/etcd/.mounted")
-        .read_by(value::path);
+        .parse_with(value::path);
 
     NAME: Label = Decl::new(Section::Node, "name", "NAME", "Human-readable node name")
-        .found("the name last set for this data directory, otherwise the hostname")
+        .derived_default("the name last set for this data directory, otherwise the hostname")
         .old_default("the member name in the data directory, otherwise 16 random hexadecimal digits")
         .detail(
             "It becomes part of the etcd member name. A node is identified by its data directory, so names may change \
              and need not be unique.",
         )
         .allowed("1 to 128 letters, digits, dots, dashes and underscores", "controller-1")
-        .read_by(value::label);
+        .parse_with(value::label);
 
     CONFIG: Utf8PathBuf = Decl::new(Section::Node, "config", "FILE", "TOML configuration file")
-        .places(Places::NotFile)
+        .sources(Sources::NotFile)
         .detail("Keys are flag names without the leading `--`. An unknown key is an error.")
         .allowed("an existing file", "/etc/e2d/e2d.toml")
-        .read_by(value::path);
+        .parse_with(value::path);
 }

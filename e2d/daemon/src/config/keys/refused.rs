@@ -1,35 +1,35 @@
 //! Go e2d's configuration keys for removed features. Setting one is an error.
 
 use super::table;
-use crate::config::key::{Decl, Effect, Key, Section};
-use crate::config::problem::Fault;
+use crate::config::key::{Decl, Key, Section, Support};
+use crate::config::problem::ValueError;
 
-const NOTHING: &str = "no value";
-const DIGITALOCEAN: Effect = Effect::Gone("remove this setting; DigitalOcean is no longer supported");
+const NO_VALUE: &str = "no value";
+const DIGITALOCEAN: Support = Support::Gone("remove this setting; DigitalOcean is no longer supported");
 
-fn gone(_: &str) -> Result<(), Fault> {
-    Err(Fault::unsupported("this feature was removed"))
+fn reject_removed(_: &str) -> Result<(), ValueError> {
+    Err(ValueError::unsupported("this feature was removed"))
 }
 
 table! {
     DO_ACCESS_TOKEN: () = Decl::new(Section::Refused, "do-access-token", "TOKEN", "DigitalOcean API token")
         .old_default("none")
-        .allowed(NOTHING, "")
+        .allowed(NO_VALUE, "")
         .effect(DIGITALOCEAN)
         .secret()
-        .read_by(gone);
+        .parse_with(reject_removed);
 
     DO_SPACES_KEY: () = Decl::new(Section::Refused, "do-spaces-key", "ID", "DigitalOcean Spaces key")
         .old_default("none")
-        .allowed(NOTHING, "")
+        .allowed(NO_VALUE, "")
         .effect(DIGITALOCEAN)
         .secret()
-        .read_by(gone);
+        .parse_with(reject_removed);
 
     DO_SPACES_SECRET: () = Decl::new(Section::Refused, "do-spaces-secret", "SECRET", "DigitalOcean Spaces secret")
         .old_default("none")
-        .allowed(NOTHING, "")
+        .allowed(NO_VALUE, "")
         .effect(DIGITALOCEAN)
         .secret()
-        .read_by(gone);
+        .parse_with(reject_removed);
 }

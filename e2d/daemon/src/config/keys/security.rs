@@ -22,12 +22,12 @@ table! {
              allows plain HTTP on a non-loopback `metrics-addr`.",
         )
         .allowed("true or false", "true")
-        .read_by(value::switch);
+        .parse_with(value::boolean);
 
     CA_CERT: Utf8PathBuf = Decl::new(Section::Security, "ca-cert", "FILE", "etcd CA certificate")
         .old_default("none")
         .allowed(CERTIFICATE, "/etc/kubernetes/etcd/pki/ca.crt")
-        .read_by(value::path);
+        .parse_with(value::path);
 
     CA_KEY: Utf8PathBuf = Decl::new(Section::Security, "ca-key", "FILE", "etcd CA private key")
         .old_default("none")
@@ -37,34 +37,34 @@ table! {
              `NAME.crt` and `NAME.key`.",
         )
         .allowed(PRIVATE_KEY, "/etc/kubernetes/etcd/pki/ca.key")
-        .read_by(value::path);
+        .parse_with(value::path);
 
     PEER_CERT: Utf8PathBuf = Decl::new(Section::Security, "peer-cert", "FILE", "TLS certificate for etcd peer traffic")
         .old_default("none")
         .detail("It must allow both server and client authentication.")
         .allowed(CERTIFICATE, "/etc/kubernetes/etcd/pki/peer.crt")
-        .read_by(value::path);
+        .parse_with(value::path);
 
     PEER_KEY: Utf8PathBuf = Decl::new(Section::Security, "peer-key", "FILE", "Private key of `peer-cert`")
         .old_default("none")
         .allowed(PRIVATE_KEY, "/etc/kubernetes/etcd/pki/peer.key")
-        .read_by(value::path);
+        .parse_with(value::path);
 
     SERVER_CERT: Utf8PathBuf = Decl::new(Section::Security, "server-cert", "FILE", "TLS server certificate for etcd client traffic")
         .old_default("none")
         .detail("The admin API and a non-loopback metrics listener also use it.")
         .allowed(CERTIFICATE, "/etc/kubernetes/etcd/pki/server.crt")
-        .read_by(value::path);
+        .parse_with(value::path);
 
     SERVER_KEY: Utf8PathBuf = Decl::new(Section::Security, "server-key", "FILE", "Private key of `server-cert`")
         .old_default("none")
         .allowed(PRIVATE_KEY, "/etc/kubernetes/etcd/pki/server.key")
-        .read_by(value::path);
+        .parse_with(value::path);
 
     ETCD_USER: String = Decl::new(Section::Security, "etcd-user", "NAME", "etcd user that e2d logs in as with `etcd-password-file`")
         .default("root")
         .allowed("a user with the root role", "e2d")
-        .read_by(value::user);
+        .parse_with(value::user);
 
     ETCD_PASSWORD_FILE: Utf8PathBuf = Decl::new(
         Section::Security,
@@ -78,7 +78,7 @@ table! {
              covers a password rotation, or the restore of a snapshot with an older password.",
         )
         .allowed("files that are not world-readable, separated by commas", "/etc/e2d/etcd.password")
-        .read_by(value::path);
+        .parse_with(value::path);
 
     ETCD_CERT_AUTH: bool = Decl::new(
         Section::Security,
@@ -90,7 +90,7 @@ table! {
         .default("false")
         .detail("That user needs the root role. Changing this setting requires a restart of etcd.")
         .allowed("true or false", "true")
-        .read_by(value::switch);
+        .parse_with(value::boolean);
 
     GOSSIP_KEY_FILE: Utf8PathBuf = Decl::new(
         Section::Security,
@@ -99,12 +99,12 @@ table! {
         "Gossip encryption keys; the first encrypts, and all decrypt",
     )
         .shape(Shape::Commas)
-        .found("derived from `ca-key`")
+        .derived_default("derived from `ca-key`")
         .detail(
             "Each file holds at least 32 random bytes, raw, hex or base64: `openssl rand -base64 32`. To rotate, add \
              the new key in second place on every node, then swap the order, then remove the old key. To rotate away \
              from the derived key, list the `ca-key` file as the old key.",
         )
         .allowed("one file, or two separated by a comma", "/etc/e2d/gossip.key")
-        .read_by(value::path);
+        .parse_with(value::path);
 }

@@ -2,8 +2,8 @@
 
 use super::table;
 use crate::config::bytes;
-use crate::config::key::{Decl, Effect, Key, Section, Shape};
-use crate::config::problem::Fault;
+use crate::config::key::{Decl, Key, Section, Shape, Support};
+use crate::config::problem::ValueError;
 use crate::config::span;
 use crate::config::store::{self, StoreUrl};
 use crate::config::value;
@@ -11,89 +11,89 @@ use crate::config::{Encryption, KeyKind};
 use camino::Utf8PathBuf;
 use e2d_aws::{KmsArn, Sse};
 use e2d_backup::store::RuleMode;
-use e2d_core::retention::{Rules, Step};
+use e2d_core::retention::{Rules, Tier};
 use secrecy::SecretString;
 use std::time::Duration;
 
-fn sse(text: &str) -> Result<Sse, Fault> {
-    text.parse::<Sse>().map_err(|error| Fault::new(error.to_string()))
+fn sse(text: &str) -> Result<Sse, ValueError> {
+    text.parse::<Sse>().map_err(|error| ValueError::new(error.to_string()))
 }
 
-fn rule_mode(text: &str) -> Result<RuleMode, Fault> {
+fn rule_mode(text: &str) -> Result<RuleMode, ValueError> {
     match text {
         "manage" => Ok(RuleMode::Manage),
         "check" => Ok(RuleMode::Check),
-        _ => Err(Fault::new("unknown mode")),
+        _ => Err(ValueError::new("unknown mode")),
     }
 }
 
-fn word(text: &str) -> Result<String, Fault> {
-    let is_word = !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_graphic());
-    if is_word { Ok(text.to_owned()) } else { Err(Fault::new("expected printable ASCII without spaces")) }
+fn printable_ascii(text: &str) -> Result<String, ValueError> {
+    let is_printable = !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_graphic());
+    if is_printable { Ok(text.to_owned()) } else { Err(ValueError::new("expected printable ASCII without spaces")) }
 }
 
-fn secret(text: &str) -> Result<SecretString, Fault> {
-    word(text).map(SecretString::from)
+fn secret(text: &str) -> Result<SecretString, ValueError> {
+    printable_ascii(text).map(SecretString::from)
 }
 
-fn kms(text: &str) -> Result<KmsArn, Fault> {
-    KmsArn::new(text).map_err(|error| Fault::new(error.to_string()))
+fn kms(text: &str) -> Result<KmsArn, ValueError> {
+    KmsArn::new(text).map_err(|error| ValueError::new(error.to_string()))
 }
 
-fn encryption(text: &str) -> Result<Encryption, Fault> {
+fn encryption(text: &str) -> Result<Encryption, ValueError> {
     match text {
         "file" => Ok(Encryption::By(KeyKind::File)),
         "passphrase" => Ok(Encryption::By(KeyKind::Passphrase)),
         "kms" => Ok(Encryption::By(KeyKind::Kms)),
-        _ => match value::switch(text) {
+        _ => match value::boolean(text) {
             Ok(true) => Ok(Encryption::On),
             Ok(false) => Ok(Encryption::Off),
-            Err(_) => Err(Fault::new("not a boolean or a key type")),
+            Err(_) => Err(ValueError::new("not a boolean or a key type")),
         },
     }
 }
 
-fn interval(text: &str) -> Result<Duration, Fault> {
+fn interval(text: &str) -> Result<Duration, ValueError> {
     span::at_least(Duration::from_secs(1), text)
 }
 
-fn interval_or_never(text: &str) -> Result<Duration, Fault> {
+fn interval_or_never(text: &str) -> Result<Duration, ValueError> {
     if span::parse(text)?.is_zero() { Ok(Duration::ZERO) } else { interval(text) }
 }
 
-fn delta(text: &str) -> Result<Duration, Fault> {
-    let gathered = span::at_least(Duration::ZERO, text)?;
-    let is_short = !gathered.is_zero() && gathered < Duration::from_millis(100);
-    if is_short { Err(Fault::new("too short")) } else { Ok(gathered) }
+fn delta_interval(text: &str) -> Result<Duration, ValueError> {
+    let duration = span::at_least(Duration::ZERO, text)?;
+    let is_short = !duration.is_zero() && duration < Duration::from_millis(100);
+    if is_short { Err(ValueError::new("too short")) } else { Ok(duration) }
 }
 
-fn delta_size(text: &str) -> Result<u64, Fault> {
+fn delta_size(text: &str) -> Result<u64, ValueError> {
     bytes::within((4 << 10)..=(64 << 20), text)
 }
 
-fn age(text: &str) -> Result<Duration, Fault> {
+fn age(text: &str) -> Result<Duration, ValueError> {
     span::at_least(Duration::ZERO, text)
 }
 
 /// Parses a retention policy. `24h,7d/1h` keeps every snapshot for a day, then one per hour for a week.
-fn keep(text: &str) -> Result<Rules, Fault> {
+fn retention_policy(text: &str) -> Result<Rules, ValueError> {
     let step = |text: &str| {
         let (age, every) = text.trim().split_once('/').unwrap_or((text.trim(), "0"));
-        Ok(Step { age: span::at_least(Duration::from_mins(1), age)?, every: self::age(every)? })
+        Ok(Tier { age: span::at_least(Duration::from_mins(1), age)?, every: self::age(every)? })
     };
-    let steps = text.split(',').map(step).collect::<Result<Vec<_>, Fault>>()?;
+    let steps = text.split(',').map(step).collect::<Result<Vec<_>, ValueError>>()?;
     let rises = steps.windows(2).all(|pair| pair[0].age < pair[1].age && pair[0].every < pair[1].every);
-    if rises { Ok(Rules { steps }) } else { Err(Fault::new("ages and intervals must both increase")) }
+    if rises { Ok(Rules { steps }) } else { Err(ValueError::new("ages and intervals must both increase")) }
 }
 
-fn on(text: &str) -> Result<(), Fault> {
-    if value::switch(text)? { Ok(()) } else { Err(Fault::unsupported("compression cannot be disabled")) }
+fn compression(text: &str) -> Result<(), ValueError> {
+    if value::boolean(text)? { Ok(()) } else { Err(ValueError::unsupported("compression cannot be disabled")) }
 }
 
 table! {
     SNAPSHOT_URL: StoreUrl = Decl::new(Section::Snapshots, "snapshot-url", "URL", "Backup store: a directory or an S3 bucket")
         .old_names(&["snapshot-backup-url"])
-        .found("`file://<data-dir>/e2d/store/` for a single node, otherwise none")
+        .derived_default("`file://<data-dir>/e2d/store/` for a single node, otherwise none")
         .old_default("none")
         .detail(
             "With `file://DIR/`, an absolute path has three slashes, and the trailing slash is optional. All nodes \
@@ -103,22 +103,22 @@ table! {
              `none` disables backups.",
         )
         .allowed("file://DIR/, s3://BUCKET/PREFIX/ or none", "file:///mnt/backups/")
-        .read_by(store::parse);
+        .parse_with(store::parse);
 
     AWS_ACCESS_KEY: String = Decl::new(Section::Snapshots, "aws-access-key", "ID", "AWS access key ID for an S3 backup store")
-        .found("the AWS default credential chain")
+        .derived_default("the AWS default credential chain")
         .old_default("none (ignored)")
         .allowed("an access key ID", "AKIAIOSFODNN7EXAMPLE")
         .secret()
-        .read_by(word);
+        .parse_with(printable_ascii);
 
     AWS_SECRET_KEY: SecretString = Decl::new(Section::Snapshots, "aws-secret-key", "KEY", "AWS secret access key for an S3 backup store")
-        .found("the AWS default credential chain")
+        .derived_default("the AWS default credential chain")
         .old_default("none (ignored)")
         .detail("Prefer an IAM role or the environment variable: flags are visible in the process list.")
         .allowed("a secret access key", "EXAMPLEKEY")
         .secret()
-        .read_by(secret);
+        .parse_with(secret);
 
     AWS_ROLE_SESSION_NAME: String = Decl::new(
         Section::Snapshots,
@@ -126,10 +126,10 @@ table! {
         "NAME",
         "Session name for assuming an IAM role with a web identity token",
     )
-        .found("generated by the AWS SDK")
+        .derived_default("generated by the AWS SDK")
         .old_default("none")
         .allowed("a session name", "e2d")
-        .read_by(word);
+        .parse_with(printable_ascii);
 
     SNAPSHOT_INTERVAL: Duration = Decl::new(Section::Snapshots, "snapshot-interval", "DURATION", "Interval between snapshots")
         .default("1h")
@@ -139,7 +139,7 @@ table! {
              once the deltas exceed both 256 MiB and the database size. Each change counts as its size plus 1 KiB.",
         )
         .allowed("a duration from 1s to 365d", "1h")
-        .read_by(interval);
+        .parse_with(interval);
 
     DRILL_INTERVAL: Duration = Decl::new(Section::Snapshots, "drill-interval", "DURATION", "Interval between restore drills")
         .default("24h")
@@ -150,7 +150,7 @@ table! {
              at least 1 GiB. `0` disables drills.",
         )
         .allowed("0, or a duration from 1s to 365d", "7d")
-        .read_by(interval_or_never);
+        .parse_with(interval_or_never);
 
     SNAPSHOT_KEEP: Rules = Decl::new(Section::Snapshots, "snapshot-keep", "AGE/INTERVAL,...", "Backup retention policy")
         .default("24h,7d/1h,30d/1d,365d/7d")
@@ -162,7 +162,7 @@ table! {
              from.",
         )
         .allowed("comma-separated AGE[/INTERVAL] tiers in increasing order", "48h,30d/1d")
-        .read_by(keep);
+        .parse_with(retention_policy);
 
     SNAPSHOT_RETENTION_TIME: Duration = Decl::new(
         Section::Snapshots,
@@ -174,19 +174,19 @@ table! {
         .old_default("24h (upstream had none)")
         .detail("Backups needed for a restore are kept regardless of age. With `0`, only `snapshot-keep` applies.")
         .allowed("0, or a duration up to 365d", "72h")
-        .read_by(age);
+        .parse_with(age);
 
     SNAPSHOT_COMPRESSION: () = Decl::new(Section::Snapshots, "snapshot-compression", "", "Compress backups with zstd")
         .shape(Shape::Switch)
         .default("true")
         .old_default("false (gzip)")
         .allowed("true", "true")
-        .effect(Effect::Gone("remove this setting or set it to true; backups are always compressed"))
-        .read_by(on);
+        .effect(Support::Gone("remove this setting or set it to true; backups are always compressed"))
+        .parse_with(compression);
 
     SNAPSHOT_ENCRYPTION: Encryption = Decl::new(Section::Snapshots, "snapshot-encryption", "", "Encrypt new backups and reject unencrypted ones")
         .shape(Shape::Switch)
-        .found("`true` if a master key is configured")
+        .derived_default("`true` if a master key is configured")
         .old_default("false (the key was derived from the CA key)")
         .detail(
             "With `false`, configured keys only decrypt existing backups. If several key types are configured, e2d \
@@ -194,7 +194,7 @@ table! {
              that encrypts.",
         )
         .allowed("true, false, file, passphrase or kms", "true")
-        .read_by(encryption);
+        .parse_with(encryption);
 
     SNAPSHOT_KEY_FILE: Utf8PathBuf = Decl::new(
         Section::Snapshots,
@@ -209,14 +209,14 @@ table! {
              old one on all nodes, then run `e2d snapshot rewrap`.",
         )
         .allowed("files separated by commas", "/etc/e2d/backup.key")
-        .read_by(value::path);
+        .parse_with(value::path);
 
     SNAPSHOT_PASSPHRASE_FILE: Utf8PathBuf = Decl::new(Section::Snapshots, "snapshot-passphrase-file", "FILE,...", "Backup passphrase files; the first encrypts, and all decrypt")
         .shape(Shape::Commas)
         .detail("Each file holds one line of at least 16 characters. If a key file is also configured, passphrases \
             only decrypt, unless `snapshot-encryption` is `passphrase`.")
         .allowed("files separated by commas", "/etc/e2d/backup.passphrase")
-        .read_by(value::path);
+        .parse_with(value::path);
 
     SNAPSHOT_KMS_KEY: KmsArn = Decl::new(
         Section::Snapshots,
@@ -231,13 +231,13 @@ table! {
              but a cluster with intact disks keeps serving.",
         )
         .allowed("comma-separated KMS key ARNs", "arn:aws:kms:eu-west-1:111122223333:key/1234abcd")
-        .read_by(kms);
+        .parse_with(kms);
 
     SNAPSHOT_SSE: Sse = Decl::new(Section::Snapshots, "snapshot-sse", "MODE", "Server-side encryption to request from S3")
-        .found("the bucket's default encryption")
+        .derived_default("the bucket's default encryption")
         .detail("Set it if the bucket policy requires the header. It is independent of `snapshot-encryption`.")
         .allowed("AES256, aws:kms, aws:kms:dsse, or the ARN of a KMS key", "AES256")
-        .read_by(sse);
+        .parse_with(sse);
 
     SNAPSHOT_LIFECYCLE: RuleMode = Decl::new(Section::Snapshots, "snapshot-lifecycle", "MODE", "Manage the bucket's lifecycle rules, or only check them")
         .default("manage")
@@ -246,7 +246,7 @@ table! {
              rules that clean up incomplete uploads and deleted versions. Use `check` if another tool owns the bucket's rules.",
         )
         .allowed("manage or check", "check")
-        .read_by(rule_mode);
+        .parse_with(rule_mode);
 
     DELTA_INTERVAL: Duration = Decl::new(Section::Snapshots, "delta-interval", "DURATION", "Interval between deltas (incremental backups)")
         .default("1s")
@@ -256,10 +256,10 @@ table! {
              disables deltas, which puts all writes since the last snapshot at risk.",
         )
         .allowed("0, or a duration from 100ms to 365d", "1s")
-        .read_by(delta);
+        .parse_with(delta_interval);
 
     DELTA_SIZE: u64 = Decl::new(Section::Snapshots, "delta-size", "SIZE", "Size of buffered changes that triggers a delta before `delta-interval`")
         .default("1MiB")
         .allowed("a size from 4KiB to 64MiB", "1MiB")
-        .read_by(delta_size);
+        .parse_with(delta_size);
 }

@@ -3,12 +3,14 @@
 use super::reader::{Read, Reader};
 use crate::config::key::Key;
 use crate::config::network::{GossipKeys, KeyPair, Keys};
-use crate::config::problem::{Fault, Origin, Problem};
+use crate::config::problem::{ConfigError, Origin, ValueError};
 use crate::config::store::StoreUrl;
 use crate::config::value::{LogLevel, Size};
-use crate::config::{ArchiveKeys, Cluster, Encryption, Etcd, EtcdAuth, Health, Log, Reach, Site, Snapshots, keys};
+use crate::config::{
+    BackupKeys, ClientAccess, Cluster, Encryption, Etcd, EtcdAuth, Health, Log, Site, Snapshots, keys,
+};
 use camino::Utf8PathBuf;
-use e2d_aws::Login;
+use e2d_aws::AwsOptions;
 use e2d_etcd::launch::Extra;
 use e2d_pki::SecretSource;
 use std::time::Duration;
@@ -28,8 +30,8 @@ impl Reader<'_> {
         let store = self.optional(&keys::SNAPSHOT_URL);
         let etcd_bin_dir = self.path(&keys::ETCD_BIN_DIR);
         let etcd_versions_dir = self.one(&keys::ETCD_VERSIONS_DIR);
-        let (aws, archive_keys, ca_key) = (self.aws(), self.archive_keys(), self.path(&keys::CA_KEY));
-        let (keep, longest) = (self.one(&keys::SNAPSHOT_KEEP), self.one(&keys::SNAPSHOT_RETENTION_TIME));
+        let (aws, archive_keys, ca_key) = (self.aws(), self.backup_keys(), self.path(&keys::CA_KEY));
+        let (keep, max_age) = (self.one(&keys::SNAPSHOT_KEEP), self.one(&keys::SNAPSHOT_RETENTION_TIME));
         let sse = self.optional(&keys::SNAPSHOT_SSE);
         let etcd_auth = self.etcd_auth();
         let (data_dir, _) = data_dir?;
@@ -46,9 +48,9 @@ impl Reader<'_> {
             sse: sse?.map(|(sse, _)| sse),
             archive_keys: archive_keys?,
             ca_key: ca_key?,
-            keep: match longest?.0 {
+            keep: match max_age?.0 {
                 Duration::ZERO => keep?.0,
-                longest => keep?.0.capped(longest),
+                max_age => keep?.0.capped(max_age),
             },
             etcd_bin_dir: etcd_bin_dir?,
             etcd_auth: etcd_auth?,
@@ -62,7 +64,7 @@ impl Reader<'_> {
         Ok(EtcdAuth { user: user?.0, password_files: values(files?), certificate: certificate?.0 })
     }
 
-    fn archive_keys(&mut self) -> Read<ArchiveKeys> {
+    fn backup_keys(&mut self) -> Read<BackupKeys> {
         let files = self.many(&keys::SNAPSHOT_KEY_FILE);
         let passphrases = self.many(&keys::SNAPSHOT_PASSPHRASE_FILE);
         let kms = self.many(&keys::SNAPSHOT_KMS_KEY);
@@ -77,34 +79,40 @@ impl Reader<'_> {
             (Some(Encryption::By(kind)), origin) => (true, Some(kind), origin.filter(|_| !has[kind as usize])),
         };
         match lacks {
-            Some(origin) => self.note(Problem::NoArchiveKey { origin }),
-            None => Ok(ArchiveKeys { files, passphrases, kms, by, encrypts }),
+            Some(origin) => self.fail(ConfigError::NoArchiveKey { origin }),
+            None => Ok(BackupKeys { files, passphrases, kms, by, encrypts }),
         }
     }
 
-    fn aws(&mut self) -> Read<Login> {
+    fn aws(&mut self) -> Read<AwsOptions> {
         let (id, secret) = (self.optional(&keys::AWS_ACCESS_KEY), self.optional(&keys::AWS_SECRET_KEY));
         let session = self.optional(&keys::AWS_ROLE_SESSION_NAME)?.map(|(name, _)| name);
         let half =
-            |given: &str, missing: &str| Problem::HalfKey { given: given.to_owned(), missing: missing.to_owned() };
+            |given: &str, missing: &str| ConfigError::HalfKey { given: given.to_owned(), missing: missing.to_owned() };
         let key = match (id?, secret?) {
             (Some((id, _)), Some((secret, _))) => Some((id, secret)),
             (None, None) => None,
-            (Some(_), None) => return self.note(half("aws-access-key", "aws-secret-key")),
-            (None, Some(_)) => return self.note(half("aws-secret-key", "aws-access-key")),
+            (Some(_), None) => return self.fail(half("aws-access-key", "aws-secret-key")),
+            (None, Some(_)) => return self.fail(half("aws-secret-key", "aws-access-key")),
         };
-        Ok(Login { endpoint: None, key, session })
+        Ok(AwsOptions { endpoint: None, key, session })
     }
 
     /// Reads how clients connect to etcd. The host is `None` unless it is configured.
-    pub(super) fn reach(&mut self, site: Read<Site>) -> Read<Reach> {
+    pub(super) fn client_access(&mut self, site: Read<Site>) -> Read<ClientAccess> {
         let host = self.optional(&keys::HOST);
         let client = self.one(&keys::CLIENT_ADDR);
-        let authority = self.path(&keys::CA_CERT);
+        let ca_cert = self.path(&keys::CA_CERT);
         let (cert, key) = (self.path(&keys::SERVER_CERT), self.path(&keys::SERVER_KEY));
         let (host, (client, _)) = (host?.map(|(host, _)| host), client?);
         let server = cert?.zip(key?).map(|(cert, key)| KeyPair { cert, key });
-        Ok(Reach { site: site?, host: client.ip.or(host), client_port: client.port, authority: authority?, server })
+        Ok(ClientAccess {
+            site: site?,
+            host: client.ip.or(host),
+            client_port: client.port,
+            authority: ca_cert?,
+            server,
+        })
     }
 
     pub(super) fn cluster(&mut self) -> Read<Cluster> {
@@ -118,7 +126,7 @@ impl Reader<'_> {
         }
         match Cluster::new(size, seeds) {
             Some(cluster) => Ok(cluster),
-            None => self.note(Problem::NoPeers { size: size.voters(), origin }),
+            None => self.fail(ConfigError::NoPeers { size: size.voters(), origin }),
         }
     }
 
@@ -139,9 +147,9 @@ impl Reader<'_> {
             return Ok(None);
         }
         let mut missing: Vec<_> = named.filter_map(|(name, given)| (!given).then_some(name)).collect();
-        let by_authority =
+        let from_ca_key =
             |path: &Utf8PathBuf| GossipKeys { seal: SecretSource::AuthorityKey(path.clone()), open: None };
-        let gossip = gossip.or(ca_key.as_ref().map(by_authority));
+        let gossip = gossip.or(ca_key.as_ref().map(from_ca_key));
         match (files, gossip) {
             ([Some(ca_cert), Some(server_cert), Some(server_key), Some(peer_cert), Some(peer_key)], Some(gossip)) => {
                 let server = KeyPair { cert: server_cert, key: server_key };
@@ -152,7 +160,7 @@ impl Reader<'_> {
                 if gossip.is_none() {
                     missing.push("ca-key or gossip-key-file");
                 }
-                self.note(Problem::IncompleteKeys { given: given.join(", "), missing: missing.join(", ") })
+                self.fail(ConfigError::IncompleteKeys { given: given.join(", "), missing: missing.join(", ") })
             }
         }
     }
@@ -179,7 +187,12 @@ impl Reader<'_> {
                     continue;
                 }
             };
-            return self.note(Problem::of(&keys::GOSSIP_KEY_FILE.decl, origin, path.as_str(), Fault::new(reason)));
+            return self.fail(ConfigError::of(
+                &keys::GOSSIP_KEY_FILE.decl,
+                origin,
+                path.as_str(),
+                ValueError::new(reason),
+            ));
         }
         let mut sources = sources.into_iter();
         Ok(sources.next().map(|seal| GossipKeys { seal, open: sources.next() }))
@@ -220,7 +233,7 @@ impl Reader<'_> {
         let (actual_heartbeat, actual_election) =
             (heartbeat.unwrap_or(ETCD_HEARTBEAT), election.unwrap_or(ETCD_ELECTION));
         if actual_election < actual_heartbeat * 5 {
-            return self.note(Problem::ElectionTooShort {
+            return self.fail(ConfigError::ElectionTooShort {
                 election_ms: actual_election.as_millis() as u64,
                 heartbeat_ms: actual_heartbeat.as_millis() as u64,
             });
@@ -235,7 +248,7 @@ impl Reader<'_> {
                 defrag_gain_bytes: defrag?.0,
                 extra,
             }),
-            Err(source) => self.note(Problem::EtcdArgs(source)),
+            Err(source) => self.fail(ConfigError::EtcdArgs(source)),
         }
     }
 
@@ -264,7 +277,7 @@ impl Reader<'_> {
         let format = format?.map(|(format, _)| format);
         let level = match (level?, verbose?) {
             ((level, first @ Origin::Flag(_)), (true, second)) if level != LogLevel::Debug => {
-                return self.note(Problem::Conflict { key: &keys::LOG_LEVEL.decl, first, second });
+                return self.fail(ConfigError::Conflict { key: &keys::LOG_LEVEL.decl, first, second });
             }
             (_, (true, _)) => LogLevel::Debug,
             ((level, _), (false, _)) => level,
@@ -273,6 +286,6 @@ impl Reader<'_> {
     }
 }
 
-fn values<T>(said: Vec<(T, Origin)>) -> Vec<T> {
-    said.into_iter().map(|(value, _)| value).collect()
+fn values<T>(pairs: Vec<(T, Origin)>) -> Vec<T> {
+    pairs.into_iter().map(|(value, _)| value).collect()
 }

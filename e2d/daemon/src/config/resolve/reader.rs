@@ -3,86 +3,86 @@
 //! A method that fails has recorded at least one error. Callers continue, so that all errors are reported at once.
 
 use crate::config::file::Entry;
-use crate::config::given::{Given, Said};
+use crate::config::given::{RawConfig, RawValues};
 use crate::config::key::{Decl, Default, Key};
-use crate::config::problem::{Origin, Problem, Refused};
+use crate::config::problem::{ConfigError, InvalidConfigError, Origin};
 use camino::Utf8PathBuf;
 
 /// Marks a failure whose errors are already recorded in the `Reader`.
-pub(super) struct Noted;
+pub(super) struct Reported;
 
-pub(super) type Read<T> = Result<T, Noted>;
+pub(super) type Read<T> = Result<T, Reported>;
 
 pub(super) struct Reader<'a> {
-    given: &'a Given,
+    given: &'a RawConfig,
     entries: Vec<Entry>,
-    problems: Vec<Problem>,
+    problems: Vec<ConfigError>,
 }
 
 impl<'a> Reader<'a> {
-    pub(super) fn new(given: &'a Given) -> Result<Self, Refused> {
+    pub(super) fn new(given: &'a RawConfig) -> Result<Self, InvalidConfigError> {
         let (entries, problems) = given.entries()?;
         Ok(Self { given, entries, problems })
     }
 
     /// Returns the value, unless any error was recorded.
-    pub(super) fn finish<T>(self, value: Read<T>) -> Result<T, Refused> {
+    pub(super) fn finish<T>(self, value: Read<T>) -> Result<T, InvalidConfigError> {
         match value {
             Ok(value) if self.problems.is_empty() => Ok(value),
-            _ => Err(Refused { problems: self.problems }),
+            _ => Err(InvalidConfigError { problems: self.problems }),
         }
     }
 
     /// Returns a key's value, or else its fixed default.
     pub(super) fn one<T>(&mut self, key: &'static Key<T>) -> Read<(T, Origin)> {
-        let said = match (self.said(&key.decl)?, key.decl.default) {
-            (Some(said), _) => said,
+        let raw = match (self.raw_values(&key.decl)?, key.decl.default) {
+            (Some(raw), _) => raw,
             (None, Default::Text(text)) => vec![(text.to_owned(), Origin::Default)],
             (None, Default::Found(_) | Default::None) => Vec::new(),
         };
-        self.understand(key, said)?.into_iter().next().ok_or(Noted)
+        self.parse_values(key, raw)?.into_iter().next().ok_or(Reported)
     }
 
     /// Returns a key's value, if it is set.
     pub(super) fn optional<T>(&mut self, key: &'static Key<T>) -> Read<Option<(T, Origin)>> {
-        match self.said(&key.decl)? {
-            Some(said) => self.understand(key, said).map(|values| values.into_iter().next()),
+        match self.raw_values(&key.decl)? {
+            Some(raw) => self.parse_values(key, raw).map(|values| values.into_iter().next()),
             None => Ok(None),
         }
     }
 
     /// Returns a list key's values; empty if it is not set.
     pub(super) fn many<T>(&mut self, key: &'static Key<T>) -> Read<Vec<(T, Origin)>> {
-        match self.said(&key.decl)? {
-            Some(said) => self.understand(key, said),
+        match self.raw_values(&key.decl)? {
+            Some(raw) => self.parse_values(key, raw),
             None => Ok(Vec::new()),
         }
     }
 
     pub(super) fn path(&mut self, key: &'static Key<Utf8PathBuf>) -> Read<Option<Utf8PathBuf>> {
-        self.optional(key).map(|said| said.map(|(path, _)| path))
+        self.optional(key).map(|value| value.map(|(path, _)| path))
     }
 
-    fn said(&mut self, key: &'static Decl) -> Read<Option<Said>> {
-        match self.given.said(key, &self.entries) {
-            Ok(said) => Ok(said),
-            Err(problem) => self.note(problem),
+    fn raw_values(&mut self, key: &'static Decl) -> Read<Option<RawValues>> {
+        match self.given.raw_values(key, &self.entries) {
+            Ok(raw) => Ok(raw),
+            Err(problem) => self.fail(problem),
         }
     }
 
-    fn understand<T>(&mut self, key: &'static Key<T>, said: Said) -> Read<Vec<(T, Origin)>> {
+    fn parse_values<T>(&mut self, key: &'static Key<T>, raw: RawValues) -> Read<Vec<(T, Origin)>> {
         let mut values = Vec::new();
-        for (text, origin) in said {
+        for (text, origin) in raw {
             match (key.parse)(&text) {
                 Ok(value) => values.push((value, origin)),
-                Err(fault) => return self.note(Problem::of(&key.decl, origin, &text, fault)),
+                Err(fault) => return self.fail(ConfigError::of(&key.decl, origin, &text, fault)),
             }
         }
         Ok(values)
     }
 
-    pub(super) fn note<T>(&mut self, problem: Problem) -> Read<T> {
+    pub(super) fn fail<T>(&mut self, problem: ConfigError) -> Read<T> {
         self.problems.push(problem);
-        Err(Noted)
+        Err(Reported)
     }
 }

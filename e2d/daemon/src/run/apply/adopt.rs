@@ -27,19 +27,20 @@ impl Executor {
     }
 
     fn differences(&self, child: &Child) -> Option<String> {
-        let (runs, installed) = (child.record().version, self.context.programs.known().version);
+        let (runs, installed) = (child.record().version, self.context.binaries.last_checked().version);
         let label = &self.context.me.label;
         // The label may have changed, but the node ID suffix has not.
         let name = child.flag("name")?;
         let name = name.rsplit_once('-').map_or_else(|| label.clone(), |(_, node)| format!("{label}-{node}"));
-        let wanted = convert::configured(&self.context, name, child.gate(), child.compared(), Start::Resume);
+        let wanted =
+            convert::configured(&self.context, name, child.gate(), child.ran_initial_corrupt_check(), Start::Resume);
         let wanted = wanted.map_err(|error| chain(&error));
         let flags = match wanted.and_then(|launch| launch.args(runs).map_err(|error| chain(&error))) {
-            Ok(wanted) => child.differences(&wanted),
+            Ok(wanted) => child.changed_flags(&wanted),
             Err(error) => return Some(format!("etcd {runs} would not start with the current configuration: {error}")),
         };
         let flags = (!flags.is_empty()).then(|| format!("changed flags: --{}", flags.join(", --")));
-        let is_installed = self.context.programs.get(runs.into()).is_some();
+        let is_installed = self.context.binaries.get(runs.into()).is_some();
         let version = (!is_installed).then(|| format!("{runs} is running but {installed} is installed"));
         let all: Vec<String> = version.into_iter().chain(flags).collect();
         (!all.is_empty()).then(|| all.join("; "))

@@ -4,7 +4,7 @@
 use super::Executor;
 use crate::auth::{self, InspectError};
 use crate::run::code::Code;
-use e2d_backup::archive::Archive;
+use e2d_backup::archive::StoredSnapshot;
 use e2d_backup::catalogue::Contents;
 use e2d_backup::store::Store;
 use e2d_core::observe::World;
@@ -16,10 +16,10 @@ impl Executor {
         &self,
         store: &dyn Store,
         contents: &Contents,
-        archive: &Archive,
+        archive: &StoredSnapshot,
         world: &World,
     ) -> Result<(), String> {
-        let view = auth::inspect((store, &self.context.archive_keys), contents, archive, &self.context.home).await;
+        let view = auth::inspect((store, &self.context.backup_keys), contents, archive, &self.context.state_dir).await;
         if matches!(view, Err(InspectError::Damaged(_))) {
             // Record the damage in the backup store, so that the planner can fall back to another snapshot.
             self.verify_stored(archive.id, world).await;
@@ -31,7 +31,7 @@ impl Executor {
             return Err(format!("snapshot {id} {veto}; to accept that: `{next}`"));
         }
         if auth::is_outdated(&view, archive) {
-            tracing::warn!(snapshot = %id, reason = %Code::AuthChangesLost, "{}", auth::OLDER_USERS);
+            tracing::warn!(snapshot = %id, reason = %Code::AuthChangesLost, "{}", auth::OUTDATED_USERS_WARNING);
         }
         Ok(())
     }

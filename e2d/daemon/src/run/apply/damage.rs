@@ -5,7 +5,7 @@ use super::Executor;
 use crate::run::event::Event;
 use camino::Utf8Path;
 use e2d_core::code::Code;
-use e2d_core::ending::Next;
+use e2d_core::ending::AfterPause;
 use e2d_core::observe::{DataDir, World};
 use e2d_core::upgrade;
 use e2d_etcd::programs::Program;
@@ -13,7 +13,7 @@ use e2d_etcd::scratch::{self, Scratch, ScratchError};
 use std::time::Duration;
 
 /// Log texts which show that the host ran out of a resource, so the data is not the cause.
-const EXHAUSTED: [&str; 5] =
+const RESOURCE_ERRORS: [&str; 5] =
     ["no space left", "quota exceeded", "out of memory", "cannot allocate memory", "too many open files"];
 const CONTROL_TIMEOUT: Duration = Duration::from_secs(30);
 
@@ -24,14 +24,14 @@ pub(super) async fn is_caused_by_data(error: &ScratchError, program: &Program, d
     let Ok(log) = fs_err::read(dir.join(scratch::LOG)) else { return false };
     let log = String::from_utf8_lossy(&log);
     let control = dir.join("control");
-    if !has_exited || EXHAUSTED.iter().any(|text| log.contains(text)) || fs_err::create_dir(&control).is_err() {
+    if !has_exited || RESOURCE_ERRORS.iter().any(|text| log.contains(text)) || fs_err::create_dir(&control).is_err() {
         return false;
     }
     let Ok(Ok(server)) = tokio::time::timeout(CONTROL_TIMEOUT, Box::pin(Scratch::start(program, &control))).await
     else {
         return false;
     };
-    server.end().await;
+    server.kill().await;
     true
 }
 
@@ -40,7 +40,7 @@ impl Executor {
     /// that no write is lost, or if a newly installed etcd version may be the cause.
     pub(super) async fn report_damage(&self, world: &World, error: String) {
         let ending = world.lineage().and_then(|lineage| lineage.ending.as_ref());
-        if ending.is_some_and(|ending| ending.next != Next::Rest) && !upgrade::is_unproven(world) {
+        if ending.is_some_and(|ending| ending.next != AfterPause::Rest) && !upgrade::is_unproven(world) {
             tracing::warn!(
                 error,
                 reason = %Code::DataCorrupt,

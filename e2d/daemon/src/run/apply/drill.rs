@@ -1,13 +1,13 @@
 //! Runs a scheduled restore drill, and records the result in the backup store.
 
 use super::Executor;
-use crate::drill::{Folder, Held, drill};
+use crate::drill::{ClusterHash, DrillDir, drill};
 use crate::restore::Backup;
 use crate::run::code::Code;
 use crate::run::event::Outcome;
 use e2d_backup::archive::{Drill, DrillResult, record_drill};
 use e2d_backup::catalogue;
-use e2d_core::id::{ArchiveId, Nonce};
+use e2d_core::id::{Nonce, SnapshotId};
 use e2d_core::observe::World;
 use e2d_support::error::chain;
 use std::error::Error;
@@ -18,7 +18,7 @@ const TIMEOUT: Duration = Duration::from_hours(6);
 
 impl Executor {
     /// Runs a drill until it finishes or the node stops. The restored data is always deleted.
-    pub(super) async fn drill(&self, archive: ArchiveId, world: &World) -> Outcome {
+    pub(super) async fn drill(&self, archive: SnapshotId, world: &World) -> Outcome {
         tokio::select! {
             done = tokio::time::timeout(TIMEOUT, self.try_drill(archive, world)) => match done {
                 Ok(Ok(outcome)) => outcome,
@@ -29,20 +29,20 @@ impl Executor {
         }
     }
 
-    async fn try_drill(&self, id: ArchiveId, world: &World) -> Result<Outcome, Box<dyn Error + Send + Sync>> {
+    async fn try_drill(&self, id: SnapshotId, world: &World) -> Result<Outcome, Box<dyn Error + Send + Sync>> {
         let store = self.context.store.as_ref().ok_or("no backup store is configured")?;
         let by = world.node().ok_or("this node has no ID yet")?;
-        let (etcd, programs) = (self.context.programs.etcd().await?, self.context.programs.restore().await?);
-        let keys = &self.context.archive_keys;
+        let (etcd, programs) = (self.context.binaries.etcd().await?, self.context.binaries.restore().await?);
+        let keys = &self.context.backup_keys;
         let contents = catalogue::read(store, keys).await?;
         let listed = contents.find(id).ok_or("the snapshot is no longer in the backup store")?;
         // Use the latest backed-up revision, because the one at planning time may have been compacted since.
-        let (archive, revision) = (&listed.archive, contents.reaches(listed));
-        let held = Held::by(&self.client().await?, revision).await?;
-        let dir = Folder::new(&self.context.home)?;
-        let backup = Backup { store, keys, archive, revision, is_verified: listed.verified.is_some() };
+        let (archive, revision) = (&listed.archive, contents.reachable_revision(listed));
+        let held = ClusterHash::fetch(&self.client().await?, revision).await?;
+        let dir = DrillDir::new(&self.context.state_dir)?;
+        let backup = Backup { store, keys, snapshot: archive, revision, is_verified: listed.verified.is_some() };
         let result = drill(backup, &etcd, &programs, Some(&held), &dir).await;
-        dir.clear().await;
+        dir.remove().await;
         let result = result?;
         let name = archive.name();
         let message = match &result {
@@ -63,6 +63,6 @@ impl Executor {
         };
         let drill = Drill { ended_at: jiff::Timestamp::now(), by, revision, result };
         record_drill(&**store, archive, &drill, Nonce(rand::random())).await?;
-        Ok(Outcome::Drilled { message, passed: drill.fault().is_none() })
+        Ok(Outcome::Drilled { message, passed: drill.failure_reason().is_none() })
     }
 }

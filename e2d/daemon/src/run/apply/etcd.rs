@@ -6,7 +6,7 @@ use crate::run::convert;
 use crate::run::event::Outcome;
 use crate::run::liveness;
 use e2d_core::action::{Launch, StopReason};
-use e2d_core::id::{ArchiveId, MemberId};
+use e2d_core::id::{MemberId, SnapshotId};
 use e2d_core::observe::{Gate, World};
 use e2d_core::operator;
 use e2d_core::plan::changes;
@@ -29,7 +29,7 @@ const MOVE_LEADER_TIMEOUT: Duration = Duration::from_secs(5);
 impl Executor {
     pub(super) async fn start(self: &Arc<Self>, launch: &Launch) -> Outcome {
         // Check the version again: an upgraded binary may need different flags.
-        let etcd = match self.context.programs.etcd().await {
+        let etcd = match self.context.binaries.etcd().await {
             Ok(etcd) => etcd,
             Err(error) => return Outcome::Failed(chain(&error)),
         };
@@ -56,7 +56,7 @@ impl Executor {
             return Outcome::Done;
         }
         // When the whole cluster stops, there is no successor.
-        let successor = operator::heir(world).ok().filter(|_| !matches!(why, StopReason::Sealing(_)));
+        let successor = operator::choose_transfer_target(world).ok().filter(|_| !matches!(why, StopReason::Sealing(_)));
         let mut still_leads = false;
         if let Some(successor) = successor
             && let Err(error) = self.move_leader(successor, world.now).await
@@ -80,7 +80,7 @@ impl Executor {
         }
         // Upload the last writes now, because the disk may be lost before a final snapshot is taken.
         if world.stopping || matches!(why, StopReason::Sealing(_)) {
-            let can_flush = changes::rest(world).is_some() || !world.policy.records_changes;
+            let can_flush = changes::stream_to_flush(world).is_some() || !world.policy.records_changes;
             let is_flushed = self.upload_final_delta(world).await && can_flush;
             if is_flushed && world.stopping {
                 liveness::record_shutdown(&self.context, world).await;
@@ -92,12 +92,12 @@ impl Executor {
     pub(in crate::run) async fn move_leader(&self, successor: MemberId, planned: Moment) -> Result<(), String> {
         let client = self.client().await.map_err(|error| chain(&error))?;
         self.check_plan_age(planned)?;
-        client.within(MOVE_LEADER_TIMEOUT).move_leader(successor).await.map_err(|error| chain(&error))?;
+        client.with_timeout(MOVE_LEADER_TIMEOUT).move_leader(successor).await.map_err(|error| chain(&error))?;
         tracing::info!(to = %successor, "leadership transferred");
         Ok(())
     }
 
-    pub(super) async fn mark_restored(&self, archive: ArchiveId, world: &World) -> Outcome {
+    pub(super) async fn mark_restored(&self, archive: SnapshotId, world: &World) -> Outcome {
         let Some(place) = world.state.place else { return Outcome::Failed("this node is not a cluster member".into()) };
         let marker = serde_json::json!({
             "time": jiff::Timestamp::now(),

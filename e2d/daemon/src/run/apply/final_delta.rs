@@ -9,7 +9,7 @@ use crate::run::code::Code;
 use camino::Utf8PathBuf;
 use e2d_backup::database::{Database, DatabaseError, Lease, Record};
 use e2d_backup::keys::{KeyError, Keys};
-use e2d_backup::segment::{self, End, Joint, Segment, SegmentError, Stream, WriteError, Writer};
+use e2d_backup::segment::{self, ChainEnd, Delta, DeltaError, RevisionDigest, Stream, WriteError, Writer};
 use e2d_backup::store::{Disposition, Store};
 use e2d_core::id::{Nonce, Revision};
 use e2d_core::memory::Phase;
@@ -34,11 +34,11 @@ impl Executor {
     /// Returns `false` if changes may be missing from the store and a later call could still store them.
     pub(in crate::run) async fn upload_final_delta(&self, world: &World) -> bool {
         auth_recorder::flush(&self.context, world).await;
-        let Some(recording) = changes::rest(world) else { return true };
+        let Some(recording) = changes::stream_to_flush(world) else { return true };
         let Some(store) = self.context.store.clone() else { return true };
         let flush = Flush {
             store,
-            keys: self.context.archive_keys.clone(),
+            keys: self.context.backup_keys.clone(),
             stream: Stream { epoch: recording.place.epoch, cluster: recording.place.cluster },
             from: recording.from,
             database: self.context.data_dir.join("member/snap/db"),
@@ -95,9 +95,10 @@ impl Flush {
         if matches!(self.read_delta(self.from).await, Ok(None)) {
             return Ok(None);
         }
-        let End { revision: reached, joint } = segment::end(&*self.store, &self.keys, self.stream, self.from)
-            .await
-            .map_err(classify(SegmentError::disposition))?;
+        let ChainEnd { revision: reached, joint } =
+            segment::find_chain_end(&*self.store, &self.keys, self.stream, self.from)
+                .await
+                .map_err(classify(DeltaError::disposition))?;
         let Some(first) = self.read_delta(reached).await? else { return Ok(None) };
         if joint.is_some_and(|joint| joint != first.joint) {
             return Err(FlushError::Diverged(reached));
@@ -116,7 +117,7 @@ impl Flush {
     }
 
     /// Reads the next delta after `follows` from etcd's database.
-    async fn read_delta(&self, follows: Revision) -> Result<Option<Segment>, FlushError> {
+    async fn read_delta(&self, follows: Revision) -> Result<Option<Delta>, FlushError> {
         let (path, bytes) = (self.database.clone(), self.delta_bytes);
         let read = tokio::task::spawn_blocking(move || read_delta(File::open(path)?, follows, bytes));
         read.await.map_err(std::io::Error::from)?
@@ -151,19 +152,19 @@ fn classify<E: Error + Send + Sync + 'static>(disposition: fn(&E) -> Disposition
 }
 
 /// Reads about `size_bytes` of whole revisions after `follows`. Returns `None` if there are none.
-fn read_delta(file: File, follows: Revision, size_bytes: usize) -> Result<Option<Segment>, FlushError> {
+fn read_delta(file: File, follows: Revision, size_bytes: usize) -> Result<Option<Delta>, FlushError> {
     let mut database = Database::open(file)?;
     // Compaction can drop part of a revision, which consecutive revision numbers would not reveal.
     let (oldest, _) = database.revisions()?;
     if oldest > follows {
         return Err(FlushError::Compacted(follows));
     }
-    let (mut joint, mut bytes) = (Joint::at(follows), 0);
+    let (mut joint, mut bytes) = (RevisionDigest::at(follows), 0);
     let mut records: Vec<Record> = Vec::new();
     for record in database.since(follows)? {
         let record = record?;
         if record.position.revision == follows {
-            joint.note(&record);
+            joint.add(&record);
             continue;
         }
         let at = records.last().map_or(follows, |last| last.position.revision);
@@ -176,12 +177,12 @@ fn read_delta(file: File, follows: Revision, size_bytes: usize) -> Result<Option
     if records.is_empty() {
         return Ok(None);
     }
-    let mut bound = BTreeSet::new();
+    let mut lease_ids = BTreeSet::new();
     for record in &records {
-        bound.insert(record.lease()?);
+        lease_ids.insert(record.lease()?);
     }
-    let leases: Vec<Lease> = database.leases()?.into_iter().filter(|lease| bound.contains(&lease.id)).collect();
-    Ok(Some(Segment { follows, joint: joint.digest(), leases, records }))
+    let leases: Vec<Lease> = database.leases()?.into_iter().filter(|lease| lease_ids.contains(&lease.id)).collect();
+    Ok(Some(Delta { follows, joint: joint.digest(), leases, records }))
 }
 
 #[cfg(test)]
@@ -211,7 +212,7 @@ mod tests {
                 store.fail_on(suffix, fault, 20);
                 let flush = flush(&store, 8);
                 flush.run().await.unwrap();
-                let end = segment::end(&store, &flush.keys, flush.stream, flush.from).await.unwrap();
+                let end = segment::find_chain_end(&store, &flush.keys, flush.stream, flush.from).await.unwrap();
                 assert_eq!(end.revision, Revision(14), "{fault:?} on {suffix:?}");
             }
         }

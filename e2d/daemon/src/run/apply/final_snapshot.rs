@@ -1,15 +1,15 @@
 //! Takes the final snapshot of an epoch from a stopped member's disk, including uncommitted entries.
 
-use super::snapshot::{Unverified, write};
+use super::snapshot::{VerifyError, write};
 use super::{Executor, damage};
 use crate::disk::SCRATCH;
 use crate::run::event::Outcome;
-use e2d_backup::archive::{Archive, Manifest, Statement};
-use e2d_backup::catalogue::{self, Listed};
+use e2d_backup::archive::{Manifest, SnapshotMetadata, StoredSnapshot};
+use e2d_backup::catalogue::{self, ListedSnapshot};
 use e2d_backup::store::Store;
 use e2d_core::action::Kind;
 use e2d_core::id::{NodeId, Nonce};
-use e2d_core::memory::Place;
+use e2d_core::memory::Membership;
 use e2d_core::observe::{DataDir, DiskData, World};
 use e2d_core::plan::say;
 use e2d_core::word::DataFault;
@@ -24,7 +24,7 @@ impl Executor {
             taken = self.try_final_snapshot(world) => taken,
             () = self.cancel.cancelled() => Err("this node is stopping".to_owned()),
         };
-        let cleared = durable::remove_tree(&self.context.home.join(SCRATCH));
+        let cleared = durable::remove_tree(&self.context.state_dir.join(SCRATCH));
         match (taken, cleared) {
             (Ok(outcome), Ok(())) => outcome,
             (Err(error), _) => Outcome::Failed(error),
@@ -37,10 +37,10 @@ impl Executor {
         let store = self.context.store.as_ref().ok_or("no backup store is configured")?;
         let (place, node) = world.state.place.zip(world.node()).ok_or("this node is not a cluster member")?;
         let Some(DataDir::Member(data)) = &world.data else { return Err("the data directory has no etcd data".into()) };
-        let whole = store.to_the_last_byte();
-        let store = whole.as_ref().unwrap_or(store);
-        let contents = catalogue::read(store, &self.context.archive_keys).await.map_err(|error| chain(&error))?;
-        let is_stored = |listed: &&Listed| {
+        let unlimited_store = store.to_the_last_byte();
+        let store = unlimited_store.as_ref().unwrap_or(store);
+        let contents = catalogue::read(store, &self.context.backup_keys).await.map_err(|error| chain(&error))?;
+        let is_stored = |listed: &&ListedSnapshot| {
             let Manifest { lineage, epoch, node_id, raft_term, raft_index, sealed, .. } = listed.archive.manifest;
             let is_ours = (lineage, epoch, node_id, sealed) == (place.lineage, place.epoch, node, true);
             is_ours && (raft_term, raft_index) == (data.last_term, data.index) && listed.unread.is_none()
@@ -51,40 +51,40 @@ impl Executor {
         };
         let verified = self.verify(&**store, &archive, node).await;
         // One damaged snapshot may be the store's fault, so the local data is blamed only after an earlier failure.
-        if let Err(error @ Unverified::Damaged { .. }) = &verified
+        if let Err(error @ VerifyError::Damaged { .. }) = &verified
             && world.failures.contains_key(&Kind::Conserve)
-            && say::word(world).data_fault != DataFault::None
+            && say::own_state(world).data_fault != DataFault::None
         {
             self.report_damage(world, error.to_string()).await;
         }
         let receipt = verified.map_err(|error| error.to_string())?;
-        Ok(Outcome::Archived(Box::new(receipt)))
+        Ok(Outcome::SnapshotTaken(Box::new(receipt)))
     }
 
     /// Uploads a snapshot of a copy of the data, then deletes the copy to free disk space for verification.
     async fn store_copy(
         &self,
         store: &dyn Store,
-        place: Place,
+        place: Membership,
         node: NodeId,
         data: &DiskData,
         world: &World,
-    ) -> Result<Archive, String> {
-        let program = self.context.programs.etcd().await.map_err(|error| chain(&error))?;
-        let (data_dir, scratch) = (self.context.data_dir.clone(), self.context.home.join(SCRATCH));
+    ) -> Result<StoredSnapshot, String> {
+        let etcd = self.context.binaries.etcd().await.map_err(|error| chain(&error))?;
+        let (data_dir, scratch) = (self.context.data_dir.clone(), self.context.state_dir.join(SCRATCH));
         durable::remove_tree(&scratch).map_err(|error| error.to_string())?;
         let copy = scratch.join("data");
-        let copied = tokio::task::spawn_blocking(move || datadir::copy_whole(&data_dir, None, &copy)).await;
+        let copied = tokio::task::spawn_blocking(move || datadir::copy_as_committed(&data_dir, None, &copy)).await;
         copied.map_err(|error| error.to_string())?.map_err(|error| chain(&error))?;
-        let server = Scratch::start(&program, &scratch).await;
+        let server = Scratch::start(&etcd, &scratch).await;
         if let Err(error) = &server
-            && damage::is_caused_by_data(error, &program, &scratch).await
+            && damage::is_caused_by_data(error, &etcd, &scratch).await
         {
             self.report_damage(world, chain(error)).await;
         }
         let server = server.map_err(|error| chain(&error))?;
         let status = server.client().status().await.map_err(|error| chain(&error))?;
-        let statement = Statement {
+        let statement = SnapshotMetadata {
             lineage: place.lineage,
             epoch: place.epoch,
             nonce: Nonce(rand::random()),
@@ -100,8 +100,8 @@ impl Executor {
             sealed: true,
             created_at: jiff::Timestamp::now(),
         };
-        let archive = write(store, &self.context.archive_keys, server.client(), &statement).await?;
-        server.end().await;
+        let archive = write(store, &self.context.backup_keys, server.client(), &statement).await?;
+        server.kill().await;
         durable::remove_tree(&scratch).map_err(|error| error.to_string())?;
         Ok(archive)
     }

@@ -17,13 +17,14 @@ impl Executor {
     }
 
     async fn try_import(&self, world: &World) -> Result<(), String> {
-        let (site, keys) = (&self.context.config.site, &self.context.archive_keys);
+        let (site, keys) = (&self.context.config.site, &self.context.backup_keys);
         let store = self.context.store.as_ref().ok_or("no backup store is configured")?;
         let node = world.node().ok_or("this node has no ID yet")?;
-        let found = old::newest(&site.store, &site.aws).await.map_err(|error| chain(&error))?;
+        let found = old::open_newest(&site.store, &site.aws).await.map_err(|error| chain(&error))?;
         let backup = found.name.clone();
         let imported =
-            old::import(found, site.ca_key.as_deref(), &site.etcd_auth, (&**store, keys), &self.context.home).await;
+            old::import(found, site.ca_key.as_deref(), &site.etcd_auth, (&**store, keys), &self.context.state_dir)
+                .await;
         let archive = imported.map_err(|error| chain(&error))?;
         self.verify(&**store, &archive, node).await.map_err(|error| error.to_string())?;
         tracing::info!(backup, archive = %archive.id, "imported Go e2d backup");

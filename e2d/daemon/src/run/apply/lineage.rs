@@ -2,7 +2,7 @@
 
 use super::Executor;
 use crate::run::event::Outcome;
-use crate::run::observe::store::owner;
+use crate::run::observe::store::owner_mac;
 use e2d_backup::lineage;
 use e2d_backup::store::{Condition, Store, StoreError};
 use e2d_core::lineage::Lineage;
@@ -19,7 +19,7 @@ impl Executor {
             None => Condition::Absent,
             Some(version) => Condition::Matches(e2d_backup::store::Version(version.0.clone())),
         };
-        let object = content.encode(&owner(&self.context.keyring(), content));
+        let object = content.encode(&owner_mac(&self.context.keyring(), content));
         write_object(&**store, &object, condition).await
     }
 }

@@ -6,8 +6,8 @@ use e2d_core::id::{MemberId, Revision};
 use e2d_core::observe::{Defragmented, World};
 use e2d_core::plan::defrag;
 use e2d_core::time::Moment;
-use e2d_core::word::Space;
-use e2d_etcd::client::{AlarmKind, Client, Kind, Place, Status};
+use e2d_core::word::DatabaseSize;
+use e2d_etcd::client::{AlarmKind, Client, Kind, MemberAddress, Status};
 use e2d_etcd::launch::Url;
 use e2d_support::error::chain;
 use std::error::Error;
@@ -21,12 +21,12 @@ const DEFRAG_TIMEOUT: Duration = Duration::from_mins(30);
 /// The URL belongs to a different member than planned.
 #[derive(Debug, thiserror::Error)]
 #[error("found unexpected member {0} at {1}")]
-struct WrongMember(MemberId, String);
+struct WrongMemberError(MemberId, String);
 
 impl Executor {
     /// Compacts etcd's history up to revision `to`. Succeeds if it is already compacted further.
     pub(super) async fn compact(&self, to: Revision, planned: Moment) -> Outcome {
-        self.call(planned, async |client| match client.within(COMPACT_TIMEOUT).compact(to).await {
+        self.call(planned, async |client| match client.with_timeout(COMPACT_TIMEOUT).compact(to).await {
             Err(error) if error.kind != Kind::Compacted => Err(error),
             _ => Ok(Outcome::Done),
         })
@@ -55,8 +55,8 @@ impl Executor {
     ) -> Outcome {
         let is_own = world.state.place.is_some_and(|place| place.member == member);
         // A running snapshot would block the defragmentation, which in turn blocks clients.
-        let alone = if is_own { self.snapshot_lock.try_lock().map(Some) } else { Ok(None) };
-        let Ok(_alone) = alone else { return Outcome::Failed("a snapshot of this member is in progress".into()) };
+        let lock = if is_own { self.snapshot_lock.try_lock().map(Some) } else { Ok(None) };
+        let Ok(_lock) = lock else { return Outcome::Failed("a snapshot of this member is in progress".into()) };
         if let Some(successor) = successor
             && let Err(error) = self.move_leader(successor, world.now).await
         {
@@ -66,13 +66,13 @@ impl Executor {
             let client = if is_own { self.client().await? } else { self.client_at(url).await? };
             let before = client.status().await?;
             if before.member != member {
-                return Err(WrongMember(before.member, url.to_owned()).into());
+                return Err(WrongMemberError(before.member, url.to_owned()).into());
             }
             if successor.is_none() {
                 self.check_plan_age(world.now)?;
             }
             let started = Instant::now();
-            client.within(DEFRAG_TIMEOUT).defragment().await?;
+            client.with_timeout(DEFRAG_TIMEOUT).defragment().await?;
             let took = started.elapsed();
             let Status { database_bytes, used_bytes, .. } = client.status().await?;
             tracing::info!(
@@ -84,10 +84,10 @@ impl Executor {
             );
             let listed = world.members().into_iter().flatten().find(|listed| listed.id == member);
             let quota_bytes =
-                listed.and_then(|listed| defrag::space(world, listed)).map_or(0, |space| space.quota_bytes);
+                listed.and_then(|listed| defrag::database_size(world, listed)).map_or(0, |space| space.quota_bytes);
             Ok::<_, Box<dyn Error + Send + Sync>>(Defragmented {
                 took,
-                left: Space { file_bytes: database_bytes, used_bytes, quota_bytes },
+                left: DatabaseSize { file_bytes: database_bytes, used_bytes, quota_bytes },
             })
         };
         done.await.map_or_else(|error| Outcome::Failed(chain(&*error)), Outcome::Defragmented)
@@ -100,7 +100,7 @@ impl Executor {
             Some(certificates) if url.is_tls() => Some(certificates.client(url.host())?),
             _ => None,
         };
-        let client = Client::new(Place::Tcp(url.authority().to_owned()), tls, None).await?;
+        let client = Client::new(MemberAddress::Tcp(url.authority().to_owned()), tls, None).await?;
         Ok(client.with_session(crate::auth::password_session(&self.context.config.site.etcd_auth)).await?)
     }
 }

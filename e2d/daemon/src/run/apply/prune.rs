@@ -20,7 +20,7 @@ impl Executor {
         let store = self.context.store.as_ref().ok_or("no backup store is configured")?;
         let place = world.state.place.ok_or("this node is not a cluster member")?;
         let mut pruner = self.pruner.lock().await;
-        let contents = pruner.snapshots(store, &self.context.archive_keys).await?;
+        let contents = pruner.snapshots(store, &self.context.backup_keys).await?;
         // Read the lineage object after the listing: an epoch claimed in the meantime may need backups that appear
         // expired.
         let object = lineage::read(&**store).await?.ok_or("the lineage object is missing")?;

@@ -2,7 +2,7 @@
 
 use super::Executor;
 use crate::disk::RESTORED_DATABASE;
-use crate::restore::{Backup, BackupError};
+use crate::restore::{Backup, RestoreBackupError};
 use crate::run::convert;
 use crate::run::event::{Event, Outcome};
 use e2d_backup::segment::ReplayError;
@@ -31,19 +31,25 @@ impl Executor {
 
     async fn try_restore(&self, source: &Source, launch: &Launch, world: &World) -> Result<(), String> {
         let store: &Arc<dyn Store> = self.context.store.as_ref().ok_or("no backup store is configured")?;
-        let programs = self.context.programs.restore().await.map_err(|error| chain(&error))?;
-        let contents = catalogue::read(store, &self.context.archive_keys).await.map_err(|error| chain(&error))?;
+        let programs = self.context.binaries.restore().await.map_err(|error| chain(&error))?;
+        let contents = catalogue::read(store, &self.context.backup_keys).await.map_err(|error| chain(&error))?;
         let listed = contents
             .find(source.archive)
             .ok_or_else(|| format!("snapshot {} is not in the backup store", source.archive))?;
         self.check_auth(&**store, &contents, &listed.archive, world).await?;
         let launch = convert::launch(&self.context, launch).map_err(|error| chain(&error))?;
-        let database = self.context.home.join(RESTORED_DATABASE);
-        let (keys, archive) = (&self.context.archive_keys, &listed.archive);
-        let backup = Backup { store, keys, archive, revision: source.revision, is_verified: listed.verified.is_some() };
+        let database = self.context.state_dir.join(RESTORED_DATABASE);
+        let (keys, archive) = (&self.context.backup_keys, &listed.archive);
+        let backup = Backup {
+            store,
+            keys,
+            snapshot: archive,
+            revision: source.revision,
+            is_verified: listed.verified.is_some(),
+        };
         let restored = backup.restore(&programs, &launch, &database, source.bump, &self.fetched_bytes).await;
         match (&restored, world.node()) {
-            (Err(BackupError::Fetch(error)), Some(node)) if error.is_damage() => {
+            (Err(RestoreBackupError::Fetch(error)), Some(node)) if error.is_damage() => {
                 let marked = archive::mark_damaged(
                     &**store,
                     archive,
@@ -60,7 +66,7 @@ impl Executor {
                     );
                 }
             }
-            (Err(BackupError::Replay(error @ ReplayError::Gap { reaches, .. })), _) if error.is_damage() => {
+            (Err(RestoreBackupError::Replay(error @ ReplayError::Gap { reaches, .. })), _) if error.is_damage() => {
                 let next = format!("`e2d restore --revision {reaches} --cluster --yes`");
                 return Err(format!("a delta is damaged: {}; to accept the loss: {next}", chain(error)));
             }
@@ -72,8 +78,8 @@ impl Executor {
     /// Reports the bytes restored so far, until the reconciler exits.
     pub(super) async fn report_progress(&self) {
         loop {
-            let made = e2d_etcd::restore::made_bytes(&self.context.data_dir, None);
-            let bytes = self.fetched_bytes.load(Ordering::Relaxed).saturating_add(made);
+            let restored_bytes = e2d_etcd::restore::bytes_written(&self.context.data_dir, None);
+            let bytes = self.fetched_bytes.load(Ordering::Relaxed).saturating_add(restored_bytes);
             if self.events.send(Event::Restoring(bytes)).await.is_err() {
                 return;
             }
@@ -83,7 +89,7 @@ impl Executor {
 
     /// Deletes the unencrypted database that a cancelled restore leaves (S19).
     pub(super) fn discard_restore(&self) -> Outcome {
-        let database = self.context.home.join(RESTORED_DATABASE);
+        let database = self.context.state_dir.join(RESTORED_DATABASE);
         let cleared = e2d_etcd::restore::clear_at(&self.context.data_dir, None);
         let cleanup = match cleared.and_then(|()| e2d_etcd::durable::remove(&database)) {
             Ok(()) => "was deleted".to_owned(),

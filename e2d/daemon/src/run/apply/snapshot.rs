@@ -1,15 +1,15 @@
 //! Takes snapshots, uploads them, and verifies them by reading them back.
 
 use super::Executor;
-use crate::admin::order::Receipt;
+use crate::admin::order::SnapshotReceipt;
 use crate::run::event::Outcome;
-use e2d_backup::archive::{self, Archive, ArchiveName, Compression, Manifest, SnapshotForm, Statement};
-use e2d_backup::catalogue::{self, Damaged, Listed};
+use e2d_backup::archive::{self, Compression, Manifest, SnapshotForm, SnapshotMetadata, SnapshotName, StoredSnapshot};
+use e2d_backup::catalogue::{self, DamagedSnapshot, ListedSnapshot};
 use e2d_backup::keys::Keys;
 use e2d_backup::store::Store;
 use e2d_core::code::Code as CoreCode;
-use e2d_core::id::{ArchiveId, NodeId, Nonce};
-use e2d_core::memory::Place;
+use e2d_core::id::{NodeId, Nonce, SnapshotId};
+use e2d_core::memory::Membership;
 use e2d_core::observe::World;
 use e2d_etcd::client::{Client, Snapshot};
 use e2d_support::error::chain;
@@ -23,7 +23,7 @@ const UPLOAD_TIMEOUT: Duration = Duration::from_mins(10);
 /// How long to wait for the error of `pump`, which reads from etcd, after the upload has ended.
 const PUMP_ERROR_GRACE: Duration = Duration::from_secs(1);
 /// The timeout for each chunk of etcd's snapshot stream.
-const PART_TIMEOUT: Duration = Duration::from_secs(30);
+const CHUNK_TIMEOUT: Duration = Duration::from_secs(30);
 
 impl Executor {
     /// Takes a snapshot, which counts only once it is verified (S15).
@@ -34,16 +34,16 @@ impl Executor {
     pub(super) async fn snapshot(&self, world: &World) -> Outcome {
         let _snapshot_lock = self.snapshot_lock.lock().await;
         match self.try_snapshot(world).await {
-            Ok(receipt) => Outcome::Archived(Box::new(receipt)),
+            Ok(receipt) => Outcome::SnapshotTaken(Box::new(receipt)),
             Err(error) => Outcome::Failed(error),
         }
     }
 
-    async fn try_snapshot(&self, world: &World) -> Result<Receipt, String> {
+    async fn try_snapshot(&self, world: &World) -> Result<SnapshotReceipt, String> {
         let store = self.context.store.as_ref().ok_or("no backup store is configured")?;
         let (place, node) = world.state.place.zip(world.node()).ok_or("this node is not a cluster member")?;
         let client = self.client().await.map_err(|error| chain(&error))?;
-        let (unverified, damaged) = unverified(&**store, &self.context.archive_keys, &place).await?;
+        let (unverified, damaged) = find_unverified(&**store, &self.context.backup_keys, &place).await?;
         let verify_stored = match unverified {
             Some(archive) => Some((archive.manifest.created_at, self.verify(&**store, &archive, node).await)),
             None => None,
@@ -52,7 +52,7 @@ impl Executor {
         match verify_stored {
             Some((_, Ok(receipt))) if receipt.revision >= status.revision => return Ok(receipt),
             None | Some((_, Ok(_))) => {}
-            Some((_, Err(error @ Unverified::Damaged { .. }))) => tracing::warn!(
+            Some((_, Err(error @ VerifyError::Damaged { .. }))) => tracing::warn!(
                 %error,
                 reason = %CoreCode::SnapshotDamaged,
                 "previous snapshot failed verification; taking a new one"
@@ -65,7 +65,7 @@ impl Executor {
         if let Some(error) = damage_backoff(&damaged, world.policy.archive_interval) {
             return Err(error);
         }
-        let statement = Statement {
+        let statement = SnapshotMetadata {
             lineage: place.lineage,
             epoch: place.epoch,
             nonce: Nonce(rand::random()),
@@ -79,26 +79,26 @@ impl Executor {
             sealed: false,
             created_at: jiff::Timestamp::now(),
         };
-        let archive = write(&**store, &self.context.archive_keys, &client, &statement).await?;
+        let archive = write(&**store, &self.context.backup_keys, &client, &statement).await?;
         self.verify(&**store, &archive, node).await.map_err(|error| error.to_string())
     }
 
     /// Verifies a stored snapshot that a restore would otherwise skip. Damage is recorded in the store.
-    pub(super) async fn verify_stored(&self, archive: ArchiveId, world: &World) -> Outcome {
+    pub(super) async fn verify_stored(&self, archive: SnapshotId, world: &World) -> Outcome {
         match self.try_verify_stored(archive, world).await {
             Ok(()) => Outcome::Done,
             Err(error) => Outcome::Failed(error),
         }
     }
 
-    async fn try_verify_stored(&self, archive: ArchiveId, world: &World) -> Result<(), String> {
+    async fn try_verify_stored(&self, archive: SnapshotId, world: &World) -> Result<(), String> {
         let store = self.context.store.as_ref().ok_or("no backup store is configured")?;
         let node = world.node().ok_or("this node has no ID yet")?;
-        let contents = catalogue::read(store, &self.context.archive_keys).await.map_err(|error| chain(&error))?;
+        let contents = catalogue::read(store, &self.context.backup_keys).await.map_err(|error| chain(&error))?;
         let listed = contents.find(archive).ok_or_else(|| format!("snapshot {archive} is not in the backup store"))?;
         match self.verify(&**store, &listed.archive, node).await {
             Ok(_) => Ok(()),
-            Err(error @ Unverified::Damaged { .. }) => {
+            Err(error @ VerifyError::Damaged { .. }) => {
                 tracing::warn!(%error, reason = %CoreCode::SnapshotDamaged, "skipping damaged snapshot");
                 Ok(())
             }
@@ -110,49 +110,49 @@ impl Executor {
     pub(super) async fn verify(
         &self,
         store: &dyn Store,
-        archive: &Archive,
+        archive: &StoredSnapshot,
         node: NodeId,
-    ) -> Result<Receipt, Unverified> {
+    ) -> Result<SnapshotReceipt, VerifyError> {
         let nonce = Nonce(rand::random());
         let check = archive::check(
             store,
-            &self.context.archive_keys,
+            &self.context.backup_keys,
             archive,
-            &self.context.home,
+            &self.context.state_dir,
             node,
             nonce,
             jiff::Timestamp::now(),
         );
         // Allow for the download, plus decompressing and reading at 1 MiB/s.
         let Manifest { stored, plain, .. } = &archive.manifest;
-        let patience = store.patience(stored.size_bytes) + Duration::from_secs(plain.size_bytes >> 20);
-        let why = match tokio::time::timeout(patience, check).await {
+        let timeout = store.patience(stored.size_bytes) + Duration::from_secs(plain.size_bytes >> 20);
+        let why = match tokio::time::timeout(timeout, check).await {
             Ok(Ok(check)) => return to_receipt(archive, check.outcome),
             Ok(Err(error)) => chain(&error),
-            Err(_) => format!("verification timed out after {} s", patience.as_secs()),
+            Err(_) => format!("verification timed out after {} s", timeout.as_secs()),
         };
-        Err(Unverified::NotRead { name: archive.name(), why })
+        Err(VerifyError::NotRead { name: archive.name(), why })
     }
 }
 
 /// Why a snapshot is not verified.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum Unverified {
+pub(super) enum VerifyError {
     /// Verification found damage, and recorded it in the store.
     #[error("{name} is damaged: {reason}")]
-    Damaged { name: ArchiveName, reason: String },
+    Damaged { name: SnapshotName, reason: String },
     /// Verification did not finish. The snapshot can still be restored as a last resort.
     #[error("{name} was uploaded but not verified: {why}")]
-    NotRead { name: ArchiveName, why: String },
+    NotRead { name: SnapshotName, why: String },
 }
 
 /// Converts a verification result into a receipt or an error.
-fn to_receipt(archive: &Archive, outcome: archive::Outcome) -> Result<Receipt, Unverified> {
+fn to_receipt(archive: &StoredSnapshot, outcome: archive::Outcome) -> Result<SnapshotReceipt, VerifyError> {
     let (name, manifest) = (archive.name(), &archive.manifest);
     match outcome {
         archive::Outcome::Sound(found) => {
             tracing::info!(archive = %name, revision = %found.revision, keys = found.keys, "snapshot verified");
-            Ok(Receipt {
+            Ok(SnapshotReceipt {
                 id: archive.id,
                 name: name.to_string(),
                 epoch: manifest.epoch,
@@ -162,30 +162,34 @@ fn to_receipt(archive: &Archive, outcome: archive::Outcome) -> Result<Receipt, U
                 stored_bytes: manifest.stored.size_bytes,
             })
         }
-        archive::Outcome::Damaged { reason } => Err(Unverified::Damaged { name, reason }),
+        archive::Outcome::Damaged { reason } => Err(VerifyError::Damaged { name, reason }),
     }
 }
 
 /// Returns the epoch's newest snapshot if it is unverified, and any newer damaged ones. A snapshot with an unreadable
 /// verification record is skipped, because that record cannot be replaced.
-async fn unverified(store: &dyn Store, keys: &Keys, place: &Place) -> Result<(Option<Archive>, Vec<Damaged>), String> {
+async fn find_unverified(
+    store: &dyn Store,
+    keys: &Keys,
+    place: &Membership,
+) -> Result<(Option<StoredSnapshot>, Vec<DamagedSnapshot>), String> {
     let found = catalogue::newest(store, keys, place.lineage, place.epoch).await;
     let (newest, damaged) = found.map_err(|error| chain(&error))?;
     // Verifying again cannot clear a failed drill, and a final snapshot is not a backup of the running cluster.
     let is_unverified =
-        |listed: &Listed| listed.verified.is_none() && listed.unread.is_none() && listed.drill.is_none();
+        |listed: &ListedSnapshot| listed.verified.is_none() && listed.unread.is_none() && listed.drill.is_none();
     let unverified =
         newest.filter(is_unverified).map(|listed| listed.archive).filter(|archive| !archive.manifest.sealed);
     Ok((unverified, damaged))
 }
 
 /// Returns why the next snapshot must wait, if the last two were damaged.
-fn damage_backoff(damaged: &[Damaged], interval: Duration) -> Option<String> {
-    let [Damaged { name, archive: Some(archive), reason }, _, ..] = damaged else { return None };
-    let is_young = !interval.is_zero() && !has_elapsed(archive.manifest.created_at, interval);
-    let waits =
+fn damage_backoff(damaged: &[DamagedSnapshot], interval: Duration) -> Option<String> {
+    let [DamagedSnapshot { name, archive: Some(archive), reason }, _, ..] = damaged else { return None };
+    let is_recent = !interval.is_zero() && !has_elapsed(archive.manifest.created_at, interval);
+    let message =
         || format!("{name} is the second damaged snapshot in a row; retrying once per snapshot interval: {reason}");
-    is_young.then(waits)
+    is_recent.then(message)
 }
 
 /// Returns whether `interval` has elapsed since `then`, or the clock was set back by as much.
@@ -198,9 +202,9 @@ pub(super) async fn write(
     store: &dyn Store,
     keys: &Keys,
     client: &Client,
-    statement: &Statement,
-) -> Result<Archive, String> {
-    let snapshot = client.within(PART_TIMEOUT).snapshot().await.map_err(|error| chain(&error))?;
+    statement: &SnapshotMetadata,
+) -> Result<StoredSnapshot, String> {
+    let snapshot = client.with_timeout(CHUNK_TIMEOUT).snapshot().await.map_err(|error| chain(&error))?;
     let (sink, source) = tokio::io::duplex(1 << 20);
     write_from(store, keys, statement, source, tokio::spawn(pump(snapshot, sink, store.patience(0)))).await
 }
@@ -209,10 +213,10 @@ pub(super) async fn write(
 async fn write_from(
     store: &dyn Store,
     keys: &Keys,
-    statement: &Statement,
+    statement: &SnapshotMetadata,
     mut source: DuplexStream,
     mut pump: JoinHandle<Result<(), String>>,
-) -> Result<Archive, String> {
+) -> Result<StoredSnapshot, String> {
     let writing = archive::write(store, keys, statement, SnapshotForm::WithDigest, Compression::default(), &mut source);
     let mut writing = std::pin::pin!(writing);
     let upload_timeout = store.patience(0) + UPLOAD_TIMEOUT;
@@ -248,9 +252,9 @@ async fn pump(mut snapshot: Snapshot, mut sink: DuplexStream, chunk_timeout: Dur
 }
 
 /// Writes one chunk. Returns `false` if the upload has already ended.
-async fn write_chunk(sink: &mut DuplexStream, part: &[u8], within: Duration) -> Result<bool, String> {
-    let taken = tokio::time::timeout(within, sink.write_all(part)).await;
-    match taken.map_err(|_| format!("the upload stalled for {} s", within.as_secs()))? {
+async fn write_chunk(sink: &mut DuplexStream, chunk: &[u8], timeout: Duration) -> Result<bool, String> {
+    let taken = tokio::time::timeout(timeout, sink.write_all(chunk)).await;
+    match taken.map_err(|_| format!("the upload stalled for {} s", timeout.as_secs()))? {
         Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(false),
         other => other.map(|()| true).map_err(|error| error.to_string()),
     }
@@ -280,7 +284,7 @@ mod tests {
             let manifest = include_bytes!("../../../../backup/tests/data/golden/manifest-v1.json");
             let mut archive = Manifest::decode(manifest).unwrap();
             archive.manifest.created_at = jiff::Timestamp::now() - jiff::SignedDuration::from_mins(minutes);
-            Damaged { name: archive.name(), archive: Some(Box::new(archive)), reason: "spoilt".to_owned() }
+            DamagedSnapshot { name: archive.name(), archive: Some(Box::new(archive)), reason: "spoilt".to_owned() }
         };
         assert_eq!(damage_backoff(&[damaged(5)], hour), None, "once may be the line's fault");
         assert!(damage_backoff(&[damaged(5), damaged(9)], hour).unwrap().ends_with("spoilt"));
@@ -328,8 +332,8 @@ mod tests {
         assert_eq!(write_chunk(&mut sink, &[0], Duration::MAX).await, Ok(false));
     }
 
-    fn statement() -> Statement {
-        Statement {
+    fn statement() -> SnapshotMetadata {
+        SnapshotMetadata {
             lineage: e2d_core::id::LineageId(1),
             epoch: e2d_core::id::Epoch(1),
             nonce: Nonce(1),

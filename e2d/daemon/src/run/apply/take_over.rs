@@ -2,7 +2,7 @@
 
 use super::Executor;
 use e2d_core::id::MemberId;
-use e2d_etcd::client::Reading;
+use e2d_etcd::client::Consistency;
 use std::error::Error;
 
 impl Executor {
@@ -12,7 +12,7 @@ impl Executor {
         leader: MemberId,
         own: MemberId,
     ) -> Result<(), Box<dyn Error + Send + Sync>> {
-        let members = self.client().await?.members(Reading::Linearizable).await?;
+        let members = self.client().await?.members(Consistency::Linearizable).await?;
         let listed = members.iter().find(|member| member.id == leader);
         let url = listed.and_then(|member| member.client_urls.iter().find(|url| url.starts_with("http")));
         let url = url.ok_or_else(|| format!("leader {leader} advertises no client URL"))?;

@@ -27,7 +27,7 @@ struct Cache {
 
 pub(super) async fn run(shared: Arc<Shared>, method: Discovery) {
     let Shared { context, session, .. } = &*shared;
-    let path = context.home.join("discovery");
+    let path = context.state_dir.join("discovery");
     let cache: Cache = std::fs::read(&path).ok().and_then(|bytes| memory::decode(&bytes).ok()).unwrap_or_default();
     context.discovered.send_replace(cache.addresses);
     let (started, mut incomplete_since) = (Instant::now(), None::<Instant>);

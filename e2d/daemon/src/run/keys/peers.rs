@@ -12,9 +12,9 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
 use std::time::{Duration, Instant};
 
 /// How long an error must recur before it is reported. A certificate renewal can fail one handshake.
-const PERSISTENCE: Duration = Duration::from_secs(3);
+const MIN_ERROR_DURATION: Duration = Duration::from_secs(3);
 /// How long an error is reported after it was last logged. etcd logs a failing probe every 5 seconds.
-const MEMORY: Duration = Duration::from_secs(12);
+const ERROR_TTL: Duration = Duration::from_secs(12);
 /// The most errors that are tracked: a few for each member.
 const MAX_ERRORS: usize = 16;
 
@@ -33,14 +33,14 @@ impl Rejections {
     /// Reads what etcd has logged since the last call, and describes the current errors.
     pub(super) fn poll(&mut self) -> Vec<String> {
         let now = Instant::now();
-        self.seen.retain(|_, (_, last)| now - *last < MEMORY);
+        self.seen.retain(|_, (_, last)| now - *last < ERROR_TTL);
         // There is no log before etcd's first start.
         for error in self.log.read().unwrap_or_default() {
             if self.seen.len() < MAX_ERRORS || self.seen.contains_key(&error) {
                 self.seen.entry(error).or_insert((now, now)).1 = now;
             }
         }
-        let persistent = self.seen.iter().filter(|(_, (first, last))| *last - *first >= PERSISTENCE);
+        let persistent = self.seen.iter().filter(|(_, (first, last))| *last - *first >= MIN_ERROR_DURATION);
         persistent.map(|(error, _)| describe(error)).collect()
     }
 }

@@ -12,8 +12,8 @@ use crate::run::context::Context;
 use crate::run::event::Event;
 use camino::Utf8PathBuf;
 use e2d_etcd::handshakes::HandshakeLog;
-use e2d_pki::AuthorityFiles;
-use e2d_pki::renew::{self, Issuer, State};
+use e2d_pki::CaFiles;
+use e2d_pki::renew::{self, Issuer, RenewalResult};
 use e2d_support::error::chain;
 use jiff::Timestamp;
 use std::os::unix::fs::MetadataExt;
@@ -31,15 +31,15 @@ const REISSUE_INTERVAL: Duration = Duration::from_mins(1);
 const CLOCK_STEP_SECONDS: i64 = 60;
 
 /// The inode, mtime and size of each file.
-type Stamps = [Option<(u64, i64, i64, u64)>; 5];
+type FileStamps = [Option<(u64, i64, i64, u64)>; 5];
 
 struct Watcher {
     context: Arc<Context>,
-    used: Stamps,
-    last: Stamps,
-    renewed: Option<Instant>,
+    loaded: FileStamps,
+    last_seen: FileStamps,
+    renewed_at: Option<Instant>,
     /// When reissuing was last tried, while a certificate is not yet valid.
-    reissued: Option<Instant>,
+    reissued_at: Option<Instant>,
     /// The Unix time of the last poll.
     polled: i64,
     rejections: Rejections,
@@ -51,7 +51,8 @@ pub(in crate::run) async fn watch_files(context: Arc<Context>, events: mpsc::Sen
     let Some(used) = context.certificates.as_ref().map(stamps) else { return };
     let rejections = Rejections::new(HandshakeLog::follow(&context.data_dir));
     let polled = Timestamp::now().as_second();
-    let mut watcher = Watcher { context, used, last: used, renewed: None, reissued: None, polled, rejections };
+    let mut watcher =
+        Watcher { context, loaded: used, last_seen: used, renewed_at: None, reissued_at: None, polled, rejections };
     while !events.is_closed() {
         // File I/O and key generation can block.
         let Ok(next) = tokio::task::spawn_blocking(move || watcher.poll()).await else { return };
@@ -69,32 +70,37 @@ impl Watcher {
         let second = Timestamp::now().as_second();
         let has_stepped = second - std::mem::replace(&mut self.polled, second) > CLOCK_STEP_SECONDS;
         let dates = certificates.expiries();
-        let is_early = dates.iter().any(|certificate| second < certificate.not_before_seconds);
-        let is_overtaken = has_stepped && dates.iter().any(|certificate| second > certificate.not_after_seconds);
-        let should_reissue = is_early && self.reissued.is_none_or(|reissued| reissued.elapsed() >= REISSUE_INTERVAL);
-        if should_reissue || is_overtaken || self.renewed.is_none_or(|renewed| renewed.elapsed() >= RENEW_INTERVAL) {
+        let is_not_yet_valid = dates.iter().any(|certificate| second < certificate.not_before_seconds);
+        let expired_by_clock_step =
+            has_stepped && dates.iter().any(|certificate| second > certificate.not_after_seconds);
+        let should_reissue =
+            is_not_yet_valid && self.reissued_at.is_none_or(|reissued| reissued.elapsed() >= REISSUE_INTERVAL);
+        if should_reissue
+            || expired_by_clock_step
+            || self.renewed_at.is_none_or(|renewed| renewed.elapsed() >= RENEW_INTERVAL)
+        {
             renew(&certificates.keys);
-            self.renewed = Some(Instant::now());
+            self.renewed_at = Some(Instant::now());
         }
         if should_reissue {
-            self.reissued = Some(Instant::now());
+            self.reissued_at = Some(Instant::now());
         }
         // A file that was refused as not yet valid becomes valid without changing.
-        let became_valid = !is_early && self.reissued.take().is_some() && !certificates.is_current();
+        let became_valid = !is_not_yet_valid && self.reissued_at.take().is_some() && !certificates.is_current();
         let now = stamps(certificates);
         // A renewal replaces several files, so wait until they stop changing.
-        if became_valid || (now != self.used && now == self.last) {
+        if became_valid || (now != self.loaded && now == self.last_seen) {
             certificates.reload();
-            self.used = now;
+            self.loaded = now;
         }
-        self.last = now;
+        self.last_seen = now;
         let rejections = self.rejections.poll();
         *certificates.rejections.write().unwrap_or_else(PoisonError::into_inner) = rejections;
         self
     }
 }
 
-fn stamps(certificates: &Certificates) -> Stamps {
+fn stamps(certificates: &Certificates) -> FileStamps {
     let Keys { ca_cert, server, peer, .. } = &certificates.keys;
     [ca_cert, &server.cert, &server.key, &peer.cert, &peer.key].map(|path| {
         let file = std::fs::metadata(path).ok()?;
@@ -105,8 +111,9 @@ fn stamps(certificates: &Certificates) -> Stamps {
 /// Reissues the server and peer certificates before startup if one is not yet valid, and the CA key is configured.
 pub(in crate::run) fn reissue_future_certificates(keys: &Keys) {
     let now = Timestamp::now();
-    let is_early = |cert: &Utf8PathBuf| validities(cert).first().is_some_and(|validity| now < validity.not_before);
-    if is_early(&keys.server.cert) || is_early(&keys.peer.cert) {
+    let is_not_yet_valid =
+        |cert: &Utf8PathBuf| validities(cert).first().is_some_and(|validity| now < validity.not_before);
+    if is_not_yet_valid(&keys.server.cert) || is_not_yet_valid(&keys.peer.cert) {
         renew(keys);
     }
 }
@@ -114,7 +121,7 @@ pub(in crate::run) fn reissue_future_certificates(keys: &Keys) {
 /// Reissues the certificates that are due, if the CA key is configured.
 fn renew(keys: &Keys) {
     let Keys { ca_cert, ca_key: Some(key), server, peer, .. } = keys else { return };
-    let issuer = match Issuer::load(&AuthorityFiles { certificate: ca_cert.clone(), key: key.clone() }) {
+    let issuer = match Issuer::load(&CaFiles { certificate: ca_cert.clone(), key: key.clone() }) {
         Ok(issuer) => issuer,
         Err(error) => {
             let error = chain(&error);
@@ -131,13 +138,13 @@ fn renew(keys: &Keys) {
     let pairs: Vec<Utf8PathBuf> = pairs.map(|pair| pair.cert.clone()).collect();
     for (file, state) in renew::run(&pairs, &[issuer], Timestamp::now()) {
         match state {
-            State::Seen(outcome) if outcome.done.is_empty() => {}
-            State::Seen(outcome) => {
+            RenewalResult::Seen(outcome) if outcome.done.is_empty() => {}
+            RenewalResult::Seen(outcome) => {
                 let action = outcome.done.last().map(ToString::to_string);
                 tracing::info!(%file, action, "certificate renewed");
             }
-            State::Left { why, .. } => tracing::debug!(%file, why, "certificate not renewed"),
-            State::Failed(error) => {
+            RenewalResult::Left { why, .. } => tracing::debug!(%file, why, "certificate not renewed"),
+            RenewalResult::Failed(error) => {
                 let error = chain(&error);
                 tracing::warn!(%file, error, reason = %Code::CertificateRenewalFailed, "failed to renew certificate");
             }

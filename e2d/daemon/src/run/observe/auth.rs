@@ -27,7 +27,7 @@ pub(super) async fn state(client: &Client, seen: &Observation) -> Option<AuthSta
     if !is_current && rejection(seen).is_none() {
         return None;
     }
-    let enabled = client.within(PROBE_TIMEOUT).is_auth_enabled().await.ok()?;
+    let enabled = client.with_timeout(PROBE_TIMEOUT).is_auth_enabled().await.ok()?;
     (enabled || is_current).then_some(AuthState { revision, enabled })
 }
 

@@ -22,7 +22,7 @@ const POLL_INTERVAL: Duration = Duration::from_secs(10);
 /// The timeout of one invocation.
 const TIMEOUT: Duration = Duration::from_secs(30);
 /// The output limit of one invocation.
-const MAX_ANSWER_BYTES: u64 = 64 * 1024;
+const MAX_OUTPUT_BYTES: u64 = 64 * 1024;
 /// How long to wait for a failed program's stderr to close. A background process that it started can keep it open.
 const STDERR_TIMEOUT: Duration = Duration::from_secs(1);
 /// The length limit of a quoted line, in characters.
@@ -118,7 +118,7 @@ async fn invoke(program: &Utf8Path, names: &[&str]) -> Result<String, CloudError
     let mut answer = String::new();
     let answered = async {
         if let Some(stdout) = child.stdout.take() {
-            stdout.take(MAX_ANSWER_BYTES).read_to_string(&mut answer).await?;
+            stdout.take(MAX_OUTPUT_BYTES).read_to_string(&mut answer).await?;
         }
         child.wait().await
     };
@@ -134,7 +134,7 @@ async fn invoke(program: &Utf8Path, names: &[&str]) -> Result<String, CloudError
 async fn read_stderr(stderr: Option<ChildStderr>) -> String {
     let mut start = Vec::new();
     if let Some(mut stderr) = stderr {
-        let _ = (&mut stderr).take(MAX_ANSWER_BYTES).read_to_end(&mut start).await;
+        let _ = (&mut stderr).take(MAX_OUTPUT_BYTES).read_to_end(&mut start).await;
         let _ = tokio::io::copy(&mut stderr, &mut tokio::io::sink()).await;
     }
     String::from_utf8_lossy(&start).into_owned()

@@ -26,8 +26,8 @@ pub(in crate::run) async fn inspect(context: Arc<Context>, events: mpsc::Sender<
     let mut started = context.now();
     loop {
         let now = context.now();
-        let installed = context.programs.scan().await;
-        let seen = match context.programs.newest().await {
+        let installed = context.binaries.scan().await;
+        let seen = match context.binaries.newest().await {
             Ok(etcd) => inspect_once(&context, etcd.version, now.since(started) >= UNREADABLE_AFTER).await,
             Err(error) => {
                 started = now;
@@ -55,7 +55,7 @@ async fn inspect_once(context: &Context, etcd: EtcdVersion, is_persistent: bool)
             // A new cluster is at 3.0 until all members have reported their versions.
             (convert::data(contents, etcd), version.map(|(_, minor)| minor).filter(|minor| *minor > 0))
         }
-        Err(error) if is_persistent && error.is_of_the_disk() => (DataDir::Unreadable(chain(&error)), None),
+        Err(error) if is_persistent && error.is_disk_failure() => (DataDir::Unreadable(chain(&error)), None),
         Err(error) => (DataDir::Unseen(chain(&error)), None),
     });
     task.await.ok()

@@ -7,12 +7,12 @@ use crate::run::context::Context;
 use crate::run::event::{EtcdPoll, Event};
 use e2d_core::id::Revision;
 use e2d_core::observe::{Member, Status};
-use e2d_core::word::{KvHash, Space};
+use e2d_core::word::{DatabaseSize, KvHash};
 use e2d_etcd::child::Child;
 use e2d_etcd::client::{Alarm, AlarmKind, Client};
 use e2d_etcd::durable;
 use e2d_etcd::launch::Gate;
-use e2d_etcd::observe::{Ask, Observation, Observer};
+use e2d_etcd::observe::{Observation, Observer, PollOptions};
 use e2d_etcd::scrape::Metrics;
 use e2d_etcd::stall::Stall;
 use std::sync::Arc;
@@ -24,7 +24,7 @@ use tokio_util::task::AbortOnDropHandle;
 const STARTING_INTERVAL: Duration = Duration::from_millis(50);
 const ACTIVE_INTERVAL: Duration = Duration::from_millis(400);
 const JOINING_INTERVAL: Duration = Duration::from_millis(100);
-/// Must stay below `e2d_core::safety::ETCD_HEARS`, and below the longest gap that counts as continuous polling.
+/// Must stay below `e2d_core::safety::PRESENCE_TIMEOUT`, and below the longest gap that counts as continuous polling.
 const IDLE_INTERVAL: Duration = Duration::from_secs(2);
 /// How often etcd's log file is trimmed.
 const TRIM_INTERVAL: Duration = Duration::from_mins(1);
@@ -33,14 +33,14 @@ const HASH_TIMEOUT: Duration = Duration::from_mins(5);
 
 /// The keyspace hash of an etcd that is closed to clients. Hashing reads all data, so it runs in the background.
 #[derive(Default)]
-struct Hash {
+struct BackgroundHash {
     /// The etcd process that is hashed.
     pid: Option<i32>,
     newest: Option<KvHash>,
     task: Option<AbortOnDropHandle<Option<KvHash>>>,
 }
 
-impl Hash {
+impl BackgroundHash {
     /// Discards the hash if the etcd process has changed. A failed poll keeps it, because hashing a large index can
     /// block reads.
     fn follow(&mut self, pid: Option<i32>) {
@@ -55,7 +55,7 @@ impl Hash {
             self.newest = done.await.ok().flatten();
         }
         if self.newest.map(|hash| hash.revision) != revision {
-            let client = client.within(HASH_TIMEOUT);
+            let client = client.with_timeout(HASH_TIMEOUT);
             self.task.get_or_insert_with(|| {
                 AbortOnDropHandle::new(tokio::spawn(async move {
                     let hash = client.hash_kv(Revision(0)).await.ok()?;
@@ -101,7 +101,7 @@ pub(super) async fn run(
     };
     let mut observer = Observer::new(client.clone(), context.data_dir.clone());
     let mut trimmed_at = context.now();
-    let mut hash = Hash::default();
+    let mut hash = BackgroundHash::default();
     let mut stall = Stall::default();
     let mut lockout = auth::Lockout::default();
     loop {
@@ -114,12 +114,12 @@ pub(super) async fn run(
         if let Some(child) = child {
             if now.since(trimmed_at) >= TRIM_INTERVAL {
                 trimmed_at = now;
-                if let Err(error) = tokio::task::block_in_place(|| child.trim_log()) {
+                if let Err(error) = tokio::task::block_in_place(|| child.rotate_log()) {
                     tracing::warn!(%error, reason = %Code::CleanupFailed, "failed to trim etcd's log file");
                 }
             }
-            let seen = observer.look(Some(&child), now, Ask { members: true, metrics: true }).await;
-            let mut poll = translate(&seen);
+            let seen = observer.poll(Some(&child), now, PollOptions { members: true, metrics: true }).await;
+            let mut poll = to_poll(&seen);
             poll.free_bytes = durable::free_bytes(&context.data_dir).ok();
             (serves, locked) = (poll.members.is_some(), poll.locked);
             poll.auth = auth::state(&client, &seen).await;
@@ -140,7 +140,7 @@ pub(super) async fn run(
         } else if events.is_closed() {
             return;
         }
-        let pause = match ((serves && !awaits_marker) || locked, activity.borrow().0) {
+        let interval = match ((serves && !awaits_marker) || locked, activity.borrow().0) {
             (false, _) => STARTING_INTERVAL,
             (true, Activity::Joining) => JOINING_INTERVAL,
             (true, Activity::Active) => ACTIVE_INTERVAL,
@@ -150,25 +150,25 @@ pub(super) async fn run(
         tokio::select! {
             Ok(()) = activity.changed() => {}
             () = hash.completed() => {}
-            () = tokio::time::sleep(pause) => {}
+            () = tokio::time::sleep(interval) => {}
         }
     }
 }
 
 /// Derives a learner's status from its metrics. If its own published name arrives inside a raft snapshot, etcd misses
 /// it and serves no requests for seven seconds.
-fn unpublished(metrics: &Metrics) -> Option<Status> {
+fn unpublished_learner_status(metrics: &Metrics) -> Option<Status> {
     let (true, Some(index)) = (metrics.is_learner == Some(true), metrics.applied) else { return None };
     let revision = metrics.revision.unwrap_or_default();
     Some(Status { leader: None, term: 0, index, revision, learner: true })
 }
 
-fn translate(seen: &Observation) -> EtcdPoll {
+fn to_poll(seen: &Observation) -> EtcdPoll {
     let status = seen.status.as_ref().and_then(|status| status.as_ref().ok());
     let alarms = status.map(e2d_etcd::client::Status::alarms);
     let corrupt = alarms.as_ref().map(|alarms| alarms.iter().any(|alarm| alarm.kind == AlarmKind::Corrupt));
-    let is_full = |alarm: &Alarm| (alarm.kind == AlarmKind::NoSpace).then_some(alarm.member);
-    let full = alarms.as_ref().map(|alarms| alarms.iter().filter_map(is_full).collect());
+    let nospace_member = |alarm: &Alarm| (alarm.kind == AlarmKind::NoSpace).then_some(alarm.member);
+    let nospace = alarms.as_ref().map(|alarms| alarms.iter().filter_map(nospace_member).collect());
     let status = status.map(|status| Status {
         leader: status.leader,
         term: status.term,
@@ -180,13 +180,13 @@ fn translate(seen: &Observation) -> EtcdPoll {
     let metrics = seen.metrics.as_ref().and_then(|metrics| metrics.as_ref().ok());
     let members = seen.members.as_ref().and_then(|members| members.as_ref().ok());
     EtcdPoll {
-        unpublished: status.is_none() && !is_rejected && metrics.and_then(unpublished).is_some(),
-        status: status.or_else(|| metrics.and_then(unpublished)),
+        unpublished: status.is_none() && !is_rejected && metrics.and_then(unpublished_learner_status).is_some(),
+        status: status.or_else(|| metrics.and_then(unpublished_learner_status)),
         // A learner accepts no password, so its status comes from its metrics until it is promoted.
-        locked: is_rejected && metrics.and_then(unpublished).is_none(),
+        locked: is_rejected && metrics.and_then(unpublished_learner_status).is_none(),
         corrupt,
-        full,
-        space: metrics.map(|of| Space {
+        nospace,
+        space: metrics.map(|of| DatabaseSize {
             file_bytes: of.database_bytes,
             used_bytes: of.used_bytes,
             quota_bytes: of.quota_bytes,
@@ -216,7 +216,7 @@ mod tests {
     fn hash_is_discarded_when_the_etcd_process_changes() {
         let newest = Some(KvHash { revision: Revision(7), compacted: Revision(1), hash: 9 });
         for (pid, expected) in [(Some(1), newest), (Some(2), None), (None, None)] {
-            let mut hash = Hash { pid: Some(1), newest, task: None };
+            let mut hash = BackgroundHash { pid: Some(1), newest, task: None };
             hash.follow(pid);
             assert_eq!(hash.newest, expected);
         }

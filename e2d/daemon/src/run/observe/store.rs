@@ -5,13 +5,13 @@
 
 use super::pace;
 use crate::config::store::StoreUrl;
-use crate::metrics::Drilled;
+use crate::metrics::RecordedDrill;
 use crate::run::code::Code;
 use crate::run::context::Context;
-use crate::run::convert::{closed, damaged};
+use crate::run::convert::{damaged, unreadable};
 use crate::run::event::{Event, OwnerKey, StorePoll};
 use crate::status::backups::{drill_age, last_drill, restorable};
-use crate::store::{archives, trouble};
+use crate::store::{classify_error, snapshots};
 use e2d_backup::catalogue::{Contents, Reader};
 use e2d_backup::store::StoreError;
 use e2d_backup::{auth, lineage};
@@ -19,8 +19,8 @@ use e2d_core::auth::{AuthRecord, AuthView};
 use e2d_core::code::Code as CoreCode;
 use e2d_core::id::{Digest, LineageId};
 use e2d_core::lineage::Lineage;
-use e2d_core::observe::{ArchiveSeen, DrillSeen, StoreView, Trouble, Version};
-use e2d_gossip::{KeyFit, Keyring};
+use e2d_core::observe::{DrillInfo, SnapshotInfo, StorePollError, StoreView, Version};
+use e2d_gossip::{KeyMatch, Keyring};
 use e2d_support::error::chain;
 use jiff::Timestamp;
 use std::sync::Arc;
@@ -39,20 +39,20 @@ pub(in crate::run) async fn run(
     mut pace: watch::Receiver<(Duration, u64)>,
 ) {
     let Some(store) = context.store.clone() else { return };
-    let reader = Reader::new(store, context.archive_keys.clone(), MAX_SNAPSHOTS);
+    let reader = Reader::new(store, context.backup_keys.clone(), MAX_SNAPSHOTS);
     let has_credentials = context.config.site.etcd_auth.is_configured();
     let poller = Arc::new(Mutex::new(Poller { reader, warnings: Warnings::default(), listing: None, has_credentials }));
     let is_metered = matches!(context.config.site.store, StoreUrl::Bucket(_));
     let (mut previous, mut changed_at) = (None, Instant::now());
     loop {
         // A request made after this point gets its own poll, because this one may miss the change.
-        let (mut every, asked) = *pace.borrow_and_update();
+        let (mut interval, request_seq) = *pace.borrow_and_update();
         let mut ttl = Duration::ZERO;
-        if previous.replace((every, asked)) != Some((every, asked)) {
+        if previous.replace((interval, request_seq)) != Some((interval, request_seq)) {
             changed_at = Instant::now();
         } else if is_metered {
-            ttl = pace::listing_ttl(every, changed_at.elapsed());
-            every = pace::poll_interval(every, changed_at.elapsed());
+            ttl = pace::listing_ttl(interval, changed_at.elapsed());
+            interval = pace::poll_interval(interval, changed_at.elapsed());
         }
         let (poller, keyring) = (poller.clone(), context.keyring());
         let mut task = tokio::spawn(async move { poll_once(&mut *poller.lock().await, &keyring, ttl).await });
@@ -60,17 +60,19 @@ pub(in crate::run) async fn run(
         loop {
             let (poll, is_done) = match tokio::time::timeout(STORE_TIMEOUT, &mut task).await {
                 Ok(Ok(poll)) => (poll, true),
-                Ok(Err(failed)) => (Err(Trouble::Unreachable(failed.to_string())), true),
-                Err(_) => (Err(Trouble::Unreachable(format!("timed out after {} s", STORE_TIMEOUT.as_secs()))), false),
+                Ok(Err(failed)) => (Err(StorePollError::Unreachable(failed.to_string())), true),
+                Err(_) => {
+                    (Err(StorePollError::Unreachable(format!("timed out after {} s", STORE_TIMEOUT.as_secs()))), false)
+                }
             };
-            if events.send(Event::Store { asked, poll: Box::new(poll) }).await.is_err() {
+            if events.send(Event::Store { request_seq, poll: Box::new(poll) }).await.is_err() {
                 return;
             }
             if is_done {
                 break;
             }
         }
-        let _ = tokio::time::timeout(every, pace.changed()).await;
+        let _ = tokio::time::timeout(interval, pace.changed()).await;
     }
 }
 
@@ -94,25 +96,25 @@ struct Listing {
 /// The non-fatal problems already logged, so that each poll does not repeat them.
 #[derive(Default)]
 struct Warnings {
-    closed: usize,
+    unreadable: usize,
     has_too_many: bool,
 }
 
 impl Warnings {
     fn log(&mut self, store: &str, contents: &Contents) {
         let unread = contents.archives.iter().filter_map(|listed| listed.unread.as_ref());
-        let closed: Vec<&String> = contents.unreadable.iter().map(|other| &other.reason).chain(unread).collect();
-        if closed.len() > self.closed {
-            let first = closed.first().map_or("", |reason| reason.as_str());
+        let unreadable: Vec<&String> = contents.unreadable.iter().map(|other| &other.reason).chain(unread).collect();
+        if unreadable.len() > self.unreadable {
+            let first = unreadable.first().map_or("", |reason| reason.as_str());
             tracing::warn!(
                 store,
-                count = closed.len(),
+                count = unreadable.len(),
                 first,
                 reason = %CoreCode::SnapshotUnreadable,
                 "some snapshots or their verification records are unreadable"
             );
         }
-        self.closed = closed.len();
+        self.unreadable = unreadable.len();
         let (left_out, looked_at) = (contents.left_out, MAX_SNAPSHOTS);
         if left_out > 0 && !self.has_too_many {
             tracing::warn!(
@@ -129,46 +131,47 @@ impl Warnings {
 
 /// Reads the lineage object, then lists the backups. The store counts as empty only if both succeed.
 /// A listing younger than `ttl` is reused while the lineage object is unchanged.
-async fn poll_once(poller: &mut Poller, keyring: &Keyring, ttl: Duration) -> Result<StorePoll, Trouble> {
+async fn poll_once(poller: &mut Poller, keyring: &Keyring, ttl: Duration) -> Result<StorePoll, StorePollError> {
     // Taken first, so that a failed poll leaves nothing to reuse.
     let cached = poller.listing.take();
-    let object = lineage::read(&**poller.reader.store()).await.map_err(|error| trouble(&error))?;
+    let object = lineage::read(&**poller.reader.store()).await.map_err(|error| classify_error(&error))?;
     let version = object.as_ref().map(|object| object.version.clone());
-    let mut mark = OwnerKey::Newest;
+    let mut signed_with = OwnerKey::Newest;
     let lineage = match object {
         None => None,
         Some(object) => {
-            let (lineage, owner) = Lineage::decode(&object.bytes).map_err(|error| Trouble::Malformed(chain(&error)))?;
-            mark = owner_key(keyring, &lineage, &owner);
+            let (lineage, owner) =
+                Lineage::decode(&object.bytes).map_err(|error| StorePollError::Malformed(chain(&error)))?;
+            signed_with = owner_key(keyring, &lineage, &owner);
             Some((lineage, Version(object.version.0)))
         }
     };
     let lineage_id = lineage.as_ref().map(|(lineage, _)| lineage.lineage);
     let listing = match cached.filter(|cached| cached.version == version && cached.at.elapsed() < ttl) {
         Some(cached) => cached,
-        None => list(&mut poller.reader, version, lineage_id).await.map_err(|error| trouble(&error))?,
+        None => list(&mut poller.reader, version, lineage_id).await.map_err(|error| classify_error(&error))?,
     };
     let Listing { contents, auth: record, .. } = &*poller.listing.insert(listing);
     poller.warnings.log(&poller.reader.store().describe(), contents);
-    let seen = archives(contents);
-    let counts = |archive: &&ArchiveSeen| {
-        archive.verified && lineage.as_ref().is_some_and(|(lineage, _)| archive.counts_for(lineage))
+    let seen = snapshots(contents);
+    let counts = |archive: &&SnapshotInfo| {
+        archive.verified && lineage.as_ref().is_some_and(|(lineage, _)| archive.is_usable_for(lineage))
     };
     let newest = seen.iter().filter(counts).max_by_key(|archive| (archive.epoch, archive.revision));
     let newest = newest.and_then(|newest| contents.find(newest.id));
     let verified_at = newest.map(|listed| listed.archive.manifest.created_at);
     let restorable = restorable(contents, lineage.as_ref().map(|(lineage, _)| lineage));
     let drilled = last_drill(contents, lineage_id, Timestamp::now());
-    let drill = drilled.as_ref().map(|Drilled { epoch, drill, .. }| DrillSeen {
+    let drill = drilled.as_ref().map(|RecordedDrill { epoch, drill, .. }| DrillInfo {
         epoch: *epoch,
         ago: drill_age(Timestamp::now(), drill.ended_at),
-        passed: drill.fault().is_none(),
+        passed: drill.failure_reason().is_none(),
     });
     let view = StoreView {
         lineage,
         drill,
         archives: seen,
-        closed: closed(contents),
+        closed: unreadable(contents),
         damaged: damaged(contents),
         others: contents.others(),
         auth: AuthView {
@@ -179,7 +182,7 @@ async fn poll_once(poller: &mut Poller, keyring: &Keyring, ttl: Duration) -> Res
         ..StoreView::default()
     };
     let left_out = u32::try_from(contents.left_out).unwrap_or(u32::MAX);
-    Ok(StorePoll { view, verified_at, restorable, drilled, left_out, mark })
+    Ok(StorePoll { view, verified_at, restorable, drilled, omitted_snapshots: left_out, owner_key: signed_with })
 }
 
 /// Lists the backups, and reads the auth record of the stored lineage.
@@ -198,13 +201,13 @@ async fn list(
 }
 
 /// Returns the owner MAC: a MAC of the lineage ID under the gossip key.
-pub(in crate::run) fn owner(keyring: &Keyring, lineage: &Lineage) -> String {
+pub(in crate::run) fn owner_mac(keyring: &Keyring, lineage: &Lineage) -> String {
     Digest(keyring.owner_mac(&lineage.lineage.0.to_be_bytes())).to_string()
 }
 
 /// Returns the error for a lineage object that another cluster owns.
-pub(in crate::run) fn foreign(lineage: &Lineage) -> Trouble {
-    Trouble::ForeignOwner(format!("lineage {} is signed with a different gossip key", lineage.lineage))
+pub(in crate::run) fn foreign_owner_error(lineage: &Lineage) -> StorePollError {
+    StorePollError::ForeignOwner(format!("lineage {} is signed with a different gossip key", lineage.lineage))
 }
 
 /// Finds the key that produced the owner MAC.
@@ -213,8 +216,8 @@ fn owner_key(keyring: &Keyring, lineage: &Lineage, owner: &str) -> OwnerKey {
     let id = lineage.lineage.0.to_be_bytes();
     let fits_keyless = || Keyring::insecure().is_ok_and(|keyless| keyless.verify_owner(&id, &mac.0).is_some());
     match keyring.verify_owner(&id, &mac.0) {
-        Some(KeyFit::Newest) => OwnerKey::Newest,
-        Some(KeyFit::Other) => OwnerKey::Previous,
+        Some(KeyMatch::Newest) => OwnerKey::Newest,
+        Some(KeyMatch::Other) => OwnerKey::Previous,
         None if fits_keyless() => OwnerKey::Keyless,
         None => OwnerKey::Unknown,
     }

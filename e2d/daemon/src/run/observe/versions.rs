@@ -17,7 +17,7 @@ const ACTIVE_INTERVAL: Duration = Duration::from_millis(500);
 const IDLE_INTERVAL: Duration = Duration::from_secs(2);
 const TIMEOUT: Duration = Duration::from_secs(2);
 /// The interval between checks of an unusable binary.
-const RECHECK_AFTER: Duration = Duration::from_secs(10);
+const RECHECK_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Polls until the reconciler exits.
 pub(super) async fn run(
@@ -31,7 +31,7 @@ pub(super) async fn run(
         loop {
             let interval = if activity.borrow().0 == Activity::Idle { IDLE_INTERVAL } else { ACTIVE_INTERVAL };
             tokio::time::sleep(interval).await;
-            let installed = context.programs.scan().await;
+            let installed = context.binaries.scan().await;
             let usable = checks.usable(&context, &installed).await;
             let at = context.now();
             let server = Box::pin(server(&context, &executor)).await;
@@ -62,7 +62,7 @@ impl Checks {
         self.0.retain(|release, _| installed.contains(release));
         for &release in installed {
             let last = self.0.get(&release);
-            if last.is_some_and(|(at, defect)| defect.is_none() || at.elapsed() < RECHECK_AFTER) {
+            if last.is_some_and(|(at, defect)| defect.is_none() || at.elapsed() < RECHECK_INTERVAL) {
                 continue;
             }
             let defect = check(context, release).await.err();
@@ -76,7 +76,7 @@ impl Checks {
 }
 
 async fn check(context: &Context, release: Release) -> Result<(), String> {
-    let installed = context.programs.get(release).ok_or("the binary was removed")?;
+    let installed = context.binaries.get(release).ok_or("the binary was removed")?;
     installed.restore().await.map_err(|error| chain(&error))?;
-    installed.known().takes(&context.config.etcd.extra).await.map_err(|error| chain(&error))
+    installed.last_checked().check_arguments(&context.config.etcd.extra).await.map_err(|error| chain(&error))
 }

@@ -11,7 +11,7 @@ use e2d_core::plan::republish;
 impl Reconciler {
     /// Records a start, and only then watches for the exit, so that the two cannot be reordered.
     pub(super) fn on_etcd_started(&mut self, gate: Gate) {
-        self.world.started(Process::Running { gate, since: self.world.now });
+        self.world.on_etcd_started(Process::Running { gate, since: self.world.now });
         self.executor.watch();
     }
 
@@ -20,9 +20,9 @@ impl Reconciler {
         let cause = e2d_core::upgrade::classify_exit(&self.world, cause);
         tracing::info!(?cause, "etcd exited");
         if let ExitCause::Failed(why) | ExitCause::Crashed(why) = &cause {
-            self.world.failed(Kind::Start, why.clone());
+            self.world.on_action_failed(Kind::Start, why.clone());
         }
-        self.world.exited(Process::Exited { cause, at: self.world.now });
+        self.world.on_etcd_exited(Process::Exited { cause, at: self.world.now });
         self.numbers_mut().etcd_exits += 1;
         self.world.data = None;
         self.inspect_disk();
@@ -82,19 +82,19 @@ impl Reconciler {
         etcd.hash = poll.hash;
         etcd.marked = poll.marker.map(|marker| claim.is_some_and(|claim| marker.contains(&claim)));
         if let Some(members) = poll.members {
-            self.world.see_members(members, at);
+            self.world.observe_members(members, at);
         }
         if let Some(alarm) = alarm {
             self.on_corrupt_alarm(alarm, at);
         }
-        if let Some(full) = poll.full {
+        if let Some(full) = poll.nospace {
             self.on_nospace_alarms(full, at);
         }
         if let Some(space) = poll.space {
             self.on_database_size(space, at);
         }
         self.record_auth();
-        self.world.endured();
+        self.world.clear_failures_if_stable();
         if !self.service.ready && self.world.serves() && self.world.runs() == Some(Gate::Open) {
             self.service.ready = true;
             tracing::info!("Server is ready!");

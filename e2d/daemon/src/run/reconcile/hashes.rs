@@ -23,16 +23,16 @@ impl Reconciler {
             self.numbers_mut().sums_equal += poll.matched;
             self.numbers_mut().sums_different += poll.mismatched;
         }
-        let accord = self.world.etcd.accord.clone();
-        let (revision, reason) = (accord.revision, Code::DataDiverged);
-        for member in accord.strays.difference(&before.strays) {
+        let agreement = self.world.etcd.accord.clone();
+        let (revision, reason) = (agreement.revision, Code::DataDiverged);
+        for member in agreement.strays.difference(&before.strays) {
             tracing::warn!(%member, %revision, %reason, "member diverged from the majority and will be resynced");
         }
-        if accord.is_split && !before.is_split {
+        if agreement.is_split && !before.is_split {
             tracing::error!(%revision, %reason, "keyspace hashes differ and no majority agrees");
         }
-        if accord.strays != self.metrics.numbers.in_doubt {
-            self.numbers_mut().in_doubt = accord.strays;
+        if agreement.strays != self.metrics.numbers.in_doubt {
+            self.numbers_mut().in_doubt = agreement.strays;
         }
         if let Some(request) = poll.request {
             self.spawn_hash(request);
@@ -49,15 +49,15 @@ impl Reconciler {
 
     pub(super) fn on_hashed(&mut self, hash: Option<HashReport>, took: Duration) {
         let interval = self.hash_interval();
-        self.hashes.hashed(&self.world, interval, hash, took);
+        self.hashes.on_hashed(&self.world, interval, hash, took);
     }
 
     pub(super) fn on_disarmed(&mut self) {
-        self.hashes.disarmed(&mut self.world);
+        self.hashes.on_disarmed(&mut self.world);
     }
 
     pub(super) fn on_corrupt_alarm(&mut self, alarm: bool, at: Moment) {
-        if self.hashes.see_alarm(&mut self.world, alarm, at) {
+        if self.hashes.observe_alarm(&mut self.world, alarm, at) {
             tracing::warn!(reason = %Code::CorruptAlarm, "etcd raised the CORRUPT alarm and rejects writes");
         }
     }
@@ -69,8 +69,8 @@ impl Reconciler {
     fn spawn_hash(&self, HashRequest { claim, round, revision }: HashRequest) {
         let (executor, events) = (self.executor.clone(), self.executor.events());
         tokio::spawn(async move {
-            let began = Instant::now();
-            let result = async { executor.client().await?.within(HASH_TIMEOUT).sum(revision).await };
+            let started = Instant::now();
+            let result = async { executor.client().await?.with_timeout(HASH_TIMEOUT).comparable_hash(revision).await };
             let hash = match result.await {
                 Ok((etcd, kv)) => {
                     Some(HashReport { claim, round, etcd, revision, compacted: kv.compacted, hash: kv.hash })
@@ -81,7 +81,7 @@ impl Reconciler {
                     None
                 }
             };
-            let _ = events.send(Event::Hashed { hash, took: began.elapsed() }).await;
+            let _ = events.send(Event::Hashed { hash, took: started.elapsed() }).await;
         });
     }
 }

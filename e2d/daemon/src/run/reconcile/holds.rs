@@ -3,7 +3,7 @@
 use super::Reconciler;
 use crate::disk::files;
 use crate::run::code::Code;
-use e2d_core::hold::{Order, Standing};
+use e2d_core::hold::{HoldRequest, HoldState};
 use e2d_core::observe::Hold;
 use e2d_core::time::Moment;
 use std::time::Duration;
@@ -14,35 +14,35 @@ const RETRY_DELAY: Duration = Duration::from_secs(10);
 /// The current hold, and the version of it that is persisted.
 #[derive(Debug)]
 pub(super) struct Holds {
-    standing: Standing,
-    persisted: Option<Order>,
+    state: HoldState,
+    persisted: Option<HoldRequest>,
     failed_at: Option<Moment>,
 }
 
 impl Holds {
     /// Resumes the persisted hold.
-    pub(super) fn new(persisted: Option<Order>, now: Moment) -> Self {
-        let mut standing = Standing::default();
+    pub(super) fn new(persisted: Option<HoldRequest>, now: Moment) -> Self {
+        let mut state = HoldState::default();
         if let Some(order) = persisted.clone() {
-            standing.take(order, now);
+            state.merge(order, now);
         }
-        Self { standing, persisted, failed_at: None }
+        Self { state, persisted, failed_at: None }
     }
 
     /// Returns the hold or release to publish in gossip.
-    pub(super) fn current(&self, now: Moment) -> Option<Order> {
-        self.standing.told(now)
+    pub(super) fn current(&self, now: Moment) -> Option<HoldRequest> {
+        self.state.to_publish(now)
     }
 }
 
 impl Reconciler {
     /// Applies a hold or release received from a peer.
-    pub(super) fn on_peer_hold(&mut self, order: Order) {
+    pub(super) fn on_peer_hold(&mut self, order: HoldRequest) {
         let now = self.world.now;
         let seconds = order.millis / 1000;
         let reason = order.reason.clone();
-        let before = self.holds.standing.hold(now);
-        if !self.holds.standing.take(order, now) {
+        let before = self.holds.state.hold(now);
+        if !self.holds.state.merge(order, now) {
             return;
         }
         if reason.is_empty() && before.is_some() {
@@ -56,25 +56,25 @@ impl Reconciler {
     }
 
     /// Issues and persists a hold, or a release if `reason` is empty. Returns the new hold, or the released one.
-    pub(super) async fn issue_hold(&mut self, reason: &str, span: Duration) -> Result<Option<Hold>, String> {
+    pub(super) async fn issue_hold(&mut self, reason: &str, duration: Duration) -> Result<Option<Hold>, String> {
         let now = self.world.now;
-        let before = self.holds.standing.hold(now);
+        let before = self.holds.state.hold(now);
         if reason.is_empty() && before.is_none() {
             return Ok(None);
         }
-        let mut next = self.holds.standing.clone();
-        next.issue(rand::random(), reason, span, now);
-        self.write_hold(next.told(now)).await?;
-        self.holds.standing = next;
-        self.world.hold = self.holds.standing.hold(now);
+        let mut next = self.holds.state.clone();
+        next.issue(rand::random(), reason, duration, now);
+        self.write_hold(next.to_publish(now)).await?;
+        self.holds.state = next;
+        self.world.hold = self.holds.state.hold(now);
         Ok(if reason.is_empty() { before } else { self.world.hold.clone() })
     }
 
     /// Updates the hold's remaining time, in the world and on disk.
     pub(super) async fn update_hold(&mut self) {
         let now = self.world.now;
-        self.world.hold = self.holds.standing.hold(now);
-        let current = self.holds.standing.told(now);
+        self.world.hold = self.holds.state.hold(now);
+        let current = self.holds.state.to_publish(now);
         let is_backing_off = self.holds.failed_at.is_some_and(|at| now.since(at) < RETRY_DELAY);
         if current == self.holds.persisted || is_backing_off {
             return;
@@ -90,11 +90,11 @@ impl Reconciler {
         }
     }
 
-    async fn write_hold(&mut self, order: Option<Order>) -> Result<(), String> {
+    async fn write_hold(&mut self, order: Option<HoldRequest>) -> Result<(), String> {
         let Some(order) = order else { return Ok(()) };
-        let (home, content) = (self.context.home.clone(), order.clone());
-        let written = tokio::task::spawn_blocking(move || files::hold(&home, &content)).await;
-        written.map_err(|error| error.to_string())?.map_err(|error| format!("{}: {error}", self.context.home))?;
+        let (state_dir, content) = (self.context.state_dir.clone(), order.clone());
+        let written = tokio::task::spawn_blocking(move || files::write_hold(&state_dir, &content)).await;
+        written.map_err(|error| error.to_string())?.map_err(|error| format!("{}: {error}", self.context.state_dir))?;
         self.holds.persisted = Some(order);
         Ok(())
     }

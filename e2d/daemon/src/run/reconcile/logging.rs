@@ -19,8 +19,8 @@ pub(super) struct DecisionLog {
 }
 
 impl DecisionLog {
-    pub(super) fn new(home: &Utf8Path) -> Self {
-        Self { journal: Journal::new(home), last_plan: Vec::new(), is_failing: false }
+    pub(super) fn new(state_dir: &Utf8Path) -> Self {
+        Self { journal: Journal::new(state_dir), last_plan: Vec::new(), is_failing: false }
     }
 }
 

@@ -1,7 +1,7 @@
 //! Maintains metrics and degraded conditions, and publishes the node's status.
 
 use super::Reconciler;
-use crate::metrics::{Numbers, Picture};
+use crate::metrics::{PublishedState, Stats};
 use crate::run::code::Code;
 use crate::run::keys::Certificates;
 use crate::status::live;
@@ -25,9 +25,9 @@ const SOURCE_CHECK_AFTER: Duration = Duration::from_secs(10);
 
 /// What the admin API and the metrics endpoint report, and the state needed to compute it.
 pub(super) struct Metrics {
-    published: watch::Sender<Arc<Picture>>,
+    published: watch::Sender<Arc<PublishedState>>,
     /// Counters and gauges, shared copy-on-write with the published status.
-    pub(super) numbers: Arc<Numbers>,
+    pub(super) numbers: Arc<Stats>,
     /// The decisions that act or wait in the current plan.
     verdicts: Vec<(&'static str, &'static str)>,
     /// When the member that is being replaced was last heard from.
@@ -37,12 +37,12 @@ pub(super) struct Metrics {
 }
 
 impl Metrics {
-    pub(super) fn new(policy: &Policy, published: watch::Sender<Arc<Picture>>) -> Self {
-        let numbers = Arc::new(Numbers {
+    pub(super) fn new(policy: &Policy, published: watch::Sender<Arc<PublishedState>>) -> Self {
+        let numbers = Arc::new(Stats {
             started: jiff::Timestamp::now(),
             wanted: policy.size,
             records_changes: policy.has_store && policy.records_changes,
-            ..Numbers::default()
+            ..Stats::default()
         });
         Self { published, numbers, verdicts: Vec::new(), vacant_since: None, served_at: None }
     }
@@ -54,35 +54,35 @@ fn is_crash_loop(failure: &Failure, served_at: Option<Moment>) -> bool {
 }
 
 impl Reconciler {
-    pub(super) fn numbers_mut(&mut self) -> &mut Numbers {
+    pub(super) fn numbers_mut(&mut self) -> &mut Stats {
         Arc::make_mut(&mut self.metrics.numbers)
     }
 
     /// Updates the gossip counters and the failure detection time.
     pub(super) fn count_gossip(&mut self, view: &View) {
         let now = self.world.now;
-        let lived = |status: &&e2d_gossip::PeerStatus| {
+        let was_alive = |status: &&e2d_gossip::PeerStatus| {
             let known = self.world.peers.get(&status.peer.node);
             known.is_some_and(|known| known.alive && known.boot == status.peer.boot)
         };
-        let died = view.peers.iter().filter(|status| status.state == State::Down).filter(lived);
-        let silent = died.filter_map(|status| Some(now.since(status.last_heard?)));
-        let detection = silent.filter(|silence| *silence > GRACEFUL_LEAVE).max();
+        let newly_down = view.peers.iter().filter(|status| status.state == State::Down).filter(was_alive);
+        let silences = newly_down.filter_map(|status| Some(now.since(status.last_heard?)));
+        let detection = silences.filter(|silence| *silence > GRACEFUL_LEAVE).max();
         let numbers = self.numbers_mut();
         numbers.gossip = Some(view.counters.clone());
         numbers.detection = detection.or(numbers.detection);
     }
 
     /// Counts an action, and measures how long a member replacement took.
-    pub(super) fn count_action(&mut self, action: &Action, done: bool) {
-        *self.numbers_mut().acts.entry((action.kind(), done)).or_default() += 1;
+    pub(super) fn count_action(&mut self, action: &Action, succeeded: bool) {
+        *self.numbers_mut().acts.entry((action.kind(), succeeded)).or_default() += 1;
         let now = self.world.now;
         match action {
-            Action::Remove(evidence) if done => {
+            Action::Remove(evidence) if succeeded => {
                 let heard = self.world.etcd.heard.get(&evidence.subject().member).copied();
                 self.metrics.vacant_since = Some(heard.unwrap_or(now));
             }
-            Action::Promote { .. } if done => {
+            Action::Promote { .. } if succeeded => {
                 if let Some(since) = self.metrics.vacant_since.take() {
                     self.numbers_mut().replacement = Some(now.since(since));
                 }
@@ -125,7 +125,7 @@ impl Reconciler {
                 world.failures.get(&Kind::Start).filter(|failure| is_crash_loop(failure, self.metrics.served_at));
             failure.map(|failure| format!("etcd is crash-looping; last failure: {}", failure.message))
         };
-        let crash_loop = crash_loop.map(|message| format!("{message}. See {}/etcd.log", self.context.home));
+        let crash_loop = crash_loop.map(|message| format!("{message}. See {}/etcd.log", self.context.state_dir));
         self.context.degraded.set(Code::EtcdCrashLoop, crash_loop);
         let damaged = report.lines.iter().filter_map(|line| match &line.verdict {
             Verdict::Wait(reason @ Reason::SnapshotDamaged { .. }) => Some(reason.to_string()),
@@ -147,7 +147,7 @@ impl Reconciler {
         };
         let mut messages = Vec::new();
         if is_failing {
-            let peers = world.visible().map(|(_, peer)| peer.addr);
+            let peers = world.live_peers().map(|(_, peer)| peer.addr);
             messages = certificates.missing_source_addresses(&self.context.config, peers);
         }
         messages.extend(certificates.rejections());
@@ -161,7 +161,7 @@ impl Reconciler {
         }
         let context = &self.context;
         // `restore_unavailable` was determined at startup, and only for the default etcd binary.
-        let can_restore = self.world.binaries.usable.contains(&context.programs.known().version.into());
+        let can_restore = self.world.binaries.usable.contains(&context.binaries.last_checked().version.into());
         let mut advice: Vec<String> = context
             .config_drift()
             .into_iter()
@@ -170,13 +170,13 @@ impl Reconciler {
         advice.extend(context.degraded.messages(Code::LifecycleRuleDangerous));
         let daemon = live::Daemon {
             config: &context.config,
-            etcd_version: context.programs.known().version.to_string(),
+            etcd_version: context.binaries.last_checked().version.to_string(),
             store_url: context.store.as_ref().map(|store| store.describe()),
             degraded: context.degraded.conditions(),
             certificates: context.certificates.as_ref().map(Certificates::expiries).unwrap_or_default(),
             advice,
         };
-        self.metrics.published.send_replace(Arc::new(Picture {
+        self.metrics.published.send_replace(Arc::new(PublishedState {
             at: Instant::now(),
             status: live::collect(daemon, &self.world, report, &self.metrics.numbers),
             numbers: self.metrics.numbers.clone(),

@@ -20,7 +20,7 @@ impl Reconciler {
             _ => None,
         };
         if kind == Kind::Restore {
-            self.world.restoring(None);
+            self.world.on_restore_progress(None);
         }
         // Even a failed attempt may have changed the disk.
         if matches!(action, Action::Restore { .. } | Action::Quarantine(_)) {
@@ -38,32 +38,32 @@ impl Reconciler {
             (_, Outcome::Failed(why)) => {
                 tracing::warn!(act = %action, error = %why, reason = %kind.code(), "action failed");
             }
-            (Action::Identify(identity), _) => self.world.identified(identity.clone()),
-            (Action::Remember(state), _) => self.world.remembered((**state).clone()),
-            (Action::Recall(recall), _) => self.world.recalled((**recall).clone()),
-            (Action::Interview { start }, _) => self.world.interviewing(*start),
+            (Action::Identify(identity), _) => self.world.on_identity_saved(identity.clone()),
+            (Action::Remember(state), _) => self.world.on_state_saved((**state).clone()),
+            (Action::Recall(recall), _) => self.world.on_cluster_state_saved((**recall).clone()),
+            (Action::Interview { start }, _) => self.world.on_startup_check_sent(*start),
             (Action::Start(_), Outcome::Started(gate)) => self.on_etcd_started(*gate),
             (Action::AddLearner { node, .. }, Outcome::Added(member)) => {
-                self.world.sponsor(*member, *node);
+                self.world.on_learner_added(*member, *node);
             }
-            (Action::Stop { why: StopReason::Hung }, _) => self.world.hung(),
+            (Action::Stop { why: StopReason::Hung }, _) => self.world.on_etcd_hung(),
             (Action::CompareDeltas { snapshot, listed, .. }, Outcome::Compared(found)) => {
                 if let Some(revision) = found.conflict {
                     tracing::info!(%revision, "the surviving disk contradicts the deltas; its later writes never committed");
                 }
-                self.world.compared(*snapshot, found.conflict, found.last_delta.max(*listed));
+                self.world.on_deltas_compared(*snapshot, found.conflict, found.last_delta.max(*listed));
             }
             (Action::Disarm, _) => self.on_disarmed(),
-            (Action::Compact { to }, _) => self.world.compacted(*to),
+            (Action::Compact { to }, _) => self.world.on_compacted(*to),
             (Action::Defragment { member, .. }, Outcome::Defragmented(done)) => self.defragmented(*member, *done),
-            (Action::LiftAlarm { members }, _) => self.world.lifted(members),
-            (Action::Archive, Outcome::Archived(receipt)) if self.is_current(receipt.epoch) => {
+            (Action::LiftAlarm { members }, _) => self.world.on_nospace_disarmed(members),
+            (Action::Archive, Outcome::SnapshotTaken(receipt)) if self.is_current(receipt.epoch) => {
                 self.world.archived = Some(Seen { value: receipt.revision, at: now });
                 self.world.upkeep.replay_bytes = 0;
             }
             _ => {}
         }
-        let routine = matches!(action, Action::Recall(_));
+        let is_routine = matches!(action, Action::Recall(_));
         let message = match outcome {
             Outcome::Conflict(message) | Outcome::Failed(message) | Outcome::Drilled { message, .. } => message.clone(),
             _ => "done".to_owned(),
@@ -75,16 +75,17 @@ impl Reconciler {
             _ => None,
         };
         match failed {
-            Some(why) => self.world.failed(kind, why),
-            None => self.world.succeeded(kind),
+            Some(why) => self.world.on_action_failed(kind, why),
+            None => self.world.on_action_succeeded(kind),
         }
-        if !routine {
+        if !is_routine {
             self.record(&decision, action.to_string(), message, reason);
         }
         self.finish_request(track, kind, outcome);
-        let stores = [Kind::WriteLineage, Kind::Archive, Kind::Conserve, Kind::ReadBack, Kind::Import, Kind::Drill];
+        let store_writers =
+            [Kind::WriteLineage, Kind::Archive, Kind::Conserve, Kind::ReadBack, Kind::Import, Kind::Drill];
         // A failed restore may have marked its snapshot as damaged.
-        if stores.contains(&kind) || (kind == Kind::Restore && matches!(outcome, Outcome::Failed(_))) {
+        if store_writers.contains(&kind) || (kind == Kind::Restore && matches!(outcome, Outcome::Failed(_))) {
             self.store_polling.invalidate();
         }
         if matches!(action, Action::AddLearner { .. } | Action::Promote { .. } | Action::Remove(_)) {

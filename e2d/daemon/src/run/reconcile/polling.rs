@@ -2,7 +2,7 @@
 
 use super::Reconciler;
 use crate::run::observe::Activity;
-use crate::run::observe::pace::SETTLED_POLL;
+use crate::run::observe::pace::SETTLED_POLL_INTERVAL;
 use e2d_core::action::Action;
 use e2d_core::id::{BootId, NodeId, Nonce};
 use e2d_core::memory::Phase;
@@ -13,7 +13,7 @@ use std::time::Duration;
 
 /// The store polling interval of a member that knows of no snapshot in its epoch, and so could not upload its final
 /// delta.
-const AWAITING_SNAPSHOT: Duration = Duration::from_secs(1);
+const AWAITING_SNAPSHOT_INTERVAL: Duration = Duration::from_secs(1);
 /// How long after the last activity the cluster counts as idle.
 const IDLE_AFTER: Duration = Duration::from_secs(5);
 /// How long a new learner is polled at the fast rate.
@@ -77,22 +77,24 @@ impl Reconciler {
     /// Sets the polling interval, and requests a poll if another node may have changed the store.
     pub(super) fn pace_store_polling(&mut self, planned: Duration) {
         let world = &self.world;
-        let peers: Vec<_> = world.words().map(|(node, word)| (node, word.archives)).collect();
+        let peers: Vec<_> = world.peer_states().map(|(node, state)| (node, state.archives)).collect();
         if (&peers, world.leads()) != (&self.store_polling.peers, self.store_polling.leads) {
             (self.store_polling.peers, self.store_polling.leads) = (peers, world.leads());
             self.store_polling.requested += 1;
         }
         let view = world.store_view();
         let lacks_snapshot =
-            view.zip(world.state.place).is_some_and(|(view, place)| view.taken_of(&place).next().is_none());
-        let is_current =
-            world.stored().is_some_and(|(stored, _)| Some(stored.nonce) == world.lineage().map(|known| known.nonce));
-        let is_spare =
-            world.state.phase == Phase::Empty && is_current && world.words().any(|(_, word)| word.serves_clients());
+            view.zip(world.state.place).is_some_and(|(view, place)| view.verified_snapshots(&place).next().is_none());
+        let is_current = world
+            .stored_lineage()
+            .is_some_and(|(stored, _)| Some(stored.nonce) == world.lineage().map(|known| known.nonce));
+        let is_spare = world.state.phase == Phase::Empty
+            && is_current
+            && world.peer_states().any(|(_, state)| state.serves_clients());
         let interval = if lacks_snapshot && world.serves() {
-            planned.min(AWAITING_SNAPSHOT)
+            planned.min(AWAITING_SNAPSHOT_INTERVAL)
         } else if is_spare {
-            SETTLED_POLL
+            SETTLED_POLL_INTERVAL
         } else {
             planned
         };
@@ -121,8 +123,8 @@ impl Reconciler {
     /// Returns whether this node recently added a learner that is not promoted yet.
     fn has_new_learner(&self) -> bool {
         let is_new = |(_, at): &(NodeId, Moment)| self.world.now.since(*at) < JOIN_WINDOW;
-        let learns = || self.world.members().is_some_and(|members| members.iter().any(|member| member.learner));
-        self.world.leads() && self.world.sponsored.values().any(is_new) && learns()
+        let has_learner = || self.world.members().is_some_and(|members| members.iter().any(|member| member.learner));
+        self.world.leads() && self.world.sponsored.values().any(is_new) && has_learner()
     }
 
     pub(super) fn is_cluster_idle(&self) -> bool {
@@ -131,7 +133,7 @@ impl Reconciler {
 
     /// Polls the store once for each new lineage object seen in gossip. Bootstrap, in particular, waits for that poll.
     pub(super) fn poll_for_new_lineage(&mut self) {
-        let seen = self.world.stored().map(|(lineage, _)| lineage.nonce);
+        let seen = self.world.stored_lineage().map(|(lineage, _)| lineage.nonce);
         let copies = self.world.copies.values().chain(self.world.lineage());
         let newest = copies.max_by_key(|copy| (copy.seq, copy.nonce)).map(|copy| copy.nonce);
         if newest != seen && newest != self.store_polling.gossiped {

@@ -9,13 +9,13 @@ use e2d_core::plan::Verdict;
 use e2d_core::reason::Reason;
 use e2d_core::report::Report;
 use e2d_core::time::Moment;
-use e2d_core::word::Space;
+use e2d_core::word::DatabaseSize;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 const DAY: Duration = Duration::from_hours(24);
 /// Warn if the quota will be reached within this time.
-const SOON: Duration = Duration::from_hours(7 * 24);
+const WARNING_HORIZON: Duration = Duration::from_hours(7 * 24);
 
 /// The database's growth, and which warnings were logged.
 #[derive(Debug, Default)]
@@ -24,29 +24,30 @@ pub(super) struct Forecast {
     /// The claim of the epoch that the samples belong to.
     claim: Option<Nonce>,
     has_warned: bool,
-    is_full: bool,
-    is_used_up: bool,
+    has_nospace_alarm: bool,
+    is_quota_exhausted: bool,
 }
 
 impl Reconciler {
     /// Records the database size, and updates the forecast.
-    pub(super) fn on_database_size(&mut self, space: Space, at: Moment) {
+    pub(super) fn on_database_size(&mut self, space: DatabaseSize, at: Moment) {
         self.world.etcd.space = Some(Seen { value: space, at });
         let claim = self.world.state.place.map(|place| place.claim);
         if self.forecast.claim != claim {
             self.forecast = Forecast { claim, ..Forecast::default() };
         }
         // The forecast changes at most once an hour.
-        if !self.forecast.growth.note(at, space.used_bytes) {
+        if !self.forecast.growth.record(at, space.used_bytes) {
             return;
         }
         let left = self.forecast.growth.time_left(space);
         self.numbers_mut().full_in = left;
         // Hysteresis keeps the warning from flapping.
-        let is_soon = left.is_some_and(|left| left < if self.forecast.has_warned { SOON * 2 } else { SOON });
+        let is_soon = left
+            .is_some_and(|left| left < if self.forecast.has_warned { WARNING_HORIZON * 2 } else { WARNING_HORIZON });
         if is_soon && !self.forecast.has_warned {
             let days = left.unwrap_or_default().as_secs() / DAY.as_secs();
-            let Space { used_bytes, quota_bytes, .. } = space;
+            let DatabaseSize { used_bytes, quota_bytes, .. } = space;
             tracing::warn!(
                 days,
                 used_bytes,
@@ -59,10 +60,10 @@ impl Reconciler {
     }
 
     /// Records which members have a NOSPACE alarm.
-    pub(super) fn on_nospace_alarms(&mut self, full: BTreeSet<MemberId>, at: Moment) {
-        self.world.see_full(full, at);
+    pub(super) fn on_nospace_alarms(&mut self, members: BTreeSet<MemberId>, at: Moment) {
+        self.world.observe_nospace(members, at);
         let is_full = !self.world.etcd.full.is_empty();
-        match (std::mem::replace(&mut self.forecast.is_full, is_full), is_full) {
+        match (std::mem::replace(&mut self.forecast.has_nospace_alarm, is_full), is_full) {
             (false, true) => {
                 tracing::warn!(
                     reason = %Code::NoSpaceAlarm,
@@ -76,23 +77,23 @@ impl Reconciler {
 
     /// Records a finished defragmentation.
     pub(super) fn defragmented(&mut self, member: MemberId, done: Defragmented) {
-        self.world.defragmented(member, done);
+        self.world.on_defragmented(member, done);
         self.numbers_mut().defragmentation = Some(done.took);
     }
 
     /// Logs an error once when defragmentation cannot free enough space.
     pub(super) fn log_quota_exceeded(&mut self, report: &Report) {
-        let used_up = report.lines.iter().find_map(|line| match &line.verdict {
+        let exhausted = report.lines.iter().find_map(|line| match &line.verdict {
             Verdict::Wait(reason @ Reason::QuotaUsedUp { .. }) => Some(reason),
             _ => None,
         });
-        if let Some(reason) = used_up.filter(|_| !self.forecast.is_used_up) {
+        if let Some(reason) = exhausted.filter(|_| !self.forecast.is_quota_exhausted) {
             tracing::error!(
                 %reason,
                 reason_code = %reason.code(),
                 "etcd quota is exhausted; delete keys or raise the quota"
             );
         }
-        self.forecast.is_used_up = used_up.is_some();
+        self.forecast.is_quota_exhausted = exhausted.is_some();
     }
 }

@@ -8,7 +8,7 @@ mod upgrade;
 mod resize;
 
 use super::Reconciler;
-use crate::admin::order::{Answer, Denial, Order, Request};
+use crate::admin::order::{Operation, Reply, Request, RequestError};
 use crate::run::code::Code;
 use crate::run::event::{Event, Outcome};
 use e2d_core::action::{Action, Kind};
@@ -16,7 +16,7 @@ use e2d_core::id::MemberId;
 use e2d_core::lineage::LineageState;
 use e2d_core::liveness;
 use e2d_core::observe::{Hold, World};
-use e2d_core::operator::{self, Refused, Will, abandoned};
+use e2d_core::operator::{self, RequestKind, RequestRefusedError, abandoned};
 use e2d_core::plan::{TRACKS, Track};
 use e2d_core::reason::Reason;
 use e2d_core::time::Moment;
@@ -42,8 +42,8 @@ const SETTLE_TIMEOUT: Duration = Duration::from_secs(30);
 /// The queued requests and, for each track, the running request with the reply to send if it succeeds.
 #[derive(Debug, Default)]
 pub(super) struct Requests {
-    waiting: VecDeque<Waiting>,
-    current: [Option<(Waiting, Answer)>; TRACKS.len()],
+    waiting: VecDeque<PendingRequest>,
+    current: [Option<(PendingRequest, Reply)>; TRACKS.len()],
 }
 
 impl Requests {
@@ -54,37 +54,41 @@ impl Requests {
 
 /// A request that has no reply yet.
 #[derive(Debug)]
-struct Waiting {
+struct PendingRequest {
     request: Request,
     /// When it arrived.
     since: Moment,
     /// When it last requested a poll of the store.
-    asked: Moment,
+    poll_requested_at: Moment,
 }
 
-fn track(order: &Order) -> Track {
+fn track(order: &Operation) -> Track {
     match order {
-        Order::Save => Track::Backup,
-        Order::Quarantine { .. } => Track::Node,
+        Operation::Save => Track::Backup,
+        Operation::Quarantine { .. } => Track::Node,
         _ => Track::Members,
     }
 }
 
 /// Returns whether a request is validated against a poll of the store that started after its arrival.
-fn needs_store(order: &Order) -> bool {
+fn needs_store(order: &Operation) -> bool {
     matches!(
         order,
-        Order::End { .. } | Order::Quarantine { .. } | Order::Resize { .. } | Order::Upgrade { .. } | Order::Save
+        Operation::End { .. }
+            | Operation::Quarantine { .. }
+            | Operation::Resize { .. }
+            | Operation::Upgrade { .. }
+            | Operation::Save
     )
 }
 
-fn denial(refused: &Refused) -> Denial {
+fn denial(refused: &RequestRefusedError) -> RequestError {
     let denial = match refused {
-        Refused::NoMember(_) => Denial::NotFound(refused.to_string()),
-        Refused::NotLeading { leader: None } | Refused::HeirsAway | Refused::NotLooked => {
-            Denial::Later(refused.to_string())
-        }
-        _ => Denial::Refused(refused.to_string()),
+        RequestRefusedError::NoMember(_) => RequestError::NotFound(refused.to_string()),
+        RequestRefusedError::NotLeading { leader: None }
+        | RequestRefusedError::HeirsAway
+        | RequestRefusedError::NotLooked => RequestError::Later(refused.to_string()),
+        _ => RequestError::Refused(refused.to_string()),
     };
     denial.with_reason(refused.code())
 }
@@ -92,40 +96,40 @@ fn denial(refused: &Refused) -> Denial {
 /// Describes a request for the decision log.
 fn describe(request: &Request) -> String {
     let what = match &request.order {
-        Order::Hold { reason, span } => format!("hold automatic actions for {} s: {reason}", span.as_secs()),
-        Order::Upgrade { change, .. } => upgrade::describe(*change),
-        Order::UpgradeStatus => "list the etcd versions".to_owned(),
-        Order::Release => "release the hold".to_owned(),
-        Order::TakeOver => "take over leadership".to_owned(),
-        Order::StepDown => "transfer leadership".to_owned(),
-        Order::Remove { member, .. } => format!("remove member {member}"),
-        Order::Defragment(member) => format!("defragment member {member}"),
-        Order::Resize { change, .. } => change.to_string(),
-        Order::Save => "take and verify a snapshot".to_owned(),
-        Order::Quarantine { .. } => "quarantine this node's older data".to_owned(),
-        Order::End { will, .. } => match will {
-            Will::Pause => "pause the cluster".to_owned(),
-            Will::Resume => "resume the cluster".to_owned(),
-            Will::Recover => "recover the cluster from the latest surviving data".to_owned(),
-            Will::Restore { archive, .. } => format!("restore the cluster from snapshot {archive}"),
+        Operation::Hold { reason, span } => format!("hold automatic actions for {} s: {reason}", span.as_secs()),
+        Operation::Upgrade { change, .. } => upgrade::describe(*change),
+        Operation::UpgradeStatus => "list the etcd versions".to_owned(),
+        Operation::Release => "release the hold".to_owned(),
+        Operation::TakeOver => "take over leadership".to_owned(),
+        Operation::StepDown => "transfer leadership".to_owned(),
+        Operation::Remove { member, .. } => format!("remove member {member}"),
+        Operation::Defragment(member) => format!("defragment member {member}"),
+        Operation::Resize { change, .. } => change.to_string(),
+        Operation::Save => "take and verify a snapshot".to_owned(),
+        Operation::Quarantine { .. } => "quarantine this node's older data".to_owned(),
+        Operation::End { will, .. } => match will {
+            RequestKind::Pause => "pause the cluster".to_owned(),
+            RequestKind::Resume => "resume the cluster".to_owned(),
+            RequestKind::Recover => "recover the cluster from the latest surviving data".to_owned(),
+            RequestKind::Restore { archive, .. } => format!("restore the cluster from snapshot {archive}"),
         },
     };
     format!("{what}; requested by {}", request.by)
 }
 
 /// Builds the reply to a successful action, or to a dry run.
-fn done(action: &Action, is_done: bool) -> Answer {
+fn success_reply(action: &Action, is_done: bool) -> Reply {
     match action {
-        Action::Remove(evidence) => Answer::Removal { removed: is_done, because: evidence.because().to_owned() },
+        Action::Remove(evidence) => Reply::Removal { removed: is_done, because: evidence.because().to_owned() },
         Action::WriteLineage { lineage, .. } => {
-            Answer::Ended { ordered: is_done, what: action.to_string(), seq: lineage.seq }
+            Reply::Ended { ordered: is_done, what: action.to_string(), seq: lineage.seq }
         }
-        other => Answer::Removal { removed: is_done, because: other.to_string() },
+        other => Reply::Removal { removed: is_done, because: other.to_string() },
     }
 }
 
-fn hold_reply(outcome: Result<Option<Hold>, String>) -> Result<Answer, Denial> {
-    outcome.map(Answer::Hold).map_err(|error| Denial::Failed(error).with_reason(Code::LocalWriteFailed))
+fn hold_reply(outcome: Result<Option<Hold>, String>) -> Result<Reply, RequestError> {
+    outcome.map(Reply::Hold).map_err(|error| RequestError::Failed(error).with_reason(Code::LocalWriteFailed))
 }
 
 impl Reconciler {
@@ -133,51 +137,51 @@ impl Reconciler {
     pub(super) async fn on_request(&mut self, request: Request) {
         let leaving = self.world.stopping || self.service.reexec;
         match &request.order {
-            Order::UpgradeStatus => {
-                let _ = request.answer.send(Ok(Answer::Upgrade(operator::upgrade::overview(&self.world, None))));
+            Operation::UpgradeStatus => {
+                let _ = request.answer.send(Ok(Reply::Upgrade(operator::upgrade::overview(&self.world, None))));
             }
-            _ if leaving => self.reply(request, Err(Denial::stopping())),
-            Order::Hold { reason, span } => {
+            _ if leaving => self.reply(request, Err(RequestError::stopping())),
+            Operation::Hold { reason, span } => {
                 let (reason, span) = (reason.clone(), *span);
                 let outcome = self.issue_hold(&reason, span).await;
                 tracing::info!(reason, seconds = span.as_secs(), "hold placed; automatic actions suspended");
                 self.reply(request, hold_reply(outcome));
             }
-            Order::Release => {
+            Operation::Release => {
                 let outcome = self.issue_hold("", Duration::ZERO).await;
                 tracing::info!("hold released; automatic actions resumed");
                 self.reply(request, hold_reply(outcome));
             }
-            Order::TakeOver => self.take_over(request),
-            Order::StepDown => self.step_down(request),
-            Order::Remove { member, dry_run: true } => {
+            Operation::TakeOver => self.take_over(request),
+            Operation::StepDown => self.step_down(request),
+            Operation::Remove { member, dry_run: true } => {
                 let validated = operator::remove(&self.world, *member, &request.by);
-                let answer = validated
-                    .map(|evidence| Answer::Removal { removed: false, because: evidence.because().to_owned() });
+                let answer =
+                    validated.map(|evidence| Reply::Removal { removed: false, because: evidence.because().to_owned() });
                 // Dry runs are not recorded in the decision log.
                 let _ = request.answer.send(answer.map_err(|refused| denial(&refused)));
             }
             _ if self.requests.waiting.len() >= MAX_WAITING => {
-                let denial = Denial::Later(format!("{MAX_WAITING} requests are already queued; retry later"));
+                let denial = RequestError::Later(format!("{MAX_WAITING} requests are already queued; retry later"));
                 self.reply(request, Err(denial.with_reason(Code::TooManyRequests)));
             }
-            Order::Remove { .. }
-            | Order::Defragment(_)
-            | Order::Upgrade { .. }
-            | Order::Save
-            | Order::End { .. }
-            | Order::Quarantine { .. }
-            | Order::Resize { .. } => {
-                self.wait(request, self.world.now);
+            Operation::Remove { .. }
+            | Operation::Defragment(_)
+            | Operation::Upgrade { .. }
+            | Operation::Save
+            | Operation::End { .. }
+            | Operation::Quarantine { .. }
+            | Operation::Resize { .. } => {
+                self.enqueue(request, self.world.now);
             }
         }
     }
 
     fn step_down(&mut self, request: Request) {
-        let successor = match operator::heir(&self.world) {
+        let successor = match operator::choose_transfer_target(&self.world) {
             Ok(successor) => successor,
-            Err(Refused::NotLeading { leader: Some((member, name)) }) => {
-                self.reply(request, Ok(Answer::Leader { moved: false, member, name }));
+            Err(RequestRefusedError::NotLeading { leader: Some((member, name)) }) => {
+                self.reply(request, Ok(Reply::Leader { moved: false, member, name }));
                 return;
             }
             Err(refused) => {
@@ -195,11 +199,11 @@ impl Reconciler {
     fn take_over(&mut self, request: Request) {
         let own = self.world.state.place.filter(|_| self.world.serves()).map(|place| place.member);
         let (Some(successor), Some((member, name))) = (own, operator::leader(&self.world)) else {
-            let denial = Denial::Refused("this node is not a serving voter; run the command on one".to_owned());
-            return self.reply(request, Err(denial.with_reason(Refused::NoHeir.code())));
+            let denial = RequestError::Refused("this node is not a serving voter; run the command on one".to_owned());
+            return self.reply(request, Err(denial.with_reason(RequestRefusedError::NoHeir.code())));
         };
         if member == successor {
-            return self.reply(request, Ok(Answer::Leader { moved: false, member, name }));
+            return self.reply(request, Ok(Reply::Leader { moved: false, member, name }));
         }
         let (executor, events) = (self.executor.clone(), self.executor.events());
         tokio::spawn(async move {
@@ -212,38 +216,45 @@ impl Reconciler {
     pub(super) fn on_leader_moved(&mut self, request: Request, successor: MemberId, outcome: Result<(), String>) {
         let listed = self.world.members().unwrap_or_default().iter().find(|member| member.id == successor);
         let name = listed.map(|member| member.name.clone()).unwrap_or_default();
-        let answer = outcome.map(|()| Answer::Leader { moved: true, member: successor, name });
-        self.reply(request, answer.map_err(|error| Denial::Failed(error).with_reason(Code::LeadershipTransferFailed)));
+        let answer = outcome.map(|()| Reply::Leader { moved: true, member: successor, name });
+        self.reply(
+            request,
+            answer.map_err(|error| RequestError::Failed(error).with_reason(Code::LeadershipTransferFailed)),
+        );
     }
 
     /// Queues a request. Cluster-wide requests and snapshots need a poll of the store that starts after this point.
-    fn wait(&mut self, request: Request, since: Moment) {
+    fn enqueue(&mut self, request: Request, since: Moment) {
         if needs_store(&request.order) {
             self.store_polling.invalidate();
         }
-        self.requests.waiting.push_back(Waiting { request, since, asked: self.world.now });
+        self.requests.waiting.push_back(PendingRequest { request, since, poll_requested_at: self.world.now });
     }
 
     /// Returns whether a request still needs a poll of the store or, for a pause or recovery, a fresh quorum check.
-    fn awaits_poll(&self, waiting: &Waiting) -> bool {
+    fn awaits_poll(&self, waiting: &PendingRequest) -> bool {
         let World { now, store, trouble, etcd, policy, .. } = &self.world;
-        let pauses = matches!(waiting.request.order, Order::End { will: Will::Pause, .. }) && self.world.serves();
-        if pauses && etcd.read_at <= Some(waiting.asked) && now.since(waiting.asked) < policy.observation_ttl {
+        let pauses =
+            matches!(waiting.request.order, Operation::End { will: RequestKind::Pause, .. }) && self.world.serves();
+        if pauses
+            && etcd.read_at <= Some(waiting.poll_requested_at)
+            && now.since(waiting.poll_requested_at) < policy.observation_ttl
+        {
             return true;
         }
         // Quorum is still reported for a while after its loss. Wait until a new read confirms it, or the reports expire.
-        let recovers = matches!(waiting.request.order, Order::End { will: Will::Recover, .. });
-        let is_reported = self.world.serves() || self.world.words().any(|(_, word)| word.serves());
+        let recovers = matches!(waiting.request.order, Operation::End { will: RequestKind::Recover, .. });
+        let is_reported = self.world.serves() || self.world.peer_states().any(|(_, state)| state.serves());
         let may_expire = now.since(waiting.since) < policy.observation_ttl + GOSSIP_DELAY;
         if recovers && is_reported && may_expire && etcd.read_at <= Some(waiting.since) {
             return true;
         }
-        if matches!(&waiting.request.order, Order::End { lost, .. } if liveness::is_pending(&self.world, lost))
+        if matches!(&waiting.request.order, Operation::End { lost, .. } if liveness::is_pending(&self.world, lost))
             && now.since(waiting.since) < CHALLENGE_TIMEOUT
         {
             return true;
         }
-        if matches!(waiting.request.order, Order::Resize { dry_run: false, .. })
+        if matches!(waiting.request.order, Operation::Resize { dry_run: false, .. })
             && operator::resize::awaits_members(&self.world, waiting.since)
         {
             return true;
@@ -252,24 +263,25 @@ impl Reconciler {
         needs_store(&waiting.request.order)
             && policy.has_store
             && now.since(waiting.since) < POLL_TIMEOUT
-            && polls.max().is_none_or(|at| at <= waiting.asked)
+            && polls.max().is_none_or(|at| at <= waiting.poll_requested_at)
     }
 
     /// Starts the next eligible request on each idle track.
     pub(super) fn start_requests(&mut self) {
-        for on in TRACKS.into_iter().filter(|on| self.is_idle(*on)).collect::<Vec<_>>() {
-            let is_due = |waiting: &Waiting| track(&waiting.request.order) == on && !self.awaits_poll(waiting);
+        for idle_track in TRACKS.into_iter().filter(|idle_track| self.is_idle(*idle_track)).collect::<Vec<_>>() {
+            let is_due =
+                |waiting: &PendingRequest| track(&waiting.request.order) == idle_track && !self.awaits_poll(waiting);
             let turn = self.requests.waiting.iter().position(is_due);
             if let Some(waiting) = turn.and_then(|turn| self.requests.waiting.remove(turn)) {
-                self.start_request(on, waiting);
+                self.start_request(idle_track, waiting);
             }
         }
     }
 
-    fn start_request(&mut self, track: Track, waiting: Waiting) {
-        let Waiting { request, since, .. } = &waiting;
+    fn start_request(&mut self, track: Track, waiting: PendingRequest) {
+        let PendingRequest { request, since, .. } = &waiting;
         if self.world.stopping || self.service.reexec {
-            self.reply(waiting.request, Err(Denial::stopping()));
+            self.reply(waiting.request, Err(RequestError::stopping()));
             return;
         }
         // The client has disconnected.
@@ -278,58 +290,66 @@ impl Reconciler {
         }
         let mut answer = None;
         let validated = match &request.order {
-            Order::Resize { change, dry_run } => match resize::validate(&self.world, change, *dry_run, &request.by) {
+            Operation::Resize { change, dry_run } => match resize::validate(&self.world, change, *dry_run, &request.by)
+            {
                 Ok((reply, None)) => {
-                    let _ = waiting.request.answer.send(Ok(Answer::Resized(Box::new(reply))));
+                    let _ = waiting.request.answer.send(Ok(Reply::Resized(Box::new(reply))));
                     return;
                 }
                 Ok((reply, Some(write))) => {
-                    answer = Some(Answer::Resized(Box::new(reply)));
+                    answer = Some(Reply::Resized(Box::new(reply)));
                     Ok(write)
                 }
                 Err(refused) => Err(refused),
             },
-            &Order::Upgrade { change, dry_run } => return self.start_upgrade(track, waiting, change, dry_run),
-            Order::Remove { member, .. } => operator::remove(&self.world, *member, &request.by).map(Action::Remove),
-            Order::Defragment(member) => operator::defragment(&self.world, *member),
-            Order::End { will, lost, .. } => operator::end(&self.world, *will, lost, &request.by),
-            Order::Quarantine { dry_run } => {
+            &Operation::Upgrade { change, dry_run } => return self.start_upgrade(track, waiting, change, dry_run),
+            Operation::Remove { member, .. } => operator::remove(&self.world, *member, &request.by).map(Action::Remove),
+            Operation::Defragment(member) => operator::defragment(&self.world, *member),
+            Operation::End { will, lost, .. } => operator::request_epoch_end(&self.world, *will, lost, &request.by),
+            Operation::Quarantine { dry_run } => {
                 let seq = self.world.lineage().map_or(0, |lineage| lineage.seq);
                 let what = abandoned::consequence(&self.world);
-                answer = what.map(|what| Answer::Ended { ordered: !dry_run, what, seq });
+                answer = what.map(|what| Reply::Ended { ordered: !dry_run, what, seq });
                 abandoned::release(&self.world, &request.by)
             }
-            _ => operator::archive(&self.world).map(|()| Action::Archive),
+            _ => operator::check_snapshot(&self.world).map(|()| Action::Archive),
         };
         match validated {
             // The last poll is outdated, or a challenge has just started.
-            Err(Refused::NotLooked | Refused::Unsafe(Reason::ChallengePending { .. }))
+            Err(RequestRefusedError::NotLooked | RequestRefusedError::Unsafe(Reason::ChallengePending { .. }))
                 if self.world.now.since(*since) < CHALLENGE_TIMEOUT =>
             {
                 let since = *since;
-                self.wait(waiting.request, since);
+                self.enqueue(waiting.request, since);
             }
-            Err(Refused::Unsafe(Reason::NotDefragmented { .. })) if self.world.now.since(*since) < SETTLE_TIMEOUT => {
+            Err(RequestRefusedError::Unsafe(Reason::NotDefragmented { .. }))
+                if self.world.now.since(*since) < SETTLE_TIMEOUT =>
+            {
                 let since = *since;
-                self.wait(waiting.request, since);
+                self.enqueue(waiting.request, since);
             }
             // An earlier write landed although its response was lost.
-            Err(Refused::Stands { epoch, state: LineageState::Live })
-                if matches!(request.order, Order::End { will: Will::Resume, .. }) && waiting.asked > *since =>
+            Err(RequestRefusedError::Stands { epoch, state: LineageState::Live })
+                if matches!(request.order, Operation::End { will: RequestKind::Resume, .. })
+                    && waiting.poll_requested_at > *since =>
             {
                 let seq = self.world.lineage().map_or(0, |lineage| lineage.seq);
                 let what = format!("epoch {epoch} is live");
-                self.reply(waiting.request, Ok(Answer::Ended { ordered: true, what, seq }));
+                self.reply(waiting.request, Ok(Reply::Ended { ordered: true, what, seq }));
             }
             Err(refused) => self.reply(waiting.request, Err(denial(&refused))),
             Ok(action)
-                if matches!(request.order, Order::End { dry_run: true, .. } | Order::Quarantine { dry_run: true }) =>
+                if matches!(
+                    request.order,
+                    Operation::End { dry_run: true, .. } | Operation::Quarantine { dry_run: true }
+                ) =>
             {
-                let _ = waiting.request.answer.send(Ok(answer.unwrap_or_else(|| done(&action, false))));
+                let _ = waiting.request.answer.send(Ok(answer.unwrap_or_else(|| success_reply(&action, false))));
             }
             Ok(action) => {
                 tracing::info!(act = %action, by = request.by, "starting requested action");
-                self.requests.current[track as usize] = Some((waiting, answer.unwrap_or_else(|| done(&action, true))));
+                self.requests.current[track as usize] =
+                    Some((waiting, answer.unwrap_or_else(|| success_reply(&action, true))));
                 self.begin(track, "operator", action);
             }
         }
@@ -337,32 +357,38 @@ impl Reconciler {
 
     /// Replies to the request behind a finished action, if any. The action is already in the decision log.
     pub(super) fn finish_request(&mut self, track: Track, kind: Kind, outcome: &Outcome) {
-        let Some((Waiting { request, since, .. }, done)) = self.requests.current[track as usize].take() else { return };
+        let Some((PendingRequest { request, since, .. }, done)) = self.requests.current[track as usize].take() else {
+            return;
+        };
         let answer = match outcome {
             // Retry after a fresh poll: another node may have written first, or this write may have landed.
             Outcome::Conflict(_) | Outcome::Failed(_)
-                if matches!(request.order, Order::End { .. } | Order::Resize { .. } | Order::Upgrade { .. })
-                    && self.world.now.since(since) < POLL_TIMEOUT =>
+                if matches!(
+                    request.order,
+                    Operation::End { .. } | Operation::Resize { .. } | Operation::Upgrade { .. }
+                ) && self.world.now.since(since) < POLL_TIMEOUT =>
             {
-                self.wait(request, since);
+                self.enqueue(request, since);
                 return;
             }
-            Outcome::Conflict(why) | Outcome::Failed(why) => Err(Denial::Failed(why.clone()).with_reason(kind.code())),
-            Outcome::Archived(receipt) => Ok(Answer::Saved((**receipt).clone())),
-            Outcome::Defragmented(done) => Ok(Answer::Defragmented(*done)),
+            Outcome::Conflict(why) | Outcome::Failed(why) => {
+                Err(RequestError::Failed(why.clone()).with_reason(kind.code()))
+            }
+            Outcome::SnapshotTaken(receipt) => Ok(Reply::Saved((**receipt).clone())),
+            Outcome::Defragmented(done) => Ok(Reply::Defragmented(*done)),
             _ => Ok(done),
         };
         let _ = request.answer.send(answer);
     }
 
-    fn reply(&mut self, request: Request, answer: Result<Answer, Denial>) {
+    fn reply(&mut self, request: Request, answer: Result<Reply, RequestError>) {
         let outcome = match &answer {
-            Ok(Answer::Leader { moved: false, member, .. }) => format!("nothing to do: member {member} is the leader"),
-            Ok(Answer::Leader { member, .. }) => format!("done: member {member} is the leader"),
+            Ok(Reply::Leader { moved: false, member, .. }) => format!("nothing to do: member {member} is the leader"),
+            Ok(Reply::Leader { member, .. }) => format!("done: member {member} is the leader"),
             Ok(_) => "done".to_owned(),
             Err(denial) => denial.to_string(),
         };
-        let reason = answer.as_ref().err().and_then(Denial::reason).map(str::to_owned);
+        let reason = answer.as_ref().err().and_then(RequestError::reason).map(str::to_owned);
         if let Some(reason) = &reason {
             tracing::info!(act = describe(&request), outcome, reason, "request denied");
         }

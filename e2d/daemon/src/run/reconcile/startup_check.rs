@@ -3,7 +3,7 @@
 use super::Reconciler;
 use crate::disk::files;
 use crate::run::code::Code;
-use e2d_core::interview::{self, Question};
+use e2d_core::interview::{self, StartupRequest};
 use e2d_core::plan::Track;
 
 impl Reconciler {
@@ -17,23 +17,23 @@ impl Reconciler {
     }
 
     /// Persists a peer's check, then answers it.
-    async fn answer_startup_check(&mut self, incoming: e2d_gossip::Incoming) {
-        let Ok(question) = serde_json::from_slice::<Question>(&incoming.body) else { return };
-        if question.node != incoming.from.node {
+    async fn answer_startup_check(&mut self, incoming: e2d_gossip::IncomingRequest) {
+        let Ok(check) = serde_json::from_slice::<StartupRequest>(&incoming.body) else { return };
+        if check.node != incoming.from.node {
             return;
         }
-        let (testimony, recall) = interview::testify(&self.world, &question);
+        let (reply, recall) = interview::answer_request(&self.world, &check);
         // A repeated check is already persisted, so it needs no write.
         if recall == self.world.recall {
-            self.gossip.answer(&incoming, &testimony).await;
+            self.gossip.answer(&incoming, &reply).await;
             return;
         }
-        let (home, content) = (self.context.home.clone(), recall.clone());
-        let written = tokio::task::spawn_blocking(move || files::recall(&home, &content)).await;
+        let (state_dir, content) = (self.context.state_dir.clone(), recall.clone());
+        let written = tokio::task::spawn_blocking(move || files::write_recall(&state_dir, &content)).await;
         match written {
             Ok(Ok(())) => {
                 self.world.recall = recall;
-                self.gossip.answer(&incoming, &testimony).await;
+                self.gossip.answer(&incoming, &reply).await;
             }
             Ok(Err(error)) => tracing::warn!(
                 %error,

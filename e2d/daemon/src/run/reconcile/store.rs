@@ -1,15 +1,15 @@
 //! Handles polls of the backup store, and the delta writer's progress.
 
 use super::Reconciler;
-use crate::metrics::Covered;
+use crate::metrics::DeltaCoverage;
 use crate::run::code::Code;
 use crate::run::event::{DeltaProgress, OwnerKey, StorePoll};
-use crate::run::observe::store::foreign;
+use crate::run::observe::store::foreign_owner_error;
 use e2d_core::id::Revision;
 use e2d_core::lineage::Lineage;
 use e2d_core::memory::Phase;
-use e2d_core::observe::{DataDir, Trouble};
-use e2d_core::plan::changes::{self, Recording};
+use e2d_core::observe::{DataDir, StorePollError};
+use e2d_core::plan::changes::{self, DeltaStream};
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -18,11 +18,11 @@ const LAG_WARNING: Duration = Duration::from_secs(30);
 
 impl Reconciler {
     /// Applies a poll of the store, unless another cluster owns its lineage object.
-    pub(super) fn on_store_poll(&mut self, poll: Result<StorePoll, Trouble>) {
+    pub(super) fn on_store_poll(&mut self, poll: Result<StorePoll, StorePollError>) {
         let known = self.world.lineage().map(|lineage| lineage.lineage);
         let is_new = matches!(self.world.data, None | Some(DataDir::Empty | DataDir::Unseen(_)))
             && self.world.state.phase == Phase::Empty;
-        let is_trusted = |mark, lineage: &Lineage| match mark {
+        let is_trusted = |owner_key, lineage: &Lineage| match owner_key {
             OwnerKey::Newest | OwnerKey::Previous => true,
             // `--lineage` overrides the check: the CA key may have been lost with the machines.
             _ if is_new && self.world.policy.follows == Some(lineage.lineage) => true,
@@ -31,56 +31,56 @@ impl Reconciler {
             OwnerKey::Unknown => false,
         };
         let trusted = poll.and_then(|mut poll| match &poll.view.lineage {
-            Some((lineage, _)) if !is_trusted(poll.mark, lineage) => Err(foreign(lineage)),
+            Some((lineage, _)) if !is_trusted(poll.owner_key, lineage) => Err(foreign_owner_error(lineage)),
             _ => {
-                poll.view.former_mark = poll.mark != OwnerKey::Newest;
+                poll.view.former_mark = poll.owner_key != OwnerKey::Newest;
                 Ok(poll)
             }
         });
         match trusted {
             Ok(poll) => {
                 if (self.metrics.numbers.verified_at, self.metrics.numbers.left_out)
-                    != (poll.verified_at, poll.left_out)
+                    != (poll.verified_at, poll.omitted_snapshots)
                 {
                     let numbers = self.numbers_mut();
-                    (numbers.verified_at, numbers.left_out) = (poll.verified_at, poll.left_out);
+                    (numbers.verified_at, numbers.left_out) = (poll.verified_at, poll.omitted_snapshots);
                 }
                 self.numbers_mut().restorable = poll.restorable;
                 if self.metrics.numbers.drilled != poll.drilled {
                     self.numbers_mut().drilled = poll.drilled;
                 }
-                self.world.see_store(Ok(poll.view));
+                self.world.observe_store(Ok(poll.view));
             }
-            Err(trouble) => {
+            Err(error) => {
                 self.numbers_mut().store_errors += 1;
-                self.world.see_store(Err(trouble));
+                self.world.observe_store(Err(error));
             }
         }
     }
 
     /// Applies a progress report from the delta writer.
-    pub(super) fn on_delta_progress(&mut self, recorded: DeltaProgress) {
-        match recorded {
+    pub(super) fn on_delta_progress(&mut self, progress: DeltaProgress) {
+        match progress {
             DeltaProgress::Through(through) => {
                 self.world.upkeep.recorded = Some(through);
                 if !self.metrics.numbers.not_recorded.is_empty() {
                     self.numbers_mut().not_recorded.clear();
                 }
                 // Deltas cannot be restored without a base snapshot.
-                if changes::leads_on(&self.world) {
-                    self.covered(through);
+                if changes::are_restorable(&self.world) {
+                    self.set_backed_up_revision(through);
                 }
             }
             DeltaProgress::Uploaded(cost) => self.world.upkeep.replay_bytes += cost,
             DeltaProgress::Restarted(at) => self.world.record_begins = Some(at),
             DeltaProgress::Stalled(through, why) => {
-                if self.metrics.numbers.changes.is_none() && changes::leads_on(&self.world) {
-                    self.covered(through);
+                if self.metrics.numbers.changes.is_none() && changes::are_restorable(&self.world) {
+                    self.set_backed_up_revision(through);
                 }
                 let is_new = self.metrics.numbers.not_recorded.is_empty();
                 match self.metrics.numbers.changes {
-                    Some(Covered { complete_at, .. }) if complete_at.elapsed() < LAG_WARNING => return,
-                    Some(Covered { through, .. }) if is_new => {
+                    Some(DeltaCoverage { complete_at, .. }) if complete_at.elapsed() < LAG_WARNING => return,
+                    Some(DeltaCoverage { through, .. }) if is_new => {
                         tracing::warn!(
                             %through,
                             error = why,
@@ -95,23 +95,23 @@ impl Reconciler {
         }
     }
 
-    fn covered(&mut self, through: Revision) {
+    fn set_backed_up_revision(&mut self, through: Revision) {
         let complete_at = self.metrics.numbers.changes.map_or_else(Instant::now, |changes| changes.complete_at);
-        self.numbers_mut().changes = Some(Covered { through, complete_at });
+        self.numbers_mut().changes = Some(DeltaCoverage { through, complete_at });
     }
 
     /// Tracks when the store last had all of etcd's revisions, while this node writes deltas.
-    pub(super) fn track_backup_lag(&mut self, recording: Option<Recording>) {
+    pub(super) fn track_backup_lag(&mut self, recording: Option<DeltaStream>) {
         if recording.is_none() && !self.metrics.numbers.not_recorded.is_empty() {
             self.numbers_mut().not_recorded.clear();
         }
         // The writer reports nothing until its watch delivers a change, which an idle cluster may never do.
         if self.metrics.numbers.changes.is_none()
-            && let Some(Recording { from, .. }) = recording
+            && let Some(DeltaStream { from, .. }) = recording
             && self.world.status().is_some_and(|status| status.revision <= from)
-            && changes::leads_on(&self.world)
+            && changes::are_restorable(&self.world)
         {
-            self.covered(from);
+            self.set_backed_up_revision(from);
         }
         let Some(mut changes) = self.metrics.numbers.changes else { return };
         if recording.is_none() {

@@ -68,7 +68,7 @@ impl Reconciler {
             );
             return true;
         }
-        if changes::rest(world).is_some() {
+        if changes::stream_to_flush(world).is_some() {
             return self.executor.upload_final_delta(world).await;
         }
         let is_reachable = world.store_view().is_some();

@@ -1,7 +1,7 @@
 //! Layout and content of the status text.
 
 use super::*;
-use crate::metrics::Picture;
+use crate::metrics::PublishedState;
 use crate::status::convert::condition;
 use crate::status::health::tests::leader;
 use std::time::Duration;
@@ -60,11 +60,11 @@ fn long_ec2_names_and_ipv6_fit_120_columns() {
 
 #[tokio::test(start_paused = true)]
 async fn stale_status_reports_its_age() {
-    let picture = Picture { status: leader(), ..Picture::default() };
-    assert!(rendered(&picture.shown()).starts_with("healthy: "));
+    let picture = PublishedState { status: leader(), ..PublishedState::default() };
+    assert!(rendered(&picture.to_reply()).starts_with("healthy: "));
     tokio::time::advance(Duration::from_secs(42)).await;
-    assert!(rendered(&picture.shown()).starts_with("unavailable: DaemonStalled: this status is 42 s old"));
-    assert!(plan(&picture.shown()).contains("DaemonStalled: this status is 42 s old"));
+    assert!(rendered(&picture.to_reply()).starts_with("unavailable: DaemonStalled: this status is 42 s old"));
+    assert!(plan(&picture.to_reply()).contains("DaemonStalled: this status is 42 s old"));
 }
 
 #[test]

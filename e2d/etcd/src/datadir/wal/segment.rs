@@ -10,9 +10,9 @@ use std::fs::File;
 use std::io::{self, BufReader, Read, Seek, SeekFrom};
 
 /// The largest record that is read. By default, etcd limits requests to 1.5 MiB.
-const LARGEST_RECORD_BYTES: u64 = 128 << 20;
+const MAX_RECORD_BYTES: u64 = 128 << 20;
 /// The most data that is scanned after the last record. etcd preallocates 64 MB per segment.
-const LONGEST_REST_BYTES: u64 = 1 << 30;
+const MAX_TAIL_BYTES: u64 = 1 << 30;
 /// The smallest unit that a disk writes atomically (etcd's `minSectorSize`).
 const SECTOR: u64 = 512;
 const FRAME: u64 = 8;
@@ -91,7 +91,7 @@ impl Segment {
                 0 => return Ok(Step::End),
                 1..FRAME => Err(Fault::Torn),
                 _ => match self.length()? {
-                    0 if is_last => return self.end(),
+                    0 if is_last => return self.classify_tail(),
                     0 => return Ok(Step::End),
                     length => self.frame(length)?,
                 },
@@ -99,7 +99,7 @@ impl Segment {
             match frame {
                 Ok(None) => {}
                 Ok(Some(kind)) => return Ok(Step::Record { kind, data: &self.record.data }),
-                Err(Fault::Torn) if is_last => return self.end(),
+                Err(Fault::Torn) if is_last => return self.classify_tail(),
                 Err(Fault::Torn) => return Ok(Step::Damaged("truncated record before the last WAL segment")),
                 Err(Fault::Damaged(what)) => return Ok(Step::Damaged(what)),
             }
@@ -120,7 +120,7 @@ impl Segment {
         if body > self.size - self.offset - FRAME {
             return Ok(Err(Fault::Torn));
         }
-        if body > LARGEST_RECORD_BYTES {
+        if body > MAX_RECORD_BYTES {
             return Ok(Err(Fault::Damaged("record exceeds 128 MiB")));
         }
         let mut frame = vec![0; body as usize];
@@ -157,8 +157,8 @@ impl Segment {
     }
 
     /// Classifies the tail of the newest segment: a clean end, a torn record, or corruption followed by valid records.
-    fn end(&mut self) -> io::Result<Step<'_>> {
-        if self.size - self.offset > LONGEST_REST_BYTES {
+    fn classify_tail(&mut self) -> io::Result<Step<'_>> {
+        if self.size - self.offset > MAX_TAIL_BYTES {
             return Ok(Step::Damaged("more than 1 GiB follows the last record"));
         }
         self.file.seek(SeekFrom::Start(self.offset))?;
@@ -166,17 +166,17 @@ impl Segment {
         let mut lost_bytes = 0;
         let mut read = 0;
         let mut buffer = vec![0; 1 << 16];
-        let nothing = buffer.clone();
+        let zeros = buffer.clone();
         loop {
             let count = self.file.read(&mut buffer)?;
             let Some(chunk) = buffer.get(..count).filter(|chunk| !chunk.is_empty()) else { break };
             // Most of the tail is preallocated zeros, so compare whole chunks before scanning bytes.
-            let last = if nothing.starts_with(chunk) { None } else { chunk.iter().rposition(|&byte| byte != 0) };
+            let last = if zeros.starts_with(chunk) { None } else { chunk.iter().rposition(|&byte| byte != 0) };
             if let Some(last) = last {
                 lost_bytes = read + last as u64 + 1;
             }
             // Buffer the tail only up to its last nonzero chunk.
-            if lost_bytes <= LARGEST_RECORD_BYTES && lost_bytes > rest.len() as u64 {
+            if lost_bytes <= MAX_RECORD_BYTES && lost_bytes > rest.len() as u64 {
                 rest.resize(read as usize, 0);
                 rest.extend_from_slice(chunk);
             }
@@ -193,7 +193,7 @@ impl Segment {
 }
 
 /// Encodes a hard state as a frame that continues the CRC chain from `crc`.
-pub(super) fn frame(crc: u32, state: &[u8]) -> Vec<u8> {
+pub(super) fn encode_state_frame(crc: u32, state: &[u8]) -> Vec<u8> {
     let record = Record { kind: 3, crc: crc32c::crc32c_append(crc, state), data: state.to_vec() }.encode_to_vec();
     let padding = record.len().next_multiple_of(FRAME as usize) - record.len();
     let mark = if padding == 0 { 0 } else { (0x80 | padding as u64) << 56 };

@@ -77,7 +77,7 @@ fn damage(result: Result<Wal, WalError>) -> (u64, String) {
 }
 
 /// Writes ten 300-byte entries, each followed by a hard state that commits the previous entry.
-fn ten() -> Writer {
+fn ten_entries() -> Writer {
     let mut writer = Writer::first();
     for index in 1..=10 {
         writer.entry(2, index, &[b'x'; 300]);
@@ -88,7 +88,7 @@ fn ten() -> Writer {
 
 #[test]
 fn last_entry_and_hard_state_are_read() {
-    let wal = read_segments(&[(0, &ten().preallocated())]).unwrap();
+    let wal = read_segments(&[(0, &ten_entries().preallocated())]).unwrap();
     assert_eq!((wal.cluster, wal.member), (ClusterId(CLUSTER), MemberId(MEMBER)));
     assert_eq!(wal.last, Position { term: 2, index: 10 });
     assert_eq!(wal.hard_state, HardState { term: 2, vote: Some(MemberId(MEMBER)), commit: 9 });
@@ -97,7 +97,7 @@ fn last_entry_and_hard_state_are_read() {
 
 #[test]
 fn new_term_overwrites_uncommitted_entries() {
-    let mut writer = ten();
+    let mut writer = ten_entries();
     writer.entry(3, 9, b"other");
     writer.state(3, 8);
     assert_eq!(read_segments(&[(0, &writer.bytes)]).unwrap().last, Position { term: 3, index: 9 });
@@ -105,7 +105,7 @@ fn new_term_overwrites_uncommitted_entries() {
 
 #[test]
 fn committed_snapshot_advances_the_last_position() {
-    let mut writer = ten();
+    let mut writer = ten_entries();
     writer.put(5, &SnapshotRecord { index: 500, term: 4 });
     let before = read_segments(&[(0, &writer.bytes)]).unwrap();
     assert_eq!(before.last.index, 10, "it was not committed when etcd stopped");
@@ -118,7 +118,7 @@ fn committed_snapshot_advances_the_last_position() {
 
 #[test]
 fn segments_must_form_an_unbroken_crc_chain() {
-    let first = ten();
+    let first = ten_entries();
     let mut second = Writer::after(first.crc);
     second.entry(2, 11, b"");
     let wal = read_segments(&[(4, &first.bytes), (5, &second.bytes)]).unwrap();
@@ -127,8 +127,8 @@ fn segments_must_form_an_unbroken_crc_chain() {
 
     let what = |result| damage(result).1;
     assert_eq!(what(read_segments(&[(3, &first.bytes), (5, &second.bytes)])), "previous WAL segment is missing");
-    let stranger = Writer::after(first.crc ^ 1);
-    let error = what(read_segments(&[(4, &first.bytes), (5, &stranger.bytes)]));
+    let unrelated = Writer::after(first.crc ^ 1);
+    let error = what(read_segments(&[(4, &first.bytes), (5, &unrelated.bytes)]));
     assert_eq!(error, "CRC does not match the previous WAL segment");
     // Only the newest segment may end in a torn record.
     let cut = &first.bytes[..first.bytes.len() - 20];
@@ -137,7 +137,7 @@ fn segments_must_form_an_unbroken_crc_chain() {
 
 #[test]
 fn segment_of_another_member_is_detected() {
-    let first = ten();
+    let first = ten_entries();
     let mut second = Writer { bytes: Vec::new(), crc: first.crc };
     second.frame(&Record { kind: 4, crc: first.crc, data: Vec::new() });
     second.put(1, &Metadata { node: MEMBER + 1, cluster: CLUSTER });
@@ -149,14 +149,14 @@ fn segment_of_another_member_is_detected() {
 
 #[test]
 fn missing_entries_are_detected() {
-    let mut writer = ten();
+    let mut writer = ten_entries();
     writer.entry(2, 12, b"");
     assert_eq!(damage(read_segments(&[(0, &writer.bytes)])).1, "raft entries are missing");
 }
 
 #[test]
 fn flipped_byte_is_reported_with_offset_and_member_ids() {
-    let writer = ten();
+    let writer = ten_entries();
     let mut bytes = writer.preallocated();
     let middle = writer.bytes.len() / 2;
     bytes[middle] ^= 0xff;
@@ -172,9 +172,9 @@ fn flipped_byte_is_reported_with_offset_and_member_ids() {
 
 #[test]
 fn corrupt_length_is_not_mistaken_for_a_torn_write() {
-    let writer = ten();
+    let writer = ten_entries();
     let whole = read_segments(&[(0, &writer.bytes)]).unwrap();
-    let fifth = frames(&writer.bytes)[8];
+    let fifth = frame_offsets(&writer.bytes)[8];
     for wrong in [u64::MAX >> 8, 1 << 20, 0] {
         let mut bytes = writer.preallocated();
         bytes[fifth..fifth + 8].copy_from_slice(&wrong.to_le_bytes());
@@ -185,7 +185,7 @@ fn corrupt_length_is_not_mistaken_for_a_torn_write() {
 }
 
 /// Returns the offset of each frame.
-fn frames(bytes: &[u8]) -> Vec<usize> {
+fn frame_offsets(bytes: &[u8]) -> Vec<usize> {
     let mut found = Vec::new();
     let mut at = 0;
     while let Some((length, _)) = bytes.get(at..).and_then(|rest| rest.split_first_chunk::<8>()) {
@@ -198,8 +198,8 @@ fn frames(bytes: &[u8]) -> Vec<usize> {
 
 #[test]
 fn cluster_version_is_read_from_v2_and_v3_proposals() {
-    let mut writer = ten();
-    let old = OldProposal { method: "PUT".to_owned(), path: "/0/version".to_owned(), value: "3.5.0".to_owned() };
+    let mut writer = ten_entries();
+    let old = V2Proposal { method: "PUT".to_owned(), path: "/0/version".to_owned(), value: "3.5.0".to_owned() };
     writer.entry(2, 11, &old.encode_to_vec());
     assert_eq!(read_segments(&[(0, &writer.bytes)]).unwrap().cluster_version, Some((3, 5)));
     let new = Proposal { cluster_version: Some(ClusterVersion { version: "3.6.0".to_owned() }) };
@@ -211,13 +211,13 @@ fn cluster_version_is_read_from_v2_and_v3_proposals() {
 fn huge_sparse_segment_is_rejected_without_reading_it() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("0000000000000000-0000000000000000.wal");
-    let mut bytes = ten().bytes;
+    let mut bytes = ten_entries().bytes;
     bytes.extend((1_u64 << 39).to_le_bytes());
     std::fs::write(&path, &bytes).unwrap();
     std::fs::File::options().write(true).open(&path).unwrap().set_len(1 << 40).unwrap();
     let error = damage(read(Utf8Path::from_path(dir.path()).unwrap()));
     assert_eq!(error.1, "record exceeds 128 MiB");
-    std::fs::write(&path, ten().bytes).unwrap();
+    std::fs::write(&path, ten_entries().bytes).unwrap();
     std::fs::File::options().write(true).open(&path).unwrap().set_len(1 << 40).unwrap();
     let error = damage(read(Utf8Path::from_path(dir.path()).unwrap()));
     assert_eq!(error.1, "more than 1 GiB follows the last record");
@@ -227,10 +227,10 @@ proptest! {
     /// Truncating the newest segment at any point, as a crash can, yields a shorter WAL rather than corruption.
     #[test]
     fn truncation_at_any_offset_yields_a_shorter_wal(cut in 0_usize..4000, preallocated: bool) {
-        let mut writer = ten();
+        let mut writer = ten_entries();
         let whole = writer.bytes.len();
         // The last entry precedes the last hard state. Its padding is zeros, so losing that changes nothing.
-        let [.., entry, state] = frames(&writer.bytes)[..] else { unreachable!() };
+        let [.., entry, state] = frame_offsets(&writer.bytes)[..] else { unreachable!() };
         let padding = usize::from(writer.bytes[entry + 7] & 7);
         let mut cut = cut.min(whole);
         // Unwritten sectors of a preallocated file read as zeros.
@@ -270,15 +270,15 @@ proptest! {
         with in prop_oneof![prop::collection::vec(any::<u8>(), 1..4), prop::collection::vec(any::<u8>(), 1..40)],
         sequence in any::<u64>(),
     ) {
-        let writer = ten();
+        let writer = ten_entries();
         let mut bytes = writer.preallocated();
         // Often target the records that matter most: the metadata, the snapshot, the last entry and the last hard
         // state.
-        let [_, metadata, snapshot, .., entry, state] = frames(&writer.bytes)[..] else { unreachable!() };
+        let [_, metadata, snapshot, .., entry, state] = frame_offsets(&writer.bytes)[..] else { unreachable!() };
         let at = near.map_or(at, |(frame, within)| [metadata, snapshot, entry, state][frame] + within);
         for (offset, byte) in with.iter().enumerate() {
-            if let Some(place) = bytes.get_mut(at + offset) {
-                *place = *byte;
+            if let Some(target) = bytes.get_mut(at + offset) {
+                *target = *byte;
             }
         }
         if let Ok(wal) = read_segments(&[(sequence, &bytes)]) {

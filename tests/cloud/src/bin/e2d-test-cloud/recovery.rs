@@ -90,7 +90,7 @@ fn plain_etcd(host: &Host) -> Result<Command> {
     let member = |index| Cloud::address(index).map(|address| format!("{address}=http://{address}:2380"));
     let members = (0..3).map(member).collect::<Result<Vec<_>>>()?;
     let address = host.namespace.address();
-    let mut command = host.command(Parts::locate()?.etcd(EtcdVersion::of_long_stories()?)?.join("etcd"));
+    let mut command = host.command(Parts::locate()?.etcd(EtcdVersion::for_long_scenarios()?)?.join("etcd"));
     command.args(["--name", &address.to_string(), "--initial-cluster", &members.join(",")]);
     for (flag, port) in
         [("listen-peer", 2380), ("initial-advertise-peer", 2380), ("listen-client", 2379), ("advertise-client", 2379)]

@@ -73,7 +73,7 @@ When three instances are InService, run this in another terminal:
         logs = cluster.directory(),
         key = S3Server::KEY,
         secret = S3Server::SECRET,
-        bin = Parts::locate()?.etcd(EtcdVersion::of_long_stories()?)?,
+        bin = Parts::locate()?.etcd(EtcdVersion::for_long_scenarios()?)?,
         aws = cluster.cloud.endpoint(),
     );
     Ok(())

@@ -66,7 +66,7 @@ fn announce(world: &mut World, member: u32, is_healthy: bool) -> Result<Vec<u8>>
         Ok(Instance { name, port: (8000 + n).try_into()?, is_healthy })
     });
     let body = Announcement(instances.collect::<Result<_>>()?).encode();
-    world.give(member, Input::Publish { topic: Announcement::TOPIC, body: body.clone().into() });
+    world.send_input(member, Input::Publish { topic: Announcement::TOPIC, body: body.clone().into() });
     Ok(body)
 }
 
@@ -102,11 +102,11 @@ fn time_until(
 /// Runs a phase, and prints how much the members sent during it.
 fn with_traffic<T>(world: &mut World, name: &str, phase: impl FnOnce(&mut World) -> Result<T>) -> Result<T> {
     let started = world.now();
-    world.tape = Some(Vec::new());
+    world.capture = Some(Vec::new());
     let result = phase(world)?;
     let seconds = world.now().saturating_sub(started).as_secs_f64();
     let mut rates = BTreeMap::<_, f64>::new();
-    for packet in world.take_tape() {
+    for packet in world.take_capture() {
         *rates.entry(packet.from).or_default() += (packet.bytes.len() + HEADER_BYTES) as f64 / seconds / 1e3;
     }
     let (mean, max) = (rates.values().sum::<f64>() / rates.len() as f64, rates.into_values().fold(0.0, f64::max));

@@ -62,7 +62,7 @@ fn write_zone_and_queries(testbed: &Testbed) -> Result<()> {
 fn coredns(testbed: &Testbed, machine: u8, plugin: &str) -> Result<Process> {
     let name = format!("coredns-{machine}");
     testbed.write(&name, &format!("{DOMAIN} {{\nbind {}\nfile zone\n{plugin}\n}}\n", ip(machine)))?;
-    testbed.spawn(&name, &mut testbed.command(Parts::locate()?.program("coredns")?, &format!("-conf {name}")))
+    testbed.spawn(&name, &mut testbed.command(Parts::locate()?.binary("coredns")?, &format!("-conf {name}")))
 }
 
 fn compare_answers() -> Result<()> {

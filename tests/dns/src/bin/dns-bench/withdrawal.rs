@@ -9,7 +9,7 @@ use std::thread::{self, sleep};
 use std::time::{Duration, Instant};
 
 const SERVERS: [u8; 3] = [1, 2, 3];
-const POLL: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 #[derive(Clone, Copy, Debug)]
 enum Fault {
@@ -60,7 +60,7 @@ fn sample(testbed: &Testbed, fault: Fault, delay: Duration) -> Result<Duration> 
     for server in SERVERS {
         while !dig(server, &format!("{name}.service"), "A")?.is_empty() {
             ensure!(started.elapsed() < TIMEOUT, "server {server} still returns {name} after {fault:?}");
-            sleep(POLL);
+            sleep(POLL_INTERVAL);
         }
     }
     Ok(started.elapsed())

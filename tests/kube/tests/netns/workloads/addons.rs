@@ -46,7 +46,7 @@ fn check_traffic(cluster: &Cluster, namespace: &str) -> Result<()> {
 
     let worker = cluster.worker.address();
     let request = format!("curl --noproxy '*' --max-time 5 --header 'Host: {namespace}.test' http://{worker}:8080");
-    wait_for_output("the Ingress", &greeting, || cluster.controller.types(&request, &[]))
+    wait_for_output("the Ingress", &greeting, || cluster.controller.shell(&request, &[]))
 }
 
 fn check_metrics(cluster: &Cluster, since: Timestamp) -> Result<()> {
@@ -67,7 +67,7 @@ fn check_iam(cluster: &Cluster, namespace: &str) -> Result<()> {
     let kubectl = |arguments: &str| {
         let credentials =
             [("AWS_ACCESS_KEY_ID", identities::KEY), ("AWS_SECRET_ACCESS_KEY", "any"), ("AWS_REGION", "us-east-1")];
-        cluster.controller.types(&format!("kubectl --kubeconfig /root/iam-kubeconfig {arguments}"), &credentials)
+        cluster.controller.shell(&format!("kubectl --kubeconfig /root/iam-kubeconfig {arguments}"), &credentials)
     };
     wait_for_output("IAM authentication", "iam-web-ada", || kubectl("auth whoami"))?;
     kubectl(&format!("--namespace {namespace} create configmap by-ada"))?;

@@ -56,16 +56,16 @@ impl Cluster {
         serve_zone(&controller, "peer.thunder", PEER_ADDRESS)?;
         serve_zone(&worker, "upstream.test", UPSTREAM_ADDRESS)?;
         controller.write("/root/facts.json", &json!({"bootstrap_role_arn": BOOTSTRAP_ROLE}).to_string())?;
-        controller.types(BOOT, &[])?;
+        controller.shell(BOOT, &[])?;
         fs_err::copy(controller.file("/etc/kubernetes/pki/ca.crt"), worker.file("/root/ca.crt"))?;
         fs_err::copy(controller.file("/root/token"), worker.file("/root/token"))?;
-        worker.types(JOIN, &[])?;
+        worker.shell(JOIN, &[])?;
         Ok(Self { controller, worker })
     }
 
     /// Runs a shell command on the controller, with the admin kubeconfig.
     fn run(&self, command: &str) -> Result<String> {
-        self.controller.types(command, &[("KUBECONFIG", "/root/kubeconfig"), ("E2D_DATA_DIR", "/var/lib/etcd/data")])
+        self.controller.shell(command, &[("KUBECONFIG", "/root/kubeconfig"), ("E2D_DATA_DIR", "/var/lib/etcd/data")])
     }
 
     pub(super) fn kubectl(&self, arguments: &str) -> Result<String> {
@@ -108,11 +108,11 @@ fn configure_pod_network(machine: &Machine, number: u8, peer: u8) -> Result<()> 
     let bridge = json!({"type": "bridge", "isDefaultGateway": true, "hairpinMode": true, "ipam": ipam});
     let network = json!({"cniVersion": "0.4.0", "name": "pods", "plugins": [bridge]});
     machine.write("/etc/cni/net.d/10-pods.conflist", &network.to_string())?;
-    machine.types(&format!("ip route add 10.88.{peer}.0/24 via 10.77.0.{peer}"), &[]).map(drop)
+    machine.shell(&format!("ip route add 10.88.{peer}.0/24 via 10.77.0.{peer}"), &[]).map(drop)
 }
 
 fn import_image(machine: &Machine, name: &str) -> Result<()> {
-    let binary = std::fs::File::open(Parts::locate()?.program(name)?)?;
+    let binary = std::fs::File::open(Parts::locate()?.binary(name)?)?;
     let output =
         machine.command("sh").args(["-c", include_str!("image.sh"), "image.sh", name]).stdin(binary).output()?;
     ensure!(output.status.success(), "failed to import {name}: {}", String::from_utf8_lossy(&output.stderr));
@@ -124,5 +124,5 @@ fn serve_zone(machine: &Machine, zone: &str, answer: &str) -> Result<()> {
         "dnsmasq --conf-file=/dev/null --no-resolv --bind-interfaces --listen-address={} --address=/{zone}/{answer}",
         machine.address()
     );
-    machine.types(&command, &[]).map(drop)
+    machine.shell(&command, &[]).map(drop)
 }

@@ -31,10 +31,10 @@ pub(super) fn check(cluster: &Cluster) -> Result<()> {
     check_key_rotation(&cluster.worker)?;
     check_audit_log(cluster)?;
     for (machine, command) in machines {
-        machine.types(command, &[])?;
+        machine.shell(command, &[])?;
         let files = "find /etc/datadog-agent /etc/systemd/system/datadog-.service.d -type f";
-        assert_eq!(machine.types(files, &[])?.trim(), "");
-        machine.types("! systemctl is-active datadog-agent configure-datadog.timer", &[])?;
+        assert_eq!(machine.shell(files, &[])?.trim(), "");
+        machine.shell("! systemctl is-active datadog-agent configure-datadog.timer", &[])?;
     }
     Ok(())
 }
@@ -45,19 +45,19 @@ fn enable(machine: &Machine, command: &str) -> Result<()> {
         .replace("enabled: {", "enabled: {datadog: true, ")
         .replace("  addons:", "  datadog_secrets: /root/keys\n  dd_forward_audit_logs: true\n  addons:");
     machine.write("/root/datadog.yaml", &file)?;
-    machine.types(&format!("{command} --file /root/datadog.yaml; systemctl is-active configure-datadog.timer"), &[])?;
-    let error = machine.types("! control-plane datadog 2>&1", &[])?;
+    machine.shell(&format!("{command} --file /root/datadog.yaml; systemctl is-active configure-datadog.timer"), &[])?;
+    let error = machine.shell("! control-plane datadog 2>&1", &[])?;
     ensure!(error.contains("DatadogNotConfigured") && error.contains("DD_API_KEY does not exist"), "{error}");
 
     machine.write("/root/keys/DD_API_KEY", API_KEY)?;
     machine.write("/root/keys/DD_APP_KEY", "app")?;
     machine.write("/etc/systemd/system/datadog-agent.service", UNIT)?;
-    machine.types("systemd-sysusers --inline 'u dd-agent -'; systemctl daemon-reload", &[])?;
-    machine.types(CONFIGURE, &[])?;
+    machine.shell("systemd-sysusers --inline 'u dd-agent -'; systemctl daemon-reload", &[])?;
+    machine.shell(CONFIGURE, &[])?;
     assert_eq!(read(machine, "datadog.yaml")?["api_key"], API_KEY);
     assert_eq!(read(machine, "datadog.yaml")?["dogstatsd_non_local_traffic"], true);
-    assert_eq!(machine.types("control-plane datadog 2>&1", &[])?.trim(), "", "a second run must change nothing");
-    machine.types(&format!("! journalctl --output cat | grep {API_KEY}"), &[]).map(drop)
+    assert_eq!(machine.shell("control-plane datadog 2>&1", &[])?.trim(), "", "a second run must change nothing");
+    machine.shell(&format!("! journalctl --output cat | grep {API_KEY}"), &[]).map(drop)
 }
 
 fn check_kubelet(machine: &Machine) -> Result<()> {
@@ -120,7 +120,7 @@ fn check_permissions(machine: &Machine) -> Result<()> {
     }
     let readable = as_agent(machine, "find /etc/kubernetes -name '*.key*' -readable || true")?;
     assert_eq!(readable.trim(), "");
-    let denied = machine.types("systemctl show --property IPAddressDeny datadog-agent", &[])?;
+    let denied = machine.shell("systemctl show --property IPAddressDeny datadog-agent", &[])?;
     ensure!(denied.contains("169.254.169.254/32"), "{denied}");
     Ok(())
 }
@@ -138,10 +138,10 @@ fn check_cluster_agent(cluster: &Cluster) -> Result<()> {
 }
 
 fn check_key_rotation(machine: &Machine) -> Result<()> {
-    let pid = || machine.types("systemctl show --property MainPID datadog-agent", &[]);
+    let pid = || machine.shell("systemctl show --property MainPID datadog-agent", &[]);
     let before = pid()?;
     machine.write("/root/keys/DD_API_KEY", "rotated\n")?;
-    machine.types(CONFIGURE, &[])?;
+    machine.shell(CONFIGURE, &[])?;
     assert_eq!(read(machine, "datadog.yaml")?["api_key"], "rotated");
     assert_ne!(pid()?, before);
     Ok(())
@@ -153,12 +153,12 @@ fn check_audit_log(cluster: &Cluster) -> Result<()> {
     let path = &read(machine, "conf.d/kubernetes_audit.d/control-plane.yaml")?["logs"][0]["path"];
     let read_log = || as_agent(machine, &format!("grep --quiet audit.k8s.io {path}"));
     read_log()?;
-    machine.types(&format!("truncate --size 100M {path}; systemctl kill --signal KILL kube-apiserver"), &[])?;
+    machine.shell(&format!("truncate --size 100M {path}; systemctl kill --signal KILL kube-apiserver"), &[])?;
     wait_for(TIMEOUT, "the audit log to rotate", || {
-        machine.types("ls /var/log/kubernetes/apiserver.audit-*.log", &[])?;
+        machine.shell("ls /var/log/kubernetes/apiserver.audit-*.log", &[])?;
         cluster.kubectl("get --raw /readyz")
     })?;
-    let journal = machine.types("journalctl --unit kube-apiserver --output cat", &[])?;
+    let journal = machine.shell("journalctl --unit kube-apiserver --output cat", &[])?;
     assert!(!journal.contains("Error in audit plugin"), "the rotation dropped an audit event");
     read_log().map(drop)
 }
@@ -168,7 +168,7 @@ fn as_agent(machine: &Machine, command: &str) -> Result<String> {
     let script = r#"pid=$(systemctl show --value --property MainPID datadog-agent)
         groups=$(sed -n 's/^Groups:.//p' /proc/$pid/status | xargs | tr ' ' ,)
         setpriv --reuid dd-agent --regid dd-agent --groups "$groups" --reset-env sh -euc "$COMMAND""#;
-    machine.types(script, &[("COMMAND", command)]).with_context(|| format!("as dd-agent: {command}"))
+    machine.shell(script, &[("COMMAND", command)]).with_context(|| format!("as dd-agent: {command}"))
 }
 
 fn read(machine: &Machine, name: &str) -> Result<Value> {

@@ -17,18 +17,18 @@ const ADVERTISE: &str = "chmod 600 /etc/control-plane/pool.key
 
 /// Runs after the restore, so the Node watch must have recovered from it.
 pub(super) fn check(cluster: &Cluster) -> Result<()> {
-    let key = cluster.controller.types("cat /etc/kubernetes/services/gossip.key", &[])?;
+    let key = cluster.controller.shell("cat /etc/kubernetes/services/gossip.key", &[])?;
     cluster.worker.write("/etc/control-plane/pool.key", &key)?;
-    cluster.worker.types(ADVERTISE, &[])?;
+    cluster.worker.shell(ADVERTISE, &[])?;
     records_resolve(cluster)?;
     large_answers_fall_back_to_tcp(cluster)?;
     a_namespace_named_service_keeps_its_names(cluster)?;
     hosts_resolve_cluster_names(&cluster.controller)?;
     hosts_resolve_cluster_names(&cluster.worker)?;
     join_warns_when_lookups_bypass_the_relay(&cluster.worker)?;
-    cluster.worker.types("systemctl stop db", &[])?;
+    cluster.worker.shell("systemctl stop db", &[])?;
     dig(cluster, "db.service.real.thunder", &["NOERROR", "ANSWER: 0,"])?;
-    cluster.worker.types("systemctl stop control-plane-advertise", &[]).map(drop)
+    cluster.worker.shell("systemctl stop control-plane-advertise", &[]).map(drop)
 }
 
 fn records_resolve(cluster: &Cluster) -> Result<()> {
@@ -57,7 +57,7 @@ fn large_answers_fall_back_to_tcp(cluster: &Cluster) -> Result<()> {
         json!({"apiVersion": "v1", "kind": "Node", "metadata": {"name": "large"}, "status": {"addresses": addresses}});
     cluster.apply(&node.to_string())?;
     dig(cluster, "large.node.real.thunder", &["Truncated, retrying in TCP mode", "ANSWER: 100,"])?;
-    expect("all addresses", &["100"], || cluster.worker.types("getent hosts large.node.real.thunder | wc -l", &[]))?;
+    expect("all addresses", &["100"], || cluster.worker.shell("getent hosts large.node.real.thunder | wc -l", &[]))?;
     cluster.kubectl("delete node large")?;
     dig(cluster, "large.node.real.thunder", &["NXDOMAIN"])
 }
@@ -78,18 +78,18 @@ fn hosts_resolve_cluster_names(machine: &Machine) -> Result<()> {
         "systemctl restart systemd-resolved",
         "ln -sf ../run/systemd/resolve/resolv.conf /etc/resolv.conf; systemctl restart kube-host-dns",
     ] {
-        machine.types(action, &[])?;
+        machine.shell(action, &[])?;
         for (name, address) in [
             ("kubernetes.default.svc.real.thunder", "10.96.0.1 "),
             ("kubernetes.default.svc.cluster.local", "10.96.0.1 "),
             ("n1.node.real.thunder", "10.77.0.1 "),
             ("db.service.real.thunder", "10.77.0.2 "),
         ] {
-            expect(&format!("{name} after {action}"), &[address], || machine.said("getent", &["hosts", name]))?;
+            expect(&format!("{name} after {action}"), &[address], || machine.run("getent", &["hosts", name]))?;
         }
         // The machine has no upstream resolver, so only a leak to cluster DNS could resolve this name.
-        ensure!(machine.said("getent", &["ahostsv4", "web.upstream.test"]).is_err(), "other names reach cluster DNS");
-        let upstreams = machine.types("cat /run/systemd/resolve/resolv.conf", &[])?;
+        ensure!(machine.run("getent", &["ahostsv4", "web.upstream.test"]).is_err(), "other names reach cluster DNS");
+        let upstreams = machine.shell("cat /run/systemd/resolve/resolv.conf", &[])?;
         ensure!(!upstreams.contains("\nnameserver"), "CoreDNS would forward to itself: {upstreams}");
     }
     Ok(())
@@ -97,7 +97,7 @@ fn hosts_resolve_cluster_names(machine: &Machine) -> Result<()> {
 
 fn join_warns_when_lookups_bypass_the_relay(worker: &Machine) -> Result<()> {
     for (action, should_warn) in [("resolvectl revert kube-dns0", true), ("systemctl restart kube-host-dns", false)] {
-        let output = worker.types(&format!("{action}; {JOIN} 2>&1"), &[])?;
+        let output = worker.shell(&format!("{action}; {JOIN} 2>&1"), &[])?;
         ensure!(output.contains("HostDnsNotConfigured") == should_warn, "after `{action}`: {output}");
     }
     Ok(())

@@ -24,7 +24,7 @@ pub(super) fn check(cluster: &Cluster) -> Result<()> {
     let variables = AWS.map(|(name, value)| format!("{name}={value}")).join(" ");
     let drop_in = format!("[Service]\nEnvironment={variables}\n");
     cluster.worker.write("/etc/systemd/system/kubelet.service.d/aws.conf", &drop_in)?;
-    cluster.worker.types("systemctl daemon-reload", &[])?;
+    cluster.worker.shell("systemctl daemon-reload", &[])?;
     a_token_cannot_claim_the_controllers_name(cluster)?;
     a_worker_joins_by_iam(cluster)?;
     a_pulumi_agent_joins(cluster)?;
@@ -32,7 +32,7 @@ pub(super) fn check(cluster: &Cluster) -> Result<()> {
 }
 
 fn join(cluster: &Cluster, flags: &str) -> Result<String> {
-    cluster.worker.types(&format!("control-plane join --server {SERVER} --ca-file /root/ca.crt {flags}"), &AWS)
+    cluster.worker.shell(&format!("control-plane join --server {SERVER} --ca-file /root/ca.crt {flags}"), &AWS)
 }
 
 fn join_fails(cluster: &Cluster, flags: &str, expected: &str) -> Result<()> {
@@ -44,7 +44,7 @@ fn join_fails(cluster: &Cluster, flags: &str, expected: &str) -> Result<()> {
 
 /// Removes the worker from the cluster and gives it a new name.
 fn reset(cluster: &Cluster, name: &str) -> Result<()> {
-    cluster.worker.types("systemctl stop kubelet; rm -rf /var/lib/kubelet/pki", &[])?;
+    cluster.worker.shell("systemctl stop kubelet; rm -rf /var/lib/kubelet/pki", &[])?;
     cluster.kubectl("delete nodes --selector '!node-role.kubernetes.io/control-plane'")?;
     let identity = json!({"node": name, "address": cluster.worker.address(), "zone": "a", "region": "us-east-1"});
     cluster.worker.write("/etc/kubernetes/machine.yaml", &identity.to_string())
@@ -58,11 +58,11 @@ fn wait_until_serving(cluster: &Cluster, name: &str) -> Result<()> {
 
 fn expect_refusal(cluster: &Cluster, reason: &str, certificate: &str) -> Result<()> {
     wait_for(TIMEOUT, reason, || {
-        let log = cluster.controller.types("journalctl --unit kube-node-controller --output cat", &[])?;
+        let log = cluster.controller.shell("journalctl --unit kube-node-controller --output cat", &[])?;
         ensure!(log.contains(reason), "{log}");
         Ok(())
     })?;
-    cluster.worker.types(&format!("test ! -e /var/lib/kubelet/pki/kubelet-{certificate}-current.pem"), &[]).map(drop)
+    cluster.worker.shell(&format!("test ! -e /var/lib/kubelet/pki/kubelet-{certificate}-current.pem"), &[]).map(drop)
 }
 
 fn a_token_cannot_claim_the_controllers_name(cluster: &Cluster) -> Result<()> {
@@ -102,7 +102,7 @@ fn start_pulumi_agent(cluster: &Cluster, name: &str, address: &str) -> Result<()
     let files = "--kubeconfig=/etc/kubernetes/kubelet/kubeconfig.yaml --config=/etc/kubernetes/kubelet/config.yaml";
     let arguments = format!("ARGUMENTS={files} --hostname-override={name} --node-ip={address}\n");
     cluster.worker.write("/etc/kubernetes/kubelet.env", &arguments)?;
-    cluster.worker.types("systemctl start kubelet", &[]).map(drop)
+    cluster.worker.shell("systemctl start kubelet", &[]).map(drop)
 }
 
 fn a_pulumi_agent_joins(cluster: &Cluster) -> Result<()> {
@@ -114,7 +114,7 @@ fn a_pulumi_agent_joins(cluster: &Cluster) -> Result<()> {
 /// The kubelet reports only local addresses, so the test assigns the Service address to the worker.
 fn a_worker_gets_no_certificate_for_the_api_cluster_ip(cluster: &Cluster) -> Result<()> {
     let address = cluster.kubectl("get service kubernetes --output 'jsonpath={.spec.clusterIP}'")?;
-    cluster.worker.types(&format!("ip address add {address}/32 dev lo"), &[])?;
+    cluster.worker.shell(&format!("ip address add {address}/32 dev lo"), &[])?;
     start_pulumi_agent(cluster, "k8s-agents-forger", &address)?;
     expect_refusal(cluster, &format!("{address} is a Service"), "server")
 }

@@ -3,7 +3,7 @@
 use anyhow::{Context as _, Result, ensure};
 use e2d_testkit::wait_for;
 use e2d_tests_cloud::{InstanceState, TIMEOUT};
-use e2d_tests_stack::{Account, CLUSTER, Point, SERVICE_CIDR};
+use e2d_tests_stack::{Account, CLUSTER, KillPoint, SERVICE_CIDR};
 use serde_json::json;
 
 /// The add-ons are applied, but their images cannot be pulled.
@@ -31,7 +31,7 @@ spec:
 
 fn kill_at_each(account: &Account, command: &[&str], actions: &[&str]) -> Result<()> {
     for action in actions {
-        let run = account.kill_at(command, Point::Request(action))?;
+        let run = account.kill_at(command, KillPoint::Request(action))?;
         ensure!(run.code.is_none(), "{command:?} exited before {action}: {run}");
     }
     Ok(())

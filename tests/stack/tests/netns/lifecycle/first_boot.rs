@@ -3,7 +3,7 @@
 use anyhow::{Context as _, Result, ensure};
 use e2d_testkit::wait_for;
 use e2d_tests_cloud::Instance;
-use e2d_tests_kube::said;
+use e2d_tests_kube::run_command;
 use e2d_tests_stack::Account;
 use serde_json::json;
 use std::process::Command;
@@ -54,7 +54,7 @@ pub(super) fn api_servers_stopped_before_etcd(account: &Account) -> Result<()> {
         if instance.interface().is_none() || running.iter().any(|running| running.id == instance.id) {
             continue;
         }
-        let log = said(journal.args(["--output=cat", "--unit=kube-drain", "--unit=e2d"]))?;
+        let log = run_command(journal.args(["--output=cat", "--unit=kube-drain", "--unit=e2d"]))?;
         if let Some(drain) = log.find("Auto Scaling termination") {
             ensure!(log[..drain].contains("API server stopped"), "{}: {log}", instance.id);
             checked += 1;

@@ -3,16 +3,16 @@
 use crate::maintenance::{AGENT_GROUP, create_agents, failed_checks, status};
 use anyhow::{Result, ensure};
 use e2d_testkit::wait_for;
-use e2d_tests_stack::{Account, Point};
+use e2d_tests_stack::{Account, KillPoint};
 use serde_json::{Value, json};
 use std::time::Duration;
 
 const ROLL: &[&str] = &["roll", "--yes", "--soak", "2s"];
 const PAUSE: &[&str] = &["pause", "--yes"];
 const RESUME: &[&str] = &["resume"];
-const TERMINATE: Point<'_> = Point::Request("autoscaling:TerminateInstanceInAutoScalingGroup");
-const SET_CAPACITY: Point<'_> = Point::Request("autoscaling:SetDesiredCapacity");
-const RESIZE: Point<'_> = Point::Request("autoscaling:UpdateAutoScalingGroup");
+const TERMINATE: KillPoint<'_> = KillPoint::Request("autoscaling:TerminateInstanceInAutoScalingGroup");
+const SET_CAPACITY: KillPoint<'_> = KillPoint::Request("autoscaling:SetDesiredCapacity");
+const RESIZE: KillPoint<'_> = KillPoint::Request("autoscaling:UpdateAutoScalingGroup");
 
 /// Rolls out a change whose instances never boot, then a fix, killing the command along the way.
 pub(super) fn roll(account: &Account) -> Result<()> {
@@ -25,7 +25,7 @@ pub(super) fn roll(account: &Account) -> Result<()> {
     assert_eq!(instance_ids(account)?, original);
 
     block_drains(account)?;
-    kill(account, ROLL, &[Point::Line("disruption budget")])?;
+    kill(account, ROLL, &[KillPoint::Line("disruption budget")])?;
     assert_eq!(instance_ids(account)?, original);
     account.kubectl(&["delete", "pdb", "pinned"])?;
 
@@ -45,7 +45,7 @@ pub(super) fn roll(account: &Account) -> Result<()> {
     assert_eq!(instance_ids(account)?.iter().filter(|id| original.contains(id)).count(), 2);
     account.cloud.configure(|conditions| conditions.hook_timeout = None);
     account.skip_user_data(false)?;
-    kill(account, ROLL, &[Point::Line("RollSoaking"), TERMINATE])?;
+    kill(account, ROLL, &[KillPoint::Line("RollSoaking"), TERMINATE])?;
     account.succeed(ROLL)?;
     account.succeed(ROLL)?;
 
@@ -66,7 +66,7 @@ pub(super) fn pause_and_resume(account: &Account) -> Result<()> {
     create_protected_pod(account, &agent)?;
     kill(account, PAUSE, &[RESIZE, RESIZE])?;
     assert_eq!(account.kubectl(&["get", "pod", "protected", "--ignore-not-found"])?.trim(), "");
-    kill(account, PAUSE, &[Point::Line("pausing etcd"), SET_CAPACITY])?;
+    kill(account, PAUSE, &[KillPoint::Line("pausing etcd"), SET_CAPACITY])?;
     let paused = account.succeed(PAUSE)?;
     assert!(paused.stdout.contains("final snapshot"), "{paused}");
 
@@ -84,7 +84,7 @@ pub(super) fn pause_and_resume(account: &Account) -> Result<()> {
 }
 
 /// Scales the controllers' Auto Scaling groups directly: up after a `pause`, then to zero and up again.
-pub(super) fn scale_by_hand(account: &Account) -> Result<()> {
+pub(super) fn scale_manually(account: &Account) -> Result<()> {
     let controllers = account.controllers()?;
     let scale =
         |capacity| controllers.iter().try_for_each(|one| account.cloud.set_capacity(&one.group, capacity).map(drop));
@@ -97,7 +97,7 @@ pub(super) fn scale_by_hand(account: &Account) -> Result<()> {
     wait_until_healthy(account)
 }
 
-fn kill(account: &Account, arguments: &[&str], points: &[Point<'_>]) -> Result<()> {
+fn kill(account: &Account, arguments: &[&str], points: &[KillPoint<'_>]) -> Result<()> {
     for &point in points {
         let run = account.kill_at(arguments, point)?;
         ensure!(run.code.is_none(), "{arguments:?} exited before {point:?}: {run}");

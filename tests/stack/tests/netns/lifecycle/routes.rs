@@ -31,7 +31,7 @@ pub(super) fn partition(account: &Account) -> Result<()> {
     })
 }
 
-pub(super) fn death(account: &Account) -> Result<()> {
+pub(super) fn controller_failure(account: &Account) -> Result<()> {
     fail_leader(account, "dead", |leader, wait_for_failover| {
         account.cloud.configure(|conditions| conditions.denied_action = Some("s3:GetObject".into()));
         account.cloud.kill(std::slice::from_ref(leader))?;
@@ -46,7 +46,7 @@ fn fail_leader(
     state: &str,
     fault: impl FnOnce(&Instance, &dyn Fn() -> Result<()>) -> Result<()>,
 ) -> Result<()> {
-    let home = wait_until_home(account)?;
+    let initial_targets = wait_for_zone_local_routes(account)?;
     let leader = wait_for(TIMEOUT, "an etcd leader", || {
         let script = "curl -sS http://127.0.0.1:7982/metrics | grep '^e2d_role.*leader.* 1'";
         account.controllers()?.into_iter().find(|node| account.shell(node, script).is_ok()).context("none")
@@ -61,20 +61,20 @@ fn fail_leader(
         println!("routes left the {state} etcd leader after {:.1?} (target: 15s)", started.elapsed());
         Ok(())
     })?;
-    wait_until_home(account)?;
+    wait_for_zone_local_routes(account)?;
     let writes = &route_writes(account)[before..];
-    ensure!(writes.len() == 2 * held(&home), "each route must move once and return once: {writes:?}");
+    ensure!(writes.len() == 2 * held(&initial_targets), "each route must move once and return once: {writes:?}");
     Ok(())
 }
 
 /// Waits until each zone routes to its own controller, and returns the targets. Zones without a controller use the
 /// first one.
-fn wait_until_home(account: &Account) -> Result<Vec<String>> {
+fn wait_for_zone_local_routes(account: &Account) -> Result<Vec<String>> {
     wait_for(TIMEOUT, "each zone to route to its own controller", || {
         let (controllers, targets) = (account.controllers()?, targets(account)?);
         for (zone, target) in targets.iter().enumerate() {
-            let home = controllers.get(zone).or(controllers.first()).and_then(Instance::interface);
-            ensure!(home == Some(target), "the targets are {targets:?}");
+            let expected = controllers.get(zone).or(controllers.first()).and_then(Instance::interface);
+            ensure!(expected == Some(target), "the targets are {targets:?}");
         }
         Ok(targets)
     })

@@ -70,9 +70,9 @@ fn no_acknowledged_write_is_lost_from_up_to_down() -> Result<()> {
     steps.run_under_load("roll", operations::roll)?;
     steps.run("termination order", first_boot::api_servers_stopped_before_etcd)?;
     steps.run_under_load("routes: partition", routes::partition)?;
-    steps.run_under_load("routes: dead controller", routes::death)?;
+    steps.run_under_load("routes: dead controller", routes::controller_failure)?;
     steps.run_under_load("pause and resume", operations::pause_and_resume)?;
-    steps.run_under_load("scale to zero and back", operations::scale_by_hand)?;
+    steps.run_under_load("scale to zero and back", operations::scale_manually)?;
     let resources = account.cloud.resources();
     steps.run("down", deployment::down)?;
     steps.run("IAM", |account| {

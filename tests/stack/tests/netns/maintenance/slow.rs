@@ -3,7 +3,7 @@
 use super::{create_agents, create_group, failed_checks, status};
 use anyhow::{Result, ensure};
 use e2d_testkit::wait_for;
-use e2d_tests_stack::{Account, Machines, Point};
+use e2d_tests_stack::{Account, KillPoint, Machines};
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
@@ -138,8 +138,8 @@ fn a_single_controller_keeps_its_writes_through_roll_down_and_up() -> Result<()>
         .configure(|conditions| (conditions.hook_timeout, conditions.skip_os_shutdown) = (Some(Duration::ZERO), true));
     let roll = ["roll", "--yes", "--force", "--soak", "1s"];
     let writes = account.under_load(|| {
-        assert_eq!(account.kill_at(&roll, Point::Line("pausing etcd"))?.code, None);
-        let terminate = Point::Request("autoscaling:TerminateInstanceInAutoScalingGroup");
+        assert_eq!(account.kill_at(&roll, KillPoint::Line("pausing etcd"))?.code, None);
+        let terminate = KillPoint::Request("autoscaling:TerminateInstanceInAutoScalingGroup");
         assert_eq!(account.kill_at(&roll, terminate)?.code, None);
         Ok(())
     })?;

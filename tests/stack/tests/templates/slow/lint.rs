@@ -21,7 +21,7 @@ fn cfn_lint_reports_no_error_or_warning() {
         .with("facts.prefix_lists", ["pl-0a1b2c3d4e5f60001"])
         .with("facts.subnets.0.public", true);
     // moto depends on cfn-lint, so its environment has a pinned version.
-    let cfn_lint = Parts::locate().unwrap().program("moto_server").unwrap().with_file_name("cfn-lint");
+    let cfn_lint = Parts::locate().unwrap().binary("moto_server").unwrap().with_file_name("cfn-lint");
     for (region, project) in
         [("us-east-1", &Project::new()), ("ap-southeast-2", &everything), ("us-gov-west-1", &everything)]
     {

@@ -4,7 +4,7 @@ use crate::admin::v1::{ResizeNode, ResizeReply};
 use e2d_core::action::Action;
 use e2d_core::id::NodeId;
 use e2d_core::observe::World;
-use e2d_core::operator::{self, Refused};
+use e2d_core::operator::{self, RequestRefusedError};
 use e2d_core::plan::say;
 use e2d_core::resize::Change;
 
@@ -14,7 +14,7 @@ pub(super) fn validate(
     change: &Change,
     dry_run: bool,
     by: &str,
-) -> Result<(ResizeReply, Option<Action>), Refused> {
+) -> Result<(ResizeReply, Option<Action>), RequestRefusedError> {
     let (preview, write) = operator::resize::request(world, change, by)?;
     let nodes = |ids: &[NodeId]| ids.iter().filter_map(|id| node(world, *id)).collect();
     let count = |number: usize| u32::try_from(number).unwrap_or(u32::MAX);
@@ -33,7 +33,7 @@ pub(super) fn validate(
 }
 
 fn node(world: &World, id: NodeId) -> Option<ResizeNode> {
-    let state = if world.node() == Some(id) { say::word(world) } else { world.peers.get(&id)?.word.clone()? };
+    let state = if world.node() == Some(id) { say::own_state(world) } else { world.peers.get(&id)?.word.clone()? };
     Some(ResizeNode {
         node: id.to_string(),
         name: state.name,

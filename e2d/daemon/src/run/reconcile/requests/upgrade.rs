@@ -1,10 +1,10 @@
 //! Handles requests to change the etcd version.
 
-use super::{POLL_TIMEOUT, Reconciler, Waiting, denial};
-use crate::admin::order::Answer;
+use super::{POLL_TIMEOUT, PendingRequest, Reconciler, denial};
+use crate::admin::order::Reply;
 use e2d_core::action::Action;
 use e2d_core::code::Code;
-use e2d_core::operator::Refused;
+use e2d_core::operator::RequestRefusedError;
 use e2d_core::operator::upgrade::{self, Change};
 use e2d_core::plan::Track;
 use std::time::Duration;
@@ -20,16 +20,19 @@ pub(super) fn describe(change: Change) -> String {
 }
 
 impl Reconciler {
-    pub(super) fn start_upgrade(&mut self, track: Track, waiting: Waiting, change: Change, dry_run: bool) {
+    pub(super) fn start_upgrade(&mut self, track: Track, waiting: PendingRequest, change: Change, dry_run: bool) {
         let waited = self.world.now.since(waiting.since);
-        let may_clear = |refused: &Refused| matches!(refused.code(), Code::UpgradeBlocked | Code::EtcdVersionMissing);
+        let may_clear =
+            |refused: &RequestRefusedError| matches!(refused.code(), Code::UpgradeBlocked | Code::EtcdVersionMissing);
         match upgrade::request(&self.world, change) {
-            Err(Refused::NotLooked) if waited < POLL_TIMEOUT => self.wait(waiting.request, waiting.since),
+            Err(RequestRefusedError::NotLooked) if waited < POLL_TIMEOUT => {
+                self.enqueue(waiting.request, waiting.since)
+            }
             Err(refused) if waited < GRACE && may_clear(&refused) => self.requests.waiting.push_back(waiting),
             Err(refused) => self.reply(waiting.request, Err(denial(&refused))),
             Ok(action) => {
                 let planned = if let Action::WriteLineage { lineage, .. } = &action { Some(&**lineage) } else { None };
-                let answer = Answer::Upgrade(upgrade::overview(&self.world, planned));
+                let answer = Reply::Upgrade(upgrade::overview(&self.world, planned));
                 if dry_run {
                     let _ = waiting.request.answer.send(Ok(answer));
                     return;

@@ -4,22 +4,22 @@ use crate::provision::account::{
     DOWN, PURGE, UP, add_backup, assert_up_to_date, capacities, finish, ids, parameters, statuses, versions,
 };
 use anyhow::Result;
-use e2d_tests_stack::Point::Request;
-use e2d_tests_stack::{Account, CLUSTER, Machines, Point};
+use e2d_tests_stack::KillPoint::Request;
+use e2d_tests_stack::{Account, CLUSTER, KillPoint, Machines};
 use serde_json::json;
 
-const PROPOSE: Point<'_> = Request("cloudformation:CreateChangeSet");
-const EXECUTE: Point<'_> = Request("cloudformation:ExecuteChangeSet");
-const DELETE_STACK: Point<'_> = Request("cloudformation:DeleteStack");
-const PUT_PARAMETER: Point<'_> = Request("ssm:PutParameter");
-const DELETE_PARAMETER: Point<'_> = Request("ssm:DeleteParameter");
-const SCALE: Point<'_> = Request("autoscaling:SetDesiredCapacity");
-const LOCK: Point<'_> = Request("s3:PutObject");
+const PROPOSE: KillPoint<'_> = Request("cloudformation:CreateChangeSet");
+const EXECUTE: KillPoint<'_> = Request("cloudformation:ExecuteChangeSet");
+const DELETE_STACK: KillPoint<'_> = Request("cloudformation:DeleteStack");
+const PUT_PARAMETER: KillPoint<'_> = Request("ssm:PutParameter");
+const DELETE_PARAMETER: KillPoint<'_> = Request("ssm:DeleteParameter");
+const SCALE: KillPoint<'_> = Request("autoscaling:SetDesiredCapacity");
+const LOCK: KillPoint<'_> = Request("s3:PutObject");
 /// The package upload. It follows the writes of the lock and of the eight secrets that remain after two kills.
-const PACKAGE: Point<'_> = Point::Write(10);
+const PACKAGE: KillPoint<'_> = KillPoint::Write(10);
 
 /// Kills one run at each point in turn, then lets a run complete.
-fn interrupt(account: &Account, command: &[&str], points: &[Point<'_>]) -> Result<()> {
+fn interrupt(account: &Account, command: &[&str], points: &[KillPoint<'_>]) -> Result<()> {
     for point in points {
         let run = account.kill_at(command, *point)?;
         assert_eq!(run.code, None, "{command:?} ended before {point:?}: {run}");
