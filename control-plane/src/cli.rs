@@ -22,13 +22,13 @@ mod node_controller;
 mod outputs;
 mod pool;
 mod preview;
+mod secret_store;
 mod secrets;
 mod status;
 mod target;
 mod template;
 mod token;
 mod up;
-mod vault;
 mod watchdog;
 
 use crate::code::Code;

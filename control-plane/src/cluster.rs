@@ -8,19 +8,20 @@ mod check;
 mod common;
 mod datadog;
 mod defaults;
-mod old;
-mod page;
+pub mod machine;
 mod placeholders;
+mod pulumi;
 mod read;
+mod reference;
 mod ssh_key;
 mod stack;
 mod suspicious;
 
 pub use check::Problem;
 pub(crate) use check::is_domain;
-pub use page::page;
 pub use read::{FileError, read};
 pub(crate) use read::{from_text, read_with_warnings};
+pub use reference::page;
 
 use control_plane_stack::components::Download;
 use e2d_pki::KeyType;

@@ -1,9 +1,9 @@
 //! Carries reason codes through `anyhow`, and assigns codes to the errors of other crates.
 
-use crate::boot::BootError;
 use crate::cluster::FileError;
 use crate::code::Code;
-use crate::controller::SecretReadError;
+use crate::node::boot::BootError;
+use crate::node::controller::SecretReadError;
 use control_plane_aws::{AwsError, ErrorKind};
 use control_plane_stack::Error as StackError;
 use e2d_netns::NetworkError;

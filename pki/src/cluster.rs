@@ -7,7 +7,7 @@
 
 pub mod secrets;
 
-use crate::authority::CaFiles;
+use crate::ca::CaFiles;
 use crate::host::Host;
 use crate::key::KeyType;
 use crate::leaf::{Leaf, Usage};
@@ -16,6 +16,9 @@ use aws_lc_rs::digest::{SHA256, digest};
 use camino::Utf8Path;
 use std::collections::BTreeSet;
 use std::net::IpAddr;
+
+#[doc(hidden)]
+pub use crate::compat::cluster::*;
 
 /// The administrator's group. The API server grants it full access regardless of RBAC.
 pub const MASTERS_GROUP: &str = "system:masters";

@@ -31,6 +31,9 @@ use secrecy::SecretString;
 use std::fmt;
 use zeroize::Zeroizing;
 
+#[doc(hidden)]
+pub use crate::compat::gossip::*;
+
 pub const SECRET_BYTES: usize = 32;
 /// The minimum size of a key file's content after decoding.
 pub const MIN_KEY_BYTES: usize = 32;

@@ -21,6 +21,9 @@ use camino::{Utf8Path, Utf8PathBuf};
 use jiff::Timestamp;
 use serde::Serialize;
 
+#[doc(hidden)]
+pub use crate::compat::inspect::*;
+
 /// The inspection results, in the order of the given paths.
 #[derive(Clone, Debug, Serialize)]
 pub struct Inspection {

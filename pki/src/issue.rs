@@ -16,7 +16,7 @@ pub(crate) use observe::was_issued_by;
 pub use observe::{ExistingPair, LeafState, observe};
 pub use plan::{Action, Plan, Reason, Verdict, plan};
 
-use crate::authority::Ca;
+use crate::ca::Ca;
 use crate::certificate::Certificate;
 use crate::durable::{self, Owner};
 use crate::leaf::Leaf;
@@ -27,6 +27,9 @@ use jiff::Timestamp;
 use std::collections::BTreeSet;
 use std::io;
 use zeroize::Zeroizing;
+
+#[doc(hidden)]
+pub use crate::compat::issue::*;
 
 /// An error that aborted an issuance run. Actions that were already applied remain in effect.
 #[derive(Debug, thiserror::Error)]

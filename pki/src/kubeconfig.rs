@@ -9,6 +9,9 @@ use serde_json::Value;
 use std::fmt::Write;
 use zeroize::Zeroizing;
 
+#[doc(hidden)]
+pub use crate::compat::kubeconfig::*;
+
 /// How the client authenticates.
 #[derive(Clone, Copy)]
 pub enum Credential<'a> {

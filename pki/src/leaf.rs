@@ -10,6 +10,9 @@ use crate::role::Role;
 use jiff::SignedDuration;
 use std::collections::BTreeSet;
 
+#[doc(hidden)]
+pub use crate::compat::leaf::*;
+
 /// The default lifetime of a leaf certificate: 365 days from issuance.
 pub const LEAF_LIFETIME: SignedDuration = SignedDuration::from_hours(365 * 24);
 /// How far a certificate's `not_before` is backdated, to tolerate slow clocks.

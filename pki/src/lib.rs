@@ -10,7 +10,7 @@
 //! | [`rotate`] | rotates a CA |
 //! | [`inspect`] | finds and verifies certificates and keys on disk |
 //! | [`Identity`], [`tls`], [`Role`] | configure mutual TLS with live reload |
-//! | [`vault`] | stores cluster secrets in a directory or another backend |
+//! | [`secret_store`] | stores cluster secrets in a directory or another backend |
 //! | [`kubeconfig`] | renders kubeconfigs |
 //! | [`gossip`] | derives the gossip secret |
 //! | [`Throwaway`] | issues one certificate from a single-use CA |
@@ -22,8 +22,8 @@
 //! The crate does not discover host addresses, log or spawn tasks. To renew automatically, call [`issue::run`] at the
 //! plan's `wake_at`, then [`tls::LiveIdentity::reload`].
 
-mod authority;
 mod base64;
+mod ca;
 mod certificate;
 mod chain;
 mod clock;
@@ -44,11 +44,11 @@ mod permission;
 pub mod renew;
 mod role;
 pub mod rotate;
+pub mod secret_store;
 mod throwaway;
 pub mod tls;
-pub mod vault;
 
-pub use authority::{CA_LIFETIME, Ca, CaError, CaFiles, IfExists, InitOutcome, LoadError, SaveError};
+pub use ca::{CA_LIFETIME, Ca, CaError, CaFiles, IfExists, InitOutcome, LoadError, SaveError};
 pub use certificate::{Certificate, CertificateError, ExtendedUsage};
 pub use clock::Validity;
 pub use durable::{MAX_FILE_BYTES, Owner, ReadError, write as write_file};
@@ -62,3 +62,7 @@ pub use pem::PemError;
 pub use permission::Exposure;
 pub use role::Role;
 pub use throwaway::{THROWAWAY_LIFETIME, Throwaway};
+
+mod compat;
+#[doc(hidden)]
+pub use compat::*;

@@ -4,7 +4,7 @@
 //! whose CA has been rotated out. Certificates from other CAs are skipped. A replaced key keeps its owner and mode,
 //! so its service can still read it.
 
-use crate::authority::{Ca, CaFiles, LoadError};
+use crate::ca::{Ca, CaFiles, LoadError};
 use crate::certificate::Certificate;
 use crate::durable;
 use crate::inspect::walk;
@@ -14,6 +14,9 @@ use crate::pair::{self, Paths};
 use crate::pem;
 use camino::{Utf8Path, Utf8PathBuf};
 use jiff::{SignedDuration, Timestamp};
+
+#[doc(hidden)]
+pub use crate::compat::renew::*;
 
 /// A certificate that cannot be renewed here is reported as due this long before expiry, or in the last tenth of its
 /// lifetime if that is shorter. Its own issuer should have renewed it by then.

@@ -10,7 +10,7 @@
 //! and progress is derived from the files. Steps can therefore be interrupted and repeated, and a premature step is
 //! rejected.
 
-use crate::authority::{Ca, CaFiles, IfExists, LoadError, SaveError};
+use crate::ca::{Ca, CaFiles, IfExists, LoadError, SaveError};
 use crate::certificate::{Certificate, CertificateError};
 use crate::durable::{self, PUBLIC_MODE, ReadError};
 use crate::key::KeyType;

@@ -3,7 +3,7 @@
 //!
 //! The CA key is discarded before anything is returned, so no second certificate can be issued for that etcd.
 
-use crate::authority::{Ca, CaError};
+use crate::ca::{Ca, CaError};
 use crate::key::KeyType;
 use crate::leaf::{Leaf, Usage};
 use crate::name::Name;

@@ -18,6 +18,9 @@ use rustls::{ClientConfig, DigitallySignedStruct, DistinguishedName, Error, Serv
 use rustls_pki_types::{CertificateDer, ServerName, UnixTime};
 use std::sync::{Arc, PoisonError, RwLock};
 
+#[doc(hidden)]
+pub use crate::compat::tls::*;
+
 /// An identity that can be replaced while servers and clients are using it.
 #[derive(Debug)]
 pub struct LiveIdentity(RwLock<Arc<Identity>>);

@@ -2,15 +2,15 @@
 //!
 //! All checks run even if one fails, the cheap ones first.
 
-mod arrows;
 mod codes;
+mod guarantees;
+mod layers;
 mod linters;
+mod markers;
 mod modules;
-mod promises;
 mod sizes;
 mod tiers;
 mod tree;
-mod words;
 
 use crate::out;
 use crate::parts::{self, Part};
@@ -67,11 +67,11 @@ pub(crate) fn failures(workspace: &Workspace) -> Result<Vec<&'static str>> {
             failed.push(name);
         }
     };
-    record("arrows", Ok(arrows::check(workspace)));
+    record("layers", Ok(layers::check(workspace)));
     record("sizes", Ok(sizes::check(&tree)));
     record("modules", Ok(modules::check(&tree)));
-    record("words", Ok(words::check(&tree)));
-    record("promises", Ok(promises::check(&tree)));
+    record("markers", Ok(markers::check(&tree)));
+    record("guarantees", Ok(guarantees::check(&tree)));
     record("reason codes", Ok(codes::check(&tree)));
     record("test tiers", Ok(tiers::check(&tree)));
     record("shellcheck", linters::shellcheck(workspace, &tree));

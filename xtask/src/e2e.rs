@@ -8,7 +8,7 @@ use anyhow::{Result, bail};
 use std::process::ExitCode;
 
 /// The nextest filter for the fault tests, which take minutes and run on one etcd version at a time.
-const FAULT_TESTS: &str = "faults::";
+const FAULT_TESTS: &str = "/^faults::/";
 
 pub(crate) fn run(workspace: &Workspace, suite: &str, all_versions: bool, all_minors: bool) -> Result<ExitCode> {
     let package = format!("e2d-tests-{suite}");

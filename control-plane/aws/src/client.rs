@@ -2,7 +2,7 @@
 
 use crate::error::{Action as _, AwsError};
 use crate::http::{self, Overrides, S3Settings, Settings};
-use crate::written::RecentWrites;
+use crate::recent_writes::RecentWrites;
 use aws_config::timeout::TimeoutConfig;
 use aws_config::{Region, SdkConfig};
 use std::time::Duration;

@@ -18,10 +18,10 @@ mod leftovers;
 mod network;
 mod objects;
 mod parameters;
+mod recent_writes;
 mod routes;
 mod settings;
 mod stacks;
-mod written;
 
 pub use attachments::{Interface, Launch, Partial};
 pub use change_sets::{ChangeAction, ChangeSet, ResourceChange, TemplateSource};
@@ -37,3 +37,5 @@ pub use routes::Route;
 pub use stacks::{Stack, StackEvent, StackResource};
 
 use e2d_aws_http as http;
+
+mod compat;

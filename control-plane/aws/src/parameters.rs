@@ -6,12 +6,12 @@
 use crate::client::Aws;
 use crate::error::{Action as _, AwsError, ErrorKind, optional};
 use crate::http::for_service;
-use crate::written::RecentWrites;
+use crate::recent_writes::RecentWrites;
 use aws_config::SdkConfig;
 use aws_sdk_ssm::Client;
 use aws_sdk_ssm::types::{ParameterStringFilter, ParameterTier, ParameterType};
 use e2d_pki::cluster::secrets::names;
-use e2d_pki::vault::{BoxFuture, SecretStore, SecretStoreError};
+use e2d_pki::secret_store::{BoxFuture, SecretStore, SecretStoreError};
 use std::collections::BTreeMap;
 use std::time::Duration;
 use zeroize::Zeroizing;

@@ -21,6 +21,10 @@ pub use network::Network;
 
 use std::io;
 
+mod compat;
+#[doc(hidden)]
+pub use compat::*;
+
 /// An error creating, entering or partitioning network namespaces.
 #[derive(Debug, thiserror::Error)]
 pub enum NetworkError {

@@ -55,8 +55,8 @@ mod tests {
     use super::*;
     use crate::announcement::Instance;
     use crate::service::Name;
-    use e2d_core::id::{BootId, NodeId};
-    use e2d_core::time::Moment;
+    use e2d_core::base::id::{BootId, NodeId};
+    use e2d_core::base::time::Moment;
     use e2d_gossip::Peer;
 
     fn advertiser(host: u8, state: State, name: &str, is_healthy: bool) -> (PeerStatus, Item) {

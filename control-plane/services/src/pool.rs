@@ -4,7 +4,7 @@ use crate::announcement::Announcement;
 use crate::catalog::Catalog;
 use crate::key::PoolKey;
 use aws_lc_rs::digest::{SHA256, digest};
-use e2d_core::id::{BootId, NodeId};
+use e2d_core::base::id::{BootId, NodeId};
 use e2d_gossip::{Gossip, Rejection, Settings, StartError, State, Timing, TransportSettings};
 use std::net::SocketAddr;
 use std::sync::Arc;

@@ -4,7 +4,8 @@ mod config;
 
 use super::pool;
 use crate::code::Code;
-use crate::{progress, systemd};
+use crate::node::systemd;
+use crate::support::progress;
 use camino::Utf8PathBuf;
 use clap::Args;
 use config::{Config, KeySource};

@@ -1,16 +1,16 @@
 //! `control-plane boot`: resolves the inputs, runs each step and prints its changes.
 
 use super::config::read_cluster_file;
-use super::vault::SecretStoreLocation;
-use crate::boot::{Boot, BootError, Change, Step};
+use super::secret_store::SecretStoreLocation;
+use crate::cluster::machine::Machine;
 use crate::cluster::{Cluster, ClusterFile};
 use crate::code::Code;
-use crate::controller::{AwsResources, Controller};
-use crate::datadog::{self, Spec};
-use crate::host_dns;
-use crate::input::{self, yaml};
-use crate::machine::Machine;
-use crate::tree::Owners;
+use crate::node::boot::{Boot, BootError, Change, Step};
+use crate::node::controller::{AwsResources, Controller};
+use crate::node::datadog::{self, Spec};
+use crate::node::host_dns;
+use crate::node::tree::Owners;
+use crate::support::input::{self, yaml};
 use camino::{Utf8Path, Utf8PathBuf};
 use clap::Args;
 use control_plane_aws::Identity;

@@ -1,11 +1,11 @@
 //! The command behind `configure-datadog.service`.
 
-use super::vault::SecretStoreLocation;
+use super::secret_store::SecretStoreLocation;
 use crate::code::Code;
-use crate::datadog::{self, Spec};
+use crate::node::datadog::{self, Spec};
 use anyhow::{Context, Result};
 use control_plane_aws::{Aws, Parameters};
-use e2d_pki::vault::{DirectorySecretStore, SecretStore};
+use e2d_pki::secret_store::{DirectorySecretStore, SecretStore};
 use e2d_terminal::exit::Failure;
 
 pub(super) fn run() -> Result<(), Failure> {

@@ -2,7 +2,9 @@
 
 use super::{failed, pool};
 use crate::code::Code;
-use crate::{client, node_watch, systemd};
+use crate::daemons::node_watch;
+use crate::node::systemd;
+use crate::support::kube_client;
 use anyhow::Context;
 use camino::Utf8PathBuf;
 use clap::Args;
@@ -50,7 +52,7 @@ impl DnsArgs {
         let mut terminate = signal(SignalKind::terminate()).map_err(Failure::failed)?;
         if let Some(path) = &self.kubeconfig {
             let context = Code::InvalidKubeconfig.error("cannot configure the Kubernetes API client");
-            client::connect(path).await.context(context).map_err(failed)?;
+            kube_client::connect(path).await.context(context).map_err(failed)?;
         }
         let zones = Sender::new(Zones::new(&self.domain));
         let server = tokio::spawn(listen(self.listen).await?.serve(zones.subscribe()));

@@ -2,8 +2,8 @@
 
 use super::target::TargetArgs;
 use crate::code::Code;
-use crate::deployed::Deployed;
-use crate::doctor::{self, Check, Outcome};
+use crate::deploy::deployed::Deployed;
+use crate::deploy::doctor::{self, Check, Outcome};
 use clap::Args;
 use e2d_terminal::exit::{Exit, Failure};
 use e2d_terminal::output;

@@ -1,7 +1,7 @@
 //! `control-plane down`.
 
 use super::target::{Confirm, TargetArgs, timeout};
-use crate::down::{self, Mode};
+use crate::deploy::down::{self, Mode};
 use clap::Args;
 use e2d_terminal::exit::Failure;
 use e2d_terminal::output;

@@ -1,7 +1,7 @@
 //! Reads the facts file of `template` and `addons`.
 
 use super::config::warn;
-use crate::input::{self, json};
+use crate::support::input::{self, json};
 use camino::Utf8Path;
 use e2d_terminal::spelling::nearest;
 use serde::Deserialize;

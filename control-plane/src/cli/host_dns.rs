@@ -1,6 +1,6 @@
 //! `control-plane host-dns`.
 
-use crate::{host_dns, systemd};
+use crate::node::{host_dns, systemd};
 use clap::Args;
 use e2d_terminal::exit::Failure;
 use std::net::SocketAddr;

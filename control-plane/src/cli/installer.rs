@@ -3,7 +3,7 @@
 use super::boot::select_cluster;
 use super::config::read_cluster_file;
 use crate::code::Code;
-use crate::package::Package;
+use crate::deploy::package::Package;
 use camino::Utf8PathBuf;
 use clap::Args;
 use control_plane_stack::components::{self, Architecture, Download, INSTALL_SCRIPT, Role};

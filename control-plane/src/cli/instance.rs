@@ -2,8 +2,10 @@
 
 use super::failed;
 use crate::code::Code;
-use crate::routes::{Failover, RouteTarget};
-use crate::{systemd, termination};
+use crate::daemons::routes::Failover;
+use crate::daemons::termination;
+use crate::node::controller::RouteTarget;
+use crate::node::systemd;
 use anyhow::{Context, Result};
 use camino::Utf8PathBuf;
 use clap::Args;

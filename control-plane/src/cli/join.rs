@@ -4,14 +4,14 @@ mod values;
 
 use super::boot::{self, DEFAULT_MACHINE_FILE};
 use super::config::read_cluster_file;
-use super::vault::SecretStoreLocation;
+use super::secret_store::SecretStoreLocation;
 use crate::cluster::ClusterFile;
+use crate::cluster::machine::Machine;
 use crate::code::Code;
-use crate::controller::kubelet::Taint;
-use crate::datadog::{self, Spec};
-use crate::join::{self, Credential, Join, Worker};
-use crate::machine::Machine;
-use crate::token::Token;
+use crate::node::controller::kubelet::Taint;
+use crate::node::datadog::{self, Spec};
+use crate::node::join::{self, Credential, Join, Worker};
+use crate::node::token::Token;
 use camino::{Utf8Path, Utf8PathBuf};
 use clap::Args;
 use e2d_pki::Certificate;
@@ -97,7 +97,7 @@ impl JoinArgs {
             let agent = Spec::worker(&file, &worker);
             lines.extend(runtime.block_on(datadog::setup(agent.as_ref(), &self.root, self.plan)));
             if self.root == "/" {
-                runtime.block_on(crate::host_dns::warn_if_bypassed());
+                runtime.block_on(crate::node::host_dns::warn_if_bypassed());
             }
         }
         let heading = if self.plan { "WOULD CHANGE" } else { "CHANGED" };

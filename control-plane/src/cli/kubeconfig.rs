@@ -3,9 +3,9 @@
 use super::boot::select_cluster;
 use super::config::read_cluster_file;
 use super::failed;
-use super::vault::SecretStoreLocation;
+use super::secret_store::SecretStoreLocation;
 use crate::code::Code;
-use crate::kubeconfig::{self, CA_BUNDLE, Endpoint};
+use crate::deploy::kubeconfig::{self, CA_BUNDLE, Endpoint};
 use anyhow::anyhow;
 use camino::{Utf8Path, Utf8PathBuf};
 use clap::Args;

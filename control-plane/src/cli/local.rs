@@ -1,7 +1,7 @@
 //! `control-plane local`: arguments and output of the local control plane commands.
 
 use super::failed;
-use crate::local::place::{ClusterStatus, Options, STATUS_FILE, StateDir};
+use crate::local::state_dir::{ClusterStatus, Options, STATUS_FILE, StateDir};
 use crate::local::{commands, session, supervisor};
 use camino::Utf8PathBuf;
 use clap::{Args, Subcommand};

@@ -2,10 +2,10 @@
 
 use super::target::{Confirm, TargetArgs, timeout};
 use crate::code::Code;
-use crate::deployed::{Deployed, Target};
+use crate::deploy::deployed::{Deployed, Target};
+use crate::deploy::maintenance::{Clients, Controller, RollOptions, Task, World, roll_order};
+use crate::deploy::operation::{Lock, Record};
 use crate::error::Reported;
-use crate::maintenance::{Clients, Controller, RollOptions, Task, World, roll_order};
-use crate::operation::{Lock, Record};
 use anyhow::Result;
 use clap::Args;
 use e2d_terminal::exit::Failure;

@@ -1,6 +1,6 @@
 //! `control-plane node-controller`.
 
-use crate::node_controller::{NodeController, Reserved};
+use crate::daemons::node_controller::{NodeController, Reserved};
 use camino::Utf8PathBuf;
 use clap::Args;
 use control_plane_aws::Aws;

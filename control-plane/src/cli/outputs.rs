@@ -1,10 +1,10 @@
 //! `control-plane outputs`: prints a deployed cluster's outputs under the Pulumi module's names.
 
 use super::target::TargetArgs;
-use crate::controller::SecretReadError;
-use crate::deployed::Deployed;
-use crate::discovery;
-use crate::kubeconfig::CA_BUNDLE;
+use crate::deploy::deployed::Deployed;
+use crate::deploy::discovery;
+use crate::deploy::kubeconfig::CA_BUNDLE;
+use crate::node::controller::SecretReadError;
 use anyhow::Result;
 use clap::Args;
 use e2d_terminal::exit::Failure;

@@ -1,7 +1,8 @@
 //! Loads the pool key and joins the service pool, for `dns` and `advertise`.
 
 use crate::code::Code;
-use crate::{input, pool_key, pool_monitor};
+use crate::daemons::pool_monitor;
+use crate::support::{input, pool_key};
 use anyhow::{Context as _, Result, ensure};
 use camino::Utf8Path;
 use control_plane_services::{Pool, PoolKey, Seed};

@@ -3,8 +3,8 @@
 use super::addons::failure::failure as addon_failure;
 use super::template::failure;
 use super::up::PlanArgs;
-use crate::cloudformation::Layer;
 use crate::cluster::{Cluster, ClusterFile};
+use crate::deploy::cloudformation::Layer;
 use clap::Args;
 use control_plane_stack::{Config, Error, Template, backups_template, cluster_template, key_template};
 use e2d_terminal::exit::Failure;

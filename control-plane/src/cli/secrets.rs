@@ -2,15 +2,15 @@
 
 use super::boot::select_cluster;
 use super::config::read_cluster_file;
-use super::vault::SecretStoreLocation;
+use super::secret_store::SecretStoreLocation;
 use crate::code::Code;
-use crate::pool_key;
+use crate::support::pool_key;
 use camino::Utf8PathBuf;
 use clap::Args;
 use clap::error::ErrorKind;
 use control_plane_aws::Parameters;
 use e2d_pki::cluster::secrets::{self, ClusterIdentity, SecretsError};
-use e2d_pki::vault::SecretStore;
+use e2d_pki::secret_store::SecretStore;
 use e2d_terminal::exit::Failure;
 use e2d_terminal::output::{self, Table};
 use jiff::Timestamp;

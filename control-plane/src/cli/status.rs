@@ -2,9 +2,9 @@
 
 use super::target::TargetArgs;
 use crate::code::Code;
-use crate::deployed::Deployed;
-use crate::maintenance::Clients;
-use crate::status::{Status, Summary};
+use crate::deploy::deployed::Deployed;
+use crate::deploy::maintenance::Clients;
+use crate::deploy::status::{Status, Summary};
 use clap::Args;
 use e2d_terminal::exit::{Exit, Failure};
 use e2d_terminal::output;

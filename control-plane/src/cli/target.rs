@@ -5,7 +5,7 @@ use super::config::read_cluster_file;
 use super::failed;
 use crate::cluster::{Cluster, ClusterFile};
 use crate::code::Code;
-use crate::deployed::Target;
+use crate::deploy::deployed::Target;
 use camino::Utf8PathBuf;
 use clap::Args;
 use e2d_terminal::exit::{Exit, Failure};

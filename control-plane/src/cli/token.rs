@@ -1,8 +1,8 @@
 //! `control-plane token`: creates bootstrap tokens.
 
-use crate::client;
 use crate::code::Code;
-use crate::token::Token;
+use crate::node::token::Token;
+use crate::support::kube_client;
 use anyhow::Context;
 use camino::Utf8PathBuf;
 use clap::{Args, Subcommand};
@@ -52,7 +52,7 @@ impl TokenCommand {
 impl CreateArgs {
     async fn create(self) -> anyhow::Result<Token> {
         let kubeconfig = self.kubeconfig.map_or_else(Kubeconfig::read, Kubeconfig::read_from);
-        let client = client::from_kubeconfig(kubeconfig, self.context).await;
+        let client = kube_client::from_kubeconfig(kubeconfig, self.context).await;
         let client = client.context(Code::InvalidKubeconfig.error("cannot load the kubeconfig; check --kubeconfig"))?;
         let token = Token::generate().context("the random number generator failed")?;
         let (name, expiration) = (token.secret_name(), Timestamp::now().checked_add(self.ttl)?);

@@ -2,12 +2,12 @@
 
 use super::addons::install;
 use super::target::{Confirm, TargetArgs, timeout};
-use crate::deployed::{Admin, Deployed};
-use crate::discovery;
+use crate::deploy::deployed::{Admin, Deployed};
+use crate::deploy::discovery;
+use crate::deploy::operation::{Activity, Lock};
+use crate::deploy::up::{self, Options, Request};
 use crate::error::Reported;
-use crate::operation::{Activity, Lock};
-use crate::progress;
-use crate::up::{self, Options, Request};
+use crate::support::progress;
 use anyhow::Result;
 use camino::Utf8PathBuf;
 use clap::Args;

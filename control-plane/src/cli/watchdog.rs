@@ -1,6 +1,6 @@
 //! `control-plane watchdog`: the commands behind `kube-watchdog.service` and the API server's `ExecStartPre`.
 
-use crate::watchdog;
+use crate::daemons::watchdog;
 use camino::Utf8Path;
 use clap::Subcommand;
 use e2d_terminal::exit::Failure;

@@ -1,7 +1,7 @@
 //! Reads the `Thunder.common.yaml` files from which a Pulumi stack takes its environment settings.
 
-use crate::input::load;
-use crate::input::yaml::Node;
+use crate::support::input::load;
+use crate::support::input::yaml::Node;
 use camino::Utf8Path;
 use serde_json::{Map, Value};
 use std::io::ErrorKind;

@@ -1,9 +1,9 @@
 //! Reads and validates a cluster file. Parse errors give the line and a spelling suggestion, without quoting the line.
 
 use super::check::{Problem, problems};
-use super::{Cluster, ClusterFile, common, old, suspicious};
-use crate::input::load;
-use crate::input::yaml::{self, Node};
+use super::{Cluster, ClusterFile, common, pulumi, suspicious};
+use crate::support::input::load;
+use crate::support::input::yaml::{self, Node};
 use camino::{Utf8Path, Utf8PathBuf};
 use serde_json::{Map, Value};
 use std::collections::BTreeSet;
@@ -62,7 +62,7 @@ pub(crate) fn from_text(text: &str, path: &Utf8Path) -> Result<(ClusterFile, Vec
 
 fn parse(text: &str, path: &Utf8Path, warnings: &mut Vec<String>) -> Result<ClusterFile, String> {
     let root = Node::parse(text)?;
-    let (mut file, clusters) = match old::convert(root.to_settings()?)? {
+    let (mut file, clusters) = match pulumi::convert(root.to_settings()?)? {
         Some(Value::Object(stack)) => {
             (parse_stack(stack, path)?, root.get("config").and_then(|config| config.get("k8s-controllers:clusters")))
         }

@@ -5,7 +5,7 @@
 
 use super::check::is_url;
 use super::{Cluster, ClusterFile, ssh_key};
-use crate::machine::{is_label_key, is_label_part};
+use crate::cluster::machine::{is_label_key, is_label_part};
 use e2d_terminal::stray;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;

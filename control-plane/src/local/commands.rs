@@ -2,13 +2,13 @@
 //! reporting progress on standard error. [`Code::of`] gives the reason code of their errors.
 
 use super::crash;
-use super::place::{
+use super::state_dir::{
     ClusterStatus, ControllerStatus, DESIRED_STATE_FILE, DesiredState, OPTIONS_FILE, Options, STATUS_FILE, StateDir,
 };
 use super::supervisor::{BINARIES, find_binary, load_cluster};
-use crate::child_log;
 use crate::code::Code;
-use crate::progress::Progress;
+use crate::support::child_log;
+use crate::support::progress::Progress;
 use anyhow::{Context, Result, bail};
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_pki::cluster::{ClusterCa, administrator};

@@ -1,6 +1,6 @@
 //! Explains why a component of a local control plane exited.
 
-use crate::child_log;
+use crate::support::child_log;
 use camino::Utf8Path;
 use std::io::{self, Read as _, Seek as _, SeekFrom};
 

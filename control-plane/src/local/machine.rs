@@ -3,14 +3,15 @@
 //! It runs on its own thread. That thread enters the controller's network namespace, if there is one, so child
 //! processes and readiness probes run there too.
 
-use super::place::{ControllerStatus, DesiredState, StateDir};
 use super::proxy::Backends;
+use super::state_dir::{ControllerStatus, DesiredState, StateDir};
 use super::unit::Unit;
-use crate::boot::{Boot, Step};
 use crate::code::Code;
-use crate::controller::{CONFIG_DIR, Controller};
-use crate::tree::Owners;
-use crate::watchdog::{self, plan::Epoch};
+use crate::daemons::watchdog;
+use crate::daemons::watchdog::plan::Epoch;
+use crate::node::boot::{Boot, Step};
+use crate::node::controller::{CONFIG_DIR, Controller};
+use crate::node::tree::Owners;
 use anyhow::{Context, Result};
 use camino::Utf8PathBuf;
 use e2d_pki::Owner;

@@ -1,17 +1,19 @@
 //! The background process that runs all controllers of a local control plane.
 
 use super::machine::Machine;
-use super::place::{ClusterStatus, ControllerStatus, DESIRED_STATE_FILE, DesiredState, Options, STATUS_FILE, StateDir};
 use super::proxy::{self, Backends};
+use super::state_dir::{
+    ClusterStatus, ControllerStatus, DESIRED_STATE_FILE, DesiredState, Options, STATUS_FILE, StateDir,
+};
+use crate::cluster::machine::Machine as Identity;
 use crate::cluster::{self, Cluster, ClusterFile};
 use crate::code::Code;
-use crate::controller::{Controller, SharedSecrets};
-use crate::machine::Machine as Identity;
+use crate::node::controller::{Controller, SharedSecrets};
 use anyhow::{Context, Result, bail};
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_netns::{NamespaceHandle, Network};
 use e2d_pki::cluster::secrets;
-use e2d_pki::vault::DirectorySecretStore;
+use e2d_pki::secret_store::DirectorySecretStore;
 use jiff::Timestamp;
 use std::net::{IpAddr, Ipv4Addr};
 use std::time::Duration;
@@ -79,7 +81,7 @@ pub fn run(dir: &StateDir) -> Result<()> {
             secrets: secrets.clone(),
             backups: Some(format!("file://{}/", dir.backups())),
             retention_days: None,
-            aws: crate::controller::AwsResources::default(),
+            aws: crate::node::controller::AwsResources::default(),
             root: dir.disk(number),
         };
         let machine = Machine {

@@ -1,10 +1,10 @@
 //! Supervises one component as systemd would: starts it, probes its readiness and restarts it when it exits.
 
 use super::crash::EXIT_MARKER;
-use super::place::ComponentStatus;
 use super::session;
-use crate::probe;
-use crate::service::Service;
+use super::state_dir::ComponentStatus;
+use crate::node::probe;
+use crate::node::service::Service;
 use camino::Utf8PathBuf;
 use e2d_pki::cluster::Component;
 use nix::sys::signal::Signal;

@@ -1,15 +1,15 @@
 //! Boot into a directory: idempotence, drift repair, key ownership and CA checks.
 
 use camino::{Utf8Path, Utf8PathBuf};
-use control_plane::boot::{Boot, Cause, Step};
 use control_plane::cluster::ClusterFile;
+use control_plane::cluster::machine::Machine;
 use control_plane::code::Code;
-use control_plane::controller::{Controller, SharedSecrets};
-use control_plane::machine::Machine;
-use control_plane::tree::Owners;
+use control_plane::node::boot::{Boot, Cause, Step};
+use control_plane::node::controller::{Controller, SharedSecrets};
+use control_plane::node::tree::Owners;
 use e2d_pki::cluster::secrets;
 use e2d_pki::cluster::{Component, DesiredCertificate};
-use e2d_pki::vault::DirectorySecretStore;
+use e2d_pki::secret_store::DirectorySecretStore;
 use e2d_pki::{KeyType, Owner};
 use jiff::Timestamp;
 use std::collections::BTreeMap;
@@ -63,7 +63,7 @@ impl Fixture {
             secrets,
             backups: None,
             retention_days: None,
-            aws: control_plane::controller::AwsResources::default(),
+            aws: control_plane::node::controller::AwsResources::default(),
             root: "/".into(),
         };
         Self { _guard: guard, dir, controller }

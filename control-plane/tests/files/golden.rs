@@ -1,10 +1,10 @@
 //! Snapshot of every generated controller file, except certificates and their keys.
 
 use control_plane::cluster;
-use control_plane::controller::{Controller, SharedSecrets};
-use control_plane::machine::{Instance, Machine};
+use control_plane::cluster::machine::{Instance, Machine};
+use control_plane::node::controller::{Controller, SharedSecrets};
 use e2d_pki::cluster::secrets::{ENCRYPTION_KEYS, names};
-use e2d_pki::vault::{DirectorySecretStore, SecretStore as _};
+use e2d_pki::secret_store::{DirectorySecretStore, SecretStore as _};
 
 /// Creates placeholder secrets, each containing its own name.
 async fn secrets(dir: &camino::Utf8Path) -> SharedSecrets {
@@ -41,7 +41,7 @@ async fn controller_files_match_the_snapshot() {
         secrets: secrets(dir).await,
         backups: Some("s3://backups/tools/".into()),
         retention_days: file.e2d_snapshot_retention_time,
-        aws: control_plane::controller::AwsResources::default(),
+        aws: control_plane::node::controller::AwsResources::default(),
         root: "/".into(),
     };
     let files = [controller.secret_files(), controller.files(), controller.resolver_files()].concat();

@@ -3,7 +3,7 @@
 use camino::Utf8Path;
 use control_plane::code::Code;
 use control_plane::local::commands;
-use control_plane::local::place::{Options, StateDir};
+use control_plane::local::state_dir::{Options, StateDir};
 
 /// S22: a directory with unrelated files is neither used as a state directory nor deleted.
 #[test]

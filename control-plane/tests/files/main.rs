@@ -7,6 +7,8 @@ mod boot;
 #[cfg(test)]
 mod cluster_file;
 #[cfg(test)]
+mod commands;
+#[cfg(test)]
 mod examples;
 #[cfg(test)]
 mod facts;
@@ -22,8 +24,6 @@ mod identity;
 mod local;
 #[cfg(test)]
 mod suspicious_values;
-#[cfg(test)]
-mod verbs;
 #[cfg(test)]
 mod workspace;
 #[cfg(test)]

@@ -5,7 +5,7 @@
 
 mod connect;
 mod kms;
-mod login;
+mod options;
 mod retry;
 mod s3;
 
@@ -14,5 +14,9 @@ pub use aws_sdk_s3::config::SharedHttpClient;
 pub use connect::{direct_http_client, sdk_config};
 pub use e2d_aws_http::{Settings, for_service, max_attempts};
 pub use kms::{InvalidArn, KmsArn, KmsKey};
-pub use login::AwsOptions;
+pub use options::AwsOptions;
 pub use s3::{Bucket, InvalidBucket, InvalidSse, S3Store, Sse};
+
+mod compat;
+#[doc(hidden)]
+pub use compat::*;

@@ -9,11 +9,11 @@
 //!
 //! [conditional writes]: https://docs.aws.amazon.com/AmazonS3/latest/userguide/conditional-requests.html
 
-mod answer;
 mod batch;
 mod bucket;
 mod conditions;
 mod diagnose;
+mod error;
 mod lifecycle;
 mod request;
 mod sse;
@@ -24,7 +24,6 @@ pub use sse::{InvalidSse, Sse};
 
 use crate::AwsOptions;
 use crate::connect::{Connection, ResolvedConfig, request_timeouts, response_timeout};
-use answer::{DELETE, GET, LIST, PUT, REPLACE, is_missing, read_error, write_error};
 use aws_sdk_s3::Client;
 use aws_sdk_s3::config::{Builder, Config, ResponseChecksumValidation};
 use aws_sdk_s3::error::ProvideErrorMetadata as _;
@@ -34,6 +33,7 @@ use e2d_backup::store::{
     BoxFuture, Condition, Disposition, Download, Entry, Key, LIST_LIMIT, Object, Page, Prefix, RuleMode, RuleReport,
     Span, Stamp, Store, StoreError, Version,
 };
+use error::{DELETE, GET, LIST, PUT, REPLACE, is_missing, read_error, write_error};
 use std::fmt;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;

@@ -11,11 +11,11 @@
 //! `fetch` read the result. Each step is a separate process, so it has its own peak memory.
 
 use camino::Utf8Path;
-use e2d_backup::archive::{self, Compression, SnapshotForm, SnapshotMetadata};
 use e2d_backup::catalogue;
 use e2d_backup::keys::Keys;
+use e2d_backup::snapshot::{self, Compression, SnapshotForm, SnapshotMetadata};
 use e2d_backup::store::{DirectoryStore, RootPolicy, Store};
-use e2d_core::id::{ClusterId, Digest, Epoch, LineageId, MemberId, NodeId, Nonce, Revision};
+use e2d_core::base::id::{ClusterId, Digest, Epoch, LineageId, MemberId, NodeId, Nonce, Revision};
 use jiff::Timestamp;
 use std::error::Error;
 use std::io::{self, Write as _};
@@ -61,12 +61,12 @@ async fn write(store: &dyn Store, source: &mut (dyn AsyncRead + Send + Unpin)) -
         created_at: Timestamp::now(),
     };
     let snapshot =
-        archive::write(store, &Keys::default(), &metadata, SnapshotForm::WithDigest, Compression::default(), source)
+        snapshot::write(store, &Keys::default(), &metadata, SnapshotForm::WithDigest, Compression::default(), source)
             .await?;
     Ok(snapshot.manifest.plain.size_bytes)
 }
 
-async fn only_snapshot(store: &Arc<dyn Store>) -> Outcome<archive::StoredSnapshot> {
+async fn only_snapshot(store: &Arc<dyn Store>) -> Outcome<snapshot::StoredSnapshot> {
     let mut contents = catalogue::read(store, &Keys::default()).await?;
     Ok(contents.archives.pop().ok_or("no snapshot found")?.archive)
 }
@@ -74,14 +74,14 @@ async fn only_snapshot(store: &Arc<dyn Store>) -> Outcome<archive::StoredSnapsho
 async fn check(store: &Arc<dyn Store>, dir: &Utf8Path) -> Outcome<u64> {
     let snapshot = only_snapshot(store).await?;
     let check =
-        archive::check(&**store, &Keys::default(), &snapshot, dir, NodeId(1), Nonce(2), Timestamp::now()).await?;
+        snapshot::check(&**store, &Keys::default(), &snapshot, dir, NodeId(1), Nonce(2), Timestamp::now()).await?;
     writeln!(io::stdout(), "{:?}", check.outcome)?;
     Ok(snapshot.manifest.plain.size_bytes)
 }
 
 async fn fetch(store: &Arc<dyn Store>, file: &Utf8Path) -> Outcome<u64> {
     let snapshot = only_snapshot(store).await?;
-    archive::fetch(&**store, &Keys::default(), &snapshot, SnapshotForm::WithDigest, file).await?;
+    snapshot::fetch(&**store, &Keys::default(), &snapshot, SnapshotForm::WithDigest, file).await?;
     Ok(snapshot.manifest.plain.size_bytes)
 }
 

@@ -3,11 +3,11 @@
 //! The record is separate from the lineage object, because a node that etcd has locked out must still write it, and an
 //! older e2d must not drop it.
 
-use crate::archive::Outcome;
 use crate::catalogue::{Contents, ListedSnapshot};
+use crate::snapshot::Outcome;
 use crate::store::{Condition, Disposition, Key, Store, StoreError};
-use e2d_core::auth::{AuthRecord, AuthState};
-use e2d_core::id::{Epoch, LineageId, SnapshotId};
+use e2d_core::base::id::{Epoch, LineageId, SnapshotId};
+use e2d_core::state::auth::{AuthRecord, AuthState};
 use std::collections::{BTreeMap, BTreeSet};
 
 const MAX_BYTES: usize = 64 * 1024;

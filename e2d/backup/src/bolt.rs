@@ -21,6 +21,9 @@ use page::Page;
 use std::collections::BTreeMap;
 use std::io::{self, Read, Seek, SeekFrom};
 
+#[doc(hidden)]
+pub use crate::compat::bolt::*;
+
 /// Maximum number of pages on the path from a bucket's root to a leaf, inclusive. An 8 GiB tree has 5.
 pub const MAX_DEPTH: usize = 16;
 /// Maximum number of top-level buckets. etcd has 10.

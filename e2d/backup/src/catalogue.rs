@@ -11,15 +11,18 @@ mod reader;
 
 pub use reader::Reader;
 
-use crate::archive::{Check, Drill, SnapshotName, StoredSnapshot};
+use crate::delta::Stream;
 use crate::keys::Keys;
-use crate::segment::Stream;
+use crate::snapshot::{Check, Drill, SnapshotName, StoredSnapshot};
 use crate::store::{Entry, Key, Store, StoreError};
-use e2d_core::id::{Epoch, LineageId, Revision, SnapshotId};
+use e2d_core::base::id::{Epoch, LineageId, Revision, SnapshotId};
 use e2d_core::observe::OtherBackups;
 use objects::Objects;
 use std::collections::BTreeMap;
 use std::sync::Arc;
+
+#[doc(hidden)]
+pub use crate::compat::catalogue::*;
 
 /// Maximum number of snapshots in one catalogue read. Retention keeps about 300.
 pub(crate) const MAX_SNAPSHOTS: usize = 20_000;

@@ -6,11 +6,14 @@
 //! Every newer snapshot that was skipped is returned with the reason, so the caller's policy can verify it first,
 //! wait for an operator or continue (S15).
 
-use crate::archive::SnapshotName;
 use crate::catalogue::{Contents, ListedSnapshot};
-use e2d_core::id::{Epoch, LineageId, Revision, SnapshotId};
-use e2d_core::lineage::is_fenced;
+use crate::snapshot::SnapshotName;
+use e2d_core::base::id::{Epoch, LineageId, Revision, SnapshotId};
+use e2d_core::state::lineage::is_fenced;
 use std::fmt;
+
+#[doc(hidden)]
+pub use crate::compat::choice::*;
 
 /// The criteria for selecting a snapshot to restore.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -18,10 +21,10 @@ pub struct SelectionCriteria {
     pub lineage: LineageId,
     /// The epoch that the restore ends. Its snapshots are preferred to those of older epochs.
     pub epoch: Epoch,
-    /// The revisions at which earlier epochs were restored ([`e2d_core::lineage::Lineage::bounds`]). A snapshot of an
+    /// The revisions at which earlier epochs were restored ([`e2d_core::state::lineage::Lineage::bounds`]). A snapshot of an
     /// older epoch beyond its bound is not part of this cluster's history (S16).
     pub bounds: Vec<(Epoch, Revision)>,
-    /// The snapshots that the lineage object references ([`e2d_core::lineage::Lineage::referenced_snapshots`]), if that object exists.
+    /// The snapshots that the lineage object references ([`e2d_core::state::lineage::Lineage::referenced_snapshots`]), if that object exists.
     /// A snapshot of a sealed disk is eligible only if it is among them.
     pub named: Option<Vec<SnapshotId>>,
     /// Whether an unverified snapshot may be selected as a last resort.
@@ -101,7 +104,7 @@ impl ListedSnapshot {
     /// Returns the exact revision if the snapshot is verified, and otherwise the manifest's lower bound.
     #[must_use]
     pub fn revision(&self) -> Revision {
-        use crate::archive::Outcome;
+        use crate::snapshot::Outcome;
         match self.verified.as_ref().map(|check| &check.outcome) {
             Some(Outcome::Sound(found)) => found.revision,
             _ => self.archive.manifest.revision,
@@ -174,9 +177,9 @@ pub fn choose<'a>(contents: &'a Contents, criteria: &SelectionCriteria) -> Choic
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::archive::{Check, Compression, DatabaseSummary, Extent, FORMAT, Manifest, Outcome, StoredSnapshot};
     use crate::catalogue::{DamagedSnapshot, UnreadableSnapshot};
-    use e2d_core::id::{ClusterId, Digest, MemberId, NodeId, Nonce};
+    use crate::snapshot::{Check, Compression, DatabaseSummary, Extent, FORMAT, Manifest, Outcome, StoredSnapshot};
+    use e2d_core::base::id::{ClusterId, Digest, MemberId, NodeId, Nonce};
     use jiff::Timestamp;
     use proptest::prelude::*;
 

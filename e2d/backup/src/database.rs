@@ -19,7 +19,7 @@ pub use record::{KeyValue, Position, Record};
 pub use since::Since;
 
 use crate::bolt::{Bolt, BoltError, Bucket, ReachedPages};
-use e2d_core::id::Revision;
+use e2d_core::base::id::Revision;
 use std::collections::BTreeMap;
 use std::io::{Read, Seek};
 
@@ -66,7 +66,7 @@ pub struct Database<R> {
 
 impl<R: Read + Seek> Database<R> {
     /// Opens a database, with or without a snapshot's SHA-256 trailer. The trailer is not checked here: see
-    /// [`crate::archive`].
+    /// [`crate::snapshot`].
     pub fn open(file: R) -> Result<Self, DatabaseError> {
         let mut bolt = Bolt::open(file)?;
         let mut reached = ReachedPages::new(bolt.meta());

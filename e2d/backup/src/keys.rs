@@ -10,16 +10,19 @@ mod passphrase;
 pub use file::FileKey;
 pub use passphrase::Passphrase;
 
-use crate::archive::{MAX_MANIFEST_BYTES, Manifest, Part, SnapshotName, StoredSnapshot, WrappedKey};
+use crate::snapshot::{MAX_MANIFEST_BYTES, Manifest, Part, SnapshotName, StoredSnapshot, WrappedKey};
 use crate::store::{BoxFuture, Condition, Disposition, Key, Store, StoreError, Version, put_once};
 use aws_lc_rs::aead::{AES_256_GCM, LessSafeKey, UnboundKey};
 use aws_lc_rs::hkdf::{HKDF_SHA256, KeyType, Salt};
 use aws_lc_rs::key_wrap::{AES_256, AesKek, KeyWrap as _};
-use e2d_core::id::{Digest, Epoch, Nonce};
+use e2d_core::base::id::{Digest, Epoch, Nonce};
 use std::error::Error;
 use std::fmt;
 use std::sync::Arc;
 use zeroize::Zeroizing;
+
+#[doc(hidden)]
+pub use crate::compat::keys::*;
 
 /// The size of all data keys and derived keys.
 pub const KEY_BYTES: usize = 32;
@@ -221,7 +224,7 @@ impl Keys {
         }
     }
 
-    /// Like [`Self::rewrap`], for a data key that has no manifest, such as those that [`crate::segment::key_locations`]
+    /// Like [`Self::rewrap`], for a data key that has no manifest, such as those that [`crate::delta::key_locations`]
     /// lists.
     pub async fn rewrap_data_key(&self, store: &dyn Store, location: &KeyLocation) -> Result<Rewrapped, KeyError> {
         self.rewrap_at(store, location, None).await

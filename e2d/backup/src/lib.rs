@@ -1,24 +1,28 @@
 //! Snapshots, deltas, the backup catalogue and backup stores.
 
-pub mod archive;
 pub mod auth;
 pub mod bolt;
 pub mod catalogue;
 pub mod choice;
 pub mod contract;
 pub mod database;
+pub mod delta;
+mod disk_reserve;
 mod frames;
+mod hashed;
 pub mod keys;
+pub mod legacy;
 pub mod lineage;
 pub mod liveness;
-pub mod old;
 mod page_cache;
 mod pipe;
-mod polite;
+mod priority;
 mod rename;
 pub mod retention;
-mod room;
 pub mod secrets;
-pub mod segment;
+pub mod snapshot;
 pub mod store;
-mod summed;
+
+mod compat;
+#[doc(hidden)]
+pub use compat::*;

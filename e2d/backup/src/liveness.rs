@@ -1,8 +1,8 @@
 //! Stores an epoch's [`LivenessRecord`]. `e2d_core::liveness` describes the protocol.
 
-use crate::segment::Stream;
+use crate::delta::Stream;
 use crate::store::{Condition, Disposition, Key, Store, StoreError};
-use e2d_core::liveness::LivenessRecord;
+use e2d_core::protocol::liveness::LivenessRecord;
 
 /// The prefix of the records, with its slash.
 pub const PREFIX: &str = "liveness/";
@@ -40,7 +40,7 @@ pub async fn update(
 mod tests {
     use super::*;
     use crate::store::{Fault, MemoryStore};
-    use e2d_core::id::{ClusterId, Epoch, NodeId};
+    use e2d_core::base::id::{ClusterId, Epoch, NodeId};
 
     const STREAM: Stream = Stream { epoch: Epoch(2), cluster: ClusterId(0xc) };
 

@@ -1,4 +1,4 @@
-//! Finds and deletes expired backups, by the rules of [`e2d_core::retention`].
+//! Finds and deletes expired backups, by the rules of [`e2d_core::protocol::retention`].
 //!
 //! Only backups proven to belong to this lineage are touched: snapshots by their manifest, deltas by their etcd
 //! cluster ID. The manifest is deleted last, so a snapshot left by an interrupted prune is listed as corrupt and
@@ -10,18 +10,21 @@ mod scan;
 
 pub use pruner::Pruner;
 
-use crate::archive::{Part, SnapshotName, StoredSnapshot};
 use crate::catalogue::{Contents, ListedSnapshot};
+use crate::delta::{DeltaName, Stream, key_locations};
 use crate::lineage;
-use crate::segment::{DeltaName, Stream, key_locations};
+use crate::snapshot::{Part, SnapshotName, StoredSnapshot};
 use crate::store::{Key, LIST_LIMIT, Store, StoreError};
-use e2d_core::id::{Epoch, Revision, SnapshotId};
-use e2d_core::lineage::Lineage;
-use e2d_core::retention::{DeltaEntry, Rules, SnapshotEntry, expired_snapshots, is_delta_expired};
+use e2d_core::base::id::{Epoch, Revision, SnapshotId};
+use e2d_core::protocol::retention::{DeltaEntry, Rules, SnapshotEntry, expired_snapshots, is_delta_expired};
+use e2d_core::state::lineage::Lineage;
 use jiff::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use tokio::task::JoinSet;
+
+#[doc(hidden)]
+pub use crate::compat::retention::*;
 
 /// The number of concurrent delete requests.
 const CONCURRENCY: usize = 16;

@@ -8,11 +8,14 @@
 use crate::frames::{Decryptor, Encryptor};
 use crate::keys::{DataKey, KeyError, KeyLocation, Keys};
 use crate::store::{Disposition, Key, Store, StoreError, for_each_entry, put_once};
-use e2d_core::id::{Epoch, Nonce};
+use e2d_core::base::id::{Epoch, Nonce};
 use jiff::Timestamp;
 use std::collections::BTreeMap;
 use std::io::{self, Read as _};
 use zeroize::Zeroizing;
+
+#[doc(hidden)]
+pub use crate::compat::secrets::*;
 
 const PREFIX: &str = "secrets/";
 const OBJECT_SUFFIX: &str = ".enc";
@@ -86,7 +89,7 @@ pub struct SecretsBackup {
 pub async fn newest(store: &dyn Store, keys: &Keys) -> Result<Option<SecretsBackup>, SecretsError> {
     let mut objects = Vec::new();
     for_each_entry(store, PREFIX, None, |entry| {
-        objects.extend(Some(entry.key).filter(|key| key.as_str().ends_with(OBJECT_SUFFIX)))
+        objects.extend(Some(entry.key).filter(|key| key.as_str().ends_with(OBJECT_SUFFIX)));
     })
     .await?;
     let (mut passed_over, mut key_error) = (Vec::new(), None);
@@ -114,7 +117,7 @@ pub async fn newest(store: &dyn Store, keys: &Keys) -> Result<Option<SecretsBack
 pub async fn key_locations(store: &dyn Store) -> Result<Vec<KeyLocation>, StoreError> {
     let mut found = Vec::new();
     for_each_entry(store, PREFIX, None, |entry| {
-        found.extend(entry.key.as_str().strip_suffix(DATA_KEY_SUFFIX).map(key_location))
+        found.extend(entry.key.as_str().strip_suffix(DATA_KEY_SUFFIX).map(key_location));
     })
     .await?;
     Ok(found)

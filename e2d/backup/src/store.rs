@@ -9,34 +9,37 @@
 //! * **Writes are atomic.** An object is absent or complete, despite failures and crashes.
 //! * **Read-after-write consistency.** Reads and listings include every write acknowledged before they began.
 //!
-//! [`crate::archive`] and [`crate::lineage`] define what the objects mean. The interface guarantees no timeouts or
+//! [`crate::snapshot`] and [`crate::lineage`] define what the objects mean. The interface guarantees no timeouts or
 //! retries, since the caller knows how long it can wait. A dropped future may still take effect, so treat a cancelled
 //! write as [`StoreError::Ambiguous`].
 
-mod again;
-mod each;
+mod directory;
 mod error;
-mod folder;
 mod key;
 mod memory;
 mod once;
+mod paginate;
+mod retry;
 mod rules;
 
-pub use again::with_retries;
-pub(crate) use each::{for_each_entry, next_page};
+pub use directory::{DirectoryStore, RootPolicy};
 pub use error::{Disposition, StoreError};
-pub use folder::{DirectoryStore, RootPolicy};
 pub use key::{InvalidKeyError, Key, Prefix};
 pub use memory::{Fault, MemoryStore};
 pub(crate) use once::put_once;
+pub(crate) use paginate::{for_each_entry, next_page};
+pub use retry::with_retries;
 pub use rules::{RuleMode, RuleReport};
 
-use e2d_core::id::Digest;
+use e2d_core::base::id::Digest;
 use std::fmt;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::io::AsyncRead;
+
+#[doc(hidden)]
+pub use crate::compat::store::*;
 
 /// A boxed future, so that the traits can be used as trait objects.
 pub type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;

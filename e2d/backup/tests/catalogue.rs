@@ -2,23 +2,23 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
-use e2d_backup::archive::{
+use e2d_backup::catalogue::{self, Contents, Reader};
+use e2d_backup::choice::{SelectionCriteria, SkipReason, Trust, choose};
+use e2d_backup::delta::{DeltaName, Stream};
+use e2d_backup::keys::Keys;
+use e2d_backup::snapshot::{
     self, Check, Compression, DatabaseSummary, Drill, DrillResult, DrillTimings, Extent, FORMAT, Manifest, Outcome,
     Part, SnapshotName, StoredSnapshot,
 };
-use e2d_backup::catalogue::{self, Contents, Reader};
-use e2d_backup::choice::{SelectionCriteria, SkipReason, Trust, choose};
-use e2d_backup::keys::Keys;
-use e2d_backup::segment::{DeltaName, Stream};
 use e2d_backup::store::{
     BoxFuture, Condition, Download, Fault, Key, MemoryStore, Object, Page, Prefix, Span, Store, StoreError, Version,
 };
 use e2d_backup::{lineage, retention};
-use e2d_core::id::{ClusterId, Digest, Epoch, LineageId, MemberId, NodeId, Nonce, Revision, SnapshotId};
-use e2d_core::layout::Layout;
-use e2d_core::lineage::{Claim, ClaimKind, Lineage, LineageState, PastEpoch};
+use e2d_core::base::id::{ClusterId, Digest, Epoch, LineageId, MemberId, NodeId, Nonce, Revision, SnapshotId};
 use e2d_core::observe::OtherBackups;
-use e2d_core::retention::Rules;
+use e2d_core::protocol::retention::Rules;
+use e2d_core::state::layout::Layout;
+use e2d_core::state::lineage::{Claim, ClaimKind, Lineage, LineageState, PastEpoch};
 use jiff::Timestamp;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -130,10 +130,10 @@ async fn failed_drill_makes_a_snapshot_unverified() {
     let (older, newer) = (insert_verified(&memory, 10), insert_verified(&memory, 20));
     let drilled = async |snapshot: &StoredSnapshot, result| {
         let drill = Drill { ended_at: Timestamp::UNIX_EPOCH, by: NodeId(1), revision: Revision(25), result };
-        archive::record_drill(&memory, snapshot, &drill, Nonce(7)).await.unwrap()
+        snapshot::record_drill(&memory, snapshot, &drill, Nonce(7)).await.unwrap()
     };
     assert!(drilled(&newer, DrillResult::Failed { reason: "it differs".to_owned() }).await);
-    archive::record_check(&memory, &newer, sound(20), NodeId(1), Nonce(8), Timestamp::UNIX_EPOCH).await.unwrap();
+    snapshot::record_check(&memory, &newer, sound(20), NodeId(1), Nonce(8), Timestamp::UNIX_EPOCH).await.unwrap();
     let all = contents(&memory).await;
     let choice = choose(&all, &WANTED);
     assert_eq!(choice.chosen.unwrap().archive.id, older.id);
@@ -521,7 +521,7 @@ async fn older_snapshots_reach_the_end_once_newer_ones_are_marked_damaged() {
         );
         assert_eq!(contents.damaged.len(), snapshots.len() - expected.len());
         let error = std::io::Error::other("checksum mismatch");
-        archive::mark_damaged(&store, newest, &error, NodeId(1), Nonce(2), Timestamp::UNIX_EPOCH).await.unwrap();
+        snapshot::mark_damaged(&store, newest, &error, NodeId(1), Nonce(2), Timestamp::UNIX_EPOCH).await.unwrap();
     }
 }
 
@@ -588,6 +588,6 @@ async fn pruning_lists_from_a_cursor() {
     assert_eq!(lists[..3], [None, None, Some(deltas[3599].clone())], "snapshots, keys, deltas");
     assert_eq!(lists.len(), 7);
     assert!(store.1.lock().unwrap().iter().all(|key| key.as_str() == lineage::KEY), "manifests are cached");
-    let left = e2d_backup::segment::all_deltas(&store.0).await.unwrap();
+    let left = e2d_backup::delta::all_deltas(&store.0).await.unwrap();
     assert!(left.iter().map(|name| name.last.0).eq(7201..=20_000));
 }

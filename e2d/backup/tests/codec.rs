@@ -2,11 +2,11 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
-use e2d_backup::archive::{
+use e2d_backup::snapshot::{
     Check, Codec, Compression, DecodeError, EncodeError, Encoded, Manifest, ManifestError, Outcome, SnapshotForm,
     StoredSnapshot, WrappedKey, decode, encode,
 };
-use e2d_core::id::{Digest, SnapshotId};
+use e2d_core::base::id::{Digest, SnapshotId};
 use proptest::prelude::*;
 use std::io::{self, Read, Write};
 

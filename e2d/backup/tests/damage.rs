@@ -3,14 +3,14 @@
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 use camino::{Utf8Path, Utf8PathBuf};
-use e2d_backup::archive::{self, Compression, Part, SnapshotForm, SnapshotMetadata, StoredSnapshot};
 use e2d_backup::catalogue;
 use e2d_backup::choice::{SelectionCriteria, Trust, choose};
 use e2d_backup::database::{Database, KeyValue, Position, Record};
+use e2d_backup::delta::{self, Delta, RevisionDigest, Stream, Writer, replay};
 use e2d_backup::keys::{FileKey, Keys};
-use e2d_backup::segment::{self, Delta, RevisionDigest, Stream, Writer, replay};
+use e2d_backup::snapshot::{self, Compression, Part, SnapshotForm, SnapshotMetadata, StoredSnapshot};
 use e2d_backup::store::{Condition, Key, MemoryStore, Prefix, Store};
-use e2d_core::id::{ClusterId, Epoch, LineageId, MemberId, NodeId, Nonce, Revision};
+use e2d_core::base::id::{ClusterId, Epoch, LineageId, MemberId, NodeId, Nonce, Revision};
 use jiff::Timestamp;
 use prost::Message as _;
 use std::error::Error;
@@ -95,7 +95,7 @@ impl Fixture {
         };
         let bytes = std::fs::read(database).unwrap();
         let (form, how) = (SnapshotForm::Bare, Compression::default());
-        let snapshot = archive::write(&*self.store, &self.keys, &metadata, form, how, &mut &*bytes).await.unwrap();
+        let snapshot = snapshot::write(&*self.store, &self.keys, &metadata, form, how, &mut &*bytes).await.unwrap();
         self.snapshots.push(snapshot);
         self.verify_all().await;
     }
@@ -105,7 +105,7 @@ impl Fixture {
         let dir = Utf8Path::from_path(self.dir.path()).unwrap();
         for snapshot in &self.snapshots {
             let (now, nonce) = (Timestamp::UNIX_EPOCH, Nonce(9));
-            let _ = archive::check(&*self.store, &self.keys, snapshot, dir, NodeId(0xe), nonce, now).await;
+            let _ = snapshot::check(&*self.store, &self.keys, snapshot, dir, NodeId(0xe), nonce, now).await;
         }
     }
 
@@ -133,7 +133,7 @@ impl Fixture {
         let chosen = choose(&contents, &wanted).chosen.ok_or("there is nothing")?;
         let path = self.path("restored");
         let _ = std::fs::remove_file(&path);
-        archive::fetch_for_restore(&*self.store, &self.keys, &chosen.archive, &path, &AtomicU64::new(0)).await?;
+        snapshot::fetch_for_restore(&*self.store, &self.keys, &chosen.archive, &path, &AtomicU64::new(0)).await?;
         let to = contents.reachable_revision(chosen);
         let reached = replay(&self.store, &self.keys, STREAM, &path, to, &AtomicU64::new(0)).await?;
         let expected = self.history.iter().filter(|record| record.position.revision <= reached);
@@ -195,7 +195,7 @@ async fn impossible_verification_result_is_ignored() {
     // Simulate pruning of the older snapshot and its delta.
     let [older, newer] = &fixture.snapshots[..] else { unreachable!() };
     fixture.store.delete(&older.name().key(Part::Manifest)).await.unwrap();
-    let deltas = segment::list(&*fixture.store, STREAM, older.manifest.revision).await.unwrap();
+    let deltas = delta::list(&*fixture.store, STREAM, older.manifest.revision).await.unwrap();
     fixture.store.delete(&deltas[0].key()).await.unwrap();
     assert_eq!(fixture.restore().await.unwrap(), fixture.end());
     let lower_revision =

@@ -10,7 +10,7 @@ mod packed;
 use base64ct::{Base64, Encoding};
 use e2d_backup::bolt::BoltError;
 use e2d_backup::database::{AlarmKind, Database, DatabaseError, Facts, KeyValue};
-use e2d_core::id::{MemberId, Revision};
+use e2d_core::base::id::{MemberId, Revision};
 use proptest::prelude::*;
 use std::collections::BTreeMap;
 use std::io::Cursor;

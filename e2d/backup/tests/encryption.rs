@@ -3,13 +3,13 @@
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 use camino::Utf8Path;
-use e2d_backup::archive::{
-    self, Compression, FetchError, Manifest, Outcome, Part, SnapshotForm, SnapshotMetadata, StoredSnapshot, WrappedKey,
-};
 use e2d_backup::catalogue::{self, Contents};
 use e2d_backup::keys::{FileKey, KeyError, Keys, MasterKey, MasterKeyError, Passphrase, Rewrapped};
+use e2d_backup::snapshot::{
+    self, Compression, FetchError, Manifest, Outcome, Part, SnapshotForm, SnapshotMetadata, StoredSnapshot, WrappedKey,
+};
 use e2d_backup::store::{Condition, MemoryStore, Store};
-use e2d_core::id::{ClusterId, Digest, Epoch, LineageId, MemberId, NodeId, Nonce, Revision, SnapshotId};
+use e2d_core::base::id::{ClusterId, Digest, Epoch, LineageId, MemberId, NodeId, Nonce, Revision, SnapshotId};
 use jiff::Timestamp;
 use std::sync::Arc;
 
@@ -46,14 +46,14 @@ async fn write(store: &MemoryStore, keys: &Keys, nonce: u128) -> StoredSnapshot 
         sealed: false,
         created_at: Timestamp::UNIX_EPOCH,
     };
-    let written = archive::write(store, keys, &metadata, FORM, Compression::default(), &mut &*etcd_snapshot()).await;
+    let written = snapshot::write(store, keys, &metadata, FORM, Compression::default(), &mut &*etcd_snapshot()).await;
     written.unwrap()
 }
 
 async fn fetch(store: &MemoryStore, keys: &Keys, snapshot: &StoredSnapshot) -> Result<Vec<u8>, FetchError> {
     let temp = tempfile::tempdir().unwrap();
     let path = Utf8Path::from_path(temp.path()).unwrap().join("snap.db");
-    archive::fetch(store, keys, snapshot, FORM, &path).await?;
+    snapshot::fetch(store, keys, snapshot, FORM, &path).await?;
     Ok(std::fs::read(path).unwrap())
 }
 
@@ -77,7 +77,7 @@ async fn encrypted_snapshot_round_trips_with_its_master_key() {
         let written = write(&store, &keys, 1).await;
         assert!(fetch(&store, &keys, &written).await.unwrap() == etcd_snapshot());
         let temp = tempfile::tempdir().unwrap();
-        let outcome = archive::read_back(&store, &keys, &written, Utf8Path::from_path(temp.path()).unwrap()).await;
+        let outcome = snapshot::read_back(&store, &keys, &written, Utf8Path::from_path(temp.path()).unwrap()).await;
         assert!(matches!(outcome, Ok(Outcome::Sound(_))), "{outcome:?}");
         assert_eq!(contents(&store, &keys).await.archives.len(), 1);
         let data = store.get(&written.name().key(Part::EncryptedData), 1 << 20).await.unwrap().unwrap().bytes;

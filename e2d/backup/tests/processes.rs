@@ -27,7 +27,7 @@ struct Racer(Child);
 impl Racer {
     fn start(dir: &Path, role: &str) -> Self {
         let child = Command::new(std::env::current_exe().unwrap())
-            .args(["--exact", "of_several_processes_one_wins_every_time"])
+            .args(["--exact", "racing_processes_have_one_winner"])
             .envs([(DIR_VARIABLE, dir.as_os_str()), (ROLE_VARIABLE, role.as_ref())])
             .stdout(Stdio::null())
             .spawn();
@@ -101,7 +101,7 @@ async fn racer(dir: &Path) {
 
 /// S1: only one process can claim a new epoch.
 #[tokio::test]
-async fn of_several_processes_one_wins_every_time() {
+async fn racing_processes_have_one_winner() {
     if let Some(dir) = std::env::var_os(DIR_VARIABLE).map(PathBuf::from) {
         return racer(&dir).await;
     }

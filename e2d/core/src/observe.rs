@@ -7,11 +7,11 @@ mod crashes;
 mod disk;
 mod epoch_end;
 mod etcd;
-mod interview;
+mod maintenance;
 mod peer;
 mod policy;
+mod startup_check;
 mod store;
-mod upkeep;
 
 pub(crate) use cloud::Unproved;
 pub use cloud::{Cloud, InstanceState};
@@ -21,25 +21,28 @@ pub use epoch_end::{Challenge, EpochEnd, LivenessRecord};
 pub(crate) use epoch_end::{Comparison, LivenessSeen};
 pub(crate) use etcd::parse_node_suffix;
 pub use etcd::{Etcd, ExitCause, Gate, HashAgreement, Member, Process, Status};
-pub use interview::{StartupCheck, StartupReply};
+pub use maintenance::{Defragmented, MaintenanceState};
 pub use peer::Peer;
 pub use policy::{LocalNode, Policy};
+pub use startup_check::{StartupCheck, StartupReply};
 pub use store::{
     DamagedSnapshot, DrillInfo, OtherBackups, SnapshotInfo, StorePollError, StoreView, UnreadableSnapshot, Version,
 };
-pub use upkeep::{Defragmented, MaintenanceState};
 
-use crate::id::{LineageId, MemberId, NodeId, Nonce, Revision};
-use crate::kind::Kind;
-use crate::layout::Layout;
-use crate::lineage::Lineage;
-use crate::memory::{Identity, SavedClusterState, State};
-use crate::time::Moment;
-use crate::version::Binaries;
-use crate::word::{DatabaseSize, NodeState};
+use crate::base::id::{LineageId, MemberId, NodeId, Nonce, Revision};
+use crate::base::kind::Kind;
+use crate::base::time::Moment;
+use crate::base::version::Binaries;
+use crate::state::layout::Layout;
+use crate::state::lineage::Lineage;
+use crate::state::local_state::{Identity, SavedClusterState, State};
+use crate::state::node_state::{DatabaseSize, NodeState};
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::Duration;
+
+#[doc(hidden)]
+pub use crate::compat::observe::*;
 
 /// A value and the time at which it was observed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

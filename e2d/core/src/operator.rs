@@ -7,20 +7,23 @@ pub mod abandoned;
 pub mod resize;
 pub mod upgrade;
 
-use crate::action::Action;
-use crate::auth::AuthVeto;
-use crate::code::Code;
-use crate::ending::{AfterPause, EpochEndRequest, MAX_REQUESTER_CHARS};
-use crate::id::{Epoch, MemberId, Nonce, Revision, SnapshotId};
-use crate::lineage::{Lineage, LineageState, Source, StoredMember};
-use crate::memory::Phase;
+use crate::base::code::Code;
+use crate::base::id::{Epoch, MemberId, Nonce, Revision, SnapshotId};
+use crate::decision::action::Action;
+use crate::decision::reason::Reason;
+use crate::decision::safety::{self, Evidence, Removable};
 use crate::observe::{DataDir, Gate, Member, Version, World};
-use crate::query::{challenge, health, loss, member_list, membership, nonces, restore_point, store};
-use crate::reason::Reason;
-use crate::rollout::Condition;
-use crate::safety::{self, Evidence, Removable};
-use crate::step::maintenance;
+use crate::protocol::query::{challenge, health, loss, member_list, membership, nonces, restore_point, store};
+use crate::protocol::step::maintenance;
+use crate::state::auth::AuthVeto;
+use crate::state::epoch_end::{AfterPause, EpochEndRequest, MAX_REQUESTER_CHARS};
+use crate::state::lineage::{Lineage, LineageState, Source, StoredMember};
+use crate::state::local_state::Phase;
+use crate::state::rollout::Condition;
 use std::time::Duration;
+
+#[doc(hidden)]
+pub use crate::compat::operator::*;
 
 /// Why a request was refused. Nothing was changed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -77,7 +80,7 @@ pub enum RequestRefusedError {
     Unsafe(Reason),
     /// A precondition of a resize or drain.
     #[error(transparent)]
-    Resize(#[from] crate::resize::ResizeError),
+    Resize(#[from] crate::protocol::resize::ResizeError),
     /// The local data neither blocks an abandoned restore nor is kept after fencing.
     #[error("this node reports neither RestoreAbandoned nor FencedWithWrites, so its data stays; see `e2d status`")]
     NotAbandoned,

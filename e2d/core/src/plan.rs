@@ -7,48 +7,50 @@
 //! Planning is stateless: the same world always gives the same plan.
 
 pub mod adopt;
-pub mod archive;
-pub mod birth;
+pub mod bootstrap;
+pub mod bootstrap_vote;
 pub mod claim;
 pub mod clone;
 pub mod defrag;
-pub mod differ;
 pub mod disk;
+pub mod divergence;
 pub mod drill;
-pub mod ending;
 pub mod evict;
 pub mod fence;
-pub mod follow;
-pub mod found;
 pub mod isolation;
 pub mod join;
-pub mod learn;
 pub mod learner;
+pub mod lost_lineage;
+pub mod nospace;
+pub mod pause;
 pub mod prune;
-pub mod record;
 pub mod recover;
 pub mod resize;
 pub mod restart;
 pub mod restore;
-pub mod shared;
-pub mod space;
+pub mod save_lineage;
+pub mod shared_store;
+pub mod snapshot;
+pub mod start_epoch;
 pub mod stop;
+pub mod stored_members;
 pub mod upgrade;
-pub mod vows;
 
-pub use crate::query::{deltas as changes, import, node_state as say};
-pub use crate::step::{republish, resync};
-pub use crate::verdict::Verdict;
+pub use crate::decision::verdict::Verdict;
+pub use crate::protocol::query::{deltas, import, node_state};
+pub use crate::protocol::step::{republish, resync};
 
-use crate::action::{Action, Kind};
-use crate::memory::Phase;
+use crate::decision::action::{Action, Kind};
+use crate::decision::reason::Reason;
+use crate::decision::report::{Line, Report};
 use crate::observe::{Gate, World};
-use crate::query::deltas::DeltaStream;
-use crate::query::{deltas, node_state};
-use crate::reason::Reason;
-use crate::report::{Line, Report};
-use crate::word::NodeState;
+use crate::protocol::query::deltas::DeltaStream;
+use crate::state::local_state::Phase;
+use crate::state::node_state::NodeState;
 use std::time::Duration;
+
+#[doc(hidden)]
+pub use crate::compat::plan::*;
 
 /// A decision's name in reports, and its function.
 type Decision = (&'static str, fn(&World) -> Verdict);
@@ -58,44 +60,44 @@ const NODE: &[Decision] = &[
     // First, so that a full disk cannot prevent a graceful stop.
     ("stop", stop::consider),
     ("disk", disk::consider),
-    ("learn", learn::consider),
+    ("learn", save_lineage::consider),
     ("clone", clone::consider),
     ("fence", fence::consider),
     ("isolation", isolation::consider),
-    ("ending", ending::consider),
+    ("ending", pause::consider),
     ("recover", recover::consider),
-    ("differ", differ::stop_diverged_leader),
+    ("differ", divergence::stop_diverged_leader),
     ("adopt", adopt::consider),
-    ("shared", shared::consider),
+    ("shared", shared_store::consider),
     ("drain", resize::stay_drained),
-    ("follow", follow::consider),
+    ("follow", lost_lineage::consider),
     ("upgrade", upgrade::consider_local),
     ("claim", claim::consider),
-    ("found", found::consider),
+    ("found", start_epoch::consider),
     ("restart", restart::consider),
     ("join", join::consider),
-    ("vows", vows::consider),
+    ("vows", bootstrap_vote::consider),
     ("restore", restore::consider),
-    ("birth", birth::consider),
+    ("birth", bootstrap::consider),
 ];
 
 /// The leader's decisions about membership, by priority.
 const MEMBERS: &[Decision] = &[
-    ("record", record::consider),
+    ("record", stored_members::consider),
     ("upgrade", upgrade::halt),
-    ("differ", differ::consider),
+    ("differ", divergence::consider),
     ("evict", evict::consider),
     ("upgrade", upgrade::prepare_join),
     ("resize", resize::cancel_join),
     ("learner", learner::consider),
-    ("space", space::consider),
+    ("space", nospace::consider),
     ("upgrade", upgrade::consider),
     ("resize", resize::consider),
     ("defrag", defrag::consider),
 ];
 
 /// Backups neither wait for membership changes nor delay them.
-const BACKUP: &[Decision] = &[("archive", archive::consider), ("upgrade", upgrade::snapshot)];
+const BACKUP: &[Decision] = &[("archive", snapshot::consider), ("upgrade", upgrade::snapshot)];
 
 /// Runs whenever no snapshot is being taken. Pruning may free the space that a failing snapshot needs.
 const PRUNE: &[Decision] = &[("prune", prune::consider)];

@@ -4,8 +4,8 @@
 
 mod client;
 mod decisions;
-pub mod order;
 mod relay;
+pub mod request;
 mod revision;
 mod server;
 mod service;
@@ -21,8 +21,5 @@ pub use server::{ServeError, serve};
 pub use service::{AdminService, reason};
 pub use session::GossipSession;
 
-/// The generated messages.
-#[expect(clippy::pedantic, reason = "generated from proto/admin.proto, documented there")]
-pub mod v1 {
-    tonic::include_proto!("e2d.admin.v1");
-}
+#[doc(hidden)]
+pub use crate::compat::admin::*;

@@ -2,11 +2,11 @@
 
 use crate::config::EtcdAuth;
 use camino::Utf8Path;
-use e2d_backup::archive::{self, CheckError, Outcome, StoredSnapshot};
 use e2d_backup::catalogue::Contents;
 use e2d_backup::keys::Keys;
+use e2d_backup::snapshot::{self, CheckError, Outcome, StoredSnapshot};
 use e2d_backup::store::{Store, StoreError};
-use e2d_core::auth::AuthView;
+use e2d_core::state::auth::AuthView;
 use e2d_etcd::client::{Credentials, Login, Session};
 use std::io::{self, Read as _};
 use std::os::unix::fs::MetadataExt as _;
@@ -79,7 +79,7 @@ pub(crate) async fn inspect(
     let record = e2d_backup::auth::read(store, archive.manifest.lineage).await?;
     let mut snapshots = e2d_backup::auth::states(contents);
     if record.as_ref().is_some_and(|record| record.state.enabled) && !snapshots.contains_key(&archive.id) {
-        match archive::read_back(store, keys, archive, scratch).await? {
+        match snapshot::read_back(store, keys, archive, scratch).await? {
             Outcome::Sound(found) => snapshots.insert(archive.id, found.auth.unwrap_or_default()),
             Outcome::Damaged { reason } => return Err(InspectError::Damaged(reason)),
         };

@@ -72,6 +72,9 @@ use exit::{ErrorReport, Exit, Failure};
 use std::ffi::OsString;
 use std::sync::Once;
 
+#[doc(hidden)]
+pub use crate::compat::cli::*;
+
 /// Supervise etcd: discover peers, bootstrap the cluster, replace failed members, back up and restore
 #[derive(Debug, Parser)]
 #[command(name = "e2d", version = e2d_terminal::version::text(), propagate_version = false, max_term_width = 100)]

@@ -8,26 +8,26 @@
 pub mod address;
 pub mod bytes;
 pub mod discovery;
+pub mod duration;
+mod error;
 mod etcd_arg;
 mod file;
-mod given;
 pub mod iam;
 pub mod key;
 pub mod keys;
 mod network;
-mod problem;
+mod raw;
 pub mod reference;
 mod resolve;
 mod route;
-pub mod span;
 pub mod store;
 mod suspicious;
 pub mod value;
 
+pub use error::{ConfigError, InvalidConfigError, Origin, ValueError, Warning};
 pub use file::{ConfigFile, MAX_SIZE_BYTES};
-pub use given::RawConfig;
 pub use network::{GossipKeys, KeyPair, Keys, MetricsTransport, Network, Security};
-pub use problem::{ConfigError, InvalidConfigError, Origin, ValueError, Warning};
+pub use raw::RawConfig;
 pub use resolve::{DraftConfig, client_access, parse, site};
 pub use route::{RouteError, default_route_address};
 
@@ -36,13 +36,16 @@ use camino::Utf8PathBuf;
 use discovery::{Discovery, Hooks};
 use e2d_aws::{AwsOptions, KmsArn, Sse};
 use e2d_backup::store::RuleMode;
-use e2d_core::id::LineageId;
-use e2d_core::retention::Rules;
+use e2d_core::base::id::LineageId;
+use e2d_core::protocol::retention::Rules;
 use e2d_etcd::launch::{Compaction, Extra};
 use std::net::IpAddr;
 use std::time::Duration;
 use store::StoreUrl;
 use value::{Label, LogFormat, LogLevel, Size};
+
+#[doc(hidden)]
+pub use crate::compat::config::*;
 
 /// The validated configuration of `e2d run`.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -1,8 +1,8 @@
 //! Conditions that put the cluster at risk. Each shows in `e2d status`, in the log and in `e2d_degraded`.
 
-use crate::admin::v1::Condition;
-use crate::run::code::Code;
-use e2d_core::code::Code as CoreCode;
+use crate::code::Code;
+use crate::proto::Condition;
+use e2d_core::base::code::Code as CoreCode;
 use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::sync::{Mutex, PoisonError};

@@ -7,8 +7,8 @@ mod host;
 mod store;
 
 use crate::admin::AdminCallError;
-use crate::admin::v1::StatusReply;
 use crate::config::Config;
+use crate::proto::StatusReply;
 use e2d_support::error::chain;
 use serde::Serialize;
 use std::error::Error;

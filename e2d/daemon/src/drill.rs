@@ -5,11 +5,11 @@
 //!
 //! A drill that fails because of disk space, a missing binary or a store outage is inconclusive, and is not recorded.
 
+use crate::code::Code;
 use crate::restore::{Backup, RestoreBackupError, milliseconds, standalone_launch};
-use crate::run::code::Code;
 use camino::{Utf8Path, Utf8PathBuf};
-use e2d_backup::archive::{DrillResult, DrillTimings};
-use e2d_core::id::Revision;
+use e2d_backup::snapshot::{DrillResult, DrillTimings};
+use e2d_core::base::id::Revision;
 use e2d_etcd::client::{CallError, Client, Consistency, Kind, KvHash};
 use e2d_etcd::durable;
 use e2d_etcd::programs::{Program, RestorePrograms};

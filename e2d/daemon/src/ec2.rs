@@ -2,7 +2,7 @@
 
 use crate::config::discovery::Discovery;
 use e2d_aws::{AwsOptions, Settings};
-use e2d_core::cloud::InstanceState;
+use e2d_core::protocol::cloud::InstanceState;
 use e2d_ec2::{Client, Error, GroupMembership, Identity, Imds, Instance, Lookup};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;

@@ -178,7 +178,7 @@ fn respond(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::admin::v1::StatusReply;
+    use crate::proto::StatusReply;
     use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
     use tokio::time::Instant;
 

@@ -1,10 +1,26 @@
 //! The etcd supervisor as a library: the modules behind the `e2d` binary.
+//!
+//! Start at [`run`], whose reconcile loop feeds observations to `e2d_core`'s planner and applies the result. Each module
+//! imports only those before it in this table.
+//!
+//! | layer | role |
+//! |---|---|
+//! | `code`, [`proto`], `journal` | reason codes, the admin API's messages, the decision log |
+//! | [`config`] | settings |
+//! | `disk`, `store`, `auth`, `ec2`, `legacy_backup` | the data directory, the backup store, etcd credentials, EC2, Go e2d's backups |
+//! | `restore`, `drill` | restores a backup into a directory; tests that a backup restores |
+//! | `degraded`, [`metrics`], `status`, `key_files` | what a node reports about itself; its certificates and gossip keys |
+//! | [`http`], [`admin`] | the health and metrics endpoints; the gRPC API |
+//! | `timeline`, `page`, `doctor` | all nodes' decisions; the status page; diagnostics |
+//! | [`run`] | the daemon |
+//! | [`cli`] | the commands |
 
 #![cfg_attr(not(feature = "ec2"), allow(dead_code, reason = "only the EC2 tasks produce some events"))]
 
 pub mod admin;
 mod auth;
 pub mod cli;
+mod code;
 pub mod config;
 mod degraded;
 mod disk;
@@ -13,11 +29,16 @@ mod drill;
 #[cfg(feature = "ec2")]
 mod ec2;
 pub mod http;
+mod journal;
+mod key_files;
+mod legacy_backup;
 pub mod metrics;
-mod old;
 mod page;
+pub mod proto;
 mod restore;
 pub mod run;
 mod status;
 mod store;
 mod timeline;
+
+mod compat;

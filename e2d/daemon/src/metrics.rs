@@ -8,10 +8,10 @@ mod table;
 
 pub use table::{ALL, Kind, Metric, page};
 
-use crate::admin::v1::{Restorable, StatusReply};
-use e2d_backup::archive::Drill;
-use e2d_core::action;
-use e2d_core::id::{Epoch, MemberId, Revision, SnapshotId};
+use crate::proto::{Restorable, StatusReply};
+use e2d_backup::snapshot::Drill;
+use e2d_core::base::id::{Epoch, MemberId, Revision, SnapshotId};
+use e2d_core::decision::action;
 use e2d_gossip::Counters;
 use jiff::Timestamp;
 use prometheus_client::collector::Collector;
@@ -24,6 +24,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
+
+#[doc(hidden)]
+pub use crate::compat::metrics::*;
 
 /// The state that the reconciler publishes for status requests and scrapes.
 #[derive(Clone, Debug)]

@@ -1,13 +1,13 @@
 //! Restores a snapshot and its deltas into a data directory, for the daemon, `e2d restore` and restore drills.
 
 use camino::Utf8Path;
-use e2d_backup::archive::{DrillTimings, FetchError, StoredSnapshot, fetch_for_restore};
 use e2d_backup::bolt::BoltError;
 use e2d_backup::database::{Database, DatabaseError};
+use e2d_backup::delta::{self, ReplayError, Stream};
 use e2d_backup::keys::Keys;
-use e2d_backup::segment::{self, ReplayError, Stream};
+use e2d_backup::snapshot::{DrillTimings, FetchError, StoredSnapshot, fetch_for_restore};
 use e2d_backup::store::Store;
-use e2d_core::id::{Nonce, Revision};
+use e2d_core::base::id::{Nonce, Revision};
 use e2d_etcd::durable;
 use e2d_etcd::launch::{Extra, Gate, Launch, Start, Tuning, Url, UrlError, Urls};
 use e2d_etcd::programs::RestorePrograms;
@@ -68,7 +68,7 @@ impl Backup<'_> {
         remove(database).await?;
         fetch_for_restore(&**store, keys, archive, database, read_bytes).await?;
         let restored = async {
-            segment::replay(store, keys, stream, database, revision, read_bytes).await?;
+            delta::replay(store, keys, stream, database, revision, read_bytes).await?;
             let fetched = began.elapsed();
             let extract = if is_verified { extract } else { verify_and_extract };
             restore::restore_in_place(programs, launch, database, bump, Skeleton { extract, merge }).await?;

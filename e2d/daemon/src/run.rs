@@ -6,7 +6,6 @@
 
 mod apply;
 mod auth_recorder;
-pub(crate) mod code;
 mod context;
 mod convert;
 mod delta_writer;
@@ -14,23 +13,22 @@ mod delta_writer;
 mod ec2;
 mod event;
 mod gossip;
-pub(crate) mod journal;
-pub(crate) mod keys;
 mod liveness;
 mod name;
 mod observe;
 mod reconcile;
+mod renewal;
 mod signals;
 
 use crate::admin;
-use crate::admin::order::{Operation, RequestError};
-use crate::cli::exit::{Exit, Failure};
+use crate::admin::request::{Operation, RequestError};
+use crate::code::Code;
 use crate::config::{Config, MetricsTransport, Network};
 use crate::disk::{files, mount};
 use crate::http;
-use code::Code;
 use context::Context;
 use e2d_core::operator::RequestKind;
+use e2d_terminal::exit::{Exit, Failure};
 use event::Event;
 use observe::bucket_rules;
 use reconcile::{LoopExit, Reconciler};
@@ -119,7 +117,7 @@ async fn serve(config: Config, signals: signals::Signals) -> Result<AfterLoop, F
         check_ports(&context.config.network).await?;
     }
     let observers = observe::start(&context, &executor, &events, &tasks);
-    let (publisher, published) = watch::channel(Arc::default());
+    let (state_sender, published) = watch::channel(Arc::default());
     let (requests, incoming) = mpsc::channel(REQUEST_QUEUE);
     tasks.spawn(forward(context.clone(), incoming, events.clone()));
     tasks.spawn(bucket_rules::watch(context.clone()));
@@ -131,9 +129,9 @@ async fn serve(config: Config, signals: signals::Signals) -> Result<AfterLoop, F
         revision: revision_probe(executor.clone()),
     };
     let listeners = listen(&context, service.clone()).await?;
-    tasks.spawn(keys::watch_files(context.clone(), events.clone()));
+    tasks.spawn(renewal::watch_files(context.clone(), events.clone()));
     let gossip = gossip::GossipHandle::new(context.clone(), events.clone(), tasks.clone(), service);
-    let reconciler = Reconciler::new(context, files, executor, observers, gossip, publisher);
+    let reconciler = Reconciler::new(context, files, executor, observers, gossip, state_sender);
     let result = reconciler.run(inbox).await;
     listeners.iter().for_each(JoinHandle::abort);
     tasks.close();
@@ -227,7 +225,7 @@ const FILES_HINT: &str = "state files are in e2d/ in the data directory; if a ne
 /// Forwards operator requests to the reconciler, checking the bucket's lifecycle rules before a pause.
 async fn forward(
     context: Arc<Context>,
-    mut requests: mpsc::Receiver<admin::order::Request>,
+    mut requests: mpsc::Receiver<admin::request::Request>,
     events: mpsc::Sender<Event>,
 ) {
     while let Some(request) = requests.recv().await {

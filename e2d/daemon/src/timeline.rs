@@ -7,10 +7,10 @@ mod nodes;
 
 pub(crate) use nodes::{Node, nodes};
 
-use crate::admin::v1::admin_client::AdminClient;
-use crate::admin::v1::{DecisionsReply, DecisionsRequest};
 use crate::admin::{self, Target};
-use crate::run::journal::Entry;
+use crate::journal::Entry;
+use crate::proto::admin_client::AdminClient;
+use crate::proto::{DecisionsReply, DecisionsRequest};
 use crate::status::code::Code;
 use serde::Serialize;
 use std::time::Duration;
@@ -74,7 +74,7 @@ async fn fetch(daemon: Option<AdminClient<Channel>>, node: &Node, request: Decis
         _ if node.is_local => tonic::Request::new(request),
         Some(_) => Target::Node(node.id.clone()).request(request),
         None if node.id.is_empty() => return Err(format!("{}: e2d does not manage it", Code::MemberUnsupervised)),
-        None => return Err(format!("{}: not seen in gossip", e2d_core::code::Code::MemberUnreachable)),
+        None => return Err(format!("{}: not seen in gossip", e2d_core::base::code::Code::MemberUnreachable)),
     };
     match tokio::time::timeout(TIMEOUT, daemon.decisions(request)).await {
         Ok(Ok(reply)) => Ok(reply.into_inner()),
@@ -116,7 +116,7 @@ fn merge(logs: Vec<(Log, Node)>) -> Timeline {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::admin::v1::Decision;
+    use crate::proto::Decision;
 
     #[test]
     fn logs_are_interleaved_and_gaps_are_named() {

@@ -1,7 +1,7 @@
 //! EC2, Auto Scaling and instance metadata clients: peer discovery, instance state and lifecycle hooks.
 //!
 //! This is a leaf crate because `aws-sdk-ec2` takes minutes and 8 GB to compile. It decides nothing; the rules are in
-//! [`e2d_core::cloud`] and [`e2d_core::lifecycle`].
+//! [`e2d_core::protocol::cloud`] and [`e2d_core::protocol::lifecycle`].
 
 mod error;
 mod groups;
@@ -17,6 +17,10 @@ use aws_config::SdkConfig;
 use aws_config::retry::{RetryConfig, RetryMode};
 use aws_config::timeout::TimeoutConfig;
 use std::time::Duration;
+
+mod compat;
+#[doc(hidden)]
+pub use compat::*;
 
 /// EC2 and Auto Scaling in one region. Calls follow all pages, and retry with backoff when throttled.
 #[derive(Clone, Debug)]

@@ -37,6 +37,9 @@ use tokio::io::Interest;
 use tokio::io::unix::AsyncFd;
 use tokio::sync::OnceCell;
 
+#[doc(hidden)]
+pub use crate::compat::child::*;
+
 /// The only environment variables that etcd inherits. etcd exits if an `ETCD_` variable conflicts with a flag,
 /// `NOTIFY_SOCKET` would let it notify systemd on e2d's behalf, and other variables may hold secrets.
 const INHERITED_VARIABLES: &[&str] =

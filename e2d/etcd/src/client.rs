@@ -17,7 +17,7 @@ pub use error::{CallError, Effect, Kind};
 pub use session::{Login, Session};
 pub use snapshot::{Chunk, Snapshot};
 
-use e2d_core::id::{ClusterId, MemberId, Revision};
+use e2d_core::base::id::{ClusterId, MemberId, Revision};
 use error::Call;
 use etcd_client::{
     AlarmAction, AlarmOptions, AlarmType, Client as Raw, CompactionOptions, ConnectOptions, DeleteOptions, GetOptions,
@@ -27,6 +27,9 @@ use secrecy::{ExposeSecret, SecretString};
 use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
+
+#[doc(hidden)]
+pub use crate::compat::client::*;
 
 /// The prefix of e2d's own keys. A restore deletes everything under it.
 pub const VOLATILE_PREFIX: &str = "/_e2d";

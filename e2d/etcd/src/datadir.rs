@@ -14,13 +14,16 @@ pub use wal::Torn;
 use crate::durable;
 use crate::version::{EtcdVersion, Minor};
 use camino::{Utf8Path, Utf8PathBuf};
-use e2d_core::id::{ClusterId, MemberId};
+use e2d_core::base::id::{ClusterId, MemberId};
 use rustix::fs::{AtFlags, CWD, StatxAttributes, StatxFlags};
 use rustix::io::Errno;
 use std::collections::BTreeSet;
 use std::io;
 use std::os::unix::fs::MetadataExt;
 use wal::WalError;
+
+#[doc(hidden)]
+pub use crate::compat::datadir::*;
 
 /// A position in the raft log.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]

@@ -8,6 +8,9 @@ use camino::Utf8Path;
 use rustix::io::Errno;
 use std::io;
 
+#[doc(hidden)]
+pub use crate::compat::durable::*;
+
 /// Whether an error may be transient. A missing file, a denied permission or a wrong file type needs an operator.
 #[must_use]
 pub fn is_transient(error: &io::Error) -> bool {

@@ -4,7 +4,7 @@
 //! peers alike.
 
 use camino::{Utf8Path, Utf8PathBuf};
-use e2d_core::id::MemberId;
+use e2d_core::base::id::MemberId;
 use serde::Deserialize;
 use std::collections::BTreeSet;
 use std::io::{self, Read as _, Seek as _, SeekFrom};

@@ -22,3 +22,5 @@ mod tool;
 pub mod version;
 
 pub use tool::in_background;
+
+mod compat;

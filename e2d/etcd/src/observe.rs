@@ -12,11 +12,14 @@ use crate::client::{CallError, Client, Consistency, Member, Status};
 use crate::launch::Gate;
 use crate::scrape::{self, Metrics, ScrapeError};
 use camino::{Utf8Path, Utf8PathBuf};
-use e2d_core::id::MemberId;
-use e2d_core::time::Moment;
+use e2d_core::base::id::MemberId;
+use e2d_core::base::time::Moment;
 use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::sync::Notify;
+
+#[doc(hidden)]
+pub use crate::compat::observe::*;
 
 /// The timeout for the local etcd's status and metrics.
 const STATUS_TIMEOUT: Duration = Duration::from_secs(1);

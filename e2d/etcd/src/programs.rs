@@ -138,11 +138,11 @@ async fn find_restore(
     if !etcdutl.version.bumps_revisions() {
         return Err(FindError::TooOld { path: etcdutl.path, found: etcdutl.version, install: ETCDUTL.1 });
     }
-    let etcdctl = match server.minor {
+    let legacy = match server.minor {
         Minor::V3_4 => Some(find_etcdctl_3_4(dirs, timeout).await?),
         Minor::V3_5 | Minor::V3_6 | Minor::V3_7 => None,
     };
-    Ok(RestorePrograms { etcdutl, etcdctl })
+    Ok(RestorePrograms { etcdutl, etcdctl: legacy })
 }
 
 /// Finds the first `etcdctl` 3.4, skipping newer versions earlier in the search path.

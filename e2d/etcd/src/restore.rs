@@ -18,12 +18,15 @@ use crate::output;
 use crate::programs::{Program, RestorePrograms};
 use crate::tool;
 use camino::{Utf8Path, Utf8PathBuf};
-use e2d_core::id::{ClusterId, MemberId};
-use e2d_core::raftid;
+use e2d_core::base::id::{ClusterId, MemberId};
+use e2d_core::base::raft_id;
 use std::io;
 use std::process::Stdio;
 use tokio::io::AsyncReadExt;
 use tokio::process::Command;
+
+#[doc(hidden)]
+pub use crate::compat::restore::*;
 
 /// How much of a tool's stderr is searched for the cause of a failure, in bytes.
 const MAX_STDERR: usize = 64 << 10;
@@ -76,13 +79,13 @@ pub enum RestoreError {
 /// Every node must use the same initial members, or their cluster IDs differ.
 pub fn expected_ids(launch: &Launch) -> Result<Restored, RestoreError> {
     let Start::Found { founders, token } = &launch.start else { return Err(RestoreError::NotFounding) };
-    let id = |urls: &[Url]| raftid::initial_member_id(&urls.iter().map(Url::as_str).collect::<Vec<_>>(), token);
+    let id = |urls: &[Url]| raft_id::initial_member_id(&urls.iter().map(Url::as_str).collect::<Vec<_>>(), token);
     let ids: Vec<MemberId> = founders.iter().map(|(_, urls)| id(urls)).collect();
     let member = id(&launch.peer.advertise);
     if !founders.iter().any(|(name, _)| *name == launch.name) || !ids.contains(&member) {
         return Err(RestoreError::NotAFounder { name: launch.name.clone() });
     }
-    Ok(Restored { cluster: raftid::cluster_id(&ids), member })
+    Ok(Restored { cluster: raft_id::cluster_id(&ids), member })
 }
 
 /// Creates the data directory of `launch` from a database, and increases the revision by `bump`. If `bump` is 0, the

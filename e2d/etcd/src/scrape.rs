@@ -4,7 +4,7 @@
 
 use crate::socket;
 use camino::Utf8Path;
-use e2d_core::id::{MemberId, Revision};
+use e2d_core::base::id::{MemberId, Revision};
 use http_body_util::{BodyExt, Empty, Limited};
 use hyper::body::Bytes;
 use hyper::{Request, StatusCode};
@@ -122,7 +122,7 @@ pub async fn versions(data_dir: &Utf8Path, timeout: Duration) -> Result<(Option<
         serde_json::from_str(&text).map_err(|error| ScrapeError::Read { path: PATH, what: error.to_string() })?;
     let minor = |field: &str| {
         let version: crate::version::EtcdVersion = reply.get(field)?.as_str()?.parse().ok()?;
-        Some(e2d_core::version::Release::from(version).minor)
+        Some(e2d_core::base::version::Release::from(version).minor)
     };
     Ok((minor("etcdcluster"), minor("storage")))
 }

@@ -6,7 +6,7 @@
 
 use crate::scrape::Metrics;
 use camino::Utf8Path;
-use e2d_core::time::Moment;
+use e2d_core::base::time::Moment;
 use std::time::Duration;
 
 /// The time between samples, and the most that one sample counts for.

@@ -140,7 +140,7 @@ impl TryFrom<String> for EtcdVersion {
     }
 }
 
-impl From<EtcdVersion> for e2d_core::version::Release {
+impl From<EtcdVersion> for e2d_core::base::version::Release {
     fn from(version: EtcdVersion) -> Self {
         Self { minor: version.minor.number(), patch: version.patch }
     }

@@ -3,9 +3,9 @@
 //! A target accepts arbitrary bytes and panics only if an invariant is violated. `cargo xtask fuzz TARGET` runs one
 //! under coverage-guided libFuzzer on stable Rust. Findings are kept in `corpora/`, which the tests replay.
 
-mod bytes;
 mod certificates;
 mod configuration;
+mod gossip;
 mod objects;
 
 /// A fuzz target's name, which is also its corpus directory, and its function.
@@ -18,8 +18,8 @@ pub const TARGETS: [Target; 10] = [
     ("lineage", objects::lineage),
     ("manifest", objects::manifest),
     ("memory", objects::state_files),
-    ("packet", bytes::packet),
-    ("payload", bytes::payload),
+    ("packet", gossip::packet),
+    ("payload", gossip::payload),
     ("pem", certificates::pem),
     ("word", objects::node_state),
 ];

@@ -1,11 +1,11 @@
 //! Fuzz targets for backup store objects, local state files and gossiped node state.
 
 use crate::ensure;
-use e2d_backup::archive::Manifest;
 use e2d_backup::database::Database;
-use e2d_core::lineage::Lineage;
-use e2d_core::memory::{self, Identity, SavedClusterState, State};
-use e2d_core::word::NodeState;
+use e2d_backup::snapshot::Manifest;
+use e2d_core::state::lineage::Lineage;
+use e2d_core::state::local_state::{self, Identity, SavedClusterState, State};
+use e2d_core::state::node_state::NodeState;
 use std::io::Cursor;
 
 /// The size limit for database inputs: large enough for every bbolt structure, and small enough to be fast.
@@ -33,14 +33,14 @@ pub(crate) fn node_state(bytes: &[u8]) {
 
 /// Checks that a node's three local state files round-trip.
 pub(crate) fn state_files(bytes: &[u8]) {
-    if let Ok(identity) = memory::decode::<Identity>(bytes) {
-        ensure(memory::decode(&memory::encode(&identity)) == Ok(identity), "identity does not round-trip");
+    if let Ok(identity) = local_state::decode::<Identity>(bytes) {
+        ensure(local_state::decode(&local_state::encode(&identity)) == Ok(identity), "identity does not round-trip");
     }
-    if let Ok(state) = memory::decode::<State>(bytes) {
-        ensure(memory::decode(&memory::encode(&state)) == Ok(state), "state does not round-trip");
+    if let Ok(state) = local_state::decode::<State>(bytes) {
+        ensure(local_state::decode(&local_state::encode(&state)) == Ok(state), "state does not round-trip");
     }
-    if let Ok(recall) = memory::decode::<SavedClusterState>(bytes) {
-        ensure(memory::decode(&memory::encode(&recall)) == Ok(recall), "recall file does not round-trip");
+    if let Ok(recall) = local_state::decode::<SavedClusterState>(bytes) {
+        ensure(local_state::decode(&local_state::encode(&recall)) == Ok(recall), "recall file does not round-trip");
     }
 }
 

@@ -23,9 +23,9 @@ fn no_corpus_input_panics_its_target() {
 #[test]
 fn corpora_contain_valid_inputs() {
     let file = |path: &str| std::fs::read(Path::new(env!("CARGO_MANIFEST_DIR")).join("corpora").join(path)).unwrap();
-    assert!(e2d_backup::archive::Manifest::decode(&file("manifest/golden")).is_ok());
-    assert!(e2d_core::lineage::Lineage::decode(&file("lineage/restored")).is_ok());
-    assert!(e2d_core::word::NodeState::decode(&file("word/member")).is_ok());
+    assert!(e2d_backup::snapshot::Manifest::decode(&file("manifest/golden")).is_ok());
+    assert!(e2d_core::state::lineage::Lineage::decode(&file("lineage/restored")).is_ok());
+    assert!(e2d_core::state::node_state::NodeState::decode(&file("word/member")).is_ok());
     assert!(e2d_pki::Ca::from_pem(&file("pem/authority"), &file("pem/authority")).is_ok());
     assert!(e2d_pki::Certificate::parse(file("certificate/server").into()).is_ok());
     assert!(e2d_gossip::fuzz::payload(&file("payload/hello")).is_some());

@@ -2,12 +2,12 @@
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 use bytes::Bytes;
-use e2d_core::id::{BootId, ClusterId, Digest, Epoch, LineageId, MemberId, NodeId, Nonce, Revision, SnapshotId};
-use e2d_core::layout::Layout;
-use e2d_core::lineage::{Claim, ClaimKind, FORMAT, InitialMember, Lineage, LineageState, Source, StoredMember};
-use e2d_core::memory::{self, Identity, Membership, PeerPosition, Phase, SavedClusterState, State};
-use e2d_core::time::Moment;
-use e2d_core::word::{EtcdState, Invitation, KvHash, LineageSummary, NodeState, Progress, StoreState};
+use e2d_core::base::id::{BootId, ClusterId, Digest, Epoch, LineageId, MemberId, NodeId, Nonce, Revision, SnapshotId};
+use e2d_core::base::time::Moment;
+use e2d_core::state::layout::Layout;
+use e2d_core::state::lineage::{Claim, ClaimKind, FORMAT, InitialMember, Lineage, LineageState, Source, StoredMember};
+use e2d_core::state::local_state::{self, Identity, Membership, PeerPosition, Phase, SavedClusterState, State};
+use e2d_core::state::node_state::{EtcdState, Invitation, KvHash, LineageSummary, NodeState, Progress, StoreState};
 use e2d_gossip::{Engine, Input, Keyring, Settings, Timing};
 use std::net::SocketAddr;
 use std::path::Path;
@@ -119,9 +119,9 @@ fn seeds_match_the_current_encoders() {
     recall.record_position(NodeId(2), PeerPosition { start: 1, boot: Some(BootId(2)), term: 2, index: 30 });
     let seeds = [
         ("lineage/restored", lineage().encode("mark")),
-        ("memory/identity", memory::encode(&identity)),
-        ("memory/state", memory::encode(&state)),
-        ("memory/seen", memory::encode(&recall)),
+        ("memory/identity", local_state::encode(&identity)),
+        ("memory/state", local_state::encode(&state)),
+        ("memory/seen", local_state::encode(&recall)),
         ("word/member", node_state(membership).encode()),
         ("packet/greeting", first_packet()),
     ];

@@ -4,7 +4,7 @@
 //! partitions are discovered automatically. Retries start fast, because nodes boot together, then back off, more so
 //! when many addresses are unreachable.
 
-use e2d_core::time::Moment;
+use e2d_core::base::time::Moment;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::time::Duration;

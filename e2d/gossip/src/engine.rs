@@ -6,29 +6,29 @@
 //! `receive` decrypts packets and drops replays, `handshake` opens sessions and chooses the bump, `swim` drives foca,
 //! and `spread` disseminates items.
 
+mod dissemination;
 mod handshake;
 mod receive;
-mod spread;
 mod swim;
 
 use crate::contacts::Contacts;
 use crate::counters::{Counters, Rejection};
-use crate::early::EarlyPackets;
+use crate::early_packets::EarlyPackets;
 use crate::event::{Event, Input, Output, Refusal, Send, Via};
 use crate::identity::{Identity, Peer};
 use crate::items::{Item, Items, MAX_ITEM_BYTES};
 use crate::keys::Keyring;
 use crate::limiter::{Bucket, Limiter};
+use crate::outbox::Outbox;
 use crate::packet::{MAX_DATAGRAM_PAYLOAD, MAX_FRAME_PAYLOAD, Sealer};
 use crate::peers::{PeerStatus, Peers};
 use crate::sessions::{Challenges, Sessions};
 use crate::settings::{Settings, SettingsError, Timing};
 use crate::timers::{Timer, Timers};
-use crate::waiting::Outbox;
 use crate::wire::{Blob, Exchange, Message};
 use bytes::Bytes;
-use e2d_core::id::{BootId, NodeId};
-use e2d_core::time::Moment;
+use e2d_core::base::id::{BootId, NodeId};
+use e2d_core::base::time::Moment;
 use rand::{Rng as _, RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 use std::net::SocketAddr;

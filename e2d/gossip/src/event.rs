@@ -3,8 +3,8 @@
 use crate::identity::Peer;
 use crate::keys::Keyring;
 use bytes::Bytes;
-use e2d_core::id::{BootId, NodeId};
-use e2d_core::time::Moment;
+use e2d_core::base::id::{BootId, NodeId};
+use e2d_core::base::time::Moment;
 use std::net::SocketAddr;
 
 /// One input to the engine.

@@ -4,7 +4,7 @@
 //! number that a new process picks after learning which value to exceed. This needs no clock or durable counter. This
 //! module defines the order; the engine's handshake picks the value.
 
-use e2d_core::id::{BootId, NodeId};
+use e2d_core::base::id::{BootId, NodeId};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::net::SocketAddr;

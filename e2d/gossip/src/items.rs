@@ -14,8 +14,8 @@ pub(crate) mod digest;
 
 use bytes::Bytes;
 use digest::BucketHashes;
-use e2d_core::id::{BootId, NodeId};
-use e2d_core::time::Moment;
+use e2d_core::base::id::{BootId, NodeId};
+use e2d_core::base::time::Moment;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::time::Duration;

@@ -7,7 +7,7 @@
 use aws_lc_rs::aead::{AES_256_GCM, LessSafeKey, UnboundKey};
 use aws_lc_rs::hkdf::{HKDF_SHA256, KeyType, Prk, Salt};
 use aws_lc_rs::hmac;
-use e2d_core::id::{BootId, NodeId};
+use e2d_core::base::id::{BootId, NodeId};
 use std::sync::Arc;
 use zeroize::Zeroizing;
 

@@ -10,9 +10,10 @@
 //!
 //! [SWIM]: https://www.cs.cornell.edu/projects/Quicksilver/public_pdfs/SWIM.pdf
 
+mod connection_limit;
 mod contacts;
 mod counters;
-mod early;
+mod early_packets;
 mod engine;
 mod event;
 mod fnv;
@@ -20,17 +21,17 @@ mod identity;
 mod items;
 mod keys;
 mod limiter;
+mod outbox;
 mod packet;
 mod peers;
-mod places;
 mod sessions;
 mod settings;
-mod shell;
 mod timers;
-mod waiting;
+mod transport;
 mod window;
 mod wire;
 
+pub use connection_limit::{ConnectionLimiter, ConnectionPermit};
 pub use counters::{Counters, Rejection};
 pub use engine::Engine;
 pub use event::{Event, Input, Output, Refusal, Send, Via};
@@ -39,11 +40,14 @@ pub use items::{Item, MAX_ITEM_BYTES, MAX_ORIGINS, MAX_TOPICS};
 pub use keys::{KeyError, KeyMatch, Keyring, MasterSecret};
 pub use packet::{MAX_DATAGRAM_BYTES, MAX_FRAME_BYTES};
 pub use peers::{PeerStatus, State};
-pub use places::{ConnectionLimiter, ConnectionPermit};
 pub use settings::{Settings, SettingsError, Timing};
-pub use shell::{
+pub use transport::{
     AskError, Gossip, IncomingRequest, PublishError, StartError, TransportCounters, TransportSettings, View,
 };
+
+mod compat;
+#[doc(hidden)]
+pub use compat::*;
 
 /// Entry points for fuzz targets only.
 #[doc(hidden)]

@@ -4,7 +4,7 @@
 //! sender's replayed hellos does not starve the others.
 
 use crate::fnv::Fnv;
-use e2d_core::time::Moment;
+use e2d_core::base::time::Moment;
 use std::hash::{Hash, Hasher as _};
 use std::time::Duration;
 

@@ -11,7 +11,7 @@
 use crate::counters::Rejection;
 use crate::keys::{KeyError, KeyId, Keyring};
 use aws_lc_rs::aead::{Aad, LessSafeKey, Nonce};
-use e2d_core::id::{BootId, NodeId};
+use e2d_core::base::id::{BootId, NodeId};
 
 /// The maximum datagram size. With IP and UDP headers, it fits the minimum IPv6 MTU of 1280 (RFC 8200).
 pub const MAX_DATAGRAM_BYTES: usize = 1200;

@@ -2,8 +2,8 @@
 
 use crate::fnv::Fnv;
 use crate::identity::{Identity, Peer};
-use e2d_core::id::NodeId;
-use e2d_core::time::Moment;
+use e2d_core::base::id::NodeId;
+use e2d_core::base::time::Moment;
 use std::collections::BTreeMap;
 use std::hash::Hasher as _;
 use std::net::{IpAddr, SocketAddr};

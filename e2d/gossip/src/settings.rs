@@ -4,7 +4,7 @@
 //! `examples/detection.rs` measures this; results are in `docs/reference/benchmarks.md`.
 
 use crate::keys::{KeyError, Keyring};
-use e2d_core::id::{BootId, NodeId};
+use e2d_core::base::id::{BootId, NodeId};
 use std::net::SocketAddr;
 use std::num::{NonZeroU8, NonZeroUsize};
 use std::time::Duration;

@@ -1,7 +1,7 @@
 //! A deterministic timer queue.
 
 use crate::identity::Identity;
-use e2d_core::time::Moment;
+use e2d_core::base::time::Moment;
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::Duration;

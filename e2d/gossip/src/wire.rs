@@ -106,7 +106,7 @@ pub(crate) enum Message<'a> {
     /// The sender's item heads, sent when hashes differ. The receiver pushes newer items and pulls those that it lacks.
     Heads(Heads),
     /// Requests these items.
-    Pull(Vec<(e2d_core::id::NodeId, u8)>),
+    Pull(Vec<(e2d_core::base::id::NodeId, u8)>),
     Question(Exchange<'a>),
     Answer(Exchange<'a>),
     /// The sender's live members, sent when the membership hashes differ.

@@ -7,6 +7,9 @@ use std::fmt::{self, Write as _};
 use std::io::{self, Write as _};
 use std::process::ExitCode;
 
+#[doc(hidden)]
+pub use crate::compat::exit::*;
+
 /// A process exit code. The systemd units restart the service on 1 and 75, but not on 2 or 78.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Exit {

@@ -9,3 +9,5 @@ pub mod reference;
 pub mod spelling;
 pub mod stray;
 pub mod version;
+
+mod compat;

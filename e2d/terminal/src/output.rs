@@ -6,6 +6,9 @@ use clap::ValueEnum;
 use std::fmt::Write as _;
 use std::io::{self, ErrorKind, Write as _};
 
+#[doc(hidden)]
+pub use crate::compat::output::*;
+
 const MAX_COLUMNS: usize = 120;
 
 /// The output format.

@@ -1,15 +1,18 @@
 //! Cluster secrets shared by all controllers. They are created once and replaced only on request.
 
 use super::{ClusterCa, SERVICE_ACCOUNT_KEY_FILES};
-use crate::authority::{Ca, CaError};
 use crate::base64;
+use crate::ca::{Ca, CaError};
 use crate::certificate::Certificate;
 use crate::key::{KeyError, KeyType, PrivateKey};
-use crate::vault::{SecretStore, SecretStoreError};
+use crate::secret_store::{SecretStore, SecretStoreError};
 use crate::{pair, pem};
 use jiff::Timestamp;
 use std::collections::BTreeMap;
 use zeroize::Zeroizing;
+
+#[doc(hidden)]
+pub use crate::compat::cluster::secrets::*;
 
 /// The API server's keys for encrypting Secrets at rest, newest first. Each line has a name and 32 bytes in base64.
 pub const ENCRYPTION_KEYS: &str = "pki/encryption.keys";

@@ -1,7 +1,7 @@
 //! Applies one action of an issuance plan.
 
 use super::plan::{Action, Reason};
-use crate::authority::{Ca, CaError};
+use crate::ca::{Ca, CaError};
 use crate::durable::{self, Owner, PUBLIC_MODE, SECRET_MODE};
 use crate::key::{KeyError, PrivateKey};
 use crate::pair::{self, Paths, Step};

@@ -215,7 +215,7 @@ impl fmt::Display for Action {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::authority::Ca;
+    use crate::ca::Ca;
     use crate::key::{KeyType, PrivateKey};
     use crate::leaf;
     use crate::role::Role;

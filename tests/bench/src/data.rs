@@ -4,7 +4,7 @@
 //! backups. Each is derived from its number, so restored data can be verified byte for byte.
 
 use crate::member;
-use crate::patience::{WAIT_TIMEOUT, until};
+use crate::wait::{WAIT_TIMEOUT, until};
 use anyhow::{Context, Result, ensure};
 use e2d_etcd::client::Client;
 use etcd_client::{GetOptions, Txn, TxnOp};

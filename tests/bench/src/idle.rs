@@ -1,12 +1,12 @@
 //! T9: CPU and memory use of e2d in an idle cluster.
 
 use crate::machines::{MEMBERS, Machines};
-use crate::patience::{sleep, until};
 use crate::plain::Plain;
 use crate::record::{Record, Series, Verdict};
 use crate::run::Run;
 use crate::supervised::{Store, Supervised};
 use crate::usage;
+use crate::wait::{sleep, until};
 use anyhow::{Context, Result, ensure};
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};

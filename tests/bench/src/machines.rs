@@ -3,7 +3,7 @@
 //! The cluster runs under e2d ([`crate::supervised`]) or as plain etcd ([`crate::plain`]). Dropping it kills its
 //! processes and deletes its data.
 
-use crate::stop;
+use crate::interrupt;
 use anyhow::{Result, ensure};
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_testkit::{Network, Process};
@@ -161,7 +161,7 @@ impl Drop for Machines<'_> {
             let _ = self.power_off(n);
         }
         if !self.passed
-            && !stop::is_requested()
+            && !interrupt::is_requested()
             && let Some(dir) = self.temp_dir.take()
         {
             eprintln!("logs and data of the failed run are kept in {}", dir.keep().display());

@@ -2,30 +2,30 @@
 //!
 //! A missed goal is recorded, not an error. Only a failed safety check fails a run, and it invalidates the timings.
 
-mod backup;
-mod birth;
-mod cold;
+mod bootstrap;
 mod data;
-mod death;
-mod hand_over;
+mod failure_detection;
 mod host;
 mod idle;
+mod interrupt;
+mod leader_transfer;
 mod machines;
 mod member;
-mod notice;
 mod page;
-mod patience;
 mod pause;
 mod plain;
 mod record;
 mod regression;
 mod replace;
+mod restore;
+mod rpo;
 mod run;
 mod scale;
-mod stop;
+mod snapshot;
 mod supervised;
 mod timeline;
 mod usage;
+mod wait;
 mod writer;
 
 use anyhow::Result;
@@ -117,7 +117,7 @@ fn main() -> ExitCode {
 }
 
 fn run(arguments: Arguments) -> Result<ExitCode> {
-    stop::listen()?;
+    interrupt::listen()?;
     let binaries = Binaries { e2d: arguments.e2d, etcd: Parts::locate()?.etcd(EtcdVersion::DEFAULT)? };
     let runs = arguments.runs.map(usize::from);
     let mut all_passed = true;
@@ -125,14 +125,14 @@ fn run(arguments: Arguments) -> Result<ExitCode> {
         let mut run = Run::new(name.as_str(), binaries.clone(), runs, arguments.simulator.clone())?;
         run.previous = arguments.previous.clone().map(|e2d| Binaries { e2d, ..binaries.clone() });
         let record = run.execute(async |record| match name {
-            Name::T1 => Box::pin(birth::measure(&run, record)).await,
+            Name::T1 => Box::pin(bootstrap::measure(&run, record)).await,
             Name::T2 => Box::pin(replace::measure(&run, record)).await,
-            Name::T3 => Box::pin(notice::measure(&run, record)).await,
-            Name::T4 => Box::pin(death::measure(&run, record)).await,
-            Name::T5 => Box::pin(backup::measure(&run, record)).await,
-            Name::T6 => Box::pin(cold::measure(&run, record)).await,
+            Name::T3 => Box::pin(failure_detection::measure(&run, record)).await,
+            Name::T4 => Box::pin(rpo::measure(&run, record)).await,
+            Name::T5 => Box::pin(snapshot::measure(&run, record)).await,
+            Name::T6 => Box::pin(restore::measure(&run, record)).await,
             Name::T7 => Box::pin(pause::measure(&run, record)).await,
-            Name::T8 => Box::pin(hand_over::measure(&run, record)).await,
+            Name::T8 => Box::pin(leader_transfer::measure(&run, record)).await,
             Name::T9 => Box::pin(idle::measure(&run, record)).await,
             Name::T12 => Box::pin(scale::measure(&run, record)).await,
             Name::T13 => Box::pin(regression::measure(&run, record)).await,

@@ -1,8 +1,8 @@
 //! Writes keys and lists members through the etcd API, in the same way for e2d and the baseline.
 
 use crate::data::next_random;
-use crate::patience::{POLL_INTERVAL, WAIT_TIMEOUT};
-use crate::stop;
+use crate::interrupt;
+use crate::wait::{POLL_INTERVAL, WAIT_TIMEOUT};
 use anyhow::{Context, Result, bail, ensure};
 use e2d_etcd::client::{Client, Consistency, Member, MemberAddress};
 use std::collections::BTreeSet;
@@ -39,7 +39,7 @@ pub(crate) async fn first_write(addresses: &[String]) -> Result<Instant> {
             let client = client(&address).await?;
             let deadline = Instant::now() + WAIT_TIMEOUT;
             loop {
-                stop::check()?;
+                interrupt::check()?;
                 match put(&client, "bench/first".into(), b"1".to_vec()).await {
                     Ok(_) => return Ok(Instant::now()),
                     Err(error) if Instant::now() >= deadline => return Err(error.context("nobody took a first write")),

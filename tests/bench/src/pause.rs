@@ -2,10 +2,10 @@
 
 use crate::data::{self, Data};
 use crate::member;
-use crate::patience::{sleep, until};
 use crate::record::{Record, Series, Verdict};
 use crate::run::{Run, SETTLE_TIME, seconds_between};
 use crate::supervised::{Store, Supervised};
+use crate::wait::{sleep, until};
 use crate::writer::{Writer, numbered};
 use anyhow::{Result, ensure};
 use std::time::{Duration, Instant};

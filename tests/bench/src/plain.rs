@@ -4,7 +4,7 @@
 
 use crate::machines::{Binaries, MEMBERS, Machines};
 use crate::member::{self, HealthyCluster};
-use crate::patience::{run_command, until};
+use crate::wait::{run_command, until};
 use anyhow::{Context, Result};
 use camino::Utf8Path;
 use e2d_testkit::Network;

@@ -3,10 +3,10 @@
 use crate::data::{self, Data};
 use crate::machines::Binaries;
 use crate::member;
-use crate::patience::{sleep, until};
 use crate::record::{Record, Series, Verdict};
 use crate::run::{Run, SETTLE_TIME, seconds_between};
 use crate::supervised::{Store, Supervised};
+use crate::wait::{sleep, until};
 use anyhow::{Context, Result, ensure};
 use std::time::{Duration, Instant};
 

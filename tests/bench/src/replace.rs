@@ -2,12 +2,12 @@
 
 use crate::machines::{MACHINES, MEMBERS};
 use crate::member;
-use crate::patience::{sleep, until};
 use crate::plain::Plain;
 use crate::record::{Record, Series, Verdict};
 use crate::run::{Run, SETTLE_TIME, seconds_between};
 use crate::supervised::{Store, Supervised};
 use crate::timeline;
+use crate::wait::{sleep, until};
 use anyhow::{Context, Result, ensure};
 use std::collections::BTreeSet;
 use std::time::Instant;

@@ -1,9 +1,9 @@
 //! Setup shared by all benchmarks: network, binaries, repetitions and results.
 
 use crate::host::Host;
+use crate::interrupt;
 use crate::machines::{Binaries, MACHINES};
 use crate::record::{Record, Verdict};
-use crate::stop;
 use anyhow::Result;
 use e2d_testkit::Network;
 use std::time::{Duration, Instant};
@@ -66,7 +66,7 @@ impl Run {
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
             runtime.block_on(benchmark(&mut record))
         })?;
-        stop::check()?;
+        interrupt::check()?;
         if let Err(error) = outcome {
             self.log(&format!("FAILED: {error:#}"));
             record.red.push(format!("{error:#}"));

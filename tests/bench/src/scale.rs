@@ -1,13 +1,13 @@
 //! T12: how snapshot and restore scale up to the default quota.
 
-use crate::backup;
 use crate::data::{self, Data};
 use crate::member;
-use crate::patience::settle;
 use crate::record::{Record, Series, Verdict};
 use crate::run::{Run, seconds_between};
+use crate::snapshot;
 use crate::supervised::{Store, Supervised};
 use crate::usage;
+use crate::wait::settle;
 use anyhow::{Context, Result};
 use std::time::Instant;
 
@@ -70,7 +70,7 @@ async fn measure_size(run: &Run, megabytes: u64) -> Result<[Samples; 2]> {
     let runs = run.runs.unwrap_or(DEFAULT_RUNS);
     for turn in 1..=runs {
         settle().await?;
-        let taken = Box::pin(backup::take_snapshot(&mut cluster, 1, data)).await?;
+        let taken = Box::pin(snapshot::take_snapshot(&mut cluster, 1, data)).await?;
         snapshots.add(run, taken.verified.wall, taken.peak_mb);
         cluster.machines.power_off(1)?;
         cluster.machines.wipe(1)?;

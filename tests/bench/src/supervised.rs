@@ -2,11 +2,11 @@
 
 use crate::machines::{Binaries, MACHINES, MEMBERS, Machines};
 use crate::member::{self, HealthyCluster};
-use crate::patience::{run_command, until};
+use crate::wait::{run_command, until};
 use anyhow::{Context, Result, ensure};
 use camino::Utf8PathBuf;
-use e2d::admin::v1::admin_client::AdminClient;
-use e2d::admin::v1::{Peer, StatusReply, StatusRequest};
+use e2d::proto::admin_client::AdminClient;
+use e2d::proto::{Peer, StatusReply, StatusRequest};
 use e2d_testkit::{LogGate, Network, S3Server, Scratch};
 use std::net::SocketAddr;
 use std::process::Command;

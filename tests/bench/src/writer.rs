@@ -3,7 +3,7 @@
 //! It runs on its own thread, so the benchmark cannot delay it.
 
 use crate::member;
-use crate::patience::{WAIT_TIMEOUT, until};
+use crate::wait::{WAIT_TIMEOUT, until};
 use anyhow::{Context, Result, bail};
 use e2d_etcd::client::Client;
 use std::time::{Duration, Instant};

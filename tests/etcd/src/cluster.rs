@@ -1,10 +1,10 @@
 //! Controls the test machines: power, disks and processes.
 
 use crate::WAIT_TIMEOUT;
-use crate::diary::WriteHistory;
-use crate::keys::{TestPki, key_file};
-use crate::running::{etcd_pids, signal};
+use crate::certificates::{TestPki, key_file};
+use crate::etcd_processes::{etcd_pids, signal};
 use crate::setup::{Setup, Store};
+use crate::write_history::WriteHistory;
 use crate::writer::Writer;
 use anyhow::{Context as _, Result, ensure};
 use camino::{Utf8Path, Utf8PathBuf};

@@ -1,7 +1,7 @@
 //! Corrupts and copies disks and backup stores, and changes their permissions.
 
 use crate::cluster::Cluster;
-use crate::past::files;
+use crate::inspect::files;
 use anyhow::{Result, ensure};
 use camino::Utf8Path;
 use std::fs::Permissions;

@@ -1,7 +1,7 @@
 //! Injects machine faults other than power loss.
 
 use crate::cluster::Cluster;
-use crate::running::{etcd_pids, signal};
+use crate::etcd_processes::{etcd_pids, signal};
 use anyhow::Result;
 use std::io::{self, Write as _};
 use std::net::TcpStream;

@@ -1,29 +1,29 @@
 //! A harness for end-to-end tests: e2d and etcd in network namespaces, a shared backup store, and a client that records
 //! every acknowledged write.
 
+mod assertions;
+mod capture;
+mod certificates;
 mod clock;
 mod cluster;
-mod diary;
 mod disks;
+mod etcd_processes;
 mod faults;
-mod judge;
-mod keys;
+mod inspect;
 mod mounts;
-mod past;
 mod plain;
 mod runbook;
-mod running;
 mod setup;
-mod stranger;
-mod tape;
+mod untrusted_client;
+mod write_history;
 mod writer;
 
+pub use capture::{Capture, Recorder};
+pub use certificates::{CertificateFault, key_file};
 pub use cluster::Cluster;
 pub use disks::{copy, flip_a_byte, set_mode, truncate};
-pub use keys::{CertificateFault, key_file};
 pub use mounts::Device;
 pub use setup::{ENFORCE_PERMISSIONS, Setup, Store};
-pub use tape::{Capture, Recorder};
 
 use std::time::Duration;
 

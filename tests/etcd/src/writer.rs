@@ -1,7 +1,7 @@
 //! A client that writes continuously, to each server in turn with short timeouts. Only acknowledged writes are
 //! recorded.
 
-use crate::diary::WriteHistory;
+use crate::write_history::WriteHistory;
 use anyhow::Result;
 use e2d_testkit::Network;
 use etcd_client::{Client, ConnectOptions};

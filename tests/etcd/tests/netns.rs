@@ -2,32 +2,36 @@
 
 #[path = "netns/backups.rs"]
 mod backups;
-#[path = "netns/births.rs"]
-mod births;
+#[path = "netns/bootstrap.rs"]
+mod bootstrap;
 #[path = "netns/bucket.rs"]
 mod bucket;
 #[path = "netns/cloud.rs"]
 mod cloud;
-#[path = "netns/data.rs"]
-mod data;
+#[path = "netns/data_directory.rs"]
+mod data_directory;
 #[path = "netns/diagnosis.rs"]
 mod diagnosis;
-#[path = "netns/endings.rs"]
-mod endings;
 #[path = "netns/faults.rs"]
 mod faults;
-#[path = "netns/input.rs"]
-mod input;
-#[path = "netns/life.rs"]
-mod life;
+#[path = "netns/host_faults.rs"]
+mod host_faults;
+#[path = "netns/lifecycle.rs"]
+mod lifecycle;
+#[path = "netns/maintenance.rs"]
+mod maintenance;
+#[path = "netns/migration.rs"]
+mod migration;
 #[path = "netns/monitoring.rs"]
 mod monitoring;
-#[path = "netns/moves.rs"]
-mod moves;
+#[path = "netns/operator_requests.rs"]
+mod operator_requests;
 #[path = "netns/rehearsal.rs"]
 mod rehearsal;
 #[path = "netns/resize.rs"]
 mod resize;
+#[path = "netns/s3_faults.rs"]
+mod s3_faults;
 #[path = "netns/security.rs"]
 mod security;
 #[path = "netns/status_page.rs"]
@@ -36,10 +40,6 @@ mod status_page;
 mod survivor;
 #[path = "netns/upgrades.rs"]
 mod upgrades;
-#[path = "netns/upkeep.rs"]
-mod upkeep;
-#[path = "netns/weather.rs"]
-mod weather;
 
 use anyhow::{Context as _, Result, ensure};
 use e2d_testkit::{EtcdVersion, LogGate};

@@ -1,20 +1,20 @@
 //! Test environments for control planes: [`Laptop`] runs `control-plane local`, and [`Machine`] runs systemd.
 
-mod caller;
 pub mod identities;
 mod informer;
 mod machine;
 mod workload;
+mod writer;
 
-pub use caller::Writer;
 pub use informer::Informer;
 pub use machine::{Cgroups, Machine, only_child};
+pub use writer::Writer;
 
 use anyhow::{Context, Result, bail};
 use camino::Utf8PathBuf;
 use control_plane::local::commands::is_running;
-use control_plane::local::place::{ClusterStatus, STATUS_FILE, StateDir};
-use control_plane::systemd::children;
+use control_plane::local::state_dir::{ClusterStatus, STATUS_FILE, StateDir};
+use control_plane::node::systemd::children;
 use e2d_testkit::{EtcdVersion, LogGate, Network, Parts, Process, Scratch, Signal};
 use rustix::process::{Pid, kill_process};
 use std::process::{Command, Output, Stdio};

@@ -3,7 +3,7 @@
 use crate::run_command;
 use anyhow::{Context, Result, ensure};
 use camino::{Utf8Path, Utf8PathBuf};
-use control_plane::systemd::children;
+use control_plane::node::systemd::children;
 use e2d_testkit::{EtcdVersion, LogGate, NamespaceHandle, Network, Parts, Process, Scratch, wait_for};
 use std::process::Command;
 use std::sync::Arc;

@@ -4,13 +4,13 @@
 //!
 //! Not modelled: compaction, etcd's CORRUPT alarm, and a learner that copies a diverged leader's data.
 
-use crate::acts::data::hash;
+use crate::actions::data::hash;
 use crate::faults::Fault;
 use crate::faults::schedule::Drawn;
 use crate::gossip::HASH;
 use crate::sim::Sim;
-use e2d_core::divergence::{Detector, HashReport, HashRequest};
-use e2d_core::id::Revision;
+use e2d_core::base::id::Revision;
+use e2d_core::protocol::divergence::{Detector, HashReport, HashRequest};
 use e2d_gossip::Input;
 use rand::{Rng, RngExt};
 use std::time::Duration;

@@ -4,14 +4,14 @@
 //! selects a case.
 
 use crate::faults::Fault;
+use crate::faults::scenarios::{Scenario, partition};
 use crate::faults::schedule::Drawn;
-use crate::faults::stories::{Scenario, partition};
 use crate::host::Host;
 use crate::mutants::Mutant;
 use crate::sim::Sim;
-use e2d_core::cloud::{ABSENT_FOR, InstanceState, Listing};
-use e2d_core::lineage::LaunchInfo;
-use e2d_core::safety;
+use e2d_core::decision::safety;
+use e2d_core::protocol::cloud::{ABSENT_FOR, InstanceState, Listing};
+use e2d_core::state::lineage::LaunchInfo;
 use std::collections::BTreeMap;
 use std::time::Duration;
 

@@ -3,16 +3,16 @@
 //! Clock skew needs no fault, because the core never reads a wall clock. Neither does a crash in the middle of an
 //! action: actions take time, and any kill can interrupt one.
 
-pub mod forgive;
+pub mod exemptions;
 pub mod operator;
+pub mod scenarios;
 pub mod schedule;
-pub mod stories;
 
 use crate::host::Volume;
 use crate::mutants::Mutant;
 use crate::sim::{Event, Sim};
 use crate::store::Access;
-use e2d_core::id::{Epoch, SnapshotId};
+use e2d_core::base::id::{Epoch, SnapshotId};
 use e2d_core::observe::ExitCause;
 use e2d_core::operator::RequestKind;
 use operator::submit_request;
@@ -136,7 +136,7 @@ pub fn inject(sim: &mut Sim, fault: Fault) {
         Fault::Gone(h) => {
             sim.power_off(h);
             sim.hosts[h].gone = true;
-            forgive::on_disk_lost(sim);
+            exemptions::on_disk_lost(sim);
         }
         Fault::Freeze(h) => sim.freeze(h),
         Fault::Thaw(h) => sim.thaw(h),
@@ -183,14 +183,14 @@ pub fn inject(sim: &mut Sim, fault: Fault) {
             sim.hosts[h].volume.damaged = sim.hosts[h].volume.data.is_some();
         }
         // All wrong hashes agree, so a second diverged member could outvote the healthy one.
-        Fault::Diverge(_) if sim.setup.scenario == stories::Scenario::Any && !sim.ledger.diverged.is_empty() => {}
+        Fault::Diverge(_) if sim.setup.scenario == scenarios::Scenario::Any && !sim.ledger.diverged.is_empty() => {}
         Fault::Diverge(h) => sim.ledger.diverged.extend(sim.hosts[h].running_member()),
         Fault::HashGlitch(h) => sim.hosts[h].process.iter_mut().for_each(|process| process.hashing.glitch = true),
         Fault::TearRestore(h) => sim.hosts[h].crash_in_restore = true,
         Fault::TornRestore(h) => {
             sim.kill_e2d(h);
             if sim.setup.mutant == Some(Mutant::TornRestoreStarts) {
-                crate::mutants::bends::leave_partial_restore(sim, h);
+                crate::mutants::effects::leave_partial_restore(sim, h);
             }
             sim.queue.after(Duration::from_secs(2), Event::Fault(Fault::StartE2d(h)));
         }
@@ -225,7 +225,7 @@ pub(crate) fn wipe(sim: &mut Sim, h: usize) {
     }
     let kept = sim.hosts[h].volume.clone();
     let volume = match sim.setup.mutant {
-        Some(Mutant::AddressIsIdentity) => crate::mutants::bends::wipe_keeping_identity(sim, kept),
+        Some(Mutant::AddressIsIdentity) => crate::mutants::effects::wipe_keeping_identity(sim, kept),
         Some(Mutant::FailedRestoreStartsOld) => {
             Volume { quarantine: kept.data.into_iter().map(|data| *data).collect(), ..Volume::default() }
         }
@@ -238,7 +238,7 @@ pub(crate) fn wipe(sim: &mut Sim, h: usize) {
 fn replace_disk(sim: &mut Sim, h: usize, volume: Volume) {
     sim.power_off(h);
     sim.hosts[h].volume = volume;
-    forgive::on_disk_lost(sim);
+    exemptions::on_disk_lost(sim);
     sim.boot(h);
 }
 

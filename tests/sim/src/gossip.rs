@@ -1,8 +1,8 @@
 //! Wraps the real gossip engine for one process and tracks which items were delivered.
 
-use e2d_core::id::{BootId, LineageId, NodeId, Nonce};
-use e2d_core::time::Moment;
-use e2d_core::word::NodeState;
+use e2d_core::base::id::{BootId, LineageId, NodeId, Nonce};
+use e2d_core::base::time::Moment;
+use e2d_core::state::node_state::NodeState;
 use e2d_gossip::{Engine, Event, Input, Keyring, Peer, PeerStatus, Send, Settings, SettingsError, State, Timing};
 use std::collections::BTreeMap;
 

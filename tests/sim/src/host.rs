@@ -6,13 +6,13 @@ use crate::mutants::MutantState;
 use crate::raft;
 use crate::sim::Event;
 use crate::store::Access;
-use e2d_core::id::{BootId, ClusterId, MemberId, NodeId};
-use e2d_core::liveness::Duty;
-use e2d_core::memory::{Identity, SavedClusterState, State};
+use e2d_core::base::id::{BootId, ClusterId, MemberId, NodeId};
+use e2d_core::base::time::Moment;
 use e2d_core::observe::{DataDir, DiskData, ExitCause, Gate, World};
 use e2d_core::plan::TRACKS;
-use e2d_core::plan::changes::DeltaStream;
-use e2d_core::time::Moment;
+use e2d_core::plan::deltas::DeltaStream;
+use e2d_core::protocol::liveness::Duty;
+use e2d_core::state::local_state::{Identity, SavedClusterState, State};
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -260,7 +260,8 @@ impl Host {
         let world = self.process.as_ref().map(|process| {
             let world = &process.world;
             let line = |(id, peer): (&NodeId, &e2d_core::observe::Peer)| {
-                let known = |word: &e2d_core::word::NodeState| word.known.map(|known| (known.epoch, known.seq));
+                let known =
+                    |word: &e2d_core::state::node_state::NodeState| word.known.map(|known| (known.epoch, known.seq));
                 let told = peer.word.as_ref().map(|word| (word.phase, word.has_data, known(word)));
                 format!("{id} {} {told:?}", if peer.alive { "alive" } else { "dead" })
             };

@@ -3,26 +3,26 @@
 //! State invariants run after every etcd heartbeat, the only time the model changes on its own. Action invariants run
 //! when the action takes effect.
 
-pub mod below_quorum;
-pub mod comes_back;
-pub mod converges;
-pub mod fenced;
-pub mod held;
+pub mod divergence_repair;
+pub mod fencing;
+pub mod hold;
+pub mod latest_data_wins;
 pub mod learner_first;
-pub mod never_empty;
-pub mod newest_wins;
-pub mod no_amnesia;
-pub mod one_archive;
+pub mod no_empty_cluster;
+pub mod no_split_brain;
 pub mod one_change;
-pub mod one_cluster;
-pub mod outlive;
-pub mod resized;
+pub mod one_restore_source;
+pub mod quarantine;
+pub mod quorum_preserved;
+pub mod raft_identity;
+pub mod resizing;
 pub mod revisions;
 pub mod rolling_upgrade;
-pub mod set_aside;
+pub mod safe_retention;
+pub mod self_healing;
 pub mod through_raft;
-pub mod two_witnesses;
-pub mod verified;
+pub mod two_detectors;
+pub mod verified_backups;
 
 use crate::sim::Sim;
 
@@ -34,15 +34,15 @@ pub fn check(sim: &mut Sim) {
     sim.ledger.checked = sim.tick;
     crate::ledger::update_presence(sim);
     crate::rehearsal::update_answerable(sim);
-    fenced::check(sim);
-    one_cluster::check(sim);
+    fencing::check(sim);
+    no_split_brain::check(sim);
     revisions::check(sim);
     learner_first::check(sim);
-    no_amnesia::check(sim);
-    converges::check(sim);
+    raft_identity::check(sim);
+    divergence_repair::check(sim);
     rolling_upgrade::check(sim);
     if sim.tick.is_multiple_of(5) {
-        newest_wins::check(sim);
+        latest_data_wins::check(sim);
         through_raft::check(sim);
     }
 }

@@ -3,10 +3,10 @@
 use crate::raft::{Disk, Write};
 use crate::setup::InitialData;
 use crate::sim::Sim;
-use e2d_core::id::{ClusterId, Epoch, MemberId, Nonce, Revision, SnapshotId};
-use e2d_core::lineage::{Lineage, LineageState, Source};
-use e2d_core::memory::Phase;
-use e2d_core::time::Moment;
+use e2d_core::base::id::{ClusterId, Epoch, MemberId, Nonce, Revision, SnapshotId};
+use e2d_core::base::time::Moment;
+use e2d_core::state::lineage::{Lineage, LineageState, Source};
+use e2d_core::state::local_state::Phase;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A client write that a leader has appended but not yet committed.
@@ -79,17 +79,17 @@ pub struct Ledger {
     /// How many members were removed.
     pub evictions: u64,
     /// When a process, host or link last failed.
-    pub last_failure: Option<e2d_core::time::Moment>,
+    pub last_failure: Option<e2d_core::base::time::Moment>,
     /// The requested sizes and drains.
-    pub layouts: crate::invariants::resized::Layouts,
+    pub layouts: crate::invariants::resizing::Layouts,
 }
 
 /// Checks the invariants on a write of the lineage object, and updates the ledger.
 pub fn on_lineage_write(sim: &mut Sim, lineage: &Lineage) {
-    crate::invariants::never_empty::on_lineage_write(sim, lineage);
-    crate::invariants::resized::on_lineage_write(sim, lineage);
-    crate::invariants::fenced::on_lineage_write(sim, lineage);
-    crate::invariants::newest_wins::on_lineage_write(sim, lineage);
+    crate::invariants::no_empty_cluster::on_lineage_write(sim, lineage);
+    crate::invariants::resizing::on_lineage_write(sim, lineage);
+    crate::invariants::fencing::on_lineage_write(sim, lineage);
+    crate::invariants::latest_data_wins::on_lineage_write(sim, lineage);
     let cluster = lineage.cluster_id();
     sim.ledger.claims.insert(lineage.claim.nonce);
     sim.ledger.sources.insert(cluster, lineage.claim.source);

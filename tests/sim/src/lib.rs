@@ -7,7 +7,7 @@
 //! Limitations: the daemon's IO is covered only by the real-process tests. Restore drills are not simulated, because
 //! disk space is not modelled.
 
-pub mod acts;
+pub mod actions;
 pub mod client;
 pub mod divergence;
 pub mod ec2;

@@ -3,10 +3,10 @@
 use crate::mutants::Mutant;
 use crate::sim::{Event, Sim};
 use crate::store::Access;
-use e2d_core::id::BootId;
-use e2d_core::liveness;
+use e2d_core::base::id::BootId;
+use e2d_core::base::time::Moment;
 use e2d_core::observe::StorePollError;
-use e2d_core::time::Moment;
+use e2d_core::protocol::liveness;
 use std::time::Duration;
 
 /// Starts a poll if the process's duty has changed.
@@ -55,7 +55,7 @@ pub(crate) fn record_shutdown(sim: &mut Sim, h: usize) {
     let host = &sim.hosts[h];
     let world = host.process.as_ref().map(|process| &process.world);
     let Some(world) = world.filter(|world| world.stopping && host.access.is_available()) else { return };
-    let Some(recording) = e2d_core::plan::changes::stream_to_flush(world) else { return };
+    let Some(recording) = e2d_core::plan::deltas::stream_to_flush(world) else { return };
     let Some(disk) = &host.volume.data else { return };
     let record = sim.stores[host.store].liveness.entry(recording.place.cluster).or_default();
     if let Some(next) = liveness::with_shutdown(world, disk.applied.keys.revision, record) {

@@ -1,7 +1,7 @@
 //! The simulator's command line: runs a range of seeds, traces one seed, or runs the soak test.
 
-use e2d_sim::faults::stories::{self, Scenario};
-use e2d_sim::invariants::comes_back::Verdict;
+use e2d_sim::faults::scenarios::{self, Scenario};
+use e2d_sim::invariants::self_healing::Verdict;
 use e2d_sim::mutants::Mutant;
 use e2d_sim::run::{Outcome, run_setup};
 use e2d_sim::setup::Setup;
@@ -44,7 +44,7 @@ impl Arguments {
 
     fn scenario(&self) -> Option<Scenario> {
         let name = self.value("--story")?;
-        stories::ALL.into_iter().find(|story| format!("{story:?}") == name)
+        scenarios::ALL.into_iter().find(|story| format!("{story:?}") == name)
     }
 
     fn run(&self, seed: u64, traced: bool) -> Outcome {
@@ -64,7 +64,7 @@ fn main() -> io::Result<()> {
     let mut out = io::stdout().lock();
     if arguments.0.iter().any(|argument| argument == "--help" || argument == "-h") {
         let mutants = Mutant::ALL.map(|(mutant, _)| mutant);
-        return writeln!(out, "{USAGE}\n\nScenarios: {:?}\n\nMutants: {mutants:?}", stories::ALL);
+        return writeln!(out, "{USAGE}\n\nScenarios: {:?}\n\nMutants: {mutants:?}", scenarios::ALL);
     }
     for (flag, is_known) in [("--story", arguments.scenario().is_some()), ("--mutant", arguments.mutant().is_some())] {
         if let Some(name) = arguments.value(flag).filter(|_| !is_known) {

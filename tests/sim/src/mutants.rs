@@ -1,17 +1,17 @@
 //! Deliberate bugs, each of which an invariant must catch.
 //!
-//! A mutant falsifies a node's observations ([`lies`]), alters its actions ([`bends`]), or changes the store or etcd
+//! A mutant falsifies a node's observations ([`observations`]), alters its actions ([`effects`]), or changes the store or etcd
 //! model.
 
-pub mod bends;
-pub mod lies;
+pub mod effects;
+pub mod observations;
 
-use crate::faults::stories::Scenario;
+use crate::faults::scenarios::Scenario;
 use crate::setup::Setup;
-use e2d_core::action::{Action, Kind};
+use e2d_core::decision::action::{Action, Kind};
 use std::time::Duration;
 
-pub use lies::MutantState;
+pub use observations::MutantState;
 
 /// An injected bug. The variant names are the values of `--mutant`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

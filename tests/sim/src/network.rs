@@ -3,7 +3,7 @@
 //! Gossip datagrams are delayed, reordered and dropped. Gossip streams need both directions, and loss only slows them.
 //! Raft traffic is affected only by partitions. The gossip and raft ports can be blocked separately.
 
-use e2d_core::time::Moment;
+use e2d_core::base::time::Moment;
 use std::collections::BTreeSet;
 
 #[derive(Clone, Debug, Default)]

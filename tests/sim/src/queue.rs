@@ -1,6 +1,6 @@
 //! The event queue, ordered by virtual time and then by insertion.
 
-use e2d_core::time::Moment;
+use e2d_core::base::time::Moment;
 use std::collections::BTreeMap;
 use std::time::Duration;
 

@@ -6,7 +6,7 @@
 //! Not modelled: reordering within an exchange, raft snapshots (logs are sent in portions) and read leases. etcd's
 //! quorum check on removals is left out, so that e2d's own check is tested.
 
-use e2d_core::id::{ClusterId, MemberId, Nonce, Revision};
+use e2d_core::base::id::{ClusterId, MemberId, Nonce, Revision};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The maximum number of entries that a follower receives per heartbeat.

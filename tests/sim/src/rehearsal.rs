@@ -9,10 +9,10 @@ use crate::host::Host;
 use crate::setup::StoreSharing;
 use crate::sim::{Event, Sim};
 use crate::store::Access;
-use e2d_core::action::Action;
-use e2d_core::lineage::{Lineage, LineageState};
-use e2d_core::liveness;
+use e2d_core::decision::action::Action;
 use e2d_core::operator::RequestKind;
+use e2d_core::protocol::liveness;
+use e2d_core::state::lineage::{Lineage, LineageState};
 use rand::RngExt;
 use std::time::Duration;
 

@@ -3,18 +3,18 @@
 //! Every host keeps its original size flag. Disks are rolled back or cloned only in worlds that never have a single
 //! member, because no peer could detect it there.
 
-use crate::acts::{self, Outcome};
+use crate::actions::{self, Outcome};
 use crate::faults::Fault;
+use crate::faults::scenarios::Scenario;
 use crate::faults::schedule::{Drawn, Span, random_fault};
-use crate::faults::stories::Scenario;
 use crate::raft::{Entry, Op};
 use crate::setup::Setup;
 use crate::sim::{Event, Sim};
-use e2d_core::action::Action;
-use e2d_core::id::MemberId;
+use e2d_core::base::id::MemberId;
+use e2d_core::decision::action::Action;
 use e2d_core::operator::{self, RequestKind};
 use e2d_core::plan::Track;
-use e2d_core::resize::Change;
+use e2d_core::protocol::resize::Change;
 use rand::{Rng, RngExt};
 use std::time::Duration;
 
@@ -92,7 +92,7 @@ pub(crate) fn submit(sim: &mut Sim, request: Request, retries: u32) {
             if let Action::WriteLineage { lineage, .. } = &action {
                 sim.ledger.layouts.requests.insert(lineage.nonce);
             }
-            acts::begin(sim, h, Track::Members, action);
+            actions::begin(sim, h, Track::Members, action);
         }
         Err(why) => {
             sim.note(|| format!("host{h} refuses {request:?}: {why}"));
@@ -135,7 +135,7 @@ pub(crate) fn transfer_leadership(sim: &mut Sim, h: usize, to: MemberId) -> Outc
     };
     let electors: Vec<usize> = (0..sim.hosts.len()).filter(grants).collect();
     let is_current = disk(target).is_some_and(|other| other.last() == own.last()) && electors.contains(&target);
-    if !is_current || !e2d_core::quorum::reached(electors.len(), own.applied.voters().len()) {
+    if !is_current || !e2d_core::base::quorum::reached(electors.len(), own.applied.voters().len()) {
         return failed();
     }
     for n in electors {

@@ -1,8 +1,8 @@
 //! Runs one seed: the safety phase with faults, then the liveness phase without.
 
-use crate::faults::stories::Scenario;
+use crate::faults::scenarios::Scenario;
 use crate::faults::{Fault, operator};
-use crate::invariants::comes_back::{self, Verdict};
+use crate::invariants::self_healing::{self, Verdict};
 use crate::mutants::Mutant;
 use crate::setup::Setup;
 use crate::sim::{Event, Sim};
@@ -71,7 +71,7 @@ pub fn run_setup(setup: Setup, traced: bool) -> Outcome {
         }
         let now = sim.queue.now();
         sim.run_until(now + Duration::from_secs(5));
-        end = comes_back::verdict(&sim, acks, step);
+        end = self_healing::verdict(&sim, acks, step);
         if end.is_some() {
             break;
         }
@@ -83,7 +83,7 @@ pub fn run_setup(setup: Setup, traced: bool) -> Outcome {
     let end = match (&sim.violation, end) {
         (Some(broken), _) => Verdict::Violated(broken.clone()),
         (None, Some(end)) => end,
-        (None, None) => comes_back::verdict_on_timeout(&sim),
+        (None, None) => self_healing::verdict_on_timeout(&sim),
     };
     if sim.trace.is_some() {
         let lines: Vec<String> = sim.hosts.iter().enumerate().map(|(h, host)| host.describe(h)).collect();

@@ -1,6 +1,6 @@
 //! Derives the cluster size, initial data and store layout from a seed.
 
-use crate::faults::stories::Scenario;
+use crate::faults::scenarios::Scenario;
 use crate::mutants::Mutant;
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;

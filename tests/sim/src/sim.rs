@@ -3,16 +3,16 @@
 //! All time and randomness come from the event queue and the seed. Each process has a monotonic clock with its own
 //! origin. Wall-clock skew is not modelled, because the core never reads a wall clock.
 
+pub mod deltas;
+pub mod etcd;
+pub mod observe;
 pub mod planner;
 pub mod power;
-pub mod quorums;
-pub mod record;
-pub mod watch;
-pub mod wire;
+pub mod transport;
 
-use crate::acts::Step;
+use crate::actions::Step;
 use crate::faults::Fault;
-use crate::faults::stories::Scenario;
+use crate::faults::scenarios::Scenario;
 use crate::host::{Host, Volume};
 use crate::ledger::Ledger;
 use crate::network::Network;
@@ -20,10 +20,10 @@ use crate::queue::Queue;
 use crate::raft::Keyspace;
 use crate::setup::{InitialData, Setup, StoreSharing};
 use crate::store::Store;
-use e2d_core::id::{BootId, Revision};
-use e2d_core::interview::StartupReply;
+use e2d_core::base::id::{BootId, Revision};
+use e2d_core::base::time::Moment;
 use e2d_core::observe::{StorePollError, StoreView};
-use e2d_core::time::Moment;
+use e2d_core::protocol::startup_check::StartupReply;
 use e2d_gossip::{Keyring, Peer};
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
@@ -59,7 +59,7 @@ pub enum Event {
     /// An action advances to its next stage.
     Action(Box<Step>),
     /// A gossip packet arrives.
-    Arrive(Box<wire::Packet>),
+    Arrive(Box<transport::Packet>),
     /// All etcd members exchange a heartbeat.
     Heartbeat,
     /// The client writes.
@@ -268,7 +268,7 @@ impl Sim {
             Event::StorePolled(_, _, count, look) => self.finish_store_poll(h, boot, count, *look),
             Event::Liveness(_, _, count, at) => crate::liveness::poll(self, h, boot, count, at),
             Event::StartupReply(_, _, to, id, testimony) => self.send_startup_reply(h, to, id, &testimony),
-            Event::Action(step) => crate::acts::advance(self, *step),
+            Event::Action(step) => crate::actions::advance(self, *step),
             _ => {}
         }
     }
@@ -276,7 +276,7 @@ impl Sim {
     fn dispatch_global(&mut self, event: Event) {
         match event {
             Event::Arrive(packet) => self.deliver_packet(packet),
-            Event::Action(step) => crate::acts::advance(self, *step),
+            Event::Action(step) => crate::actions::advance(self, *step),
             Event::Heartbeat => self.heartbeat(),
             Event::Client => crate::client::write(self),
             Event::Fault(fault) => crate::faults::inject(self, fault),

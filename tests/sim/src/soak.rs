@@ -1,7 +1,7 @@
 //! The soak test: packet loss and short freezes must never evict a live member (T3).
 
 use crate::faults::Fault;
-use crate::faults::stories::Scenario;
+use crate::faults::scenarios::Scenario;
 use crate::setup::{InitialData, Setup, StoreSharing};
 use crate::sim::{Event, Sim};
 use rand::RngExt;

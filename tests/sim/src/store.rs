@@ -4,12 +4,12 @@
 //! and late writes. Each snapshot also keeps its correct contents for the invariants.
 
 use crate::raft::{Keyspace, Write};
-use e2d_core::id::{ClusterId, Digest, Epoch, Nonce, Revision, SnapshotId};
-use e2d_core::lineage::{Lineage, Source};
-use e2d_core::liveness::LivenessRecord;
+use e2d_core::base::id::{ClusterId, Digest, Epoch, Nonce, Revision, SnapshotId};
+use e2d_core::base::time::Moment;
 use e2d_core::observe::{OtherBackups, SnapshotInfo, StorePollError, StoreView, Version};
-use e2d_core::retention::{DeltaEntry, Rules, SnapshotEntry, expired_snapshots, is_delta_expired};
-use e2d_core::time::Moment;
+use e2d_core::protocol::liveness::LivenessRecord;
+use e2d_core::protocol::retention::{DeltaEntry, Rules, SnapshotEntry, expired_snapshots, is_delta_expired};
+use e2d_core::state::lineage::{Lineage, Source};
 use std::collections::BTreeMap;
 
 /// How the store responds to one node.

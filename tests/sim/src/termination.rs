@@ -6,10 +6,10 @@ use crate::host::Host;
 use crate::ledger;
 use crate::mutants::Mutant;
 use crate::sim::{Event, Sim};
-use e2d_core::lifecycle::{self, Delay};
-use e2d_core::lineage::LineageState;
+use e2d_core::base::quorum;
 use e2d_core::observe::{Gate, Seen};
-use e2d_core::quorum;
+use e2d_core::protocol::lifecycle::{self, Delay};
+use e2d_core::state::lineage::LineageState;
 use rand::RngExt;
 use std::time::Duration;
 
@@ -94,8 +94,13 @@ pub(crate) fn is_failure(sim: &Sim, fault: &Fault) -> bool {
             sim.hosts[h].up
         }
         F::Wipe(h) | F::Replace(h) | F::Gone(h) | F::SetBack(h) | F::Clone(_, h) => !sim.hosts[h].is_terminated,
-        F::Cut(..) | F::BlockGossip(_) | F::BlockRaft(_) => true,
-        F::FreezeLeader(_) | F::DeafLeader | F::MuteLeader | F::StrandLeader(_) => true,
+        F::Cut(..)
+        | F::BlockGossip(_)
+        | F::BlockRaft(_)
+        | F::FreezeLeader(_)
+        | F::DeafLeader
+        | F::MuteLeader
+        | F::StrandLeader(_) => true,
         _ => false,
     }
 }

@@ -4,18 +4,18 @@
 //! 3.7 needs.
 
 use crate::faults::Fault;
+use crate::faults::scenarios::Scenario;
 use crate::faults::schedule::Drawn;
-use crate::faults::stories::Scenario;
 use crate::sim::Sim;
 use crate::store::Access;
-use e2d_core::code::Code;
-use e2d_core::id::{ClusterId, MemberId};
-use e2d_core::memory::Phase;
+use e2d_core::base::code::Code;
+use e2d_core::base::id::{ClusterId, MemberId};
+use e2d_core::base::version::{Release, Server};
 use e2d_core::observe::ExitCause;
 use e2d_core::operator::upgrade::{self, Change};
 use e2d_core::plan::Track;
-use e2d_core::rollout::Step;
-use e2d_core::version::{Release, Server};
+use e2d_core::state::local_state::Phase;
+use e2d_core::state::rollout::Step;
 use rand::{Rng, RngExt};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -83,7 +83,7 @@ pub(crate) fn observe(sim: &mut Sim, h: usize) {
 /// Crashes the etcd that a host has just started, if its version would crash there.
 pub(crate) fn started(sim: &mut Sim, h: usize) {
     let process = sim.hosts[h].process.as_ref();
-    let Some(release) = process.and_then(|process| e2d_core::upgrade::select(&process.world)) else { return };
+    let Some(release) = process.and_then(|process| e2d_core::protocol::upgrade::select(&process.world)) else { return };
     sim.upgrade.running.insert(h, release);
     if sim.upgrade.broken == Some(h) && release == sim.upgrade.to {
         sim.terminate_etcd(h, ExitCause::Crashed("panic".into()));
@@ -141,6 +141,6 @@ fn operate(sim: &mut Sim, h: usize) -> Option<()> {
     sim.rng.fill_bytes(&mut world.entropy);
     let action = upgrade::request(world, change).ok()?;
     process.busy[Track::Members as usize] = true;
-    crate::acts::begin(sim, h, Track::Members, action);
+    crate::actions::begin(sim, h, Track::Members, action);
     Some(())
 }

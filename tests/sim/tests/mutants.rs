@@ -4,8 +4,8 @@
 //! the seed, the test finds and prints another (`--success-output final`).
 #![cfg(test)]
 
-use e2d_sim::faults::stories::{self, Scenario};
-use e2d_sim::invariants::comes_back::Verdict;
+use e2d_sim::faults::scenarios::{self, Scenario};
+use e2d_sim::invariants::self_healing::Verdict;
 use e2d_sim::mutants::Mutant;
 use e2d_sim::run::run_setup;
 use e2d_sim::setup::Setup;
@@ -104,7 +104,7 @@ caught! {
 
 #[test]
 fn scenarios_pass_without_a_mutant() {
-    for scenario in stories::ALL.into_iter().filter(|scenario| *scenario != Scenario::Any) {
+    for scenario in scenarios::ALL.into_iter().filter(|scenario| *scenario != Scenario::Any) {
         for seed in 0..CLEAN_SEEDS {
             let end = run_setup(scenario.configure(Setup::new(seed, None)), false).verdict;
             assert!(!matches!(end, Verdict::Violated(_)), "{scenario:?}, seed {seed}: {end:?}");

@@ -1,7 +1,7 @@
 //! Regression seeds and determinism.
 
-use e2d_sim::faults::stories::Scenario;
-use e2d_sim::invariants::comes_back::Verdict;
+use e2d_sim::faults::scenarios::Scenario;
+use e2d_sim::invariants::self_healing::Verdict;
 use e2d_sim::run::run_setup;
 use e2d_sim::setup::Setup;
 

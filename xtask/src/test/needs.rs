@@ -24,7 +24,7 @@ const NODES: Tests = ("control-plane::nodes", "netns::");
 const STACK: Tests = ("e2d-tests-stack::netns", "");
 const LIFECYCLE: Tests = ("e2d-tests-stack::netns", "lifecycle::|migration::|a_single_controller");
 const UPGRADES: Tests = ("e2d-tests-etcd::netns", "upgrades::");
-const IN_PLACE: Tests = ("e2d", "restore_the_same_in_place");
+const IN_PLACE: Tests = ("e2d", "in_place_restore_matches_etcdutl");
 const WORKLOADS: Tests = ("e2d-tests-kube::", "workloads::");
 
 const NEEDS: &[(Need, &[Tests])] = &[
@@ -39,10 +39,10 @@ const NEEDS: &[(Need, &[Tests])] = &[
         &[
             UPGRADES,
             ("e2d-etcd::", "v3_4::"),
-            ("::", "etcd_3_4"),
-            ("e2d::", "disks::|doors::|drills::|imports::|orders::|programs::"),
-            ("e2d-tests-cli::netns", "reaching::"),
-            ("e2d-tests-etcd::", "plain_etcd_is_adopted|data_of_a_newer_etcd_is_detected|moves::"),
+            ("::", "etcd_3_4|env_output_causes_no_etcdctl_warning"),
+            ("e2d::", "disks::|listeners::|drills::|imports::|operator_commands::|etcd_binaries::"),
+            ("e2d-tests-cli::netns", "daemon_discovery::"),
+            ("e2d-tests-etcd::", "plain_etcd_is_adopted|data_of_a_newer_etcd_is_detected|migration::"),
         ],
     ),
     (
@@ -50,7 +50,7 @@ const NEEDS: &[(Need, &[Tests])] = &[
         &[
             UPGRADES,
             ("e2d-etcd::", "v3_5::|restores::v3_4::|v3_4::data_of_a_newer_etcd_is_detected"),
-            ("e2d::", "backups_of_older_etcds|an_upgraded_etcd|among_mixed_releases"),
+            ("e2d::", "older_etcd_versions|upgraded_etcd_binary|mixed_release_corrupt_alarm"),
             IN_PLACE,
             ("e2d-tests-etcd::", "data_of_a_newer_etcd_is_detected"),
         ],
@@ -60,7 +60,10 @@ const NEEDS: &[(Need, &[Tests])] = &[
         &[
             UPGRADES,
             LIFECYCLE,
-            ("e2d-etcd::", "v3_6::|restores::a_|scratch::a_|data_of_a_newer_etcd_is_detected"),
+            (
+                "e2d-etcd::",
+                "v3_6::|restore_tool_is_killed|start_on_a_corrupt_database|data_of_a_newer_etcd_is_detected",
+            ),
             ("e2d-pki::", "etcd::"),
             ("e2d", "equals_a_full_etcdutl_restore"),
             ("e2d-tests-dns::netns", "pointed_at_e2d"),
@@ -92,7 +95,14 @@ const NEEDS: &[(Need, &[Tests])] = &[
     ),
     (
         Need::Part(Part::Moto),
-        &[STACK, ("::", "moto"), ("e2d-aws::", ""), ("e2d-ec2::", ""), ("e2d::", "kms"), ("e2d-tests-cloud::", "")],
+        &[
+            STACK,
+            ("::", "moto|parameter_store_meets"),
+            ("e2d-aws::", ""),
+            ("e2d-ec2::", ""),
+            ("e2d::", "kms"),
+            ("e2d-tests-cloud::", ""),
+        ],
     ),
     (
         Need::Kubernetes,
@@ -116,7 +126,10 @@ const NEEDS: &[(Need, &[Tests])] = &[
     (Need::Part(Part::Coredns), &[NODES, WORKLOADS]),
     (Need::Part(Part::MetricsServer), &[WORKLOADS]),
     (Need::Part(Part::Traefik), &[WORKLOADS]),
-    (Need::Part(Part::ReleasedE2d), &[("e2d-tests-etcd::netns", "status_page::|released_nodes")]),
+    (
+        Need::Part(Part::ReleasedE2d),
+        &[("e2d-tests-etcd::netns", "status_page::|previous_release|previous_e2d_release")],
+    ),
     (Need::Part(Part::Helm), &[ADDONS]),
     (Need::Part(Part::Chromium), &[("e2d-tests-etcd::netns", "status_page::")]),
     (Need::Part(Part::Prometheus), &[("e2d-tests-etcd::netns", "monitoring::slow::")]),
@@ -153,7 +166,7 @@ mod tests {
 
     #[test]
     fn unit_tests_need_nothing() {
-        assert_eq!(of(&[("e2d", "cli::orders::parses"), ("e2d-core::promises", "drills::are_due")]), []);
+        assert_eq!(of(&[("e2d", "cli::drills::parses"), ("e2d-core::guarantees", "drills::are_due")]), []);
     }
 
     #[test]

@@ -6,7 +6,7 @@ use aws_sdk_ssm::config::Credentials;
 use control_plane_aws::Parameters;
 use e2d_pki::KeyType;
 use e2d_pki::cluster::secrets::{ClusterIdentity, create_missing, names};
-use e2d_pki::vault::{DirectorySecretStore, SecretStore};
+use e2d_pki::secret_store::{DirectorySecretStore, SecretStore};
 use e2d_testkit::{LogGate, Proxy, ProxyAction, S3Server, Scratch};
 use jiff::Timestamp;
 use std::sync::Arc;

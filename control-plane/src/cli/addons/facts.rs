@@ -1,8 +1,8 @@
 //! Reads the cloud facts from a file or from the deployed stack.
 
 use crate::cluster::{Cluster, ClusterFile};
-use crate::deployed::{Deployed, Target};
-use crate::discovery;
+use crate::deploy::deployed::{Deployed, Target};
+use crate::deploy::discovery;
 use addons::{Code, Error, Facts};
 use anyhow::Context as _;
 use camino::Utf8Path;

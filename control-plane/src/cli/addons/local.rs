@@ -2,7 +2,7 @@
 
 use crate::cli::local::default_directory;
 use crate::cluster::Cluster;
-use crate::local::place::{Options, StateDir};
+use crate::local::state_dir::{Options, StateDir};
 use addons::Connection;
 use camino::Utf8PathBuf;
 

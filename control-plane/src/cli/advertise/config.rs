@@ -1,8 +1,8 @@
 //! The advertiser's configuration file.
 
-use crate::cli::vault::SecretStoreLocation;
+use crate::cli::secret_store::SecretStoreLocation;
 use crate::code::Code;
-use crate::input::{self, yaml};
+use crate::support::input::{self, yaml};
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use camino::{Utf8Path, Utf8PathBuf};
 use control_plane_services::{ADVERTISER_PORT, Seed, Services, is_unicast};

@@ -1,7 +1,7 @@
 //! Parsers for the flags of `join`.
 
-use crate::controller::kubelet::Taint;
-use crate::machine::{is_label_key, is_label_part};
+use crate::cluster::machine::{is_label_key, is_label_part};
+use crate::node::controller::kubelet::Taint;
 
 type Parsed<T> = Result<T, &'static str>;
 

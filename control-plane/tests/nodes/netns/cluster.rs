@@ -34,7 +34,7 @@ impl<'a> Cluster<'a> {
     pub(super) fn start(scratch: &'a Scratch, ec2_url: &'a str) -> Result<Self> {
         let (mut cluster, parts) = (Self { scratch, ec2_url, processes: Vec::new() }, Parts::locate()?);
         fs_err::write(scratch.path().join("tokens"), TOKENS)?;
-        fs_err::write(scratch.path().join("rbac.yaml"), control_plane::registration::RBAC_MANIFESTS)?;
+        fs_err::write(scratch.path().join("rbac.yaml"), control_plane::node::registration::RBAC_MANIFESTS)?;
         cluster.write_kubeconfig("admin", "admin")?;
         cluster.write_kubeconfig("controller", "controller")?;
         for (directory, name, flags) in [

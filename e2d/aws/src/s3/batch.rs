@@ -1,7 +1,7 @@
 //! Deletes up to 1000 objects with one request.
 
 use super::S3Store;
-use super::answer::{DELETE, write_error};
+use super::error::{DELETE, write_error};
 use crate::retry::status;
 use aws_sdk_s3::types::{Delete, ObjectIdentifier};
 use e2d_backup::store::{Key, StoreError};

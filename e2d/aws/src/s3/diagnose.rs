@@ -1,7 +1,7 @@
 //! Checks for `e2d doctor`. None of them touches a backup.
 
-use super::answer::{PUT, write_error};
 use super::conditions::probe_key;
+use super::error::{PUT, write_error};
 use super::{S3Store, lifecycle, upload};
 use e2d_backup::store::{Condition, Prefix, Store as _, StoreError};
 

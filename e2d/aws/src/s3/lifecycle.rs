@@ -6,20 +6,20 @@
 mod merge;
 
 use super::S3Store;
-use super::answer::{read_error, write_error};
+use super::error::{read_error, write_error};
 use crate::retry::{retry_transient, status};
 use aws_sdk_s3::Client;
 use aws_sdk_s3::error::ProvideErrorMetadata as _;
 use aws_sdk_s3::operation::get_bucket_lifecycle_configuration::GetBucketLifecycleConfigurationOutput as Configuration;
 use aws_sdk_s3::types::{BucketLifecycleConfiguration, ExpirationStatus, LifecycleRule, TransitionStorageClass};
 use e2d_backup::store::{Disposition, RuleMode, RuleReport, StoreError};
-use e2d_backup::{archive, lineage, segment};
+use e2d_backup::{delta, lineage, snapshot};
 use std::error::Error as _;
 
 const READ: &str = "s3:GetLifecycleConfiguration";
 const WRITE: &str = "s3:PutLifecycleConfiguration";
 /// Key prefixes, within the store, of the objects that a restore needs.
-const REQUIRED_PREFIXES: [&str; 6] = [lineage::KEY, archive::PREFIX, segment::PREFIX, "auth/", "keys/", "secrets/"];
+const REQUIRED_PREFIXES: [&str; 6] = [lineage::KEY, snapshot::PREFIX, delta::PREFIX, "auth/", "keys/", "secrets/"];
 
 /// Reports the dangerous rules that remain after any update that `mode` allows.
 pub(super) async fn check(store: &S3Store, mode: RuleMode) -> RuleReport {

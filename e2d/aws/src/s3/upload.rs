@@ -6,8 +6,8 @@
 //!
 //! [multipart uploads]: https://docs.aws.amazon.com/AmazonS3/latest/userguide/mpuoverview.html
 
-use super::answer::{GET, PUT, read_error, write_error};
 use super::conditions::unique_suffix;
+use super::error::{GET, PUT, read_error, write_error};
 use super::{S3Store, Sse};
 use crate::connect::{request_timeouts, response_timeout};
 use crate::retry::{is_transient, retry_transient};

@@ -8,10 +8,10 @@ use e2d_testkit::{LogGate, S3Server, Scratch};
 
 /// These send over 2,000 requests, which takes moto more than a minute.
 const LONG_RACES: [&str; 4] = [
-    "of_many_creators_one_wins",
-    "of_many_replacers_one_wins",
+    "concurrent_creates_have_one_winner",
+    "concurrent_replacements_have_one_winner",
     "no_increment_is_lost",
-    "a_stream_and_a_put_race_fairly",
+    "racing_put_and_put_stream_have_one_winner",
 ];
 /// versitygw checks the condition before it replaces an object, so a delete can race between the two. e2d never deletes
 /// an object that it replaces.

@@ -6,7 +6,7 @@ use e2d_aws::{KmsArn, KmsKey};
 use e2d_backup::keys::{Keys, MasterKey as _, MasterKeyError, Rewrapped, Secret, Wrapped};
 use e2d_backup::secrets::{self, Secrets};
 use e2d_backup::store::{MemoryStore, Prefix, Store as _};
-use e2d_core::id::Nonce;
+use e2d_core::base::id::Nonce;
 use e2d_testkit::{LogGate, Proxy, ProxyAction, S3Server, Scratch};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};

@@ -7,19 +7,19 @@ mod credentials;
 #[cfg(test)]
 mod environment;
 #[cfg(test)]
+mod errors;
+#[cfg(test)]
 mod kms;
 #[cfg(test)]
 mod lifecycle;
 #[cfg(test)]
-mod recorder;
+mod network_faults;
 #[cfg(test)]
-mod refusals;
+mod recorder;
 #[cfg(test)]
 mod requests;
 #[cfg(test)]
 mod settings;
-#[cfg(test)]
-mod weather;
 
 use anyhow::Result;
 use e2d_aws::{AwsOptions, Bucket, S3Store};

@@ -3,10 +3,10 @@
 //! A read lists only the deltas past the known end of a chain. An occasional rescan detects deleted deltas.
 
 use super::{Contents, DeltaRange, ListedSnapshot};
+use crate::delta::{self, Chain, DeltaName, Stream};
 use crate::keys::Keys;
-use crate::segment::{self, Chain, DeltaName, Stream};
 use crate::store::{LIST_LIMIT, Store, StoreError};
-use e2d_core::id::Revision;
+use e2d_core::base::id::Revision;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use tokio::time::Instant;
@@ -129,5 +129,5 @@ fn unsealed(contents: &Contents) -> impl Iterator<Item = &ListedSnapshot> {
 }
 
 async fn list(store: &dyn Store, keys: &Keys, stream: Stream, after: Revision) -> Result<Vec<DeltaName>, StoreError> {
-    Ok(segment::list_usable(store, keys, stream, after).await?.into_keys().collect())
+    Ok(delta::list_usable(store, keys, stream, after).await?.into_keys().collect())
 }

@@ -1,6 +1,6 @@
 //! Finds snapshots in store listings, without reading any object.
 
-use crate::archive::{Part, SnapshotName};
+use crate::snapshot::{Part, SnapshotName};
 use crate::store::{Entry, Key, Stamp, Store, StoreError, for_each_entry};
 use std::collections::BTreeMap;
 

@@ -2,11 +2,11 @@
 
 use super::list::{ListedVersion, Parts};
 use super::{Contents, DamagedSnapshot, ListedSnapshot, UnreadableSnapshot};
-use crate::archive::{
+use crate::keys::Keys;
+use crate::snapshot::{
     Check, DrillResult, MAX_CHECK_BYTES, MAX_MANIFEST_BYTES, Manifest, ManifestError, Outcome, Part, SnapshotName,
     StoredSnapshot, WrappedKey,
 };
-use crate::keys::Keys;
 use crate::store::{Span, Store, StoreError};
 use std::error::Error;
 

@@ -10,12 +10,12 @@ use super::deltas::Deltas;
 use super::list::{self, Parts, SnapshotListing};
 use super::objects::{Objects, PendingReads, chain};
 use super::{Contents, ListedSnapshot, UnreadableSnapshot};
-use crate::archive::{PREFIX, SnapshotName};
+use crate::delta;
 use crate::keys::{KeyError, Keys};
 use crate::lineage;
-use crate::segment;
+use crate::snapshot::{PREFIX, SnapshotName};
 use crate::store::{Entry, Prefix, Store, StoreError};
-use e2d_core::id::{Epoch, SnapshotId};
+use e2d_core::base::id::{Epoch, SnapshotId};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -82,7 +82,7 @@ impl Reader {
     }
 
     async fn has_deltas(&self) -> Result<bool, StoreError> {
-        Ok(!self.store.list(&Prefix::trusted(segment::PREFIX), None, 1).await?.entries.is_empty())
+        Ok(!self.store.list(&Prefix::trusted(delta::PREFIX), None, 1).await?.entries.is_empty())
     }
 
     /// Lists Go e2d's backups. They decide whether a store is empty, so the cache is used only when it clearly is not.

@@ -86,7 +86,7 @@ impl AsyncRead for InterruptedSource {
     }
 }
 
-pub(super) async fn a_failing_source_leaves_nothing(stores: Handles) -> Result<(), Violation> {
+pub(super) async fn failed_source_leaves_no_object(stores: Handles) -> Result<(), Violation> {
     for length in [0, 1, 6 * 1024 * 1024, SIZE] {
         let key = key("archives/1/large")?;
         let mut source = InterruptedSource { bytes: io::Cursor::new(noise(5, length)), then: Interruption::Fail };
@@ -99,7 +99,7 @@ pub(super) async fn a_failing_source_leaves_nothing(stores: Handles) -> Result<(
     expect_ok("retry", stores[0].put_stream(&key, &mut b"whole".as_slice()).await).map(drop)
 }
 
-pub(super) async fn a_cancelled_stream_leaves_nothing(stores: Handles) -> Result<(), Violation> {
+pub(super) async fn cancelled_upload_leaves_no_object(stores: Handles) -> Result<(), Violation> {
     let key = key("archives/1/large")?;
     let mut source = InterruptedSource { bytes: io::Cursor::new(noise(6, SIZE)), then: Interruption::Stall };
     {

@@ -38,14 +38,14 @@ async fn race(stores: &Handles, key: &Key, condition: Condition) -> Result<Versi
 }
 
 /// S1: only one node can claim a new epoch.
-pub(super) async fn of_many_creators_one_wins(stores: Handles) -> Result<(), Violation> {
+pub(super) async fn concurrent_creates_have_one_winner(stores: Handles) -> Result<(), Violation> {
     for round in 0..ROUNDS {
         race(&stores, &key(&format!("rounds/{round}"))?, Condition::Absent).await?;
     }
     Ok(())
 }
 
-pub(super) async fn of_many_replacers_one_wins(stores: Handles) -> Result<(), Violation> {
+pub(super) async fn concurrent_replacements_have_one_winner(stores: Handles) -> Result<(), Violation> {
     let key = key("lineage")?;
     for round in 0..ROUNDS {
         let seen = match get(&stores[0], &key).await? {
@@ -97,7 +97,7 @@ pub(super) async fn no_increment_is_lost(stores: Handles) -> Result<(), Violatio
     ensure(found == Some(WRITERS * ROUNDS), || format!("{} increments made {found:?}", WRITERS * ROUNDS))
 }
 
-pub(super) async fn a_stream_and_a_put_race_fairly(stores: Handles) -> Result<(), Violation> {
+pub(super) async fn racing_put_and_put_stream_have_one_winner(stores: Handles) -> Result<(), Violation> {
     for round in 0..ROUNDS {
         let key = key(&format!("rounds/{round}"))?;
         let mut source: &[u8] = b"stream";

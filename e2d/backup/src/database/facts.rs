@@ -3,8 +3,8 @@
 use super::latest::{self, History, Tally, Tracker};
 use super::{Database, DatabaseError, record};
 use crate::bolt::{Cursor, ReachedPages};
-use e2d_core::auth::AuthState;
-use e2d_core::id::{MemberId, Revision};
+use e2d_core::base::id::{MemberId, Revision};
+use e2d_core::state::auth::AuthState;
 use prost::Message;
 use serde::{Deserialize, Serialize};
 use std::io::{Read, Seek};

@@ -7,7 +7,7 @@
 use super::record::{self, Position};
 use super::{Database, DatabaseError, KeyValue, MAX_VALUE_BYTES};
 use crate::bolt::{Cursor, ReachedPages};
-use e2d_core::id::Revision;
+use e2d_core::base::id::Revision;
 use prost::Message as _;
 use std::collections::HashMap;
 use std::hash::{BuildHasher as _, RandomState};

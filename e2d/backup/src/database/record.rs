@@ -4,7 +4,7 @@
 //! `mvccpb.KeyValue`; a tombstone's has only the key.
 
 use super::DatabaseError;
-use e2d_core::id::Revision;
+use e2d_core::base::id::Revision;
 use prost::Message as _;
 use std::fmt;
 

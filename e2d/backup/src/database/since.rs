@@ -3,7 +3,7 @@
 use super::record::{Position, Record};
 use super::{Database, DatabaseError, MAX_VALUE_BYTES};
 use crate::bolt::{Cursor, ReachedPages};
-use e2d_core::id::Revision;
+use e2d_core::base::id::Revision;
 use std::io::{Read, Seek};
 
 /// An iterator over the records from one revision on, in order. See [`Database::since`]. It ends after the first error.

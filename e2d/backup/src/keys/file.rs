@@ -2,7 +2,7 @@
 
 use super::{MasterKey, MasterKeyError, Secret, Wrapped, derive, unwrap, wrap};
 use crate::store::BoxFuture;
-use e2d_core::id::Digest;
+use e2d_core::base::id::Digest;
 use std::fmt;
 
 /// AES-256 key wrap (RFC 3394), under a key derived from the file's content.

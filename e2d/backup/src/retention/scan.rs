@@ -1,6 +1,6 @@
 //! Lists the part of a stream that can hold expired deltas.
 
-use crate::segment::{DeltaName, PREFIX, Stream};
+use crate::delta::{DeltaName, PREFIX, Stream};
 use crate::store::{Key, Prefix, Store, StoreError, next_page};
 use std::ops::RangeInclusive;
 

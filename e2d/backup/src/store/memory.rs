@@ -7,7 +7,7 @@ use super::{
     BoxFuture, Condition, Download, Entry, Key, Object, Page, Prefix, Span, Stamp, Store, StoreError, Version,
 };
 use bytes::Bytes;
-use e2d_core::id::Digest;
+use e2d_core::base::id::Digest;
 use rustix::io::Errno;
 use std::collections::BTreeMap;
 use std::io;

@@ -2,13 +2,13 @@
 
 use super::{base64, data, expected, keys, latest};
 use camino::Utf8Path;
-use e2d_backup::archive::{self, Outcome, SnapshotForm};
 use e2d_backup::catalogue;
 use e2d_backup::database::Database;
 use e2d_backup::keys::Keys;
-use e2d_backup::old::{self, BackupImportError, ExtractedBackup, FindError, LegacyKey, LegacyStore};
+use e2d_backup::legacy::{self, BackupImportError, ExtractedBackup, FindError, LegacyKey, LegacyStore};
+use e2d_backup::snapshot::{self, Outcome, SnapshotForm};
 use e2d_backup::store::{Fault, Key, MemoryStore, Store};
-use e2d_core::id::{Epoch, LineageId, NodeId, Nonce};
+use e2d_core::base::id::{Epoch, LineageId, NodeId, Nonce};
 use e2d_core::observe::OtherBackups;
 use jiff::Timestamp;
 use std::io::Cursor;
@@ -27,7 +27,7 @@ fn key() -> LegacyKey {
 /// Extracts a backup, and asserts that no temporary file remains.
 pub(super) async fn read(mut bytes: &[u8], key: Option<&LegacyKey>) -> Result<ExtractedBackup, BackupImportError> {
     let dir = tempfile::tempdir().unwrap();
-    let read = old::read(&mut bytes, key, Utf8Path::from_path(dir.path()).unwrap()).await;
+    let read = legacy::read(&mut bytes, key, Utf8Path::from_path(dir.path()).unwrap()).await;
     assert_eq!(std::fs::read_dir(dir.path()).unwrap().count(), 0, "something is left");
     read
 }
@@ -46,15 +46,15 @@ async fn every_backup_format_imports_as_a_verified_snapshot() {
         assert_eq!((snapshot.manifest.epoch, snapshot.manifest.lineage), (Epoch(0), LineageId(7)));
         let dir = tempfile::tempdir().unwrap();
         let scratch = Utf8Path::from_path(dir.path()).unwrap();
-        let check = archive::check(&store, &master_keys, &snapshot, scratch, NodeId(0), Nonce(2), now).await.unwrap();
+        let check = snapshot::check(&store, &master_keys, &snapshot, scratch, NodeId(0), Nonce(2), now).await.unwrap();
         assert!(matches!(check.outcome, Outcome::Sound(_)), "{path}: {check:?}");
         let file = scratch.join("db");
-        archive::fetch(&store, &master_keys, &snapshot, SnapshotForm::Bare, &file).await.unwrap();
+        snapshot::fetch(&store, &master_keys, &snapshot, SnapshotForm::Bare, &file).await.unwrap();
         let mut database = Database::open(Cursor::new(std::fs::read(file).unwrap())).unwrap();
         assert!(latest(&mut database, None) == keys(&expected["kvs"]), "{path}");
 
         // The remains of an interrupted import do not block another import.
-        store.delete(&snapshot.name().key(archive::Part::Manifest)).await.unwrap();
+        store.delete(&snapshot.name().key(snapshot::Part::Manifest)).await.unwrap();
         let store: Arc<dyn Store> = Arc::new(store);
         assert_eq!(catalogue::read(&store, &master_keys).await.unwrap().others(), OtherBackups::Old);
     }
@@ -92,7 +92,7 @@ async fn import_errors_identify_the_cause() {
     for garbage in [&b""[..], b"ENCRYPTED", b"\x1f", b"{}"] {
         assert!(read(garbage, None).await.is_err(), "{garbage:?}");
     }
-    let missing = old::read(&mut &b""[..], None, "/nowhere".into()).await.unwrap_err();
+    let missing = legacy::read(&mut &b""[..], None, "/nowhere".into()).await.unwrap_err();
     assert!(matches!(missing, BackupImportError::Scratch { .. }), "{missing}");
 }
 

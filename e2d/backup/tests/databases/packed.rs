@@ -2,7 +2,7 @@
 
 use super::data;
 use super::old::{ETCDCTL, read};
-use e2d_backup::old::BackupImportError;
+use e2d_backup::legacy::BackupImportError;
 use std::io::Write as _;
 
 const PACKED: [&str; 8] =

@@ -1,7 +1,7 @@
-//! What EC2 last reported about the other instances. [`crate::cloud`] interprets it.
+//! What EC2 last reported about the other instances. [`crate::protocol::cloud`] interprets it.
 
-use crate::lineage::LaunchInfo;
-use crate::time::Moment;
+use crate::base::time::Moment;
+use crate::state::lineage::LaunchInfo;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 

@@ -1,6 +1,6 @@
 //! The contents of the data directory, inspected without starting etcd.
 
-use crate::id::{ClusterId, MemberId};
+use crate::base::id::{ClusterId, MemberId};
 
 /// The contents of the data directory.
 #[derive(Clone, Debug, PartialEq, Eq)]

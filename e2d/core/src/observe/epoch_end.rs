@@ -1,12 +1,12 @@
 //! Observations that decide whether an epoch may end, and which data the next epoch starts from.
 
 use super::StorePollError;
-use crate::id::{ClusterId, NodeId, Revision, SnapshotId};
-use crate::time::Moment;
+use crate::base::id::{ClusterId, NodeId, Revision, SnapshotId};
+use crate::base::time::Moment;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
-/// An epoch's liveness record in the backup store. [`crate::liveness`] describes the protocol.
+/// An epoch's liveness record in the backup store. [`crate::protocol::liveness`] describes the protocol.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]

@@ -1,11 +1,11 @@
 //! The observed state of the local etcd: process, status, members and peer traffic.
 
 use super::Seen;
-use crate::auth::AuthState;
-use crate::id::{MemberId, NodeId, Revision};
-use crate::time::Moment;
-use crate::version::Server;
-use crate::word::{DatabaseSize, KvHash};
+use crate::base::id::{MemberId, NodeId, Revision};
+use crate::base::time::Moment;
+use crate::base::version::Server;
+use crate::state::auth::AuthState;
+use crate::state::node_state::{DatabaseSize, KvHash};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::time::Duration;

@@ -1,8 +1,8 @@
 //! A peer as seen through gossip.
 
-use crate::id::BootId;
-use crate::time::Moment;
-use crate::word::NodeState;
+use crate::base::id::BootId;
+use crate::base::time::Moment;
+use crate::state::node_state::NodeState;
 use std::net::SocketAddr;
 
 /// Another node, as observed through gossip.

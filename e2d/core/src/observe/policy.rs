@@ -1,7 +1,7 @@
 //! Configuration and node identity, which are fixed while the process runs.
 
-use crate::id::{BootId, LineageId};
-use crate::lineage::LaunchInfo;
+use crate::base::id::{BootId, LineageId};
+use crate::state::lineage::LaunchInfo;
 use std::time::Duration;
 
 /// The settings that the planner uses.

@@ -1,10 +1,10 @@
 //! The result of reading the backup store.
 
-use crate::auth::AuthView;
-use crate::code::Code;
-use crate::id::{Epoch, LineageId, NodeId, Revision, SnapshotId};
-use crate::lineage::Lineage;
-use crate::memory::Membership;
+use crate::base::code::Code;
+use crate::base::id::{Epoch, LineageId, NodeId, Revision, SnapshotId};
+use crate::state::auth::AuthView;
+use crate::state::lineage::Lineage;
+use crate::state::local_state::Membership;
 use std::fmt;
 use std::time::Duration;
 

@@ -4,19 +4,22 @@
 //! That data may have writes that the backups lack, so only an operator may discard it.
 
 use super::{MAX_READ_AGE, RequestRefusedError};
-use crate::action::Action;
-use crate::ending::MAX_REQUESTER_CHARS;
-use crate::id::Epoch;
-use crate::lineage::Source;
-use crate::memory::{Phase, State};
+use crate::base::id::Epoch;
+use crate::base::quorum;
+use crate::decision::action::Action;
+use crate::decision::reason::Reason;
+use crate::decision::verdict::Verdict;
 use crate::observe::World;
 use crate::plan::{claim, fence};
-use crate::query::{candidates, restore_point, store};
-use crate::quorum;
-use crate::reason::Reason;
-use crate::verdict::Verdict;
-use crate::word::NodeState;
+use crate::protocol::query::{candidates, restore_point, store};
+use crate::state::epoch_end::MAX_REQUESTER_CHARS;
+use crate::state::lineage::Source;
+use crate::state::local_state::{Phase, State};
+use crate::state::node_state::NodeState;
 use std::fmt;
+
+#[doc(hidden)]
+pub use crate::compat::operator::abandoned::*;
 
 /// A stalled restore that too few nodes can retry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -4,18 +4,19 @@
 //! usual reason to revert; the planner still checks each step.
 
 use super::{RequestRefusedError, require_leader};
-use crate::action::Action;
-use crate::ending::MAX_REQUESTER_CHARS;
-use crate::id::{NodeId, Nonce};
-use crate::layout::{Layout, Pending, SIZES};
-use crate::lineage::{Lineage, LineageState};
+use crate::base::id::{NodeId, Nonce};
+use crate::base::time::Moment;
+use crate::decision::action::Action;
+use crate::decision::reason::Reason;
+use crate::decision::safety;
 use crate::observe::{Member, World};
-use crate::query::{node_state, nonces, roster, store};
-use crate::reason::Reason;
-use crate::resize::{Change, Preview, ResizeError};
-use crate::time::Moment;
-use crate::word::{NodeState, StoreState};
-use crate::{safety, upgrade};
+use crate::protocol::query::{node_state, nonces, roster, store};
+use crate::protocol::resize::{Change, Preview, ResizeError};
+use crate::protocol::upgrade;
+use crate::state::epoch_end::MAX_REQUESTER_CHARS;
+use crate::state::layout::{Layout, Pending, SIZES};
+use crate::state::lineage::{Lineage, LineageState};
+use crate::state::node_state::{NodeState, StoreState};
 use std::net::IpAddr;
 
 /// How many drained nodes are remembered. Most are terminated afterwards, and never undrained.

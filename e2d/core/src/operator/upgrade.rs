@@ -1,16 +1,16 @@
 //! Validates `e2d upgrade`, and reports its progress. Any node can do both.
 
 use super::RequestRefusedError;
-use crate::action::Action;
-use crate::code::Code;
-use crate::id::Nonce;
-use crate::lineage::{Lineage, LineageState};
+use crate::base::code::Code;
+use crate::base::id::Nonce;
+use crate::base::version::{Release, Requested, Versions};
+use crate::decision::action::Action;
+use crate::decision::reason::Reason;
 use crate::observe::World;
-use crate::query::{nonces, rollout, store};
-use crate::reason::Reason;
-use crate::rollout::{Condition, Rollout, Target};
-use crate::upgrade;
-use crate::version::{Release, Requested, Versions};
+use crate::protocol::query::{nonces, rollout, store};
+use crate::protocol::upgrade;
+use crate::state::lineage::{Lineage, LineageState};
+use crate::state::rollout::{Condition, Rollout, Target};
 
 /// What the operator asks for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -79,7 +79,7 @@ pub fn request(world: &World, change: Change) -> Result<Action, RequestRefusedEr
 }
 
 fn start(world: &World, stored: &Lineage, requested: Requested) -> Result<Target, Condition> {
-    if crate::resize::in_progress(stored) {
+    if crate::protocol::resize::in_progress(stored) {
         return Err(Condition::new(
             Code::ResizeInProgress,
             "a resize or drain is in progress; retry when it has finished",

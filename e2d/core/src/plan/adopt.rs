@@ -3,17 +3,20 @@
 //! etcd starts on the data unchanged. Once the cluster has quorum it gets a live lineage object. Without a store, the
 //! lineage exists only in the nodes' copies.
 
-pub use crate::query::membership::lacks_lineage;
+pub use crate::protocol::query::membership::lacks_lineage;
 
-use crate::action::Action;
-use crate::id::{ClusterId, Digest, Epoch, LineageId, Nonce};
-use crate::layout::Layout;
-use crate::lineage::{Claim, ClaimKind, FORMAT, Lineage, LineageState};
-use crate::memory::{Membership, Phase, SavedClusterState, State};
+use crate::base::id::{ClusterId, Digest, Epoch, LineageId, Nonce};
+use crate::decision::action::Action;
+use crate::decision::reason::Reason;
+use crate::decision::verdict::Verdict;
 use crate::observe::{DataDir, Member, World};
-use crate::query::{member_list, membership, nonces};
-use crate::reason::Reason;
-use crate::verdict::Verdict;
+use crate::protocol::query::{member_list, membership, nonces};
+use crate::state::layout::Layout;
+use crate::state::lineage::{Claim, ClaimKind, FORMAT, Lineage, LineageState};
+use crate::state::local_state::{Membership, Phase, SavedClusterState, State};
+
+#[doc(hidden)]
+pub use crate::compat::plan::adopt::*;
 
 /// Considers adopting unmanaged data, or creating the lineage of a running cluster that has none.
 #[must_use]
@@ -66,7 +69,7 @@ fn live_lineage(
         state: LineageState::Live,
         claim: Claim {
             nonce: claim,
-            by: world.node().unwrap_or(crate::id::NodeId(0)),
+            by: world.node().unwrap_or(crate::base::id::NodeId(0)),
             kind: ClaimKind::Adopt,
             founders: vec![],
             source: None,

@@ -3,17 +3,17 @@
 //! A forming epoch has served no client, so its initial members need not be proved lost. The new initial members must
 //! never have served clients, and no reachable node may have become a member.
 
-use crate::action::{Action, Kind};
-use crate::ending::AfterPause;
-use crate::id::Nonce;
-use crate::lineage::{Claim, ClaimKind, Lineage, LineageState, Source};
+use crate::base::id::Nonce;
+use crate::base::time::Moment;
+use crate::decision::action::{Action, Kind};
+use crate::decision::reason::Reason;
+use crate::decision::verdict::Verdict;
 use crate::observe::{DataDir, Process, World};
-use crate::query::{candidates, health, node_state, nonces, restore_point, store};
-use crate::reason::Reason;
-use crate::step::stagger;
-use crate::time::Moment;
-use crate::verdict::Verdict;
-use crate::word::{EtcdState, NodeState};
+use crate::protocol::query::{candidates, health, node_state, nonces, restore_point, store};
+use crate::protocol::step::stagger;
+use crate::state::epoch_end::AfterPause;
+use crate::state::lineage::{Claim, ClaimKind, Lineage, LineageState, Source};
+use crate::state::node_state::{EtcdState, NodeState};
 use std::time::Duration;
 
 /// Returns when any initial member last made progress. Becoming unreachable is a change of state, but not progress.

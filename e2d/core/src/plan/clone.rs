@@ -7,15 +7,15 @@
 //! Limitation: such duplicates are detected through gossip. If both start at the same moment, both run until one reads
 //! etcd's member list.
 
-use crate::action::{Action, StopReason};
-use crate::memory::{Membership, Phase};
+use crate::decision::action::{Action, StopReason};
+use crate::decision::reason::Reason;
+use crate::decision::safety;
+use crate::decision::verdict::Verdict;
 use crate::observe::{DataDir, World};
-use crate::query::membership;
-use crate::reason::Reason;
-use crate::safety;
-use crate::step::{retire, startup};
-use crate::verdict::Verdict;
-use crate::word::EtcdState;
+use crate::protocol::query::membership;
+use crate::protocol::step::{retire, startup};
+use crate::state::local_state::{Membership, Phase};
+use crate::state::node_state::EtcdState;
 use std::net::IpAddr;
 
 /// Considers whether another machine uses this node's ID.

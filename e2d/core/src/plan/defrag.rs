@@ -4,13 +4,16 @@
 //! voters serve, followers first; the leader transfers leadership before its turn. After a slow one, the others wait
 //! for an idle period or an operator request.
 
-pub use crate::step::maintenance::database_size;
+pub use crate::protocol::step::maintenance::database_size;
 
+use crate::decision::reason::Reason;
+use crate::decision::verdict::Verdict;
 use crate::observe::{Member, World};
-use crate::reason::Reason;
-use crate::step::maintenance;
-use crate::verdict::Verdict;
+use crate::protocol::step::maintenance;
 use std::time::Duration;
+
+#[doc(hidden)]
+pub use crate::compat::plan::defrag::*;
 
 /// The threshold for a slow defragmentation, roughly etcd's request timeout.
 const SLOW_THRESHOLD: Duration = Duration::from_secs(5);

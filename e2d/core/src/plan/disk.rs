@@ -3,16 +3,16 @@
 //! A node with a retired ID quarantines its data and creates a new ID. A member whose data is missing retires its ID
 //! (S11). Another member's data is never modified.
 
-use crate::action::{Action, Refusal, StopReason};
-use crate::id::NodeId;
-use crate::lineage::{ClaimKind, LineageState};
-use crate::memory::{Identity, MAX_FORMER_IDS, Phase};
+use crate::base::id::NodeId;
+use crate::decision::action::{Action, Refusal, StopReason};
+use crate::decision::reason::Reason;
+use crate::decision::safety;
+use crate::decision::verdict::Verdict;
 use crate::observe::{DataDir, World};
-use crate::query::{membership, nonces};
-use crate::reason::Reason;
-use crate::safety;
-use crate::step::retire;
-use crate::verdict::Verdict;
+use crate::protocol::query::{membership, nonces};
+use crate::protocol::step::retire;
+use crate::state::lineage::{ClaimKind, LineageState};
+use crate::state::local_state::{Identity, MAX_FORMER_IDS, Phase};
 
 /// Considers creating or retiring the node ID, or quarantining or refusing the local data.
 #[must_use]

@@ -4,16 +4,19 @@
 //! snapshot, so every node knows when the next is due. Concurrent drills are harmless, and a snapshot on another node
 //! does not delay one.
 
-use crate::action::Action;
-use crate::id::NodeId;
-use crate::memory::Membership;
+use crate::base::id::NodeId;
+use crate::decision::action::Action;
+use crate::decision::reason::Reason;
+use crate::decision::safety;
+use crate::decision::verdict::Verdict;
 use crate::observe::{Member, Process, StoreView, World};
-use crate::query::backup;
-use crate::reason::Reason;
-use crate::safety;
-use crate::verdict::Verdict;
-use crate::word::Progress;
+use crate::protocol::query::backup;
+use crate::state::local_state::Membership;
+use crate::state::node_state::Progress;
 use std::time::Duration;
+
+#[doc(hidden)]
+pub use crate::compat::plan::drill::*;
 
 /// The minimum etcd uptime before a drill.
 const MIN_UPTIME: Duration = Duration::from_mins(5);

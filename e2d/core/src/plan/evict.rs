@@ -2,11 +2,11 @@
 //!
 //! Members are removed one at a time and only with proof (see [`safety::prove_dead`]). `learner` adds the replacement.
 
-use crate::action::Action;
+use crate::decision::action::Action;
+use crate::decision::reason::Reason;
+use crate::decision::safety;
+use crate::decision::verdict::Verdict;
 use crate::observe::{Member, World};
-use crate::reason::Reason;
-use crate::safety;
-use crate::verdict::Verdict;
 
 /// Considers removing one member.
 #[must_use]

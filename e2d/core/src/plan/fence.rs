@@ -4,16 +4,16 @@
 //! may need it. Data with writes that the newer epoch lacks is kept for an operator if its cluster still had quorum, and
 //! otherwise until a node of the newer epoch is reachable.
 
-use crate::action::{Action, Refusal, StopReason};
-use crate::lineage::{Lineage, LineageState};
-use crate::memory::{Membership, Phase, State};
+use crate::decision::action::{Action, Refusal, StopReason};
+use crate::decision::reason::Reason;
+use crate::decision::safety;
+use crate::decision::verdict::Verdict;
 use crate::observe::{DataDir, World};
-use crate::query::membership;
-use crate::reason::Reason;
-use crate::safety;
-use crate::step::retire;
-use crate::verdict::Verdict;
-use crate::word::NodeState;
+use crate::protocol::query::membership;
+use crate::protocol::step::retire;
+use crate::state::lineage::{Lineage, LineageState};
+use crate::state::local_state::{Membership, Phase, State};
+use crate::state::node_state::NodeState;
 
 /// Considers whether this disk's epoch is over.
 #[must_use]

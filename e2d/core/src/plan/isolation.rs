@@ -2,10 +2,10 @@
 //!
 //! Such a node would otherwise take part in the real cluster's next pause or restore, which it reads from the store.
 
-use crate::memory::Phase;
+use crate::decision::verdict::Verdict;
 use crate::observe::World;
-use crate::query::challenge;
-use crate::verdict::Verdict;
+use crate::protocol::query::challenge;
+use crate::state::local_state::Phase;
 
 /// Considers whether the cluster has answered this node's challenge.
 #[must_use]

@@ -3,14 +3,14 @@
 //! A node asks to join by publishing that it is empty and knows the live epoch. It ignores invitations for an older
 //! epoch or another cluster.
 
-use crate::action::{Action, Cluster, Launch};
-use crate::lineage::LineageState;
-use crate::memory::{Membership, Phase, State};
+use crate::decision::action::{Action, Cluster, Launch};
+use crate::decision::reason::Reason;
+use crate::decision::verdict::Verdict;
 use crate::observe::{DataDir, Gate, World};
-use crate::query::{health, loss, membership};
-use crate::reason::Reason;
-use crate::step::{retire, startup};
-use crate::verdict::Verdict;
+use crate::protocol::query::{health, loss, membership};
+use crate::protocol::step::{retire, startup};
+use crate::state::lineage::LineageState;
+use crate::state::local_state::{Membership, Phase, State};
 
 /// Considers joining as a learner.
 #[must_use]

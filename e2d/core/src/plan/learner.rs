@@ -3,17 +3,17 @@
 //! The leader adds a learner for an empty node and publishes an invitation. A learner that does not start, or stalls,
 //! is removed.
 
-pub use crate::query::membership::invitation;
+pub use crate::protocol::query::membership::invitation;
 
-use crate::action::Action;
-use crate::id::NodeId;
-use crate::memory::Phase;
+use crate::base::id::NodeId;
+use crate::decision::action::Action;
+use crate::decision::reason::Reason;
+use crate::decision::safety;
+use crate::decision::verdict::Verdict;
 use crate::observe::{Member, World};
-use crate::query::{health, roster, zones};
-use crate::reason::Reason;
-use crate::safety;
-use crate::verdict::Verdict;
-use crate::word::NodeState;
+use crate::protocol::query::{health, roster, zones};
+use crate::state::local_state::Phase;
+use crate::state::node_state::NodeState;
 
 /// Considers the current learner, or adds the next.
 #[must_use]

@@ -1,11 +1,11 @@
-//! Periodically deletes expired backups ([`crate::retention`]).
+//! Periodically deletes expired backups ([`crate::protocol::retention`]).
 //!
 //! The node that takes snapshots prunes, and only while its epoch is the store's current one (S16).
 
-use crate::action::Action;
+use crate::decision::action::Action;
+use crate::decision::verdict::Verdict;
 use crate::observe::World;
-use crate::query::backup;
-use crate::verdict::Verdict;
+use crate::protocol::query::backup;
 
 /// Considers deleting backups.
 #[must_use]

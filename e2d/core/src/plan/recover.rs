@@ -1,22 +1,23 @@
 //! Requests recovery from permanent quorum loss under `--quorum-loss-policy=auto` (S3).
 //!
-//! A timeout never triggers it. [`super::ending`] proves again that the epoch is over before it executes the request.
+//! A timeout never triggers it. [`super::pause`] proves again that the epoch is over before it executes the request.
 
-use crate::action::Action;
-use crate::ending::{AfterPause, EpochEndRequest};
-use crate::id::{NodeId, Nonce};
-use crate::kind::Kind;
-use crate::lineage::{Lineage, LineageState, StoredMember};
-use crate::memory::Phase;
+use crate::base::id::{NodeId, Nonce};
+use crate::base::kind::Kind;
+use crate::base::quorum;
+use crate::base::time::Moment;
+use crate::decision::action::Action;
+use crate::decision::reason::Reason;
+use crate::decision::safety;
+use crate::decision::verdict::Verdict;
 use crate::observe::World;
-use crate::query::membership::KnownVoters;
-use crate::query::{challenge, loss, membership, node_state, nonces, store};
-use crate::reason::Reason;
-use crate::step::stagger;
-use crate::time::Moment;
-use crate::verdict::Verdict;
-use crate::word::{DataFault, NodeState};
-use crate::{quorum, safety};
+use crate::protocol::query::membership::KnownVoters;
+use crate::protocol::query::{challenge, loss, membership, node_state, nonces, store};
+use crate::protocol::step::stagger;
+use crate::state::epoch_end::{AfterPause, EpochEndRequest};
+use crate::state::lineage::{Lineage, LineageState, StoredMember};
+use crate::state::local_state::Phase;
+use crate::state::node_state::{DataFault, NodeState};
 use std::collections::BTreeMap;
 use std::time::Duration;
 

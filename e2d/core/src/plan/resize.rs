@@ -3,16 +3,16 @@
 //!
 //! A healthy member is removed only because the lineage object asks for it, never because of a node's size flag.
 
-use crate::action::Action;
-use crate::id::Nonce;
-use crate::layout::Layout;
-use crate::lineage::LineageState;
-use crate::memory::Phase;
+use crate::base::id::Nonce;
+use crate::decision::action::Action;
+use crate::decision::reason::Reason;
+use crate::decision::safety;
+use crate::decision::verdict::Verdict;
 use crate::observe::{Member, World};
-use crate::query::{health, nonces, roster, store};
-use crate::reason::Reason;
-use crate::safety;
-use crate::verdict::Verdict;
+use crate::protocol::query::{health, nonces, roster, store};
+use crate::state::layout::Layout;
+use crate::state::lineage::LineageState;
+use crate::state::local_state::Phase;
 
 /// Keeps a drained node from joining or restoring.
 #[must_use]

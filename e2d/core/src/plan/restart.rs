@@ -6,16 +6,16 @@
 //! Limitation: a rolled-back single-node disk is detected only from the snapshots taken from it. Deltas do not record a
 //! node ID.
 
-use crate::action::{Action, Cluster, Launch, Refusal};
-use crate::id::NodeId;
-use crate::lineage::{Lineage, StoredMember};
-use crate::memory::{PeerPosition, Phase, SavedClusterState, State};
+use crate::base::id::NodeId;
+use crate::decision::action::{Action, Cluster, Launch, Refusal};
+use crate::decision::reason::Reason;
+use crate::decision::verdict::Verdict;
 use crate::observe::{DataDir, ExitCause, Gate, Process, World};
-use crate::query::{health, loss, member_list};
-use crate::reason::Reason;
-use crate::step::{republish, resync, retire, startup};
-use crate::upgrade;
-use crate::verdict::Verdict;
+use crate::protocol::query::{health, loss, member_list};
+use crate::protocol::step::{republish, resync, retire, startup};
+use crate::protocol::upgrade;
+use crate::state::lineage::{Lineage, StoredMember};
+use crate::state::local_state::{PeerPosition, Phase, SavedClusterState, State};
 use std::collections::BTreeSet;
 use std::time::Duration;
 

@@ -3,19 +3,19 @@
 //! A restore starts in one of two cases:
 //!
 //! * Every stored member is proved lost, sealed or empty, no reachable node has data, and members that look replaced
-//!   have not answered a [challenge](crate::liveness). A timeout is never such proof.
-//! * The paused lineage object names the backup to restore (see [`super::ending`]).
+//!   have not answered a [challenge](crate::protocol::liveness). A timeout is never such proof.
+//! * The paused lineage object names the backup to restore (see [`super::pause`]).
 
-pub use crate::query::restore_point::bump;
+pub use crate::protocol::query::restore_point::bump;
 
-use crate::lineage::LineageState;
-use crate::memory::Phase;
+use crate::decision::reason::Reason;
+use crate::decision::verdict::Verdict;
 use crate::observe::{DataDir, World};
-use crate::query::{challenge, loss, restore_point, store};
-use crate::reason::Reason;
-use crate::step::next_epoch;
-use crate::verdict::Verdict;
-use crate::word::LineageSummary;
+use crate::protocol::query::{challenge, loss, restore_point, store};
+use crate::protocol::step::next_epoch;
+use crate::state::lineage::LineageState;
+use crate::state::local_state::Phase;
+use crate::state::node_state::LineageSummary;
 
 /// Considers a restore.
 #[must_use]

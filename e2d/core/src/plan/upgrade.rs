@@ -3,19 +3,22 @@
 //! The leader gives each member its turn by a conditional write of the lineage object, and that member restarts itself.
 //! Both require a healthy cluster. All progress is in the lineage object, so any leader can continue.
 
-use crate::action::{Action, StopReason};
-use crate::code::Code;
-use crate::id::Nonce;
-use crate::lineage::{Lineage, LineageState};
-use crate::memory::Phase;
+use crate::base::code::Code;
+use crate::base::id::Nonce;
+use crate::base::version::Release;
+use crate::decision::action::{Action, StopReason};
+use crate::decision::reason::Reason;
+use crate::decision::verdict::Verdict;
 use crate::observe::World;
-use crate::query::nonces;
-use crate::query::rollout::{self, SNAPSHOT_ENTRIES, Stage};
-use crate::reason::Reason;
-use crate::rollout::{Condition, Rollout, Step, Target};
-use crate::upgrade;
-use crate::verdict::Verdict;
-use crate::version::Release;
+use crate::protocol::query::nonces;
+use crate::protocol::query::rollout::{self, SNAPSHOT_ENTRIES, Stage};
+use crate::protocol::upgrade;
+use crate::state::lineage::{Lineage, LineageState};
+use crate::state::local_state::Phase;
+use crate::state::rollout::{Condition, Rollout, Step, Target};
+
+#[doc(hidden)]
+pub use crate::compat::plan::upgrade::*;
 
 /// The maximum number of no-op entries in one action. No member can be replaced while the action runs.
 const MAX_NOOP_BATCH: u64 = 2_600;

@@ -1,12 +1,12 @@
 //! A minimal etcd model for scenarios: membership, leadership and quorum.
 
 use crate::host::Host;
-use e2d_core::action::{Cluster as Founds, Launch};
-use e2d_core::id::{ClusterId, MemberId, Revision};
+use e2d_core::base::id::{ClusterId, MemberId, Revision};
+use e2d_core::base::quorum;
+use e2d_core::base::raft_id;
+use e2d_core::decision::action::{Cluster as Founds, Launch};
 use e2d_core::observe::{Member, Seen, Status};
-use e2d_core::quorum;
-use e2d_core::raftid;
-use e2d_core::word::KvHash;
+use e2d_core::state::node_state::KvHash;
 use std::collections::BTreeMap;
 
 /// One etcd cluster.
@@ -24,7 +24,7 @@ pub(crate) type Clusters = BTreeMap<ClusterId, Cluster>;
 /// Creates the cluster of these initial members, deriving member IDs as etcd does.
 pub(crate) fn bootstrap(launch: &Launch, revision: Revision) -> Cluster {
     let member = |(_, url): &(String, String)| Member {
-        id: raftid::initial_member_id(&[url], &launch.token),
+        id: raft_id::initial_member_id(&[url], &launch.token),
         name: String::new(),
         peer_url: url.clone(),
         more_urls: vec![],
@@ -91,7 +91,7 @@ pub(crate) fn observe(clusters: &Clusters, hosts: &BTreeMap<usize, Host>, host: 
     if host.peer_port_cut {
         return;
     }
-    etcd.listening_since = Some(e2d_core::time::Moment(0));
+    etcd.listening_since = Some(e2d_core::base::time::Moment(0));
     etcd.heard.extend(running(hosts, id).into_keys().filter(|member| *member != own).map(|member| (member, now)));
     if cluster.leader.is_some() && !status.learner {
         (etcd.read_at, etcd.members) = (Some(now), Some(Seen { value: cluster.members.clone(), at: now }));

@@ -1,11 +1,11 @@
 //! One scenario machine with its disk, etcd and e2d.
 
 use crate::store::Access;
-use e2d_core::id::{BootId, ClusterId, MemberId};
-use e2d_core::memory::{Identity, SavedClusterState, State};
+use e2d_core::base::id::{BootId, ClusterId, MemberId};
+use e2d_core::base::time::Moment;
 use e2d_core::observe::{DataDir, DiskData, Gate, LocalNode, Policy, World};
-use e2d_core::time::Moment;
-use e2d_core::word::NodeState;
+use e2d_core::state::local_state::{Identity, SavedClusterState, State};
+use e2d_core::state::node_state::NodeState;
 use std::net::SocketAddr;
 
 /// A host's persistent state. `data` is etcd's cluster ID, member ID and raft index.

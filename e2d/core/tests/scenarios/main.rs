@@ -1,6 +1,6 @@
 //! Scripted scenarios, with each node's actions and waits in golden files.
 //!
-//! `NAME.txt` is the script (see [`story`]) and `NAME.golden` its output. After an intended change, regenerate with
+//! `NAME.txt` is the script (see [`interpreter`]) and `NAME.golden` its output. After an intended change, regenerate with
 //! `UPDATE_GOLDEN=1 cargo test -p e2d-core --test scenarios` and review the diff.
 
 #[cfg(test)]
@@ -8,13 +8,13 @@ mod etcd;
 #[cfg(test)]
 mod host;
 #[cfg(test)]
-mod store;
+mod interpreter;
 #[cfg(test)]
-mod story;
+mod store;
 
 #[cfg(test)]
 mod tests {
-    use crate::story::Scenario;
+    use crate::interpreter::Scenario;
     use std::collections::BTreeSet;
     use std::path::PathBuf;
 
@@ -39,7 +39,7 @@ mod tests {
         );
     }
 
-    macro_rules! stories {
+    macro_rules! scenarios {
         ($($test:ident: $name:literal,)*) => {
             $(
                 #[test]
@@ -60,26 +60,26 @@ mod tests {
         };
     }
 
-    stories! {
+    scenarios! {
         adopting_plain_etcd: "adopting-plain-etcd",
         all_wiped: "all-wiped",
-        birth_by_vows: "birth-by-vows",
-        birth_of_three: "birth-of-three",
+        bootstrap_by_vote: "bootstrap-by-vote",
+        bootstrap_of_three: "bootstrap-of-three",
         damaged_data: "damaged-data",
         damaged_single_node: "damaged-single-node",
         dead_voter_by_silence: "dead-voter-by-silence",
         dead_voter_by_successor: "dead-voter-by-successor",
         disk_copied: "disk-copied",
         disk_not_readable: "disk-not-readable",
-        disk_set_back: "disk-set-back",
+        disk_rolled_back: "disk-rolled-back",
         drill: "drill",
         hold: "hold",
-        interview_missing: "interview-missing",
-        late_founder: "late-founder",
-        removed_founder: "removed-founder",
+        startup_check_unanswered: "startup-check-unanswered",
+        late_initial_member: "late-initial-member",
+        removed_initial_member: "removed-initial-member",
         learner_catches_up: "learner-catches-up",
         newer_epoch: "newer-epoch",
-        private_folders: "private-folders",
+        unshared_directories: "unshared-directories",
         restart_of_all: "restart-of-all",
         store_denied: "store-denied",
         two_of_three: "two-of-three",

@@ -1,9 +1,9 @@
 //! A minimal backup store: snapshots, and the lineage object under compare-and-swap.
 
-use e2d_core::id::Epoch;
-use e2d_core::lineage::Lineage;
+use e2d_core::base::id::Epoch;
+use e2d_core::base::time::Moment;
 use e2d_core::observe::{DrillInfo, SnapshotInfo, StorePollError, StoreView, Version};
-use e2d_core::time::Moment;
+use e2d_core::state::lineage::Lineage;
 
 /// How the store responds to a host.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,6 +1,6 @@
 //! The client for the admin socket.
 
-use super::v1::admin_client::AdminClient;
+use crate::proto::admin_client::AdminClient;
 use camino::{Utf8Path, Utf8PathBuf};
 use std::io;
 use std::time::Duration;

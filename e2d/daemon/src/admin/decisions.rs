@@ -1,7 +1,7 @@
 //! Reads the decision log for the admin API.
 
-use super::v1::{Decision, DecisionsReply, DecisionsRequest};
-use crate::run::journal::{Entry, Journal};
+use crate::journal::{Entry, Journal};
+use crate::proto::{Decision, DecisionsReply, DecisionsRequest};
 use prost::Message as _;
 use std::io;
 

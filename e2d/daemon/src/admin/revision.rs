@@ -2,7 +2,7 @@
 //! once its status says that every write is backed up.
 
 use crate::metrics::{self, PublishedState};
-use e2d_core::id::Revision;
+use e2d_core::base::id::Revision;
 use jiff::Timestamp;
 use std::fmt;
 use std::pin::Pin;
@@ -27,7 +27,7 @@ impl RevisionProbe {
     }
 
     /// Builds the status reply. The lag is omitted if it appears to be zero and etcd does not respond.
-    pub(super) async fn status(&self, published: &PublishedState) -> super::v1::StatusReply {
+    pub(super) async fn status(&self, published: &PublishedState) -> crate::proto::StatusReply {
         let is_complete = metrics::lag(published, Timestamp::now()).is_some_and(|lag| lag.revisions == 0);
         let Some(read) = self.0.as_ref().filter(|_| is_complete) else { return published.to_reply() };
         if let Ok(Some(revision)) = tokio::time::timeout(TIMEOUT, read()).await {
@@ -52,7 +52,7 @@ impl fmt::Debug for RevisionProbe {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::admin::v1::{Lineage, StatusReply, Store};
+    use crate::proto::{Lineage, StatusReply, Store};
 
     /// S21: the status reports a backup lag of zero only if etcd confirms it.
     #[tokio::test]

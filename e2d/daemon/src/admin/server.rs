@@ -2,7 +2,7 @@
 
 use super::relay::Router;
 use super::service::AdminService;
-use crate::run::code::Code;
+use crate::code::Code;
 use camino::{Utf8Path, Utf8PathBuf};
 use std::io;
 use std::os::unix::fs::PermissionsExt as _;

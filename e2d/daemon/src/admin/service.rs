@@ -1,18 +1,18 @@
 //! Implements the admin API. Status calls read the last published status, so they never wait for the reconciler. Other
 //! calls are authorized, validated and forwarded to it.
 
-use super::order::{Operation, Reply, Request, RequestError};
+use super::request::{Operation, Reply, Request, RequestError};
 use super::revision::RevisionProbe;
 use super::session::GossipSession;
-use super::v1;
+use crate::code::Code;
+use crate::journal::Journal;
 use crate::metrics::PublishedState;
-use crate::run::code::Code;
-use crate::run::journal::Journal;
-use e2d_core::hold::{MAX_DURATION, MAX_REASON};
-use e2d_core::id::{MemberId, Revision, SnapshotId};
+use crate::proto;
+use e2d_core::base::id::{MemberId, Revision, SnapshotId};
 use e2d_core::observe;
 use e2d_core::operator::RequestKind;
-use e2d_core::resize::Change;
+use e2d_core::protocol::hold::{MAX_DURATION, MAX_REASON};
+use e2d_core::protocol::resize::Change;
 use e2d_pki::Role;
 use std::sync::Arc;
 use std::time::Duration;
@@ -111,7 +111,7 @@ impl AdminService {
     }
 }
 
-impl From<observe::Hold> for v1::Hold {
+impl From<observe::Hold> for proto::Hold {
     /// Rounds the remaining time up, so that an active hold never shows 0 s.
     fn from(hold: observe::Hold) -> Self {
         let seconds = hold.remaining.as_millis().div_ceil(1000);
@@ -120,20 +120,20 @@ impl From<observe::Hold> for v1::Hold {
 }
 
 /// Parses a pause, resume, recover, restore or quarantine request.
-fn parse_end_request(request: &v1::EndRequest) -> Result<Operation, Box<Status>> {
+fn parse_end_request(request: &proto::EndRequest) -> Result<Operation, Box<Status>> {
     let bad = |what: String| Box::new(invalid(what));
     let will = match request.will() {
-        v1::end_request::Will::Unspecified => {
+        proto::end_request::Will::Unspecified => {
             return Err(bad("will: must be one of pause, resume, recover, restore, quarantine".to_owned()));
         }
-        v1::end_request::Will::Pause => RequestKind::Pause,
-        v1::end_request::Will::Resume => RequestKind::Resume,
-        v1::end_request::Will::Recover => RequestKind::Recover,
-        v1::end_request::Will::Restore => RequestKind::Restore {
+        proto::end_request::Will::Pause => RequestKind::Pause,
+        proto::end_request::Will::Resume => RequestKind::Resume,
+        proto::end_request::Will::Recover => RequestKind::Recover,
+        proto::end_request::Will::Restore => RequestKind::Restore {
             archive: SnapshotId(request.archive.parse().map_err(|error| bad(format!("archive: {error}")))?),
             revision: (request.revision > 0).then_some(Revision(request.revision)),
         },
-        v1::end_request::Will::Quarantine => return Ok(Operation::Quarantine { dry_run: request.dry_run }),
+        proto::end_request::Will::Quarantine => return Ok(Operation::Quarantine { dry_run: request.dry_run }),
     };
     let lost = request.lost.iter().map(|member| member.parse()).collect::<Result<Vec<MemberId>, _>>();
     let lost = lost.map_err(|error| bad(format!("lost: {error}")))?;
@@ -145,8 +145,8 @@ fn mismatched_reply() -> Status {
 }
 
 #[tonic::async_trait]
-impl v1::admin_server::Admin for AdminService {
-    async fn status(&self, call: tonic::Request<v1::StatusRequest>) -> Result<Response<v1::StatusReply>, Status> {
+impl proto::admin_server::Admin for AdminService {
+    async fn status(&self, call: tonic::Request<proto::StatusRequest>) -> Result<Response<proto::StatusReply>, Status> {
         Caller::authorize(&call, Role::Read).map_err(|refused| *refused)?;
         let published = self.picture.borrow().clone();
         Ok(Response::new(self.revision.status(&published).await))
@@ -154,8 +154,8 @@ impl v1::admin_server::Admin for AdminService {
 
     async fn decisions(
         &self,
-        call: tonic::Request<v1::DecisionsRequest>,
-    ) -> Result<Response<v1::DecisionsReply>, Status> {
+        call: tonic::Request<proto::DecisionsRequest>,
+    ) -> Result<Response<proto::DecisionsReply>, Status> {
         Caller::authorize(&call, Role::Read).map_err(|refused| *refused)?;
         let reply = super::decisions::read(Journal::new(&self.home), call.into_inner()).await;
         reply.map(Response::new).map_err(|error| {
@@ -163,8 +163,8 @@ impl v1::admin_server::Admin for AdminService {
         })
     }
 
-    async fn hold(&self, call: tonic::Request<v1::HoldRequest>) -> Result<Response<v1::HoldReply>, Status> {
-        let v1::HoldRequest { reason, seconds } = call.get_ref();
+    async fn hold(&self, call: tonic::Request<proto::HoldRequest>) -> Result<Response<proto::HoldReply>, Status> {
+        let proto::HoldRequest { reason, seconds } = call.get_ref();
         let (reason, span) = (reason.trim().to_owned(), Duration::from_secs(*seconds));
         if reason.is_empty() || reason.chars().count() > MAX_REASON || reason.chars().any(char::is_control) {
             let what = format!("reason: must be 1 to {MAX_REASON} characters, without control characters");
@@ -174,12 +174,15 @@ impl v1::admin_server::Admin for AdminService {
             return Err(invalid("seconds: must be between 1 minute and 365 days"));
         }
         match self.submit(&call, Operation::Hold { reason, span }).await? {
-            Reply::Hold(held) => Ok(Response::new(v1::HoldReply { hold: held.map(v1::Hold::from) })),
+            Reply::Hold(held) => Ok(Response::new(proto::HoldReply { hold: held.map(proto::Hold::from) })),
             _ => Err(mismatched_reply()),
         }
     }
 
-    async fn upgrade(&self, call: tonic::Request<v1::UpgradeRequest>) -> Result<Response<v1::UpgradeReply>, Status> {
+    async fn upgrade(
+        &self,
+        call: tonic::Request<proto::UpgradeRequest>,
+    ) -> Result<Response<proto::UpgradeReply>, Status> {
         let operation = super::upgrade::parse_request(call.get_ref()).map_err(invalid)?;
         let Reply::Upgrade(overview) = self.submit(&call, operation).await? else { return Err(mismatched_reply()) };
         Ok(Response::new(super::upgrade::reply(overview, call.get_ref().dry_run)))
@@ -187,28 +190,31 @@ impl v1::admin_server::Admin for AdminService {
 
     async fn upgrade_status(
         &self,
-        call: tonic::Request<v1::UpgradeStatusRequest>,
-    ) -> Result<Response<v1::UpgradeReply>, Status> {
+        call: tonic::Request<proto::UpgradeStatusRequest>,
+    ) -> Result<Response<proto::UpgradeReply>, Status> {
         let Reply::Upgrade(overview) = self.submit(&call, Operation::UpgradeStatus).await? else {
             return Err(mismatched_reply());
         };
         Ok(Response::new(super::upgrade::reply(overview, false)))
     }
 
-    async fn release(&self, call: tonic::Request<v1::ReleaseRequest>) -> Result<Response<v1::ReleaseReply>, Status> {
+    async fn release(
+        &self,
+        call: tonic::Request<proto::ReleaseRequest>,
+    ) -> Result<Response<proto::ReleaseReply>, Status> {
         match self.submit(&call, Operation::Release).await? {
-            Reply::Hold(held) => Ok(Response::new(v1::ReleaseReply { released: held.map(v1::Hold::from) })),
+            Reply::Hold(held) => Ok(Response::new(proto::ReleaseReply { released: held.map(proto::Hold::from) })),
             _ => Err(mismatched_reply()),
         }
     }
 
     async fn step_down(
         &self,
-        call: tonic::Request<v1::StepDownRequest>,
-    ) -> Result<Response<v1::StepDownReply>, Status> {
+        call: tonic::Request<proto::StepDownRequest>,
+    ) -> Result<Response<proto::StepDownReply>, Status> {
         match self.submit(&call, Operation::StepDown).await? {
             Reply::Leader { moved, member, name } => {
-                Ok(Response::new(v1::StepDownReply { moved, leader: member.to_string(), name }))
+                Ok(Response::new(proto::StepDownReply { moved, leader: member.to_string(), name }))
             }
             _ => Err(mismatched_reply()),
         }
@@ -216,34 +222,34 @@ impl v1::admin_server::Admin for AdminService {
 
     async fn take_over(
         &self,
-        call: tonic::Request<v1::TakeOverRequest>,
-    ) -> Result<Response<v1::TakeOverReply>, Status> {
+        call: tonic::Request<proto::TakeOverRequest>,
+    ) -> Result<Response<proto::TakeOverReply>, Status> {
         match self.submit(&call, Operation::TakeOver).await? {
-            Reply::Leader { moved, .. } => Ok(Response::new(v1::TakeOverReply { moved })),
+            Reply::Leader { moved, .. } => Ok(Response::new(proto::TakeOverReply { moved })),
             _ => Err(mismatched_reply()),
         }
     }
 
     async fn remove_member(
         &self,
-        call: tonic::Request<v1::RemoveMemberRequest>,
-    ) -> Result<Response<v1::RemoveMemberReply>, Status> {
-        let v1::RemoveMemberRequest { member, dry_run } = call.get_ref();
+        call: tonic::Request<proto::RemoveMemberRequest>,
+    ) -> Result<Response<proto::RemoveMemberReply>, Status> {
+        let proto::RemoveMemberRequest { member, dry_run } = call.get_ref();
         let member = member.parse().map_err(|error| invalid(format!("member: {error}")))?;
         match self.submit(&call, Operation::Remove { member, dry_run: *dry_run }).await? {
-            Reply::Removal { removed, because } => Ok(Response::new(v1::RemoveMemberReply { removed, because })),
+            Reply::Removal { removed, because } => Ok(Response::new(proto::RemoveMemberReply { removed, because })),
             _ => Err(mismatched_reply()),
         }
     }
 
     async fn defragment(
         &self,
-        call: tonic::Request<v1::DefragmentRequest>,
-    ) -> Result<Response<v1::DefragmentReply>, Status> {
+        call: tonic::Request<proto::DefragmentRequest>,
+    ) -> Result<Response<proto::DefragmentReply>, Status> {
         let member = &call.get_ref().member;
         let member = member.parse().map_err(|error| invalid(format!("member: {error}")))?;
         match self.submit(&call, Operation::Defragment(member)).await? {
-            Reply::Defragmented(done) => Ok(Response::new(v1::DefragmentReply {
+            Reply::Defragmented(done) => Ok(Response::new(proto::DefragmentReply {
                 database_bytes: done.left.file_bytes,
                 millis: u64::try_from(done.took.as_millis()).unwrap_or(u64::MAX),
             })),
@@ -253,10 +259,10 @@ impl v1::admin_server::Admin for AdminService {
 
     async fn save_snapshot(
         &self,
-        call: tonic::Request<v1::SaveSnapshotRequest>,
-    ) -> Result<Response<v1::SaveSnapshotReply>, Status> {
+        call: tonic::Request<proto::SaveSnapshotRequest>,
+    ) -> Result<Response<proto::SaveSnapshotReply>, Status> {
         match self.submit(&call, Operation::Save).await? {
-            Reply::Saved(receipt) => Ok(Response::new(v1::SaveSnapshotReply {
+            Reply::Saved(receipt) => Ok(Response::new(proto::SaveSnapshotReply {
                 id: receipt.id.to_string(),
                 name: receipt.name,
                 epoch: receipt.epoch.0,
@@ -269,11 +275,11 @@ impl v1::admin_server::Admin for AdminService {
         }
     }
 
-    async fn resize(&self, call: tonic::Request<v1::ResizeRequest>) -> Result<Response<v1::ResizeReply>, Status> {
+    async fn resize(&self, call: tonic::Request<proto::ResizeRequest>) -> Result<Response<proto::ResizeReply>, Status> {
         let change = match call.get_ref().change.clone() {
-            Some(v1::resize_request::Change::Size(size)) => Change::Size(size as usize),
-            Some(v1::resize_request::Change::Drain(node)) => Change::Drain(node),
-            Some(v1::resize_request::Change::Undrain(node)) => Change::Undrain(node),
+            Some(proto::resize_request::Change::Size(size)) => Change::Size(size as usize),
+            Some(proto::resize_request::Change::Drain(node)) => Change::Drain(node),
+            Some(proto::resize_request::Change::Undrain(node)) => Change::Undrain(node),
             None => return Err(invalid("change: one of size, drain and undrain is required")),
         };
         match self.submit(&call, Operation::Resize { change, dry_run: call.get_ref().dry_run }).await? {
@@ -282,10 +288,10 @@ impl v1::admin_server::Admin for AdminService {
         }
     }
 
-    async fn end(&self, call: tonic::Request<v1::EndRequest>) -> Result<Response<v1::EndReply>, Status> {
+    async fn end(&self, call: tonic::Request<proto::EndRequest>) -> Result<Response<proto::EndReply>, Status> {
         let operation = parse_end_request(call.get_ref()).map_err(|refused| *refused)?;
         match self.submit(&call, operation).await? {
-            Reply::Ended { ordered, what, seq } => Ok(Response::new(v1::EndReply { ordered, what, seq })),
+            Reply::Ended { ordered, what, seq } => Ok(Response::new(proto::EndReply { ordered, what, seq })),
             _ => Err(mismatched_reply()),
         }
     }

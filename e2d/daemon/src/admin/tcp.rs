@@ -4,7 +4,7 @@
 
 use super::relay::Router;
 use super::service::{AdminService, Caller};
-use crate::run::code::Code;
+use crate::code::Code;
 use e2d_gossip::{ConnectionLimiter, ConnectionPermit};
 use e2d_pki::{Certificate, Role};
 use std::io;

@@ -1,9 +1,9 @@
 //! Converts the messages of the `Upgrade` and `UpgradeStatus` calls.
 
-use super::order::Operation;
-use super::v1::{Condition, UpgradeNode, UpgradeReply, UpgradeRequest};
+use super::request::Operation;
+use crate::proto::{Condition, UpgradeNode, UpgradeReply, UpgradeRequest};
+use e2d_core::base::version::Versions;
 use e2d_core::operator::upgrade::{Change, Overview};
-use e2d_core::version::Versions;
 use std::collections::BTreeSet;
 
 pub(super) fn parse_request(request: &UpgradeRequest) -> Result<Operation, String> {

@@ -9,9 +9,9 @@ use super::progress::Progress;
 use super::rpc;
 use super::site::SiteArgs;
 use super::snapshot::until_interrupted;
-use crate::admin::v1::end_request::Will;
-use crate::admin::v1::{EndReply, EndRequest, Lineage, StatusReply};
-use crate::config::span;
+use crate::config::duration;
+use crate::proto::end_request::Will;
+use crate::proto::{EndReply, EndRequest, Lineage, StatusReply};
 use crate::status::code::Code;
 use crate::status::render;
 use camino::Utf8Path;
@@ -35,7 +35,7 @@ pub struct WaitArgs {
 }
 
 pub(super) fn parse_timeout(text: &str) -> Result<Duration, String> {
-    span::at_least(Duration::from_secs(1), text)
+    duration::at_least(Duration::from_secs(1), text)
         .map_err(|fault| format!("{}; expected a duration such as 90s or 30m", fault.reason))
 }
 

@@ -1,7 +1,7 @@
 //! Reason codes of command failures. Conditions that the daemon also reports use its codes.
 
-pub(super) use crate::run::code::Code as RunCode;
-pub(super) use e2d_core::code::Code as CoreCode;
+pub(super) use crate::code::Code as RunCode;
+pub(super) use e2d_core::base::code::Code as CoreCode;
 
 use super::exit::Failure;
 use std::error::Error;

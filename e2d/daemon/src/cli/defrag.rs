@@ -6,9 +6,9 @@ use super::progress::Progress;
 use super::rpc;
 use super::site::SiteArgs;
 use crate::admin::Target;
-use crate::admin::v1::{DefragmentRequest, StatusRequest};
+use crate::proto::{DefragmentRequest, StatusRequest};
 use clap::Args;
-use e2d_core::id::MemberId;
+use e2d_core::base::id::MemberId;
 use indicatif::BinaryBytes;
 use std::time::Duration;
 

@@ -8,13 +8,13 @@ use super::exit::{Exit, Failure};
 use super::output::{Format, json, print};
 use super::rpc;
 use super::site::SiteArgs;
-use crate::admin::v1::StatusReply;
 use crate::config::{self, ClientAccess, KeyPair};
+use crate::proto::StatusReply;
 use crate::status::code::Code;
 use crate::status::disk;
 use camino::{Utf8Path, Utf8PathBuf};
 use clap::Args;
-use e2d_core::memory::SavedClusterState;
+use e2d_core::state::local_state::SavedClusterState;
 use std::fmt::Write as _;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
@@ -86,7 +86,7 @@ impl EnvArgs {
 /// Returns the client URLs of the started voters. A learner rejects most etcdctl requests.
 fn endpoints_from_daemon(reply: &StatusReply, access: &ClientAccess) -> Vec<String> {
     let voters = reply.members.iter().filter(|member| member.started && !member.learner);
-    let url = |member: &crate::admin::v1::Member| match member.client_url.as_str() {
+    let url = |member: &crate::proto::Member| match member.client_url.as_str() {
         "" => client_url(&member.peer_url, access),
         url => Some(url.to_owned()),
     };
@@ -147,10 +147,10 @@ fn for_shell(variables: &Variables) -> Result<String, EnvError> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::admin::v1::Member;
     use crate::config::RawConfig;
-    use e2d_core::id::MemberId;
-    use e2d_core::lineage::StoredMember;
+    use crate::proto::Member;
+    use e2d_core::base::id::MemberId;
+    use e2d_core::state::lineage::StoredMember;
 
     fn plain_access() -> ClientAccess {
         config::client_access(&RawConfig::new([], [])).unwrap()

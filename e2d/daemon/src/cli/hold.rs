@@ -4,8 +4,8 @@ use super::exit::Failure;
 use super::output::print;
 use super::rpc;
 use super::site::SiteArgs;
-use crate::admin::v1::{HoldRequest, ReleaseRequest};
-use crate::config::span;
+use crate::config::duration;
+use crate::proto::{HoldRequest, ReleaseRequest};
 use crate::status::text::duration;
 use clap::Args;
 use std::time::Duration;
@@ -60,7 +60,7 @@ impl ReleaseArgs {
 }
 
 fn parse_duration(text: &str) -> Result<Duration, String> {
-    let span = span::at_least(Duration::from_mins(1), text);
+    let span = duration::at_least(Duration::from_mins(1), text);
     span.map_err(|fault| format!("{}; expected a duration from 1m to 365d", fault.reason))
 }
 

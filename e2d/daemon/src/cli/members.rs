@@ -5,11 +5,11 @@ use super::output::{Format, json, print};
 use super::site::SiteArgs;
 use super::{Cli, rpc, status};
 use crate::admin::Target;
-use crate::admin::v1::{RemoveMemberReply, RemoveMemberRequest};
+use crate::proto::{RemoveMemberReply, RemoveMemberRequest};
 use crate::status::render;
 use clap::error::ErrorKind;
 use clap::{Args, CommandFactory as _, Subcommand};
-use e2d_core::id::MemberId;
+use e2d_core::base::id::MemberId;
 
 /// Arguments of `e2d members`.
 #[derive(Debug, Clone, Args)]

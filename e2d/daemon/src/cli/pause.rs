@@ -3,8 +3,8 @@
 use super::cluster_request::{self, WaitArgs};
 use super::exit::Failure;
 use super::site::SiteArgs;
-use crate::admin::v1::EndRequest;
-use crate::admin::v1::end_request::Will;
+use crate::proto::EndRequest;
+use crate::proto::end_request::Will;
 use clap::Args;
 
 /// Arguments of `e2d pause`.

@@ -4,7 +4,7 @@ use super::exit::Failure;
 use super::output::{Format, json, print};
 use super::rpc;
 use super::site::SiteArgs;
-use crate::admin::v1::StatusReply;
+use crate::proto::StatusReply;
 use crate::status::render;
 use clap::Args;
 

@@ -4,10 +4,10 @@ use super::cluster_request::{self, WaitArgs};
 use super::exit::Failure;
 use super::output::note;
 use super::site::SiteArgs;
-use crate::admin::v1::end_request::Will;
-use crate::admin::v1::{EndRequest, Peer, StatusReply};
+use crate::proto::end_request::Will;
+use crate::proto::{EndRequest, Peer, StatusReply};
 use clap::Args;
-use e2d_core::id::MemberId;
+use e2d_core::base::id::MemberId;
 
 /// Arguments of `e2d recover`.
 #[derive(Debug, Clone, Args)]

@@ -10,9 +10,9 @@ use super::rpc;
 use super::site::SiteArgs;
 use super::snapshot::until_interrupted;
 use crate::admin::Target;
-use crate::admin::v1::ResizeRequest;
-use crate::admin::v1::resize_request::Change;
 use crate::config::value;
+use crate::proto::ResizeRequest;
+use crate::proto::resize_request::Change;
 use clap::Args;
 
 /// Arguments of `e2d resize`.

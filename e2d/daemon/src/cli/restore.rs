@@ -15,7 +15,7 @@ use super::output::Format;
 use super::snapshot::{Catalog, SnapshotRef, StoreArgs, until_interrupted};
 use camino::Utf8PathBuf;
 use clap::Args;
-use e2d_core::id::{MemberId, Revision};
+use e2d_core::base::id::{MemberId, Revision};
 use jiff::Timestamp;
 use std::time::Duration;
 

@@ -3,9 +3,9 @@
 use super::exit::{Exit, Failure};
 use super::progress::Progress;
 use super::site::SiteArgs;
-use crate::admin::v1::admin_client::AdminClient;
-use crate::admin::v1::{StatusReply, StatusRequest};
 use crate::admin::{self, AdminCallError};
+use crate::proto::admin_client::AdminClient;
+use crate::proto::{StatusReply, StatusRequest};
 use crate::status::code::Code;
 use crate::status::text::duration;
 use camino::{Utf8Path, Utf8PathBuf};
@@ -32,7 +32,7 @@ pub(super) fn socket(site: &SiteArgs) -> Result<Utf8PathBuf, Failure> {
 /// Runs `work` on a new single-threaded runtime.
 pub(super) fn block_on<T>(work: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-    runtime.map_err(|error| Failure::failed(error).reason(crate::run::code::Code::InternalError))?.block_on(work)
+    runtime.map_err(|error| Failure::failed(error).reason(crate::code::Code::InternalError))?.block_on(work)
 }
 
 /// Sends an operator request and waits for the reply, reporting progress if it is slow.

@@ -4,7 +4,7 @@ use super::exit::Failure;
 use super::output::print;
 use super::rpc;
 use super::site::SiteArgs;
-use crate::admin::v1::StepDownRequest;
+use crate::proto::StepDownRequest;
 use clap::Args;
 
 /// Arguments of `e2d step-down`.

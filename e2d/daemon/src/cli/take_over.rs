@@ -4,7 +4,7 @@ use super::exit::Failure;
 use super::output::print;
 use super::rpc;
 use super::site::SiteArgs;
-use crate::admin::v1::TakeOverRequest;
+use crate::proto::TakeOverRequest;
 use clap::Args;
 
 /// Arguments of `e2d take-over`.

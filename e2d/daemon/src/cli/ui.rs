@@ -4,8 +4,8 @@ use super::exit::Failure;
 use super::output::print;
 use super::site::SiteArgs;
 use super::{rpc, status};
+use crate::code::Code;
 use crate::page;
-use crate::run::code::Code;
 use clap::Args;
 use std::net::SocketAddr;
 

@@ -7,13 +7,13 @@ use super::progress::Progress;
 use super::rpc;
 use super::site::SiteArgs;
 use super::snapshot::until_interrupted;
-use crate::admin::v1::{UpgradeReply, UpgradeRequest, UpgradeStatusRequest};
 use crate::admin::{self, AdminCallError};
+use crate::proto::{UpgradeReply, UpgradeRequest, UpgradeStatusRequest};
 use crate::status::code::Code;
 use camino::Utf8Path;
 use clap::Args;
-use e2d_core::code::Code as CoreCode;
-use e2d_core::version::Requested;
+use e2d_core::base::code::Code as CoreCode;
+use e2d_core::base::version::Requested;
 use std::time::{Duration, Instant};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);

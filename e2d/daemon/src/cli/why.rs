@@ -4,13 +4,13 @@ use super::exit::Failure;
 use super::output::{Format, json, note, print};
 use super::rpc;
 use super::site::SiteArgs;
-use crate::admin::v1::{DecisionsRequest, StatusReply};
 use crate::config::Site;
-use crate::run::journal::{Entry, Journal};
+use crate::journal::{Entry, Journal};
+use crate::proto::{DecisionsRequest, StatusReply};
 use crate::status::{disk, text};
 use crate::timeline::{self, Event, Gap, Timeline};
 use clap::Args;
-use e2d_core::id::MemberId;
+use e2d_core::base::id::MemberId;
 use std::time::Duration;
 
 const HELP: &str = "\

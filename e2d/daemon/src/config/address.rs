@@ -3,7 +3,7 @@
 //! Accepted forms are `10.0.0.5`, `10.0.0.5:2379`, `:2379`, `[fd00::5]:2379` and `fd00::5`. As in Go e2d, a missing or
 //! wildcard listen IP means `--host`, because the address is also advertised.
 
-use super::problem::ValueError;
+use super::error::ValueError;
 use std::fmt;
 use std::net::{IpAddr, SocketAddr};
 

@@ -3,7 +3,7 @@
 //! A bare number is bytes. `KiB` to `TiB` are powers of 1024, and `kB` to `TB` powers of 1000. `G` alone is ambiguous
 //! and is rejected.
 
-use super::problem::ValueError;
+use super::error::ValueError;
 use std::ops::RangeInclusive;
 
 /// The units, each with its number of bytes.

@@ -1,6 +1,6 @@
 //! `--peer-discovery` and `--lifecycle-hooks`.
 
-use super::problem::ValueError;
+use super::error::ValueError;
 use std::collections::BTreeSet;
 
 /// AWS's limit on tags per instance, and on group names per request.

@@ -3,7 +3,7 @@
 //! [`Extra`] decides which etcd flags e2d manages; this module suggests the e2d key to use instead. The daemon checks
 //! at startup that the installed etcd supports each flag.
 
-use super::problem::ValueError;
+use super::error::ValueError;
 use e2d_etcd::launch::{Extra, ExtraError};
 
 /// Hints for the etcd flags that e2d manages and that have an e2d key to use instead.

@@ -1,9 +1,9 @@
 //! Reads the size-limited, flat TOML configuration file. This module checks syntax and key names; `resolve` validates
 //! the values.
 
+use super::error::{ConfigError, Origin};
 use super::key::{Decl, Sources};
 use super::keys;
-use super::problem::{ConfigError, Origin};
 use e2d_terminal::{spelling, stray};
 use std::io::Read as _;
 use std::ops::Range;

@@ -3,8 +3,11 @@
 //! A [`Decl`] is the single source of a key's flags, environment variables, file syntax and documentation. A [`Key`]
 //! adds the parser for its value.
 
-use super::problem::ValueError;
+use super::error::ValueError;
 use std::fmt::Write as _;
+
+#[doc(hidden)]
+pub use crate::compat::config::key::*;
 
 /// The heading under which a key is listed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

@@ -8,7 +8,7 @@ mod etcd;
 mod log;
 mod network;
 mod node;
-mod refused;
+mod removed;
 mod security;
 mod snapshots;
 
@@ -17,7 +17,7 @@ pub use etcd::*;
 pub use log::*;
 pub use network::*;
 pub use node::*;
-pub use refused::*;
+pub use removed::*;
 pub use security::*;
 pub use snapshots::*;
 
@@ -44,7 +44,7 @@ pub fn all() -> impl Iterator<Item = &'static Decl> {
         etcd::TABLE,
         snapshots::TABLE,
         log::TABLE,
-        refused::TABLE,
+        removed::TABLE,
     ]
     .into_iter()
     .flatten()

@@ -3,9 +3,9 @@
 //! A [`Network`] exists only if all addresses are loopback, TLS is configured, or `--insecure` is set. Certificate
 //! files are not opened here.
 
+use super::error::{ConfigError, Origin};
 use super::key::Decl;
 use super::keys;
-use super::problem::{ConfigError, Origin};
 use camino::Utf8PathBuf;
 use e2d_pki::SecretSource;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};

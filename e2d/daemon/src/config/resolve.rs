@@ -2,14 +2,14 @@
 //!
 //! [`parse`] is pure. [`DraftConfig::resolve_host`] adds the host's own address. Each reports all errors that it finds together.
 
-mod parts;
 mod reader;
+mod sections;
 
 use super::address::Listen;
-use super::given::RawConfig;
+use super::error::{ConfigError, InvalidConfigError, Origin, Warning};
 use super::keys;
 use super::network::{Keys, Listener, Network, SERVICES};
-use super::problem::{ConfigError, InvalidConfigError, Origin, Warning};
+use super::raw::RawConfig;
 use super::route::RouteError;
 use super::store::StoreUrl;
 use super::value::{Label, Size};

@@ -1,6 +1,6 @@
 //! Parses the backup store URL.
 
-use super::problem::ValueError;
+use super::error::ValueError;
 use camino::Utf8PathBuf;
 use e2d_aws::Bucket;
 

@@ -2,9 +2,9 @@
 //!
 //! Such a value is still used unchanged, because a backup store or data directory may already exist under that name.
 
+use super::error::{Origin, Warning, display_value};
 use super::key::Decl;
 use super::keys;
-use super::problem::{Origin, Warning, display_value};
 use e2d_terminal::stray;
 use std::ffi::OsStr;
 

@@ -1,9 +1,12 @@
 //! Parsers and types for scalar configuration values.
 
-use super::problem::ValueError;
+use super::error::ValueError;
 use camino::Utf8PathBuf;
 use std::fmt;
 use std::ops::RangeInclusive;
+
+#[doc(hidden)]
+pub use crate::compat::config::value::*;
 
 /// The maximum length of a node name, in characters: enough for the longest DNS label and a suffix.
 const MAX_LABEL_LEN: usize = 128;

@@ -1,8 +1,8 @@
 //! Reads and durably writes the node's state files.
 
 use camino::{Utf8Path, Utf8PathBuf};
-use e2d_core::hold::HoldRequest;
-use e2d_core::memory::{self, DecodeError, Identity, SavedClusterState, State};
+use e2d_core::protocol::hold::HoldRequest;
+use e2d_core::state::local_state::{self, DecodeError, Identity, SavedClusterState, State};
 use e2d_etcd::durable;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -57,7 +57,7 @@ pub(crate) fn load(home: &Utf8Path) -> Result<StateFiles, FileError> {
 }
 
 fn read<T: DeserializeOwned>(home: &Utf8Path, name: &str) -> Result<Option<T>, FileError> {
-    read_as(home, name, memory::decode)
+    read_as(home, name, local_state::decode)
 }
 
 fn read_as<T>(
@@ -76,7 +76,7 @@ fn read_as<T>(
 
 fn write<T: Serialize>(home: &Utf8Path, name: &str, content: &T) -> io::Result<()> {
     durable::private_dir(home)?;
-    durable::write(&home.join(name), &memory::encode(content))
+    durable::write(&home.join(name), &local_state::encode(content))
 }
 
 /// Persists a new identity, then an empty state. A crash in between leaves the old state, whose data is already
@@ -104,7 +104,7 @@ pub(crate) fn write_hold(home: &Utf8Path, order: &HoldRequest) -> io::Result<()>
 #[cfg(test)]
 mod tests {
     use super::*;
-    use e2d_core::id::NodeId;
+    use e2d_core::base::id::NodeId;
 
     fn home() -> (tempfile::TempDir, Utf8PathBuf) {
         let dir = tempfile::tempdir().unwrap();

@@ -2,8 +2,8 @@
 //!
 //! Nothing is created, read or locked until then, because the mount would hide it.
 
+use crate::code::Code;
 use crate::config::Site;
-use crate::run::code::Code;
 use camino::Utf8Path;
 use e2d_etcd::datadir::disk::Disk;
 use std::fs;
@@ -65,7 +65,7 @@ mod tests {
         let data_dir = Utf8PathBuf::from("/proc/self/none/data");
         Site {
             sse: None,
-            keep: e2d_core::retention::Rules::default(),
+            keep: e2d_core::protocol::retention::Rules::default(),
             data_dir,
             data_disk: data_disk.map(Utf8PathBuf::from),
             store: StoreUrl::None,

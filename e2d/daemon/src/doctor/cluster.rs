@@ -3,12 +3,12 @@
 use super::Checks;
 use super::host::is_listening;
 use crate::admin::AdminCallError;
-use crate::admin::v1::{Health, StatusReply};
 use crate::config::Config;
 use crate::disk::files::{self, StateFiles};
+use crate::proto::{Health, StatusReply};
 use crate::status::{fix, health};
-use e2d_core::lineage::StoredMember;
-use e2d_core::quorum;
+use e2d_core::base::quorum;
+use e2d_core::state::lineage::StoredMember;
 use e2d_etcd::launch::Url;
 use e2d_etcd::{child, datadir};
 use e2d_support::error::chain;

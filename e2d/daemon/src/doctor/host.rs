@@ -1,11 +1,11 @@
 //! Checks of this machine: binaries, certificates, disk, and the ports of its peers.
 
 use super::Checks;
-use crate::admin::v1::StatusReply;
+use crate::code::Code;
 use crate::config::Config;
 use crate::config::address::SeedHost;
-use crate::run::code::Code;
-use crate::run::keys::{Certificates, keyring};
+use crate::key_files::{Certificates, keyring};
+use crate::proto::StatusReply;
 use crate::status::certificates;
 use camino::Utf8Path;
 use e2d_etcd::programs::Installed;

@@ -131,8 +131,7 @@ fn cluster(samples: &mut Samples, published: &PublishedState) {
     samples.put_optional("e2d_paused", status.lineage.as_ref().map(|_| u64::from(status.pause.is_some())));
     samples.put("e2d_members_wanted", published.numbers.wanted);
     let of_kind = |started: bool, learner: bool| {
-        let is =
-            |member: &&crate::admin::v1::Member| member.started == started && (!started || member.learner == learner);
+        let is = |member: &&crate::proto::Member| member.started == started && (!started || member.learner == learner);
         status.members.iter().filter(is).count()
     };
     // A member list that comes from disk rather than from etcd may be outdated, so it is not reported.

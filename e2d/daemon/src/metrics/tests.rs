@@ -1,7 +1,7 @@
 //! Checks that metric definitions, samples and docs agree, and that unknown values are omitted.
 
 use super::*;
-use crate::admin::v1::{Certificate, Database, Drill, Hold, Lineage, Member, Peer, Store};
+use crate::proto::{Certificate, Database, Drill, Hold, Lineage, Member, Peer, Store};
 use std::collections::BTreeSet;
 
 /// Returns a published state in which every metric has a value.

@@ -1,7 +1,7 @@
 //! Summarizes the backups for the status page. Does no I/O.
 
 use super::observe::Observed;
-use crate::admin::v1::{Drill, Store};
+use crate::proto::{Drill, Store};
 use crate::status::text::duration;
 use jiff::Timestamp;
 use serde::Serialize;

@@ -1,10 +1,10 @@
 //! Completes the local status with what only other nodes know: their decisions and the backup lag.
 
-use crate::admin::v1::admin_client::AdminClient;
-use crate::admin::v1::{DecisionsRequest, StatusReply, StatusRequest};
 use crate::admin::{self, Target};
-use crate::run::code::Code;
-use crate::run::journal::Journal;
+use crate::code::Code;
+use crate::journal::Journal;
+use crate::proto::admin_client::AdminClient;
+use crate::proto::{DecisionsRequest, StatusReply, StatusRequest};
 use crate::status::disk;
 use crate::timeline::{self, Node, Timeline};
 use camino::Utf8Path;

@@ -3,7 +3,7 @@
 use super::observe::Observed;
 use super::redact::redact;
 use super::view;
-use crate::run::code::Code;
+use crate::code::Code;
 use e2d_terminal::exit::Failure;
 use minijinja::value::Serde;
 use minijinja::{Environment, UndefinedBehavior};

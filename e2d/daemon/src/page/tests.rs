@@ -2,7 +2,7 @@
 
 use super::observe::Observed;
 use super::{Mode, render, serve};
-use crate::admin::v1::{Condition, Decision, Member, Pause, Peer, Restorable, StatusReply, Store};
+use crate::proto::{Condition, Decision, Member, Pause, Peer, Restorable, StatusReply, Store};
 use crate::timeline::{self, Event, Gap, Timeline};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};

@@ -2,13 +2,13 @@
 
 use super::backups::{self, Backups, Figure};
 use super::observe::Observed;
-use crate::admin::v1::{Database, Health, Member, StatusReply};
-use crate::run::journal::Entry;
+use crate::journal::Entry;
+use crate::proto::{Database, Health, Member, StatusReply};
 use crate::status::members::State;
 use crate::status::{health, render};
 use crate::timeline::{Event, Gap, Node};
-use e2d_core::id::Digest;
-use e2d_core::quorum;
+use e2d_core::base::id::Digest;
+use e2d_core::base::quorum;
 use indicatif::BinaryBytes;
 use serde::Serialize;
 

@@ -1,11 +1,11 @@
 //! Records etcd's authentication state in the backup store. Every node does this, with or without credentials.
 
-use super::code::Code;
 use super::context::Context;
+use crate::code::Code;
 use e2d_backup::database::Database;
-use e2d_core::auth::AuthState;
-use e2d_core::id::{Epoch, LineageId};
+use e2d_core::base::id::{Epoch, LineageId};
 use e2d_core::observe::World;
+use e2d_core::state::auth::AuthState;
 use e2d_support::error::chain;
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,21 +1,20 @@
 //! Startup checks, and the state that all tasks share: paths, etcd binaries, the backup store and keys.
 
-use super::keys::{self, Certificates};
 use super::name;
-use crate::cli::exit::{Exit, Failure};
+use crate::code::Code;
 use crate::config::value::Size;
 use crate::config::{Config, Keys, Security, Site};
 use crate::degraded::Degraded;
 use crate::disk::{RESTORED_DATABASE, SCRATCH, foreign_owner, store_dir};
 use crate::drill;
-use crate::run::code::Code;
+use crate::key_files::{self, Certificates};
 use crate::store;
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_backup::store::{DirectoryStore, RootPolicy, Store};
-use e2d_core::code::Code as CoreCode;
-use e2d_core::id::BootId;
+use e2d_core::base::code::Code as CoreCode;
+use e2d_core::base::id::BootId;
+use e2d_core::base::time::Moment;
 use e2d_core::observe::{LocalNode, Policy};
-use e2d_core::time::Moment;
 use e2d_etcd::client::{Login, MemberAddress, Session};
 use e2d_etcd::datadir;
 use e2d_etcd::durable;
@@ -23,6 +22,7 @@ use e2d_etcd::programs::Alternatives;
 use e2d_gossip::Keyring;
 use e2d_pki::IdentityError;
 use e2d_support::error::chain;
+use e2d_terminal::exit::{Exit, Failure};
 use rustix::fs::FlockOperation;
 use std::collections::BTreeSet;
 use std::error::Error;
@@ -103,7 +103,7 @@ impl Context {
         let is_new = !data_dir.join("member").exists();
         let (client_ip, peer_ip) = (config.network.client().ip(), config.network.peer().ip());
         let certificates = keys.map(|keys| load_certificates(keys, client_ip, peer_ip, is_new)).transpose()?;
-        let keyring = keys::keyring(keys).map_err(|error| {
+        let keyring = key_files::keyring(keys).map_err(|error| {
             key_failure(Code::GossipKeyInvalid, error, "the gossip key is derived from --ca-key or --gossip-key-file")
         })?;
         let backup_keys = store::keys(&config.site).map_err(|error| {
@@ -152,7 +152,7 @@ impl Context {
         if let Some(certificates) = &self.certificates {
             certificates.reload();
         }
-        match keys::keyring(self.config.network.security().keys()) {
+        match key_files::keyring(self.config.network.security().keys()) {
             Ok(next) => *self.keyring.write().unwrap_or_else(PoisonError::into_inner) = next,
             Err(error) => {
                 let error = chain(&*error);
@@ -184,7 +184,7 @@ impl Context {
 
 /// Loads the certificates, after reissuing any that are not yet valid.
 fn load_certificates(keys: &Keys, client_ip: IpAddr, peer_ip: IpAddr, is_new: bool) -> Result<Certificates, Failure> {
-    keys::reissue_future_certificates(keys);
+    super::renewal::reissue_future_certificates(keys);
     Certificates::load(keys, client_ip, peer_ip, is_new).map_err(|error| {
         let hint = error.date_hint(keys);
         let hint = hint.as_deref().unwrap_or("check the files with `e2d pki inspect`; nothing was changed");
@@ -371,7 +371,7 @@ fn prepare_state_dir(data_dir: &Utf8Path, store: Option<&Utf8Path>) -> Result<(U
         .and_then(|()| durable::remove(&state_dir.join(RESTORED_DATABASE)))
         .and_then(|()| durable::remove_tree(&state_dir.join(SCRATCH)))
         .and_then(|()| durable::remove_tree(&state_dir.join(drill::DRILL_DIR)))
-        .and_then(|()| e2d_backup::archive::remove_stale_temp_files(&state_dir));
+        .and_then(|()| e2d_backup::snapshot::remove_stale_temp_files(&state_dir));
     cleared.map_err(|error| {
         let what = format!("failed to clean up an interrupted restore in {state_dir}: {error}");
         io_failure(&error, what.into())

@@ -11,12 +11,12 @@
 use super::apply::Executor;
 use super::context::Context;
 use super::event::{DeltaProgress, Event};
-use crate::run::code::Code;
+use crate::code::Code;
 use e2d_backup::database::{Lease, Position, Record};
-use e2d_backup::segment::{self, Delta, EncodedDelta, RevisionDigest, Stream, WriteError, Writer};
+use e2d_backup::delta::{self, Delta, EncodedDelta, RevisionDigest, Stream, WriteError, Writer};
 use e2d_backup::store::{Disposition, Store};
-use e2d_core::id::{Digest, Nonce, Revision};
-use e2d_core::plan::changes::DeltaStream;
+use e2d_core::base::id::{Digest, Nonce, Revision};
+use e2d_core::plan::deltas::DeltaStream;
 use e2d_etcd::client::{Change, Changes, Client, Kind};
 use e2d_support::error::chain;
 use jiff::Timestamp;
@@ -177,10 +177,10 @@ impl Session {
         let (keys, place) = (&context.backup_keys, recording.place);
         let stream = Stream { epoch: place.epoch, cluster: place.cluster };
         // The previous writer may have uploaded more since this node last polled the store.
-        let end = match segment::find_chain_end(&**store, keys, stream, recording.from).await {
+        let end = match delta::find_chain_end(&**store, keys, stream, recording.from).await {
             // A new chain does not depend on the undecryptable deltas.
             Err(error) if error.is_unusable() && is_new_chain => {
-                segment::ChainEnd { revision: recording.from, joint: None }
+                delta::ChainEnd { revision: recording.from, joint: None }
             }
             Err(error) if error.is_unusable() => return Err(SessionEnd::Unreadable(recording.from, chain(&error))),
             other => other?,

@@ -1,21 +1,21 @@
 //! The events that observers and the executor send to the reconciler.
 
-use crate::admin::order::{Request, SnapshotReceipt};
+use crate::admin::request::{Request, SnapshotReceipt};
 use crate::metrics::RecordedDrill;
-use e2d_core::action::Action;
-use e2d_core::auth::AuthState;
-use e2d_core::cloud::Listing;
-use e2d_core::divergence::HashReport;
-use e2d_core::id::{ClusterId, MemberId, NodeId, Revision};
-use e2d_core::interview::StartupReply;
-use e2d_core::lifecycle::Readiness;
-use e2d_core::lineage::LaunchInfo;
-use e2d_core::liveness::LivenessRecord;
+use e2d_core::base::id::{ClusterId, MemberId, NodeId, Revision};
+use e2d_core::base::time::Moment;
+use e2d_core::base::version::{Release, Server};
+use e2d_core::decision::action::Action;
 use e2d_core::observe::{DataDir, Defragmented, ExitCause, Gate, Member, Status, StorePollError, StoreView};
 use e2d_core::plan::Track;
-use e2d_core::time::Moment;
-use e2d_core::version::{Release, Server};
-use e2d_core::word::{DatabaseSize, KvHash};
+use e2d_core::protocol::cloud::Listing;
+use e2d_core::protocol::divergence::HashReport;
+use e2d_core::protocol::lifecycle::Readiness;
+use e2d_core::protocol::liveness::LivenessRecord;
+use e2d_core::protocol::startup_check::StartupReply;
+use e2d_core::state::auth::AuthState;
+use e2d_core::state::lineage::LaunchInfo;
+use e2d_core::state::node_state::{DatabaseSize, KvHash};
 use e2d_gossip::{IncomingRequest, View};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -139,7 +139,7 @@ pub(super) struct StorePoll {
     /// When the newest verified snapshot was taken, by its writer's clock. For display only.
     pub(super) verified_at: Option<jiff::Timestamp>,
     /// The time span of the backups. For display only.
-    pub(super) restorable: Option<crate::admin::v1::Restorable>,
+    pub(super) restorable: Option<crate::proto::Restorable>,
     /// The last restore drill of this lineage.
     pub(super) drilled: Option<RecordedDrill>,
     /// The number of snapshots beyond the listing limit.
@@ -170,7 +170,7 @@ pub(super) enum Outcome {
     /// A snapshot was taken and verified.
     SnapshotTaken(Box<SnapshotReceipt>),
     /// A final snapshot was compared with the deltas.
-    Compared(e2d_backup::segment::Compared),
+    Compared(e2d_backup::delta::Compared),
     Defragmented(Defragmented),
     /// A restore drill finished.
     Drilled {

@@ -6,16 +6,16 @@
 use super::context::Context;
 use super::event::Event;
 use crate::admin::{AdminService, Responder};
-use crate::run::code::Code;
+use crate::code::Code;
 use bytes::Bytes;
-use e2d_core::divergence::HashReport;
-use e2d_core::hold::HoldRequest;
-use e2d_core::id::{BootId, NodeId};
-use e2d_core::interview::{self, StartupReply, StartupRequest};
-use e2d_core::lineage::Lineage;
+use e2d_core::base::id::{BootId, NodeId};
 use e2d_core::observe::World;
 use e2d_core::plan::Plan;
-use e2d_core::word::NodeState;
+use e2d_core::protocol::divergence::HashReport;
+use e2d_core::protocol::hold::HoldRequest;
+use e2d_core::protocol::startup_check::{self, StartupReply, StartupRequest};
+use e2d_core::state::lineage::Lineage;
+use e2d_core::state::node_state::NodeState;
 use e2d_gossip::{
     Gossip, IncomingRequest, Keyring, PeerStatus, Settings, StartError, State, Timing, TransportSettings, View,
 };
@@ -53,7 +53,7 @@ struct Session {
     node: NodeId,
     gossip: Gossip,
     published: BTreeMap<u8, Bytes>,
-    encoded_lineage: Option<(e2d_core::id::Nonce, Bytes)>,
+    encoded_lineage: Option<(e2d_core::base::id::Nonce, Bytes)>,
 }
 
 impl GossipHandle {
@@ -182,7 +182,7 @@ fn member_addresses(lineage: &Lineage, gossip_port: u16) -> BTreeSet<SocketAddr>
 /// Returns the last known addresses of the other members, and those of all visible nodes.
 fn check_targets(world: &World) -> BTreeSet<SocketAddr> {
     let Some(place) = world.state.place else { return BTreeSet::new() };
-    let nodes = interview::known_voters(world, &place).nodes;
+    let nodes = startup_check::known_voters(world, &place).nodes;
     let mut to: BTreeSet<SocketAddr> = world.live_peers().map(|(_, peer)| peer.addr).collect();
     to.extend(nodes.iter().filter_map(|node| world.recall.addresses.get(node)?.parse::<SocketAddr>().ok()));
     to
@@ -335,7 +335,7 @@ async fn update_seeds(context: Arc<Context>, gossip: Gossip, known: BTreeSet<Soc
 #[cfg(test)]
 mod tests {
     use super::*;
-    use e2d_core::time::Moment;
+    use e2d_core::base::time::Moment;
     use e2d_gossip::Peer;
 
     /// S13 S20: a node that restarts at another address briefly has two gossip entries, but counts once.

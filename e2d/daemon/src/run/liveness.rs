@@ -1,16 +1,16 @@
-//! Polls and updates the epoch's liveness record in the backup store, as [`e2d_core::liveness`] decides.
+//! Polls and updates the epoch's liveness record in the backup store, as [`e2d_core::protocol::liveness`] decides.
 //!
 //! This task is independent of the plan's actions, so that a member answers a challenge however busy it is.
 
-use super::code::Code;
 use super::context::Context;
 use super::event::Event;
 use super::observe::disk;
+use crate::code::Code;
 use crate::store::classify_error;
-use e2d_backup::segment::Stream;
+use e2d_backup::delta::Stream;
 use e2d_backup::store::Store;
-use e2d_core::liveness::{self, Duty, LivenessRecord};
 use e2d_core::observe::{StorePollError, World};
+use e2d_core::protocol::liveness::{self, Duty, LivenessRecord};
 use e2d_support::error::chain;
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,6 +1,6 @@
 //! The node's name, which is the prefix of its etcd member name. A configured name is kept in the state directory.
 
-use super::code::Code;
+use crate::code::Code;
 use crate::config::value::{self, Label};
 use camino::Utf8Path;
 use e2d_etcd::durable;

@@ -18,15 +18,15 @@ use super::context::Context;
 use super::event::Event;
 use super::gossip::{self, GossipHandle};
 use super::observe::{self, Observers};
+use crate::code::Code;
 use crate::disk::files::StateFiles;
 use crate::metrics::PublishedState;
-use crate::run::code::Code;
-use e2d_core::action::{Action, Kind, Refusal};
-use e2d_core::id::NodeId;
+use e2d_core::base::id::NodeId;
+use e2d_core::base::time::Moment;
+use e2d_core::decision::action::{Action, Kind, Refusal};
+use e2d_core::decision::safety;
 use e2d_core::observe::{Gate, Process, World};
 use e2d_core::plan::{self, Plan, TRACKS, Track, Verdict};
-use e2d_core::safety;
-use e2d_core::time::Moment;
 use hashes::Hashes;
 use holds::Holds;
 use logging::DecisionLog;
@@ -302,7 +302,7 @@ impl Reconciler {
     async fn reconcile(&mut self) -> Option<Refusal> {
         self.world.entropy = rand::random();
         self.follow_lifecycle();
-        self.context.binaries.select(e2d_core::upgrade::select(&self.world));
+        self.context.binaries.select(e2d_core::protocol::upgrade::select(&self.world));
         let plan = plan::plan(&self.world);
         let (order, hash) = (self.holds.current(self.world.now), self.own_hash());
         self.gossip.publish(&self.world, &plan, order.as_ref(), hash.as_ref()).await;
@@ -322,7 +322,7 @@ impl Reconciler {
         let suspects = safety::suspect_instances(&self.world);
         self.observers.machines.send_if_modified(|before| std::mem::replace(before, suspects.clone()) != suspects);
         self.pace_store_polling(look_every);
-        let duty = e2d_core::liveness::duty(&self.world);
+        let duty = e2d_core::protocol::liveness::duty(&self.world);
         self.observers.liveness.send_if_modified(|before| std::mem::replace(before, duty.clone()) != duty);
         let decisions = report.lines.into_iter().filter(|line| matches!(line.verdict, Verdict::Act(_)));
         let mut names = decisions.map(|line| line.decision);

@@ -7,7 +7,7 @@
 //! example on a dead network file system.
 
 use super::event::Event;
-use crate::run::code::Code;
+use crate::code::Code;
 use nix::sys::signal::{SigSet, Signal, raise};
 use std::io;
 use std::sync::Arc;

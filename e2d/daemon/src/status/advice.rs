@@ -1,14 +1,14 @@
 //! Suggests operator actions for the waits that do not clear automatically (S21). Makes no decisions.
 
 use crate::auth::NEEDS_CREDENTIALS;
-use e2d_core::auth::AuthVeto;
-use e2d_core::id::{Epoch, LineageId, NodeId};
-use e2d_core::lineage::StoredMember;
+use e2d_core::base::id::{Epoch, LineageId, NodeId};
+use e2d_core::base::quorum;
+use e2d_core::decision::reason::Reason;
+use e2d_core::decision::report::Report;
 use e2d_core::observe::World;
 use e2d_core::plan::Verdict;
-use e2d_core::quorum;
-use e2d_core::reason::Reason;
-use e2d_core::report::Report;
+use e2d_core::state::auth::AuthVeto;
+use e2d_core::state::lineage::StoredMember;
 use std::collections::BTreeSet;
 
 /// Lists the advice for all current waits.

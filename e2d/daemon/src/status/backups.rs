@@ -1,12 +1,12 @@
 //! Summarizes the snapshots and the latest restore drill in a backup store.
 
-use crate::admin::v1;
 use crate::metrics::RecordedDrill;
-use e2d_backup::archive::{DrillResult, DrillTimings};
+use crate::proto;
 use e2d_backup::catalogue::{Contents, ListedSnapshot};
-use e2d_core::id::LineageId;
-use e2d_core::lineage::Lineage;
+use e2d_backup::snapshot::{DrillResult, DrillTimings};
+use e2d_core::base::id::LineageId;
 use e2d_core::observe::SnapshotInfo;
+use e2d_core::state::lineage::Lineage;
 use jiff::Timestamp;
 use std::time::Duration;
 
@@ -41,7 +41,7 @@ pub(crate) fn last_drill(contents: &Contents, owner: Option<LineageId>, now: Tim
 }
 
 /// Finds the time span of a lineage's verified snapshots and their deltas.
-pub(crate) fn restorable(contents: &Contents, owner: Option<&Lineage>) -> Option<v1::Restorable> {
+pub(crate) fn restorable(contents: &Contents, owner: Option<&Lineage>) -> Option<proto::Restorable> {
     let counts = |seen: &SnapshotInfo| seen.verified && owner.is_none_or(|lineage| seen.is_usable_for(lineage));
     let all = contents.archives.iter().zip(crate::store::snapshots(contents));
     let usable = all.filter(|(_, seen)| counts(seen));
@@ -50,7 +50,7 @@ pub(crate) fn restorable(contents: &Contents, owner: Option<&Lineage>) -> Option
     let (oldest, _) = usable.clone().min_by_key(|(listed, _)| taken(listed))?;
     let (newest, seen) = usable.max_by_key(|(listed, seen)| (seen.epoch, seen.reaches, taken(listed)))?;
     let deltas = contents.ways.get(&newest.stream()).filter(|_| seen.reaches > seen.revision);
-    Some(v1::Restorable {
+    Some(proto::Restorable {
         earliest_seconds: taken(oldest),
         earliest_revision: oldest.revision().0,
         latest_seconds: deltas.and_then(|way| way.written_at).unwrap_or_default().max(taken(newest)),
@@ -58,13 +58,13 @@ pub(crate) fn restorable(contents: &Contents, owner: Option<&Lineage>) -> Option
 }
 
 /// Converts a drill to its API message.
-pub(super) fn drill_status(drilled: &RecordedDrill, now: Timestamp) -> v1::Drill {
+pub(super) fn drill_status(drilled: &RecordedDrill, now: Timestamp) -> proto::Drill {
     let RecordedDrill { archive, drill, .. } = drilled;
     let seconds = |part: fn(&DrillTimings) -> u64| match &drill.result {
         DrillResult::Equal(took) => Some(Duration::from_millis(part(took)).as_secs_f64()),
         DrillResult::Failed { .. } => None,
     };
-    v1::Drill {
+    proto::Drill {
         archive: archive.to_string(),
         revision: drill.revision.0,
         node: drill.by.to_string(),
@@ -77,11 +77,11 @@ pub(super) fn drill_status(drilled: &RecordedDrill, now: Timestamp) -> v1::Drill
 }
 
 /// Summarizes the snapshots of a lineage, or all snapshots if the lineage is unknown.
-pub(super) fn summary(archives: &[SnapshotInfo], owner: Option<&Lineage>) -> v1::Store {
+pub(super) fn summary(archives: &[SnapshotInfo], owner: Option<&Lineage>) -> proto::Store {
     let ours = || archives.iter().filter(|archive| owner.is_none_or(|lineage| archive.is_usable_for(lineage)));
     let verified = || ours().filter(|archive| archive.verified);
     let newest = verified().max_by_key(|archive| (archive.epoch, archive.revision));
-    v1::Store {
+    proto::Store {
         verified: u32::try_from(verified().count()).unwrap_or(u32::MAX),
         archives: u32::try_from(ours().count()).unwrap_or(u32::MAX),
         newest_epoch: newest.map_or(0, |archive| archive.epoch.0),
@@ -90,15 +90,15 @@ pub(super) fn summary(archives: &[SnapshotInfo], owner: Option<&Lineage>) -> v1:
             .map(|archive| (archive.epoch, archive.reaches))
             .max()
             .map_or(0, |(_, reaches)| reaches.0),
-        ..v1::Store::default()
+        ..proto::Store::default()
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use e2d_backup::archive::{Drill, Manifest};
-    use e2d_core::id::{NodeId, Revision};
+    use e2d_backup::snapshot::{Drill, Manifest};
+    use e2d_core::base::id::{NodeId, Revision};
 
     fn hour(hours: i64) -> Timestamp {
         Timestamp::from_second(hours * 3600).unwrap()

@@ -2,7 +2,7 @@
 
 use super::code::Code;
 use super::health::DEGRADED;
-use crate::admin::v1::{Certificate, Health};
+use crate::proto::{Certificate, Health};
 use camino::Utf8Path;
 use jiff::Timestamp;
 use std::collections::BTreeSet;

@@ -1,16 +1,16 @@
 //! Converts core types to the API messages that live and offline status share.
 
-use crate::admin::v1;
-use e2d_core::ending::AfterPause;
-use e2d_core::lineage::{Lineage, LineageState, StoredMember};
+use crate::proto;
+use e2d_core::state::epoch_end::AfterPause;
+use e2d_core::state::lineage::{Lineage, LineageState, StoredMember};
 use std::fmt::Display;
 
-pub(super) fn condition(reason: impl Display, message: impl Into<String>) -> v1::Condition {
-    v1::Condition { reason: format!("{reason}"), message: message.into() }
+pub(super) fn condition(reason: impl Display, message: impl Into<String>) -> proto::Condition {
+    proto::Condition { reason: format!("{reason}"), message: message.into() }
 }
 
-pub(super) fn lineage(object: &Lineage) -> v1::Lineage {
-    v1::Lineage {
+pub(super) fn lineage(object: &Lineage) -> proto::Lineage {
+    proto::Lineage {
         id: object.lineage.to_string(),
         epoch: object.epoch.0,
         state: object.state.to_string(),
@@ -23,19 +23,19 @@ pub(super) fn lineage(object: &Lineage) -> v1::Lineage {
 }
 
 /// Returns the requested pause. The state alone does not identify one: restores and recoveries pass through it too.
-pub(super) fn pause(object: &Lineage) -> Option<v1::Pause> {
+pub(super) fn pause(object: &Lineage) -> Option<proto::Pause> {
     let request = object.ending.as_ref().filter(|request| request.next == AfterPause::Rest)?;
-    Some(v1::Pause { requested_by: request.by.clone(), complete: object.state == LineageState::Paused })
+    Some(proto::Pause { requested_by: request.by.clone(), complete: object.state == LineageState::Paused })
 }
 
 /// Converts an entry of a saved member list.
-pub(super) fn remembered(recorded: &StoredMember) -> v1::Member {
-    v1::Member {
+pub(super) fn remembered(recorded: &StoredMember) -> proto::Member {
+    proto::Member {
         id: recorded.member.to_string(),
         peer_url: recorded.peer_url.clone(),
         learner: recorded.learner,
         started: recorded.started,
         remembered: true,
-        ..v1::Member::default()
+        ..proto::Member::default()
     }
 }

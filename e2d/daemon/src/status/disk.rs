@@ -1,8 +1,8 @@
 //! Reads a node's state files without its daemon. Never writes.
 
-use crate::run::code::Code;
+use crate::code::Code;
 use camino::{Utf8Path, Utf8PathBuf};
-use e2d_core::memory::{self, DecodeError, Identity, SavedClusterState};
+use e2d_core::state::local_state::{self, DecodeError, Identity, SavedClusterState};
 use e2d_terminal::exit::{Exit, Failure};
 use serde::de::DeserializeOwned;
 use std::io;
@@ -40,7 +40,7 @@ fn read<T: DeserializeOwned>(data_dir: &Utf8Path, name: &str) -> Result<Option<T
         }
         Err(source) => return Err(unreadable(path, source)),
     };
-    memory::decode(&bytes).map(Some).map_err(|source| {
+    local_state::decode(&bytes).map(Some).map_err(|source| {
         let hint = "the file is corrupt or was written by another version of e2d; it was not modified";
         Failure::with_hint(Exit::BadConfiguration, DiskError::Decode { path, source }, hint)
             .reason(Code::StateFileUnreadable)

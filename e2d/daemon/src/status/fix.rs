@@ -3,8 +3,8 @@
 use super::members::State;
 use super::remedy::{self, Operation, Remedy};
 use super::{full_disk, health};
-use crate::admin::v1::{Fix, Recovery, StatusReply};
-use crate::run::code::Code as Run;
+use crate::code::Code as Run;
+use crate::proto::{Fix, Recovery, StatusReply};
 use jiff::Timestamp;
 use std::collections::BTreeSet;
 

@@ -2,10 +2,10 @@
 //!
 //! A full disk has no reason code of its own: it shows as a crash loop, or as a failed start or state write.
 
-use crate::admin::v1::StatusReply;
-use crate::run::code::Code as Run;
+use crate::code::Code as Run;
+use crate::proto::StatusReply;
 use camino::Utf8Path;
-use e2d_core::code::Code as Core;
+use e2d_core::base::code::Code as Core;
 
 /// The text that describes an etcd exit caused by a full disk.
 pub(crate) const DISK_FULL: &str = "the disk is full";

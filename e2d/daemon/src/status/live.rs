@@ -4,20 +4,22 @@ use super::advice::advice;
 use super::convert::{self, condition, remembered};
 use super::names::Names;
 use super::{backups, fix, full_disk, health};
-use crate::admin::v1::{
-    Certificate, ClientFiles, Condition, Database, Failure, Hold, Member, Peer, Recovery, StatusReply, Store,
-};
 use crate::config::{Config, Security};
 use crate::metrics::{self, PublishedState, Stats};
+use crate::proto::{
+    Certificate, ClientFiles, Condition, Database, Failure, Hold, Member, Peer, Recovery, StatusReply, Store,
+};
 use camino::Utf8Path;
-use e2d_core::code::Code;
-use e2d_core::id::MemberId;
+use e2d_core::base::code::Code;
+use e2d_core::base::id::MemberId;
+use e2d_core::decision::reason::Reason;
+use e2d_core::decision::report::Report;
+use e2d_core::decision::safety;
 use e2d_core::observe::{Gate, World};
-use e2d_core::plan::{Verdict, changes};
-use e2d_core::reason::Reason;
-use e2d_core::report::Report;
-use e2d_core::word::EtcdState;
-use e2d_core::{cloud, lifecycle, operator, recovery, safety, upgrade};
+use e2d_core::operator;
+use e2d_core::plan::{Verdict, deltas};
+use e2d_core::protocol::{cloud, lifecycle, recovery, upgrade};
+use e2d_core::state::node_state::EtcdState;
 use jiff::Timestamp;
 use std::collections::BTreeSet;
 
@@ -250,7 +252,7 @@ fn client_url(world: &World, member: &e2d_core::observe::Member) -> String {
 }
 
 fn peers(world: &World) -> Vec<Peer> {
-    let convert = |(node, peer): (&e2d_core::id::NodeId, &e2d_core::observe::Peer)| {
+    let convert = |(node, peer): (&e2d_core::base::id::NodeId, &e2d_core::observe::Peer)| {
         let reported = peer.word.as_ref();
         let client_url = reported.map(|state| state.client_url.clone()).unwrap_or_default();
         let progress = reported.and_then(|state| state.progress).unwrap_or_default();
@@ -287,7 +289,7 @@ fn store(url: String, world: &World, numbers: &Stats) -> Store {
     // Clock skew can make the age negative.
     let age = |taken| u64::try_from(Timestamp::now().duration_since(taken).as_secs()).unwrap_or_default();
     let store = backups::summary(snapshots, world.lineage());
-    let is_broken = changes::stream_to_write(world).is_some() && !changes::are_restorable(world);
+    let is_broken = deltas::stream_to_write(world).is_some() && !deltas::are_restorable(world);
     let broken = || is_broken.then(|| "the delta chain is broken until the next snapshot".to_owned());
     let not_recorded = Some(numbers.not_recorded.clone()).filter(|why| !why.is_empty()).or_else(broken);
     // Count the deltas that this node wrote since it last polled the store.

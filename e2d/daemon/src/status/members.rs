@@ -1,8 +1,8 @@
 //! The state of each member as seen from one node, and the tables of members and peers.
 
 use super::text::{WIDTH, elide, width};
-use crate::admin::v1::{Member, Peer, StatusReply};
-use e2d_core::id::NodeId;
+use crate::proto::{Member, Peer, StatusReply};
+use e2d_core::base::id::NodeId;
 use e2d_terminal::output::Table;
 
 /// Names are never shortened below this width.

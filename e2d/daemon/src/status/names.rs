@@ -2,8 +2,8 @@
 //!
 //! An etcd member name is the node's `--name` followed by its node ID. The first part is shown alone if it is unique.
 
-use crate::admin::v1::StatusReply;
-use e2d_core::lineage::Lineage;
+use crate::proto::StatusReply;
+use e2d_core::state::lineage::Lineage;
 use std::collections::BTreeMap;
 
 /// The number of hexadecimal digits in an ID.

@@ -5,21 +5,21 @@
 use super::code::Code;
 use super::convert::{self, condition};
 use super::{backups, disk};
-use crate::admin::v1::{StatusReply, Store};
+use crate::code::Code as Run;
 use crate::config::Site;
 use crate::config::store::StoreUrl;
 use crate::disk::files::{self, StateFiles};
 use crate::disk::{inspect, mount};
-use crate::run::code::Code as Run;
+use crate::proto::{StatusReply, Store};
 use crate::store::{classify_error, snapshots};
 use camino::Utf8Path;
 use e2d_backup::{catalogue, lineage};
-use e2d_core::code::Code as Core;
-use e2d_core::hold::HoldState;
-use e2d_core::lineage::{Lineage, StoredMember};
-use e2d_core::memory::SavedClusterState;
+use e2d_core::base::code::Code as Core;
+use e2d_core::base::time::Moment;
 use e2d_core::observe::StorePollError;
-use e2d_core::time::Moment;
+use e2d_core::protocol::hold::HoldState;
+use e2d_core::state::lineage::{Lineage, StoredMember};
+use e2d_core::state::local_state::SavedClusterState;
 use e2d_etcd::child;
 use e2d_etcd::datadir::{self, Contents};
 use e2d_support::error::chain;
@@ -184,9 +184,9 @@ fn members(recall: &SavedClusterState, stored: Option<&Lineage>) -> (Vec<StoredM
 #[cfg(test)]
 mod tests {
     use super::*;
-    use e2d_core::id::{Epoch, LineageId, MemberId, NodeId, Nonce};
-    use e2d_core::layout::Layout;
-    use e2d_core::lineage::{Claim, ClaimKind, FORMAT, LineageState};
+    use e2d_core::base::id::{Epoch, LineageId, MemberId, NodeId, Nonce};
+    use e2d_core::state::layout::Layout;
+    use e2d_core::state::lineage::{Claim, ClaimKind, FORMAT, LineageState};
 
     fn stored_member(member: u64) -> StoredMember {
         StoredMember {
@@ -231,7 +231,7 @@ mod tests {
 
     #[test]
     fn recovery_is_not_reported_as_a_pause() {
-        use e2d_core::ending::{AfterPause, EpochEndRequest};
+        use e2d_core::state::epoch_end::{AfterPause, EpochEndRequest};
         let is_complete = |state, next| {
             let ending = Some(EpochEndRequest { next, lost: vec![], by: "operator".into(), automatic: false });
             convert::pause(&Lineage { state, ending, ..lineage(1, 1, 1, &[]) }).map(|pause| pause.complete)

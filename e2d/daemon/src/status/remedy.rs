@@ -51,7 +51,7 @@ macro_rules! remedies {
     };
 }
 
-remedies! { of_core, e2d_core::code::Code;
+remedies! { of_core, e2d_core::base::code::Code;
     DataDirPending StorePending StoreStale ZonesPending PeerStatePending WaitingForPeer BootstrapPending
     EpochForming EpochLive EpochSuperseded RestorePending RestoreHashMismatch RecoveryScheduled FencingDelay Pausing
     EtcdStarting ShuttingDown MemberListStale JoinPending ClusterFull LearnerNotStarted LearnerCatchingUp
@@ -105,7 +105,7 @@ remedies! { of_core, e2d_core::code::Code;
     NoTransferTarget MemberAlive MemberNotFound StartupRefused => NotInStatus,
 }
 
-remedies! { of_runtime, crate::run::code::Code;
+remedies! { of_runtime, crate::code::Code;
     NoSpaceAlarm BackupUnrestorable => Automatic,
     EtcdCrashLoop => Command(Recover, "fix the error in the message or in e2d/etcd.log; e2d keeps restarting etcd"),
     LifecycleRuleDangerous LifecycleRulesUnreadable DiscoveryFailed LifecycleHookFailed =>

@@ -3,7 +3,7 @@
 use super::code::Code;
 use super::text::{self, duration};
 use super::{certificates, health, members};
-use crate::admin::v1::{Condition, Database, Drill, Health, Lineage, StatusReply, Store};
+use crate::proto::{Condition, Database, Drill, Health, Lineage, StatusReply, Store};
 use indicatif::BinaryBytes;
 use jiff::Timestamp;
 use std::collections::BTreeSet;

@@ -2,7 +2,7 @@
 //!
 //! On a terminal each frame replaces the previous one. A file or a pipe gets every frame, without escape sequences.
 
-use crate::admin::v1::StatusReply;
+use crate::proto::StatusReply;
 use e2d_terminal::exit::Failure;
 use e2d_terminal::output;
 use std::io::IsTerminal as _;

@@ -1,8 +1,8 @@
 //! Lists a cluster's nodes from gossip and from the saved member list, which still has nodes that gossip has dropped.
 //! Pure.
 
-use crate::admin::v1::{Peer, StatusReply};
-use e2d_core::lineage::StoredMember;
+use crate::proto::{Peer, StatusReply};
+use e2d_core::state::lineage::StoredMember;
 
 /// A node of the cluster.
 #[derive(Clone, Debug, Default)]

@@ -2,8 +2,8 @@
 
 mod slow;
 
-use crate::orders::base_log_gate;
-use crate::rig::{Cluster, WAIT_TIMEOUT, is_waiting};
+use crate::fixture::{Cluster, WAIT_TIMEOUT, is_waiting};
+use crate::operator_commands::base_log_gate;
 use anyhow::{Context as _, Result, ensure};
 use camino::Utf8PathBuf;
 use e2d_testkit::{EtcdVersion, LogGate, wait_for};

@@ -1,7 +1,7 @@
 //! Certificates that are expired or not yet valid, and clients of a node with TLS.
 
-use crate::orders::base_log_gate;
-use crate::rig::{Cluster, WAIT_TIMEOUT};
+use crate::fixture::{Cluster, WAIT_TIMEOUT};
+use crate::operator_commands::base_log_gate;
 use anyhow::{Context as _, Result, ensure};
 use e2d_pki::tls::{self, LiveIdentity};
 use e2d_pki::{Identity, IdentityFiles};

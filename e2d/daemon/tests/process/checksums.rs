@@ -1,7 +1,7 @@
 //! Backups on an S3-compatible server that rejects the checksum headers.
 
-use crate::orders::base_log_gate;
-use crate::rig::Cluster;
+use crate::fixture::Cluster;
+use crate::operator_commands::base_log_gate;
 use anyhow::{Result, ensure};
 use e2d_testkit::{EtcdVersion, ProxyAction};
 use rand::distr::{Alphanumeric, SampleString as _};

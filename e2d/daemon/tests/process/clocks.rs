@@ -1,7 +1,7 @@
 //! Backups on a node whose clock was wrong for a while.
 
-use crate::orders::base_log_gate;
-use crate::rig::{Cluster, WAIT_TIMEOUT};
+use crate::fixture::{Cluster, WAIT_TIMEOUT};
+use crate::operator_commands::base_log_gate;
 use anyhow::{Result, ensure};
 use e2d_testkit::{EtcdVersion, wait_for};
 use jiff::Timestamp;

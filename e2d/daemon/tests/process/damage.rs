@@ -1,11 +1,11 @@
 //! Damaged snapshots, and members whose etcd keeps failing.
 
-use crate::orders::base_log_gate;
-use crate::rig::{Cluster, WAIT_TIMEOUT};
+use crate::fixture::{Cluster, WAIT_TIMEOUT};
+use crate::operator_commands::base_log_gate;
 use anyhow::{Context as _, Result, ensure};
 use camino::Utf8PathBuf;
-use e2d_backup::archive::SnapshotName;
-use e2d_core::id::Epoch;
+use e2d_backup::snapshot::SnapshotName;
+use e2d_core::base::id::Epoch;
 use e2d_testkit::{EtcdVersion, LogGate, wait_for};
 use serde_json::Value;
 use std::os::unix::fs::PermissionsExt as _;

@@ -1,7 +1,7 @@
 //! Mismatched, missing, corrupt and full data directories, and the status that each one produces.
 
-use crate::orders::base_log_gate;
-use crate::rig::{Cluster, WAIT_TIMEOUT, is_waiting};
+use crate::fixture::{Cluster, WAIT_TIMEOUT, is_waiting};
+use crate::operator_commands::base_log_gate;
 use anyhow::{Result, ensure};
 use camino::Utf8Path;
 use e2d_testkit::{EtcdVersion, wait_for};

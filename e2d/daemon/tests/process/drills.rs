@@ -1,8 +1,8 @@
 //! S15, S19, S21: restore drills run, publish their result, and leave no copy of the database behind.
 
-use crate::doors::get;
-use crate::orders::base_log_gate;
-use crate::rig::{Cluster, WAIT_TIMEOUT};
+use crate::fixture::{Cluster, WAIT_TIMEOUT};
+use crate::listeners::get;
+use crate::operator_commands::base_log_gate;
 use anyhow::{Context as _, Result, ensure};
 use camino::Utf8Path;
 use e2d_testkit::{EtcdVersion, wait_for};

@@ -1,7 +1,7 @@
 //! Conditions that need an operator are resolved by the command that `e2d status` prints.
 
-use crate::orders::base_log_gate;
-use crate::rig::{Cluster, WAIT_TIMEOUT, is_waiting};
+use crate::fixture::{Cluster, WAIT_TIMEOUT, is_waiting};
+use crate::operator_commands::base_log_gate;
 use anyhow::{Result, ensure};
 use e2d_testkit::{EtcdVersion, LogGate, wait_for};
 

@@ -1,7 +1,7 @@
 //! Bootstrap from Go e2d and etcdctl snapshots, and export for a rollback to Go e2d.
 
-use crate::orders::base_log_gate;
-use crate::rig::{Cluster, WAIT_TIMEOUT, is_waiting};
+use crate::fixture::{Cluster, WAIT_TIMEOUT, is_waiting};
+use crate::operator_commands::base_log_gate;
 use anyhow::{Context as _, Result, ensure};
 use camino::Utf8PathBuf;
 use e2d_testkit::{EtcdVersion, Parts, Process, wait_for};

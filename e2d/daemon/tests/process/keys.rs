@@ -1,9 +1,9 @@
 //! Lost and unreachable backup encryption keys.
 
-use crate::orders::base_log_gate;
-use crate::rig::{Cluster, is_waiting};
+use crate::fixture::{Cluster, is_waiting};
+use crate::operator_commands::base_log_gate;
 use anyhow::{Result, ensure};
-use e2d_core::id::Digest;
+use e2d_core::base::id::Digest;
 use e2d_testkit::{EtcdVersion, LogGate, Proxy, ProxyAction, S3Server, Scratch};
 use std::os::unix::fs::PermissionsExt as _;
 

@@ -1,10 +1,10 @@
 //! Slow restores, and point-in-time restores of a running cluster.
 
-use crate::orders::base_log_gate;
-use crate::rig::{Cluster, WAIT_TIMEOUT};
+use crate::fixture::{Cluster, WAIT_TIMEOUT};
+use crate::operator_commands::base_log_gate;
 use anyhow::{Context as _, Result, ensure};
-use e2d_backup::archive::SnapshotName;
-use e2d_core::id::Epoch;
+use e2d_backup::snapshot::SnapshotName;
+use e2d_core::base::id::Epoch;
 use e2d_testkit::{EtcdVersion, ProxyAction, wait_for};
 use etcd_client::Client;
 use rand::rngs::StdRng;

@@ -1,7 +1,7 @@
 //! Signal handling: re-exec, graceful stop, and a suspended daemon.
 
-use crate::orders::base_log_gate;
-use crate::rig::{Cluster, WAIT_TIMEOUT};
+use crate::fixture::{Cluster, WAIT_TIMEOUT};
+use crate::operator_commands::base_log_gate;
 use anyhow::{Result, ensure};
 use e2d_testkit::{EtcdVersion, wait_for};
 use rustix::process::Signal;

@@ -1,7 +1,7 @@
 //! Compares a running etcd's flags with the desired flags.
 
 use super::process;
-use e2d_core::id::Digest;
+use e2d_core::base::id::Digest;
 use std::collections::BTreeMap;
 
 /// Flags that etcd reads only when its data directory is empty.

@@ -4,7 +4,7 @@
 
 use super::User;
 use camino::Utf8Path;
-use e2d_core::id::Digest;
+use e2d_core::base::id::Digest;
 use rustix::event::{PollFd, PollFlags, Timespec};
 use rustix::fs::FlockOperation;
 use rustix::process::{Pid, PidfdFlags, WaitId, WaitIdOptions};

@@ -8,7 +8,7 @@ use crate::durable;
 use crate::launch::Gate;
 use crate::version::EtcdVersion;
 use camino::{Utf8Path, Utf8PathBuf};
-use e2d_core::id::Digest;
+use e2d_core::base::id::Digest;
 use e2d_support::code::Code;
 use serde::{Deserialize, Serialize};
 use std::fmt;

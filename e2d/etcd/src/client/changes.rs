@@ -7,7 +7,7 @@
 //! fragments are requested only for a response that turned out too large to receive whole.
 
 use super::{CallError, Client, Effect, Kind};
-use e2d_core::id::Revision;
+use e2d_core::base::id::Revision;
 use etcd_client::{EventType, WatchOptions, WatchStream};
 use prost::Message as _;
 use std::collections::VecDeque;

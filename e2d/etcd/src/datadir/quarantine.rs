@@ -14,6 +14,9 @@ use camino::{Utf8Path, Utf8PathBuf};
 use std::io;
 use std::time::{Duration, SystemTime};
 
+#[doc(hidden)]
+pub use crate::compat::datadir::quarantine::*;
+
 /// Retention limits for quarantined data. The newest entry is always kept.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct QuarantineLimits {

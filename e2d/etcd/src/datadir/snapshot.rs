@@ -5,7 +5,7 @@
 
 use super::Position;
 use camino::Utf8Path;
-use e2d_core::id::MemberId;
+use e2d_core::base::id::MemberId;
 use prost::Message;
 use std::io::{self, Read};
 

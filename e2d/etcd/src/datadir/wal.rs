@@ -12,7 +12,7 @@ mod segment;
 
 use super::{HardState, Position};
 use camino::{Utf8Path, Utf8PathBuf};
-use e2d_core::id::{ClusterId, MemberId};
+use e2d_core::base::id::{ClusterId, MemberId};
 use prost::Message;
 use segment::{Segment, Step};
 use std::io::{self, Seek as _, Write as _};

@@ -2,7 +2,7 @@
 
 use super::{FindError, Installed, Program, Programs, RestorePrograms};
 use camino::{Utf8Path, Utf8PathBuf};
-use e2d_core::version::Release;
+use e2d_core::base::version::Release;
 use std::collections::BTreeMap;
 use std::ffi::{OsStr, OsString};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -99,7 +99,7 @@ impl Alternatives {
     /// Returns the binaries closest to the cluster's version, for commands that run without the daemon.
     pub async fn closest(self, wanted: Option<Release>) -> Programs {
         let installed = self.scan().await;
-        self.select(wanted.and_then(|wanted| e2d_core::upgrade::closest(&installed, wanted)));
+        self.select(wanted.and_then(|wanted| e2d_core::protocol::upgrade::closest(&installed, wanted)));
         Programs { etcd: self.last_checked(), restore: self.restore().await }
     }
 

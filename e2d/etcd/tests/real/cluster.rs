@@ -1,8 +1,8 @@
 //! Tests multi-member clusters: bootstrap, leadership, learners, removal and failure detection.
 
-use crate::rig::{Binaries, Cluster, Node, get, put, until, url};
-use e2d_core::id::MemberId;
-use e2d_core::time::Moment;
+use crate::fixtures::{Binaries, Cluster, Node, get, put, until, url};
+use e2d_core::base::id::MemberId;
+use e2d_core::base::time::Moment;
 use e2d_etcd::child::Cause;
 use e2d_etcd::client::{CallError, Client, Consistency, Effect, Kind, Member};
 use e2d_etcd::launch::Start;

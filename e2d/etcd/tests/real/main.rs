@@ -17,7 +17,7 @@ macro_rules! on_each_version {
             $(
                 #[tokio::test]
                 async fn $scenario() {
-                    super::$scenario(crate::rig::Binaries::of(e2d_etcd::version::Minor::$minor).await).await;
+                    super::$scenario(crate::fixtures::Binaries::of(e2d_etcd::version::Minor::$minor).await).await;
                 }
             )+
         }
@@ -27,13 +27,13 @@ macro_rules! on_each_version {
 #[cfg(test)]
 mod cluster;
 #[cfg(test)]
-mod deaths;
+mod exits;
 #[cfg(test)]
-mod life;
+mod fixtures;
+#[cfg(test)]
+mod lifecycle;
 #[cfg(test)]
 mod restores;
-#[cfg(test)]
-mod rig;
 #[cfg(test)]
 mod scratch;
 #[cfg(test)]

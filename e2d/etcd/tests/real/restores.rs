@@ -1,9 +1,9 @@
 //! Tests streaming and restoring snapshots.
 
-use crate::rig::{Binaries, Node, get, put, url};
+use crate::fixtures::{Binaries, Node, get, put, url};
 use camino::{Utf8Path, Utf8PathBuf};
-use e2d_core::id::{MemberId, Revision};
-use e2d_core::raftid;
+use e2d_core::base::id::{MemberId, Revision};
+use e2d_core::base::raft_id;
 use e2d_etcd::child::Cause;
 use e2d_etcd::client::{Alarm, AlarmKind, Client, Consistency, Kind, MARKER};
 use e2d_etcd::datadir::{Contents, quarantine};
@@ -148,15 +148,15 @@ async fn restore_creates_one_member_of_a_three_member_cluster(parts: Binaries) {
     let programs = parts.programs.restore.as_ref().unwrap();
     let restored = restore::restore(programs, &node.launch, &path, BUMP).await.unwrap();
     let ids: Vec<MemberId> =
-        members.iter().map(|(_, urls)| raftid::initial_member_id(&[urls[0].as_str()], "e2d-three")).collect();
-    assert_eq!((restored.member, restored.cluster), (ids[1], raftid::cluster_id(&ids)));
+        members.iter().map(|(_, urls)| raft_id::initial_member_id(&[urls[0].as_str()], "e2d-three")).collect();
+    assert_eq!((restored.member, restored.cluster), (ids[1], raft_id::cluster_id(&ids)));
     assert_eq!((node.data().member, node.data().cluster), (restored.member, restored.cluster));
     assert!(wal_dir.exists() && !node.launch.data_dir.join("member/wal").exists());
 
     // The restored member starts, but has no quorum alone.
     node.start();
     let client = node.client().await;
-    crate::rig::until("its own voice", async || {
+    crate::fixtures::until("its own voice", async || {
         let metrics = e2d_etcd::scrape::metrics(&node.launch.data_dir, std::time::Duration::from_secs(5)).await;
         if metrics.is_ok_and(|metrics| metrics.has_leader == Some(false)) { Ok(()) } else { Err("silent".to_owned()) }
     })
@@ -206,7 +206,7 @@ async fn restore_tool_is_killed_when_e2d_exits() {
     assert_eq!(std::os::unix::process::ExitStatusExt::signal(&run), Some(9), "{run:?}");
     let pid = std::fs::read_to_string(root.join("pid")).unwrap();
     let process = Utf8PathBuf::from(format!("/proc/{}", pid.trim()));
-    crate::rig::until("the end of the tool", async || {
+    crate::fixtures::until("the end of the tool", async || {
         let state = std::fs::read_to_string(process.join("stat")).unwrap_or_default();
         // An unreaped process is still listed, as a zombie.
         if state.is_empty() || state.contains(") Z ") { Ok(()) } else { Err(state) }

@@ -1,8 +1,8 @@
 //! Tests temporary etcd servers on copied data.
 
-use crate::rig::{Binaries, Cluster, get, put, until};
+use crate::fixtures::{Binaries, Cluster, get, put, until};
 use camino::Utf8Path;
-use e2d_core::id::MemberId;
+use e2d_core::base::id::MemberId;
 use e2d_etcd::client::Consistency;
 use e2d_etcd::datadir;
 use e2d_etcd::scratch::{Scratch, ScratchError};
@@ -30,7 +30,7 @@ async fn copy_serves_uncommitted_entries(parts: Binaries) {
         cluster[other].child().kill().await;
     }
     let mut kv = clients[leader].raw().kv_client();
-    let last = |node: &crate::rig::Node| node.data().last.index;
+    let last = |node: &crate::fixtures::Node| node.data().last.index;
     let before = last(&cluster[leader]);
     assert!(tokio::time::timeout(Duration::from_millis(300), kv.put("late", "x", None)).await.is_err());
     until("the entry on the leader's disk", async || {

@@ -1,7 +1,7 @@
 //! Logins, and watches of large responses.
 
-use crate::rig::{Binaries, Node, until};
-use e2d_core::id::Revision;
+use crate::fixtures::{Binaries, Node, until};
+use e2d_core::base::id::Revision;
 use e2d_etcd::client::{Consistency, Credentials, Login, Session};
 use e2d_etcd::launch::Extra;
 use e2d_etcd::version::Minor;

@@ -1,6 +1,6 @@
 //! Tests mutual TLS on the client port and reloading a client's TLS settings.
 
-use crate::rig::{Binaries, Node, address, get, put};
+use crate::fixtures::{Binaries, Node, address, get, put};
 use camino::Utf8Path;
 use e2d_etcd::child::Cause;
 use e2d_etcd::client::{Client, Consistency, Kind, MemberAddress, TlsSettings};

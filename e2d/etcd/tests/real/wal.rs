@@ -1,6 +1,6 @@
 //! Tests the WAL reader on randomly corrupted real logs.
 
-use crate::rig::{Binaries, Node, put};
+use crate::fixtures::{Binaries, Node, put};
 use camino::Utf8Path;
 use e2d_etcd::datadir::{Contents, inspect};
 use proptest::prelude::*;

@@ -13,7 +13,7 @@ use crate::peers::{Peers, State};
 use crate::settings::Timing;
 use crate::timers::Timer;
 use crate::wire::Message;
-use e2d_core::time::Moment;
+use e2d_core::base::time::Moment;
 use foca::{AccumulatingRuntime, Foca, NoCustomBroadcast, OwnedNotification, PostcardCodec, State as SwimState};
 use rand::RngExt as _;
 use rand_chacha::ChaCha8Rng;

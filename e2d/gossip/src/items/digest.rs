@@ -5,7 +5,7 @@
 
 use super::Head;
 use crate::fnv::Fnv;
-use e2d_core::id::NodeId;
+use e2d_core::base::id::NodeId;
 use std::hash::Hasher as _;
 
 pub(crate) const BUCKETS: usize = 64;

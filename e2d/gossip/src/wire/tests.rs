@@ -4,7 +4,7 @@ use super::*;
 use crate::identity::Peer;
 use crate::items::Version;
 use crate::packet::{self, Header, MAX_FRAME_BYTES, Sealer};
-use e2d_core::id::{BootId, NodeId};
+use e2d_core::base::id::{BootId, NodeId};
 use proptest::prelude::*;
 
 fn identity() -> Identity {

@@ -1,7 +1,7 @@
 //! Tests that membership and items converge after random faults stop.
 
 use crate::world::{World, millis, ring};
-use e2d_core::id::{BootId, NodeId};
+use e2d_core::base::id::{BootId, NodeId};
 use e2d_gossip::{Event, Rejection};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

@@ -2,7 +2,7 @@
 
 use crate::world::{World, millis, ring};
 use bytes::Bytes;
-use e2d_core::id::NodeId;
+use e2d_core::base::id::NodeId;
 use e2d_gossip::{Event, Input, MAX_ITEM_BYTES, Refusal};
 use std::time::Duration;
 

@@ -5,7 +5,7 @@ mod chaos;
 mod identity;
 mod items;
 mod membership;
-mod questions;
+mod requests;
 mod security;
 #[expect(unreachable_pub, reason = "the examples include it as well")]
 mod world;

@@ -2,7 +2,7 @@
 
 use crate::world::{Packet, World, addr, millis, ring};
 use bytes::Bytes;
-use e2d_core::id::NodeId;
+use e2d_core::base::id::NodeId;
 use e2d_gossip::{Event, Input, Item, PeerStatus, Rejection, Via};
 use std::time::Duration;
 

@@ -5,8 +5,8 @@
 #![expect(clippy::unwrap_used, reason = "a world that cannot be made fails its test")]
 
 use bytes::Bytes;
-use e2d_core::id::{BootId, NodeId};
-use e2d_core::time::Moment;
+use e2d_core::base::id::{BootId, NodeId};
+use e2d_core::base::time::Moment;
 use e2d_gossip::{Engine, Event, Input, Item, Keyring, MasterSecret, Peer, Settings, State, Timing, Via};
 use rand::{Rng as _, RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;

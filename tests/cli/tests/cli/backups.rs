@@ -2,11 +2,11 @@
 
 use crate::restores::lineage;
 use crate::scratch;
-use crate::shelf::{LINEAGE, StoreFixture, etcd_snapshot, short_id};
-use e2d_backup::archive::Part;
+use crate::store_fixture::{LINEAGE, StoreFixture, etcd_snapshot, short_id};
 use e2d_backup::keys::{FileKey, Keys};
-use e2d_core::id::{Digest, Epoch, LineageId};
-use e2d_core::lineage::{Lineage, LineageState};
+use e2d_backup::snapshot::Part;
+use e2d_core::base::id::{Digest, Epoch, LineageId};
+use e2d_core::state::lineage::{Lineage, LineageState};
 use e2d_testkit::{EtcdVersion, Parts};
 use e2d_tests_cli::{CommandOutput, Run};
 use serde_json::Value;

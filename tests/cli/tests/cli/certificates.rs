@@ -32,9 +32,9 @@ fn init_and_gencerts_create_a_ca_and_certificates() {
     assert_eq!((made.code, made.stderr.as_str()), (0, ""));
     assert_eq!(made.stdout.matches("  issued  ").count(), 3, "{}", made.stdout);
     for stem in ["server", "peer", "client"] {
-        let mode =
+        let permissions =
             |kind: &str| fs::metadata(path.join(format!("out/{stem}.{kind}"))).unwrap().permissions().mode() & 0o777;
-        assert_eq!((mode("key"), mode("crt")), (0o600, 0o644), "{stem}");
+        assert_eq!((permissions("key"), permissions("crt")), (0o600, 0o644), "{stem}");
     }
     // `gencerts` is idempotent.
     let again = pki(path, &gencerts);

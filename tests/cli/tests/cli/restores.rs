@@ -1,11 +1,11 @@
 //! `e2d restore` without a daemon. The `netns` tests check that etcd serves the restored data.
 
 use crate::scratch;
-use crate::shelf::{LINEAGE, StoreFixture, short_id};
+use crate::store_fixture::{LINEAGE, StoreFixture, short_id};
 use camino::Utf8PathBuf;
-use e2d_core::id::{Digest, Epoch, LineageId, MemberId, NodeId, Nonce, Revision, SnapshotId};
-use e2d_core::layout::Layout;
-use e2d_core::lineage::{Claim, ClaimKind, FORMAT, InitialMember, Lineage, LineageState, Source, StoredMember};
+use e2d_core::base::id::{Digest, Epoch, LineageId, MemberId, NodeId, Nonce, Revision, SnapshotId};
+use e2d_core::state::layout::Layout;
+use e2d_core::state::lineage::{Claim, ClaimKind, FORMAT, InitialMember, Lineage, LineageState, Source, StoredMember};
 use e2d_testkit::{EtcdVersion, Parts};
 use e2d_tests_cli::{CommandOutput, Run};
 use serde_json::Value;

@@ -1,7 +1,7 @@
 //! Warnings about comments, quotes and spaces inside configuration values.
 
 use crate::scratch;
-use crate::shelf::{LINEAGE, StoreFixture};
+use crate::store_fixture::{LINEAGE, StoreFixture};
 use e2d_tests_cli::Run;
 
 #[test]

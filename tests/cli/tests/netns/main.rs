@@ -2,9 +2,9 @@
 #![cfg(test)]
 
 mod compatibility;
+mod daemon_discovery;
+mod full_disk;
+mod host_errors;
 mod machine;
-mod occupied;
-mod reaching;
 mod readme;
 mod restoring;
-mod scratch;

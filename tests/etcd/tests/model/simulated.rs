@@ -2,7 +2,7 @@
 
 use super::{Change, EtcdCluster};
 use anyhow::{Context as _, Result};
-use e2d_core::id::{ClusterId, MemberId, Revision};
+use e2d_core::base::id::{ClusterId, MemberId, Revision};
 use e2d_sim::raft::{self, Disk, Entry, Keyspace, MemberSlot, Op, Pair, Refusal, Server};
 use std::collections::{BTreeMap, BTreeSet};
 

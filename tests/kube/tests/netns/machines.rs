@@ -3,7 +3,7 @@
 use crate::components;
 use anyhow::{Context, Result, bail, ensure};
 use e2d_pki::cluster::{ClusterCa, secrets};
-use e2d_pki::vault::DirectorySecretStore;
+use e2d_pki::secret_store::DirectorySecretStore;
 use e2d_pki::{Ca, KeyType, Leaf, Name, Usage};
 use e2d_testkit::{Parts, blocks, wait_for};
 use e2d_tests_kube::{Machine, identities, only_child, run_command};

@@ -2,11 +2,11 @@
 
 use super::Fault;
 use crate::sim::{Event, Sim};
-use e2d_core::ending::AfterPause;
-use e2d_core::id::MemberId;
-use e2d_core::lineage::{LineageState, Source};
+use e2d_core::base::id::MemberId;
 use e2d_core::operator::{self, RequestKind, abandoned};
 use e2d_core::plan::Track;
+use e2d_core::state::epoch_end::AfterPause;
+use e2d_core::state::lineage::{LineageState, Source};
 use rand::Rng;
 use std::time::Duration;
 
@@ -37,7 +37,7 @@ pub(super) fn submit_request(sim: &mut Sim, h: usize, kind: RequestKind, retries
             }
             // A hold does not block operator requests.
             let held = std::mem::take(&mut sim.hosts[h].held);
-            crate::acts::begin(sim, h, Track::Members, action);
+            crate::actions::begin(sim, h, Track::Members, action);
             sim.hosts[h].held = held;
         }
         Err(why) => {
@@ -93,7 +93,7 @@ pub(crate) fn quarantine(sim: &mut Sim, step: usize) -> bool {
         let Some(process) = &mut sim.hosts[h].process else { continue };
         let Ok(action) = abandoned::release(&process.world, OPERATOR) else { continue };
         if !std::mem::replace(&mut process.busy[Track::Node as usize], true) {
-            crate::acts::begin(sim, h, Track::Node, action);
+            crate::actions::begin(sim, h, Track::Node, action);
             is_accepted = true;
         }
     }

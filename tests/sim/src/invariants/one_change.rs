@@ -4,10 +4,10 @@
 //! while a voter is known to be down. S4 and S12 cover removals. Not checked: changes appended by a leader without
 //! quorum.
 
-use super::below_quorum::is_absent;
+use super::quorum_preserved::is_absent;
 use crate::raft::Op;
 use crate::sim::Sim;
-use e2d_core::id::MemberId;
+use e2d_core::base::id::MemberId;
 
 /// Checks a membership change before the leader appends it.
 pub fn on_proposal(sim: &mut Sim, leader: usize, op: &Op) {

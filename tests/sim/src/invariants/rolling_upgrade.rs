@@ -3,11 +3,11 @@
 //!
 //! Not checked: failures in the last few seconds before a restart, which no node can know yet.
 
-use super::below_quorum::is_absent;
-use crate::faults::stories::Scenario;
+use super::quorum_preserved::is_absent;
+use crate::faults::scenarios::Scenario;
 use crate::sim::Sim;
-use e2d_core::action::{Action, StopReason};
-use e2d_core::id::Epoch;
+use e2d_core::base::id::Epoch;
+use e2d_core::decision::action::{Action, StopReason};
 use e2d_core::plan::Track;
 
 /// Checks the decision to stop a member for an upgrade.

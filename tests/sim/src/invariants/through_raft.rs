@@ -4,10 +4,10 @@
 //! same term and index; `converges` then requires the hash comparison to repair that. Not checked: an edit that all
 //! members make identically.
 
-use crate::acts::data::hash;
+use crate::actions::data::hash;
 use crate::raft::Disk;
 use crate::sim::Sim;
-use e2d_core::id::ClusterId;
+use e2d_core::base::id::ClusterId;
 use std::collections::BTreeMap;
 
 /// Compares the keyspaces of running members that have applied the same log.

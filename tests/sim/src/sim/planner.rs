@@ -2,9 +2,9 @@
 
 use super::{Event, Sim};
 use crate::gossip::{LINEAGE_COPY, NODE_STATE};
-use e2d_core::action::Action;
+use e2d_core::decision::action::Action;
 use e2d_core::plan::Track;
-use e2d_core::word::NodeState;
+use e2d_core::state::node_state::NodeState;
 use e2d_gossip::Input;
 use rand::Rng;
 use std::time::Duration;
@@ -43,7 +43,7 @@ impl Sim {
         let starts_writer = plan.recording.is_some() && !process.writes_deltas;
         (process.delta_stream, process.writes_deltas) = (plan.recording, process.writes_deltas || starts_writer);
         if starts_writer {
-            self.queue.after(super::record::DELTA_INTERVAL, Event::WriteDelta(h, process.boot));
+            self.queue.after(super::deltas::DELTA_INTERVAL, Event::WriteDelta(h, process.boot));
         }
         let actions: Vec<_> = plan.actions().map(|(track, action)| (track, action.clone())).collect();
         let node_state = match mutant {
@@ -56,7 +56,7 @@ impl Sim {
             let Some(process) = &mut self.hosts[h].process else { return };
             let is_deferred = track == Track::Node && awaits_listing;
             if !is_deferred && !std::mem::replace(&mut process.busy[track as usize], true) {
-                crate::acts::begin(self, h, track, action);
+                crate::actions::begin(self, h, track, action);
             }
         }
     }

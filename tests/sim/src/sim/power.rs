@@ -2,12 +2,12 @@
 
 use super::{Event, Sim};
 use crate::divergence::Hashing;
-use crate::faults::stories::Scenario;
+use crate::faults::scenarios::Scenario;
 use crate::gossip::Gossip;
 use crate::host::Process;
 use crate::mutants::MutantState;
 use crate::setup::InitialData;
-use e2d_core::id::{BootId, Revision};
+use e2d_core::base::id::{BootId, Revision};
 use e2d_core::observe::{self, Hold, LocalNode, Policy, World};
 use e2d_gossip::{Input, Peer};
 use rand::{Rng, RngExt};
@@ -174,13 +174,13 @@ impl Sim {
 
     /// Gives the first `size` hosts the data of a plain etcd cluster that predates e2d.
     pub(super) fn install_plain_etcd(&mut self) {
-        let ids: Vec<_> = (0..self.setup.size).map(|_| e2d_core::id::MemberId(self.rng.next_u64())).collect();
-        let slot = |(h, id): (usize, &e2d_core::id::MemberId)| {
+        let ids: Vec<_> = (0..self.setup.size).map(|_| e2d_core::base::id::MemberId(self.rng.next_u64())).collect();
+        let slot = |(h, id): (usize, &e2d_core::base::id::MemberId)| {
             let (name, peer_url) = (format!("plain{h}"), self.hosts[h].peer_url.clone());
             (*id, crate::raft::MemberSlot { name, peer_url, voter: true })
         };
         let slots: std::collections::BTreeMap<_, _> = ids.iter().enumerate().map(slot).collect();
-        let cluster = e2d_core::raftid::cluster_id(&ids);
+        let cluster = e2d_core::base::raft_id::cluster_id(&ids);
         let keys = crate::raft::Keyspace { revision: Revision(1), ..crate::raft::Keyspace::default() };
         for (h, id) in ids.into_iter().enumerate() {
             self.ledger.serials += 1;

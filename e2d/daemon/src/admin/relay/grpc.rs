@@ -2,7 +2,7 @@
 
 use super::wire::{CHUNK_BYTES, Call, MAX_REPLY_BYTES};
 use crate::admin::service::{AdminService, Caller, invalid, with_reason};
-use crate::admin::v1::admin_server::AdminServer;
+use crate::proto::admin_server::AdminServer;
 use crate::status::code::Code;
 use bytes::Bytes;
 use e2d_pki::Role;

@@ -3,11 +3,11 @@
 use super::grpc;
 use super::wire::{Call, Part, Query};
 use crate::admin::service::{AdminService, invalid, with_reason};
-use crate::admin::v1::admin_server::SERVICE_NAME;
-use crate::run::code::Code as Run;
+use crate::code::Code as Run;
+use crate::proto::admin_server::SERVICE_NAME;
 use crate::status::code::Code;
 use bytes::Bytes;
-use e2d_core::id::BootId;
+use e2d_core::base::id::BootId;
 use prost::Message as _;
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};

@@ -3,7 +3,7 @@
 use super::wire::{Call, MAX_REPLY_BYTES, Part, Query};
 use crate::admin::service::with_reason;
 use crate::admin::session::GossipSession;
-use crate::admin::v1::Peer;
+use crate::proto::Peer;
 use crate::status::code::Code;
 use bytes::Bytes;
 use e2d_gossip::{Gossip, State};

@@ -1,9 +1,9 @@
 //! The target of an admin call: its `e2d-target` metadata, and its resolution to a peer.
 
 use crate::admin::service::with_reason;
-use crate::admin::v1::{Peer, StatusReply};
+use crate::proto::{Peer, StatusReply};
 use crate::status::code::Code;
-use e2d_core::code::Code as Core;
+use e2d_core::base::code::Code as Core;
 use http::HeaderMap;
 use tonic::Status;
 use tonic::metadata::AsciiMetadataValue;

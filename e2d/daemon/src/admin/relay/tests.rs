@@ -2,11 +2,11 @@
 
 use super::wire::{CHUNK_BYTES, Call, Part, Query};
 use super::{Responder, Target, sender};
-use crate::admin::order::Request;
-use crate::admin::v1::{Member, Peer, StatusReply};
+use crate::admin::request::Request;
 use crate::admin::{AdminService, GossipSession, reason};
+use crate::proto::{Member, Peer, StatusReply};
 use bytes::Bytes;
-use e2d_core::id::BootId;
+use e2d_core::base::id::BootId;
 use prost::Message as _;
 use std::sync::Arc;
 use std::time::Duration;

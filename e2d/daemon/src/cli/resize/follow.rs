@@ -1,11 +1,11 @@
 //! Reports the progress of a resize or drain. The cluster finishes it whether or not this command keeps running.
 
-use crate::admin::v1::resize_request::Change;
-use crate::admin::v1::{ResizeReply, StatusReply, StatusRequest};
 use crate::admin::{self, Target};
 use crate::cli::exit::Failure;
 use crate::cli::progress::Progress;
 use crate::cli::rpc;
+use crate::proto::resize_request::Change;
+use crate::proto::{ResizeReply, StatusReply, StatusRequest};
 use crate::status::code::Code;
 use crate::status::render;
 use camino::Utf8Path;

@@ -1,7 +1,7 @@
 //! The text output of `e2d resize` and `e2d drain`.
 
-use crate::admin::v1::resize_request::Change;
-use crate::admin::v1::{ResizeNode, ResizeReply};
+use crate::proto::resize_request::Change;
+use crate::proto::{ResizeNode, ResizeReply};
 
 /// Returns a warning if the resulting cluster tolerates no failure.
 pub(super) fn warning(reply: &ResizeReply) -> Option<String> {

@@ -6,8 +6,8 @@ use crate::cli::exit::Failure;
 use crate::cli::output::note;
 use crate::cli::snapshot::{Catalog, scratch_dir, short_id};
 use crate::config::Site;
-use e2d_backup::archive::StoredSnapshot;
-use e2d_core::auth::AuthVeto;
+use e2d_backup::snapshot::StoredSnapshot;
+use e2d_core::state::auth::AuthVeto;
 
 #[derive(Debug, thiserror::Error)]
 #[error("snapshot {0} {1}")]

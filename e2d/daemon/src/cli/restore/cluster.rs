@@ -5,15 +5,15 @@
 
 use super::preview::Preview;
 use super::{RestoreArgs, auth};
-use crate::admin::v1::end_request::Will;
-use crate::admin::v1::{EndRequest, StatusReply};
 use crate::cli::code::CoreCode;
 use crate::cli::exit::Failure;
 use crate::cli::output::{note, print};
 use crate::cli::snapshot::Catalog;
 use crate::cli::{cluster_request, rpc};
 use crate::config::Site;
-use e2d_core::lineage::StoredMember;
+use crate::proto::end_request::Will;
+use crate::proto::{EndRequest, StatusReply};
+use e2d_core::state::lineage::StoredMember;
 
 #[derive(Debug, thiserror::Error)]
 #[error("{store} has no lineage object, so there is no cluster to roll back")]

@@ -8,7 +8,7 @@
 //! Limitation: a clock that was only ever set forward looks like a period without writes.
 
 use crate::status::text::duration;
-use e2d_core::id::{Epoch, Revision, SnapshotId};
+use e2d_core::base::id::{Epoch, Revision, SnapshotId};
 use jiff::{SignedDuration, Timestamp};
 use std::fmt;
 
@@ -215,7 +215,7 @@ mod tests {
     #[test]
     fn misdated_snapshot_of_unchanged_data_is_not_ambiguous() {
         let mut backups = deltas([10, 20 + 2 * HOUR]);
-        let snapshot = Some((SnapshotId(e2d_core::id::Digest([1; 32])), 5));
+        let snapshot = Some((SnapshotId(e2d_core::base::id::Digest([1; 32])), 5));
         (backups[1].revision, backups[1].snapshot) = (Revision(1), snapshot);
         assert_eq!(revision(&backups, 30, 40), Ok(1));
     }

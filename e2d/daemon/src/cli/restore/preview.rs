@@ -2,12 +2,12 @@
 
 use super::RestoreArgs;
 use super::source::Source;
-use crate::admin::v1::StatusReply;
 use crate::cli::exit::Failure;
 use crate::cli::output::{Format, json};
 use crate::cli::snapshot::{Catalog, summary};
+use crate::proto::StatusReply;
 use e2d_backup::catalogue::ListedSnapshot;
-use e2d_core::id::{Epoch, Revision, SnapshotId};
+use e2d_core::base::id::{Epoch, Revision, SnapshotId};
 use serde::Serialize;
 
 /// The source and the effects of a restore.

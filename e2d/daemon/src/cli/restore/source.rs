@@ -7,9 +7,9 @@ use crate::cli::exit::Failure;
 use crate::cli::output::note;
 use crate::cli::snapshot::{Catalog, SnapshotRef, short_id, store_failure};
 use e2d_backup::catalogue::{Contents, ListedSnapshot};
-use e2d_backup::segment::{self, Chain, DeltaName, Stream};
+use e2d_backup::delta::{self, Chain, DeltaName, Stream};
 use e2d_backup::store::StoreError;
-use e2d_core::id::{Epoch, LineageId, Revision, SnapshotId};
+use e2d_core::base::id::{Epoch, LineageId, Revision, SnapshotId};
 use jiff::Timestamp;
 use std::collections::BTreeSet;
 
@@ -175,7 +175,7 @@ fn clock_failure(at: Timestamp, Ambiguity { step, range: (oldest, newest), likel
 
 /// Lists the deltas of a stream that extend past a revision.
 async fn deltas(catalog: &Catalog, stream: Stream, after: Revision) -> Result<Vec<DeltaName>, Failure> {
-    let names = segment::list_usable(&*catalog.store, &catalog.keys, stream, after).await;
+    let names = delta::list_usable(&*catalog.store, &catalog.keys, stream, after).await;
     let hint = "retry, or pass a snapshot ID to restore without deltas";
     Ok(names.map_err(|error| store_failure(error, SourceError::List, hint))?.into_keys().collect())
 }

@@ -7,14 +7,14 @@ use crate::cli::exit::{Exit, Failure};
 use crate::cli::output::note;
 use crate::config::Site;
 use crate::store;
-use e2d_backup::archive::StoredSnapshot;
 use e2d_backup::catalogue::{self, Contents, DamagedSnapshot, ListedSnapshot};
 use e2d_backup::choice::{Choice, SelectionCriteria, Trust, choose};
 use e2d_backup::keys::Keys;
 use e2d_backup::lineage as object;
+use e2d_backup::snapshot::StoredSnapshot;
 use e2d_backup::store::{Disposition, Store, StoreError};
-use e2d_core::id::{Epoch, LineageId};
-use e2d_core::lineage::{DecodeError, Lineage};
+use e2d_core::base::id::{Epoch, LineageId};
+use e2d_core::state::lineage::{DecodeError, Lineage};
 use e2d_etcd::programs::{Alternatives, FindError, Programs};
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -314,7 +314,7 @@ mod tests {
     #[test]
     fn ambiguous_prefix_lists_every_match() {
         let manifest = include_str!("../../../../backup/tests/data/golden/manifest-v1.json");
-        let archive = |text: &str| e2d_backup::archive::Manifest::decode(text.as_bytes()).unwrap();
+        let archive = |text: &str| e2d_backup::snapshot::Manifest::decode(text.as_bytes()).unwrap();
         let all = [archive(manifest), archive(&format!("{manifest} ")), archive(&format!("{manifest}  "))];
         let listed = |archive: &StoredSnapshot| ListedSnapshot {
             archive: archive.clone(),

@@ -6,10 +6,10 @@ use crate::cli::code::{Code, failure};
 use crate::cli::exit::{Exit, Failure};
 use crate::cli::output::{Format, json, print};
 use crate::config::{Site, store};
-use crate::old;
+use crate::legacy_backup;
 use camino::{Utf8Path, Utf8PathBuf};
-use e2d_backup::archive::{self, FetchError, SnapshotForm};
-use e2d_backup::old::PutError;
+use e2d_backup::legacy::PutError;
+use e2d_backup::snapshot::{self, FetchError, SnapshotForm};
 use jiff::Timestamp;
 
 #[derive(Debug, thiserror::Error)]
@@ -44,11 +44,11 @@ pub(super) async fn export(
 
 async fn to_file(
     catalog: &Catalog,
-    archive: &archive::StoredSnapshot,
+    archive: &snapshot::StoredSnapshot,
     to: &Utf8Path,
     format: Format,
 ) -> Result<(), Failure> {
-    let done = archive::fetch(&*catalog.store, &catalog.keys, archive, SnapshotForm::WithDigest, to).await;
+    let done = snapshot::fetch(&*catalog.store, &catalog.keys, archive, SnapshotForm::WithDigest, to).await;
     done.map_err(|error| {
         let exit = match &error {
             FetchError::NoSpace { .. } | FetchError::File { .. } => Exit::Failed,
@@ -69,7 +69,7 @@ async fn to_file(
 /// Writes a snapshot to a directory or bucket in Go e2d's format.
 async fn to_url(
     catalog: &Catalog,
-    archive: &archive::StoredSnapshot,
+    archive: &snapshot::StoredSnapshot,
     to: &str,
     site: &Site,
     format: Format,
@@ -77,7 +77,7 @@ async fn to_url(
     let hint = "set --to to an existing directory (file://DIR/) or bucket (s3://BUCKET/PREFIX/)";
     let failed = |error| Failure::failed_with_hint(error, hint).reason(Code::ExportFailed);
     let url = store::parse(to).map_err(|fault| failed(ExportError::Destination(to.to_owned(), fault.reason)))?;
-    let target = old::open_store(&url, &site.aws)
+    let target = legacy_backup::open_store(&url, &site.aws)
         .map_err(|error| Failure::failed_with_hint(error, hint).reason(Code::ExportFailed))?;
     let done = target.put((&*catalog.store, &catalog.keys), archive, &scratch_dir(site), Timestamp::now()).await;
     let key = done.map_err(|error| failed(ExportError::Put(short_id(archive), error)))?;

@@ -6,12 +6,12 @@ use crate::cli::code::{Code, CoreCode};
 use crate::cli::exit::Failure;
 use crate::cli::output::{Format, json, print};
 use crate::config::Site;
-use crate::old::{self, ImportError};
+use crate::legacy_backup::{self, ImportError};
 use crate::status::disk;
 use camino::Utf8Path;
-use e2d_backup::archive::{self, CheckError, Outcome};
-use e2d_backup::old::BackupImportError;
-use e2d_core::id::{LineageId, NodeId, Nonce};
+use e2d_backup::legacy::BackupImportError;
+use e2d_backup::snapshot::{self, CheckError, Outcome};
+use e2d_core::base::id::{LineageId, NodeId, Nonce};
 use e2d_core::observe::OtherBackups;
 use jiff::Timestamp;
 
@@ -52,17 +52,18 @@ pub(super) async fn import(
         );
     }
     let found = match source {
-        Some(source) => old::open_source(source, &site.aws).await,
-        None => old::open_newest(&site.store, &site.aws).await,
+        Some(source) => legacy_backup::open_source(source, &site.aws).await,
+        None => legacy_backup::open_newest(&site.store, &site.aws).await,
     };
     let found = found.map_err(failed)?;
     let (name, scratch) = (found.name.clone(), scratch_dir(site));
     let key = old_ca_key.or(site.ca_key.as_deref());
-    let archive =
-        old::import(found, key, &site.etcd_auth, (&*catalog.store, &catalog.keys), &scratch).await.map_err(failed)?;
+    let archive = legacy_backup::import(found, key, &site.etcd_auth, (&*catalog.store, &catalog.keys), &scratch)
+        .await
+        .map_err(failed)?;
     let by = disk::identity(&site.data_dir)?.map_or(NodeId(0), |identity| identity.node);
     let (nonce, now) = (Nonce(rand::random()), Timestamp::now());
-    let check = archive::check(&*catalog.store, &catalog.keys, &archive, &scratch, by, nonce, now).await;
+    let check = snapshot::check(&*catalog.store, &catalog.keys, &archive, &scratch, by, nonce, now).await;
     let check = check.map_err(|error| {
         let exit = exit_of(error.disposition());
         Failure::with_hint(

@@ -3,8 +3,8 @@
 use super::catalog::{Catalog, Item};
 use crate::cli::exit::Failure;
 use crate::cli::output::{Format, Table, json};
-use e2d_backup::archive::{Check, Manifest, Outcome, PREFIX};
-use e2d_core::id::SnapshotId;
+use e2d_backup::snapshot::{Check, Manifest, Outcome, PREFIX};
+use e2d_core::base::id::SnapshotId;
 use indicatif::BinaryBytes;
 use serde::Serialize;
 

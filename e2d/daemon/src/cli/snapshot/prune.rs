@@ -47,7 +47,7 @@ pub(super) async fn prune(site: &Site, yes: bool, dry_run: bool, format: Format)
         let deleted = retention::delete(&catalog.store, &found, lineage).await;
         deleted.map_err(|error| store_failure(error, PruneError::Delete, hint))?;
     }
-    let names = |names: &[e2d_backup::archive::SnapshotName]| names.iter().map(ToString::to_string).collect();
+    let names = |names: &[e2d_backup::snapshot::SnapshotName]| names.iter().map(ToString::to_string).collect();
     let preview = Preview {
         archives: names(&found.archives),
         remains: names(&found.remains),

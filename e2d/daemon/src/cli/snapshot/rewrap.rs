@@ -7,7 +7,7 @@ use crate::cli::output::{Format, json, note, print};
 use crate::config::Site;
 use e2d_backup::keys::{KeyError, Rewrapped};
 use e2d_backup::store::StoreError;
-use e2d_backup::{secrets, segment};
+use e2d_backup::{delta, secrets};
 use e2d_support::error::chain;
 use serde::Serialize;
 
@@ -61,7 +61,7 @@ pub(super) async fn rewrap_all(mut site: Site, format: Format) -> Result<(), Fai
     }
     let unlisted = |error| store_failure(error, RewrapError::List, "retry; keys that are done are skipped");
     let delta_keys =
-        segment::key_locations(&*catalog.store).await.map_err(unlisted)?.into_iter().map(|(_, location)| location);
+        delta::key_locations(&*catalog.store).await.map_err(unlisted)?.into_iter().map(|(_, location)| location);
     let secrets_keys = secrets::key_locations(&*catalog.store).await.map_err(unlisted)?;
     for location in delta_keys.chain(secrets_keys) {
         tally(catalog.keys.rewrap_data_key(&*catalog.store, &location).await);

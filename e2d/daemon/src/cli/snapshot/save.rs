@@ -4,10 +4,10 @@ use super::SiteArgs;
 use super::catalog::SHOWN_DIGITS;
 use super::progress::with_progress;
 use crate::admin::Target;
-use crate::admin::v1::{SaveSnapshotReply, SaveSnapshotRequest};
 use crate::cli::exit::Failure;
 use crate::cli::output::{Format, json, note, print};
 use crate::cli::rpc;
+use crate::proto::{SaveSnapshotReply, SaveSnapshotRequest};
 use indicatif::BinaryBytes;
 
 /// Asks the leader's daemon to take a snapshot, because only the daemon may write backups into the current epoch (S16).

@@ -8,8 +8,8 @@ use crate::cli::exit::Failure;
 use crate::cli::output::{Format, json, note, print};
 use crate::config::Site;
 use crate::status::disk;
-use e2d_backup::archive::{self, CheckError, Drill, DrillResult, Outcome};
-use e2d_core::id::{NodeId, Nonce, Revision, SnapshotId};
+use e2d_backup::snapshot::{self, CheckError, Drill, DrillResult, Outcome};
+use e2d_core::base::id::{NodeId, Nonce, Revision, SnapshotId};
 use e2d_support::error::chain;
 use jiff::Timestamp;
 use serde::Serialize;
@@ -43,7 +43,7 @@ pub(super) async fn verify(
         Failure::with_hint(exit, VerifyError::Check(short_id(archive), error), hint)
             .reason(CoreCode::SnapshotVerifyFailed)
     };
-    let outcome = archive::read_back(&*catalog.store, &catalog.keys, archive, &scratch).await.map_err(failed)?;
+    let outcome = snapshot::read_back(&*catalog.store, &catalog.keys, archive, &scratch).await.map_err(failed)?;
     let identity = disk::identity(&site.data_dir)?;
     let recorded = match &identity {
         None => {
@@ -54,7 +54,7 @@ pub(super) async fn verify(
             let nonce = Nonce(rand::random());
             let now = Timestamp::now();
             let done =
-                archive::record_check(&*catalog.store, archive, outcome.clone(), identity.node, nonce, now).await;
+                snapshot::record_check(&*catalog.store, archive, outcome.clone(), identity.node, nonce, now).await;
             done.map_err(|error| note(&format!("the result is not recorded in the backup store: {}", chain(&error))))
                 .is_ok()
         }
@@ -81,13 +81,13 @@ pub(super) async fn verify(
 
 /// Records the drill in the backup store. A pass without a comparison to the cluster is not recorded, so that the
 /// scheduled drill still runs.
-async fn record_drill(catalog: &Catalog, archive: &archive::StoredSnapshot, report: &DrillReport, by: NodeId) {
+async fn record_drill(catalog: &Catalog, archive: &snapshot::StoredSnapshot, report: &DrillReport, by: NodeId) {
     let DrillReport { revision, result, uncompared } = report;
     if uncompared.is_some() && matches!(result, DrillResult::Equal(_)) {
         return;
     }
     let drill = Drill { ended_at: Timestamp::now(), by, revision: *revision, result: result.clone() };
-    if let Err(error) = archive::record_drill(&*catalog.store, archive, &drill, Nonce(rand::random())).await {
+    if let Err(error) = snapshot::record_drill(&*catalog.store, archive, &drill, Nonce(rand::random())).await {
         note(&format!("the drill result is not recorded in the backup store: {}", chain(&error)));
     }
 }

@@ -3,12 +3,12 @@
 use super::table;
 use crate::config::address::{self, Seed};
 use crate::config::discovery::{self, Discovery, Hooks};
+use crate::config::duration;
+use crate::config::error::ValueError;
 use crate::config::key::{Decl, Key, Section, Shape};
-use crate::config::problem::ValueError;
-use crate::config::span;
 use crate::config::value::{self, Size};
 use camino::Utf8PathBuf;
-use e2d_core::id::LineageId;
+use e2d_core::base::id::LineageId;
 use std::time::Duration;
 
 /// The default gossip port.
@@ -21,7 +21,7 @@ fn seed(text: &str) -> Result<Seed, ValueError> {
 }
 
 fn seconds(text: &str) -> Result<Duration, ValueError> {
-    span::at_least(SECOND, text)
+    duration::at_least(SECOND, text)
 }
 
 /// [`PEER_DISCOVERY`] with its parsed value.

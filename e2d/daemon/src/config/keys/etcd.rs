@@ -2,10 +2,10 @@
 
 use super::table;
 use crate::config::bytes;
+use crate::config::error::ValueError;
 use crate::config::etcd_arg;
 use crate::config::key::{Decl, Key, Section, Shape};
-use crate::config::problem::ValueError;
-use crate::config::{span, value};
+use crate::config::{duration, value};
 use camino::Utf8PathBuf;
 use e2d_etcd::launch::Compaction;
 use std::time::Duration;
@@ -29,7 +29,7 @@ fn compaction(text: &str) -> Result<Compaction, ValueError> {
         _ if text.bytes().all(|byte| byte.is_ascii_digit()) => {
             value::integer(1..=1_000_000_000_000, text).map(Compaction::Revisions)
         }
-        _ => span::at_least(Duration::from_mins(1), text).map(Compaction::Periodic),
+        _ => duration::at_least(Duration::from_mins(1), text).map(Compaction::Periodic),
     }
 }
 

@@ -3,8 +3,8 @@
 use super::cluster::GOSSIP_PORT;
 use super::table;
 use crate::config::address::{self, Listen};
+use crate::config::error::ValueError;
 use crate::config::key::{Decl, Key, Section};
-use crate::config::problem::ValueError;
 use std::net::IpAddr;
 
 const LISTEN: &str = "IP, :PORT or IP:PORT";

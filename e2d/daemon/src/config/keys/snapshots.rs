@@ -2,16 +2,16 @@
 
 use super::table;
 use crate::config::bytes;
+use crate::config::duration;
+use crate::config::error::ValueError;
 use crate::config::key::{Decl, Key, Section, Shape, Support};
-use crate::config::problem::ValueError;
-use crate::config::span;
 use crate::config::store::{self, StoreUrl};
 use crate::config::value;
 use crate::config::{Encryption, KeyKind};
 use camino::Utf8PathBuf;
 use e2d_aws::{KmsArn, Sse};
 use e2d_backup::store::RuleMode;
-use e2d_core::retention::{Rules, Tier};
+use e2d_core::protocol::retention::{Rules, Tier};
 use secrecy::SecretString;
 use std::time::Duration;
 
@@ -54,15 +54,15 @@ fn encryption(text: &str) -> Result<Encryption, ValueError> {
 }
 
 fn interval(text: &str) -> Result<Duration, ValueError> {
-    span::at_least(Duration::from_secs(1), text)
+    duration::at_least(Duration::from_secs(1), text)
 }
 
 fn interval_or_never(text: &str) -> Result<Duration, ValueError> {
-    if span::parse(text)?.is_zero() { Ok(Duration::ZERO) } else { interval(text) }
+    if duration::parse(text)?.is_zero() { Ok(Duration::ZERO) } else { interval(text) }
 }
 
 fn delta_interval(text: &str) -> Result<Duration, ValueError> {
-    let duration = span::at_least(Duration::ZERO, text)?;
+    let duration = duration::at_least(Duration::ZERO, text)?;
     let is_short = !duration.is_zero() && duration < Duration::from_millis(100);
     if is_short { Err(ValueError::new("too short")) } else { Ok(duration) }
 }
@@ -72,14 +72,14 @@ fn delta_size(text: &str) -> Result<u64, ValueError> {
 }
 
 fn age(text: &str) -> Result<Duration, ValueError> {
-    span::at_least(Duration::ZERO, text)
+    duration::at_least(Duration::ZERO, text)
 }
 
 /// Parses a retention policy. `24h,7d/1h` keeps every snapshot for a day, then one per hour for a week.
 fn retention_policy(text: &str) -> Result<Rules, ValueError> {
     let step = |text: &str| {
         let (age, every) = text.trim().split_once('/').unwrap_or((text.trim(), "0"));
-        Ok(Tier { age: span::at_least(Duration::from_mins(1), age)?, every: self::age(every)? })
+        Ok(Tier { age: duration::at_least(Duration::from_mins(1), age)?, every: self::age(every)? })
     };
     let steps = text.split(',').map(step).collect::<Result<Vec<_>, ValueError>>()?;
     let rises = steps.windows(2).all(|pair| pair[0].age < pair[1].age && pair[0].every < pair[1].every);

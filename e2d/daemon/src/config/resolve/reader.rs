@@ -2,10 +2,10 @@
 //!
 //! A method that fails has recorded at least one error. Callers continue, so that all errors are reported at once.
 
+use crate::config::error::{ConfigError, InvalidConfigError, Origin};
 use crate::config::file::Entry;
-use crate::config::given::{RawConfig, RawValues};
 use crate::config::key::{Decl, Default, Key};
-use crate::config::problem::{ConfigError, InvalidConfigError, Origin};
+use crate::config::raw::{RawConfig, RawValues};
 use camino::Utf8PathBuf;
 
 /// Marks a failure whose errors are already recorded in the `Reader`.

@@ -4,7 +4,7 @@
 //! lose quorum (S4).
 
 use super::Executor;
-use crate::run::code::Code;
+use crate::code::Code;
 use crate::run::convert;
 use e2d_etcd::child::Child;
 use e2d_etcd::launch::Start;

@@ -3,9 +3,9 @@
 
 use super::Executor;
 use crate::auth::{self, InspectError};
-use crate::run::code::Code;
-use e2d_backup::archive::StoredSnapshot;
+use crate::code::Code;
 use e2d_backup::catalogue::Contents;
+use e2d_backup::snapshot::StoredSnapshot;
 use e2d_backup::store::Store;
 use e2d_core::observe::World;
 use e2d_support::error::chain;

@@ -4,10 +4,10 @@ use super::Executor;
 use crate::disk::RESTORED_DATABASE;
 use crate::run::event::Outcome;
 use camino::Utf8Path;
-use e2d_backup::archive::fetch_for_restore;
 use e2d_backup::catalogue;
-use e2d_backup::segment::{self, Compared};
-use e2d_core::id::{Revision, SnapshotId};
+use e2d_backup::delta::{self, Compared};
+use e2d_backup::snapshot::fetch_for_restore;
+use e2d_core::base::id::{Revision, SnapshotId};
 use e2d_etcd::durable;
 use e2d_support::error::chain;
 use std::sync::atomic::AtomicU64;
@@ -42,6 +42,6 @@ impl Executor {
         fetch_for_restore(&**store, keys, &listed.archive, database, &read_bytes)
             .await
             .map_err(|error| chain(&error))?;
-        segment::compare(store, keys, listed.stream(), database, after).await.map_err(|error| chain(&error))
+        delta::compare(store, keys, listed.stream(), database, after).await.map_err(|error| chain(&error))
     }
 }

@@ -4,10 +4,10 @@
 use super::Executor;
 use crate::run::event::Event;
 use camino::Utf8Path;
-use e2d_core::code::Code;
-use e2d_core::ending::AfterPause;
+use e2d_core::base::code::Code;
 use e2d_core::observe::{DataDir, World};
-use e2d_core::upgrade;
+use e2d_core::protocol::upgrade;
+use e2d_core::state::epoch_end::AfterPause;
 use e2d_etcd::programs::Program;
 use e2d_etcd::scratch::{self, Scratch, ScratchError};
 use std::time::Duration;

@@ -1,13 +1,13 @@
 //! Runs a scheduled restore drill, and records the result in the backup store.
 
 use super::Executor;
+use crate::code::Code;
 use crate::drill::{ClusterHash, DrillDir, drill};
 use crate::restore::Backup;
-use crate::run::code::Code;
 use crate::run::event::Outcome;
-use e2d_backup::archive::{Drill, DrillResult, record_drill};
 use e2d_backup::catalogue;
-use e2d_core::id::{Nonce, SnapshotId};
+use e2d_backup::snapshot::{Drill, DrillResult, record_drill};
+use e2d_core::base::id::{Nonce, SnapshotId};
 use e2d_core::observe::World;
 use e2d_support::error::chain;
 use std::error::Error;

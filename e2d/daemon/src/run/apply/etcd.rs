@@ -1,16 +1,16 @@
 //! Starts and stops etcd, and changes its membership.
 
 use super::Executor;
-use crate::run::code::Code;
+use crate::code::Code;
 use crate::run::convert;
 use crate::run::event::Outcome;
 use crate::run::liveness;
-use e2d_core::action::{Launch, StopReason};
-use e2d_core::id::{MemberId, SnapshotId};
+use e2d_core::base::id::{MemberId, SnapshotId};
+use e2d_core::base::time::Moment;
+use e2d_core::decision::action::{Launch, StopReason};
 use e2d_core::observe::{Gate, World};
 use e2d_core::operator;
-use e2d_core::plan::changes;
-use e2d_core::time::Moment;
+use e2d_core::plan::deltas;
 use e2d_etcd::child;
 use e2d_etcd::client::{AlarmKind, CallError};
 use e2d_support::error::chain;
@@ -80,7 +80,7 @@ impl Executor {
         }
         // Upload the last writes now, because the disk may be lost before a final snapshot is taken.
         if world.stopping || matches!(why, StopReason::Sealing(_)) {
-            let can_flush = changes::stream_to_flush(world).is_some() || !world.policy.records_changes;
+            let can_flush = deltas::stream_to_flush(world).is_some() || !world.policy.records_changes;
             let is_flushed = self.upload_final_delta(world).await && can_flush;
             if is_flushed && world.stopping {
                 liveness::record_shutdown(&self.context, world).await;

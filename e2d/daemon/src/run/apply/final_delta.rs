@@ -4,17 +4,17 @@
 //! reads its own database after stopping etcd, and uploads what the store is missing.
 
 use super::Executor;
+use crate::code::Code;
 use crate::run::auth_recorder;
-use crate::run::code::Code;
 use camino::Utf8PathBuf;
 use e2d_backup::database::{Database, DatabaseError, Lease, Record};
+use e2d_backup::delta::{self, ChainEnd, Delta, DeltaError, RevisionDigest, Stream, WriteError, Writer};
 use e2d_backup::keys::{KeyError, Keys};
-use e2d_backup::segment::{self, ChainEnd, Delta, DeltaError, RevisionDigest, Stream, WriteError, Writer};
 use e2d_backup::store::{Disposition, Store};
-use e2d_core::id::{Nonce, Revision};
-use e2d_core::memory::Phase;
+use e2d_core::base::id::{Nonce, Revision};
 use e2d_core::observe::World;
-use e2d_core::plan::changes;
+use e2d_core::plan::deltas;
+use e2d_core::state::local_state::Phase;
 use e2d_support::error::chain;
 use std::collections::BTreeSet;
 use std::error::Error;
@@ -34,7 +34,7 @@ impl Executor {
     /// Returns `false` if changes may be missing from the store and a later call could still store them.
     pub(in crate::run) async fn upload_final_delta(&self, world: &World) -> bool {
         auth_recorder::flush(&self.context, world).await;
-        let Some(recording) = changes::stream_to_flush(world) else { return true };
+        let Some(recording) = deltas::stream_to_flush(world) else { return true };
         let Some(store) = self.context.store.clone() else { return true };
         let flush = Flush {
             store,
@@ -96,7 +96,7 @@ impl Flush {
             return Ok(None);
         }
         let ChainEnd { revision: reached, joint } =
-            segment::find_chain_end(&*self.store, &self.keys, self.stream, self.from)
+            delta::find_chain_end(&*self.store, &self.keys, self.stream, self.from)
                 .await
                 .map_err(classify(DeltaError::disposition))?;
         let Some(first) = self.read_delta(reached).await? else { return Ok(None) };
@@ -190,7 +190,7 @@ mod tests {
     use super::*;
     use e2d_backup::keys::FileKey;
     use e2d_backup::store::{Fault, MemoryStore};
-    use e2d_core::id::{ClusterId, Epoch};
+    use e2d_core::base::id::{ClusterId, Epoch};
 
     /// Builds a flush of a fixture database at revision 14 that writes one delta per revision.
     fn flush(store: &MemoryStore, from: i64) -> Flush {
@@ -212,7 +212,7 @@ mod tests {
                 store.fail_on(suffix, fault, 20);
                 let flush = flush(&store, 8);
                 flush.run().await.unwrap();
-                let end = segment::find_chain_end(&store, &flush.keys, flush.stream, flush.from).await.unwrap();
+                let end = delta::find_chain_end(&store, &flush.keys, flush.stream, flush.from).await.unwrap();
                 assert_eq!(end.revision, Revision(14), "{fault:?} on {suffix:?}");
             }
         }

@@ -4,15 +4,15 @@ use super::snapshot::{VerifyError, write};
 use super::{Executor, damage};
 use crate::disk::SCRATCH;
 use crate::run::event::Outcome;
-use e2d_backup::archive::{Manifest, SnapshotMetadata, StoredSnapshot};
 use e2d_backup::catalogue::{self, ListedSnapshot};
+use e2d_backup::snapshot::{Manifest, SnapshotMetadata, StoredSnapshot};
 use e2d_backup::store::Store;
-use e2d_core::action::Kind;
-use e2d_core::id::{NodeId, Nonce};
-use e2d_core::memory::Membership;
+use e2d_core::base::id::{NodeId, Nonce};
+use e2d_core::decision::action::Kind;
 use e2d_core::observe::{DataDir, DiskData, World};
-use e2d_core::plan::say;
-use e2d_core::word::DataFault;
+use e2d_core::plan::node_state;
+use e2d_core::state::local_state::Membership;
+use e2d_core::state::node_state::DataFault;
 use e2d_etcd::scratch::Scratch;
 use e2d_etcd::{datadir, durable};
 use e2d_support::error::chain;
@@ -53,7 +53,7 @@ impl Executor {
         // One damaged snapshot may be the store's fault, so the local data is blamed only after an earlier failure.
         if let Err(error @ VerifyError::Damaged { .. }) = &verified
             && world.failures.contains_key(&Kind::Conserve)
-            && say::own_state(world).data_fault != DataFault::None
+            && node_state::own_state(world).data_fault != DataFault::None
         {
             self.report_damage(world, error.to_string()).await;
         }

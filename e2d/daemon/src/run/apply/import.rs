@@ -1,7 +1,7 @@
 //! Imports the latest Go e2d backup as a snapshot.
 
 use super::Executor;
-use crate::old;
+use crate::legacy_backup;
 use crate::run::event::Outcome;
 use e2d_core::observe::World;
 use e2d_support::error::chain;
@@ -20,11 +20,16 @@ impl Executor {
         let (site, keys) = (&self.context.config.site, &self.context.backup_keys);
         let store = self.context.store.as_ref().ok_or("no backup store is configured")?;
         let node = world.node().ok_or("this node has no ID yet")?;
-        let found = old::open_newest(&site.store, &site.aws).await.map_err(|error| chain(&error))?;
+        let found = legacy_backup::open_newest(&site.store, &site.aws).await.map_err(|error| chain(&error))?;
         let backup = found.name.clone();
-        let imported =
-            old::import(found, site.ca_key.as_deref(), &site.etcd_auth, (&**store, keys), &self.context.state_dir)
-                .await;
+        let imported = legacy_backup::import(
+            found,
+            site.ca_key.as_deref(),
+            &site.etcd_auth,
+            (&**store, keys),
+            &self.context.state_dir,
+        )
+        .await;
         let archive = imported.map_err(|error| chain(&error))?;
         self.verify(&**store, &archive, node).await.map_err(|error| error.to_string())?;
         tracing::info!(backup, archive = %archive.id, "imported Go e2d backup");

@@ -5,8 +5,8 @@ use crate::run::event::Outcome;
 use crate::run::observe::store::owner_mac;
 use e2d_backup::lineage;
 use e2d_backup::store::{Condition, Store, StoreError};
-use e2d_core::lineage::Lineage;
 use e2d_core::observe::Version;
+use e2d_core::state::lineage::Lineage;
 use e2d_support::error::chain;
 use std::time::Duration;
 

@@ -2,11 +2,11 @@
 
 use super::Executor;
 use crate::run::event::Outcome;
-use e2d_core::id::{MemberId, Revision};
+use e2d_core::base::id::{MemberId, Revision};
+use e2d_core::base::time::Moment;
 use e2d_core::observe::{Defragmented, World};
 use e2d_core::plan::defrag;
-use e2d_core::time::Moment;
-use e2d_core::word::DatabaseSize;
+use e2d_core::state::node_state::DatabaseSize;
 use e2d_etcd::client::{AlarmKind, Client, Kind, MemberAddress, Status};
 use e2d_etcd::launch::Url;
 use e2d_support::error::chain;

@@ -3,8 +3,8 @@
 use super::Executor;
 use crate::run::event::Outcome;
 use e2d_backup::lineage;
-use e2d_core::lineage::Lineage;
 use e2d_core::observe::World;
+use e2d_core::state::lineage::Lineage;
 use e2d_support::error::chain;
 use std::error::Error;
 

@@ -5,14 +5,14 @@ use crate::disk::RESTORED_DATABASE;
 use crate::restore::{Backup, RestoreBackupError};
 use crate::run::convert;
 use crate::run::event::{Event, Outcome};
-use e2d_backup::segment::ReplayError;
+use e2d_backup::delta::ReplayError;
 use e2d_backup::store::Store;
-use e2d_backup::{archive, catalogue};
-use e2d_core::action::Launch;
-use e2d_core::code::Code as CoreCode;
-use e2d_core::id::Nonce;
-use e2d_core::lineage::Source;
+use e2d_backup::{catalogue, snapshot};
+use e2d_core::base::code::Code as CoreCode;
+use e2d_core::base::id::Nonce;
+use e2d_core::decision::action::Launch;
 use e2d_core::observe::World;
+use e2d_core::state::lineage::Source;
 use e2d_support::error::chain;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -50,7 +50,7 @@ impl Executor {
         let restored = backup.restore(&programs, &launch, &database, source.bump, &self.fetched_bytes).await;
         match (&restored, world.node()) {
             (Err(RestoreBackupError::Fetch(error)), Some(node)) if error.is_damage() => {
-                let marked = archive::mark_damaged(
+                let marked = snapshot::mark_damaged(
                     &**store,
                     archive,
                     error,

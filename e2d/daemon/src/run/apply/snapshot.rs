@@ -1,16 +1,16 @@
 //! Takes snapshots, uploads them, and verifies them by reading them back.
 
 use super::Executor;
-use crate::admin::order::SnapshotReceipt;
+use crate::admin::request::SnapshotReceipt;
 use crate::run::event::Outcome;
-use e2d_backup::archive::{self, Compression, Manifest, SnapshotForm, SnapshotMetadata, SnapshotName, StoredSnapshot};
 use e2d_backup::catalogue::{self, DamagedSnapshot, ListedSnapshot};
 use e2d_backup::keys::Keys;
+use e2d_backup::snapshot::{self, Compression, Manifest, SnapshotForm, SnapshotMetadata, SnapshotName, StoredSnapshot};
 use e2d_backup::store::Store;
-use e2d_core::code::Code as CoreCode;
-use e2d_core::id::{NodeId, Nonce, SnapshotId};
-use e2d_core::memory::Membership;
+use e2d_core::base::code::Code as CoreCode;
+use e2d_core::base::id::{NodeId, Nonce, SnapshotId};
 use e2d_core::observe::World;
+use e2d_core::state::local_state::Membership;
 use e2d_etcd::client::{Client, Snapshot};
 use e2d_support::error::chain;
 use std::io;
@@ -114,7 +114,7 @@ impl Executor {
         node: NodeId,
     ) -> Result<SnapshotReceipt, VerifyError> {
         let nonce = Nonce(rand::random());
-        let check = archive::check(
+        let check = snapshot::check(
             store,
             &self.context.backup_keys,
             archive,
@@ -147,10 +147,10 @@ pub(super) enum VerifyError {
 }
 
 /// Converts a verification result into a receipt or an error.
-fn to_receipt(archive: &StoredSnapshot, outcome: archive::Outcome) -> Result<SnapshotReceipt, VerifyError> {
+fn to_receipt(archive: &StoredSnapshot, outcome: snapshot::Outcome) -> Result<SnapshotReceipt, VerifyError> {
     let (name, manifest) = (archive.name(), &archive.manifest);
     match outcome {
-        archive::Outcome::Sound(found) => {
+        snapshot::Outcome::Sound(found) => {
             tracing::info!(archive = %name, revision = %found.revision, keys = found.keys, "snapshot verified");
             Ok(SnapshotReceipt {
                 id: archive.id,
@@ -162,7 +162,7 @@ fn to_receipt(archive: &StoredSnapshot, outcome: archive::Outcome) -> Result<Sna
                 stored_bytes: manifest.stored.size_bytes,
             })
         }
-        archive::Outcome::Damaged { reason } => Err(VerifyError::Damaged { name, reason }),
+        snapshot::Outcome::Damaged { reason } => Err(VerifyError::Damaged { name, reason }),
     }
 }
 
@@ -217,7 +217,8 @@ async fn write_from(
     mut source: DuplexStream,
     mut pump: JoinHandle<Result<(), String>>,
 ) -> Result<StoredSnapshot, String> {
-    let writing = archive::write(store, keys, statement, SnapshotForm::WithDigest, Compression::default(), &mut source);
+    let writing =
+        snapshot::write(store, keys, statement, SnapshotForm::WithDigest, Compression::default(), &mut source);
     let mut writing = std::pin::pin!(writing);
     let upload_timeout = store.patience(0) + UPLOAD_TIMEOUT;
     let (written, pumped) = tokio::select! {
@@ -334,14 +335,14 @@ mod tests {
 
     fn statement() -> SnapshotMetadata {
         SnapshotMetadata {
-            lineage: e2d_core::id::LineageId(1),
-            epoch: e2d_core::id::Epoch(1),
+            lineage: e2d_core::base::id::LineageId(1),
+            epoch: e2d_core::base::id::Epoch(1),
             nonce: Nonce(1),
-            cluster_id: e2d_core::id::ClusterId(1),
-            member_id: e2d_core::id::MemberId(1),
+            cluster_id: e2d_core::base::id::ClusterId(1),
+            member_id: e2d_core::base::id::MemberId(1),
             node_id: NodeId(1),
             etcd_version: "3.6.0".to_owned(),
-            revision: e2d_core::id::Revision(1),
+            revision: e2d_core::base::id::Revision(1),
             raft_term: 1,
             raft_index: 1,
             sealed: false,

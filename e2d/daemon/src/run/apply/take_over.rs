@@ -1,7 +1,7 @@
 //! Moves leadership to the local member through the leader's etcd, which needs no e2d on the leader's node.
 
 use super::Executor;
-use e2d_core::id::MemberId;
+use e2d_core::base::id::MemberId;
 use e2d_etcd::client::Consistency;
 use std::error::Error;
 

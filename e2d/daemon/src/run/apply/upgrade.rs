@@ -2,8 +2,8 @@
 
 use super::Executor;
 use crate::run::event::Outcome;
-use e2d_core::rollout::Step;
-use e2d_core::time::Moment;
+use e2d_core::base::time::Moment;
+use e2d_core::state::rollout::Step;
 use std::time::Duration;
 
 /// How long polls need to show a step's effect. Until then, the planner would repeat the step.

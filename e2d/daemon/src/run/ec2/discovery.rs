@@ -1,11 +1,11 @@
 //! Feeds gossip with the addresses of discovered instances, and caches them on disk.
 
 use super::{Shared, backoff};
+use crate::code::Code;
 use crate::config::discovery::Discovery;
-use crate::run::code::Code;
 use crate::run::event::Event;
 use camino::Utf8Path;
-use e2d_core::memory;
+use e2d_core::state::local_state;
 use e2d_etcd::durable;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -28,7 +28,7 @@ struct Cache {
 pub(super) async fn run(shared: Arc<Shared>, method: Discovery) {
     let Shared { context, session, .. } = &*shared;
     let path = context.state_dir.join("discovery");
-    let cache: Cache = std::fs::read(&path).ok().and_then(|bytes| memory::decode(&bytes).ok()).unwrap_or_default();
+    let cache: Cache = std::fs::read(&path).ok().and_then(|bytes| local_state::decode(&bytes).ok()).unwrap_or_default();
     context.discovered.send_replace(cache.addresses);
     let (started, mut incomplete_since) = (Instant::now(), None::<Instant>);
     let mut unresolved = Vec::new();
@@ -63,7 +63,7 @@ pub(super) async fn run(shared: Arc<Shared>, method: Discovery) {
 }
 
 fn save(path: &Utf8Path, addresses: BTreeSet<SocketAddr>) {
-    if let Err(error) = durable::write(path, &memory::encode(&Cache { addresses })) {
+    if let Err(error) = durable::write(path, &local_state::encode(&Cache { addresses })) {
         tracing::warn!(%error, %path, reason = %Code::LocalWriteFailed, "failed to cache discovered peers");
     }
 }

@@ -1,10 +1,10 @@
 //! Watches for termination notices and root volume replacements, and completes lifecycle hooks.
 
 use super::{Shared, backoff};
+use crate::code::Code;
 use crate::config::discovery::Hooks;
-use crate::run::code::Code;
 use crate::run::event::{Event, Lifecycle};
-use e2d_core::lifecycle::Readiness;
+use e2d_core::protocol::lifecycle::Readiness;
 use e2d_ec2::{Error, Transition};
 use std::sync::Arc;
 use std::time::Duration;

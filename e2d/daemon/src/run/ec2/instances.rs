@@ -2,7 +2,7 @@
 
 use super::{Shared, backoff};
 use crate::run::event::Event;
-use e2d_core::cloud::{InstanceState, Listing};
+use e2d_core::protocol::cloud::{InstanceState, Listing};
 use e2d_ec2::{Error, Lookup};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

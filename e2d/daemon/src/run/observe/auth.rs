@@ -1,9 +1,9 @@
 //! Derives etcd's authentication state from a poll, and reports when e2d is locked out.
 
 use crate::run::context::Context;
-use e2d_core::auth::AuthState;
-use e2d_core::code::Code;
-use e2d_core::time::Moment;
+use e2d_core::base::code::Code;
+use e2d_core::base::time::Moment;
+use e2d_core::state::auth::AuthState;
 use e2d_etcd::client::{CallError, Client, Kind};
 use e2d_etcd::observe::Observation;
 use std::time::Duration;

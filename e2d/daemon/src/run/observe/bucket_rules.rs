@@ -2,7 +2,7 @@
 //!
 //! A paused cluster writes nothing, so an expiry rule would delete all of it, and new nodes would bootstrap an empty one.
 
-use crate::run::code::Code;
+use crate::code::Code;
 use crate::run::context::Context;
 use e2d_backup::lineage;
 use std::sync::Arc;

@@ -4,8 +4,8 @@
 //! each. `gone` is trusted only if the same output lists this machine as running, because every machine appears gone
 //! from the wrong account or region. Nothing waits for the program, so a cloud outage blocks nothing (S17).
 
+use crate::code::Code;
 use crate::page::redact::redact;
-use crate::run::code::Code;
 use crate::run::event::Event;
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_support::error::chain;

@@ -5,7 +5,7 @@ use crate::run::context::Context;
 use crate::run::convert;
 use crate::run::event::{Event, VersionEvent};
 use e2d_backup::database::Database;
-use e2d_core::id::Revision;
+use e2d_core::base::id::Revision;
 use e2d_core::observe::DataDir;
 use e2d_etcd::datadir::Contents;
 use e2d_etcd::version::EtcdVersion;

@@ -1,13 +1,13 @@
 //! Polls the local etcd for its status, members, alarms and metrics.
 
 use super::{Activity, auth};
+use crate::code::Code;
 use crate::run::apply::Executor;
-use crate::run::code::Code;
 use crate::run::context::Context;
 use crate::run::event::{EtcdPoll, Event};
-use e2d_core::id::Revision;
+use e2d_core::base::id::Revision;
 use e2d_core::observe::{Member, Status};
-use e2d_core::word::{DatabaseSize, KvHash};
+use e2d_core::state::node_state::{DatabaseSize, KvHash};
 use e2d_etcd::child::Child;
 use e2d_etcd::client::{Alarm, AlarmKind, Client};
 use e2d_etcd::durable;

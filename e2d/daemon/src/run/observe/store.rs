@@ -4,9 +4,9 @@
 //! be older by the duration of the poll. Later writes are still conditional on the lineage object's version.
 
 use super::pace;
+use crate::code::Code;
 use crate::config::store::StoreUrl;
 use crate::metrics::RecordedDrill;
-use crate::run::code::Code;
 use crate::run::context::Context;
 use crate::run::convert::{damaged, unreadable};
 use crate::run::event::{Event, OwnerKey, StorePoll};
@@ -15,11 +15,11 @@ use crate::store::{classify_error, snapshots};
 use e2d_backup::catalogue::{Contents, Reader};
 use e2d_backup::store::StoreError;
 use e2d_backup::{auth, lineage};
-use e2d_core::auth::{AuthRecord, AuthView};
-use e2d_core::code::Code as CoreCode;
-use e2d_core::id::{Digest, LineageId};
-use e2d_core::lineage::Lineage;
+use e2d_core::base::code::Code as CoreCode;
+use e2d_core::base::id::{Digest, LineageId};
 use e2d_core::observe::{DrillInfo, SnapshotInfo, StorePollError, StoreView, Version};
+use e2d_core::state::auth::{AuthRecord, AuthView};
+use e2d_core::state::lineage::Lineage;
 use e2d_gossip::{KeyMatch, Keyring};
 use e2d_support::error::chain;
 use jiff::Timestamp;

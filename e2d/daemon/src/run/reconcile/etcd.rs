@@ -1,10 +1,10 @@
 //! Handles the local etcd's starts, exits and polls.
 
 use super::Reconciler;
+use crate::code::Code;
 use crate::run::auth_recorder;
-use crate::run::code::Code;
 use crate::run::event::{EtcdPoll, VersionEvent};
-use e2d_core::action::Kind;
+use e2d_core::decision::action::Kind;
 use e2d_core::observe::{ExitCause, Gate, Process, Seen};
 use e2d_core::plan::republish;
 
@@ -17,7 +17,7 @@ impl Reconciler {
 
     /// Records an exit, and inspects the data directory again.
     pub(super) fn on_etcd_exited(&mut self, cause: ExitCause) {
-        let cause = e2d_core::upgrade::classify_exit(&self.world, cause);
+        let cause = e2d_core::protocol::upgrade::classify_exit(&self.world, cause);
         tracing::info!(?cause, "etcd exited");
         if let ExitCause::Failed(why) | ExitCause::Crashed(why) = &cause {
             self.world.on_action_failed(Kind::Start, why.clone());

@@ -1,13 +1,13 @@
-//! Computes the keyspace hashes that [`e2d_core::divergence`] requests, and logs and counts its findings.
+//! Computes the keyspace hashes that [`e2d_core::protocol::divergence`] requests, and logs and counts its findings.
 
-pub(super) use e2d_core::divergence::Detector as Hashes;
+pub(super) use e2d_core::protocol::divergence::Detector as Hashes;
 
 use super::Reconciler;
 use crate::run::event::Event;
-use e2d_core::code::Code;
-use e2d_core::divergence::{HASH_TIMEOUT, HashReport, HashRequest};
-use e2d_core::id::NodeId;
-use e2d_core::time::Moment;
+use e2d_core::base::code::Code;
+use e2d_core::base::id::NodeId;
+use e2d_core::base::time::Moment;
+use e2d_core::protocol::divergence::{HASH_TIMEOUT, HashReport, HashRequest};
 use e2d_support::error::chain;
 use std::time::{Duration, Instant};
 

@@ -1,11 +1,11 @@
 //! Receives, counts down and persists holds, which suspend automatic actions.
 
 use super::Reconciler;
+use crate::code::Code;
 use crate::disk::files;
-use crate::run::code::Code;
-use e2d_core::hold::{HoldRequest, HoldState};
+use e2d_core::base::time::Moment;
 use e2d_core::observe::Hold;
-use e2d_core::time::Moment;
+use e2d_core::protocol::hold::{HoldRequest, HoldState};
 use std::time::Duration;
 
 /// The delay before a failed write is retried.

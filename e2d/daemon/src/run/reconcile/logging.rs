@@ -1,13 +1,13 @@
 //! Writes the decision log, and logs waits when they change.
 
 use super::Reconciler;
-use crate::run::code::Code;
-use crate::run::journal::{Entry, Journal};
+use crate::code::Code;
+use crate::journal::{Entry, Journal};
 use camino::Utf8Path;
-use e2d_core::action::Kind;
-use e2d_core::code::Code as CoreCode;
+use e2d_core::base::code::Code as CoreCode;
+use e2d_core::decision::action::Kind;
+use e2d_core::decision::report::{Line, Report};
 use e2d_core::plan::Verdict;
-use e2d_core::report::{Line, Report};
 
 /// The decision log, and the state that keeps repeats out of it.
 pub(super) struct DecisionLog {
@@ -77,8 +77,8 @@ impl Reconciler {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use e2d_core::id::MemberId;
-    use e2d_core::reason::Reason;
+    use e2d_core::base::id::MemberId;
+    use e2d_core::decision::reason::Reason;
 
     #[test]
     fn wait_summary_changes_only_with_code_or_subject() {

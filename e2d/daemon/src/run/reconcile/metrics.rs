@@ -1,17 +1,17 @@
 //! Maintains metrics and degraded conditions, and publishes the node's status.
 
 use super::Reconciler;
+use crate::code::Code;
+use crate::key_files::Certificates;
 use crate::metrics::{PublishedState, Stats};
-use crate::run::code::Code;
-use crate::run::keys::Certificates;
 use crate::status::live;
-use e2d_core::action::{Action, Kind};
-use e2d_core::code::Code as CoreCode;
+use e2d_core::base::code::Code as CoreCode;
+use e2d_core::base::time::Moment;
+use e2d_core::decision::action::{Action, Kind};
+use e2d_core::decision::reason::Reason;
+use e2d_core::decision::report::Report;
 use e2d_core::observe::{Failure, Policy, Process};
 use e2d_core::plan::{Verdict, resync};
-use e2d_core::reason::Reason;
-use e2d_core::report::Report;
-use e2d_core::time::Moment;
 use e2d_gossip::{State, View};
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,10 +1,10 @@
 //! Applies the outcomes of finished actions.
 
 use super::Reconciler;
-use crate::run::code::Code;
+use crate::code::Code;
 use crate::run::event::Outcome;
-use e2d_core::action::{Action, Kind, StopReason};
-use e2d_core::id::Epoch;
+use e2d_core::base::id::Epoch;
+use e2d_core::decision::action::{Action, Kind, StopReason};
 use e2d_core::observe::Seen;
 use e2d_core::plan::Track;
 

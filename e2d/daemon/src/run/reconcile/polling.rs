@@ -3,12 +3,12 @@
 use super::Reconciler;
 use crate::run::observe::Activity;
 use crate::run::observe::pace::SETTLED_POLL_INTERVAL;
-use e2d_core::action::Action;
-use e2d_core::id::{BootId, NodeId, Nonce};
-use e2d_core::memory::Phase;
+use e2d_core::base::id::{BootId, NodeId, Nonce};
+use e2d_core::base::time::Moment;
+use e2d_core::decision::action::Action;
+use e2d_core::decision::report::Report;
 use e2d_core::plan::Track;
-use e2d_core::report::Report;
-use e2d_core::time::Moment;
+use e2d_core::state::local_state::Phase;
 use std::time::Duration;
 
 /// The store polling interval of a member that knows of no snapshot in its epoch, and so could not upload its final

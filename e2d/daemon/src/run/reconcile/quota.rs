@@ -1,15 +1,15 @@
 //! Tracks the database size against its quota, and logs forecasts and NOSPACE alarms.
 
 use super::Reconciler;
-use crate::run::code::Code;
-use e2d_core::growth::Growth;
-use e2d_core::id::{MemberId, Nonce};
+use crate::code::Code;
+use e2d_core::base::id::{MemberId, Nonce};
+use e2d_core::base::time::Moment;
+use e2d_core::decision::reason::Reason;
+use e2d_core::decision::report::Report;
 use e2d_core::observe::{Defragmented, Seen};
 use e2d_core::plan::Verdict;
-use e2d_core::reason::Reason;
-use e2d_core::report::Report;
-use e2d_core::time::Moment;
-use e2d_core::word::DatabaseSize;
+use e2d_core::protocol::growth::Growth;
+use e2d_core::state::node_state::DatabaseSize;
 use std::collections::BTreeSet;
 use std::time::Duration;
 

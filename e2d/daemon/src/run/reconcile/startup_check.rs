@@ -1,10 +1,10 @@
 //! Answers peers that check, before starting etcd, whether their disk was rolled back.
 
 use super::Reconciler;
+use crate::code::Code;
 use crate::disk::files;
-use crate::run::code::Code;
-use e2d_core::interview::{self, StartupRequest};
 use e2d_core::plan::Track;
+use e2d_core::protocol::startup_check::{self, StartupRequest};
 
 impl Reconciler {
     /// Answers the queued checks, unless an action may be writing the same file.
@@ -22,7 +22,7 @@ impl Reconciler {
         if check.node != incoming.from.node {
             return;
         }
-        let (reply, recall) = interview::answer_request(&self.world, &check);
+        let (reply, recall) = startup_check::answer_request(&self.world, &check);
         // A repeated check is already persisted, so it needs no write.
         if recall == self.world.recall {
             self.gossip.answer(&incoming, &reply).await;

@@ -1,15 +1,15 @@
 //! Handles polls of the backup store, and the delta writer's progress.
 
 use super::Reconciler;
+use crate::code::Code;
 use crate::metrics::DeltaCoverage;
-use crate::run::code::Code;
 use crate::run::event::{DeltaProgress, OwnerKey, StorePoll};
 use crate::run::observe::store::foreign_owner_error;
-use e2d_core::id::Revision;
-use e2d_core::lineage::Lineage;
-use e2d_core::memory::Phase;
+use e2d_core::base::id::Revision;
 use e2d_core::observe::{DataDir, StorePollError};
-use e2d_core::plan::changes::{self, DeltaStream};
+use e2d_core::plan::deltas::{self, DeltaStream};
+use e2d_core::state::lineage::Lineage;
+use e2d_core::state::local_state::Phase;
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -67,14 +67,14 @@ impl Reconciler {
                     self.numbers_mut().not_recorded.clear();
                 }
                 // Deltas cannot be restored without a base snapshot.
-                if changes::are_restorable(&self.world) {
+                if deltas::are_restorable(&self.world) {
                     self.set_backed_up_revision(through);
                 }
             }
             DeltaProgress::Uploaded(cost) => self.world.upkeep.replay_bytes += cost,
             DeltaProgress::Restarted(at) => self.world.record_begins = Some(at),
             DeltaProgress::Stalled(through, why) => {
-                if self.metrics.numbers.changes.is_none() && changes::are_restorable(&self.world) {
+                if self.metrics.numbers.changes.is_none() && deltas::are_restorable(&self.world) {
                     self.set_backed_up_revision(through);
                 }
                 let is_new = self.metrics.numbers.not_recorded.is_empty();
@@ -109,7 +109,7 @@ impl Reconciler {
         if self.metrics.numbers.changes.is_none()
             && let Some(DeltaStream { from, .. }) = recording
             && self.world.status().is_some_and(|status| status.revision <= from)
-            && changes::are_restorable(&self.world)
+            && deltas::are_restorable(&self.world)
         {
             self.set_backed_up_revision(from);
         }

@@ -1,14 +1,14 @@
 //! Drains the node after a termination notice, and then releases the lifecycle hook.
 
 use super::{IDLE_TICK, LoopExit, Reconciler};
-use crate::run::code::Code;
+use crate::code::Code;
 use crate::run::event::{Event, Lifecycle};
 use crate::run::observe::bucket_rules;
-use e2d_core::lifecycle::{self, Delay};
-use e2d_core::memory::Phase;
+use e2d_core::decision::report::Report;
 use e2d_core::observe::{ExitCause, Process, Seen};
-use e2d_core::plan::changes;
-use e2d_core::report::Report;
+use e2d_core::plan::deltas;
+use e2d_core::protocol::lifecycle::{self, Delay};
+use e2d_core::state::local_state::Phase;
 use std::time::Duration;
 use tokio::sync::mpsc;
 
@@ -68,7 +68,7 @@ impl Reconciler {
             );
             return true;
         }
-        if changes::stream_to_flush(world).is_some() {
+        if deltas::stream_to_flush(world).is_some() {
             return self.executor.upload_final_delta(world).await;
         }
         let is_reachable = world.store_view().is_some();

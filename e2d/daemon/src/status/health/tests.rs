@@ -1,7 +1,7 @@
 //! Health of each kind of node, as a table of changes to a healthy leader's status.
 
 use super::*;
-use crate::admin::v1::{Certificate, Drill, Failure, Hold, Lineage, Peer};
+use crate::proto::{Certificate, Drill, Failure, Hold, Lineage, Peer};
 use crate::status::convert::condition;
 
 /// The leader of a healthy three-node cluster.

@@ -4,11 +4,11 @@ use super::{
     LONG_TIMEOUTS, PASSWORD, assert_auth_enforced, kill_and_wipe, log_gate, override_refusal, set_password,
     sibling_path, start_with_auth, wait_backed_up,
 };
-use crate::doors::PkiDir;
-use crate::rig::{Cluster, is_waiting};
+use crate::fixture::{Cluster, is_waiting};
+use crate::listeners::PkiDir;
 use anyhow::{Context as _, Result, ensure};
-use e2d_backup::archive::SnapshotName;
-use e2d_core::id::Epoch;
+use e2d_backup::snapshot::SnapshotName;
+use e2d_core::base::id::Epoch;
 use e2d_testkit::EtcdVersion;
 
 #[test]

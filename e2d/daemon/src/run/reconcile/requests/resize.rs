@@ -1,12 +1,12 @@
 //! Validates a resize or drain with the core, and builds its reply.
 
-use crate::admin::v1::{ResizeNode, ResizeReply};
-use e2d_core::action::Action;
-use e2d_core::id::NodeId;
+use crate::proto::{ResizeNode, ResizeReply};
+use e2d_core::base::id::NodeId;
+use e2d_core::decision::action::Action;
 use e2d_core::observe::World;
 use e2d_core::operator::{self, RequestRefusedError};
-use e2d_core::plan::say;
-use e2d_core::resize::Change;
+use e2d_core::plan::node_state;
+use e2d_core::protocol::resize::Change;
 
 /// Returns the reply, and the write that must succeed before it is sent.
 pub(super) fn validate(
@@ -33,7 +33,8 @@ pub(super) fn validate(
 }
 
 fn node(world: &World, id: NodeId) -> Option<ResizeNode> {
-    let state = if world.node() == Some(id) { say::own_state(world) } else { world.peers.get(&id)?.word.clone()? };
+    let state =
+        if world.node() == Some(id) { node_state::own_state(world) } else { world.peers.get(&id)?.word.clone()? };
     Some(ResizeNode {
         node: id.to_string(),
         name: state.name,

@@ -1,9 +1,9 @@
 //! Handles requests to change the etcd version.
 
 use super::{POLL_TIMEOUT, PendingRequest, Reconciler, denial};
-use crate::admin::order::Reply;
-use e2d_core::action::Action;
-use e2d_core::code::Code;
+use crate::admin::request::Reply;
+use e2d_core::base::code::Code;
+use e2d_core::decision::action::Action;
 use e2d_core::operator::RequestRefusedError;
 use e2d_core::operator::upgrade::{self, Change};
 use e2d_core::plan::Track;
@@ -26,7 +26,7 @@ impl Reconciler {
             |refused: &RequestRefusedError| matches!(refused.code(), Code::UpgradeBlocked | Code::EtcdVersionMissing);
         match upgrade::request(&self.world, change) {
             Err(RequestRefusedError::NotLooked) if waited < POLL_TIMEOUT => {
-                self.enqueue(waiting.request, waiting.since)
+                self.enqueue(waiting.request, waiting.since);
             }
             Err(refused) if waited < GRACE && may_clear(&refused) => self.requests.waiting.push_back(waiting),
             Err(refused) => self.reply(waiting.request, Err(denial(&refused))),

@@ -1,0 +1,84 @@
+//! The node controller: approves kubelet CSRs and deletes the Nodes of terminated EC2 instances.
+//!
+//! It runs on every controller, and the holder of a Lease acts. `csr` and `node` reduce API objects to plain data,
+//! `approval` and `cleanup` decide without IO, and `approver` and `sweeper` poll and apply.
+
+mod approval;
+mod approver;
+mod cleanup;
+mod csr;
+mod node;
+mod sweeper;
+
+pub(crate) use approval::Reserved;
+
+use crate::code::Code;
+use crate::daemons::election::Election;
+use crate::support::kube_client;
+use anyhow::{Context, Result};
+use camino::Utf8PathBuf;
+use e2d_terminal::output;
+use kube::Client;
+use std::time::Duration;
+use tokio::signal::unix::{SignalKind, signal};
+
+const LEASE: &str = "node-controller";
+const LEASE_DURATION: Duration = Duration::from_secs(15);
+/// How often the client certificate is reloaded.
+const RELOAD_INTERVAL: Duration = Duration::from_hours(1);
+/// Shorter, because an expired certificate may be what keeps a replica from leading.
+const STANDBY_RELOAD_INTERVAL: Duration = Duration::from_mins(5);
+
+/// The configuration of one replica.
+pub(crate) struct NodeController {
+    pub(crate) kubeconfig: Utf8PathBuf,
+    /// This controller's Node name, used as the Lease holder.
+    pub(crate) node: String,
+    pub(crate) reserved: Reserved,
+    /// The EC2 client and this controller's instance ID, on AWS.
+    pub(crate) ec2: Option<(e2d_ec2::Client, String)>,
+}
+
+impl NodeController {
+    /// Runs until SIGTERM. API and EC2 errors are logged and retried.
+    pub(crate) async fn run(&self) -> Result<()> {
+        let mut terminate = signal(SignalKind::terminate())?;
+        output::note(&format!("waiting for Lease kube-system/{LEASE}"));
+        loop {
+            let client = kube_client::connect(&self.kubeconfig).await;
+            let client = client.context(Code::InvalidKubeconfig.error("cannot configure the Kubernetes API client"))?;
+            crate::node::systemd::notify_ready();
+            let mut election = Election::new(client.clone(), LEASE, &self.node, LEASE_DURATION);
+            let term = Box::pin(tokio::time::timeout(RELOAD_INTERVAL, self.lead(&client, &mut election)));
+            tokio::select! {
+                _ = term => {}
+                _ = terminate.recv() => {
+                    election.release().await;
+                    return Ok(());
+                }
+            }
+        }
+    }
+
+    /// Waits for the Lease, then works until it is lost.
+    async fn lead(&self, client: &Client, election: &mut Election) {
+        if tokio::time::timeout(STANDBY_RELOAD_INTERVAL, election.acquire()).await.is_err() {
+            return;
+        }
+        output::note(&format!("acquired Lease kube-system/{LEASE}"));
+        let sweep = async {
+            match &self.ec2 {
+                Some((ec2, own_instance)) => sweeper::run(client, ec2, own_instance).await,
+                None => std::future::pending().await,
+            }
+        };
+        tokio::select! {
+            // A process that was frozen must notice the lost Lease before it works again.
+            biased;
+            () = election.hold() => {}
+            () = approver::run(client, &self.reserved, self.ec2.as_ref().map(|(ec2, _)| ec2)) => {}
+            () = sweep => {}
+        }
+        output::note(&format!("{}: lost Lease kube-system/{LEASE}", Code::LeaderElectionFailed));
+    }
+}

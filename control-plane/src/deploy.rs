@@ -1,0 +1,15 @@
+//! Commands that run on the operator's workstation and act on a cluster in AWS. Start at `up`.
+
+pub(crate) mod cloudformation;
+pub(crate) mod deployed;
+pub(crate) mod discovery;
+pub(crate) mod doctor;
+pub(crate) mod down;
+pub(crate) mod kubeconfig;
+pub(crate) mod maintenance;
+pub(crate) mod operation;
+pub(crate) mod outputs;
+pub(crate) mod package;
+pub(crate) mod poll;
+pub(crate) mod status;
+pub(crate) mod up;

@@ -1,0 +1,135 @@
+//! Follows a stack operation, prints its events and explains a failure.
+
+use crate::code::Code;
+use crate::deploy::poll::Poll;
+use crate::support::progress;
+use anyhow::Result;
+use control_plane_aws::{Aws, Stack, StackEvent, StackResource};
+use std::time::Duration;
+
+pub(super) struct Watch<'a> {
+    aws: &'a Aws,
+    stack_id: String,
+    last_event: Option<String>,
+}
+
+/// A stack and the events of the watched operation.
+#[derive(Default)]
+pub(super) struct Outcome {
+    stack: Stack,
+    events: Vec<StackEvent>,
+}
+
+impl<'a> Watch<'a> {
+    pub(super) fn new(aws: &'a Aws, stack_id: String) -> Self {
+        Self { aws, stack_id, last_event: None }
+    }
+
+    /// Ignores all events so far. Call it before starting an operation.
+    pub(super) async fn skip_history(&mut self) -> Result<()> {
+        self.new_events().await.map(drop)
+    }
+
+    pub(super) async fn follow(mut self, timeout: Duration) -> Result<Outcome> {
+        let mut poll = Poll::new(Code::StackInProgress, timeout);
+        let mut outcome = Outcome::default();
+        while let Some(stack) = self.aws.stack(&self.stack_id).await? {
+            outcome.stack = stack;
+            for event in self.new_events().await? {
+                // Each creation reports IN_PROGRESS a second time, with this reason.
+                if event.reason != "Resource creation Initiated" {
+                    progress::line(&line(&event));
+                }
+                outcome.events.push(event);
+            }
+            if outcome.is_final() {
+                break;
+            }
+            poll.wait(&format!("waiting for stack {}, which is {}", outcome.stack.name, outcome.stack.status)).await?;
+        }
+        Ok(outcome)
+    }
+
+    async fn new_events(&mut self) -> Result<Vec<StackEvent>> {
+        let events = self.aws.stack_events(&self.stack_id, self.last_event.as_deref()).await?;
+        if let Some(last) = events.last() {
+            self.last_event = Some(last.id.clone());
+        }
+        Ok(events)
+    }
+}
+
+impl Outcome {
+    /// Right after a request the status can still be the previous operation's, so a new event must confirm it.
+    fn is_final(&self) -> bool {
+        let latest = self.events.iter().rfind(|event| event.is_of_stack());
+        match self.stack.status.as_str() {
+            "DELETE_COMPLETE" => true,
+            status if status.ends_with("_IN_PROGRESS") => false,
+            _ => latest.is_some_and(|event| event.resource.status == self.stack.status),
+        }
+    }
+
+    /// Fails with the resources at fault unless the stack ended in the expected status.
+    pub(super) fn require(&self, expected: &str) -> Result<()> {
+        let Stack { name, status, reason, .. } = &self.stack;
+        if status == expected {
+            return Ok(());
+        }
+        // The first failure cancels all other resources in progress.
+        let causes: Vec<String> = (self.events.iter())
+            .filter(|event| !event.is_of_stack() && event.resource.status.ends_with("_FAILED"))
+            .filter(|event| !event.reason.ends_with(" cancelled"))
+            .map(line)
+            .collect();
+        let causes = if causes.is_empty() { format!("  {reason}") } else { causes.join("\n") };
+        let (code, retry) = match status.as_str() {
+            "DELETE_FAILED" => (Code::StackDeleteFailed, "the command again to retry the deletion"),
+            "UPDATE_ROLLBACK_COMPLETE" => (Code::StackRolledBack, "`control-plane up` again; the stack is unchanged"),
+            "UPDATE_ROLLBACK_FAILED" => (Code::StackRolledBack, "`control-plane up` again to resume the rollback"),
+            _ => (Code::StackRolledBack, "`control-plane up` again to recreate the stack"),
+        };
+        let error = code.error(format!("stack {name} is {status}:\n{causes}"));
+        Err(error.hint(format!("fix the cause, then run {retry}")).into())
+    }
+}
+
+fn line(event: &StackEvent) -> String {
+    let StackResource { logical_id, kind, status, .. } = &event.resource;
+    let separator = if event.reason.is_empty() { "" } else { ": " };
+    format!("  {status:<18} {logical_id} ({kind}){separator}{}", event.reason)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const STACK: &str = "AWS::CloudFormation::Stack";
+
+    fn outcome(status: &str, events: &[[&str; 3]]) -> Outcome {
+        let events = events.iter().map(|event| {
+            let [kind, status, reason] = event.map(String::from);
+            let resource = StackResource { logical_id: "R".into(), kind, status, ..StackResource::default() };
+            StackEvent { resource, reason, ..StackEvent::default() }
+        });
+        Outcome {
+            stack: Stack { name: "s".into(), status: status.into(), ..Stack::default() },
+            events: events.collect(),
+        }
+    }
+
+    #[test]
+    fn the_status_of_the_previous_operation_does_not_end_the_wait() {
+        let (started, completed) = ([STACK, "UPDATE_IN_PROGRESS", ""], [STACK, "UPDATE_COMPLETE", ""]);
+        assert!(!outcome("UPDATE_COMPLETE", &[]).is_final());
+        assert!(!outcome("UPDATE_COMPLETE", &[started, ["Role", "UPDATE_COMPLETE", ""]]).is_final());
+        assert!(outcome("UPDATE_COMPLETE", &[started, completed]).is_final());
+    }
+
+    #[test]
+    fn a_rollback_reports_the_cause_without_the_cancelled_resources() {
+        let events = [["Role", "CREATE_FAILED", "quota"], ["Queue", "CREATE_FAILED", "Resource creation cancelled"]];
+        let error = outcome("ROLLBACK_COMPLETE", &events).require("CREATE_COMPLETE").unwrap_err();
+        assert_eq!(error.to_string(), "stack s is ROLLBACK_COMPLETE:\n  CREATE_FAILED      R (Role): quota");
+    }
+}

@@ -1,0 +1,61 @@
+//! Looks up what a cluster needs from its AWS account.
+//!
+//! An ID in the cluster file takes precedence over the Pulumi module's tags. Results are sorted and an existing cluster
+//! keeps its choices, so that repeated runs render the same template.
+
+mod image;
+mod network;
+mod subnets;
+
+pub(crate) use image::{architecture, find as image};
+pub(crate) use network::Network;
+
+use crate::code::Code;
+use crate::deploy::deployed::{Deployed, Target};
+use anyhow::Result;
+use control_plane_stack::Outputs;
+use e2d_terminal::exit::Exit;
+
+/// Returns the hosted zone for the API records, or `None` if the stack needs its own private zone.
+pub(crate) async fn hosted_zone(target: &Target, vpc: &str, current: Option<&Outputs>) -> Result<Option<String>> {
+    let Target { aws, file, names, .. } = target;
+    if let Some(current) = current
+        && file.hosted_zone_id.as_ref().is_none_or(|id| *id == current.hosted_zone_id)
+    {
+        return Ok((!current.owns_hosted_zone).then(|| current.hosted_zone_id.clone()));
+    }
+    if file.hosted_zone_id.is_some() {
+        return Ok(file.hosted_zone_id.clone());
+    }
+    let name = format!("{}.{}", names.environment, file.public_base_domain.as_deref().unwrap_or_default());
+    let (message, hint) = match &aws.public_zones(&name).await?[..] {
+        [zone] => return Ok(Some(zone.clone())),
+        [] if aws.resolves_private_zones(vpc).await? => return Ok(None),
+        [] => (
+            format!("there is no public hosted zone {name}, and VPC {vpc} cannot resolve a private one"),
+            "turn on enableDnsSupport and enableDnsHostnames with `aws ec2 modify-vpc-attribute`, or set `hosted_zone_id`",
+        ),
+        zones => (format!("several hosted zones are named {name}: {}", zones.join(", ")), "set `hosted_zone_id`"),
+    };
+    Err(Code::HostedZoneUnusable.error(message).hint(hint).exit(Exit::BadConfiguration).into())
+}
+
+/// Returns the cloud facts that the add-ons of a deployed cluster need.
+pub(crate) async fn addon_facts(Deployed { target, outputs, .. }: &Deployed) -> Result<addons::Facts> {
+    let network = Network::find(target, Some(outputs)).await?;
+    Ok(addons::Facts {
+        cluster: Some(target.name.clone()),
+        account_id: Some(target.account.clone()),
+        controller_addresses: outputs.controllers.iter().map(|controller| controller.address).collect(),
+        pod_subnets: network.placement.pod_subnets,
+        pod_security_groups: [vec![outputs.pod_security_group.clone()], network.default_security_groups].concat(),
+        trusted_cidrs: [network.vpc_cidrs, network.prefix_list_cidrs].concat(),
+        bootstrap_role_arn: Some(outputs.bootstrap_role_arn.clone()),
+        admin_role_arn: Some(outputs.admin_role_arn.clone()),
+        sso_admin_role_arn: target.file.sso_admin_role_arn.clone(),
+        addon_role_arns: outputs.addon_role_arns.clone(),
+        termination_queue_url: Some(outputs.termination_queue_url.clone()),
+        cni_registry: target.file.cni_registry.clone(),
+        ..addons::Facts::default()
+    })
+}

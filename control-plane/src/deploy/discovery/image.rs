@@ -1,0 +1,90 @@
+//! Chooses the controllers' AMI: the configured one, a baked one found by name, or stock Debian.
+
+use crate::code::Code;
+use crate::deploy::deployed::Target;
+use anyhow::Result;
+use control_plane_aws::Image;
+use control_plane_stack::components::Architecture;
+use e2d_terminal::exit::Exit;
+
+/// The account of Debian's official images in the commercial partition.
+const DEBIAN_OWNER: &str = "136693071363";
+const DEBIAN_PREFIX: &str = "debian-12-";
+/// The defaults of `ami_owner` and `ami_name_prefix`. Any other values must match an image.
+const DEFAULT_SEARCH: (&str, &str) = ("self", "ivy-kubernetes");
+
+pub(crate) struct Choice {
+    pub(crate) image: Image,
+    pub(crate) is_stock: bool,
+}
+
+/// Returns the CPU architecture of the controllers' instance type.
+pub(crate) async fn architecture(target: &Target) -> Result<Architecture> {
+    let instance_type = &target.cluster.instance_type;
+    let supported = target.aws.architectures(instance_type).await?;
+    let is_supported = |architecture: &Architecture| supported.iter().any(|name| name == ec2_name(*architecture));
+    [Architecture::Amd64, Architecture::Arm64].into_iter().find(is_supported).ok_or_else(|| {
+        let message = format!("instance_type {instance_type} is not available in {}", target.names.region);
+        let error = Code::InstanceTypeUnavailable.error(message).exit(Exit::BadConfiguration);
+        error.hint("choose one from `aws ec2 describe-instance-type-offerings`").into()
+    })
+}
+
+/// Finds the image. `current` is kept for as long as it is one of the candidates.
+pub(crate) async fn find(target: &Target, architecture: Architecture, current: Option<&str>) -> Result<Choice> {
+    let Target { aws, file, names, .. } = target;
+    let (baked, stock) = (format!("{}*", file.ami_name_prefix), format!("{DEBIAN_PREFIX}{architecture}-*"));
+    let mut searches = match &file.ami_id {
+        Some(id) => vec![(None, "image-id", id)],
+        None => vec![(Some(file.ami_owner.as_str()), "name", &baked)],
+    };
+    let is_default = file.ami_id.is_none() && (&*file.ami_owner, &*file.ami_name_prefix) == DEFAULT_SEARCH;
+    if is_default && names.partition() == "aws" {
+        searches.push((Some(DEBIAN_OWNER), "name", &stock));
+    }
+    let mut results = Vec::new();
+    for &(owner, key, value) in &searches {
+        results.push(aws.images(owner, &[(key, value), ("architecture", ec2_name(architecture))]).await?);
+    }
+    let Some(image) = choose(&results, current) else {
+        let wanted: Vec<&str> = searches.iter().map(|(.., value)| value.as_str()).collect();
+        let message = format!("no available {architecture} AMI in {} matches {}", names.region, wanted.join(" or "));
+        let hint = "set `ami_id` to a Debian image for `instance_type`, or fix `ami_owner` and `ami_name_prefix`";
+        return Err(Code::ImageNotFound.error(message).hint(hint).exit(Exit::BadConfiguration).into());
+    };
+    Ok(Choice { is_stock: image.name.starts_with(DEBIAN_PREFIX), image: image.clone() })
+}
+
+/// Returns the current image, or else the newest one of the first search with results.
+fn choose<'a>(results: &'a [Vec<Image>], current: Option<&str>) -> Option<&'a Image> {
+    let kept = results.iter().flatten().find(|image| Some(image.id.as_str()) == current);
+    kept.or_else(|| results.iter().find_map(|images| images.iter().max_by_key(|image| (&image.created, &image.id))))
+}
+
+fn ec2_name(architecture: Architecture) -> &'static str {
+    match architecture {
+        Architecture::Amd64 => "x86_64",
+        Architecture::Arm64 => "arm64",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cluster::ClusterFile;
+
+    #[test]
+    fn the_current_image_is_kept_until_it_is_no_longer_a_candidate() {
+        let image = |id: &str, created: &str| Image { id: id.into(), created: created.into(), ..Image::default() };
+        let results = [vec![], vec![image("new", "2025"), image("old", "2024")], vec![image("stock", "2026")]];
+        for (current, expected) in [(None, "new"), (Some("old"), "old"), (Some("stock"), "stock"), (Some("x"), "new")] {
+            assert_eq!(choose(&results, current).unwrap().id, expected);
+        }
+    }
+
+    #[test]
+    fn the_default_search_matches_the_cluster_file() {
+        let file = ClusterFile::local(443);
+        assert_eq!((&*file.ami_owner, &*file.ami_name_prefix), DEFAULT_SEARCH);
+    }
+}

@@ -1,0 +1,50 @@
+//! Deletes a cluster on AWS. No step depends on the Kubernetes API, and a rerun continues where a run stopped.
+
+mod apply;
+mod observe;
+mod plan;
+mod report;
+
+pub(crate) use plan::Mode;
+
+use crate::deploy::deployed::Target;
+use crate::deploy::operation::Lock;
+use crate::support::progress;
+use anyhow::Result;
+use apply::Teardown;
+use observe::observe;
+use plan::{Action, plan};
+use std::time::Duration;
+
+/// Shows the plan, has it confirmed and applies it. Returns a report of what remains.
+pub(crate) async fn run(
+    target: &Target,
+    mode: Mode,
+    timeout: Duration,
+    confirm: impl FnOnce(&str) -> Result<()>,
+) -> Result<String> {
+    let observed = Box::pin(observe(target, timeout)).await?;
+    let mut actions = plan(&observed, mode)?;
+    if actions.is_empty() {
+        return Ok(format!("Nothing to delete for {}.\n{}", target.describe(), report::remaining(target).await?));
+    }
+    for action in &actions {
+        progress::line(&format!("* {}", report::describe(target, *action)));
+    }
+    let backups = if mode == Mode::DeleteBackups { "and ALL ITS BACKUPS, permanently" } else { "and keep its backups" };
+    confirm(&format!("Delete {} {backups}?", target.describe()))?;
+    if observed.has_bucket {
+        let store = target.operations();
+        actions = store.locked("down", async |lock| Box::pin(run_locked(target, mode, timeout, lock)).await).await?;
+    }
+    Teardown { target, observed: &observed, timeout, lock: None }.apply_all(&actions).await?;
+    Ok(format!("Deleted {}.\n{}", target.describe(), report::remaining(target).await?))
+}
+
+/// Plans again and applies the result, except for the returned actions, which delete the lock itself.
+async fn run_locked(target: &Target, mode: Mode, timeout: Duration, lock: &Lock) -> Result<Vec<Action>> {
+    let observed = &Box::pin(observe(target, timeout)).await?;
+    let (last, first): (Vec<_>, Vec<_>) = plan(observed, mode)?.iter().partition(|one| **one == Action::ReleaseBucket);
+    Teardown { target, observed, timeout, lock: Some(lock) }.apply_all(&first).await?;
+    Ok(last)
+}

@@ -1,0 +1,148 @@
+//! Decides what `down` deletes. Pure.
+
+use crate::code::Code;
+use crate::deploy::cloudformation::{Layer, StackState};
+use crate::deploy::operation::{Phase, Record};
+use crate::error::Coded;
+use control_plane_aws::{Group, GroupMember, Stack};
+use e2d_terminal::exit::Exit;
+use std::collections::BTreeSet;
+
+/// What happens to the cluster's data.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Mode {
+    Snapshot,
+    SkipSnapshot,
+    DeleteBackups,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Observed {
+    pub(super) stacks: [Option<Stack>; 3],
+    /// The bucket name that the cluster file selects.
+    pub(super) bucket: String,
+    /// Whether that bucket exists and belongs to the backups stack.
+    pub(super) has_bucket: bool,
+    pub(super) has_artifacts: bool,
+    /// Names of the output parameters to delete.
+    pub(super) published: Vec<String>,
+    pub(super) groups: Vec<Group>,
+    /// Interfaces in the stack's security groups that the stack did not create.
+    pub(super) interfaces: Vec<GroupMember>,
+    pub(super) record: Record,
+}
+
+/// One idempotent change.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Action {
+    FinalSnapshot,
+    MarkStopping,
+    StopControllers,
+    RemoveRoutes,
+    DeletePodInterfaces,
+    DeleteStack(Layer),
+    ResetRecord,
+    UnpublishOutputs,
+    DeleteArtifacts,
+    DeleteBackups,
+    DeleteSecrets,
+    DeleteKey,
+    /// Deletes the operation record, and then the bucket and its stack if no other cluster uses them.
+    ReleaseBucket,
+}
+
+impl Observed {
+    pub(super) fn stack(&self, layer: Layer) -> Option<&Stack> {
+        self.stacks[layer as usize].as_ref()
+    }
+
+    pub(super) fn output(&self, layer: Layer, key: &str) -> Option<&String> {
+        self.stack(layer)?.outputs.get(key)
+    }
+}
+
+/// Returns whether the VPC CNI created an interface.
+pub(super) fn is_pod_interface(interface: &GroupMember) -> bool {
+    interface.description.starts_with("aws-K8S-")
+}
+
+pub(super) fn plan(observed: &Observed, mode: Mode) -> Result<Vec<Action>, Coded> {
+    let mut actions = stop(observed, mode);
+    if let Some(stack) = observed.stack(Layer::Controllers) {
+        actions.extend((!stack.outputs.is_empty()).then_some(Action::RemoveRoutes));
+        actions.extend((StackState::of(Some(stack)) != StackState::Draft).then_some(Action::DeletePodInterfaces));
+        actions.push(Action::DeleteStack(Layer::Controllers));
+    }
+    let is_recorded = actions.contains(&Action::MarkStopping) || observed.record.started;
+    actions.extend(is_recorded.then_some(Action::ResetRecord));
+    actions.extend((!observed.published.is_empty()).then_some(Action::UnpublishOutputs));
+    actions.extend(observed.has_artifacts.then_some(Action::DeleteArtifacts));
+    if mode == Mode::DeleteBackups {
+        actions.extend(purge(observed));
+    }
+    check_stacks(observed, mode)?;
+    check_interfaces(observed)?;
+    Ok(actions)
+}
+
+fn stop(Observed { groups, record, has_bucket, .. }: &Observed, mode: Mode) -> Vec<Action> {
+    let scaled_up = groups.iter().filter(|group| group.size.desired > 0).count();
+    let has_instances = groups.iter().any(|group| !group.instances.is_empty());
+    // An interrupted run that had begun to stop controllers is past the snapshot, and may have left no quorum for another.
+    let is_stopping = scaled_up < groups.len() && record.pause.as_ref().is_some_and(|one| one.phase == Phase::Stopping);
+    let mut actions = Vec::new();
+    if scaled_up > 0 && !is_stopping {
+        actions.extend((mode == Mode::Snapshot && has_instances).then_some(Action::FinalSnapshot));
+        actions.extend(has_bucket.then_some(Action::MarkStopping));
+    }
+    actions.extend((scaled_up > 0 || has_instances).then_some(Action::StopControllers));
+    actions
+}
+
+/// Returns the actions of `--delete-backups`. Deletes the backups before the keys that decrypt them.
+fn purge(observed: &Observed) -> Vec<Action> {
+    let mut actions = Vec::from_iter(observed.has_bucket.then_some(Action::DeleteBackups));
+    // If the key stack has no KMS key, secrets at the same path belong to another tool, such as the Pulumi module.
+    if observed.output(Layer::Key, "KeyArn").is_some() {
+        actions.extend([Action::DeleteSecrets, Action::DeleteKey]);
+    }
+    actions.extend(observed.stack(Layer::Key).map(|_| Action::DeleteStack(Layer::Key)));
+    let last = if observed.has_bucket { Action::ReleaseBucket } else { Action::DeleteStack(Layer::Backups) };
+    actions.extend(observed.stack(Layer::Backups).map(|_| last));
+    actions
+}
+
+fn check_stacks(observed: &Observed, mode: Mode) -> Result<(), Coded> {
+    if let Some(actual) = observed.output(Layer::Backups, "Bucket").filter(|actual| **actual != observed.bucket) {
+        let message = format!("the backups are in bucket {actual}, but the cluster file selects {}", observed.bucket);
+        let error = Code::BucketNotManaged.error(message).hint(format!("set `backups_bucket: {actual}`"));
+        return Err(error.exit(Exit::BadConfiguration));
+    }
+    let affected = Layer::ALL.into_iter().filter(|layer| mode == Mode::DeleteBackups || *layer == Layer::Controllers);
+    let Some(Stack { name, .. }) = affected.filter_map(|layer| observed.stack(layer)).find(|one| one.is_protected)
+    else {
+        return Ok(());
+    };
+    Err(Code::StackProtected.error(format!("stack {name} has termination protection")).hint(format!(
+        "run `aws cloudformation update-termination-protection --no-enable-termination-protection --stack-name {name}`"
+    )))
+}
+
+/// CloudFormation cannot delete a security group that is in use, and would find out only after the controllers are gone.
+fn check_interfaces(Observed { groups, interfaces, .. }: &Observed) -> Result<(), Coded> {
+    let is_controller = |id: &String| groups.iter().flat_map(|group| &group.instances).any(|one| one.id == *id);
+    let users: BTreeSet<&str> = (interfaces.iter())
+        .filter(|one| !(is_pod_interface(one) && one.instance.as_ref().is_none_or(is_controller)))
+        .map(|one| one.instance.as_deref().unwrap_or(&one.id))
+        .collect();
+    if users.is_empty() {
+        return Ok(());
+    }
+    let message = format!("the cluster's security groups are still used by {}", Vec::from_iter(users).join(", "));
+    Err(Code::SecurityGroupInUse.error(message).hint(
+        "remove these first; `control-plane pause` drains the agent groups and scales them to 0. Nothing was deleted",
+    ))
+}
+
+#[cfg(test)]
+mod tests;

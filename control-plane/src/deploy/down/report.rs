@@ -1,0 +1,49 @@
+//! Describes what `down` deletes and what it leaves.
+
+use super::plan::Action;
+use crate::deploy::deployed::Target;
+use anyhow::Result;
+
+pub(super) fn describe(target: &Target, action: Action) -> String {
+    let names = &target.names;
+    match action {
+        Action::FinalSnapshot => "stop etcd and take a final snapshot".into(),
+        Action::MarkStopping => "record that the cluster is stopping".into(),
+        Action::StopControllers => "terminate the controllers".into(),
+        Action::RemoveRoutes => "remove routes to the controllers".into(),
+        Action::DeletePodInterfaces => "delete leftover Pod network interfaces".into(),
+        Action::DeleteStack(layer) => format!("delete stack {}", layer.stack(names)),
+        Action::ResetRecord => "clear the operation record".into(),
+        Action::UnpublishOutputs => "delete the outputs from Parameter Store".into(),
+        Action::DeleteArtifacts => "delete the uploaded packages".into(),
+        Action::DeleteBackups => format!("delete all backups in {}", names.backup_url(&target.account)),
+        Action::DeleteSecrets => format!("delete all secrets in {}", names.secrets_path()),
+        Action::DeleteKey => format!("schedule KMS key {} for deletion in 30 days", names.key_alias()),
+        Action::ReleaseBucket => format!("delete bucket {} and its stack, unless it has other data", target.bucket()),
+    }
+}
+
+/// Lists the cluster's remaining resources, one per line.
+pub(super) async fn remaining(target: &Target) -> Result<String> {
+    let Target { aws, names, account, .. } = target;
+    let mut lines = Vec::new();
+    if aws.stack(&names.key_stack()).await?.is_some() {
+        lines.push(format!("Kept backups: {}", names.backup_url(account)));
+        lines.push(format!("Kept secrets: ssm:{}", names.secrets_path()));
+        lines.push(format!("Kept KMS key: {}", names.key_alias()));
+        lines
+            .push("`control-plane up` restores from these; `control-plane down --delete-backups` deletes them.".into());
+    } else if aws.stack(&names.backups_stack()).await?.is_some() {
+        lines.push(format!("Kept shared bucket: {}", target.bucket()));
+    }
+    for group in aws.groups_tagged(&names.agent_tags()).await? {
+        lines.push(format!("Not deleted: agent group {} (instances: {})", group.name, group.instances.len()));
+    }
+    // The `ebs-csi` add-on sets these tags.
+    let [environment, role, group] = ["sysenv", "role", "group"].map(|name| format!("tag:{}", names.tag(name)));
+    for id in aws.volume_ids(&[(&environment, &names.environment), (&role, "volume"), (&group, &names.cluster)]).await?
+    {
+        lines.push(format!("Not deleted: persistent volume {id}"));
+    }
+    Ok(lines.into_iter().map(|line| line + "\n").collect())
+}

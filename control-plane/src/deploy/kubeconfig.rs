@@ -1,0 +1,166 @@
+//! Renders admin and IAM kubeconfigs, and merges them into files that may describe other clusters.
+
+use crate::cluster::{Cluster, ClusterFile};
+use crate::code::Code;
+use crate::error::Coded;
+use crate::node::controller::SharedSecrets;
+use crate::support::input::yaml::Node;
+use anyhow::{Context as _, Result, bail, ensure};
+use camino::Utf8Path;
+use e2d_pki::cluster::{ClusterCa, administrator};
+use e2d_pki::issue::is_up_to_date;
+use e2d_pki::kubeconfig::{CaBundle, Credential, Kubeconfig, inline_credential};
+use e2d_pki::{Exposure, Owner};
+use e2d_terminal::output;
+use jiff::Timestamp;
+use serde_json::{Map, Value};
+use std::io::ErrorKind;
+use std::os::unix::fs::MetadataExt as _;
+use zeroize::Zeroizing;
+
+/// The name of the Kubernetes CA bundle in the secret store. It has two certificates during a CA rotation.
+pub(crate) const CA_BUNDLE: &str = "pki/ca.crt";
+
+/// The cluster entry of a kubeconfig.
+pub(crate) struct Endpoint<'a> {
+    pub(crate) file: &'a ClusterFile,
+    pub(crate) cluster: &'a Cluster,
+    pub(crate) name: &'a str,
+    pub(crate) server: String,
+    /// The name to verify, if the server's certificate does not cover the host in `server`.
+    pub(crate) tls_server_name: Option<&'a str>,
+}
+
+impl Endpoint<'_> {
+    /// Renders a cluster-admin kubeconfig. Reuses the certificate in the file `existing` until it is due for renewal.
+    pub(crate) fn admin(&self, secrets: &SharedSecrets, existing: Option<&Utf8Path>) -> Result<Zeroizing<String>> {
+        let ca = secrets.ca(ClusterCa::Kubernetes).map_err(|error| coded(Code::InvalidClusterCa, &error))?;
+        let user = format!("kubernetes-admin@{}", self.name);
+        let environment = self.file.environment().unwrap_or_else(|| self.name.into());
+        let (leaf, now) = (administrator(&environment, self.cluster.key_type.into()), Timestamp::now());
+        let mut kept = None;
+        if let Some(path) = existing {
+            let pair = read(path)?.and_then(|text| inline_credential(&parse(&text).ok()?.into(), &user));
+            let exposure = Exposure::from_mode(path.metadata().map_or(0, |metadata| metadata.mode()));
+            if exposure == Exposure::World {
+                output::note(&format!(
+                    "{path} was world-readable; issuing a new key. Also rotate any other credentials in the file"
+                ));
+            }
+            kept = pair.filter(|pair| is_up_to_date(&leaf, pair, exposure, ca.certificate(), now));
+        }
+        let pair = kept.map_or_else(|| ca.issue_in_memory(&leaf, now), Ok);
+        let (certificate, key) = &pair.map_err(|error| coded(Code::CertificateNotIssued, &error))?;
+        self.render(&secrets.get(CA_BUNDLE), &user, Credential::Inline { certificate, key })
+    }
+
+    /// Renders a kubeconfig that authenticates with AWS IAM and contains no credentials.
+    pub(crate) fn iam(&self, ca_bundle: &str, role: Option<&str>, profile: Option<&str>) -> Result<Zeroizing<String>> {
+        self.render(ca_bundle, self.name, Credential::AwsIam { role, profile })
+    }
+
+    fn render(&self, ca_bundle: &str, user: &str, credential: Credential<'_>) -> Result<Zeroizing<String>> {
+        let authority = CaBundle::Inline(ca_bundle);
+        let text = Kubeconfig { cluster: self.name, server: &self.server, authority, user, credential }.to_yaml();
+        let Some(name) = self.tls_server_name else { return Ok(text) };
+        let mut config: Value = serde_saphyr::from_str(&text)?;
+        config["clusters"][0]["cluster"]["tls-server-name"] = name.into();
+        Ok(serde_saphyr::to_string(&config)?.into())
+    }
+}
+
+fn coded(code: Code, error: &dyn std::error::Error) -> Coded {
+    code.error(e2d_support::error::chain(error))
+}
+
+/// Reads a kubeconfig. An empty file counts as missing.
+pub(crate) fn read(path: &Utf8Path) -> Result<Option<Zeroizing<String>>> {
+    match std::fs::read_to_string(path) {
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
+        Err(error) => Err(error).context(unreadable(path)),
+        Ok(text) => Ok((!text.trim().is_empty()).then(|| text.into())),
+    }
+}
+
+/// Merges a kubeconfig into the file at `path`, atomically and with mode 0600. Follows a symbolic link.
+pub(crate) fn write(path: &Utf8Path, text: Zeroizing<String>) -> Result<()> {
+    let path = &path.canonicalize_utf8().unwrap_or_else(|_| path.into());
+    let text = match read(path)? {
+        Some(existing) if existing != text => merge(&existing, &text).context(unreadable(path))?,
+        _ => text,
+    };
+    let owner = path.metadata().ok().map(|existing| Owner { uid: existing.uid(), gid: existing.gid() });
+    fs_err::create_dir_all(path.parent().unwrap_or(path))?;
+    e2d_pki::write_file(path, text.as_bytes(), 0o600, owner).with_context(|| format!("cannot write {path}"))
+}
+
+fn unreadable(path: &Utf8Path) -> Coded {
+    let error = Code::InvalidKubeconfig.error(format!("cannot read existing file {path} as a kubeconfig"));
+    error.hint("choose another output file; this one was not changed")
+}
+
+fn parse(text: &str) -> Result<Map<String, Value>> {
+    match Node::parse(text).and_then(|root| root.to_json(&mut Vec::new())) {
+        Ok(Value::Object(fields)) => Ok(fields),
+        Ok(_) => bail!("expected a YAML mapping"),
+        Err(problem) => bail!(problem),
+    }
+}
+
+/// Adds the entries of `new` to `existing`, replacing those with the same name.
+fn merge(existing: &str, new: &str) -> Result<Zeroizing<String>> {
+    let (mut all, new) = (parse(existing)?, parse(new)?);
+    ensure!(all.get("kind") == new.get("kind"), "expected `kind: Config`");
+    for (key, value) in new {
+        let Value::Array(entries) = value else {
+            all.insert(key, value);
+            continue;
+        };
+        let known = all.entry(key).or_insert(Value::Null);
+        let mut kept = known.as_array().cloned().unwrap_or_default();
+        kept.retain(|one| entries.iter().all(|entry| entry["name"] != one["name"]));
+        kept.extend(entries);
+        *known = Value::Array(kept);
+    }
+    Ok(serde_saphyr::to_string(&all)?.into())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn kubeconfig(cluster: &str, token: &str) -> String {
+        format!(
+            "apiVersion: v1\nkind: Config\ncurrent-context: {cluster}\nclusters: []\n\
+             users:\n- name: {cluster}\n  user: {{token: {token}}}\n"
+        )
+    }
+
+    #[test]
+    fn a_server_given_by_address_is_verified_by_name() {
+        let (file, server) = (&ClusterFile::local(443), "https://192.0.2.1:443".into());
+        let endpoint =
+            Endpoint { file, cluster: &file.clusters[0], name: "no", server, tls_server_name: Some("kubernetes") };
+        let config = kube::config::Kubeconfig::from_yaml(&endpoint.iam("CA", None, None).unwrap()).unwrap();
+        assert_eq!(config.current_context.as_deref(), Some("no"));
+        assert_eq!(config.clusters[0].cluster.as_ref().unwrap().tls_server_name.as_deref(), Some("kubernetes"));
+    }
+
+    /// S22: merging replaces only the entries with the same name, and rejects a file that is not a kubeconfig.
+    #[test]
+    fn merging_keeps_the_entries_of_other_clusters() {
+        let both = merge(
+            &format!("{}preferences: {{colors: true}}\n", kubeconfig("other", "precious")),
+            &kubeconfig("own", "1"),
+        );
+        let merged: Value = serde_saphyr::from_str(&merge(&both.unwrap(), &kubeconfig("own", "2")).unwrap()).unwrap();
+        let users = serde_json::json!([
+            {"name": "other", "user": {"token": "precious"}}, {"name": "own", "user": {"token": 2}}
+        ]);
+        assert_eq!((&merged["users"], &merged["current-context"]), (&users, &"own".into()));
+        assert_eq!(merged["preferences"]["colors"], true);
+        for other in ["", "nonsense", "kind: Pod", "- 1"] {
+            assert!(merge(other, &kubeconfig("own", "1")).is_err(), "{other:?}");
+        }
+    }
+}

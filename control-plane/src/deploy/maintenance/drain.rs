@@ -1,0 +1,90 @@
+//! Drains Nodes like `kubectl drain --ignore-daemonsets --delete-emptydir-data --force`.
+
+use super::nodes;
+use super::step::{Removal, summarize};
+use crate::code::Code;
+use crate::support::progress::Progress;
+use anyhow::Result;
+use e2d_terminal::output;
+use k8s_openapi::api::core::v1::Pod;
+use kube::api::{Api, DeleteParams, ListParams, Preconditions};
+use kube::{Client, ResourceExt as _};
+use serde_json::json;
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+const POLL_INTERVAL: Duration = Duration::from_secs(2);
+/// How long deleted Pods may take to stop. A finalizer can keep one forever.
+const DELETE_TIMEOUT: Duration = Duration::from_mins(5);
+
+pub(super) async fn drain(client: &Client, nodes: &[String], removal: Removal, timeout: Duration) -> Result<()> {
+    for node in nodes {
+        nodes::set_cordon(client, node, true).await?;
+    }
+    let mut pods = list(client, nodes).await?;
+    // A Pod that tolerates the cordon can be recreated on the same Node forever.
+    let initial: BTreeSet<_> = pods.iter().map(Pod::uid).collect();
+    let mut progress = Progress::start();
+    while !pods.is_empty() {
+        let mut left = Vec::new();
+        for pod in &pods {
+            let state = remove(client, pod, removal).await?;
+            left.push(format!("{}/{} ({state})", pod.namespace().unwrap_or_default(), pod.name_any()));
+        }
+        let message = format!("waiting for Pod {}", summarize(&left));
+        if removal == Removal::Delete && progress.elapsed() >= timeout.min(DELETE_TIMEOUT) {
+            output::note(&format!("{}: continuing without {message}", Code::DrainPending));
+            break;
+        }
+        if progress.elapsed() >= timeout {
+            let error =
+                Code::DrainPending.error(format!("timed out {message}; Node {} stays cordoned", summarize(nodes)));
+            let hint =
+                "check `kubectl get pdb -A` and run `control-plane roll` again, if necessary with --disable-eviction";
+            return Err(error.hint(hint).into());
+        }
+        progress.report(Code::DrainPending, &message);
+        tokio::time::sleep(POLL_INTERVAL).await;
+        pods = list(client, nodes).await?;
+        pods.retain(|pod| initial.contains(&pod.uid()));
+    }
+    Ok(())
+}
+
+async fn list(client: &Client, nodes: &[String]) -> Result<Vec<Pod>> {
+    let mut pods = Vec::new();
+    for node in nodes {
+        let running = format!("spec.nodeName={node},status.phase!=Succeeded,status.phase!=Failed");
+        let found = Api::all(client.clone()).list(&ListParams::default().fields(&running)).await?;
+        pods.extend(found.into_iter().filter(is_movable));
+    }
+    Ok(pods)
+}
+
+fn is_movable(pod: &Pod) -> bool {
+    !pod.annotations().contains_key("kubernetes.io/config.mirror")
+        && !pod.owner_references().iter().any(|owner| owner.kind == "DaemonSet" && owner.controller == Some(true))
+}
+
+/// Requests the removal of a Pod, and returns why it is still there.
+async fn remove(client: &Client, pod: &Pod, removal: Removal) -> Result<String> {
+    let api = Api::<Pod>::namespaced(client.clone(), &pod.namespace().unwrap_or_default());
+    let name = pod.name_any();
+    // A StatefulSet may have recreated the Pod elsewhere under the same name.
+    let options = DeleteParams::default().preconditions(Preconditions { uid: pod.uid(), resource_version: None });
+    let response = match removal {
+        _ if pod.metadata.deletion_timestamp.is_some() => Ok(()),
+        Removal::Delete => api.delete(&name, &options).await.map(drop),
+        Removal::Evict => {
+            let eviction = json!({"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": name}, "deleteOptions": options});
+            let request = http::Request::post(format!("{}/{name}/eviction", api.resource_url()));
+            let request = request.header("content-type", "application/json").body(eviction.to_string().into_bytes())?;
+            client.request_text(request).await.map(drop)
+        }
+    };
+    match response {
+        Ok(()) => Ok("terminating".into()),
+        Err(kube::Error::Api(status)) => Ok(status.message),
+        Err(error) => Err(error.into()),
+    }
+}

@@ -1,0 +1,112 @@
+//! Repeats observe, plan and apply until the planner finishes, refuses, or makes no progress.
+
+use super::apply::apply;
+use super::observe::Clients;
+use super::step::{Action, Plan, Step};
+use super::world::{Problem, World};
+use crate::code::Code;
+use crate::deploy::operation::{Lock, Record};
+use crate::support::progress::{self, Progress};
+use anyhow::{Error, Result};
+use control_plane_aws::{AwsError, ErrorKind};
+use jiff::Timestamp;
+use std::time::{Duration, Instant};
+
+const POLL_INTERVAL: Duration = Duration::from_secs(2);
+/// The maximum age of the observation that an action is based on.
+const MAX_OBSERVATION_AGE: Duration = Duration::from_mins(1);
+
+pub(super) struct Driver<'a> {
+    clients: &'a Clients,
+    lock: &'a Lock,
+    /// The longest time without progress.
+    timeout: Duration,
+    soak: Duration,
+    applied: Vec<Action>,
+    healthy_since: Option<Instant>,
+}
+
+enum Outcome {
+    Advanced,
+    Soaking,
+    Blocked(Problem),
+    Finished,
+}
+
+impl<'a> Driver<'a> {
+    pub(super) fn new(clients: &'a Clients, lock: &'a Lock, timeout: Duration, soak: Duration) -> Self {
+        Self { clients, lock, timeout, soak, applied: Vec::new(), healthy_since: None }
+    }
+
+    pub(super) async fn run(mut self, plan: impl Fn(&World, &Record, &[Action]) -> Plan) -> Result<()> {
+        let mut progress = Progress::start();
+        loop {
+            match Box::pin(self.step(&plan)).await.or_else(retry)? {
+                Outcome::Finished => return Ok(()),
+                Outcome::Advanced => {
+                    progress = Progress::start();
+                    continue;
+                }
+                Outcome::Soaking => {
+                    let message = format!("checking that the cluster stays healthy for {}s", self.soak.as_secs());
+                    progress.report(Code::RollSoaking, &message);
+                }
+                Outcome::Blocked(problem) if progress.elapsed() >= self.timeout => {
+                    let message = format!("timed out after {}s: {}", self.timeout.as_secs(), problem.message);
+                    return Err(Problem { message, ..problem }.into());
+                }
+                Outcome::Blocked(problem) => progress.report(problem.code, &problem.message),
+            }
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
+    }
+
+    async fn step(&mut self, plan: &impl Fn(&World, &Record, &[Action]) -> Plan) -> Result<Outcome> {
+        let (healthy_since, observed) = (self.healthy_since.take(), Timestamp::now());
+        let (record, outcome) = match plan(&self.clients.observe().await?, &self.lock.record(), &self.applied) {
+            Err(problem) => return Ok(Outcome::Blocked(problem)),
+            Ok(Step::Refuse(problem)) => return Err(problem.into()),
+            Ok(Step::Apply(action)) => return Box::pin(self.apply(action, observed)).await,
+            Ok(Step::Soak(_)) if healthy_since.is_none_or(|since| since.elapsed() < self.soak) => {
+                self.healthy_since = healthy_since.or_else(|| Some(Instant::now()));
+                return Ok(Outcome::Soaking);
+            }
+            Ok(Step::Save(record) | Step::Soak(record)) => (record, Outcome::Advanced),
+            Ok(Step::Finish(record)) => (record, Outcome::Finished),
+        };
+        self.lock.update(|stored| *stored = record).await?;
+        Ok(outcome)
+    }
+
+    async fn apply(&mut self, action: Action, observed: Timestamp) -> Result<Outcome> {
+        self.lock.renew().await?;
+        // Unlike the monotonic clock, the wall clock advances while a laptop is suspended.
+        if Timestamp::now().duration_since(observed).unsigned_abs() > MAX_OBSERVATION_AGE {
+            return Ok(retrying("reading the cluster's state took too long".into()));
+        }
+        let is_repeat = self.applied.contains(&action);
+        if !is_repeat {
+            progress::line(&action.to_string());
+        }
+        apply(self.clients, &action, self.timeout).await?;
+        if is_repeat {
+            return Ok(retrying(format!("{action} had not taken effect")));
+        }
+        self.applied.push(action);
+        Ok(Outcome::Advanced)
+    }
+}
+
+/// Turns an error into a wait, unless it needs the operator. AWS reads are eventually consistent, so even a rejected
+/// request may only mean that the previous one succeeded.
+fn retry(error: Error) -> Result<Outcome> {
+    let is_retryable = match error.downcast_ref::<AwsError>() {
+        Some(error) => error.is_transient() || error.kind == ErrorKind::Other,
+        None => matches!(Code::of(&error), Code::SystemError | Code::ApiUnreachable),
+    };
+    if is_retryable { Ok(retrying(format!("{error:#}"))) } else { Err(error) }
+}
+
+fn retrying(cause: String) -> Outcome {
+    Outcome::Blocked(Problem::new(Code::RequestRetrying, cause, "fix the cause, then run the command again"))
+}

@@ -1,0 +1,184 @@
+//! A client of e2d's admin API on the controllers, with an in-memory certificate from the etcd CA.
+
+use super::world::{Etcd, EtcdState};
+use crate::code::Code;
+use crate::deploy::operation::Snapshot;
+use crate::node::controller::SharedSecrets;
+use anyhow::{Context as _, Result, anyhow};
+use control_plane_stack::Outputs;
+use e2d_pki::cluster::ClusterCa;
+use e2d_pki::{Attribute, KeyType, Leaf, Name, Role, Usage};
+use futures_util::future::select_ok;
+use hyper_util::rt::TokioIo;
+use jiff::{SignedDuration, Timestamp};
+use rustls_pki_types::pem::PemObject as _;
+use rustls_pki_types::{CertificateDer, PrivateKeyDer};
+use std::collections::BTreeMap;
+use std::io;
+use std::net::IpAddr;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::net::TcpStream;
+use tokio_rustls::TlsConnector;
+use tokio_rustls::rustls::{ClientConfig, RootCertStore, crypto};
+use tonic::transport::{Channel, Endpoint};
+use v1::admin_client::AdminClient;
+use v1::end_request::Will;
+use v1::{EndRequest, StatusReply, StatusRequest};
+
+#[expect(clippy::pedantic, unreachable_pub, reason = "generated from admin.proto")]
+mod v1 {
+    tonic::include_proto!("e2d.admin.v1");
+}
+
+const PORT: u16 = 7981;
+const CERTIFICATE_LIFETIME: SignedDuration = SignedDuration::from_hours(24);
+const STATUS_TIMEOUT: Duration = Duration::from_secs(3);
+/// e2d reads and writes the backup store before it replies to a pause or resume.
+const REQUEST_TIMEOUT: Duration = Duration::from_mins(1);
+const MAX_BACKUP_LAG_SECONDS: f64 = 60.0;
+
+pub(super) struct E2d {
+    tls: TlsConnector,
+    /// Elastic IPs by private address.
+    public: BTreeMap<IpAddr, IpAddr>,
+}
+
+impl E2d {
+    pub(super) fn new(outputs: &Outputs, secrets: &SharedSecrets) -> Result<Self> {
+        let config =
+            tls_config(secrets).context(Code::InvalidClusterCa.error("cannot issue an e2d client certificate"))?;
+        let public = outputs.controllers.iter().filter_map(|one| Some((one.address, one.public_address?))).collect();
+        Ok(Self { tls: Arc::new(config).into(), public })
+    }
+
+    pub(super) async fn status(&self, controller: IpAddr) -> Result<Etcd> {
+        let reply = self.connect(controller, STATUS_TIMEOUT).await?.status(StatusRequest {}).await;
+        Ok(summarize(reply.map_err(|status| rejected(&status))?.get_ref()))
+    }
+
+    pub(super) async fn pause(&self, controller: IpAddr, force: bool, dry_run: bool) -> Result<()> {
+        self.submit(controller, EndRequest { will: Will::Pause.into(), force, dry_run, ..EndRequest::default() }).await
+    }
+
+    pub(super) async fn resume(&self, controller: IpAddr) -> Result<()> {
+        self.submit(controller, EndRequest { will: Will::Resume.into(), ..EndRequest::default() }).await
+    }
+
+    async fn submit(&self, controller: IpAddr, request: EndRequest) -> Result<()> {
+        self.connect(controller, REQUEST_TIMEOUT)
+            .await?
+            .end(request)
+            .await
+            .map(drop)
+            .map_err(|status| rejected(&status))
+    }
+
+    /// Connects to the private address or the Elastic IP, whichever completes a handshake first.
+    async fn connect(&self, controller: IpAddr, timeout: Duration) -> Result<AdminClient<Channel>> {
+        let addresses = [Some(controller), self.public.get(&controller).copied()];
+        let tls = self.tls.clone();
+        let connector = tower::service_fn(move |_| {
+            let attempts = select_ok(addresses.into_iter().flatten().map(|address| {
+                let tls = tls.clone();
+                Box::pin(
+                    async move { tls.connect(controller.into(), TcpStream::connect((address, PORT)).await?).await },
+                )
+            }));
+            async move { Ok::<_, io::Error>(TokioIo::new(attempts.await?.0)) }
+        });
+        let endpoint = Endpoint::from_static("http://e2d").connect_timeout(STATUS_TIMEOUT).timeout(timeout);
+        endpoint.connect_with_connector(connector).await.map(AdminClient::new).map_err(|error| {
+            anyhow!("cannot reach e2d at {controller}:{PORT}: {}", anyhow::Error::new(error).root_cause())
+        })
+    }
+}
+
+fn tls_config(secrets: &SharedSecrets) -> Result<ClientConfig> {
+    let role = Role::Operate.organization().unwrap_or_default();
+    let subject = Name::new("control-plane-operator").with(Attribute::Organization, role);
+    let leaf = Leaf::new("operator", subject, Usage::Client).with_key_type(KeyType::EcdsaP256);
+    let leaf = Leaf { life: CERTIFICATE_LIFETIME, ..leaf };
+    let (certificate, key) = secrets.ca(ClusterCa::Etcd)?.issue_in_memory(&leaf, Timestamp::now())?;
+    let mut roots = RootCertStore::empty();
+    for root in CertificateDer::pem_slice_iter(secrets.get(&format!("{}.crt", ClusterCa::Etcd.stem())).as_bytes()) {
+        roots.add(root?)?;
+    }
+    let chain = CertificateDer::pem_slice_iter(certificate.as_bytes()).collect::<Result<_, _>>()?;
+    let mut config = ClientConfig::builder_with_provider(Arc::new(crypto::aws_lc_rs::default_provider()))
+        .with_safe_default_protocol_versions()?
+        .with_root_certificates(roots)
+        .with_client_auth_cert(chain, PrivateKeyDer::from_pem_slice(key.as_bytes())?)?;
+    config.alpn_protocols = vec![b"h2".to_vec()];
+    Ok(config)
+}
+
+/// Converts a gRPC error. Only the refusal that a retry cannot fix gets a reason code; the driver retries the others.
+fn rejected(status: &tonic::Status) -> anyhow::Error {
+    if status.metadata().get("e2d-reason").is_some_and(|reason| reason == "LifecycleRuleDangerous") {
+        let hint = "exclude the backups from that lifecycle rule; `control-plane pause --force` accepts the risk";
+        return Code::PauseRefused.error(format!("e2d refused to pause: {}", status.message())).hint(hint).into();
+    }
+    anyhow!("e2d request failed: {}", status.message())
+}
+
+fn summarize(reply: &StatusReply) -> Etcd {
+    let (lineage, health) = (reply.lineage.clone().unwrap_or_default(), reply.health.clone().unwrap_or_default());
+    let is_voter = matches!(reply.role.as_str(), "leader" | "follower");
+    // A recovery, restore or resume passes through the same states, and only the request tells them apart.
+    // Older daemons report it only as text.
+    let is_pause = reply.pause.is_some() || lineage.ending.starts_with("paused by ");
+    let state = match lineage.state.as_str() {
+        "live" if is_voter && reply.serves && health.state != "unavailable" => EtcdState::Serving,
+        "pausing" if is_pause => EtcdState::Pausing,
+        "paused" if is_pause => {
+            EtcdState::Paused(Snapshot { lineage: lineage.id.clone(), id: lineage.archive, revision: lineage.revision })
+        }
+        _ => EtcdState::NotServing,
+    };
+    Etcd {
+        is_leader: state == EtcdState::Serving && reply.role == "leader",
+        state,
+        lineage: lineage.id,
+        condition: (health.state != "healthy").then_some((health.reason, health.message)),
+        backup_problem: reply.store.as_ref().map_or_else(|| Some("e2d has no backup store".into()), backup_problem),
+        hold: reply.hold.as_ref().map(|hold| hold.reason.clone()),
+        version: reply.version.clone(),
+        commit: reply.commit.clone(),
+    }
+}
+
+fn backup_problem(store: &v1::Store) -> Option<String> {
+    let drill = store.drill.as_ref().map_or("", |drill| &drill.fault);
+    if let Some(error) = [&store.trouble, &store.not_recorded, drill].into_iter().find(|error| !error.is_empty()) {
+        return Some(format!("backups are failing: {error}"));
+    }
+    match store.lag_seconds {
+        None => Some("the etcd leader has not reported a verified snapshot with current deltas".into()),
+        Some(lag) if lag > MAX_BACKUP_LAG_SECONDS => Some(format!("the backups are {lag:.0}s behind")),
+        Some(_) => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_restore_in_progress_is_not_a_pause() {
+        let state = |ending: &str| {
+            let lineage = v1::Lineage { state: "paused".into(), ending: ending.into(), ..v1::Lineage::default() };
+            summarize(&StatusReply { lineage: Some(lineage), ..StatusReply::default() }).state
+        };
+        assert!(matches!(state("paused by root"), EtcdState::Paused(_)));
+        assert_eq!(state("--resume requested a restart from the latest surviving data"), EtcdState::NotServing);
+    }
+
+    #[test]
+    fn backups_are_current_only_with_a_small_known_lag_and_no_error() {
+        let store =
+            |lag_seconds, trouble: &str| v1::Store { lag_seconds, trouble: trouble.into(), ..v1::Store::default() };
+        let stores = [store(Some(1.0), ""), store(Some(61.0), ""), store(None, ""), store(Some(0.0), "denied")];
+        assert_eq!(stores.map(|store| backup_problem(&store).is_none()), [true, false, false, false]);
+    }
+}

@@ -1,0 +1,92 @@
+//! Reads the world from AWS, the API servers and e2d.
+
+use super::e2d::E2d;
+use super::nodes;
+use super::world::{Controller, World};
+use crate::code::Code;
+use crate::deploy::deployed::{Admin, Deployed};
+use anyhow::Result;
+use control_plane_aws::Interface;
+use futures_util::future::try_join_all;
+use std::net::IpAddr;
+
+/// The clients of a deployed cluster.
+pub(crate) struct Clients {
+    pub(crate) deployed: Deployed,
+    pub(crate) admin: Admin,
+    pub(super) e2d: E2d,
+}
+
+impl Clients {
+    /// Issues client certificates. Does not contact the controllers.
+    pub(crate) async fn new(deployed: &Deployed) -> Result<Self> {
+        let secrets = deployed.target.secrets().await?;
+        let admin = Admin::new(&deployed.outputs, &secrets).await?;
+        Ok(Self { deployed: deployed.clone(), admin, e2d: E2d::new(&deployed.outputs, &secrets)? })
+    }
+
+    /// Observes the cluster. Fails if an AWS request fails, but records an unreachable controller, or an EC2 outage in
+    /// its zone, in the result.
+    pub(crate) async fn observe(&self) -> Result<World> {
+        let Deployed { target, outputs, .. } = &self.deployed;
+        let agents = Box::pin(target.aws.groups_tagged(&target.names.agent_tags())).await?;
+        let mut controllers = Box::pin(self.describe_controllers()).await?;
+        try_join_all(controllers.iter_mut().map(|controller| self.probe(controller))).await?;
+        let nodes = match controllers.iter().find(|controller| controller.api.is_ok()) {
+            Some(ready) => nodes::list(&self.admin.client_at(ready.address)?).await.map_err(|error| error.to_string()),
+            None => Err("no API server is ready".into()),
+        };
+        Ok(World { controllers, agents, nodes, target_version: outputs.kubernetes_version.clone() })
+    }
+
+    async fn describe_controllers(&self) -> Result<Vec<Controller>> {
+        let (aws, slots) = (&self.deployed.target.aws, &self.deployed.outputs.controllers);
+        let (names, ids): (Vec<_>, Vec<_>) =
+            slots.iter().map(|slot| (slot.group.clone(), slot.network_interface_id.clone())).unzip();
+        let groups = aws.groups(&names).await?;
+        let instances: Vec<String> = groups.iter().filter_map(|group| Some(group.active()?.id.clone())).collect();
+        let (interfaces, launches) = tokio::try_join!(aws.lookup_interfaces(&ids), aws.lookup_launches(&instances))?;
+        let missing = |resource: &str| {
+            Code::StackResourceMissing
+                .error(format!("{resource} of stack {} no longer exists", self.deployed.stack.name))
+                .hint("recreate the stack with `control-plane down` and `control-plane up`, which restores the backups")
+        };
+        let describe = |slot: &control_plane_stack::Controller| {
+            let group = groups.iter().find(|group| group.name == slot.group).ok_or_else(|| missing(&slot.group))?;
+            let id = &slot.network_interface_id;
+            let unknown = interfaces.unresolved.get(id).map(|_| Interface { id: id.clone(), ..Interface::default() });
+            let interface = interfaces.found.iter().find(|interface| interface.id == *id).cloned().or(unknown);
+            let failure = interfaces.unresolved.get(id).or_else(|| launches.unresolved.get(&group.active()?.id));
+            Ok(Controller {
+                zone: slot.zone.clone(),
+                address: slot.address,
+                group: group.clone(),
+                interface: interface.ok_or_else(|| missing(id))?,
+                launch: (launches.found.iter())
+                    .find(|launch| group.active().is_some_and(|one| one.id == launch.instance))
+                    .cloned(),
+                lookup_failure: failure.map(ToString::to_string),
+                launch_failure: None,
+                api: Err("no instance".into()),
+                etcd: Err("no instance".into()),
+            })
+        };
+        slots.iter().map(describe).collect()
+    }
+
+    async fn probe(&self, controller: &mut Controller) -> Result<()> {
+        if controller.instance().is_some() {
+            let (api, etcd) = tokio::join!(self.api_version(controller.address), self.e2d.status(controller.address));
+            (controller.api, controller.etcd) = (api, etcd.map_err(|error| error.to_string()));
+        } else if controller.group.size.desired > 0 {
+            controller.launch_failure = self.deployed.target.aws.launch_failure(&controller.group.name).await?;
+        }
+        Ok(())
+    }
+
+    async fn api_version(&self, controller: IpAddr) -> Result<String, String> {
+        self.admin.probe(controller).await?;
+        let client = self.admin.client_at(controller).map_err(|error| error.to_string())?;
+        Ok(client.apiserver_version().await.map_err(|error| error.to_string())?.git_version)
+    }
+}

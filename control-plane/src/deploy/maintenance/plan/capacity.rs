@@ -1,0 +1,35 @@
+//! Steps that start a controller or empty a group.
+
+use crate::code::Code;
+use crate::deploy::maintenance::health;
+use crate::deploy::maintenance::step::{Action, Plan, Step, summarize};
+use crate::deploy::maintenance::world::{Controller, Problem};
+use control_plane_aws::Group;
+
+/// Scales a controller's group to 1 once its network interface is free. An earlier launch would fail.
+pub(super) fn launch(controller: &Controller) -> Plan {
+    let Controller { group, interface, .. } = controller;
+    if !interface.available {
+        health::ec2(controller)?;
+        let instance = interface.instance.as_deref().unwrap_or("the old instance");
+        let message = format!("waiting for {instance} to terminate and release {}", interface.id);
+        return Err(Problem::new(Code::InterfaceInUse, message, health::activities(&group.name)));
+    }
+    Ok(Step::Apply(Action::SetCapacity { group: group.name.clone(), desired: 1 }))
+}
+
+/// Removes scale-in protection, which would keep instances running in a group of size 0.
+pub(super) fn unprotect(group: &Group) -> Option<Step> {
+    let protected = group.instances.iter().filter(|instance| instance.protected && instance.lifecycle == "InService");
+    let instances: Vec<String> = protected.map(|instance| instance.id.clone()).collect();
+    (!instances.is_empty()).then(|| Step::Apply(Action::Unprotect { group: group.name.clone(), instances }))
+}
+
+pub(super) fn require_empty(group: &Group) -> Result<(), Problem> {
+    let left: Vec<String> = group.instances.iter().map(|one| format!("{} ({})", one.id, one.lifecycle)).collect();
+    if left.is_empty() {
+        return Ok(());
+    }
+    let message = format!("waiting for {} to terminate {}", group.name, summarize(&left));
+    Err(Problem::new(Code::GroupNotEmpty, message, health::activities(&group.name)))
+}

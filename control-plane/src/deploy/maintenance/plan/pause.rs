@@ -1,0 +1,79 @@
+//! Plans a pause: agents first, then etcd, then the controllers.
+
+use super::{agents, capacity, etcd};
+use crate::code::Code;
+use crate::deploy::maintenance::health;
+use crate::deploy::maintenance::step::{Action, Plan, Step};
+use crate::deploy::maintenance::world::{EtcdState, Problem, World};
+use crate::deploy::operation::{Pause, Phase, Record};
+use control_plane_aws::Size;
+
+pub(in crate::deploy::maintenance) fn next(world: &World, record: &Record, applied: &[Action], force: bool) -> Plan {
+    if let Err(problem) = preconditions(world, record) {
+        return Ok(Step::Refuse(problem));
+    }
+    // Resuming replaces every controller, which completes a roll.
+    let with = |pause| Record { started: true, pause: Some(pause), roll: None };
+    let save = |pause| Ok(Step::Save(with(pause)));
+    let Some(pause) = record.pause.as_ref().filter(|pause| is_current(world, pause)) else {
+        // Find out whether e2d would refuse before any workload is stopped.
+        let is_checked = applied.iter().any(|action| matches!(action, Action::PauseEtcd { .. }));
+        if !is_checked && !world.is_scaled_to_zero() && etcd::pausing(world).is_none() {
+            return etcd::pause(world, force, true);
+        }
+        return save(begin_pause(world, record.pause.clone().unwrap_or_default()));
+    };
+    if pause.phase == Phase::Draining {
+        if let Some(step) = agents::stop(world, applied)? {
+            return Ok(step);
+        }
+        let snapshot = match etcd::snapshot(world) {
+            Some(snapshot) => Some(snapshot.clone()),
+            None if world.is_scaled_to_zero() => pause.snapshot.clone(),
+            None => return etcd::pause(world, force, false),
+        };
+        return save(Pause { phase: Phase::Stopping, snapshot, ..pause.clone() });
+    }
+    let groups = world.groups();
+    if let Some(step) = groups.iter().find_map(capacity::unprotect) {
+        return Ok(step);
+    }
+    if let Some(group) = groups.iter().find(|group| group.size.desired > 0) {
+        return Ok(Step::Apply(Action::SetCapacity { group: group.name.clone(), desired: 0 }));
+    }
+    groups.iter().try_for_each(capacity::require_empty)?;
+    Ok(Step::Finish(with(Pause { phase: Phase::Paused, ..pause.clone() })))
+}
+
+fn preconditions(world: &World, record: &Record) -> Result<(), Problem> {
+    if let Some(replacement) = record.replacement() {
+        let message = format!("a roll has not finished replacing {}", replacement.instance);
+        return Err(Problem::new(Code::RollUnfinished, message, "run `control-plane roll` first"));
+    }
+    let is_partly_started = !world.is_scaled_to_zero() && world.groups().iter().any(|group| group.size.desired == 0);
+    let was_paused = record.pause.as_ref().is_some_and(|pause| matches!(pause.phase, Phase::Paused | Phase::Resuming));
+    if was_paused && is_partly_started && world.controllers.iter().all(|one| *one.state() == EtcdState::NotServing) {
+        let message = "only some controllers were started since the last pause, so etcd cannot save a snapshot";
+        return Err(Problem::new(Code::ClusterPaused, message, "run `control-plane resume` first"));
+    }
+    world.groups().iter().chain(&world.agents).filter(|group| group.size.desired > 0).try_for_each(health::scaling)
+}
+
+/// Returns whether the record still describes the cluster, which may have been scaled or resumed since.
+fn is_current(world: &World, pause: &Pause) -> bool {
+    let agents_stopped = world.agents.iter().all(|group| group.size == Size::ZERO);
+    match pause.phase {
+        Phase::Draining => agents::original_sizes(world, pause) == pause.agents,
+        Phase::Stopping => agents_stopped && (world.is_scaled_to_zero() || world.find(&EtcdState::Serving).is_none()),
+        Phase::Paused => agents_stopped && world.is_scaled_to_zero(),
+        Phase::Resuming => false,
+    }
+}
+
+fn begin_pause(world: &World, earlier: Pause) -> Pause {
+    let (agents, running) = (agents::original_sizes(world, &earlier), world.api_versions());
+    if running.is_empty() {
+        return Pause { phase: Phase::Draining, agents, ..earlier };
+    }
+    Pause { phase: Phase::Draining, agents, api_versions: running, snapshot: None }
+}

@@ -1,0 +1,71 @@
+//! Plans a resume: controllers first, then the agents. Also cancels an unfinished pause.
+
+use super::{agents, capacity, etcd};
+use crate::code::Code;
+use crate::deploy::maintenance::step::{Action, Plan, Step};
+use crate::deploy::maintenance::world::{Controller, EtcdState, Problem, World};
+use crate::deploy::maintenance::{health, skew};
+use crate::deploy::operation::{Pause, Phase, Record};
+
+pub(in crate::deploy::maintenance) fn next(world: &World, record: &Record, force: bool) -> Plan {
+    let pause = record.pause.clone().unwrap_or_default();
+    if let (Err(problem), false) = (preconditions(world, &pause), force) {
+        return Ok(Step::Refuse(problem));
+    }
+    let sizes = agents::sizes_to_restore(world, &pause);
+    if record.pause.is_some() && (pause.phase != Phase::Resuming || pause.agents != sizes) {
+        let pause = Pause { phase: Phase::Resuming, agents: sizes, ..pause };
+        return Ok(Step::Save(Record { pause: Some(pause), ..record.clone() }));
+    }
+    let stopped = world.controllers.iter().filter(|controller| controller.group.size.desired == 0);
+    if let Some(controller) = stopped.min_by_key(|controller| !controller.interface.available) {
+        return capacity::launch(controller);
+    }
+    // New controllers resume automatically, but those that took part in the pause do not.
+    if let Some(controller) = etcd::pausing(world) {
+        return Ok(Step::Apply(Action::ResumeEtcd { through: controller.address }));
+    }
+    // Workloads need not wait for a zone that has no capacity.
+    if world.nodes.is_ok() && world.controllers.iter().any(Controller::is_serving) {
+        if let Some((group, size)) = sizes.into_iter().next() {
+            return Ok(Step::Apply(Action::Resize { group, size }));
+        }
+        if let Some(action) = tidy_nodes(world) {
+            return Ok(Step::Apply(action));
+        }
+        // From here on, `roll` must be able to replace a controller that stays unhealthy.
+        if record.pause.is_some() {
+            return Ok(Step::Save(Record { started: true, pause: None, ..record.clone() }));
+        }
+    }
+    world.controllers.iter().try_for_each(|controller| health::controller(world, controller))?;
+    Ok(Step::Finish(Record { started: true, ..record.clone() }))
+}
+
+fn preconditions(world: &World, pause: &Pause) -> Result<(), Problem> {
+    world.groups().iter().filter(|group| group.active().is_none()).try_for_each(health::scaling)?;
+    if world.is_scaled_to_zero() {
+        skew::api_servers(&pause.api_versions, &world.target_version)?;
+    }
+    let serving = world.find(&EtcdState::Serving).and_then(|controller| controller.etcd.as_ref().ok());
+    match serving.zip(pause.snapshot.as_ref()) {
+        Some((etcd, snapshot)) if etcd.lineage != snapshot.lineage => Err(Problem::new(
+            Code::PausedDataMissing,
+            format!(
+                "etcd serves lineage {}, but the pause saved snapshot {} of lineage {}; the agents were not started",
+                etcd.lineage, snapshot.id, snapshot.lineage
+            ),
+            "recover the backups from the bucket's object versions, or accept the current data with --force",
+        )),
+        _ => Ok(()),
+    }
+}
+
+fn tidy_nodes(world: &World) -> Option<Action> {
+    let replaced = world.replaced_nodes();
+    if !replaced.is_empty() {
+        return Some(Action::DeleteNodes(replaced));
+    }
+    let drained: Vec<String> = world.nodes().filter(|node| node.is_drained).map(|node| node.name.clone()).collect();
+    (!drained.is_empty()).then_some(Action::Uncordon(drained))
+}

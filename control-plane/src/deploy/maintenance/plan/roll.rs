@@ -1,0 +1,139 @@
+//! Plans a roll. A controller is terminated only if all the others are healthy in the same observation.
+
+use super::{capacity, etcd};
+use crate::code::Code;
+use crate::deploy::maintenance::step::{Action, Plan, Removal, Step};
+use crate::deploy::maintenance::world::{Controller, EtcdState, Problem, World};
+use crate::deploy::maintenance::{health, skew};
+use crate::deploy::operation::{Activity, Record, Replacement, Roll};
+
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct RollOptions {
+    /// Whether to replace controllers that are up to date.
+    pub(crate) force: bool,
+    /// Whether to bypass disruption budgets.
+    pub(crate) disable_eviction: bool,
+}
+
+/// Lists the controllers left to replace: an unfinished one, then a failed one, then the oldest.
+pub(crate) fn roll_order<'a>(world: &'a World, record: &Record, force: bool) -> Vec<&'a Controller> {
+    let forced = forced(world, record, force);
+    let is_current =
+        |controller: &Controller| record.replacement().is_some_and(|one| one.group == controller.group.name);
+    let is_forced = |controller: &Controller| forced.iter().any(|id| controller.instance() == Some(id));
+    let mut order: Vec<&Controller> =
+        world.controllers.iter().filter(|one| is_current(one) || is_forced(one) || one.group.is_outdated()).collect();
+    order.sort_by_key(|controller| {
+        let launched = controller.launch.as_ref().map_or(i64::MAX, |launch| launch.time);
+        (!is_current(controller), health::controller(world, controller).is_ok(), launched)
+    });
+    order
+}
+
+/// Returns the instances to replace even if they are up to date. A rerun continues a forced roll instead of starting
+/// over.
+fn forced(world: &World, record: &Record, force: bool) -> Vec<String> {
+    match &record.roll {
+        Some(roll) if !roll.forced.is_empty() => roll.forced.clone(),
+        _ if force => world.controllers.iter().filter_map(Controller::instance).map(str::to_owned).collect(),
+        _ => Vec::new(),
+    }
+}
+
+pub(in crate::deploy::maintenance) fn next(
+    world: &World,
+    record: &Record,
+    applied: &[Action],
+    options: RollOptions,
+) -> Plan {
+    if record.activity(&world.groups()) == Activity::Paused {
+        let hint = "run `control-plane resume`, which launches controllers with the current configuration";
+        return Ok(Step::Refuse(Problem::new(Code::ClusterPaused, "the cluster is paused", hint)));
+    }
+    let forced = forced(world, record, options.force);
+    let with = |current| Record { roll: Some(Roll { forced: forced.clone(), current }), ..record.clone() };
+    let Some(controller) = roll_order(world, record, options.force).into_iter().next() else {
+        return Ok(Step::Finish(Record { roll: None, ..record.clone() }));
+    };
+    let select = |is_retry| {
+        let (group, instance) = (controller.group.name.clone(), controller.instance().unwrap_or_default().to_owned());
+        Ok(Step::Save(with(Some(Replacement { group, instance, is_retry }))))
+    };
+    let current = record.replacement().filter(|current| current.group == controller.group.name);
+    let is_terminated = current.is_some_and(|current| controller.instance() != Some(&current.instance));
+    let allowed = skew::check(world, &world.target_version).and_then(|()| health::scaling(&controller.group));
+    if let (Err(problem), false) = (allowed, is_terminated) {
+        return Ok(Step::Refuse(problem));
+    }
+    if !is_terminated {
+        // During a zone outage, a replacement may not launch, or the cluster may lose another controller.
+        world.controllers.iter().try_for_each(health::ec2)?;
+    }
+    let Some(current) = current else {
+        check_removable(world, controller)?;
+        return select(false);
+    };
+    if controller.group.size.desired == 0 {
+        return capacity::launch(controller);
+    }
+    if !is_terminated {
+        return retire(world, controller, current, applied, options);
+    }
+    // The operator has changed the configuration since this replacement was launched.
+    if controller.group.is_outdated() {
+        return select(true);
+    }
+    health::controller(world, controller).map_err(with_recovery_hint)?;
+    let replaced = world.replaced_nodes();
+    if !replaced.is_empty() {
+        return Ok(Step::Apply(Action::DeleteNodes(replaced)));
+    }
+    health::cluster(world, None)?;
+    Ok(Step::Soak(with(None)))
+}
+
+/// Checks that the cluster stays healthy without `controller`.
+fn check_removable(world: &World, controller: &Controller) -> Result<(), Problem> {
+    let has_failed = health::controller(world, controller).and_then(|()| health::e2d(controller, true)).is_err();
+    health::cluster(world, has_failed.then_some(controller))
+}
+
+fn retire(
+    world: &World,
+    controller: &Controller,
+    current: &Replacement,
+    applied: &[Action],
+    options: RollOptions,
+) -> Plan {
+    let terminate = Ok(Step::Apply(Action::Terminate(current.instance.clone())));
+    let is_sole = world.controllers.len() == 1;
+    if is_sole && *controller.state() != EtcdState::Serving {
+        // If a failed replacement never served, the previous final snapshot is still complete. If it did serve, its
+        // termination hook stores the last delta.
+        let has_failed = current.is_retry && controller.api.is_err() && etcd::pausing(world).is_none();
+        return if has_failed || etcd::snapshot(world).is_some() {
+            terminate
+        } else {
+            etcd::pause(world, false, false)
+        };
+    }
+    check_removable(world, controller)?;
+    if let Some(node) = world.node_of(controller).filter(|node| node.is_ready && controller.is_serving()) {
+        // Pods that need a controller have nowhere to go if there is only one.
+        let removal = if options.disable_eviction || is_sole { Removal::Delete } else { Removal::Evict };
+        let drain = Action::Drain { nodes: vec![node.name.clone()], removal };
+        if !applied.contains(&drain) {
+            return Ok(Step::Apply(drain));
+        }
+    }
+    if is_sole { etcd::pause(world, false, false) } else { terminate }
+}
+
+fn with_recovery_hint(problem: Problem) -> Problem {
+    let hint = format!(
+        "{}. No further controller was touched. Fix or revert the change, run `control-plane up`, then \
+         `control-plane roll`, which replaces this controller first",
+        problem.hint
+    );
+    Problem { hint, ..problem }
+}

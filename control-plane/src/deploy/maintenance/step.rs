@@ -1,0 +1,73 @@
+//! The planners' output.
+
+use super::world::Problem;
+use crate::deploy::operation::Record;
+use control_plane_aws::Size;
+use std::fmt;
+use std::net::IpAddr;
+
+/// The next step, or the reason to wait.
+pub(super) type Plan = Result<Step, Problem>;
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Step {
+    Apply(Action),
+    /// Store the record before the actions that depend on it.
+    Save(Record),
+    /// Store the record once the planner has returned this step for the whole soak time.
+    Soak(Record),
+    /// Store the record and succeed without planning again.
+    Finish(Record),
+    /// Stop, because waiting cannot help.
+    Refuse(Problem),
+}
+
+/// A change to AWS, Kubernetes or e2d. Each is safe to repeat.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Action {
+    Drain { nodes: Vec<String>, removal: Removal },
+    Uncordon(Vec<String>),
+    DeleteNodes(Vec<String>),
+    Terminate(String),
+    SetCapacity { group: String, desired: i32 },
+    Resize { group: String, size: Size },
+    Unprotect { group: String, instances: Vec<String> },
+    PauseEtcd { through: IpAddr, force: bool, dry_run: bool },
+    ResumeEtcd { through: IpAddr },
+}
+
+/// How a drain removes Pods.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Removal {
+    /// Respect disruption budgets, and fail if a Pod stays.
+    Evict,
+    /// Bypass disruption budgets, and continue if a Pod stays.
+    Delete,
+}
+
+impl fmt::Display for Action {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Drain { nodes, .. } => write!(f, "draining Node {}", summarize(nodes)),
+            Self::Uncordon(nodes) => write!(f, "uncordoning Node {}", summarize(nodes)),
+            Self::DeleteNodes(nodes) => write!(f, "deleting Node {}", summarize(nodes)),
+            Self::Terminate(instance) => write!(f, "terminating {instance}"),
+            Self::SetCapacity { group, desired } => write!(f, "scaling {group} to {desired}"),
+            Self::Resize { group, size } => write!(f, "scaling {group} to {size}"),
+            Self::Unprotect { instances, .. } => {
+                write!(f, "removing scale-in protection from {}", summarize(instances))
+            }
+            Self::PauseEtcd { dry_run: true, .. } => f.write_str("checking that etcd can be paused"),
+            Self::PauseEtcd { .. } => f.write_str("pausing etcd"),
+            Self::ResumeEtcd { .. } => f.write_str("resuming etcd"),
+        }
+    }
+}
+
+/// Joins the first few items and counts the rest.
+pub(super) fn summarize(items: &[String]) -> String {
+    match items.split_at_checked(3) {
+        Some((first, rest)) if !rest.is_empty() => format!("{} and {} more", first.join(", "), rest.len()),
+        _ => items.join(", "),
+    }
+}

@@ -1,0 +1,198 @@
+//! The report of `control-plane status`. Pure.
+
+use crate::code::Code;
+use crate::deploy::maintenance::{Controller, EtcdState, Problem, World, health, sizes_to_restore};
+use crate::deploy::operation::{Activity, Holder, Phase, Record, Snapshot};
+use control_plane_aws::Size;
+use e2d_terminal::output::Table;
+use e2d_terminal::version;
+use serde::Serialize;
+use std::collections::BTreeSet;
+use std::fmt;
+use std::net::IpAddr;
+
+/// Field names are a stable interface.
+#[derive(Debug, Serialize)]
+pub(crate) struct Status {
+    #[serde(flatten)]
+    summary: Summary,
+    /// The version and commit of this binary.
+    version: &'static str,
+    commit: &'static str,
+    pub(crate) state: &'static str,
+    controllers: Vec<ControllerStatus>,
+    agent_groups: Vec<AgentStatus>,
+    final_snapshot: Option<Snapshot>,
+    pub(crate) problems: Vec<Problem>,
+}
+
+/// The fields that do not come from the controllers.
+#[derive(Debug, Default, Serialize)]
+pub(crate) struct Summary {
+    pub(crate) cluster: String,
+    pub(crate) endpoint: String,
+    pub(crate) stack_status: String,
+    pub(crate) locked_by: Option<Holder>,
+}
+
+#[derive(Debug, Serialize)]
+struct ControllerStatus {
+    zone: String,
+    address: IpAddr,
+    group: String,
+    instance: Option<String>,
+    etcd: &'static str,
+    /// `None` unless the API server is ready.
+    kubernetes_version: Option<String>,
+    node_ready: Option<bool>,
+    outdated: bool,
+    /// `None` unless e2d responds.
+    e2d_version: Option<String>,
+    /// Also `None` before 0.2.0.
+    e2d_commit: Option<String>,
+}
+
+#[derive(Debug, Serialize)]
+struct AgentStatus {
+    name: String,
+    size: Size,
+    instances: usize,
+    size_after_resume: Option<Size>,
+}
+
+impl Status {
+    pub(crate) fn new(summary: Summary, world: &World, record: &Record) -> Self {
+        let is_paused = record.activity(&world.groups()) == Activity::Paused;
+        let pause = record.pause.clone().unwrap_or_default();
+        let mut problems: Vec<Problem> = unfinished(world, record).err().into_iter().collect();
+        if !(is_paused && world.is_scaled_to_zero()) {
+            let check = |one| health::controller(world, one).and_then(|()| health::e2d(one, false)).err();
+            problems.extend(world.controllers.iter().filter_map(check).chain(health::backups(world).err()));
+            problems.extend(world.controllers.iter().filter_map(|one| health::ec2(one).err()));
+        }
+        let state = match record.pause.as_ref().map(|pause| pause.phase) {
+            Some(Phase::Draining | Phase::Stopping) => "pausing",
+            Some(Phase::Resuming) => "resuming",
+            _ if is_paused && world.is_scaled_to_zero() => "paused",
+            _ if world.api_versions().is_empty() => "unavailable",
+            _ if record.roll.is_some() => "rolling",
+            _ if problems.is_empty() => "healthy",
+            _ => "degraded",
+        };
+        let sizes = sizes_to_restore(world, &pause);
+        let agents = world.agents.iter().map(|group| AgentStatus {
+            name: group.name.clone(),
+            size: group.size,
+            instances: group.instances.len(),
+            size_after_resume: sizes.get(&group.name).copied(),
+        });
+        Self {
+            summary,
+            version: version::NUMBER,
+            commit: version::commit(),
+            state,
+            controllers: world.controllers.iter().map(|controller| ControllerStatus::new(world, controller)).collect(),
+            agent_groups: agents.collect(),
+            final_snapshot: pause.snapshot.filter(|_| is_paused),
+            problems,
+        }
+    }
+}
+
+/// Checks that no roll, pause or resume has steps left.
+pub(crate) fn unfinished(world: &World, record: &Record) -> Result<(), Problem> {
+    let (code, message, command) = match &record.pause {
+        _ if record.roll.is_some() => (Code::RollUnfinished, "a roll has not finished", "roll"),
+        Some(pause) if pause.phase == Phase::Resuming => (Code::ClusterPaused, "a resume has not finished", "resume"),
+        Some(pause) if pause.phase != Phase::Paused => (Code::ClusterPaused, "a pause has not finished", "pause"),
+        Some(pause) if !world.is_scaled_to_zero() && !sizes_to_restore(world, pause).is_empty() => {
+            (Code::ClusterPaused, "the controllers were started, but the agent groups are still paused", "resume")
+        }
+        _ => return Ok(()),
+    };
+    Err(Problem::new(code, message, format!("run `control-plane {command}`, unless it is running")))
+}
+
+impl ControllerStatus {
+    fn new(world: &World, controller: &Controller) -> Self {
+        let etcd = match (&controller.etcd, controller.state()) {
+            _ if controller.instance().is_none() => "stopped",
+            (Err(_), _) => "unreachable",
+            (Ok(etcd), _) if etcd.is_leader => "leader",
+            (_, EtcdState::Serving) => "follower",
+            (_, EtcdState::NotServing) => "unavailable",
+            (_, EtcdState::Pausing) => "pausing",
+            (_, EtcdState::Paused(_)) => "paused",
+        };
+        let e2d = controller.etcd.as_ref().ok();
+        Self {
+            zone: controller.zone.clone(),
+            address: controller.address,
+            group: controller.group.name.clone(),
+            instance: controller.instance().map(str::to_owned),
+            etcd,
+            kubernetes_version: controller.api.clone().ok(),
+            node_ready: world.node_of(controller).map(|node| node.is_ready),
+            outdated: controller.group.is_outdated(),
+            e2d_version: e2d.map(|e2d| e2d.version.clone()).filter(|version| !version.is_empty()),
+            e2d_commit: e2d.map(|e2d| e2d.commit.clone()).filter(|commit| !commit.is_empty()),
+        }
+    }
+
+    fn e2d_release(&self) -> Option<String> {
+        Some(version::describe(self.e2d_version.as_ref()?, self.e2d_commit.as_deref().unwrap_or_default()))
+    }
+
+    fn row(&self) -> [String; 7] {
+        let config = self.instance.as_ref().map_or("", |_| if self.outdated { "outdated" } else { "current" });
+        [
+            self.zone.clone(),
+            self.address.to_string(),
+            self.instance.clone().unwrap_or_default(),
+            self.etcd.into(),
+            self.kubernetes_version.clone().unwrap_or_default(),
+            self.node_ready.map_or("", |ready| if ready { "Ready" } else { "NotReady" }).into(),
+            config.into(),
+        ]
+    }
+}
+
+impl fmt::Display for Status {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Summary { cluster, endpoint, stack_status, locked_by } = &self.summary;
+        writeln!(f, "Cluster:   {cluster} is {}\nEndpoint:  {endpoint}\nStack:     {stack_status}", self.state)?;
+        write!(f, "Version:   {}", version::describe(self.version, self.commit))?;
+        let deployed: BTreeSet<String> = self.controllers.iter().filter_map(ControllerStatus::e2d_release).collect();
+        if !deployed.is_empty() {
+            write!(f, "; the controllers run e2d {}", deployed.into_iter().collect::<Vec<_>>().join(" and "))?;
+        }
+        writeln!(f)?;
+        if let Some(holder) = locked_by {
+            writeln!(f, "Locked by: {holder}")?;
+        }
+        if let Some(Snapshot { id, revision, .. }) = &self.final_snapshot {
+            writeln!(f, "Snapshot:  {id} (revision {revision})")?;
+        }
+        let mut controllers = Table::new(&["ZONE", "ADDRESS", "INSTANCE", "ETCD", "API", "NODE", "CONFIG"]);
+        for controller in &self.controllers {
+            controllers.row(controller.row());
+        }
+        write!(f, "\n{}", controllers.text())?;
+        if !self.agent_groups.is_empty() {
+            let mut agents = Table::new(&["AGENT GROUP", "INSTANCES", "SIZE", "AFTER RESUME"]);
+            for AgentStatus { name, size, instances, size_after_resume } in &self.agent_groups {
+                let recorded = size_after_resume.map(|size| size.to_string()).unwrap_or_default();
+                agents.row([name.clone(), instances.to_string(), size.to_string(), recorded]);
+            }
+            write!(f, "\n{}", agents.text())?;
+        }
+        for Problem { code, message, hint } in &self.problems {
+            writeln!(f, "\n{code}: {message}\n  hint: {hint}")?;
+        }
+        match self.state {
+            "paused" => writeln!(f, "\nNext: control-plane resume"),
+            "healthy" if self.controllers.iter().any(|one| one.outdated) => writeln!(f, "\nNext: control-plane roll"),
+            _ => Ok(()),
+        }
+    }
+}

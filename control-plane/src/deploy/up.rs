@@ -1,0 +1,51 @@
+//! Creates or updates a cluster on AWS.
+//!
+//! Every run plans from what it finds in the account, so it continues wherever an earlier run stopped. It never
+//! terminates an instance: new settings reach running controllers through `roll`.
+
+mod access;
+mod addon_checks;
+mod apply;
+mod compatibility;
+mod desired;
+mod observe;
+mod plan;
+mod preview;
+mod ready;
+
+pub(crate) use access::write_kubeconfigs;
+pub(crate) use addon_checks::{addon_deletions, validate_addons};
+pub(crate) use desired::{Options, Request};
+pub(crate) use preview::{detailed as preview, next_steps};
+pub(crate) use ready::{has_mixed_versions, wait_for_api};
+
+use crate::deploy::cloudformation::Layer;
+use crate::deploy::operation::Lock;
+use crate::support::progress;
+use anyhow::Result;
+use observe::Survey;
+
+/// Shows the plan, has it confirmed, and creates the bucket that holds the lock. Returns the number of changes made.
+pub(crate) async fn prepare(request: &Request, confirm: impl FnOnce(&str) -> Result<()>) -> Result<usize> {
+    let survey = Survey::take(request).await?;
+    let mut actions = plan::plan(&survey.observed)?;
+    progress::line(&preview::summary(request, &survey, &actions));
+    if !actions.is_empty() {
+        confirm(&format!("Apply these changes to {}?", request.target.describe()))?;
+    }
+    actions.retain(|action| !survey.observed.has_bucket && action.layer() == Some(Layer::Backups));
+    for action in &actions {
+        apply::apply(request, &survey.desired, None, action).await?;
+    }
+    Ok(actions.len())
+}
+
+/// Plans again under the lock and applies the result. Returns the number of changes made.
+pub(crate) async fn converge(request: &Request, lock: &Lock) -> Result<usize> {
+    let survey = Survey::take(request).await?;
+    let actions = plan::plan(&survey.observed)?;
+    for action in &actions {
+        apply::apply(request, &survey.desired, Some(lock), action).await?;
+    }
+    Ok(actions.len())
+}

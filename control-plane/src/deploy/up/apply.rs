@@ -1,0 +1,114 @@
+//! Performs the actions of `up`.
+
+use super::desired::{Desired, Request};
+use super::plan::Action;
+use super::preview::describe;
+use crate::code::Code;
+use crate::deploy::cloudformation::Layer;
+use crate::deploy::deployed::{Deployed, Target};
+use crate::deploy::operation::{Lock, Record};
+use crate::deploy::outputs;
+use crate::deploy::poll::Poll;
+use crate::error::Reported;
+use crate::support::pool_key;
+use crate::support::progress;
+use anyhow::{Context as _, Result};
+use camino::Utf8PathBuf;
+use e2d_pki::cluster::secrets::{self, ClusterIdentity};
+use jiff::Timestamp;
+use std::time::Duration;
+
+/// How long an eventually consistent API may take to show a change.
+const PROPAGATION_TIMEOUT: Duration = Duration::from_mins(5);
+
+/// Performs one action. Only the creation of the bucket, which holds the lock, runs without it.
+pub(super) async fn apply(request: &Request, desired: &Desired, lock: Option<&Lock>, action: &Action) -> Result<()> {
+    let target = &request.target;
+    let lock = || lock.context("the operation lock is not held");
+    progress::line(&format!("==> {}", describe(request, action)));
+    match *action {
+        Action::DeleteFailedStack(layer) => request.stack(layer).delete().await,
+        Action::ContinueRollback(layer) => request.stack(layer).continue_rollback().await,
+        Action::CreateStack(layer) => {
+            Box::pin(request.stack(layer).create(desired.template(layer))).await?;
+            Box::pin(wait_until_visible(target, layer)).await
+        }
+        Action::UpdateStack(layer) => Box::pin(request.stack(layer).update(desired.template(layer))).await,
+        Action::ReencryptSecrets => Ok(target.secret_store().reencrypt().await.map(drop)?),
+        Action::CreateSecrets(_) => create_secrets(target).await,
+        Action::CreatePoolKey => Ok(pool_key::create(&target.secret_store()).await.map(drop)?),
+        Action::UploadPackage => Box::pin(upload_package(request)).await,
+        Action::ResetRecord => lock()?.update(Record::reset).await,
+        Action::PublishOutputs => publish_outputs(target).await,
+        Action::RemoveRoutes => Deployed::load(target).await?.remove_routes().await,
+        Action::StartControllers => start_controllers(target, lock()?).await,
+        Action::MarkStarted => lock()?.update(|record| record.started = true).await,
+    }
+}
+
+/// Waits until S3, KMS or Auto Scaling lists the resources of a new stack that the next actions use.
+async fn wait_until_visible(target: &Target, layer: Layer) -> Result<()> {
+    let Target { aws, names, account, .. } = target;
+    let mut poll = Poll::new(Code::StackInProgress, PROPAGATION_TIMEOUT);
+    loop {
+        let is_visible = match layer {
+            Layer::Backups => aws.bucket_exists(&target.bucket(), account).await?,
+            Layer::Key => aws.kms_key_state(&names.key_alias()).await?.is_some(),
+            Layer::Controllers => {
+                let deployed = Deployed::load(target).await?;
+                deployed.groups().await?.len() == deployed.outputs.controllers.len()
+            }
+        };
+        if is_visible {
+            return Ok(());
+        }
+        poll.wait(&format!("waiting for AWS to list the resources of stack {}", layer.stack(names))).await?;
+    }
+}
+
+async fn create_secrets(target: &Target) -> Result<()> {
+    let key_type = target.cluster.key_type.into();
+    let owner = ClusterIdentity { cluster: &target.name, environment: &target.names.environment, key_type };
+    secrets::create_missing(&target.secret_store(), owner, Timestamp::now()).await?;
+    Ok(())
+}
+
+async fn upload_package(request: &Request) -> Result<()> {
+    let file = tempfile::NamedTempFile::new()?;
+    let (package, path) = (request.package.clone(), Utf8PathBuf::try_from(file.path().to_owned())?);
+    // This thread has to keep renewing the lock.
+    tokio::task::spawn_blocking(move || package.write(&path)).await?.map_err(Reported)?;
+    Ok(request.target.aws.upload_file(&request.target.bucket(), &request.package_key(), file.path()).await?)
+}
+
+async fn publish_outputs(target: &Target) -> Result<()> {
+    let current = Deployed::load(target).await?.outputs;
+    for (name, value) in outputs::unpublished(target, &current).await? {
+        target.aws.set_parameter(&name, &value).await?;
+    }
+    Ok(())
+}
+
+async fn start_controllers(target: &Target, lock: &Lock) -> Result<()> {
+    let deployed = Deployed::load(target).await?;
+    let mut poll = Poll::new(Code::StackInProgress, PROPAGATION_TIMEOUT);
+    let mut started: Vec<String> = Vec::new();
+    // A stale listing can omit a new group, or show the capacity 0, which the rest of `up` would take for a pause.
+    loop {
+        let groups = deployed.groups().await?;
+        let stopped: Vec<_> = groups.iter().filter(|group| group.size.desired == 0).collect();
+        if stopped.is_empty() && groups.len() == deployed.outputs.controllers.len() {
+            return Ok(());
+        }
+        let new: Vec<_> = stopped.into_iter().filter(|group| !started.contains(&group.name)).collect();
+        if new.is_empty() {
+            poll.wait("waiting for Auto Scaling to list all controller groups with their new capacity").await?;
+            continue;
+        }
+        lock.renew().await?;
+        for group in new {
+            target.aws.set_capacity(&group.name, 1).await?;
+            started.push(group.name.clone());
+        }
+    }
+}

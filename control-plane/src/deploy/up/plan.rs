@@ -1,0 +1,156 @@
+//! Decides what `up` changes. Pure.
+
+use crate::code::Code;
+use crate::deploy::cloudformation::{Layer, StackState};
+use crate::deploy::operation::{Activity, Record};
+use crate::error::Coded;
+use control_plane_aws::Group;
+use e2d_terminal::exit::Exit;
+
+/// The state of the account, compared with the desired one.
+#[derive(Clone, Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "independent observations")]
+pub(super) struct Observed {
+    pub(super) stacks: [StackState; 3],
+    /// Whether each stack has the desired template.
+    pub(super) is_current: [bool; 3],
+    pub(super) bucket: String,
+    pub(super) has_bucket: bool,
+    pub(super) has_backups: bool,
+    pub(super) has_package: bool,
+    /// Why the deployed key cannot be used.
+    pub(super) key_problem: Option<String>,
+    pub(super) missing_secrets: Vec<String>,
+    /// Unlike the other secrets, the pool key can be added to an existing cluster.
+    pub(super) has_pool_key: bool,
+    /// Whether a secret is encrypted with a key other than the cluster's.
+    pub(super) has_foreign_key: bool,
+    pub(super) is_published: bool,
+    /// Whether the Service CIDR is routed to a controller although routing is off.
+    pub(super) has_unwanted_routes: bool,
+    pub(super) groups: Vec<Group>,
+    pub(super) record: Record,
+    /// Whether the operator allows controllers to start.
+    pub(super) start: bool,
+}
+
+/// One idempotent change.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Action {
+    DeleteFailedStack(Layer),
+    ContinueRollback(Layer),
+    CreateStack(Layer),
+    UpdateStack(Layer),
+    ReencryptSecrets,
+    CreateSecrets(Vec<String>),
+    CreatePoolKey,
+    UploadPackage,
+    ResetRecord,
+    PublishOutputs,
+    RemoveRoutes,
+    StartControllers,
+    MarkStarted,
+}
+
+impl Observed {
+    pub(super) fn state(&self, layer: Layer) -> StackState {
+        self.stacks[layer as usize]
+    }
+
+    /// Returns the cluster's activity, ignoring the record of a stack that no longer exists.
+    pub(super) fn activity(&self) -> Activity {
+        if self.state(Layer::Controllers).is_deployed() { self.record.activity(&self.groups) } else { Activity::New }
+    }
+}
+
+impl Action {
+    /// Returns the stack that the action operates on.
+    pub(super) fn layer(&self) -> Option<Layer> {
+        match self {
+            Self::DeleteFailedStack(layer)
+            | Self::ContinueRollback(layer)
+            | Self::CreateStack(layer)
+            | Self::UpdateStack(layer) => Some(*layer),
+            _ => None,
+        }
+    }
+}
+
+/// Returns the changes in order. Secrets and the package precede the launch templates that depend on them.
+pub(super) fn plan(observed: &Observed) -> Result<Vec<Action>, Coded> {
+    check_storage(observed)?;
+    check_cluster(observed)?;
+    let Observed { missing_secrets, groups, record, .. } = observed;
+    let [backups, key, controllers] = Layer::ALL.map(|layer| stack(observed, layer));
+    let is_changing = !controllers.is_empty();
+    let mut reset = record.clone();
+    reset.reset();
+
+    let mut actions = [backups, key].concat();
+    actions.extend(observed.has_foreign_key.then_some(Action::ReencryptSecrets));
+    actions.extend((!missing_secrets.is_empty()).then(|| Action::CreateSecrets(missing_secrets.clone())));
+    actions.extend((!observed.has_pool_key).then_some(Action::CreatePoolKey));
+    actions.extend((!observed.has_package).then_some(Action::UploadPackage));
+    actions
+        .extend((!observed.state(Layer::Controllers).is_deployed() && reset != *record).then_some(Action::ResetRecord));
+    actions.extend(controllers);
+    actions.extend((is_changing || !observed.is_published).then_some(Action::PublishOutputs));
+    // Controllers that were launched with routing on would add the routes again.
+    let is_rolled = !is_changing && !groups.iter().any(Group::is_outdated);
+    actions.extend((observed.has_unwanted_routes && is_rolled).then_some(Action::RemoveRoutes));
+    match observed.activity() {
+        Activity::New if observed.start => actions.extend([Action::StartControllers, Action::MarkStarted]),
+        Activity::Running if observed.start && groups.iter().any(|group| group.size.desired == 0) => {
+            actions.push(Action::StartControllers);
+        }
+        _ => {}
+    }
+    Ok(actions)
+}
+
+fn stack(observed: &Observed, layer: Layer) -> Vec<Action> {
+    match observed.state(layer) {
+        StackState::Absent | StackState::Draft => vec![Action::CreateStack(layer)],
+        StackState::Broken => vec![Action::DeleteFailedStack(layer), Action::CreateStack(layer)],
+        StackState::RollbackFailed => vec![Action::ContinueRollback(layer), Action::UpdateStack(layer)],
+        StackState::Ready if observed.is_current[layer as usize] => Vec::new(),
+        StackState::Ready => vec![Action::UpdateStack(layer)],
+    }
+}
+
+fn check_storage(observed: &Observed) -> Result<(), Coded> {
+    let bucket = &observed.bucket;
+    let error = match (observed.state(Layer::Backups).is_deployed(), observed.has_bucket, &observed.key_problem) {
+        (false, true, _) => Code::BucketNotManaged
+            .error(format!("bucket {bucket} exists, but does not belong to this environment's backups stack"))
+            .hint("set `backups_bucket` to an unused name; the rules of an existing bucket could expire backups"),
+        (true, false, _) => Code::BucketNotManaged
+            .error(format!("this environment has a backups stack, but bucket {bucket} does not exist"))
+            .hint("revert `backups_bucket`, `purpose` and `phase`, or finish an interrupted `down --delete-backups`"),
+        (.., Some(problem)) => Code::ClusterKeyUnusable
+            .error(problem)
+            .hint("enable the key and restore its alias, or finish an interrupted `down --delete-backups`"),
+        _ => return Ok(()),
+    };
+    Err(error.exit(Exit::BadConfiguration))
+}
+
+fn check_cluster(observed: &Observed) -> Result<(), Coded> {
+    let state = observed.state(Layer::Controllers);
+    if !observed.missing_secrets.is_empty() && (observed.has_backups || state.is_deployed()) {
+        let missing = observed.missing_secrets.join(", ");
+        let message = format!("the cluster or its backups exist, but Parameter Store lacks {missing}");
+        return Err(Code::SecretNotFound.error(message).hint(
+            "new secrets would not match the existing data; restore them with `control-plane secrets ssm:/PATH --from \
+             STORE`, or start over with `control-plane down --delete-backups`",
+        ));
+    }
+    if state == StackState::Broken && observed.groups.iter().any(|group| !group.instances.is_empty()) {
+        let error = Code::StackDeleteFailed.error("the cluster's stack is partly deleted, and controllers still run");
+        return Err(error.hint("finish the deletion with `control-plane down`, then run `control-plane up`"));
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests;

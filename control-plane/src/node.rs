@@ -1,0 +1,15 @@
+//! Configures the machine that this runs on, as a controller or a worker. Start at [`controller`], the desired state, and
+//! [`boot`], which converges the machine to it.
+
+pub mod boot;
+pub mod controller;
+pub(crate) mod datadog;
+pub(crate) mod host_dns;
+pub(crate) mod join;
+pub mod probe;
+pub mod registration;
+pub mod restart;
+pub mod service;
+pub mod systemd;
+pub(crate) mod token;
+pub mod tree;

@@ -1,0 +1,45 @@
+//! Configuration of e2d, which runs the controller's etcd member.
+
+use super::Controller;
+use crate::node::service::{Ready, Service};
+use e2d_pki::cluster::secrets::GOSSIP_KEY;
+use e2d_pki::cluster::{ClusterCa, Component};
+use std::collections::BTreeMap;
+
+const METRICS_PORT: u16 = 7982;
+
+impl Controller {
+    pub(crate) fn e2d(&self) -> Service {
+        let addresses: Vec<String> = self.controllers.iter().map(ToString::to_string).collect();
+        let file = |relative: &str| self.path(relative).into_string();
+        let mut environment = BTreeMap::from([
+            ("E2D_NAME", self.machine.node.clone()),
+            ("E2D_HOST", self.machine.address.to_string()),
+            ("E2D_DATA_DIR", self.root.join("var/lib/etcd/data").into_string()),
+            ("E2D_REQUIRED_CLUSTER_SIZE", addresses.len().to_string()),
+            ("E2D_BOOTSTRAP_ADDRS", addresses.join(",")),
+            ("E2D_CA_CERT", self.ca_path(ClusterCa::Etcd).into_string()),
+            ("E2D_GOSSIP_KEY_FILE", file(GOSSIP_KEY)),
+            ("E2D_SERVER_CERT", file("etcd/pki/server.crt")),
+            ("E2D_SERVER_KEY", file("etcd/pki/server.key")),
+            ("E2D_PEER_CERT", file("etcd/pki/peer.crt")),
+            ("E2D_PEER_KEY", file("etcd/pki/peer.key")),
+        ]);
+        environment.extend(self.e2d_on_aws());
+        if let Some(backups) = &self.backups {
+            environment.insert("E2D_SNAPSHOT_URL", backups.clone());
+        }
+        if let Some(days) = self.retention_days {
+            environment.insert("E2D_SNAPSHOT_RETENTION_TIME", format!("{}h", 24 * days));
+        }
+        Service {
+            name: "e2d",
+            binary: "e2d",
+            program: Component::E2d,
+            arguments: vec!["run".into()],
+            environment: environment.into_iter().map(|(name, value)| (name.to_owned(), value)).collect(),
+            configuration: self.ca_files(&[ClusterCa::Etcd]),
+            ready: Ready::Http { port: METRICS_PORT, path: "/readyz" },
+        }
+    }
+}

@@ -1,0 +1,32 @@
+//! kube-scheduler flags and kubeconfig.
+
+use super::{CONFIG_DIR, Controller};
+use crate::node::service::{Flags, Ready, Service};
+use crate::node::tree::{File, Private};
+use e2d_pki::cluster::{ClusterCa, Component};
+
+const KUBECONFIG: &str = "kube-scheduler.yaml";
+const STEM: &str = "pki/scheduler";
+const PORT: u16 = 10259;
+
+impl Controller {
+    pub(super) fn scheduler(&self) -> Service {
+        let flags =
+            self.with_local_serving_flags(Flags::default(), STEM, &self.path(KUBECONFIG)).set("secure-port", PORT);
+        let text = self.kubeconfig("kube-scheduler", STEM);
+        let kubeconfig = File {
+            path: format!("{CONFIG_DIR}/{KUBECONFIG}").into(),
+            text,
+            private: Private::To(Component::Scheduler),
+        };
+        Service {
+            name: "kube-scheduler",
+            binary: "kube-scheduler",
+            program: Component::Scheduler,
+            arguments: flags.into_arguments(),
+            environment: [].into(),
+            configuration: self.ca_files(&[ClusterCa::Kubernetes]).into_iter().chain([kubeconfig]).collect(),
+            ready: Ready::Https { port: PORT, path: "/healthz" },
+        }
+    }
+}

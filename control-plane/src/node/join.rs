@@ -1,0 +1,112 @@
+//! Converges a machine to a [`Worker`], with the planner and the changes of [`crate::node::boot`].
+
+mod capacity;
+mod verify;
+mod worker;
+
+pub(crate) use capacity::max_pods;
+pub(crate) use worker::{Credential, Worker};
+
+use crate::code::Code;
+use crate::node::boot::{self, Cause, Change, apply, observe, plan};
+use crate::node::controller::host::RESOLVERS;
+use crate::node::tree::{self, Owners};
+use crate::node::{probe, systemd};
+use anyhow::{Result, ensure};
+use camino::Utf8Path;
+use e2d_pki::Owner;
+use e2d_pki::cluster::Component;
+use e2d_terminal::exit::Exit;
+use std::time::Duration;
+
+/// A file that only boot writes.
+const CONTROLLER_MARKER: &str = "etc/kubernetes/kube-apiserver.env";
+
+/// The inputs of one join.
+pub(crate) struct Join<'a> {
+    pub(crate) worker: &'a Worker,
+    /// The directory to write under. Unless it is `/`, only files are written.
+    pub(crate) root: &'a Utf8Path,
+    /// Whether to report the changes without applying them.
+    pub(crate) is_dry_run: bool,
+    /// The limit for each wait for the API server.
+    pub(crate) timeout: Duration,
+}
+
+/// All of a worker's files belong to the user who writes them.
+struct CurrentUser;
+
+impl Owners for CurrentUser {
+    fn of(&self, _: Component) -> Option<Owner> {
+        None
+    }
+}
+
+impl Join<'_> {
+    /// Configures the worker. Appends each change to `changes`, so that the caller can also report them after a
+    /// failure.
+    pub(crate) async fn run(&self, changes: &mut Vec<Change>) -> Result<()> {
+        self.check_machine()?;
+        let is_live = self.root == "/" && !self.is_dry_run;
+        if is_live {
+            verify::credential(self.worker, self.timeout).await?;
+        }
+        self.converge(changes).await.map_err(|cause| {
+            let context = cause.code().error("cannot configure this worker").hint("fix the cause and rerun join");
+            anyhow::Error::new(cause).context(context)
+        })?;
+        if is_live {
+            verify::registration(self.worker, self.timeout).await?;
+        }
+        Ok(())
+    }
+
+    /// Refuses a controller, and a worker of another cluster.
+    fn check_machine(&self) -> Result<()> {
+        let marker = self.root.join(CONTROLLER_MARKER);
+        let message = format!("this machine is a controller ({marker} exists); run join on another machine");
+        ensure!(!marker.exists(), Code::InvalidWorkerConfig.error(message).exit(Exit::BadConfiguration));
+        let path = self.root.join(worker::CA);
+        let installed = std::fs::read_to_string(&path).ok();
+        let message = format!("{path} holds another CA; to change clusters, delete it and /var/lib/kubelet/pki");
+        Ok(plan::check_ca(&path, &self.worker.ca, installed.as_deref())
+            .map_err(|_| Code::ClusterCaMismatch.error(message))?)
+    }
+
+    async fn converge(&self, changes: &mut Vec<Change>) -> Result<(), Cause> {
+        let Self { worker, root, .. } = self;
+        for file in worker.files() {
+            let difference = tree::diff(root, &file, &CurrentUser);
+            let difference = difference.map_err(|source| Cause::File { path: root.join(&file.path), source })?;
+            self.apply(plan::file(&file, difference), changes).await?;
+        }
+        if *root != "/" {
+            return Ok(());
+        }
+        self.apply(plan::hostname(&worker.machine.node, &observe::hostname()), changes).await?;
+        for name in RESOLVERS {
+            let unit = systemd::observe(name).await?;
+            let age = observe::resolver_config_age(root, &worker.resolver_files());
+            self.apply(plan::resolver(name, &unit, age), changes).await?;
+        }
+        if !self.is_dry_run {
+            boot::check_containerd(&worker.cluster, root).await?;
+        }
+        for service in worker.services() {
+            let unit = systemd::observe(service.name).await?;
+            let is_ready = probe::is_ready(&service.ready, &root.join(worker::CA)).await;
+            self.apply(plan::service(&service, &unit, is_ready)?, changes).await?;
+        }
+        Ok(())
+    }
+
+    async fn apply(&self, planned: impl IntoIterator<Item = Change>, changes: &mut Vec<Change>) -> Result<(), Cause> {
+        for change in planned {
+            if !self.is_dry_run {
+                apply::host_change(self.root, &CurrentUser, &change).await?;
+            }
+            changes.push(change);
+        }
+        Ok(())
+    }
+}

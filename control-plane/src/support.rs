@@ -1,0 +1,8 @@
+//! Helpers that know nothing about controllers or stacks.
+
+pub(crate) mod child_log;
+pub(crate) mod input;
+pub(crate) mod kube_client;
+pub(crate) mod pool_key;
+pub(crate) mod process;
+pub(crate) mod progress;

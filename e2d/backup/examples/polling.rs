@@ -1,0 +1,135 @@
+//! Measures the cost of polling a directory of snapshots, with the daemon's cache and without it.
+//!
+//! `cargo run --release -p e2d-backup --example polling -- DIR SNAPSHOTS SECONDS` fills an empty directory and polls it
+//! for that long in each mode. Run it under `strace -fc` to count system calls.
+
+use camino::Utf8Path;
+use e2d_backup::catalogue::{self, Reader};
+use e2d_backup::keys::Keys;
+use e2d_backup::snapshot::{
+    Check, Compression, DatabaseSummary, Extent, FORMAT, Manifest, Outcome as Verdict, Part, SnapshotName,
+};
+use e2d_backup::store::{DirectoryStore, RootPolicy, Store};
+use e2d_core::base::id::{ClusterId, Digest, Epoch, LineageId, MemberId, NodeId, Nonce, Revision, SnapshotId};
+use jiff::Timestamp;
+use std::error::Error;
+use std::io::{self, Write as _};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+/// Maximum number of snapshots that the reader tracks.
+const MAX_SNAPSHOTS: usize = 5000;
+
+type Outcome<T> = Result<T, Box<dyn Error>>;
+
+#[tokio::main]
+async fn main() -> Outcome<()> {
+    let arguments: Vec<String> = std::env::args().skip(1).collect();
+    let [dir, snapshots, seconds] = arguments.as_slice() else {
+        return Err("usage: looks DIR SNAPSHOTS SECONDS".into());
+    };
+    let (dir, duration) = (Utf8Path::new(dir), Duration::from_secs(seconds.parse()?));
+    for revision in 1..=snapshots.parse()? {
+        write_snapshot(dir, revision)?;
+    }
+    let store: Arc<dyn Store> = Arc::new(DirectoryStore::new(dir, RootPolicy::MustExist));
+    let (mut polls, start) = (0_u32, Usage::now()?);
+    while start.at.elapsed() < duration {
+        catalogue::read(&store, &Keys::default()).await?;
+        polls += 1;
+    }
+    report("anew", polls, &start)?;
+    let mut reader = Reader::new(store, Keys::default(), MAX_SNAPSHOTS);
+    reader.read().await?;
+    let (mut polls, start) = (0_u32, Usage::now()?);
+    while start.at.elapsed() < duration {
+        reader.read().await?;
+        polls += 1;
+    }
+    report("again", polls, &start)
+}
+
+/// A sample of the wall clock and of this process's CPU time.
+struct Usage {
+    at: Instant,
+    cpu_ms: f64,
+}
+
+impl Usage {
+    fn now() -> Outcome<Self> {
+        let usage = std::fs::read_to_string("/proc/self/stat")?;
+        // `utime` and `stime`, in hundredths of a second: fields 14 and 15 of proc_pid_stat(5). The command name may
+        // contain spaces, so count from its end.
+        let fields = usage.rsplit(')').next().unwrap_or_default().split_ascii_whitespace().skip(11).take(2);
+        let ticks: f64 = fields.filter_map(|field| field.parse::<f64>().ok()).sum();
+        Ok(Self { at: Instant::now(), cpu_ms: ticks * 10.0 })
+    }
+}
+
+fn report(mode: &str, polls: u32, start: &Usage) -> Outcome<()> {
+    let (end, n) = (Usage::now()?, f64::from(polls));
+    let usage = std::fs::read_to_string("/proc/self/status")?;
+    let resident = usage.lines().find_map(|line| line.strip_prefix("VmRSS:")).unwrap_or_default();
+    let wall = (end.at - start.at).as_secs_f64() * 1000.0 / n;
+    let cpu = (end.cpu_ms - start.cpu_ms) / n;
+    writeln!(
+        io::stdout(),
+        "{mode}: {polls} polls, {wall:.1} ms each, {cpu:.1} ms of CPU each, resident {}",
+        resident.trim()
+    )?;
+    Ok(())
+}
+
+/// Writes a tiny snapshot and its verification result.
+fn write_snapshot(dir: &Utf8Path, revision: i64) -> Outcome<()> {
+    let extent = Extent { size_bytes: 512, sha256: Digest([0; 32]) };
+    let manifest = Manifest {
+        format: FORMAT,
+        lineage: LineageId(1),
+        epoch: Epoch(1),
+        nonce: Nonce(1),
+        cluster_id: ClusterId(1),
+        member_id: MemberId(1),
+        node_id: NodeId(1),
+        etcd_version: "3.6.16".to_owned(),
+        revision: Revision(revision),
+        raft_term: 1,
+        raft_index: 1,
+        sealed: false,
+        created_at: Timestamp::now(),
+        plain: extent,
+        stored: extent,
+        compression: Compression::default(),
+        encryption: None,
+        parent: None,
+    };
+    let bytes = manifest.encode();
+    let found = DatabaseSummary {
+        revision: Revision(revision),
+        compact_revision: Revision(0),
+        keys: 1,
+        raft_index: 1,
+        raft_term: None,
+        auth: None,
+        in_use_bytes: 512,
+    };
+    let check = Check {
+        format: FORMAT,
+        archive: SnapshotId(Digest::of(&bytes)),
+        epoch: Epoch(1),
+        nonce: Nonce(1),
+        checked_at: Timestamp::now(),
+        by: NodeId(1),
+        outcome: Verdict::Sound(found),
+        drill: None,
+    };
+    let name: SnapshotName = manifest.name();
+    let file = |part: Part| dir.join(name.key(part).as_str());
+    if let Some(parent) = file(Part::Data).parent() {
+        std::fs::create_dir_all(parent)?;
+    }
+    std::fs::write(file(Part::Data), [0; 512])?;
+    std::fs::write(file(Part::Manifest), bytes)?;
+    std::fs::write(file(Part::Check), serde_json::to_vec(&check)?)?;
+    Ok(())
+}

@@ -1,0 +1,56 @@
+//! Deltas (incremental backups) in a backup store. Storage paths and some field names call them segments.
+//!
+//! A delta holds a few revisions in etcd's database record format. Deltas form a gapless chain after a snapshot, which
+//! allows a point-in-time restore to any revision up to the last one recorded. See `docs/design/adr/0011-deltas.md` for the
+//! format. Names alone determine how far a chain reaches. Each etcd cluster has its own prefix, so chains never mix,
+//! and each delta identifies the history it continues by a digest.
+//!
+//! * [`Writer`] writes deltas and [`read`] reads one.
+//! * [`Chain`] computes how far they reach.
+//! * [`replay()`] applies them to a snapshot's database.
+//! * [`compare()`] checks that a database has the same history.
+
+mod chain;
+mod compare;
+mod content;
+mod name;
+mod replay;
+mod revision_digest;
+mod write;
+
+pub use chain::Chain;
+pub use compare::{Compared, compare};
+pub use content::{DeltaError, read};
+pub use name::{DeltaName, Stream, all_deltas, key_locations, list, list_usable};
+pub use replay::{ReplayError, replay};
+pub use revision_digest::{ChainEnd, RevisionDigest, find_chain_end};
+pub use write::{EncodedDelta, WriteError, Writer};
+
+use crate::database::{Lease, Record};
+use e2d_core::base::id::{Digest, Revision};
+
+/// The key prefix of all deltas.
+pub const PREFIX: &str = "segments/";
+/// Maximum uncompressed size of a delta. etcd advises against transactions over 10 MiB.
+pub const MAX_BYTES: usize = 128 * 1024 * 1024;
+
+/// The changes of a range of consecutive revisions.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Delta {
+    /// The revision just before the delta's first.
+    pub follows: Revision,
+    /// The digest of that revision's puts: see [`RevisionDigest`].
+    pub joint: Digest,
+    /// The leases that the delta's keys are attached to.
+    pub leases: Vec<Lease>,
+    /// The changes, in order. Never empty.
+    pub records: Vec<Record>,
+}
+
+impl Delta {
+    /// Returns the delta's last revision.
+    #[must_use]
+    pub fn last(&self) -> Revision {
+        self.records.last().map_or(self.follows, |record| record.position.revision)
+    }
+}

@@ -1,0 +1,303 @@
+//! The format of a delta object.
+//!
+//! A one-line JSON header identifies the delta, followed by records in etcd's database format. The object is
+//! compressed and, if a key is configured, encrypted with a key bound to the object's name.
+
+use super::{Delta, DeltaName, MAX_BYTES};
+use crate::database::{Lease, Position, Record};
+use crate::frames::{Decryptor, Encryptor};
+use crate::keys::{DataKey, KeyError, MasterKeyError};
+use crate::snapshot::{Extent, FORMAT};
+use crate::store::{Disposition, Store, StoreError};
+use e2d_core::base::id::{Digest, Revision};
+use serde::{Deserialize, Serialize};
+use std::io::{self, Read, Write as _};
+
+/// The fastest zstd level, which has a 512 KiB window.
+const LEVEL: i32 = 1;
+/// Base-2 logarithm of the largest zstd window accepted: 8 MiB, as RFC 8878 recommends (3.1.1.1.2).
+const MAX_WINDOW_LOG: u32 = 23;
+
+/// The JSON header on a delta's first line.
+#[derive(Serialize, Deserialize)]
+struct Header {
+    format: u32,
+    /// The object's own key, which detects content copied from another delta.
+    name: String,
+    joint: Digest,
+    leases: Vec<Lease>,
+    /// The size and checksum of everything after the header.
+    records: Extent,
+}
+
+#[derive(Debug, thiserror::Error)]
+pub enum DeltaError {
+    #[error("cannot list deltas")]
+    List(#[source] StoreError),
+    #[error("cannot download delta {segment}")]
+    Store { segment: DeltaName, source: StoreError },
+    /// The writer's data key is unavailable.
+    #[error("cannot decrypt delta {segment}")]
+    Key { segment: DeltaName, source: KeyError },
+    /// The delta was deleted after it was listed.
+    #[error("delta {0} no longer exists")]
+    Gone(DeltaName),
+    #[error("delta {segment} is corrupt: {what}")]
+    Damaged { segment: DeltaName, what: String },
+    /// The delta continues a different history than the preceding snapshot or delta.
+    #[error("delta {segment} does not continue from revision {at}: the cluster's history diverged there")]
+    Parted {
+        segment: DeltaName,
+        /// The revision at which the digests differ.
+        at: Revision,
+    },
+}
+
+impl DeltaError {
+    #[must_use]
+    pub fn disposition(&self) -> Disposition {
+        match self {
+            Self::List(source) | Self::Store { source, .. } => source.disposition(),
+            Self::Key { source, .. } => source.disposition(),
+            Self::Gone(_) => Disposition::LookAgain,
+            Self::Damaged { .. } | Self::Parted { .. } => Disposition::Fatal,
+        }
+    }
+
+    /// Returns whether the delta is corrupt or has diverged, so that a retry cannot help.
+    #[must_use]
+    pub fn is_damage(&self) -> bool {
+        matches!(self, Self::Damaged { .. } | Self::Parted { .. })
+    }
+
+    /// Returns whether the delta is permanently unusable: it is corrupt, has diverged, or cannot be decrypted with the
+    /// configured keys.
+    #[must_use]
+    pub fn is_unusable(&self) -> bool {
+        let is_permanent =
+            |source: &KeyError| !matches!(source, KeyError::Store { .. }) && source.disposition() != Disposition::Retry;
+        self.is_damage() || matches!(self, Self::Key { source, .. } if is_permanent(source))
+    }
+
+    /// Returns whether this error shows that `name` is unusable: it is the delta that failed, or shares the data key
+    /// that failed. An unreachable store or denied access rules out no delta.
+    pub(super) fn rules_out(&self, name: &DeltaName) -> bool {
+        let is_specific =
+            |source: &StoreError| source.is_object_specific() && !matches!(source, StoreError::Denied { .. });
+        match self {
+            // Once the key is enabled or permitted again, nothing is lost.
+            Self::List(_) | Self::Key { source: KeyError::Master { source: MasterKeyError::Refused(_), .. }, .. } => {
+                false
+            }
+            Self::Store { segment, source } => segment == name && is_specific(source),
+            Self::Key { segment, source: KeyError::Store { source, .. } } => {
+                segment.writer == name.writer && is_specific(source)
+            }
+            Self::Key { segment, source } => {
+                segment.writer == name.writer && source.disposition() != Disposition::Retry
+            }
+            Self::Gone(segment) | Self::Damaged { segment, .. } | Self::Parted { segment, .. } => segment == name,
+        }
+    }
+}
+
+/// Downloads and decodes a delta. `key` is its writer's data key.
+///
+/// Needs memory for the stored object and for its records, which are at most [`MAX_BYTES`].
+pub async fn read(store: &dyn Store, key: Option<&DataKey>, name: DeltaName) -> Result<Delta, DeltaError> {
+    let stored = download(store, name).await?;
+    decode(&stored, &name, key).map_err(|what| DeltaError::Damaged { segment: name, what })
+}
+
+/// Downloads a delta without decoding it.
+pub(super) async fn download(store: &dyn Store, name: DeltaName) -> Result<Vec<u8>, DeltaError> {
+    let found = store.get(&name.key(), MAX_BYTES).await;
+    let found = found.map_err(|source| DeltaError::Store { segment: name, source })?;
+    found.map(|object| object.bytes).ok_or(DeltaError::Gone(name))
+}
+
+/// Returns the key derivation label that gives each delta its own frame key.
+fn key_label(name: &DeltaName) -> Vec<u8> {
+    format!("e2d segment frames 1 {}", name.key()).into_bytes()
+}
+
+/// Encodes a delta for storage. Rejects an incomplete one, which could not be decoded.
+pub(super) fn encode(delta: &Delta, name: &DeltaName, key: Option<&DataKey>) -> io::Result<Vec<u8>> {
+    if is_complete(delta, name) { pack(delta, name, key) } else { Err(io::ErrorKind::InvalidData.into()) }
+}
+
+fn pack(delta: &Delta, name: &DeltaName, key: Option<&DataKey>) -> io::Result<Vec<u8>> {
+    let mut records = Vec::new();
+    for record in &delta.records {
+        let key = record.key();
+        records.push(key.len() as u8);
+        records.extend_from_slice(&key);
+        records.extend_from_slice(&(record.value.len() as u32).to_be_bytes());
+        records.extend_from_slice(&record.value);
+    }
+    if records.len() > MAX_BYTES {
+        return Err(io::ErrorKind::FileTooLarge.into());
+    }
+    let extent = Extent { size_bytes: records.len() as u64, sha256: Digest::of(&records) };
+    let (name_text, leases) = (name.key().to_string(), delta.leases.clone());
+    let header = Header { format: FORMAT, name: name_text, joint: delta.joint, leases, records: extent };
+    let mut packed = zstd::Encoder::new(Vec::new(), LEVEL)?;
+    packed.include_checksum(true)?;
+    serde_json::to_writer(&mut packed, &header)?;
+    packed.write_all(b"\n")?;
+    packed.write_all(&records)?;
+    let packed = packed.finish()?;
+    let Some(key) = key else { return Ok(packed) };
+    let frames = key.frame_key_for(&key_label(name)).ok_or(io::ErrorKind::Other)?;
+    let mut sealer = Encryptor::new(frames, Vec::with_capacity(packed.len() + packed.len() / 1024 + 64));
+    sealer.write_all(&packed)?;
+    sealer.finish()
+}
+
+/// Decodes and validates a stored delta. The error describes the corruption.
+pub(super) fn decode(stored: &[u8], name: &DeltaName, key: Option<&DataKey>) -> Result<Delta, String> {
+    let text = |error: io::Error| error.to_string();
+    let plain = match key {
+        None => unpack(stored).map_err(text)?,
+        Some(key) => unpack(Decryptor::new(
+            key.frame_key_for(&key_label(name)).ok_or("cannot derive the decryption key")?,
+            stored,
+        ))
+        .map_err(text)?,
+    };
+    let end = plain.iter().position(|byte| *byte == b'\n').ok_or("header is missing")?;
+    let (line, records) = (&plain[..end], &plain[end + 1..]);
+    let header: Header = serde_json::from_slice(line).map_err(|error| error.to_string())?;
+    if header.format != FORMAT {
+        return Err(format!(
+            "unsupported delta format {} (this version reads format {FORMAT}); upgrade e2d",
+            header.format
+        ));
+    }
+    if header.name != name.key().as_str() {
+        return Err(format!("header belongs to delta {}", header.name.chars().take(200).collect::<String>()));
+    }
+    if (header.records.size_bytes, header.records.sha256) != (records.len() as u64, Digest::of(records)) {
+        return Err("size or checksum mismatch".to_owned());
+    }
+    let records = parse(records).ok_or("cannot parse records")?;
+    let delta = Delta { follows: name.follows, joint: header.joint, leases: header.leases, records };
+    is_complete(&delta, name).then_some(delta).ok_or_else(|| "records are incomplete".to_owned())
+}
+
+fn unpack(stored: impl Read) -> io::Result<Vec<u8>> {
+    let mut plain = Vec::new();
+    // Allow for a large header, which lists the leases.
+    let limit = 2 * MAX_BYTES as u64;
+    let mut packed = zstd::Decoder::new(stored)?;
+    packed.window_log_max(MAX_WINDOW_LOG)?;
+    packed.take(limit + 1).read_to_end(&mut plain)?;
+    if plain.len() as u64 > limit { Err(io::ErrorKind::FileTooLarge.into()) } else { Ok(plain) }
+}
+
+fn parse(mut bytes: &[u8]) -> Option<Vec<Record>> {
+    let mut records = Vec::new();
+    while let Some((key_bytes, rest)) = bytes.split_first() {
+        let (key, rest) = rest.split_at_checked(usize::from(*key_bytes))?;
+        let (value_bytes, rest) = rest.split_first_chunk::<4>()?;
+        let (value, rest) = rest.split_at_checked(u32::from_be_bytes(*value_bytes) as usize)?;
+        let (position, deletion) = Position::parse(key)?;
+        records.push(Record { position, deletion, value: value.to_vec() });
+        bytes = rest;
+    }
+    Some(records)
+}
+
+/// Returns whether the delta has every revision and sub-revision of its range, in order.
+fn is_complete(delta: &Delta, name: &DeltaName) -> bool {
+    let mut before = Position { revision: delta.follows, change: i64::MAX };
+    let is_consecutive = |record: &Record| {
+        let at = std::mem::replace(&mut before, record.position);
+        record.position.directly_follows(at)
+    };
+    delta.last() == name.last && delta.records.iter().all(is_consecutive)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::delta::Stream;
+    use e2d_core::base::id::{ClusterId, Epoch, Nonce};
+
+    fn delta(positions: &[(i64, i64)]) -> (DeltaName, Delta) {
+        let record = |(revision, change): &(i64, i64)| Record {
+            position: Position { revision: Revision(*revision), change: *change },
+            deletion: change % 2 == 1,
+            value: vec![b'v'; *revision as usize],
+        };
+        let records: Vec<Record> = positions.iter().map(record).collect();
+        let leases = vec![Lease { id: 7, ttl_seconds: 60 }];
+        let delta = Delta { follows: Revision(4), joint: Digest([1; 32]), leases, records };
+        let stream = Stream { epoch: Epoch(1), cluster: ClusterId(1) };
+        let (last, follows) = (delta.last(), delta.follows);
+        (DeltaName { stream, last, follows, written_at: 9, writer: Nonce(1), encrypted: false }, delta)
+    }
+
+    #[test]
+    fn delta_round_trips_with_and_without_encryption() {
+        let (name, segment) = delta(&[(5, 0), (5, 1), (5, 2), (6, 0)]);
+        for key in [None, Some(DataKey::random().unwrap())] {
+            let stored = encode(&segment, &name, key.as_ref()).unwrap();
+            assert_eq!(decode(&stored, &name, key.as_ref()).unwrap(), segment);
+            // Decoding fails under another name, and if any byte is modified or cut off.
+            let other = DeltaName { writer: Nonce(2), ..name };
+            assert!(decode(&stored, &other, key.as_ref()).is_err());
+            for at in 0..stored.len() {
+                let mut flipped = stored.clone();
+                flipped[at] ^= 4;
+                assert!(decode(&flipped, &name, key.as_ref()).is_err_or(&segment), "byte {at}");
+                assert!(decode(&stored[..at], &name, key.as_ref()).is_err(), "cut at {at}");
+            }
+        }
+    }
+
+    /// The window size comes from untrusted data, and determines the decoder's memory use.
+    #[test]
+    fn oversized_zstd_window_is_rejected() {
+        for (window_log, is_read) in [(MAX_WINDOW_LOG, true), (MAX_WINDOW_LOG + 1, false)] {
+            let mut packed = zstd::Encoder::new(Vec::new(), LEVEL).unwrap();
+            packed.window_log(window_log).unwrap();
+            packed.write_all(b"a few bytes").unwrap();
+            packed.flush().unwrap();
+            assert_eq!(unpack(&*packed.finish().unwrap()).is_ok(), is_read, "{window_log}");
+        }
+    }
+
+    /// S19: one data key encrypts many deltas, and reusing a keystream would expose their content.
+    #[test]
+    fn each_delta_is_encrypted_with_its_own_frame_key() {
+        let (name, segment) = delta(&[(5, 0)]);
+        let key = DataKey::random().unwrap();
+        let sealed = |written_at| encode(&segment, &DeltaName { written_at, ..name }, Some(&key)).unwrap();
+        assert_ne!(sealed(1)[..8], sealed(2)[..8]);
+    }
+
+    trait ErrOr {
+        /// Also accepts an unchanged delta, because the zstd header has unused bits.
+        fn is_err_or(&self, good: &Delta) -> bool;
+    }
+
+    impl ErrOr for Result<Delta, String> {
+        fn is_err_or(&self, good: &Delta) -> bool {
+            self.as_ref().map_or(true, |found| found == good)
+        }
+    }
+
+    /// S15: a delta with a missing change is rejected by both the writer and the reader.
+    #[test]
+    fn delta_with_a_missing_change_is_rejected() {
+        for positions in
+            [&[(6, 0)][..], &[(5, 1)], &[(5, 0), (7, 0)], &[(5, 0), (5, 2)], &[(5, 0), (6, 1)], &[(5, 0), (5, 0)]]
+        {
+            let (name, segment) = delta(positions);
+            assert!(encode(&segment, &name, None).is_err(), "{positions:?}");
+            let stored = pack(&segment, &name, None).unwrap();
+            assert_eq!(decode(&stored, &name, None).unwrap_err(), "records are incomplete", "{positions:?}");
+        }
+    }
+}

@@ -1,0 +1,94 @@
+//! The digest that links a delta to the history it continues.
+
+use super::{Chain, DeltaError, DeltaName, Stream, list_usable, read};
+use crate::database::Record;
+use crate::hashed::Hashed;
+use crate::keys::Keys;
+use crate::store::Store;
+use e2d_core::base::id::{Digest, Revision};
+use std::io::{self, Write as _};
+
+/// A digest of the puts of the latest revision added to it.
+///
+/// If a cluster's history was rolled back and then diverged, reusing revision numbers, the two histories have different
+/// digests where they would be spliced. Deletes are excluded, because a compaction at that exact revision drops them
+/// and keeps the puts (etcd `mvcc/key_index.go`, `compact`).
+pub struct RevisionDigest {
+    revision: Revision,
+    sum: Hashed<io::Sink>,
+}
+
+impl RevisionDigest {
+    /// Starts the digest of a revision, with no puts yet.
+    #[must_use]
+    pub fn at(revision: Revision) -> Self {
+        Self { revision, sum: Hashed::new(io::sink()) }
+    }
+
+    /// Returns the revision that the digest covers.
+    #[must_use]
+    pub fn revision(&self) -> Revision {
+        self.revision
+    }
+
+    /// Adds the next record. A record of another revision restarts the digest.
+    pub fn add(&mut self, record: &Record) {
+        if record.position.revision != self.revision {
+            *self = Self::at(record.position.revision);
+        }
+        // Skip a revision bump marker, which changes no key and never appears in a watch.
+        if !record.deletion && !record.value.is_empty() {
+            // Writing to a sink cannot fail.
+            let _ = self.sum.write_all(&(record.value.len() as u64).to_be_bytes());
+            let _ = self.sum.write_all(&record.value);
+        }
+    }
+
+    #[must_use]
+    pub fn digest(&self) -> Digest {
+        self.sum.extent().sha256
+    }
+}
+
+/// The end of a stream's delta chain.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ChainEnd {
+    /// The last backed-up revision.
+    pub revision: Revision,
+    /// The digest of that revision's puts. `None` if only a snapshot has the revision.
+    pub joint: Option<Digest>,
+}
+
+/// Finds the end of a chain that reaches at least `known`. A writer that continues the chain must have the same digest
+/// at that revision.
+pub async fn find_chain_end(
+    store: &dyn Store,
+    keys: &Keys,
+    stream: Stream,
+    known: Revision,
+) -> Result<ChainEnd, DeltaError> {
+    let before = Revision(known.0.saturating_sub(1));
+    let names = list_usable(store, keys, stream, before).await.map_err(DeltaError::List)?;
+    let names: Vec<DeltaName> = names.into_keys().collect();
+    let at_known = names.iter().copied().find(|name| name.last == known);
+    let Chain { segments, reaches: revision } = Chain::find(names, known, Revision(i64::MAX));
+    let joint = match segments.last().copied().or(at_known) {
+        Some(last) => Some(last_revision_digest(store, keys, last).await?),
+        None => None,
+    };
+    Ok(ChainEnd { revision, joint })
+}
+
+/// Downloads a delta and returns the digest of its last revision.
+async fn last_revision_digest(store: &dyn Store, keys: &Keys, name: DeltaName) -> Result<Digest, DeltaError> {
+    let location = name.stream.key_location(name.writer);
+    let key = if name.encrypted {
+        Some(keys.load_data_key(store, &location).await.map_err(|source| DeltaError::Key { segment: name, source })?)
+    } else {
+        None
+    };
+    let mut digest = RevisionDigest::at(name.last);
+    let delta = read(store, key.as_ref(), name).await?;
+    delta.records.iter().filter(|record| record.position.revision == name.last).for_each(|record| digest.add(record));
+    Ok(digest.digest())
+}

@@ -1,0 +1,79 @@
+//! Uploads deltas.
+
+use super::content::encode;
+use super::{Delta, DeltaName, Stream};
+use crate::keys::{DataKey, KeyError, Keys};
+use crate::store::{Disposition, Store, StoreError, put_once};
+use e2d_core::base::id::Nonce;
+use jiff::Timestamp;
+use std::sync::Arc;
+
+/// Uploads the deltas of one stream, for one uninterrupted sequence of revisions.
+pub struct Writer {
+    store: Arc<dyn Store>,
+    stream: Stream,
+    nonce: Nonce,
+    key: Option<Arc<DataKey>>,
+}
+
+/// An encoded delta, ready for upload.
+///
+/// A retry must upload these same bytes. Different content under the same name would reuse the encryption key and
+/// nonces, and the store would reject it.
+pub struct EncodedDelta {
+    name: DeltaName,
+    bytes: Vec<u8>,
+}
+
+/// A delta upload failed. The object may exist anyway, and is then complete.
+#[derive(Debug, thiserror::Error)]
+pub enum WriteError {
+    #[error("cannot upload delta {segment}")]
+    Store { segment: DeltaName, source: StoreError },
+    /// The delta is empty, too large, or lacks a change within its range.
+    #[error("invalid delta {0}: empty, too large or incomplete")]
+    Unfit(DeltaName),
+}
+
+impl WriteError {
+    #[must_use]
+    pub fn disposition(&self) -> Disposition {
+        match self {
+            Self::Store { source, .. } => source.disposition(),
+            Self::Unfit(_) => Disposition::Fatal,
+        }
+    }
+}
+
+impl Writer {
+    /// Creates a writer, with its own data key if encryption is on. `nonce` must be fresh.
+    pub async fn new(store: Arc<dyn Store>, keys: &Keys, stream: Stream, nonce: Nonce) -> Result<Self, KeyError> {
+        let key = keys.create_data_key(&*store, stream.key_location(nonce)).await?.map(Arc::new);
+        Ok(Self { store, stream, nonce, key })
+    }
+
+    /// Encodes a delta for upload. `known_at` is when its last change was seen.
+    pub async fn pack(&self, delta: Delta, known_at: Timestamp) -> Result<EncodedDelta, WriteError> {
+        let name = DeltaName {
+            stream: self.stream,
+            last: delta.last(),
+            follows: delta.follows,
+            written_at: known_at.as_second().saturating_add(1),
+            writer: self.nonce,
+            encrypted: self.key.is_some(),
+        };
+        if delta.records.is_empty() {
+            return Err(WriteError::Unfit(name));
+        }
+        let key = self.key.clone();
+        let packed = tokio::task::spawn_blocking(move || encode(&delta, &name, key.as_deref())).await;
+        let Ok(Ok(bytes)) = packed else { return Err(WriteError::Unfit(name)) };
+        Ok(EncodedDelta { name, bytes })
+    }
+
+    /// Uploads a delta. Also succeeds if an earlier attempt already stored it.
+    pub async fn put(&self, EncodedDelta { name, bytes }: &EncodedDelta) -> Result<DeltaName, WriteError> {
+        let put = put_once(&*self.store, &name.key(), bytes).await;
+        put.map_err(|source| WriteError::Store { segment: *name, source }).map(|()| *name)
+    }
+}

@@ -1,0 +1,57 @@
+//! Snapshots (full backups of one member) in a backup store. Storage paths and some field names call them archives.
+//!
+//! See `docs/design/adr/0006-snapshot-format.md` for the format. The data object is written first, then an immutable manifest,
+//! then the latest verification result. A snapshot exists only with a manifest, and counts only once verified as
+//! `sound` (S15).
+//!
+//! * [`write()`] uploads etcd's snapshot stream, using [`encode`].
+//! * [`fetch`] downloads a snapshot to a file, using [`decode`].
+//! * [`check`] reads a snapshot back, opens it as a database and saves the result.
+//! * [`record_drill`] adds the result of a restore drill.
+//!
+//! Callers decide when to take, restore or delete a snapshot. [`crate::choice`] selects the one to restore.
+
+mod check;
+mod decode;
+mod encode;
+mod manifest;
+mod name;
+mod read;
+mod temp_file;
+mod write;
+
+pub(crate) use check::MAX_CHECK_BYTES;
+pub use check::{
+    Check, CheckError, DatabaseSummary, Drill, DrillResult, DrillTimings, Outcome, check, mark_damaged, read_back,
+    record_check, record_drill,
+};
+pub use decode::{DecodeError, decode};
+pub use encode::{EncodeError, Encoded, SnapshotForm, encode};
+pub(crate) use encode::{fill, is_database};
+pub use manifest::{
+    Codec, Compression, Encryption, Extent, FORMAT, MAX_MANIFEST_BYTES, Manifest, ManifestError, SCHEME, WrappedKey,
+};
+pub use name::{PREFIX, Part, SnapshotName};
+pub(crate) use read::fetch_to_temp;
+pub use read::{FetchError, fetch, fetch_for_restore};
+pub(crate) use temp_file::TempFile;
+pub use temp_file::remove_stale_temp_files;
+pub use write::{SnapshotMetadata, WriteError, write};
+
+use e2d_core::base::id::SnapshotId;
+
+/// A stored snapshot, identified by its parsed manifest.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct StoredSnapshot {
+    /// The SHA-256 of the manifest's stored bytes.
+    pub id: SnapshotId,
+    pub manifest: Manifest,
+}
+
+impl StoredSnapshot {
+    /// Returns the name that the snapshot's object keys derive from.
+    #[must_use]
+    pub fn name(&self) -> SnapshotName {
+        self.manifest.name()
+    }
+}

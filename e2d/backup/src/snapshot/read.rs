@@ -1,0 +1,365 @@
+//! Downloads a snapshot from the backup store.
+//!
+//! Interrupted downloads resume. The file appears only after its checksums match, so a failure or crash leaves no
+//! partial file.
+
+use super::decode::{Checksums, DecodeError, decode_with};
+use super::temp_file::{Durability, TempFile};
+use super::{Manifest, Part, SnapshotForm, StoredSnapshot};
+use crate::disk_reserve::DiskSpace;
+use crate::keys::{DataKey, KeyError, Keys};
+use crate::page_cache;
+use crate::pipe::{self, CHUNK_BYTES, TaskWriter};
+use crate::priority::at_low_priority;
+use crate::store::{Disposition, Key, Span, Store, StoreError};
+use bytes::BytesMut;
+use camino::{Utf8Path, Utf8PathBuf};
+use rustix::fs::Advice;
+use std::fs::File;
+use std::io::{self, BufWriter, Seek as _, Write as _};
+use std::num::NonZeroU64;
+use std::ops::Range;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+use tokio::io::AsyncReadExt as _;
+
+/// A download fails after this many consecutive attempts without progress. The backoff grows by a second each time.
+const MAX_STALLED_ATTEMPTS: u32 = 5;
+/// Allowance for file system overhead.
+const OVERHEAD_BYTES: u64 = 1024 * 1024;
+/// How much is written between requests for writeback.
+const WRITEBACK_BYTES: u64 = 4 * 1024 * 1024;
+
+/// A snapshot could not be downloaded. No file is left behind.
+#[derive(Debug, thiserror::Error)]
+pub enum FetchError {
+    /// A store request failed. This does not indicate corruption.
+    #[error("cannot download snapshot {archive}")]
+    Store { archive: super::SnapshotName, source: StoreError },
+    /// The download was repeatedly interrupted. This does not indicate corruption.
+    #[error(
+        "download of snapshot {archive} was interrupted {MAX_STALLED_ATTEMPTS} times in a row after {read_bytes} bytes"
+    )]
+    Broken { archive: super::SnapshotName, read_bytes: u64, source: io::Error },
+    /// The data key is unavailable. This does not indicate corruption.
+    #[error(transparent)]
+    Key(KeyError),
+    #[error("snapshot {archive} has a manifest but no data object")]
+    NoData { archive: super::SnapshotName },
+    /// See [`DecodeError::is_damage`] for whether this indicates corruption.
+    #[error("cannot decode snapshot {archive}")]
+    Decode { archive: super::SnapshotName, source: DecodeError },
+    /// The local disk has no space for the database. This does not indicate corruption.
+    #[error("not enough disk space for {path}: need {needed_bytes} bytes, {available_bytes} available")]
+    NoSpace {
+        /// The file, or the directory of a temporary file.
+        path: Utf8PathBuf,
+        /// The database size plus a margin.
+        needed_bytes: u64,
+        available_bytes: u64,
+    },
+    /// A local I/O error, which does not indicate corruption.
+    #[error("cannot write {path}")]
+    File {
+        /// The file, or the directory of a temporary file.
+        path: Utf8PathBuf,
+        source: io::Error,
+    },
+}
+
+impl FetchError {
+    /// Returns whether the error proves that the snapshot is corrupt, so that a retry cannot help.
+    #[must_use]
+    pub fn is_damage(&self) -> bool {
+        match self {
+            Self::NoData { .. } => true,
+            Self::Decode { source, .. } => source.is_damage(),
+            Self::Store { .. } | Self::Key(_) | Self::Broken { .. } | Self::NoSpace { .. } | Self::File { .. } => false,
+        }
+    }
+
+    #[must_use]
+    pub fn disposition(&self) -> Disposition {
+        match self {
+            Self::Store { source, .. } => source.disposition(),
+            Self::Key(error) => error.disposition(),
+            Self::Broken { .. } => Disposition::Retry,
+            Self::NoData { .. } | Self::Decode { .. } => Disposition::Fatal,
+            Self::NoSpace { .. } | Self::File { .. } => Disposition::Wait,
+        }
+    }
+}
+
+/// Writes a snapshot's database to a new file, mode 0600.
+///
+/// [`SnapshotForm::WithDigest`] appends etcd's SHA-256 trailer, which `etcdutl` checks, and [`SnapshotForm::Bare`]
+/// omits it. The file must not exist, and its directory must.
+pub async fn fetch(
+    store: &dyn Store,
+    keys: &Keys,
+    snapshot: &StoredSnapshot,
+    form: SnapshotForm,
+    path: &Utf8Path,
+) -> Result<(), FetchError> {
+    fetch_to_file(store, keys, snapshot, (form, Durability::Synced), path, &AtomicU64::new(0)).await
+}
+
+/// Writes a snapshot's bare database to a new file, mode 0600, for a restore. Writeback starts during the download, but
+/// the caller must fsync the file. Only the stored data's checksums are verified. `read_bytes` counts the download.
+pub async fn fetch_for_restore(
+    store: &dyn Store,
+    keys: &Keys,
+    snapshot: &StoredSnapshot,
+    path: &Utf8Path,
+    read_bytes: &AtomicU64,
+) -> Result<(), FetchError> {
+    fetch_to_file(store, keys, snapshot, (SnapshotForm::Bare, Durability::Unsynced), path, read_bytes).await
+}
+
+async fn fetch_to_file(
+    store: &dyn Store,
+    keys: &Keys,
+    snapshot: &StoredSnapshot,
+    (form, durability): (SnapshotForm, Durability),
+    path: &Utf8Path,
+    read_bytes: &AtomicU64,
+) -> Result<(), FetchError> {
+    let dir = path.parent().filter(|dir| !dir.as_str().is_empty()).unwrap_or(Utf8Path::new("."));
+    let failed = |source| FetchError::File { path: path.to_owned(), source };
+    let name = path.file_name().ok_or_else(|| failed(io::ErrorKind::InvalidInput.into()))?.to_owned();
+    let sha256 = snapshot.manifest.plain.sha256;
+    let checksums = if durability == Durability::Synced { Checksums::Both } else { Checksums::StoredOnly };
+    fetch_to_temp_with(store, keys, snapshot, dir, (checksums, false), read_bytes, move |mut temp_file| {
+        if form == SnapshotForm::WithDigest {
+            temp_file.file().write_all(&sha256.0)?;
+        }
+        temp_file.publish(&name, durability)
+    })
+    .await?
+    .map_err(failed)
+}
+
+/// Downloads a snapshot's database into a temporary file, and calls `then` with it on the same blocking thread. The
+/// file is positioned at its end. Leaves the disk reserve free, because etcd may be running on the same disk.
+pub(crate) async fn fetch_to_temp<T: Send + 'static>(
+    store: &dyn Store,
+    keys: &Keys,
+    snapshot: &StoredSnapshot,
+    dir: &Utf8Path,
+    read_bytes: &AtomicU64,
+    then: impl FnOnce(TempFile) -> T + Send + 'static,
+) -> Result<T, FetchError> {
+    fetch_to_temp_with(store, keys, snapshot, dir, (Checksums::Both, true), read_bytes, then).await
+}
+
+async fn fetch_to_temp_with<T: Send + 'static>(
+    store: &dyn Store,
+    keys: &Keys,
+    snapshot: &StoredSnapshot,
+    dir: &Utf8Path,
+    (checksums, spares_etcd): (Checksums, bool),
+    read_bytes: &AtomicU64,
+    then: impl FnOnce(TempFile) -> T + Send + 'static,
+) -> Result<T, FetchError> {
+    let key = keys.load_snapshot_key(store, snapshot).await.map_err(FetchError::Key)?;
+    let (feed, stored) = pipe::into_thread();
+    let (manifest, dir) = (snapshot.manifest.clone(), dir.to_owned());
+    let unpack = move || unpack(stored, &manifest, key.as_ref(), (checksums, spares_etcd), &dir).map(then);
+    let mut thread = tokio::task::spawn_blocking(move || if spares_etcd { at_low_priority(unpack) } else { unpack() });
+    let downloaded = tokio::select! {
+        // If the disk is full, fail without waiting for the rest of the download.
+        unpacked = &mut thread => return flatten_join(snapshot, unpacked),
+        downloaded = download(store, snapshot, feed, read_bytes) => downloaded,
+    };
+    let unpacked = flatten_join(snapshot, thread.await);
+    // A failed download also fails the thread, so its error is the cause and takes precedence. If the thread fails
+    // first, the download returns `Ok`.
+    downloaded.and(unpacked)
+}
+
+fn flatten_join<T>(
+    snapshot: &StoredSnapshot,
+    unpacked: Result<Result<T, FetchError>, tokio::task::JoinError>,
+) -> Result<T, FetchError> {
+    let join_failed = |error: tokio::task::JoinError| {
+        let source = DecodeError::Plain(error.into());
+        Err(FetchError::Decode { archive: snapshot.name(), source })
+    };
+    unpacked.unwrap_or_else(join_failed)
+}
+
+fn unpack(
+    stored: impl io::Read,
+    manifest: &Manifest,
+    key: Option<&DataKey>,
+    (checksums, spares_etcd): (Checksums, bool),
+    dir: &Utf8Path,
+) -> Result<TempFile, FetchError> {
+    let failed = |source| FetchError::File { path: dir.to_owned(), source };
+    let mut temp_file = TempFile::new(dir).map_err(failed)?;
+    let space = temp_file.space().map_err(failed)?;
+    let reserved_bytes = if spares_etcd { space.reserved_bytes() } else { 0 };
+    let needed_bytes = manifest.plain.size_bytes.saturating_add(OVERHEAD_BYTES.max(reserved_bytes));
+    if space.available_bytes < needed_bytes {
+        let available_bytes = space.available_bytes;
+        return Err(FetchError::NoSpace { path: dir.to_owned(), needed_bytes, available_bytes });
+    }
+    // A small copy for verification is deleted before it reaches the disk. The kernel would write a large one in
+    // bursts that delay etcd's fsyncs.
+    let unflushed = (!spares_etcd || !page_cache::can_hold(manifest.plain.size_bytes)).then_some(0..0);
+    let mut file =
+        BufWriter::with_capacity(CHUNK_BYTES, ReserveWriter { file: temp_file.file(), reserved_bytes, unflushed });
+    let decoded = decode_with(stored, manifest, key, checksums, &mut file)
+        .and_then(|()| file.flush().map_err(DecodeError::Plain));
+    drop(file);
+    if let Err(source) = decoded {
+        // Measure again, because other processes also write to this disk.
+        let available_bytes = temp_file.space().map_or(0, |space| space.available_bytes);
+        return Err(classify_decode_error(manifest, dir, available_bytes, source));
+    }
+    temp_file.file().seek(io::SeekFrom::End(0)).map_err(failed)?;
+    Ok(temp_file)
+}
+
+/// A file writer that fails once the free disk space drops below the reserve.
+struct ReserveWriter<'a> {
+    file: &'a mut File,
+    reserved_bytes: u64,
+    /// The bytes whose writeback has not started, if the file will reach the disk.
+    unflushed: Option<Range<u64>>,
+}
+
+impl io::Write for ReserveWriter<'_> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        if self.reserved_bytes > 0 && DiskSpace::of(self.file)?.available_bytes < self.reserved_bytes {
+            return Err(io::ErrorKind::StorageFull.into());
+        }
+        let written = self.file.write(bytes)?;
+        if let Some(range) = &mut self.unflushed {
+            range.end += written as u64;
+            if let Some(length) = NonZeroU64::new(range.end - range.start).filter(|of| of.get() >= WRITEBACK_BYTES) {
+                // Linux starts writing these pages without waiting, and keeps them cached because they are dirty.
+                let _ = rustix::fs::fadvise(&*self.file, range.start, Some(length), Advice::DontNeed);
+                range.start = range.end;
+            }
+        }
+        Ok(written)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.file.flush()
+    }
+}
+
+/// Converts a decode error. A local write failure is reported with its path, and not as a corrupt snapshot.
+fn classify_decode_error(manifest: &Manifest, dir: &Utf8Path, available_bytes: u64, source: DecodeError) -> FetchError {
+    let path = dir.to_owned();
+    match source {
+        DecodeError::Plain(source)
+            if matches!(source.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded) =>
+        {
+            let needed_bytes = manifest.plain.size_bytes.saturating_add(OVERHEAD_BYTES);
+            FetchError::NoSpace { path, needed_bytes, available_bytes }
+        }
+        DecodeError::Plain(source) => FetchError::File { path, source },
+        source => FetchError::Decode { archive: manifest.name(), source },
+    }
+}
+
+/// Streams the data object into `feed`, resuming after interruptions. Returns `Ok` if the reading thread has stopped,
+/// because that thread reports its own error.
+async fn download(
+    store: &dyn Store,
+    snapshot: &StoredSnapshot,
+    mut feed: TaskWriter,
+    read_bytes: &AtomicU64,
+) -> Result<(), FetchError> {
+    let name = snapshot.name();
+    let key = name.key(if snapshot.manifest.encryption.is_some() { Part::EncryptedData } else { Part::Data });
+    let mut stalled_attempts = 0;
+    read_bytes.store(0, Ordering::Relaxed);
+    loop {
+        let before = read_bytes.load(Ordering::Relaxed);
+        let broken = match download_from(store, &key, read_bytes, &mut feed).await {
+            Ok(Some(DownloadEnd::Complete)) => {
+                let _ = feed.finish().await;
+                return Ok(());
+            }
+            Ok(Some(DownloadEnd::ReaderClosed)) => return Ok(()),
+            Ok(None) => return Err(FetchError::NoData { archive: name }),
+            Err(DownloadError::Store(source)) if source.disposition() != Disposition::Retry => {
+                return Err(FetchError::Store { archive: name, source });
+            }
+            Err(failed) => failed,
+        };
+        let read_bytes = read_bytes.load(Ordering::Relaxed);
+        stalled_attempts = if read_bytes > before { 0 } else { stalled_attempts + 1 };
+        if stalled_attempts == MAX_STALLED_ATTEMPTS {
+            return Err(match broken {
+                DownloadError::Store(source) => FetchError::Store { archive: name, source },
+                DownloadError::Broken(source) => FetchError::Broken { archive: name, read_bytes, source },
+            });
+        }
+        tracing::debug!(archive = %name, read_bytes, error = ?broken, "resuming interrupted snapshot download");
+        tokio::time::sleep(Duration::from_secs(stalled_attempts.into())).await;
+    }
+}
+
+enum DownloadEnd {
+    Complete,
+    ReaderClosed,
+}
+
+#[derive(Debug)]
+enum DownloadError {
+    Store(StoreError),
+    Broken(io::Error),
+}
+
+async fn download_from(
+    store: &dyn Store,
+    key: &Key,
+    read_bytes: &AtomicU64,
+    feed: &mut TaskWriter,
+) -> Result<Option<DownloadEnd>, DownloadError> {
+    let found =
+        store.get_stream(key, Span::from(read_bytes.load(Ordering::Relaxed))).await.map_err(DownloadError::Store)?;
+    let Some(mut download) = found else { return Ok(None) };
+    while read_bytes.load(Ordering::Relaxed) < download.size_bytes {
+        let mut chunk = BytesMut::with_capacity(CHUNK_BYTES);
+        let read = download.body.read_buf(&mut chunk).await.map_err(DownloadError::Broken)?;
+        if read == 0 {
+            return Err(DownloadError::Broken(io::ErrorKind::UnexpectedEof.into()));
+        }
+        read_bytes.fetch_add(read as u64, Ordering::Relaxed);
+        if feed.send(chunk.freeze()).await.is_err() {
+            return Ok(Some(DownloadEnd::ReaderClosed));
+        }
+    }
+    Ok(Some(DownloadEnd::Complete))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use rustix::io::Errno;
+
+    /// S15 S21: the error for a disk that fills up during extraction gives the path and the space needed.
+    #[test]
+    fn full_disk_error_reports_path_and_needed_space() {
+        let manifest = include_bytes!("../../tests/data/golden/manifest-v1.json");
+        let manifest = Manifest::decode(manifest).unwrap().manifest;
+        let classify =
+            |errno: Errno| classify_decode_error(&manifest, "/scratch".into(), 9, DecodeError::Plain(errno.into()));
+        for errno in [Errno::NOSPC, Errno::DQUOT] {
+            let error = classify(errno);
+            let needed = manifest.plain.size_bytes + OVERHEAD_BYTES;
+            assert_eq!(
+                error.to_string(),
+                format!("not enough disk space for /scratch: need {needed} bytes, 9 available")
+            );
+            assert!(!error.is_damage());
+        }
+        assert_eq!(classify(Errno::IO).to_string(), "cannot write /scratch");
+    }
+}

@@ -1,0 +1,713 @@
+//! Tests writing, fetching, verifying and listing snapshots, including failures.
+
+#![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
+
+use camino::{Utf8Path, Utf8PathBuf};
+use e2d_backup::catalogue::{self, Contents};
+use e2d_backup::choice::{SelectionCriteria, Trust, choose};
+use e2d_backup::keys::{FileKey, Keys};
+use e2d_backup::snapshot::{
+    self, CheckError, Compression, EncodeError, FetchError, Manifest, Outcome, Part, SnapshotForm, SnapshotMetadata,
+    SnapshotName, StoredSnapshot, WriteError,
+};
+use e2d_backup::store::{
+    BoxFuture, Condition, DirectoryStore, Disposition, Download, Fault, Key, MemoryStore, Object, Page, Prefix,
+    RootPolicy, Span, Store, StoreError, Version,
+};
+use e2d_core::base::id::{ClusterId, Digest, Epoch, LineageId, MemberId, NodeId, Nonce, Revision, SnapshotId};
+use e2d_core::observe::OtherBackups;
+use jiff::Timestamp;
+use std::io;
+use std::os::unix::fs::MetadataExt as _;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{Context, Poll};
+use tokio::io::{AsyncRead, ReadBuf};
+
+const FORM: SnapshotForm = SnapshotForm::WithDigest;
+const LINEAGE: LineageId = LineageId(0xabc);
+
+fn data(path: &str) -> Vec<u8> {
+    std::fs::read(format!("{}/tests/data/{path}", env!("CARGO_MANIFEST_DIR"))).unwrap()
+}
+
+fn etcd_snapshot() -> Vec<u8> {
+    data("etcd-3.6/snap.db")
+}
+
+fn now() -> Timestamp {
+    "2026-11-22T09:28:37Z".parse().unwrap()
+}
+
+fn metadata(epoch: u64, revision: i64, nonce: u128) -> SnapshotMetadata {
+    SnapshotMetadata {
+        lineage: LINEAGE,
+        epoch: Epoch(epoch),
+        nonce: Nonce(nonce),
+        cluster_id: ClusterId(0xc),
+        member_id: MemberId(0xd),
+        node_id: NodeId(0xe),
+        etcd_version: "3.6.16".to_owned(),
+        revision: Revision(revision),
+        raft_term: 2,
+        raft_index: 22,
+        sealed: false,
+        created_at: now(),
+    }
+}
+
+async fn try_write(store: &MemoryStore, bytes: &[u8], nonce: u128) -> Result<StoredSnapshot, WriteError> {
+    snapshot::write(store, &Keys::default(), &metadata(1, 14, nonce), FORM, Compression::default(), &mut { bytes })
+        .await
+}
+
+async fn write(store: &MemoryStore) -> StoredSnapshot {
+    try_write(store, &etcd_snapshot(), 1).await.unwrap()
+}
+
+async fn check(store: &MemoryStore, snapshot: &StoredSnapshot) -> Result<Outcome, CheckError> {
+    let dir = ScratchDir::new();
+    let result = snapshot::check(store, &Keys::default(), snapshot, &dir.path, NodeId(0xe), Nonce(9), now()).await;
+    assert_eq!(dir.names(), Vec::<String>::new(), "a check left something on the disk");
+    result.map(|check| check.outcome)
+}
+
+async fn keys(store: &dyn Store) -> Vec<String> {
+    let page = store.list(&Prefix::default(), None, 1000).await.unwrap();
+    page.entries.into_iter().map(|entry| entry.key.to_string()).collect()
+}
+
+async fn object(store: &MemoryStore, key: &Key) -> Vec<u8> {
+    store.get(key, 1 << 20).await.unwrap().unwrap().bytes
+}
+
+async fn contents(store: &MemoryStore) -> Contents {
+    let store: Arc<dyn Store> = Arc::new(store.clone());
+    catalogue::read(&store, &Keys::default()).await.unwrap()
+}
+
+struct ScratchDir {
+    _temp: tempfile::TempDir,
+    path: Utf8PathBuf,
+}
+
+impl ScratchDir {
+    fn new() -> Self {
+        let temp = tempfile::tempdir().unwrap();
+        let path = Utf8Path::from_path(temp.path()).unwrap().to_owned();
+        Self { _temp: temp, path }
+    }
+
+    fn names(&self) -> Vec<String> {
+        let entries = std::fs::read_dir(&self.path).unwrap();
+        entries.map(|entry| entry.unwrap().file_name().into_string().unwrap()).collect()
+    }
+}
+
+#[tokio::test]
+async fn snapshot_round_trips_through_the_store() {
+    let (store, dir) = (MemoryStore::new(), ScratchDir::new());
+    let written = write(&store).await;
+    for (form, name, expected) in [
+        (FORM, "with.db", etcd_snapshot()),
+        (SnapshotForm::Bare, "bare.db", etcd_snapshot()[..etcd_snapshot().len() - 32].to_vec()),
+    ] {
+        let path = dir.path.join(name);
+        snapshot::fetch(&store, &Keys::default(), &written, form, &path).await.unwrap();
+        assert!(std::fs::read(&path).unwrap() == expected, "{form:?}");
+        assert_eq!(std::fs::metadata(&path).unwrap().mode() & 0o777, 0o600);
+    }
+    let error = snapshot::fetch(&store, &Keys::default(), &written, FORM, &dir.path.join("with.db")).await.unwrap_err();
+    assert!(matches!(error, FetchError::File { .. }), "overwritten: {error:?}");
+    assert_eq!(dir.names().len(), 2);
+}
+
+/// S16: all of a writer's objects are under its own epoch's prefix.
+#[tokio::test]
+async fn snapshot_objects_stay_under_their_epoch_prefix() {
+    let store = MemoryStore::new();
+    let written = snapshot::write(
+        &store,
+        &Keys::default(),
+        &metadata(7, 14, 1),
+        FORM,
+        Compression::default(),
+        &mut &*etcd_snapshot(),
+    )
+    .await;
+    check(&store, &written.unwrap()).await.unwrap();
+    let stem = "archives/00000000000000000007/00000000000000000014-00000000000000000000000000000001";
+    assert_eq!(keys(&store).await, [".check", ".db.zst", ".manifest"].map(|suffix| format!("{stem}{suffix}")));
+}
+
+#[tokio::test]
+async fn manifest_matches_the_stored_data() {
+    let store = MemoryStore::new();
+    let written = write(&store).await;
+    let bytes = object(&store, &written.name().key(Part::Manifest)).await;
+    assert_eq!(Manifest::decode(&bytes).unwrap(), written);
+    assert_eq!(written.id, SnapshotId(Digest::of(&bytes)));
+    let stored = object(&store, &written.name().key(Part::Data)).await;
+    assert_eq!(written.manifest.stored.size_bytes, stored.len() as u64);
+    assert_eq!(written.manifest.stored.sha256, Digest::of(&stored));
+    let snapshot = etcd_snapshot();
+    let (plain, digest) = snapshot.split_at(snapshot.len() - 32);
+    assert_eq!(written.manifest.plain.size_bytes, plain.len() as u64);
+    assert_eq!(written.manifest.plain.sha256.0, digest);
+    // `zstd -d` can decompress a snapshot without e2d.
+    assert!(zstd::decode_all(stored.as_slice()).unwrap() == plain);
+}
+
+/// S15: the verification result is stored, with the exact revision.
+#[tokio::test]
+async fn verification_records_the_exact_revision_and_key_count() {
+    let store = MemoryStore::new();
+    let written = snapshot::write(
+        &store,
+        &Keys::default(),
+        &metadata(1, 10, 1),
+        FORM,
+        Compression::default(),
+        &mut &*etcd_snapshot(),
+    )
+    .await;
+    let written = written.unwrap();
+    assert_eq!(contents(&store).await.archives[0].verified, None);
+    let Outcome::Sound(found) = check(&store, &written).await.unwrap() else { panic!("not sound") };
+    assert_eq!((found.revision, found.compact_revision, found.keys), (Revision(14), Revision(8), 135));
+    assert_eq!(found.raft_term, Some(2));
+    let listed = contents(&store).await;
+    assert_eq!(listed.archives[0].verified.as_ref().unwrap().outcome, Outcome::Sound(found));
+    assert_eq!(listed.archives[0].revision(), Revision(14));
+    // A second verification replaces the result.
+    check(&store, &written).await.unwrap();
+}
+
+#[tokio::test]
+async fn database_below_the_manifest_revision_is_damaged() {
+    let store = MemoryStore::new();
+    let written = snapshot::write(
+        &store,
+        &Keys::default(),
+        &metadata(1, 15, 1),
+        FORM,
+        Compression::default(),
+        &mut &*etcd_snapshot(),
+    )
+    .await;
+    let Outcome::Damaged { reason } = check(&store, &written.unwrap()).await.unwrap() else { panic!("sound") };
+    assert_eq!(reason, "revision mismatch: database has 14, manifest has 15");
+    assert_eq!(contents(&store).await.damaged[0].reason, reason);
+    assert!(contents(&store).await.archives.is_empty());
+}
+
+/// The checksums match but the pages are corrupt, which only the page scan detects.
+#[tokio::test]
+async fn verification_detects_corruption_that_predates_the_upload() {
+    let store = MemoryStore::new();
+    let mut bytes = etcd_snapshot();
+    bytes.truncate(bytes.len() - 32);
+    let pages = bytes.len() / 4096;
+    for page in 2..pages {
+        bytes[page * 4096] ^= 0x80;
+    }
+    bytes.extend(Digest::of(&bytes).0);
+    let written = try_write(&store, &bytes, 1).await.unwrap();
+    let Outcome::Damaged { reason } = check(&store, &written).await.unwrap() else { panic!("sound") };
+    assert!(reason.starts_with("cannot read the etcd database: page "), "{reason}");
+}
+
+/// An input and a check for the error that it must cause.
+type Case<'a> = (&'a [u8], fn(&EncodeError) -> bool);
+
+/// S22: an invalid snapshot stream is rejected, and nothing is left in the store.
+#[tokio::test]
+async fn invalid_snapshot_stream_leaves_no_objects() {
+    let store = MemoryStore::new();
+    let good = etcd_snapshot();
+    let mut flipped = good.clone();
+    flipped[50_000] ^= 1;
+    let bare = &good[..good.len() - 32];
+    let zeros = vec![0; 100_000];
+    let cases: [Case<'_>; 6] = [
+        (&flipped, |error| matches!(error, EncodeError::Digest { .. })),
+        (&good[..good.len() - 1], |error| matches!(error, EncodeError::Size { .. })),
+        (&good[..50_000], |error| matches!(error, EncodeError::Size { .. })),
+        (bare, |error| matches!(error, EncodeError::Size { .. })),
+        (b"", |error| matches!(error, EncodeError::NotADatabase)),
+        (&zeros, |error| matches!(error, EncodeError::NotADatabase)),
+    ];
+    for (bytes, expected) in cases {
+        match try_write(&store, bytes, 1).await {
+            Err(WriteError::Snapshot(error)) => assert!(expected(&error), "{} bytes: {error:?}", bytes.len()),
+            other => panic!("{} bytes: {other:?}", bytes.len()),
+        }
+        assert_eq!(keys(&store).await, Vec::<String>::new());
+    }
+}
+
+/// A source that returns an error instead of EOF.
+struct Broken<'a>(&'a [u8]);
+
+impl AsyncRead for Broken<'_> {
+    fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
+        if self.0.is_empty() {
+            return Poll::Ready(Err(io::Error::other("etcd went away")));
+        }
+        Pin::new(&mut self.0).poll_read(cx, buf)
+    }
+}
+
+/// A stream error is never treated as EOF, even after the last byte.
+#[tokio::test]
+async fn interrupted_snapshot_stream_leaves_no_objects() {
+    let store = MemoryStore::new();
+    let (good, encrypts) = (etcd_snapshot(), Keys::new(vec![Arc::new(FileKey::new(&[1; 32]))]));
+    for (length, with) in
+        [(0, Keys::default()), (100, encrypts), (50_000, Keys::default()), (good.len(), Keys::default())]
+    {
+        let mut source = Broken(&good[..length]);
+        let result =
+            snapshot::write(&store, &with, &metadata(1, 1, 1), FORM, Compression::default(), &mut source).await;
+        let Err(WriteError::Snapshot(EncodeError::Source(error))) = &result else { panic!("{length}: {result:?}") };
+        assert_eq!(error.to_string(), "etcd went away");
+        assert_eq!(keys(&store).await, Vec::<String>::new());
+    }
+}
+
+/// S15: a snapshot does not exist until its manifest does.
+#[tokio::test]
+async fn snapshot_without_a_manifest_is_incomplete() {
+    let store = MemoryStore::new();
+    for (fault, disposition) in [(Fault::Down, Disposition::Retry), (Fault::Denied, Disposition::Wait)] {
+        store.fail_on(".manifest", fault, usize::MAX);
+        let error = try_write(&store, &etcd_snapshot(), disposition as u128).await.unwrap_err();
+        assert!(matches!(&error, WriteError::Manifest(_)) && error.disposition() == disposition, "{error:?}");
+    }
+    store.heal();
+    let listed = contents(&store).await;
+    assert_eq!((listed.archives.len(), listed.incomplete.len()), (0, 2));
+    // The partial uploads still block bootstrap.
+    assert_eq!(listed.others(), OtherBackups::Ours);
+}
+
+#[tokio::test]
+async fn store_failure_during_upload_is_reported_as_the_cause() {
+    for fault in [Fault::Down, Fault::Denied, Fault::Full, Fault::LostReply { written: true }] {
+        let store = MemoryStore::new();
+        store.fail_on(".zst", fault, usize::MAX);
+        let error = try_write(&store, &etcd_snapshot(), 1).await.unwrap_err();
+        let WriteError::Data(error) = &error else { panic!("{fault:?}: {error:?}") };
+        assert_eq!(matches!(error, StoreError::Ambiguous { .. }), fault == Fault::LostReply { written: true });
+        store.heal();
+        // No manifest is ever written without its data.
+        let left = contents(&store).await;
+        assert_eq!((left.archives.len(), left.damaged.len()), (0, 0));
+    }
+}
+
+/// A source that yields its bytes and then stalls forever.
+struct Stalled<'a>(&'a [u8]);
+
+impl AsyncRead for Stalled<'_> {
+    fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
+        if self.0.is_empty() { Poll::Pending } else { Pin::new(&mut self.0).poll_read(cx, buf) }
+    }
+}
+
+/// A stalled snapshot keeps a transaction open in etcd, so a store failure must abort it promptly.
+#[tokio::test]
+async fn store_failure_aborts_a_stalled_snapshot_stream() {
+    let store = DirectoryStore::new("/nonexistent/share", RootPolicy::MustExist);
+    for length in [0, 100_000] {
+        let bytes = etcd_snapshot();
+        let (mut source, statement) = (Stalled(&bytes[..length]), metadata(1, 14, 1));
+        let none = Keys::default();
+        let write = snapshot::write(&store, &none, &statement, FORM, Compression::default(), &mut source);
+        let result = tokio::time::timeout(std::time::Duration::from_secs(30), write).await.unwrap();
+        assert!(matches!(result, Err(WriteError::Data(StoreError::Unreachable { .. }))), "{result:?}");
+    }
+}
+
+/// An encoder error must also abort a stalled stream promptly.
+#[tokio::test]
+async fn invalid_data_aborts_a_stalled_snapshot_stream() {
+    let (store, zeros) = (MemoryStore::new(), vec![0; 1 << 20]);
+    let (mut source, statement) = (Stalled(&zeros), metadata(1, 14, 1));
+    let none = Keys::default();
+    let write = snapshot::write(&store, &none, &statement, FORM, Compression::default(), &mut source);
+    let result = tokio::time::timeout(std::time::Duration::from_secs(30), write).await.unwrap();
+    assert!(matches!(result, Err(WriteError::Snapshot(EncodeError::NotADatabase))), "{result:?}");
+}
+
+#[tokio::test]
+async fn manifest_write_recovers_from_a_lost_reply() {
+    for (written, times) in [(true, 1), (false, 1), (false, 3)] {
+        let store = MemoryStore::new();
+        store.fail_on(".manifest", Fault::LostReply { written }, times);
+        write(&store).await;
+        assert_eq!(contents(&store).await.archives.len(), 1, "written {written}, {times} times");
+    }
+    let store = MemoryStore::new();
+    store.fail_on(".manifest", Fault::LostReply { written: false }, usize::MAX);
+    let error = try_write(&store, &etcd_snapshot(), 1).await.unwrap_err();
+    assert_eq!(error.disposition(), Disposition::LookAgain, "{error:?}");
+}
+
+/// Reusing a nonce is a bug, but must not destroy the first snapshot.
+#[tokio::test]
+async fn duplicate_snapshot_name_conflicts_and_keeps_the_first() {
+    let store = MemoryStore::new();
+    let written = write(&store).await;
+    let error = try_write(&store, &etcd_snapshot(), 1).await.unwrap_err();
+    assert!(matches!(&error, WriteError::Data(StoreError::Conflict { .. })), "{error:?}");
+    assert_eq!(contents(&store).await.archives[0].archive, written);
+}
+
+#[tokio::test]
+async fn interrupted_download_resumes_at_its_offset() {
+    let (store, dir) = (MemoryStore::new(), ScratchDir::new());
+    let written = write(&store).await;
+    store.fail(Fault::CutDownload { after_bytes: 100 }, usize::MAX);
+    let path = dir.path.join("snap.db");
+    snapshot::fetch(&store, &Keys::default(), &written, FORM, &path).await.unwrap();
+    assert!(std::fs::read(&path).unwrap() == etcd_snapshot());
+    // A brief store outage is retried too.
+    store.fail_on(".zst", Fault::Down, 2);
+    snapshot::fetch(&store, &Keys::default(), &written, FORM, &dir.path.join("later.db")).await.unwrap();
+    std::fs::remove_file(dir.path.join("later.db")).unwrap();
+
+    store.fail(Fault::CutDownload { after_bytes: 0 }, usize::MAX);
+    let error =
+        snapshot::fetch(&store, &Keys::default(), &written, FORM, &dir.path.join("other.db")).await.unwrap_err();
+    assert!(matches!(error, FetchError::Broken { read_bytes: 0, .. }), "{error:?}");
+    assert!(!error.is_damage() && error.disposition() == Disposition::Retry);
+    assert_eq!(dir.names(), ["snap.db"]);
+}
+
+/// S15 S2: a failure to read a snapshot is not evidence that it is corrupt.
+#[tokio::test]
+async fn verification_stores_no_result_after_an_io_error() {
+    let store = MemoryStore::new();
+    let written = write(&store).await;
+    for fault in [Fault::Down, Fault::Denied, Fault::CutDownload { after_bytes: 0 }] {
+        store.fail_on(".zst", fault, usize::MAX);
+        let error = check(&store, &written).await.unwrap_err();
+        assert!(matches!(error, CheckError::Fetch(_)), "{fault:?}: {error:?}");
+    }
+    store.fail_on(".check", Fault::Down, usize::MAX);
+    assert!(matches!(check(&store, &written).await, Err(CheckError::Record { .. })));
+    store.heal();
+    let check = written.name().key(Part::Check);
+    assert_eq!(store.get(&check, 1 << 20).await.unwrap(), None);
+    let missing = Utf8Path::new("/nonexistent/folder");
+    let error =
+        snapshot::check(&store, &Keys::default(), &written, missing, NodeId(1), Nonce(1), now()).await.unwrap_err();
+    assert!(matches!(error, CheckError::Fetch(FetchError::File { .. })), "{error:?}");
+}
+
+#[tokio::test]
+async fn verification_result_write_recovers_from_a_lost_reply() {
+    for written in [true, false] {
+        let store = MemoryStore::new();
+        let snapshot = write(&store).await;
+        store.fail_on(".check", Fault::LostReply { written }, 1);
+        check(&store, &snapshot).await.unwrap();
+        assert!(contents(&store).await.archives[0].verified.is_some());
+    }
+}
+
+/// S22: a malicious manifest cannot fill the disk.
+#[tokio::test]
+async fn fetch_fails_early_if_the_database_cannot_fit() {
+    let (store, dir) = (MemoryStore::new(), ScratchDir::new());
+    let mut written = write(&store).await;
+    written.manifest.plain.size_bytes = 1 << 60;
+    let error = snapshot::fetch(&store, &Keys::default(), &written, FORM, &dir.path.join("snap.db")).await.unwrap_err();
+    assert!(matches!(error, FetchError::NoSpace { needed_bytes, .. } if needed_bytes > 1 << 60), "{error:?}");
+    assert!(dir.names().is_empty() && error.disposition() == Disposition::Wait);
+}
+
+#[tokio::test]
+async fn corrupt_data_fails_fetch_and_is_marked_damaged() {
+    let (store, dir) = (MemoryStore::new(), ScratchDir::new());
+    let written = write(&store).await;
+    let key = written.name().key(Part::Data);
+    let good = object(&store, &key).await;
+    let mut flipped = good.clone();
+    flipped[1000] ^= 4;
+    for (bytes, what) in
+        [(flipped, "snapshot checksum mismatch"), (good[..1000].to_vec(), "snapshot size mismatch: found 1000 bytes")]
+    {
+        store.insert(key.clone(), bytes);
+        let error =
+            snapshot::fetch(&store, &Keys::default(), &written, FORM, &dir.path.join("snap.db")).await.unwrap_err();
+        assert!(error.is_damage() && error.disposition() == Disposition::Fatal, "{error:?}");
+        assert!(dir.names().is_empty());
+        let Outcome::Damaged { reason } = check(&store, &written).await.unwrap() else { panic!("sound") };
+        assert!(reason.contains(what), "{reason}");
+    }
+    store.delete(&key).await.unwrap();
+    let error = snapshot::fetch(&store, &Keys::default(), &written, FORM, &dir.path.join("snap.db")).await.unwrap_err();
+    assert!(matches!(error, FetchError::NoData { .. }) && error.is_damage());
+}
+
+/// S2: empty, Go e2d, damaged, unreadable and incomplete contents are all distinguished.
+#[tokio::test]
+async fn catalogue_classifies_every_kind_of_object() {
+    let store = MemoryStore::new();
+    assert_eq!(contents(&store).await, Contents::default());
+    let key = |text: &str| Key::new(text).unwrap();
+    store.insert(key("lineage"), "{}");
+    assert_eq!(contents(&store).await.others(), OtherBackups::Nothing);
+
+    store.insert(key("etcd.snapshot.1795339717"), "old");
+    store.insert(key("etcd.snapshot.LATEST"), "{}");
+    assert_eq!(contents(&store).await.old.len(), 2);
+    assert_eq!(contents(&store).await.others(), OtherBackups::Old);
+
+    let good = write(&store).await;
+    check(&store, &good).await.unwrap();
+    let unverified = try_write(&store, &etcd_snapshot(), 2).await.unwrap();
+    let manifest = object(&store, &good.name().key(Part::Manifest)).await;
+    let text = String::from_utf8(manifest.clone()).unwrap();
+    let name = |nonce| SnapshotName { epoch: Epoch(1), revision: Revision(14), nonce: Nonce(nonce) };
+    let insert = |nonce, bytes: &[u8], data: bool| {
+        store.insert(name(nonce).key(Part::Manifest), bytes.to_vec());
+        if data {
+            store.insert(name(nonce).key(Part::Data), vec![0; 9]);
+        }
+    };
+    insert(0x10, b"half a mani", true);
+    insert(0x11, &manifest, true);
+    insert(
+        0x12,
+        text.replace("\"nonce\": \"00000000000000000000000000000001", "\"nonce\": \"00000000000000000000000000000012")
+            .as_bytes(),
+        true,
+    );
+    insert(
+        0x13,
+        text.replace("00000000000000000000000000000001", "00000000000000000000000000000013").as_bytes(),
+        false,
+    );
+    insert(0x14, &vec![b' '; 70_000], true);
+    insert(0x15, text.replace("\"format\": 1", "\"format\": 2").as_bytes(), true);
+    let encrypted = text.replace(
+        "\"encryption\": null",
+        &format!(
+            "\"encryption\": {{\"scheme\": \"aes-256-gcm-stream\", \"frame_bytes\": 65536, \"data_key_id\": \"{}\"}}",
+            Digest([1; 32])
+        ),
+    );
+    insert(
+        0x16,
+        encrypted.replace("00000000000000000000000000000001", "00000000000000000000000000000016").as_bytes(),
+        true,
+    );
+    store.insert(name(0x17).key(Part::Data), "half");
+    store.insert(key("archives/notes.txt"), "what is this?");
+
+    let all = contents(&store).await;
+    let listed: Vec<_> = all.archives.iter().map(|listed| (listed.archive.id, listed.verified.is_some())).collect();
+    assert_eq!(listed, [(good.id, true), (unverified.id, false)]);
+    let damaged: Vec<_> = all.damaged.iter().map(|bad| (bad.name.nonce.0, bad.reason.as_str())).collect();
+    let reason = |nonce| damaged.iter().find(|(other, _)| *other == nonce).map(|(_, reason)| *reason).unwrap();
+    assert_eq!(damaged.len(), 5, "{damaged:?}");
+    assert!(reason(0x10).starts_with("cannot parse manifest"), "{damaged:?}");
+    assert!(reason(0x11).starts_with("manifest belongs to snapshot archives/"), "{damaged:?}");
+    assert!(reason(0x12).starts_with("snapshot size mismatch: found 9 bytes"), "{damaged:?}");
+    assert_eq!(reason(0x13), "data object is missing");
+    assert!(reason(0x14).starts_with("manifest is too large: 70000 bytes"), "{damaged:?}");
+    let unreadable: Vec<_> = all.unreadable.iter().map(|other| other.reason.as_str()).collect();
+    assert_eq!(unreadable.len(), 2);
+    assert!(
+        unreadable[0].contains("format 2") && unreadable[1].contains("data key is missing from the backup store"),
+        "{unreadable:?}"
+    );
+    assert_eq!((all.incomplete.as_slice(), all.foreign.len()), ([name(0x17)].as_slice(), 1));
+    assert_eq!((all.others(), all.find(good.id).is_some()), (OtherBackups::Ours, true));
+
+    let wanted =
+        SelectionCriteria { lineage: LINEAGE, epoch: Epoch(1), bounds: vec![], named: None, trust: Trust::Verified };
+    let choice = choose(&all, &wanted);
+    assert_eq!(choice.chosen.unwrap().archive.id, good.id);
+    assert_eq!(choice.passed_over.len(), 9);
+}
+
+/// S2: a store failure never results in a partial catalogue.
+#[tokio::test]
+async fn store_failure_fails_the_catalogue_read() {
+    let memory = MemoryStore::new();
+    let snapshot = write(&memory).await;
+    check(&memory, &snapshot).await.unwrap();
+    let store: Arc<dyn Store> = Arc::new(memory.clone());
+    for (suffix, faults) in [
+        ("", [Fault::Down, Fault::Denied].as_slice()),
+        ("archives/", &[Fault::Down, Fault::Denied]),
+        (".manifest", &[Fault::Down]),
+        (".check", &[Fault::Down]),
+        ("etcd.snapshot", &[Fault::Down, Fault::Denied]),
+    ] {
+        for fault in faults {
+            memory.fail_on(suffix, *fault, 1);
+            let error = catalogue::read(&store, &Keys::default()).await.unwrap_err();
+            assert_ne!(error.disposition(), Disposition::Fatal, "{suffix}: {error:?}");
+        }
+    }
+    let denying: Arc<dyn Store> = Arc::new(QuirkyStore(memory, Quirk::DeniesReads));
+    let error = catalogue::read(&denying, &Keys::default()).await.unwrap_err();
+    assert!(matches!(error, StoreError::Denied { .. }), "an access that ended is no matter of single objects: {error}");
+    for suffix in ["archives/", "segments/", "etcd.snapshot"] {
+        let empty = MemoryStore::new();
+        empty.fail_on(suffix, Fault::Down, usize::MAX);
+        let empty: Arc<dyn Store> = Arc::new(empty);
+        catalogue::read(&empty, &Keys::default()).await.unwrap_err();
+    }
+}
+
+/// A way in which a store misbehaves.
+#[derive(Clone, Copy, Debug)]
+enum Quirk {
+    /// Listings omit data objects, as if those were written after the listing had passed their keys.
+    OmitsData,
+    /// Every listing restarts from the first key, and claims to have more pages.
+    Endless,
+    /// Listings succeed, but reads are denied.
+    DeniesReads,
+}
+
+#[derive(Debug)]
+struct QuirkyStore(MemoryStore, Quirk);
+
+impl Store for QuirkyStore {
+    fn describe(&self) -> String {
+        self.0.describe()
+    }
+
+    fn get<'a>(&'a self, key: &'a Key, limit_bytes: usize) -> BoxFuture<'a, Result<Option<Object>, StoreError>> {
+        if let Quirk::DeniesReads = self.1 {
+            let object = key.to_string();
+            return Box::pin(async { Err(StoreError::Denied { object, source: "the key has expired".into() }) });
+        }
+        self.0.get(key, limit_bytes)
+    }
+
+    fn put<'a>(
+        &'a self,
+        key: &'a Key,
+        bytes: &'a [u8],
+        condition: Condition,
+    ) -> BoxFuture<'a, Result<Version, StoreError>> {
+        self.0.put(key, bytes, condition)
+    }
+
+    fn list<'a>(
+        &'a self,
+        prefix: &'a Prefix,
+        after: Option<&'a Key>,
+        limit: usize,
+    ) -> BoxFuture<'a, Result<Page, StoreError>> {
+        Box::pin(async move {
+            match self.1 {
+                Quirk::OmitsData => {
+                    let mut page = self.0.list(prefix, after, limit).await?;
+                    page.entries.retain(|entry| !entry.key.as_str().contains(".db.zst"));
+                    Ok(page)
+                }
+                Quirk::DeniesReads => self.0.list(prefix, after, limit).await,
+                Quirk::Endless => Ok(Page { more: true, ..self.0.list(prefix, None, limit).await? }),
+            }
+        })
+    }
+
+    fn put_stream<'a>(
+        &'a self,
+        key: &'a Key,
+        source: &'a mut (dyn AsyncRead + Send + Unpin),
+    ) -> BoxFuture<'a, Result<u64, StoreError>> {
+        self.0.put_stream(key, source)
+    }
+
+    fn get_stream<'a>(&'a self, key: &'a Key, span: Span) -> BoxFuture<'a, Result<Option<Download>, StoreError>> {
+        self.0.get_stream(key, span)
+    }
+
+    fn delete<'a>(&'a self, key: &'a Key) -> BoxFuture<'a, Result<(), StoreError>> {
+        self.0.delete(key)
+    }
+}
+
+/// Listings are not atomic, so a data object written during one must not be reported as missing.
+#[tokio::test]
+async fn snapshot_written_during_a_listing_is_not_damaged() {
+    let memory = MemoryStore::new();
+    let written = write(&memory).await;
+    let store: Arc<dyn Store> = Arc::new(QuirkyStore(memory, Quirk::OmitsData));
+    let listed = catalogue::read(&store, &Keys::default()).await.unwrap();
+    assert!(listed.find(written.id).is_some(), "{:?}", listed.damaged);
+}
+
+/// S22: broken pagination cannot cause an endless loop or unbounded memory use.
+#[tokio::test]
+async fn endless_pagination_is_reported_as_malformed() {
+    let (empty, full) = (MemoryStore::new(), MemoryStore::new());
+    write(&full).await;
+    for memory in [empty, full] {
+        let store: Arc<dyn Store> = Arc::new(QuirkyStore(memory, Quirk::Endless));
+        let error = catalogue::read(&store, &Keys::default()).await.unwrap_err();
+        assert!(matches!(error, StoreError::Malformed { .. }), "{error:?}");
+    }
+}
+
+/// Writes, verifies, selects and fetches a snapshot on a real file system.
+#[tokio::test]
+async fn snapshot_round_trips_through_a_directory_store() {
+    let (dir, out) = (ScratchDir::new(), ScratchDir::new());
+    let store: Arc<dyn Store> = Arc::new(DirectoryStore::new(dir.path.clone(), RootPolicy::MustExist));
+    let compression = Compression { level: 3, window_log: Some(22), ..Compression::default() };
+    let written =
+        snapshot::write(&*store, &Keys::default(), &metadata(1, 14, 1), FORM, compression, &mut &*etcd_snapshot())
+            .await
+            .unwrap();
+    let check =
+        snapshot::check(&*store, &Keys::default(), &written, &out.path, NodeId(0xe), Nonce(9), now()).await.unwrap();
+    assert!(matches!(check.outcome, Outcome::Sound(_)));
+    let listed = catalogue::read(&store, &Keys::default()).await.unwrap();
+    let wanted =
+        SelectionCriteria { lineage: LINEAGE, epoch: Epoch(1), bounds: vec![], named: None, trust: Trust::Verified };
+    let chosen = choose(&listed, &wanted).chosen.unwrap();
+    snapshot::fetch(&*store, &Keys::default(), &chosen.archive, FORM, &out.path.join("snap.db")).await.unwrap();
+    assert!(std::fs::read(out.path.join("snap.db")).unwrap() == etcd_snapshot());
+}
+
+/// A result copied from another snapshot, or in an unknown format, leaves the snapshot unverified.
+#[tokio::test]
+async fn mismatched_verification_result_is_ignored() {
+    let store = MemoryStore::new();
+    let (one, other) = (write(&store).await, try_write(&store, &etcd_snapshot(), 2).await.unwrap());
+    check(&store, &one).await.unwrap();
+    let record = object(&store, &one.name().key(Part::Check)).await;
+    store.insert(other.name().key(Part::Check), record);
+    let listed = contents(&store).await;
+    assert!(listed.find(one.id).unwrap().verified.is_some());
+    assert!(listed.find(other.id).unwrap().verified.is_none());
+    store.insert(one.name().key(Part::Check), "{\"format\": 2}");
+    assert!(contents(&store).await.find(one.id).unwrap().verified.is_none());
+}
+
+#[tokio::test]
+async fn lineage_object_uses_compare_and_swap_and_reports_errors() {
+    use e2d_backup::lineage;
+    let store = MemoryStore::new();
+    assert_eq!(lineage::read(&store).await.unwrap(), None);
+    let first = lineage::write(&store, b"one", Condition::Absent).await.unwrap();
+    lineage::write(&store, b"two", Condition::Absent).await.unwrap_err();
+    let found = lineage::read(&store).await.unwrap().unwrap();
+    assert_eq!((found.bytes.as_slice(), &found.version), (b"one".as_slice(), &first));
+    lineage::write(&store, b"two", Condition::Matches(first)).await.unwrap();
+    store.insert(Key::new(lineage::KEY).unwrap(), vec![0; lineage::MAX_BYTES + 1]);
+    assert!(matches!(lineage::read(&store).await, Err(StoreError::TooLarge { .. })));
+    store.fail(Fault::Down, 1);
+    assert!(matches!(lineage::read(&store).await, Err(StoreError::Unreachable { .. })));
+}

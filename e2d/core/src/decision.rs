@@ -1,0 +1,7 @@
+//! What a decision can return: an [`action`], with [`safety`] evidence if it is destructive, or a [`reason`] to wait.
+
+pub mod action;
+pub mod reason;
+pub mod report;
+pub mod safety;
+pub(crate) mod verdict;

@@ -1,0 +1,322 @@
+//! Safety checks for destructive actions, and the only constructor of [`Evidence`].
+//!
+//! Removing a member or quarantining data requires evidence from fresh observations under quorum (S4, S5, S6, S12). A
+//! timeout counts only if both gossip and raft have been silent, measured from when this node began listening. No
+//! timeout is needed when a node has retired its ID or another node has taken over its address.
+
+mod gone;
+
+pub(crate) use gone::{
+    gone_since, has_majority_left, is_gone_by_address_only, is_gone_without_address, others_have_no_data, prove_empty,
+    prove_left,
+};
+pub use gone::{prove_gone, suspect_instances};
+
+use crate::base::id::{MemberId, NodeId};
+use crate::base::quorum;
+use crate::base::time::Moment;
+use crate::decision::reason::Reason;
+use crate::observe::{Member, Process, World};
+use crate::state::lineage::StoredMember;
+use crate::state::local_state::Phase;
+use crate::state::node_state::{EtcdState, NodeState};
+use std::fmt;
+use std::time::Duration;
+
+/// The subject of a destructive action, and the observations that justify it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Evidence<T> {
+    subject: T,
+    because: String,
+}
+
+impl<T> Evidence<T> {
+    pub fn subject(&self) -> &T {
+        &self.subject
+    }
+
+    /// Returns a human-readable description of the observations, with their values.
+    #[must_use]
+    pub fn because(&self) -> &str {
+        &self.because
+    }
+}
+
+impl<T> fmt::Display for Evidence<T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.because)
+    }
+}
+
+/// A member that may be removed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Removable {
+    pub member: MemberId,
+}
+
+/// Local data that no cluster needs any more, and that may be quarantined.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Obsolete {
+    pub node: NodeId,
+}
+
+/// How long a member may send no raft traffic and still count as present.
+pub const PRESENCE_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// How long raft traffic is watched after a replacement node has appeared. It spans several polls, so a live member
+/// would show traffic.
+const REPLACEMENT_GRACE: Duration = Duration::from_millis(1_500);
+
+/// Returns when the local etcd last received raft traffic from a member. The result is never earlier than when that
+/// etcd became the leader and its metrics were first polled.
+fn last_raft_traffic(world: &World, member: MemberId) -> Moment {
+    let running_since = match world.etcd.process {
+        Process::Running { since, .. } => since,
+        Process::Absent | Process::Exited { .. } => world.now,
+    };
+    // A recently added member can only have been unreachable since it was added.
+    let added = world.sponsored.get(&member).map_or(running_since, |(_, at)| *at);
+    let listening = world.etcd.listening_since.unwrap_or(world.now);
+    world.etcd.heard.get(&member).copied().unwrap_or(running_since).max(running_since).max(added).max(listening)
+}
+
+/// Returns how long a member has sent no raft traffic. Only the time since the member was added, and since the local
+/// etcd has been the leader with its metrics polled, counts.
+pub(crate) fn time_without_raft_traffic(world: &World, member: MemberId) -> Duration {
+    world.now.since(last_raft_traffic(world, member))
+}
+
+/// How long the leader's e2d must be down before other nodes take over its backups.
+const UNSUPERVISED_TIMEOUT: Duration = Duration::from_mins(1);
+
+/// Returns the leader and its node if etcd still leads, but gossip has reported its e2d as dead for `UNSUPERVISED_TIMEOUT`. No
+/// node then manages the membership until an operator restarts that e2d or leadership moves.
+pub(crate) fn unsupervised_leader(world: &World) -> Option<(MemberId, NodeId)> {
+    let leader = world.status()?.leader.filter(|_| !world.leads())?;
+    let node = node_of(world, world.members()?.iter().find(|member| member.id == leader)?)?;
+    let peer = world.peers.get(&node);
+    let since = peer.map_or(world.listening_since, |peer| peer.steady_since.max(world.listening_since));
+    let is_down = peer.is_none_or(|peer| !peer.alive) && Some(node) != world.node();
+    (is_down && world.now.since(since) >= UNSUPERVISED_TIMEOUT).then_some((leader, node))
+}
+
+/// Returns whether the local etcd receives raft traffic from a member, and the member's node does not report that it
+/// has stopped etcd. The local member is always present.
+#[must_use]
+pub fn is_present(world: &World, member: &Member) -> bool {
+    let own = world.state.place.is_some_and(|membership| membership.member == member.id);
+    let reported = node_of(world, member).and_then(|node| world.peers.get(&node)).and_then(|peer| peer.word.as_ref());
+    let stopped = reported.is_some_and(|peer_state| peer_state.etcd == EtcdState::Stopped);
+    let heard = world.etcd.heard.get(&member.id).is_some_and(|heard| world.now.since(*heard) <= PRESENCE_TIMEOUT);
+    own || (!stopped && heard)
+}
+
+/// Returns whether a member may be dead: it is not present, or it has sent no raft traffic since another node replaced
+/// it.
+#[must_use]
+pub fn may_be_dead(world: &World, member: &Member) -> bool {
+    let replaced = || {
+        let (_, since) =
+            gone::proof_and_time(world, node_of(world, member), &member.peer_url, stored_member(world, member.id))?;
+        let listened = world.now.since(since) >= REPLACEMENT_GRACE;
+        Some(listened && world.etcd.heard.get(&member.id).is_none_or(|heard| *heard < since))
+    };
+    !is_present(world, member) || replaced().unwrap_or(false)
+}
+
+/// Returns the host of a URL, without port or IPv6 brackets.
+pub(crate) fn host(url: &str) -> Option<&str> {
+    let rest = url.split_once("://").map_or(url, |(_, rest)| rest);
+    let rest = rest.split(['/', '?']).next()?;
+    if let Some(v6) = rest.strip_prefix('[') {
+        return v6.split_once(']').map(|(host, _)| host);
+    }
+    Some(rest.rsplit_once(':').map_or(rest, |(host, _)| host))
+}
+
+/// Proves that a member may be removed as dead. It must be proved gone, or have timed out in both gossip and raft. The
+/// remaining voters must have quorum, and the stored member list must still cover them.
+///
+/// The error gives the missing evidence, or the risk of the removal.
+pub fn prove_dead(world: &World, members: &[Member], dead: &Member) -> Result<Evidence<Removable>, Reason> {
+    let because = match prove_gone(world, node_of(world, dead), &dead.peer_url, stored_member(world, dead.id)) {
+        Some(proof) => proof,
+        None => prove_unreachable(world, members, dead)?,
+    };
+    may_change(world, members, dead.id, |member| member.id != dead.id)?;
+    Ok(Evidence { subject: Removable { member: dead.id }, because })
+}
+
+/// Proves that a member may be removed because the operator `by` declares it lost. The declaration replaces only the
+/// proof of death: the remaining voters must still have quorum, and the stored member list must cover them. It is
+/// refused if both raft and gossip show that the member is alive.
+pub fn prove_declared_lost(
+    world: &World,
+    members: &[Member],
+    gone: &Member,
+    by: &str,
+) -> Result<Evidence<Removable>, Reason> {
+    let own = world.state.place.is_some_and(|membership| membership.member == gone.id);
+    let present = is_present(world, gone);
+    let node = node_of(world, gone);
+    let reached = node.and_then(|node| world.peers.get(&node)).is_some_and(|peer| peer.alive);
+    if own || (present && reached) {
+        return Err(Reason::Alive(gone.id));
+    }
+    let absent = |member: &&Member| member.id != gone.id && !is_present(world, member);
+    if present && let Some(other) = members.iter().find(absent) {
+        return Err(Reason::AnotherUnhealthy(other.id));
+    }
+    may_change(world, members, gone.id, |member| member.id != gone.id)?;
+    let heard = world.etcd.heard.get(&gone.id).map(|&at| world.now.since(at).as_secs());
+    let etcd = heard.map_or("no raft traffic seen".to_owned(), |seconds| format!("last raft traffic {seconds} s ago"));
+    let gossip = if reached { "reachable by gossip" } else { "unreachable by gossip" };
+    Ok(Evidence { subject: Removable { member: gone.id }, because: format!("requested by {by}; {etcd}, {gossip}") })
+}
+
+/// Proves that a member whose keyspace hash differs from the majority's may be removed for a resync. The remaining
+/// voters must have quorum, and the stored member list must cover them.
+pub fn prove_diverged(world: &World, members: &[Member], diverged: &Member) -> Result<Evidence<Removable>, Reason> {
+    may_change(world, members, diverged.id, |member| member.id != diverged.id)?;
+    let revision = world.etcd.accord.revision;
+    let because = format!("its keyspace hash at revision {revision} differs from the majority's");
+    Ok(Evidence { subject: Removable { member: diverged.id }, because })
+}
+
+/// Proves that a member may be removed in a resize or drain. The remaining voters must have quorum, and the stored
+/// member list must cover them.
+pub(crate) fn prove_surplus(
+    world: &World,
+    members: &[Member],
+    surplus: &Member,
+    because: String,
+) -> Result<Evidence<Removable>, Reason> {
+    may_change(world, members, surplus.id, |member| member.id != surplus.id)?;
+    Ok(Evidence { subject: Removable { member: surplus.id }, because })
+}
+
+/// Proves that a learner which never started may be removed, because nothing depends on it.
+#[must_use]
+pub fn prove_unstarted(learner: &Member, because: String) -> Option<Evidence<Removable>> {
+    (learner.learner && !learner.has_started())
+        .then_some(Evidence { subject: Removable { member: learner.id }, because })
+}
+
+/// Proves that a learner which does not catch up may be removed, because it does not count towards quorum.
+#[must_use]
+pub fn prove_stalled(learner: &Member, because: String) -> Option<Evidence<Removable>> {
+    learner.learner.then_some(Evidence { subject: Removable { member: learner.id }, because })
+}
+
+/// Returns a member's node ID from its name, or from the stored member list if it has not started and published a name.
+pub(crate) fn node_of(world: &World, member: &Member) -> Option<NodeId> {
+    member.node().or_else(|| stored_member(world, member.id)?.node)
+}
+
+fn stored_member(world: &World, member: MemberId) -> Option<&StoredMember> {
+    world.lineage()?.members.iter().find(|recorded| recorded.member == member)
+}
+
+fn prove_unreachable(world: &World, members: &[Member], member: &Member) -> Result<String, Reason> {
+    let missing = |missing: String| Err(Reason::DeathNotProved { member: member.id, missing });
+    let bound = world.policy.replace_after;
+    // Linearizable reads succeed, so a majority is reachable. If the peer metrics do not show a majority, they were not
+    // read correctly, and missing traffic proves nothing.
+    let voters: Vec<&Member> = members.iter().filter(|member| !member.learner).collect();
+    let heard = voters.iter().filter(|voter| is_present(world, voter)).count();
+    if !quorum::reached(heard, voters.len()) {
+        if world.etcd.listening_since.is_some_and(|since| world.now.since(since) <= PRESENCE_TIMEOUT) {
+            return missing("peer traffic has not been measured yet, which is normal just after an election".into());
+        }
+        return missing(format!(
+            "etcd's peer metrics are unreliable: they show {heard} of {} voters, but reads have quorum",
+            voters.len()
+        ));
+    }
+    let etcd = time_without_raft_traffic(world, member.id);
+    if etcd < bound {
+        return missing(format!("no raft traffic for {} s (timeout {} s)", etcd.as_secs(), bound.as_secs()));
+    }
+    let Some(node) = node_of(world, member) else {
+        return missing("it is not managed by e2d, so gossip cannot confirm the failure".to_owned());
+    };
+    let peer = world.peers.get(&node);
+    // A reachable node that reports an empty disk is no evidence that its member is alive.
+    if let Some(peer) = peer.filter(|peer| peer.alive) {
+        return if peer.word.as_ref().is_some_and(NodeState::is_empty) {
+            Ok(format!("node {node} reports an empty disk, and sent no raft traffic for {} s", etcd.as_secs()))
+        } else {
+            missing("its node is still reachable by gossip".to_owned())
+        };
+    }
+    // Count from when gossip declared the peer dead. Until then other nodes could reach it, however old its last direct
+    // packet is.
+    let last = peer.map(|peer| peer.heard_at.map_or(peer.steady_since, |at| at.max(peer.steady_since)));
+    let gossip = world.now.since(last.map_or(world.listening_since, |at| at.max(world.listening_since)));
+    if gossip < bound {
+        return missing(format!("no gossip traffic for {} s (timeout {} s)", gossip.as_secs(), bound.as_secs()));
+    }
+    Ok(format!(
+        "no gossip traffic for {} s and no raft traffic for {} s (timeout {} s)",
+        gossip.as_secs(),
+        etcd.as_secs(),
+        bound.as_secs()
+    ))
+}
+
+/// Checks a membership change after which the voters are those that satisfy `stays`. A majority of them must be present
+/// (S4), and those missing from the stored member list must not form a majority (S1).
+pub fn may_change(
+    world: &World,
+    members: &[Member],
+    changed: MemberId,
+    stays: impl Fn(&Member) -> bool,
+) -> Result<(), Reason> {
+    let after: Vec<&Member> = members.iter().filter(|m| (!m.learner || m.id == changed) && stays(m)).collect();
+    let present = after.iter().filter(|member| is_present(world, member)).count();
+    if !quorum::reached(present, after.len()) {
+        return Err(Reason::QuorumAtRisk { member: changed, present, voters: after.len() });
+    }
+    if world.policy.has_store {
+        let stored = world.lineage().map(|lineage| lineage.members.as_slice()).unwrap_or_default();
+        let outside = after.iter().filter(|m| !stored.iter().any(|r| r.member == m.id)).count();
+        if !quorum::stored_list_covers(outside, after.len()) {
+            return Err(Reason::RecordLags { member: changed });
+        }
+    }
+    Ok(())
+}
+
+/// Proves that the local data may be quarantined because the node ID was durably retired. The evidence cites the stored
+/// reason.
+#[must_use]
+pub fn prove_obsolete(world: &World) -> Option<Evidence<Obsolete>> {
+    let identity = world.identity.as_ref()?;
+    let abandoned = world.state.phase == Phase::Abandoned;
+    let node = identity.node;
+    let why = world.state.because.as_deref().unwrap_or("no reason recorded");
+    abandoned.then(|| Evidence { subject: Obsolete { node }, because: format!("node ID {node} was retired: {why}") })
+}
+
+/// Proves that data left by an earlier, failed claim may be quarantined, because this disk never served clients under
+/// it.
+#[must_use]
+pub fn prove_never_served(world: &World) -> Option<Evidence<Obsolete>> {
+    let node = world.node()?;
+    let founding = world.state.phase == Phase::Founding && !world.state.opened;
+    founding.then(|| Evidence {
+        subject: Obsolete { node },
+        because: "left over from an abandoned restore that never served clients".to_owned(),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn host_is_extracted_from_urls() {
+        let hosts = ["https://10.0.0.1:2380", "http://[::1]:2380/x", "node-a:2380", "node-a"].map(host);
+        assert_eq!(hosts, [Some("10.0.0.1"), Some("::1"), Some("node-a"), Some("node-a")]);
+    }
+}

@@ -1,0 +1,46 @@
+//! Removes a member whose keyspace hash differs from the majority's, so that it resyncs (S3, S6).
+//!
+//! [`crate::protocol::divergence`] compares the hashes on the leader's node. A diverged leader stops etcd, so that a healthy
+//! member takes over and removes it. If no majority agrees, backups are suspended until an operator acts. The CORRUPT
+//! alarm is disarmed once all hashes match.
+
+use crate::decision::action::{Action, StopReason};
+use crate::decision::reason::Reason;
+use crate::decision::safety;
+use crate::decision::verdict::Verdict;
+use crate::observe::{HashAgreement, World};
+
+/// Returns the comparison result, which only the leader has.
+fn leader_agreement(world: &World) -> Option<&HashAgreement> {
+    world.leads().then_some(&world.etcd.accord)
+}
+
+/// Considers stopping the local leader because it has diverged.
+#[must_use]
+pub fn stop_diverged_leader(world: &World) -> Verdict {
+    let (Some(agreement), Some(membership), Some(members)) =
+        (leader_agreement(world), world.state.place, world.members())
+    else {
+        return Verdict::Idle;
+    };
+    let keeps_quorum =
+        || safety::may_change(world, members, membership.member, |member| member.id != membership.member).is_ok();
+    match agreement.strays.contains(&membership.member) {
+        false => Verdict::Idle,
+        true if keeps_quorum() => Verdict::Act(Action::Stop { why: StopReason::Differs }),
+        // Waiting blocks membership changes, which would copy the diverged data to a learner.
+        true => Verdict::Wait(Reason::MembersDiffer),
+    }
+}
+
+/// Considers removing a diverged follower. An unsafe removal does not block later decisions.
+#[must_use]
+pub fn consider(world: &World) -> Verdict {
+    let (Some(agreement), Some(members)) = (leader_agreement(world), world.members()) else { return Verdict::Idle };
+    let mut diverged = members.iter().filter(|member| agreement.strays.contains(&member.id));
+    match diverged.find_map(|suspect| safety::prove_diverged(world, members, suspect).ok()) {
+        Some(evidence) => Verdict::Act(Action::Remove(evidence)),
+        None if agreement.alarm && agreement.is_whole => Verdict::Act(Action::Disarm),
+        None => Verdict::Idle,
+    }
+}

@@ -1,0 +1,17 @@
+//! The protocol's mechanisms, one per module. The planner builds on them, and the daemon and the simulator call some
+//! directly. `query` answers read-only questions, and `step` holds procedures that several decisions share.
+
+pub mod cloud;
+pub mod divergence;
+pub mod growth;
+pub mod hold;
+pub mod ingest;
+pub mod lifecycle;
+pub mod liveness;
+pub(crate) mod query;
+pub mod recovery;
+pub mod resize;
+pub mod retention;
+pub mod startup_check;
+pub(crate) mod step;
+pub mod upgrade;

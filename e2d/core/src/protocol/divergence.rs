@@ -1,0 +1,189 @@
+//! Detects members whose data has diverged, by comparing keyspace hashes (S3, S6).
+//!
+//! The leader's node periodically hashes its keyspace and gossips the result. The other voters hash the same revision
+//! and gossip theirs. A member that differs from a majority in two consecutive rounds has diverged. The result is
+//! stored in the `World`, and [`crate::plan::divergence`] acts on it.
+
+mod comparison;
+mod report;
+
+pub use report::HashReport;
+
+use crate::base::id::{MemberId, NodeId, Nonce, Revision};
+use crate::base::time::Moment;
+use crate::observe::{Gate, HashAgreement, World};
+use comparison::Comparison;
+use std::time::Duration;
+
+/// How long hashing a keyspace may take.
+pub const HASH_TIMEOUT: Duration = Duration::from_mins(5);
+/// The minimum pause between rounds, as a multiple of the last hash's duration. A hash reads the whole keyspace.
+const PAUSE_FACTOR: u32 = 200;
+/// Replaces `PAUSE_FACTOR` while a mismatch is being confirmed.
+const RECHECK_FACTOR: u32 = 2;
+/// The interval between rounds while a mismatch is being confirmed.
+const RECHECK_INTERVAL: Duration = Duration::from_secs(2);
+/// The delay after a failed hash. If the revision was compacted, a later round hashes a newer one.
+const RETRY_DELAY: Duration = Duration::from_secs(30);
+
+/// A request to hash the local keyspace. The caller passes the result to [`Detector::on_hashed`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct HashRequest {
+    /// The nonce of the epoch's claim, which identifies the cluster.
+    pub claim: Nonce,
+    pub round: u64,
+    pub revision: Revision,
+}
+
+/// The result of one [`Detector::poll`].
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Poll {
+    /// The hash to compute now.
+    pub request: Option<HashRequest>,
+    /// The number of peers newly found to match the majority.
+    pub matched: u64,
+    /// The number of members newly found to differ from the majority.
+    pub mismatched: u64,
+}
+
+/// Schedules hashing rounds and evaluates them.
+#[derive(Debug, Default)]
+pub struct Detector {
+    comparison: Comparison,
+    next_round_at: Moment,
+    retry_at: Moment,
+    is_hashing: bool,
+    hashed_at: Moment,
+    disarmed_at: Moment,
+}
+
+impl Detector {
+    /// Returns this node's latest hash, to be gossiped.
+    #[must_use]
+    pub fn own(&self) -> Option<&HashReport> {
+        self.comparison.mine.as_ref()
+    }
+
+    /// Stores a hash that a peer gossiped.
+    pub fn receive(&mut self, node: NodeId, report: HashReport) {
+        self.comparison.receive(node, report);
+    }
+
+    /// Updates `world.etcd.accord` and requests a hash if one is due.
+    ///
+    /// `interval` is the normal time between rounds. `round` is a fresh random ID, used if a round starts.
+    pub fn poll(&mut self, world: &mut World, interval: Duration, round: u64) -> Poll {
+        let mut poll = Poll::default();
+        let (Some(membership), Some(status)) = (world.state.place, world.status().copied()) else { return poll };
+        if !world.serves() || world.runs() != Some(Gate::Open) || status.learner {
+            return poll;
+        }
+        let claim = membership.claim;
+        let request = if world.leads() {
+            (poll.matched, poll.mismatched) = self.compare(world, membership.member);
+            let request = HashRequest { claim, round, revision: status.revision };
+            self.should_start_round(world, membership.member, request, interval).then_some(request)
+        } else {
+            self.comparison.reset();
+            world.etcd.accord = HashAgreement { alarm: world.etcd.accord.alarm, ..HashAgreement::default() };
+            leader_node(world)
+                .and_then(|node| self.comparison.received(node))
+                .filter(|leader| leader.claim == claim && leader.revision <= status.revision)
+                .filter(|leader| self.own().is_none_or(|own| own.request() != leader.request()))
+                .map(|leader| HashRequest { claim, round: leader.round, revision: leader.revision })
+        };
+        poll.request = request.filter(|_| !self.is_hashing && world.now >= self.retry_at);
+        self.is_hashing |= poll.request.is_some();
+        poll
+    }
+
+    /// Completes the pending request; `None` means that hashing failed.
+    pub fn on_hashed(&mut self, world: &World, interval: Duration, report: Option<HashReport>, took: Duration) {
+        self.is_hashing = false;
+        self.hashed_at = world.now;
+        match report {
+            Some(_) => self.comparison.mine = report,
+            None => self.retry_at = world.now + RETRY_DELAY,
+        }
+        self.schedule(world, interval, took);
+    }
+
+    /// Records the state of the CORRUPT alarm as queried at `at`. Returns whether it is newly raised.
+    pub fn observe_alarm(&mut self, world: &mut World, alarm: bool, at: Moment) -> bool {
+        if at <= self.disarmed_at {
+            return false;
+        }
+        let is_new = alarm && !world.etcd.accord.alarm;
+        world.etcd.accord.alarm = alarm;
+        if is_new {
+            // Hashes from before the alarm must not disarm it.
+            self.comparison = Comparison::default();
+            world.etcd.accord = HashAgreement { alarm, ..HashAgreement::default() };
+            self.next_round_at = world.now;
+        }
+        is_new
+    }
+
+    /// Records that this node disarmed the CORRUPT alarm.
+    pub fn on_disarmed(&mut self, world: &mut World) {
+        world.etcd.accord.alarm = false;
+        self.disarmed_at = world.now;
+    }
+
+    fn compare(&mut self, world: &mut World, own: MemberId) -> (u64, u64) {
+        let (others, voters) = voters(world, own);
+        let was_suspicious = self.comparison.has_mismatch();
+        let counts = self.comparison.compare(own, &others, voters);
+        if !was_suspicious && self.comparison.has_mismatch() {
+            self.next_round_at = world.now + RECHECK_INTERVAL;
+        }
+        world.etcd.accord = self.comparison.agreement(own, &others, voters, world.etcd.accord.alarm);
+        counts
+    }
+
+    fn should_start_round(&mut self, world: &World, own: MemberId, next: HashRequest, interval: Duration) -> bool {
+        if self.next_round_at == Moment::default() {
+            self.schedule(world, interval, Duration::ZERO);
+        }
+        if world.now < self.next_round_at {
+            return false;
+        }
+        if self.has_unresolved_mismatch(world) {
+            // A new round would discard the answer of a slow member.
+            let is_answered = self.comparison.is_answered(&voters(world, own).0);
+            return is_answered || world.now.since(self.hashed_at) >= HASH_TIMEOUT;
+        }
+        let is_unchanged = self.own().is_some_and(|last| (last.claim, last.revision) == (next.claim, next.revision));
+        if is_unchanged {
+            self.schedule(world, interval, Duration::ZERO);
+        }
+        !is_unchanged
+    }
+
+    /// Returns whether e2d or etcd saw a mismatch, and the hashes have not all matched since.
+    fn has_unresolved_mismatch(&self, world: &World) -> bool {
+        let agreement = &world.etcd.accord;
+        self.comparison.has_mismatch() || (agreement.alarm && !agreement.is_whole)
+    }
+
+    fn schedule(&mut self, world: &World, interval: Duration, took: Duration) {
+        let (minimum, factor) = if self.has_unresolved_mismatch(world) {
+            (RECHECK_INTERVAL, RECHECK_FACTOR)
+        } else {
+            (interval, PAUSE_FACTOR)
+        };
+        self.next_round_at = world.now + minimum.max(took * factor);
+    }
+}
+
+fn leader_node(world: &World) -> Option<NodeId> {
+    let leader = world.status()?.leader?;
+    world.members()?.iter().find(|member| member.id == leader)?.node()
+}
+
+/// Returns the other voters that e2d manages, and the total number of voters.
+fn voters(world: &World, own: MemberId) -> (Vec<(MemberId, NodeId)>, usize) {
+    let voters = || world.members().unwrap_or_default().iter().filter(|member| !member.learner);
+    let others = voters().filter(|member| member.id != own);
+    (others.filter_map(|member| Some((member.id, member.node()?))).collect(), voters().count())
+}

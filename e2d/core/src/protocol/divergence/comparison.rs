@@ -1,0 +1,192 @@
+//! Compares the voters' hashes and counts consecutive mismatches.
+
+use super::report::HashReport;
+use crate::base::id::{MemberId, NodeId, Revision};
+use crate::base::quorum;
+use crate::observe::HashAgreement;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// How many consecutive mismatching rounds confirm that a member has diverged, or that no majority agrees.
+const MISMATCH_THRESHOLD: u8 = 2;
+
+/// The latest hashes and the mismatches so far.
+#[derive(Debug, Default)]
+pub(super) struct Comparison {
+    /// This node's latest hash.
+    pub(super) mine: Option<HashReport>,
+    peers: BTreeMap<NodeId, HashReport>,
+    compared_in_round: BTreeMap<MemberId, u64>,
+    mismatches: BTreeMap<MemberId, u8>,
+    split_rounds: u8,
+    last_split_round: u64,
+}
+
+impl Comparison {
+    /// Stores a peer's hash.
+    pub(super) fn receive(&mut self, node: NodeId, report: HashReport) {
+        self.peers.insert(node, report);
+    }
+
+    /// Returns a peer's latest hash.
+    pub(super) fn received(&self, node: NodeId) -> Option<&HashReport> {
+        self.peers.get(&node)
+    }
+
+    /// Compares each voter's hash once per round. Returns how many peers match the majority, and how many members
+    /// differ from it. The majority is counted over all `voters`, including those without e2d.
+    pub(super) fn compare(&mut self, own: MemberId, others: &[(MemberId, NodeId)], voters: usize) -> (u64, u64) {
+        let Some(mine) = &self.mine else { return (0, 0) };
+        let received = others.iter().filter_map(|(member, node)| Some((*member, self.peers.get(node)?)));
+        let comparable =
+            received.filter(|(_, report)| report.is_comparable(mine)).map(|(member, report)| (member, report.hash));
+        let hashes: Vec<(MemberId, u32)> = std::iter::once((own, mine.hash)).chain(comparable).collect();
+        let round = mine.round;
+        let is_majority = |hash: u32| quorum::reached(hashes.iter().filter(|(_, held)| *held == hash).count(), voters);
+        let Some(majority) = hashes.iter().map(|(_, hash)| *hash).find(|hash| is_majority(*hash)) else {
+            if hashes.len() == voters && self.last_split_round != round {
+                (self.split_rounds, self.last_split_round) = (self.split_rounds.saturating_add(1), round);
+            }
+            return (0, 0);
+        };
+        self.split_rounds = 0;
+        self.mismatches.retain(|member, _| *member == own || others.iter().any(|(listed, _)| listed == member));
+        let (mut equal, mut different) = (0, 0);
+        for (member, hash) in &hashes {
+            if self.compared_in_round.insert(*member, round) == Some(round) {
+                continue;
+            }
+            if *hash == majority {
+                equal += u64::from(*member != own);
+                self.mismatches.remove(member);
+            } else {
+                different += 1;
+                let count = self.mismatches.entry(*member).or_default();
+                *count = count.saturating_add(1);
+            }
+        }
+        (equal, different)
+    }
+
+    /// Returns whether all `others` have answered the current round.
+    pub(super) fn is_answered(&self, others: &[(MemberId, NodeId)]) -> bool {
+        let answers =
+            |mine: &HashReport, node| self.peers.get(node).is_some_and(|report| report.request() == mine.request());
+        self.mine.as_ref().is_none_or(|mine| others.iter().all(|(_, node)| answers(mine, node)))
+    }
+
+    /// Returns whether any mismatch is outstanding.
+    pub(super) fn has_mismatch(&self) -> bool {
+        self.split_rounds > 0 || !self.mismatches.is_empty()
+    }
+
+    /// Summarizes the comparison for the planner.
+    pub(super) fn agreement(
+        &self,
+        own: MemberId,
+        others: &[(MemberId, NodeId)],
+        voters: usize,
+        alarm: bool,
+    ) -> HashAgreement {
+        let diverged =
+            self.mismatches.iter().filter(|(_, count)| **count >= MISMATCH_THRESHOLD).map(|(member, _)| *member);
+        let round = self.mine.as_ref().map(|mine| mine.round);
+        let was_compared = |member: MemberId| round.is_some() && self.compared_in_round.get(&member).copied() == round;
+        let all = std::iter::once(own).chain(others.iter().map(|(member, _)| *member)).all(was_compared);
+        HashAgreement {
+            revision: self.mine.as_ref().map_or(Revision(0), |mine| mine.revision),
+            strays: diverged.collect::<BTreeSet<MemberId>>(),
+            is_split: self.split_rounds >= MISMATCH_THRESHOLD,
+            // A voter without e2d was not compared.
+            is_whole: all && others.len() + 1 == voters && !self.has_mismatch(),
+            alarm,
+        }
+    }
+
+    /// Discards the mismatch counts when this node is not the leader.
+    pub(super) fn reset(&mut self) {
+        *self = Self { mine: self.mine.take(), peers: std::mem::take(&mut self.peers), ..Self::default() };
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::id::Nonce;
+
+    const ME: MemberId = MemberId(1);
+    const OTHERS: [(MemberId, NodeId); 2] = [(MemberId(2), NodeId(20)), (MemberId(3), NodeId(30))];
+
+    fn report(round: u64, compacted: i64, hash: u32) -> HashReport {
+        let etcd = "3.6.16".to_owned();
+        HashReport { claim: Nonce(1), round, etcd, revision: Revision(10), compacted: Revision(compacted), hash }
+    }
+
+    /// Runs one round with these hashes.
+    fn round(comparison: &mut Comparison, round: u64, hashes: [u32; 3]) -> HashAgreement {
+        comparison.mine = Some(report(round, 1, hashes[0]));
+        comparison.receive(NodeId(20), report(round, 1, hashes[1]));
+        comparison.receive(NodeId(30), report(round, 1, hashes[2]));
+        comparison.compare(ME, &OTHERS, 3);
+        assert_eq!(comparison.compare(ME, &OTHERS, 3), (0, 0), "once a round");
+        comparison.agreement(ME, &OTHERS, 3, false)
+    }
+
+    /// S6: any member counts as diverged after two consecutive mismatches, and one match clears it.
+    #[test]
+    fn two_consecutive_mismatches_mark_a_member_diverged() {
+        for (diverged, hashes) in [(1, [9, 7, 7]), (2, [7, 9, 7]), (3, [7, 7, 9])] {
+            let mut comparison = Comparison::default();
+            assert!(round(&mut comparison, 1, hashes).strays.is_empty(), "once is not enough");
+            assert_eq!(round(&mut comparison, 2, hashes).strays, [MemberId(diverged)].into());
+            let agreement = round(&mut comparison, 3, [7, 7, 7]);
+            assert!(agreement.strays.is_empty() && agreement.is_whole);
+            assert!(round(&mut comparison, 4, hashes).strays.is_empty(), "not in a row");
+        }
+    }
+
+    /// S3: with three different hashes, no member counts as diverged, so none is removed.
+    #[test]
+    fn no_member_is_diverged_without_a_majority_hash() {
+        let mut comparison = Comparison::default();
+        assert!(!round(&mut comparison, 1, [7, 8, 9]).is_split);
+        let agreement = round(&mut comparison, 2, [7, 8, 9]);
+        assert!(agreement.is_split && agreement.strays.is_empty() && !agreement.is_whole);
+    }
+
+    /// A voter without e2d sends no hash, but still counts in the size of the majority.
+    #[test]
+    fn majority_is_counted_over_all_voters() {
+        let mut comparison = Comparison { mine: Some(report(1, 1, 7)), ..Comparison::default() };
+        comparison.receive(NodeId(20), report(1, 1, 7));
+        assert_eq!(comparison.compare(ME, &OTHERS[..1], 5), (0, 0));
+        assert_eq!(comparison.compare(ME, &OTHERS[..1], 3), (1, 0));
+        assert!(!comparison.agreement(ME, &OTHERS[..1], 3, true).is_whole, "the third may be the one that differs");
+    }
+
+    #[test]
+    fn incomparable_hashes_are_ignored() {
+        let mut comparison = Comparison { mine: Some(report(5, 5, 7)), ..Comparison::default() };
+        let other_cluster = HashReport { claim: Nonce(2), ..report(5, 5, 9) };
+        let upgraded = HashReport { etcd: "3.7.3".to_owned(), ..report(5, 5, 9) };
+        for received in [report(4, 5, 9), report(5, 4, 9), other_cluster, upgraded] {
+            comparison.receive(NodeId(20), received);
+            assert_eq!(comparison.compare(ME, &OTHERS, 3), (0, 0));
+            assert!(!comparison.agreement(ME, &OTHERS, 3, false).is_whole, "not all were compared");
+        }
+        comparison.receive(NodeId(20), HashReport::decode(&report(5, 5, 7).encode()).unwrap());
+        assert_eq!(comparison.compare(ME, &OTHERS, 3), (1, 0), "two of three are a majority");
+    }
+
+    #[test]
+    fn removing_a_member_clears_its_mismatches() {
+        let mut comparison = Comparison::default();
+        for n in [1, 2] {
+            round(&mut comparison, n, [7, 9, 7]);
+        }
+        comparison.mine = Some(report(3, 1, 7));
+        comparison.receive(NodeId(30), report(3, 1, 7));
+        comparison.compare(ME, &OTHERS[1..], 2);
+        let agreement = comparison.agreement(ME, &OTHERS[1..], 2, true);
+        assert!(agreement.strays.is_empty() && agreement.is_whole && agreement.alarm);
+    }
+}

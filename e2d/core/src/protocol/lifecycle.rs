@@ -1,0 +1,182 @@
+//! Decides when an instance's Auto Scaling launch and termination hooks may complete (S4).
+//!
+//! An instance refresh terminates the next instance as soon as a launch hook is completed, and may terminate several at
+//! once. Both decisions preserve quorum in that case. A terminating instance never waits for its own replacement.
+
+use crate::base::code::Code;
+use crate::base::id::NodeId;
+use crate::base::quorum;
+use crate::observe::{Gate, World};
+use crate::protocol::query::{deltas, health, roster};
+use crate::state::epoch_end::AfterPause;
+use crate::state::lineage::{LineageState, StoredMember};
+use crate::state::local_state::Phase;
+use crate::state::node_state::{Departure, NodeState};
+use std::fmt;
+use std::time::Duration;
+
+/// How long a termination notice takes to reach the other nodes, including their own polling of IMDS.
+const ANNOUNCE_DELAY: Duration = Duration::from_secs(2);
+/// How long termination waits for the first snapshot of an epoch.
+const FIRST_SNAPSHOT_TIMEOUT: Duration = Duration::from_mins(10);
+/// How long termination waits for another member's replacement to boot.
+const REPLACEMENT_TIMEOUT: Duration = Duration::from_mins(3);
+
+/// A new instance's progress towards joining the cluster.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Readiness {
+    /// It has found no cluster to join or restore.
+    #[default]
+    Searching,
+    /// It is restoring or waiting to, joining, or a spare of a cluster that is changing.
+    Starting,
+    /// It is a serving voter, a spare of a healthy cluster, or part of a paused one.
+    Ready,
+}
+
+/// Why a terminating member does not stop yet.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Delay {
+    /// Deltas cannot be stored before the epoch has a snapshot.
+    FirstSnapshot,
+    /// The other nodes may not have seen the notice yet.
+    Announcing,
+    /// Another terminating member leaves first.
+    Turn(NodeId),
+    /// Another member is being replaced.
+    Replacement,
+}
+
+impl Delay {
+    /// Returns the stable reason code.
+    #[must_use]
+    pub fn code(self) -> Code {
+        match self {
+            Self::FirstSnapshot => Code::FirstSnapshotPending,
+            Self::Announcing | Self::Turn(_) => Code::TerminationQueued,
+            Self::Replacement => Code::ReplacementPending,
+        }
+    }
+}
+
+impl fmt::Display for Delay {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::FirstSnapshot => f.write_str("waiting for the first snapshot of this epoch"),
+            Self::Announcing => f.write_str("announcing the termination to the other nodes"),
+            Self::Turn(node) => write!(f, "node {node} is also terminating and leaves first"),
+            Self::Replacement => f.write_str("waiting until all other voters are healthy, to keep quorum"),
+        }
+    }
+}
+
+/// Returns this node's readiness, for the launch hook.
+#[must_use]
+pub fn readiness(world: &World) -> Readiness {
+    let is_paused = world.lineage().is_some_and(|lineage| {
+        lineage.state == LineageState::Paused
+            && lineage.ending.as_ref().is_some_and(|request| request.next == AfterPause::Rest)
+    });
+    let is_spare = world.state.phase == Phase::Empty
+        && world.store_view().is_some() == world.policy.has_store
+        && health::other_voters(world, |peer_state| peer_state.departure == Departure::Staying) >= world.size();
+    if is_serving_voter(world) || is_spare || (is_paused && !world.policy.resumes) {
+        return Readiness::Ready;
+    }
+    let is_failing = world.failures.values().any(|failure| failure.count >= 3) || world.trouble.is_some();
+    let has_cluster =
+        world.state.phase != Phase::Empty || world.peer_states().any(|(_, peer_state)| peer_state.serves());
+    let awaits_restore = world.stored_lineage().is_some() && !world.cloud.has_unreachable_member();
+    if (has_cluster || awaits_restore) && !is_failing { Readiness::Starting } else { Readiness::Searching }
+}
+
+/// Lists the instances whose members keep this spare from becoming ready.
+#[must_use]
+pub fn unhealthy_instances(world: &World) -> Vec<&str> {
+    let is_spare = world.state.phase == Phase::Empty && health::other_voters(world, |_| true) > 0;
+    let is_down = |member: &&StoredMember| {
+        world.peer_states().any(|(node, peer_state)| Some(node) == member.node && !peer_state.serves_clients())
+    };
+    health::voters(world).filter(|_| is_spare).filter(is_down).filter_map(|member| member.instance.as_deref()).collect()
+}
+
+/// Returns why this node should keep running despite its termination notice; `None` if it should stop now.
+#[must_use]
+pub fn delay(world: &World) -> Option<Delay> {
+    let notice = world.terminating.filter(|notice| world.now.since(notice.at) < notice.value)?;
+    let is_voter = |node: NodeId| health::voters(world).any(|member| member.node == Some(node));
+    let is_live = world.lineage().is_some_and(|lineage| lineage.state == LineageState::Live);
+    // Quorum can also depend on a voter whose etcd is restarting or cut off.
+    let may_serve_again = is_live && world.state.phase == Phase::Member && world.node().is_some_and(is_voter);
+    if !is_serving_voter(world) && !may_serve_again {
+        return None;
+    }
+    let elapsed = world.now.since(notice.at);
+    if lacks_snapshot(world) && elapsed < FIRST_SNAPSHOT_TIMEOUT {
+        return Some(Delay::FirstSnapshot);
+    }
+    let has_successor = world.peer_states().any(|(node, peer_state)| {
+        peer_state.departure == Departure::Staying
+            && !is_voter(node)
+            && !roster::is_drained(world, node, &peer_state.former)
+    });
+    // When the group scales to zero, no voter stays and there is no quorum to keep.
+    let has_survivor = departures(world).any(|departure| departure == Departure::Staying);
+    let waits_for_survivor = has_survivor && elapsed < REPLACEMENT_TIMEOUT;
+    let has_reason_to_wait = if world.serves() {
+        has_successor || waits_for_survivor
+    } else {
+        // A voter that is restarting or partitioned needs this one to regain quorum.
+        let others = departures(world).filter(|departure| *departure != Departure::Stopping).count();
+        waits_for_survivor && quorum::reached(others + 1, health::voters(world).count())
+    };
+    if !has_reason_to_wait || health::expected_voters(world) == 1 {
+        return None;
+    }
+    // A voter that has just reconnected still has its state from before the partition here, and vice versa.
+    let has_just_changed =
+        world.live_peers().any(|(node, peer)| is_voter(node) && world.now.since(peer.steady_since) < ANNOUNCE_DELAY);
+    if elapsed < ANNOUNCE_DELAY || has_just_changed {
+        return Some(Delay::Announcing);
+    }
+    let is_earlier = |(node, peer_state): &(NodeId, &NodeState)| {
+        Some(*node) < world.node() && is_voter(*node) && peer_state.departure == Departure::Queued
+    };
+    if let Some((node, _)) = world.peer_states().find(is_earlier) {
+        return Some(Delay::Turn(node));
+    }
+    // A member that was just removed still serves, and is still in the saved member list.
+    let is_listed = |peer_state: &NodeState| {
+        let id = peer_state.place.map(|membership| membership.member);
+        world.members().is_none_or(|members| members.iter().any(|member| Some(member.id) == id))
+    };
+    let remaining =
+        health::other_voters(world, |peer_state| peer_state.departure != Departure::Stopping && is_listed(peer_state));
+    // Without a successor the cluster may never return to full strength, so a quorum is enough.
+    let strength = health::expected_voters(world);
+    let may_stop = if has_successor { remaining + 1 >= strength } else { quorum::reached(remaining, strength) };
+    (!may_stop).then_some(Delay::Replacement)
+}
+
+/// Returns whether this node accepts writes that it could not flush as deltas, because it knows no snapshot to base
+/// them on.
+#[must_use]
+pub fn lacks_snapshot(world: &World) -> bool {
+    world.policy.has_store
+        && world.policy.records_changes
+        && is_serving_voter(world)
+        && deltas::stream_to_flush(world).is_none()
+}
+
+/// Lists what each other voter last announced. One that is down or unreachable may return, and so counts as staying
+/// unless it announced its termination (S20).
+fn departures(world: &World) -> impl Iterator<Item = Departure> {
+    health::voters(world).filter(|member| member.node != world.node()).map(|member| {
+        let state = member.node.and_then(|node| world.peers.get(&node)?.word.as_ref());
+        state.map_or(Departure::Staying, |state| state.departure)
+    })
+}
+
+fn is_serving_voter(world: &World) -> bool {
+    world.serves() && world.runs() == Some(Gate::Open) && world.status().is_some_and(|status| !status.learner)
+}

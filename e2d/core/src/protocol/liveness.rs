@@ -1,0 +1,142 @@
+//! Challenges an epoch through the backup store before its members count as lost by address alone (S1).
+//!
+//! A new disk at a member's address normally means that the member is gone. In an isolated copy of the network, such as
+//! a disaster recovery rehearsal, it does not, and the store is all that both sides share. The node that sees the new
+//! disks therefore names those members in the epoch's [`LivenessRecord`]. Every member polls the record, and answers if
+//! it is named. `query::challenge` evaluates the result.
+//!
+//! The record is separate from the lineage object, so a challenge changes nothing that the old cluster acts on.
+
+pub use crate::observe::{Challenge, LivenessRecord};
+pub use crate::protocol::query::challenge::TIMEOUT;
+
+use crate::base::id::{ClusterId, Epoch, MemberId, NodeId, Revision};
+use crate::base::time::Moment;
+use crate::decision::reason::Reason;
+use crate::observe::{LivenessSeen, StorePollError, World};
+use crate::protocol::query::{challenge, membership};
+use crate::state::lineage::LineageState;
+use crate::state::local_state::Phase;
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+/// How often a member polls the record. Three polls fit into [`TIMEOUT`].
+const MEMBER_POLL_INTERVAL: Duration = Duration::from_secs(5);
+/// How often a challenger polls the record while its challenge is pending.
+const CHALLENGER_POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// The size limit of both lists in the record.
+const MAX_ENTRIES: usize = 64;
+
+/// This node's role in the challenge protocol for one epoch.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Duty {
+    pub epoch: Epoch,
+    pub cluster: ClusterId,
+    pub node: NodeId,
+    /// Whether this node is a member, and so answers challenges.
+    pub answers: bool,
+    /// The members to challenge.
+    pub suspects: BTreeSet<NodeId>,
+    /// The last revision in the epoch's backups, if there are suspects.
+    pub backed_up: Revision,
+    /// The poll interval.
+    pub every: Duration,
+}
+
+/// Returns this node's role in the challenge protocol; `None` if it need not poll the liveness record.
+#[must_use]
+pub fn duty(world: &World) -> Option<Duty> {
+    let lineage = world.lineage().filter(|_| world.policy.has_store && !world.stopping)?;
+    if !matches!(lineage.state, LineageState::Live | LineageState::Pausing) {
+        return None;
+    }
+    let membership = world.state.place.filter(|membership| membership.claim == lineage.claim.nonce);
+    let answers = world.state.phase != Phase::Abandoned
+        && membership.is_some_and(|membership| membership::moved_from(world, &membership).is_none());
+    let suspects: BTreeSet<NodeId> =
+        challenge::suspects(world, lineage).into_iter().filter_map(|member| member.node).collect();
+    if !answers && suspects.is_empty() {
+        return None;
+    }
+    let every =
+        if !suspects.is_empty() && is_pending(world, &[]) { CHALLENGER_POLL_INTERVAL } else { MEMBER_POLL_INTERVAL };
+    // The cluster ID takes several hashes to compute.
+    let cluster = membership.map_or_else(|| lineage.cluster_id(), |membership| membership.cluster);
+    // A changed duty starts a poll, so a member's duty must not change with every delta.
+    let view = world.store.as_ref().filter(|_| !suspects.is_empty());
+    let backed_up = view.and_then(|seen| challenge::backed_up(&seen.value, lineage)).unwrap_or_default();
+    Some(Duty { epoch: lineage.epoch, cluster, node: world.node()?, answers, suspects, backed_up, every })
+}
+
+/// Returns whether a request that declares these members `lost` has to wait for the result of a challenge.
+#[must_use]
+pub fn is_pending(world: &World, lost: &[MemberId]) -> bool {
+    let result = world.lineage().map(|lineage| challenge::confirm(world, lineage, lost));
+    matches!(result, Some(Err(Reason::ChallengePending { .. })))
+}
+
+impl Duty {
+    /// Returns the record to write in place of `stored`, if it needs a change.
+    #[must_use]
+    pub fn update(&self, stored: &LivenessRecord) -> Option<LivenessRecord> {
+        let mut record = stored.clone();
+        if self.answers {
+            record.shutdowns.remove(&self.node);
+            for challenge in record.challenges.iter_mut().filter(|challenge| challenge.suspects.contains(&self.node)) {
+                challenge.answered.insert(self.node);
+            }
+        }
+        if !self.suspects.iter().all(|node| record.has_shut_down(*node, self.backed_up)) {
+            match record.challenges.iter_mut().find(|challenge| challenge.by == self.node) {
+                Some(own) => own.suspects.extend(&self.suspects),
+                None => record.challenges.push(Challenge {
+                    by: self.node,
+                    suspects: self.suspects.clone(),
+                    answered: BTreeSet::new(),
+                }),
+            }
+            record.challenges.drain(..record.challenges.len().saturating_sub(MAX_ENTRIES));
+        }
+        (record != *stored).then_some(record)
+    }
+}
+
+/// Returns the record with this member's graceful shutdown at `revision`, if it needs a change.
+#[must_use]
+pub fn with_shutdown(world: &World, revision: Revision, stored: &LivenessRecord) -> Option<LivenessRecord> {
+    let (lineage, node) = world.lineage().zip(world.node())?;
+    let mut record = stored.clone();
+    if record.shutdowns.len() >= MAX_ENTRIES {
+        record.shutdowns.retain(|other| lineage.stored_member(*other).is_some());
+    }
+    record.shutdowns.insert(node);
+    record.shutdown_revision = record.shutdown_revision.max(revision);
+    (record != *stored).then_some(record)
+}
+
+impl World {
+    /// Applies a poll of a cluster's liveness record that started at `at`. The record includes this node's own update.
+    pub fn observe_liveness(&mut self, cluster: ClusterId, at: Moment, poll: Result<LivenessRecord, StorePollError>) {
+        self.epoch_end.liveness_error = poll.as_ref().err().cloned();
+        let (node, now) = (self.node(), self.now);
+        let Ok(record) = poll else {
+            // The members may not reach the store either, so the challenge starts again.
+            if let Some(seen) = &mut self.epoch_end.liveness {
+                seen.open_since = None;
+            }
+            return;
+        };
+        let suspects = |record: &LivenessRecord| Some(record.challenge_by(node?)?.suspects.clone());
+        let before = self.epoch_end.liveness.take().filter(|seen| seen.cluster == cluster);
+        let unchanged = before.as_ref().filter(|seen| suspects(&seen.record) == suspects(&record));
+        self.epoch_end.liveness = Some(LivenessSeen {
+            cluster,
+            open_since: suspects(&record).map(|_| unchanged.and_then(|seen| seen.open_since).unwrap_or(now)),
+            written_at: unchanged.and_then(|seen| seen.written_at),
+            is_writing: before.as_ref().is_some_and(|seen| seen.is_writing),
+            record,
+            at,
+        });
+    }
+}

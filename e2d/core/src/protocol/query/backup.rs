@@ -1,0 +1,112 @@
+//! Which node writes backups, and when a snapshot is due.
+
+use crate::base::id::{NodeId, Revision};
+use crate::decision::reason::Reason;
+use crate::decision::safety;
+use crate::observe::{Seen, SnapshotInfo, StoreView, World};
+use crate::state::local_state::Membership;
+use crate::state::node_state::StoreState;
+use std::time::Duration;
+
+/// How long a store poll may miss a new snapshot. A poll is timestamped when it ends.
+const VISIBILITY_DELAY: Duration = Duration::from_mins(1);
+/// The minimum time since the last snapshot before an auth change triggers another. Such changes come in bursts.
+const AUTH_SNAPSHOT_GAP: Duration = Duration::from_secs(2);
+/// How long the leader may lack store access before another node takes over.
+const TAKEOVER_TIMEOUT: Duration = Duration::from_mins(1);
+/// A delta replay cost up to this never triggers an early snapshot. It adds a few seconds to a restore.
+const CHEAP_REPLAY_BYTES: u64 = 256 << 20;
+/// The most snapshots that replay cost can trigger in one snapshot interval.
+const MAX_PER_INTERVAL: u32 = 12;
+
+/// Returns whether this node should take a snapshot now, unless backups are suspended.
+pub(crate) fn is_snapshot_due(world: &World) -> bool {
+    let (true, Some(membership)) = (is_writer(world), world.state.place) else { return false };
+    let (Some(view), Some(status)) = (world.store_view(), world.status()) else { return false };
+    // Only the store's current epoch may be backed up (S16).
+    let stored = view.lineage.as_ref().map(|(stored, _)| (stored.lineage, stored.claim.nonce));
+    if stored != Some((membership.lineage, membership.claim)) {
+        return false;
+    }
+    // Unverified snapshots do not count; the action verifies them first.
+    let newest = view.verified_snapshots(&membership).map(|snapshot| snapshot.revision).max();
+    // This process's last snapshot counts while the store lists it or cannot list it yet, unless it failed
+    // verification.
+    let is_of = |snapshot: &SnapshotInfo, last| {
+        snapshot.is_from_epoch(&membership) && snapshot.revision == last && !snapshot.sealed
+    };
+    let is_shown = |last| view.archives.iter().any(|snapshot| is_of(snapshot, last));
+    let is_young = |at| world.store.as_ref().is_none_or(|seen| seen.at.since(at) < VISIBILITY_DELAY);
+    // An earlier read is inconclusive, even if it lists the snapshot as unverified.
+    let is_older = |at| world.store.as_ref().is_none_or(|seen| seen.at <= at);
+    let unseen = |last: &Seen<Revision>| is_older(last.at) || (is_young(last.at) && !is_shown(last.value));
+    let last = world.archived.as_ref().filter(|last| newest >= Some(last.value) || unseen(last));
+    let due = match (last, newest) {
+        (Some(last), _) => {
+            let waited = world.now.since(last.at) >= snapshot_interval(world);
+            waited && status.revision > last.value
+        }
+        (None, None) => true,
+        (None, Some(revision)) => status.revision > revision,
+    };
+    due || has_delta_gap(world, newest.max(last.map(|last| last.value))) || has_auth_changed(world, view, &membership)
+}
+
+/// Returns the time between snapshots, which is shorter once the deltas take longer to restore than the database.
+fn snapshot_interval(world: &World) -> Duration {
+    let is_costly =
+        world.space().is_some_and(|space| world.upkeep.replay_bytes > space.file_bytes.max(CHEAP_REPLAY_BYTES));
+    world.policy.archive_interval / if is_costly { MAX_PER_INTERVAL } else { 1 }
+}
+
+/// Returns whether no snapshot has etcd's current users, roles and auth switch, which deltas do not carry.
+fn has_auth_changed(world: &World, view: &StoreView, membership: &Membership) -> bool {
+    let Some(current) = world.etcd.auth else { return false };
+    let states = view.verified_snapshots(membership).filter_map(|snapshot| view.auth.snapshots.get(&snapshot.id));
+    let saved = states.max().copied().unwrap_or_default();
+    let is_settled = world.archived.as_ref().is_none_or(|last| {
+        world.now.since(last.at) >= AUTH_SNAPSHOT_GAP && world.store.as_ref().is_some_and(|seen| seen.at > last.at)
+    });
+    (current.enabled || saved.enabled) && current > saved && is_settled
+}
+
+/// Returns whether the deltas restart after the latest snapshot, so that they cannot be restored without a new one.
+pub(crate) fn has_delta_gap(world: &World, newest: Option<Revision>) -> bool {
+    world.record_begins.is_some_and(|begins| newest < Some(begins))
+}
+
+/// Returns why backups are suspended, if the data cannot be trusted.
+pub(crate) fn suspension(world: &World) -> Option<Reason> {
+    match &world.etcd.accord {
+        agreement if agreement.is_split => Some(Reason::MembersDiffer),
+        agreement if agreement.alarm && !agreement.is_whole => Some(Reason::AlarmRaised),
+        _ => None,
+    }
+}
+
+/// Returns whether backups are enabled and this node writes them.
+pub(crate) fn is_writer(world: &World) -> bool {
+    world.policy.has_store && !world.policy.archive_interval.is_zero() && is_responsible(world)
+}
+
+/// Returns whether this node is responsible for backups. The leader's node is. If that e2d is down or lacks store
+/// access, so is the serving node with the lowest ID that has access.
+fn is_responsible(world: &World) -> bool {
+    if world.leads() {
+        return true;
+    }
+    let serving = world.peer_states().filter(|(_, peer_state)| peer_state.serves());
+    let mut able = serving.filter(|(_, peer_state)| peer_state.store != StoreState::Unknown);
+    let lowest = |me: NodeId| able.all(|(node, _)| me < node);
+    let is_wanted = safety::unsupervised_leader(world).is_some() || leader_lacks_store(world);
+    world.serves() && is_wanted && world.node().is_some_and(lowest)
+}
+
+/// Returns whether the leader persistently reports that it cannot read the store.
+fn leader_lacks_store(world: &World) -> bool {
+    world.live_peers().any(|(_, peer)| {
+        let reported = peer.word.as_ref().filter(|peer_state| peer_state.store == StoreState::Unknown);
+        reported.and_then(|peer_state| peer_state.progress).is_some_and(|progress| progress.leads)
+            && world.now.since(peer.store_since) >= TAKEOVER_TIMEOUT
+    })
+}

@@ -1,0 +1,123 @@
+//! Evaluates the challenge of members whose only proof of loss is a new machine at their address (S1). See
+//! [`crate::protocol::liveness`].
+
+use crate::base::id::{MemberId, Revision};
+use crate::decision::reason::Reason;
+use crate::decision::safety;
+use crate::observe::{LivenessSeen, StoreView, World};
+use crate::state::lineage::{Lineage, LineageState, StoredMember};
+use std::time::Duration;
+
+/// How long a challenge must stay unanswered. With the polls before and after it, a restore waits at most 20 s.
+pub const TIMEOUT: Duration = Duration::from_secs(18);
+/// How long a recorded shutdown waits for EC2's first reply, which could contradict it.
+const LOOKUP_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Returns the unreachable members whose only proof of loss is a new machine at their address. There are none while the
+/// epoch has quorum.
+pub(crate) fn suspects<'a>(world: &World, lineage: &'a Lineage) -> Vec<&'a StoredMember> {
+    if !world.policy.has_store || has_quorum(world) {
+        return vec![];
+    }
+    let is_suspect =
+        |member: &&StoredMember| !is_reachable(world, member) && safety::is_gone_by_address_only(world, member);
+    lineage.members.iter().filter(is_suspect).collect()
+}
+
+/// Checks that no member which looks replaced is running elsewhere, unless it is declared `lost`. Returns the evidence.
+pub(crate) fn confirm(world: &World, lineage: &Lineage, lost: &[MemberId]) -> Result<Option<String>, Reason> {
+    if let Some(reason) = refutation(world, lineage, lost) {
+        return Err(reason);
+    }
+    let mut suspects = suspects(world, lineage);
+    suspects.retain(|member| !lost.contains(&member.member));
+    if suspects.is_empty() {
+        return Ok(None);
+    }
+    let instances = || suspects.iter().filter_map(|member| Some((member, member.instance.as_ref()?)));
+    if let Some((member, instance)) = instances().find(|(_, instance)| world.cloud.running.contains(*instance)) {
+        return Err(alive(lineage, format!("EC2 reports instance {instance} of {} as running", describe(member))));
+    }
+    if let Some(error) = &world.epoch_end.liveness_error {
+        return Err(Reason::from(error));
+    }
+    let pending = |remaining| Err(Reason::ChallengePending { epoch: lineage.epoch, remaining });
+    let is_fresh = |seen: &&LivenessSeen| world.now.since(seen.at) <= world.policy.observation_ttl;
+    let Some(seen) = last_poll(world, lineage).filter(is_fresh) else { return pending(TIMEOUT) };
+    let awaits_ec2 = world.policy.discovers
+        && world.cloud.error.is_none()
+        && instances().any(|(_, instance)| !world.cloud.unproved.contains_key(instance));
+    let lookup_remaining = LOOKUP_TIMEOUT.saturating_sub(world.now.since(world.lineage_since));
+    let backed_up = world.store.as_ref().and_then(|seen| backed_up(&seen.value, lineage)).unwrap_or_default();
+    suspects.retain(|member| member.node.is_none_or(|node| !seen.record.has_shut_down(node, backed_up)));
+    if suspects.is_empty() {
+        if awaits_ec2 && !lookup_remaining.is_zero() {
+            return pending(lookup_remaining);
+        }
+        return Ok(Some("the replaced members recorded a graceful shutdown".to_owned()));
+    }
+    let own = world.node().and_then(|node| seen.record.challenge_by(node));
+    let is_named =
+        |member: &&StoredMember| member.node.zip(own).is_some_and(|(node, own)| own.suspects.contains(&node));
+    let Some(since) = seen.open_since.filter(|_| suspects.iter().all(is_named)) else { return pending(TIMEOUT) };
+    let since = seen.written_at.map_or(since, |written| written.max(since));
+    // Only a poll that started after the timeout shows that no answer came in time.
+    if seen.at.since(since) < TIMEOUT {
+        return pending(TIMEOUT.saturating_sub(world.now.since(since)));
+    }
+    Ok(Some(format!("no replaced member answered a challenge in the backup store for {} s", TIMEOUT.as_secs())))
+}
+
+/// Returns the evidence that this node is in a copy of the cluster's network: an unreachable member has answered its
+/// challenge, or the epoch kept writing deltas. The evidence does not expire, or the copy would take over during the
+/// cluster's next outage.
+pub(crate) fn refutation(world: &World, lineage: &Lineage, lost: &[MemberId]) -> Option<Reason> {
+    // A forming epoch still lists the members of the epoch that was challenged.
+    let challenged = world.epoch_end.liveness.as_ref().filter(|_| !has_quorum(world))?;
+    let seen = if lineage.state == LineageState::Forming { challenged } else { last_poll(world, lineage)? };
+    let own = seen.record.challenge_by(world.node()?)?;
+    let is_open = |member: &&StoredMember| {
+        member.node.is_some_and(|node| own.suspects.contains(&node))
+            && !lost.contains(&member.member)
+            && !is_reachable(world, member)
+            && !safety::is_gone_without_address(world, member)
+    };
+    let open: Vec<&StoredMember> = lineage.members.iter().filter(is_open).collect();
+    let has_answered = |member: &&&StoredMember| member.node.is_some_and(|node| own.answered.contains(&node));
+    match open.iter().find(has_answered) {
+        Some(member) => Some(alive(lineage, format!("{} answered through the backup store", describe(member)))),
+        None if seen.is_writing && !open.is_empty() => Some(alive(lineage, "it keeps writing deltas".to_owned())),
+        None => None,
+    }
+}
+
+/// Returns the last revision in the backups that the epoch wrote while it served.
+pub(crate) fn backed_up(view: &StoreView, lineage: &Lineage) -> Option<Revision> {
+    let current = view.archives.iter().filter(|snapshot| snapshot.epoch == lineage.epoch && !snapshot.sealed);
+    current.filter(|snapshot| snapshot.lineage == lineage.lineage).map(|snapshot| snapshot.reaches).max()
+}
+
+/// Returns the members that the request in the lineage object declares lost.
+pub(crate) fn declared_lost(lineage: &Lineage) -> &[MemberId] {
+    lineage.ending.as_ref().map(|request| request.lost.as_slice()).unwrap_or_default()
+}
+
+fn last_poll<'a>(world: &'a World, lineage: &Lineage) -> Option<&'a LivenessSeen> {
+    world.epoch_end.liveness.as_ref().filter(|seen| seen.cluster == lineage.cluster_id())
+}
+
+fn has_quorum(world: &World) -> bool {
+    world.serves() || world.peer_states().any(|(_, peer_state)| peer_state.serves())
+}
+
+fn is_reachable(world: &World, member: &StoredMember) -> bool {
+    member.node.is_some_and(|node| Some(node) == world.node() || world.peers.get(&node).is_some_and(|peer| peer.alive))
+}
+
+fn describe(member: &StoredMember) -> String {
+    format!("member {} ({})", member.member, member.peer_url)
+}
+
+fn alive(lineage: &Lineage, evidence: String) -> Reason {
+    Reason::ClusterAlive { epoch: lineage.epoch, evidence }
+}

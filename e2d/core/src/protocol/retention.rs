@@ -1,0 +1,359 @@
+//! Decides which backups have expired (S14).
+//!
+//! [`Rules`] thin backups out by age. Clocks can be wrong, so everything that a restore could need is selected by epoch
+//! and revision and kept at any age: the latest verified snapshots, their deltas, the snapshot this epoch was restored
+//! from, and a paused cluster's final snapshot. Only the latest two unverified snapshots are kept, so failing
+//! verification cannot fill the store. Nothing else expires until the epoch has a verified snapshot.
+
+use crate::base::id::{Epoch, Revision, SnapshotId};
+use crate::state::epoch_end::AfterPause;
+use crate::state::lineage::Lineage;
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+/// How many of the latest verified snapshots are kept regardless of age.
+const MIN_VERIFIED: usize = 3;
+/// How many unverified snapshots are kept that are newer than the latest verified one.
+const MAX_UNVERIFIED: usize = 2;
+
+const HOUR: Duration = Duration::from_hours(1);
+const DAY: Duration = Duration::from_hours(24);
+
+/// The retention schedule: how many snapshots are kept at each age.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Rules {
+    /// The tiers in order of increasing age. Snapshots older than the last tier expire.
+    pub steps: Vec<Tier>,
+}
+
+/// One retention tier: up to `age`, one snapshot is kept per `every`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Tier {
+    pub age: Duration,
+    /// Zero keeps all snapshots.
+    pub every: Duration,
+}
+
+impl Default for Rules {
+    /// Keeps all snapshots for a day, hourly ones for a week, daily ones for 30 days and weekly ones for a year.
+    fn default() -> Self {
+        let step = |days: u32, every| Tier { age: DAY * days, every };
+        Self { steps: vec![step(1, Duration::ZERO), step(7, HOUR), step(30, DAY), step(365, DAY * 7)] }
+    }
+}
+
+impl Rules {
+    /// Returns these rules, limited so that they keep nothing older than `age`.
+    #[must_use]
+    pub fn capped(mut self, age: Duration) -> Self {
+        let last = self.steps.iter().position(|step| step.age >= age);
+        if let Some(last) = last {
+            self.steps.truncate(last + 1);
+            self.steps[last].age = age;
+        }
+        self
+    }
+
+    /// Returns the age up to which all backups are kept.
+    #[must_use]
+    pub fn keep_all_age(&self) -> Duration {
+        self.steps.iter().find(|step| step.every.is_zero()).map_or(Duration::ZERO, |step| step.age)
+    }
+}
+
+/// The properties of a snapshot that retention uses.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct SnapshotEntry {
+    pub id: SnapshotId,
+    pub epoch: Epoch,
+    pub revision: Revision,
+    /// When it was taken, in Unix seconds, by the clock of the node that took it.
+    pub taken_at: i64,
+    pub verified: bool,
+    /// Whether no restore would use it: it is damaged, or is the final snapshot of a cancelled pause.
+    pub unusable: bool,
+}
+
+/// The properties of a delta that retention uses.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct DeltaEntry {
+    pub epoch: Epoch,
+    /// The revision before the delta's first.
+    pub follows: Revision,
+    /// The delta's last revision.
+    pub last: Revision,
+    /// When its last revision was observed, in Unix seconds.
+    pub written_at: i64,
+}
+
+/// Returns the snapshots that may be deleted. All given snapshots must belong to one lineage.
+#[must_use]
+pub fn expired_snapshots(snapshots: &[SnapshotEntry], lineage: &Lineage, now: i64, rules: &Rules) -> Vec<SnapshotId> {
+    let floor = floor(snapshots);
+    let (needed, mut excess) = (references(lineage), excess_unverified(snapshots, lineage.epoch));
+    if !epoch_has_snapshot(snapshots, lineage) {
+        excess.retain(|id| snapshots.iter().any(|kept| kept.id == *id && kept.epoch == lineage.epoch));
+        return excess.into_iter().collect();
+    }
+    let must_stay = |kept: &SnapshotEntry| {
+        let is_needed = needed.iter().any(|named| named.id == kept.id);
+        let is_newest = position(kept) >= floor && !excess.contains(&kept.id);
+        is_needed || is_newest || kept.epoch > lineage.epoch
+    };
+    // Keep one snapshot per tier and time bucket: a verified one if possible, then the newest.
+    let mut best: BTreeMap<(usize, i64), (bool, i64, SnapshotId)> = BTreeMap::new();
+    let span = |kept: &SnapshotEntry| {
+        let (tier, step) = rules.steps.iter().enumerate().find(|(_, step)| age(now, kept.taken_at) <= step.age)?;
+        let every = i64::try_from(step.every.as_secs()).unwrap_or(i64::MAX);
+        Some((tier, if every == 0 { None } else { Some(kept.taken_at.div_euclid(every)) }))
+    };
+    for kept in snapshots.iter().filter(|kept| !kept.unusable) {
+        if let Some((tier, Some(span))) = span(kept) {
+            let rank = (kept.verified, kept.taken_at, kept.id);
+            best.entry((tier, span)).and_modify(|best| *best = (*best).max(rank)).or_insert(rank);
+        }
+    }
+    let is_expired = |kept: &&SnapshotEntry| match span(kept) {
+        _ if excess.contains(&kept.id) => true,
+        None => true,
+        Some((_, None)) => false,
+        Some((tier, Some(span))) => best.get(&(tier, span)).is_none_or(|(.., id)| *id != kept.id),
+    };
+    snapshots.iter().filter(|kept| !must_stay(kept)).filter(is_expired).map(|kept| kept.id).collect()
+}
+
+/// Returns whether a delta may be deleted: no snapshot that a restore could start from needs it, and it is too old for
+/// a point-in-time restore.
+#[must_use]
+pub fn is_delta_expired(
+    delta: &DeltaEntry,
+    snapshots: &[SnapshotEntry],
+    lineage: &Lineage,
+    now: i64,
+    rules: &Rules,
+) -> bool {
+    let is_replayed = |from: &SnapshotEntry, to: Revision| {
+        from.epoch == delta.epoch && delta.last > from.revision && delta.follows < to
+    };
+    let (floor_epoch, floor_revision) = floor(snapshots);
+    let follows_floor = delta.epoch > floor_epoch || (delta.epoch == floor_epoch && delta.last > floor_revision);
+    // A referenced snapshot may be unreadable on this node, but readable on others.
+    let is_needed = references(lineage).into_iter().any(|Reference { id, epoch, to }| {
+        let from = snapshots.iter().find(|kept| kept.id == id);
+        from.map_or(epoch == delta.epoch && delta.follows < to, |kept| is_replayed(kept, to))
+    });
+    let is_old = age(now, delta.written_at) > rules.keep_all_age();
+    !follows_floor && !is_needed && is_old && epoch_has_snapshot(snapshots, lineage)
+}
+
+/// Returns whether the current epoch has a verified snapshot. Until then, all older backups may still be needed.
+fn epoch_has_snapshot(snapshots: &[SnapshotEntry], lineage: &Lineage) -> bool {
+    snapshots.iter().any(|kept| is_restorable(kept) && kept.epoch == lineage.epoch)
+}
+
+fn position(kept: &SnapshotEntry) -> (Epoch, Revision) {
+    (kept.epoch, kept.revision)
+}
+
+fn is_restorable(kept: &SnapshotEntry) -> bool {
+    kept.verified && !kept.unusable
+}
+
+/// Returns the unverified or unusable snapshots that expire regardless of age, although they are newer than all
+/// verified ones. Only `MAX_UNVERIFIED` of them are kept, preferring usable ones and then the newest.
+fn excess_unverified(snapshots: &[SnapshotEntry], until: Epoch) -> BTreeSet<SnapshotId> {
+    let newest = snapshots.iter().filter(|kept| is_restorable(kept)).map(position).max();
+    let is_newer =
+        |kept: &&SnapshotEntry| !is_restorable(kept) && Some(position(kept)) >= newest && kept.epoch <= until;
+    let mut unverified: Vec<&SnapshotEntry> = snapshots.iter().filter(is_newer).collect();
+    unverified.sort_unstable_by_key(|kept| Reverse((!kept.unusable, position(kept), kept.id)));
+    unverified.into_iter().skip(MAX_UNVERIFIED).map(|kept| kept.id).collect()
+}
+
+/// Returns the position of the oldest snapshot that is kept regardless of age. All deltas after it are kept too.
+fn floor(snapshots: &[SnapshotEntry]) -> (Epoch, Revision) {
+    let mut verified: Vec<(Epoch, Revision)> =
+        snapshots.iter().filter(|kept| is_restorable(kept)).map(position).collect();
+    verified.sort_unstable();
+    verified.get(verified.len().saturating_sub(MIN_VERIFIED)).copied().unwrap_or_default()
+}
+
+/// A snapshot that the lineage object references.
+struct Reference {
+    id: SnapshotId,
+    epoch: Epoch,
+    /// The revision up to which the deltas after the snapshot are needed.
+    to: Revision,
+}
+
+/// Returns the snapshots that the lineage object references: the one this epoch was restored from, the source of a
+/// requested restore, the one from before the last upgrade, and a pause's pinned snapshot.
+fn references(lineage: &Lineage) -> Vec<Reference> {
+    let requested = lineage.ending.as_ref().and_then(|request| match request.next {
+        AfterPause::Restore(source) => Some(source),
+        AfterPause::Rest | AfterPause::GoOn => None,
+    });
+    let pre_upgrade = lineage.etcd.as_ref().and_then(|target| target.snapshot);
+    let sources = lineage.claim.source.into_iter().chain(requested).chain(pre_upgrade);
+    let sources = sources.map(|source| Reference { id: source.archive, epoch: source.epoch, to: source.revision });
+    let pinned =
+        lineage.pinned.map(|pinned| Reference { id: pinned.archive, epoch: pinned.epoch, to: pinned.revision });
+    sources.chain(pinned).collect()
+}
+
+/// Returns the age of a timestamp. A timestamp in the future has age zero.
+fn age(now: i64, then: i64) -> Duration {
+    Duration::from_secs(u64::try_from(now.saturating_sub(then)).unwrap_or_default())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::id::Digest;
+    use crate::state::lineage::tests::example;
+    use crate::state::lineage::{Pinned, Source};
+    use proptest::prelude::*;
+
+    const NOW: i64 = 1_800_000_000;
+
+    fn snapshot_entry(n: u64, hours: i64) -> SnapshotEntry {
+        SnapshotEntry {
+            id: SnapshotId(Digest::of(&n.to_be_bytes())),
+            epoch: Epoch(1),
+            revision: Revision(n.cast_signed()),
+            taken_at: NOW - hours * 3600,
+            verified: true,
+            unusable: false,
+        }
+    }
+
+    /// Returns two years of half-hourly snapshots, oldest first.
+    fn two_years() -> Vec<SnapshotEntry> {
+        let all = 2 * 365 * 48;
+        (1..=all)
+            .map(|n| SnapshotEntry { taken_at: NOW - (all - n) * 1800, ..snapshot_entry(n.cast_unsigned(), 0) })
+            .collect()
+    }
+
+    fn remaining(snapshots: &[SnapshotEntry], lineage: &Lineage, now: i64, rules: &Rules) -> Vec<SnapshotEntry> {
+        let gone = expired_snapshots(snapshots, lineage, now, rules);
+        snapshots.iter().filter(|kept| !gone.contains(&kept.id)).copied().collect()
+    }
+
+    #[test]
+    fn older_snapshots_are_thinned_out() {
+        let left = remaining(&two_years(), &example(), NOW, &Rules::default());
+        let of = |from: i64, to: i64| {
+            left.iter().filter(|kept| (from * 86400 + 1..=to * 86400).contains(&(NOW - kept.taken_at))).count()
+        };
+        // A time bucket that straddles two tiers keeps a snapshot in each.
+        assert_eq!([of(0, 1), of(1, 7), of(7, 30), of(30, 365), of(365, 999)], [48, 144, 24, 48, 0]);
+        let capped = super::expired_snapshots(&left, &example(), NOW, &Rules::default().capped(DAY * 3));
+        assert_eq!(left.len() - capped.len(), 48 + 48 + 1, "and the one that is just three days old");
+    }
+
+    /// S14: the snapshots that a restore could need are kept, whatever the clocks say.
+    #[test]
+    fn snapshots_needed_for_a_restore_never_expire() {
+        let mut lineage = example();
+        let mut snapshots: Vec<SnapshotEntry> = (1..=9).map(|n| snapshot_entry(n, 90_000 - n.cast_signed())).collect();
+        snapshots[8].verified = false;
+        (snapshots[7].unusable, snapshots[7].verified) = (true, false);
+        let pinned = Pinned { archive: snapshots[0].id, epoch: Epoch(1), revision: Revision(1) };
+        lineage.pinned = Some(pinned);
+        let source = Source { archive: snapshots[2].id, epoch: Epoch(1), revision: Revision(3), bump: 1 };
+        lineage.claim.source = Some(source);
+        let left = remaining(&snapshots, &lineage, NOW, &Rules::default());
+        let left: Vec<i64> = left.iter().map(|kept| kept.revision.0).collect();
+        assert_eq!(
+            left,
+            [1, 3, 5, 6, 7, 8, 9],
+            "of the newest three that are verified and all behind, and of what is named"
+        );
+    }
+
+    /// S14: until an epoch has a verified snapshot, earlier epochs' backups may be needed. Only two of its own
+    /// unverified snapshots are kept.
+    #[test]
+    fn earlier_epochs_are_kept_until_a_snapshot_is_verified() {
+        let lineage = Lineage { epoch: Epoch(2), ..example() };
+        let mut snapshots: Vec<SnapshotEntry> = (1..=9).map(|n| snapshot_entry(n, 90_000)).collect();
+        snapshots[5..].iter_mut().for_each(|kept| (kept.epoch, kept.verified) = (Epoch(2), false));
+        let revisions = |snapshots: &[SnapshotEntry]| -> Vec<i64> {
+            remaining(snapshots, &lineage, NOW, &Rules::default()).iter().map(|kept| kept.revision.0).collect()
+        };
+        assert_eq!(revisions(&snapshots), [1, 2, 3, 4, 5, 8, 9]);
+        let old = DeltaEntry { epoch: Epoch(1), follows: Revision(1), last: Revision(2), written_at: 0 };
+        assert!(!is_delta_expired(&old, &snapshots, &lineage, NOW, &Rules::default()));
+        snapshots[8].verified = true;
+        assert_eq!(revisions(&snapshots), [4, 5, 6, 7, 8, 9]);
+        assert!(is_delta_expired(&old, &snapshots, &lineage, NOW, &Rules::default()));
+    }
+
+    #[test]
+    fn deltas_expire_only_when_no_restore_needs_them() {
+        let mut lineage = example();
+        let snapshots: Vec<SnapshotEntry> =
+            [(10, 60), (20, 50), (30, 40), (40, 30), (50, 20)].map(|(n, hours)| snapshot_entry(n, hours)).to_vec();
+        let changes = |follows: i64, hours: i64| DeltaEntry {
+            epoch: Epoch(1),
+            follows: Revision(follows),
+            last: Revision(follows + 1),
+            written_at: NOW - hours * 3600,
+        };
+        let over = |lineage: &Lineage, changes: DeltaEntry| {
+            is_delta_expired(&changes, &snapshots, lineage, NOW, &Rules::default())
+        };
+        assert!(over(&lineage, changes(12, 59)) && !over(&lineage, changes(12, 23)), "by age");
+        assert!(
+            !over(&lineage, changes(30, 59)) && !over(&lineage, changes(51, 99)),
+            "those that a restore goes on with"
+        );
+        let source = Source { archive: snapshots[0].id, epoch: Epoch(1), revision: Revision(15), bump: 1 };
+        lineage.claim.source = Some(source);
+        assert!(
+            !over(&lineage, changes(14, 59)) && over(&lineage, changes(15, 59)),
+            "what this epoch was restored from"
+        );
+        let expires_if_unreadable =
+            |changes| is_delta_expired(&changes, &snapshots[1..], &lineage, NOW, &Rules::default());
+        assert!(
+            !expires_if_unreadable(changes(14, 59)) && expires_if_unreadable(changes(15, 59)),
+            "the same, where that cannot be opened here"
+        );
+    }
+
+    proptest! {
+        /// S14: for any clocks, rules and snapshots, the latest three verified snapshots are kept, and at most two
+        /// newer unverified ones.
+        #[test]
+        fn latest_verified_snapshots_are_always_kept(
+            snapshots in prop::collection::vec((1_u64..4, 1_i64..60, any::<i32>(), any::<bool>(), any::<bool>()), 0..40),
+            now: i32,
+            cap in 0_u64..100_000_000,
+        ) {
+            let of = |(n, (epoch, revision, taken_at, verified, unusable)): (usize, (u64, i64, i32, bool, bool))| SnapshotEntry {
+                id: SnapshotId(Digest::of(&n.to_be_bytes())),
+                epoch: Epoch(epoch),
+                revision: Revision(revision),
+                taken_at: taken_at.into(),
+                verified,
+                unusable,
+            };
+            let snapshots: Vec<SnapshotEntry> = snapshots.into_iter().enumerate().map(of).collect();
+            let rules = Rules::default().capped(Duration::from_secs(cap));
+            let left = remaining(&snapshots, &example(), now.into(), &rules);
+            let mut verified: Vec<&SnapshotEntry> = snapshots.iter().filter(|kept| is_restorable(kept)).collect();
+            verified.sort_by_key(|kept| Reverse(position(kept)));
+            prop_assert!(verified.iter().take(MIN_VERIFIED).all(|kept| left.contains(kept)));
+            let newest = verified.first().map(|kept| position(kept));
+            // Snapshots of an epoch later than the current one are never pruned.
+            let lineage = example();
+            let is_open = |kept: &&SnapshotEntry| !is_restorable(kept) && Some(position(kept)) >= newest && kept.epoch <= lineage.epoch;
+            prop_assert_eq!(left.iter().filter(is_open).count(), snapshots.iter().filter(is_open).count().min(MAX_UNVERIFIED));
+            let is_good = |kept: &&SnapshotEntry| is_open(kept) && !kept.unusable;
+            prop_assert_eq!(left.iter().filter(is_good).count(), snapshots.iter().filter(is_good).count().min(MAX_UNVERIFIED));
+        }
+    }
+}

@@ -1,0 +1,201 @@
+//! The startup check, which a node runs before starting etcd on existing data.
+//!
+//! A node cannot tell from its own disk that it was removed, fenced or rolled back. It therefore increments its start
+//! counter and queries the last known members. It starts once a majority, including itself, has answered without
+//! objection (S3, S11, S16, S17). The check does not depend on EC2, the backup store or DNS.
+
+pub use crate::observe::{StartupCheck, StartupReply};
+pub use crate::protocol::query::membership::{KnownVoters, known_voters};
+
+use crate::base::id::{BootId, MemberId, NodeId};
+use crate::base::quorum;
+use crate::decision::safety;
+use crate::observe::{DataDir, Peer, World};
+use crate::protocol::query::membership;
+use crate::state::local_state::{Membership, PeerPosition, SavedClusterState};
+use crate::state::node_state::LineageSummary;
+use serde::{Deserialize, Serialize};
+
+/// A startup check request.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StartupRequest {
+    /// The starting node.
+    pub node: NodeId,
+    /// Its current process.
+    pub boot: BootId,
+    /// Its cluster and member IDs.
+    pub place: Membership,
+    /// Its start counter, incremented for this request.
+    pub start: u64,
+}
+
+impl StartupCheck {
+    /// Returns the recent answers. A peer that was serving earlier may have lost its data since.
+    pub(crate) fn fresh<'a>(&'a self, world: &'a World) -> impl Iterator<Item = (NodeId, &'a StartupReply)> {
+        let is_recent =
+            |node: &NodeId| self.heard.get(node).is_some_and(|at| world.now.since(*at) <= world.policy.observation_ttl);
+        let answers = self.answers.iter().filter(|(_, reply)| reply.start == self.start);
+        answers.filter(move |(node, _)| is_recent(node)).map(|(node, reply)| (*node, reply))
+    }
+}
+
+/// Answers a request. The returned state must be persisted before the answer is sent, so that a reused start counter is
+/// detected.
+#[must_use]
+pub fn answer_request(world: &World, request: &StartupRequest) -> (StartupReply, SavedClusterState) {
+    let mut saved = world.recall.clone();
+    let heard = saved.heard.get(&request.node).copied();
+    saved.record_position(
+        request.node,
+        PeerPosition { start: request.start, boot: Some(request.boot), ..PeerPosition::default() },
+    );
+    let here = world.state.place.is_some_and(|membership| {
+        (membership.lineage, membership.epoch, membership.cluster)
+            == (request.place.lineage, request.place.epoch, request.place.cluster)
+    });
+    let serves = here && world.serves();
+    let listed = |id: MemberId| world.members().is_some_and(|members| members.iter().any(|member| member.id == id));
+    let reply = StartupReply {
+        start: request.start,
+        known: world.lineage().map(|lineage| LineageSummary {
+            lineage: lineage.lineage,
+            epoch: lineage.epoch,
+            seq: lineage.seq,
+            state: lineage.state,
+        }),
+        removed: serves && is_current(world, request) && !listed(request.place.member),
+        serves: serves && commits_without(world, request.place.member),
+        heard,
+        away: world.state.place.is_some_and(|membership| membership::moved_from(world, &membership).is_some()),
+        index: if here { log_index(world) } else { 0 },
+    };
+    (reply, saved)
+}
+
+/// Returns the highest known index of the local raft log.
+fn log_index(world: &World) -> u64 {
+    let on_disk = if let Some(DataDir::Member(data)) = &world.data { data.index } else { 0 };
+    world.status().map_or(on_disk, |status| status.index.max(on_disk))
+}
+
+/// Returns whether the member list was read after the requester announced its member ID. An older list may predate its
+/// addition.
+fn is_current(world: &World, request: &StartupRequest) -> bool {
+    let announces_member = |peer: &&Peer| {
+        let membership = peer.word.as_ref().and_then(|peer_state| peer_state.place);
+        membership.is_some_and(|membership| membership.member == request.place.member)
+    };
+    let since = world.peers.get(&request.node).filter(announces_member).map(|peer| peer.steady_since);
+    let listed_at = world.members().and(world.etcd.members.as_ref()).map(|seen| seen.at);
+    since.zip(listed_at).is_some_and(|(since, listed_at)| listed_at > since)
+}
+
+/// Returns whether the reachable voters have quorum without `member`.
+fn commits_without(world: &World, member: MemberId) -> bool {
+    let voters = || world.members().into_iter().flatten().filter(|listed| !listed.learner);
+    let present = voters().filter(|listed| listed.id != member && safety::is_present(world, listed));
+    quorum::reached(present.count(), voters().count())
+}
+
+/// The result of the startup check so far.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum StartupOutcome {
+    /// A majority answered without objection.
+    Clear,
+    /// Too few members have answered.
+    Missing {
+        /// Members that did not answer.
+        silent: Vec<NodeId>,
+        /// Members that answered from an unexpected address.
+        away: Vec<NodeId>,
+        /// Required answers, including this node's.
+        needed: usize,
+    },
+    /// A member with quorum reports that this one was removed.
+    Removed {
+        /// The reporting node.
+        witness: NodeId,
+    },
+    /// A peer knows a newer epoch.
+    NewerEpoch {
+        /// The reporting node.
+        witness: NodeId,
+        /// Its lineage version.
+        known: LineageSummary,
+    },
+    /// The disk was rolled back: a peer saw newer data on it than it has now.
+    WentBack {
+        /// The reporting node.
+        witness: NodeId,
+        /// The position it saw.
+        heard: PeerPosition,
+        /// Whether there is a quorum to resync from.
+        reseeded: bool,
+    },
+}
+
+/// Evaluates the answers against the `term` and `index` of the local raft log.
+#[must_use]
+pub fn evaluate(world: &World, membership: &Membership, term: u64, index: u64, check: &StartupCheck) -> StartupOutcome {
+    let me = world.node();
+    let answers = || check.answers.iter().filter(|(_, testimony)| testimony.start == check.start);
+    // Conclusive outcomes are checked first, so that losing a reply cannot trigger a destructive one. A current
+    // invitation overrides a reported removal, because it is newer than a member list without this member.
+    let is_offered = membership::received_invitation(world).is_some_and(|offer| offer.member == membership.member);
+    if let Some((responder, _)) = check.fresh(world).find(|(_, testimony)| testimony.removed && !is_offered) {
+        return StartupOutcome::Removed { witness: responder };
+    }
+    let can_resync = check.fresh(world).any(|(_, testimony)| testimony.serves);
+    let rollback = answers().find_map(|(&responder, testimony)| {
+        let heard = testimony.heard?;
+        is_rolled_back(world.me.boot, check.start, (term, index), heard).then_some((responder, heard))
+    });
+    if let Some((responder, heard)) = rollback.filter(|_| can_resync) {
+        return StartupOutcome::WentBack { witness: responder, heard, reseeded: can_resync };
+    }
+    let newer = |known: &LineageSummary| known.lineage == membership.lineage && known.epoch > membership.epoch;
+    let newest = answers().find_map(|(&responder, testimony)| Some((responder, testimony.known.filter(newer)?)));
+    if let Some((responder, known)) = newest {
+        return StartupOutcome::NewerEpoch { witness: responder, known };
+    }
+    if let Some((responder, heard)) = rollback {
+        return StartupOutcome::WentBack { witness: responder, heard, reseeded: can_resync };
+    }
+    let KnownVoters { nodes, needed, .. } = membership::known_voters(world, membership);
+    let others = nodes.into_iter().filter(|node| Some(*node) != me);
+    let answer = |node: &NodeId| answers().find(|(responder, _)| *responder == node).map(|(_, reply)| reply.away);
+    let (unanswered, heard): (Vec<NodeId>, Vec<NodeId>) = others.partition(|node| answer(node).is_none());
+    let (away, heard): (Vec<NodeId>, Vec<NodeId>) = heard.into_iter().partition(|node| answer(node) == Some(true));
+    // The local node counts as one reply.
+    if heard.len() + 1 >= needed {
+        StartupOutcome::Clear
+    } else {
+        StartupOutcome::Missing { silent: unanswered, away, needed }
+    }
+}
+
+/// Returns whether a peer saw a later position than the disk has now.
+fn is_rolled_back(boot: BootId, start: u64, own: (u64, u64), heard: PeerPosition) -> bool {
+    let (term, index) = own;
+    let same_start_of_another_run = heard.start == start && heard.boot.is_some_and(|reported| reported != boot);
+    heard.start > start || same_start_of_another_run || heard.term > term || heard.index > index
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const ME: BootId = BootId(1);
+
+    /// S11: each of the four signs of a rollback is detected.
+    #[test]
+    fn disk_rollback_is_detected() {
+        let heard = PeerPosition { start: 5, boot: Some(BootId(9)), term: 3, index: 100 };
+        assert!(!is_rolled_back(ME, 6, (3, 100), heard));
+        assert!(is_rolled_back(ME, 4, (3, 100), heard), "fewer starts than heard");
+        assert!(is_rolled_back(ME, 5, (3, 100), heard), "the same start, told by another run");
+        assert!(is_rolled_back(ME, 6, (2, 100), heard), "an older term");
+        assert!(is_rolled_back(ME, 6, (3, 99), heard), "fewer entries");
+        assert!(!is_rolled_back(BootId(9), 5, (3, 100), heard), "our own question, asked again");
+    }
+}

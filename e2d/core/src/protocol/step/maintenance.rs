@@ -1,0 +1,105 @@
+//! Plans one member's defragmentation safely, for routine maintenance, NOSPACE recovery and `e2d defrag` (S4, S5).
+
+use crate::base::id::MemberId;
+use crate::base::quorum;
+use crate::decision::action::Action;
+use crate::decision::reason::Reason;
+use crate::decision::safety;
+use crate::observe::{Member, World};
+use crate::protocol::query::health;
+use crate::state::lineage::LineageState;
+use crate::state::node_state::{DatabaseSize, EtcdState, NodeState};
+use std::time::Duration;
+
+/// How long all members must have been stable. By then, a member that the previous leader is defragmenting reports that
+/// it is not serving.
+const MIN_STABLE_TIME: Duration = Duration::from_secs(20);
+/// How long a node may take to report its new database size.
+const REPORT_DELAY: Duration = Duration::from_secs(10);
+
+/// Returns the members in defragmentation order, with the local leader last.
+pub(crate) fn followers_first<'a>(world: &World, members: &'a [Member]) -> impl Iterator<Item = &'a Member> {
+    let own = own_member(world);
+    let is_own = move |member: &&Member| Some(member.id) == own;
+    members.iter().filter(move |member| !is_own(member)).chain(members.iter().filter(is_own))
+}
+
+fn own_member(world: &World) -> Option<MemberId> {
+    world.state.place.map(|place| place.member)
+}
+
+/// Returns a member's database size: as reported, or as measured by a defragmentation that just finished.
+#[must_use]
+pub fn database_size(world: &World, member: &Member) -> Option<DatabaseSize> {
+    let last = world.upkeep.defragmented.get(&member.id);
+    if let Some(last) = last.filter(|last| world.now.since(last.at) < REPORT_DELAY) {
+        return Some(last.value.left);
+    }
+    if Some(member.id) == own_member(world) { world.space() } else { state_of(world, member)?.space }
+}
+
+fn state_of<'a>(world: &'a World, member: &Member) -> Option<&'a NodeState> {
+    world.peers.get(&member.node()?).filter(|peer| peer.alive)?.word.as_ref()
+}
+
+/// Plans a defragmentation if quorum survives it. With `transfer_leadership`, the leader first transfers leadership if
+/// it can.
+pub(crate) fn defragment(
+    world: &World,
+    members: &[Member],
+    member: &Member,
+    transfer_leadership: bool,
+) -> Result<Action, Reason> {
+    // A restore or pause is in progress.
+    if let Some(lineage) = world.lineage().filter(|lineage| lineage.state != LineageState::Live) {
+        return Err(Reason::LineageStands { epoch: lineage.epoch, state: lineage.state });
+    }
+    let is_own = Some(member.id) == own_member(world);
+    let (rest, voters) = (members.len().saturating_sub(1), members.len());
+    // A single-member cluster has no other member to check.
+    if rest > 0 || !is_own {
+        if let Some((member, because)) = members.iter().find_map(|member| Some((member.id, blocker(world, member)?))) {
+            return Err(Reason::NotDefragmented { member, because });
+        }
+        if !quorum::reached(rest, voters) {
+            return Err(Reason::QuorumAtRisk { member: member.id, present: rest, voters });
+        }
+    }
+    let (url, is_snapshotting) = if is_own {
+        (world.me.client_url.clone(), world.upkeep.archives)
+    } else {
+        state_of(world, member).map(|state| (state.client_url.clone(), state.archives)).unwrap_or_default()
+    };
+    // The member would block until its snapshot upload finishes.
+    if is_snapshotting {
+        return Err(Reason::NotDefragmented { member: member.id, because: "is taking a snapshot".to_owned() });
+    }
+    let heir = if is_own && transfer_leadership { health::transfer_target(world, members) } else { None };
+    Ok(Action::Defragment { member: member.id, url, heir })
+}
+
+/// Returns how a member blocks defragmentation. A lagging member may receive a raft snapshot, which corrupts data in
+/// many etcd versions if it overlaps a defragmentation.
+fn blocker(world: &World, member: &Member) -> Option<String> {
+    if member.learner {
+        return Some("is still a learner".to_owned());
+    }
+    if Some(member.id) == own_member(world) {
+        let led = world.now.since(world.etcd.listening_since.unwrap_or(world.now));
+        return (led < MIN_STABLE_TIME).then(|| format!("has been leader for only {} s", led.as_secs()));
+    }
+    if !safety::is_present(world, member) {
+        return Some("is unreachable".to_owned());
+    }
+    let Some(state) = state_of(world, member) else { return Some("has not reported its state".to_owned()) };
+    let Some(progress) = state.progress.filter(|progress| progress.serves && state.etcd == EtcdState::Open) else {
+        return Some("is not serving".to_owned());
+    };
+    let since = member.node().and_then(|node| world.peers.get(&node)).map_or(world.now, |peer| peer.steady_since);
+    let steady = world.now.since(since);
+    if steady < MIN_STABLE_TIME {
+        return Some(format!("has been serving for only {} s", steady.as_secs()));
+    }
+    let behind = world.status().map_or(u64::MAX, |status| status.index.saturating_sub(progress.index));
+    (behind > health::MAX_LAG).then(|| format!("is {behind} raft entries behind"))
+}

@@ -1,0 +1,59 @@
+//! Starts a restore by claiming the next epoch in the lineage object.
+
+use crate::base::id::Nonce;
+use crate::decision::action::Action;
+use crate::decision::reason::Reason;
+use crate::decision::verdict::Verdict;
+use crate::observe::{Version, World};
+use crate::protocol::query::{candidates, nonces, restore_point, zones};
+use crate::protocol::step::stagger;
+use crate::state::lineage::{Claim, ClaimKind, Lineage, Source};
+use crate::state::node_state::NodeState;
+
+/// Claims the next epoch once enough nodes are available and it is this node's turn.
+pub(crate) fn claim(
+    world: &World,
+    lineage: &Lineage,
+    replaces: Option<&Version>,
+    source: Source,
+    evidence: Vec<String>,
+) -> Verdict {
+    let founders = candidates::choose(world, NodeState::is_available);
+    let Some(position) = founders.iter().position(|founder| Some(founder.node) == world.node()) else {
+        return Verdict::Wait(Reason::NoSeat { members: founders.len() });
+    };
+    let steady = world.live_peers().map(|(_, peer)| peer.steady_since).max().unwrap_or(world.listening_since);
+    let waited = world.now.since(steady.max(world.lineage_since));
+    let size = world.size();
+    let needed =
+        if waited >= world.policy.restore_patience { candidates::needed_for_restore(world, lineage) } else { size };
+    if founders.len() < needed {
+        return Verdict::Wait(Reason::NodesMissing { present: founders.len(), needed });
+    }
+    if let Some(reason) = zones::pending(world, &founders) {
+        return Verdict::Wait(reason);
+    }
+    if waited < stagger(position) {
+        return Verdict::Wait(Reason::AnothersTurn(founders[0].node));
+    }
+    if restore_point::requested(lineage).is_none()
+        && let Some(archive) = restore_point::unverified(world, lineage)
+    {
+        return Verdict::Act(Action::ReadBack { archive });
+    }
+    if let Some(reason) = restore_point::auth_veto(world, source) {
+        return Verdict::Wait(reason);
+    }
+    let (nonce, random) = nonces(world);
+    let claim = Claim {
+        nonce: Nonce(random),
+        by: founders[position].node,
+        kind: ClaimKind::Restore,
+        founders,
+        source: Some(source),
+        evidence,
+        adopted: None,
+    };
+    let next = lineage.next_epoch(Nonce(nonce), claim);
+    Verdict::Act(Action::WriteLineage { replaces: replaces.cloned(), lineage: Box::new(next) })
+}

@@ -1,0 +1,51 @@
+//! Chooses between the backups and the final snapshot of a disk that has no majority (S3).
+//!
+//! Such a disk can end in entries that were never committed, while the other members gave the same revisions to writes
+//! that they acknowledged. Revision numbers therefore do not show which history is right. Deltas hold only committed
+//! writes, so the final snapshot is used only if it agrees with every delta that it overlaps.
+
+use crate::decision::action::Action;
+use crate::decision::reason::Reason;
+use crate::decision::verdict::Verdict;
+use crate::observe::{Comparison, SnapshotInfo, World};
+use crate::protocol::query::restore_point;
+use crate::state::lineage::{Lineage, Pinned};
+
+/// Returns whether `snapshot` holds every write that the epoch's backups hold. `Err` is the verdict to return first.
+pub(crate) fn covers_backups(world: &World, lineage: &Lineage, snapshot: &SnapshotInfo) -> Result<bool, Verdict> {
+    if !snapshot.sealed {
+        return Ok(true);
+    }
+    let archives = world.store_view().into_iter().flat_map(|view| &view.archives);
+    let same_epoch = |archive: &&SnapshotInfo| (archive.lineage, archive.epoch) == (snapshot.lineage, snapshot.epoch);
+    let committed: Vec<&SnapshotInfo> = archives.filter(same_epoch).filter(|archive| !archive.sealed).collect();
+    // A snapshot from a later term has every entry that was committed before, so the disk's extra ones were rejected.
+    if committed.iter().any(|archive| archive.term > snapshot.term) {
+        return Ok(false);
+    }
+    let verified = || committed.iter().filter(|archive| archive.verified);
+    let reaches = verified().map(|archive| archive.reaches).max().unwrap_or_default();
+    if reaches > snapshot.revision {
+        return Ok(false);
+    }
+    // No snapshot is from a later term, so the disk agrees with each of them.
+    let after = verified().map(|archive| archive.revision).max().unwrap_or_default();
+    let is_current = |found: &Comparison| found.snapshot == snapshot.id && found.last_delta.max(after) >= reaches;
+    let Some(Comparison { conflict, last_delta, .. }) = world.epoch_end.comparison.filter(is_current) else {
+        return Err(Verdict::Act(Action::CompareDeltas { snapshot: snapshot.id, after, listed: reaches }));
+    };
+    match conflict {
+        None => Ok(true),
+        Some(_) if last_delta <= reaches => Ok(false),
+        Some(revision) => {
+            let backups = Lineage { pinned: None, ..lineage.clone() };
+            let left = restore_point::latest(world, &backups).ok().map(|(source, _)| source.revision);
+            Err(Verdict::Wait(Reason::BackupsConflict { snapshot: snapshot.id, revision, last_delta, left }))
+        }
+    }
+}
+
+/// Returns the lineage object's reference to a snapshot.
+pub(crate) fn pin(snapshot: &SnapshotInfo) -> Pinned {
+    Pinned { archive: snapshot.id, epoch: snapshot.epoch, revision: snapshot.revision }
+}

@@ -1,0 +1,312 @@
+//! S1: a new disk at a member's address starts an epoch only if that member fails a challenge through the store.
+
+use crate::worlds::{
+    LINEAGE, NOW, add_peer, empty_node, empty_state, lineage, lineage_summary, member_state, node, see_store, snapshot,
+};
+use e2d_core::base::code::Code;
+use e2d_core::base::id::Revision;
+use e2d_core::decision::action::Action;
+use e2d_core::observe::{SnapshotInfo, StorePollError, World};
+use e2d_core::operator::{self, RequestKind};
+use e2d_core::plan::{self, Verdict};
+use e2d_core::protocol::cloud::{InstanceState, Listing};
+use e2d_core::protocol::liveness::{self, LivenessRecord, TIMEOUT};
+use e2d_core::state::epoch_end::{AfterPause, EpochEndRequest};
+use e2d_core::state::lineage::{ClaimKind, Lineage, LineageState, Pinned};
+use e2d_core::state::local_state::Phase;
+use e2d_core::state::node_state::{NodeState, StoreState};
+use std::time::Duration;
+
+const SECOND: Duration = Duration::from_secs(1);
+const PENDING: Option<Code> = Some(Code::ChallengePending);
+const ALIVE: Option<Code> = Some(Code::ClusterAlive);
+
+fn live() -> Lineage {
+    lineage(3, 1, LineageState::Live, ClaimKind::Birth)
+}
+
+/// An empty node on a new machine, and the liveness record in the store. New machines have all three members'
+/// addresses.
+struct Challenger {
+    world: World,
+    record: LivenessRecord,
+}
+
+impl Challenger {
+    fn new(lineage: &Lineage) -> Self {
+        let mut world = empty_node(3, true);
+        (world.identity.as_mut().unwrap().node, world.me.machine) = (node(41), "new1".to_owned());
+        world.recall.lineage = Some(lineage.clone());
+        see_store(&mut world, Some(lineage), vec![snapshot(lineage, 20, node(1), true)]);
+        for n in 2..=3 {
+            add_peer(&mut world, n, replacement(lineage, n), SECOND * 30);
+        }
+        Self { world, record: LivenessRecord::default() }
+    }
+
+    /// Polls the liveness record and the store once a second, for `seconds`.
+    fn run(&mut self, seconds: u64) {
+        for _ in 0..seconds {
+            let world = &mut self.world;
+            world.now = world.now + SECOND;
+            world.peers.values_mut().for_each(|peer| peer.heard_at = Some(world.now));
+            world.store.as_mut().unwrap().at = world.now;
+            if let Some(duty) = liveness::duty(world) {
+                self.record = duty.update(&self.record).unwrap_or_else(|| self.record.clone());
+                world.observe_liveness(duty.cluster, world.now, Ok(self.record.clone()));
+            }
+        }
+    }
+
+    /// Lets member 2 poll the liveness record and answer the challenge.
+    fn answer(&mut self) {
+        self.record = liveness::duty(&member(2)).unwrap().update(&self.record).unwrap();
+    }
+
+    fn shut_down(&mut self, n: usize) {
+        self.record = liveness::with_shutdown(&member(n), Revision(20), &self.record).unwrap();
+    }
+
+    fn see_delta(&mut self, revision: i64) {
+        let mut view = self.world.store.clone().unwrap().value;
+        view.archives[0].reaches = Revision(revision);
+        self.world.observe_store(Ok(view));
+    }
+
+    fn store_shows(&mut self, lineage: &Lineage) {
+        see_store(&mut self.world, Some(lineage), vec![snapshot(lineage, 20, node(1), true)]);
+        self.world.recall.lineage = Some(lineage.clone());
+        self.run(1);
+    }
+
+    /// Returns the code of the node's wait, or `None` if it writes the lineage object.
+    fn waits(&self) -> Option<Code> {
+        match plan::plan(&self.world).report.lines.remove(0).verdict {
+            Verdict::Wait(reason) => Some(reason.code()),
+            Verdict::Act(Action::WriteLineage { .. }) => None,
+            other => panic!("{other:?}"),
+        }
+    }
+}
+
+fn replacement(lineage: &Lineage, n: usize) -> NodeState {
+    let (known, store) = (Some(lineage_summary(lineage)), StoreState::Lineage(LINEAGE));
+    NodeState { machine: format!("new{n}"), known, store, ..empty_state(n, node(40 + n)) }
+}
+
+/// Member `n`, in the original network.
+fn member(n: usize) -> World {
+    let mut world = crate::worlds::leader(&live());
+    world.identity.as_mut().unwrap().node = node(n);
+    world
+}
+
+fn on_instances() -> Lineage {
+    let mut lineage = live();
+    for (n, member) in (1..).zip(&mut lineage.members) {
+        member.instance = Some(format!("i-{n}"));
+    }
+    lineage
+}
+
+fn see_instances(world: &mut World, state: &InstanceState) {
+    world.me.instance = Some("i-new".to_owned());
+    let asked = e2d_core::decision::safety::suspect_instances(world);
+    let states = asked.iter().map(|id| (id.clone(), state.clone()));
+    let states = states.chain([("i-new".to_owned(), InstanceState::Running)]).collect();
+    world.observe_instances(Ok(Listing { asked, states }));
+}
+
+#[test]
+fn an_unanswered_challenge_allows_the_restore_within_twenty_seconds() {
+    let mut challenger = Challenger::new(&live());
+    assert_eq!(challenger.waits(), PENDING);
+    challenger.run(TIMEOUT.as_secs());
+    assert_eq!(challenger.waits(), PENDING);
+    let mut unpolled = Challenger { world: challenger.world.clone(), record: LivenessRecord::default() };
+    unpolled.world.now = unpolled.world.now + SECOND * 2;
+    assert_eq!(unpolled.waits(), PENDING, "an answer may have come since the last poll");
+    challenger.run(1);
+    assert_eq!(challenger.waits(), None);
+    assert!(challenger.world.now.since(NOW) < SECOND * 20);
+}
+
+#[test]
+fn a_failed_poll_restarts_the_challenge() {
+    let mut challenger = Challenger::new(&live());
+    challenger.run(15);
+    challenger.world.observe_liveness(live().cluster_id(), NOW, Err(StorePollError::Denied("403".to_owned())));
+    assert_eq!(challenger.waits(), Some(Code::StoreAccessDenied));
+    challenger.run(15);
+    assert_eq!(challenger.waits(), PENDING);
+    challenger.run(5);
+    assert_eq!(challenger.waits(), None);
+}
+
+#[test]
+fn an_answer_outlasts_a_restart_a_shutdown_and_a_pause() {
+    let mut first = Challenger::new(&live());
+    first.run(1);
+    first.answer();
+    let mut challenger = Challenger { record: first.record, ..Challenger::new(&live()) };
+    challenger.run(600);
+    assert_eq!(challenger.waits(), ALIVE);
+    (1..=3).for_each(|n| challenger.shut_down(n));
+    challenger.run(1);
+    assert_eq!(challenger.waits(), ALIVE);
+    let snapshot = snapshot(&live(), 20, node(1), true);
+    let paused = Lineage {
+        state: LineageState::Paused,
+        pinned: Some(Pinned { archive: snapshot.id, epoch: snapshot.epoch, revision: snapshot.revision }),
+        ending: Some(EpochEndRequest {
+            next: AfterPause::GoOn,
+            lost: vec![],
+            by: "an operator".to_owned(),
+            automatic: false,
+        }),
+        ..live()
+    };
+    challenger.store_shows(&paused);
+    assert_eq!(challenger.waits(), ALIVE);
+    let mut unrefuted = Challenger::new(&paused);
+    unrefuted.run(1);
+    assert_eq!((unrefuted.waits(), unrefuted.record), (None, LivenessRecord::default()), "a pause needs no challenge");
+}
+
+#[test]
+fn only_a_named_member_at_its_own_address_answers() {
+    let mut challenger = Challenger::new(&live());
+    challenger.run(1);
+    let answers = |world: &World| liveness::duty(world).and_then(|duty| duty.update(&challenger.record)).is_some();
+    assert!(answers(&member(2)));
+    assert!(!answers(&member(4)), "a survivor does not refute the loss of the others");
+    let mut copy = member(2);
+    copy.state.home = Some(crate::worlds::url(7));
+    let mut retired = member(2);
+    retired.state.phase = Phase::Abandoned;
+    assert!(!answers(&copy) && !answers(&retired));
+}
+
+#[test]
+fn a_cluster_that_cannot_answer_blocks_the_restore_with_its_deltas() {
+    let mut challenger = Challenger::new(&live());
+    challenger.run(5);
+    challenger.see_delta(21);
+    challenger.run(15);
+    assert_eq!(challenger.waits(), PENDING, "a late upload restarts the timeout");
+    let mut dead = Challenger { world: challenger.world.clone(), record: challenger.record.clone() };
+    dead.run(4);
+    assert_eq!(dead.waits(), None);
+    challenger.see_delta(22);
+    challenger.run(600);
+    assert_eq!(challenger.waits(), ALIVE);
+}
+
+#[test]
+fn a_recorded_shutdown_skips_the_wait_until_the_member_restarts() {
+    let mut challenger = Challenger::new(&live());
+    (1..=3).for_each(|n| challenger.shut_down(n));
+    challenger.run(1);
+    assert_eq!((challenger.waits(), challenger.record.challenges.len()), (None, 0));
+    challenger.answer();
+    challenger.run(1);
+    assert_eq!(challenger.waits(), PENDING);
+}
+
+#[test]
+fn a_delta_after_the_recorded_shutdown_requires_a_challenge() {
+    let mut challenger = Challenger::new(&live());
+    (1..=3).for_each(|n| challenger.shut_down(n));
+    challenger.see_delta(21);
+    challenger.run(1);
+    assert_eq!((challenger.waits(), challenger.record.challenges.len()), (PENDING, 1));
+}
+
+#[test]
+fn the_same_machines_skip_the_wait_unless_their_instances_differ() {
+    for (lineage, expected) in [(live(), None), (on_instances(), PENDING)] {
+        let mut challenger = Challenger::new(&lineage);
+        challenger.world.me.machine = "machine1".to_owned();
+        for n in 2..=3 {
+            let same = NodeState { machine: format!("machine{n}"), ..replacement(&lineage, n) };
+            add_peer(&mut challenger.world, n, same, SECOND * 30);
+        }
+        assert_eq!(challenger.waits(), expected);
+    }
+}
+
+#[test]
+fn ec2_overrules_both_silence_and_an_answer() {
+    let mut challenger = Challenger::new(&on_instances());
+    challenger.run(60);
+    see_instances(&mut challenger.world, &InstanceState::Running);
+    assert_eq!(challenger.waits(), ALIVE);
+    challenger.world.observe_instances(Err("throttled".to_owned()));
+    assert_eq!(challenger.waits(), ALIVE);
+    see_instances(&mut challenger.world, &InstanceState::unknown("a zone outage"));
+    assert_eq!(challenger.waits(), ALIVE);
+    challenger.answer();
+    challenger.run(1);
+    see_instances(&mut challenger.world, &InstanceState::Terminated);
+    assert_eq!(challenger.waits(), None);
+}
+
+#[test]
+fn a_request_from_the_duplicate_network_must_declare_the_members_lost() {
+    let mut challenger = Challenger::new(&live());
+    let snapshot: SnapshotInfo = snapshot(&live(), 20, node(1), true);
+    let refusals = |world: &World| {
+        [RequestKind::Recover, RequestKind::Restore { archive: snapshot.id, revision: None }].map(|will| {
+            operator::request_epoch_end(world, will, &[], "an operator").err().map(|refused| refused.code())
+        })
+    };
+    challenger.run(1);
+    assert_eq!(refusals(&challenger.world), [PENDING; 2]);
+    challenger.answer();
+    challenger.run(1);
+    assert_eq!(refusals(&challenger.world), [ALIVE; 2]);
+    let lost: Vec<_> = live().members.iter().map(|member| member.member).collect();
+    let Ok(Action::WriteLineage { lineage, .. }) =
+        operator::request_epoch_end(&challenger.world, RequestKind::Recover, &lost, "")
+    else {
+        panic!("refused")
+    };
+    challenger.world.lineage_since = challenger.world.now;
+    challenger.store_shows(&lineage);
+    assert_eq!(challenger.waits(), Some(Code::FencingDelay), "they get time to read the request");
+    challenger.run(60);
+    assert_eq!(challenger.waits(), None);
+}
+
+#[test]
+fn a_node_that_reaches_no_member_cannot_change_a_pause_in_progress() {
+    let ending =
+        Some(EpochEndRequest { next: AfterPause::Rest, lost: vec![], by: "an operator".to_owned(), automatic: false });
+    let mut challenger = Challenger::new(&Lineage { state: LineageState::Pausing, ending, ..live() });
+    let refusal = |world: &World| {
+        operator::request_epoch_end(world, RequestKind::Resume, &[], "").err().map(|refused| refused.code())
+    };
+    assert_eq!(refusal(&challenger.world), PENDING);
+    challenger.world.peers.clear();
+    assert_eq!(refusal(&challenger.world), Some(Code::MemberLossUnconfirmed));
+}
+
+#[test]
+fn automatic_recovery_challenges_the_replaced_majority() {
+    let mut challenger = Challenger::new(&live());
+    let peers = challenger.world.peers.clone();
+    challenger.world = crate::worlds::node_with_data(&live(), Phase::Member);
+    (challenger.world.peers, challenger.world.policy.recovers) = (peers, true);
+    challenger.run(1);
+    assert_eq!(challenger.waits(), PENDING);
+    challenger.run(20);
+    assert_eq!(challenger.waits(), None);
+}
+
+#[test]
+fn a_replacement_in_a_serving_cluster_challenges_nobody() {
+    let mut challenger = Challenger::new(&live());
+    challenger.world.peers.clear();
+    add_peer(&mut challenger.world, 2, member_state(&live(), 2), SECOND);
+    assert_eq!(liveness::duty(&challenger.world), None);
+}

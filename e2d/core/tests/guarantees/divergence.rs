@@ -1,0 +1,111 @@
+//! S3, S4, S6, S15: detecting and removing diverged members.
+
+use crate::worlds::{NOW, ago, follower, initial_member, leader, lineage, node};
+use e2d_core::base::id::{MemberId, Revision};
+use e2d_core::decision::action::{Action, StopReason};
+use e2d_core::observe::{HashAgreement, World};
+use e2d_core::plan;
+use e2d_core::protocol::divergence::{Detector, HashReport, HashRequest};
+use e2d_core::state::lineage::{ClaimKind, LineageState};
+use std::time::Duration;
+
+/// Returns the leader of three members, with this result of comparing their keyspace hashes.
+fn compared(agreement: HashAgreement) -> World {
+    let mut world = leader(&lineage(3, 1, LineageState::Live, ClaimKind::Birth));
+    world.etcd.accord = agreement;
+    world
+}
+
+fn member(n: usize) -> MemberId {
+    let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    lineage.initial_member_id(&initial_member(n))
+}
+
+/// A member that diverges from the majority is removed for a resync, if quorum survives without it. A diverged leader
+/// stops, so that a new leader decides.
+#[test]
+fn member_that_diverges_from_the_majority_is_resynced() {
+    let diverged = |n: usize| HashAgreement { strays: [member(n)].into(), ..HashAgreement::default() };
+    let mut world = compared(diverged(3));
+    let removes = |world: &World| match plan::plan(world).members {
+        Some(Action::Remove(evidence)) => Some(evidence.subject().member),
+        _ => None,
+    };
+    assert_eq!(removes(&world), Some(member(3)), "{}", plan::plan(&world).report);
+    world.etcd.heard.insert(member(2), ago(9));
+    assert_eq!(removes(&world), None, "nobody else is here");
+    let mut own = compared(diverged(1));
+    assert_eq!(plan::plan(&own).node, Some(Action::Stop { why: StopReason::Differs }));
+    own.etcd.heard.insert(member(2), ago(9));
+    own.archived = None;
+    let plan = plan::plan(&own);
+    assert_eq!((plan.node, plan.backup), (None, None), "the rest could not commit, and bad data is no backup");
+    let mut follower = compared(diverged(1));
+    follower.etcd.status.as_mut().unwrap().value.leader = Some(member(2));
+    assert_eq!(plan::plan(&follower).node, None, "only a leader judges");
+}
+
+/// If no majority agrees, an operator must decide, and no backup is taken. etcd's CORRUPT alarm is disarmed once all
+/// members agree again.
+#[test]
+fn backups_stop_until_the_members_hashes_agree() {
+    let backs_up = |agreement: HashAgreement| {
+        let mut world = compared(agreement);
+        world.archived = None;
+        let plan = plan::plan(&world);
+        (plan.backup.is_some(), plan.members == Some(Action::Disarm))
+    };
+    assert_eq!(backs_up(HashAgreement::default()), (true, false));
+    assert_eq!(backs_up(HashAgreement { is_split: true, ..HashAgreement::default() }), (false, false));
+    assert_eq!(backs_up(HashAgreement { alarm: true, ..HashAgreement::default() }), (false, false));
+    assert_eq!(backs_up(HashAgreement { alarm: true, is_whole: true, ..HashAgreement::default() }), (true, true));
+}
+
+const INTERVAL: Duration = Duration::from_secs(3);
+
+fn answer(HashRequest { claim, round, revision }: HashRequest) -> HashReport {
+    HashReport { claim, round, etcd: "3.6.16".to_owned(), revision, compacted: Revision(1), hash: 7 }
+}
+
+/// Runs a round that is due, in which all three hashes match.
+fn matching_round(detector: &mut Detector, world: &mut World, round: u64) {
+    let report = answer(detector.poll(world, INTERVAL, round).request.unwrap());
+    assert_eq!(detector.poll(world, INTERVAL, 0).request, None, "one hash at a time");
+    detector.receive(node(2), report.clone());
+    detector.receive(node(3), report.clone());
+    detector.on_hashed(world, INTERVAL, Some(report), Duration::ZERO);
+    assert_eq!(detector.poll(world, INTERVAL, 0).matched, 2);
+}
+
+#[test]
+fn corrupt_alarm_is_disarmed_only_by_a_later_round() {
+    let (mut detector, mut world) = (Detector::default(), compared(HashAgreement::default()));
+    assert_eq!(detector.poll(&mut world, INTERVAL, 1).request, None, "the first round waits one interval");
+    world.now = NOW + INTERVAL;
+    matching_round(&mut detector, &mut world, 1);
+    world.now = NOW + INTERVAL * 2;
+    assert_eq!(detector.poll(&mut world, INTERVAL, 2).request, None, "the revision is unchanged");
+
+    assert!(detector.observe_alarm(&mut world, true, NOW));
+    assert_eq!(plan::divergence::consider(&world), plan::Verdict::Idle);
+    matching_round(&mut detector, &mut world, 2);
+    assert_eq!(plan::divergence::consider(&world), plan::Verdict::Act(Action::Disarm));
+    detector.on_disarmed(&mut world);
+    assert!(!detector.observe_alarm(&mut world, true, NOW), "queried before the alarm was disarmed");
+}
+
+#[test]
+fn follower_answers_each_round_of_the_leader_once() {
+    let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let request = HashRequest { claim: lineage.claim.nonce, round: 9, revision: Revision(70) };
+    for result in [Some(answer(request)), None] {
+        let (mut detector, mut world) = (Detector::default(), follower(&lineage));
+        detector.receive(node(3), answer(request));
+        detector.receive(node(2), answer(HashRequest { revision: Revision(81), ..request }));
+        assert_eq!(detector.poll(&mut world, INTERVAL, 0).request, None, "the leader's revision is not applied yet");
+        detector.receive(node(2), answer(request));
+        assert_eq!(detector.poll(&mut world, INTERVAL, 0).request, Some(request));
+        detector.on_hashed(&world, INTERVAL, result, Duration::ZERO);
+        assert_eq!(detector.poll(&mut world, INTERVAL, 0).request, None, "answered, or backing off");
+    }
+}

@@ -1,0 +1,246 @@
+//! S1, S4, S12: EC2 state as proof of death, zone spreading, and the order of terminations.
+
+use crate::worlds::{self, add_peer, ago, empty_state, leader, lineage, member_state, node, see_store, snapshot};
+use e2d_core::base::code::Code;
+use e2d_core::decision::action::Action;
+use e2d_core::decision::reason::Reason;
+use e2d_core::decision::safety;
+use e2d_core::observe::{Seen, World};
+use e2d_core::plan::{self, Verdict, stored_members};
+use e2d_core::protocol::cloud::{self, InstanceState, Listing};
+use e2d_core::protocol::lifecycle::{self, Delay, Readiness};
+use e2d_core::state::lineage::{ClaimKind, LaunchInfo, Lineage, LineageState};
+use e2d_core::state::node_state::{Departure, NodeState};
+use std::time::Duration;
+
+const MINUTE: Duration = Duration::from_mins(1);
+
+fn live() -> Lineage {
+    lineage(3, 1, LineageState::Live, ClaimKind::Birth)
+}
+
+fn launch(account: &str, region: &str, time: i64) -> LaunchInfo {
+    LaunchInfo { account: account.to_owned(), region: region.to_owned(), time }
+}
+
+/// Returns a node on instance `i-own`, for which member 3 on `i-3` is unreachable.
+fn observer(own: LaunchInfo) -> World {
+    let mut live = live();
+    (live.members[2].instance, live.members[2].launch) = (Some("i-3".to_owned()), Some(launch("a", "r", 0)));
+    let mut world = worlds::empty_node(3, true);
+    (world.recall.lineage, world.me.instance, world.me.launch) = (Some(live), Some("i-own".to_owned()), Some(own));
+    world
+}
+
+/// Applies one listing a minute, and returns whether member 3 is then proved gone.
+fn poll(world: &mut World, times: u32, own: bool, state: Option<&InstanceState>) -> bool {
+    for _ in 0..times {
+        world.now = world.now + MINUTE;
+        let states = [("i-own", own.then_some(InstanceState::Running)), ("i-3", state.cloned())];
+        let states = states.into_iter().filter_map(|(id, state)| Some((id.to_owned(), state?))).collect();
+        world.observe_instances(Ok(Listing { asked: safety::suspect_instances(world), states }));
+    }
+    let member = &world.lineage().unwrap().members[2];
+    safety::prove_gone(world, member.node, &member.peer_url, Some(member)).is_some()
+}
+
+#[test]
+fn terminated_is_the_only_state_that_proves_death() {
+    assert!(poll(&mut observer(launch("a", "r", 0)), 1, true, Some(&InstanceState::Terminated)));
+    for name in ["stopped", "stopping", "shutting-down", "pending"] {
+        let mut world = observer(launch("a", "r", 9_999));
+        assert!(!poll(&mut world, 60, true, Some(&InstanceState::Other(name.to_owned()))));
+        assert!(cloud::explain(&world)[0].contains(&format!("i-3 is {name}")));
+        let code = if name.starts_with("stop") { Code::InstanceStopped } else { Code::InstanceStatePending };
+        assert_eq!(cloud::waits(&world)[0].0, code);
+    }
+}
+
+#[test]
+fn absence_needs_a_later_launch_or_ten_minutes_without_a_failed_query() {
+    assert!(poll(&mut observer(launch("a", "r", 900)), 1, true, None));
+    let mut world = observer(launch("a", "r", 899));
+    assert!(!poll(&mut world, 10, true, None));
+    assert!(poll(&mut world.clone(), 1, true, None));
+    world.observe_instances(Err("throttled".to_owned()));
+    assert!(!poll(&mut world, 10, true, None), "a failed query restarts the count");
+    world.now = world.now + MINUTE * 30;
+    assert!(!poll(&mut world, 10, true, None), "so does a gap between queries");
+    assert!(poll(&mut world, 1, true, None));
+}
+
+#[test]
+fn absence_proves_nothing_from_another_region_or_without_launch_info() {
+    assert!(!poll(&mut observer(launch("b", "r", 9_999)), 60, true, None));
+    assert!(!poll(&mut observer(launch("a", "s", 9_999)), 60, true, None));
+    let mut world = observer(launch("a", "r", 9_999));
+    assert!(!poll(&mut world, 60, false, None), "the asker is not listed either");
+    world.recall.lineage.as_mut().unwrap().members[2].launch = None;
+    assert!(!poll(&mut world, 60, true, None));
+    assert!(cloud::explain(&world)[0].contains("e2d recover --lost"));
+}
+
+#[test]
+fn launch_details_are_backfilled_and_stay_with_their_instance() {
+    let mut world = leader(&live());
+    let mut recorded = |instance: &str, launch| {
+        add_peer(
+            &mut world,
+            2,
+            NodeState { instance: Some(instance.to_owned()), launch, ..member_state(&live(), 2) },
+            MINUTE,
+        );
+        world.recall.lineage.as_mut().unwrap().members = stored_members::build(&world, world.members().unwrap());
+        world.lineage().unwrap().stored_member(node(2)).unwrap().launch.clone()
+    };
+    let known = Some(launch("a", "r", 7));
+    assert_eq!(recorded("i-2", known.clone()), known);
+    assert_eq!(recorded("i-2", None), known, "e2d restarted while EC2 is down");
+    assert_eq!(recorded("i-other", None), None, "the disk moved");
+}
+
+#[test]
+fn bootstrap_waits_briefly_for_an_uncovered_zone() {
+    let mut world = worlds::empty_node(3, true);
+    see_store(&mut world, None, vec![]);
+    (world.policy.discovers, world.listening_since, world.me.zone) = (true, ago(10), Some("a".to_owned()));
+    for n in [2, 3] {
+        add_peer(&mut world, n, NodeState { zone: Some("b".to_owned()), ..empty_state(n, node(n)) }, MINUTE);
+    }
+    let bootstraps = |world: &World| matches!(plan::plan(world).node, Some(Action::WriteLineage { .. }));
+    world.cloud.zones = Some(["a", "b"].map(str::to_owned).into());
+    assert!(bootstraps(&world));
+    world.cloud.zones = Some(["a", "b", "c"].map(str::to_owned).into());
+    assert!(matches!(
+        plan::bootstrap::consider(&world),
+        Verdict::Wait(Reason::ZonesPending { covered: 2, wanted: 3, .. })
+    ));
+    world.listening_since = ago(60);
+    assert!(bootstraps(&world));
+}
+
+#[test]
+fn a_terminating_voter_keeps_quorum_unless_the_group_scales_to_zero() {
+    let live = live();
+    let mut world = leader(&live);
+    world.terminating = Some(Seen { value: MINUTE, at: ago(5) });
+    assert_eq!(lifecycle::delay(&world), Some(Delay::FirstSnapshot));
+    see_store(&mut world, Some(&live), vec![snapshot(&live, 70, node(1), true)]);
+    add_peer(&mut world, 2, NodeState { departure: Departure::Stopping, ..member_state(&live, 2) }, MINUTE);
+    assert_eq!(lifecycle::delay(&world), Some(Delay::Replacement), "node 3 stays and needs a quorum");
+    add_peer(&mut world, 3, NodeState { departure: Departure::Queued, ..member_state(&live, 3) }, MINUTE);
+    assert_eq!(lifecycle::delay(&world), None, "scaling to zero waits for nobody");
+    add_peer(&mut world, 4, empty_state(4, node(4)), MINUTE);
+    assert_eq!(lifecycle::delay(&world), Some(Delay::Replacement));
+    let overdue = World { terminating: Some(Seen { value: MINUTE, at: ago(60) }), ..world.clone() };
+    assert_eq!(lifecycle::delay(&overdue), None);
+    add_peer(&mut world, 2, NodeState { departure: Departure::Queued, ..member_state(&live, 2) }, MINUTE);
+    assert_eq!(lifecycle::delay(&world), None, "the lowest node id leaves first");
+    world.identity.as_mut().unwrap().node = node(9);
+    assert_eq!(lifecycle::delay(&world), Some(Delay::Turn(node(2))));
+}
+
+#[test]
+fn terminating_members_take_turns_while_a_voter_stays() {
+    let live = live();
+    let mut world = leader(&live);
+    see_store(&mut world, Some(&live), vec![snapshot(&live, 70, node(1), true)]);
+    let after = |world: &World, seconds| {
+        lifecycle::delay(&World { terminating: Some(Seen { value: MINUTE * 10, at: ago(seconds) }), ..world.clone() })
+    };
+    assert_eq!(after(&world, 0), Some(Delay::Announcing), "another notice may be on its way");
+    assert_eq!(after(&world, 3), None);
+    add_peer(&mut world, 2, NodeState { departure: Departure::Queued, ..member_state(&live, 2) }, MINUTE);
+    assert_eq!(after(&world, 3), None, "the lowest node id leaves first");
+    world.identity.as_mut().unwrap().node = node(9);
+    assert_eq!(after(&world, 3), Some(Delay::Turn(node(2))));
+    assert_eq!(after(&world, 180), None, "no replacement came");
+}
+
+#[test]
+fn a_terminating_voter_waits_for_a_voter_that_is_down() {
+    let live = live();
+    let mut world = leader(&live);
+    see_store(&mut world, Some(&live), vec![snapshot(&live, 70, node(1), true)]);
+    world.terminating = Some(Seen { value: MINUTE * 10, at: ago(3) });
+    add_peer(&mut world, 2, NodeState { departure: Departure::Stopping, ..member_state(&live, 2) }, MINUTE);
+    world.peers.get_mut(&node(3)).unwrap().alive = false;
+    assert_eq!(lifecycle::delay(&world), Some(Delay::Replacement));
+    world.etcd.read_at = None;
+    assert_eq!(lifecycle::delay(&world), Some(Delay::Replacement), "node 3 cannot regain quorum alone");
+    let overdue = World { terminating: Some(Seen { value: MINUTE * 10, at: ago(180) }), ..world.clone() };
+    assert_eq!(lifecycle::delay(&overdue), None);
+    add_peer(&mut world, 3, NodeState { departure: Departure::Stopping, ..member_state(&live, 3) }, MINUTE);
+    world.peers.get_mut(&node(3)).unwrap().alive = false;
+    assert_eq!(lifecycle::delay(&world), None, "both have left permanently");
+}
+
+#[test]
+fn a_terminating_voter_waits_for_news_from_a_voter_that_has_just_reconnected() {
+    let live = live();
+    let mut world = leader(&live);
+    see_store(&mut world, Some(&live), vec![snapshot(&live, 70, node(1), true)]);
+    world.terminating = Some(Seen { value: MINUTE * 10, at: ago(3) });
+    world.peers.get_mut(&node(3)).unwrap().steady_since = ago(1);
+    assert_eq!(lifecycle::delay(&world), Some(Delay::Announcing));
+    world.peers.get_mut(&node(3)).unwrap().steady_since = ago(2);
+    assert_eq!(lifecycle::delay(&world), None);
+}
+
+#[test]
+fn a_voter_reports_failing_reads_sooner_while_a_peer_waits_to_terminate() {
+    let live = live();
+    let mut world = leader(&live);
+    world.etcd.read_at = Some(ago(5));
+    assert!(plan::plan(&world).word.serves());
+    add_peer(&mut world, 2, NodeState { departure: Departure::Queued, ..member_state(&live, 2) }, MINUTE);
+    assert!(!plan::plan(&world).word.serves());
+    world.etcd.read_at = Some(ago(3));
+    assert!(plan::plan(&world).word.serves());
+}
+
+#[test]
+fn a_terminating_voter_does_not_count_on_a_member_that_was_just_removed() {
+    let live = live();
+    let mut world = leader(&live);
+    see_store(&mut world, Some(&live), vec![snapshot(&live, 70, node(1), true)]);
+    world.terminating = Some(Seen { value: MINUTE * 10, at: ago(3) });
+    assert_eq!(lifecycle::delay(&world), None);
+    world.etcd.members.as_mut().unwrap().value.pop();
+    assert_eq!(lifecycle::delay(&world), Some(Delay::Replacement));
+}
+
+#[test]
+fn a_spare_is_ready_only_while_all_voters_are_healthy() {
+    let live = live();
+    let mut world = worlds::empty_node(3, true);
+    (world.identity.as_mut().unwrap().node, world.recall.lineage) = (node(9), Some(live.clone()));
+    see_store(&mut world, Some(&live), vec![]);
+    for n in 1..=3 {
+        assert_eq!(lifecycle::readiness(&world), Readiness::Starting);
+        add_peer(&mut world, n, member_state(&live, n), MINUTE);
+    }
+    assert_eq!(lifecycle::readiness(&world), Readiness::Ready);
+    add_peer(&mut world, 2, NodeState { departure: Departure::Queued, ..member_state(&live, 2) }, MINUTE);
+    assert_eq!(lifecycle::readiness(&world), Readiness::Starting);
+}
+
+#[test]
+fn the_launch_hook_times_out_if_running_members_are_unreachable() {
+    for (state, readiness) in [(None, Readiness::Starting), (Some(InstanceState::Running), Readiness::Searching)] {
+        let mut world = observer(launch("a", "r", 0));
+        poll(&mut world, 1, true, state.as_ref());
+        world.now = worlds::NOW;
+        see_store(&mut world, Some(&live()), vec![]);
+        assert_eq!(lifecycle::readiness(&world), readiness);
+    }
+}
+
+#[test]
+fn same_address_in_another_region_is_not_a_replacement() {
+    for (region, is_gone) in [("r", true), ("s", false)] {
+        let mut world = observer(launch("a", region, 0));
+        world.me.peer_url = worlds::url(3);
+        assert_eq!(poll(&mut world, 1, true, None), is_gone);
+    }
+}

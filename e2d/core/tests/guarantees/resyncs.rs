@@ -1,0 +1,85 @@
+//! S4, S6, S12: a crash-looping member is resynced once, and only beside healthy voters.
+
+use crate::worlds::{NOW, ago, follower, lineage, node};
+use e2d_core::decision::action::{Action, StopReason};
+use e2d_core::observe::{DataDir, ExitCause, Gate, Hold, Process, Seen, World};
+use e2d_core::plan::plan;
+use e2d_core::protocol::startup_check::StartupReply;
+use e2d_core::state::lineage::{ClaimKind, LineageState};
+use e2d_core::state::local_state::Phase;
+use std::time::Duration;
+
+fn after_exits(count: u32, cause: fn(String) -> ExitCause) -> World {
+    let mut world = follower(&lineage(3, 1, LineageState::Live, ClaimKind::Birth));
+    for _ in 0..count {
+        world.on_etcd_exited(Process::Exited { cause: cause("index out of range".to_owned()), at: NOW });
+    }
+    world.on_startup_check_sent(1);
+    for n in [2, 3] {
+        let answer =
+            StartupReply { start: 1, known: None, removed: false, serves: true, heard: None, away: false, index: 900 };
+        world.observe_startup_reply(node(n), answer);
+    }
+    world
+}
+
+fn restarts(world: &World) -> bool {
+    matches!(plan(world).node, Some(Action::Start(_)))
+}
+
+#[test]
+fn resync_is_recorded_before_the_data_is_retired() {
+    let mut world = after_exits(3, ExitCause::Crashed);
+    let Some(Action::Recall(recall)) = plan(&world).node else { panic!("{}", plan(&world).report) };
+    assert_eq!(recall.resync, Some(node(1)));
+    world.on_cluster_state_saved(*recall);
+    assert!(matches!(plan(&world).node, Some(Action::Remember(state)) if state.phase == Phase::Abandoned));
+}
+
+#[test]
+fn a_resync_neither_repeats_nor_spreads() {
+    assert!(restarts(&after_exits(2, ExitCause::Crashed)));
+    assert!(restarts(&after_exits(9, ExitCause::Failed)), "a bad flag or a full disk");
+    let obstacles: [fn(&mut World); 6] = [
+        |world| world.recall.resync = Some(node(77)),
+        |world| world.crashes.on_probation = true,
+        |world| world.peers.get_mut(&node(2)).unwrap().alive = false,
+        |world| world.peers.get_mut(&node(2)).unwrap().word.as_mut().unwrap().crashing = true,
+        |world| world.recall.lineage.as_mut().unwrap().members[2].learner = true,
+        |world| world.hold = Some(Hold { reason: "debugging".to_owned(), remaining: Duration::from_mins(1) }),
+    ];
+    for (index, obstacle) in obstacles.into_iter().enumerate() {
+        let mut world = after_exits(9, ExitCause::Crashed);
+        obstacle(&mut world);
+        assert!(restarts(&world), "obstacle {index}: {}", plan(&world).report);
+    }
+}
+
+#[test]
+fn a_hung_etcd_is_restarted_with_a_growing_timeout() {
+    let mut world = after_exits(0, ExitCause::Crashed);
+    (world.etcd.status, world.etcd.read_at) = (None, None);
+    for seconds in [20, 40] {
+        assert!(!world.crashes.is_looping());
+        world.etcd.stalled = Duration::from_secs(seconds - 1);
+        assert_eq!(plan(&world).node, None);
+        world.etcd.stalled = Duration::from_secs(seconds);
+        assert_eq!(plan(&world).node, Some(Action::Stop { why: StopReason::Hung }));
+        world.on_etcd_hung();
+    }
+    assert!(world.crashes.is_looping());
+}
+
+#[test]
+fn an_unpublished_learner_is_restarted_once_and_never_as_a_voter() {
+    let mut world = after_exits(0, ExitCause::Crashed);
+    let status = world.etcd.status;
+    (world.state.phase, world.data) = (Phase::Joining, Some(DataDir::Empty));
+    world.on_etcd_started(Process::Running { gate: Gate::Open, since: ago(2) });
+    world.etcd.unpublished = Some(Seen { value: ago(1), at: NOW });
+    let is_restarted = |world: &World| plan(world).node == Some(Action::Stop { why: StopReason::Republish });
+    assert!(is_restarted(&world));
+    assert!(!is_restarted(&World { launched: None, ..world.clone() }), "its second start");
+    world.etcd.status = status;
+    assert!(!is_restarted(&world), "it has reported progress, so it may have been promoted");
+}

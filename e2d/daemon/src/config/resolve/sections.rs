@@ -1,0 +1,291 @@
+//! Builds each section of the configuration from its keys.
+
+use super::reader::{Read, Reader};
+use crate::config::error::{ConfigError, Origin, ValueError};
+use crate::config::key::Key;
+use crate::config::network::{GossipKeys, KeyPair, Keys};
+use crate::config::store::StoreUrl;
+use crate::config::value::{LogLevel, Size};
+use crate::config::{
+    BackupKeys, ClientAccess, Cluster, Encryption, Etcd, EtcdAuth, Health, Log, Site, Snapshots, keys,
+};
+use camino::Utf8PathBuf;
+use e2d_aws::AwsOptions;
+use e2d_etcd::launch::Extra;
+use e2d_pki::SecretSource;
+use std::time::Duration;
+
+/// etcd's default heartbeat interval and election timeout.
+const ETCD_HEARTBEAT: Duration = Duration::from_millis(100);
+const ETCD_ELECTION: Duration = Duration::from_secs(1);
+
+/// The keys that mutual TLS requires. A gossip key is required too.
+const TLS_FILES: [&Key<Utf8PathBuf>; 5] =
+    [&keys::CA_CERT, &keys::SERVER_CERT, &keys::SERVER_KEY, &keys::PEER_CERT, &keys::PEER_KEY];
+
+impl Reader<'_> {
+    pub(super) fn site(&mut self, size: Size) -> Read<Site> {
+        let data_dir = self.one(&keys::DATA_DIR);
+        let data_disk = self.path(&keys::DATA_DISK);
+        let store = self.optional(&keys::SNAPSHOT_URL);
+        let etcd_bin_dir = self.path(&keys::ETCD_BIN_DIR);
+        let etcd_versions_dir = self.one(&keys::ETCD_VERSIONS_DIR);
+        let (aws, archive_keys, ca_key) = (self.aws(), self.backup_keys(), self.path(&keys::CA_KEY));
+        let (keep, max_age) = (self.one(&keys::SNAPSHOT_KEEP), self.one(&keys::SNAPSHOT_RETENTION_TIME));
+        let sse = self.optional(&keys::SNAPSHOT_SSE);
+        let etcd_auth = self.etcd_auth();
+        let (data_dir, _) = data_dir?;
+        let store = match (store?, size) {
+            (Some((store, _)), _) => store,
+            (None, Size::One) => StoreUrl::Folder(data_dir.join("e2d/store")),
+            (None, Size::Three | Size::Five) => StoreUrl::None,
+        };
+        Ok(Site {
+            data_dir,
+            data_disk: data_disk?,
+            store,
+            aws: aws?,
+            sse: sse?.map(|(sse, _)| sse),
+            archive_keys: archive_keys?,
+            ca_key: ca_key?,
+            keep: match max_age?.0 {
+                Duration::ZERO => keep?.0,
+                max_age => keep?.0.capped(max_age),
+            },
+            etcd_bin_dir: etcd_bin_dir?,
+            etcd_auth: etcd_auth?,
+            etcd_versions_dir: etcd_versions_dir?.0,
+        })
+    }
+
+    fn etcd_auth(&mut self) -> Read<EtcdAuth> {
+        let (user, files) = (self.one(&keys::ETCD_USER), self.many(&keys::ETCD_PASSWORD_FILE));
+        let certificate = self.one(&keys::ETCD_CERT_AUTH);
+        Ok(EtcdAuth { user: user?.0, password_files: values(files?), certificate: certificate?.0 })
+    }
+
+    fn backup_keys(&mut self) -> Read<BackupKeys> {
+        let files = self.many(&keys::SNAPSHOT_KEY_FILE);
+        let passphrases = self.many(&keys::SNAPSHOT_PASSPHRASE_FILE);
+        let kms = self.many(&keys::SNAPSHOT_KMS_KEY);
+        let encrypts = self.optional(&keys::SNAPSHOT_ENCRYPTION);
+        let (files, passphrases, kms) = (values(files?), values(passphrases?), values(kms?));
+        let has = [!files.is_empty(), !passphrases.is_empty(), !kms.is_empty()];
+        let has_key = has.contains(&true);
+        let (encrypts, by, lacks) = match encrypts?.unzip() {
+            (None, _) => (has_key, None, None),
+            (Some(Encryption::Off), _) => (false, None, None),
+            (Some(Encryption::On), origin) => (true, None, origin.filter(|_| !has_key)),
+            (Some(Encryption::By(kind)), origin) => (true, Some(kind), origin.filter(|_| !has[kind as usize])),
+        };
+        match lacks {
+            Some(origin) => self.fail(ConfigError::NoArchiveKey { origin }),
+            None => Ok(BackupKeys { files, passphrases, kms, by, encrypts }),
+        }
+    }
+
+    fn aws(&mut self) -> Read<AwsOptions> {
+        let (id, secret) = (self.optional(&keys::AWS_ACCESS_KEY), self.optional(&keys::AWS_SECRET_KEY));
+        let session = self.optional(&keys::AWS_ROLE_SESSION_NAME)?.map(|(name, _)| name);
+        let half =
+            |given: &str, missing: &str| ConfigError::HalfKey { given: given.to_owned(), missing: missing.to_owned() };
+        let key = match (id?, secret?) {
+            (Some((id, _)), Some((secret, _))) => Some((id, secret)),
+            (None, None) => None,
+            (Some(_), None) => return self.fail(half("aws-access-key", "aws-secret-key")),
+            (None, Some(_)) => return self.fail(half("aws-secret-key", "aws-access-key")),
+        };
+        Ok(AwsOptions { endpoint: None, key, session })
+    }
+
+    /// Reads how clients connect to etcd. The host is `None` unless it is configured.
+    pub(super) fn client_access(&mut self, site: Read<Site>) -> Read<ClientAccess> {
+        let host = self.optional(&keys::HOST);
+        let client = self.one(&keys::CLIENT_ADDR);
+        let ca_cert = self.path(&keys::CA_CERT);
+        let (cert, key) = (self.path(&keys::SERVER_CERT), self.path(&keys::SERVER_KEY));
+        let (host, (client, _)) = (host?.map(|(host, _)| host), client?);
+        let server = cert?.zip(key?).map(|(cert, key)| KeyPair { cert, key });
+        Ok(ClientAccess {
+            site: site?,
+            host: client.ip.or(host),
+            client_port: client.port,
+            authority: ca_cert?,
+            server,
+        })
+    }
+
+    pub(super) fn cluster(&mut self) -> Read<Cluster> {
+        let size = self.one(&keys::REQUIRED_CLUSTER_SIZE);
+        let seeds = self.many(&keys::BOOTSTRAP_ADDRS);
+        let discovery = self.optional(&keys::DISCOVERY);
+        let (size, origin) = size?;
+        let seeds = seeds?.into_iter().map(|(seed, _)| seed).collect();
+        if let Some((discovery, _)) = discovery? {
+            return Ok(Cluster { size, seeds, discovery: Some(discovery) });
+        }
+        match Cluster::new(size, seeds) {
+            Some(cluster) => Ok(cluster),
+            None => self.fail(ConfigError::NoPeers { size: size.voters(), origin }),
+        }
+    }
+
+    /// Reads the TLS and gossip key files. Either all or none of the required ones must be set.
+    pub(super) fn keys(&mut self) -> Read<Option<Keys>> {
+        let files = TLS_FILES.map(|key| self.path(key));
+        let ca_key = self.path(&keys::CA_KEY);
+        let gossip_files = self.many(&keys::GOSSIP_KEY_FILE);
+        let [ca_cert, server_cert, server_key, peer_cert, peer_key] = files;
+        let files = [ca_cert?, server_cert?, server_key?, peer_cert?, peer_key?];
+        let ca_key = ca_key?;
+        let gossip = self.gossip_keys(gossip_files?, ca_key.as_ref())?;
+        let named = TLS_FILES.iter().map(|key| key.decl.name).zip(files.iter().map(Option::is_some));
+        let gossip_named = [("ca-key", ca_key.is_some()), ("gossip-key-file", gossip.is_some())];
+        let given: Vec<_> =
+            named.clone().chain(gossip_named).filter_map(|(name, given)| given.then_some(name)).collect();
+        if given.is_empty() {
+            return Ok(None);
+        }
+        let mut missing: Vec<_> = named.filter_map(|(name, given)| (!given).then_some(name)).collect();
+        let from_ca_key =
+            |path: &Utf8PathBuf| GossipKeys { seal: SecretSource::AuthorityKey(path.clone()), open: None };
+        let gossip = gossip.or(ca_key.as_ref().map(from_ca_key));
+        match (files, gossip) {
+            ([Some(ca_cert), Some(server_cert), Some(server_key), Some(peer_cert), Some(peer_key)], Some(gossip)) => {
+                let server = KeyPair { cert: server_cert, key: server_key };
+                let peer = KeyPair { cert: peer_cert, key: peer_key };
+                Ok(Some(Keys { ca_cert, ca_key, server, peer, gossip }))
+            }
+            (_, gossip) => {
+                if gossip.is_none() {
+                    missing.push("ca-key or gossip-key-file");
+                }
+                self.fail(ConfigError::IncompleteKeys { given: given.join(", "), missing: missing.join(", ") })
+            }
+        }
+    }
+
+    /// Reads `--gossip-key-file`. The list may include the CA key, so that gossip can rotate away from the derived key
+    /// and back.
+    fn gossip_keys(
+        &mut self,
+        files: Vec<(Utf8PathBuf, Origin)>,
+        ca_key: Option<&Utf8PathBuf>,
+    ) -> Read<Option<GossipKeys>> {
+        let mut sources: Vec<SecretSource> = Vec::new();
+        for (path, origin) in files {
+            let reason = match sources.as_slice() {
+                [_, _, ..] => "at most two keys are allowed",
+                [first] if first.path() == path => "duplicate key file",
+                _ => {
+                    let is_ca_key = ca_key == Some(&path);
+                    sources.push(if is_ca_key {
+                        SecretSource::AuthorityKey(path)
+                    } else {
+                        SecretSource::KeyFile(path)
+                    });
+                    continue;
+                }
+            };
+            return self.fail(ConfigError::of(
+                &keys::GOSSIP_KEY_FILE.decl,
+                origin,
+                path.as_str(),
+                ValueError::new(reason),
+            ));
+        }
+        let mut sources = sources.into_iter();
+        Ok(sources.next().map(|seal| GossipKeys { seal, open: sources.next() }))
+    }
+
+    pub(super) fn health(&mut self, recovers_by_default: bool) -> Read<Health> {
+        let interval = self.one(&keys::HEALTH_CHECK_INTERVAL);
+        let timeout = self.one(&keys::HEALTH_CHECK_TIMEOUT);
+        let recovers = self.optional(&keys::QUORUM_LOSS_POLICY);
+        let hooks = self.one(&keys::LIFECYCLE_HOOKS);
+        let drain_wait_file = self.path(&keys::DRAIN_WAIT_FILE);
+        let cloud_program = self.path(&keys::CLOUD_PROGRAM);
+        let resumes = self.one(&keys::RESUME);
+        let imports = self.one(&keys::IMPORT);
+        let follows = self.optional(&keys::LINEAGE);
+        Ok(Health {
+            check_interval: interval?.0,
+            replace_after: timeout?.0,
+            recovers: recovers?.map_or(recovers_by_default, |(recovers, _)| recovers),
+            hooks: hooks?.0,
+            drain_wait_file: drain_wait_file?,
+            cloud_program: cloud_program?,
+            resumes: resumes?.0,
+            imports: imports?.0,
+            follows: follows?.map(|(lineage, _)| lineage),
+        })
+    }
+
+    pub(super) fn etcd(&mut self) -> Read<Etcd> {
+        let quota = self.one(&keys::ETCD_QUOTA_BYTES);
+        let heartbeat = self.optional(&keys::ETCD_HEARTBEAT_MS);
+        let election = self.optional(&keys::ETCD_ELECTION_MS);
+        let compaction = self.one(&keys::ETCD_COMPACTION);
+        let defrag = self.one(&keys::ETCD_DEFRAG);
+        let args = self.many(&keys::ETCD_ARG);
+        let heartbeat = heartbeat?.map(|(time, _)| time);
+        let election = election?.map(|(time, _)| time);
+        let (actual_heartbeat, actual_election) =
+            (heartbeat.unwrap_or(ETCD_HEARTBEAT), election.unwrap_or(ETCD_ELECTION));
+        if actual_election < actual_heartbeat * 5 {
+            return self.fail(ConfigError::ElectionTooShort {
+                election_ms: actual_election.as_millis() as u64,
+                heartbeat_ms: actual_heartbeat.as_millis() as u64,
+            });
+        }
+        // Each flag was already validated on its own, so only a duplicate can fail here.
+        match Extra::parse(args?.into_iter().map(|(arg, _)| arg)) {
+            Ok(extra) => Ok(Etcd {
+                quota_bytes: quota?.0,
+                heartbeat,
+                election,
+                compaction: compaction?.0,
+                defrag_gain_bytes: defrag?.0,
+                extra,
+            }),
+            Err(source) => self.fail(ConfigError::EtcdArgs(source)),
+        }
+    }
+
+    pub(super) fn snapshots(&mut self) -> Read<Snapshots> {
+        let interval = self.one(&keys::SNAPSHOT_INTERVAL);
+        let drill_interval = self.one(&keys::DRILL_INTERVAL);
+        let delta_interval = self.one(&keys::DELTA_INTERVAL);
+        let delta_size = self.one(&keys::DELTA_SIZE);
+        let lifecycle = self.one(&keys::SNAPSHOT_LIFECYCLE);
+        let delta_bytes = usize::try_from(delta_size?.0).unwrap_or(usize::MAX);
+        Ok(Snapshots {
+            interval: interval?.0,
+            drill_interval: drill_interval?.0,
+            delta_interval: delta_interval?.0,
+            delta_bytes,
+            lifecycle: lifecycle?.0,
+        })
+    }
+
+    /// Reads the logging settings. `--verbose` counts as the flag `--log-level debug`, so it overrides the environment
+    /// and the file.
+    pub(super) fn log(&mut self) -> Read<Log> {
+        let format = self.optional(&keys::LOG_FORMAT);
+        let level = self.one(&keys::LOG_LEVEL);
+        let verbose = self.one(&keys::VERBOSE);
+        let format = format?.map(|(format, _)| format);
+        let level = match (level?, verbose?) {
+            ((level, first @ Origin::Flag(_)), (true, second)) if level != LogLevel::Debug => {
+                return self.fail(ConfigError::Conflict { key: &keys::LOG_LEVEL.decl, first, second });
+            }
+            (_, (true, _)) => LogLevel::Debug,
+            ((level, _), (false, _)) => level,
+        };
+        Ok(Log { format, level })
+    }
+}
+
+fn values<T>(pairs: Vec<(T, Origin)>) -> Vec<T> {
+    pairs.into_iter().map(|(value, _)| value).collect()
+}

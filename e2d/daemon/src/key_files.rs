@@ -1,0 +1,259 @@
+//! Loads certificates and gossip keys at startup and on SIGHUP. Certificates also reload when their files change.
+//!
+//! An invalid file is fatal at startup. On reload it is logged and the previous one stays in use, so a partial renewal
+//! causes no outage. etcd rereads its own certificates at every handshake.
+
+pub(crate) mod peers;
+
+use crate::code::Code;
+use crate::config::{GossipKeys, KeyPair, Keys, keys};
+use crate::proto::Certificate;
+use crate::status::certificates::renew_command;
+use camino::{Utf8Path, Utf8PathBuf};
+use e2d_etcd::client::TlsSettings;
+use e2d_gossip::{Keyring, MasterSecret};
+use e2d_pki::gossip::SecretError;
+use e2d_pki::inspect::{self, Content};
+use e2d_pki::tls::{self, LiveIdentity};
+use e2d_pki::{GossipSecret, GossipSecrets, Identity, IdentityError, IdentityFiles, SecretSource, Usage, Validity};
+use e2d_support::error::chain;
+use jiff::Timestamp;
+use rustls::pki_types::ServerName;
+use rustls::time_provider::DefaultTimeProvider;
+use std::error::Error;
+use std::net::IpAddr;
+use std::sync::{Arc, PoisonError, RwLock};
+use tokio::sync::watch;
+use tokio_rustls::TlsAcceptor;
+use zeroize::Zeroizing;
+
+const SERVER: &str = keys::SERVER_CERT.decl.name;
+const PEER: &str = keys::PEER_CERT.decl.name;
+
+/// The certificates of this node.
+pub(crate) struct Certificates {
+    pub(crate) keys: Keys,
+    hosts: [(IpAddr, bool); 2],
+    server: Arc<LiveIdentity>,
+    peer: Arc<LiveIdentity>,
+    pub(crate) expiries: RwLock<Vec<Certificate>>,
+    /// Descriptions of the TLS handshake errors between members that etcd keeps logging.
+    pub(crate) rejections: RwLock<Vec<String>>,
+}
+
+fn files(keys: &Keys, pair: &KeyPair) -> IdentityFiles {
+    IdentityFiles { certificate: pair.cert.clone(), key: pair.key.clone(), authorities: vec![keys.ca_cert.clone()] }
+}
+
+/// Why a certificate cannot be used.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum CertificateError {
+    /// A file is unreadable or invalid.
+    #[error("failed to load --{flag}")]
+    Unusable { flag: &'static str, source: IdentityError },
+    /// The certificate fails verification. etcd would start with it, but peers and clients would reject it.
+    #[error("invalid --{flag}: {path} fails verification against the CA in {authority}: {why}")]
+    Refused { flag: &'static str, path: Utf8PathBuf, authority: Utf8PathBuf, why: String },
+}
+
+impl CertificateError {
+    /// Returns the fix if the certificate or its CA is expired or not yet valid.
+    pub(crate) fn date_hint(&self, keys: &Keys) -> Option<String> {
+        let Self::Unusable { source, .. } = self else { return None };
+        let (IdentityError::Expired { path, .. } | IdentityError::NotYetValid { path, .. }) = source else {
+            return None;
+        };
+        let fix = if *path == keys.ca_cert {
+            "replace the CA; see `e2d pki rotate --help`".to_owned()
+        } else {
+            let ca = keys.ca_key.as_ref().unwrap_or(&keys.ca_cert);
+            format!("run `{}` on a machine that has the CA key", renew_command([path.as_path(), ca]))
+        };
+        Some(format!("check the system clock; if it is right, {fix}"))
+    }
+}
+
+/// Why the gossip keys cannot be loaded.
+#[derive(Debug, thiserror::Error)]
+#[error("failed to load --{flag}")]
+struct GossipKeyError {
+    flag: &'static str,
+    source: SecretError,
+}
+
+/// Returns the flag of the file that caused `error`: the certificate, its key or the CA.
+fn flag_at_fault(keys: &Keys, flag: &'static str, pair: &KeyPair, error: &IdentityError) -> &'static str {
+    match error.path() {
+        Some(path) if path == keys.ca_cert => keys::CA_CERT.decl.name,
+        Some(path) if path == pair.key && flag == PEER => keys::PEER_KEY.decl.name,
+        Some(path) if path == pair.key => keys::SERVER_KEY.decl.name,
+        _ => flag,
+    }
+}
+
+/// Loads a key pair, and verifies it as a peer or client would. A missing SAN for `host` is fatal only if
+/// `requires_san`.
+fn load(
+    keys: &Keys,
+    flag: &'static str,
+    pair: &KeyPair,
+    (host, requires_san): (IpAddr, bool),
+) -> Result<Identity, CertificateError> {
+    let now = Timestamp::now();
+    let unusable = |source| CertificateError::Unusable { flag: flag_at_fault(keys, flag, pair, &source), source };
+    let identity = Identity::load(&files(keys, pair), now).map_err(unusable)?;
+    for warning in identity.warnings() {
+        tracing::warn!(what = %warning, reason = %Code::CertificateWarning, "certificate needs attention");
+    }
+    let usage = if flag == PEER { Usage::ServerAndClient } else { Usage::Server };
+    if let Err(error) = identity.verify_own_certificate(usage, host, now) {
+        let (path, authority, why) = (pair.cert.clone(), keys.ca_cert.clone(), error.to_string());
+        if requires_san || !is_san_mismatch(&error) {
+            return Err(CertificateError::Refused { flag, path, authority, why });
+        }
+        tracing::warn!(
+            file = %path,
+            why,
+            reason = %Code::CertificateWarning,
+            "certificate has no SAN for this node's IP address"
+        );
+    }
+    Ok(identity)
+}
+
+fn is_san_mismatch(error: &rustls::Error) -> bool {
+    use rustls::CertificateError::{NotValidForName, NotValidForNameContext};
+    matches!(error, rustls::Error::InvalidCertificate(NotValidForName | NotValidForNameContext { .. }))
+}
+
+impl Certificates {
+    /// Loads both key pairs. Only a new member needs a SAN for `peer_ip`. One for `client_ip` is optional, because
+    /// clients may use a DNS name or a load balancer.
+    pub(crate) fn load(
+        keys: &Keys,
+        client_ip: IpAddr,
+        peer_ip: IpAddr,
+        is_new: bool,
+    ) -> Result<Self, CertificateError> {
+        let hosts = [(client_ip, false), (peer_ip, is_new)];
+        let server = LiveIdentity::new(load(keys, SERVER, &keys.server, hosts[0])?);
+        let peer = LiveIdentity::new(load(keys, PEER, &keys.peer, hosts[1])?);
+        let all = Self {
+            keys: keys.clone(),
+            hosts,
+            server,
+            peer,
+            expiries: RwLock::default(),
+            rejections: RwLock::default(),
+        };
+        all.update_expiries();
+        Ok(all)
+    }
+
+    /// Reloads both key pairs, keeping the previous one on error.
+    pub(crate) fn reload(&self) {
+        let pairs = [
+            (SERVER, &self.server, &self.keys.server, self.hosts[0]),
+            (PEER, &self.peer, &self.keys.peer, self.hosts[1]),
+        ];
+        for (flag, live, pair, host) in pairs {
+            match load(&self.keys, flag, pair, host).map(|identity| live.replace(identity)) {
+                Ok(_) => tracing::info!(file = %pair.cert, "certificate reloaded"),
+                Err(error) => {
+                    let (hint, error) = (error.date_hint(&self.keys), chain(&error));
+                    tracing::error!(
+                        error,
+                        hint,
+                        reason = %Code::CertificateInvalid,
+                        "failed to reload certificate; keeping the previous one"
+                    );
+                }
+            }
+        }
+        self.update_expiries();
+    }
+
+    /// Returns a mutual TLS acceptor, with ALPN for HTTP/2 if `http2`.
+    pub(crate) fn acceptor(&self, http2: bool) -> Result<TlsAcceptor, rustls::Error> {
+        let mut config = tls::server_config(&self.server, Arc::new(DefaultTimeProvider))?;
+        config.alpn_protocols = vec![if http2 { b"h2".to_vec() } else { b"http/1.1".to_vec() }];
+        Ok(TlsAcceptor::from(Arc::new(config)))
+    }
+
+    /// Returns TLS settings for another member's client port, which accepts the peer certificate.
+    pub(crate) fn client(&self, host: &str) -> Result<TlsSettings, Box<dyn Error + Send + Sync>> {
+        let config = tls::client_config(&self.peer, Arc::new(DefaultTimeProvider))?;
+        let (_, config) = watch::channel(Arc::new(config));
+        Ok(TlsSettings { name: ServerName::try_from(host.to_owned())?, config })
+    }
+
+    /// Returns the validity of the server and peer certificates, and of the CA file.
+    pub(crate) fn expiries(&self) -> Vec<Certificate> {
+        self.expiries.read().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// Describes the certificate errors between members that etcd keeps logging.
+    pub(crate) fn rejections(&self) -> Vec<String> {
+        self.rejections.read().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// Returns whether the loaded certificates have the same validity dates as those on disk.
+    pub(crate) fn is_current(&self) -> bool {
+        let pairs = [(&self.server, &self.keys.server), (&self.peer, &self.keys.peer)];
+        pairs.iter().all(|(live, pair)| validities(&pair.cert).first() == Some(&live.current().certificate().validity))
+    }
+
+    pub(crate) fn update_expiries(&self) {
+        let leaf = |kind: &str, live: &LiveIdentity, path: &Utf8Path| {
+            let used = live.current().certificate().validity;
+            // etcd reads the file itself, so a certificate that e2d refused to load is still served.
+            let stored = validities(path).first().copied().unwrap_or(used);
+            let (not_before, not_after) =
+                (used.not_before.max(stored.not_before), used.not_after.min(stored.not_after));
+            expiry(kind, path, Validity { not_before, not_after })
+        };
+        let mut all =
+            vec![leaf("server", &self.server, &self.keys.server.cert), leaf("peer", &self.peer, &self.keys.peer.cert)];
+        // During a CA rotation, any CA in the bundle is sufficient, so use the widest validity.
+        let bundle = validities(&self.keys.ca_cert).into_iter().reduce(|one, other| Validity {
+            not_before: one.not_before.min(other.not_before),
+            not_after: one.not_after.max(other.not_after),
+        });
+        all.extend(bundle.map(|validity| expiry("authority", &self.keys.ca_cert, validity)));
+        *self.expiries.write().unwrap_or_else(PoisonError::into_inner) = all;
+    }
+}
+
+/// Reads the validity of each certificate in a file. Returns nothing if the file is unreadable.
+pub(crate) fn validities(path: &Utf8Path) -> Vec<Validity> {
+    let files = inspect::inspect(&[path.to_owned()], Timestamp::now()).files;
+    let certificates = files.into_iter().flat_map(|file| match file.content {
+        Content::Certificates { certificates } => certificates,
+        _ => Vec::new(),
+    });
+    certificates.map(|report| report.certificate.validity).collect()
+}
+
+fn expiry(kind: &str, path: &Utf8Path, Validity { not_before, not_after }: Validity) -> Certificate {
+    Certificate {
+        kind: kind.to_owned(),
+        path: camino::absolute_utf8(path).unwrap_or_else(|_| path.to_owned()).into_string(),
+        not_after: not_after.to_string(),
+        not_after_seconds: not_after.as_second(),
+        not_before_seconds: not_before.as_second(),
+    }
+}
+
+/// Derives the gossip keys from the configured secrets. Without TLS, returns the well-known insecure key.
+pub(crate) fn keyring(keys: Option<&Keys>) -> Result<Keyring, Box<dyn Error + Send + Sync>> {
+    let Some(keys) = keys else { return Ok(Keyring::insecure()?) };
+    let flag = match &keys.gossip {
+        GossipKeys { seal: SecretSource::AuthorityKey(_), open: None } => keys::CA_KEY.decl.name,
+        _ => keys::GOSSIP_KEY_FILE.decl.name,
+    };
+    let secrets = GossipSecrets::load(&keys.gossip.seal, keys.gossip.open.as_ref());
+    let secrets = secrets.map_err(|source| GossipKeyError { flag, source })?;
+    let master = |secret: &GossipSecret| MasterSecret::new(Zeroizing::new(secret.expose().to_vec()));
+    let former = secrets.former.as_ref().map(master).transpose()?;
+    Ok(Keyring::new(&master(&secrets.current)?, former.as_ref())?)
+}

@@ -1,0 +1,5 @@
+//! The admin API's messages, client and server, generated from `proto/admin.proto`.
+
+#![expect(clippy::pedantic, reason = "generated from proto/admin.proto, documented there")]
+
+tonic::include_proto!("e2d.admin.v1");

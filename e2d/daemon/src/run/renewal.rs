@@ -1,0 +1,153 @@
+//! Reloads certificates when their files change, and renews them automatically if the CA key is configured.
+//!
+//! Expiry is checked hourly instead of with a timer, because the system clock can jump. A certificate that is not yet
+//! valid was issued while the clock was ahead. It locks out every client, so it is reissued at once, as is one that
+//! a step of the clock has expired.
+
+use crate::code::Code;
+use crate::config::Keys;
+use crate::key_files::peers::Rejections;
+use crate::key_files::{Certificates, validities};
+use crate::run::context::Context;
+use crate::run::event::Event;
+use camino::Utf8PathBuf;
+use e2d_etcd::handshakes::HandshakeLog;
+use e2d_pki::CaFiles;
+use e2d_pki::renew::{self, Issuer, RenewalResult};
+use e2d_support::error::chain;
+use jiff::Timestamp;
+use std::os::unix::fs::MetadataExt;
+use std::sync::{Arc, PoisonError};
+use std::time::{Duration, Instant};
+use tokio::sync::mpsc;
+
+/// How often the files are checked for changes.
+const POLL_INTERVAL: Duration = Duration::from_secs(2);
+/// How often expiry is checked.
+const RENEW_INTERVAL: Duration = Duration::from_hours(1);
+/// How often reissuing a certificate that is not yet valid is retried.
+const REISSUE_INTERVAL: Duration = Duration::from_mins(1);
+/// A gap between two polls that exceeds this means that the clock was stepped.
+const CLOCK_STEP_SECONDS: i64 = 60;
+
+/// The inode, mtime and size of each file.
+type FileStamps = [Option<(u64, i64, i64, u64)>; 5];
+
+struct Watcher {
+    context: Arc<Context>,
+    loaded: FileStamps,
+    last_seen: FileStamps,
+    renewed_at: Option<Instant>,
+    /// When reissuing was last tried, while a certificate is not yet valid.
+    reissued_at: Option<Instant>,
+    /// The Unix time of the last poll.
+    polled: i64,
+    rejections: Rejections,
+}
+
+/// Watches the files, and etcd's log for rejected certificates, until the reconciler exits. Returns immediately
+/// without TLS.
+pub(super) async fn watch_files(context: Arc<Context>, events: mpsc::Sender<Event>) {
+    let Some(used) = context.certificates.as_ref().map(stamps) else { return };
+    let rejections = Rejections::new(HandshakeLog::follow(&context.data_dir));
+    let polled = Timestamp::now().as_second();
+    let mut watcher =
+        Watcher { context, loaded: used, last_seen: used, renewed_at: None, reissued_at: None, polled, rejections };
+    while !events.is_closed() {
+        // File I/O and key generation can block.
+        let Ok(next) = tokio::task::spawn_blocking(move || watcher.poll()).await else { return };
+        watcher = next;
+        tokio::select! {
+            () = tokio::time::sleep(POLL_INTERVAL) => {}
+            () = events.closed() => {}
+        }
+    }
+}
+
+impl Watcher {
+    fn poll(mut self) -> Self {
+        let Some(certificates) = &self.context.certificates else { return self };
+        let second = Timestamp::now().as_second();
+        let has_stepped = second - std::mem::replace(&mut self.polled, second) > CLOCK_STEP_SECONDS;
+        let dates = certificates.expiries();
+        let is_not_yet_valid = dates.iter().any(|certificate| second < certificate.not_before_seconds);
+        let expired_by_clock_step =
+            has_stepped && dates.iter().any(|certificate| second > certificate.not_after_seconds);
+        let should_reissue =
+            is_not_yet_valid && self.reissued_at.is_none_or(|reissued| reissued.elapsed() >= REISSUE_INTERVAL);
+        if should_reissue
+            || expired_by_clock_step
+            || self.renewed_at.is_none_or(|renewed| renewed.elapsed() >= RENEW_INTERVAL)
+        {
+            renew(&certificates.keys);
+            self.renewed_at = Some(Instant::now());
+        }
+        if should_reissue {
+            self.reissued_at = Some(Instant::now());
+        }
+        // A file that was refused as not yet valid becomes valid without changing.
+        let became_valid = !is_not_yet_valid && self.reissued_at.take().is_some() && !certificates.is_current();
+        let now = stamps(certificates);
+        // A renewal replaces several files, so wait until they stop changing.
+        if became_valid || (now != self.loaded && now == self.last_seen) {
+            certificates.reload();
+            self.loaded = now;
+        }
+        self.last_seen = now;
+        let rejections = self.rejections.poll();
+        *certificates.rejections.write().unwrap_or_else(PoisonError::into_inner) = rejections;
+        self
+    }
+}
+
+fn stamps(certificates: &Certificates) -> FileStamps {
+    let Keys { ca_cert, server, peer, .. } = &certificates.keys;
+    [ca_cert, &server.cert, &server.key, &peer.cert, &peer.key].map(|path| {
+        let file = std::fs::metadata(path).ok()?;
+        Some((file.ino(), file.mtime(), file.mtime_nsec(), file.len()))
+    })
+}
+
+/// Reissues the server and peer certificates before startup if one is not yet valid, and the CA key is configured.
+pub(super) fn reissue_future_certificates(keys: &Keys) {
+    let now = Timestamp::now();
+    let is_not_yet_valid =
+        |cert: &Utf8PathBuf| validities(cert).first().is_some_and(|validity| now < validity.not_before);
+    if is_not_yet_valid(&keys.server.cert) || is_not_yet_valid(&keys.peer.cert) {
+        renew(keys);
+    }
+}
+
+/// Reissues the certificates that are due, if the CA key is configured.
+fn renew(keys: &Keys) {
+    let Keys { ca_cert, ca_key: Some(key), server, peer, .. } = keys else { return };
+    let issuer = match Issuer::load(&CaFiles { certificate: ca_cert.clone(), key: key.clone() }) {
+        Ok(issuer) => issuer,
+        Err(error) => {
+            let error = chain(&error);
+            return tracing::warn!(
+                error,
+                reason = %Code::CertificateRenewalFailed,
+                "failed to load the CA; certificates cannot be renewed"
+            );
+        }
+    };
+    let is_pair =
+        |cert: &Utf8PathBuf, key: &Utf8PathBuf| cert.extension() == Some("crt") && *key == cert.with_extension("key");
+    let pairs = [server, peer].into_iter().filter(|pair| is_pair(&pair.cert, &pair.key));
+    let pairs: Vec<Utf8PathBuf> = pairs.map(|pair| pair.cert.clone()).collect();
+    for (file, state) in renew::run(&pairs, &[issuer], Timestamp::now()) {
+        match state {
+            RenewalResult::Seen(outcome) if outcome.done.is_empty() => {}
+            RenewalResult::Seen(outcome) => {
+                let action = outcome.done.last().map(ToString::to_string);
+                tracing::info!(%file, action, "certificate renewed");
+            }
+            RenewalResult::Left { why, .. } => tracing::debug!(%file, why, "certificate not renewed"),
+            RenewalResult::Failed(error) => {
+                let error = chain(&error);
+                tracing::warn!(%file, error, reason = %Code::CertificateRenewalFailed, "failed to renew certificate");
+            }
+        }
+    }
+}

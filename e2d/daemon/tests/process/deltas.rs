@@ -1,0 +1,371 @@
+//! T4, S3, S15: deltas reproduce every revision between snapshots, and a graceful stop loses no write.
+
+use crate::fixture::{Cluster, WAIT_TIMEOUT};
+use crate::operator_commands::base_log_gate;
+use anyhow::{Context as _, Result, bail, ensure};
+use camino::Utf8Path;
+use e2d_backup::catalogue;
+use e2d_backup::database::{Database, KeyValue};
+use e2d_backup::delta::replay;
+use e2d_backup::keys::Keys;
+use e2d_backup::snapshot::{self, SnapshotForm, SnapshotName};
+use e2d_backup::store::{DirectoryStore, RootPolicy, Store};
+use e2d_core::base::id::{Epoch, Revision};
+use e2d_testkit::{EtcdVersion, LogGate, Parts, Process, ProxyAction, Signal};
+use etcd_client::{Client, CompactionOptions, DeleteOptions, GetOptions, PutOptions, Txn, TxnOp};
+use rand::rngs::StdRng;
+use rand::{RngExt as _, SeedableRng as _};
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::process::Command;
+use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
+use std::time::{Duration, Instant};
+
+/// All keys and their metadata at one revision.
+type Keyspace = BTreeMap<Vec<u8>, KeyValue>;
+
+/// Returns etcd's current revision, and the keyspace at revision `at` (the current one if `at` is 0).
+async fn keyspace(client: &mut Client, at: i64) -> Result<(i64, Keyspace)> {
+    let response = client.get("", Some(GetOptions::new().with_all_keys().with_revision(at))).await?;
+    let all = response.kvs().iter().map(|kv| {
+        let key_value = KeyValue {
+            key: kv.key().to_vec(),
+            create_revision: kv.create_revision(),
+            mod_revision: kv.mod_revision(),
+            version: kv.version(),
+            value: kv.value().to_vec(),
+            lease: kv.lease(),
+        };
+        (kv.key().to_vec(), key_value)
+    });
+    Ok((response.header().context("no header")?.revision(), all.collect()))
+}
+
+/// Performs one random put, delete, transaction or lease operation. Short leases, if enabled, expire after a second,
+/// which deletes their keys.
+async fn random_write(
+    client: &mut Client,
+    random: &mut StdRng,
+    leases: &mut Vec<i64>,
+    short_leases: bool,
+) -> Result<()> {
+    let mut key = || format!("/k/{}", random.random_range(0..60));
+    let (one, other) = (key(), key());
+    let value = vec![b'v'; random.random_range(0..3000)];
+    match random.random_range(0..12) {
+        0 => {
+            client.delete(one, None).await?;
+        }
+        1 => {
+            client.delete(one, Some(DeleteOptions::new().with_range(other))).await?;
+        }
+        2 => {
+            let seconds = if short_leases && random.random() { 1 } else { random.random_range(100..5000) };
+            leases.push(client.lease_grant(seconds, None).await?.id());
+        }
+        3 if !leases.is_empty() => {
+            let lease = leases.swap_remove(random.random_range(0..leases.len()));
+            ignore_expired_lease(client.lease_revoke(lease).await.map(drop))?;
+        }
+        4 | 5 if !leases.is_empty() => {
+            let lease = leases[random.random_range(0..leases.len())];
+            let put = client.put(one, value, Some(PutOptions::new().with_lease(lease))).await;
+            ignore_expired_lease(put.map(drop))?;
+        }
+        6 | 7 if one != other => {
+            let second = if random.random() { TxnOp::put(other, "both", None) } else { TxnOp::delete(other, None) };
+            let both = [TxnOp::put(one, value, None), second, TxnOp::delete("/absent", None)];
+            client.txn(Txn::new().and_then(both)).await?;
+        }
+        _ => {
+            client.put(one, value, None).await?;
+        }
+    }
+    Ok(())
+}
+
+fn ignore_expired_lease(outcome: Result<(), etcd_client::Error>) -> Result<()> {
+    match outcome {
+        Err(error) if error.to_string().contains("requested lease not found") => Ok(()),
+        outcome => Ok(outcome?),
+    }
+}
+
+/// Restores revision `at` from the backup store alone, and returns its keys and lease IDs.
+async fn restore_revision(store: &Arc<dyn Store>, dir: &Utf8Path, at: i64) -> Result<(Keyspace, Vec<i64>)> {
+    let contents = catalogue::read(store, &Keys::default()).await?;
+    let fits = |listed: &&catalogue::ListedSnapshot| listed.verified.is_some() && listed.revision().0 <= at;
+    let base = contents.archives.iter().rfind(fits).with_context(|| format!("no archive for {at}"))?;
+    let path = dir.join(format!("{at}.db"));
+    snapshot::fetch(&**store, &Keys::default(), &base.archive, SnapshotForm::Bare, &path).await?;
+    let reached = replay(store, &Keys::default(), base.stream(), &path, Revision(at), &AtomicU64::new(0)).await?;
+    ensure!(reached == Revision(at), "{reached} instead of {at}");
+    let mut database = Database::open(File::open(&path)?)?;
+    let facts = database.facts()?;
+    ensure!(facts.revision == Revision(at), "{facts:?}");
+    let keys = database.latest(None)?.map(|kv| kv.map(|kv| (kv.key.clone(), kv))).collect::<Result<_, _>>()?;
+    let leases = database.leases()?.iter().map(|lease| lease.id).collect();
+    fs_err::remove_file(path)?;
+    Ok((keys, leases))
+}
+
+/// Samples fifty random revisions of a live etcd under puts, deletes, transactions, lease expiry and compaction. Each
+/// must be restored with the same values, versions, revisions and leases, whichever snapshot is its base.
+#[tokio::test(flavor = "multi_thread")]
+async fn every_sampled_revision_is_restored_exactly() -> Result<()> {
+    let mut cluster = Cluster::new("changes", EtcdVersion::V3_6, 1)?;
+    cluster.start_with(0, &["--delta-interval", "100ms", "--delta-size", "16KiB", "--snapshot-interval", "1s"])?;
+    cluster.wait_serving(0)?;
+    cluster.wait_status(0, "a verified archive", |status| status["store"]["verified"] == 1)?;
+    let mut client = Client::connect([format!("http://{}:2379", cluster.address(0))], None).await?;
+    let (mut random, mut leases, mut samples) = (StdRng::seed_from_u64(7), Vec::new(), BTreeMap::new());
+    let (mut compacted, mut snapshots) = (1, 0);
+    while samples.len() < 50 || snapshots < 4 {
+        for _ in 0..random.random_range(1..30) {
+            random_write(&mut client, &mut random, &mut leases, samples.len() > 25).await?;
+        }
+        let (newest, _) = keyspace(&mut client, 0).await?;
+        let revision = random.random_range(compacted..=newest);
+        samples.insert(revision, keyspace(&mut client, revision).await?.1);
+        if samples.len() % 10 == 0 {
+            // Compact only up to the backed-up revision: going further would break the delta chain.
+            let store = cluster.status(0)?["store"].take();
+            snapshots = store["verified"].as_i64().unwrap_or_default();
+            let reaches = store["reaches_revision"].as_i64().unwrap_or_default();
+            if reaches > compacted {
+                client.compact(reaches, Some(CompactionOptions::new().with_physical())).await?;
+                compacted = reaches;
+            }
+        }
+    }
+    let last = samples.last_key_value().map_or(0, |(revision, _)| *revision);
+    cluster
+        .wait_status(0, "the store to have all", |status| status["store"]["reaches_revision"].as_i64() >= Some(last))?;
+
+    let store: Arc<dyn Store> =
+        Arc::new(DirectoryStore::new(cluster.data_dir(0).with_file_name("store"), RootPolicy::MustExist));
+    let temp = tempfile::tempdir()?;
+    let temp = Utf8Path::from_path(temp.path()).context("a path that is no text")?;
+    for (revision, expected) in &samples {
+        let (keys, leases) = restore_revision(&store, temp, *revision).await?;
+        ensure!(keys == *expected, "revision {revision} is not what it was");
+        let lease_ids = keys.values().map(|kv| kv.lease).filter(|lease| *lease != 0);
+        ensure!(
+            lease_ids.into_iter().all(|lease| leases.contains(&lease)),
+            "a lease is missing at revision {revision}"
+        );
+    }
+    // Pick an early sample, which has no short leases that could expire during the check.
+    let (at, expected) = samples.iter().nth(20).context("no moment")?;
+    let data_dir = temp.join("etcd");
+    let bin_dir = Parts::locate()?.etcd(EtcdVersion::V3_6)?;
+    let at = at.to_string();
+    let args = ["restore", "--revision", &at, "--into", data_dir.as_str(), "--etcd-bin-dir", bin_dir.as_str(), "--yes"];
+    cluster.run_ok(0, &args)?;
+    assert_plain_etcd_serves(&data_dir, expected).await?;
+    cluster.finish(&base_log_gate())
+}
+
+/// Starts a plain etcd on the restored data, and checks that it accepts writes: key versions continue, and keys keep
+/// their leases.
+async fn assert_plain_etcd_serves(data_dir: &Utf8Path, expected: &Keyspace) -> Result<()> {
+    let etcd = Parts::locate()?.etcd(EtcdVersion::V3_6)?.join("etcd");
+    let mut command = Command::new(etcd);
+    command.args(["--data-dir", data_dir.as_str(), "--listen-client-urls", "http://127.0.0.1:23790"]);
+    command.args(["--advertise-client-urls", "http://127.0.0.1:23790", "--listen-peer-urls", "http://127.0.0.1:23800"]);
+    let mut process = Process::spawn("etcd", &mut command, &data_dir.with_extension("log"))?;
+    let mut client = Client::connect(["http://127.0.0.1:23790"], None).await?;
+    let deadline = Instant::now() + WAIT_TIMEOUT;
+    let keys = loop {
+        match keyspace(&mut client, 0).await {
+            Ok((_, keys)) => break keys,
+            Err(error) if Instant::now() > deadline => return Err(error),
+            Err(_) => tokio::time::sleep(Duration::from_millis(100)).await,
+        }
+    };
+    ensure!(keys == *expected, "a plain etcd shows something else");
+    for (key, before) in expected {
+        client.put(key.clone(), "again", Some(PutOptions::new().with_ignore_lease())).await?;
+        let now = client.get(key.clone(), None).await?;
+        let now = now.kvs().first().context("it is gone")?;
+        ensure!(now.version() == before.version + 1 && now.lease() == before.lease, "{now:?} after {before:?}");
+    }
+    client.delete("", Some(DeleteOptions::new().with_all_keys())).await?;
+    let (revision, keys) = keyspace(&mut client, 0).await?;
+    ensure!(keys.is_empty());
+    client.compact(revision, Some(CompactionOptions::new().with_physical())).await?;
+    client.defragment().await?;
+    process.terminate()?;
+    process.wait(WAIT_TIMEOUT).map(drop)
+}
+
+/// T4: a graceful stop loses no write, even those that e2d had not yet received from its watch when it got SIGTERM.
+#[tokio::test(flavor = "multi_thread")]
+async fn graceful_stop_backs_up_every_write() -> Result<()> {
+    let mut cluster = Cluster::new("stopped", EtcdVersion::V3_6, 1)?;
+    cluster.start_all()?;
+    cluster.wait_status(0, "a verified archive", |status| status["store"]["verified"] == 1)?;
+    let mut client = Client::connect([format!("http://{}:2379", cluster.address(0))], None).await?;
+    cluster.signal(0, Signal::STOP)?;
+    for _ in 0..300 {
+        client.put("k", vec![b'v'; 1 << 16], None).await?;
+    }
+    cluster.signal(0, Signal::TERM)?;
+    cluster.signal(0, Signal::CONT)?;
+    ensure!(cluster.wait_exit(0)? == Some(0));
+    let dir = cluster.data_dir(0).with_file_name("restored");
+    let store = format!("file://{}/", cluster.data_dir(0).with_file_name("store"));
+    let bin_dir = Parts::locate()?.etcd(EtcdVersion::V3_6)?;
+    let args =
+        ["restore", "--snapshot-url", &store, "--into", dir.as_str(), "--etcd-bin-dir", bin_dir.as_str(), "--yes"];
+    let output = cluster.run_ok(0, &args)?;
+    ensure!(output.contains("plus deltas to revision 301"), "{output}");
+    cluster.finish(&base_log_gate())
+}
+
+/// Stopping a node during a snapshot cancels the snapshot, and is not logged as a failed action.
+#[tokio::test(flavor = "multi_thread")]
+async fn stop_cancels_a_running_snapshot_without_a_failure() -> Result<()> {
+    let mut cluster = Cluster::new("broken-off", EtcdVersion::V3_6, 1)?;
+    let snapshots_started =
+        |cluster: &Cluster| Ok::<_, anyhow::Error>(cluster.log(0)?.matches("take and verify a snapshot").count());
+    let mut random = StdRng::seed_from_u64(7);
+    // Retry, because a snapshot may finish before the stop arrives.
+    for _ in 0..10 {
+        cluster.start_with(0, &["--snapshot-interval", "1s"])?;
+        cluster.wait_serving(0)?;
+        let mut client = Client::connect([format!("http://{}:2379", cluster.address(0))], None).await?;
+        for n in 0..100 {
+            client.put(format!("/{n}"), (0..1 << 16).map(|_| random.random()).collect::<Vec<u8>>(), None).await?;
+        }
+        let (before, deadline) = (snapshots_started(&cluster)?, Instant::now() + WAIT_TIMEOUT);
+        let mut written_at = None;
+        while snapshots_started(&cluster)? == before {
+            ensure!(Instant::now() < deadline, "no archive is begun");
+            // A snapshot in progress may already contain all earlier writes, so write again to trigger the next one.
+            if written_at.is_none_or(|at: Instant| at.elapsed() > Duration::from_secs(2)) {
+                client.put("/last", "", None).await?;
+                written_at = Some(Instant::now());
+            }
+            tokio::time::sleep(Duration::from_millis(2)).await;
+        }
+        ensure!(cluster.stop(0)?.success());
+        let log = cluster.log(0)?;
+        ensure!(!log.contains("action failed"), "a stop is taken for a failure");
+        if log.contains("action cancelled by shutdown") {
+            return cluster.finish(&LogGate::new());
+        }
+    }
+    bail!("each archive was faster than the stop")
+}
+
+/// T4, S21: revisions that were compacted before they were backed up break the delta chain. The node reports that, and
+/// immediately takes a snapshot as the base of a new chain.
+#[tokio::test(flavor = "multi_thread")]
+async fn compaction_breaks_the_delta_chain_and_a_new_one_starts() -> Result<()> {
+    let mut cluster = Cluster::new("cut-off", EtcdVersion::V3_6, 1)?;
+    let proxy = cluster.use_s3_store()?;
+    cluster.start_all()?;
+    cluster.wait_status(0, "a verified archive", |status| status["store"]["verified"] == 1)?;
+    let mut client = Client::connect([format!("http://{}:2379", cluster.address(0))], None).await?;
+    client.put("k", "0", None).await?;
+    cluster.wait_status(0, "the first change to be recorded", |status| status["store"]["reaches_revision"] == 2)?;
+    // Write more than etcd buffers for a stalled watcher: 128 responses, plus the connection's buffers.
+    cluster.signal(0, Signal::STOP)?;
+    for _ in 0..300 {
+        client.put("k", vec![b'v'; 1 << 16], None).await?;
+    }
+    client.compact(302, Some(CompactionOptions::new().with_physical())).await?;
+    proxy.set_handler(|request| {
+        let is_snapshot = request.method() == "PUT" && request.uri().path().contains("/archives/");
+        if is_snapshot { ProxyAction::Reject(503) } else { ProxyAction::Pass }
+    });
+    cluster.signal(0, Signal::CONT)?;
+    cluster.wait_status(0, "it to say so", |status| {
+        status["store"]["not_recorded"].to_string().contains("chain is broken")
+    })?;
+    cluster.wait_health(0, "degraded: DeltasStalled")?;
+    proxy.set_handler(|_| ProxyAction::Pass);
+    cluster.wait_status(0, "another archive", |status| status["store"]["newest_revision"] == 302)?;
+    client.put("k", "1", None).await?;
+    cluster.wait_status(0, "the record to go on", |status| status["store"]["reaches_revision"] == 303)?;
+    let message = "DeltaChainBroken";
+    cluster.finish(&base_log_gate().allow(message, "history was compacted before it was recorded"))
+}
+
+/// S15: a rolled-back disk reuses revision numbers that the store already has for other writes. The delta chain must
+/// not mix the two histories, so a new chain starts where they meet.
+#[test]
+fn rolled_back_disk_starts_a_new_delta_chain() -> Result<()> {
+    let mut cluster = Cluster::new("went-back", EtcdVersion::V3_6, 1)?;
+    let put = |cluster: &Cluster, value: &str| cluster.etcdctl(0, &["put", "k", value]).map(drop);
+    cluster.start_all()?;
+    cluster.wait_status(0, "a verified archive", |status| status["store"]["verified"] == 1)?;
+    put(&cluster, "both")?;
+    ensure!(cluster.stop(0)?.success());
+    let (now, before) = (cluster.data_dir(0), cluster.data_dir(0).with_file_name("before"));
+    copy(&now, &before)?;
+    cluster.start_all()?;
+    for value in ["one", "one", "one"] {
+        put(&cluster, value)?;
+    }
+    ensure!(cluster.stop(0)?.success());
+    fs_err::remove_dir_all(&now)?;
+    fs_err::rename(&before, &now)?;
+    // Delete the later snapshots: one taken from this disk would reveal the rollback and keep etcd from starting.
+    let snapshots = now.with_file_name("store").join(SnapshotName::epoch_prefix(Epoch(1)));
+    for entry in snapshots.read_dir_utf8()? {
+        let entry = entry?;
+        if !entry.file_name().starts_with("00000000000000000001-") {
+            fs_err::remove_file(entry.path())?;
+        }
+    }
+
+    cluster.start_all()?;
+    cluster.wait_status(0, "the archive of a start", |status| status["store"]["newest_revision"] == 2)?;
+    for value in ["other", "other", "other", "other"] {
+        put(&cluster, value)?;
+    }
+    cluster.wait_status(0, "another archive", |status| status["store"]["newest_revision"] == 6)?;
+    put(&cluster, "last")?;
+    cluster.wait_status(0, "the record to go on", |status| status["store"]["reaches_revision"] == 7)?;
+    let message = "DeltaChainBroken";
+    cluster.finish(&base_log_gate().allow(message, "the disk went back"))
+}
+
+fn copy(from: &Utf8Path, to: &Utf8Path) -> Result<()> {
+    let status = Command::new("cp").args(["--archive", from.as_str(), to.as_str()]).status()?;
+    ensure!(status.success(), "cp ended with {status}");
+    Ok(())
+}
+
+/// S14: expired snapshots and their deltas are pruned automatically, but the newest three snapshots are kept at any
+/// age.
+#[test]
+fn expired_backups_are_pruned_automatically() -> Result<()> {
+    let mut cluster = Cluster::new("pruned", EtcdVersion::V3_6, 1)?;
+    cluster.start_with(
+        0,
+        &["--snapshot-interval", "1s", "--snapshot-retention-time", "1s", "--delta-interval", "100ms"],
+    )?;
+    cluster.wait_serving(0)?;
+    let (mut most, end) = (0, Instant::now() + WAIT_TIMEOUT);
+    loop {
+        cluster.etcdctl(0, &["put", "k", "v"])?;
+        let status = cluster.status(0)?;
+        let snapshots = status["store"]["archives"].as_i64().unwrap_or_default();
+        most = most.max(snapshots);
+        if most > 5 && snapshots <= 4 {
+            ensure!(snapshots >= 3, "{status:#}");
+            break;
+        }
+        ensure!(Instant::now() < end, "{most} archives, and now {snapshots}");
+    }
+    let store = cluster.data_dir(0).with_file_name("store");
+    let url = format!("file://{store}/");
+    let left = cluster
+        .run_ok(0, &["snapshot", "prune", "--snapshot-url", &url, "--snapshot-retention-time", "1h", "--dry-run"])?;
+    ensure!(left == "would delete  0 deltas\n", "{left}");
+    cluster.finish(&base_log_gate())
+}

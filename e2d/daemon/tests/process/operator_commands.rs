@@ -1,0 +1,213 @@
+//! Operator commands on running clusters: `hold`, `release`, `step-down`, `defrag`, `members remove` and `env`.
+
+use crate::fixture::{Cluster, WAIT_TIMEOUT, is_waiting};
+use anyhow::{Context as _, Result, ensure};
+use e2d_testkit::{EtcdVersion, LogGate, wait_for};
+use serde_json::Value;
+
+fn member_id<'a>(status: &'a Value, address: &str) -> Result<&'a str> {
+    let members = status["members"].as_array().context("no members")?;
+    let here = |member: &&Value| member["peer_url"].as_str().is_some_and(|url| url.contains(address));
+    members.iter().find(here).and_then(|member| member["id"].as_str()).context("no such member")
+}
+
+/// S6, S21: a hold reaches every node and survives a restart of all of them. It blocks the removal of a dead member,
+/// but not etcd restarts or backups. After the release, the member is removed.
+#[test]
+fn hold_suspends_automatic_actions_and_survives_restarts() -> Result<()> {
+    let mut cluster = Cluster::new("hold", EtcdVersion::V3_6, 3)?;
+    let flags = ["--health-check-timeout", "2s", "--snapshot-interval", "1s"];
+    (0..3).try_for_each(|n| cluster.start_with(n, &flags))?;
+    (0..3).try_for_each(|n| cluster.wait_serving(n))?;
+    let output = cluster.run_ok(1, &["hold", "--reason", "network maintenance", "--for", "2h"])?;
+    ensure!(output.contains("network maintenance"), "{output}");
+    ensure!(cluster.run_ok(1, &["plan"])?.contains("nothing to do"), "all is well");
+    let held = |status: &Value| status["hold"]["reason"] == "network maintenance";
+    for n in 0..3 {
+        cluster.wait_status(n, "the hold to arrive", held)?;
+    }
+    let shown = cluster.wait_health(0, "degraded: HoldActive")?;
+    ensure!(shown.contains("remaining: network maintenance") && shown.ends_with("Next: e2d release\n"), "{shown}");
+    // The hold survives a restart, even when no peer is up to gossip it.
+    ensure!(cluster.stop(0)?.success());
+    ensure!(cluster.stop(1)?.success());
+    ensure!(cluster.stop(2)?.success());
+    cluster.start_with(2, &flags)?;
+    cluster.wait_status(2, "the hold to be remembered", held)?;
+    cluster.start_with(0, &flags)?;
+    cluster.start_with(1, &flags)?;
+    (0..3).try_for_each(|n| cluster.wait_serving(n))?;
+    // A dead etcd is still restarted.
+    let pid = cluster.etcd_pid(0).context("no etcd")?;
+    cluster.kill_etcd(0);
+    cluster
+        .wait_status(0, "etcd to run again", |status| status["serves"] == true && cluster.etcd_pid(0) != Some(pid))?;
+    // The removal of a dead voter is planned, but waits for the release.
+    let leader = cluster.leader()?;
+    let dead = (leader + 1) % 3;
+    cluster.kill(dead)?;
+    let waits = |status: &Value| is_waiting(status, "HoldActive");
+    let leader = cluster.leader()?;
+    let status = cluster.wait_status(leader, "the removal to wait for the operator", waits)?;
+    ensure!(status["members"].as_array().map(Vec::len) == Some(3), "{status:#}");
+    ensure!(cluster.run_ok(leader, &["plan"])?.contains("HoldActive: "), "the plan says what is held");
+    // Backups continue.
+    let taken = cluster.status(leader)?["store"]["verified"].as_i64();
+    cluster.etcdctl(leader, &["put", "while", "held"])?;
+    cluster.wait_status(leader, "a backup", |status| status["store"]["verified"].as_i64() > taken)?;
+    let other = (0..3).find(|n| *n != leader && *n != dead).context("no other")?;
+    let released = cluster.run_fix(other, "e2d release")?;
+    ensure!(released.contains("released"), "{released}");
+    cluster.wait_status(leader, "the removal", |status| status["members"].as_array().map(Vec::len) == Some(2))?;
+    ensure!(cluster.status(leader)?["hold"].is_null());
+    ensure!(cluster.run_ok(leader, &["release"])?.contains("no hold is active"));
+    let why = cluster.why(other, &[])?;
+    ensure!(why.contains("network maintenance") && why.contains("release the hold"), "{why}");
+    cluster.finish(&base_log_gate())
+}
+
+/// S4, S21: an operator may remove a member if neither gossip nor etcd sees it alive, and the cluster keeps quorum. The
+/// default is a dry run, and the decision log records the request.
+#[test]
+fn operator_can_remove_only_a_dead_member() -> Result<()> {
+    let mut cluster = Cluster::new("remove", EtcdVersion::V3_4, 3)?;
+    cluster.start_all()?;
+    let leader = cluster.leader()?;
+    let (dead, other) = ((leader + 1) % 3, (leader + 2) % 3);
+    let status = cluster.status(leader)?;
+    let id = |n: usize| member_id(&status, &cluster.address(n).to_string()).map(str::to_owned);
+    let (dead_id, live_id) = (id(dead)?, id(other)?);
+    let refused = cluster.run_err(leader, 1, &["members", "remove", &live_id, "--yes"])?;
+    ensure!(refused.contains("MemberAlive: "), "{refused}");
+    let refused = cluster.run_err(leader, 1, &["members", "remove", "77", "--yes"])?;
+    ensure!(refused.contains("error: MemberNotFound: "), "{refused}");
+    let refused = cluster.run_err(other, 1, &["members", "remove", &dead_id, "--yes"])?;
+    let name = format!("member {dead_id}");
+    ensure!(refused.contains("error: MemberAlive: ") && refused.contains(&name), "{refused}");
+    cluster.kill(dead)?;
+    let shown = wait_for(WAIT_TIMEOUT, "the removal to be possible", || {
+        cluster.run_ok(leader, &["members", "remove", &dead_id])
+    })?;
+    ensure!(shown.contains("nothing was changed") && shown.contains("requested by local operator"), "{shown}");
+    ensure!(cluster.status(leader)?["members"].as_array().map(Vec::len) == Some(3), "only shown");
+    // Retry: each request needs fresh evidence, and on a busy machine an observation can be stale.
+    let done =
+        wait_for(WAIT_TIMEOUT, "the removal", || cluster.run_ok(leader, &["members", "remove", &dead_id, "--yes"]))?;
+    ensure!(done.contains(&format!("removed member {dead_id}")), "{done}");
+    cluster.wait_status(leader, "two members", |status| status["members"].as_array().map(Vec::len) == Some(2))?;
+    cluster.wait_health(leader, "degraded: MembersMissing")?;
+    let why = cluster.why(leader, &[&dead_id])?;
+    ensure!(why.contains("requested by local operator") && why.contains("(uid "), "{why}");
+    let why = cluster.why(leader, &[&live_id])?;
+    ensure!(why.contains("refused: member") && why.contains("MemberAlive: "), "{why}");
+    // With two members left, neither can be removed, because the survivor could not commit the change.
+    cluster.kill(other)?;
+    let refused = cluster.run_err(leader, 1, &["members", "remove", &live_id, "--yes"])?;
+    ensure!(cluster.status(leader)?["members"].as_array().map(Vec::len) == Some(2), "{refused}");
+    cluster.finish(&base_log_gate())
+}
+
+/// T8: `e2d step-down` transfers leadership, and does nothing on a follower.
+#[test]
+fn step_down_transfers_leadership() -> Result<()> {
+    let mut cluster = Cluster::new("step-down", EtcdVersion::V3_6, 3)?;
+    cluster.start_all()?;
+    let leader = cluster.leader()?;
+    // Retry: a leader that has just started has counted no Raft messages from its peers, and refuses for now.
+    let output = wait_for(WAIT_TIMEOUT, "somebody to take over", || cluster.run_ok(leader, &["step-down"]))?;
+    ensure!(output.contains("leadership transferred to"), "{output}");
+    cluster.wait_status(leader, "another to lead", |status| status["role"] == "follower")?;
+    let next = cluster.leader()?;
+    ensure!(next != leader);
+    let output = cluster.run_ok(leader, &["step-down"])?;
+    ensure!(output.contains("nothing to do"), "{output}");
+    ensure!(cluster.leader()? == next);
+    ensure!(cluster.why(leader, &[])?.contains("transfer leadership"));
+    cluster.finish(&base_log_gate())
+}
+
+/// S4 S21: `e2d defrag` defragments every member, the leader last and after a leadership transfer. Any node accepts the
+/// request, but it is refused while a member is down.
+#[test]
+fn defrag_covers_every_member_and_needs_all_up() -> Result<()> {
+    let mut cluster = Cluster::new("defrag", EtcdVersion::V3_6, 3)?;
+    cluster.start_all()?;
+    let leader = cluster.leader()?;
+    let (output, progress) = cluster.outputs((leader + 1) % 3, &["defrag"])?;
+    ensure!((1..=3).all(|n| progress.contains(&format!("({n} of 3)"))), "{progress}");
+    ensure!(output.lines().count() == 3 && output.matches("database size").count() == 3, "{output}");
+    cluster.wait_status(leader, "another to lead", |status| status["role"] == "follower")?;
+    let why = cluster.why(leader, &[])?;
+    ensure!(why.matches("defragment member").count() == 3, "{why}");
+    let leader = cluster.leader()?;
+    let status = cluster.status(leader)?;
+    let live_id = member_id(&status, &cluster.address((leader + 1) % 3).to_string())?;
+    cluster.kill((leader + 2) % 3)?;
+    let refused = cluster.run_err(leader, 1, &["defrag", live_id])?;
+    ensure!(refused.contains("error: DefragBlocked: ") && refused.contains("is unreachable"), "{refused}");
+    cluster.finish(&base_log_gate())
+}
+
+/// `e2d env` lists the endpoints of all three members on any node, even if a member or the local daemon is down.
+#[test]
+fn env_lists_every_member() -> Result<()> {
+    let mut cluster = Cluster::new("env", EtcdVersion::V3_6, 3)?;
+    cluster.start_all()?;
+    let assert_lists_all = |cluster: &Cluster, n: usize| -> Result<()> {
+        let variables = cluster.run_ok(n, &["env"])?;
+        let all = (0..3).all(|other| variables.contains(&format!("http://{}:2379", cluster.address(other))));
+        ensure!(all && variables.contains("ETCDCTL_ENDPOINTS="), "n{n}: {variables}");
+        Ok(())
+    };
+    (0..3).try_for_each(|n| assert_lists_all(&cluster, n))?;
+    for n in 0..3 {
+        cluster.wait_health(n, "healthy")?;
+    }
+    let dead = (cluster.leader()? + 1) % 3;
+    cluster.kill(dead)?;
+    // The leader and the follower both name the failed member.
+    for n in (0..3).filter(|n| *n != dead) {
+        let shown = cluster.wait_health(n, "degraded: MemberUnreachable")?;
+        ensure!(shown.contains(&format!("(http://{}:2380) is unreachable", cluster.address(dead))), "{shown}");
+    }
+    cluster.wait_health(dead, "unavailable: DaemonDown")?;
+    (0..3).try_for_each(|n| assert_lists_all(&cluster, n))?;
+    // A node that restarts alone gets no member list from etcd. It shows the list saved on its disk, and labels it as
+    // such.
+    (0..3).try_for_each(|n| cluster.kill(n))?;
+    cluster.start(0)?;
+    cluster.wait_status(0, "it to wait for the others", |status| is_waiting(status, "QuorumPending"))?;
+    assert_lists_all(&cluster, 0)?;
+    let members = cluster.run_ok(0, &["members"])?;
+    let all = (0..3).all(|n| members.contains(&format!("http://{}:2380", cluster.address(n))));
+    ensure!(all && members.contains("last known list, from the data directory"), "{members}");
+    cluster.finish(&base_log_gate())
+}
+
+/// A single node refuses to remove itself, and has no member to transfer leadership to.
+#[test]
+fn single_node_refuses_removal_and_step_down() -> Result<()> {
+    for version in [EtcdVersion::V3_4, EtcdVersion::V3_6] {
+        let mut cluster = Cluster::new("alone", version, 1)?;
+        cluster.start_all()?;
+        cluster.leader()?;
+        let status = cluster.status(0)?;
+        let own = member_id(&status, &cluster.address(0).to_string())?;
+        let refused = cluster.run_err(0, 1, &["members", "remove", own, "--yes"])?;
+        ensure!(refused.contains("MemberAlive: "), "{refused}");
+        let refused = cluster.run_err(0, 1, &["step-down"])?;
+        ensure!(refused.contains("error: NoTransferTarget: "), "{refused}");
+        let refused = cluster.run_err(0, 2, &["hold", "--reason", "x", "--for", "5s"])?;
+        ensure!(refused.contains("1m"), "{refused}");
+        cluster.finish(&base_log_gate())?;
+    }
+    Ok(())
+}
+
+/// Returns a log gate that allows the warnings expected when a test kills nodes.
+pub(crate) fn base_log_gate() -> LogGate {
+    LogGate::new()
+        .allow("this node cannot restore backups", "etcd 3.4 comes without etcdutl")
+        .allow("action failed", "nodes are killed, and what they were asked may fail once")
+        .allow("LeadershipTransferFailed", "the one to take over was killed")
+}
