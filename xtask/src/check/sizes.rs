@@ -28,8 +28,10 @@ fn check_file(file: &SourceFile) -> Option<Finding> {
 /// Whether the whole file is a test: `PACKAGE/tests/….rs`, or a module named `tests`.
 fn is_test(file: &SourceFile) -> bool {
     let parts: Vec<&str> = file.path.components().map(|part| part.as_str()).collect();
-    // The top-level `tests` directory holds packages, whose sources do count.
-    parts.iter().skip(1).any(|part| *part == "tests") || file.path.file_name() == Some("tests.rs")
+    // The top-level `tests` directory holds packages, whose sources do count. `tests/api` is a generated list.
+    file.path.starts_with("tests/api")
+        || parts.iter().skip(1).any(|part| *part == "tests")
+        || file.path.file_name() == Some("tests.rs")
 }
 
 fn lines_without_tests(text: &str) -> usize {
