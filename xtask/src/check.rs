@@ -4,7 +4,9 @@
 
 mod codes;
 mod guarantees;
+mod imports;
 mod layers;
+mod links;
 mod linters;
 mod markers;
 mod modules;
@@ -68,6 +70,8 @@ pub(crate) fn failures(workspace: &Workspace) -> Result<Vec<&'static str>> {
         }
     };
     record("layers", Ok(layers::check(workspace)));
+    record("imports", Ok(imports::check(&tree)));
+    record("links", Ok(links::check(&tree, |path| workspace.root.join(path).exists())));
     record("sizes", Ok(sizes::check(&tree)));
     record("modules", Ok(modules::check(&tree)));
     record("markers", Ok(markers::check(&tree)));
