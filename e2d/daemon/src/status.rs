@@ -12,6 +12,7 @@ pub(crate) mod disk;
 pub(crate) mod fix;
 pub(crate) mod full_disk;
 pub(crate) mod health;
+pub(crate) mod label;
 pub(crate) mod live;
 pub(crate) mod members;
 mod names;

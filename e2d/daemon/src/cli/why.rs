@@ -101,12 +101,12 @@ fn cluster_table(events: &[Event]) -> String {
 /// Renders entries, each with its padded cell of the node column.
 fn table<'a>(node_heading: &str, entries: impl Iterator<Item = (String, &'a Entry)>) -> String {
     let row = |time: &str, node: &str, decision: &str, event: &str| {
-        let prefix = format!("{time:<20}  {node}{decision:<8}  ");
+        let prefix = format!("{time:<20}  {node}{decision:<10}  ");
         text::wrap(&prefix, event, prefix.len())
     };
     let rows = entries.map(|(node, Entry { at, decision, act, outcome, reasons })| {
         let codes = if reasons.is_empty() { String::new() } else { format!("{}: ", reasons.join(", ")) };
-        row(&format!("{at:.0}"), &node, decision, &format!("{codes}{act} -> {outcome}"))
+        row(&format!("{at:.0}"), &node, crate::status::label::decision(decision), &format!("{codes}{act} -> {outcome}"))
     });
     std::iter::once(row("TIME", node_heading, "DECISION", "EVENT -> OUTCOME")).chain(rows).collect()
 }

@@ -27,6 +27,7 @@ pub(super) struct View<'a> {
     members: Vec<MemberRow<'a>>,
     backups: Backups<'a>,
     /// Newest first.
+    actions: Vec<String>,
     decisions: Vec<DecisionRow<'a>>,
     gaps: &'a [Gap],
 }
@@ -71,6 +72,7 @@ pub(super) fn of(observed: &Observed) -> View<'_> {
         database: database(status.database),
         members: members(status, nodes),
         backups: backups::summarize(observed),
+        actions: status.acts.iter().map(|line| crate::status::label::line(line)).collect(),
         decisions: decisions(&timeline.events),
         gaps: &timeline.gaps,
     }

@@ -195,7 +195,12 @@ fn outage(reply: &StatusReply) -> Option<Health> {
         "gated" => "etcd is closed to clients",
         _ => "etcd is not running",
     };
-    let detail = reply.waits.first().or(reply.acts.first()).map(|line| format!("; {line}")).unwrap_or_default();
+    let detail = reply
+        .waits
+        .first()
+        .or(reply.acts.first())
+        .map(|line| format!("; {}", super::label::line(line)))
+        .unwrap_or_default();
     Some(health(UNAVAILABLE, Code::EtcdNotServing, format!("{state}{detail}"), WATCH))
 }
 

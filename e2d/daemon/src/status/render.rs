@@ -85,7 +85,11 @@ pub(crate) fn plan(reply: &StatusReply) -> String {
 
 /// Describes each wait, with its reason code unless the daemon predates codes.
 pub(crate) fn waits(reply: &StatusReply) -> Vec<String> {
-    if reply.waiting.is_empty() { reply.waits.clone() } else { reply.waiting.iter().map(coded).collect() }
+    if reply.waiting.is_empty() {
+        reply.waits.iter().map(|wait| super::label::line(wait)).collect()
+    } else {
+        reply.waiting.iter().map(coded).collect()
+    }
 }
 
 fn coded(condition: &Condition) -> String {
@@ -217,7 +221,7 @@ impl Lines {
 
     fn plan(&mut self, reply: &StatusReply) {
         for action in &reply.acts {
-            self.add("action", action);
+            self.add("action", &super::label::line(action));
         }
         for wait in waits(reply) {
             self.add(if reply.down { "problem" } else { "waiting" }, &wait);
