@@ -26,7 +26,7 @@ mod tests {
     use super::*;
     use proptest::prelude::*;
 
-    /// RFC 4648, section 10.
+    /// The vectors are from section 10 of the RFC.
     #[test]
     fn matches_the_rfc_4648_test_vectors() {
         for (plain, text) in [

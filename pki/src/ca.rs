@@ -28,7 +28,7 @@ pub use files::{CaFiles, IfExists, InitOutcome, LoadError, SaveError};
 /// The lifetime of a CA certificate: ten 365-day years.
 pub const CA_LIFETIME: SignedDuration = SignedDuration::from_hours(10 * 365 * 24);
 
-/// A CA certificate and its private key.
+/// A CA certificate and its private key, which are known to match.
 pub struct Ca {
     certificate: Certificate,
     key: PrivateKey,
@@ -39,32 +39,25 @@ pub struct Ca {
 /// An error creating, parsing or signing with a CA. No file was written.
 #[derive(Debug, thiserror::Error)]
 pub enum CaError {
-    /// The private key cannot be parsed or generated.
     #[error("invalid CA private key")]
     Key(#[from] KeyError),
-    /// The PEM input contains no certificate.
     #[error("cannot parse the CA certificate")]
     Pem(#[from] PemError),
-    /// The certificate is malformed.
     #[error("cannot parse the CA certificate")]
     Certificate(#[from] CertificateError),
-    /// No certificate in the PEM input matches the private key.
     #[error("private key does not match the certificate for {0}")]
     Mismatch(String),
-    /// The certificate is not allowed to sign certificates.
+    /// The certificate is not a CA certificate.
     #[error("certificate for {0} is not a CA certificate: it has CA:FALSE or lacks the keyCertSign key usage")]
     NotAnAuthority(String),
     /// rcgen cannot reproduce the CA's subject byte for byte as an issuer name, so issued certificates would not
     /// verify.
     #[error("CA subject {0} has an unsupported encoding and cannot be used as an issuer name")]
     Subject(String),
-    /// The subject cannot be encoded.
     #[error(transparent)]
     Name(#[from] NameError),
-    /// The current time is outside the range that X.509 can represent.
     #[error("time {0} is outside the supported years 1970 to 9999")]
     Clock(Timestamp),
-    /// rcgen failed to generate the certificate.
     #[error("cannot generate the certificate for {name}")]
     Write {
         /// The certificate's subject.

@@ -18,15 +18,11 @@ use x509_parser::parse_x509_certificate;
 use x509_parser::public_key::PublicKey;
 use x509_parser::x509::SubjectPublicKeyInfo;
 
-/// An extended key usage (EKU).
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum ExtendedUsage {
-    /// TLS server authentication.
     ServerAuth,
-    /// TLS client authentication.
     ClientAuth,
-    /// `anyExtendedKeyUsage`.
     Any,
     /// A usage that this crate does not use, identified by its name or OID.
     Other(String),
@@ -71,7 +67,6 @@ pub struct Certificate {
     public_key_info: Vec<u8>,
 }
 
-/// The input is not a valid DER-encoded X.509 certificate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("invalid X.509 certificate")]
 pub struct CertificateError;
@@ -117,7 +112,6 @@ impl Certificate {
         Ok(Self { der, ..certificate })
     }
 
-    /// Returns the certificate's DER encoding.
     #[must_use]
     pub fn der(&self) -> &CertificateDer<'static> {
         &self.der
@@ -280,7 +274,6 @@ mod tests {
     }
 
     proptest! {
-        /// S22.
         #[test]
         fn malformed_der_never_panics(
             noise: Vec<u8>,

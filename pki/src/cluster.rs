@@ -131,11 +131,11 @@ pub struct DesiredCertificate {
 /// The properties of a controller that determine its certificates.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Controller {
-    /// The name of its Kubernetes Node.
+    /// The name of the controller's Kubernetes Node.
     pub node: String,
-    /// Its availability zone.
+    /// The availability zone.
     pub zone: String,
-    /// Its own IP addresses and DNS names, excluding loopback.
+    /// The controller's own IP addresses and DNS names, excluding loopback.
     pub hosts: BTreeSet<Host>,
     /// The names that clients use to reach the API server.
     pub endpoints: BTreeSet<Host>,
@@ -207,7 +207,7 @@ impl Controller {
                 &format!("aws-iam-authenticator-{zone}"),
                 "aws-iam-authenticator",
             ),
-            // These two also serve health and metrics endpoints on loopback.
+            // The controller manager and the scheduler also serve health and metrics endpoints on loopback.
             server_and_client(ControllerManager, "pki/controller-manager", "system:kube-controller-manager"),
             server_and_client(Scheduler, "pki/scheduler", "system:kube-scheduler"),
             client(

@@ -9,7 +9,7 @@ use std::io::{self, Read};
 use std::os::unix::fs::MetadataExt;
 use zeroize::Zeroizing;
 
-/// The size limit for reads, far above any CA bundle.
+/// The size limit for key and certificate files, far above the size of any CA bundle.
 pub const MAX_FILE_BYTES: u64 = 1024 * 1024;
 
 /// The mode of a file with a private key.
@@ -17,18 +17,14 @@ pub(crate) const SECRET_MODE: u32 = 0o600;
 /// The mode of a file with a certificate.
 pub(crate) const PUBLIC_MODE: u32 = 0o644;
 
-/// An error reading a key or certificate file.
 #[derive(Debug, thiserror::Error)]
 pub enum ReadError {
     #[error("{0} does not exist")]
     Missing(Utf8PathBuf),
-    /// The path is a directory, device or pipe.
     #[error("{0} is not a regular file")]
     NotAFile(Utf8PathBuf),
-    /// Larger than [`MAX_FILE_BYTES`].
     #[error("{0} is larger than {MAX_FILE_BYTES} bytes")]
     TooLarge(Utf8PathBuf),
-    /// Any other I/O error.
     #[error("cannot read {path}")]
     Io { path: Utf8PathBuf, source: io::Error },
 }
@@ -86,7 +82,6 @@ mod tests {
         (dir, path)
     }
 
-    /// S22.
     #[test]
     fn only_regular_files_within_the_size_limit_are_read() {
         let (_guard, dir) = temp_dir();

@@ -1,9 +1,8 @@
-//! Derives the secret from which gossip keys are derived in turn.
+//! Derives the master secret for gossip encryption.
 //!
 //! By default every node has the CA private key, as with Go e2d. The secret is HKDF-SHA256 (RFC 5869) over the key's
-//! numbers in canonical form, with no salt and a dedicated `info` label. It is therefore independent of the key's
-//! file format and reveals nothing about the key. (Go e2d hashed the key file's DER and used the result for three
-//! purposes.)
+//! numbers in canonical form, with no salt and a dedicated `info` label. It is therefore independent of the key's file
+//! format and reveals nothing about the key. (Go e2d hashed the key file's DER and used the result for three purposes.)
 //!
 //! Nodes that should not hold the CA key share a key file instead. It contains at least 32 random bytes, and its
 //! encoding is detected from its characters:
@@ -14,8 +13,8 @@
 //! | other base64 characters | base64 | `openssl rand -base64 32` |
 //! | anything beyond printable ASCII and whitespace | raw | `head -c 32 /dev/urandom` |
 //!
-//! Surrounding whitespace and line breaks in text are ignored. Any other text is rejected, as is a key with fewer
-//! than [`MIN_DISTINCT_BYTES`] distinct bytes, which was probably typed. A passphrase that is valid base64 cannot be
+//! Surrounding whitespace and line breaks in text are ignored. Any other text is rejected, as is a key with fewer than
+//! [`MIN_DISTINCT_BYTES`] distinct bytes, which was probably typed. A passphrase that is valid base64 cannot be
 //! distinguished from random bytes.
 //!
 //! Key IDs, encryption and replay protection are in the gossip crate.
@@ -48,15 +47,14 @@ pub const MIN_PASSPHRASE_CHARS: usize = 16;
 /// The HKDF label for a secret derived from a CA key. Changing it changes the secret, which partitions gossip between
 /// old and new nodes.
 const CA_KEY_LABEL: &[u8] = b"e2d gossip secret of an authority key, version 1";
-/// The HKDF label for a secret derived from a key file. It must not change either, and differs from the CA label so
-/// that the two sources never yield the same secret.
+/// The HKDF label for a secret derived from a key file. Changing it partitions gossip. It differs from the label for a
+/// CA key so that the two sources never yield the same secret.
 const KEY_FILE_LABEL: &[u8] = b"e2d gossip secret of a key file, version 1";
 
 /// A 32-byte secret. `Debug` does not print it, and it does not implement `PartialEq`.
 #[derive(Clone)]
 pub struct GossipSecret(Zeroizing<[u8; SECRET_BYTES]>);
 
-/// The file that a gossip secret is derived from.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SecretSource {
     /// The CA's private key file.
@@ -70,19 +68,15 @@ pub enum SecretSource {
 pub enum SecretError {
     #[error(transparent)]
     Read(#[from] ReadError),
-    /// The file is world-accessible and must be assumed compromised.
+    /// A world-accessible file must be assumed compromised.
     #[error("{path} is world-accessible (mode {mode:04o}); replace the secret or run `chmod 0600` on it")]
     Exposed { path: Utf8PathBuf, mode: u32 },
-    /// The CA key is invalid.
     #[error("invalid private key {path}")]
     Key { path: Utf8PathBuf, source: KeyError },
-    /// The key file's content is invalid.
     #[error("invalid key file {path}")]
     Material { path: Utf8PathBuf, source: KeyMaterialError },
-    /// The file does not contain a valid passphrase.
     #[error("invalid passphrase file {0}: expected one line of at least {MIN_PASSPHRASE_CHARS} characters")]
     NoPassphrase(Utf8PathBuf),
-    /// The current and previous sources of a key rotation yield the same secret.
     #[error("{0} and {1} yield the same secret; key rotation needs two different keys")]
     Same(Utf8PathBuf, Utf8PathBuf),
 }
@@ -90,19 +84,14 @@ pub enum SecretError {
 /// The reason that a key file's content is rejected. It never includes the content.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum KeyMaterialError {
-    /// Larger than [`MAX_KEY_FILE_BYTES`].
     #[error("key file is larger than {MAX_KEY_FILE_BYTES} bytes")]
     TooLarge,
-    /// Text that is neither hex nor base64.
     #[error("key is neither hex nor base64; generate one with `openssl rand -base64 32`")]
     NotEncoded,
-    /// Shorter than [`MIN_KEY_BYTES`] after decoding.
     #[error("key has only {0} bytes, expected at least {MIN_KEY_BYTES}; generate one with `openssl rand -base64 32`")]
     TooShort(usize),
-    /// Fewer than [`MIN_DISTINCT_BYTES`] distinct byte values.
     #[error("key is not random (only {0} distinct byte values); generate one with `openssl rand -base64 32`")]
     NotRandom(usize),
-    /// The file is PEM, such as a private key or certificate.
     #[error("expected random bytes, found PEM; pass a CA private key with --ca-key instead")]
     Pem,
 }
@@ -154,13 +143,11 @@ impl GossipSecret {
         }
     }
 
-    /// Derives the secret from a CA private key in PEM.
     pub fn from_ca_key(pem: &[u8]) -> Result<Self, KeyError> {
         let numbers = PrivateKey::from_pem(pem)?.canonical_bytes()?;
         Self::derive(&numbers, CA_KEY_LABEL).ok_or(KeyError::Library)
     }
 
-    /// Derives the secret from the content of a key file.
     pub fn from_key_file(content: &[u8]) -> Result<Self, KeyMaterialError> {
         Self::derive(&parse_key_material(content)?, KEY_FILE_LABEL).ok_or(KeyMaterialError::NotEncoded)
     }
@@ -315,7 +302,7 @@ mod tests {
     }
 
     proptest! {
-        /// S22. Also checks that a secret is never all zeros.
+        /// Also checks that a secret is never all zeros.
         #[test]
         fn arbitrary_key_files_never_panic(content: Vec<u8>) {
             if let Ok(secret) = GossipSecret::from_key_file(&content) {

@@ -13,7 +13,6 @@ use std::str::FromStr;
 const MAX_DNS_NAME_LENGTH: usize = 253;
 const MAX_LABEL_LENGTH: usize = 63;
 
-/// A DNS name or IP address for a SAN.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Host {
     /// A lowercase DNS name without the trailing dot. Its first label may be `*`.
@@ -22,13 +21,11 @@ pub enum Host {
     Ip(IpAddr),
 }
 
-/// An error parsing a host.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum HostError {
-    /// Neither a DNS name nor an address.
     #[error("{0:?} is neither a DNS name nor an IP address")]
     Invalid(String),
-    /// The input has a port, which a SAN cannot contain.
+    /// A SAN cannot contain a port.
     #[error("{0:?} includes a port; specify only the host")]
     Port(String),
     /// `0.0.0.0` or `::`, which are listen addresses and do not identify a host.

@@ -24,7 +24,6 @@ use std::fmt;
 use std::net::IpAddr;
 use std::sync::Arc;
 
-/// The paths of a TLS identity's files.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct IdentityFiles {
     /// The certificate, followed by any intermediates.
@@ -60,13 +59,11 @@ pub enum Warning {
 pub enum IdentityError {
     #[error(transparent)]
     Read(#[from] ReadError),
-    /// A file does not contain the expected PEM block.
     #[error("cannot load {path}")]
     Pem { path: Utf8PathBuf, source: PemError },
-    /// A file contains a malformed certificate.
     #[error("cannot load {path}")]
     Certificate { path: Utf8PathBuf, source: CertificateError },
-    /// The certificate is not X.509 version 3, so strict verifiers such as rustls reject it.
+    /// Strict verifiers such as rustls accept only X.509 version 3.
     #[error("{path} is X.509 version {version}, but version 3 is required; reissue the certificate")]
     Version {
         path: Utf8PathBuf,
@@ -78,19 +75,16 @@ pub enum IdentityError {
     /// The certificate is not valid yet, so the clock of this machine or of the issuer is wrong.
     #[error("{path} is not valid before {}; current time is {now}", validity.not_before)]
     NotYetValid { path: Utf8PathBuf, validity: Validity, now: Timestamp },
-    /// The private key is malformed, or of a type that TLS does not support.
     #[error("{0} contains an invalid or unsupported private key")]
     Key(Utf8PathBuf),
-    /// The private key does not match the certificate.
     #[error("private key {key} does not match certificate {certificate}")]
     Mismatch { certificate: Utf8PathBuf, key: Utf8PathBuf },
-    /// The private key is world-accessible and must be assumed compromised.
+    /// A world-accessible key must be assumed compromised.
     #[error("private key {path} is world-accessible (mode {mode:04o}); replace the key or run `chmod 0600` on it")]
     Exposed { path: Utf8PathBuf, mode: u32 },
     /// A trusted CA file contains a certificate that is not a CA.
     #[error("{path} is not a CA certificate (subject {subject})")]
     NotAnAuthority { path: Utf8PathBuf, subject: String },
-    /// No CA file was given.
     #[error("no trusted CA is configured")]
     NoAuthority,
     /// rustls rejected an identity that passed all other checks.

@@ -30,7 +30,6 @@ pub struct Inspection {
     pub files: Vec<FileReport>,
 }
 
-/// The inspection result for one file.
 #[derive(Clone, Debug, Serialize)]
 pub struct FileReport {
     pub path: Utf8PathBuf,
@@ -41,7 +40,6 @@ pub struct FileReport {
     pub exposure: Option<Exposure>,
 }
 
-/// The content of an inspected file.
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "kebab-case", tag = "kind")]
 pub enum Content {
@@ -57,7 +55,6 @@ pub enum Content {
     Unknown { why: String },
 }
 
-/// The inspection result for one certificate in a file.
 #[derive(Clone, Debug, Serialize)]
 pub struct CertificateReport {
     #[serde(flatten)]
@@ -96,7 +93,6 @@ pub enum Verdict {
     Refused(String),
 }
 
-/// The certificates and key that could be parsed from one file.
 struct ParsedFile {
     path: Utf8PathBuf,
     mode: Option<u32>,

@@ -37,12 +37,10 @@ pub enum IssueError {
     /// A directory could not be created or locked. No certificate was written.
     #[error("cannot create or lock directory {path}")]
     Folder { path: Utf8PathBuf, source: io::Error },
-    /// One action failed.
     #[error("failed to {action}")]
     Apply { action: Box<Action>, source: ApplyError },
 }
 
-/// The result of an issuance run.
 #[derive(Debug)]
 pub struct Outcome {
     /// The applied actions, in order.
@@ -86,8 +84,8 @@ pub fn run(
     Ok(Outcome { done, plan: plan(desired, &observed, ca.certificate(), now) })
 }
 
-/// Returns whether a PEM pair from [`Ca::issue_in_memory`] still matches `leaf` and is not due for renewal. `exposure` is
-/// that of the file in which the key has been stored.
+/// Returns whether a PEM pair from [`Ca::issue_in_memory`] still matches `leaf` and is not due for renewal. `exposure`
+/// says who can access the file in which the key has been stored.
 #[must_use]
 pub fn is_up_to_date(
     leaf: &Leaf,
@@ -149,7 +147,7 @@ mod tests {
                 .actions
                 .remove(0)
         else {
-            panic!("nothing to issue")
+            panic!("expected the plan to issue a certificate")
         };
         let key = PrivateKey::generate(leaf.key_type).unwrap();
         let certificate = ca.issue(&leaf, &key, validity).unwrap();
@@ -186,9 +184,9 @@ mod tests {
             let outcome = run(&crashed.dir, &crashed.desired, &crashed.ca, None, crashed.renewal_time).unwrap();
             match (steps_done, outcome.done.as_slice()) {
                 (0..=2, [Action::Issue { because: Reason::Due(_), .. }]) | (4, []) => {}
-                // The CA does not need to sign again.
+                // Completing the rename needs no new signature from the CA.
                 (3, [Action::Finish { stem }]) => assert_eq!(stem, "server"),
-                (_, done) => panic!("after {steps_done} steps it did {done:?}"),
+                (_, done) => panic!("unexpected actions after a crash at step {steps_done}: {done:?}"),
             }
             let identity = load(&crashed).unwrap();
             assert_eq!(identity.warnings(), [], "{steps_done}");
@@ -207,7 +205,8 @@ mod tests {
         }
     }
 
-    /// A renewal runs in the certificate's own directory, whereas boot runs in its parent.
+    /// A renewal locks only the certificate's own directory, whereas `control-plane boot` issues from a parent
+    /// directory.
     #[test]
     fn issuing_waits_for_a_subdirectory_lock() {
         let Crashed { _guard, dir, ca, desired, renewal_time, .. } = crash_after(0, false);
@@ -224,7 +223,6 @@ mod tests {
         });
     }
 
-    /// S13.
     #[test]
     fn in_memory_certificate_is_due_in_its_last_quarter() {
         let now: Timestamp = "2026-12-24T12:00:00Z".parse().unwrap();

@@ -25,7 +25,6 @@ pub enum KeyType {
     EcdsaP256,
 }
 
-/// An error parsing, generating or encoding a private key.
 #[derive(Debug, thiserror::Error)]
 pub enum KeyError {
     /// The input does not contain exactly one unencrypted PEM private key.
@@ -39,7 +38,6 @@ pub enum KeyError {
     Library,
 }
 
-/// A private key that can sign certificates.
 pub struct PrivateKey(Kind);
 
 enum Kind {
@@ -195,7 +193,7 @@ mod tests {
             let parsed = PrivateKey::from_pem(text.as_bytes()).unwrap();
             assert_eq!(parsed.public_key_info(), key.public_key_info());
             assert_eq!(parsed.canonical_bytes().unwrap(), key.canonical_bytes().unwrap());
-            // S19.
+            // `Debug` must not print key material (S19).
             assert_eq!(format!("{parsed:?}"), name);
         }
     }
@@ -209,7 +207,6 @@ mod tests {
     }
 
     proptest! {
-        /// S22.
         #[test]
         fn malformed_der_never_panics(der: Vec<u8>, cut in 0_usize..200, flip in 0_usize..200) {
             for label in ["RSA PRIVATE KEY", "EC PRIVATE KEY", "PRIVATE KEY"] {

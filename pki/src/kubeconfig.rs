@@ -12,7 +12,6 @@ use zeroize::Zeroizing;
 #[doc(hidden)]
 pub use crate::compat::kubeconfig::*;
 
-/// How the client authenticates.
 #[derive(Clone, Copy)]
 pub enum Credential<'a> {
     /// A certificate and key in files, which clients reload when they change.

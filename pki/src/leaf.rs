@@ -28,7 +28,6 @@ pub enum Usage {
 }
 
 impl Usage {
-    /// Returns the corresponding extended key usages.
     #[must_use]
     pub fn extended(self) -> BTreeSet<ExtendedUsage> {
         match self {
@@ -106,7 +105,6 @@ impl Leaf {
         (found.other_names == 0 && has_no_other_usage).then(|| leaf.with_key_type(key_type))
     }
 
-    /// Sets the type for a newly generated key.
     #[must_use]
     pub fn with_key_type(self, key_type: KeyType) -> Self {
         Self { key_type, ..self }
@@ -130,13 +128,11 @@ impl Leaf {
 /// How an existing certificate differs from its specification.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Difference {
-    /// It is not X.509 version 3.
+    /// The certificate is not X.509 version 3.
     Version,
-    /// The subject differs.
     Subject,
-    /// The extended key usages differ, or it is a CA certificate.
+    /// The extended key usages differ, or the certificate is a CA certificate.
     Usage,
-    /// The SANs differ.
     Hosts,
 }
 

@@ -15,18 +15,14 @@ use x509_parser::x509::X509Name;
 /// RFC allows 128 for localities and states, but one limit is enough here.
 pub const MAX_ATTRIBUTE_LENGTH: usize = 64;
 
-/// The type of a distinguished name attribute.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Attribute {
     /// `C`: a two-letter country code.
     Country,
-    /// `ST`.
     State,
-    /// `L`.
     Locality,
     /// `O`: holds the admin API role, or a Kubernetes user's groups.
     Organization,
-    /// `OU`.
     OrganizationalUnit,
     /// `CN`: Kubernetes uses it as the user name.
     CommonName,
@@ -52,19 +48,16 @@ impl fmt::Display for Attribute {
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct Name(Vec<(Attribute, String)>);
 
-/// A name that cannot be encoded in a certificate.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum NameError {
-    /// Empty, longer than [`MAX_ATTRIBUTE_LENGTH`], or with control characters.
     #[error("invalid {attribute}={value:?}: expected 1 to {MAX_ATTRIBUTE_LENGTH} characters and no control characters")]
     Value { attribute: String, value: String },
-    /// The country is not two uppercase letters.
     #[error("invalid C={0:?}: expected a country code of two uppercase letters")]
     Country(String),
     /// The attribute occurs twice, which rcgen does not support.
     #[error("duplicate subject attribute {0}")]
     Twice(String),
-    /// The attribute is not one of the named types, so it cannot be encoded.
+    /// The attribute is not one of the named `Attribute` variants, so it cannot be encoded.
     #[error("unsupported subject attribute {0}")]
     Unknown(String),
 }

@@ -55,7 +55,6 @@ fn next_path(path: &Utf8Path) -> Utf8PathBuf {
     Utf8PathBuf::from(format!("{path}.next"))
 }
 
-/// The paths of a certificate and its key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Paths {
     pub(crate) certificate: Utf8PathBuf,
@@ -68,7 +67,6 @@ impl Paths {
     }
 }
 
-/// The contents of a key file and its certificate file.
 pub(crate) struct Pair {
     pub(crate) key: Content,
     pub(crate) certificate: Content,

@@ -11,23 +11,19 @@ use zeroize::Zeroizing;
 /// The number of base64 characters per line.
 const LINE_LENGTH: usize = 64;
 
-/// An error parsing PEM input.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PemError {
-    /// The input has no `-----BEGIN` line.
     #[error("not PEM: no -----BEGIN line found")]
     NotPem,
-    /// A block has no `END` line, or its content is not base64.
     #[error("invalid PEM: a block has no END line or is not base64")]
     Damaged,
     #[error("no CERTIFICATE block found")]
     NoCertificate,
     #[error("no private key found (expected RSA PRIVATE KEY, EC PRIVATE KEY or PRIVATE KEY)")]
     NoPrivateKey,
-    /// The input has more than one private key, so it is ambiguous.
     #[error("more than one private key found")]
     SeveralPrivateKeys,
-    /// The key is encrypted, and this crate does not prompt for passphrases.
+    /// This crate does not prompt for passphrases.
     #[error("private key is encrypted; decrypt it with `openssl pkey -in FILE -out NEW-FILE`")]
     Encrypted,
 }
@@ -151,7 +147,6 @@ mod tests {
     }
 
     proptest! {
-        /// S22.
         #[test]
         fn malformed_pem_never_panics(
             start in "(-----BEGIN (CERTIFICATE|RSA PRIVATE KEY|X)-----\n)?",

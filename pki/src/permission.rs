@@ -12,14 +12,13 @@ use serde::Serialize;
 pub enum Exposure {
     /// Only the file's owner.
     Owner,
-    /// The file's group can read or write it.
+    /// The file's group can read or write the key.
     Group,
-    /// All users can read or write it.
+    /// All users can read or write the key.
     World,
 }
 
 impl Exposure {
-    /// Classifies a file's permission bits.
     #[must_use]
     pub fn from_mode(mode: u32) -> Self {
         if mode & 0o007 != 0 {

@@ -88,7 +88,6 @@ pub fn find(paths: &[Utf8PathBuf]) -> Inventory {
     found
 }
 
-/// The renewal result for one certificate.
 #[derive(Debug)]
 pub enum RenewalResult {
     /// The certificate is up to date or was renewed.
@@ -96,7 +95,7 @@ pub enum RenewalResult {
     /// The certificate was skipped.
     Left {
         why: String,
-        /// Whether it expires soon, has expired or is not yet valid, so that its issuer must reissue it.
+        /// Whether the certificate expires soon, has expired or is not yet valid, so that its issuer must reissue it.
         is_due: bool,
     },
     /// Renewal was due but failed. The previous pair is still in place.

@@ -17,7 +17,6 @@ pub enum Role {
     /// No access: the certificate is from the trusted CA but carries no role.
     #[default]
     None,
-    /// Read-only access.
     Read,
     /// Access to calls that change state.
     Operate,

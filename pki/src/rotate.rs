@@ -21,7 +21,6 @@ use jiff::Timestamp;
 use rustls_pki_types::CertificateDer;
 use std::io;
 
-/// A step of a CA rotation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Step {
     /// Create the new CA and trust both.
@@ -38,22 +37,17 @@ pub enum RotateError {
     /// The step is premature, or there is no CA to rotate.
     #[error("{0}")]
     OutOfOrder(&'static str),
-    /// The current or the staged CA cannot be loaded.
     #[error(transparent)]
     Load(#[from] LoadError),
-    /// The new CA cannot be created or saved.
     #[error(transparent)]
     Save(#[from] SaveError),
-    /// The CA bundle cannot be read.
     #[error(transparent)]
     Read(#[from] ReadError),
     /// The bundle is not PEM with at least one certificate.
     #[error("{path}: {source}")]
     Pem { path: Utf8PathBuf, source: PemError },
-    /// A certificate in the bundle is malformed.
     #[error("cannot parse a certificate in {path}")]
     Certificate { path: Utf8PathBuf, source: CertificateError },
-    /// A file could not be replaced or removed.
     #[error("cannot write {path}")]
     Write { path: Utf8PathBuf, source: io::Error },
 }
@@ -218,7 +212,8 @@ impl<'a> Rotation<'a> {
             .map_err(|source| RotateError::Write { path: path.clone(), source })
     }
 
-    /// Removes the staged CA's files. The certificate is removed last, because it marks their presence.
+    /// Removes the staged CA's files. The certificate is removed last, because its presence signals that a CA is
+    /// staged.
     fn remove_staged_files(&self) -> Result<(), RotateError> {
         for path in [&self.next_files.key, &self.next_files.certificate] {
             match std::fs::remove_file(path) {

@@ -13,18 +13,15 @@ use zeroize::Zeroizing;
 /// A future that a trait object can return.
 pub type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 
-/// A failed read or write of a secret.
 #[derive(Debug, thiserror::Error)]
 #[error("cannot {} secret {name}", if *.writing { "write" } else { "read" })]
 pub struct SecretStoreError {
-    /// The secret's name.
     pub name: String,
     /// Whether the operation was a write. A failed write may still have taken effect.
     pub writing: bool,
     pub source: Box<dyn Error + Send + Sync>,
 }
 
-/// A store of named secrets.
 pub trait SecretStore: Send + Sync {
     /// Reads a secret. Returns `None` only if the store was reached and has no secret of this name.
     fn read<'a>(&'a self, name: &'a str) -> BoxFuture<'a, Result<Option<Zeroizing<Vec<u8>>>, SecretStoreError>>;

@@ -1,7 +1,7 @@
 //! Mutual TLS (1.2 or 1.3) with live reload of certificates and CAs.
 //!
-//! Each handshake reads the current [`LiveIdentity`] identity, so a reload needs no restart and drops no connection. Session
-//! resumption is off: a resumed session is not verified again and could outlive trust in its CA.
+//! Each handshake reads the current identity from a [`LiveIdentity`], so a reload needs no restart and drops no
+//! connection. Session resumption is off: a resumed session is not verified again and could outlive trust in its CA.
 //!
 //! Revocation is not supported. Leaf certificates last one year, and CAs can be rotated.
 

@@ -10,7 +10,6 @@ use camino::{Utf8Path, Utf8PathBuf};
 use jiff::Timestamp;
 use std::io;
 
-/// The paths of a CA's certificate and private key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CaFiles {
     /// The certificate, or a bundle that contains it; see [`Ca::from_pem`].
@@ -18,15 +17,14 @@ pub struct CaFiles {
     pub key: Utf8PathBuf,
 }
 
-/// An error loading a CA from its files.
 #[derive(Debug, thiserror::Error)]
 pub enum LoadError {
     #[error(transparent)]
     Read(#[from] ReadError),
-    /// The key is world-accessible and must be assumed compromised; see [`Exposure`].
+    /// A world-accessible key must be assumed compromised; see [`Exposure`].
     #[error("CA key {path} is world-accessible (mode {mode:04o}); replace the key or run `chmod 0600` on it")]
     Exposed { path: Utf8PathBuf, mode: u32 },
-    /// The files do not contain a valid CA.
+    /// The certificate and key files do not contain a valid CA.
     #[error("cannot load a CA from {certificate} and {key}")]
     Authority { certificate: Utf8PathBuf, key: Utf8PathBuf, source: CaError },
 }
@@ -34,13 +32,11 @@ pub enum LoadError {
 /// What [`Ca::init`] does if a CA already exists.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum IfExists {
-    /// Leave the existing CA unchanged.
     Keep,
     /// Replace the CA. The previous files get the suffix `.old`, overwriting any earlier `.old` files.
     Replace,
 }
 
-/// What [`Ca::init`] did.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum InitOutcome {
     /// Both files are new.
@@ -51,23 +47,18 @@ pub enum InitOutcome {
     Replaced,
 }
 
-/// An error creating or saving a CA.
 #[derive(Debug, thiserror::Error)]
 pub enum SaveError {
-    /// A CA already exists. It was left unchanged.
     #[error("{0} already exists; refusing to overwrite a CA")]
     Exists(Utf8PathBuf),
-    /// The certificate exists without its key, which may be stored elsewhere. It was left unchanged.
     #[error("{certificate} exists but {key} does not; nothing was written because the CA key may be stored elsewhere")]
     KeyElsewhere {
         certificate: Utf8PathBuf,
         /// The expected path of the key.
         key: Utf8PathBuf,
     },
-    /// The existing key is unusable. It was left unchanged.
     #[error("cannot use existing key {path}")]
     ExistingKey { path: Utf8PathBuf, source: KeyError },
-    /// An existing file cannot be read.
     #[error(transparent)]
     Read(#[from] ReadError),
     /// The CA could not be generated. Nothing was written.

@@ -43,7 +43,6 @@ pub fn parse_encryption_keys(text: &str) -> Result<Vec<(&str, &str)>, usize> {
 /// The cluster that secrets are created for.
 #[derive(Clone, Copy, Debug)]
 pub struct ClusterIdentity<'a> {
-    /// The cluster's name.
     pub cluster: &'a str,
     /// The cluster's AWS account and region.
     pub environment: &'a str,
@@ -57,7 +56,6 @@ pub enum SecretsError {
     /// The secret store failed.
     #[error(transparent)]
     Vault(#[from] SecretStoreError),
-    /// A key cannot be parsed or generated.
     #[error("secret {name} is not a usable key")]
     Key { name: String, source: KeyError },
     /// A CA certificate could not be generated.
@@ -67,7 +65,7 @@ pub enum SecretsError {
     /// would be useless and would hide the loss.
     #[error("secret {0} is missing, but related secrets exist")]
     Lost(String),
-    /// The destination has a different value, and replacing it was not requested.
+    /// The destination store has a different value, and replacing that value was not requested.
     #[error("secret {0} already exists with different content")]
     Differs(String),
     /// A CA key does not match its certificate, because only one of the two was restored or replaced.

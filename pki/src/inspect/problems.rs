@@ -13,7 +13,6 @@ use std::collections::BTreeSet;
 /// A certificate with less than 1/n of its lifetime left is overdue, since renewal starts when a third is left.
 const OVERDUE_DIVISOR: i32 = 4;
 
-/// A problem for an operator to fix.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Problem {
     pub path: Utf8PathBuf,

@@ -11,7 +11,6 @@ use camino::{Utf8Path, Utf8PathBuf};
 use rustls_pki_types::CertificateDer;
 use std::io;
 
-/// An error applying an action.
 #[derive(Debug, thiserror::Error)]
 pub enum ApplyError {
     /// Key generation failed. Nothing was written.

@@ -11,7 +11,6 @@ use crate::permission::Exposure;
 use camino::Utf8Path;
 use std::collections::BTreeMap;
 
-/// The state of one leaf certificate's files.
 #[derive(Clone, Debug)]
 pub enum LeafState {
     /// At least one of the two files is missing.
@@ -35,7 +34,6 @@ pub enum LeafState {
     Pair(Box<ExistingPair>),
 }
 
-/// An existing certificate whose key matches.
 #[derive(Clone, Debug)]
 pub struct ExistingPair {
     pub certificate: Certificate,

@@ -23,7 +23,6 @@ pub struct Plan {
     pub report: Vec<(String, Verdict)>,
 }
 
-/// One change to the certificate directory.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Action {
     /// Issue and write a certificate, with a new key unless the existing one can be reused.
@@ -40,10 +39,9 @@ pub enum Action {
     },
 }
 
-/// The reason for issuing a certificate.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Reason {
-    /// This file does not exist.
+    /// The value is the path of the missing file.
     Missing(String),
     /// The key and certificate are malformed or do not match.
     Damaged(String),
@@ -65,12 +63,11 @@ pub enum Reason {
 pub enum Verdict {
     /// The certificate is up to date.
     Good {
-        /// When its renewal becomes due.
+        /// When renewal becomes due.
         due: Timestamp,
     },
     /// The certificate is due, but renewal cannot extend it because the CA expires at this time.
     AuthorityEnds(Timestamp),
-    /// The certificate will be issued.
     Issue(Reason),
     /// An interrupted renewal will be completed, and the certificate checked again.
     Finish,

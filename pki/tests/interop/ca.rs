@@ -180,7 +180,6 @@ fn existing_ca_is_overwritten_only_on_request() {
     Ca::load(&files).unwrap();
 }
 
-/// S19.
 #[test]
 fn world_accessible_ca_key_is_rejected() {
     let fixture = Fixture::new();

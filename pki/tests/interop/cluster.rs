@@ -17,7 +17,7 @@ use zeroize::Zeroizing;
 fn poll_once<T>(future: impl Future<Output = T>) -> T {
     match pin!(future).poll(&mut Context::from_waker(Waker::noop())) {
         Poll::Ready(value) => value,
-        Poll::Pending => panic!("it waits"),
+        Poll::Pending => panic!("the future was not ready on the first poll"),
     }
 }
 
@@ -55,12 +55,12 @@ fn controller_pki() -> (Fixture, Vec<DesiredCertificate>) {
 #[test]
 fn controller_certificates_match_the_golden_file() {
     let (fixture, _) = controller_pki();
-    // The listing shows each file's first line, which for these two is a random key.
+    // The listing shows each file's first line, which for the encryption and gossip keys is random.
     for name in [secrets::ENCRYPTION_KEYS, secrets::GOSSIP_KEY] {
         std::fs::remove_file(fixture.path(name)).unwrap();
     }
     let listing = fixture.listing();
-    assert_eq!(listing, include_str!("cluster.golden"), "the tree is now:\n{listing}");
+    assert_eq!(listing, include_str!("cluster.golden"), "actual listing:\n{listing}");
 }
 
 /// openssl accepts each leaf only for its own usages, and only against its own CA.

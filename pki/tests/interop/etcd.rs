@@ -141,24 +141,24 @@ fn check_etcd_trusts_only_our_ca(version: EtcdVersion, salt: u8) -> Result<()> {
     let members = Members::start(&scratch, &ours, version, hosts)?;
     // Reading from one member what was written to the other proves that they accept each other's peer certificates.
     let client = (&ours, "client");
-    wait_for(TIMEOUT, "a write", || members.etcdctl(0, &ours, client, &["put", "k", "v"]))?;
-    wait_for(TIMEOUT, "the other member to serve it", || {
+    wait_for(TIMEOUT, "etcd to accept a write", || members.etcdctl(0, &ours, client, &["put", "k", "v"]))?;
+    wait_for(TIMEOUT, "the second member to serve the written key", || {
         let read = members.etcdctl(1, &ours, client, &["get", "k", "--print-value-only"])?;
-        if read.trim() == "v" { Ok(()) } else { bail!("it serves {read:?}") }
+        if read.trim() == "v" { Ok(()) } else { bail!("the second member returned {read:?}") }
     })?;
     // The server certificate also works as a client certificate.
     members.etcdctl(0, &ours, (&ours, "server"), &["get", "k"])?;
     assert_eq!(members.put_via_gateway(&ours)?, "HTTP/1.1 200 OK");
     // A client that trusts our CA but presents a certificate from another CA is rejected.
     let untrusted = members.etcdctl(0, &ours, (&theirs, "client"), &["get", "k"]);
-    assert!(untrusted.is_err(), "{version}: a stranger read {untrusted:?}");
+    assert!(untrusted.is_err(), "{version}: a client from another CA was accepted: {untrusted:?}");
     members.etcdctl(0, &ours, client, &["get", "k"])?;
     let log = |name: &str| std::fs::read_to_string(scratch.path().join(name)).unwrap_or_default();
     let rejection_messages = ["unknown authority", "failed to verify certificate", "bad certificate"];
     let logs = log("n0.log");
     assert!(
         rejection_messages.iter().any(|text| logs.contains(text)),
-        "{version} does not tell of the refusal:\n{logs}"
+        "{version} did not log the rejected certificate:\n{logs}"
     );
     drop(members);
     scratch.passed(&LogGate::new())
@@ -183,9 +183,9 @@ fn check_gateway_needs_client_auth(version: EtcdVersion, salt: u8) -> Result<()>
     })?;
     let scratch = Scratch::new("pki-gateway")?;
     let members = Members::start(&scratch, &fixture, version, hosts)?;
-    wait_for(TIMEOUT, "a write", || members.etcdctl(0, &fixture, (&fixture, "client"), &["put", "k", "v"]))?;
+    wait_for(TIMEOUT, "etcd to accept a write", || members.etcdctl(0, &fixture, (&fixture, "client"), &["put", "k", "v"]))?;
     let reply = members.put_via_gateway(&fixture)?;
-    assert_ne!(reply, "HTTP/1.1 200 OK", "{version} does without clientAuth by now");
+    assert_ne!(reply, "HTTP/1.1 200 OK", "{version}: the gateway works without clientAuth");
     drop(members);
     scratch.passed(&LogGate::new())
 }
@@ -212,7 +212,7 @@ fn no_etcd_3_6_handshake_fails_during_renewal() -> Result<()> {
     let server = Leaf { renew_in_last: 1, ..server };
     let scratch = Scratch::new("pki-renewal")?;
     let members = Members::start(&scratch, &fixture, EtcdVersion::V3_6, hosts)?;
-    wait_for(TIMEOUT, "a write", || members.etcdctl(0, &fixture, (&fixture, "client"), &["put", "k", "v"]))?;
+    wait_for(TIMEOUT, "etcd to accept a write", || members.etcdctl(0, &fixture, (&fixture, "client"), &["put", "k", "v"]))?;
     let request_count = AtomicU32::new(0);
     let send_requests = || {
         let replies = std::iter::from_fn(|| {

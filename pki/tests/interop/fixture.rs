@@ -88,7 +88,6 @@ impl Fixture {
         Ca::init(&self.ca_files(), &Ca::default_name(), key_type, IfExists::Keep, None, now()).unwrap().0
     }
 
-    /// Issues certificates into this directory.
     pub(crate) fn issue(&self, ca: &Ca, desired: &[Leaf], now: Timestamp) -> issue::Outcome {
         issue::run(&self.dir, desired, ca, None, now).unwrap()
     }

@@ -84,7 +84,7 @@ fn key_rotation_requires_two_different_secrets() {
     assert!(matches!(error, SecretError::Same(..)), "{error}");
 }
 
-/// S18, S19: a world-readable key must be assumed compromised.
+/// A world-readable key must be assumed compromised.
 #[test]
 fn world_readable_key_is_rejected() {
     let fixture = Fixture::new();

@@ -154,7 +154,7 @@ fn validity_errors_report_the_dates() {
     assert!(matches!(identity.warnings(), [Warning::AuthorityNotValid { .. }]), "{:?}", identity.warnings());
 }
 
-/// S19. The `permission` module documents the rule.
+/// The `permission` module gives the reasons for this rule.
 #[test]
 fn world_accessible_key_fails_and_group_accessible_key_warns() {
     let fixture = member_pki();

@@ -7,7 +7,7 @@ use jiff::{SignedDuration, Timestamp};
 use std::collections::BTreeSet;
 use std::os::unix::fs::PermissionsExt;
 
-/// Corrupts the first directory. The second has certificates from an unrelated CA.
+/// Damages the certificates in the first fixture. The second fixture has certificates from an unrelated CA.
 type Damage = fn(&Fixture, &Fixture);
 
 fn reasons(outcome: &issue::Outcome) -> Vec<String> {
@@ -23,7 +23,7 @@ fn member_certificates_match_the_golden_file() {
     fixture.issue(&ca, &leaf::etcd(&hosts(), KeyType::Rsa2048, Role::Operate), now());
     let listing = fixture.listing();
     let expected = include_str!("tree.golden");
-    assert_eq!(listing, expected, "the tree is now:\n{listing}");
+    assert_eq!(listing, expected, "actual listing:\n{listing}");
 }
 
 #[test]
@@ -156,7 +156,7 @@ fn each_leaf_defect_is_detected_and_repaired() {
         damage(&fixture, &other_pki);
         let outcome = fixture.issue(&ca, &desired, now() + later);
         let done = reasons(&outcome);
-        assert!(done.len() == 1 && done[0].contains(expected), "wanted {expected:?}, did {done:?}");
+        assert!(done.len() == 1 && done[0].contains(expected), "expected one action for {expected:?}, got {done:?}");
         assert_eq!(fixture.issue(&ca, &desired, now() + later).done, [], "{expected}");
         fixture.openssl(&format!("verify -attime {} -CAfile ca.crt server.crt", (now() + later).as_second()));
         let mode = std::fs::metadata(fixture.path("server.key")).unwrap().permissions().mode() & 0o7777;

@@ -148,7 +148,7 @@ fn leaves_are_reissued_by_the_new_ca_after_rotation() {
     assert_eq!(renewed(&renew_all(&fixture, now())), Vec::<&str>::new());
 }
 
-/// Certificates that were renewed while the clock was ahead.
+/// Simulates certificates that were renewed while the clock was ahead.
 #[test]
 fn certificates_that_are_not_yet_valid_are_reissued() {
     let fixture = Fixture::new();

@@ -99,7 +99,7 @@ fn ca_with_a_lost_key_can_be_rotated() {
     assert!(is_trusted(&fixture, "ca.crt", "server.crt"));
 }
 
-/// Repeating a step completes it, whichever two of its writes it was interrupted between.
+/// Covers a crash between each pair of writes in a rotation step.
 #[test]
 fn repeating_an_interrupted_step_completes_it() {
     let fixture = Fixture::new();

@@ -48,7 +48,7 @@ impl LeakDetector {
         for secret in &self.secrets {
             for text in &self.texts {
                 let flat: String = text.split_whitespace().collect::<Vec<_>>().join(" ");
-                assert!(!flat.contains(secret.as_str()), "{secret} is shown in {flat}");
+                assert!(!flat.contains(secret.as_str()), "secret {secret} leaked in {flat}");
             }
         }
     }

@@ -113,7 +113,6 @@ fn handshake(client: &Arc<LiveIdentity>, server: &Arc<LiveIdentity>, at: Timesta
     connect(&client, &server, "localhost")
 }
 
-/// S18.
 #[test]
 fn handshake_enforces_usages_and_assigns_roles() {
     let fixture = test_pki();
@@ -252,7 +251,7 @@ fn peer_has_no_role_until_the_handshake_completes() {
             connection.client.process_new_packets().unwrap();
         }
     }
-    assert!(exposed_early > 0, "this test would not notice");
+    assert!(exposed_early > 0, "rustls never exposed the certificate early, so the test proves nothing");
     assert_eq!(Role::of_peer(&connection.server), Role::Operate);
 }
 
