@@ -25,25 +25,21 @@ mod compat;
 #[doc(hidden)]
 pub use compat::*;
 
-/// An error creating, entering or partitioning network namespaces.
 #[derive(Debug, thiserror::Error)]
 pub enum NetworkError {
     #[error("creating network namespaces requires root")]
     NotRoot,
-    /// The number of machines is not between 1 and 100.
     #[error("network size must be between 1 and 100, got {0}")]
     Size(u8),
     /// A command could not be started.
     #[error("cannot run `{command}`; check that iproute2, util-linux and nftables are installed")]
     Missing { command: String, source: io::Error },
-    /// A command exited with an error.
     #[error("`{command}` failed: {said}")]
     Failed {
         command: String,
         /// The command's stderr.
         said: String,
     },
-    /// A thread could not enter the namespace.
     #[error("cannot enter the network namespace {name}")]
     Enter { name: String, source: io::Error },
 }

@@ -1,6 +1,7 @@
 //! One network namespace, with loopback and one interface, isolated from the host's network.
 //!
-//! Dropping it kills its processes and deletes it, also on panic. [`sweep`] removes namespaces whose owner was killed.
+//! Dropping a namespace kills its processes and deletes it, also on panic. [`sweep`] removes namespaces whose owner was
+//! killed.
 
 use crate::NetworkError;
 use rustix::process::{Pid, Signal, kill_process};
@@ -78,12 +79,11 @@ impl Namespace {
         Ok(NamespaceHandle { name: self.name.clone(), file })
     }
 
-    /// Sends SIGKILL to every process inside, and returns how many there were.
+    /// Sends SIGKILL to every process in the namespace, and returns how many there were.
     pub fn kill_all(&self) -> Result<usize, NetworkError> {
         kill_all(&self.name)
     }
 
-    /// Runs `ip` in this namespace.
     pub fn ip(&self, arguments: &[&str]) -> Result<(), NetworkError> {
         run(&[&["ip", "-n", &self.name], arguments].concat(), "")
     }
@@ -99,7 +99,6 @@ impl Namespace {
     }
 }
 
-/// An open handle to a network namespace.
 #[derive(Debug)]
 pub struct NamespaceHandle {
     name: String,
@@ -130,7 +129,7 @@ pub(crate) fn sweep() {
     for entry in entries.flatten() {
         let name = entry.file_name();
         let Some(name) = name.to_str().filter(|name| is_stale(name, alive)) else { continue };
-        // A concurrent sweep may already have removed it.
+        // A concurrent sweep may already have removed the namespace.
         let _ = remove(name);
     }
 }

@@ -21,7 +21,6 @@ pub struct Overrides {
     pub region: Option<Region>,
     /// An endpoint for all services, which takes precedence over the settings.
     pub endpoint: Option<String>,
-    /// The timeouts of each request.
     pub timeouts: TimeoutConfig,
     /// The number of attempts, unless `max_attempts` is set.
     pub default_attempts: u32,

@@ -23,7 +23,7 @@ use std::io::{self, IsTerminal as _, Write as _};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use tokio::sync::{Mutex, oneshot};
 
-/// Bounds a `source_profile` loop, which the SDK's provider then reports.
+/// Limits a chain of assumed roles, in case `source_profile` loops. The SDK's provider then reports the loop.
 const MAX_ROLES: usize = 16;
 /// An MFA session is renewed when it has less than this left.
 const RENEWAL_MARGIN: Duration = Duration::from_mins(1);
@@ -151,7 +151,7 @@ impl ProvideCredentials for Role {
             let Some(serial) = self.mfa_serial.clone().filter(|_| io::stdin().is_terminal()) else {
                 return self.assume(self.source.provide_credentials().await?, None).await;
             };
-            // In its own task, the prompt outlives a request that times out.
+            // In its own task, the MFA prompt outlives a request that times out.
             tokio::spawn(self.clone().assume_with_mfa(serial)).await.map_err(CredentialsError::unhandled)?
         })
     }
@@ -159,7 +159,7 @@ impl ProvideCredentials for Role {
 
 impl Role {
     async fn assume_with_mfa(self, serial: String) -> provider::Result {
-        // The source may need the lock too.
+        // Get the source credentials before locking, because the source role may need MFA and this lock too.
         let source = self.source.provide_credentials().await?;
         let mut sessions = MFA_SESSIONS.lock().await;
         let is_valid = |session: &&Credentials| session.expiry() > Some(SystemTime::now() + RENEWAL_MARGIN);

@@ -61,7 +61,7 @@ fn proxy(imds_endpoint: Option<String>) -> Option<ProxyConfig> {
         exempt.extend([",", host(&endpoint).unwrap_or_default()]);
     }
     let Ok(proxy) = ProxyConfig::https(url) else {
-        // The value may contain a password.
+        // Don't log the URL, which may contain a password.
         tracing::warn!(reason = %Code::ProxyUrlInvalid, "ignoring HTTPS_PROXY: expected an http:// or https:// URL");
         return None;
     };

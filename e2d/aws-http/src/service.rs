@@ -4,7 +4,8 @@ use crate::settings::{ENDPOINT_URL, MAX_ATTEMPTS, Name, is_true, positive};
 use aws_config::SdkConfig;
 use aws_types::service_config::ServiceConfigKey;
 
-/// The nested `s3` settings of a profile. They have no variable, and no variable can have this name.
+/// The nested `s3` settings of a profile. They have no environment variable, so the first name is a placeholder that no
+/// variable can have.
 const S3_BLOCK: Name = ("(none)", "s3");
 
 /// Adapts the configuration to a service, named by its SDK id, such as `EC2` or `Auto Scaling`.
@@ -30,9 +31,8 @@ pub fn max_attempts(config: &SdkConfig) -> Option<u32> {
 pub struct S3Settings {
     /// Whether the bucket name is in the path, and not in the host name.
     pub path_style: bool,
-    /// Whether to use the dual-stack endpoint.
     pub dual_stack: bool,
-    /// Whether to use Transfer Acceleration.
+    /// Whether to use S3 Transfer Acceleration.
     pub accelerate: bool,
 }
 

@@ -104,7 +104,8 @@ impl Settings {
             builder = builder.connect_timeout(timeout).read_timeout(timeout).operation_attempt_timeout(timeout * 4);
             builder = builder.operation_timeout(timeout.saturating_mul(attempts.saturating_mul(5)));
         }
-        // The SDK would look these two up in the wrong profile under `AWS_DEFAULT_PROFILE`. It reports invalid ones.
+        // Under `AWS_DEFAULT_PROFILE`, the SDK would look up the IMDS endpoint and its mode in the wrong profile. The
+        // SDK reports invalid values.
         if let Some(url) = self.get(IMDS_ENDPOINT) {
             builder = builder.clone().endpoint(url).unwrap_or(builder);
         } else if let Some(mode) = self.get(IMDS_MODE).and_then(|mode| mode.parse::<EndpointMode>().ok()) {
@@ -136,7 +137,8 @@ impl Settings {
         TlsContext::builder().with_trust_store(self.trust_store().unwrap_or_default()).build().unwrap_or_default()
     }
 
-    /// The system's CAs and those of the CA bundle. The SDK would panic on an invalid certificate.
+    /// Returns the system's CAs and those of the CA bundle. Validates the bundle, because the SDK would panic on an
+    /// invalid certificate.
     fn trust_store(&self) -> Result<TrustStore, String> {
         let Some(path) = self.get(CA_BUNDLE) else { return Ok(TrustStore::default()) };
         let failed = |cause: &dyn fmt::Display| invalid(CA_BUNDLE, &path, cause);
@@ -163,7 +165,8 @@ impl Settings {
         self.files.as_ref()?.get(key).filter(|value| !value.is_empty()).map(Into::into)
     }
 
-    /// The standard spells `Auto Scaling` as `auto_scaling`, and the Rust SDK as `auto-scaling`.
+    /// Reads a key from the profile's `services` section. The AWS standard spells `Auto Scaling` as `auto_scaling`, and
+    /// the Rust SDK as `auto-scaling`, so both are tried.
     fn in_services_section(&self, service: &str, key: &str) -> Option<String> {
         let (files, section) = (self.files.as_ref()?, self.in_profile("services")?);
         ["_", "-"].into_iter().find_map(|separator| {

@@ -25,7 +25,6 @@ const DEFAULT_REGION: Region = Region::from_static("us-east-1");
 /// The shortest time between a failed region lookup and the next.
 const LOOKUP_INTERVAL: Duration = Duration::from_secs(5);
 
-/// The resolved region, endpoint and credentials.
 pub(super) struct ResolvedConfig {
     pub(super) config: SdkConfig,
     /// When the region lookup failed, if the region is only the default.
@@ -112,7 +111,8 @@ async fn resolve_config(options: &AwsOptions) -> ResolvedConfig {
     let region = settings.region(!has_custom_endpoint).await;
     let guessed_at = (region.is_none() && !has_custom_endpoint).then(Instant::now);
     let config = configure(&settings, options, region.unwrap_or(DEFAULT_REGION)).await;
-    // See `crate::retry`. The credential providers keep their retries, and the adaptive mode its rate limiter.
+    // Turn off the SDK's retries; `crate::retry` explains why. The credential providers keep their retries, and the
+    // adaptive mode keeps its rate limiter.
     let retries = config.retry_config().cloned().unwrap_or_else(RetryConfig::standard).with_max_attempts(1);
     ResolvedConfig { config: config.into_builder().retry_config(retries).build(), guessed_at }
 }

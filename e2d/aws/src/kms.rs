@@ -21,7 +21,6 @@ const WRAPPING: &str = "aws-kms";
 const CONTEXT: (&str, &str) = ("purpose", "e2d archive");
 const MAX_ARN_LENGTH: usize = 200;
 
-/// The input is not the ARN of a KMS key or alias.
 #[derive(Debug, thiserror::Error)]
 #[error("invalid KMS key ARN: expected arn:aws:kms:REGION:ACCOUNT:key/ID")]
 pub struct InvalidArn;

@@ -30,7 +30,6 @@ impl Eq for AwsOptions {}
 mod tests {
     use super::*;
 
-    /// S19.
     #[test]
     fn debug_output_hides_the_secret_key() {
         let options = |secret: &str| AwsOptions { key: Some(("AKIA".into(), secret.into())), ..AwsOptions::default() };

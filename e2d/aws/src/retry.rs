@@ -58,12 +58,12 @@ pub(crate) fn is_transient<E: ProvideErrorMetadata + Error + 'static>(error: &Sd
     }
 }
 
-/// The HTTP status, if there was a response.
+/// Returns the HTTP status, if there was a response.
 pub(crate) fn status<E>(error: &SdkError<E>) -> Option<u16> {
     error.raw_response().map(|raw| raw.status().as_u16())
 }
 
-/// Whether a request without a response could not be built, or had no credentials.
+/// Returns whether the request failed before it was sent, because it could not be built or had no credentials.
 pub(crate) fn was_never_sent<E: Error + 'static>(error: &SdkError<E>) -> bool {
     let mut causes = e2d_support::error::sources(error);
     matches!(error, SdkError::ConstructionFailure(_)) || causes.any(|cause| cause.to_string().contains("credentials"))

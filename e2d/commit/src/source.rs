@@ -14,10 +14,11 @@ pub(crate) struct Found {
     pub(crate) inputs: Vec<PathBuf>,
 }
 
-/// Fails, with the expected syntax, only if `given` is invalid.
+/// Finds the commit of the source tree at `root`, unless `given` overrides it. Fails, with the expected syntax, only if
+/// `given` is invalid.
 pub(crate) fn find(root: &Path, given: Option<&str>) -> Result<Found, &'static str> {
     if let Some(given) = given.map(str::trim).filter(|given| !given.is_empty()) {
-        // It becomes part of file names and of a Debian version.
+        // The commit becomes part of file names and of a Debian version.
         if given.len() > 70 || !given.chars().all(|c| c.is_ascii_alphanumeric() || ".-".contains(c)) {
             return Err("a commit ID: up to 70 letters, digits, dots and hyphens");
         }

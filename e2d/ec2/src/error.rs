@@ -2,10 +2,8 @@
 
 use aws_sdk_ec2::error::ProvideErrorMetadata;
 
-/// A failed call.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
-    /// IAM denied the action.
     #[error("IAM permission {0} is missing")]
     Denied(&'static str),
     /// The API was unreachable or returned an error.
@@ -16,7 +14,6 @@ pub enum Error {
         /// AWS's error code and message, or the transport error.
         cause: String,
     },
-    /// The instance metadata service gave no usable answer.
     #[error("cannot read instance metadata (IMDSv2): {0}")]
     Metadata(String),
 }

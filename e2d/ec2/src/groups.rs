@@ -12,7 +12,7 @@ const HEARTBEAT: &str = "autoscaling:RecordLifecycleActionHeartbeat";
 pub struct GroupMembership {
     /// The instance id.
     pub instance: String,
-    /// The group's name.
+    /// The Auto Scaling group's name.
     pub group: String,
     /// The lifecycle state, such as `Pending:Wait` or `InService`.
     pub state: String,
@@ -27,7 +27,6 @@ pub enum Transition {
     Termination,
 }
 
-/// A lifecycle hook.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Hook {
     pub name: String,
@@ -35,7 +34,7 @@ pub struct Hook {
 }
 
 impl Client {
-    /// Finds the group of an instance.
+    /// Finds the Auto Scaling group of an instance.
     pub async fn membership(&self, instance: &str) -> Result<Option<GroupMembership>, Error> {
         let request = self.autoscaling.describe_auto_scaling_instances().instance_ids(instance);
         let found = request.into_paginator().items().send().try_collect().await;
@@ -59,7 +58,6 @@ impl Client {
         Ok(groups.collect())
     }
 
-    /// Lists the lifecycle hooks of a group.
     pub async fn hooks(&self, group: &str) -> Result<Vec<Hook>, Error> {
         let found = self.autoscaling.describe_lifecycle_hooks().auto_scaling_group_name(group).send().await;
         let found = found.map_err(|error| Error::of("autoscaling:DescribeLifecycleHooks", &error))?;
@@ -74,7 +72,7 @@ impl Client {
         Ok(hooks.collect())
     }
 
-    /// Lets the transition continue. Returns `false` if the hook is not holding this instance.
+    /// Completes the lifecycle action with `CONTINUE`. Returns `false` if the hook is not holding this instance.
     pub async fn complete(&self, member: &GroupMembership, hook: &str) -> Result<bool, Error> {
         let request = self.autoscaling.complete_lifecycle_action().lifecycle_action_result("CONTINUE");
         let request = request.auto_scaling_group_name(&member.group).instance_id(&member.instance);
@@ -93,7 +91,8 @@ fn was_active<E>(action: &'static str, error: Option<&E>) -> Result<bool, Error>
 where
     E: ProvideErrorMetadata + std::error::Error + 'static,
 {
-    // This case has no code of its own. Other validation errors, such as an unknown group, are failures.
+    // "No active lifecycle action" has no error code of its own. Other validation errors, such as an unknown group, are
+    // failures.
     let is_inactive = |message: &str| message.to_lowercase().contains("no active lifecycle action");
     match error {
         None => Ok(true),

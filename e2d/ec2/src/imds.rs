@@ -36,7 +36,6 @@ impl Imds {
         Self(client)
     }
 
-    /// Reads the identity document.
     pub async fn identity(&self) -> Result<Identity, Error> {
         let document = self.get("/latest/dynamic/instance-identity/document").await?;
         let document = document.ok_or_else(|| Error::Metadata("instance identity document not found".to_owned()))?;

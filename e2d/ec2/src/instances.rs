@@ -17,20 +17,19 @@ use std::time::Duration;
 const ACTION: &str = "ec2:DescribeInstances";
 /// EC2's limit on filter values in one request.
 const MAX_FILTER_VALUES: usize = 200;
-/// Requests for single instances that are in flight together.
+/// The maximum number of single-instance requests in flight at once.
 const CONCURRENT_LOOKUPS: usize = 10;
 /// Short, because the instances of an impaired zone delay the result for the others.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(8);
 
-/// One EC2 instance.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Instance {
     pub id: String,
     pub state: InstanceState,
-    /// The private IPv4 and the IPv6 address of its primary interface.
+    /// The private IPv4 and the IPv6 address of the primary network interface.
     pub addresses: Vec<IpAddr>,
     pub zone: Option<String>,
-    /// Where and when it was launched.
+    /// The instance's account, region and launch time.
     pub launch: Option<LaunchInfo>,
 }
 
@@ -39,7 +38,7 @@ pub struct Instance {
 pub struct Lookup {
     /// The instances that EC2 listed, in any state.
     pub found: Vec<Instance>,
-    /// The ids about which nothing is known, each with the cause.
+    /// The instance IDs that could not be described, each with the cause.
     pub unresolved: BTreeMap<String, Error>,
 }
 

@@ -1,6 +1,6 @@
 //! Runs the target named by `E2D_FUZZ_TARGET` under libFuzzer.
 #![no_main]
-#![allow(unsafe_code, reason = "libFuzzer's entry is a C function, made by its macro")]
+#![allow(unsafe_code, reason = "libFuzzer's macro generates a C entry point")]
 
 use libfuzzer_sys::fuzz_target;
 use std::sync::LazyLock;

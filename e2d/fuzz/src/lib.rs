@@ -24,7 +24,6 @@ pub const TARGETS: [Target; 10] = [
     ("word", objects::node_state),
 ];
 
-/// Returns the fuzz target with this name.
 #[must_use]
 pub fn target(name: &str) -> Option<fn(&[u8])> {
     TARGETS.iter().find(|(known, _)| *known == name).map(|(_, run)| *run)

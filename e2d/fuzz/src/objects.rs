@@ -40,7 +40,7 @@ pub(crate) fn state_files(bytes: &[u8]) {
         ensure(local_state::decode(&local_state::encode(&state)) == Ok(state), "state does not round-trip");
     }
     if let Ok(recall) = local_state::decode::<SavedClusterState>(bytes) {
-        ensure(local_state::decode(&local_state::encode(&recall)) == Ok(recall), "recall file does not round-trip");
+        ensure(local_state::decode(&local_state::encode(&recall)) == Ok(recall), "saved cluster state does not round-trip");
     }
 }
 

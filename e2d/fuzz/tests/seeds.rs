@@ -1,5 +1,5 @@
 //! Checks that generated corpus seeds match the current encoders' output.
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
+#![expect(clippy::unwrap_used, reason = "test helpers may panic")]
 
 use bytes::Bytes;
 use e2d_core::base::id::{BootId, ClusterId, Digest, Epoch, LineageId, MemberId, NodeId, Nonce, Revision, SnapshotId};
@@ -127,11 +127,11 @@ fn seeds_match_the_current_encoders() {
     ];
     let corpora = Path::new(env!("CARGO_MANIFEST_DIR")).join("corpora");
     let released = std::fs::read(corpora.join("word/member-0.1.0")).unwrap();
-    assert_eq!(NodeState::decode(&released), Ok(node_state(membership)), "nodes of 0.1.0 are still understood");
+    assert_eq!(NodeState::decode(&released), Ok(node_state(membership)), "node state from release 0.1.0 must still decode");
     for (name, bytes) in seeds {
         if std::env::var_os("E2D_FUZZ_SEEDS").is_some() {
             std::fs::write(corpora.join(name), &bytes).unwrap();
         }
-        assert!(std::fs::read(corpora.join(name)).unwrap() == bytes, "{name}: write it anew with E2D_FUZZ_SEEDS=1");
+        assert!(std::fs::read(corpora.join(name)).unwrap() == bytes, "{name} is outdated; regenerate it with E2D_FUZZ_SEEDS=1");
     }
 }

@@ -17,7 +17,6 @@ use std::time::{Duration, Instant};
 /// Any process that can read a directory can lock it, so the wait must be bounded.
 const LOCK_TIMEOUT: Duration = Duration::from_mins(1);
 
-/// The owner of a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Owner {
     pub uid: u32,
@@ -171,7 +170,7 @@ mod tests {
         let (_guard, dir) = temp_dir();
         let path = dir.join("server.key");
         write(&path, b"old", 0o644, None).unwrap();
-        // Left by a crash, with a mode that would expose the key.
+        // A temporary file left by a crash, with a mode that would expose the key.
         write(&dir.join(".server.key.tmp"), b"torn", 0o666, None).unwrap();
         write(&path, b"new", 0o600, None).unwrap();
         assert_eq!(std::fs::read(&path).unwrap(), b"new");

@@ -5,14 +5,12 @@ use camino::Utf8PathBuf;
 /// The mount table of this process.
 pub const MOUNTINFO: &str = "/proc/self/mountinfo";
 
-/// One line of the mount table.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Mount {
     /// Mount ID, as `statx` reports it.
     pub id: u64,
     /// Major and minor device number.
     pub device: (u32, u32),
-    /// Mount point.
     pub point: Utf8PathBuf,
     /// Mount source, such as a device path or an NFS export.
     pub source: String,

@@ -2,7 +2,6 @@
 
 use std::fmt;
 
-/// A stable reason code.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Code {
     OutputFailed,

@@ -40,12 +40,10 @@ impl Exit {
     }
 }
 
-/// The reason that a command did not complete.
 #[derive(Debug)]
 pub enum Failure {
     /// A clap error: invalid arguments, or a request for help, which exits with 0.
     Usage(clap::Error),
-    /// Any other failure.
     Other {
         exit: Exit,
         /// The errors to report. There is at least one.
@@ -53,7 +51,6 @@ pub enum Failure {
     },
 }
 
-/// An error and an optional hint for fixing it.
 #[derive(Debug)]
 pub struct ErrorReport {
     pub error: Box<dyn Error + Send + Sync>,

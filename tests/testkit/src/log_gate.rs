@@ -85,7 +85,7 @@ impl LogGate {
             return Ok(());
         }
         let list: Vec<String> = unexpected.iter().map(ToString::to_string).collect();
-        bail!("the logs hold what this test did not announce:\n{}", list.join("\n"));
+        bail!("the logs have warnings or errors that this test does not allow:\n{}", list.join("\n"));
     }
 
     /// Returns each message in `text` that is not allowed, once. `file` is the path to report.

@@ -117,7 +117,7 @@ impl Parts {
     pub fn machine(&self) -> Result<Utf8PathBuf> {
         let disk = self.dir.join("machine/root");
         if !disk.join("usr/share/busybox.tar").is_file() {
-            bail!("there is no machine's disk in {disk}; make it: cargo xtask parts machine");
+            bail!("no test machine image in {disk}; build it: cargo xtask parts machine");
         }
         Ok(disk)
     }
@@ -133,7 +133,7 @@ impl Parts {
         found.with_context(|| format!("{name} is not in {dir}; install it: cargo xtask parts {part}"))
     }
 
-    /// The e2d binary of release 2bf9cee.
+    /// Returns the path of the e2d binary of release 2bf9cee.
     pub fn released_e2d(&self) -> Result<Utf8PathBuf> {
         let binary = self.dir.join("e2d-2bf9cee/e2d");
         if !binary.is_file() {
@@ -149,7 +149,7 @@ impl Parts {
             Utf8PathBuf::from(path)
         } else {
             let test = Utf8PathBuf::try_from(std::env::current_exe()?)?;
-            e2d_in_target_dir(&test).with_context(|| format!("{test} is not in a target folder"))?
+            e2d_in_target_dir(&test).with_context(|| format!("{test} is not in a Cargo target directory"))?
         };
         if !binary.is_file() {
             bail!("e2d is not at {binary}; build it: cargo build -p e2d");

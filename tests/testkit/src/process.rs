@@ -1,7 +1,7 @@
 //! A child process that a test can signal, freeze and read the log of.
 //!
-//! It is killed and reaped on drop, and never restarted. It stays in the test's process group, so a test timeout kills
-//! it too.
+//! The process is killed and reaped on drop, and never restarted. It stays in the test's process group, so a test
+//! timeout kills it too.
 
 use crate::wait::wait_for;
 use anyhow::{Context, Result, ensure};
@@ -36,7 +36,6 @@ impl Process {
         Ok(Self { name: name.into(), child, log: log.into() })
     }
 
-    /// Returns the name that the test gave the process.
     #[must_use]
     pub fn name(&self) -> &str {
         &self.name
@@ -56,13 +55,13 @@ impl Process {
     #[must_use]
     pub fn last_line(&self) -> String {
         let log = self.log().unwrap_or_default();
-        let line = log.lines().next_back().unwrap_or("nothing in its log");
+        let line = log.lines().next_back().unwrap_or("the log is empty");
         format!("{}: {line}", self.name)
     }
 
     /// Returns the exit status, or `None` if the process is still running.
     pub fn exit_status(&mut self) -> Result<Option<ExitStatus>> {
-        self.child.try_wait().with_context(|| format!("cannot ask after {}", self.name))
+        self.child.try_wait().with_context(|| format!("cannot get the exit status of {}", self.name))
     }
 
     /// Waits for the process to exit. On timeout, the error includes its name and last log line.

@@ -27,7 +27,7 @@ const FLUSH_DELAY: Duration = Duration::from_millis(200);
 /// What the proxy does with one request.
 #[derive(Clone, Debug)]
 pub enum ProxyAction {
-    /// Forward the request.
+    /// Forward the request unchanged.
     Pass,
     /// Forward the request after this delay.
     Delay(Duration),
@@ -124,8 +124,8 @@ impl Proxy {
         });
         let Ok(address) = address_receiver.recv() else {
             return match thread.join() {
-                Ok(Err(error)) => Err(error.context("the proxy does not listen")),
-                _ => bail!("the proxy ended"),
+                Ok(Err(error)) => Err(error.context("the proxy failed to start listening")),
+                _ => bail!("the proxy thread exited before listening"),
             };
         };
         Ok(Self { address, handler, shutdown: Some(shutdown), thread: Some(thread) })
@@ -178,7 +178,7 @@ async fn serve(listener: TcpListener, server: SocketAddr, handler: Arc<Mutex<Han
 async fn handle_request(server: SocketAddr, action: ProxyAction, request: Request<Incoming>) -> Result<Response<Body>> {
     let (mut head, body) = request.into_parts();
     if let ProxyAction::DropRequest = action {
-        bail!("this line is cut");
+        bail!("injected fault: request dropped");
     }
     // Read the whole request first, as a real server does before it responds.
     let body = body.collect().await?.to_bytes();
@@ -198,7 +198,7 @@ async fn handle_request(server: SocketAddr, action: ProxyAction, request: Reques
                 head.headers.remove(condition);
             }
         }
-        ProxyAction::TruncateRequest if body.is_empty() => bail!("there is no half of nothing"),
+        ProxyAction::TruncateRequest if body.is_empty() => bail!("injected fault: request dropped, since it has no body to truncate"),
         ProxyAction::ForwardTo(other) => to = *other,
         ProxyAction::BlockRequest(hold) => hold.wait().await,
         _ => {}
@@ -214,7 +214,7 @@ async fn handle_request(server: SocketAddr, action: ProxyAction, request: Reques
     let (head, body) = sender.send_request(Request::from_parts(head, body)).await?.into_parts();
     let body = body.collect().await?.to_bytes();
     let body = match action {
-        ProxyAction::DropResponse | ProxyAction::TruncateRequest => return None.context("this answer is lost"),
+        ProxyAction::DropResponse | ProxyAction::TruncateRequest => return None.context("injected fault: response dropped"),
         ProxyAction::TruncateResponse(bytes) => truncated_body(body.slice(..bytes.min(body.len()))),
         ProxyAction::Throttle(bytes_per_second) => throttled_body(body, bytes_per_second),
         ProxyAction::BlockResponse(hold) => {

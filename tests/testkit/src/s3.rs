@@ -13,7 +13,7 @@ use std::process::Command;
 use std::sync::atomic::{AtomicU8, Ordering};
 use std::time::Duration;
 
-/// Long enough for a Python server on a busy machine.
+/// The timeout for startup and responses, long enough for a Python server on a busy machine.
 const TIMEOUT: Duration = Duration::from_mins(1);
 /// The port of a server that runs in its own network namespace.
 const PORT: u16 = 9000;
@@ -58,7 +58,7 @@ impl S3Server {
         command.args(["-H", &address.ip().to_string(), "-p", &address.port().to_string()]);
         let server = Self::start(scratch, "moto", &mut command, address, None)?;
         let response = send_unsigned(address, &format!("PUT /{}", Self::BUCKET))?;
-        ensure!(response.starts_with("HTTP/1.1 200"), "moto makes no bucket: {response}");
+        ensure!(response.starts_with("HTTP/1.1 200"), "moto failed to create the bucket: {response}");
         Ok(server)
     }
 
@@ -66,7 +66,7 @@ impl S3Server {
     pub fn kms_key(&self) -> Result<String> {
         let response = self.kms("CreateKey", "{}")?;
         let arn = response.split("\"Arn\": \"").nth(1).and_then(|rest| rest.split('"').next());
-        Ok(arn.with_context(|| format!("no key: {response}"))?.to_owned())
+        Ok(arn.with_context(|| format!("CreateKey response has no ARN: {response}"))?.to_owned())
     }
 
     /// Calls moto's KMS with a JSON body and returns the HTTP response. The SDK cannot parse some of moto's responses.
@@ -94,7 +94,7 @@ impl S3Server {
         let mut process = scratch.spawn(name, command)?;
         wait_for(TIMEOUT, &format!("{name} to answer"), || -> Result<()> {
             if let Some(status) = process.exit_status()? {
-                anyhow::bail!("it ended with {status}: {}", process.last_line());
+                anyhow::bail!("the server exited with {status}: {}", process.last_line());
             }
             let response = match machine {
                 Some(machine) => machine.inside(|| send_unsigned(address, "GET /"))?,
@@ -156,7 +156,7 @@ fn send_raw(address: SocketAddr, head: &str, body: &str) -> Result<String> {
     let length = body.len();
     write!(stream, "{head}\r\nHost: {address}\r\nContent-Length: {length}\r\nConnection: close\r\n\r\n{body}")?;
     let mut response = String::new();
-    stream.read_to_string(&mut response).context("no answer")?;
-    ensure!(!response.is_empty(), "an empty answer");
+    stream.read_to_string(&mut response).context("cannot read the HTTP response")?;
+    ensure!(!response.is_empty(), "the HTTP response is empty");
     Ok(response)
 }

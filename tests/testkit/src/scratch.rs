@@ -61,12 +61,12 @@ impl Scratch {
 }
 
 impl Drop for Scratch {
-    #[expect(clippy::print_stderr, reason = "the reader of a failed test is told where to look")]
+    #[expect(clippy::print_stderr, reason = "a failed test prints where its logs are")]
     fn drop(&mut self) {
         if self.passed {
             return;
         }
-        eprintln!("logs and folders are kept in {}", self.dir);
+        eprintln!("logs and data are kept in {}", self.dir);
         for log in self.logs().unwrap_or_default() {
             let text = String::from_utf8_lossy(&fs_err::read(&log).unwrap_or_default()).into_owned();
             let lines: Vec<&str> = text.lines().collect();

@@ -38,7 +38,7 @@ pub async fn wait_for_async<T, S: Display>(
 ) -> Result<T> {
     let end = tokio::time::Instant::now() + deadline;
     let mut pause = INITIAL_POLL_INTERVAL;
-    let mut status = String::from("the first look did not return");
+    let mut status = String::from("the first poll did not return");
     loop {
         let last = tokio::time::Instant::now() >= end;
         match tokio::time::timeout_at(end.max(tokio::time::Instant::now() + INITIAL_POLL_INTERVAL), probe()).await {
@@ -68,7 +68,7 @@ mod tests {
     #[test]
     fn first_ok_result_is_returned() {
         let mut polls = 0;
-        let answer = wait_for(Duration::from_mins(1), "three looks", || {
+        let answer = wait_for(Duration::from_mins(1), "three polls", || {
             polls += 1;
             if polls == 3 { Ok(polls) } else { Err("not there") }
         });
@@ -84,7 +84,7 @@ mod tests {
         })
         .unwrap_err();
         assert_eq!(error.to_string(), format!("waited 20ms for the moon; last seen: look {polls}: only clouds"));
-        assert!(polls >= 2, "asked {polls} times");
+        assert!(polls >= 2, "polled only {polls} times");
     }
 
     #[test]
@@ -111,7 +111,7 @@ mod tests {
     #[tokio::test]
     async fn async_ok_result_is_returned() {
         let mut polls = 0;
-        let answer = wait_for_async(Duration::from_mins(1), "two looks", async || {
+        let answer = wait_for_async(Duration::from_mins(1), "two polls", async || {
             polls += 1;
             if polls == 2 { Ok(polls) } else { Err("not there") }
         });

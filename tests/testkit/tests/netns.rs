@@ -149,20 +149,20 @@ fn a_panic_leaves_no_namespace_and_no_process() -> Result<()> {
     });
     let (node, hub, mut child) = receiver.recv()?;
     assert!(test_thread.join().is_err());
-    assert!(!exists(&node) && !exists(&hub), "{node} or {hub} is left");
-    wait_for(TIMEOUT, "the process in the namespace to end", || child.try_wait()?.ok_or_else(still_running))?;
+    assert!(!exists(&node) && !exists(&hub), "namespace {node} or {hub} still exists");
+    wait_for(TIMEOUT, "the process in the namespace to exit", || child.try_wait()?.ok_or_else(still_running))?;
     Ok(())
 }
 
 fn still_running() -> std::io::Error {
-    std::io::Error::other("it runs")
+    std::io::Error::other("the process is still running")
 }
 
 /// Waits until a process started with `nsenter` has left the host's network namespace.
 fn wait_until_entered(pid: u32) -> Result<()> {
     let own = std::fs::read_link("/proc/self/ns/net")?;
-    wait_for(TIMEOUT, "the process to enter", || -> Result<()> {
-        ensure!(std::fs::read_link(format!("/proc/{pid}/ns/net"))? != own, "it is here");
+    wait_for(TIMEOUT, "the process to enter the namespace", || -> Result<()> {
+        ensure!(std::fs::read_link(format!("/proc/{pid}/ns/net"))? != own, "the process is still in the host's namespace");
         Ok(())
     })
 }
@@ -185,8 +185,8 @@ fn namespaces_of_a_killed_test_are_swept() -> Result<()> {
     let network = Network::new(1)?;
     let exist = (exists(&stale), exists(&foreign), exists(network.node(1).name()));
     assert!(Command::new("ip").args(["netns", "del", &foreign]).status()?.success());
-    assert_eq!(exist, (false, true, true), "the stale one goes; a foreign one and a living one stay");
-    wait_for(TIMEOUT, "the stale process to end", || left.try_wait()?.ok_or_else(still_running))?;
+    assert_eq!(exist, (false, true, true), "the sweep must remove only the stale namespace");
+    wait_for(TIMEOUT, "the process in the stale namespace to exit", || left.try_wait()?.ok_or_else(still_running))?;
     Ok(())
 }
 

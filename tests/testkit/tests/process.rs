@@ -33,7 +33,7 @@ fn a_killed_process_is_gone_and_cannot_be_killed_twice() -> Result<()> {
     let scratch = Scratch::new("killed")?;
     let mut process = scratch.spawn("n1", &mut shell("trap '' TERM; exec sleep 600"))?;
     process.kill()?;
-    let status = process.exit_status()?.context("it runs")?;
+    let status = process.exit_status()?.context("the process is still running")?;
     assert_eq!(status.signal(), Some(9));
     let error = process.kill().unwrap_err().to_string();
     assert!(error.starts_with("n1 has ended"), "{error}");
@@ -78,7 +78,7 @@ fn dropping_a_process_kills_it() -> Result<()> {
 fn wait_timeout_reports_the_last_log_line() -> Result<()> {
     let scratch = Scratch::new("wait")?;
     let mut process = scratch.spawn("n1", &mut shell("echo still busy; exec sleep 600"))?;
-    wait_for(TIMEOUT, "its line", || if process.log()?.is_empty() { bail!("no line") } else { Ok(()) })?;
+    wait_for(TIMEOUT, "the process to log a line", || if process.log()?.is_empty() { bail!("no line") } else { Ok(()) })?;
     let error = process.wait(Duration::from_millis(50)).unwrap_err().to_string();
     assert_eq!(error, "waited 50ms for n1 to end; last seen: n1: still busy");
     scratch.passed(&LogGate::new())
@@ -100,13 +100,13 @@ fn unexpected_warning_fails_the_test_and_keeps_its_directory() -> Result<()> {
     scratch.spawn("n1", &mut shell(&format!("echo '{warning}'")))?.wait(TIMEOUT)?;
     let error = scratch.passed(&LogGate::new()).unwrap_err().to_string();
     assert!(error.contains("peer is silent") && error.contains("n1.log:1"), "{error}");
-    assert!(dir.join("n1.log").is_file(), "the folder is gone");
+    assert!(dir.join("n1.log").is_file(), "the failed test's directory was deleted");
     std::fs::remove_dir_all(&dir)?;
 
     let scratch = Scratch::new("gate")?;
     let dir = scratch.path().to_owned();
     scratch.spawn("n1", &mut shell(&format!("echo '{warning}'")))?.wait(TIMEOUT)?;
     scratch.passed(&LogGate::new().allow("peer is silent", "nobody is there"))?;
-    assert!(!dir.exists(), "the folder of a test that passed is left");
+    assert!(!dir.exists(), "the passed test's directory was not deleted");
     Ok(())
 }

@@ -6,7 +6,8 @@ use crate::retry::status;
 use aws_sdk_s3::types::{Delete, ObjectIdentifier};
 use e2d_backup::store::{Key, StoreError};
 
-/// Returns whether all objects are gone. If not, the caller's single deletes retry or report each failure.
+/// Deletes the objects with one `DeleteObjects` request, and returns whether all are gone. If not, the caller deletes
+/// them one by one, which retries or reports each failure.
 pub(super) async fn delete(store: &S3Store, keys: &[Key]) -> Result<bool, StoreError> {
     let objects: Result<Vec<_>, _> =
         keys.iter().map(|key| ObjectIdentifier::builder().key(store.full_key(key.as_str())).build()).collect();

@@ -10,16 +10,12 @@ pub struct Bucket {
     pub(super) prefix: String,
 }
 
-/// An invalid bucket name or prefix.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum InvalidBucket {
-    /// The name violates S3's bucket naming rules.
     #[error("bucket name must be 3 to 63 lowercase letters, digits, dots and hyphens")]
     Name,
-    /// The prefix is too long, or is not a sequence of valid path components.
     #[error("prefix must be at most 400 bytes of valid path components separated by single slashes")]
     Prefix,
-    /// The name is that of a directory bucket, or of an access point for one.
     #[error("directory buckets (S3 Express One Zone) do not list keys in order; use a general purpose bucket")]
     Directory,
 }

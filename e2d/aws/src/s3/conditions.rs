@@ -14,7 +14,6 @@ use std::time::{SystemTime, UNIX_EPOCH};
 const PROBE_PREFIX: &str = ".probe";
 /// The read limit for a probe object, which is always smaller.
 const MAX_BYTES: usize = 16;
-/// An `ETag` that no object has.
 const NONEXISTENT_ETAG: &str = "\"00000000000000000000000000000000\"";
 
 /// Tests conditional writes on a temporary object: two writes that the server must accept, and two that it must reject.
@@ -42,7 +41,8 @@ pub(super) async fn probe(store: &S3Store) -> Result<(), StoreError> {
     Err(StoreError::Malformed { object: store.url(""), source: why.into() })
 }
 
-/// Writes the probe object, with retries. It has no other writer, so a conflict may mean that an earlier attempt succeeded.
+/// Writes the probe object, with retries. The object has no other writer, so a conflict may mean that an earlier
+/// attempt succeeded.
 async fn put(store: &S3Store, key: &str, bytes: &[u8], condition: &Condition) -> Result<Version, StoreError> {
     match retry_transient(is_transient, || store.put_once(key, bytes, condition)).await {
         Err(conflict @ StoreError::Conflict { .. }) => {

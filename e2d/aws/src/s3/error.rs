@@ -17,7 +17,6 @@ pub(super) const REPLACE: &str = "s3:PutObject and s3:GetObject";
 pub(super) const LIST: &str = "s3:ListBucket";
 pub(super) const DELETE: &str = "s3:DeleteObject";
 
-/// An S3 error response, for display.
 #[derive(Debug)]
 struct ErrorResponse {
     status: u16,
@@ -37,7 +36,8 @@ impl fmt::Display for ErrorResponse {
 
 impl Error for ErrorResponse {}
 
-/// Whether the object, and not the bucket, is missing (S2).
+/// Returns whether the object is missing. A missing bucket does not count, because it must not pass for an empty store
+/// (S2).
 pub(super) fn is_missing<E: ProvideErrorMetadata>(error: &SdkError<E>) -> bool {
     error.code() == Some("NoSuchKey")
 }

@@ -139,7 +139,7 @@ fn is_go_rule(rule: &LifecycleRule, prefix: &str) -> bool {
 
 /// The key prefix that a rule applies to.
 fn scope(rule: &LifecycleRule) -> &str {
-    #[expect(deprecated, reason = "legacy rules still have it")]
+    #[expect(deprecated, reason = "legacy rules use the top-level `Prefix`")]
     let legacy = rule.prefix();
     rule.filter().and_then(|filter| filter.prefix().or_else(|| filter.and()?.prefix())).or(legacy).unwrap_or_default()
 }

@@ -9,7 +9,7 @@ use std::error::Error;
 use std::sync::PoisonError;
 
 impl S3Store {
-    /// The client for the bucket's region, as far as that is known.
+    /// Returns the client for the bucket's region if S3 has redirected a request, and the configured client otherwise.
     pub(super) async fn client(&self) -> Client {
         let redirected = self.redirected.lock().unwrap_or_else(PoisonError::into_inner).clone();
         match redirected {
@@ -27,7 +27,8 @@ impl S3Store {
         self.connection.retry(is_transient, || self.send_once(&request)).await
     }
 
-    /// Sends a request without retries. It still follows a region redirect: S3 has not executed such a request.
+    /// Sends a request without retries. A region redirect is still followed, because S3 does not execute a request that
+    /// it redirects.
     pub(super) async fn send_once<T, E, F>(&self, request: impl Fn(Client) -> F) -> Result<T, SdkError<E>>
     where
         F: Future<Output = Result<T, SdkError<E>>>,
@@ -53,7 +54,7 @@ impl S3Store {
 /// The region named by a redirect, or by the rejection of a signature for the wrong region.
 fn redirect<E>(error: &SdkError<E>) -> Option<Region> {
     let region = error.raw_response()?.headers().get("x-amz-bucket-region")?;
-    // It becomes part of a host name.
+    // Validate the region, because it becomes part of a host name.
     let is_label = !region.is_empty() && region.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-');
     (is_label && matches!(status(error), Some(301 | 307 | 400))).then(|| Region::new(region.to_owned()))
 }

@@ -12,7 +12,6 @@ pub struct Sse {
     pub(super) key: Option<String>,
 }
 
-/// The text is not a server-side encryption setting.
 #[derive(Debug, thiserror::Error)]
 #[error("expected AES256, aws:kms, aws:kms:dsse, or a KMS key ARN (arn:aws:kms:REGION:ACCOUNT:key/ID)")]
 pub struct InvalidSse;

@@ -70,7 +70,8 @@ pub(super) async fn upload(
     done
 }
 
-/// The checksum of the parts, unless `request_checksum_calculation` is `when_required`. Naming one would override that.
+/// Returns the checksum algorithm for parts, or `None` if `request_checksum_calculation` is `when_required`. Naming an
+/// algorithm would override that setting.
 fn checksum(client: &Client) -> Option<ChecksumAlgorithm> {
     let setting = client.config().request_checksum_calculation();
     (setting != Some(&RequestChecksumCalculation::WhenRequired)).then_some(CHECKSUM_ALGORITHM)

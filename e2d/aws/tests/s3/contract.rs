@@ -6,7 +6,7 @@ use e2d_backup::contract::{Handles, PROPERTIES};
 use e2d_backup::store::{Condition, Key};
 use e2d_testkit::{LogGate, S3Server, Scratch};
 
-/// These send over 2,000 requests, which takes moto more than a minute.
+/// Conformance properties that send over 2,000 requests, which takes moto more than a minute.
 const LONG_RACES: [&str; 4] = [
     "concurrent_creates_have_one_winner",
     "concurrent_replacements_have_one_winner",
@@ -50,7 +50,7 @@ async fn versitygw_passes_the_conformance_suite() -> Result<()> {
     scratch.passed(&LogGate::new())
 }
 
-/// A second implementation, which also covers the delete race that versitygw fails.
+/// moto is a second S3 implementation, and also covers the delete race that versitygw fails.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn moto_passes_the_conformance_suite() -> Result<()> {
     let scratch = Scratch::new("moto")?;

@@ -18,7 +18,7 @@ const LOGIN_TOKEN: &str = r#"{"accessToken": {"accessKeyId": "LOGIN", "secretAcc
     "accountId": "123456789012", "expiresAt": "2099-01-01T00:00:00Z"}, "tokenType": "aws_sigv4", "refreshToken": "refresh",
     "clientId": "arn:aws:signin:::devtools/same-device", "dpopKey": "needed only for a refresh"}"#;
 
-/// The access key of each signed request.
+/// Returns the access key ID of each signed request.
 fn signers(requests: &[String]) -> Vec<&str> {
     requests.iter().filter_map(|request| request.split_once("Credential=")?.1.split('/').next()).collect()
 }

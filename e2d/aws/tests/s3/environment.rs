@@ -56,7 +56,7 @@ fn imds() -> Result<Proxy> {
 #[tokio::test]
 async fn https_proxy_applies_to_s3_but_not_to_credentials() -> Result<()> {
     if is_client() {
-        // Without credentials this would be `Denied`.
+        // Without credentials, the error would be `Denied`.
         let found = S3Store::new(Bucket::new("store")?, AwsOptions::default()).get(&Key::new("lineage")?, 9).await;
         ensure!(matches!(found, Err(StoreError::Unreachable { .. })), "{found:?}");
         return Ok(());
@@ -91,13 +91,13 @@ async fn https_proxy_applies_to_s3_but_not_to_credentials() -> Result<()> {
     Ok(())
 }
 
-/// S3 does not redirect across partitions, so only a second lookup can find this region.
+/// S3 does not redirect across AWS partitions, so only a second IMDS lookup can find the GovCloud region.
 #[tokio::test]
 async fn a_failed_region_lookup_is_repeated() -> Result<()> {
     if is_client() {
         let (store, key) = (S3Store::new(Bucket::new("store")?, AwsOptions::default()), Key::new("lineage")?);
         ensure!(matches!(store.get(&key, 9).await, Err(StoreError::Denied { .. })));
-        ensure!(wait_for_async(TIMEOUT, "the right region", async || store.get(&key, 9).await).await?.is_none());
+        ensure!(wait_for_async(TIMEOUT, "a request signed for the bucket's region", async || store.get(&key, 9).await).await?.is_none());
         return Ok(());
     }
     let (scratch, imds, s3) = (Scratch::new("region-lookup")?, imds()?, Proxy::mock()?);
@@ -105,7 +105,7 @@ async fn a_failed_region_lookup_is_repeated() -> Result<()> {
         let is_right = request.headers()["authorization"].to_str().unwrap().contains("/us-gov-west-1/");
         if is_right { MISSING } else { ProxyAction::Reject(403) }
     });
-    // An endpoint in a variable would turn the lookup off.
+    // An endpoint in an environment variable would turn the region lookup off, so set it in the profile.
     let config = scratch.path().join("config");
     std::fs::write(&config, format!("[default]\nendpoint_url = {}\n", s3.endpoint()))?;
     run_client(&[

@@ -78,7 +78,7 @@ async fn server_that_ignores_conditions_is_rejected() -> Result<()> {
         let Some(error @ StoreError::Malformed { .. }) = result else { bail!("{result:?}") };
         ensure!(format!("{error:?}").contains("If-None-Match"), "{error:?}");
     }
-    ensure!(store.get(&key, 100).await?.is_none(), "it was written all the same");
+    ensure!(store.get(&key, 100).await?.is_none(), "the object was written although the server ignores conditions");
     drop(server);
     scratch.passed(&LogGate::new())
 }
@@ -119,7 +119,7 @@ async fn network_faults_lose_no_data() -> Result<()> {
     let cancelled = Key::new("given-up")?;
     let is_under_way = async {
         source.write_all(&large).await?;
-        wait_for_async(TIMEOUT, "a part on its way", async || {
+        wait_for_async(TIMEOUT, "a part upload to start", async || {
             let count = parts.load(Ordering::Relaxed);
             if count > 5 { Ok(()) } else { Err(count) }
         })
@@ -127,10 +127,10 @@ async fn network_faults_lose_no_data() -> Result<()> {
     };
     tokio::select! {
         under_way = is_under_way => under_way?,
-        put = store.put_stream(&cancelled, &mut sink) => bail!("an upload without an end has one: {put:?}"),
+        put = store.put_stream(&cancelled, &mut sink) => bail!("the upload returned although its source is still open: {put:?}"),
     }
     let client = client(&server.endpoint());
-    wait_for_async(TIMEOUT, "the parts to be gone", async || {
+    wait_for_async(TIMEOUT, "the cancelled upload to be aborted", async || {
         let left = client.list_multipart_uploads().bucket(S3Server::BUCKET).send().await?;
         ensure!(left.uploads().is_empty(), "{left:?}");
         Ok(())
@@ -138,17 +138,17 @@ async fn network_faults_lose_no_data() -> Result<()> {
     .await?;
 
     let mut found = Vec::new();
-    let Some(mut download) = store.get_stream(&key, Span::ALL).await? else { bail!("it is not there") };
-    ensure!(download.body.read_to_end(&mut found).await.is_err(), "a download that broke off is whole");
+    let Some(mut download) = store.get_stream(&key, Span::ALL).await? else { bail!("the uploaded object is missing") };
+    ensure!(download.body.read_to_end(&mut found).await.is_err(), "a truncated download reported success");
     ensure!(found.len() == 1000 && download.size_bytes == large.len() as u64);
-    let Some(mut rest) = store.get_stream(&key, Span::from(1000)).await? else { bail!("it is not there") };
+    let Some(mut rest) = store.get_stream(&key, Span::from(1000)).await? else { bail!("the uploaded object is missing") };
     rest.body.read_to_end(&mut found).await?;
-    ensure!(found == large, "{} bytes came", found.len());
+    ensure!(found == large, "the download differs from the upload ({} bytes received)", found.len());
 
     let lost = Key::new("lost")?;
     let error = store.put(&lost, b"x", Condition::Absent).await.err();
     ensure!(matches!(error, Some(StoreError::Ambiguous { .. })), "{error:?}");
-    ensure!(store.get(&lost, 10).await?.is_some_and(|found| found.bytes == b"x"), "it took place");
+    ensure!(store.get(&lost, 10).await?.is_some_and(|found| found.bytes == b"x"), "the write whose response was lost did not take effect");
     drop(server);
     scratch.passed(&LogGate::new())
 }

@@ -21,11 +21,12 @@ async fn kms_key_wraps_and_unwraps_with_moto() -> Result<()> {
     let (key, other) = (key()?, key()?);
     let secret = Secret::new([7; 32]);
     let Wrapped { wrapping, bytes, .. } = key.wrap(&secret).await?;
-    ensure!(!bytes.windows(8).any(|part| part == [7; 8]), "the key lies open");
+    ensure!(!bytes.windows(8).any(|part| part == [7; 8]), "the wrapped key contains the plaintext key");
     ensure!(key.unwrap(&wrapping, &bytes).await? == secret);
-    // KMS and moto return different error codes for these, so check only that they fail.
-    ensure!(other.unwrap(&wrapping, &bytes).await.is_err(), "another key has unwrapped it");
-    ensure!(key.unwrap(&wrapping, &[1; 99]).await.is_err(), "what was never wrapped was unwrapped");
+    // KMS and moto return different error codes for a wrong key and for invalid ciphertext, so check only that both
+    // fail.
+    ensure!(other.unwrap(&wrapping, &bytes).await.is_err(), "a different KMS key unwrapped the data key");
+    ensure!(key.unwrap(&wrapping, &[1; 99]).await.is_err(), "invalid ciphertext was unwrapped");
     ensure!(matches!(key.unwrap("aes-256-kw", &bytes).await, Err(MasterKeyError::Unfit)));
     server.process.kill()?;
     for outcome in [key.wrap(&secret).await.map(drop), key.unwrap(&wrapping, &bytes).await.map(drop)] {

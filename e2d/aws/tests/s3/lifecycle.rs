@@ -63,7 +63,7 @@ async fn lifecycle_update_preserves_unrelated_rules() -> Result<()> {
     ensure!(names().await? == [&["logs".to_owned()], all.as_flattened()].concat(), "{:?}", names().await?);
     set(vec![expiring("everything", "")?]).await?;
     let dangers = one.tidy().await?;
-    ensure!(dangers.first().context("no danger")?.contains("\"everything\" deletes objects"), "{dangers:?}");
+    ensure!(dangers.first().context("no dangerous rule was reported")?.contains("\"everything\" deletes objects"), "{dangers:?}");
     ensure!(names().await?.len() == 4);
     drop(server);
     scratch.passed(&LogGate::new())
@@ -116,7 +116,6 @@ impl Fixture {
     }
 }
 
-/// S14
 #[tokio::test]
 async fn go_e2d_rule_is_reported_until_it_is_removed() -> Result<()> {
     let bucket = Fixture::new("go-rule")?;
@@ -159,7 +158,6 @@ async fn go_e2d_rule_is_reported_until_it_is_removed() -> Result<()> {
     bucket.passed()
 }
 
-/// S14
 #[tokio::test]
 async fn only_rules_that_break_a_restore_are_reported() -> Result<()> {
     let bucket = Fixture::new("dangers")?;

@@ -13,9 +13,9 @@ use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncReadExt as _};
 
-/// Properties that cannot be tested through a retrying wrapper. It cannot recognize its own increment if another one
-/// overwrites it before the read-back, and it buffers the source, so the store under test never sees a source fail or
-/// stall.
+/// Conformance properties that cannot be tested through the retrying wrapper. The wrapper cannot recognize its own
+/// increment if another one overwrites it before the read-back. It also buffers the source, so the store under test
+/// never sees a source fail or stall.
 const SKIPPED: [&str; 4] = [
     "no_increment_is_lost",
     "a_deleted_object_is_not_replaced",
@@ -190,7 +190,7 @@ async fn lost_completion_does_not_repeat_the_upload() -> Result<()> {
         let key = Key::new(format!("archive-{n}"))?;
         ensure!(store.put_stream(&key, &mut bytes.as_slice()).await? == bytes.len() as u64);
         ensure!(store.get(&key, READ_LIMIT_BYTES).await?.is_some_and(|found| found.bytes == bytes));
-        ensure!(begun.load(Ordering::Relaxed) == 1, "it was sent again");
+        ensure!(begun.load(Ordering::Relaxed) == 1, "the multipart upload was restarted");
         let second_upload = store.put_stream(&key, &mut bytes.as_slice()).await;
         ensure!(matches!(second_upload, Err(StoreError::Conflict { .. })), "{second_upload:?}");
     }

@@ -67,7 +67,8 @@ impl Recorder {
         self.run_with(config, variables, run_client)
     }
 
-    /// The recorder is also the proxy, so a request for an AWS host ends here as a `CONNECT`.
+    /// Runs `client` with this configuration and returns its requests. The recorder is also the HTTPS proxy, so a
+    /// request for an AWS host arrives here as a `CONNECT`.
     pub(crate) fn run_with(
         &self,
         config: &str,

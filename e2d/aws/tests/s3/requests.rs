@@ -30,7 +30,7 @@ async fn only_idempotent_requests_are_retried() -> Result<()> {
     let (key, all) = (Key::new("object")?, Prefix::default());
     for action in [ProxyAction::Reject(503), ProxyAction::DropResponse, ProxyAction::TruncateResponse(3)] {
         let store = store(proxy.endpoint(), "retries")?;
-        // These hit the probe for conditional writes.
+        // These two failures hit the conditional write probe, which is retried.
         fail(&proxy, &action, 2);
         store.put(&key, b"content", Condition::Absent).await?;
         fail(&proxy, &action, 2);
@@ -115,7 +115,7 @@ async fn requests_follow_the_region_of_the_bucket() -> Result<()> {
         let key = Key::new(status.to_string())?;
         store(proxy.endpoint(), "region")?.put_stream(&key, &mut vec![7; MULTIPART_BYTES].as_slice()).await?;
         ensure!(store(proxy.endpoint(), "region")?.get_stream(&key, Span::ALL).await?.is_some());
-        ensure!(redirects.load(Ordering::Relaxed) == 2, "each store remembers the region");
+        ensure!(redirects.load(Ordering::Relaxed) == 2, "each store should be redirected only once");
     }
     drop(server);
     scratch.passed(&LogGate::new())

@@ -11,14 +11,16 @@ use aws_sdk_s3::types::{
 const INCOMPLETE_UPLOAD_DAYS: i32 = 7;
 const NONCURRENT_DAYS: i32 = 30;
 
-/// The rules without Go e2d's expiry rule for this prefix.
+/// Returns the rules without Go e2d's expiry rule for this prefix.
 pub(super) fn without_go_rule(rules: &[LifecycleRule], prefix: &str) -> Vec<LifecycleRule> {
     rules.iter().filter(|rule| !is_go_rule(rule, prefix)).cloned().collect()
 }
 
-/// Appends the missing cleanup rules. Existing ones keep their position and any edits, so a second merge changes nothing.
+/// Appends the missing cleanup rules. Existing ones keep their position and any edits, so a second merge changes
+/// nothing.
 ///
-/// Of two overlapping rules S3 applies the shorter period, so ours omit each action that another rule configures.
+/// Of two overlapping rules S3 applies the shorter period, so e2d's rules omit each action that another rule
+/// configures.
 pub(super) fn with_cleanup_rules(mut rules: Vec<LifecycleRule>, prefix: &str) -> Vec<LifecycleRule> {
     // S3 rejects a configuration that mixes `Filter` with the legacy top-level `Prefix`.
     let is_legacy = rules.iter().any(|rule| rule.filter.is_none());
