@@ -1,4 +1,4 @@
-//! Stores a lineage's [`AuthRecord`].
+//! Stores a lineage's [`AuthRecord`], which keeps a restore from turning etcd authentication off.
 //!
 //! The record is separate from the lineage object, because a node that etcd has locked out must still write it, and an
 //! older e2d must not drop it.
@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 const MAX_BYTES: usize = 64 * 1024;
 /// Retries of a write that raced with another node's.
 const RETRIES: usize = 5;
-/// The epoch of the stand-in for an unparsable record, which is ahead of every snapshot.
+/// The epoch that `decode` gives to a record that it cannot parse. Such a record counts as newer than every snapshot.
 const UNKNOWN: Epoch = Epoch(u64::MAX);
 
 fn key(lineage: LineageId) -> Key {
@@ -26,12 +26,12 @@ fn decode(bytes: &[u8]) -> AuthRecord {
     serde_json::from_slice(bytes).unwrap_or(AuthRecord { epoch: UNKNOWN, state, allowed: BTreeSet::new() })
 }
 
-/// Reads the record. There is none if authentication was never enabled.
+/// Reads the lineage's auth record. There is none if etcd authentication was never enabled.
 pub async fn read(store: &dyn Store, lineage: LineageId) -> Result<Option<AuthRecord>, StoreError> {
     Ok(store.get(&key(lineage), MAX_BYTES).await?.map(|object| decode(&object.bytes)))
 }
 
-/// Records an observed state, unless the store has a later one. Returns whether the record changed.
+/// Saves an observed etcd auth state, unless the store has a later one. Returns whether the stored record changed.
 pub async fn record(store: &dyn Store, lineage: LineageId, epoch: Epoch, state: AuthState) -> Result<bool, StoreError> {
     update(store, lineage, |stored| match stored {
         Some(stored) if stored.epoch == UNKNOWN => Some(AuthRecord { epoch, state, allowed: BTreeSet::new() }),
@@ -40,7 +40,7 @@ pub async fn record(store: &dyn Store, lineage: LineageId, epoch: Epoch, state: 
     .await
 }
 
-/// Lets nodes restore one snapshot without authentication.
+/// Permits nodes to restore this snapshot even though that turns etcd authentication off.
 pub async fn allow(store: &dyn Store, lineage: LineageId, snapshot: SnapshotId) -> Result<(), StoreError> {
     let allowed = |mut record: AuthRecord| record.allowed.insert(snapshot).then_some(record);
     update(store, lineage, |stored| stored.and_then(allowed)).await.map(drop)

@@ -35,7 +35,6 @@ const MAX_INLINE_BYTES: u64 = 64 * 1024;
 pub enum BoltError {
     #[error("cannot read the bbolt file")]
     Io(#[from] io::Error),
-    /// There is no valid meta page.
     #[error("not a bbolt file: {0}")]
     NotBolt(&'static str),
     #[error("file is truncated: found {actual_bytes} bytes, expected {needed_bytes}")]
@@ -44,19 +43,17 @@ pub enum BoltError {
         /// The size according to the meta page.
         needed_bytes: u64,
     },
-    /// A page is corrupt.
     #[error("page {page}: {what}")]
     Page {
         /// The page ID, or 0 for an inline page.
         page: u64,
-        /// The violated rule.
+        /// The bbolt invariant that the page violates.
         what: &'static str,
     },
     #[error("page {page}: value of {size_bytes} bytes exceeds the limit of {limit_bytes}")]
     TooLarge { page: u64, size_bytes: u64, limit_bytes: u64 },
 }
 
-/// A bbolt file, opened for reading.
 #[derive(Debug)]
 pub struct Bolt<R> {
     file: R,
@@ -140,7 +137,6 @@ pub struct ReachedPages {
 }
 
 impl ReachedPages {
-    /// Creates an empty bitmap for a file.
     #[must_use]
     pub fn new(meta: &Meta) -> Self {
         // `Bolt::open` has checked the page count against the file size, which bounds this allocation.

@@ -29,7 +29,6 @@ pub(crate) const MAX_SNAPSHOTS: usize = 20_000;
 /// Maximum number of unusable snapshots to skip when searching for the newest usable one.
 const MAX_SKIPPED: usize = 16;
 
-/// The backups in a store.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Contents {
     /// Snapshots with a valid manifest and data of the right size, sorted by ascending epoch and revision.
@@ -67,7 +66,8 @@ pub struct DeltaRange {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ListedSnapshot {
     pub archive: StoredSnapshot,
-    /// The latest verification result, which is *sound*. `None` if there is none or a restore drill failed (S15).
+    /// The latest verification result, if the snapshot passed it. `None` if there is none or a restore drill failed
+    /// (S15).
     pub verified: Option<Check>,
     /// The latest restore drill of this snapshot.
     pub drill: Option<Drill>,
@@ -87,7 +87,7 @@ impl ListedSnapshot {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DamagedSnapshot {
     pub name: SnapshotName,
-    /// The snapshot, if its manifest is valid. It can then be verified again.
+    /// The snapshot, if its manifest is valid. Such a snapshot can be verified again.
     pub archive: Option<Box<StoredSnapshot>>,
     pub reason: String,
 }
@@ -118,8 +118,8 @@ impl Contents {
     /// Returns the latest revision that can be restored from a snapshot and its deltas.
     ///
     /// Deltas are followed from the newest verified snapshot or, if a newer one is damaged, from the three newest
-    /// remaining ones. For older snapshots this returns their own revision. So it does for the snapshot of a sealed
-    /// disk, which no delta continues.
+    /// remaining ones. For an older snapshot this returns the snapshot's own revision. The same holds for the snapshot
+    /// of a sealed disk, because no delta follows it.
     #[must_use]
     pub fn reachable_revision(&self, listed: &ListedSnapshot) -> Revision {
         let own = listed.revision();

@@ -15,7 +15,6 @@ use std::fmt;
 #[doc(hidden)]
 pub use crate::compat::choice::*;
 
-/// The criteria for selecting a snapshot to restore.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SelectionCriteria {
     pub lineage: LineageId,
@@ -31,20 +30,18 @@ pub struct SelectionCriteria {
     pub trust: Trust,
 }
 
-/// Which snapshots may be selected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Trust {
-    /// Only those whose latest verification found them sound.
+    /// Selects only a snapshot that passed its latest verification.
     Verified,
-    /// An unverified snapshot too, if no verified one is eligible.
+    /// Falls back to an unverified snapshot if no verified one is eligible.
     PreferVerified,
 }
 
-/// The result of selecting a snapshot.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Choice<'a> {
     pub chosen: Option<&'a ListedSnapshot>,
-    /// Skipped snapshots that are newer than the selected one, newest first. Includes all if none was selected.
+    /// Skipped snapshots that are newer than the selected one, newest first. Lists every snapshot if none was selected.
     pub passed_over: Vec<SkippedSnapshot>,
 }
 
@@ -56,27 +53,24 @@ pub struct SkippedSnapshot {
     pub why: SkipReason,
 }
 
-/// Why a snapshot was not selected.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SkipReason {
     OtherLineage(LineageId),
-    /// It was taken in a later epoch than the one that the restore ends.
+    /// The snapshot was taken in a later epoch than the one that the restore ends.
     LaterEpoch,
-    /// It was taken in an earlier epoch, after the revision at which that epoch was restored.
+    /// The snapshot was taken in an earlier epoch, after the revision at which that epoch was restored.
     Fenced,
-    /// It was made from a sealed disk, and the epoch then resumed without its last Raft entries.
+    /// The snapshot was made from a sealed disk, and the epoch then resumed without that disk's last Raft entries.
     Outlived,
-    /// It has not been verified yet.
     Unverified,
-    /// Its verification result cannot be read. Verifying it again may fix that.
+    /// The snapshot's verification result cannot be read. Verifying the snapshot again may fix that.
     Unread(String),
-    /// Its latest restore drill failed. A successful drill clears that.
+    /// The snapshot's latest restore drill failed. A successful drill makes the snapshot eligible again.
     Failed(String),
-    /// It cannot be restored.
     Damaged(String),
-    /// This version or this user cannot read it.
+    /// This e2d version or this user cannot read the snapshot, which may be intact.
     Unreadable(String),
-    /// It has data, but no manifest.
+    /// The snapshot has a data object, but no manifest.
     Incomplete,
 }
 
@@ -140,7 +134,7 @@ impl SelectionCriteria {
 pub fn choose<'a>(contents: &'a Contents, criteria: &SelectionCriteria) -> Choice<'a> {
     let mut ranked: Vec<(Rank, &ListedSnapshot)> =
         contents.archives.iter().map(|listed| (listed.rank(), listed)).collect();
-    // Snapshots of one revision can differ in their users and roles.
+    // Snapshots of the same etcd revision can differ in their users and roles, so the Raft index breaks ties.
     ranked.sort_unstable_by_key(|&((epoch, revision, name), listed)| {
         std::cmp::Reverse((epoch, revision, listed.archive.manifest.raft_index, name))
     });
@@ -246,7 +240,8 @@ mod tests {
     fn newest_verified_snapshot_is_selected() {
         let all = contents(vec![listed(2, 10, Some(10)), listed(2, 30, Some(31)), listed(2, 20, Some(25))]);
         assert_eq!(summary(&choose(&all, &WANTED)), (Some((2, 30)), vec![]));
-        // The verified revision wins over the manifest's, which a lagging member understates.
+        // The revision found by verification takes precedence over the manifest's, which is too low if the member was
+        // lagging.
         let all = contents(vec![listed(2, 20, Some(45)), listed(2, 30, Some(31))]);
         assert_eq!(summary(&choose(&all, &WANTED)).0, Some((2, 20)));
     }

@@ -25,7 +25,6 @@ pub struct Property {
     pub check: fn(Handles) -> BoxFuture<'static, Result<(), Violation>>,
 }
 
-/// Describes how a store violated a property.
 #[derive(Debug)]
 pub struct Violation(String);
 
@@ -91,7 +90,6 @@ fn key(text: &str) -> Result<Key, Violation> {
     Key::new(text).map_err(|error| Violation(error.to_string()))
 }
 
-/// Converts a store error into a violation.
 fn expect_ok<T>(what: &str, result: Result<T, StoreError>) -> Result<T, Violation> {
     result.map_err(|error| Violation(format!("{what}: {error:?}")))
 }

@@ -29,24 +29,20 @@ pub const MAX_VALUE_BYTES: u64 = 64 * 1024 * 1024;
 
 #[derive(Debug, thiserror::Error)]
 pub enum DatabaseError {
-    /// The file is not a bbolt file, or is corrupt.
     #[error("cannot read the etcd database")]
     Bolt(#[from] BoltError),
-    /// The file is a bbolt file without etcd's buckets.
     #[error("not an etcd database: bucket {0:?} is missing")]
     NotEtcd(&'static str),
-    /// A record in the `key` bucket is corrupt.
     #[error("corrupt record {position}: {what}")]
     Record {
         position: Position,
-        /// The violated rule.
+        /// The etcd invariant that the record violates.
         what: &'static str,
     },
     /// An entry other than an MVCC record is corrupt.
     #[error("corrupt entry in bucket {bucket:?}: {what}")]
     Entry {
         bucket: &'static str,
-        /// The violated rule.
         what: String,
     },
     /// The requested revision is compacted or in the future.
@@ -54,7 +50,6 @@ pub enum DatabaseError {
     NotHeld { asked: Revision, oldest: Revision, newest: Revision },
 }
 
-/// etcd's database, opened for reading.
 #[derive(Debug)]
 pub struct Database<R> {
     bolt: Bolt<R>,

@@ -39,7 +39,7 @@ pub const MAX_BYTES: usize = 128 * 1024 * 1024;
 pub struct Delta {
     /// The revision just before the delta's first.
     pub follows: Revision,
-    /// The digest of that revision's puts: see [`RevisionDigest`].
+    /// The digest of the puts at revision `follows`: see [`RevisionDigest`].
     pub joint: Digest,
     /// The leases that the delta's keys are attached to.
     pub leases: Vec<Lease>,
@@ -48,7 +48,6 @@ pub struct Delta {
 }
 
 impl Delta {
-    /// Returns the delta's last revision.
     #[must_use]
     pub fn last(&self) -> Revision {
         self.records.last().map_or(self.follows, |record| record.position.revision)

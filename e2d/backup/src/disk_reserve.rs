@@ -9,7 +9,6 @@ use std::fs::File;
 const MAX_RESERVE_BYTES: u64 = 1024 * 1024 * 1024;
 const RESERVE_DIVISOR: u64 = 10;
 
-/// The size and free space of a file system.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct DiskSpace {
     pub(crate) size_bytes: u64,
@@ -17,14 +16,12 @@ pub(crate) struct DiskSpace {
 }
 
 impl DiskSpace {
-    /// Measures the file system that holds a file.
     pub(crate) fn of(file: &File) -> Result<Self, Errno> {
         let found = rustix::fs::fstatvfs(file)?;
         let bytes = |blocks: u64| blocks.saturating_mul(found.f_frsize);
         Ok(Self { size_bytes: bytes(found.f_blocks), available_bytes: bytes(found.f_bavail) })
     }
 
-    /// Returns the space that backups must leave free.
     pub(crate) fn reserved_bytes(self) -> u64 {
         MAX_RESERVE_BYTES.min(self.size_bytes / RESERVE_DIVISOR)
     }

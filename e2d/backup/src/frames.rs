@@ -43,7 +43,6 @@ impl<W: Write> Encryptor<W> {
         Self { key, counter: Counter::default(), frame: Vec::with_capacity(CIPHERTEXT_BYTES), sink }
     }
 
-    /// Writes the last frame.
     pub(crate) fn finish(mut self) -> io::Result<W> {
         self.seal(true)?;
         Ok(self.sink)
@@ -189,7 +188,6 @@ mod tests {
     }
 
     proptest! {
-        /// S15 S22
         #[test]
         fn flipped_bit_fails_to_decrypt(at in 0..2 * FRAME_BYTES + 100, bit in 0..8) {
             let mut sealed = seal(&pattern(2 * FRAME_BYTES + 100));

@@ -32,7 +32,6 @@ const WRAPPED_BYTES: usize = KEY_BYTES + 8;
 /// 32 bytes of key material, zeroized on drop.
 pub type Secret = Zeroizing<[u8; KEY_BYTES]>;
 
-/// A key that wraps data keys.
 pub trait MasterKey: Send + Sync + fmt::Debug {
     /// Returns the key's ID for stores and messages. It must not be secret, and has at most 200 printable characters.
     fn id(&self) -> String;
@@ -42,24 +41,21 @@ pub trait MasterKey: Send + Sync + fmt::Debug {
         self.id() == id
     }
 
-    /// Wraps a data key.
     fn wrap<'a>(&'a self, key: &'a Secret) -> BoxFuture<'a, Result<Wrapped, MasterKeyError>>;
 
     /// Unwraps a data key that was wrapped by a master key with the same ID.
     fn unwrap<'a>(&'a self, wrapping: &'a str, wrapped: &'a [u8]) -> BoxFuture<'a, Result<Secret, MasterKeyError>>;
 }
 
-/// A wrapped data key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Wrapped {
     /// The algorithm and its parameters, stored as [`WrappedKey::wrapping`].
     pub wrapping: String,
     pub bytes: Vec<u8>,
-    /// The key that wrapped it, if [`MasterKey::id`] is an alias.
+    /// The ID of the master key that wrapped the data key, if [`MasterKey::id`] is an alias.
     pub resolved_key_id: Option<String>,
 }
 
-/// A master key failed to wrap or unwrap a data key.
 #[derive(Debug, thiserror::Error)]
 pub enum MasterKeyError {
     /// The key's provider, such as KMS, is temporarily unavailable.
@@ -113,7 +109,6 @@ pub enum KeyError {
     Missing { place: KeyLocation },
     #[error("cannot parse {place}")]
     Malformed { place: KeyLocation },
-    /// No configured master key has the required ID.
     #[error("{place} is encrypted with master key {master}, which is not configured")]
     Unknown {
         place: KeyLocation,
@@ -288,7 +283,6 @@ impl Keys {
     }
 }
 
-/// The result of rewrapping a data key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Rewrapped {
     /// The data key is now wrapped by the first master key.

@@ -37,7 +37,6 @@ pub enum BackupImportError {
     /// The compression, archive or encryption layer is corrupt.
     #[error("backup is corrupt or truncated")]
     Packed(#[source] io::Error),
-    /// The content is not recognized.
     #[error("unknown format: expected an etcd snapshot, plain or in zip, tar, gzip, zstd, xz, bzip2, zlib or LZW")]
     UnknownFormat,
     /// A tar or zip archive contains no database.
@@ -73,7 +72,6 @@ pub enum BackupImportError {
 #[derive(Debug)]
 pub struct ExtractedBackup {
     temp_file: TempFile,
-    /// The database's metadata.
     pub facts: Facts,
 }
 

@@ -6,7 +6,6 @@
 use crate::store::{Condition, Key, Object, Store, StoreError, Version};
 
 pub const KEY: &str = "lineage";
-/// Maximum size of the lineage object.
 pub const MAX_BYTES: usize = 256 * 1024;
 
 /// Reads the lineage object. `None` means that the store was reached and has none.

@@ -4,7 +4,7 @@ use crate::delta::Stream;
 use crate::store::{Condition, Disposition, Key, Store, StoreError};
 use e2d_core::protocol::liveness::LivenessRecord;
 
-/// The prefix of the records, with its slash.
+/// The key prefix of all liveness records.
 pub const PREFIX: &str = "liveness/";
 
 const MAX_BYTES: usize = 256 * 1024;

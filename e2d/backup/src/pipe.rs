@@ -103,7 +103,6 @@ impl TaskWriter {
         self.sender.send(Message::Chunk(chunk)).await.map_err(|_| broken())
     }
 
-    /// Sends EOF.
     pub(crate) async fn finish(self) -> io::Result<()> {
         self.sender.send(Message::End).await.map_err(|_| broken())
     }
@@ -185,7 +184,7 @@ mod tests {
         assert!(thread.await.unwrap().unwrap() == bytes);
     }
 
-    /// This is what keeps a truncated upload from looking complete.
+    /// A truncated upload must not look complete to the store.
     #[tokio::test]
     async fn dropped_writer_causes_an_error_not_eof() {
         let (mut writer, mut reader) = out_of_thread();

@@ -46,7 +46,7 @@ mod tests {
             fs::hard_link(path("object"), path("first")).unwrap();
             link_and_unlink(&open(), "first", &open(), "object").unwrap();
             assert_eq!(fs::read(path("object")).unwrap(), b"first");
-            assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 2, "a name was left");
+            assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 2, "the rename left its source file behind");
         }
     }
 }

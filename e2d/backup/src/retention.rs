@@ -64,7 +64,7 @@ pub async fn find(
     find_from(store, contents, lineage, now, rules, &mut Cursors::new()).await
 }
 
-/// Like [`find`], but lists deltas from the cursors and advances them.
+/// Like [`find`], but lists each stream's deltas from its cursor, and advances the cursors.
 async fn find_from(
     store: &dyn Store,
     contents: &Contents,
@@ -76,7 +76,7 @@ async fn find_from(
     let now = now.as_second();
     let snapshots = retention_candidates(contents, lineage);
     let expired: BTreeSet<SnapshotId> = expired_snapshots(&snapshots, lineage, now, rules).into_iter().collect();
-    // Keep a snapshot whose verification result is unreadable, because it may be sound.
+    // Keep a snapshot whose verification result is unreadable, because the snapshot may be intact.
     let named = contents.archives.iter().filter(|listed| listed.unread.is_none()).map(|listed| &listed.archive);
     let damaged = contents.damaged.iter().filter_map(|damaged| damaged.archive.as_deref());
     let named = named.chain(damaged).filter(|snapshot| expired.contains(&snapshot.id));

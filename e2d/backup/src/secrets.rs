@@ -170,7 +170,7 @@ mod tests {
         assert!(newest(&store, &keys(1)).await.unwrap().is_none());
         let later = now + jiff::SignedDuration::from_secs(1);
         save(&store, &keys(1), &secrets("old"), Nonce(2), later).await.unwrap();
-        // The clock was set back in between.
+        // Save a second backup with an earlier timestamp, as if the clock had been set back.
         let object = save(&store, &keys(1), &secrets("new"), Nonce(1), now).await.unwrap();
         let found = async |byte| newest(&store, &keys(byte)).await.map(|found| found.unwrap());
         let alone = SecretsBackup { secrets: secrets("new"), passed_over: vec![] };

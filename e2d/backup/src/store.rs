@@ -60,7 +60,6 @@ impl fmt::Display for Version {
     }
 }
 
-/// The precondition of a write.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Condition {
     /// The object does not exist (`If-None-Match: *`).
@@ -69,7 +68,6 @@ pub enum Condition {
     Matches(Version),
 }
 
-/// A small object's content and version.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Object {
     pub bytes: Vec<u8>,
@@ -77,7 +75,6 @@ pub struct Object {
     pub version: Version,
 }
 
-/// One object in a listing.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Entry {
     pub key: Key,
@@ -124,7 +121,6 @@ pub struct Span {
 }
 
 impl Span {
-    /// The whole object.
     pub const ALL: Self = Self { start_bytes: 0, length_bytes: None };
 
     /// Returns the range from an offset to the end.

@@ -1,6 +1,6 @@
 //! Tests the catalogue with unreadable objects, and the request cost of polling.
 
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
+#![expect(clippy::unwrap_used, reason = "a panic is how a test fails")]
 
 use e2d_backup::catalogue::{self, Contents, Reader};
 use e2d_backup::choice::{SelectionCriteria, SkipReason, Trust, choose};
@@ -65,7 +65,7 @@ fn insert_with_manifest(store: &MemoryStore, manifest: Manifest) -> StoredSnapsh
     snapshot
 }
 
-/// Inserts a verification result.
+/// Inserts a snapshot's verification result (its `.check` object).
 fn insert_check(store: &MemoryStore, snapshot: &StoredSnapshot, outcome: Outcome) {
     let check = Check {
         format: FORMAT,
@@ -103,8 +103,8 @@ async fn contents(memory: &MemoryStore) -> Contents {
     catalogue::read(&store, &Keys::default()).await.unwrap()
 }
 
-/// S2 S15: an unreadable verification result affects no other snapshot, and is reported as the reason for skipping its
-/// own.
+/// S2 S15: an unreadable verification result affects no other snapshot, and is reported as the reason for skipping the
+/// snapshot that it belongs to.
 #[tokio::test]
 async fn unreadable_verification_result_affects_only_its_snapshot() {
     for (fault, why) in [(Fault::Denied, "access denied"), (Fault::Spoilt, "Input/output error")] {
@@ -114,7 +114,7 @@ async fn unreadable_verification_result_affects_only_its_snapshot() {
         let all = contents(&memory).await;
         assert!(all.find(older.id).unwrap().verified.is_some());
         let listed = all.find(newer.id).unwrap();
-        assert!(listed.verified.is_none(), "nobody knows what it says");
+        assert!(listed.verified.is_none(), "an unreadable verification result must not count as verified");
         let reason = listed.unread.as_ref().unwrap();
         assert!(reason.contains(".check: ") && reason.contains(why), "{reason}");
         let choice = choose(&all, &WANTED);
@@ -142,7 +142,7 @@ async fn failed_drill_makes_a_snapshot_unverified() {
     assert_eq!(choose(&contents(&memory).await, &WANTED).chosen.unwrap().archive.id, newer.id);
     assert!(
         !drilled(&insert_snapshot(&memory, 30), DrillResult::Equal(DrillTimings::default())).await,
-        "nobody has read it back"
+        "a drill cannot be recorded for an unverified snapshot"
     );
 }
 
@@ -255,7 +255,7 @@ async fn poll_reads_only_new_or_changed_objects() {
     let new = insert_snapshot(&poller.memory, 21);
     let (contents, read) = poller.poll().await;
     assert_eq!((contents.archives.len(), read), (21, vec![new.name().key(Part::Manifest)]));
-    // The size is the same, so only the listing's stamp reveals the change.
+    // The new verification result has the same size as the old one, so only the listing's stamp reveals the change.
     let check = snapshots[3].name().key(Part::Check);
     insert_check(&poller.memory, &snapshots[3], sound(5));
     let (contents, read) = poller.poll().await;
@@ -332,7 +332,8 @@ async fn reader_over_its_limit_keeps_the_newest_snapshots() {
     assert_eq!(choose(&contents, &WANTED).chosen.unwrap().archive.id, newest.id);
 }
 
-/// Finds an epoch's newest snapshot, verified or not. Unusable snapshots are skipped, and other epochs are not read.
+/// `catalogue::newest` finds an epoch's newest snapshot, verified or not. It skips unusable snapshots, and does not
+/// read other epochs.
 #[tokio::test]
 async fn newest_snapshot_of_an_epoch_needs_few_reads() {
     let (memory, read) = (MemoryStore::new(), Arc::default());
@@ -348,7 +349,7 @@ async fn newest_snapshot_of_an_epoch_needs_few_reads() {
         insert_verified(&memory, revision);
     }
     assert_eq!((newest(1).await.0, newest(2).await.0), (Some((9, true)), None));
-    assert_eq!(read.lock().unwrap().len(), 2, "one manifest and one record");
+    assert_eq!(read.lock().unwrap().len(), 2, "one manifest and one verification result");
     insert_snapshot(&memory, 10);
     assert_eq!(newest(1).await, (Some((10, false)), vec![]));
     // Add one damaged snapshot and one without a manifest.
@@ -379,7 +380,7 @@ async fn deltas_extend_the_newest_verified_snapshot() {
     };
     insert_delta(&store, 0xc, (3, 12));
     let before = reader.read().await.unwrap();
-    assert_eq!(before.others(), OtherBackups::Ours, "segments alone are a past too");
+    assert_eq!(before.others(), OtherBackups::Ours, "deltas without a snapshot still count as existing backups");
     insert_verified(&store, 10);
     for (follows, last) in [(12, 20), (25, 30)] {
         insert_delta(&store, 0xc, (follows, last));
@@ -388,7 +389,7 @@ async fn deltas_extend_the_newest_verified_snapshot() {
     assert_eq!(reaches(&reader.read().await.unwrap()), [20]);
     insert_delta(&store, 0xc, (18, 22));
     insert_snapshot(&store, 21);
-    assert_eq!(reaches(&reader.read().await.unwrap()), [22, 22], "one that nobody has read back is no new beginning");
+    assert_eq!(reaches(&reader.read().await.unwrap()), [22, 22], "an unverified snapshot does not become the start of the delta chain");
     insert_verified(&store, 27);
     assert_eq!(reaches(&reader.read().await.unwrap()), [10, 21, 30]);
 }
@@ -476,9 +477,9 @@ async fn pruning_deletes_only_this_lineages_expired_backups() {
     };
     let found = find().await;
     assert_eq!(found.archives, old.each_ref().map(StoredSnapshot::name));
-    assert!(found.remains.is_empty(), "whose that is nobody can tell beside another lineage");
+    assert!(found.remains.is_empty(), "an incomplete snapshot may belong to the other lineage");
     let expired: Vec<_> = found.segments.iter().map(|name| (name.stream, name.last.0)).collect();
-    assert_eq!(expired, [(stream(0xb), 12), (stream(0xc), 12)], "31 leads on from the newest archive");
+    assert_eq!(expired, [(stream(0xb), 12), (stream(0xc), 12)], "the delta at revision 31 follows the newest snapshot, so it is kept");
 
     let store_lineage = |seq| {
         let object = Lineage { seq, nonce: Nonce(seq.into()), ..lineage() };
@@ -502,7 +503,6 @@ async fn pruning_deletes_only_this_lineages_expired_backups() {
     assert_eq!(store.get(&half.key(Part::Data), 99).await.unwrap().map(|found| found.bytes.len()), Some(18));
 }
 
-/// S3 S15
 #[tokio::test]
 async fn older_snapshots_reach_the_end_once_newer_ones_are_marked_damaged() {
     let store = MemoryStore::new();
@@ -534,7 +534,8 @@ fn insert_delta_at(store: &MemoryStore, epoch: u64, second: i64) -> Key {
     name.key()
 }
 
-/// An hour in a busy cluster's third epoch, with a read every five minutes.
+/// Simulates an hour of a busy cluster's third epoch, with a catalogue read every five minutes, and counts the LIST
+/// requests.
 #[tokio::test(start_paused = true)]
 async fn polling_lists_from_a_cursor() {
     let store = Arc::new(RecordingStore(MemoryStore::new(), Arc::default(), Mutex::default()));
@@ -564,7 +565,8 @@ async fn polling_lists_from_a_cursor() {
     assert_eq!(contents.reachable_revision(&contents.archives[2]), Revision(99), "a rescan finds the gap");
 }
 
-/// S14: hourly runs skip the delete markers before the expired deltas and the recent deltas after them.
+/// S14: an hourly prune lists only the newly expired deltas. It skips the delete markers before them and the recent
+/// deltas after them.
 #[tokio::test]
 async fn pruning_lists_from_a_cursor() {
     let store = Arc::new(RecordingStore(MemoryStore::new(), Arc::default(), Mutex::default()));

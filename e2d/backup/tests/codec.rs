@@ -1,6 +1,6 @@
 //! Tests that the snapshot codec round-trips and rejects invalid input.
 
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
+#![expect(clippy::unwrap_used, reason = "a panic is how a test fails")]
 
 use e2d_backup::snapshot::{
     Check, Codec, Compression, DecodeError, EncodeError, Encoded, Manifest, ManifestError, Outcome, SnapshotForm,
@@ -123,7 +123,6 @@ proptest! {
         prop_assert!(refused);
     }
 
-    /// S22
     #[test]
     fn damaged_manifests_never_panic(damage in prop::collection::vec((any::<prop::sample::Index>(), any::<u8>()), 1..8), cut in any::<prop::sample::Index>()) {
         let mut bytes = GOLDEN.to_vec();

@@ -1,6 +1,6 @@
 //! Tests that a corrupt byte anywhere in the store yields either a correct restore or an error (S15).
 
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
+#![expect(clippy::unwrap_used, reason = "a panic is how a test fails")]
 
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_backup::catalogue;
@@ -137,7 +137,7 @@ impl Fixture {
         let to = contents.reachable_revision(chosen);
         let reached = replay(&self.store, &self.keys, STREAM, &path, to, &AtomicU64::new(0)).await?;
         let expected = self.history.iter().filter(|record| record.position.revision <= reached);
-        assert!(records(&path).iter().eq(expected), "something else was restored than was there");
+        assert!(records(&path).iter().eq(expected), "the restored records differ from those that were written");
         Ok(reached)
     }
 
@@ -173,7 +173,7 @@ async fn corrupt_object_never_restores_wrong_data() {
             });
             let before = before.await;
             match fixture.restore().await {
-                Ok(reached) => assert_eq!(reached, end, "{what}: less than there was, in silence"),
+                Ok(reached) => assert_eq!(reached, end, "{what}: the restore lost revisions without an error"),
                 Err(error) => assert!(!error.to_string().is_empty()),
             }
             if object.key.as_str().starts_with("archives/") {
@@ -184,7 +184,7 @@ async fn corrupt_object_never_restores_wrong_data() {
         }
     }
     fixture.verify_all().await;
-    assert_eq!(fixture.restore().await.unwrap(), end, "all is as it was");
+    assert_eq!(fixture.restore().await.unwrap(), end, "the restore is complete once the corruption is undone");
 }
 
 /// S15: a verification result with a lower revision than the manifest's is ignored, so the deltas after the snapshot

@@ -1,6 +1,6 @@
 //! Compares parsed etcd databases with etcd's own responses, and tests corrupted copies.
 
-#![expect(clippy::unwrap_used, clippy::panic, reason = "a test that cannot go on has failed")]
+#![expect(clippy::unwrap_used, clippy::panic, reason = "a panic is how a test fails")]
 
 #[path = "databases/old.rs"]
 mod old;
@@ -54,7 +54,7 @@ fn keys(of: &serde_json::Value) -> BTreeMap<Vec<u8>, KeyValue> {
 fn latest(database: &mut Database<Cursor<Vec<u8>>>, at: Option<Revision>) -> BTreeMap<Vec<u8>, KeyValue> {
     let all: Vec<KeyValue> = database.latest(at).unwrap().map(Result::unwrap).collect();
     let by_key: BTreeMap<_, _> = all.iter().map(|kv| (kv.key.clone(), kv.clone())).collect();
-    assert_eq!(by_key.len(), all.len(), "a key came twice");
+    assert_eq!(by_key.len(), all.len(), "a key was returned twice");
     by_key
 }
 

@@ -1,6 +1,6 @@
 //! Tests that deltas replay identically onto a real database however they are split, or fail with a specific error.
 
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
+#![expect(clippy::unwrap_used, reason = "a panic is how a test fails")]
 
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_backup::database::{Database, KeyValue, Lease, Position, Record};
@@ -71,7 +71,6 @@ fn revision_digest(records: impl IntoIterator<Item = Record>, at: Revision) -> D
     joint.digest()
 }
 
-/// Builds the delta between two revisions.
 fn make_delta(base: &Base, all: &[Record], (follows, last): (Revision, Revision)) -> Arc<Delta> {
     let before = open(&base.path).since(follows).unwrap().map(Result::unwrap).collect::<Vec<_>>();
     let joint = revision_digest(before.into_iter().chain(all.to_vec()), follows);
@@ -99,7 +98,9 @@ async fn replay_to(store: &Arc<dyn Store>, keys: &Keys, base: &Base, wanted: i64
     replay(store, keys, STREAM, &base.path, Revision(wanted), &AtomicU64::new(0)).await
 }
 
-/// Compares a database that has 20 more revisions with deltas of `theirs`, cut at these revisions after the base.
+/// Compares a database, 20 revisions past the base, with deltas of the same history as modified by `theirs`. `cuts`
+/// holds each delta's revision range. Returns the first conflict and the last delta's revision. All revisions are
+/// relative to the base.
 async fn compared(theirs: impl Fn(&mut Vec<Record>), cuts: &[(i64, i64)]) -> (Option<i64>, i64) {
     let (base, keys) = (base(), keys(1));
     let delta = |records: &[Record], (follows, last): (i64, i64)| {
@@ -273,7 +274,7 @@ async fn delta_upload_is_idempotent() {
 /// they adjoin or overlap it.
 #[tokio::test]
 async fn replay_rejects_a_diverged_history() {
-    for (follows, reason) in [(10, "at the end of the one before"), (5, "in the middle of the next")] {
+    for (follows, reason) in [(10, "the diverged delta adjoins the previous one"), (5, "the diverged delta overlaps the previous one")] {
         let (base, store) = (base(), Arc::new(MemoryStore::new()) as Arc<dyn Store>);
         let at = |n: i64| Revision(base.last.0 + n);
         let first = history(base.last, 10);

@@ -1,6 +1,6 @@
 //! Tests snapshot encryption: key access, tamper detection and rejection of unencrypted snapshots.
 
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
+#![expect(clippy::unwrap_used, reason = "a panic is how a test fails")]
 
 use camino::Utf8Path;
 use e2d_backup::catalogue::{self, Contents};
@@ -82,7 +82,7 @@ async fn encrypted_snapshot_round_trips_with_its_master_key() {
         assert_eq!(contents(&store, &keys).await.archives.len(), 1);
         let data = store.get(&written.name().key(Part::EncryptedData), 1 << 20).await.unwrap().unwrap().bytes;
         assert_eq!(data.len() as u64, written.manifest.stored.size_bytes);
-        assert!(is_encrypted(&data), "it is compressed, and not encrypted");
+        assert!(is_encrypted(&data), "the stored data is plain zstd");
     }
 }
 
@@ -176,7 +176,7 @@ async fn tampering_with_encrypted_data_is_detected() {
     change(&store, &one, Part::EncryptedData, |found| *found = data).await;
     let forged = Manifest { stored: other.manifest.stored, ..one.manifest.clone() };
     let forged = Manifest::decode(&forged.encode()).unwrap();
-    assert!(fetch(&store, &keys, &forged).await.unwrap_err().is_damage(), "the data of another archive was taken");
+    assert!(fetch(&store, &keys, &forged).await.unwrap_err().is_damage(), "another snapshot's data was accepted");
     // The attacker substitutes that snapshot's data key too.
     let key = store.get(&other.name().key(Part::Key), 1 << 20).await.unwrap().unwrap().bytes;
     change(&store, &one, Part::Key, |found| *found = key).await;
@@ -213,7 +213,7 @@ async fn rewrap_rotates_the_master_key() {
         let archive = write(&store, &keys(std::slice::from_ref(&former)), 1).await;
         let plain = write(&store, &Keys::default(), 2).await;
         let only = keys(std::slice::from_ref(&new));
-        assert!(only.rewrap(&store, &archive).await.is_err(), "without the key that it is under");
+        assert!(only.rewrap(&store, &archive).await.is_err(), "rewrapping requires the current master key");
         assert!(fetch(&store, &keys(std::slice::from_ref(&former)), &archive).await.is_ok());
         let both = keys(&[new, former.clone()]);
         let mut results = Vec::new();
@@ -222,7 +222,7 @@ async fn rewrap_rotates_the_master_key() {
         }
         assert_eq!(results, [Rewrapped::Done, Rewrapped::AsItWas, Rewrapped::InClear]);
         assert!(fetch(&store, &only, &archive).await.unwrap() == etcd_snapshot());
-        assert!(fetch(&store, &keys(&[former]), &archive).await.is_err(), "the former key opens it for ever");
+        assert!(fetch(&store, &keys(&[former]), &archive).await.is_err(), "the previous master key still decrypts the snapshot");
         assert_eq!(contents(&store, &only.decrypt_only()).await.archives.len(), 2);
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! The child processes are this test binary: the first test acts as a writer when its environment names a directory.
 
-#![expect(clippy::unwrap_used, clippy::panic, reason = "a test that cannot go on has failed")]
+#![expect(clippy::unwrap_used, clippy::panic, reason = "a panic is how a test fails")]
 
 use e2d_backup::store::{Condition, DirectoryStore, Key, Prefix, RootPolicy, Store, StoreError};
 use std::path::{Path, PathBuf};
@@ -45,7 +45,7 @@ impl Drop for Racer {
 fn wait_until(what: &str, mut holds: impl FnMut() -> bool) {
     let deadline = Instant::now() + Duration::from_secs(30);
     while !holds() {
-        assert!(Instant::now() < deadline, "waited in vain: {what}");
+        assert!(Instant::now() < deadline, "timed out waiting for {what}");
         std::thread::sleep(Duration::from_millis(1));
     }
 }
@@ -58,7 +58,7 @@ fn store(dir: &Path) -> DirectoryStore {
 async fn race(dir: &Path, store: &DirectoryStore) {
     let me = std::process::id().to_string();
     std::fs::write(dir.join(format!(".ready-{me}")), "").unwrap();
-    wait_until("the start", || dir.join(".go").exists());
+    wait_until("the start signal", || dir.join(".go").exists());
     for round in 0..ROUNDS {
         match store.put(&key(&format!("rounds/{round}")), me.as_bytes(), Condition::Absent).await {
             Ok(_) => {
@@ -90,7 +90,7 @@ impl AsyncRead for Endless {
     }
 }
 
-/// The entry point of a subprocess.
+/// Runs in a child process, and writes to the store as `ROLE_VARIABLE` directs.
 async fn racer(dir: &Path) {
     let store = store(dir);
     match std::env::var(ROLE_VARIABLE).unwrap().as_str() {
@@ -110,7 +110,7 @@ async fn racing_processes_have_one_winner() {
     store(dir).put(&key("counter"), b"0", Condition::Absent).await.unwrap();
     let mut racers: Vec<Racer> = (0..RACERS).map(|_| Racer::start(dir, "race")).collect();
     let ready = || std::fs::read_dir(dir).unwrap().filter(|e| name(e).starts_with(".ready-")).count();
-    wait_until("all racers", || ready() == RACERS);
+    wait_until("all writer processes to be ready", || ready() == RACERS);
     std::fs::write(dir.join(".go"), "").unwrap();
     for racer in &mut racers {
         assert!(racer.0.wait().unwrap().success());
@@ -143,7 +143,7 @@ async fn killed_writer_leaves_no_partial_object() {
         parts.map(|entry| entry.unwrap().metadata().unwrap().len()).collect()
     };
     let writer = Racer::start(dir, "stream");
-    wait_until("a part of an object", || parts().iter().any(|size| *size > 1 << 20));
+    wait_until("the staged file to exceed 1 MiB", || parts().iter().any(|size| *size > 1 << 20));
     drop(writer);
 
     assert_eq!(parts().len(), 1);

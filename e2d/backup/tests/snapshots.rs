@@ -1,6 +1,6 @@
 //! Tests writing, fetching, verifying and listing snapshots, including failures.
 
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
+#![expect(clippy::unwrap_used, reason = "a panic is how a test fails")]
 
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_backup::catalogue::{self, Contents};
@@ -68,7 +68,7 @@ async fn write(store: &MemoryStore) -> StoredSnapshot {
 async fn check(store: &MemoryStore, snapshot: &StoredSnapshot) -> Result<Outcome, CheckError> {
     let dir = ScratchDir::new();
     let result = snapshot::check(store, &Keys::default(), snapshot, &dir.path, NodeId(0xe), Nonce(9), now()).await;
-    assert_eq!(dir.names(), Vec::<String>::new(), "a check left something on the disk");
+    assert_eq!(dir.names(), Vec::<String>::new(), "verification left a temporary file behind");
     result.map(|check| check.outcome)
 }
 
@@ -118,7 +118,7 @@ async fn snapshot_round_trips_through_the_store() {
         assert_eq!(std::fs::metadata(&path).unwrap().mode() & 0o777, 0o600);
     }
     let error = snapshot::fetch(&store, &Keys::default(), &written, FORM, &dir.path.join("with.db")).await.unwrap_err();
-    assert!(matches!(error, FetchError::File { .. }), "overwritten: {error:?}");
+    assert!(matches!(error, FetchError::File { .. }), "fetching to an existing file must fail: {error:?}");
     assert_eq!(dir.names().len(), 2);
 }
 
@@ -173,7 +173,7 @@ async fn verification_records_the_exact_revision_and_key_count() {
     .await;
     let written = written.unwrap();
     assert_eq!(contents(&store).await.archives[0].verified, None);
-    let Outcome::Sound(found) = check(&store, &written).await.unwrap() else { panic!("not sound") };
+    let Outcome::Sound(found) = check(&store, &written).await.unwrap() else { panic!("verification should have passed") };
     assert_eq!((found.revision, found.compact_revision, found.keys), (Revision(14), Revision(8), 135));
     assert_eq!(found.raft_term, Some(2));
     let listed = contents(&store).await;
@@ -195,7 +195,7 @@ async fn database_below_the_manifest_revision_is_damaged() {
         &mut &*etcd_snapshot(),
     )
     .await;
-    let Outcome::Damaged { reason } = check(&store, &written.unwrap()).await.unwrap() else { panic!("sound") };
+    let Outcome::Damaged { reason } = check(&store, &written.unwrap()).await.unwrap() else { panic!("verification should have failed") };
     assert_eq!(reason, "revision mismatch: database has 14, manifest has 15");
     assert_eq!(contents(&store).await.damaged[0].reason, reason);
     assert!(contents(&store).await.archives.is_empty());
@@ -213,7 +213,7 @@ async fn verification_detects_corruption_that_predates_the_upload() {
     }
     bytes.extend(Digest::of(&bytes).0);
     let written = try_write(&store, &bytes, 1).await.unwrap();
-    let Outcome::Damaged { reason } = check(&store, &written).await.unwrap() else { panic!("sound") };
+    let Outcome::Damaged { reason } = check(&store, &written).await.unwrap() else { panic!("verification should have failed") };
     assert!(reason.starts_with("cannot read the etcd database: page "), "{reason}");
 }
 
@@ -444,7 +444,7 @@ async fn corrupt_data_fails_fetch_and_is_marked_damaged() {
             snapshot::fetch(&store, &Keys::default(), &written, FORM, &dir.path.join("snap.db")).await.unwrap_err();
         assert!(error.is_damage() && error.disposition() == Disposition::Fatal, "{error:?}");
         assert!(dir.names().is_empty());
-        let Outcome::Damaged { reason } = check(&store, &written).await.unwrap() else { panic!("sound") };
+        let Outcome::Damaged { reason } = check(&store, &written).await.unwrap() else { panic!("verification should have failed") };
         assert!(reason.contains(what), "{reason}");
     }
     store.delete(&key).await.unwrap();
@@ -452,7 +452,7 @@ async fn corrupt_data_fails_fetch_and_is_marked_damaged() {
     assert!(matches!(error, FetchError::NoData { .. }) && error.is_damage());
 }
 
-/// S2: empty, Go e2d, damaged, unreadable and incomplete contents are all distinguished.
+/// S2: the catalogue distinguishes an empty store, Go e2d's backups, and damaged, unreadable and incomplete snapshots.
 #[tokio::test]
 async fn catalogue_classifies_every_kind_of_object() {
     let store = MemoryStore::new();
@@ -557,7 +557,7 @@ async fn store_failure_fails_the_catalogue_read() {
     }
     let denying: Arc<dyn Store> = Arc::new(QuirkyStore(memory, Quirk::DeniesReads));
     let error = catalogue::read(&denying, &Keys::default()).await.unwrap_err();
-    assert!(matches!(error, StoreError::Denied { .. }), "an access that ended is no matter of single objects: {error}");
+    assert!(matches!(error, StoreError::Denied { .. }), "losing access to the whole store must fail the read: {error}");
     for suffix in ["archives/", "segments/", "etcd.snapshot"] {
         let empty = MemoryStore::new();
         empty.fail_on(suffix, Fault::Down, usize::MAX);
@@ -681,7 +681,7 @@ async fn snapshot_round_trips_through_a_directory_store() {
     assert!(std::fs::read(out.path.join("snap.db")).unwrap() == etcd_snapshot());
 }
 
-/// A result copied from another snapshot, or in an unknown format, leaves the snapshot unverified.
+/// A verification result copied from another snapshot, or in an unknown format, leaves the snapshot unverified.
 #[tokio::test]
 async fn mismatched_verification_result_is_ignored() {
     let store = MemoryStore::new();

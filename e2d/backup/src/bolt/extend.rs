@@ -31,7 +31,7 @@ pub struct Extension<F> {
     bolt: Bolt<F>,
     /// The values of the top-level buckets.
     buckets: BTreeMap<Vec<u8>, Vec<u8>>,
-    /// Buffered pages. The next field is the ID of the first of them.
+    /// Encoded pages that are not yet written to the file. The first has the page ID `first_pending`.
     pending: Vec<u8>,
     first_pending: u64,
 }
@@ -80,7 +80,7 @@ impl<F: Read + Write + Seek> Extension<F> {
                 Kind::Leaf => {
                     if let Some(last) = page.count.checked_sub(1) {
                         page.copy(&mut self.bolt.file, page.leaf(last)?.key, &mut tail.last)?;
-                        // The root is the only leaf, and will get siblings.
+                        // The root is the bucket's only leaf, so it becomes the first child of the new root.
                         if tail.spine.is_empty() {
                             let mut first = Vec::new();
                             page.copy(&mut self.bolt.file, page.leaf(0)?.key, &mut first)?;
@@ -225,7 +225,6 @@ impl<F: Read + Write + Seek> Extension<F> {
         Ok(written)
     }
 
-    /// Appends a page to the file.
     fn append_page(&mut self, kind: Kind, draft: PageBuilder) -> Result<Child, BoltError> {
         let size = self.bolt.meta.page_size_bytes as usize;
         let id = self.first_pending + (self.pending.len() / size) as u64;
@@ -273,7 +272,6 @@ fn split(children: &[Child], page_bytes: usize) -> Vec<Range<usize>> {
     parts
 }
 
-/// A page under construction.
 #[derive(Debug, Default)]
 struct PageBuilder {
     first: Vec<u8>,
@@ -354,7 +352,7 @@ mod tests {
             cursor.value(&mut bolt, u64::MAX, &mut value).unwrap();
             records.insert(cursor.key().to_vec(), value.clone());
         }
-        let Bucket(Root::Page(root)) = buckets[bucket] else { panic!("inline") };
+        let Bucket(Root::Page(root)) = buckets[bucket] else { panic!("the bucket is inline, but should have a root page") };
         let mut depths = vec![];
         walk(&mut bolt, root, 0, &mut depths);
         (records, depths)
@@ -365,7 +363,7 @@ mod tests {
         match page.kind {
             Kind::Leaf => depths.push(depth),
             Kind::Branch => {
-                assert!(page.count >= 2, "a branch with one child");
+                assert!(page.count >= 2, "a branch page has fewer than two children");
                 (0..page.count).for_each(|index| walk(bolt, page.branch(index).unwrap().child, depth + 1, depths));
             }
         }
@@ -397,7 +395,7 @@ mod tests {
         }
         let mut extension = Extension::new(Bolt::open(file).unwrap()).unwrap();
         let mut tail = extension.begin_append(b"key").unwrap();
-        assert!(extension.push(&mut tail, &record(next - 1).0, b"").is_err(), "not behind the last");
+        assert!(extension.push(&mut tail, &record(next - 1).0, b"").is_err(), "a key that does not sort after the last one was accepted");
     }
 
     #[test]

@@ -16,7 +16,6 @@ const NO_FREELIST: u64 = u64::MAX;
 /// The page sizes of the systems that etcd runs on, from 1 KiB to 64 KiB.
 const PAGE_SIZE_BITS: std::ops::RangeInclusive<u32> = 10..=16;
 
-/// The content of a bbolt meta page.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Meta {
     /// 1 KiB to 64 KiB, a power of two.
@@ -77,7 +76,6 @@ fn read_at<R: Read + Seek>(file: &mut R, page_start: u64) -> Result<Option<Meta>
     }
 }
 
-/// Reads the newest valid meta page of a file.
 pub(super) fn newest<R: Read + Seek>(file: &mut R) -> Result<Meta, BoltError> {
     let first = read_at(file, 0)?;
     // The first meta page gives the offset of the second. If it is corrupt, try every page size.

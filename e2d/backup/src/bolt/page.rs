@@ -24,7 +24,7 @@ pub(super) struct Page {
     pub(super) id: u64,
     pub(super) kind: Kind,
     pub(super) count: usize,
-    /// The number of file pages that it occupies, including overflow pages. 0 for an inline page.
+    /// The number of file pages that this page occupies, including overflow pages. 0 for an inline page.
     pub(super) length: u64,
     start: u64,
     size_bytes: u64,
@@ -39,7 +39,6 @@ pub(super) struct Leaf {
     pub(super) value: Range<u64>,
 }
 
-/// A branch element.
 pub(super) struct Branch {
     pub(super) key: Range<u64>,
     pub(super) child: u64,
@@ -72,7 +71,6 @@ impl Page {
         Self { id, kind, count, length, start, size_bytes, head }.checked()
     }
 
-    /// Parses the page of an inline bucket.
     pub(super) fn inline(bytes: &[u8]) -> Result<Self, BoltError> {
         let (_, kind, count, _) = header(bytes).ok_or(BoltError::Page { page: 0, what: "invalid page type" })?;
         Self { id: 0, kind, count, length: 0, start: 0, size_bytes: bytes.len() as u64, head: bytes.to_vec() }.checked()

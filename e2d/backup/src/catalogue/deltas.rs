@@ -11,27 +11,29 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// Number of streams to follow, newest first: a new epoch may have no snapshot yet.
+/// Number of delta streams (one per etcd cluster) to track, newest first. A new epoch may have no snapshot yet.
 const FOLLOWED: usize = 3;
-/// Number of snapshots to follow when a newer one is damaged. Retention guarantees the deltas of three.
+/// Number of snapshots whose deltas are tracked when a newer snapshot is damaged. Retention keeps the deltas of the
+/// newest three.
 const FALLBACKS: usize = 3;
-/// Rescan interval of a chain that fits in one page, where a rescan costs no extra request.
+/// Rescan interval of a delta chain that fits in one LIST page, where a rescan costs no extra request.
 const RESCAN_SHORT: Duration = Duration::from_mins(1);
-/// Rescan interval of a longer chain.
+/// Rescan interval of a delta chain that spans several LIST pages.
 const RESCAN_LONG: Duration = Duration::from_mins(30);
-/// Rescan interval of a superseded stream, which is not listed in between.
+/// Rescan interval of an older epoch's deltas, once a later epoch has a verified snapshot. They are not listed between
+/// rescans.
 const RESCAN_SUPERSEDED: Duration = Duration::from_hours(6);
 
-/// The cursors of the followed streams.
+/// The listing position in each tracked delta stream.
 #[derive(Debug, Default)]
 pub(super) struct Deltas(BTreeMap<Stream, Cursor>);
 
-/// The snapshots that a stream is followed from. Any change triggers a rescan.
+/// The snapshots that a stream's delta chain starts from. Any change to them triggers a rescan.
 #[derive(Debug, PartialEq, Eq)]
 struct Bases {
     /// Revision of the newest verified snapshot, or of the newest one if none is verified.
     best: Revision,
-    /// Revisions of older snapshots to follow too, in ascending order.
+    /// Revisions of the fallback snapshots, in ascending order. Empty unless a snapshot at or after `best` is damaged.
     older: Vec<Revision>,
     /// Whether a later epoch of the same lineage has a verified snapshot.
     superseded: bool,
@@ -47,7 +49,7 @@ struct Cursor {
 }
 
 impl Deltas {
-    /// Updates the cursors and returns how far each followed stream reaches.
+    /// Lists new deltas, and returns the range of revisions that each tracked stream covers.
     pub(super) async fn follow(
         &mut self,
         store: &dyn Store,

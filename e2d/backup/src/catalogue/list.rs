@@ -37,10 +37,9 @@ impl Parts {
     }
 }
 
-/// A listing of the snapshot prefix.
 #[derive(Debug, Default)]
 pub(super) struct SnapshotListing {
-    /// The newest snapshots.
+    /// Only the newest snapshots, up to the caller's limit.
     pub(super) named: BTreeMap<SnapshotName, Parts>,
     /// The number of older snapshots omitted.
     pub(super) left_out: usize,
@@ -67,7 +66,6 @@ pub(super) async fn snapshots(store: &dyn Store, prefix: &str, keep: usize) -> R
     Ok(found)
 }
 
-/// Lists Go e2d's backups.
 pub(super) async fn legacy_backups(store: &dyn Store) -> Result<Vec<Entry>, StoreError> {
     let mut old = Vec::new();
     for_each_entry(store, LEGACY_PREFIX, None, |entry| {

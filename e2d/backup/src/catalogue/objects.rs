@@ -12,7 +12,6 @@ use std::error::Error;
 
 const MAX_REASON_CHARS: usize = 500;
 
-/// The result of reading one object.
 #[derive(Debug)]
 enum ReadResult<T> {
     Done(T),
@@ -22,7 +21,7 @@ enum ReadResult<T> {
     Unreadable(String),
 }
 
-/// The cached read of one version of an object. `None` until it is first read.
+/// The cached read of one version of an object. `None` until the object is first read.
 #[derive(Debug)]
 struct CachedObject<T>(Option<(ListedVersion, ReadResult<T>)>);
 
@@ -69,7 +68,7 @@ pub(super) struct PendingReads {
 pub(super) struct Objects {
     manifest: CachedObject<Result<StoredSnapshot, ManifestProblem>>,
     check: CachedObject<Option<Check>>,
-    /// The wrapped data key of an encrypted snapshot. Holds `None` if this version cannot parse it.
+    /// The wrapped data key of an encrypted snapshot. Holds `None` if this e2d version cannot parse the key object.
     key: CachedObject<Option<WrappedKey>>,
     /// The size of the data object, if the listing did not show it.
     data_bytes: Option<ReadResult<u64>>,
@@ -88,7 +87,8 @@ impl Objects {
         has_pending.then_some(PendingReads { manifest, check, key, data })
     }
 
-    /// Performs the reads. An error that affects only one object is recorded in the result instead of returned.
+    /// Fetches the objects in `wanted`. An error that affects only one object is recorded in the result instead of
+    /// returned.
     pub(super) async fn read(store: &dyn Store, name: SnapshotName, wanted: PendingReads) -> Result<Self, StoreError> {
         let mut read = Self::default();
         if let Some(state) = wanted.manifest {
@@ -201,8 +201,8 @@ impl Objects {
             Some((_, ReadResult::Unreadable(reason))) if parts.check.is_some() => (None, Some(reason.clone())),
             _ => (None, None),
         };
-        // Ignore a result that belongs to another snapshot, or that is sound at a lower revision than the manifest's,
-        // which is impossible.
+        // Ignore a verification result that belongs to another snapshot, or that reports a lower revision than the
+        // manifest's, which is impossible.
         let is_plausible = |check: &&Check| {
             let found = if let Outcome::Sound(found) = &check.outcome { Some(found.revision) } else { None };
             check.archive == snapshot.id && found.is_none_or(|found| found >= snapshot.manifest.revision)

@@ -14,7 +14,6 @@ const MAX_ENTRY_BYTES: u64 = 4 * 1024 * 1024;
 /// Maximum number of members to parse. etcd recommends at most seven.
 const MAX_MEMBERS: usize = 1000;
 
-/// An etcd database's metadata and statistics.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Facts {
     /// The revision of the latest record, or of the latest compaction if that is higher.
@@ -27,7 +26,7 @@ pub struct Facts {
     pub changes: u64,
     /// The index of the last applied Raft entry. 0 if no server has used the database.
     pub raft_index: u64,
-    /// The term of that entry. etcd 3.4 does not store it.
+    /// The term of the last applied Raft entry. etcd 3.4 does not store it.
     pub raft_term: Option<u64>,
     /// Empty before etcd 3.5, which added the Raft configuration to the database.
     pub voters: Vec<MemberId>,
@@ -39,14 +38,13 @@ pub struct Facts {
     pub cluster_version: Option<String>,
     /// Sorted by ID.
     pub members: Vec<Member>,
-    /// The active alarms.
     pub alarms: Vec<Alarm>,
     /// The number of leases.
     pub leases: u64,
     pub auth_enabled: bool,
-    /// The revision of the users and roles.
+    /// The revision of etcd's auth store (users and roles).
     pub auth_revision: u64,
-    /// The size of all pages.
+    /// The database size, including free pages.
     pub size_bytes: u64,
     /// The database size, excluding free pages.
     pub in_use_bytes: u64,
@@ -73,7 +71,6 @@ fn id<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<MemberId, D::
     u64::deserialize(deserializer).map(MemberId)
 }
 
-/// An active etcd alarm.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Alarm {
     pub member: MemberId,
@@ -90,7 +87,6 @@ pub enum AlarmKind {
     Other(i32),
 }
 
-/// An etcd lease.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Lease {
     pub id: i64,
@@ -168,7 +164,6 @@ impl<R: Read + Seek> Database<R> {
         Ok((compacted.max(Revision(1)), last.max(compacted).max(Revision(1))))
     }
 
-    /// Reads the state of the auth store.
     pub fn auth(&mut self) -> Result<AuthState, DatabaseError> {
         self.read_auth(&mut self.reached.clone())
     }
@@ -322,7 +317,8 @@ struct Keyspace {
     reached: ReachedPages,
 }
 
-/// Prefers the tracker's count while it fits, because that does not depend on how etcd compacts.
+/// Scans the `key` bucket and counts the live keys. Prefers the tracker's count unless the tracker overflows, because
+/// that count does not depend on how etcd compacts.
 fn keyspace<R: Read + Seek>(
     database: &mut Database<R>,
     reached: ReachedPages,
@@ -363,7 +359,7 @@ fn json<'a, T: Deserialize<'a>>(value: &'a [u8]) -> Result<T, String> {
 mod tests {
     use super::*;
 
-    /// Counts as if the tracker had overflowed.
+    /// Counts a database's live keys without a `Tracker`, as happens when the keys exceed its memory limit.
     fn tally(bytes: &[u8], change: impl Fn(&mut Meta)) -> (Option<u64>, Facts) {
         let mut database = Database::open(std::io::Cursor::new(bytes)).unwrap();
         let mut reached = database.reached.clone();
@@ -389,7 +385,7 @@ mod tests {
     #[test]
     fn an_unfinished_compaction_needs_the_tracker() {
         assert_eq!(tally(COMPACTED[1], |meta| meta.compact_revision.0 += 1).0, None);
-        // `etcdutl snapshot restore --mark-compacted` only schedules one.
+        // `etcdutl snapshot restore --mark-compacted` schedules a compaction, but does not finish it.
         assert_eq!(tally(include_bytes!("../../tests/data/etcd-3.6-raised/db"), |_| {}).0, None);
     }
 }

@@ -16,7 +16,8 @@ use std::io::{Read, Seek};
 /// Maximum keys tracked at once. It is just below the count at which the map would grow beyond 9 MB.
 const MAX_TRACKED: usize = 229_000;
 
-/// Maximum partitions to count. The rest are extrapolated, which is accurate to about 0.1%.
+/// Maximum number of partitions whose keys are counted. The total is extrapolated from them, which is accurate to about
+/// 0.1%.
 const MAX_COUNTED: u64 = 8;
 
 type Fingerprint = (u64, u64);

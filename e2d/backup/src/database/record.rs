@@ -11,7 +11,6 @@ use std::fmt;
 /// A record's position in the MVCC history: its revision and sub-revision.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Default)]
 pub struct Position {
-    /// The transaction's revision.
     pub revision: Revision,
     /// The sub-revision: the index of the change within its transaction, from 0.
     pub change: i64,
@@ -45,7 +44,6 @@ impl Position {
     }
 }
 
-/// An MVCC record: one change to one key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Record {
     pub position: Position,

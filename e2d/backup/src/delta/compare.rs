@@ -1,6 +1,7 @@
 //! Compares a database with the deltas that cover the same revisions.
 //!
-//! Unlike a [`Joint`](super::RevisionDigest), this covers every record, deletes included, and deltas after a gap in the chain.
+//! Unlike a [`RevisionDigest`](super::RevisionDigest), this covers every record, deletes included, and deltas after a
+//! gap in the chain.
 
 use super::replay::{CONCURRENCY, DecodedDelta, fetch, in_thread};
 use super::{Delta, DeltaError, ReplayError, Stream, list_usable};
@@ -16,7 +17,6 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 use tokio::sync::mpsc;
 
-/// The result of [`compare`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Compared {
@@ -61,7 +61,7 @@ pub async fn compare(
 /// The revisions of a database that can be compared.
 struct History {
     database: Database<File>,
-    /// Earlier revisions are known to agree, or are incomplete after a compaction.
+    /// Revisions up to this one are not compared: they are known to match, or a compaction left them incomplete.
     after: Revision,
     last: Revision,
 }

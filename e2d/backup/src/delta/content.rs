@@ -18,7 +18,6 @@ const LEVEL: i32 = 1;
 /// Base-2 logarithm of the largest zstd window accepted: 8 MiB, as RFC 8878 recommends (3.1.1.1.2).
 const MAX_WINDOW_LOG: u32 = 23;
 
-/// The JSON header on a delta's first line.
 #[derive(Serialize, Deserialize)]
 struct Header {
     format: u32,
@@ -85,7 +84,8 @@ impl DeltaError {
         let is_specific =
             |source: &StoreError| source.is_object_specific() && !matches!(source, StoreError::Denied { .. });
         match self {
-            // Once the key is enabled or permitted again, nothing is lost.
+            // The master key is disabled or access to it is denied. The delta is readable again once an operator fixes
+            // that.
             Self::List(_) | Self::Key { source: KeyError::Master { source: MasterKeyError::Refused(_), .. }, .. } => {
                 false
             }
@@ -109,7 +109,6 @@ pub async fn read(store: &dyn Store, key: Option<&DataKey>, name: DeltaName) -> 
     decode(&stored, &name, key).map_err(|what| DeltaError::Damaged { segment: name, what })
 }
 
-/// Downloads a delta without decoding it.
 pub(super) async fn download(store: &dyn Store, name: DeltaName) -> Result<Vec<u8>, DeltaError> {
     let found = store.get(&name.key(), MAX_BYTES).await;
     let found = found.map_err(|source| DeltaError::Store { segment: name, source })?;
@@ -278,7 +277,8 @@ mod tests {
     }
 
     trait ErrOr {
-        /// Also accepts an unchanged delta, because the zstd header has unused bits.
+        /// Returns whether decoding failed or produced the original delta. Flipping an unused bit of the zstd header
+        /// changes nothing.
         fn is_err_or(&self, good: &Delta) -> bool;
     }
 

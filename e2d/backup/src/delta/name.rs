@@ -36,7 +36,7 @@ pub struct DeltaName {
     pub follows: Revision,
     /// When the writer saw the last change, in Unix seconds on its own clock, rounded up.
     pub written_at: i64,
-    /// Identifies the writer. Each has a fresh nonce.
+    /// Identifies the writer. Each writer has a fresh nonce.
     pub writer: Nonce,
     pub encrypted: bool,
 }
@@ -46,7 +46,6 @@ impl Stream {
         format!("{root}{:0DIGITS$}/{}/", self.epoch.0, self.cluster)
     }
 
-    /// Returns the location of a writer's data key.
     pub(super) fn key_location(self, writer: Nonce) -> KeyLocation {
         KeyLocation::new(Key::trusted(format!("{}{writer}.key", self.prefix(KEYS_PREFIX))), self.epoch)
     }
@@ -57,7 +56,6 @@ impl Stream {
 }
 
 impl DeltaName {
-    /// Returns the delta's object key.
     #[must_use]
     pub fn key(&self) -> Key {
         Key::trusted(format!("{self}{}", if self.encrypted { ENCRYPTED_SUFFIX } else { PLAIN_SUFFIX }))
@@ -86,7 +84,6 @@ impl DeltaName {
         (name.last > name.follows && name.key() == *key).then_some(name)
     }
 
-    /// Returns `written_at` as a timestamp.
     #[must_use]
     pub fn timestamp(&self) -> Timestamp {
         Timestamp::from_second(self.written_at).unwrap_or(Timestamp::MAX)
@@ -197,7 +194,7 @@ mod tests {
     }
 
     proptest! {
-        /// A listing that starts after a revision therefore begins with the first delta that extends past it.
+        /// A listing that starts after a revision must begin with the first delta that extends past that revision.
         #[test]
         fn keys_sort_by_last_revision_and_round_trip(a in 1..i64::MAX, b in 1..i64::MAX, encrypted: bool) {
             let (first, second) = (name(a, a - 1, encrypted), name(b, b - 1, encrypted));

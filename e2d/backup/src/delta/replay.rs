@@ -33,7 +33,6 @@ pub enum ReplayError {
     /// The deltas cannot currently be listed or read.
     #[error(transparent)]
     Segment(#[from] DeltaError),
-    /// No chain of deltas reaches the target revision.
     #[error(
         "deltas cover revisions {from} to {reaches}, but not {wanted}; run `e2d restore --revision \
          {reaches}` to restore the latest reachable revision"
@@ -43,7 +42,6 @@ pub enum ReplayError {
         from: Revision,
         /// The last reachable revision.
         reaches: Revision,
-        /// The target revision.
         wanted: Revision,
         /// The error of the delta that would have continued the chain, if there is one.
         source: Option<DeltaError>,

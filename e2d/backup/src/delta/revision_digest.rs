@@ -25,7 +25,6 @@ impl RevisionDigest {
         Self { revision, sum: Hashed::new(io::sink()) }
     }
 
-    /// Returns the revision that the digest covers.
     #[must_use]
     pub fn revision(&self) -> Revision {
         self.revision
@@ -50,12 +49,11 @@ impl RevisionDigest {
     }
 }
 
-/// The end of a stream's delta chain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ChainEnd {
     /// The last backed-up revision.
     pub revision: Revision,
-    /// The digest of that revision's puts. `None` if only a snapshot has the revision.
+    /// The digest of the puts at `revision`. `None` if only a snapshot has that revision.
     pub joint: Option<Digest>,
 }
 

@@ -5,7 +5,7 @@ use super::lzw::LzwDecoder;
 use flate2::read::ZlibDecoder;
 use std::io::Read;
 
-/// Enough for both of bbolt's meta pages.
+/// The number of leading bytes that format detection reads: enough for both of bbolt's meta pages.
 pub(super) const HEAD_BYTES: u64 = 8192;
 const BOLT_MAGIC: [u8; 4] = 0xED0C_DAED_u32.to_le_bytes();
 
@@ -42,10 +42,10 @@ impl Format {
             _ if has(0, b"age-encryption.org/") || has(0, b"-----BEGIN AGE ") => Self::Encrypted("age"),
             _ if has(0, b"-----BEGIN PGP MESSAGE") => Self::Encrypted("gpg"),
             _ if has(0, b"Salted__") => Self::Encrypted("openssl"),
-            // These two have no reliable magic number.
+            // zlib and LZW have no reliable magic number, so try to decode the first bytes.
             _ if decode_start(ZlibDecoder::new(head)).is_some() => Self::Zlib,
             _ if decode_start(LzwDecoder::new(head)).is_some_and(|start| start.ends_with(&BOLT_MAGIC)) => Self::Lzw,
-            // The first meta page is damaged.
+            // The first bbolt meta page is corrupt, but the second has the magic number.
             _ if has(4096 + 16, &BOLT_MAGIC) => Self::Database,
             _ => Self::Unknown,
         }

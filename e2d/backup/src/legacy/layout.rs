@@ -34,7 +34,7 @@ enum Backend {
     Bucket(String),
 }
 
-/// The pointer in a bucket.
+/// The JSON content of `etcd.snapshot.LATEST` in a bucket.
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase")]
 struct Pointer {
@@ -43,7 +43,6 @@ struct Pointer {
     timestamp: String,
 }
 
-/// No Go e2d backup could be found.
 #[derive(Debug, thiserror::Error)]
 pub enum FindError {
     #[error("cannot look up Go e2d backups")]
@@ -52,32 +51,32 @@ pub enum FindError {
     Nothing { store: String },
     #[error("{store}{POINTER} does not point to a backup in the same location")]
     Pointer { store: String },
-    /// The pointer refers to a backup that does not exist.
+    /// `etcd.snapshot.LATEST` refers to a backup that does not exist.
     #[error("{0} does not exist")]
     Missing(String),
 }
 
-/// A snapshot could not be exported for Go e2d. A backup that the pointer does not reference may remain.
+/// A snapshot could not be exported for Go e2d. The backup object may remain, without `etcd.snapshot.LATEST` pointing
+/// to it.
 #[derive(Debug, thiserror::Error)]
 pub enum PutError {
     #[error("cannot extract the snapshot")]
     Fetch(#[from] FetchError),
     #[error("cannot write the backup for Go e2d")]
     Store(#[from] StoreError),
-    /// The symbolic link could not be created.
     #[error("cannot point {0} at the exported backup")]
     Link(Utf8PathBuf, #[source] io::Error),
 }
 
 impl LegacyStore {
-    /// Uses a directory, which must exist by the time of the first call.
+    /// Creates a handle to Go e2d's backups in a directory, which must exist by the time of the first request.
     #[must_use]
     pub fn directory(directory: &Utf8Path) -> Self {
         let store = Arc::new(DirectoryStore::new(directory, RootPolicy::MustExist));
         Self { store, backend: Backend::Directory(directory.to_owned()) }
     }
 
-    /// Uses a bucket. `prefix` is the store's key prefix within it.
+    /// Creates a handle to Go e2d's backups in a bucket. `prefix` is the store's key prefix within the bucket.
     pub fn bucket(store: Arc<dyn Store>, prefix: impl Into<String>) -> Self {
         Self { store, backend: Backend::Bucket(prefix.into()) }
     }

@@ -19,7 +19,7 @@ use zip::result::ZipError;
 
 /// Maximum nesting of compression and archive formats.
 const MAX_DEPTH: usize = 8;
-/// Twice what `xz -9` needs.
+/// The memory limit of the xz decoder: twice what `xz -9` needs.
 const XZ_MEMORY_KIB: u32 = 130 * 1024;
 const TAR_HEADER_BYTES: usize = 1024 * 1024;
 const CHUNK_BYTES: usize = 128 * 1024;
@@ -75,7 +75,7 @@ struct Search<'a> {
     database: &'a mut File,
     /// The name of the archive entry that held the database.
     found: Option<String>,
-    /// The error if there is no database.
+    /// The error to return if no database is found.
     missing: BackupImportError,
 }
 

@@ -8,11 +8,12 @@ use jiff::{SignedDuration, Timestamp};
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// How long after a gap the backups before it keep their age.
+/// For this long after a gap between snapshots ends, the gap does not count towards the age of older backups.
 const GRACE: SignedDuration = SignedDuration::from_hours(24);
-/// Gaps up to this length, or up to two snapshot intervals, always count.
+/// A gap between snapshots of up to this length, or up to two snapshot intervals, always counts towards the age of
+/// backups.
 const USUAL_GAP: SignedDuration = SignedDuration::from_hours(1);
-/// The difference between the two clocks above which the wall clock was stepped.
+/// If the wall clock and the monotonic clock drift apart by more than this, the wall clock counts as stepped.
 const STEP: SignedDuration = SignedDuration::from_mins(1);
 
 /// The time since which the wall clock has kept pace with the monotonic one.
@@ -20,7 +21,7 @@ const STEP: SignedDuration = SignedDuration::from_mins(1);
 pub(super) struct SteadyClock(Option<(Timestamp, Instant)>);
 
 impl SteadyClock {
-    /// Returns `now`, less the recent gaps in `snapshots` that may be clock errors.
+    /// Returns `now`, minus the recent gaps between the `snapshots` timestamps that may be clock errors.
     pub(super) fn discount(&mut self, snapshots: Vec<Timestamp>, now: Timestamp, interval: Duration) -> Timestamp {
         let is_steady = |(wall, monotonic): &(Timestamp, Instant)| {
             now.duration_since(*wall).saturating_sub(signed(monotonic.elapsed())).abs() <= STEP
@@ -61,7 +62,6 @@ mod tests {
         assert_eq!(discount(&mut clock, &[8, 9, 509], 510), hour(510));
     }
 
-    /// S14
     #[tokio::test(start_paused = true)]
     async fn clock_jump_counts_as_age_only_after_a_day() {
         let mut clock = SteadyClock::default();

@@ -4,12 +4,12 @@ use crate::delta::{DeltaName, PREFIX, Stream};
 use crate::store::{Key, Prefix, Store, StoreError, next_page};
 use std::ops::RangeInclusive;
 
-/// The state of a stream once the deltas found so far are deleted.
+/// Where the next listing of a delta stream starts, assuming that the expired deltas found so far get deleted.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Cursor {
     /// No delta remains at or before this key.
     after: Option<Key>,
-    /// No delta remains at all.
+    /// The stream has no delta left.
     pub(super) is_empty: bool,
 }
 

@@ -33,7 +33,6 @@ pub struct Check {
     pub format: u32,
     /// The ID of the snapshot that was checked.
     pub archive: SnapshotId,
-    /// The snapshot's epoch.
     pub epoch: Epoch,
     /// Unique to each version of the object, as compare-and-swap requires.
     pub nonce: Nonce,
@@ -70,7 +69,6 @@ pub enum DrillResult {
     Failed { reason: String },
 }
 
-/// The duration of each phase of a restore drill.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DrillTimings {
     /// Downloading the snapshot and the deltas.
@@ -89,7 +87,6 @@ impl DrillTimings {
 }
 
 impl Drill {
-    /// Returns the reason if the drill failed.
     #[must_use]
     pub fn failure_reason(&self) -> Option<&str> {
         match &self.result {
@@ -99,7 +96,6 @@ impl Drill {
     }
 }
 
-/// The outcome of verifying a snapshot.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "outcome", rename_all = "lowercase")]
 pub enum Outcome {
@@ -120,7 +116,7 @@ pub struct DatabaseSummary {
     pub keys: u64,
     /// The index of the last applied Raft entry.
     pub raft_index: u64,
-    /// The term of that entry. etcd 3.4 does not store it.
+    /// The term of the last applied Raft entry. etcd 3.4 does not store it.
     pub raft_term: Option<u64>,
     /// The database size, excluding free pages.
     pub in_use_bytes: u64,

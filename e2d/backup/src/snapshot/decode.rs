@@ -25,10 +25,8 @@ pub enum DecodeError {
     /// The key is missing or the scheme is unsupported. This does not indicate corruption.
     #[error("cannot decrypt the snapshot (encrypted with {scheme})")]
     Encrypted { scheme: String },
-    /// The size of the stored data differs from the manifest's.
     #[error("snapshot size mismatch: found {}{found_bytes} bytes, expected {expected_bytes}", if found_bytes > expected_bytes { "at least " } else { "" })]
     StoredSize { expected_bytes: u64, found_bytes: u64 },
-    /// The checksum of the stored data differs from the manifest's.
     #[error("snapshot checksum mismatch: found {found}, expected {expected}")]
     StoredDigest { expected: Digest, found: Digest },
     /// The stored data matches its checksum, but is not a zstd frame or was not encrypted with the snapshot's key.
@@ -64,7 +62,6 @@ pub fn decode(
     decode_with(stored, manifest, key, Checksums::Both, plain)
 }
 
-/// Which checksums to verify while decoding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Checksums {
     /// The SHA-256 of the stored data and that of the database.

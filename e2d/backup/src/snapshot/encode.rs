@@ -23,7 +23,7 @@ const MAGIC: [u8; 4] = [0xED, 0xDA, 0x0C, 0xED];
 pub enum SnapshotForm {
     /// With the trailer, as in etcd's snapshot stream and the output of `etcdctl snapshot save`.
     WithDigest,
-    /// Without it, as in `member/snap/db` and Go e2d's backups.
+    /// Without the trailer, as in `member/snap/db` and Go e2d's backups.
     Bare,
 }
 
@@ -53,9 +53,9 @@ pub enum EncodeError {
     /// The SHA-256 trailer does not match the preceding bytes.
     #[error("snapshot was corrupted in transit: checksum is {found}, expected {expected}")]
     Digest {
-        /// The trailer.
+        /// The checksum in the stream's trailer.
         expected: Digest,
-        /// The computed checksum.
+        /// The checksum computed from the received bytes.
         found: Digest,
     },
     /// The settings are outside the range that readers accept.
@@ -115,7 +115,6 @@ pub fn encode<W: Write>(
     Ok((Encoded { plain: extent, stored }, sink))
 }
 
-/// The compressor's output, with optional encryption.
 enum MaybeEncrypted<W> {
     Plaintext(W),
     Encrypted(Encryptor<W>),

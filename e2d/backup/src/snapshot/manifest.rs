@@ -23,7 +23,6 @@ const MAX_LEVEL: i32 = 19;
 /// Every bbolt page size, and so every database size, is a multiple of this.
 const MIN_PAGE_BYTES: u64 = 512;
 
-/// The size and checksum of some data.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Extent {
     pub size_bytes: u64,
@@ -33,7 +32,7 @@ pub struct Extent {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Compression {
     pub codec: Codec,
-    /// The zstd level, from 1 to 19. T5 is measured at level 1.
+    /// The zstd level, from 1 to 19. The snapshot performance goal (T5) is measured at level 1.
     pub level: i32,
     /// Enables zstd's long-distance matching with a window of this base-2 logarithm, from 20 to 25 (32 MiB). The window
     /// takes that much more memory. It helps if the database holds many versions of the same large objects, and
@@ -71,7 +70,7 @@ pub struct Encryption {
 /// Key rotation replaces only this object, so the manifest and the snapshot's ID do not change.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WrappedKey {
-    /// [`FORMAT`].
+    /// The format version, currently [`FORMAT`].
     pub format: u32,
     /// The writer's epoch.
     pub epoch: Epoch,
@@ -139,7 +138,7 @@ impl WrappedKey {
 /// A snapshot's immutable metadata.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Manifest {
-    /// [`FORMAT`].
+    /// The format version, currently [`FORMAT`].
     pub format: u32,
     pub lineage: LineageId,
     /// The epoch in which the snapshot was taken, from 1. An imported backup has epoch 0 ([`crate::legacy`]).
@@ -149,9 +148,9 @@ pub struct Manifest {
     pub cluster_id: ClusterId,
     /// The member whose database this is.
     pub member_id: MemberId,
-    /// That member's node ID.
+    /// The node ID of the member whose database this is.
     pub node_id: NodeId,
-    /// That member's etcd version, such as `3.5.35`.
+    /// The member's etcd version, such as `3.5.35`.
     pub etcd_version: String,
     /// The member's revision just before the snapshot, from 1. It is a lower bound for the database's revision.
     pub revision: Revision,
@@ -159,8 +158,8 @@ pub struct Manifest {
     pub raft_term: u64,
     /// The member's applied Raft index just before the snapshot.
     pub raft_index: u64,
-    /// Whether the snapshot was made from a sealed disk, that of a permanently stopped member. It may then end with
-    /// uncommitted Raft entries, so it is valid only if the lineage object references it.
+    /// Whether the snapshot was made from a sealed disk, that of a permanently stopped member. Such a snapshot may end
+    /// with uncommitted Raft entries, so it is valid only if the lineage object references it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub sealed: bool,
     /// The time on the writer's clock. Used for display and retention, never to select a snapshot to restore.
@@ -180,7 +179,6 @@ pub struct Manifest {
 pub enum ManifestError {
     #[error("manifest is too large: {0} bytes, limit is {MAX_MANIFEST_BYTES}")]
     TooLarge(usize),
-    /// Invalid JSON, or JSON that does not match the schema.
     #[error("cannot parse manifest: {0}")]
     Malformed(String),
     /// Written by a newer e2d. The snapshot may be intact.

@@ -18,7 +18,7 @@ pub struct SnapshotName {
     pub epoch: Epoch,
     /// The revision in the manifest. Never negative.
     pub revision: Revision,
-    /// Distinguishes attempts at the same revision.
+    /// Distinguishes snapshots of the same revision.
     pub nonce: Nonce,
 }
 
@@ -29,7 +29,7 @@ pub enum Part {
     Data,
     /// The compressed and encrypted database.
     EncryptedData,
-    /// The metadata. Without it, the snapshot does not exist.
+    /// The snapshot's metadata. A snapshot exists only once its manifest is written.
     Manifest,
     /// The latest verification result.
     Check,
@@ -46,7 +46,6 @@ const SUFFIXES: [(Part, &str); 5] = [
 ];
 
 impl SnapshotName {
-    /// Returns the object key of one part.
     #[must_use]
     pub fn key(&self, part: Part) -> Key {
         let suffix = SUFFIXES.iter().find(|(other, _)| *other == part).map_or("", |(_, suffix)| suffix);
@@ -123,7 +122,7 @@ mod tests {
     }
 
     proptest! {
-        /// A store listing is therefore sorted by epoch and revision.
+        /// A store listing must be sorted by epoch and revision.
         #[test]
         fn keys_sort_like_names_and_round_trip(
             a in (any::<u64>(), 0..i64::MAX, any::<u128>()),

@@ -225,7 +225,7 @@ fn unpack(
 struct ReserveWriter<'a> {
     file: &'a mut File,
     reserved_bytes: u64,
-    /// The bytes whose writeback has not started, if the file will reach the disk.
+    /// The byte range whose writeback has not started. `None` if the file is expected to stay in the page cache.
     unflushed: Option<Range<u64>>,
 }
 

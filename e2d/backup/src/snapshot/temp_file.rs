@@ -71,7 +71,6 @@ impl TempFile {
         &mut self.file
     }
 
-    /// Returns the size and free space of the file's file system.
     pub(super) fn space(&self) -> io::Result<DiskSpace> {
         Ok(DiskSpace::of(&self.file)?)
     }

@@ -35,7 +35,6 @@ use std::io::{Seek as _, SeekFrom};
 use std::sync::Arc;
 use tokio::io::{AsyncRead, AsyncReadExt};
 
-/// What to do if the store's root directory does not exist.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RootPolicy {
     /// Report the store as unreachable. An operator configured the path, so its disk may just not be mounted.

@@ -79,7 +79,6 @@ impl StoreError {
         }
     }
 
-    /// Returns the URL of the affected object.
     #[must_use]
     pub fn object(&self) -> &str {
         match self {

@@ -16,7 +16,6 @@ const MAX_COMPONENTS: usize = 16;
 pub struct InvalidKeyError {
     /// The input, truncated to 80 characters.
     pub text: String,
-    /// The violated rule.
     pub rule: &'static str,
 }
 
@@ -48,7 +47,6 @@ fn check<'a>(text: &str, mut names: impl Iterator<Item = &'a str>) -> Result<(),
 pub struct Key(String);
 
 impl Key {
-    /// Validates a key.
     pub fn new(text: impl Into<String>) -> Result<Self, InvalidKeyError> {
         let text = text.into();
         check(&text, text.split('/')).map(|()| Self(text))

@@ -14,12 +14,10 @@ use std::io;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tokio::io::{AsyncRead, AsyncReadExt as _};
 
-/// A fault to inject into store calls.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fault {
     /// The store is unreachable.
     Down,
-    /// The store denies all access.
     Denied,
     /// Calls fail with `EIO`, as on a failing disk.
     Spoilt,
@@ -34,7 +32,7 @@ pub enum Fault {
     Silent,
     /// A download is interrupted. Other calls succeed.
     CutDownload {
-        /// The number of bytes of the requested range that arrive first.
+        /// The number of bytes of the requested range that are delivered before the interruption.
         after_bytes: u64,
     },
 }

@@ -28,7 +28,7 @@ fn key() -> LegacyKey {
 pub(super) async fn read(mut bytes: &[u8], key: Option<&LegacyKey>) -> Result<ExtractedBackup, BackupImportError> {
     let dir = tempfile::tempdir().unwrap();
     let read = legacy::read(&mut bytes, key, Utf8Path::from_path(dir.path()).unwrap()).await;
-    assert_eq!(std::fs::read_dir(dir.path()).unwrap().count(), 0, "something is left");
+    assert_eq!(std::fs::read_dir(dir.path()).unwrap().count(), 0, "a temporary file was left behind");
     read
 }
 
@@ -155,5 +155,5 @@ async fn exported_snapshot_uses_go_e2ds_layout() {
     let pointer = bucket.get(&Key::new("etcd.snapshot.LATEST").unwrap(), 1000).await.unwrap().unwrap();
     let expected_pointer = r#"{"Path":"prefix/etcd.snapshot.1795339718","Timestamp":"2026-11-22T09:28:38+0000"}"#;
     assert_eq!(String::from_utf8(pointer.bytes).unwrap(), expected_pointer);
-    assert_eq!(std::fs::read_dir(path).unwrap().count(), 1, "a copy is left");
+    assert_eq!(std::fs::read_dir(path).unwrap().count(), 1, "a temporary copy was left behind");
 }

@@ -1,4 +1,4 @@
-//! Imports of snapshots as other tools pack them.
+//! Tests importing snapshots in the compression and archive formats that other backup tools use.
 
 use super::data;
 use super::old::{ETCDCTL, read};
@@ -58,7 +58,6 @@ async fn two_snapshots_in_one_tar_archive_are_rejected() {
     assert!(matches!(&error, BackupImportError::Ambiguous(a, b) if a == "mon.db" && b == "tue.gz"), "{error}");
 }
 
-/// S22
 #[tokio::test]
 async fn an_oversized_tar_header_is_refused() {
     let error = read(&tar(&[(&"n".repeat(2 << 20), b"")]), None).await.unwrap_err();

@@ -11,7 +11,7 @@ use rustix::io::Errno;
 use std::collections::BTreeMap;
 use std::os::fd::OwnedFd;
 
-/// The directory that the file system keeps at the root of a disk. Only root can read it.
+/// The directory that `fsck` uses at the root of a file system. Only root can read it.
 const LOST_AND_FOUND: &str = "lost+found";
 
 /// Lists up to `limit` objects with a key prefix, starting after `after`.

@@ -61,7 +61,6 @@ impl DirectoryError {
         }
     }
 
-    /// Converts this into a store error for the given object.
     pub(super) fn for_object(self, object: String) -> StoreError {
         match self {
             Self::Conflict => StoreError::Conflict { object },
@@ -100,7 +99,6 @@ impl DirectoryError {
     }
 }
 
-/// The store's open state directory.
 #[derive(Debug)]
 pub(super) struct StateDir {
     pub(super) dir: OwnedFd,
@@ -108,14 +106,14 @@ pub(super) struct StateDir {
     pub(super) owner: Owner,
 }
 
-/// The store's root path and settings.
 #[derive(Clone, Debug)]
 pub(super) struct Location {
     path: Utf8PathBuf,
     root_policy: RootPolicy,
     pub(super) mounts: MountTables,
     pub(super) lock_timeout: Duration,
-    /// Measures free disk space. It is replaced to bypass the reserve, and in tests.
+    /// Measures free disk space. Tests replace this function, and so does `to_the_last_byte` to bypass the disk
+    /// reserve.
     pub(super) space: fn(&File) -> Result<DiskSpace, Errno>,
 }
 
@@ -135,7 +133,6 @@ impl Location {
         format!("file://{}/{object}", self.path.as_str().trim_end_matches('/'))
     }
 
-    /// Opens the store's root directory.
     pub(super) fn open(&self) -> Result<OwnedFd, DirectoryError> {
         if let Some(mount_point) = self.mounts.unmounted_above(&self.path) {
             return Err(DirectoryError::Unreachable(format!(

@@ -10,7 +10,7 @@ use std::os::fd::OwnedFd;
 use std::time::{Duration, Instant};
 
 const NAME: &str = "lock";
-/// Long enough unless the lock's holder is suspended.
+/// How long to wait for the store lock. This is exceeded only if the lock's holder is suspended.
 pub(super) const LOCK_TIMEOUT: Duration = Duration::from_secs(10);
 const RETRY_INTERVAL: Duration = Duration::from_millis(2);
 
@@ -18,7 +18,6 @@ const RETRY_INTERVAL: Duration = Duration::from_millis(2);
 #[derive(Debug)]
 pub(super) struct LockGuard(OwnedFd);
 
-/// Takes the lock, or fails after the timeout.
 pub(super) fn acquire(state: &StateDir, timeout: Duration) -> Result<LockGuard, DirectoryError> {
     let deadline = Instant::now() + timeout;
     loop {
@@ -83,7 +82,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let state = state(&dir);
         let held = acquire(&state, LOCK_TIMEOUT).unwrap();
-        let Err(DirectoryError::Unreachable(why)) = acquire(&state, Duration::ZERO) else { panic!("two holders") };
+        let Err(DirectoryError::Unreachable(why)) = acquire(&state, Duration::ZERO) else { panic!("the lock was acquired twice") };
         assert_eq!(why, "timed out after 0ns waiting for another process to release the store lock");
         drop(held);
         acquire(&state, Duration::ZERO).unwrap();

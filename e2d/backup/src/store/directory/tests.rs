@@ -173,7 +173,6 @@ fn os_errors_map_to_the_right_disposition() {
     assert!(matches!(DirectoryError::from(Errno::ROFS).for_object("x".into()), StoreError::Denied { .. }));
 }
 
-/// S19.
 #[tokio::test]
 async fn files_and_directories_are_private_to_the_owner() {
     let scene = fixture();
@@ -198,8 +197,8 @@ async fn crashed_writers_staged_file_is_unlisted_and_swept() {
     let names = |page: super::Page| page.entries.into_iter().map(|entry| entry.key.to_string()).collect::<Vec<_>>();
     assert_eq!(names(scene.store.list(&Prefix::default(), None, 9).await.unwrap()), ["lineage"]);
     scene.store.put_stream(&key("archives/1/d"), &mut b"x".as_slice()).await.unwrap();
-    assert!(!left.exists(), "a leftover stays");
-    assert!(live.exists(), "the file of a living writer is gone");
+    assert!(!left.exists(), "the crashed writer's staged file was not removed");
+    assert!(live.exists(), "a running writer's staged file was removed");
     assert_eq!(names(scene.store.list(&Prefix::default(), None, 9).await.unwrap()), ["archives/1/d", "lineage"]);
 }
 
@@ -256,7 +255,7 @@ async fn files_created_by_root_belong_to_the_directory_owner() {
     }
     let below = DirectoryStore::new(scene.root.join("store"), RootPolicy::Create);
     below.put(&key("lineage"), b"x", Condition::Absent).await.unwrap();
-    assert_eq!(owner(&scene.root.join("store")), (4242, 4343), "a store that is made inside a folder of somebody's");
+    assert_eq!(owner(&scene.root.join("store")), (4242, 4343), "a new store directory gets the owner of its parent");
     assert_eq!(owner(&scene.root.join("store/lineage")), (4242, 4343));
 }
 
@@ -277,7 +276,7 @@ async fn backups_respect_the_disk_reserve() {
     let error = upload(20).await.unwrap_err();
     assert_eq!(error.disposition(), Disposition::Wait);
     assert!(format!("{error:?}").contains("would leave 9 MiB free, but 10 MiB are reserved"), "{error:?}");
-    assert_eq!(fs::read_dir(scene.root.join(STATE_DIR)).unwrap().count(), 0, "a part was left");
+    assert_eq!(fs::read_dir(scene.root.join(STATE_DIR)).unwrap().count(), 0, "a staged file was left behind");
     assert!(!scene.root.join("archives").exists());
     assert_eq!(upload(5).await.unwrap(), 5 * MIB);
     // A sealed disk's snapshot may use the reserve, because etcd is no longer running.
@@ -286,7 +285,7 @@ async fn backups_respect_the_disk_reserve() {
 
     scene.store.location.space = |_| Ok(DiskSpace { size_bytes: 1 << 50, available_bytes: 1000 * MIB });
     let put = async |name: &str| scene.store.put(&key(name), b"x", Condition::Absent).await;
-    assert!(matches!(put("segments/s").await, Err(StoreError::Full { .. })), "of a large one 1 GiB stays free");
+    assert!(matches!(put("segments/s").await, Err(StoreError::Full { .. })), "a large file system keeps 1 GiB free");
     put("lineage").await.unwrap();
     put("archives/a.manifest").await.unwrap();
 }
