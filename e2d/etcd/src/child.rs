@@ -72,7 +72,6 @@ pub enum Found {
 /// The process that is using a data directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum User {
-    /// The process with this PID.
     Process(i32),
     /// A process that holds the database lock but is not visible in `/proc`.
     Unseen,
@@ -90,10 +89,8 @@ impl fmt::Display for User {
 /// A failure to start etcd. At most e2d's state file and the etcd log were changed, unless a variant says otherwise.
 #[derive(Debug, thiserror::Error)]
 pub enum SpawnError {
-    /// The configuration is invalid. Nothing was changed.
     #[error("invalid etcd configuration")]
     Launch(#[from] LaunchError),
-    /// Another process uses the data directory.
     #[error("data directory {data_dir} is in use by {user}")]
     InUse { data_dir: Utf8PathBuf, user: User },
     /// The check for another process on the data directory failed. Nothing was changed.
@@ -261,7 +258,7 @@ impl Child {
     fn watch(pidfd: OwnedFd, identity: Identity, record: ProcessRecord, home: Utf8PathBuf) -> io::Result<Self> {
         #[expect(
             deprecated,
-            reason = "its successor is unsafe, for types whose descriptor may change; ours owns its own"
+            reason = "the replacement is unsafe, to allow for types whose descriptor can change; an OwnedFd's cannot"
         )]
         let pidfd = AsyncFd::with_interest(pidfd, Interest::READABLE)?;
         Ok(Self { pidfd, identity, record, home, exit: OnceCell::new(), signaled: AtomicBool::new(false) })
@@ -352,9 +349,9 @@ impl Child {
 
     /// Sends SIGTERM, followed by SIGKILL if etcd has not exited within the given timeout.
     ///
-    /// etcd first drains requests, transfers leadership and closes its WAL. That takes up to 20 s at the default
-    /// election timeout, so allow at least 30 s. From etcd 3.5, an open watch or snapshot stream on e2d's socket adds 7
-    /// s, so close those first. If this future is dropped, etcd may still be shutting down.
+    /// etcd first drains requests, transfers leadership and closes its WAL. That takes up to 20 seconds at the default
+    /// election timeout, so allow at least 30. From etcd 3.5, an open watch or snapshot stream on e2d's socket adds 7
+    /// seconds, so close those first. If this future is dropped, etcd may still be shutting down.
     pub async fn stop(&self, patience: Duration) -> &Exit {
         self.signal(Signal::TERM);
         if let Ok(exit) = tokio::time::timeout(patience, self.wait_for_exit()).await {
@@ -391,7 +388,6 @@ impl Child {
 mod tests {
     use super::*;
 
-    /// Kills the process when the test ends.
     struct KillOnDrop(std::process::Child);
 
     impl Drop for KillOnDrop {
@@ -427,7 +423,8 @@ mod tests {
         let child = Child::from_spawned(&process.0, record.clone(), &home).unwrap();
         assert_eq!(ProcessRecord::load(&home).unwrap(), Some(record), "the state file was not updated");
         drop(child);
-        // The environment is not visible in `/proc` during `exec`. A real e2d would not restart that quickly.
+        // The environment is not visible in `/proc` during `exec`, so wait for it. A real e2d would not restart that
+        // quickly.
         let is_seen = || process_of(&ProcessRecord::load(&home).unwrap().unwrap()).unwrap().is_some();
         tokio::time::timeout(Duration::from_secs(30), async {
             while !is_seen() {
@@ -436,7 +433,7 @@ mod tests {
         })
         .await
         .unwrap();
-        let Found::Running(child) = find(data_dir).unwrap() else { panic!("it is lost") };
+        let Found::Running(child) = find(data_dir).unwrap() else { panic!("the running process was not found") };
         assert_eq!(child.pid(), process.0.id().cast_signed());
         assert_eq!(child.kill().await.cause, Cause::Killed);
     }

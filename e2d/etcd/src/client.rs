@@ -42,7 +42,7 @@ const DEFAULT_TIMEOUT: Duration = Duration::from_secs(5);
 /// A connection to one member. Clones share it.
 #[derive(Clone)]
 pub struct Client {
-    /// Shared, because it is large and many futures hold a client.
+    /// In an `Arc`, because the raw client is large and many futures hold a `Client`.
     raw: Arc<Raw>,
     /// The connection without credentials.
     channel: tonic::transport::Channel,
@@ -51,7 +51,6 @@ pub struct Client {
     timeout: Duration,
 }
 
-/// The login of an etcd user.
 #[derive(Clone, Debug)]
 pub struct Credentials {
     /// The user name. Most calls require `root`.
@@ -67,7 +66,6 @@ pub struct Status {
     pub version: String,
     /// The leader, as far as this member knows.
     pub leader: Option<MemberId>,
-    /// Raft term.
     pub term: u64,
     /// The highest raft index that this member knows to be committed.
     pub committed: u64,
@@ -76,7 +74,6 @@ pub struct Status {
     /// The current revision of this member's keyspace.
     pub revision: Revision,
     pub learner: bool,
-    /// The size of the database file.
     pub database_bytes: u64,
     /// The part of the database file that is in use.
     pub used_bytes: u64,
@@ -113,7 +110,6 @@ pub struct Member {
     pub learner: bool,
 }
 
-/// The consistency level of a read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Consistency {
     /// A serializable read of this member's state. Needs no quorum.
@@ -134,7 +130,6 @@ pub struct KvHash {
     pub revision: Revision,
 }
 
-/// An active etcd alarm.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Alarm {
     /// The member that raised the alarm, or 0 where etcd 3.4 and 3.5 omit it.
@@ -296,7 +291,6 @@ impl Client {
         self.send(self.write_call("defragment"), self.raw.maintenance_client().defragment()).await.map(drop)
     }
 
-    /// Lists the active alarms.
     pub async fn alarms(&self) -> Result<Vec<Alarm>, CallError> {
         let mut maintenance = self.raw.maintenance_client();
         let request = maintenance.alarm(AlarmAction::Get, AlarmType::None, None);

@@ -25,7 +25,6 @@ use wal::WalError;
 #[doc(hidden)]
 pub use crate::compat::datadir::*;
 
-/// A position in the raft log.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Position {
     pub term: u64,
@@ -42,7 +41,7 @@ pub struct HardState {
     pub commit: u64,
 }
 
-/// The result of inspecting a data directory.
+/// The state of a data directory, from absent or empty to intact or corrupt member data.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Contents {
     /// The directory does not exist.
@@ -117,7 +116,6 @@ pub struct Damage {
     pub file: Utf8PathBuf,
     /// The byte offset of the corruption, or 0 if it affects the whole file.
     pub offset: u64,
-    /// A description of the problem.
     pub what: String,
     /// The cluster and member IDs, if they were read before the corruption.
     pub ids: Option<(ClusterId, MemberId)>,

@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 use std::io::{self, Read as _, Seek as _, SeekFrom};
 use std::net::{IpAddr, SocketAddr};
 
-/// The most that one read takes from the end of the log. A failing peer adds about 10 kB a second.
+/// The maximum number of bytes read from the end of the log at once. A failing peer adds about 10 kB a second.
 const MAX_READ_BYTES: u64 = 256 << 10;
 /// The length limit of a quoted error, in characters.
 const MAX_ERROR_CHARS: usize = 200;
@@ -30,21 +30,18 @@ pub enum HandshakeError {
     },
     /// This member rejected the certificate of a member that it connected to.
     Untrusted {
-        /// The other member.
         member: MemberId,
-        /// The verification error.
         error: String,
     },
     /// Another member rejected this member's certificate.
     Rejected {
-        /// The other member.
         member: MemberId,
-        /// The TLS alert that it sent.
+        /// The TLS alert that the other member sent.
         alert: String,
     },
 }
 
-/// Follows the log of the etcd on a data directory.
+/// Follows etcd's log and extracts the certificate errors between members.
 #[derive(Debug)]
 pub struct HandshakeLog {
     path: Utf8PathBuf,
@@ -100,7 +97,7 @@ fn parse(line: &str) -> Option<HandshakeError> {
     if let Some((_, alert)) = error.split_once("remote error: tls: ") {
         return alert.contains("certificate").then(|| HandshakeError::Rejected { member, alert: cut(alert) });
     }
-    // The current time would make each repetition of the error a new one.
+    // Strip the current time, so that repetitions of the error compare equal.
     let error = error.split_once("x509: ")?.1.split(": current time").next()?;
     Some(HandshakeError::Untrusted { member, error: cut(error) })
 }
@@ -112,7 +109,7 @@ mod tests {
 
     const SAN: &str = r#"{"level":"warn","msg":"rejected connection","remote-addr":"192.0.2.1:41786","server-name":"","ip-addresses":["192.0.2.2"],"dns-names":["localhost"],"error":"tls: \"192.0.2.1\" does not match any of DNSNames [\"localhost\"]"}"#;
 
-    /// Lines of etcd 3.4.23 and 3.6.16.
+    /// Uses log lines from etcd 3.4.23 and 3.6.16.
     #[test]
     fn only_errors_between_members_count() {
         let sans = vec!["192.0.2.2".to_owned(), "localhost".to_owned()];
@@ -147,7 +144,7 @@ mod tests {
         let mut file = std::fs::File::options().create(true).append(true).open(&path).unwrap();
         writeln!(file, "{SAN}").unwrap();
         let mut log = HandshakeLog::follow(data_dir);
-        assert_eq!(log.read().unwrap().len(), 0, "an earlier run's errors");
+        assert_eq!(log.read().unwrap().len(), 0, "errors logged before `follow` are skipped");
         writeln!(file, "{SAN}").unwrap();
         assert_eq!((log.read().unwrap().len(), log.read().unwrap().len()), (1, 0));
         file.set_len(0).unwrap();

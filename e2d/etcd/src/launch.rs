@@ -50,7 +50,6 @@ pub struct Launch {
     pub extra: Extra,
 }
 
-/// The listen and advertise URLs of one port.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Urls {
     /// Each host must be an IP address.
@@ -146,37 +145,29 @@ impl Default for Tuning {
 /// An invalid etcd configuration. Nothing was started.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum LaunchError {
-    /// The member name is not valid in `--initial-cluster`.
     #[error("invalid member name {name:?}: must not be empty or contain `=` or `,`")]
     Name { name: String },
     /// Paths must be absolute, because etcd has a different working directory than e2d.
     #[error("path {path:?} is not absolute")]
     Relative { path: Utf8PathBuf },
-    /// A required list of URLs is empty.
     #[error("no {what} configured")]
     NoUrl { what: &'static str },
     /// A listen URL has a host name. etcd binds only to IP addresses.
     #[error("cannot listen on {url}: host must be an IP address")]
     NotAnAddress { url: Url },
-    /// An `https` URL has no TLS files.
     #[error("{url} requires a certificate, key and CA, but none are configured")]
     NoCertificate { url: Url },
-    /// The member is missing from its own `--initial-cluster`.
     #[error("member {name:?} and its peer URLs are not in the initial cluster")]
     NotListed { name: String },
-    /// etcd would reject this heartbeat interval and election timeout.
     #[error(
         "election timeout {election:?} must be at least 5 times the heartbeat interval ({heartbeat:?}) and at most 50s"
     )]
     Election { heartbeat: Duration, election: Duration },
-    /// This etcd version does not support one of the extra arguments.
     #[error("etcd {version} does not support --{flag}: {hint}")]
     Unknown {
         /// The flag, without dashes.
         flag: String,
-        /// The version that would be started.
         version: EtcdVersion,
-        /// Advice for the operator.
         hint: &'static str,
     },
 }
@@ -300,8 +291,9 @@ impl Launch {
         }
     }
 
-    /// With etcd's default of 10 minutes, a watcher of quiet keys falls behind compaction and cannot resume after a
-    /// restart. Kubernetes trusts progress notifications only from 3.5.13: earlier ones could overtake events.
+    /// Sets the watch progress notification interval to 5 s. With etcd's default of 10 minutes, a watcher of quiet keys
+    /// falls behind compaction and cannot resume after a restart. Kubernetes trusts progress notifications only from
+    /// 3.5.13: earlier ones could overtake events.
     fn watch_progress(&self, version: EtcdVersion, args: &mut Args) {
         let prefix = if version.prefixes_experimental() { "experimental-" } else { "" };
         let flag = format!("{prefix}watch-progress-notify-interval");

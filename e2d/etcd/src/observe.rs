@@ -40,7 +40,6 @@ pub struct PollOptions {
     pub metrics: bool,
 }
 
-/// The state of the local etcd process.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Process {
     /// e2d knows of no etcd process.
@@ -51,11 +50,9 @@ pub enum Process {
         /// Whether the client port is open.
         gate: Gate,
     },
-    /// The process has exited.
     Ended(Exit),
 }
 
-/// The result of one poll of the local etcd.
 #[derive(Debug)]
 pub struct Observation {
     /// When the poll started.
@@ -66,10 +63,9 @@ pub struct Observation {
     pub status: Option<Result<Status, CallError>>,
     /// The linearizable member list, if requested. Success proves that this member can reach a quorum.
     pub members: Option<Result<Vec<Member>, CallError>>,
-    /// The metrics, if requested.
     pub metrics: Option<Result<Metrics, ScrapeError>>,
-    /// Since when this etcd has been the leader and been scraped without a gap. If `None`, a lack of traffic from a
-    /// peer is no evidence of failure.
+    /// The start of the current period in which this etcd has been the leader and been scraped without a gap. If
+    /// `None`, a lack of traffic from a peer is no evidence of failure.
     pub listening_since: Option<Moment>,
     /// When this etcd was last seen to receive traffic from each peer.
     pub heard: BTreeMap<MemberId, Moment>,
@@ -169,7 +165,7 @@ pub struct PeerTraffic {
 }
 
 impl PeerTraffic {
-    /// Applies one metrics scrape.
+    /// Updates the leadership period and each peer's last-received time from one metrics scrape.
     pub fn update(&mut self, now: Moment, metrics: &Metrics) {
         let leads = metrics.is_leader == Some(true);
         let before = self.listening_since(now).filter(|_| self.leader_changes == metrics.leader_changes);
@@ -187,15 +183,15 @@ impl PeerTraffic {
         self.leader_changes = metrics.leader_changes;
     }
 
-    /// Returns since when this etcd has been the leader and been scraped without a long gap. Peer silence is meaningful
-    /// only within that period.
+    /// Returns the start of the current period in which this etcd has been the leader and been scraped without a long
+    /// gap. Peer silence is meaningful only within that period.
     #[must_use]
     pub fn listening_since(&self, now: Moment) -> Option<Moment> {
         self.leading_since.filter(|_| self.scraped_at.is_some_and(|before| now.since(before) <= MAX_SCRAPE_GAP))
     }
 
-    /// Returns how long this etcd has received nothing from a member, counting only that continuously scraped period as
-    /// the leader. Returns `None` outside such a period.
+    /// Returns how long this etcd has received nothing from a member, counting from `listening_since` at the earliest.
+    /// Returns `None` if this etcd is not the leader or was not scraped recently.
     #[must_use]
     pub fn silence(&self, member: MemberId, now: Moment) -> Option<Duration> {
         let since = self.listening_since(now)?;
@@ -270,7 +266,7 @@ mod tests {
     #[test]
     fn leader_measures_how_long_each_peer_is_silent() {
         assert_eq!(leader().silence(PEER, at(20)), Some(Duration::from_secs(10)));
-        assert_eq!(leader().silence(MemberId(8), at(20)), Some(Duration::from_secs(20)), "never heard");
+        assert_eq!(leader().silence(MemberId(8), at(20)), Some(Duration::from_secs(20)), "a peer that never sent traffic is silent for the whole period");
     }
 
     #[test]
@@ -279,7 +275,7 @@ mod tests {
         traffic.update(at(21), &metrics(false, 10));
         assert_eq!(traffic.silence(PEER, at(21)), None);
         traffic.update(at(22), &metrics(true, 10));
-        assert_eq!(traffic.silence(PEER, at(22)), Some(Duration::ZERO), "it listens anew");
+        assert_eq!(traffic.silence(PEER, at(22)), Some(Duration::ZERO), "the measurement restarts when leadership is regained");
     }
 
     #[test]
@@ -298,7 +294,7 @@ mod tests {
 
     #[test]
     fn scrape_gap_or_leader_change_resets_peer_silence() {
-        // e2d or etcd was frozen.
+        // A gap between scrapes, as when e2d or etcd is frozen.
         let mut traffic = leader();
         assert_eq!(traffic.silence(PEER, at(30)), None);
         traffic.update(at(30), &metrics(true, 10));

@@ -6,7 +6,7 @@ use serde_json::Value;
 
 /// How many error messages are quoted. The first is usually the cause, and the next its effect.
 const MAX_ERRORS: usize = 3;
-/// How many characters of each are quoted.
+/// How many characters of each error message are quoted.
 const MAX_CHARS: usize = 400;
 /// The line that starts a Go stack dump.
 pub(crate) const STACK_DUMP: &str = "\ngoroutine ";
@@ -59,7 +59,7 @@ fn entry(line: &str) -> Option<(String, String)> {
 mod tests {
     use super::*;
 
-    /// Output of etcdutl 3.6.16 and etcdctl 3.4.23, shortened.
+    /// Uses shortened output of etcdutl 3.6.16 and etcdctl 3.4.23.
     #[test]
     fn cause_omits_info_lines_and_stack_traces() {
         let info =

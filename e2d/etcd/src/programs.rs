@@ -35,7 +35,6 @@ pub struct Program {
     pub version: EtcdVersion,
 }
 
-/// A node's etcd binary and restore tools.
 #[derive(Debug)]
 pub struct Programs {
     pub etcd: Program,
@@ -43,7 +42,6 @@ pub struct Programs {
     pub restore: Result<RestorePrograms, FindError>,
 }
 
-/// The binaries that a restore needs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RestorePrograms {
     /// `etcdutl`, which bumps the revision.
@@ -60,21 +58,18 @@ pub enum FindError {
         name: &'static str,
         /// The directories that were searched.
         looked_in: Vec<String>,
-        /// What to install.
+        /// The package and version to install, as advice for the operator.
         install: &'static str,
     },
-    /// The file has no execute permission.
     #[error("{path} is not executable; run `chmod +x` on it or install {install}")]
     NotExecutable {
         path: Utf8PathBuf,
-        /// What to install.
         install: &'static str,
     },
     /// The binary failed to run, for example because it is for another platform.
     #[error("cannot execute {path}; install {install} for this platform")]
     Run {
         path: Utf8PathBuf,
-        /// What to install.
         install: &'static str,
         source: io::Error,
     },
@@ -82,26 +77,22 @@ pub enum FindError {
     #[error("version check of {path} timed out after {}s", within.as_secs())]
     Silent {
         path: Utf8PathBuf,
-        /// The timeout.
+        /// The timeout that expired.
         within: Duration,
     },
     /// The version check failed for a transient reason, such as low memory.
     #[error("cannot check the version of {path}")]
     Unasked { path: Utf8PathBuf, source: io::Error },
-    /// The version is unsupported or cannot be parsed.
     #[error("{path} has an unsupported version; install {install}")]
     Version {
         path: Utf8PathBuf,
-        /// What to install.
         install: &'static str,
         source: VersionError,
     },
-    /// The version is supported, but too old for this task.
     #[error("{path} is too old (version {found}); install {install}")]
     TooOld {
         path: Utf8PathBuf,
         found: EtcdVersion,
-        /// What to install.
         install: &'static str,
     },
 }
@@ -203,7 +194,7 @@ async fn version_of((name, install): BinarySpec, path: &Utf8Path, within: Durati
     if let Some(source) = transient_failure(&output) {
         return Err(FindError::Unasked { path, source });
     }
-    // For example, a missing shared library.
+    // The binary started but failed, for example because of a missing shared library.
     if !output.status.success()
         && let Some(cause) = crate::output::cause(&String::from_utf8_lossy(&output.stderr))
     {
@@ -318,7 +309,7 @@ mod tests {
         assert_eq!(restore.etcdctl.unwrap().path, server.path().join("etcdctl"));
     }
 
-    /// Failures caused by an overloaded host are transient.
+    /// Failures caused by an overloaded host count as transient.
     #[tokio::test]
     async fn transient_errors_are_distinguished_from_permanent_ones() {
         let slow = Duration::from_millis(100);
@@ -354,7 +345,7 @@ mod tests {
         assert_eq!(installed.restore().await.unwrap().etcdutl.version.to_string(), "3.5.35");
 
         dir.write("etcd", "#!/bin/sh\necho etcd Version: 3.6.16\n");
-        assert_eq!(installed.last_checked().version.to_string(), "3.5.35", "nobody has asked");
+        assert_eq!(installed.last_checked().version.to_string(), "3.5.35", "the cached version is kept until the next check");
         assert_eq!(installed.etcd().await.unwrap().version.to_string(), "3.6.16");
         assert_eq!(installed.last_checked().version.to_string(), "3.6.16");
         std::fs::remove_file(dir.path().join("etcd")).unwrap();

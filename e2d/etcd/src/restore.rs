@@ -31,7 +31,6 @@ pub use crate::compat::restore::*;
 /// How much of a tool's stderr is searched for the cause of a failure, in bytes.
 const MAX_STDERR: usize = 64 << 10;
 
-/// The identity of a restored member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Restored {
     pub cluster: ClusterId,
@@ -47,13 +46,10 @@ pub enum RestoreError {
     /// This member is not one of the initial members.
     #[error("member {name:?} and its peer URLs are not in the initial cluster")]
     NotAFounder { name: String },
-    /// The data directory already has etcd data.
     #[error("data directory {data_dir} is not empty; restore does not overwrite existing data")]
     NotEmpty { data_dir: Utf8PathBuf },
-    /// A process is using the data directory.
     #[error("data directory {data_dir} is in use by {user}")]
     InUse { data_dir: Utf8PathBuf, user: child::User },
-    /// A file or directory could not be read or written.
     #[error("cannot prepare {path} for restore")]
     Io { path: Utf8PathBuf, source: io::Error },
     #[error("cannot inspect the data directory")]
@@ -61,15 +57,13 @@ pub enum RestoreError {
     /// Leftovers of an earlier start could not be quarantined.
     #[error("cannot quarantine data left by an earlier start")]
     SetAside(#[from] QuarantineError),
-    /// `etcdutl` or `etcdctl` failed.
     #[error("{program} failed to restore {database}: {said}")]
     Tool {
         program: Utf8PathBuf,
         database: Utf8PathBuf,
-        /// The errors that it logged, and its exit status.
+        /// The errors that the tool logged, and its exit status.
         said: String,
     },
-    /// The restored data does not have the expected cluster and member IDs.
     #[error("restored data has the wrong identity: expected member {} in cluster {}, found {found}", expected.member, expected.cluster)]
     Unexpected { expected: Restored, found: String },
 }
@@ -102,13 +96,13 @@ pub async fn restore(
     restore_with(programs, launch, database, bump, None).await
 }
 
-/// The blocking steps that spare etcd's tools a copy of the keyspace. Both take the paths of the database and of its
-/// skeleton, which is a database with the same metadata and last revision.
+/// Two blocking callbacks that let etcd's restore tools work without copying the keyspace. Both take the paths of the
+/// database and of its skeleton, which is a small database with the same metadata and last revision.
 #[derive(Clone, Copy, Debug)]
 pub struct Skeleton {
-    /// Creates the skeleton.
+    /// Creates the skeleton from the database.
     pub extract: fn(&Utf8Path, &Utf8Path) -> io::Result<()>,
-    /// Applies the restored skeleton to the database, and fsyncs it.
+    /// Applies the restored skeleton to the database, and fsyncs the database.
     pub merge: fn(&Utf8Path, &Utf8Path) -> io::Result<()>,
 }
 
@@ -199,10 +193,11 @@ pub fn bytes_written(data_dir: &Utf8Path, wal_dir: Option<&Utf8Path>) -> u64 {
     paths.into_iter().flatten().map(|path| durable::size_bytes(&path)).fold(0, u64::saturating_add)
 }
 
-/// The scratch directories of a restore.
+/// The temporary directories in which a restore builds its data before moving it into place.
 struct Scratch {
     dir: Utf8PathBuf,
-    /// For a separate WAL directory, a sibling on the same file system.
+    /// The temporary WAL directory, if the WAL is separate. It is a sibling of the WAL directory, on the same file
+    /// system.
     wal: Option<Utf8PathBuf>,
 }
 
@@ -336,7 +331,7 @@ async fn run(
     Err(failed(cause.map_or_else(|| status.to_string(), |cause| format!("{cause} ({status})"))))
 }
 
-/// Reads to the end, and returns the last part before any stack dump.
+/// Reads a tool's stderr to the end, and returns at most the last `MAX_STDERR` bytes that precede any Go stack dump.
 async fn read_stderr(mut stderr: tokio::process::ChildStderr) -> String {
     let (mut kept, mut buffer) = (Vec::new(), vec![0; 4096]);
     let mut is_complete = false;

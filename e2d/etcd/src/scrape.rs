@@ -23,11 +23,8 @@ pub struct Metrics {
     pub has_leader: Option<bool>,
     pub is_leader: Option<bool>,
     pub is_learner: Option<bool>,
-    /// The applied raft index.
     pub applied: Option<u64>,
-    /// The committed raft index.
     pub committed: Option<u64>,
-    /// The current revision of the keyspace.
     pub revision: Option<Revision>,
     /// The revision of the auth store, which holds users and roles.
     pub auth_revision: Option<u64>,
@@ -38,7 +35,6 @@ pub struct Metrics {
     /// On the leader, each live peer's counter rises with every heartbeat. On other members, only the leader's counter
     /// rises: followers send each other no raft messages, and connection keepalives are not attributed to a member.
     pub received_bytes: BTreeMap<MemberId, u64>,
-    /// The size of the database file.
     pub database_bytes: u64,
     /// The part of the database file that is in use.
     pub used_bytes: u64,
@@ -70,7 +66,7 @@ pub enum ScrapeError {
     #[error("etcd request {path} timed out after {within:?}")]
     Timeout {
         path: &'static str,
-        /// The timeout.
+        /// The timeout that expired.
         within: Duration,
     },
     #[error("cannot connect to etcd at {socket}")]
@@ -78,7 +74,6 @@ pub enum ScrapeError {
     /// The response was incomplete, too long or malformed.
     #[error("cannot read etcd's response to {path}: {what}")]
     Read { path: &'static str, what: String },
-    /// The response had an unexpected HTTP status.
     #[error("etcd returned HTTP {status} for {path}")]
     Status { path: &'static str, status: u16 },
 }
@@ -114,7 +109,8 @@ pub async fn health(data_dir: &Utf8Path, timeout: Duration) -> Result<Result<(),
     Ok(if health == "true" { Ok(()) } else { Err(reason.chars().take(200).collect()) })
 }
 
-/// Returns the minor cluster version and storage version. Each is `None` until etcd has decided it.
+/// Returns the minor numbers of etcd's cluster version and storage version. Each is `None` until etcd has determined
+/// it.
 pub async fn versions(data_dir: &Utf8Path, timeout: Duration) -> Result<(Option<u16>, Option<u16>), ScrapeError> {
     const PATH: &str = "/version";
     let (_, text) = get(data_dir, socket::CLIENT, PATH, timeout).await?;
@@ -264,11 +260,11 @@ grpc_server_handled_total{grpc_code=\"OK\",grpc_method=\"}{\"} 1
         assert_eq!((metrics.leader_changes, metrics.database_bytes, metrics.quota_bytes), (3, 16_801_792, 8 << 30));
         assert_eq!(metrics.used_bytes, 13_225_984);
         let received = [(MemberId(0x4358_cf4e_6b95_908f), 138), (MemberId(0xa759_d8e1_c4ee_b940), 3332)];
-        assert_eq!(metrics.received_bytes, BTreeMap::from(received), "id 0 is nobody");
+        assert_eq!(metrics.received_bytes, BTreeMap::from(received), "member ID 0 is skipped");
         let earlier = Latency { count: 3, sum_seconds: 0.05 };
         assert_eq!(metrics.log_sync.mean_since(earlier), Some(Duration::from_millis(100)));
         assert_eq!(metrics.log_sync.mean_since(metrics.log_sync), None);
-        assert_eq!(Latency::default().mean_since(earlier), None, "the process is a new one");
+        assert_eq!(Latency::default().mean_since(earlier), None, "a restart resets the counters");
     }
 
     proptest::proptest! {

@@ -1,9 +1,9 @@
 //! Runs a temporary etcd on disposable data, reachable only by e2d through private sockets.
 //!
-//! Restore drills use it to compare a backup with the live cluster. It also reads a copy of a stopped cluster's disk,
+//! Restore drills use it to compare a backup with the live cluster. It also serves a copy of a stopped cluster's disk,
 //! including uncommitted entries.
 //!
-//! It exits when e2d exits or its handle is dropped.
+//! The temporary etcd exits when e2d exits or its handle is dropped.
 
 mod token;
 
@@ -25,7 +25,7 @@ const PEER: &str = "etcd-peer:0";
 /// An unreachable HTTP proxy that blocks outgoing peer connections. etcd dials the members in its data until it has
 /// removed them, and a live member could mistake this copy for the original.
 const UNREACHABLE_PROXY: &str = "http://127.0.0.1:0";
-/// The name of the temporary etcd's log file.
+/// The name of the temporary etcd's log file, in its working directory.
 pub const LOG: &str = "etcd.log";
 /// The interval between readiness checks.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -42,7 +42,6 @@ pub struct Scratch {
 /// A failure to start a temporary etcd. Only its own directory was changed.
 #[derive(Debug, thiserror::Error)]
 pub enum ScratchError {
-    /// Its directory could not be prepared.
     #[error("cannot prepare {dir} for a temporary etcd")]
     Io { dir: Utf8PathBuf, source: io::Error },
     /// etcd exited before it was ready.
@@ -50,10 +49,9 @@ pub enum ScratchError {
     Ended {
         program: Utf8PathBuf,
         status: ExitStatus,
-        /// The error that it logged.
+        /// The error that etcd logged.
         said: String,
     },
-    /// A call to the temporary etcd failed.
     #[error("cannot query the temporary etcd")]
     Ask(#[from] CallError),
 }

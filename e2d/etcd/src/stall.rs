@@ -1,29 +1,30 @@
-//! Tells a hung etcd from one that is slow, partitioned or defragmenting.
+//! Distinguishes a hung etcd from one that is slow, partitioned or defragmenting.
 //!
-//! An etcd that serves no reads is *blocked* if its metrics do not answer or it does not apply what it has committed.
-//! A partitioned one is neither. Time spent blocked counts as a stall unless the process is reading its disk, waiting
-//! for I/O, stopped by a signal, defragmenting, or computing for no longer than its database size explains.
+//! An etcd that serves no reads is *blocked* if its metrics endpoint does not respond or it does not apply committed
+//! entries. A partitioned etcd does both, so it is not blocked. Time spent blocked counts as a stall unless the process
+//! is reading its disk, waiting for I/O, stopped by a signal, defragmenting, or using no more CPU time than its
+//! database size explains.
 
 use crate::scrape::Metrics;
 use camino::Utf8Path;
 use e2d_core::base::time::Moment;
 use std::time::Duration;
 
-/// The time between samples, and the most that one sample counts for.
+/// The minimum interval between process samples. Each sample adds at most this much to the stall time.
 const STEP: Duration = Duration::from_secs(1);
-/// CPU time that any blocked etcd may use, in `/proc`'s ticks of 10 ms.
+/// The CPU time that a blocked etcd may use before it counts as stalled, in `/proc`'s ticks of 10 ms.
 const BASE_TICKS: u64 = 1_000;
-/// Further ticks per MiB of database: two minutes per GiB.
+/// Additional CPU ticks allowed per MiB of database: two minutes per GiB.
 const TICKS_PER_MIB: u64 = 12;
 
-/// What `/proc` and the data directory show of one process.
+/// The activity of the etcd process at one moment, read from `/proc` and the data directory.
 #[derive(Clone, Debug, Default)]
 struct Sample {
     cpu_ticks: u64,
     read_bytes: u64,
     log_bytes: u64,
     database_bytes: u64,
-    /// The state letter of each thread.
+    /// The `/proc` state letter of each thread, such as `R` for running or `D` for waiting on I/O.
     threads: String,
     defragments: bool,
 }
@@ -39,7 +40,7 @@ pub struct Stall {
 }
 
 impl Stall {
-    /// Applies one poll of etcd, and returns the length of the current stall.
+    /// Updates the stall time from one poll of etcd, and returns the duration of the current stall.
     pub fn poll(
         &mut self,
         pid: i32,
@@ -112,7 +113,7 @@ fn sample(pid: i32, data_dir: &Utf8Path) -> Option<Sample> {
 mod tests {
     use super::*;
 
-    /// Polls once a second for a minute, and returns the stall in seconds.
+    /// Simulates one poll a second for a minute, and returns the measured stall time in seconds.
     fn stalled(metrics: impl Fn(u64) -> Option<Metrics>, sample: impl Fn(u64) -> Sample) -> u64 {
         let mut stall = Stall::default();
         for second in 0..=60 {

@@ -15,13 +15,14 @@ tokio::task_local! {
     static BACKGROUND: ();
 }
 
-/// Runs `work`. The tools and temporary servers that it starts yield the CPU to etcd, and are the OOM killer's first
-/// choice instead of inheriting the service's protection.
+/// Runs `work` so that the tools and temporary servers that it starts get a lower CPU priority than etcd. They also
+/// become the OOM killer's first choice instead of inheriting the service's protection.
 pub async fn in_background<T>(work: impl Future<Output = T>) -> T {
     BACKGROUND.scope((), work).await
 }
 
-/// Lowers this process's priorities, which needs no privilege. The work goes ahead even if a sandbox denies it.
+/// Raises this process's nice value and OOM score, which needs no privilege. Errors are ignored, since a sandbox may
+/// deny both.
 fn deprioritize() {
     let nice = rustix::process::getpriority_process(None).map_or(NICE, |nice| nice.max(NICE));
     let _ = rustix::process::setpriority_process(None, nice);
@@ -34,7 +35,7 @@ fn deprioritize() {
 /// The signal fires when the spawning thread exits. Runtime worker threads live as long as the runtime, but
 /// `spawn_blocking` threads do not, and must not spawn such a command. The binary must have been run before, for
 /// example for its version, because this way of spawning passes a file that the kernel cannot execute to a shell.
-#[expect(unsafe_code, reason = "only between fork and exec can a process ask for this")]
+#[expect(unsafe_code, reason = "PR_SET_PDEATHSIG must be set between fork and exec")]
 pub(crate) fn kill_on_parent_exit(command: &mut Command) {
     let parent = Pid::from_raw(std::process::id().cast_signed());
     let is_background = BACKGROUND.try_with(|()| ()).is_ok();
@@ -46,7 +47,7 @@ pub(crate) fn kill_on_parent_exit(command: &mut Command) {
         // The parent may have exited before the signal was set.
         if getppid() == parent { Ok(()) } else { Err(Errno::SRCH.into()) }
     };
-    // SAFETY: it only makes system calls, and neither allocates nor takes a lock.
+    // SAFETY: `setup` only makes system calls, and neither allocates nor takes a lock.
     unsafe { command.pre_exec(setup) };
     command.kill_on_drop(true);
 }

@@ -42,19 +42,15 @@ pub struct EtcdVersion {
     pub patch: u16,
 }
 
-/// An invalid or unsupported etcd version.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum VersionError {
-    /// The text is not a version number.
     #[error("{text:?} is not an etcd version: expected MAJOR.MINOR.PATCH")]
     Unreadable {
         /// The input, truncated to 80 characters.
         text: String,
     },
-    /// Older than 3.4.
     #[error("etcd {found} is too old: 3.4 to 3.7 are supported")]
     TooOld { found: String },
-    /// Newer than this release of e2d supports.
     #[error("etcd {found} is too new: 3.4 to 3.7 are supported")]
     TooNew { found: String },
 }

@@ -7,7 +7,6 @@
 use super::process::Status;
 use serde::Deserialize;
 
-/// Details of an etcd exit.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Exit {
     pub cause: Cause,
@@ -24,7 +23,7 @@ pub struct Exit {
 /// Why etcd exited.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Cause {
-    /// It shut down gracefully on request.
+    /// etcd shut down gracefully on request.
     Stopped,
     /// The member was removed from the cluster. Its data must never be used again.
     RemovedFromCluster,
@@ -40,11 +39,10 @@ pub enum Cause {
     Certificate,
     /// A flag is unknown or has an invalid value.
     BadFlag,
-    /// A panic for another reason.
+    /// etcd panicked for a reason that no other variant covers.
     Panicked,
-    /// It died from a signal other than SIGTERM, or its exit status is unknown and it logged no reason.
+    /// etcd died from a signal other than SIGTERM, or its exit status is unknown and it logged no reason.
     Killed,
-    /// Anything else.
     Other,
 }
 
@@ -162,10 +160,11 @@ pub(super) fn classify(status: Option<Status>, tail: &str) -> Exit {
     Exit { cause, code, signal, lines: relevant_lines(lines, fatal), error }
 }
 
-/// Warnings that a running etcd logs about other processes.
+/// Warnings that a running etcd logs about its clients and peers. They never explain an exit.
 const ROUTINE: [&str; 2] = ["rejected connection", "prober detected"];
 
-/// Finds the line that gave the cause, or else the first fatal one. Without one, only the last line can be the cause.
+/// Returns the log line that matched `cause`, or else the first fatal line. If no line is fatal, only the last line can
+/// explain the exit.
 fn explanation(lines: &[ParsedLine], fatal: Option<usize>, cause: Cause) -> Option<&ParsedLine> {
     let Some(first) = fatal else {
         let is_error =
@@ -273,7 +272,7 @@ mod tests {
         ] {
             assert_eq!(cause(Some(Status::Code(code)), &log), expected, "{log}");
             if !log.is_empty() {
-                assert_eq!(cause(None, &log), expected, "unwatched: {log}");
+                assert_eq!(cause(None, &log), expected, "without an exit status: {log}");
             }
         }
     }

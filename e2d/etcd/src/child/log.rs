@@ -135,11 +135,11 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let home = Utf8Path::from_path(dir.path()).unwrap();
         std::fs::write(current_path(home), vec![b'x'; 100]).unwrap();
-        assert!(!rotate_above(home, 10, 199).unwrap(), "less room than twice the log");
+        assert!(!rotate_above(home, 10, 199).unwrap(), "free space is less than twice the log's size");
         std::fs::create_dir_all(rotated_path(home).join("in the way")).unwrap();
         assert!(rotate_above(home, 10, 200).is_err());
-        assert_eq!(home.read_dir_utf8().unwrap().count(), 2, "the log and what is in the way");
-        assert_eq!(std::fs::metadata(current_path(home)).unwrap().len(), 100, "nothing is lost");
+        assert_eq!(home.read_dir_utf8().unwrap().count(), 2, "only the log and the blocking directory remain");
+        assert_eq!(std::fs::metadata(current_path(home)).unwrap().len(), 100, "the log is not truncated");
     }
 
     /// When a run's marker is beyond the tail, the rotated log of an earlier run must not be attributed to it.

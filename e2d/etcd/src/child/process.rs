@@ -23,7 +23,6 @@ pub(super) struct Identity {
     boot: u128,
 }
 
-/// A process's exit status.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Status {
     Code(i32),
@@ -151,7 +150,7 @@ fn start_time(pid: i32) -> io::Result<u64> {
         .ok_or_else(|| invalid("cannot parse the process start time"))
 }
 
-/// Parses field 22. Field 2 is the command name in parentheses, which may contain any character.
+/// Parses field 22 of `/proc/PID/stat`. Field 2 is the command name in parentheses, which may contain any character.
 fn parse_start_time(stat: &str) -> Option<u64> {
     let (_, after_name) = stat.rsplit_once(')')?;
     after_name.split_whitespace().nth(19)?.parse().ok()
@@ -189,8 +188,8 @@ mod tests {
     fn identity_requires_matching_pid_start_time_and_boot_id() {
         let own = Identity::of(std::process::id().cast_signed()).unwrap();
         assert!(own.reopen().unwrap().is_some());
-        assert!(Identity { start: own.start + 1, ..own }.reopen().unwrap().is_none(), "the number went to another");
-        assert!(Identity { boot: own.boot ^ 1, ..own }.reopen().unwrap().is_none(), "the machine was started anew");
+        assert!(Identity { start: own.start + 1, ..own }.reopen().unwrap().is_none(), "the PID was reused");
+        assert!(Identity { boot: own.boot ^ 1, ..own }.reopen().unwrap().is_none(), "the host was rebooted");
         assert!(Identity { pid: i32::MAX, ..own }.reopen().unwrap().is_none());
         let json = serde_json::to_string(&own).unwrap();
         assert_eq!(serde_json::from_str::<Identity>(&json).unwrap(), own);

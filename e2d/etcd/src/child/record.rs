@@ -131,7 +131,6 @@ impl ProcessRecord {
         Ok(Self { run: RunId(run), identity, args, program, version, gate })
     }
 
-    /// Deletes the state file.
     pub(super) fn remove(home: &Utf8Path) -> io::Result<()> {
         durable::remove(&path(home))
     }
@@ -175,6 +174,6 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let home = Utf8Path::from_path(dir.path()).unwrap();
         std::fs::write(path(home), "{").unwrap();
-        assert_eq!(ProcessRecord::load(home).unwrap(), None, "it stands in nobody's way");
+        assert_eq!(ProcessRecord::load(home).unwrap(), None, "a corrupt state file is ignored");
     }
 }

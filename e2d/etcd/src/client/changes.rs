@@ -75,7 +75,7 @@ impl Changes {
         }
     }
 
-    /// Waits for one message.
+    /// Receives one watch response and queues its changes, or reopens the watch if it is closed.
     async fn receive(&mut self) -> Result<(), CallError> {
         let Some(stream) = &mut self.stream else {
             self.stream = Some(Box::pin(self.client.watch(self.from, self.fragments)).await?);

@@ -47,7 +47,7 @@ impl fmt::Display for MemberAddress {
 pub struct TlsSettings {
     /// The name that the member's certificate must be valid for.
     pub name: ServerName<'static>,
-    /// Each new connection uses the latest value. Its ALPN protocols are ignored.
+    /// Each new connection uses the latest configuration, with its ALPN protocols replaced by `h2`.
     pub config: watch::Receiver<Arc<ClientConfig>>,
 }
 

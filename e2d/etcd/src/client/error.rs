@@ -6,7 +6,6 @@
 use std::fmt;
 use std::io;
 
-/// A failed etcd call.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{call} at {place}: {kind}{}", detail.as_ref().map_or(String::new(), |detail| format!(" ({detail})")))]
 pub struct CallError {
@@ -30,7 +29,6 @@ pub enum Effect {
     Unknown,
 }
 
-/// The classification of a failed etcd call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
     /// The connection failed, so the request was never sent.
@@ -39,7 +37,6 @@ pub enum Kind {
     Timeout,
     /// The connection broke, or the server is stopping.
     Unavailable,
-    /// The cluster has no leader.
     NoLeader,
     /// Only the leader accepts this request.
     NotLeader,
@@ -51,11 +48,9 @@ pub enum Kind {
     Unhealthy,
     /// etcd rejected a membership change because the started members would no longer form a quorum.
     NotEnoughStarted,
-    /// The learner has not caught up.
     LearnerNotReady,
     /// The member is not a learner. An earlier promotion may have succeeded.
     NotLearner,
-    /// The cluster already has a learner.
     TooManyLearners,
     /// The member does not exist. An earlier removal may have succeeded.
     MemberNotFound,
@@ -63,9 +58,7 @@ pub enum Kind {
     PeerUrlExists,
     /// The target of a leadership transfer cannot become leader.
     BadTransferee,
-    /// Learners do not serve this request.
     NotForLearners,
-    /// The revision has been compacted.
     Compacted,
     /// The revision is higher than the current one.
     FutureRevision,
@@ -77,7 +70,6 @@ pub enum Kind {
     AuthRequired,
     /// etcd is overloaded ("too many requests").
     Busy,
-    /// Anything else.
     Other,
 }
 
@@ -252,11 +244,11 @@ mod tests {
         {
             assert!(is_ambiguous(message), "{message}");
         }
-        assert!(is_ambiguous("etcdserver: mvcc: database space exceeded"), "a put that passed the quota was applied");
+        assert!(is_ambiguous("etcdserver: mvcc: database space exceeded"), "etcd applies the put that exceeds the quota");
         for message in ["etcdserver: unhealthy cluster", "etcdserver: not leader", "etcdserver: member not found"] {
             assert!(!is_ambiguous(message), "{message}");
         }
-        assert_eq!(error(false, Code::Unavailable, "").effect, Effect::None, "nothing was asked to change");
+        assert_eq!(error(false, Code::Unavailable, "").effect, Effect::None, "a failed read has no effect");
         let promote = Call { name: "promote", address: "", is_write: true };
         assert_eq!(promote.timed_out().effect, Effect::Unknown);
         assert_eq!(Call { is_write: false, ..promote }.timed_out().effect, Effect::None);

@@ -18,17 +18,18 @@ use tower::{BoxError, ServiceExt as _, service_fn};
 /// The delay after rejected credentials. Each attempt costs etcd a bcrypt hash.
 const RETRY_DELAY: Duration = Duration::from_secs(3);
 
-/// How to log in.
+/// How a session authenticates to etcd.
 pub enum Login {
-    /// With the first password that etcd accepts. They are loaded at each login, so that they can be rotated.
+    /// Logs in with the first password that etcd accepts. The passwords are reloaded at each login, so that they can be
+    /// rotated.
     Passwords(Box<dyn Fn() -> Result<Vec<Credentials>, String> + Send + Sync>),
-    /// As the common name of a client certificate, at a TLS listener of the same member.
+    /// Authenticates as the common name of a client certificate, through a TLS listener of the same member.
     Certificate(MemberAddress, TlsSettings),
-    /// With a token that does not expire.
+    /// Sends a fixed auth token that does not expire.
     Token(SecretString),
 }
 
-/// The result of a login, which is applied to each request.
+/// The credential obtained by a login: an auth token or a mutual TLS channel. Each request uses it.
 #[derive(Clone)]
 enum Grant {
     Anonymous,
@@ -40,7 +41,7 @@ enum Grant {
 pub struct Session {
     login: Login,
     grant: RwLock<Grant>,
-    /// The last rejection. Locked during a login.
+    /// The time and error of the last rejected login. The lock is held during a login.
     rejected: Arc<Mutex<Option<(Instant, CallError)>>>,
 }
 
@@ -106,7 +107,7 @@ impl Client {
             return Err(error.clone());
         }
         let client = self.with_timeout(DEFAULT_TIMEOUT);
-        // A task, because a login can take longer than the caller's deadline.
+        // Log in on a separate task, because a login can outlast the caller's deadline.
         let login = tokio::spawn(async move {
             match client.log_in(&session).await {
                 // A learner issues no tokens, but some versions answer without one.

@@ -9,14 +9,12 @@ use super::error::Call;
 use etcd_client::SnapshotStreaming;
 use std::time::Duration;
 
-/// A snapshot stream from a member.
 pub struct Snapshot {
     pub(super) stream: SnapshotStreaming,
     pub(super) address: String,
     pub(super) chunk_timeout: Duration,
 }
 
-/// One message of a snapshot stream.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Chunk {
     pub bytes: Vec<u8>,

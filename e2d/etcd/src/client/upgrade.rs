@@ -4,7 +4,7 @@ use super::{CallError, Client};
 use etcd_client::{DowngradeInfo, DowngradeOptions};
 use tokio::task::JoinSet;
 
-/// Concurrent no-op requests. etcd commits them with one fsync.
+/// How many no-op requests `advance_log` sends at once. etcd commits them with one fsync.
 const CONCURRENCY: u64 = 50;
 
 impl Client {

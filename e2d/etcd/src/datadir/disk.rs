@@ -15,7 +15,7 @@ use std::os::unix::fs::{FileTypeExt, MetadataExt};
 /// A device's major and minor number.
 type Numbers = (u32, u32);
 
-/// The device or share that backs a directory.
+/// The block device or network share that backs a directory.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Disk {
     source: String,
@@ -40,7 +40,7 @@ impl Disk {
         found.ok_or_else(|| io::Error::new(io::ErrorKind::NotFound, format!("no mount found for `{dir}`")))
     }
 
-    /// Whether `device` names this disk.
+    /// Returns whether `device` is a path to this disk's block device.
     #[must_use]
     pub fn is(&self, device: &Utf8Path) -> bool {
         self.is_by(&DeviceResolver::default(), device)
@@ -66,7 +66,7 @@ fn find(table: &str, mount: Option<u64>, dir: &Utf8Path) -> Option<Disk> {
     found.map(|mount| Disk { source: mount.source, numbers: mount.device })
 }
 
-/// The directories used to resolve device names.
+/// Resolves a block device's path to its major and minor number, through sysfs and udev's database.
 struct DeviceResolver {
     /// sysfs: one directory per device, with its numbers in a file.
     kernel: Utf8PathBuf,
@@ -138,7 +138,7 @@ mod tests {
         assert!(Disk::of("/proc/self".into()).unwrap().to_string().contains("proc"));
     }
 
-    /// Works without the device node or its symbolic links.
+    /// A device path is matched even if its node and symbolic links are missing from `/dev`.
     #[test]
     fn device_matches_by_number_kernel_name_or_udev_link() {
         let dir = tempfile::tempdir().unwrap();
@@ -156,7 +156,7 @@ mod tests {
         let is = |disk: &Disk, device: &str| disk.is_by(&names, device.into());
         let on = |source: &str, numbers| Disk { source: source.to_owned(), numbers };
 
-        assert!(is(&on("/dev/root", (259, 3)), "/dev/nvme9n1p3"), "by its numbers");
+        assert!(is(&on("/dev/root", (259, 3)), "/dev/nvme9n1p3"), "matches by major and minor number");
         assert!(is(&on("/dev/root", (104, 0)), "/dev/cciss/c0d0"));
         assert!(!is(&on("/dev/nvme9n1p3", (259, 3)), "/dev/nvme9n2"));
         let mapped = on("/dev/mapper/none-etcd", (253, 1));
@@ -165,8 +165,8 @@ mod tests {
         }
         let btrfs = on("/dev/nvme9n2", (0, 44));
         assert!(is(&btrfs, "/dev/nvme9n2") && !is(&btrfs, "/dev/nvme9n1p3"));
-        assert!(is(&on("/dev/mapper/none-etcd", (0, 44)), "/dev/disk/by-uuid/none-7"), "by its source");
-        assert!(is(&on("/dev/none", (1, 1)), "/dev/none"), "by the name alone");
+        assert!(is(&on("/dev/mapper/none-etcd", (0, 44)), "/dev/disk/by-uuid/none-7"), "matches by mount source");
+        assert!(is(&on("/dev/none", (1, 1)), "/dev/none"), "an unresolvable device matches by path");
         for unknown in ["/dev/disk/by-uuid/none-8", "/dev/none-at-all", "/etc/passwd"] {
             assert!(!is(&mapped, unknown), "{unknown}");
         }

@@ -31,14 +31,13 @@ pub struct QuarantineLimits {
 pub struct QuarantineEntry {
     /// The sequence number, starting at 1.
     pub number: u64,
-    /// The reason, as sanitized for the directory name.
+    /// Why the data was quarantined, as sanitized for the directory name.
     pub reason: String,
     pub path: Utf8PathBuf,
     /// The location of the quarantined WAL, if etcd used a separate WAL directory.
     pub wal_path: Option<Utf8PathBuf>,
 }
 
-/// A failure to quarantine data or to delete quarantined data.
 #[derive(Debug, thiserror::Error)]
 pub enum QuarantineError {
     /// A process is using the data. Nothing was changed.
@@ -197,13 +196,13 @@ mod tests {
     #[test]
     fn data_is_moved_to_sequentially_numbered_directories() {
         let fixture = Fixture::new();
-        assert_eq!(quarantine_data(&fixture.data, None, "x").unwrap(), None, "there is nothing");
+        assert_eq!(quarantine_data(&fixture.data, None, "x").unwrap(), None, "there is no data to quarantine");
         fixture.fill("first");
         let entry = quarantine_data(&fixture.data, None, "Removed from/cluster 7").unwrap().unwrap();
         assert_eq!(entry.path, fixture.data.join("e2d/quarantine/000001-emovedfromcluster7"));
         assert_eq!(std::fs::read_to_string(entry.path.join("member/snap/db")).unwrap(), "first");
         assert!(!fixture.data.join("member").exists());
-        assert_eq!(quarantine_data(&fixture.data, None, "again").unwrap(), None, "it is done");
+        assert_eq!(quarantine_data(&fixture.data, None, "again").unwrap(), None, "the data is already quarantined");
         fixture.fill("second");
         assert_eq!(quarantine_data(&fixture.data, None, "y").unwrap().unwrap().number, 2);
     }
@@ -263,10 +262,10 @@ mod tests {
         };
         assert_eq!((prune(4, DAY, now), fixture.numbers()), (0, vec![1, 2, 3, 4]));
         assert_eq!((prune(3, DAY, now), fixture.numbers()), (1, vec![2, 3, 4]));
-        assert_eq!(prune(9, DAY, now - 3 * DAY), 0, "a clock that went back makes nothing old");
+        assert_eq!(prune(9, DAY, now - 3 * DAY), 0, "no entry expires when the clock goes backward");
         assert_eq!((prune(9, DAY, now + 2 * DAY), fixture.numbers()), (2, vec![4]));
         assert_eq!((prune(0, Duration::ZERO, now + 9 * DAY), fixture.numbers()), (0, vec![4]));
         fixture.fill("5");
-        assert_eq!(quarantine_data(&fixture.data, None, "r").unwrap().unwrap().number, 5, "numbers are not used again");
+        assert_eq!(quarantine_data(&fixture.data, None, "r").unwrap().unwrap().number, 5, "sequence numbers are not reused");
     }
 }

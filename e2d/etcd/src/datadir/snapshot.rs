@@ -12,11 +12,9 @@ use std::io::{self, Read};
 /// How much of a snapshot's tail is buffered. The metadata is at the end and is always smaller than this.
 const TAIL_BYTES: usize = 4096;
 
-/// A raft snapshot.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Snapshot {
     pub(super) position: Position,
-    /// The voters as of the snapshot.
     pub(super) voters: Vec<MemberId>,
 }
 

@@ -31,7 +31,7 @@ pub(super) struct Wal {
     end: End,
 }
 
-/// The end of the last complete record.
+/// The location and running CRC at the end of the WAL's last complete record.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct End {
     file: String,
@@ -207,7 +207,6 @@ pub(super) fn commit_all(dir: &Utf8Path) -> Result<(), WalError> {
     append().map_err(|source| WalError::Io { path: path.clone(), source })
 }
 
-/// Returns whether a directory contains a WAL.
 pub(super) fn exists(dir: &Utf8Path) -> io::Result<bool> {
     match segments(dir) {
         Err(WalError::Missing) => Ok(false),
@@ -243,7 +242,7 @@ fn sequence(name: &str) -> Option<u64> {
     if is_hex(sequence) && is_hex(index) { u64::from_str_radix(sequence, 16).ok() } else { None }
 }
 
-/// The state accumulated from the records read so far.
+/// The raft state accumulated from the WAL records read so far.
 #[derive(Default)]
 struct Reader {
     ids: Option<(ClusterId, MemberId)>,

@@ -77,22 +77,18 @@ pub struct Extra {
     gates: Vec<String>,
 }
 
-/// An invalid extra argument. Nothing was changed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ExtraError {
-    /// The argument is not of the form `FLAG=VALUE`.
     #[error("invalid etcd argument {text:?}: expected FLAG=VALUE, where FLAG has lowercase letters, digits and dashes")]
     Malformed {
         /// The argument, truncated to 120 characters.
         text: String,
     },
-    /// The flag is set by e2d.
     #[error("--{flag} is set by e2d and cannot be overridden")]
     Owned {
         /// The flag, without dashes.
         flag: String,
     },
-    /// The flag is repeated.
     #[error("--{flag} is specified more than once")]
     Twice {
         /// The flag, without dashes.

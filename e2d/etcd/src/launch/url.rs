@@ -22,7 +22,6 @@ impl Url {
         &self.0
     }
 
-    /// Returns whether the scheme is `https`.
     #[must_use]
     pub fn is_tls(&self) -> bool {
         self.0.starts_with("https:")

@@ -7,10 +7,10 @@ use std::collections::BTreeMap;
 use std::ffi::{OsStr, OsString};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-/// The most subdirectories that are used. The list of versions is gossiped.
+/// The maximum number of version subdirectories that are used. It is bounded because the list of versions is gossiped.
 const MAX_VERSIONS: usize = 16;
 
-/// The default etcd, and one more for each subdirectory of the versions directory.
+/// The etcd versions installed on this host: the default one, and one for each subdirectory of the versions directory.
 #[derive(Debug)]
 pub struct Alternatives {
     default: Arc<Installed>,
@@ -63,7 +63,6 @@ impl Alternatives {
         }
     }
 
-    /// Returns the installation of a release.
     #[must_use]
     pub fn get(&self, release: Release) -> Option<Arc<Installed>> {
         self.all().into_iter().find(|installed| Release::from(installed.last_checked().version) == release)
@@ -74,24 +73,24 @@ impl Alternatives {
         self.state().selected = release;
     }
 
-    /// Returns the selected server as it was last checked.
+    /// Returns the selected etcd binary with the version from its last check.
     #[must_use]
     pub fn last_checked(&self) -> Program {
         self.selected().last_checked()
     }
 
-    /// Returns the selected server, checking it again if its file has changed.
+    /// Returns the selected etcd binary, checking its version again if its file has changed.
     pub async fn etcd(&self) -> Result<Program, FindError> {
         self.selected().etcd().await
     }
 
-    /// Returns the server with the highest version.
+    /// Returns the installed etcd binary with the highest version.
     pub async fn newest(&self) -> Result<Program, FindError> {
         let newest = self.all().into_iter().max_by_key(|installed| installed.last_checked().version);
         newest.as_ref().unwrap_or(&self.default).etcd().await
     }
 
-    /// Returns the restore tools for the selected server.
+    /// Returns the restore tools for the selected etcd binary.
     pub async fn restore(&self) -> Result<RestorePrograms, FindError> {
         self.selected().restore().await
     }

@@ -5,7 +5,7 @@ use crate::launch::{Extra, LaunchError};
 use camino::Utf8PathBuf;
 use std::process::Stdio;
 
-/// An extra argument that etcd would reject. No etcd was started.
+/// An extra argument that etcd would reject. No etcd server was started.
 #[derive(Debug, thiserror::Error)]
 pub enum ArgumentError {
     /// e2d knows that this version does not support the flag.

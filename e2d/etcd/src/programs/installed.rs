@@ -59,7 +59,7 @@ impl Installed {
         Ok(Self { dirs, on_path, timeout, last: Mutex::new(last) })
     }
 
-    /// Returns the etcd binary as it was last checked.
+    /// Returns the etcd binary with the version from its last check, without running it.
     #[must_use]
     pub fn last_checked(&self) -> Program {
         self.last().0
@@ -93,7 +93,7 @@ impl Installed {
     }
 }
 
-/// Locates `etcd`, and returns its version with the stamp of the file that was checked.
+/// Locates `etcd`, and returns its version with the file metadata that detects a later replacement.
 async fn check_etcd(dirs: &[Utf8PathBuf], timeout: Duration) -> Result<(Program, Option<FileStamp>), FindError> {
     let path = locate(ETCD, dirs)?;
     // Take the stamp first, so that a file replaced during the check is checked again next time.

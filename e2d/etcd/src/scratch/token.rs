@@ -13,7 +13,7 @@ use std::io;
 const KEY_FILE: &str = "token.key";
 const HEADER: &str = r#"{"alg":"HS256","typ":"JWT"}"#;
 
-/// The signing key of one server.
+/// Holds the throwaway JWT key of one temporary etcd, and signs root tokens with it.
 pub(super) struct Signer(hmac::Key);
 
 impl Signer {

@@ -36,7 +36,7 @@ async fn three_members_bootstrap_with_the_predicted_ids(parts: Binaries) {
     }
     put(&clients[0], 3).await;
     for client in &clients {
-        assert_eq!(get(client, "k2").await.as_deref(), Some("v2"), "through every socket");
+        assert_eq!(get(client, "k2").await.as_deref(), Some("v2"), "every member serves the write");
     }
     // All members have the same keyspace hash.
     let mut hashes = Vec::new();
@@ -88,7 +88,7 @@ async fn leadership_transfers_on_request(parts: Binaries) {
     });
     writes_seen.wait_for(|&count| count > 0).await.unwrap();
     clients[leader].move_leader(target).await.unwrap();
-    until("the new leader everywhere", async || {
+    until("every member to report the new leader", async || {
         for client in &clients {
             let seen = client.status().await.map_err(|e| e.to_string())?.leader;
             if seen != Some(target) {
@@ -114,7 +114,7 @@ async fn member_without_quorum_serves_only_local_reads(parts: Binaries) {
         node.take_child().kill().await;
     }
     let client = clients[0].with_timeout(Duration::from_millis(500));
-    until("the loss of the leader", async || match client.status().await {
+    until("the member to report no leader", async || match client.status().await {
         Ok(status) if status.leader.is_none() => Ok(()),
         other => Err(format!("{other:?}")),
     })
@@ -135,7 +135,7 @@ async fn member_without_quorum_serves_only_local_reads(parts: Binaries) {
 /// Removes a member, retrying while etcd reports an unhealthy cluster. etcd ignores peer connections younger than 5 s.
 async fn remove(client: &Client, member: MemberId) -> Vec<Member> {
     let mut left = Vec::new();
-    until("the removal", async || match client.remove(member).await {
+    until("the member to be removed", async || match client.remove(member).await {
         Ok(members) => {
             left = members;
             Ok(())
@@ -199,7 +199,7 @@ async fn a_learner_joins_and_is_promoted(parts: Binaries) {
     assert_eq!((status.member, status.learner), (learner, true));
     assert_eq!(refused(joined.revision(Consistency::Linearizable).await.map(drop)), Kind::NotForLearners);
     assert_eq!(joined.revision(Consistency::Local).await.unwrap(), status.revision);
-    until("the promotion", async || match client.promote(learner).await {
+    until("the learner to be promoted", async || match client.promote(learner).await {
         Ok(_) => Ok(()),
         Err(error) if error.kind == Kind::LearnerNotReady => Err(error.to_string()),
         Err(error) => panic!("{error}"),
@@ -229,7 +229,7 @@ async fn leader_detects_a_frozen_follower_by_its_traffic(parts: Binaries) {
     let begun = Instant::now();
     let now = || Moment(begun.elapsed().as_micros() as u64 + 1);
 
-    until("the leader to hear both", async || {
+    until("the leader to receive traffic from both followers", async || {
         let seen = leading.poll(Some(cluster[leader].child()), now(), options).await;
         let hears = |member| seen.heard.contains_key(&member);
         if hears(frozen_id) && hears(other_id) { Ok(()) } else { Err(format!("{:?}", seen.heard)) }
@@ -238,9 +238,9 @@ async fn leader_detects_a_frozen_follower_by_its_traffic(parts: Binaries) {
     cluster[frozen].freeze().await;
     let stopped = now();
     // Wait for ten heartbeats of the live follower. By then, everything that the frozen one sent has been read.
-    until("silence of the frozen one alone", async || {
+    until("traffic from only the frozen follower to stop", async || {
         let seen = leading.poll(Some(cluster[leader].child()), now(), options).await;
-        assert!(seen.listening_since.is_some(), "the others are a quorum, and it leads on");
+        assert!(seen.listening_since.is_some(), "the leader keeps its quorum and its role");
         let (silent, heard) = (seen.heard[&frozen_id], seen.heard[&other_id]);
         if heard.since(stopped) >= Duration::from_secs(1) && heard.since(silent) >= Duration::from_secs(1) {
             Ok(())
@@ -256,7 +256,7 @@ async fn leader_detects_a_frozen_follower_by_its_traffic(parts: Binaries) {
     assert!(!metrics.received_bytes.contains_key(&frozen_id) || !metrics.is_leader.unwrap());
     cluster[frozen].thaw();
     let thawed = now();
-    until("the thawed one to be heard", async || {
+    until("traffic from the thawed follower to resume", async || {
         let seen = leading.poll(Some(cluster[leader].child()), now(), options).await;
         if seen.heard[&frozen_id] > thawed { Ok(()) } else { Err(format!("{:?}", seen.heard)) }
     })

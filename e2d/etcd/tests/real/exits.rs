@@ -82,7 +82,7 @@ async fn assert_corrupt_and_run(node: &mut Node, what: &str) -> Exit {
         }
         other => panic!("{other:?}"),
     };
-    assert!(ids.is_some(), "it is known whose data that was");
+    assert!(ids.is_some(), "the cluster and member IDs are reported despite the corruption");
     node.run_until_exit().await
 }
 
@@ -137,7 +137,7 @@ async fn corrupt_wal_length_is_detected_even_if_etcd_misses_it(parts: Binaries) 
             })
             .await;
             node.stop().await;
-            assert!(matches!(node.inspect(), Contents::Member(_)), "the damage is gone, and so is the log behind it");
+            assert!(matches!(node.inspect(), Contents::Member(_)), "etcd truncated the WAL at the corruption");
         }
     }
 }

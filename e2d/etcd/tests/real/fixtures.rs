@@ -14,7 +14,6 @@ use std::ops::{Deref, DerefMut};
 use std::sync::atomic::{AtomicU16, Ordering};
 use std::time::{Duration, Instant};
 
-/// The timeout for every wait in these tests.
 const WAIT_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The binaries of one etcd version.
@@ -73,7 +72,6 @@ impl Node {
         Self::with(parts, name, peer, start)
     }
 
-    /// Creates a node with this peer URL and start mode.
     pub(crate) fn with(parts: &Binaries, name: &str, peer: Url, start: Start) -> Self {
         let dir = match std::fs::metadata("/dev/shm") {
             Ok(_) => tempfile::tempdir_in("/dev/shm").unwrap(),
@@ -125,7 +123,7 @@ impl Node {
     pub(crate) async fn wait_until_serving(&self) -> Client {
         let client = self.client().await;
         until("a linearizable read", async || {
-            assert!(!self.child().has_exited(), "etcd ended: {:?}", self.child().wait_for_exit().await);
+            assert!(!self.child().has_exited(), "etcd exited: {:?}", self.child().wait_for_exit().await);
             client.revision(Consistency::Linearizable).await.map(drop).map_err(|e| e.to_string())
         })
         .await;
@@ -160,7 +158,7 @@ impl Node {
     pub(crate) async fn wait_for_exit(&mut self) -> Exit {
         let child = self.child.take().unwrap();
         let ended = tokio::time::timeout(WAIT_TIMEOUT, child.wait_for_exit()).await;
-        ended.unwrap_or_else(|_| panic!("etcd did not end: {}", self.log())).clone()
+        ended.unwrap_or_else(|_| panic!("etcd did not exit: {}", self.log())).clone()
     }
 
     /// Starts an etcd that is expected to fail, and waits for its exit.
@@ -173,7 +171,7 @@ impl Node {
     pub(crate) async fn freeze(&self) {
         let pid = self.child().pid();
         kill_process(Pid::from_raw(pid).unwrap(), Signal::STOP).unwrap();
-        until("the freeze", async || {
+        until("all etcd threads to stop", async || {
             let threads = std::fs::read_dir(format!("/proc/{pid}/task")).unwrap();
             let state = |entry: std::fs::DirEntry| {
                 let stat = std::fs::read_to_string(entry.path().join("stat")).unwrap();
@@ -185,7 +183,7 @@ impl Node {
         .await;
     }
 
-    /// Sends SIGCONT.
+    /// Resumes a frozen etcd with SIGCONT.
     pub(crate) fn thaw(&self) {
         kill_process(Pid::from_raw(self.child().pid()).unwrap(), Signal::CONT).unwrap();
     }
@@ -259,17 +257,17 @@ impl Cluster {
     /// Waits until all members agree on a leader, and returns its index.
     pub(crate) async fn leader(&self, clients: &[Client]) -> usize {
         let mut leader = None;
-        until("one leader", async || {
+        until("all members to agree on a leader", async || {
             let mut seen = Vec::new();
             for client in clients {
                 seen.push(client.status().await.map_err(|e| e.to_string())?);
             }
-            let known = seen[0].leader.ok_or("none")?;
+            let known = seen[0].leader.ok_or("no leader")?;
             leader = seen.iter().position(|status| status.member == known);
             if seen.iter().all(|status| status.leader == Some(known)) { Ok(()) } else { Err("no agreement".to_owned()) }
         })
         .await;
-        leader.expect("the leader is one of them")
+        leader.expect("the leader is one of the cluster's nodes")
     }
 }
 
@@ -293,7 +291,7 @@ pub(crate) async fn until(what: &str, mut condition: impl AsyncFnMut() -> Result
     loop {
         match condition().await {
             Ok(()) => return,
-            Err(state) if begun.elapsed() > WAIT_TIMEOUT => panic!("{what} did not come: {state}"),
+            Err(state) if begun.elapsed() > WAIT_TIMEOUT => panic!("timed out waiting for {what}: {state}"),
             Err(_) => tokio::time::sleep(Duration::from_millis(20)).await,
         }
     }

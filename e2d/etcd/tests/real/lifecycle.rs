@@ -29,7 +29,7 @@ async fn a_member_starts_serves_and_stops(parts: Binaries) {
     let client = node.serve().await;
     put(&client, 20).await;
     let status = client.status().await.unwrap();
-    assert_eq!((status.cluster, status.member), (expected.cluster, expected.member), "ids are computed as etcd does");
+    assert_eq!((status.cluster, status.member), (expected.cluster, expected.member), "the predicted IDs match etcd's");
     assert_eq!(status.leader, Some(expected.member));
     assert_eq!(status.version, node.program.version.to_string());
     assert_eq!((status.revision.0, status.learner), (21, false));
@@ -40,7 +40,7 @@ async fn a_member_starts_serves_and_stops(parts: Binaries) {
     assert_eq!(scrape::health(&node.launch.data_dir, timeout).await.unwrap(), Ok(()));
     let metrics = scrape::metrics(&node.launch.data_dir, timeout).await.unwrap();
     assert_eq!((metrics.has_leader, metrics.is_leader, metrics.is_learner), (Some(true), Some(true), Some(false)));
-    assert_eq!(metrics.quota_bytes, 0, "behind the gate there is none");
+    assert_eq!(metrics.quota_bytes, 0, "a gated etcd has no quota");
     assert!(metrics.database_bytes > 0 && metrics.leader_changes > 0 && metrics.log_sync.count > 0);
 
     let mut observer = Observer::new(client.clone(), node.launch.data_dir.clone());
@@ -49,7 +49,7 @@ async fn a_member_starts_serves_and_stops(parts: Binaries) {
     assert_eq!(seen.process, Process::Running { pid: node.child().pid(), gate: Gate::Gated });
     assert_eq!(seen.members.unwrap().unwrap(), members);
     assert_eq!(seen.status.unwrap().unwrap().member, expected.member);
-    assert_eq!(seen.listening_since, Some(Moment(1)), "it leads");
+    assert_eq!(seen.listening_since, Some(Moment(1)), "the only member is the leader");
 
     let mode = |name: &str| std::fs::metadata(node.state_dir().join(name)).unwrap().permissions().mode() & 0o777;
     assert_eq!((mode("."), mode("etcd.log"), mode("child")), (0o700, 0o600, 0o600));
@@ -68,7 +68,7 @@ async fn a_member_starts_serves_and_stops(parts: Binaries) {
         Minor::V3_7 => (3, 7),
     };
     assert_eq!(data.cluster_version, Some(cluster_version));
-    assert!(matches!(child::find(&node.launch.data_dir).unwrap(), Found::Nothing), "its end was reported");
+    assert!(matches!(child::find(&node.launch.data_dir).unwrap(), Found::Nothing), "the exit was already reported");
 
     // `Start::Resume` restarts on existing data, and fails instead of bootstrapping when there is none.
     node.launch.start = Start::Resume;
@@ -87,9 +87,9 @@ async fn client_port_opens_after_an_ungated_restart(parts: Binaries) {
     let port = node.launch.client.listen[0].authority().to_owned();
     let client = node.serve().await;
     put(&client, 1).await;
-    assert!(TcpStream::connect(&port).await.is_err(), "the gate is closed");
+    assert!(TcpStream::connect(&port).await.is_err(), "the client port is closed");
     let advertised = client.members(Consistency::Local).await.unwrap()[0].client_urls.clone();
-    assert_eq!(advertised, [node.launch.client.advertise[0].as_str()], "and what is advertised is the real URL");
+    assert_eq!(advertised, [node.launch.client.advertise[0].as_str()], "a gated etcd advertises its real client URL");
     let closed = node.launch.args(node.program.version).unwrap();
     assert!(node.child().was_started_with(&node.program, &closed));
     node.stop().await;
@@ -102,7 +102,7 @@ async fn client_port_opens_after_an_ungated_restart(parts: Binaries) {
     );
     assert_eq!(node.child().gate(), Gate::Open);
     TcpStream::connect(&port).await.unwrap();
-    assert_eq!(get(&client, "k0").await.as_deref(), Some("v0"), "e2d's own way in is the same");
+    assert_eq!(get(&client, "k0").await.as_deref(), Some("v0"), "the Unix socket still works");
 }
 
 const DATA_DIR: &str = "E2D_TEST_SPAWN_ON";
@@ -153,7 +153,7 @@ async fn restarted_e2d_adopts_a_running_etcd(parts: Binaries) {
     let client = node.wait_until_serving().await;
     put(&client, 1).await;
     let args = node.launch.args(node.program.version).unwrap();
-    assert!(node.child().was_started_with(&node.program, &args), "it was started as we would start it");
+    assert!(node.child().was_started_with(&node.program, &args), "the adopted etcd has the expected arguments");
 
     // Simulate a crash between spawning etcd and saving its PID in the state file.
     let record = node.state_dir().join("child");
@@ -164,12 +164,12 @@ async fn restarted_e2d_adopts_a_running_etcd(parts: Binaries) {
     drop(node.take_child());
     let Found::Running(child) = child::find(&node.launch.data_dir).unwrap() else { panic!("not found") };
     assert_eq!(child.pid(), pid);
-    assert_eq!(std::fs::read_to_string(&record).unwrap(), text, "and it is completed now");
+    assert_eq!(std::fs::read_to_string(&record).unwrap(), text, "the PID is written back to the state file");
     node.adopt(*child);
 
     let exit = node.stop().await;
     assert_eq!(exit.cause, Cause::Stopped, "{exit:?}");
-    assert_eq!((exit.code, exit.signal), (None, None), "it was not our child: its log told");
+    assert_eq!((exit.code, exit.signal), (None, None), "an adopted etcd has no exit status");
 }
 
 async fn restarted_e2d_reports_an_unmonitored_exit(parts: Binaries) {
@@ -180,14 +180,14 @@ async fn restarted_e2d_reports_an_unmonitored_exit(parts: Binaries) {
     drop(child);
     rustix::process::kill_process(pid, rustix::process::Signal::KILL).unwrap();
     let mut found = Found::Nothing;
-    until("its end", async || {
+    until("etcd to exit", async || {
         found = child::find(&node.launch.data_dir).unwrap();
-        if matches!(found, Found::Running(_)) { Err("it runs".to_owned()) } else { Ok(()) }
+        if matches!(found, Found::Running(_)) { Err("still running".to_owned()) } else { Ok(()) }
     })
     .await;
-    let Found::Ended(exit) = found else { panic!("forgotten") };
+    let Found::Ended(exit) = found else { panic!("the exit was not reported") };
     assert_eq!(exit.cause, Cause::Killed, "{exit:?}");
-    assert!(matches!(child::find(&node.launch.data_dir).unwrap(), Found::Nothing), "an end is reported once");
+    assert!(matches!(child::find(&node.launch.data_dir).unwrap(), Found::Nothing), "an exit is reported only once");
 }
 
 async fn second_etcd_on_a_data_directory_is_refused(parts: Binaries) {
@@ -200,7 +200,7 @@ async fn second_etcd_on_a_data_directory_is_refused(parts: Binaries) {
     let client = node.wait_until_serving().await;
     assert!(matches!(second(&node), SpawnError::InUse { .. }));
     assert!(quarantine::quarantine_data(&node.launch.data_dir, None, "x").is_err());
-    assert!(client.revision(Consistency::Linearizable).await.is_ok(), "the first was not disturbed");
+    assert!(client.revision(Consistency::Linearizable).await.is_ok(), "the first etcd still serves");
 
     // A frozen etcd has not exited. A killed one leaves no socket, lock or state file that blocks the next start.
     node.freeze().await;
@@ -210,14 +210,14 @@ async fn second_etcd_on_a_data_directory_is_refused(parts: Binaries) {
     assert_eq!((error.kind, error.effect), (Kind::Timeout, Effect::Unknown), "{error}");
     let exit = node.take_child().stop(Duration::from_millis(100)).await.clone();
     assert_eq!((exit.cause, exit.signal), (Cause::Killed, Some(9)));
-    until("the end of the old connection", async || {
+    until("the old connection to close", async || {
         let error = client.promote(e2d_core::base::id::MemberId(1)).await.unwrap_err();
         if (error.kind, error.effect) == (Kind::NotConnected, Effect::None) { Ok(()) } else { Err(error.to_string()) }
     })
     .await;
     node.launch.start = Start::Resume;
     node.serve().await;
-    assert!(client.status().await.is_ok(), "the client came back by itself");
+    assert!(client.status().await.is_ok(), "the client reconnects automatically");
 }
 
 async fn missing_quorum_is_observable(parts: Binaries) {
@@ -230,7 +230,7 @@ async fn missing_quorum_is_observable(parts: Binaries) {
         Ok(Err(_)) => Ok(()),
         other => Err(format!("{other:?}")),
     };
-    until("an answer before there is a quorum", health).await;
+    until("/health to report a failure", health).await;
     let metrics = scrape::metrics(&data_dir, timeout).await.unwrap();
     assert_eq!(metrics.has_leader, Some(false));
     let client = node.client().await;
@@ -238,7 +238,7 @@ async fn missing_quorum_is_observable(parts: Binaries) {
     let seen = observer.poll(Some(node.child()), Moment(1), PollOptions { members: true, metrics: true }).await;
     // etcd accepts connections but does not respond until it has joined a quorum.
     assert!(seen.status.is_none() && seen.members.is_none() && seen.metrics.unwrap().is_ok());
-    assert_eq!(seen.listening_since, None, "it does not lead");
+    assert_eq!(seen.listening_since, None, "a member without quorum is not the leader");
     // Before it has joined a quorum, etcd skips the graceful shutdown, which is harmless.
     assert_eq!(node.stop().await.cause, Cause::Stopped);
 }

@@ -31,11 +31,11 @@ async fn save_snapshot(client: &Client, path: &Utf8Path) {
         remaining = chunk.remaining;
         file.write_all(&chunk.bytes).unwrap();
     }
-    assert_eq!((remaining, file.metadata().unwrap().len() % 512), (0, 32), "a database and its digest");
+    assert_eq!((remaining, file.metadata().unwrap().len() % 512), (0, 32), "the snapshot is a database followed by its checksum");
 }
 
-/// Returns a stopped member with ten keys plus some under and next to the volatile prefix, its snapshot, and its
-/// revision.
+/// Returns a stopped member, the path of its snapshot, and its revision. The member has ten keys, plus some under and
+/// next to the `/_e2d` prefix.
 async fn node_with_snapshot(parts: &Binaries) -> (Node, Utf8PathBuf, Revision) {
     let mut node = Node::new(parts, "n0");
     let client = node.serve().await;
@@ -67,10 +67,10 @@ async fn restore_bumps_the_revision(parts: Binaries) {
     quarantine::quarantine_data(&node.launch.data_dir, None, "test").unwrap().unwrap();
     set_cluster_token(&mut node, "e2d-test-2");
     let restored = restore::restore(programs, &node.launch, &path, BUMP).await.unwrap();
-    assert_ne!((restored.cluster, restored.member), (old.cluster, old.member), "another token, other ids");
+    assert_ne!((restored.cluster, restored.member), (old.cluster, old.member), "a new cluster token yields new IDs");
     let data = node.data();
     assert_eq!((data.cluster, data.member), (restored.cluster, restored.member));
-    assert!(!node.state_dir().join("restore").exists(), "no copy is left");
+    assert!(!node.state_dir().join("restore").exists(), "the temporary database copy is removed");
 
     let client = node.serve().await;
     let status = client.status().await.unwrap();
@@ -85,12 +85,12 @@ async fn restore_bumps_the_revision(parts: Binaries) {
 
     assert_eq!(client.marker().await.unwrap(), None);
     let marked = client.mark_restored(b"archive 7").await.unwrap();
-    assert_eq!(marked, Revision(status.revision.0 + 1), "one transaction");
+    assert_eq!(marked, Revision(status.revision.0 + 1), "the marker is written in one transaction");
     assert_eq!(client.marker().await.unwrap().as_deref(), Some(&b"archive 7"[..]));
     let options = etcd_client::GetOptions::new().with_prefix();
     let left = client.raw().kv_client().get("/_e2", Some(options)).await.unwrap();
     let left: Vec<&str> = left.kvs().iter().map(|found| found.key_str().unwrap()).collect();
-    assert_eq!(left, [MARKER, "/_e2e"], "what is not ours is not touched");
+    assert_eq!(left, [MARKER, "/_e2e"], "keys outside /_e2d are kept");
 
     // Maintenance calls work on the restored data.
     client.compact(marked).await.unwrap();
@@ -116,7 +116,7 @@ async fn a_failed_restore_changes_nothing(parts: Binaries) {
     let error = restore::restore(programs, &node.launch, &node.state_dir().join("absent"), BUMP).await.unwrap_err();
     assert!(matches!(error, RestoreError::Io { .. }), "{error}");
     assert_eq!(node.inspect(), Contents::Empty);
-    assert!(!node.state_dir().join("restore").exists(), "no copy is left");
+    assert!(!node.state_dir().join("restore").exists(), "the temporary database copy is removed");
 
     // A wrong trailing checksum, as after an undetected transfer error.
     let (source, path, _) = node_with_snapshot(&parts).await;
@@ -156,9 +156,9 @@ async fn restore_creates_one_member_of_a_three_member_cluster(parts: Binaries) {
     // The restored member starts, but has no quorum alone.
     node.start();
     let client = node.client().await;
-    crate::fixtures::until("its own voice", async || {
+    crate::fixtures::until("the restored member's metrics to report no leader", async || {
         let metrics = e2d_etcd::scrape::metrics(&node.launch.data_dir, std::time::Duration::from_secs(5)).await;
-        if metrics.is_ok_and(|metrics| metrics.has_leader == Some(false)) { Ok(()) } else { Err("silent".to_owned()) }
+        if metrics.is_ok_and(|metrics| metrics.has_leader == Some(false)) { Ok(()) } else { Err("no such metrics yet".to_owned()) }
     })
     .await;
     assert!(
@@ -206,7 +206,7 @@ async fn restore_tool_is_killed_when_e2d_exits() {
     assert_eq!(std::os::unix::process::ExitStatusExt::signal(&run), Some(9), "{run:?}");
     let pid = std::fs::read_to_string(root.join("pid")).unwrap();
     let process = Utf8PathBuf::from(format!("/proc/{}", pid.trim()));
-    crate::fixtures::until("the end of the tool", async || {
+    crate::fixtures::until("the restore tool to exit", async || {
         let state = std::fs::read_to_string(process.join("stat")).unwrap_or_default();
         // An unreaped process is still listed, as a zombie.
         if state.is_empty() || state.contains(") Z ") { Ok(()) } else { Err(state) }

@@ -33,7 +33,7 @@ async fn copy_serves_uncommitted_entries(parts: Binaries) {
     let last = |node: &crate::fixtures::Node| node.data().last.index;
     let before = last(&cluster[leader]);
     assert!(tokio::time::timeout(Duration::from_millis(300), kv.put("late", "x", None)).await.is_err());
-    until("the entry on the leader's disk", async || {
+    until("the entry to reach the leader's WAL", async || {
         if last(&cluster[leader]) > before { Ok(()) } else { Err("no entry".to_owned()) }
     })
     .await;
@@ -49,10 +49,9 @@ async fn copy_serves_uncommitted_entries(parts: Binaries) {
     assert_eq!(get(scratch.client(), "late").await.as_deref(), Some("x"));
     assert_eq!(scratch.client().members(Consistency::Linearizable).await.unwrap().len(), 1);
     scratch.kill().await;
-    assert_eq!(cluster[leader].data(), data, "the disk is as it was");
+    assert_eq!(cluster[leader].data(), data, "the original data directory is unchanged");
 }
 
-/// An etcd that cannot start returns its error instead of blocking.
 #[tokio::test]
 async fn start_on_a_corrupt_database_returns_the_etcd_error() {
     let parts = Binaries::of(e2d_etcd::version::Minor::V3_6).await;

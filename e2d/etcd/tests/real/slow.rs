@@ -1,4 +1,4 @@
-//! Logins, and watches of large responses.
+//! Slow tests: sessions across token expiry and auth changes, and watches with large responses.
 
 use crate::fixtures::{Binaries, Node, until};
 use e2d_core::base::id::Revision;
@@ -58,6 +58,7 @@ async fn only_an_oversized_watch_response_is_fragmented() {
     assert!(before > 30, "70 MiB came in {before} responses");
     raw.delete("", Some(etcd_client::DeleteOptions::new().with_all_keys())).await.unwrap();
     assert_eq!(changes.next().await.unwrap().len(), 70);
-    // The last fragment may be counted late. The others confirm the new watch and carry the 17 MiB of deletions.
+    // The metric may count the previous response's last fragment late. The other two responses confirm the new watch
+    // and carry the 17 MiB of deletions.
     assert!(responses(&node).await - before <= 3);
 }

@@ -78,15 +78,15 @@ async fn open_client_port_requires_mutual_tls(parts: Binaries) {
     let name = ServerName::from(std::net::IpAddr::V4(ip));
     let tls = TlsSettings { name, config };
     let client = Client::new(MemberAddress::Tcp(format!("{ip}:{port}")), Some(tls), None).await.unwrap();
-    assert!(client.status().await.is_err(), "nobody without a certificate");
+    assert!(client.status().await.is_err(), "a client without a certificate is rejected");
     let identity = || ca.issue(ip);
     settings.send_replace(other_ca.client(Some(identity())));
     let error = client.status().await.unwrap_err();
-    assert_eq!(error.kind, Kind::NotConnected, "a server of another authority: {error}");
+    assert_eq!(error.kind, Kind::NotConnected, "a server certificate from another CA is rejected: {error}");
     settings.send_replace(ca.client(Some(other_ca.issue(ip))));
-    assert!(client.status().await.is_err(), "a client of another authority");
+    assert!(client.status().await.is_err(), "a client certificate from another CA is rejected");
     settings.send_replace(ca.client(Some(identity())));
-    assert_eq!(client.revision(Consistency::Linearizable).await.unwrap().0, 2, "and the same client, once it may");
+    assert_eq!(client.revision(Consistency::Linearizable).await.unwrap().0, 2, "the same client connects once its certificate is valid");
     assert_eq!(get(&client, "k0").await.as_deref(), Some("v0"));
     assert_eq!(node.stop().await.cause, Cause::Stopped);
 }

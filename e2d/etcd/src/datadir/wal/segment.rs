@@ -26,10 +26,8 @@ pub(super) enum Kind {
     Snapshot,
 }
 
-/// The result of reading the next record.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Step<'a> {
-    /// A complete record.
     Record { kind: Kind, data: &'a [u8] },
     /// The segment ends cleanly.
     End,
@@ -49,7 +47,6 @@ pub(super) struct Record {
     pub(super) data: Vec<u8>,
 }
 
-/// A reader for one WAL segment.
 pub(super) struct Segment {
     file: BufReader<File>,
     size: u64,
@@ -58,7 +55,6 @@ pub(super) struct Segment {
     record: Record,
 }
 
-/// The reason that a frame is invalid.
 enum Fault {
     /// A partial write, which a crash explains if it is the last frame.
     Torn,
@@ -79,7 +75,6 @@ impl Segment {
         self.offset
     }
 
-    /// Returns the running CRC.
     pub(super) fn crc(&self) -> u32 {
         self.crc
     }

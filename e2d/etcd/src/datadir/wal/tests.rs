@@ -8,7 +8,7 @@ use proptest::prelude::*;
 const CLUSTER: u64 = 0xc1;
 const MEMBER: u64 = 0x3e;
 
-/// Writes segments as etcd does.
+/// Builds WAL segments in etcd's format.
 struct Writer {
     bytes: Vec<u8>,
     crc: u32,
@@ -108,7 +108,7 @@ fn committed_snapshot_advances_the_last_position() {
     let mut writer = ten_entries();
     writer.put(5, &SnapshotRecord { index: 500, term: 4 });
     let before = read_segments(&[(0, &writer.bytes)]).unwrap();
-    assert_eq!(before.last.index, 10, "it was not committed when etcd stopped");
+    assert_eq!(before.last.index, 10, "an uncommitted snapshot record is ignored");
     writer.state(4, 500);
     let wal = read_segments(&[(0, &writer.bytes)]).unwrap();
     assert_eq!((wal.last, wal.snapshot.index), (Position { term: 4, index: 500 }, 500));
@@ -123,7 +123,7 @@ fn segments_must_form_an_unbroken_crc_chain() {
     second.entry(2, 11, b"");
     let wal = read_segments(&[(4, &first.bytes), (5, &second.bytes)]).unwrap();
     assert_eq!(wal.last.index, 11);
-    assert_eq!(read_segments(&[(5, &second.bytes)]).unwrap().last.index, 11, "older ones are deleted in time");
+    assert_eq!(read_segments(&[(5, &second.bytes)]).unwrap().last.index, 11, "older segments may have been purged");
 
     let what = |result| damage(result).1;
     assert_eq!(what(read_segments(&[(3, &first.bytes), (5, &second.bytes)])), "previous WAL segment is missing");
@@ -184,7 +184,6 @@ fn corrupt_length_is_not_mistaken_for_a_torn_write() {
     assert_eq!(whole.last.index, 10);
 }
 
-/// Returns the offset of each frame.
 fn frame_offsets(bytes: &[u8]) -> Vec<usize> {
     let mut found = Vec::new();
     let mut at = 0;
@@ -272,8 +271,7 @@ proptest! {
     ) {
         let writer = ten_entries();
         let mut bytes = writer.preallocated();
-        // Often target the records that matter most: the metadata, the snapshot, the last entry and the last hard
-        // state.
+        // Often corrupt the records that matter most: metadata, snapshot, last entry and last hard state.
         let [_, metadata, snapshot, .., entry, state] = frame_offsets(&writer.bytes)[..] else { unreachable!() };
         let at = near.map_or(at, |(frame, within)| [metadata, snapshot, entry, state][frame] + within);
         for (offset, byte) in with.iter().enumerate() {
