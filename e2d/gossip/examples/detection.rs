@@ -1,10 +1,10 @@
-//! Measures failure detection time (T3) and the false suspicion rate, in virtual time.
+//! Measures failure detection time (performance goal T3) and the false suspicion rate, in virtual time.
 //!
 //! `cargo run --release -p e2d-gossip --example detection [SEEDS]`
-#![expect(clippy::print_stdout, reason = "its output is its purpose")]
+#![expect(clippy::print_stdout, reason = "the example prints its results")]
 
 #[path = "../tests/sim/world.rs"]
-#[expect(dead_code, unreachable_pub, reason = "the tests use more of it")]
+#[expect(dead_code, unreachable_pub, reason = "the module is shared with the tests, which use the rest")]
 mod world;
 
 use e2d_gossip::State;
@@ -32,7 +32,7 @@ fn freeze_for_a_day() {
         for n in 0..3 {
             world.start(n, &[0, 1, 2]);
         }
-        world.until("birth", Duration::from_secs(30), World::is_converged);
+        world.until("the cluster to converge", Duration::from_secs(30), World::is_converged);
         world.loss = 0.1;
         while world.now() < Duration::from_hours(1) {
             let pause = millis(world.random(60_000));
@@ -65,7 +65,7 @@ fn measure(size: u32, loss: f64, seeds: u64) {
         for n in &all {
             world.start(*n, &all);
         }
-        world.until("birth", Duration::from_secs(30), World::is_converged);
+        world.until("the cluster to converge", Duration::from_secs(30), World::is_converged);
         world.loss = loss;
         let before = world.packets;
         world.run(OBSERVATION_PERIOD);
@@ -79,7 +79,7 @@ fn measure(size: u32, loss: f64, seeds: u64) {
         world.kill(0);
         let survivors = &all[1..];
         let is_noticed = |world: &World| survivors.iter().all(|n| world.state(*n, 0) == Some(State::Down));
-        samples.push(world.until("death", Duration::from_mins(1), is_noticed));
+        samples.push(world.until("the killed node to be marked down", Duration::from_mins(1), is_noticed));
         steps += world.steps;
     }
     let hours = seeds as f64 * OBSERVATION_PERIOD.as_secs_f64() / 3600.0;

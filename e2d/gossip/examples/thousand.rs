@@ -1,17 +1,17 @@
 //! Measures propagation time and per-node traffic with 1,000 nodes, in virtual time.
 //!
 //! `cargo run --release -p e2d-gossip --example thousand [NODES] [LOSS]`
-#![expect(clippy::print_stdout, reason = "its output is its purpose")]
+#![expect(clippy::print_stdout, reason = "the example prints its results")]
 
 #[path = "../tests/sim/world.rs"]
-#[expect(dead_code, unreachable_pub, reason = "the tests use more of it")]
+#[expect(dead_code, unreachable_pub, reason = "the module is shared with the tests, which use the rest")]
 mod world;
 
 use e2d_gossip::State;
 use std::time::{Duration, Instant};
 use world::{World, millis, quantile};
 
-/// An item body of about the size that a machine with a few services publishes.
+/// A gossip payload of about the size that a machine with a few services publishes.
 const PAYLOAD: &str = "0123456789012345678901234567890123456789012345678901234567890123456789012345678901234567890123456789\
                     0123456789012345678901234567890123456789012345678901234567890123456789012345678901234567890123456789";
 
@@ -71,7 +71,7 @@ fn main() {
     println!("{} events in {:?} of real time", world.steps, started.elapsed());
 }
 
-/// Returns whether every node sees all others as alive and has all their items.
+/// Returns whether every node sees all others as alive and has received every node's published item.
 fn is_converged(world: &World, nodes: u32) -> bool {
     (0..nodes).all(|n| {
         let engine = world.engine(n);

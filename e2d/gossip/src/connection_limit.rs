@@ -12,7 +12,7 @@ pub struct ConnectionLimiter {
     open: Arc<Mutex<BTreeMap<IpAddr, usize>>>,
 }
 
-/// Permission for one connection, released on drop.
+/// Holds one connection's slot in a `ConnectionLimiter`, and releases it on drop.
 #[derive(Debug)]
 pub struct ConnectionPermit(ConnectionLimiter, IpAddr);
 
@@ -65,12 +65,12 @@ mod tests {
         let mut held: Vec<ConnectionPermit> = (0..100).filter_map(|_| limiter.try_acquire(from("10.0.0.1"))).collect();
         assert_eq!(held.len(), 16);
         held.extend((0..100).filter_map(|n| limiter.try_acquire(from(&format!("2001:db8::{n}")))));
-        assert_eq!(held.len(), 32, "one network");
+        assert_eq!(held.len(), 32, "addresses in one IPv6 /64 share a limit");
         held.extend((0..200).filter_map(|n| limiter.try_acquire(from(&format!("10.0.1.{n}")))));
         assert_eq!(held.len(), 128);
         assert!(limiter.try_acquire(from("10.0.2.1")).is_none());
         held.clear();
         assert!(limiter.try_acquire(from("10.0.0.1")).is_some());
-        assert!(limiter.open.lock().unwrap().is_empty(), "given back");
+        assert!(limiter.open.lock().unwrap().is_empty(), "dropped permits are released");
     }
 }

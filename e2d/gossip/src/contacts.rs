@@ -12,11 +12,11 @@ use std::time::Duration;
 /// Seeds beyond this number are ignored.
 pub(crate) const MAX_SEEDS: usize = 256;
 
-/// The minimum time between two hellos to one address.
+/// The minimum time between two hellos (handshake requests) to one address.
 const MIN_HELLO_INTERVAL: Duration = Duration::from_millis(50);
 
 const INITIAL_INTERVAL: Duration = Duration::from_millis(100);
-/// How many hellos a seed gets at the initial interval before backoff starts: about ten seconds' worth.
+/// How many handshake attempts a seed gets at the initial interval before backoff starts: about ten seconds' worth.
 const FAST_TRIES: u32 = 100;
 const MAX_SEED_INTERVAL: Duration = Duration::from_secs(2);
 const ALIAS_INTERVAL: Duration = Duration::from_secs(10);
@@ -49,9 +49,9 @@ struct RetryState {
 #[derive(Default)]
 pub(crate) struct Contacts {
     seeds: BTreeSet<SocketAddr>,
-    /// Seeds whose process advertises another address.
+    /// Maps a seed address to the different address that the process there advertises.
     aliases: BTreeMap<SocketAddr, SocketAddr>,
-    /// The addresses that have a retry timer.
+    /// The backoff state of each address that has a handshake retry timer.
     retries: BTreeMap<SocketAddr, RetryState>,
 }
 
@@ -66,7 +66,7 @@ impl Contacts {
         self.seeds.contains(&addr)
     }
 
-    /// Returns the seeds that resolve to `addr`.
+    /// Returns the seed addresses that are `addr` or an alias of it.
     pub(crate) fn seeds_of(&self, addr: SocketAddr) -> Vec<SocketAddr> {
         self.seeds.iter().copied().filter(|seed| self.target(*seed) == addr).collect()
     }
@@ -83,7 +83,7 @@ impl Contacts {
         }
     }
 
-    /// Records that the process at `addr` advertises `addr` itself.
+    /// Removes the alias for `addr`, because the process there advertises `addr` itself.
     pub(crate) fn forget_alias(&mut self, addr: SocketAddr) {
         self.aliases.remove(&addr);
     }
@@ -104,7 +104,8 @@ impl Contacts {
         self.retries.remove(&addr);
     }
 
-    /// Returns whether a hello may be sent to the address now, and if so records it as sent.
+    /// Returns whether the rate limit allows a hello (handshake request) to the address now, and if so records it as
+    /// sent.
     pub(crate) fn try_hello(&mut self, addr: SocketAddr, now: Moment) -> bool {
         let Some(retry) = self.retries.get_mut(&addr) else { return true };
         let allowed = retry.last.is_none_or(|last| now.since(last) >= MIN_HELLO_INTERVAL);
@@ -114,7 +115,7 @@ impl Contacts {
         allowed
     }
 
-    /// Counts an attempt and returns the delay before the next hello, without jitter.
+    /// Counts a handshake attempt and returns the delay before the next one, without jitter.
     pub(crate) fn next_delay(&mut self, addr: SocketAddr, reason: Reason) -> Duration {
         let slowdown = 1 + self.retries.len() as u32 / FULL_RATE_ADDRESSES;
         let Some(retry) = self.retries.get_mut(&addr) else { return MAX_SEED_INTERVAL };

@@ -5,32 +5,33 @@ use std::fmt;
 /// Why a packet, or part of one, was dropped. A drop changes nothing but its counter.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Rejection {
-    /// Shorter than a header, a tag and one byte.
+    /// The packet is too short to hold a header, an authentication tag and one payload byte.
     Truncated,
-    /// Exceeds the size limit of a datagram or frame.
+    /// The packet is larger than a datagram or TCP frame may be.
     Oversized,
-    /// Has an unsupported wire version.
+    /// The packet has an unsupported wire format version.
     Version,
     /// Encrypted with a key that is not in the keyring. The sender is not in this cluster, or a key rotation skipped a
     /// step.
     UnknownKey,
     /// The key ID is known, but authentication failed.
     Forged,
-    /// Sent by this process itself.
+    /// The packet was sent by this process itself.
     Own,
-    /// Names no receiver boot ID, which only a hello may omit.
+    /// The header has no receiver boot ID. Only a hello, the first handshake message, may omit it.
     Unbound,
     /// Addressed to another boot ID. The packet is late or replayed, or the sender has not noticed a restart.
     OtherBoot,
-    /// From a process that has not completed a handshake.
+    /// The sender has not completed a handshake with this process.
     NoSession,
-    /// A duplicate, or older than the anti-replay window.
+    /// The packet is a duplicate, or older than the anti-replay window.
     Replayed,
-    /// A hello reply that does not echo a recent challenge.
+    /// A handshake reply that does not echo a challenge that this process sent recently.
     Stale,
-    /// A reply to a recent hello from a process that advertises a different address. The handshake is retried there.
+    /// A handshake reply from a process that advertises an address other than the one contacted. The handshake is
+    /// retried at the advertised address.
     Alias,
-    /// A hello that exceeded its sender's rate limit.
+    /// A hello (handshake request) that exceeded its sender's rate limit.
     Limited,
     /// A message kind from a newer release.
     UnknownKind,
@@ -40,7 +41,7 @@ pub enum Rejection {
     Full,
     /// Another process advertises this node's address.
     AddressClash,
-    /// foca returned an error.
+    /// foca, the SWIM library, returned an error.
     Swim,
 }
 
@@ -99,7 +100,7 @@ impl fmt::Display for Rejection {
     }
 }
 
-/// Totals since the engine was created.
+/// Gossip traffic and failure detection totals since the engine was created.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Counters {
     /// Datagrams and frames received, including rejected ones.
@@ -114,7 +115,7 @@ pub struct Counters {
     pub false_suspicions: u64,
     /// Peers that were marked down and then returned as the same process, for example after a partition or a freeze.
     pub false_deaths: u64,
-    /// The number of times that this process raised its bump after being marked down or superseded.
+    /// How often this process raised its bump (generation number) after being marked down or superseded.
     pub renewals: u64,
     /// The number of times that this process detected that it had been frozen.
     pub freezes: u64,
@@ -122,13 +123,13 @@ pub struct Counters {
 }
 
 impl Counters {
-    /// Returns the number of drops for one reason.
+    /// Returns how many packets were dropped for this reason.
     #[must_use]
     pub fn rejected(&self, reason: Rejection) -> u64 {
         self.rejected[reason as usize]
     }
 
-    /// Returns the number of drops for all reasons.
+    /// Returns how many packets were dropped for any reason.
     #[must_use]
     pub fn rejected_total(&self) -> u64 {
         self.rejected.iter().sum()

@@ -9,7 +9,7 @@ use e2d_core::base::time::Moment;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// How long to wait for the initiator to confirm a hello reply before this node sends a hello of its own.
+/// How long to wait for a handshake's initiator to echo this node's challenge, before starting a new handshake with it.
 const CONFIRMATION_TIMEOUT: Duration = Duration::from_millis(200);
 
 const MAX_CHALLENGED: usize = 1024;
@@ -21,25 +21,24 @@ const MAX_BYTES: usize = 256 * 1024;
 pub(crate) struct EarlyPackets {
     payloads: BTreeMap<(NodeId, BootId), BTreeMap<u64, Vec<u8>>>,
     bytes: usize,
-    /// When each process was last sent a challenge in reply to its hello.
+    /// When each peer process was last sent a handshake challenge.
     challenged: BTreeMap<(NodeId, BootId), Moment>,
 }
 
 impl EarlyPackets {
-    /// Records that a process was sent a challenge.
     pub(crate) fn record_challenge(&mut self, node: NodeId, boot: BootId, now: Moment) {
         if self.challenged.len() < MAX_CHALLENGED {
             self.challenged.insert((node, boot), now);
         }
     }
 
-    /// Returns whether the process is still expected to echo a challenge. Sending it a hello now would open the session
-    /// at a later counter, and lose the packets that it has already sent.
+    /// Returns whether the peer process is still expected to echo a handshake challenge. Starting a new handshake now
+    /// would open the session at a later packet counter, and lose the packets that the peer has already sent.
     pub(crate) fn is_about_to_confirm(&self, node: NodeId, boot: BootId, now: Moment) -> bool {
         self.challenged.get(&(node, boot)).is_some_and(|at| now.since(*at) < CONFIRMATION_TIMEOUT)
     }
 
-    /// Buffers a payload, unless a limit is reached.
+    /// Buffers a packet's payload until its sender's session opens. Drops it if a buffer limit is reached.
     pub(crate) fn buffer(&mut self, node: NodeId, boot: BootId, counter: u64, payload: Vec<u8>) {
         let count = self.payloads.get(&(node, boot)).map(BTreeMap::len);
         let has_capacity = count.map_or(self.payloads.len() < MAX_PROCESSES, |count| count < MAX_PER_PROCESS);
@@ -49,7 +48,8 @@ impl EarlyPackets {
         }
     }
 
-    /// Removes a process's buffered payloads, and returns those with a counter above `opener`, in order.
+    /// Removes a peer process's buffered payloads. Returns, in order, those sent after the packet that opened its
+    /// session, whose counter is `opener`.
     pub(crate) fn take(&mut self, node: NodeId, boot: BootId, opener: u64) -> BTreeMap<u64, Vec<u8>> {
         let mut payloads = self.payloads.remove(&(node, boot)).unwrap_or_default();
         self.bytes -= payloads.values().map(Vec::len).sum::<usize>();

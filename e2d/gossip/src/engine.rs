@@ -1,10 +1,10 @@
 //! The gossip state machine: takes an input and the time, and returns packets, events and the next deadline.
 //!
-//! It is deterministic, with no clock, I/O, ambient randomness or hash ordering. Its tables are bounded for any
-//! input. A dead peer is reported as an event with its last contact time, and the caller decides what to do.
+//! It is deterministic, with no clock, I/O, ambient randomness or hash ordering. Its tables are bounded for any input.
+//! A dead peer is reported as an event with its last contact time, and the caller decides what to do.
 //!
-//! `receive` decrypts packets and drops replays, `handshake` opens sessions and chooses the bump, `swim` drives foca,
-//! and `spread` disseminates items.
+//! `receive` decrypts packets and drops replays, `handshake` opens sessions and chooses the bump (generation number),
+//! `swim` drives foca, and `dissemination` spreads the items that nodes publish.
 
 mod dissemination;
 mod handshake;
@@ -38,7 +38,7 @@ use std::time::Duration;
 /// few.
 const SMALL_CLUSTER_PEERS: usize = 8;
 
-/// How often expired state is removed.
+/// How often expired sessions, dead peers, items and queued packets are removed.
 const SWEEP_INTERVAL: Duration = Duration::from_secs(5);
 
 /// If a timer fires this late, the process was frozen, and must not count that time against its peers.
@@ -58,7 +58,7 @@ pub struct Engine {
     early: EarlyPackets,
     challenges: Challenges,
     limiter: Limiter,
-    /// Rate-limits the bump increases that the engine itself initiates.
+    /// Rate-limits the increases of this process's bump (generation number) that the engine itself initiates.
     renewals: Bucket,
     /// Rate-limits sending the member list of a large cluster.
     member_lists: Bucket,
@@ -67,7 +67,6 @@ pub struct Engine {
     peers: Peers,
     items: Items,
     counters: Counters,
-    /// The number of items that this process has published.
     publish_count: u64,
     /// The number of anti-entropy rounds, used to pick peers round-robin.
     sync_count: usize,
@@ -140,7 +139,6 @@ impl Engine {
         }
     }
 
-    /// Returns this process's identity.
     #[must_use]
     pub fn me(&self) -> Peer {
         self.me.peer

@@ -7,19 +7,18 @@ use e2d_core::base::id::{BootId, NodeId};
 use e2d_core::base::time::Moment;
 use std::net::SocketAddr;
 
-/// One input to the engine.
 #[derive(Clone)]
 pub enum Input {
     /// Fires due timers. Send this at [`Output::wake_at`]; it is harmless at any other time.
     Tick,
-    /// A datagram arrived.
+    /// A received UDP datagram.
     Datagram {
         /// The source address. It is unauthenticated, and used only as a hint.
         from: SocketAddr,
         /// The whole datagram. An oversized one may be truncated to one byte over the limit.
         bytes: Bytes,
     },
-    /// A frame arrived over TCP.
+    /// A frame received over TCP.
     Stream {
         /// The frame without its length prefix.
         bytes: Bytes,
@@ -45,14 +44,13 @@ pub enum Input {
     },
     /// Sends a response. It may be lost, so the caller must respond again to a repeated request.
     Answer {
-        /// The requester.
         to: Peer,
-        /// The request ID.
+        /// The ID of the request that this responds to.
         id: u64,
         /// At most [`crate::MAX_ITEM_BYTES`].
         body: Bytes,
     },
-    /// Replaces the keyring.
+    /// Replaces the gossip encryption keys.
     Keys(Keyring),
     /// Announces that this node is leaving. The engine then sends and receives nothing.
     Leave,
@@ -68,7 +66,6 @@ pub struct Output {
     pub wake_at: Option<Moment>,
 }
 
-/// An outgoing packet.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Send {
     pub to: SocketAddr,
@@ -77,7 +74,7 @@ pub struct Send {
     pub via: Via,
 }
 
-/// The transport of a packet. Both use the same port.
+/// Whether a packet is sent over UDP or TCP. Both use the same port.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Via {
     /// UDP.
@@ -108,7 +105,7 @@ pub enum Event {
         one: Peer,
         other: Peer,
     },
-    /// A node published a new item, or itself confirmed an item that had only been relayed.
+    /// A node published a new item, or an item that had only been relayed has now arrived directly from its publisher.
     Item {
         /// The publishing node.
         origin: NodeId,
@@ -138,23 +135,20 @@ pub enum Event {
         id: u64,
         body: Bytes,
     },
-    /// An input was rejected.
+    /// The engine rejected one of the caller's inputs.
     Refused(Refusal),
 }
 
-/// Why an input was rejected. Nothing was changed.
+/// Why the engine rejected one of the caller's inputs. Nothing was changed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum Refusal {
-    /// The body is longer than [`crate::MAX_ITEM_BYTES`].
     #[error("gossip payload of {bytes} bytes exceeds the limit of 65536")]
     TooLong { bytes: usize },
-    /// [`crate::MAX_TOPICS`] topics are already in use.
     #[error("cannot add topic {topic}: the limit is 8 topics")]
     TooManyTopics { topic: u8 },
     /// The new keyring cannot encrypt. The old one remains in use.
     #[error("invalid gossip keys")]
     Keys,
-    /// The engine has left the cluster.
     #[error("this node has left gossip")]
     Left,
 }

@@ -17,7 +17,6 @@ impl Default for Fnv {
 }
 
 impl Fnv {
-    /// Creates a hasher whose output depends on `seed`.
     pub(crate) fn seeded(seed: u64) -> Self {
         Self(BASIS ^ seed)
     }
@@ -44,7 +43,7 @@ mod tests {
     fn hash_values_are_stable() {
         let mut hasher = Fnv::default();
         hasher.write(b"foobar");
-        assert_eq!(hasher.0, 0x8594_4171_f739_67e8, "the value that RFC 9923 gives for FNV-1a");
+        assert_eq!(hasher.0, 0x8594_4171_f739_67e8, "the FNV-1a test vector from RFC 9923");
         assert_eq!(hasher.finish(), 7_406_613_366_324_386_431);
     }
 }

@@ -34,13 +34,13 @@ pub(crate) struct Identity {
 }
 
 impl Identity {
-    /// Returns whether both identities are the same process, ignoring the bump.
+    /// Returns whether both identities are the same process, ignoring the bump (generation number).
     pub(crate) fn is_same_process(&self, other: &Self) -> bool {
         self.peer == other.peer
     }
 
-    /// Returns whether this identity supersedes `other` at the same address. The tie-break between equal bumps is
-    /// arbitrary, but the same on every node.
+    /// Returns whether this identity supersedes `other` at the same address. The higher bump (generation number) wins.
+    /// The tie-break is arbitrary, but the same on every node.
     pub(crate) fn supersedes(&self, other: &Self) -> bool {
         (self.bump, self.peer.boot, self.peer.node) > (other.bump, other.peer.boot, other.peer.node)
     }

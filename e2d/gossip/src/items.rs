@@ -28,7 +28,7 @@ pub const MAX_TOPICS: usize = 8;
 pub const MAX_ITEM_BYTES: usize = 64 * 1024;
 /// The maximum total size of all item bodies.
 pub(crate) const MAX_STORE_BYTES: usize = 16 * 1024 * 1024;
-/// How long a dead node's items are kept.
+/// How long the items that a node published are kept after it is marked down.
 pub(crate) const DEAD_ITEM_TTL: Duration = Duration::from_mins(10);
 
 /// A value that one node published on one topic.
@@ -42,7 +42,6 @@ pub struct Item {
     pub topic: u8,
     /// Increases with each item that the process publishes.
     pub counter: u64,
-    /// The opaque payload.
     pub body: Bytes,
     /// Whether the item came from its origin, rather than being relayed by a trusted peer.
     pub direct: bool,
@@ -57,7 +56,6 @@ pub(crate) struct Version {
 }
 
 impl Version {
-    /// Returns whether this version is newer than `other`.
     pub(crate) fn supersedes(&self, other: &Self) -> bool {
         if self.boot == other.boot {
             (self.counter, self.bump) > (other.counter, other.bump)
@@ -86,7 +84,7 @@ pub(crate) struct Entry {
 }
 
 struct Origin {
-    /// With `boot`, identifies the node's current process. This is the highest bump seen for it.
+    /// The highest bump (generation number) seen for the node's current process, which `boot` identifies.
     bump: u32,
     boot: BootId,
     /// When the node's items expire. `None` while the node is alive.
@@ -94,23 +92,22 @@ struct Origin {
     topics: BTreeMap<u8, Entry>,
 }
 
-/// The result of merging a received item.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum MergeResult {
-    /// The item was stored. `says_more` is set if the caller should get an event. `ended` is the previous process, if
-    /// its items were dropped.
+    /// The item was stored. `notify` is set if the caller should get an event. `ended` is the previous process, if its
+    /// items were dropped.
     Accepted { notify: bool, ended: Option<BootId> },
     /// The same version is already stored.
     Duplicate,
     /// A newer item of the same process is already stored.
     Stale,
-    /// The item is from a superseded process, which would have to exceed this bump.
+    /// The item is from a superseded process, which would have to exceed this bump (generation number).
     Superseded(u32),
     /// A limit is reached, or the item's node has been down for too long.
     Rejected,
 }
 
-/// The items of all nodes, including this one.
+/// The latest gossiped value of every node, including this one, on each topic.
 #[derive(Default)]
 pub(crate) struct Items {
     origins: BTreeMap<NodeId, Origin>,
@@ -119,7 +116,8 @@ pub(crate) struct Items {
 }
 
 impl Items {
-    /// Merges a received item. `gone_for` is how long the sender has considered its origin down.
+    /// Merges a received item into the store. `gone_for` is how long the sender has considered the item's publisher
+    /// down.
     pub(crate) fn merge(
         &mut self,
         head: Head,
@@ -180,7 +178,7 @@ impl Items {
         len <= MAX_ITEM_BYTES && kept < MAX_TOPICS && self.bytes - freed + len <= MAX_STORE_BYTES
     }
 
-    /// Returns whether an item with this head would be newer than the stored one.
+    /// Returns whether the item with this key and version would replace the stored one.
     pub(crate) fn is_newer(&self, head: &Head) -> bool {
         let Some(origin) = self.origins.get(&head.origin) else { return true };
         let Version { bump, boot, .. } = head.version;
@@ -202,7 +200,8 @@ impl Items {
         self.put(head, body, true, None);
     }
 
-    /// Raises the bump of this node's items so that they supersede those of an earlier process. Returns their keys.
+    /// Sets a higher bump (generation number) on this node's items, so that they supersede those of an earlier process.
+    /// Returns their keys.
     pub(crate) fn renew(&mut self, own: NodeId, bump: u32) -> Vec<Key> {
         let Some(origin) = self.origins.get_mut(&own) else { return Vec::new() };
         origin.bump = origin.bump.max(bump);
@@ -235,8 +234,8 @@ impl Items {
         self.drop_items(node).then_some(ended)
     }
 
-    /// Returns the bump that process `boot` must exceed for its items to be accepted. `None` if no other process of the
-    /// node outranks it.
+    /// Returns the bump (generation number) that process `boot` must exceed for its items to be accepted. `None` if no
+    /// other process of the node outranks it.
     pub(crate) fn bump_to_exceed(&self, node: NodeId, bump: u32, boot: BootId) -> Option<u32> {
         let origin = self.origins.get(&node)?;
         (origin.boot != boot && (origin.bump, origin.boot) > (bump, boot)).then_some(origin.bump)
@@ -287,7 +286,7 @@ impl Items {
         &self.hashes
     }
 
-    /// Returns the heads of all items in the buckets selected by `mask`, in key order.
+    /// Returns the key and version of each item in the hash buckets selected by `mask`, in key order.
     pub(crate) fn heads(&self, mask: u64) -> impl Iterator<Item = Head> {
         self.origins
             .iter()

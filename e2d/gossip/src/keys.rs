@@ -21,13 +21,10 @@ const LABEL_OWNER: &[u8] = b"e2d lineage owner 1";
 /// A publicly known secret. It protects nothing, and only lets nodes without a key use the same encryption code path.
 const PUBLIC_SECRET: &[u8; MIN_SECRET_BYTES] = b"e2d runs without a key: insecure";
 
-/// A failure to create a key.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum KeyError {
-    /// The secret is short enough to be guessed.
     #[error("gossip secret has {len} bytes, expected at least 32")]
     TooShort { len: usize },
-    /// The cryptographic library returned an error.
     #[error("cannot derive the gossip key")]
     Derivation,
 }
@@ -87,13 +84,13 @@ impl Keyring {
         Ok(Self { keys: [Key::derive(PUBLIC_SECRET)?].into(), is_public: true })
     }
 
-    /// Returns whether this keyring came from [`Keyring::insecure`].
     #[must_use]
     pub fn is_insecure(&self) -> bool {
         self.is_public
     }
 
-    /// Computes the owner MAC of `bytes`: HMAC-SHA256 (RFC 2104) with the primary key.
+    /// Computes the MAC that marks the lineage object as this cluster's: HMAC-SHA256 (RFC 2104) of `bytes`, with the
+    /// primary key.
     #[must_use]
     pub fn owner_mac(&self, bytes: &[u8]) -> [u8; 32] {
         let mut mac = [0; 32];
@@ -149,7 +146,6 @@ impl Key {
     }
 }
 
-/// An HKDF output length, in bytes.
 struct OutputLength(usize);
 
 impl KeyType for OutputLength {

@@ -8,7 +8,6 @@ use e2d_core::base::time::Moment;
 use std::hash::{Hash, Hasher as _};
 use std::time::Duration;
 
-/// The capacity of each token bucket.
 const BURST: u32 = 20;
 const REFILL_INTERVAL: Duration = Duration::from_millis(50);
 const SLOTS: usize = 512;
@@ -60,6 +59,6 @@ mod tests {
         assert_eq!((0..100).filter(|_| limiter.allow(now, 7)).count(), BURST as usize);
         let later = now + Duration::from_millis(500);
         assert_eq!((0..100).filter(|_| limiter.allow(later, 7)).count(), BURST as usize / 2);
-        assert!(limiter.allow(now, 8), "another bucket is untouched");
+        assert!(limiter.allow(now, 8), "another recipient is not limited");
     }
 }

@@ -61,7 +61,6 @@ impl Outbox {
         self.queues.get(&addr).is_some_and(|queue| queue.iter().any(|queued| queued.expires_at > now))
     }
 
-    /// Drops expired payloads.
     pub(crate) fn expire(&mut self, now: Moment) {
         for queue in self.queues.values_mut() {
             queue.retain(|queued| queued.expires_at > now);

@@ -34,7 +34,7 @@ pub(crate) struct Header {
     pub(crate) key: KeyId,
     pub(crate) node: NodeId,
     pub(crate) boot: BootId,
-    /// The receiving process. `None` in a hello, whose receiver is not known yet.
+    /// The boot ID of the receiving process. `None` in the first handshake message, whose receiver is not known yet.
     pub(crate) to: Option<BootId>,
     pub(crate) counter: u64,
 }

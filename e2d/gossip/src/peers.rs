@@ -11,11 +11,11 @@ use std::net::{IpAddr, SocketAddr};
 /// A peer's SWIM state. Alone, it is no proof that the peer has failed or is healthy (S12).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum State {
-    /// It responds to this node, or another node reports that it does.
+    /// The peer responds to this node, or another node reports that it does.
     Alive,
-    /// It missed a probe and has not refuted the suspicion yet.
+    /// The peer missed a probe and has not refuted the suspicion yet.
     Suspect,
-    /// It left, or did not refute a suspicion in time.
+    /// The peer left, or did not refute a suspicion in time.
     Down,
 }
 
@@ -62,7 +62,7 @@ fn identity_hash(identity: &Identity) -> u64 {
     hasher.finish()
 }
 
-/// One row per address.
+/// The peer table, with one row per address.
 #[derive(Default)]
 pub(crate) struct Peers {
     rows: BTreeMap<SocketAddr, Row>,

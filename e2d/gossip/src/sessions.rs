@@ -15,7 +15,7 @@ use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
-/// Enough for two processes, an old one and its replacement, of each node that can have items.
+/// Allows two processes, an old one and its replacement, for each node that the item store can hold.
 const MAX_SESSIONS: usize = 2 * crate::items::MAX_ORIGINS;
 
 /// A challenge is valid for at least this long, and at most twice as long.
@@ -27,7 +27,7 @@ const IDLE_TIMEOUT: Duration = Duration::from_mins(10);
 /// Packets of a node's old process may arrive this late without being taken as evidence of a clone.
 const CLONE_MARGIN: Duration = Duration::from_secs(1);
 
-/// Creates and verifies handshake challenges, which only the recipient of a recent hello can echo.
+/// Creates and verifies handshake challenges. Only a process that recently received one at its address can echo it.
 pub(crate) struct Challenges(hmac::Key);
 
 impl Challenges {
@@ -35,7 +35,6 @@ impl Challenges {
         Self(hmac::Key::new(hmac::HMAC_SHA256, &secret))
     }
 
-    /// Returns the challenge for the process at `addr`.
     pub(crate) fn for_addr(&self, addr: SocketAddr, now: Moment) -> Challenge {
         Challenge { number: self.number(addr, Self::period(now)), addr }
     }
@@ -64,7 +63,7 @@ impl Challenges {
     }
 }
 
-/// The state for one process that has completed a handshake.
+/// The replay window and last contact time of one peer process that has completed a handshake.
 pub(crate) struct Session {
     pub(crate) peer: Peer,
     window: Window,
@@ -115,8 +114,8 @@ impl Sessions {
         self.sessions.get_mut(&(node, boot)).map(|session| session.window.accept(counter))
     }
 
-    /// Records a packet from a process. If another process of the same node has also sent packets since both were up,
-    /// returns the pair of clones, but only once.
+    /// Records a packet from a process. If another process with the same node ID has also sent packets while both were
+    /// up, they are clones. Returns each such pair only once.
     pub(crate) fn record_contact(&mut self, node: NodeId, boot: BootId, now: Moment) -> Option<(Peer, Peer)> {
         let session = self.sessions.get_mut(&(node, boot))?;
         session.heard = now;
@@ -194,11 +193,11 @@ mod tests {
         assert_eq!(
             sessions.record_contact(old.node, old.boot, Moment(60_500_000)),
             None,
-            "late packets of the old process"
+            "late packets of the old process do not indicate a clone"
         );
         assert_eq!(sessions.record_contact(new.node, new.boot, Moment(70_000_000)), None);
         assert_eq!(sessions.record_contact(old.node, old.boot, Moment(71_000_000)), Some((new, old)));
-        assert_eq!(sessions.record_contact(new.node, new.boot, Moment(72_000_000)), None, "told once");
+        assert_eq!(sessions.record_contact(new.node, new.boot, Moment(72_000_000)), None, "clones are reported only once");
     }
 
     #[test]

@@ -1,7 +1,7 @@
-//! Engine settings and the foca configuration derived from them.
+//! Engine settings and the foca (SWIM) configuration derived from them.
 //!
-//! The defaults meet T3: with three nodes and no packet loss, all nodes detect a failure within 3 s at p95.
-//! `examples/detection.rs` measures this; results are in `docs/reference/benchmarks.md`.
+//! The defaults meet performance goal T3: with three nodes and no packet loss, all nodes detect a failure within 3 s at
+//! p95. `examples/detection.rs` measures this; results are in `docs/reference/benchmarks.md`.
 
 use crate::keys::{KeyError, Keyring};
 use e2d_core::base::id::{BootId, NodeId};
@@ -23,7 +23,6 @@ pub struct Settings {
     pub timing: Timing,
 }
 
-/// Invalid engine settings.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum SettingsError {
     /// On the wire, boot ID 0 means that a packet names no receiver.
@@ -88,7 +87,7 @@ impl Timing {
         let mut config = foca::Config::simple();
         config.probe_period = self.probe_period;
         config.probe_rtt = self.probe_rtt;
-        // In a five-node cluster, this covers all other nodes.
+        // In a five-node cluster, four indirect probes involve all other nodes.
         config.num_indirect_probes = at_least_one(4);
         // Enough retransmissions to reach every node at 10 % loss. memberlist uses 4 per factor of ten in cluster size.
         config.max_transmissions = NonZeroU8::new((decades * 6.0) as u8).unwrap_or(NonZeroU8::MIN);

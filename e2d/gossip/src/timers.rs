@@ -6,7 +6,6 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-/// The action that a timer triggers.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Timer {
     /// A timer that foca scheduled.
@@ -15,11 +14,11 @@ pub(crate) enum Timer {
     Gossip,
     /// Resend the ping if the probed peer has not responded.
     RetryPing,
-    /// Resend a hello if the address still needs a handshake.
+    /// Resend the handshake request if the address still needs a session.
     RetryHandshake(SocketAddr),
     /// Start an anti-entropy round with one peer.
     Digest,
-    /// Remove expired state.
+    /// Remove expired sessions, dead peers, items and queued packets.
     Sweep,
 }
 
@@ -53,7 +52,6 @@ impl Timers {
         self.queue.remove(&found)
     }
 
-    /// Postpones all timers.
     pub(crate) fn delay(&mut self, by: Duration) {
         self.queue = std::mem::take(&mut self.queue).into_iter().map(|((due, n), t)| ((due + by, n), t)).collect();
     }

@@ -29,7 +29,6 @@ pub use view::{TransportCounters, View};
 /// How often an unanswered request is resent.
 const RETRY_INTERVAL: Duration = Duration::from_millis(250);
 
-/// The capacity of the queue of incoming requests.
 const MAX_INCOMING: usize = 256;
 
 /// The capacity of the event loop's command queue. Callers wait when it is full.
@@ -57,7 +56,6 @@ pub enum StartError {
     /// The address is in use, not local, or not permitted.
     #[error("cannot listen for gossip on {addr}")]
     Listen { addr: SocketAddr, source: io::Error },
-    /// The operating system's random number generator failed.
     #[error("random number generator failed")]
     Random,
 }
@@ -65,10 +63,8 @@ pub enum StartError {
 /// A failure to publish an item. Nothing was changed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum PublishError {
-    /// The body is longer than [`MAX_ITEM_BYTES`].
     #[error("gossip payload of {bytes} bytes exceeds the limit of 65536")]
     TooLong { bytes: usize },
-    /// Gossip has left or was stopped.
     #[error("gossip has stopped")]
     Stopped,
 }
@@ -76,16 +72,15 @@ pub enum PublishError {
 /// A failed request. The peer may still have received it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum AskError {
-    /// The body is longer than [`MAX_ITEM_BYTES`]. The request was not sent.
+    /// The body exceeds the size limit, so the request was not sent.
     #[error("gossip payload of {bytes} bytes exceeds the limit of 65536")]
     TooLong { bytes: usize },
-    /// The request timed out.
+    /// No response arrived within the timeout.
     #[error("gossip request to {addr} timed out")]
     Silent { addr: SocketAddr },
     /// Too many requests are pending. The request was not sent.
     #[error("too many pending gossip requests")]
     Busy,
-    /// Gossip has left or was stopped.
     #[error("gossip has stopped")]
     Stopped,
 }
@@ -157,7 +152,7 @@ impl Gossip {
         self.command(Command::Seeds(set_seeds)).await;
     }
 
-    /// Replaces the keyring. Has no effect once stopped.
+    /// Replaces the gossip encryption keys. Has no effect once gossip has stopped.
     pub async fn set_keys(&self, set_keys: Keyring) {
         self.command(Command::Keys(set_keys)).await;
     }

@@ -23,18 +23,19 @@ pub(crate) struct Hello {
     pub(crate) from: Identity,
 }
 
-/// The reply to a hello, addressed to the initiator's boot ID. Without an echo, it only reports the bump to exceed.
+/// The reply to a hello, addressed to the initiator's boot ID. Without `echo`, it only reports the bump (generation
+/// number) that the receiver must exceed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct HelloReply {
     pub(crate) echo: Option<Challenge>,
     /// The responder's own challenge, if it has no session with the initiator yet.
     pub(crate) challenge: Option<Challenge>,
     pub(crate) from: Identity,
-    /// The receiver must raise its bump above this to supersede the known identity at its address or of its node.
+    /// The receiver must raise its bump (generation number) above this to supersede the known process with its address
+    /// or node ID.
     pub(crate) exceed: Option<u32>,
 }
 
-/// An item as it is sent on the wire.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct WireItem<'a> {
     pub(crate) head: Head,
@@ -61,7 +62,7 @@ pub(crate) struct Digest {
     pub(crate) live: u64,
 }
 
-/// The heads of all of the sender's items in the buckets selected by `mask`.
+/// The keys and versions of all of the sender's items in the hash buckets selected by `mask`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Heads {
     pub(crate) mask: u64,
@@ -92,7 +93,6 @@ impl<'de: 'a, 'a> Deserialize<'de> for Blob<'a> {
     }
 }
 
-/// The messages of wire format 1.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Message<'a> {
     Hello(Hello),
@@ -103,9 +103,10 @@ pub(crate) enum Message<'a> {
     Digest(Digest),
     /// The sender's bucket hashes, sent when the root hashes differ.
     BucketHashes(Blob<'a>),
-    /// The sender's item heads, sent when hashes differ. The receiver pushes newer items and pulls those that it lacks.
+    /// The keys and versions of the sender's items, sent when hashes differ. The receiver pushes its newer items and
+    /// pulls those that it lacks.
     Heads(Heads),
-    /// Requests these items.
+    /// Requests the items with these node IDs and topics.
     Pull(Vec<(e2d_core::base::id::NodeId, u8)>),
     Question(Exchange<'a>),
     Answer(Exchange<'a>),

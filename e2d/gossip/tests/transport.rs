@@ -1,6 +1,6 @@
 //! Tests the engine's guarantees over real UDP and TCP on loopback, including with unauthenticated clients and slow
 //! callers.
-#![expect(clippy::unwrap_used, reason = "what cannot be set up fails its test")]
+#![expect(clippy::unwrap_used, reason = "a setup error should fail the test")]
 
 use bytes::Bytes;
 use e2d_core::base::id::{BootId, NodeId};
@@ -45,7 +45,7 @@ async fn start(node: u64) -> (Gossip, mpsc::Receiver<IncomingRequest>) {
 async fn wait_for(gossip: &Gossip, what: &str, condition: impl Fn(&View) -> bool) {
     let mut view = gossip.view();
     let waited = tokio::time::timeout(WAIT_TIMEOUT, view.wait_for(|view| condition(view))).await;
-    assert!(waited.is_ok(), "{what} never came: {:?}", *gossip.view().borrow());
+    assert!(waited.is_ok(), "timed out waiting for {what}: {:?}", *gossip.view().borrow());
 }
 
 fn sees(view: &View, peer: Peer) -> bool {
@@ -66,7 +66,7 @@ async fn cluster() -> Vec<(Gossip, mpsc::Receiver<IncomingRequest>)> {
     let peers: BTreeSet<Peer> = all.iter().map(|(gossip, _)| gossip.me()).collect();
     for (gossip, _) in &all {
         let others = peers.iter().filter(|peer| **peer != gossip.me());
-        wait_for(gossip, "the cluster", |view| others.clone().all(|peer| sees(view, *peer))).await;
+        wait_for(gossip, "the cluster to converge", |view| others.clone().all(|peer| sees(view, *peer))).await;
     }
     all
 }
@@ -78,7 +78,7 @@ async fn three_nodes_share_small_and_large_items() {
     all[0].0.publish(0, Bytes::from_static(b"short")).await.unwrap();
     all[1].0.publish(1, long.clone()).await.unwrap();
     for (gossip, _) in &all {
-        wait_for(gossip, "both words", |view| has_item(view, 1, 0, b"short") && has_item(view, 2, 1, &long)).await;
+        wait_for(gossip, "both items", |view| has_item(view, 1, 0, b"short") && has_item(view, 2, 1, &long)).await;
     }
     let too_long = all[0].0.publish(0, Bytes::from(vec![7; MAX_ITEM_BYTES + 1])).await;
     assert_eq!(too_long, Err(PublishError::TooLong { bytes: MAX_ITEM_BYTES + 1 }));
@@ -108,7 +108,7 @@ async fn requests_get_a_response_or_time_out() {
     answers.await.unwrap();
 }
 
-/// In Go e2d, a full queue of 100 events blocked the whole protocol.
+/// Guards against a flaw of Go e2d, where a full queue of 100 events blocked the whole protocol.
 #[tokio::test]
 async fn unread_requests_do_not_block_gossip() {
     let all = cluster().await;
@@ -119,11 +119,11 @@ async fn unread_requests_do_not_block_gossip() {
             tokio::spawn(async move { asker.ask(addr, Bytes::from_static(b"?"), WAIT_TIMEOUT).await })
         })
         .collect();
-    wait_for(other, "dropped questions", |view| view.shell.untaken_questions > 0).await;
+    wait_for(other, "unread requests to be dropped", |view| view.shell.untaken_questions > 0).await;
     for n in 0..500u32 {
         asker.publish(0, Bytes::copy_from_slice(&n.to_be_bytes())).await.unwrap();
     }
-    wait_for(other, "the last word", |view| has_item(view, 1, 0, &499u32.to_be_bytes())).await;
+    wait_for(other, "the last published item", |view| has_item(view, 1, 0, &499u32.to_be_bytes())).await;
     assert!(other.view().borrow().peers.iter().all(|status| status.state == State::Alive));
     questions.iter().for_each(tokio::task::JoinHandle::abort);
 }
@@ -157,9 +157,9 @@ async fn garbage_datagram_flood_changes_nothing_and_gets_no_reply() {
     let known = |view: &View| view.peers.iter().map(|status| (status.peer, status.state)).collect::<Vec<_>>();
     assert_eq!(known(&before), known(&after));
     all[1].0.publish(0, Bytes::from_static(b"still here")).await.unwrap();
-    wait_for(target, "a word", |view| has_item(view, 2, 0, b"still here")).await;
+    wait_for(target, "an item published after the flood", |view| has_item(view, 2, 0, b"still here")).await;
     let answer = attacker.try_recv_from(&mut [0; 2_000]).map_err(|error| error.kind());
-    assert_eq!(answer, Err(std::io::ErrorKind::WouldBlock), "no reply to a stranger");
+    assert_eq!(answer, Err(std::io::ErrorKind::WouldBlock), "an unauthenticated sender gets no reply");
 }
 
 #[tokio::test]
@@ -185,7 +185,7 @@ async fn idle_and_malformed_connections_do_not_block_frames() {
     }
     let long = Bytes::from(vec![9; MAX_ITEM_BYTES]);
     all[1].0.publish(0, long.clone()).await.unwrap();
-    wait_for(&all[0].0, "a long word", |view| has_item(view, 2, 0, &long)).await;
+    wait_for(&all[0].0, "a large item sent over TCP", |view| has_item(view, 2, 0, &long)).await;
     drop(held);
 }
 
@@ -210,7 +210,7 @@ async fn new_node_on_the_same_port_is_reported_as_a_replacement() {
     successor.set_seeds(vec![all[0].0.me().addr]).await;
     let new = successor.me();
     for (gossip, _) in &all {
-        wait_for(gossip, "the successor", |view| sees(view, new) && view.replaced == [(old, new)]).await;
+        wait_for(gossip, "the replacement to be reported", |view| sees(view, new) && view.replaced == [(old, new)]).await;
     }
 }
 
@@ -221,7 +221,7 @@ async fn leaving_node_is_marked_down_immediately_and_frees_its_port() {
     let peer = leaver.me();
     leaver.leave().await;
     for (gossip, _) in &all {
-        wait_for(gossip, "its end", |view| {
+        wait_for(gossip, "the leaving node to be marked down", |view| {
             view.peers.iter().any(|status| status.peer == peer && status.state == State::Down)
         })
         .await;
@@ -240,12 +240,12 @@ async fn keys_rotate_without_a_restart() {
             gossip.set_keys(keyring(first, second)).await;
             // Commands run in order, so the new keys are in use once this item is visible.
             gossip.publish(1, Bytes::from(vec![round as u8])).await.unwrap();
-            wait_for(gossip, "its own word", |view| has_item(view, gossip.me().node.0, 1, &[round as u8])).await;
+            wait_for(gossip, "the node's own item", |view| has_item(view, gossip.me().node.0, 1, &[round as u8])).await;
         }
         let body = format!("round {round}");
         all[2].0.publish(0, Bytes::copy_from_slice(body.as_bytes())).await.unwrap();
         for (gossip, _) in &all {
-            wait_for(gossip, "the word", |view| has_item(view, 3, 0, body.as_bytes())).await;
+            wait_for(gossip, "the item published with the new keys", |view| has_item(view, 3, 0, body.as_bytes())).await;
         }
     }
 }
@@ -261,8 +261,8 @@ async fn keyless_node_joins_only_other_keyless_nodes() {
     let (two, _two) = Gossip::start(insecure(2)).await.unwrap();
     let (keyed, _keyed) = start(3).await;
     one.set_seeds(vec![two.me().addr, keyed.me().addr]).await;
-    wait_for(&one, "the other", |view| sees(view, two.me())).await;
-    wait_for(&keyed, "the stranger", |view| view.counters.rejected(Rejection::UnknownKey) >= 3).await;
+    wait_for(&one, "the other keyless node", |view| sees(view, two.me())).await;
+    wait_for(&keyed, "the keyless node's packets to be rejected", |view| view.counters.rejected(Rejection::UnknownKey) >= 3).await;
     assert_eq!(keyed.view().borrow().peers.len(), 0);
 }
 

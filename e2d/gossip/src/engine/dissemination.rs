@@ -36,13 +36,13 @@ const IDLE_AFTER: Duration = Duration::from_secs(10);
 /// An upper bound on an item's encoded size without its body: two IDs, three numbers, an age and a length.
 const ITEM_OVERHEAD: usize = 48;
 
-/// An upper bound on the encoded size of an item head.
+/// An upper bound on the encoded size of an item's head: its key and version, without the body.
 const HEAD_BYTES: usize = 40;
 
 /// A batch that needs more datagrams than this is sent over TCP.
 const MAX_DATAGRAMS: usize = 4;
 
-/// The most frames that are sent to one peer at once. The next anti-entropy round covers the rest.
+/// The maximum number of item batches sent to one peer at once. The next anti-entropy round covers the rest.
 const MAX_FRAMES: usize = 16;
 
 impl Engine {
@@ -80,7 +80,8 @@ impl Engine {
         chosen.into_iter().filter_map(|wanted| members.find(|(at, _)| *at == wanted).map(|(_, peer)| peer)).collect()
     }
 
-    /// Sends these items to each peer in `to`.
+    /// Sends the items with these keys to each peer in `to`. `is_hot` marks new updates, which a large cluster
+    /// forwards.
     pub(super) fn push(&mut self, to: &[Peer], keys: &[Key], is_hot: bool) {
         let payloads = pack(&self.items, keys, is_hot, self.now);
         for peer in to {
@@ -119,7 +120,8 @@ impl Engine {
                 }
                 true
             }
-            // The origin is alive but its item lost to another process of its node. Tell it which bump to exceed.
+            // The publisher is alive, but another process with its node ID has a higher bump (generation number). Tell
+            // the publisher which value to exceed.
             MergeResult::Superseded(_) if direct && self.limiter.allow(self.now, (from.addr, from.boot)) => {
                 let identity = crate::identity::Identity { peer: from, bump: version.bump };
                 self.send_hello_reply(identity, None, None);
@@ -133,7 +135,8 @@ impl Engine {
         }
     }
 
-    /// Handles an item that has this node's ID. If it is from another process, raises the bump to supersede it.
+    /// Handles a received item that has this node's ID. If another process published it, raises this process's bump
+    /// (generation number) to supersede that process.
     fn handle_own_item(&mut self, head: &Head) {
         if head.version.boot != self.me.peer.boot {
             self.raise_bump_above(head.version.bump);

@@ -71,7 +71,8 @@ impl Engine {
         }
     }
 
-    /// Returns `addr` if a session or live peer is there, or else the address that it is an alias of.
+    /// Returns `addr` if there is a session or live peer at it. Otherwise returns the advertised address that `addr` is
+    /// an alias of, if any.
     pub(super) fn resolve_alias(&self, addr: SocketAddr) -> SocketAddr {
         let is_direct = self.sessions.at(addr).is_some() || self.peers.at(addr).is_some_and(Row::is_live);
         if is_direct { addr } else { self.contacts.target(addr) }
@@ -87,7 +88,7 @@ impl Engine {
         self.transmit(to, None, &hello);
     }
 
-    /// Sends a hello reply, which may be unsolicited. The caller must have checked the rate limiter.
+    /// Sends a handshake reply, which may be unsolicited. The caller must have checked the rate limiter.
     pub(super) fn send_hello_reply(&mut self, to: Identity, echo: Option<Challenge>, challenge: Option<Challenge>) {
         let reply = HelloReply { echo, challenge, from: self.me, exceed: self.bump_to_exceed(to) };
         self.transmit(to.peer.addr, Some(to.peer.boot), &Message::HelloReply(reply).encode());
@@ -130,7 +131,8 @@ impl Engine {
         }
     }
 
-    /// Returns the bump that `who` must exceed to supersede the known identity at its address or of its node, if any.
+    /// Returns the bump (generation number) that `who` must exceed to supersede the known process with its address or
+    /// node ID. Returns `None` if no such process outranks it.
     fn bump_to_exceed(&self, who: Identity) -> Option<u32> {
         let member = self.swim.member_at(who.peer.addr).and_then(|(known, state)| {
             let loses = if known.is_same_process(&who) {
@@ -143,9 +145,9 @@ impl Engine {
         member.max(self.items.bump_to_exceed(who.peer.node, who.bump, who.peer.boot))
     }
 
-    /// Raises this process's bump above `bump`, and republishes its items with the new value.
+    /// Raises this process's bump (generation number) above `bump`, and republishes its items with the new value.
     ///
-    /// This is rate-limited. Otherwise two clones of a machine would outbid each other at network speed.
+    /// This is rate-limited. Otherwise two clones of a machine would keep superseding each other at network speed.
     pub(super) fn raise_bump_above(&mut self, bump: u32) {
         let Some(new) = bump.checked_add(1).filter(|new| *new > self.me.bump) else { return };
         if !self.renewals.take(self.now, 4, Duration::from_secs(5)) {

@@ -75,8 +75,8 @@ impl Engine {
         Ok(())
     }
 
-    /// Opens a session if the reply echoes a recent challenge. Any other packet from a process without a session may be
-    /// a replay.
+    /// Opens a session if the handshake reply echoes a recent challenge. Any other packet from a process without a
+    /// session may be a replay.
     fn open_session(&mut self, header: &Header, reply: &HelloReply) -> Result<(), Rejection> {
         let peer = check_sender(header, reply.from.peer)?;
         let echo = reply.echo.filter(|echo| self.challenges.is_fresh(*echo, self.now)).ok_or(Rejection::Stale)?;
@@ -136,8 +136,8 @@ impl Engine {
         Ok(())
     }
 
-    /// Replies to a hello. A hello may be a replay, so it changes no membership state, and the reply goes to the
-    /// sender's advertised address rather than the packet's source.
+    /// Replies to a hello (handshake request). A hello may be a replay, so it changes no membership state, and the
+    /// reply goes to the sender's advertised address rather than the packet's source.
     fn receive_hello(&mut self, header: &Header, hello: &Hello) -> Result<(), Rejection> {
         let peer = check_sender(header, hello.from.peer)?;
         if peer.addr == self.me.peer.addr {
@@ -158,8 +158,9 @@ impl Engine {
         Ok(())
     }
 
-    /// Sends a hello in response to a packet from an unknown process, or for an earlier process at this address. The
-    /// packet is either a replay or the result of an unnoticed restart on either side, and a handshake resolves which.
+    /// Starts a handshake with the sender of a packet that has no session, or that is addressed to an earlier process
+    /// at this address. Such a packet is either a replay or the result of an unnoticed restart, and the handshake shows
+    /// which.
     fn challenge_sender(&mut self, header: &Header, source: Option<SocketAddr>) {
         let known = self.sessions.of_node(header.node).map(|session| session.peer.addr);
         let Some(to) = known.or(source) else { return };

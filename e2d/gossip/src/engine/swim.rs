@@ -1,8 +1,8 @@
-//! Drives foca and reports membership changes.
+//! Drives foca, the SWIM library, and reports membership changes.
 //!
-//! It adds four things to foca. Pings are retried until the probe ends, so packet loss rarely causes suspicion. Small
-//! clusters forward membership updates immediately. Probing continues after an identity renewal even if no peer
-//! responds. Dead peers expire by the engine's rules.
+//! This module adds four things to foca. Pings are retried until the probe ends, so packet loss rarely causes
+//! suspicion. Small clusters forward membership updates immediately. Probing continues after an identity renewal even
+//! if no peer responds. Dead peers expire by the engine's rules.
 
 use super::{Engine, SMALL_CLUSTER_PEERS};
 use crate::counters::{Counters, Rejection};
@@ -46,7 +46,6 @@ const SCAN_INTERVAL: Duration = Duration::from_millis(250);
 type Node = Foca<Identity, PostcardCodec, ChaCha8Rng, NoCustomBroadcast>;
 type Effects = AccumulatingRuntime<Identity>;
 
-/// The foca instance and the engine's state for driving it.
 pub(super) struct Swim {
     foca: Node,
     effects: Effects,
@@ -364,4 +363,4 @@ fn update_suspicion(peers: &mut Peers, counters: &mut Counters, id: Identity, st
     }
 }
 
-const _: () = assert!(SMALL_CLUSTER_PEERS <= ALWAYS_SCAN_MEMBERS, "small clusters see suspicions at once");
+const _: () = assert!(SMALL_CLUSTER_PEERS <= ALWAYS_SCAN_MEMBERS, "small clusters must check for suspicions after every foca call");

@@ -10,7 +10,7 @@ use std::hash::Hasher as _;
 
 pub(crate) const BUCKETS: usize = 64;
 
-/// Returns the bucket of a node's items.
+/// Returns the index of the anti-entropy hash bucket that covers a node's items.
 pub(crate) fn bucket(node: NodeId) -> usize {
     let mut hasher = Fnv::default();
     hasher.write(&node.0.to_be_bytes());
@@ -27,7 +27,7 @@ fn hash(head: &Head) -> u64 {
     hasher.finish()
 }
 
-/// The hash of each bucket.
+/// One hash per bucket of nodes, over the keys and versions of their items. Peers compare them to find differences.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct BucketHashes([u64; BUCKETS]);
 
@@ -38,7 +38,7 @@ impl Default for BucketHashes {
 }
 
 impl BucketHashes {
-    /// Adds a head to its bucket's hash, or removes it if it is already included.
+    /// XORs an item's key and version into its bucket's hash. A second call with the same `head` removes it again.
     pub(crate) fn toggle(&mut self, head: &Head) {
         self.0[bucket(head.origin)] ^= hash(head);
     }

@@ -17,7 +17,7 @@ fn accepted(ended: Option<u64>) -> MergeResult {
     MergeResult::Accepted { notify: true, ended: ended.map(BootId) }
 }
 
-/// Generates one process's items, with consecutive counters and occasional bump increases.
+/// Generates one process's items, with consecutive counters and occasional increases of its bump (generation number).
 fn process(origin: u64, boot: u64) -> impl Strategy<Value = Vec<Head>> {
     prop::collection::vec((0u8..3, 0u32..2), 0..6).prop_map(move |items| {
         let mut bump = boot as u32 % 3;
@@ -34,8 +34,8 @@ fn history() -> impl Strategy<Value = Vec<Head>> {
     Vec::from(processes).prop_map(|items| items.concat())
 }
 
-/// Returns the expected final items: for each node, the last item per topic of the process with the highest (bump,
-/// boot).
+/// Returns the items that the store should converge to: for each node, the last item per topic of its newest process,
+/// which has the highest `(bump, boot)`.
 fn model(history: &[Head]) -> Vec<Head> {
     let mut current: BTreeMap<NodeId, (u32, BootId)> = BTreeMap::new();
     for item in history {
@@ -81,8 +81,8 @@ proptest! {
         }
     }
 
-    /// Reported counters increase within a process, and another process is reported only if it outranks the previous
-    /// one.
+    /// The counters of accepted items increase within a process, and another process's item is accepted only if that
+    /// process outranks the previous one.
     #[test]
     fn stale_items_are_never_reported(history in history(), picks in prop::collection::vec(any::<prop::sample::Index>(), 0..60)) {
         let mut items = Items::default();
@@ -96,7 +96,7 @@ proptest! {
             let MergeResult::Accepted { notify: true, ended } = merge(&mut items, item) else { continue };
             if let Some((former, last)) = reported.get(&(item.origin, item.topic)) {
                 let is_later = if boot == *former { counter > *last } else { (ranks[&boot], boot) > (ranks[former], *former) };
-                prop_assert!(is_later, "{:?} after word {} of {}", item, last, former);
+                prop_assert!(is_later, "{:?} was reported after item {} of {}", item, last, former);
             }
             reported.retain(|(origin, _), _| ended.is_none() || *origin != item.origin);
             reported.insert((item.origin, item.topic), (boot, counter));
@@ -139,7 +139,7 @@ fn membership_change_drops_old_items_before_the_new_process_publishes() {
     assert_eq!(items.set_current_process(NodeId(1), 4, BootId(9)), Some(BootId(50)));
     assert_eq!(items.iter().count(), 0);
     assert_eq!(merge(&mut items, head(1, 0, 3, 50, 8)), MergeResult::Superseded(4));
-    assert_eq!(merge(&mut items, head(1, 0, 0, 9, 1)), accepted(None), "whatever bump it spoke under");
+    assert_eq!(merge(&mut items, head(1, 0, 0, 9, 1)), accepted(None), "the current process's items are accepted with any bump");
 }
 
 #[test]
@@ -152,8 +152,8 @@ fn relayed_item_is_reported_once_more_when_its_origin_confirms_it() {
     assert_eq!(merge(&mut items, true), MergeResult::Duplicate);
     assert_eq!(merge(&mut items, false), MergeResult::Duplicate);
     let renewed = items.merge(head(1, 0, 5, 50, 7), b"word", false, Duration::ZERO, NOW);
-    assert_eq!(renewed, MergeResult::Accepted { notify: false, ended: None }, "the same word under a higher bump");
-    assert!(items.iter().all(|item| item.direct), "and it stays confirmed");
+    assert_eq!(renewed, MergeResult::Accepted { notify: false, ended: None }, "the same item with a higher bump causes no event");
+    assert!(items.iter().all(|item| item.direct), "the item is still marked as received directly");
 }
 
 #[test]
@@ -164,9 +164,9 @@ fn items_of_a_dead_node_expire_by_the_age_sent_with_them() {
     };
     assert_eq!(receive(&mut items, 1, 600), MergeResult::Rejected);
     assert_eq!(receive(&mut items, 2, 599), accepted(None));
-    assert_eq!(items.gone_for(NodeId(2), Moment(0)), Duration::from_secs(599), "even right after our own start");
+    assert_eq!(items.gone_for(NodeId(2), Moment(0)), Duration::from_secs(599), "the reported downtime counts even right after this node starts");
     items.set_current_process(NodeId(3), 0, BootId(1));
-    assert_eq!(receive(&mut items, 3, 599), accepted(None), "the living do not age");
+    assert_eq!(receive(&mut items, 3, 599), accepted(None), "a live node's items are accepted whatever downtime is reported");
     let later = Moment(0) + Duration::from_secs(1);
     assert_eq!(items.expire(later), [(NodeId(2), BootId(1))]);
     assert_eq!(items.expire(later + DEAD_ITEM_TTL * 10), []);

@@ -29,7 +29,8 @@ const MAX_PENDING_REQUESTS: usize = 1024;
 /// before it times them out.
 const MAX_READS_BEFORE_TICK: usize = 256;
 
-/// The maximum age of the view when there are no events. In large clusters, `LARGE_CLUSTER_VIEW_INTERVAL` is also its minimum age.
+/// How often the published `View` is refreshed when there are no events. In large clusters, events refresh it at most
+/// once per `LARGE_CLUSTER_VIEW_INTERVAL`.
 const VIEW_REFRESH_INTERVAL: Duration = Duration::from_secs(2);
 const LARGE_CLUSTER_PEERS: usize = 64;
 const LARGE_CLUSTER_VIEW_INTERVAL: Duration = Duration::from_millis(50);
@@ -37,7 +38,6 @@ const LARGE_CLUSTER_VIEW_INTERVAL: Duration = Duration::from_millis(50);
 /// How long to wait for a full socket buffer to accept one datagram.
 const SEND_TIMEOUT: Duration = Duration::from_millis(5);
 
-/// A command from a `Gossip` handle to the event loop.
 pub(super) enum Command {
     Seeds(Vec<SocketAddr>),
     Keys(Keyring),
@@ -157,8 +157,8 @@ impl EventLoop {
         self.feed(Input::Datagram { from, bytes: Bytes::copy_from_slice(bytes) }).await;
     }
 
-    /// Some systems report the errors of earlier sends here. They need no action, but a persistent one must not cause a
-    /// busy loop.
+    /// Handles a UDP receive error. Some systems report the errors of earlier sends this way. They need no action, but
+    /// a persistent one must not cause a busy loop.
     async fn handle_receive_error(&mut self, error: &io::Error) {
         tracing::debug!(%error, "failed to receive gossip datagram");
         tokio::time::sleep(Duration::from_millis(10)).await;

@@ -8,15 +8,13 @@ use crate::items::Item;
 use crate::peers::PeerStatus;
 use e2d_core::base::time::Moment;
 
-/// How many replacements, and how many clones, the view retains.
+/// The maximum length of each of the view's lists of replaced and cloned processes.
 const MAX_HISTORY: usize = 64;
 
 /// The gossip state at one point in time. Missing a view loses nothing, because the next one supersedes it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct View {
-    /// When the view was taken.
     pub at: Moment,
-    /// This process.
     pub me: Peer,
     /// All peers except this process, ordered by address.
     pub peers: Vec<PeerStatus>,
@@ -26,13 +24,12 @@ pub struct View {
     pub replaced: Vec<(Peer, Peer)>,
     /// Pairs of processes that claimed to be the same node at the same time, oldest first.
     pub cloned: Vec<(Peer, Peer)>,
-    /// The engine's counters.
     pub counters: Counters,
     /// The transport's counters.
     pub shell: TransportCounters,
 }
 
-/// What the transport has dropped since it started.
+/// Counts of the packets and requests that the transport has dropped since it started.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct TransportCounters {
     /// Datagrams that the operating system did not accept.
@@ -58,7 +55,7 @@ impl View {
     }
 }
 
-/// Retains one-time events so that later views include them.
+/// Retains recent `Replaced` and `Cloned` events, which the engine emits only once, so that later views include them.
 #[derive(Default)]
 pub(super) struct EventHistory {
     replaced: Vec<(Peer, Peer)>,

@@ -115,7 +115,7 @@ proptest! {
         bytes[at] = byte;
         bytes.truncate(cut.index(bytes.len()) + 1);
         if let Ok(message) = Message::decode(&bytes) {
-            prop_assert!(message.encode().len() <= bytes.len() + 1, "nothing is made up");
+            prop_assert!(message.encode().len() <= bytes.len() + 1, "the decoded message is no larger than its input");
         }
     }
 

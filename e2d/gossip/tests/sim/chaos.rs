@@ -110,16 +110,16 @@ fn membership_and_items_converge_after_random_faults() {
             chaos.one_fault();
         }
         chaos.end_of_faults();
-        chaos.world.until(&format!("seed {seed}: together"), SECOND * 5, World::is_converged);
+        chaos.world.until(&format!("membership to converge (seed {seed})"), SECOND * 5, World::is_converged);
         let (nodes, last) = (chaos.nodes.clone(), chaos.last.clone());
-        chaos.world.until(&format!("seed {seed}: agreement"), SECOND * 3, |world| {
+        chaos.world.until(&format!("items to converge (seed {seed})"), SECOND * 3, |world| {
             last.iter().all(|(n, body)| world.all_have(nodes[n], 0, body))
         });
         assert_items_reported_in_order(&chaos.world, seed);
         let machines = 0..chaos.size;
         assert!(machines.clone().all(|n| chaos.world.engine(n).counters().rejected(Rejection::Forged) == 0));
         chaos.world.run(SECOND * 20);
-        assert!(chaos.world.is_converged(), "seed {seed}: and stay together");
+        assert!(chaos.world.is_converged(), "seed {seed}: membership stays converged");
     }
 }
 

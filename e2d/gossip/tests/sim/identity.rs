@@ -14,7 +14,7 @@ fn three_node_cluster(seed: u64) -> World {
     for n in ALL {
         world.start(n, &ALL);
     }
-    world.until("birth", SECOND, World::is_converged);
+    world.until("the cluster to converge", SECOND, World::is_converged);
     let pause = millis(world.random(5_000));
     world.run(pause);
     world
@@ -32,12 +32,12 @@ fn restarted_process_supersedes_the_old_one_immediately() {
             let old = world.engine(2).me();
             let new = world.start(2, &ALL);
             assert_eq!((old.node, old.addr), (new.node, new.addr));
-            world.until("restart seen", millis(100), World::is_converged);
+            world.until("all nodes to see the restart", millis(100), World::is_converged);
             assert_eq!([replaced(&world, 0, old, new), replaced(&world, 1, old, new)], [1, 1]);
             let renewals = world.engine(2).counters().renewals;
-            assert!(renewals <= 1, "it was told which bump to exceed, and did not climb there: {renewals}");
+            assert!(renewals <= 1, "the new process raises its bump in one step, not {renewals}");
         }
-        assert_eq!(world.times(0, |event| matches!(event, Event::Down(_))), [], "it was not waited for");
+        assert_eq!(world.times(0, |event| matches!(event, Event::Down(_))), [], "the old process is replaced without first being marked down");
     }
 }
 
@@ -47,9 +47,9 @@ fn replacement_at_the_same_address_is_recognized_immediately() {
         let mut world = three_node_cluster(seed);
         let old = world.engine(2).me();
         let new = world.start_as(2, 77 + seed, &ring(1, None), &ALL);
-        world.until("successor seen", millis(100), World::is_converged);
+        world.until("all nodes to see the replacement", millis(100), World::is_converged);
         assert_eq!([replaced(&world, 0, old, new), replaced(&world, 1, old, new)], [1, 1]);
-        world.until("a direct answer from its address", millis(100), |w| {
+        world.until("a direct packet from the replacement", millis(100), |w| {
             [0, 1].iter().all(|n| w.engine(*n).peers().any(|s| s.peer == new && s.last_heard.is_some()))
         });
     }
@@ -63,7 +63,7 @@ fn restarted_process_without_seeds_is_found_within_a_second() {
             world.send_input(n, Input::Seeds(vec![]));
         }
         world.start(2, &[]);
-        world.until("found", SECOND, World::is_converged);
+        world.until("the peers to find the restarted process", SECOND, World::is_converged);
     }
 }
 
@@ -73,30 +73,30 @@ fn long_dead_node_rejoins_immediately() {
     world.kill(2);
     world.run(SECOND * 700);
     let new = world.start(2, &ALL);
-    world.until("back", millis(100), |w| ALL[..2].iter().all(|n| w.sees(*n, new)));
+    world.until("the peers to see the restarted node", millis(100), |w| ALL[..2].iter().all(|n| w.sees(*n, new)));
 }
 
-/// The first peer to reply has no record of the old bump. The new process must still exceed the one that the second
-/// peer has.
+/// The first peer to reply has no record of the old process's bump (generation number). The restarted process must
+/// still exceed the value that the second peer has.
 #[test]
 fn bump_known_to_only_some_peers_is_still_exceeded() {
     for seed in 0..20 {
         let mut world = three_node_cluster(seed);
         for _ in 0..4 {
             world.start(2, &ALL);
-            world.until("restart seen", millis(100), World::is_converged);
+            world.until("all nodes to see the restart", millis(100), World::is_converged);
         }
         world.kill(2);
         world.partition(&[1], &[0, 2]);
         world.start(0, &[2]);
         let new = world.start(2, &[0]);
         world.publish(2, 0, "fresh");
-        world.until("two", SECOND, |w| w.sees(0, new));
-        world.until("its word", millis(20), |w| w.item_body(0, 3, 0).as_deref() == Some("fresh"));
+        world.until("machine 0 to see the new process", SECOND, |w| w.sees(0, new));
+        world.until("machine 0 to receive the new item", millis(20), |w| w.item_body(0, 3, 0).as_deref() == Some("fresh"));
         world.heal();
         world.send_input(1, Input::Seeds(vec![addr(0)]));
-        world.until("three", SECOND * 5, World::is_converged);
-        world.until("the fresh word", SECOND * 2, |w| w.all_have(3, 0, "fresh"));
+        world.until("the cluster to converge after healing", SECOND * 5, World::is_converged);
+        world.until("all nodes to receive the new item", SECOND * 2, |w| w.all_have(3, 0, "fresh"));
     }
 }
 
@@ -109,13 +109,13 @@ fn node_that_changes_address_is_not_reported_as_a_clone() {
     world.kill(2);
     let new = world.start_as(3, 3, &ring(1, None), &ALL);
     world.publish(3, 0, "there");
-    world.until("moved", millis(200), |w| [0, 1].iter().all(|n| w.sees(*n, new)));
-    world.until("its word", millis(1500), |w| w.all_have(3, 0, "there"));
-    world.until("old address dead", SECOND * 5, |w| w.state(0, 2) == Some(State::Down));
+    world.until("the peers to see the new address", millis(200), |w| [0, 1].iter().all(|n| w.sees(*n, new)));
+    world.until("the item from the new address", millis(1500), |w| w.all_have(3, 0, "there"));
+    world.until("the old address to be marked down", SECOND * 5, |w| w.state(0, 2) == Some(State::Down));
     assert_eq!(world.times(0, |event| matches!(event, Event::Cloned { .. })), []);
     assert_eq!(old.node, new.node);
     world.run(SECOND * 900);
-    assert_eq!(world.item_body(0, 3, 0).as_deref(), Some("there"), "its word outlives its old address");
+    assert_eq!(world.item_body(0, 3, 0).as_deref(), Some("there"), "the item does not expire with the old address");
 }
 
 #[test]
@@ -128,9 +128,9 @@ fn clone_is_reported_by_all_nodes_without_runaway_bumps() {
         world.run(SECOND * 60);
         for n in [0, 1, 2, 3] {
             let cloned = world.times(n, |event| matches!(event, Event::Cloned { .. }));
-            assert!(!cloned.is_empty() && cloned.len() <= 2, "{n} told {cloned:?}");
+            assert!(!cloned.is_empty() && cloned.len() <= 2, "machine {n} reported clones at {cloned:?}");
         }
-        assert!(world.is_converged(), "both are visible");
+        assert!(world.is_converged(), "both clones are seen as alive");
         let renewals = world.engine(2).counters().renewals + world.engine(3).counters().renewals;
         assert!(renewals <= 40, "{renewals} renewals in a minute");
         assert!(world.packets < 20_000, "{} packets", world.packets);
@@ -154,8 +154,8 @@ fn advertising_another_nodes_address_does_not_displace_it() {
         assert!(world.sees(n, real) && !world.sees(n, impostor));
         assert_eq!(world.times(n, |e| matches!(e, Event::Replaced { .. } | Event::Down(_))), []);
     }
-    assert!(world.engine(2).counters().rejected(Rejection::AddressClash) > 0, "and it can be seen");
+    assert!(world.engine(2).counters().rejected(Rejection::AddressClash) > 0, "the address clash is counted");
     world.send_input(0, Input::Ask { to: addr(2), id: 1, body: Bytes::new() });
     world.run(millis(50));
-    assert_eq!(world.times(2, |event| matches!(event, Event::Question { .. })).len(), 1, "the real one is asked");
+    assert_eq!(world.times(2, |event| matches!(event, Event::Question { .. })).len(), 1, "the request reaches the address's real owner");
 }

@@ -14,7 +14,7 @@ fn cluster(seed: u64, size: u32) -> World {
     for n in &all {
         world.start(*n, &all);
     }
-    world.until("birth", SECOND, World::is_converged);
+    world.until("the cluster to converge", SECOND, World::is_converged);
     world
 }
 
@@ -23,10 +23,10 @@ fn item_reaches_five_nodes_in_one_hop() {
     let mut world = cluster(1, 5);
     for body in ["one", "two", "three"] {
         world.publish(3, 1, body);
-        world.until("one trip", millis(2), |w| w.all_have(4, 1, body));
+        world.until("the item to arrive in one hop", millis(2), |w| w.all_have(4, 1, body));
     }
     let reported = world.times(0, |event| matches!(event, Event::Item { direct: true, .. }));
-    assert_eq!(reported.len(), 3, "each once, by the origin itself");
+    assert_eq!(reported.len(), 3, "each item is reported once, as received directly");
 }
 
 #[test]
@@ -39,7 +39,7 @@ fn anti_entropy_repairs_a_lost_item_in_about_a_second() {
             world.publish(0, 0, "lost");
             world.heal();
             world.loss = 0.1;
-            world.until("found", SECOND * 5, |w| w.all_have(1, 0, "lost"))
+            world.until("anti-entropy to repair the lost item", SECOND * 5, |w| w.all_have(1, 0, "lost"))
         })
         .collect();
     let p95 = crate::world::quantile(&samples, 0.95);
@@ -55,10 +55,10 @@ fn joining_node_receives_all_items_including_large_ones() {
             world.publish(n, topic, if topic == 7 { &long } else { "short" });
         }
     }
-    world.until("spread", SECOND, |w| (1..=3).all(|node| w.all_have(node, 7, &long)));
+    world.until("the large items to reach all nodes", SECOND, |w| (1..=3).all(|node| w.all_have(node, 7, &long)));
     world.start(3, &[0]);
-    world.until("given", SECOND, |w| (1..=3).all(|node| (0..7).all(|topic| w.all_have(node, topic, "short"))));
-    world.until("long ones", SECOND, |w| (1..=3).all(|node| w.all_have(node, 7, &long)));
+    world.until("the joining node to receive the small items", SECOND, |w| (1..=3).all(|node| (0..7).all(|topic| w.all_have(node, topic, "short"))));
+    world.until("the joining node to receive the large items", SECOND, |w| (1..=3).all(|node| w.all_have(node, 7, &long)));
 }
 
 #[test]
@@ -75,7 +75,7 @@ fn oversized_item_and_ninth_topic_are_refused() {
     assert_eq!(world.engine(0).items().count(), 8);
 }
 
-/// A restarted process must not appear to be in its old state until it first publishes.
+/// Peers must not keep a restarted node's old state while they wait for its first new item.
 #[test]
 fn items_of_a_process_are_dropped_when_its_restart_is_seen() {
     let mut world = cluster(4, 3);
@@ -84,17 +84,17 @@ fn items_of_a_process_are_dropped_when_its_restart_is_seen() {
     world.run(SECOND);
     let old = world.engine(2).me();
     let new = world.start(2, &[0, 1]);
-    world.until("seen", millis(100), |w| w.sees(0, new) && w.sees(1, new));
+    world.until("the peers to see the new process", millis(100), |w| w.sees(0, new) && w.sees(1, new));
     for n in 0..2 {
         assert_eq!((world.item_body(n, 3, 0), world.item_body(n, 3, 1)), (None, None));
         let ended = world.times(n, |e| *e == Event::ItemsEnded { origin: old.node, boot: old.boot });
         assert_eq!(ended.len(), 1);
     }
-    world.until("whole", millis(100), World::is_converged);
+    world.until("the cluster to converge after the restart", millis(100), World::is_converged);
     world.publish(2, 0, "starting");
-    world.until("new word", millis(10), |w| w.all_have(3, 0, "starting"));
+    world.until("the new process's item", millis(10), |w| w.all_have(3, 0, "starting"));
     world.run(SECOND * 30);
-    assert_eq!(world.item_body(0, 3, 1), None, "the old word does not come back");
+    assert_eq!(world.item_body(0, 3, 1), None, "the old process's item does not reappear");
 }
 
 #[test]
@@ -113,7 +113,7 @@ fn stale_item_never_overrides_a_newer_one() {
         assert_eq!(world.item_body(2, 1, 0).as_deref(), Some("old"));
         world.heal();
         world.start(4, &[1, 2, 3]);
-        world.until("fresh for all", SECOND * 6, |w| w.all_have(1, 0, "fresh"));
+        world.until("all nodes to receive the newer item", SECOND * 6, |w| w.all_have(1, 0, "fresh"));
         let events = world.seen.iter().filter(|seen| seen.by == crate::world::addr(1));
         let bodies: Vec<&Bytes> = events
             .filter_map(|seen| match &seen.event {
@@ -121,7 +121,7 @@ fn stale_item_never_overrides_a_newer_one() {
                 _ => None,
             })
             .collect();
-        assert_eq!(bodies, ["old", "fresh"], "node 1 was told each once and in order");
+        assert_eq!(bodies, ["old", "fresh"], "machine 1 reported each item once and in order");
     }
 }
 
@@ -134,12 +134,12 @@ fn items_of_a_dead_node_expire_permanently_after_ten_minutes() {
     world.run(SECOND * 300);
     // A joining node receives the item with its age, so the ten minutes do not start over.
     world.start(1, &[0]);
-    world.until("told", SECOND * 2, |w| w.all_have(3, 0, "last words"));
+    world.until("the restarted node to receive the dead node's item", SECOND * 2, |w| w.all_have(3, 0, "last words"));
     world.run(SECOND * 290);
     assert!(world.all_have(3, 0, "last words"));
     world.start(3, &[0, 1]);
-    world.until("told late", SECOND * 2, |w| w.all_have(3, 0, "last words"));
-    world.until("dropped", SECOND * 30, |w| [0, 1, 3].iter().all(|n| w.item_body(*n, 3, 0).is_none()));
+    world.until("the joining node to receive the dead node's item", SECOND * 2, |w| w.all_have(3, 0, "last words"));
+    world.until("the dead node's item to expire", SECOND * 30, |w| [0, 1, 3].iter().all(|n| w.item_body(*n, 3, 0).is_none()));
     for _ in 0..60 {
         world.run(SECOND * 10);
         assert!([0, 1, 3].iter().all(|n| world.item_body(*n, 3, 0).is_none()));
@@ -153,7 +153,7 @@ fn large_cluster_forwards_items_instead_of_broadcasting() {
     for n in 0..size {
         world.start_as(n, u64::from(n) + 1, &ring(1, None), &[0, 1]);
     }
-    world.until("birth", SECOND * 60, World::is_converged);
+    world.until("the cluster to converge", SECOND * 60, World::is_converged);
     world.run(SECOND * 30);
     let before = world.engine(7).counters().packets_out;
     world.publish(7, 0, "news");
@@ -161,6 +161,6 @@ fn large_cluster_forwards_items_instead_of_broadcasting() {
     assert!(by_origin <= 4, "{by_origin} packets by the origin");
     world.run(millis(50));
     let informed = (0..size).filter(|n| world.item_body(*n, 8, 0).is_some()).count();
-    assert!(informed >= 54, "{informed} of {size} after a few trips");
-    world.until("all", SECOND * 5, |w| w.all_have(8, 0, "news"));
+    assert!(informed >= 54, "only {informed} of {size} nodes have the item after a few hops");
+    world.until("all nodes to receive the item", SECOND * 5, |w| w.all_have(8, 0, "news"));
 }

@@ -7,5 +7,5 @@ mod items;
 mod membership;
 mod requests;
 mod security;
-#[expect(unreachable_pub, reason = "the examples include it as well")]
+#[expect(unreachable_pub, reason = "the examples also include this module")]
 mod world;

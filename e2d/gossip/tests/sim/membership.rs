@@ -1,4 +1,4 @@
-//! Tests membership under joins, crashes, freezes, link failures and partitions (T1, T3, S12, S13).
+//! Tests membership under joins, crashes, freezes, link failures and partitions.
 
 use crate::world::{World, addr, millis, quantile};
 use e2d_gossip::{Event, Input, State};
@@ -11,7 +11,7 @@ fn cluster(world: &mut World, size: u32) -> Vec<u32> {
     for n in &all {
         world.start(*n, &all);
     }
-    world.until("birth", SECOND, World::is_converged);
+    world.until("the cluster to converge", SECOND, World::is_converged);
     all
 }
 
@@ -28,7 +28,7 @@ fn three_nodes_converge_within_300_ms_of_the_last_start() {
                 let pause = millis(world.random(3_000));
                 world.run(if n == 2 { Duration::ZERO } else { pause });
             }
-            world.until("all three up", millis(300), World::is_converged);
+            world.until("all three nodes to see each other", millis(300), World::is_converged);
         }
     }
 }
@@ -42,7 +42,7 @@ fn failure_is_detected_by_all_within_three_seconds_at_p95() {
             let phase = millis(world.random(4_000));
             world.run(phase);
             world.kill(0);
-            world.until("death", SECOND * 10, |w| (1..3).all(|n| w.state(n, 0) == Some(State::Down)))
+            world.until("the killed node to be marked down", SECOND * 10, |w| (1..3).all(|n| w.state(n, 0) == Some(State::Down)))
         })
         .collect();
     assert!(quantile(&samples, 0.95) <= SECOND * 3, "p95 is {:?}", quantile(&samples, 0.95));
@@ -54,7 +54,7 @@ fn failure_detected_by_one_node_reaches_all_immediately() {
         let mut world = World::new(seed);
         cluster(&mut world, 5);
         world.kill(0);
-        world.until("death", SECOND * 10, |w| (1..5).all(|n| w.state(n, 0) == Some(State::Down)));
+        world.until("the killed node to be marked down", SECOND * 10, |w| (1..5).all(|n| w.state(n, 0) == Some(State::Down)));
         let down_times = (1..5).flat_map(|n| world.times(n, |event| matches!(event, Event::Down(_))));
         let down_times: Vec<Duration> = down_times.collect();
         let spread = down_times.iter().max().unwrap().abs_diff(*down_times.iter().min().unwrap());
@@ -87,15 +87,15 @@ fn frozen_node_rejoins_automatically_and_marks_no_peer_down() {
         world.freeze(1);
         let frozen = world.engine(1).me();
         world.run(SECOND * 5);
-        assert!([0, 2].iter().all(|n| world.state(*n, 1) == Some(State::Down)), "held dead meanwhile");
+        assert!([0, 2].iter().all(|n| world.state(*n, 1) == Some(State::Down)), "the node is marked down while frozen");
         world.thaw(1);
-        world.until("back", SECOND, |w| [0, 2].iter().all(|n| w.sees(*n, frozen)));
+        world.until("the peers to see the thawed node", SECOND, |w| [0, 2].iter().all(|n| w.sees(*n, frozen)));
         world.run(SECOND * 5);
         assert!(world.is_converged());
-        assert_eq!(world.times(1, |event| matches!(event, Event::Down(_))), [], "it slept, not they");
+        assert_eq!(world.times(1, |event| matches!(event, Event::Down(_))), [], "the frozen node marks no peer down");
         assert_eq!(world.engine(0).counters().false_deaths, 1);
         assert_eq!(world.engine(1).counters().freezes, 1);
-        assert_eq!(world.times(0, |event| matches!(event, Event::Replaced { .. })), [], "it is the same process");
+        assert_eq!(world.times(0, |event| matches!(event, Event::Replaced { .. })), [], "a thawed process is not reported as replaced");
     }
 }
 
@@ -110,7 +110,7 @@ fn suspicion_timeout_excludes_the_time_spent_frozen() {
             world.cut(other, 1);
         }
         let suspects = |world: &World| [0, 2].iter().any(|n| world.state(1, *n) == Some(State::Suspect));
-        world.until("a suspicion", SECOND * 5, suspects);
+        world.until("machine 1 to suspect a peer", SECOND * 5, suspects);
         world.freeze(1);
         world.run(SECOND * 5);
         world.heal();
@@ -121,7 +121,7 @@ fn suspicion_timeout_excludes_the_time_spent_frozen() {
     }
 }
 
-/// A 10 s health check timeout on top of gossip relies on this (T3).
+/// A 5 s freeze must not keep a node marked down long enough to trigger a 10 s health check timeout (goal T3).
 #[test]
 fn frozen_node_is_marked_alive_soon_after_it_thaws() {
     for seed in 0..3 {
@@ -153,13 +153,13 @@ fn healed_partition_merges_within_seconds_with_or_without_seeds() {
                 world.send_input(n, Input::Seeds(seeds.clone()));
             }
             world.partition(&[0, 1], &[2, 3, 4]);
-            world.until("parted", SECOND * 10, |w| {
+            world.until("each side to mark the other down", SECOND * 10, |w| {
                 (0..2).all(|n| (2..5).all(|m| w.state(n, m) == Some(State::Down) && w.state(m, n) == Some(State::Down)))
             });
             let pause = SECOND * (1 + world.random(600) as u32);
             world.run(pause);
             world.heal();
-            world.until("merged", SECOND * 5, World::is_converged);
+            world.until("the partitions to merge", SECOND * 5, World::is_converged);
         }
     }
 }
@@ -173,7 +173,7 @@ fn fully_partitioned_cluster_merges_after_healing() {
     world.run(SECOND * 60);
     assert!((0..3).all(|n| (0..3).filter(|m| *m != n).all(|m| world.state(n, m) == Some(State::Down))));
     world.heal();
-    world.until("together", SECOND * 5, World::is_converged);
+    world.until("the partitions to merge", SECOND * 5, World::is_converged);
 }
 
 #[test]
@@ -197,9 +197,9 @@ fn node_partitioned_right_after_a_renewal_still_detects_failures() {
     world.freeze(1);
     world.run(SECOND * 5);
     world.thaw(1);
-    world.until("renewed", SECOND, |w| w.engine(1).counters().renewals == 1);
+    world.until("the thawed node to raise its bump", SECOND, |w| w.engine(1).counters().renewals == 1);
     world.partition(&[1], &[0, 2]);
-    world.until("noticed", SECOND * 10, |w| [0, 2].iter().all(|n| w.state(1, *n) == Some(State::Down)));
+    world.until("the isolated node to mark its peers down", SECOND * 10, |w| [0, 2].iter().all(|n| w.state(1, *n) == Some(State::Down)));
 }
 
 #[test]
@@ -207,11 +207,11 @@ fn leaving_node_is_marked_down_immediately() {
     let mut world = World::new(5);
     cluster(&mut world, 5);
     world.send_input(2, Input::Leave);
-    world.until("told", millis(10), |w| [0, 1, 3, 4].iter().all(|n| w.state(*n, 2) == Some(State::Down)));
+    world.until("the peers to mark the leaving node down", millis(10), |w| [0, 1, 3, 4].iter().all(|n| w.state(*n, 2) == Some(State::Down)));
     world.run(SECOND * 30);
     let sent = world.engine(2).counters().packets_out;
     world.run(SECOND * 30);
-    assert_eq!(world.engine(2).counters().packets_out, sent, "and is silent");
+    assert_eq!(world.engine(2).counters().packets_out, sent, "a node that left sends no packets");
     assert!([0, 1, 3, 4].iter().all(|n| world.state(*n, 2) == Some(State::Down)));
 }
 

@@ -27,11 +27,11 @@ fn request_reaches_a_non_member() {
     let other = world.start(1, &[]);
     for (id, size) in [(1, 3), (2, 64 * 1024)] {
         ask(&mut world, 0, 1, id, &vec![b'q'; size]);
-        world.until("question", millis(50), |w| requests_received(w, 1).len() as u64 == id);
+        world.until("the request to arrive", millis(50), |w| requests_received(w, 1).len() as u64 == id);
         let (from, got, body) = requests_received(&world, 1).pop().unwrap();
         assert_eq!((from, got, body.len()), (asker, id, size));
         world.send_input(1, Input::Answer { to: from, id, body: Bytes::from(vec![b'a'; size]) });
-        world.until("answer", millis(50), |w| {
+        world.until("the response to arrive", millis(50), |w| {
             let body = Bytes::from(vec![b'a'; size]);
             w.seen.iter().any(|seen| seen.event == Event::Answer { from: other, id, body: body.clone() })
         });
@@ -45,13 +45,13 @@ fn retried_request_reaches_a_restarted_process() {
         world.start(0, &[]);
         world.start(1, &[]);
         ask(&mut world, 0, 1, 1, b"who");
-        world.until("first", millis(50), |w| requests_received(w, 1).len() == 1);
+        world.until("the first request to arrive", millis(50), |w| requests_received(w, 1).len() == 1);
         world.run(SECOND);
         world.start(1, &[]);
         ask(&mut world, 0, 1, 2, b"who");
         world.run(millis(50));
         ask(&mut world, 0, 1, 3, b"who");
-        world.until("again", millis(50), |w| requests_received(w, 1).iter().any(|(_, id, _)| *id == 3));
+        world.until("the retry to reach the restarted process", millis(50), |w| requests_received(w, 1).iter().any(|(_, id, _)| *id == 3));
     }
 }
 
@@ -62,7 +62,7 @@ fn request_is_queued_for_a_starting_process() {
     ask(&mut world, 0, 1, 1, b"there?");
     world.run(SECOND);
     world.start(1, &[]);
-    world.until("question", millis(500), |w| requests_received(w, 1).len() == 1);
+    world.until("the queued request to arrive", millis(500), |w| requests_received(w, 1).len() == 1);
 }
 
 #[test]
@@ -83,15 +83,15 @@ fn seed_that_advertises_a_different_address_is_reachable() {
         world.alias(9, 1);
         let other = world.start(1, &[]);
         let asker = world.start(0, &[9]);
-        world.until("found", millis(300), |w| w.sees(0, other) && w.sees(1, asker));
+        world.until("the nodes to see each other through the alias", millis(300), |w| w.sees(0, other) && w.sees(1, asker));
         ask(&mut world, 0, 9, 1, b"there?");
-        world.until("question", millis(50), |w| requests_received(w, 1).len() == 1);
+        world.until("the request to arrive through the alias", millis(50), |w| requests_received(w, 1).len() == 1);
         let before = world.packets;
         world.run(SECOND * 10);
-        assert!(world.packets - before < 300, "the seed is not asked on and on: {} packets", world.packets - before);
+        assert!(world.packets - before < 300, "handshakes with the seed did not back off: {} packets", world.packets - before);
         world.kill(1);
         world.run(SECOND * 10);
         let next = world.start(1, &[]);
-        world.until("found again", SECOND * 3, |w| w.sees(0, next));
+        world.until("the restarted seed to be found", SECOND * 3, |w| w.sees(0, next));
     }
 }

@@ -49,7 +49,7 @@ fn replay_to_running_nodes_changes_nothing() {
             }
             for packet in &captured {
                 let answers = world.inject(packet.clone());
-                assert!(answers.is_empty(), "seed {seed}: an answer to a replay");
+                assert!(answers.is_empty(), "seed {seed}: a replayed packet got a reply");
             }
         }
         assert_eq!(before, ALL.map(|n| visible_state(&world, n)), "seed {seed}");
@@ -68,7 +68,7 @@ fn replay_to_other_nodes_changes_nothing() {
     for packet in &captured {
         for to in ALL.map(addr).into_iter().filter(|to| *to != packet.to && *to != packet.from) {
             for answer in world.inject(Packet { to, ..packet.clone() }) {
-                assert!(answer.bytes.len() <= packet.bytes.len().max(140), "an amplifier");
+                assert!(answer.bytes.len() <= packet.bytes.len().max(140), "an oversized reply allows traffic amplification");
             }
         }
     }
@@ -78,8 +78,8 @@ fn replay_to_other_nodes_changes_nothing() {
     assert!(world.is_converged());
 }
 
-/// S18: an on-path attacker copies a fresh hello to a different node. Requests must still reach the intended node, even
-/// if it starts later and the other node does not know it.
+/// S18: an on-path attacker copies a fresh handshake request to a different node. Requests must still reach the
+/// intended node, even if that node starts later and the other node does not know it.
 #[test]
 fn redirected_hello_does_not_divert_requests() {
     for seed in 0..5 {
@@ -120,7 +120,7 @@ fn replay_to_a_restarted_node_changes_nothing() {
         for _ in 0..3 {
             for packet in captured.iter().filter(|packet| packet.to == addr(0)) {
                 for answer in world.inject(packet.clone()) {
-                    assert!(answer.bytes.len() <= packet.bytes.len().max(140), "seed {seed}: an amplifier");
+                    assert!(answer.bytes.len() <= packet.bytes.len().max(140), "seed {seed}: an oversized reply allows traffic amplification");
                 }
             }
             world.run(SECOND * 7);
@@ -137,7 +137,7 @@ fn replay_after_session_expiry_changes_nothing() {
     world.kill(1);
     world.kill(2);
     world.run(Duration::from_hours(50));
-    assert_eq!(world.engine(0).peers().count(), 0, "forgotten");
+    assert_eq!(world.engine(0).peers().count(), 0, "the dead peers have expired");
     for packet in captured.iter().filter(|packet| packet.to == addr(0)) {
         world.inject(packet.clone());
     }
@@ -227,8 +227,8 @@ fn replayed_hello_flood_is_rate_limited_without_blocking_a_join() {
         }
         world.run(Duration::from_micros(100));
     }
-    assert!(hellos.len() >= 2 && answers < 100, "{answers} answers to a thousand times {}", hellos.len());
-    world.until("joined meanwhile", millis(300), |w| w.state(0, 1) == Some(e2d_gossip::State::Alive));
+    assert!(hellos.len() >= 2 && answers < 100, "{answers} replies to 1000 replays of {} hellos", hellos.len());
+    world.until("machine 1 to join despite the flood", millis(300), |w| w.state(0, 1) == Some(e2d_gossip::State::Alive));
 }
 
 #[test]
@@ -238,24 +238,24 @@ fn keys_rotate_in_a_live_cluster() {
         for n in ALL {
             world.start(n, &ALL);
         }
-        world.until("birth", SECOND, World::is_converged);
+        world.until("the cluster to converge", SECOND, World::is_converged);
         for (step, (first, second)) in [(1, Some(2)), (2, Some(1)), (2, None)].into_iter().enumerate() {
             for n in ALL {
                 world.send_input(n, Input::Keys(ring(first, second)));
                 let text = format!("step {step} node {n}");
                 world.publish(n, 0, &text);
-                world.until("word", SECOND * 2, |w| w.all_have(u64::from(n) + 1, 0, &text));
+                world.until("the item to propagate during the key rotation", SECOND * 2, |w| w.all_have(u64::from(n) + 1, 0, &text));
                 world.run(SECOND * 3);
             }
         }
         let died = world.seen.iter().any(|seen| matches!(seen.event, e2d_gossip::Event::Down(_)));
-        assert!(!died, "seed {seed}: nobody noticed");
+        assert!(!died, "seed {seed}: a node was marked down during the key rotation");
         let unopened: u64 = ALL.iter().map(|n| world.engine(*n).counters().rejected(Rejection::UnknownKey)).sum();
         assert_eq!(unopened, 0);
         world.start_as(3, 4, &ring(1, None), &ALL);
         world.run(SECOND * 5);
-        assert_eq!(world.engine(3).peers().count(), 0, "the old key opens nothing any more");
+        assert_eq!(world.engine(3).peers().count(), 0, "a node with only the old key cannot join");
         world.start_as(3, 4, &ring(2, None), &ALL);
-        world.until("with the new key", SECOND, World::is_converged);
+        world.until("the node to join with the new key", SECOND, World::is_converged);
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! A seed determines the run. Each process has its own clock offset, so no code can rely on comparing times across
 //! processes.
-#![expect(clippy::unwrap_used, reason = "a world that cannot be made fails its test")]
+#![expect(clippy::unwrap_used, reason = "a setup error should fail the test")]
 
 use bytes::Bytes;
 use e2d_core::base::id::{BootId, NodeId};
@@ -58,7 +58,7 @@ enum SimEvent {
 pub struct Seen {
     pub at: Duration,
     pub by: SocketAddr,
-    /// The process that reported it.
+    /// The boot ID of the process that reported the event.
     pub boot: BootId,
     pub event: Event,
 }
@@ -288,7 +288,7 @@ impl World {
     pub fn until(&mut self, what: &str, limit: Duration, done: impl Fn(&Self) -> bool) -> Duration {
         let start = self.now;
         self.run_while(start + limit.as_micros() as u64, |world| !done(world));
-        assert!(done(self), "{what}: not within {limit:?}:\n{}", self.report());
+        assert!(done(self), "timed out after {limit:?} waiting for {what}:\n{}", self.report());
         Duration::from_micros(self.now - start)
     }
 
@@ -303,7 +303,7 @@ impl World {
         }
     }
 
-    /// Returns the state that `viewer` has for the address of machine `n`.
+    /// Returns the SWIM state (alive, suspect or down) that machine `viewer` has for the address of machine `n`.
     pub fn state(&self, viewer: u32, n: u32) -> Option<State> {
         self.engine(viewer).peers().find(|status| status.peer.addr == addr(n)).map(|status| status.state)
     }
