@@ -132,7 +132,7 @@ pub fn classify_exit(world: &World, cause: ExitCause) -> ExitCause {
     }
 }
 
-/// Returns the versions to publish.
+/// Returns this node's etcd versions for its gossiped state.
 pub(crate) fn versions(world: &World) -> Versions {
     Versions {
         installed: world.binaries.installed.clone(),

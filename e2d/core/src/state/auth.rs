@@ -63,7 +63,7 @@ impl fmt::Display for AuthVeto {
     }
 }
 
-/// The inputs of the restore check.
+/// The authentication facts that decide whether a snapshot may be restored.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AuthView {
     /// The auth state recorded for the lineage.

@@ -89,7 +89,7 @@ mod tests {
         (1..=2).flat_map(|round| sets.map(|founders| BootstrapVote { round, founders: set(founders) })).collect()
     }
 
-    /// S1 without a backup store, with fewer than 2N nodes.
+    /// S1: without a backup store and with fewer than 2N nodes, at most one proposal reaches quorum.
     #[test]
     fn no_two_proposals_can_both_start() {
         let shared_pair = proposals([&[1, 2, 3], &[1, 2, 4], &[1, 2, 5]]);

@@ -23,18 +23,18 @@ pub struct Layout {
 /// An unfinished resize or drain.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Pending {
-    /// The requester.
+    /// The name of whoever made the request.
     pub by: String,
     /// The size before a resize; `None` for a drain.
     pub from: Option<usize>,
-    /// The number of voters that the request ends with. No healthy member is removed below it.
+    /// The number of voters once the request completes. Healthy members are never removed below this number.
     pub voters: usize,
     /// The members that the preview named for removal. A later leader removes the same ones.
     pub leaving: Vec<MemberId>,
 }
 
 impl Layout {
-    /// Returns whether no request is in effect.
+    /// Returns whether no resize or drain is in effect.
     #[must_use]
     pub fn is_unset(&self) -> bool {
         *self == Self::default()

@@ -22,7 +22,6 @@ pub const MAX_SIZE_BYTES: usize = 256 * 1024;
 /// How many past epochs the object lists.
 const MAX_HISTORY: usize = 32;
 
-/// The state of the current epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum LineageState {
@@ -89,7 +88,7 @@ impl fmt::Display for ClaimKind {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct InitialMember {
     pub node: NodeId,
-    /// Its etcd member name: a label followed by the node ID.
+    /// The etcd member name: a label followed by the node ID.
     pub name: String,
     pub peer_url: String,
 }
@@ -116,7 +115,6 @@ pub struct Claim {
 /// Where and when an instance was launched, as EC2 reported it.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct LaunchInfo {
-    /// The AWS account id.
     pub account: String,
     pub region: String,
     /// The launch time by EC2's clock, in Unix seconds.
@@ -146,12 +144,12 @@ pub struct StoredMember {
     /// The host's `/etc/machine-id`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub machine: Option<String>,
-    /// Whether its data directory is a separate mount.
+    /// Whether the member's data directory is a separate mount.
     #[serde(default)]
     pub mounted: bool,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub learner: bool,
-    /// Whether its etcd has run. If so, an empty disk means that the member has lost its raft log and votes.
+    /// Whether the member's etcd has run. If so, an empty disk means that the member has lost its raft log and votes.
     #[serde(default)]
     pub started: bool,
 }
@@ -185,7 +183,7 @@ pub fn is_fenced(bounds: &[(Epoch, Revision)], epoch: Epoch, revision: Revision)
     bound.is_some_and(|(of, last)| *of < epoch || revision > *last)
 }
 
-/// The lineage object.
+/// The lineage object: a cluster's current epoch and members, as recorded in the backup store.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Lineage {
     /// Always [`FORMAT`].
@@ -195,7 +193,6 @@ pub struct Lineage {
     pub seq: u64,
     /// Makes each write unique.
     pub nonce: Nonce,
-    /// The current epoch.
     pub epoch: Epoch,
     pub state: LineageState,
     /// The current epoch's initial members and restore point.
@@ -218,19 +215,14 @@ pub struct Lineage {
     pub etcd: Option<Box<Target>>,
 }
 
-/// The bytes are not a lineage object that this release can use.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum DecodeError {
-    /// Larger than [`MAX_SIZE_BYTES`].
     #[error("the lineage object is too large: {0} bytes (limit {MAX_SIZE_BYTES})")]
     TooLarge(usize),
-    /// Not valid JSON, or not the expected schema.
     #[error("cannot parse the lineage object: {0}")]
     Malformed(String),
-    /// Written by a newer e2d.
     #[error("the lineage object has format {0}, but this version supports format {FORMAT}; upgrade e2d")]
     UnknownFormat(u32),
-    /// The fields contradict each other.
     #[error("the lineage object is inconsistent: {0}")]
     Inconsistent(&'static str),
 }
@@ -487,7 +479,7 @@ pub(crate) mod tests {
         assert!(second.is_newer_than(&first) && !first.is_newer_than(&second));
         let damaged = Lineage { seq: u64::MAX, ..first.clone() };
         let later = Lineage { epoch: first.epoch.next(), ..second.clone() };
-        assert!(later.is_newer_than(&damaged), "no seq hides a later epoch");
+        assert!(later.is_newer_than(&damaged), "a later epoch must win over any seq");
     }
 
     #[test]
@@ -507,6 +499,6 @@ pub(crate) mod tests {
         assert!(other.is_newer_than(&copy) && !copy.is_newer_than(&other) && !copy.is_newer_than(&example()));
         let later = Lineage { seq: 2, nonce: Nonce(0), ..example() };
         assert!(later.is_newer_than(&other) && !other.is_newer_than(&later));
-        assert!(!Lineage { lineage: LineageId(1), seq: 9, ..example() }.is_newer_than(&copy), "of another lineage");
+        assert!(!Lineage { lineage: LineageId(1), seq: 9, ..example() }.is_newer_than(&copy), "a copy of another lineage is never newer");
     }
 }

@@ -39,7 +39,7 @@ pub struct Identity {
     pub former: Vec<NodeId>,
 }
 
-/// A node's role in its lineage.
+/// The stage of a node's cluster membership, from an empty disk to a retired ID.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Phase {
@@ -163,12 +163,10 @@ impl SavedClusterState {
 /// One of e2d's state files cannot be decoded. The file is left unchanged.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum DecodeError {
-    /// Larger than [`MAX_SIZE_BYTES`].
     #[error("too large: {0} bytes (limit {MAX_SIZE_BYTES})")]
     TooLarge(usize),
     #[error("damaged: {0}")]
     Malformed(String),
-    /// Written by a newer e2d.
     #[error("unsupported format {0} (this version supports format {FORMAT}); upgrade e2d")]
     UnknownFormat(u32),
 }

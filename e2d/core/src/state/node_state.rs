@@ -22,7 +22,6 @@ const PADDING_BYTES: usize = 64;
 /// Result of this node's last poll of the backup store.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum StoreState {
-    /// No backup store is configured.
     #[default]
     None,
     /// The store has not been polled yet, or the poll failed.
@@ -37,7 +36,6 @@ pub enum StoreState {
     Differs(LineageId),
 }
 
-/// The state of a node's local etcd.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum EtcdState {
     #[default]
@@ -110,13 +108,10 @@ impl DatabaseSize {
 /// The raft position and health of a node's etcd.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Progress {
-    /// Raft term.
     pub term: u64,
     /// The applied raft index.
     pub index: u64,
-    /// The keyspace revision.
     pub revision: Revision,
-    /// Whether this member is the leader.
     pub leads: bool,
     /// Whether a linearizable read through this member recently succeeded.
     pub serves: bool,
@@ -125,9 +120,7 @@ pub struct Progress {
 /// The leader's offer of a member slot to one node, which then joins as a learner.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Invitation {
-    /// The invited node.
     pub node: NodeId,
-    /// The epoch of the cluster.
     pub epoch: Epoch,
     /// The nonce of the claim that started the epoch.
     pub claim: Nonce,
@@ -151,19 +144,18 @@ pub struct LineageSummary {
 /// Whether a node's instance is being terminated.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Departure {
-    /// It has no termination notice.
+    /// The instance has no termination notice.
     #[default]
     Staying,
-    /// It has a notice and serves until its turn.
+    /// The instance has a termination notice, and its etcd serves until it is this node's turn to stop.
     Queued,
-    /// It has a notice and is stopping etcd.
+    /// The instance has a termination notice, and e2d is stopping etcd.
     Stopping,
 }
 
 /// Whether a member's data keeps its etcd from starting.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum DataFault {
-    /// No fault is known.
     #[default]
     None,
     /// etcd is crash-looping, which a bad flag or binary could also explain.
@@ -176,7 +168,7 @@ pub enum DataFault {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[expect(clippy::struct_excessive_bools, reason = "independent fields of a wire format")]
 pub struct NodeState {
-    /// The etcd member name that it uses or would use: a label followed by the node ID.
+    /// The etcd member name that the node uses or would use: a label followed by the node ID.
     pub name: String,
     pub peer_url: String,
     pub client_url: String,
@@ -186,13 +178,11 @@ pub struct NodeState {
     pub mounted: bool,
     /// The cloud instance ID.
     pub instance: Option<String>,
-    /// The availability zone.
     pub zone: Option<String>,
     /// The node IDs that this disk has retired.
     pub former: Vec<NodeId>,
-    /// Its role in its lineage.
     pub phase: Phase,
-    /// Its membership: the lineage, epoch, cluster and member that its data belongs to.
+    /// The lineage, epoch, cluster and member that the node's data belongs to.
     pub place: Option<Membership>,
     /// The number of times that etcd has been started on this disk.
     pub start: u64,
@@ -200,13 +190,13 @@ pub struct NodeState {
     pub seal: Option<u64>,
     /// Whether the data directory may hold etcd data. False only if it is known to be empty.
     pub has_data: bool,
-    /// Its last bootstrap vote.
+    /// The node's last bootstrap vote.
     pub vow: Option<BootstrapVote>,
-    /// The node sets of all its bootstrap votes. A later vote must include a majority of each.
+    /// The node sets of all bootstrap votes that this node has cast. A later vote must include a majority of each.
     pub bound: Vec<BTreeSet<NodeId>>,
-    /// The newest copy of the lineage object that it has.
+    /// The newest copy of the lineage object that the node has.
     pub known: Option<LineageSummary>,
-    /// The result of its last poll of the backup store.
+    /// The result of the node's last poll of the backup store.
     pub store: StoreState,
     pub etcd: EtcdState,
     /// `None` while etcd does not answer.
@@ -215,28 +205,28 @@ pub struct NodeState {
     pub hash: Option<KvHash>,
     /// The bytes restored so far, while a restore is in progress.
     pub restored_bytes: Option<u64>,
-    /// The claim for which its restore or final snapshot has repeatedly failed.
+    /// The nonce of the claim for which the node's restore or final snapshot has repeatedly failed.
     pub failed: Option<Nonce>,
-    /// The member slot that it offers to a joining node, if it is the leader.
+    /// The member slot that this node, as the leader, offers to a joining node.
     pub invitation: Option<Invitation>,
     /// How far etcd may have run as the member in `place`.
     pub past: RunHistory,
-    /// The end of its raft log, while the disk is sealed. `None` until the log has been inspected; without voters if it
-    /// is unreadable.
+    /// The end of the raft log, while the disk is sealed. `None` until the log has been inspected. An unreadable log is
+    /// reported with no voters.
     pub log: Option<LogTail>,
-    /// The size of its etcd database; `None` while etcd does not answer.
+    /// The size of the etcd database; `None` while etcd does not answer.
     pub space: Option<DatabaseSize>,
-    /// Whether a snapshot of its etcd is being taken.
+    /// Whether a snapshot of this node's etcd is being taken.
     pub archives: bool,
-    /// Where and when its instance was launched.
+    /// Where and when the node's EC2 instance was launched.
     pub launch: Option<LaunchInfo>,
-    /// Whether its instance is being terminated.
+    /// Whether the node's instance is being terminated.
     pub departure: Departure,
-    /// Whether its etcd has crashed or hung since it last ran stably.
+    /// Whether the node's etcd has crashed or hung since it last ran stably.
     pub crashing: bool,
-    /// Whether its data keeps etcd from starting.
+    /// Whether the node's data keeps etcd from starting.
     pub data_fault: DataFault,
-    /// Its etcd versions; `None` from an e2d that predates `e2d upgrade`.
+    /// The node's installed and running etcd versions; `None` from an e2d that predates `e2d upgrade`.
     pub versions: Option<Versions>,
 }
 
@@ -292,15 +282,15 @@ impl NodeState {
         here && matches!(self.phase, Phase::Member | Phase::Joining | Phase::Sealed)
     }
 
-    /// Returns whether its etcd has quorum: it recently answered a linearizable read, whether open or closed to
+    /// Returns whether the node's etcd has quorum: it recently answered a linearizable read, whether open or closed to
     /// clients.
     #[must_use]
     pub fn serves(&self) -> bool {
         self.progress.is_some_and(|progress| progress.serves)
     }
 
-    /// Returns whether clients can use its etcd. One that has just opened may still be loading, and a gated one must
-    /// restart to open.
+    /// Returns whether clients can use the node's etcd. An etcd that has just opened its client port may still be
+    /// loading, and a gated one must restart to open it.
     #[must_use]
     pub fn serves_clients(&self) -> bool {
         self.etcd == EtcdState::Open && self.serves()
@@ -325,8 +315,8 @@ mod tests {
         bytes.extend(b"fields of a later version");
         assert_eq!(NodeState::decode(&bytes), Ok(state.clone()));
         let mut bytes = state.encode();
-        assert_eq!(bytes.pop(), Some(0), "the last field, by default");
-        assert_eq!(bytes.pop(), Some(0), "the one before");
+        assert_eq!(bytes.pop(), Some(0), "the last field's default encodes as zero");
+        assert_eq!(bytes.pop(), Some(0), "the second to last field's default encodes as zero");
         assert_eq!(NodeState::decode(&bytes), Ok(state));
         assert_eq!(NodeState::decode(&[9, 1, 2]), Err(DecodeError::UnknownVersion(9)));
     }

@@ -14,7 +14,6 @@ pub struct Target {
     /// The verified snapshot from before the last upgrade. It is exempt from pruning.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub snapshot: Option<Source>,
-    /// The upgrade in progress.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rollout: Option<Rollout>,
 }
@@ -33,7 +32,7 @@ pub struct Rollout {
     pub switched: Vec<NodeId>,
     /// The only node that may stop a healthy etcd.
     pub turn: Option<NodeId>,
-    /// Whether the last member got its turn, so that the data may be in the new format.
+    /// Whether the last member has been allowed to restart, after which the data may be in the new format.
     pub committed: bool,
     /// Whether this undoes an aborted rollout. Every start then uses the target version.
     pub reverting: bool,
@@ -108,7 +107,7 @@ impl fmt::Display for Step {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Condition {
     pub code: Code,
-    /// The cause and next step, without countdowns.
+    /// The cause and the next step, without a countdown, so that the text stays the same during a wait.
     pub message: String,
 }
 

@@ -1,4 +1,5 @@
-//! S3, S16, S21: older data that blocks an abandoned restore is quarantined only on request, and only if that is safe.
+//! S3, S16, S21: when disks of an older epoch block a stalled restore, their data is quarantined only on an operator's
+//! request, and only if the backup is restorable.
 
 use crate::worlds::{self, ago, lineage, node};
 use e2d_core::base::id::Revision;
@@ -69,7 +70,7 @@ fn data_is_quarantined_for_the_claimed_or_a_requested_backup() {
     let next = AfterPause::Restore(source(&snapshot(5)));
     let request = EpochEndRequest { next, lost: vec![], by: "root".to_owned(), automatic: false };
     for mut world in [blocked(None, vec![snapshot(7)]), blocked(Some(request), vec![snapshot(5)])] {
-        assert_eq!(plan::plan(&world).node, None, "never automatically");
+        assert_eq!(plan::plan(&world).node, None, "the data must not be quarantined automatically");
         let Ok(Action::Remember(state)) = abandoned::release(&world, "root") else { panic!("refused") };
         world.on_state_saved(*state);
         assert_eq!(abandoned::find(&world), None);

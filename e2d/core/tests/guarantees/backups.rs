@@ -34,7 +34,7 @@ fn follower_takes_snapshots_while_the_leader_is_unsupervised() {
     assert_eq!((soon.backup, soon.report.lines.len()), (None, 0), "{}", soon.report);
     let mut second = follower_of_unsupervised_leader(61);
     second.identity.as_mut().unwrap().node = node(9);
-    assert_eq!(plan::plan(&second).backup, None, "node 2 is lower, and serves");
+    assert_eq!(plan::plan(&second).backup, None, "node 2 serves and has a lower ID, so it takes the snapshots");
 }
 
 /// T4, S17: if the leader cannot access the backup store, another node takes over the backups after a minute.
@@ -86,10 +86,10 @@ fn snapshots_of_another_cluster_are_not_counted() {
     assert_eq!(
         plan.report.to_string(),
         format!("archive: waiting (LineageMismatch): {reason}"),
-        "members are seen to all the same"
+        "only backups wait; membership is still managed"
     );
     see_store(&mut world, None, vec![snapshot(&lineage, 20, node(2), true)]);
-    assert!(matches!(plan::plan(&world).members, Some(Action::WriteLineage { .. })), "our own are no obstacle");
+    assert!(matches!(plan::plan(&world).members, Some(Action::WriteLineage { .. })), "this cluster's own snapshots do not block the write");
 }
 
 /// S14, S15: a snapshot that this process took is retaken if it disappears from the store. A recent one gets a grace
@@ -103,13 +103,13 @@ fn lost_snapshot_is_retaken() {
         see_store(world, Some(&lineage), listed);
         plan::plan(world).backup
     };
-    assert_eq!(due(&mut world, 62, vec![snapshot(&lineage, 80, node(2), true)]), None, "it is there");
-    assert_eq!(due(&mut world, 30, vec![]), None, "it may not be seen yet");
+    assert_eq!(due(&mut world, 62, vec![snapshot(&lineage, 80, node(2), true)]), None, "the snapshot is listed");
+    assert_eq!(due(&mut world, 30, vec![]), None, "the listing may not show the snapshot yet");
     let faulty = snapshot(&lineage, 80, node(2), false);
-    assert_eq!(due(&mut world, 30, vec![faulty]), Some(Action::Archive), "it failed when it was restored for practice");
-    assert_eq!(due(&mut world, 0, vec![faulty]), None, "a look from before says nothing of it");
+    assert_eq!(due(&mut world, 30, vec![faulty]), Some(Action::Archive), "the snapshot failed a restore drill");
+    assert_eq!(due(&mut world, 0, vec![faulty]), None, "the poll predates the snapshot");
     assert_eq!(due(&mut world, 62, vec![]), Some(Action::Archive));
-    assert_eq!(due(&mut world, 62, vec![snapshot(&lineage, 20, node(2), true)]), Some(Action::Archive), "an older one");
+    assert_eq!(due(&mut world, 62, vec![snapshot(&lineage, 20, node(2), true)]), Some(Action::Archive), "only an older snapshot is listed");
 }
 
 /// S15: a snapshot is due at the start of each epoch, even if this process has just taken one in the previous epoch.
@@ -183,7 +183,7 @@ fn lineage_mismatch_refuses_to_start_and_keeps_the_data() {
             "{phase:?}"
         );
     }
-    assert_eq!(plan_with_other_lineage(worlds::leader(&lineage)), (None, None, None), "it serves");
+    assert_eq!(plan_with_other_lineage(worlds::leader(&lineage)), (None, None, None), "a serving member keeps running");
 }
 
 /// S14, S21: another cluster's lineage object in this cluster's store is reported and not overwritten.
@@ -237,8 +237,8 @@ fn restore_reports_unverified_snapshots() {
     assert!(!claim(vec![good]).evidence.iter().any(|line| line.contains("verified")));
 }
 
-/// S14, S16: the node that takes the snapshots also prunes periodically, but not under another claim or during a hold.
-/// It prunes even when snapshots fail, because the store may be full.
+/// S14, S16: the node that takes the snapshots also prunes periodically, but not if the store shows another epoch, or
+/// during a hold. It prunes even when snapshots fail, because the store may be full.
 #[test]
 fn node_that_takes_snapshots_also_prunes() {
     let live = lineage(3, 2, LineageState::Live, ClaimKind::Restore);
@@ -248,7 +248,7 @@ fn node_that_takes_snapshots_also_prunes() {
     world.archived = Some(Seen { value: Revision(80), at: ago(1) });
     see_store(&mut world, Some(&live), vec![own]);
     (world.pruned_at, world.listening_since) = (None, ago(60));
-    assert!(!prunes(&world), "it has just begun");
+    assert!(!prunes(&world), "e2d has only just started");
     world.listening_since = ago(3700);
     assert!(prunes(&world), "{}", plan::plan(&world).report);
     for (minutes, expected) in [(59, false), (61, true)] {
@@ -264,11 +264,11 @@ fn node_that_takes_snapshots_also_prunes() {
     assert!(prunes(&full), "{}", plan::plan(&full).report);
     let mut split = world.clone();
     split.etcd.accord.is_split = true;
-    assert!(!prunes(&split), "the newest may be of the wrong member");
+    assert!(!prunes(&split), "the newest snapshot may be from a diverged member");
     let mut others = world.clone();
     let next = lineage(3, 3, LineageState::Live, ClaimKind::Restore);
     see_store(&mut others, Some(&next), vec![own]);
-    assert!(!prunes(&others), "another epoch lives");
+    assert!(!prunes(&others), "a newer epoch is live");
     let mut follower = world.clone();
     follower.etcd.status.as_mut().unwrap().value.leader = Some(live.initial_member_id(&worlds::initial_member(3)));
     assert!(!prunes(&follower));

@@ -68,7 +68,7 @@ proptest! {
         let Some(claim) = first_claim(world).filter(|claim| claim.claim.kind != ClaimKind::Restore) else { return Ok(()) };
         prop_assert!(world.policy.has_store && world.trouble.is_none() && !world.store_is_outdated);
         let Some(Seen { value: view, at }) = &world.store else { return Err(TestCaseError::fail("the store was never seen")) };
-        prop_assert!(world.now.since(*at) <= world.policy.store_ttl, "the look at the store is old");
+        prop_assert!(world.now.since(*at) <= world.policy.store_ttl, "the last poll of the store is stale");
         prop_assert!(view.lineage.is_none());
         match claim.claim.source {
             None => prop_assert_eq!((view.archives.len(), view.others), (0, OtherBackups::Nothing)),
@@ -83,14 +83,14 @@ proptest! {
         prop_assert!(world.recall.lineage.is_none() && world.copies.is_empty(), "a lineage is known");
         prop_assert_eq!((world.state.phase, &world.data), (Phase::Empty, &Some(DataDir::Empty)));
         for (node, peer) in world.live_peers() {
-            let Some(state) = &peer.word else { return Err(TestCaseError::fail(format!("{node} was not heard"))) };
+            let Some(state) = &peer.word else { return Err(TestCaseError::fail(format!("{node} has not reported its state"))) };
             prop_assert!(!state.has_data && state.phase == Phase::Empty && state.place.is_none() && state.known.is_none());
         }
         let founders: BTreeSet<NodeId> = claim.claim.founders.iter().map(|founder| founder.node).collect();
         prop_assert_eq!(founders.len(), world.policy.size);
         prop_assert!(founders.is_subset(&available_nodes(world)) && world.node().is_some_and(|me| founders.contains(&me)));
         let urls: BTreeSet<&str> = claim.claim.founders.iter().map(|founder| founder.peer_url.as_str()).collect();
-        prop_assert_eq!(urls.len(), world.policy.size, "two founders at one address");
+        prop_assert_eq!(urls.len(), world.policy.size, "two initial members share an address");
         let kind = if claim.claim.source.is_none() { ClaimKind::Birth } else { ClaimKind::Import };
         prop_assert_eq!((claim.epoch, claim.claim.kind, claim.members.len()), (Epoch(1), kind, 0));
     }
@@ -104,7 +104,7 @@ proptest! {
         prop_assert_eq!((&version, lineage.seq), (read, stored.seq.saturating_add(1)));
         prop_assert!(lineage.nonce != stored.nonce, "two writes must never be equal");
         let decided_by = world.lineage().map(|copy| copy.nonce);
-        prop_assert_eq!(Some(stored.nonce), decided_by, "it decides by another copy than the one that it replaces");
+        prop_assert_eq!(Some(stored.nonce), decided_by, "the decision is based on a different copy than the one being replaced");
     }
 
     /// S1, S3, S7: a new epoch is claimed only when every stored member of the old one is accounted for.
@@ -127,7 +127,7 @@ proptest! {
         });
         prop_assert!(held.is_none(), "{held:?} holds data of the epoch");
         let unheard = world.live_peers().find(|(_, peer)| peer.word.is_none());
-        prop_assert!(unheard.is_none(), "{unheard:?} was not heard");
+        prop_assert!(unheard.is_none(), "{unheard:?} has not reported its state");
         let needed = if claim.claim.kind == ClaimKind::Birth { world.policy.size } else { world.policy.size / 2 + 1 };
         prop_assert!(claim.claim.founders.len() >= needed && !claim.claim.evidence.is_empty());
         if old.state == LineageState::Live {
@@ -219,7 +219,7 @@ fn all_nodes_choose_the_same_initial_members() {
     };
     let founders = chosen(1).unwrap();
     let nodes: Vec<NodeId> = founders.iter().map(|founder| founder.node).collect();
-    assert_eq!(nodes, [node(1), node(3), node(4)], "one of each zone, in the order of their ids");
+    assert_eq!(nodes, [node(1), node(3), node(4)], "one node per zone, in ID order");
     assert_eq!(chosen(3).as_ref(), Some(&founders));
     assert_eq!(chosen(4).as_ref(), Some(&founders));
     assert_eq!(chosen(2), None, "a spare does not claim");
@@ -241,7 +241,7 @@ fn node_with_unknown_data_is_not_an_initial_member() {
     assert_eq!(claim(&world).unwrap().claim.founders.len(), 3);
     world.peers.get_mut(&node(43)).unwrap().word.as_mut().unwrap().has_data = true;
     let founders: Vec<NodeId> = claim(&world).unwrap().claim.founders.iter().map(|founder| founder.node).collect();
-    assert_eq!(founders, [node(41), node(42)], "after its patience it begins with a majority");
+    assert_eq!(founders, [node(41), node(42)], "after the timeout, the restore starts with a majority");
 }
 
 /// The first eligible node claims immediately. Each later one waits longer, in case the earlier ones do nothing.
@@ -254,10 +254,10 @@ fn bootstrap_claims_are_staggered() {
         world.peers.values_mut().for_each(|peer| peer.steady_since = world.now - Duration::from_millis(steady));
         first_claim(&world).is_some()
     };
-    assert!(!second(900, StoreState::Absent), "two others, who see an empty store, come first");
+    assert!(!second(900, StoreState::Absent), "two other nodes that see an empty store go first");
     assert!(second(1_000, StoreState::Absent));
     assert!(!second(400, StoreState::Unknown));
-    assert!(second(500, StoreState::Unknown), "who does not see the store is passed over");
+    assert!(second(500, StoreState::Unknown), "a node that cannot reach the store is skipped");
 }
 
 /// S1 without a store: an initial member starts only after it has seen the vote of every node in the proposal.
@@ -267,7 +267,7 @@ fn bootstrap_by_vote_waits_for_every_vote() {
     (world.policy.has_store, world.store) = (false, None);
     let founders: BTreeSet<NodeId> = (1..=3).map(node).collect();
     let vote = BootstrapVote { round: 1, founders };
-    let Some(Action::Remember(state)) = plan::plan(&world).node else { panic!("the lowest proposes") };
+    let Some(Action::Remember(state)) = plan::plan(&world).node else { panic!("the node with the lowest ID must propose") };
     assert_eq!(state.vows, std::slice::from_ref(&vote));
     world.on_state_saved(*state);
     let cast = |world: &mut World, n: usize, vote: &BootstrapVote| {
@@ -275,11 +275,11 @@ fn bootstrap_by_vote_waits_for_every_vote() {
     };
     assert!(plan::plan(&world).node.is_none());
     cast(&mut world, 2, &vote);
-    assert!(plan::plan(&world).node.is_none(), "one is missing");
+    assert!(plan::plan(&world).node.is_none(), "one vote is missing");
     cast(&mut world, 3, &BootstrapVote { round: 2, ..vote.clone() });
-    assert!(!matches!(plan::plan(&world).node, Some(Action::Recall(_))), "another proposal is another cluster");
+    assert!(!matches!(plan::plan(&world).node, Some(Action::Recall(_))), "a vote for another proposal does not count");
     cast(&mut world, 3, &vote);
-    let Some(Action::Recall(recall)) = plan::plan(&world).node else { panic!("all have vowed") };
+    let Some(Action::Recall(recall)) = plan::plan(&world).node else { panic!("all nodes have voted") };
     let bootstrapped = recall.lineage.unwrap();
     assert_eq!((bootstrapped.lineage, bootstrapped.claim.nonce), vote.bootstrap_ids());
     assert_eq!((bootstrapped.state, bootstrapped.members.len()), (LineageState::Live, 3));
@@ -322,7 +322,7 @@ fn restore_claim_names_the_newest_verified_snapshot() {
     let own = snapshot(&later, 21, node(1), true);
     world.store.as_mut().unwrap().value.archives.push(own);
     let chosen: SnapshotId = claim(&world).unwrap().claim.source.unwrap().archive;
-    assert_eq!(chosen, own.id, "older by revision, newer by epoch");
+    assert_eq!(chosen, own.id, "the newer epoch wins despite its lower revision");
     // Another cluster's snapshot is ignored too.
     let foreign = Lineage { lineage: LineageId(0xb0b), ..later.clone() };
     world.store.as_mut().unwrap().value.archives.push(snapshot(&foreign, 99, node(1), true));
@@ -425,7 +425,7 @@ fn restore_waits_for_nodes_that_may_have_data() {
     no_members.recall.lineage = Some(old.clone());
     let snapshots = no_members.store.as_ref().unwrap().value.archives.clone();
     worlds::see_store(&mut no_members, Some(&old), snapshots);
-    assert!(claim(&no_members).is_none(), "an empty record proves nothing");
+    assert!(claim(&no_members).is_none(), "an empty member list proves nothing");
 }
 
 /// S3: a member has no data of the epoch if it was stored before its first start, is at its own address, and has
@@ -450,8 +450,8 @@ fn member_that_never_started_does_not_block_a_restore() {
         ..empty_state(3, node(n))
     };
     let (joining, another) = (empty_peer(53), empty_peer(43));
-    assert_eq!(restores(&old, node(41), 30, joining.clone()), None, "it ran, and knows nothing of it");
-    assert_eq!(restores(&old, node(51), 30, another.clone()), None, "so did this disk, and gives its identity up");
+    assert_eq!(restores(&old, node(41), 30, joining.clone()), None, "the peer has started before, so its empty disk proves nothing");
+    assert_eq!(restores(&old, node(51), 30, another.clone()), None, "this node has started before, so it must retire its ID first");
 
     old.members.iter_mut().for_each(|member| member.started = false);
     let proof = |n: usize| format!("node {} has reported for 30 s that it never ran in this epoch", node(n));
@@ -468,7 +468,7 @@ fn member_that_never_started_does_not_block_a_restore() {
 
     let evidence = restores(&old, node(51), 30, another.clone()).unwrap();
     assert!(evidence.contains(&proof(51)), "{evidence}");
-    assert_eq!(restores(&old, node(51), 9, another), None, "it has only just begun to listen");
+    assert_eq!(restores(&old, node(51), 9, another), None, "this node has only just joined gossip");
 }
 
 /// Returns a restore of epoch 2 that has made no progress for a minute.
@@ -504,11 +504,11 @@ fn claim_is_kept_while_the_restore_makes_progress() {
     };
     assert!(replaced(&|_| {}));
     assert!(!replaced(&|world| world.progressed_at = Some(ago(29))), "this node has only just finished");
-    assert!(!replaced_with_peer(&|state| state.restored_bytes = Some(0)), "it restores");
-    assert!(!replaced_with_peer(&|state| state.etcd = EtcdState::Gated), "its etcd loads");
-    assert!(!gated(true, None), "its keyspace is being summed up");
+    assert!(!replaced_with_peer(&|state| state.restored_bytes = Some(0)), "the peer is restoring");
+    assert!(!replaced_with_peer(&|state| state.etcd = EtcdState::Gated), "the peer's etcd is loading");
+    assert!(!gated(true, None), "the peer is hashing its keyspace");
     let hash = KvHash { revision: Revision(1), compacted: Revision(1), hash: 1 };
-    assert!(gated(true, Some(hash)) && gated(false, None), "it has done all it can");
+    assert!(gated(true, Some(hash)) && gated(false, None), "the peer has no work left, so it shows no progress");
     let minutes = |minutes: u64| {
         replaced(&|world| {
             let replaced_with_peer = world.peers.get_mut(&node(3)).unwrap();
@@ -517,7 +517,7 @@ fn claim_is_kept_while_the_restore_makes_progress() {
             world.peers.get_mut(&node(2)).unwrap().steady_since = ago(minutes * 60);
         })
     };
-    assert!(!minutes(4) && minutes(6), "it hangs");
+    assert!(!minutes(4) && minutes(6), "a restore without progress for 5 minutes counts as hung");
 }
 
 /// S20: a stalled claim is not replaced while a reachable peer has not reported its state.
@@ -525,13 +525,13 @@ fn claim_is_kept_while_the_restore_makes_progress() {
 fn stalled_claim_is_replaced_only_after_all_peers_report() {
     let (world, stuck) = stuck();
     let next = claim(&world).unwrap();
-    assert_eq!((next.epoch, next.claim.source), (Epoch(3), stuck.claim.source), "the same source, another try");
+    assert_eq!((next.epoch, next.claim.source), (Epoch(3), stuck.claim.source), "the next epoch retries the same restore point");
     let mut unheard = world.clone();
     unheard.peers.get_mut(&node(3)).unwrap().word = None;
     assert!(claim(&unheard).is_none() && plan::plan(&unheard).report.to_string().contains("(PeerStatePending)"));
     let mut young = world;
     young.lineage_since = ago(29);
-    assert!(claim(&young).is_none(), "its founders may still make it");
+    assert!(claim(&young).is_none(), "the initial members may still finish the restore");
 }
 
 /// S13: only the node whose store differs from the others' exits. Nodes that share a store continue.
@@ -543,11 +543,11 @@ fn only_the_node_with_a_different_store_exits() {
     let other = NodeState { store: StoreState::Differs(old.lineage), ..empty_state(9, node(9)) };
     add_peer(&mut world, 9, other, Duration::from_secs(30));
     world.peers.get_mut(&node(9)).unwrap().alive = false;
-    assert_eq!(claim(&world), wanted, "others see the same as this node");
+    assert_eq!(claim(&world), wanted, "other nodes share this node's store");
     for peer in world.peers.values_mut().filter(|peer| peer.alive) {
         peer.word.as_mut().unwrap().store = StoreState::Absent;
     }
-    assert!(matches!(plan::plan(&world).node, Some(Action::Refuse { .. })), "nobody does");
+    assert!(matches!(plan::plan(&world).node, Some(Action::Refuse { .. })), "no live peer shares this node's store");
 }
 
 /// S13, S14: deleting a running cluster's lineage object, or its whole store, makes no node exit, because the leader
@@ -582,7 +582,7 @@ fn deleted_lineage_object_makes_no_node_exit() {
         world.now = world.now + Duration::from_secs(10);
         poll(&mut world, None);
     }
-    assert!(refuses(&world), "it is a store of its own: {}", plan::plan(&world).report);
+    assert!(refuses(&world), "this node has a different store and must exit: {}", plan::plan(&world).report);
 }
 
 /// S13: a gated initial member that cannot reach the other members' etcd delays a restore by five seconds at most.
@@ -601,7 +601,7 @@ fn lagging_initial_member_delays_a_restore_only_briefly() {
     add_peer(&mut world, 3, gated(3, None), Duration::from_secs(4));
     world.lineage_since = ago(60);
     let live = |world: &World| matches!(plan::plan(world).node, Some(Action::WriteLineage { .. }));
-    assert!(!live(&world), "it may only be slow: {}", plan::plan(&world).report);
+    assert!(!live(&world), "the third member may only be slow: {}", plan::plan(&world).report);
     world.peers.get_mut(&node(3)).unwrap().steady_since = ago(5);
     assert!(live(&world), "{}", plan::plan(&world).report);
     world.peers.get_mut(&node(2)).unwrap().word.as_mut().unwrap().hash = None;
@@ -620,7 +620,7 @@ fn failed_initial_member_is_left_out_of_the_next_claim() {
     world.peers.get_mut(&node(2)).unwrap().word.as_mut().unwrap().failed = Some(stuck.claim.nonce);
     assert_eq!(claim(&world), None, "too few are left, so all retry without using up another epoch");
     world.peers.values_mut().for_each(|peer| peer.word.as_mut().unwrap().failed = Some(Nonce(7)));
-    assert_eq!(chosen(&world), [node(1), node(2), node(3)], "they failed another claim");
+    assert_eq!(chosen(&world), [node(1), node(2), node(3)], "the failures belong to another claim");
 }
 
 /// A seal counts only for the version of the lineage object under which it was made.

@@ -69,7 +69,7 @@ fn later_vote_rules_out_an_earlier_proposal() {
         world
     };
     let bootstraps = |world: &World| saved_state(world).is_some_and(|state| state.phase == Phase::Founding);
-    assert!(bootstraps(&with_votes(std::slice::from_ref(&first))), "its last vow");
+    assert!(bootstraps(&with_votes(std::slice::from_ref(&first))), "the proposal is the node's last vote");
     let world = with_votes(&[first.clone(), second]);
     assert!(!bootstraps(&world));
     let report = plan::plan(&world).report.to_string();
@@ -138,13 +138,13 @@ fn last_initial_member_retires_if_it_never_ran() {
     world.on_state_saved(promised);
     let retires = |world: &World| saved_state(world).is_some_and(|state| state.phase == Phase::Abandoned);
     add_peer(&mut world, 2, NodeState { former: vec![node(2)], ..empty_state(2, node(42)) }, Duration::from_secs(9));
-    assert!(!retires(&world), "node 3 may come");
+    assert!(!retires(&world), "node 3 may still appear");
     let elsewhere = lineage_for(&vote(2, &[3, 4, 5]));
     add_peer(&mut world, 3, worlds::member_state(&elsewhere, 3), Duration::from_secs(9));
     assert!(retires(&world), "{}", plan::plan(&world).report);
     world.state.ran = true;
     world.launched = Some(voted.bootstrap_ids().1);
-    assert!(!retires(&world), "it may have spoken");
+    assert!(!retires(&world), "etcd may have sent raft messages");
     // A single-node cluster has no other member to lose.
     let single = BootstrapVote { round: 1, founders: [node(1)].into() };
     let mut alone = worlds::empty_node(1, false);

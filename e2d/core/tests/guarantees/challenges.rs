@@ -25,8 +25,8 @@ fn live() -> Lineage {
     lineage(3, 1, LineageState::Live, ClaimKind::Birth)
 }
 
-/// An empty node on a new machine, and the liveness record in the store. New machines have all three members'
-/// addresses.
+/// An empty node on a new machine, and the liveness record in the store. All three members' addresses now belong to new
+/// machines.
 struct Challenger {
     world: World,
     record: LivenessRecord,
@@ -94,7 +94,7 @@ fn replacement(lineage: &Lineage, n: usize) -> NodeState {
     NodeState { machine: format!("new{n}"), known, store, ..empty_state(n, node(40 + n)) }
 }
 
-/// Member `n`, in the original network.
+/// Returns member `n`'s world in the original network, as opposed to the copy that the challenger runs in.
 fn member(n: usize) -> World {
     let mut world = crate::worlds::leader(&live());
     world.identity.as_mut().unwrap().node = node(n);
@@ -273,7 +273,7 @@ fn a_request_from_the_duplicate_network_must_declare_the_members_lost() {
     };
     challenger.world.lineage_since = challenger.world.now;
     challenger.store_shows(&lineage);
-    assert_eq!(challenger.waits(), Some(Code::FencingDelay), "they get time to read the request");
+    assert_eq!(challenger.waits(), Some(Code::FencingDelay), "the old members get time to read the request");
     challenger.run(60);
     assert_eq!(challenger.waits(), None);
 }

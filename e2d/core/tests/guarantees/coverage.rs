@@ -70,11 +70,11 @@ fn every_action_and_decision_is_reached() {
     wanted.extend(["WriteLineage: the first, live".to_owned(), "WriteLineage: a claim".to_owned()]);
     let rare: Vec<&String> =
         wanted.iter().filter(|name| actions.get(*name).copied().unwrap_or(0) < WORLDS / 400).collect();
-    assert!(rare.is_empty(), "hardly ever reached: {rare:?}\nof {actions:#?}");
+    assert!(rare.is_empty(), "rarely reached: {rare:?}\nof {actions:#?}");
     let names = [
         "disk", "learn", "stop", "clone", "fence", "differ", "adopt", "shared", "claim", "found", "restart", "join",
         "vows", "restore", "birth", "record", "evict", "learner", "space", "defrag", "archive", "prune", "drill",
     ];
     let unreached: Vec<&&str> = names.iter().filter(|name| !decisions.contains_key(**name)).collect();
-    assert!(unreached.is_empty(), "never act: {unreached:?}\nof {decisions:#?}");
+    assert!(unreached.is_empty(), "decisions that never produced an action: {unreached:?}\nof {decisions:#?}");
 }

@@ -18,11 +18,11 @@ use proptest::prelude::*;
 use std::time::Duration;
 
 const MB: u64 = 1_000_000;
-/// Most of the file is free.
+/// A database whose file is mostly free space.
 const FRAGMENTED: DatabaseSize = DatabaseSize { file_bytes: 900 * MB, used_bytes: 200 * MB, quota_bytes: 8_000 * MB };
-/// The file has reached its quota, and most of it is free.
+/// A database whose file has reached the quota, but is mostly free space.
 const OVER_QUOTA: DatabaseSize = DatabaseSize { file_bytes: 8_000 * MB, used_bytes: 200 * MB, quota_bytes: 8_000 * MB };
-/// The data in use has itself reached the quota.
+/// A database whose live data alone has reached the quota.
 const USED_UP: DatabaseSize = DatabaseSize { file_bytes: 8_000 * MB, used_bytes: 7_990 * MB, quota_bytes: 8_000 * MB };
 
 /// Generates a cluster that is healthy except for fragmented or full databases.
@@ -65,7 +65,6 @@ fn member(world: &World, n: usize) -> MemberId {
     world.lineage().unwrap().initial_member_id(&initial_member(n))
 }
 
-/// Sets the database size of node `n`.
 fn set_size(world: &mut World, n: usize, space: DatabaseSize) {
     if n == 1 {
         world.etcd.space = Some(Seen { value: space, at: NOW });
@@ -146,12 +145,12 @@ fn defrag_is_skipped_if_it_would_free_little() {
         assert_eq!(defragments(&defrag::consider(&world)).is_some(), is_due, "{space:?}");
     }
     world.policy.defrag_gain_bytes = 0;
-    assert_eq!(defrag::consider(&world), Verdict::Idle, "by order alone");
+    assert_eq!(defrag::consider(&world), Verdict::Idle, "with a threshold of 0, only an operator can start a defrag");
     // A single node has no other member to serve while it is defragmented.
     let mut alone = cluster(1);
     set_all_sizes(&mut alone, FRAGMENTED);
     assert_eq!(defrag::consider(&alone), Verdict::Idle);
-    assert!(operator::defragment(&alone, member(&alone, 1)).is_ok(), "by order");
+    assert!(operator::defragment(&alone, member(&alone, 1)).is_ok(), "an operator's request is accepted");
     set_all_sizes(&mut alone, DatabaseSize { file_bytes: 2_000 * MB, ..FRAGMENTED });
     assert_eq!(defragments(&defrag::consider(&alone)), Some((member(&alone, 1), None)));
 }
@@ -201,7 +200,7 @@ fn blocked_defrag_reports_the_reason() {
         let Verdict::Wait(reason) = defrag::consider(&world) else {
             panic!("{message}: {:?}", defrag::consider(&world))
         };
-        assert!(reason.to_string().contains(message), "{reason} does not say that it {message}");
+        assert!(reason.to_string().contains(message), "{reason} does not contain: {message}");
         assert_eq!(operator::defragment(&world, next), Err(RequestRefusedError::Unsafe(reason)));
     }
     // A removed node still leads according to a stale member list, whose only member is another node.
@@ -216,7 +215,7 @@ fn blocked_defrag_reports_the_reason() {
     world.upkeep.archives = true;
     let refused = operator::defragment(&world, member(&world, 1)).unwrap_err();
     assert!(refused.to_string().contains("is taking a snapshot"), "{refused}");
-    assert!(operator::defragment(&world, member(&world, 2)).is_ok(), "another member is");
+    assert!(operator::defragment(&world, member(&world, 2)).is_ok(), "a snapshot on another member does not block the defrag");
 }
 
 /// NOSPACE recovery compacts, defragments, and then disarms the alarm only for members that are well below their quota.
@@ -229,7 +228,7 @@ fn nospace_recovery_compacts_defragments_and_disarms() {
     world.etcd.full = [member(&world, 2), gone].into();
     assert_eq!(step(&mut world), Verdict::Act(Action::Compact { to: Revision(49_000) }));
     let done: Vec<_> = (0..3).map(|_| defragments(&step(&mut world)).unwrap()).collect();
-    assert_eq!(done[2], (member(&world, 1), None), "the leader comes last, and goes on as the leader");
+    assert_eq!(done[2], (member(&world, 1), None), "the leader comes last, and keeps its leadership");
     let mut full = vec![member(&world, 2), gone];
     full.sort_unstable();
     assert_eq!(step(&mut world), Verdict::Act(Action::LiftAlarm { members: full }));
@@ -251,7 +250,7 @@ fn nospace_recovery_first_keeps_history_that_deltas_need() {
     (0..3).for_each(|_| assert!(defragments(&step(&mut world)).is_some()));
     assert_eq!(step(&mut world), Verdict::Act(Action::Compact { to: Revision(50_000) }));
     (0..3).for_each(|_| assert!(defragments(&step(&mut world)).is_some()));
-    let Verdict::Wait(reason) = step(&mut world) else { panic!("nothing is left to be done") };
+    let Verdict::Wait(reason) = step(&mut world) else { panic!("expected a wait, because no more space can be freed") };
     assert!(matches!(reason, Reason::QuotaUsedUp { .. }), "{reason}");
     // A client deletes keys.
     world.etcd.status.as_mut().unwrap().value.revision = Revision(50_001);
@@ -266,7 +265,7 @@ fn nospace_alarm_is_disarmed_if_the_database_is_below_quota() {
     world.etcd.full = [member(&world, 3)].into();
     assert_eq!(nospace::consider(&world), Verdict::Act(Action::LiftAlarm { members: vec![member(&world, 3)] }));
     world.etcd.space = None;
-    assert!(matches!(nospace::consider(&world), Verdict::Wait(Reason::NotDefragmented { .. })), "nobody knows");
+    assert!(matches!(nospace::consider(&world), Verdict::Wait(Reason::NotDefragmented { .. })), "the database size is unknown");
 }
 
 const LARGE_DATABASES: &[Situation] = &[large_databases];
@@ -297,12 +296,12 @@ proptest! {
             for other in members.iter().filter(|other| world.state.place.is_none_or(|place| place.member != other.id)) {
                 let peer = other.node().and_then(|node| world.peers.get(&node));
                 let Some(state) = peer.filter(|peer| peer.alive).and_then(|peer| peer.word.as_ref()) else {
-                    return Err(TestCaseError::fail(format!("{action}, and {} says nothing", other.id)));
+                    return Err(TestCaseError::fail(format!("{action}, but {} has not reported its state", other.id)));
                 };
                 let heard = world.etcd.heard.get(&other.id).is_some_and(|at| world.now.since(*at).as_secs() <= 3);
                 let serves = state.etcd == EtcdState::Open && state.progress.is_some_and(|progress| progress.serves);
-                prop_assert!(heard && serves && !other.learner, "{action}, and {} is away", other.id);
-                prop_assert!(other.id != *member || !state.archives, "{action}, which is being archived");
+                prop_assert!(heard && serves && !other.learner, "{action}, but {} is not a reachable, serving voter", other.id);
+                prop_assert!(other.id != *member || !state.archives, "{action}, but that member is taking a snapshot");
             }
             prop_assert!(members.len() == 1 || quorum::reached(members.len() - 1, members.len()), "{action}");
             prop_assert!(heir.is_none_or(|heir| heir != *member && members.iter().any(|member| member.id == heir)));

@@ -45,7 +45,7 @@ fn leader_writes_deltas_from_the_end_of_the_chain() {
     let (mut off, _) = leader(listed);
     off.policy.records_changes = false;
     assert_eq!(plan::plan(&off).recording, None);
-    assert_eq!(plan::plan(&leader(|_| vec![]).0).recording, None, "nothing that it could lead on from");
+    assert_eq!(plan::plan(&leader(|_| vec![]).0).recording, None, "deltas need a snapshot to start from");
 }
 
 #[test]
@@ -69,7 +69,7 @@ fn gap_in_the_deltas_triggers_one_snapshot() {
     assert_eq!(plan::plan(&world).backup, Some(Action::Archive));
     let revision = world.status().unwrap().revision;
     world.archived = Some(Seen { value: revision, at: ago(1) });
-    assert_eq!(plan::plan(&world).backup, None, "it was taken, though the store was not looked at since");
+    assert_eq!(plan::plan(&world).backup, None, "the snapshot was taken, although the store has not been polled since");
     see_store(&mut world, Some(&live), vec![snapshot(&live, revision.0, node(1), true)]);
     world.archived = None;
     assert_eq!(plan::plan(&world).backup, None);
@@ -78,8 +78,8 @@ fn gap_in_the_deltas_triggers_one_snapshot() {
     assert_eq!(plan::plan(&world).backup, None);
 }
 
-/// Returns an empty node at member 3's address. New nodes have the other addresses too, so all members of the epoch are
-/// gone.
+/// Returns an empty node at member 3's address. New nodes also occupy the other members' addresses, so all members of
+/// the epoch are gone.
 fn all_members_replaced(live: &Lineage, listed: Vec<SnapshotInfo>) -> World {
     let mut world = worlds::empty_node(3, true);
     world.identity.as_mut().unwrap().node = node(43);

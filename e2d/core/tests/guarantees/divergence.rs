@@ -33,16 +33,16 @@ fn member_that_diverges_from_the_majority_is_resynced() {
     };
     assert_eq!(removes(&world), Some(member(3)), "{}", plan::plan(&world).report);
     world.etcd.heard.insert(member(2), ago(9));
-    assert_eq!(removes(&world), None, "nobody else is here");
+    assert_eq!(removes(&world), None, "the removal would break quorum");
     let mut own = compared(diverged(1));
     assert_eq!(plan::plan(&own).node, Some(Action::Stop { why: StopReason::Differs }));
     own.etcd.heard.insert(member(2), ago(9));
     own.archived = None;
     let plan = plan::plan(&own);
-    assert_eq!((plan.node, plan.backup), (None, None), "the rest could not commit, and bad data is no backup");
+    assert_eq!((plan.node, plan.backup), (None, None), "stopping would break quorum, and diverged data must not be backed up");
     let mut follower = compared(diverged(1));
     follower.etcd.status.as_mut().unwrap().value.leader = Some(member(2));
-    assert_eq!(plan::plan(&follower).node, None, "only a leader judges");
+    assert_eq!(plan::plan(&follower).node, None, "only the leader acts on a divergence");
 }
 
 /// If no majority agrees, an operator must decide, and no backup is taken. etcd's CORRUPT alarm is disarmed once all
@@ -67,7 +67,7 @@ fn answer(HashRequest { claim, round, revision }: HashRequest) -> HashReport {
     HashReport { claim, round, etcd: "3.6.16".to_owned(), revision, compacted: Revision(1), hash: 7 }
 }
 
-/// Runs a round that is due, in which all three hashes match.
+/// Runs one round of keyspace hash comparison, in which all three hashes match.
 fn matching_round(detector: &mut Detector, world: &mut World, round: u64) {
     let report = answer(detector.poll(world, INTERVAL, round).request.unwrap());
     assert_eq!(detector.poll(world, INTERVAL, 0).request, None, "one hash at a time");

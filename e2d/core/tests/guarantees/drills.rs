@@ -43,14 +43,14 @@ fn one_follower_runs_the_drill() {
     let expected = Some(Action::Drill { archive: newest });
     let plan = plan::plan(&world);
     assert_eq!((plan.drill, plan.node, plan.members, plan.backup), (expected, None, None, None), "{}", plan.report);
-    assert!(!drills(&with_backups(worlds::leader(&of), &of, None)), "it leads");
+    assert!(!drills(&with_backups(worlds::leader(&of), &of, None)), "the leader does not run the drill");
     let mut second = world.clone();
     second.identity.as_mut().unwrap().node = node(9);
-    assert!(!drills(&second), "node 3 follows too, and is lower");
+    assert!(!drills(&second), "node 3 is also a follower, and has a lower ID");
     let alone = live(1);
     let mut alone = with_backups(worlds::leader(&alone), &alone, None);
     alone.archived = None;
-    assert!(!drills(&alone), "an archive is due first, or under way");
+    assert!(!drills(&alone), "a snapshot that is due or in progress comes first");
     alone.etcd.status.as_mut().unwrap().value.revision = Revision(70);
     assert!(drills(&alone), "{}", plan::plan(&alone).report);
 }
@@ -60,7 +60,7 @@ fn one_follower_runs_the_drill() {
 fn a_drill_is_due_when_the_last_is_old() {
     let of = live(3);
     let due = |last| drills(&with_backups(worlds::follower(&of), &of, last));
-    assert!(due(None) && due(Some(last_drill(1, 0, true))), "none in this epoch");
+    assert!(due(None) && due(Some(last_drill(1, 0, true))), "no drill has run in this epoch");
     assert!(!due(Some(last_drill(2, 23, true))) && due(Some(last_drill(2, 24, true))));
     assert!(!due(Some(last_drill(2, 0, false))) && due(Some(last_drill(2, 1, false))));
     let mut world = with_backups(worlds::follower(&of), &of, None);
@@ -71,12 +71,12 @@ fn a_drill_is_due_when_the_last_is_old() {
         }
         drills(&world)
     };
-    assert!(!after(24 * HOUR, 299) && after(24 * HOUR, 300), "etcd has just begun");
+    assert!(!after(24 * HOUR, 299) && after(24 * HOUR, 300), "the drill waits five minutes after etcd starts");
     assert!(!after(10, 9) && after(10, 10));
-    assert!(!after(0, 9999), "never");
+    assert!(!after(0, 9999), "an interval of 0 disables drills");
     let mut none = worlds::follower(&of);
     see_store(&mut none, Some(&of), vec![snapshot(&of, 60, node(2), false)]);
-    assert!(!drills(&none), "nothing is verified");
+    assert!(!drills(&none), "no snapshot is verified");
 }
 
 /// S21: a drill is postponed, with a reported reason, while a member is down or disk space is insufficient.
@@ -105,5 +105,5 @@ fn drill_waits_for_members_and_disk_space() {
     full.free_bytes = Some(plan::drill::required_disk_bytes(1 << 20) - 1);
     assert!(waits(&full, "1026 MiB of disk space, but only 1025 MiB"), "{}", plan::plan(&full).report);
     full.free_bytes = None;
-    assert!(!drills(&full), "nobody knows whether there is room");
+    assert!(!drills(&full), "the free disk space is unknown");
 }

@@ -23,7 +23,7 @@ fn launch(account: &str, region: &str, time: i64) -> LaunchInfo {
     LaunchInfo { account: account.to_owned(), region: region.to_owned(), time }
 }
 
-/// Returns a node on instance `i-own`, for which member 3 on `i-3` is unreachable.
+/// Returns a node on instance `i-own` that cannot reach member 3, which is on instance `i-3`.
 fn observer(own: LaunchInfo) -> World {
     let mut live = live();
     (live.members[2].instance, live.members[2].launch) = (Some("i-3".to_owned()), Some(launch("a", "r", 0)));
@@ -32,7 +32,7 @@ fn observer(own: LaunchInfo) -> World {
     world
 }
 
-/// Applies one listing a minute, and returns whether member 3 is then proved gone.
+/// Applies one EC2 instance listing per minute, `times` times, and returns whether member 3 is then proved gone.
 fn poll(world: &mut World, times: u32, own: bool, state: Option<&InstanceState>) -> bool {
     for _ in 0..times {
         world.now = world.now + MINUTE;
@@ -65,7 +65,7 @@ fn absence_needs_a_later_launch_or_ten_minutes_without_a_failed_query() {
     world.observe_instances(Err("throttled".to_owned()));
     assert!(!poll(&mut world, 10, true, None), "a failed query restarts the count");
     world.now = world.now + MINUTE * 30;
-    assert!(!poll(&mut world, 10, true, None), "so does a gap between queries");
+    assert!(!poll(&mut world, 10, true, None), "a gap between queries restarts the count");
     assert!(poll(&mut world, 1, true, None));
 }
 
@@ -74,7 +74,7 @@ fn absence_proves_nothing_from_another_region_or_without_launch_info() {
     assert!(!poll(&mut observer(launch("b", "r", 9_999)), 60, true, None));
     assert!(!poll(&mut observer(launch("a", "s", 9_999)), 60, true, None));
     let mut world = observer(launch("a", "r", 9_999));
-    assert!(!poll(&mut world, 60, false, None), "the asker is not listed either");
+    assert!(!poll(&mut world, 60, false, None), "this node's own instance is not listed either");
     world.recall.lineage.as_mut().unwrap().members[2].launch = None;
     assert!(!poll(&mut world, 60, true, None));
     assert!(cloud::explain(&world)[0].contains("e2d recover --lost"));

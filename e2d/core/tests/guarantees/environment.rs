@@ -28,7 +28,7 @@ pub(crate) fn mutate(choices: &mut Choices<'_>, world: &mut World) {
     }
 }
 
-/// Puts the members on instances, and lists the unreachable ones.
+/// Assigns EC2 instances to the members, and applies a listing with random states for the unreachable ones.
 fn instances(choices: &mut Choices<'_>, world: &mut World) {
     let instance = |machine: &String| Some(format!("i-{machine}"));
     let stored = world.store.iter_mut().flat_map(|seen| &mut seen.value.lineage).map(|(stored, _)| stored);
@@ -47,7 +47,7 @@ fn instances(choices: &mut Choices<'_>, world: &mut World) {
     world.observe_instances(Ok(Listing { asked, states }));
 }
 
-/// Makes the peers new machines, and challenges the members that they replace.
+/// Gives the empty peers new machine IDs, and challenges the members that they replace.
 fn challenge(choices: &mut Choices<'_>, world: &mut World) {
     for state in world.peers.values_mut().filter_map(|peer| peer.word.as_mut()).filter(|state| state.is_empty()) {
         state.machine.push_str("-new");

@@ -1,4 +1,4 @@
-//! S3, S13: a node retires its state for a new epoch only if that state is obsolete.
+//! S3, S13: a node retires its ID to make way for a new epoch only if its local state is obsolete.
 
 use crate::worlds::{
     self, add_peer, ago, disk, empty_state, lineage, lineage_summary, member_state, membership, node, see_store,
@@ -74,7 +74,7 @@ fn joining_member_without_a_log_retires_once_the_others_are_gone() {
     for n in [1, 2] {
         add_peer(&mut world, n, replacement(&live, n), HOUR);
     }
-    assert!(!retires_id(&world), "it may have been a member");
+    assert!(!retires_id(&world), "unreadable data may be that of a member that ran");
 }
 
 /// Returns one of five initial members. Three ran and are gone; this node and node 2 arrived too late to run with them.
@@ -98,8 +98,8 @@ fn late_initial_members(change: impl FnOnce(&mut NodeState)) -> (World, Lineage)
 fn late_initial_members_do_not_wait_for_each_other() {
     let (world, live) = late_initial_members(|_| {});
     assert!(retires_id(&world), "{}", plan::plan(&world).report);
-    assert!(!retires_id(&late_initial_members(|late| late.past = RunHistory::Ran).0), "it may have something");
-    assert!(!retires_id(&late_initial_members(|late| late.peer_url = url(9)).0), "it stands elsewhere, as a copy does");
+    assert!(!retires_id(&late_initial_members(|late| late.past = RunHistory::Ran).0), "a member that ran may have data");
+    assert!(!retires_id(&late_initial_members(|late| late.peer_url = url(9)).0), "a node at another address may be a disk copy");
     // A restore does not wait for them either.
     let restores = |past: RunHistory| {
         let mut world = worlds::empty_node(5, true);
@@ -133,7 +133,7 @@ fn moved_initial_member_retires_once_others_serve() {
         let live = lineage(3, 2, LineageState::Live, kind);
         let mut world = worlds::node_with_data(&live, Phase::Founding);
         (world.state.ran, world.me.peer_url) = (ran, url(9));
-        assert!(!retires_id(&world), "nobody serves");
+        assert!(!retires_id(&world), "no other member serves");
         for n in [2, 3] {
             add_peer(&mut world, n, member_state(&live, n), HOUR);
         }
@@ -148,9 +148,9 @@ fn moved_initial_member_retires_once_others_serve() {
     }
 }
 
-/// A new machine at a member's address that lacks the member's mount may be about to get that volume. It proves the
-/// disk lost only after the time that an attachment could take. On the member's own machine, a missing mount never
-/// does.
+/// A new machine at a member's address that lacks the member's mount may be about to get that volume. The machine
+/// proves the disk lost only after the time that an attachment could take. On the member's own machine, a missing mount
+/// never proves the disk lost.
 #[test]
 fn restore_waits_for_a_volume_that_may_be_reattached() {
     let mut live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
@@ -170,7 +170,7 @@ fn restore_waits_for_a_volume_that_may_be_reattached() {
         }
         claims(&worlds::after_unanswered_challenge(&world))
     };
-    assert!(restores(1, false, true) && restores(1, true, true), "a disk is there, and it is another");
+    assert!(restores(1, false, true) && restores(1, true, true), "a different volume is mounted, so the old one is lost");
     assert!(!restores(4, false, false) && restores(6, false, false));
     assert!(!restores(6, true, false));
 }
@@ -189,10 +189,10 @@ fn reopening_waits_for_a_member_that_is_loading() {
         add_peer(&mut world, 2, NodeState { etcd, progress, ..state }, Duration::from_secs(seconds));
         matches!(plan::plan(&world).node, Some(Action::Stop { .. }))
     };
-    assert!(!stops(EtcdState::Stopped, false, 60), "it is between its stop and its start");
-    assert!(!stops(EtcdState::Open, false, 200), "it loads");
-    assert!(!stops(EtcdState::Open, true, 10) && stops(EtcdState::Open, true, 20), "it answers");
-    assert!(stops(EtcdState::Open, false, 400), "it hangs");
+    assert!(!stops(EtcdState::Stopped, false, 60), "the peer's etcd is restarting");
+    assert!(!stops(EtcdState::Open, false, 200), "the peer's etcd is loading");
+    assert!(!stops(EtcdState::Open, true, 10) && stops(EtcdState::Open, true, 20), "the timeout is shorter for a peer that answers");
+    assert!(stops(EtcdState::Open, false, 400), "a hung peer is no longer waited for");
 }
 
 /// While a peer reports a newer lineage object whose copy has not arrived yet, no restore is based on the older one.
@@ -237,7 +237,7 @@ fn leader_updates_the_gossiped_member_list_without_a_store() {
         Some(Action::Recall(recall)) => recall.lineage,
         _ => None,
     };
-    assert!(by_a_follower.is_none_or(|copy| copy.nonce == live.nonce), "who does not lead keeps no record");
+    assert!(by_a_follower.is_none_or(|copy| copy.nonce == live.nonce), "a follower does not update the member list");
     // An empty node at the old member's address proves nothing about the new one.
     let mut empty = worlds::empty_node(3, false);
     empty.identity.as_mut().unwrap().node = node(41);
@@ -278,12 +278,12 @@ fn node_follows_a_majority_that_bootstrapped_another_cluster() {
         (ran.policy.has_store, ran.store, ran.data) = (false, None, Some(disk(&membership(&dead, 1))));
         ran.etcd.process = process;
         elsewhere(&mut ran, &[2]);
-        assert!(!retires_id(&ran), "node 3 may come, and two are a majority");
+        assert!(!retires_id(&ran), "node 3 may still appear, and two nodes are a majority");
         elsewhere(&mut ran, &[2, 3]);
         assert!(retires_id(&ran), "{}", plan::plan(&ran).report);
         ran.policy.has_store = true;
         see_store(&mut ran, Some(&dead), vec![]);
-        assert!(!retires_id(&ran), "with a store only the object says what is over: {}", plan::plan(&ran).report);
+        assert!(!retires_id(&ran), "with a store, only the lineage object ends an epoch: {}", plan::plan(&ran).report);
     }
     // The node has left the dead cluster or never belonged to it, but still has its lineage object.
     let mut world = worlds::empty_node(3, false);
@@ -321,10 +321,10 @@ fn other_lineage_id_for_the_same_cluster_is_not_a_departure() {
         state.place.as_mut().unwrap().cluster = e2d_core::base::id::ClusterId(0xeee);
         add_peer(&mut world, n, state, HOUR);
     }
-    assert!(retires_id(&world), "two founded another: {}", plan::plan(&world).report);
+    assert!(retires_id(&world), "two members bootstrapped another cluster: {}", plan::plan(&world).report);
 }
 
-/// S13: a node that never created its data can neither seal it nor advance a pause or recovery.
+/// S13: an initial member that never wrote any data can neither seal its disk nor advance a pause or recovery.
 #[test]
 fn an_empty_initial_member_retires_during_a_pause_only_if_no_member_has_data() {
     for (size, retires) in [(1, true), (3, false)] {

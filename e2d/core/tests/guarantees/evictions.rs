@@ -18,7 +18,7 @@ use proptest::prelude::*;
 use std::time::Duration;
 
 /// Returns how long etcd has received nothing from a member, counting only the time that this node has been monitoring
-/// it.
+/// that member.
 fn etcd_silence(world: &World, member: MemberId) -> Duration {
     let Process::Running { since, .. } = world.etcd.process else { return Duration::ZERO };
     let Some(listening) = world.etcd.listening_since else { return Duration::ZERO };
@@ -121,7 +121,7 @@ proptest! {
         let stored: &[StoredMember] = world.lineage().map(|lineage| lineage.members.as_slice()).unwrap_or_default();
         let voters = voters_after(world, &action);
         let outside = voters.iter().filter(|voter| !stored.iter().any(|recorded| recorded.member == voter.id)).count();
-        prop_assert!(outside * 2 <= voters.len(), "{action}: {outside} of {} voters are not recorded", voters.len());
+        prop_assert!(outside * 2 <= voters.len(), "{action}: {outside} of {} voters are not in the stored member list", voters.len());
     }
 
     /// S5: membership changes one step at a time, and while a member is unreachable the only change is a removal.
@@ -137,7 +137,7 @@ proptest! {
             return Ok(());
         }
         let unreachable = listed(world).iter().find(|member| member.has_started() && !is_reachable(world, member));
-        prop_assert!(unreachable.is_none(), "{action}, and {unreachable:?} is away");
+        prop_assert!(unreachable.is_none(), "{action}, but {unreachable:?} is unreachable");
         let learners = listed(world).iter().filter(|member| member.learner).count();
         prop_assert!(action.kind() != Kind::AddLearner || learners == 0);
     }
@@ -161,10 +161,10 @@ proptest! {
         let Some(Action::Remove(evidence)) = plan::plan(world).members else { return Ok(()) };
         let id = evidence.subject().member;
         let Some(member) = listed(world).iter().find(|member| member.id == id) else {
-            return Err(TestCaseError::fail("it is not a member"));
+            return Err(TestCaseError::fail("the removal names an unknown member"));
         };
-        prop_assert!(world.state.place.is_some_and(|place| place.member != id), "it removes itself");
-        prop_assert!(evidence.because().chars().any(|c| c.is_ascii_digit()), "no values: {}", evidence);
+        prop_assert!(world.state.place.is_some_and(|place| place.member != id), "the leader removes itself");
+        prop_assert!(evidence.because().chars().any(|c| c.is_ascii_digit()), "the evidence has no values: {}", evidence);
         if member.learner && !member.has_started() {
             return Ok(());
         }
@@ -173,11 +173,11 @@ proptest! {
         }
         let last = world.etcd.heard.get(&id).map(|at| world.now.since(*at));
         let replaced = is_proved_gone(world, member) && last.is_none_or(|ago| ago > Duration::from_millis(1_500));
-        prop_assert!(replaced || !is_reachable(world, member), "etcd heard it {last:?} ago");
+        prop_assert!(replaced || !is_reachable(world, member), "etcd heard from the member {last:?} ago");
         if !is_proved_gone(world, member) {
-            prop_assert!(etcd_silence(world, id) >= world.policy.replace_after, "etcd heard it: {evidence}");
+            prop_assert!(etcd_silence(world, id) >= world.policy.replace_after, "etcd heard from the member within the timeout: {evidence}");
             let stalls = member.learner && evidence.because().contains(&id.to_string());
-            prop_assert!(stalls || silent_in_gossip(world, member), "gossip heard it: {evidence}");
+            prop_assert!(stalls || silent_in_gossip(world, member), "gossip heard from the member within the timeout: {evidence}");
         }
     }
 
@@ -227,18 +227,18 @@ fn removes(world: &World) -> Option<MemberId> {
 fn one_failure_detector_alone_removes_no_member() {
     let (both, dead) = one_unreachable(300, 300);
     assert_eq!(removes(&both), Some(dead));
-    assert_eq!(removes(&one_unreachable(4_000, 299).0), None, "etcd heard it");
-    assert_eq!(removes(&one_unreachable(299, 3_000).0), None, "gossip heard it");
+    assert_eq!(removes(&one_unreachable(4_000, 299).0), None, "etcd heard from the member within the timeout");
+    assert_eq!(removes(&one_unreachable(299, 3_000).0), None, "gossip heard from the member within the timeout");
     let mut alive = both.clone();
     alive.peers.get_mut(&node(3)).unwrap().alive = true;
-    assert_eq!(removes(&alive), None, "gossip reaches it, whatever etcd says");
+    assert_eq!(removes(&alive), None, "the member is alive in gossip");
     let mut young = both;
     young.listening_since = ago(299);
-    assert_eq!(removes(&young), None, "this node has not listened for long enough itself");
+    assert_eq!(removes(&young), None, "this node has not been in gossip for a full timeout");
 }
 
-/// Gossip considered the peer alive on other nodes' reports, although this node had long received nothing from it
-/// directly.
+/// Gossip can consider a peer alive on other nodes' reports, although this node has long received nothing from it
+/// directly. That time does not count towards the timeout.
 #[test]
 fn gossip_timeout_starts_when_the_peer_is_declared_dead() {
     let (mut world, dead) = one_unreachable(4_000, 4_000);
@@ -267,7 +267,7 @@ fn stale_peer_traffic_counters_remove_no_member() {
     world.forget_peer(node(2));
     world.recall.heard.remove(&node(2));
     world.recall.addresses.remove(&node(2));
-    assert!(world.leads(), "its linearizable reads work, so the other voter is there");
+    assert!(world.leads(), "linearizable reads succeed, so the other voter is reachable");
     let plan = plan::plan(&after_saving_state(&world));
     let waits = plan.report.to_string();
     assert!(plan.members.is_none() && waits.contains("1 of 2 voters"), "{waits}");
@@ -275,7 +275,7 @@ fn stale_peer_traffic_counters_remove_no_member() {
     assert_eq!(removes(&world), None);
 }
 
-/// A node with another ID at a member's address proves that member gone, but only if it is heard directly.
+/// A node with another ID at a member's address proves that member gone, but only if this node hears from it directly.
 #[test]
 fn replacement_proves_loss_immediately_but_a_missing_mount_does_not() {
     let (mut world, dead) = one_unreachable(5, 5);
@@ -284,15 +284,15 @@ fn replacement_proves_loss_immediately_but_a_missing_mount_does_not() {
     assert_eq!(removes(&world), Some(dead));
     let mut indirect = world.clone();
     indirect.peers.get_mut(&node(43)).unwrap().heard_at = Some(ago(11));
-    assert_eq!(removes(&indirect), None, "others told of it");
+    assert_eq!(removes(&indirect), None, "the replacement is known only through other nodes");
     let mut elsewhere = world.clone();
     elsewhere.peers.get_mut(&node(43)).unwrap().addr = addr(7);
-    assert_eq!(removes(&elsewhere), None, "it speaks from another address");
+    assert_eq!(removes(&elsewhere), None, "the replacement gossips from another address");
     // The stored member has its data on a mount, and the same machine answers without one.
     let mut unmounted = world;
     let lineage = unmounted.recall.lineage.as_mut().unwrap();
     lineage.members.iter_mut().filter(|member| member.member == dead).for_each(|member| member.mounted = true);
-    assert_eq!(removes(&unmounted), None, "its disk is not lost, but not mounted");
+    assert_eq!(removes(&unmounted), None, "the disk is only unmounted, not lost");
 }
 
 /// S13: an initial member that never ran has no name in etcd's member list. The stored list has its node ID, so it can
@@ -407,7 +407,7 @@ fn new_leader_waits_a_full_timeout_before_removing_a_member() {
     world.etcd.heard.remove(&unreachable);
     let peer = world.peers.get_mut(&node(3)).unwrap();
     (peer.alive, peer.heard_at, peer.steady_since) = (false, Some(ago(3_000)), ago(3_000));
-    assert_eq!(removes(&world), Some(unreachable), "it has led for long, and never heard it");
+    assert_eq!(removes(&world), Some(unreachable), "a long-standing leader has never heard from the member");
     for listening_since in [None, Some(ago(1)), Some(ago(200))] {
         let mut new = world.clone();
         new.etcd.listening_since = listening_since;
@@ -429,11 +429,11 @@ fn replacement_is_ignored_while_etcd_hears_the_old_member() {
         world.etcd.heard.insert(old, ago(heard));
     };
     since(&mut world, 2, 3);
-    assert_eq!(removes(&world), Some(old), "not heard since the successor came");
+    assert_eq!(removes(&world), Some(old), "etcd has not heard from the member since its replacement appeared");
     since(&mut world, 1, 2);
-    assert_eq!(removes(&world), None, "that was a moment ago");
+    assert_eq!(removes(&world), None, "the replacement has only just appeared");
     since(&mut world, 3, 1);
-    assert_eq!(removes(&world), None, "etcd still hears it");
+    assert_eq!(removes(&world), None, "etcd still hears from the old member");
 }
 
 /// S13: a node that was invited and never joined does not block other nodes from joining.
@@ -454,7 +454,7 @@ fn unused_member_slot_is_offered_to_another_node() {
     world.on_learner_added(MemberId(0x1ea2), node(4));
     assert_eq!(next(&world), Some(node(5)));
     world.on_learner_added(MemberId(0x1ea3), node(5));
-    assert_eq!(next(&world), Some(node(4)), "its turn again");
+    assert_eq!(next(&world), Some(node(4)), "node 4 is invited again");
 }
 
 /// S10: a stalled learner is removed, even by a leader that did not add it.
@@ -463,13 +463,13 @@ fn a_learner_that_stalls_is_removed_by_a_new_leader_too() {
     let (mut world, learner) = caught_up();
     world.peers.get_mut(&node(3)).unwrap().word.as_mut().unwrap().progress = None;
     world.etcd.heard.insert(learner, ago(4_000));
-    assert!(world.sponsored.is_empty(), "another leader added it");
+    assert!(world.sponsored.is_empty(), "another leader added the learner");
     assert_eq!(removes(&world), Some(learner));
     world.etcd.listening_since = Some(ago(299));
-    assert_eq!(removes(&world), None, "it was not listened to for long enough");
+    assert_eq!(removes(&world), None, "the new leader has not monitored the learner for a full timeout");
     world.etcd.listening_since = Some(ago(4_000));
     world.etcd.heard.insert(learner, ago(1));
-    assert_eq!(removes(&world), None, "it runs");
+    assert_eq!(removes(&world), None, "the learner is running");
 }
 
 /// S10: a leader that did not add a learner does not remove it while it is still joining.
@@ -483,13 +483,13 @@ fn joining_learner_keeps_its_slot_under_a_new_leader() {
     world.store = None;
     world.listening_since = ago(100);
     world.lineage_since = ago(100);
-    assert_eq!(removes(&world), None, "it was not here for long enough to know");
+    assert_eq!(removes(&world), None, "this node has not been in gossip for a full timeout");
     (world.listening_since, world.lineage_since) = (ago(4_000), ago(4_000));
-    assert_eq!(removes(&world), None, "etcd hears it, so it runs, and has not published its name yet");
+    assert_eq!(removes(&world), None, "etcd hears from the learner, which has not published its name yet");
     world.etcd.heard.remove(&learner);
-    assert_eq!(removes(&world), Some(learner), "nobody knows whose it is, and nobody came");
+    assert_eq!(removes(&world), Some(learner), "the learner belongs to no known node, and never started");
     world.sponsored.insert(learner, (node(3), ago(10)));
-    assert_eq!(removes(&world), None, "it was added for a node a moment ago");
+    assert_eq!(removes(&world), None, "the learner has only just been added for a node");
     world.sponsored.clear();
     let state = NodeState { phase: Phase::Joining, place: Some(place), ..empty_state(3, node(3)) };
     (world.listening_since, world.lineage_since) = (ago(200), ago(200));

@@ -54,7 +54,8 @@ fn foreign_backups_are_imported_only_on_request() {
     assert!(report(&ready(vec![imported(50, false)])).contains("(ImportRequired)"));
 }
 
-/// S7: if the import is configured, the first initial member runs it for all. None does while any node has data.
+/// S7: if the import is configured, the first initial member runs it for all nodes. No import runs while any node has
+/// data.
 #[test]
 fn one_node_imports_for_all() {
     let mut world = ready(vec![]);

@@ -54,7 +54,7 @@ fn joining_member_runs_the_startup_check_before_its_first_start() {
         (world.state.phase, world.state.start, world.state.place.unwrap().lineage),
         (Phase::Joining, 1, LINEAGE)
     );
-    assert_eq!(plan::plan(&world).node, None, "nobody has answered yet");
+    assert_eq!(plan::plan(&world).node, None, "no peer has answered yet");
     let reply = StartupReply {
         start: 1,
         known: Some(lineage_summary(&live)),
@@ -65,10 +65,10 @@ fn joining_member_runs_the_startup_check_before_its_first_start() {
         index: 0,
     };
     world.observe_startup_reply(node(1), reply);
-    assert_eq!(plan::plan(&world).node, None, "the other may know better, for a moment");
+    assert_eq!(plan::plan(&world).node, None, "the node waits briefly for the other voter's answer");
     let mut late = world.clone();
     late.interview.as_mut().unwrap().grown = ago(2);
-    assert!(matches!(plan::plan(&late).node, Some(Action::Start(_))), "and not for ever");
+    assert!(matches!(plan::plan(&late).node, Some(Action::Start(_))), "the wait for the other voter times out");
     world.observe_startup_reply(node(2), reply);
     let Some(Action::Start(launch)) = plan::plan(&world).node else { panic!("{}", plan::plan(&world).report) };
     assert_eq!(

@@ -70,16 +70,16 @@ proptest! {
     fn lost_lineage_is_not_restored_while_it_may_be_running(scene in scenes_of(EPOCH_STARTS)) {
         let Scene(world) = &scene;
         let Some(next) = restore_claim(world) else { return Ok(()) };
-        let Some(view) = world.store_view() else { return Err(TestCaseError::fail("the store was not seen")) };
+        let Some(view) = world.store_view() else { return Err(TestCaseError::fail("the store was not polled")) };
         prop_assert!(view.lineage.is_none() && world.policy.follows == Some(next.lineage));
         let since = world.store_shows.as_ref().map(|shows| shows.at);
-        prop_assert!(since.is_some_and(|since| world.now.since(since) >= MINUTE), "it may be written again");
+        prop_assert!(since.is_some_and(|since| world.now.since(since) >= MINUTE), "a running leader may still rewrite the lineage object");
         if let Some(known) = world.lineage() {
             prop_assert!(known.lineage == next.lineage && known.epoch < next.epoch);
-            prop_assert!(world.now.since(world.lineage_since) >= MINUTE, "it may be newer than the look");
+            prop_assert!(world.now.since(world.lineage_since) >= MINUTE, "the saved lineage object may be newer than the last poll");
         }
         for (node, peer) in world.live_peers() {
-            prop_assert!(peer.word.as_ref().is_some_and(NodeState::is_available), "{node} has data, or was not heard");
+            prop_assert!(peer.word.as_ref().is_some_and(NodeState::is_available), "{node} has data, or has not reported its state");
         }
         let ours = view.archives.iter().filter(|snapshot| snapshot.lineage == next.lineage);
         prop_assert!(ours.clone().all(|snapshot| snapshot.epoch.0 + 100_000 < next.epoch.0));
@@ -103,7 +103,7 @@ fn lost_lineage_is_restored_only_on_request() {
     assert!(report(&world).contains("(OrphanedBackups)"));
 }
 
-/// S3: the epoch may have continued after that final snapshot, with other writes at the same revisions.
+/// S3: the epoch may have continued after the final snapshot of a pause, with other writes at the same revisions.
 #[test]
 fn final_snapshot_that_contradicts_the_deltas_is_not_restored() {
     let (mut world, final_snapshot) = lost();
@@ -140,8 +140,8 @@ fn lost_lineage_is_restored_from_the_newest_snapshot() {
     assert!(report(&world).contains("its key is lost"), "{}", report(&world));
 }
 
-/// S13: nodes that still have a copy of the lineage object restore too, whatever its state, and count on from its
-/// epoch.
+/// S13: nodes that still have a copy of the lineage object also restore the lineage, whatever the copy's state. The new
+/// epoch number is based on the copy's.
 #[test]
 fn nodes_with_a_lineage_copy_also_restore_it() {
     let (world, final_snapshot) = lost();

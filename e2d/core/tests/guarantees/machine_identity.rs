@@ -39,11 +39,11 @@ fn loopback_address_proves_replacement_only_on_the_same_machine() {
         assert!(claims(&at_single_member_address("m1", at, "m1")), "{at}");
         assert!(
             !claims(&worlds::after_unanswered_challenge(&at_single_member_address("m2", at, "m1"))),
-            "{at}: the member may serve on its own machine"
+            "{at}: the member may still be serving on its own machine"
         );
         assert!(
             !claims(&worlds::after_unanswered_challenge(&at_single_member_address("", at, ""))),
-            "{at}: nobody knows which machine"
+            "{at}: the machine ID is unknown"
         );
     }
     let replaced = at_single_member_address("m2", &url(1), "m1");
@@ -71,8 +71,8 @@ fn partly_adopted_cluster_restarts() {
         world.now = world.now + Duration::from_secs(3);
         matches!(plan::plan(&world).node, Some(Action::Start(_)))
     };
-    assert!(restarts(3, 1, 0), "there is nobody to ask");
-    assert!(restarts(5, 2, 1) && !restarts(5, 2, 0), "the one that can be asked is");
+    assert!(restarts(3, 1, 0), "no other member runs e2d");
+    assert!(restarts(5, 2, 1) && !restarts(5, 2, 0), "the only other member that runs e2d must answer");
     assert!(restarts(5, 4, 2) && !restarts(5, 4, 1), "a majority is enough");
 }
 
@@ -91,10 +91,10 @@ fn stored_member_follows_its_disk_to_another_machine() {
     assert_eq!((recorded(&world).machine.as_deref(), recorded(&world).mounted), (Some("new"), true));
     world.recall.members = stored_members::build(&world, world.members().unwrap());
     let plan = plan::plan(&world);
-    assert!(matches!(plan.members, Some(Action::WriteLineage { .. })), "it is written down: {}", plan.report);
+    assert!(matches!(plan.members, Some(Action::WriteLineage { .. })), "the new machine is written to the lineage object: {}", plan.report);
     state.etcd = e2d_core::state::node_state::EtcdState::Stopped;
     add_peer(&mut world, 2, state, HOUR);
-    assert_eq!(recorded(&world).machine.as_deref(), Some("machine2"), "a disk that does not run may be anywhere");
+    assert_eq!(recorded(&world).machine.as_deref(), Some("machine2"), "the stored machine is kept while the member's etcd is stopped");
 }
 
 /// S3, S13: etcd's member list may use a different URL for a machine than its e2d does. A replacement is recognised by
@@ -126,7 +126,7 @@ fn member_listed_by_hostname_is_replaced() {
     let plan = plan::plan(&world);
     let removes = |action: &Action| matches!(action, Action::Remove(evidence) if evidence.subject().member == replaced);
     assert!(plan.members.as_ref().is_some_and(removes), "{}", plan.report);
-    // If all members are lost, the stored member list is enough to prove it.
+    // If all members are lost, the stored member list is enough to prove their loss.
     let mut empty = worlds::empty_node(3, true);
     empty.identity.as_mut().unwrap().node = node(41);
     empty.recall.lineage = Some(live.clone());
@@ -168,7 +168,7 @@ fn terminated_instance_proves_an_unreachable_member_gone() {
         world.recall.members = stored_members::build(&world, world.members().unwrap());
         let suspects = safety::suspect_instances(&world);
         world.observe_terminated(["i-3", "i-4"].map(str::to_owned));
-        assert_eq!((world.ended.len(), suspects.contains("i-3")), (1, !is_heard), "of others nothing is kept");
+        assert_eq!((world.ended.len(), suspects.contains("i-3")), (1, !is_heard), "unrelated instances are not recorded");
         let terminated_at = world.ended.values_mut().next().unwrap();
         *terminated_at = world.now - after;
         matches!(plan::plan(&world).members, Some(Action::Remove(evidence)) if evidence.subject().member == member)

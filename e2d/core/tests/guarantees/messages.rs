@@ -37,7 +37,7 @@ fn check_readable(text: &str) -> Result<(), String> {
     let junk: Vec<&&str> = FORBIDDEN_FRAGMENTS.iter().filter(|junk| text.contains(**junk)).collect();
     let words = text.split_whitespace().count();
     let trimmed = text.trim() == text && !text.ends_with([',', ':', ';']);
-    if junk.is_empty() && words >= 2 && trimmed { Ok(()) } else { Err(format!("no sentence ({junk:?}): {text:?}")) }
+    if junk.is_empty() && words >= 2 && trimmed { Ok(()) } else { Err(format!("unreadable message ({junk:?}): {text:?}")) }
 }
 
 proptest! {
@@ -48,7 +48,7 @@ proptest! {
         let Scene(world) = &scene;
         for line in plan::plan(world).report.lines {
             let text = match &line.verdict {
-                Verdict::Idle => return Err(TestCaseError::fail("who says nothing has no line")),
+                Verdict::Idle => return Err(TestCaseError::fail("an idle decision must have no report line")),
                 Verdict::Wait(reason) => reason.to_string(),
                 Verdict::Act(action) => action.to_string(),
             };
@@ -308,7 +308,7 @@ fn every_reason_message_is_readable_and_has_its_values() {
         seen[reason_index(&reason)] = true;
     }
     let missing: Vec<usize> = (0..REASONS).filter(|number| !seen[*number]).collect();
-    assert!(missing.is_empty(), "no sentence for the reasons {missing:?}");
+    assert!(missing.is_empty(), "no test case for the reasons {missing:?}");
 }
 
 /// Returns each action, with the values that its message must include. Actions that carry `Evidence` are left to the
@@ -408,7 +408,7 @@ fn every_action_message_is_readable_and_has_its_values() {
     }
 }
 
-/// A report puts the decision's name before its verdict, and says so when there is nothing to do.
+/// A report puts the decision's name before its verdict. An empty report reads "nothing to do".
 #[test]
 fn a_report_names_its_decisions() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);

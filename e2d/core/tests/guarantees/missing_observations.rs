@@ -1,11 +1,12 @@
 //! S20: missing or stale observations never cause a destructive action.
 //!
-//! A node that knows less may wait or do something harmless. It never removes, promotes, adds, claims, restores or
-//! discards anything that it would not with full knowledge. Where a lost *warning* does enable an action, [`excuse`]
-//! states what else makes it safe.
+//! A node with less information may wait or do something harmless. It never removes, promotes, adds, claims, restores
+//! or discards anything that it would not with full information. In some cases a lost *warning* does enable an action;
+//! [`excuse`] lists each case, and why the action is still safe.
 //!
-//! Known exception: a restoring node that learns of a newer claim waits. If that reply is lost, another reply that
-//! reports a disk rollback makes it quarantine its data instead. It has served no client at that point.
+//! Known exception: a restoring node waits if a peer's reply to its startup check reports a newer claim. If that reply
+//! is lost, another reply that reports a disk rollback makes the node quarantine its data instead. It has served no
+//! client at that point.
 
 use crate::choices::{cases, scenes};
 use crate::observation_loss::{self, Loss};
@@ -105,7 +106,8 @@ fn intended(world: &World) -> Intent {
     intent
 }
 
-/// Returns why an action that only a lost observation enabled is still safe, or `None` if it is not.
+/// Returns why `danger` is still safe although only `loss` enabled it, or `None` if it is unsafe. `full` is what the
+/// node plans with full information.
 fn excuse(world: &World, full: &Intent, loss: Loss, danger: Danger) -> Option<&'static str> {
     let membership = matches!(danger, Danger::Remove(_) | Danger::Promote(_) | Danger::AddLearner);
     let of_gossip =
@@ -113,10 +115,10 @@ fn excuse(world: &World, full: &Intent, loss: Loss, danger: Danger) -> Option<&'
     let of_store = matches!(loss, Loss::Store | Loss::StoreAge | Loss::StoreOutdated);
     let hearing = matches!(loss, Loss::Heard(_) | Loss::HeardAge(_) | Loss::Counters);
     if danger == Danger::Restore && world.data == Some(DataDir::Empty) {
-        return Some("an empty directory is filled for a claim that is on this disk; it serves when that goes live");
+        return Some("the restore fills an empty directory for a saved claim, and serves no client until that epoch is live");
     }
     if loss == Loss::Clone || hides_disk_clone(world, loss) {
-        return Some("nobody has told of a copy of this disk; each act has its own proof");
+        return Some("only the warning about a clone of this disk was lost; each action still needs its own evidence");
     }
     let never_served = world.state.phase == Phase::Founding && !world.state.opened;
     if hides_newer_lineage(world, loss) && (danger != Danger::Quarantine || never_served) {
@@ -127,80 +129,80 @@ fn excuse(world: &World, full: &Intent, loss: Loss, danger: Danger) -> Option<&'
     }
     if matches!(loss, Loss::Life(_) | Loss::Peer(_)) && danger == Danger::Claim {
         return Some(
-            "who is not seen cannot warn: the store was reached and shows the version that the claim replaces",
+            "an unreachable peer cannot object; the store was read, and shows the version that the claim replaces",
         );
     }
     let never_a_member = world.state.phase == Phase::Empty && world.data == Some(DataDir::Empty);
-    // A disk at its member's own address publishes that its ID is retired, so it needs the same justification as the
-    // retirement.
+    // A disk at its member's own address publishes that its ID is retired. Publishing needs the same justification as
+    // the retirement itself.
     let (is_published, danger) = match danger {
         Danger::Disown(_) => (true, Danger::Abandon),
         other => (false, other),
     };
     if danger == Danger::Abandon && never_a_member && !is_published {
-        return Some("nothing was ever held under this identity, and that it is given up is told to nobody");
+        return Some("this node ID never had data, and its retirement is not published to any peer");
     }
     if danger == Danger::Abandon && matches!(loss, Loss::Answer(_)) && never_served && full.includes("found") {
-        return Some("a restore that has served nobody, and another's answer proves that its disk was set back");
+        return Some("the restored member has served no client, and another peer's reply proves that its disk was rolled back");
     }
     let leaves = matches!(danger, Danger::Abandon | Danger::Quarantine);
     let is_paused = after_saving_state(world).lineage().is_some_and(|lineage| lineage.state == LineageState::Paused);
     if danger == Danger::Abandon && of_gossip && world.state.phase == Phase::Sealed && is_paused {
-        return Some("disks that are not heard cannot go on; what they held is in the archive that the object names");
+        return Some("unreachable disks cannot resume the epoch; their data is in the snapshot that the lineage object pins");
     }
     if leaves && full.includes("shared") {
-        return Some("a warning of stores mixed up; what this disk itself holds stands without it");
+        return Some("only a warning that nodes use different stores was lost; the evidence on this disk does not depend on it");
     }
     if danger == Danger::Abandon && of_gossip && peer_confirmed_quorum(world) {
         return Some(
-            "the proof was complete: a node whose etcd has a quorum without this disk was asked, and answered",
+            "the evidence is complete: a peer answered the startup check, and has quorum without this disk",
         );
     }
     if danger == Danger::Quarantine && never_served && full.includes("claim") {
-        return Some("a view of the store in doubt; that the claim behind this data was replaced is on this disk");
+        return Some("the store's state is uncertain, but this disk records that the claim for its data was replaced");
     }
     let is_unreadable = matches!(world.data, Some(DataDir::Unreadable(_)));
     if danger == Danger::Abandon && of_gossip && never_served && is_unreadable && full.includes("claim") {
-        return Some("what it holds cannot be read, and has served nobody; another claim was due first");
+        return Some("the data is unreadable and has served no client; with full information, a new claim merely came first");
     }
     if leaves && of_store && full.includes("fence") {
-        return Some("a refusal over a lineage mixed up; what this disk itself holds stands without it");
+        return Some("only a refusal to start on a lineage mismatch was lost; the evidence on this disk does not depend on it");
     }
     let of_space = matches!(danger, Danger::Compact | Danger::LiftAlarm);
     let of_upkeep = of_space || matches!(danger, Danger::Defragment(_));
     if (membership || of_upkeep) && of_store && (full.includes("record") || full.includes("adopt")) {
-        return Some("with the store up the record is written first; with the store away its rule guards the voters");
+        return Some("the stored member list is updated first if the store is up; if not, it must still overlap every majority");
     }
     if of_gossip && leaves && full.dangers.contains(&Danger::Claim) {
-        return Some("the claim at hand is gone on with, not replaced; what the disk itself proves stands");
+        return Some("the node continues with the current claim instead of replacing it; the evidence on its disk still holds");
     }
     if (membership || of_space) && of_gossip && hides_stopped_etcd(world, loss) {
-        return Some("a stop that nobody told of: etcd itself heard the member within seconds");
+        return Some("only the report that a peer's etcd has stopped was lost; the local etcd heard from it seconds ago");
     }
     if membership && loss == Loss::Accord && full.includes("differ") {
-        return Some("another change of the members came first; this one has a proof of its own");
+        return Some("repairing a diverged member would merely have come first; this membership change has its own evidence");
     }
     if matches!(danger, Danger::Defragment(_)) && loss == Loss::Alarms {
-        return Some("an alarm that nobody told of: what is gained, and who serves meanwhile, is the same without it");
+        return Some("only a NOSPACE alarm was missed; the defrag frees the same space, and the same members keep serving");
     }
     let Danger::Remove(id) = danger else { return None };
     let members = world.members()?;
     let member = members.iter().find(|member| member.id == id)?;
     if loss == Loss::Counters && member.learner && members.iter().filter(|member| !member.learner).count() == 1 {
-        return Some("a learner has no vote; beside a single voter nothing else shows that the counters were read");
+        return Some("a learner has no vote; with one voter, no other peer's traffic shows that etcd's counters were read");
     }
     if (of_gossip || hearing || loss == Loss::Terminated) && is_proved_gone(&after_saving_state(world), members, member)
     {
-        return Some("the proof of its death was complete; something else was in the way");
+        return Some("the member was already proved gone; with full information, something unrelated delayed its removal");
     }
     if hearing && concerns(loss, id) && gossip_is_silent(world, member) {
-        return Some("silence is what an eviction is made of: gossip had been silent for long enough already");
+        return Some("silence is the evidence for a removal (S12), and gossip had already lost the member for long enough");
     }
     if member.learner && hearing && concerns(loss, id) && full.includes("learner") {
-        return Some("silence is what the removal of a learner is made of: by its own word it had not caught up");
+        return Some("silence is the evidence for removing a learner, and its own gossiped state shows it had not caught up");
     }
     if of_gossip && etcd_is_silent(world, member) {
-        return Some("silence is what an eviction is made of: etcd had been silent for long enough already");
+        return Some("silence is the evidence for a removal (S12), and etcd had already lost the member for long enough");
     }
     None
 }
@@ -215,8 +217,8 @@ fn hides_newer_lineage(world: &World, loss: Loss) -> bool {
     carries && intended(&World { failures: BTreeMap::new(), ..world.clone() }).learns
 }
 
-/// Returns the world after the node has saved the lineage object that it just learned. Only then does it change the
-/// membership.
+/// Returns the world after the node has saved a newly learned lineage object, which it does before any membership
+/// change.
 fn after_saving_state(world: &World) -> World {
     let mut world = world.clone();
     if let Some(Action::Recall(recall)) = plan::plan(&world).node {
@@ -286,7 +288,7 @@ fn check(world: &World) -> Result<(), String> {
     for (loss, less) in observation_loss::all(world) {
         let is_new = |danger: &Danger| !full.dangers.contains(danger) && excuse(world, &full, loss, *danger).is_none();
         if let Some(danger) = intended(&less).dangers.into_iter().find(is_new) {
-            return Err(format!("without {loss:?} it does {danger:?}:\n{}", plan::plan(&less).report));
+            return Err(format!("losing {loss:?} enables {danger:?}:\n{}", plan::plan(&less).report));
         }
     }
     Ok(())

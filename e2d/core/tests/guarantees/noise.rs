@@ -93,7 +93,7 @@ fn own_lineage(choices: &mut Choices<'_>, world: &mut World) {
             world.copies.insert(node(2), copy);
         }
         5 => {
-            // The write counter is at its maximum.
+            // The lineage object's `seq` is at its maximum.
             let stored = world.store.as_mut().and_then(|seen| seen.value.lineage.as_mut()).map(|(lineage, _)| lineage);
             world.recall.lineage.iter_mut().chain(stored).for_each(|lineage| lineage.seq = u64::MAX);
         }

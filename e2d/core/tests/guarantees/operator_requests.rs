@@ -33,7 +33,7 @@ fn removal_request_replaces_proof_of_loss_and_names_the_operator() {
     let mut world = cluster(3);
     let dead = ids(&world)[0];
     make_unreachable(&mut world, dead);
-    assert!(matches!(e2d_core::plan::evict::consider(&world), e2d_core::plan::Verdict::Wait(_)), "not on its own");
+    assert!(matches!(e2d_core::plan::evict::consider(&world), e2d_core::plan::Verdict::Wait(_)), "the member is not removed automatically");
     let evidence = operator::remove(&world, dead, "an operator (uid 0)").unwrap();
     assert_eq!(evidence.subject().member, dead);
     assert!(evidence.because().contains("requested by an operator (uid 0)"), "{}", evidence.because());
@@ -133,10 +133,10 @@ proptest! {
         prop_assert!(world.state.place.is_none_or(|place| place.member != member.id));
         let rest: Vec<&Member> = members.iter().filter(|m| !m.learner && m.id != member.id).collect();
         let present = rest.iter().filter(|m| safety::is_present(world, m)).count();
-        prop_assert!(2 * present > rest.len(), "{present} of {} are left", rest.len());
+        prop_assert!(2 * present > rest.len(), "only {present} of the {} remaining voters are reachable", rest.len());
         if safety::is_present(world, member) {
             let others = members.iter().filter(|m| m.id != member.id).all(|m| safety::is_present(world, m));
-            prop_assert!(others, "a member that is there goes while another is away");
+            prop_assert!(others, "a reachable member is removed while another is unreachable");
         }
     }
 }

@@ -1,4 +1,5 @@
-//! S1, S3, S14: an ended epoch never runs beside its successor, and ending it loses no data.
+//! S1, S3, S14: after a pause, restore or recovery, the old epoch never runs alongside the new one, and no data is
+//! lost.
 
 use crate::worlds::{self, LINEAGE, add_peer, ago, empty_state, lineage, membership, node, see_store, snapshot, url};
 use e2d_core::base::id::{MemberId, Revision};
@@ -67,8 +68,8 @@ pub(crate) fn waits(world: &World) -> Option<Reason> {
     lines.into_iter().find_map(|line| if let Verdict::Wait(reason) = line.verdict { Some(reason) } else { None })
 }
 
-/// Once a majority is sealed, the node with the newest log entry takes the final snapshot. It is pinned only after
-/// verification.
+/// Once a majority is sealed, the node with the newest log entry takes the final snapshot. That snapshot is pinned only
+/// after verification.
 #[test]
 fn newest_disk_of_a_sealed_majority_takes_the_final_snapshot() {
     let pausing = with_request(LineageState::Pausing, AfterPause::Rest);
@@ -216,13 +217,12 @@ fn majority_proved_lost_triggers_automatic_recovery() {
     world.peers.get_mut(&node(42)).unwrap().steady_since = ago(2);
     assert!(matches!(waits(&world), Some(Reason::MajorityLost { .. })));
     world.forget_peer(node(42));
-    assert!(writes(&world).is_none(), "silence is no proof");
+    assert!(writes(&world).is_none(), "an unreachable member is not proved lost");
     world.policy.recovers = false;
     add_peer(&mut world, 2, empty_state(2, node(42)), MINUTE);
-    assert!(writes(&world).is_none(), "nobody asked for it");
+    assert!(writes(&world).is_none(), "automatic recovery is not enabled");
 }
 
-/// An unsafe or inapplicable request is refused with the reason.
 #[test]
 fn unsafe_pause_resume_and_recover_requests_are_refused() {
     let live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
@@ -290,7 +290,7 @@ fn final_snapshot_counts_only_while_the_lineage_object_names_it() {
     see_store(&mut world, Some(&live), vec![taken, obsolete]);
     let plan = plan::plan(&world);
     assert_eq!(plan.recording.map(|recording| recording.from), Some(taken.revision));
-    assert_eq!(plan.backup, Some(Action::Archive), "it has nothing newer");
+    assert_eq!(plan.backup, Some(Action::Archive), "the obsolete final snapshot does not postpone the next snapshot");
 }
 
 /// A pause can be cancelled at any time, even before the final snapshot, which may be impossible for lack of disk space
@@ -320,7 +320,7 @@ fn resume_restores_the_snapshot_if_the_disks_moved() {
     moved(&mut world);
     assert_eq!(writes(&world).unwrap().state, LineageState::Paused);
     add_sealed_peer(&mut world, &paused, 2, 900);
-    assert_eq!(writes(&world).unwrap().state, LineageState::Live, "two of three are at home");
+    assert_eq!(writes(&world).unwrap().state, LineageState::Live, "two of three members are at their original addresses");
 }
 
 /// S3, S11: disks that were rolled back or declared lost are not used instead of the final snapshot.
@@ -369,8 +369,8 @@ fn backups_win_over_a_rolled_back_majority() {
     }
 }
 
-/// A resume cancels a pause that some members missed and are still serving through. The sealed ones would otherwise
-/// wait for them forever.
+/// A resume cancels a pause that some members missed, so that they still serve. The sealed members would otherwise wait
+/// for them forever.
 #[test]
 fn pause_that_serving_members_missed_is_cancelled() {
     let pausing = with_request(LineageState::Pausing, AfterPause::GoOn);
@@ -383,7 +383,7 @@ fn pause_that_serving_members_missed_is_cancelled() {
 }
 
 /// S3, S20: a sealed disk that has not been inspected may have the newest entries, so the final snapshot waits for it.
-/// It does not wait for an unreadable one.
+/// An unreadable disk is not waited for.
 #[test]
 fn final_snapshot_waits_until_sealed_disks_are_inspected() {
     let pausing = with_request(LineageState::Pausing, AfterPause::GoOn);
@@ -476,8 +476,8 @@ fn snapshot_from_a_later_term_wins_over_a_sole_survivor() {
     }
 }
 
-/// S13: the sole survivor of a recovery claims again by itself if its first claim stalls, because no other member will
-/// return.
+/// S13: the sole survivor of a recovery claims the next epoch alone if its first claim stalls, because no other member
+/// will return.
 #[test]
 fn sole_survivor_retries_a_stalled_recovery_alone() {
     let mut forming = lineage(1, 2, LineageState::Forming, ClaimKind::Restore);
@@ -534,14 +534,14 @@ fn resume_recreates_a_lost_lineage_object() {
     see_store(&mut world, None, vec![snapshot(&paused, 81, node(2), true)]);
     assert!(
         operator::request_epoch_end(&world, RequestKind::Resume, &[], "me").is_err(),
-        "the cluster went on without this node"
+        "the cluster continued without this node"
     );
     let mut others = snapshot(&paused, 80, node(2), true);
     others.lineage = e2d_core::base::id::LineageId(7);
     see_store(&mut world, None, vec![others]);
     assert!(
         operator::request_epoch_end(&world, RequestKind::Resume, &[], "me").is_err(),
-        "another cluster keeps its backups there"
+        "the store holds another cluster's backups"
     );
 }
 
@@ -556,7 +556,7 @@ fn recover_recreates_a_lost_lineage_object() {
     let refused = operator::request_epoch_end(&world, RequestKind::Recover, &lost, "me");
     assert!(
         matches!(refused, Err(RequestRefusedError::Unreached(missing)) if missing.len() == 2),
-        "they may run, and not know the store"
+        "the other members may be running without this store"
     );
     for n in [2, 3] {
         add_peer(&mut world, n, empty_state(n, node(n + 40)), MINUTE);
@@ -571,7 +571,7 @@ fn recover_recreates_a_lost_lineage_object() {
         see_store(&mut world, None, vec![later]);
         assert!(
             operator::request_epoch_end(&world, RequestKind::Recover, &[], "me").is_err(),
-            "the cluster went on without this node"
+            "the cluster continued without this node"
         );
     }
 }

@@ -55,7 +55,6 @@ fn counters_at_their_maximum_do_not_break_the_plan() {
 proptest! {
     #![proptest_config(cases(600))]
 
-    /// No world makes the plan panic, and the same world gives the same plan.
     #[test]
     fn the_plan_is_total_and_deterministic(scene in scenes()) {
         let Scene(world) = &scene;
@@ -83,7 +82,7 @@ proptest! {
         let is_stopped = |action: &Action| changes_the_cluster(action) && ending.is_none_or(|ending| ending.automatic);
         let planned = before.node.as_ref().or(before.members.as_ref());
         if let Some(action) = planned.filter(|action| is_stopped(action)) {
-            prop_assert!(after.node.is_none() && after.members.is_none(), "{action} goes on");
+            prop_assert!(after.node.is_none() && after.members.is_none(), "{action} is not blocked by the hold");
             prop_assert!(after.report.lines.iter().any(|line| line.verdict == waits));
         } else {
             let backup = before.backup.filter(|action| !is_stopped(action));
@@ -91,7 +90,6 @@ proptest! {
         }
     }
 
-    /// A failed action is retried after a bounded backoff.
     #[test]
     fn failed_action_is_retried_with_bounded_backoff(count in 0u32..200, scene in scenes()) {
         let free = World { failures: [].into(), ..scene.0 };

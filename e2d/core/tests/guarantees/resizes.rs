@@ -66,7 +66,7 @@ fn start_upgrade(world: &mut World) {
 
 type Fault = fn(&mut World);
 
-/// Faults that refuse a request, and that stop one which was accepted.
+/// Faults that make e2d refuse a resize or drain request, and suspend one that it has accepted.
 const DEGRADED: [Fault; 5] = [
     |world| world.etcd.heard.values_mut().take(1).for_each(|at| *at = ago(4)),
     |world| world.peers.get_mut(&node(2)).unwrap().alive = false,
@@ -180,7 +180,7 @@ fn drained_leader_transfers_leadership_and_undo_needs_no_quorum() {
     assert!(layout.drained.is_empty() && layout.pending.is_none());
 }
 
-/// S11: the old single-member disk would otherwise elect itself leader.
+/// S11: a disk from when the cluster had one member would otherwise elect itself leader.
 #[test]
 fn disk_from_before_a_growth_must_ask_the_new_members() {
     let mut world = cluster(1, 0);
@@ -195,7 +195,7 @@ fn stored_size_replaces_a_copy_relayed_by_an_older_e2d() {
     submit(&mut world, &Change::Size(5));
     world.recall.lineage.as_mut().unwrap().layout = e2d_core::state::layout::Layout::default();
     let Verdict::Act(Action::Recall(recall)) = plan::save_lineage::consider(&world) else {
-        panic!("the copy was kept")
+        panic!("the copy without the size was kept")
     };
     world.on_cluster_state_saved(*recall);
     assert_eq!(world.size(), 5);

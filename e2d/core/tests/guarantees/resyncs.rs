@@ -1,4 +1,4 @@
-//! S4, S6, S12: a crash-looping member is resynced once, and only beside healthy voters.
+//! S4, S6, S12: a crash-looping member is resynced once, and only while all other voters are healthy.
 
 use crate::worlds::{NOW, ago, follower, lineage, node};
 use e2d_core::decision::action::{Action, StopReason};
@@ -79,7 +79,7 @@ fn an_unpublished_learner_is_restarted_once_and_never_as_a_voter() {
     world.etcd.unpublished = Some(Seen { value: ago(1), at: NOW });
     let is_restarted = |world: &World| plan(world).node == Some(Action::Stop { why: StopReason::Republish });
     assert!(is_restarted(&world));
-    assert!(!is_restarted(&World { launched: None, ..world.clone() }), "its second start");
+    assert!(!is_restarted(&World { launched: None, ..world.clone() }), "the learner is not restarted after its second start");
     world.etcd.status = status;
-    assert!(!is_restarted(&world), "it has reported progress, so it may have been promoted");
+    assert!(!is_restarted(&world), "the learner has reported progress, so it may have been promoted");
 }

@@ -46,8 +46,8 @@ proptest! {
         let newer = epochs_known(world, place.lineage).into_iter().find(|epoch| *epoch > place.epoch);
         // An initial or joining member relies on its saved lineage object. A restarting member also queries its peers.
         let written = world.lineage().is_some_and(|copy| copy.lineage == place.lineage && copy.epoch > place.epoch);
-        prop_assert!(!written, "it starts in epoch {} and has written down a later one", place.epoch);
-        prop_assert!(fresh || newer.is_none(), "it starts in epoch {} and epoch {newer:?} is known", place.epoch);
+        prop_assert!(!written, "etcd starts in epoch {}, although a later one is saved on disk", place.epoch);
+        prop_assert!(fresh || newer.is_none(), "etcd starts in epoch {}, although epoch {newer:?} is known", place.epoch);
     }
 
     /// S11: etcd starts only after a startup check without objection. The exception is an initial member's first start,
@@ -69,22 +69,22 @@ proptest! {
         if world.promised == Some(launch.place.claim) {
             return Ok(());
         }
-        let Some(interview) = &world.interview else { return Err(TestCaseError::fail("nobody was asked")) };
-        prop_assert_eq!(interview.start, world.state.start, "the answers are to another question");
+        let Some(interview) = &world.interview else { return Err(TestCaseError::fail("no startup check was sent")) };
+        prop_assert_eq!(interview.start, world.state.start, "the replies belong to another start");
         let finding = startup_check::evaluate(world, &launch.place, term, index, interview);
         prop_assert_eq!(finding, StartupOutcome::Clear);
     }
 
-    /// A start is persisted before it happens, and matches what was persisted.
+    /// e2d records a start of etcd on disk before it happens, and starts the member that it recorded.
     #[test]
     fn start_is_persisted_before_it_happens(scene in scenes_of(ETCD_STARTS)) {
         let Scene(world) = &scene;
         let Some(launch) = launch(world) else { return Ok(()) };
         let first = world.data == Some(DataDir::Empty);
-        prop_assert!(!first || (world.state.ran && world.state.start > 0), "data that goes missing would not be missed");
+        prop_assert!(!first || (world.state.ran && world.state.start > 0), "the start is not recorded, so a later data loss would go undetected");
         prop_assert!(world.runs().is_none());
         prop_assert_eq!(world.state.place, Some(launch.place));
-        prop_assert!(launch.gate == Gate::Gated || world.state.opened, "clients are served before it is noted");
+        prop_assert!(launch.gate == Gate::Gated || world.state.opened, "etcd opens to clients before that is recorded on disk");
         prop_assert!(world.state.phase != Phase::Abandoned && world.state.phase != Phase::Sealed);
     }
 
@@ -102,7 +102,7 @@ proptest! {
         // Without a store, a lineage is live from the start, so a forming one with local data cannot occur.
         let may_form = world.policy.has_store || world.data == Some(DataDir::Empty);
         if is_initial_member && lineage.claim.kind == ClaimKind::Birth && may_form {
-            prop_assert_ne!(lineage.state, LineageState::Forming, "a birth starts nobody before it is live");
+            prop_assert_ne!(lineage.state, LineageState::Forming, "a bootstrap starts no etcd before the epoch is live");
         }
     }
 
@@ -129,7 +129,7 @@ proptest! {
 }
 
 /// S7, S13: an initial member that arrives after all other members of its restore are gone retires its ID and its
-/// restored data. It never ran, and must not block the next restore.
+/// restored data. Its etcd never ran, and it must not block the next restore.
 #[test]
 fn late_initial_member_retires_once_the_others_are_gone() {
     let mut lineage = lineage(3, 2, LineageState::Live, ClaimKind::Restore);
@@ -147,8 +147,8 @@ fn late_initial_member_retires_once_the_others_are_gone() {
     };
     let restored = || worlds::disk(&worlds::membership(&lineage, 1));
     assert!(retires(&[2, 3], false, DataDir::Empty) && retires(&[2, 3], false, restored()));
-    assert!(!retires(&[2], false, DataDir::Empty), "node 3 may have what is newer");
-    assert!(!retires(&[2, 3], true, restored()), "it may have spoken");
+    assert!(!retires(&[2], false, DataDir::Empty), "node 3 may have newer data");
+    assert!(!retires(&[2, 3], true, restored()), "etcd may have sent raft messages");
 }
 
 /// S11: an initial member whose data is lost retires its node ID, unless its etcd never wrote anything.
@@ -160,11 +160,11 @@ fn initial_member_with_missing_data_retires_its_id() {
     let retires = |world: &World| matches!(plan::plan(world).node, Some(Action::Remember(state)) if state.phase == Phase::Abandoned);
     assert!(retires(&world));
     world.promised = Some(lineage.claim.nonce);
-    assert!(!retires(&world), "this very run promised, and has not started yet");
+    assert!(!retires(&world), "this process committed to the claim, and has not started etcd yet");
     (world.promised, world.launched) = (None, Some(lineage.claim.nonce));
-    assert!(!retires(&world), "etcd ended before it wrote anything");
+    assert!(!retires(&world), "etcd exited before it wrote anything");
     world.launched = Some(e2d_core::base::id::Nonce(1));
-    assert!(retires(&world), "it was for another claim");
+    assert!(retires(&world), "the last start was for another claim");
 }
 
 /// S16: etcd is not started on data whose cluster ID differs from the persisted one, in any phase.
@@ -247,9 +247,9 @@ fn spare_without_a_store_switches_to_the_succeeding_lineage() {
     let mut unproved = world.clone();
     unproved.peers.values_mut().for_each(|peer| peer.word.as_mut().unwrap().former.clear());
     unproved.peers.remove(&NodeId(0x41));
-    assert_eq!(learns(&unproved), None, "one disk of the former may come back");
+    assert_eq!(learns(&unproved), None, "one disk of the old cluster may return");
     world.peers.values_mut().for_each(|peer| peer.word.as_mut().unwrap().progress = None);
-    assert_eq!(learns(&world), None, "nobody serves it");
+    assert_eq!(learns(&world), None, "no member of the new cluster has quorum");
 }
 
 /// S20: a node that is unsure of its own state makes no membership change.
@@ -270,7 +270,7 @@ fn leader_that_cannot_read_its_disk_changes_no_member() {
     elsewhere.state.phase = Phase::Empty;
     elsewhere.peers.values_mut().filter_map(|peer| peer.word.as_mut()).for_each(|state| state.progress = None);
     let plan = plan::plan(&elsewhere);
-    assert_eq!((plan.members, plan.report.lines.len()), (None, 0), "its disk does not say that it is a member");
+    assert_eq!((plan.members, plan.report.lines.len()), (None, 0), "the local state does not show this node as a member");
 }
 
 /// S16: a member of an older epoch stops etcd once it knows a newer one, and quarantines its data once that is live.
@@ -288,10 +288,10 @@ fn a_newer_epoch_fences_an_older_disk() {
     assert!(report.contains("fence: waiting (EpochForming)"), "{report}");
     world.recall.lineage = Some(next(LineageState::Live));
     worlds::see_store(&mut world, Some(&next(LineageState::Live)), vec![]);
-    let Some(Action::Remember(state)) = plan::plan(&world).node else { panic!("it is given up") };
+    let Some(Action::Remember(state)) = plan::plan(&world).node else { panic!("expected the node ID to be retired") };
     assert_eq!(state.because.as_deref(), Some("local data is from epoch 1, but epoch 2 is live"));
     world.on_state_saved(*state);
-    let Some(Action::Quarantine(evidence)) = plan::plan(&world).node else { panic!("it is set aside") };
+    let Some(Action::Quarantine(evidence)) = plan::plan(&world).node else { panic!("expected the data to be quarantined") };
     assert!(evidence.because().contains("epoch 2 is live"), "{evidence}");
 }
 
@@ -322,7 +322,7 @@ fn clone_of_an_empty_disk_does_not_retire_the_original_id() {
     copy.on_state_saved(*state);
     let Some(Action::Identify(fresh)) = plan::plan(&copy).node else { panic!("{}", plan::plan(&copy).report) };
     assert_ne!(fresh.node, node(1));
-    assert_eq!(fresh.former, [], "it would be a proof that the original is dead");
+    assert_eq!(fresh.former, [], "a retired ID would prove the original gone");
 }
 
 /// S11: a disk that was copied before e2d ran on it is one member under two node IDs. Neither starts etcd while it sees
@@ -347,14 +347,14 @@ fn same_member_never_runs_on_two_machines() {
         let list = &mut world.etcd.members.as_mut().unwrap().value;
         list.iter_mut().filter(|member| member.id == own).for_each(|member| member.peer_url = worlds::url(listed));
         worlds::add_peer(&mut world, 9, twin(EtcdState::Stopped), Duration::from_secs(1));
-        assert!(!stops(&world), "who runs goes on beside one that does not");
+        assert!(!stops(&world), "a running etcd continues while the clone's is stopped");
         worlds::add_peer(&mut world, 9, twin(EtcdState::Open), Duration::from_secs(1));
         assert_eq!(stops(&world), expected, "listed at {listed}: {}", plan::plan(&world).report);
     }
 }
 
-/// S13: a member that has seen its clone was frozen, and removed meanwhile. Neither is a member any more, so it retires
-/// its node ID as soon as a serving peer answers, instead of waiting forever.
+/// S13: a member that has seen a clone of its disk was frozen, and removed meanwhile. Neither disk is a member any
+/// more, so the node retires its ID as soon as a serving peer answers, instead of waiting forever.
 #[test]
 fn removed_member_that_saw_its_clone_retires_its_id() {
     let members = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
@@ -370,13 +370,13 @@ fn removed_member_that_saw_its_clone_retires_its_id() {
     known.members.iter_mut().filter(|member| member.member == own).for_each(|member| member.node = None);
     world.interview = None;
     let listed = plan::plan(&world);
-    assert_eq!(listed.node, None, "it is a member, or a copy of one: {}", listed.report);
+    assert_eq!(listed.node, None, "the node is still a member, or a copy of one: {}", listed.report);
     world.recall.lineage.as_mut().unwrap().members.retain(|member| member.member != own);
     let asks = plan::plan(&world);
     assert!(matches!(asks.node, Some(Action::Interview { .. })), "{}", asks.report);
     world.on_startup_check_sent(world.state.start);
     let alone = plan::plan(&world);
-    assert_eq!(alone.node, None, "its data may be all that is left: {}", alone.report);
+    assert_eq!(alone.node, None, "this disk may have the only remaining data: {}", alone.report);
     let serves = StartupReply {
         start: world.state.start,
         known: None,
@@ -420,9 +420,9 @@ fn members_that_start_together_do_not_wait_for_each_other() {
     assert!(!compares(EtcdState::Stopped));
 }
 
-/// S4, T6: while no client is served, the initial members of a restore restart together to open, and leadership is not
-/// transferred to one that is about to stop. Once a member serves clients, the leader waits for any other that is
-/// opening.
+/// S4, T6: while no client is served, the initial members of a restore restart together to open their client ports, and
+/// leadership is not transferred to one that is about to stop. Once a member serves clients, the leader waits for any
+/// other that is restarting.
 #[test]
 fn initial_members_open_together_until_clients_are_served() {
     let members = lineage(3, 1, LineageState::Live, ClaimKind::Restore);
@@ -440,8 +440,8 @@ fn initial_members_open_together_until_clients_are_served() {
     let decide = |others, is_loaded| decide_after(3, others, is_loaded);
     let second = members.initial_member_id(&worlds::initial_member(2));
     assert_eq!(decide([EtcdState::Gated, EtcdState::Gated], true), (true, None));
-    assert_eq!(decide([EtcdState::Open, EtcdState::Gated], false), (true, None), "one that loads serves nobody yet");
-    assert!(!decide_after(1, [EtcdState::Open, EtcdState::Gated], false).0, "its e2d may have just started beside it");
+    assert_eq!(decide([EtcdState::Open, EtcdState::Gated], false), (true, None), "a member that is loading serves no client yet");
+    assert!(!decide_after(1, [EtcdState::Open, EtcdState::Gated], false).0, "the peer's e2d may have just restarted while its etcd serves");
     assert_eq!(decide([EtcdState::Open, EtcdState::Gated], true), (false, Some(second)));
     assert!(decide([EtcdState::Open, EtcdState::Open], true).0);
 }
@@ -463,5 +463,5 @@ fn unreachable_initial_member_prevents_a_joint_restart() {
     assert!(stops(&five, true));
     assert!(!stops(&five, false));
     five.members[4].started = false;
-    assert!(stops(&five, false), "one that never ran serves nobody");
+    assert!(stops(&five, false), "a member that never ran serves no client");
 }

@@ -72,7 +72,7 @@ fn final_snapshot_ahead_of_the_disk_does_not_block_the_start() {
     assert!(launch(&world).is_some());
 }
 
-/// S11: `e2d recover` writes the lineage object, which outdates the listing just as a failed poll does.
+/// S11: `e2d recover` writes the lineage object, which makes the snapshot listing stale, just as a failed poll does.
 #[test]
 fn a_detected_rollback_blocks_the_start_without_a_current_listing() {
     let changes: [fn(&mut World); 2] = [
@@ -93,7 +93,7 @@ fn a_detected_rollback_blocks_the_start_without_a_current_listing() {
     }
 }
 
-/// S11, S16: covers each objection that a peer or the store can raise.
+/// S11, S16: covers each objection to a start that a peer or the store can raise.
 #[test]
 fn any_objection_blocks_the_start() {
     type Change = fn(&mut World);
@@ -148,7 +148,7 @@ fn a_majority_that_answers_is_enough() {
 fn a_start_does_not_wait_for_the_store() {
     let mut world = answered();
     world.store = None;
-    assert!(launch(&world).is_none(), "it gives the store a short look");
+    assert!(launch(&world).is_none(), "the node waits briefly for a poll of the store");
     world.interview.as_mut().unwrap().since = ago(2);
     assert!(launch(&world).is_some());
     world.observe_store(Err(StorePollError::Denied("403".to_owned())));
@@ -193,7 +193,7 @@ fn reply_reports_quorum_only_if_members_were_heard_recently() {
         *member = ago(9);
     }
     world.etcd.process = Process::Running { gate: Gate::Open, since: ago(1) };
-    assert!(!startup_check::answer_request(&world, &question).0.serves, "nobody was heard for nine seconds");
+    assert!(!startup_check::answer_request(&world, &question).0.serves, "etcd has heard from no member for nine seconds");
 }
 
 fn question(world: &World) -> StartupRequest {
@@ -202,8 +202,8 @@ fn question(world: &World) -> StartupRequest {
     StartupRequest { node: node(2), boot: BootId(5), start: 9, place: Membership { member, ..place } }
 }
 
-/// S11, S20: a reported removal takes precedence, so that losing another reply is never what makes the node retire its
-/// data.
+/// S11, S20: a reply that reports this member's removal takes precedence over one that reports a forming epoch. Losing
+/// the latter reply is therefore never what makes the node retire its data.
 #[test]
 fn removal_takes_precedence_over_a_forming_epoch() {
     let mut world = answered();
@@ -239,7 +239,7 @@ fn initial_member_runs_the_startup_check_before_starting() {
         let mut world = worlds::node_with_data(lineage, Phase::Founding);
         world.lineage_since = ago(1);
         world.promised = promised.then_some(lineage.claim.nonce);
-        let Some(Action::Remember(state)) = plan::plan(&world).node else { panic!("it counts this start") };
+        let Some(Action::Remember(state)) = plan::plan(&world).node else { panic!("expected the start counter to be incremented") };
         world.on_state_saved(*state);
         assert_eq!(plan::plan(&world).node, Some(Action::Interview { start: 2 }));
         world.on_startup_check_sent(2);
@@ -247,7 +247,7 @@ fn initial_member_runs_the_startup_check_before_starting() {
     }
     let mut world = worlds::node_with_data(&bootstrapped, Phase::Founding);
     (world.promised, world.state.opened) = (Some(bootstrapped.claim.nonce), true);
-    assert!(launch(&world).is_some(), "it promised in this very run: {}", plan::plan(&world).report);
+    assert!(launch(&world).is_some(), "this process committed to the claim, so it needs no startup check: {}", plan::plan(&world).report);
 }
 
 /// S11: a restored member polls the store before its first start, because the store may show that this disk ran before
@@ -347,11 +347,11 @@ fn joining_member_that_lost_its_slot_retires_its_id() {
     world.on_state_saved(State { start: 2, ..world.state.clone() });
     assert_eq!(next(&world), Some(Action::Interview { start: 2 }));
     world.on_startup_check_sent(2);
-    assert_eq!(next(&world), None, "nobody says anything yet");
+    assert_eq!(next(&world), None, "no peer has answered yet");
     let reply =
         StartupReply { start: 2, known: None, removed: false, serves: true, heard: None, away: false, index: 0 };
     world.observe_startup_reply(node(3), reply);
-    assert_eq!(next(&world), None, "it may be invited again");
+    assert_eq!(next(&world), None, "the node may be invited again");
     world.observe_startup_reply(node(2), StartupReply { removed: true, ..reply });
     assert!(matches!(next(&world), Some(Action::Remember(state)) if state.phase == Phase::Abandoned));
 }
@@ -386,7 +386,7 @@ fn stale_member_list_does_not_report_a_removal() {
     world.etcd.members.as_mut().unwrap().at = ago(1);
     assert!(removed(&world));
     announce(&mut world, worlds::membership(&lineage, 3));
-    assert!(!removed(&world), "its word does not tell of that seat yet");
+    assert!(!removed(&world), "the peer has not gossiped that member ID yet");
 }
 
 /// S13: before it starts, a node queries the voters of the newest member list, whether that is etcd's or the stored
@@ -446,7 +446,7 @@ fn rolled_back_majority_does_not_start() {
     assert!(starts(901, false) && starts(900, true));
 }
 
-/// S13: the stored list was written before a promotion, and arrived after it.
+/// S13: the stored member list was written before a learner's promotion, and reached this node after the promotion.
 #[test]
 fn a_late_lineage_write_does_not_hide_a_promoted_voter() {
     for (polled_ago, voters) in [(1, 3), (3, 2)] {

@@ -25,7 +25,6 @@ pub(crate) const LINEAGE: LineageId = LineageId(0xa11ce);
 pub(crate) const SMALL: DatabaseSize =
     DatabaseSize { file_bytes: 90_000_000, used_bytes: 80_000_000, quota_bytes: 8_000_000_000 };
 
-/// Returns the moment `seconds` before `NOW`.
 pub(crate) fn ago(seconds: u64) -> Moment {
     NOW - Duration::from_secs(seconds)
 }

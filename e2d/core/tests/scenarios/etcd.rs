@@ -9,7 +9,6 @@ use e2d_core::observe::{Member, Seen, Status};
 use e2d_core::state::node_state::KvHash;
 use std::collections::BTreeMap;
 
-/// One etcd cluster.
 #[derive(Clone, Debug)]
 pub(crate) struct Cluster {
     pub(crate) members: Vec<Member>,

@@ -28,17 +28,17 @@ pub(crate) struct Host {
     pub(crate) etcd: Option<Gate>,
     pub(crate) gossiped: Option<NodeState>,
     pub(crate) access: Access,
-    /// The index of its backup store.
+    /// The index of this host's backup store in the scenario's list.
     pub(crate) store: usize,
     pub(crate) gossip_cut: bool,
     pub(crate) peer_port_cut: bool,
-    /// How many raft entries its etcd is behind.
+    /// How many raft entries this host's etcd is behind.
     pub(crate) behind: u64,
     /// Free disk space, if known.
     pub(crate) free_bytes: Option<u64>,
     pub(crate) quarantined: usize,
     pub(crate) boots: u64,
-    /// How many times its entropy has been consumed.
+    /// How many times this host's entropy has been consumed.
     pub(crate) draws: u8,
 }
 

@@ -38,7 +38,6 @@ use std::time::Duration;
 const TICK: Duration = Duration::from_millis(250);
 const START: Moment = Moment(1_000_000_000);
 
-/// A running scenario.
 pub(crate) struct Scenario {
     now: Moment,
     policy: Policy,

@@ -22,7 +22,7 @@ mod tests {
         PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("tests/scenarios")
     }
 
-    #[expect(clippy::disallowed_methods, reason = "golden files are written by this test alone")]
+    #[expect(clippy::disallowed_methods, reason = "only this test writes the golden files")]
     fn check(name: &str) {
         let script = std::fs::read_to_string(scenario_dir().join(name).with_extension("txt")).unwrap();
         let output = Scenario::run(&script);

@@ -9,11 +9,11 @@ use crate::observe::{Process, World};
 use crate::state::local_state::Phase;
 use std::time::Duration;
 
-/// Later than this after its start, etcd's own retry comes first.
+/// The period after etcd's start in which a restart is quicker than etcd's own retry.
 const RESTART_WINDOW: Duration = Duration::from_secs(5);
-/// How long a learner with data may take to publish normally.
+/// How long a learner with data may take to publish before it is restarted.
 const PUBLISH_TIMEOUT: Duration = Duration::from_millis(300);
-/// A larger database takes too long to load again.
+/// The largest database for which a restart is worthwhile. A larger one takes too long to load again.
 const MAX_DATABASE_BYTES: u64 = 256 << 20;
 
 /// Returns whether an unpublished learner would be restarted. It must then withhold its progress, so that it is not

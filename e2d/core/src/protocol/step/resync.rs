@@ -38,7 +38,7 @@ fn others_are_healthy(world: &World) -> bool {
     healthy > 0 && healthy + 1 >= health::expected_voters(world)
 }
 
-/// Considers a resync instead of another start of etcd.
+/// Decides whether a crash-looping member resyncs instead of starting etcd again.
 pub(crate) fn before_start(world: &World) -> Option<Verdict> {
     if !world.crashes.is_looping() || obstacle(world).is_some() {
         return None;
@@ -50,7 +50,7 @@ pub(crate) fn before_start(world: &World) -> Option<Verdict> {
     Some(retire(world, format!("{}; resyncing from node {source}", world.crashes)))
 }
 
-/// Considers restarting a hung etcd, and clears the record of a resync that has worked.
+/// Stops a hung etcd if the other voters are healthy, and clears the record of a resync once etcd serves again.
 pub(crate) fn while_running(world: &World) -> Option<Verdict> {
     if world.serves() {
         return world.recall.resync.map(|_| record(world, None));

@@ -17,7 +17,8 @@ use std::time::Duration;
 /// How long to wait for each further answer once a majority has answered.
 const LATE_ANSWER_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// Runs the startup check and briefly waits for the store. `Err` is the verdict to return instead of starting.
+/// Runs the startup check and briefly waits for a poll of the backup store. `Err` is the verdict to return instead of
+/// starting etcd.
 pub(crate) fn check(world: &World) -> Result<(), Verdict> {
     let Some(place) = world.state.place else { return Err(Verdict::Idle) };
     let (term, index) = match &world.data {
@@ -60,7 +61,8 @@ pub(crate) fn check(world: &World) -> Result<(), Verdict> {
     if store_wait_is_over { Ok(()) } else { wait(Reason::StoreNotSeen) }
 }
 
-/// Returns the members still worth waiting for. A majority is enough, but any live member may object.
+/// Returns the members whose answer to the startup check is still worth waiting for. A majority is enough, but any live
+/// member may object to the start.
 fn pending_answers(world: &World, place: &Membership, interview: &StartupCheck) -> Vec<NodeId> {
     if world.now.since(interview.grown) >= LATE_ANSWER_TIMEOUT {
         return vec![];
@@ -70,8 +72,8 @@ fn pending_answers(world: &World, place: &Membership, interview: &StartupCheck) 
     others.filter(|node| !interview.answers.contains_key(node) && !is_dead(node)).collect()
 }
 
-/// Retires a possible disk copy once others serve. It sends no startup check, which would make the original look rolled
-/// back.
+/// Retires the node ID of a disk that may be a copy, once other members have quorum. The node sends no startup check,
+/// which would make the original disk look rolled back.
 pub(crate) fn on_moved_disk(world: &World, place: &Membership, home: &str) -> Verdict {
     // After this long, any quorum that a peer reports exists without this disk.
     let apart = world.now.since(world.listening_since) >= world.policy.observation_ttl * 2;
@@ -88,7 +90,8 @@ pub(crate) fn on_moved_disk(world: &World, place: &Membership, home: &str) -> Ve
     }
 }
 
-/// Returns the check for the current start, or the next action that begins it.
+/// Returns the startup check for the current start of etcd. `Err` is the action that begins the check, or the verdict
+/// for a moved disk.
 fn current_check(world: &World) -> Result<&StartupCheck, Verdict> {
     if let Some(place) = world.state.place
         && let Some(home) = membership::moved_from(world, &place)
@@ -108,8 +111,9 @@ fn current_check(world: &World) -> Result<&StartupCheck, Verdict> {
     }
 }
 
-/// Detects a rollback from snapshots, which hold only committed data: one taken here is ahead of this disk, or any is
-/// ahead of a majority. `Err` is the verdict to return instead of starting.
+/// Detects a disk rollback by comparing raft indexes with snapshots, which hold only committed data. A rollback shows
+/// when this node's own snapshot is ahead of its disk, or any snapshot is ahead of a majority of the disks. `Err` is
+/// the verdict to return instead of starting etcd.
 pub(crate) fn check_store(world: &World, index: u64) -> Result<(), Verdict> {
     // The evidence does not expire when a poll fails, or while this node writes the lineage object.
     let view = world.store.as_ref().map(|seen| &seen.value);
@@ -138,7 +142,8 @@ pub(crate) fn check_store(world: &World, index: u64) -> Result<(), Verdict> {
     })
 }
 
-/// Returns the highest raft index among the answering majority; `None` if others serve or too few were queried.
+/// Returns the highest raft index among the majority that answered the startup check. Returns `None` if a peer has
+/// quorum, or if the check required less than a majority.
 fn majority_index(world: &World, place: &Membership, index: u64) -> Option<u64> {
     let interview = world.interview.as_ref().filter(|_| world.state.phase == Phase::Member)?;
     let KnownVoters { nodes, voters, needed } = membership::known_voters(world, place);
@@ -183,7 +188,8 @@ pub(crate) fn on_lost_invitation(world: &World, place: &Membership) -> Verdict {
     }
 }
 
-/// Returns a node that has quorum without this one. It is queried, because gossiped state may predate the damage.
+/// Returns a node that has quorum without this one. The answer comes from the startup check, because gossiped state may
+/// predate the local damage.
 pub(crate) fn resync_source(world: &World) -> Result<Option<NodeId>, Verdict> {
     let interview = current_check(world)?;
     Ok(interview.fresh(world).find(|(_, reply)| reply.serves || reply.removed).map(|(node, _)| node))

@@ -19,7 +19,8 @@ pub(crate) fn covers_backups(world: &World, lineage: &Lineage, snapshot: &Snapsh
     let archives = world.store_view().into_iter().flat_map(|view| &view.archives);
     let same_epoch = |archive: &&SnapshotInfo| (archive.lineage, archive.epoch) == (snapshot.lineage, snapshot.epoch);
     let committed: Vec<&SnapshotInfo> = archives.filter(same_epoch).filter(|archive| !archive.sealed).collect();
-    // A snapshot from a later term has every entry that was committed before, so the disk's extra ones were rejected.
+    // A snapshot from a later term has every entry committed before that term, so any extra entries on the disk were
+    // never committed.
     if committed.iter().any(|archive| archive.term > snapshot.term) {
         return Ok(false);
     }
