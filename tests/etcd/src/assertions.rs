@@ -43,7 +43,7 @@ impl Cluster {
     /// # Panics
     /// If the cluster uses TLS, which this client does not support.
     pub fn start_writing(&mut self) {
-        assert!(!self.setup.tls, "nobody would answer this client");
+        assert!(!self.setup.tls, "the background writer does not support TLS");
         self.writer = Some(Writer::start(self.network.clone(), self.endpoints(), self.history.clone()));
     }
 
@@ -106,7 +106,7 @@ impl Cluster {
     /// Returns the writes that were acknowledged before this call and are missing from etcd.
     pub fn lost_writes(&self) -> Result<Vec<u32>> {
         let acknowledged = lock_history(&self.history).acknowledged();
-        let text = wait_for(WAIT_TIMEOUT, "the cluster to be read", || {
+        let text = wait_for(WAIT_TIMEOUT, "a read of the written keys to succeed", || {
             self.etcdctl(&["get", KEY_PREFIX, "--prefix", "--keys-only", "--command-timeout", "10s"])
         })?;
         let present: BTreeSet<u32> =
@@ -117,9 +117,9 @@ impl Cluster {
     /// Checks that every acknowledged write exists, and that the revision never decreased.
     pub fn assert_no_loss(&self, what: &str) -> Result<()> {
         let lost = self.lost_writes()?;
-        ensure!(lost.is_empty(), "lost {what}: {lost:?}");
+        ensure!(lost.is_empty(), "acknowledged writes were lost {what}: {lost:?}");
         if let Some(why) = lock_history(&self.history).revision_regression() {
-            bail!("a revision went back {what}: {why}");
+            bail!("the revision decreased {what}: {why}");
         }
         Ok(())
     }
@@ -127,9 +127,9 @@ impl Cluster {
     /// Stops the writer, and waits until all members report the same keyspace hash and revision.
     pub fn wait_hashes_match(&mut self) -> Result<()> {
         drop(self.writer.take());
-        wait_for(WAIT_TIMEOUT, "all members to agree", || -> Result<()> {
+        wait_for(WAIT_TIMEOUT, "all members to report the same keyspace hash", || -> Result<()> {
             let reply: Value = serde_json::from_str(&self.etcdctl(&["endpoint", "hashkv", "-w", "json"])?)?;
-            let reply = reply.as_array().context("no sums in etcdctl's answer")?;
+            let reply = reply.as_array().context("no hashes in etcdctl's output")?;
             let hashes: BTreeSet<(Option<u64>, Option<i64>)> = reply
                 .iter()
                 .map(|reply| (reply["HashKV"]["hash"].as_u64(), reply["HashKV"]["header"]["revision"].as_i64()))
@@ -178,7 +178,7 @@ impl Cluster {
         let size = usize::from(self.setup.size);
         wait_for(WAIT_TIMEOUT, &format!("{size} voters {what}"), || -> Result<_> {
             let voters = self.voters()?;
-            ensure!(voters.len() == size && voters.is_disjoint(gone), "voters {voters:x?}, of which {gone:x?} must go");
+            ensure!(voters.len() == size && voters.is_disjoint(gone), "the voters are {voters:x?}; {gone:x?} must be replaced");
             Ok(())
         })?;
         self.wait_healthy(what)
@@ -186,10 +186,10 @@ impl Cluster {
 
     /// Waits until exactly one member in `before` has been replaced, and the cluster is healthy.
     pub fn wait_one_replaced(&mut self, before: &BTreeSet<u64>, what: &str) -> Result<BTreeSet<u64>> {
-        wait_for(WAIT_TIMEOUT, &format!("one other voter {what}"), || -> Result<()> {
+        wait_for(WAIT_TIMEOUT, &format!("one voter to be replaced {what}"), || -> Result<()> {
             let voters = self.voters()?;
             let stay = voters.intersection(before).count();
-            ensure!(voters.len() == before.len() && stay + 1 == before.len(), "voters {voters:x?} of {before:x?}");
+            ensure!(voters.len() == before.len() && stay + 1 == before.len(), "the voters are {voters:x?}, and were {before:x?}");
             Ok(())
         })?;
         self.wait_healthy(what)
@@ -197,7 +197,7 @@ impl Cluster {
 
     /// Waits for a serving leader that is in contact with every member, and returns its machine.
     pub fn leader(&self) -> Result<u8> {
-        wait_for(WAIT_TIMEOUT, "a leader that hears all", || -> Result<u8> {
+        wait_for(WAIT_TIMEOUT, "a leader that is in contact with every member", || -> Result<u8> {
             for n in self.all() {
                 let Ok(status) = self.status(n) else { continue };
                 let members = status["members"].as_array().map(Vec::as_slice).unwrap_or_default();
@@ -206,13 +206,13 @@ impl Cluster {
                     return Ok(n);
                 }
             }
-            bail!("nobody says that it leads and hears all")
+            bail!("no node reports being a serving leader with all members present")
         })
     }
 
     /// Returns the cluster ID and the current revision.
     pub fn header(&self) -> Result<(u64, i64)> {
-        let answer = wait_for(WAIT_TIMEOUT, "an answer", || self.etcdctl(&["get", "nothing", "-w", "json"]))?;
+        let answer = wait_for(WAIT_TIMEOUT, "a read to succeed", || self.etcdctl(&["get", "nothing", "-w", "json"]))?;
         let answer: Value = serde_json::from_str(&answer)?;
         let header = &answer["header"];
         Ok((
@@ -244,16 +244,16 @@ impl Cluster {
     /// Waits until a verified snapshot has every acknowledged write.
     pub fn wait_for_snapshot(&self) -> Result<()> {
         let newest = self.latest_revision();
-        wait_for(WAIT_TIMEOUT, &format!("an archive of revision {newest}"), || -> Result<()> {
+        wait_for(WAIT_TIMEOUT, &format!("a verified snapshot of revision {newest}"), || -> Result<()> {
             let (_, revision) = self.latest_snapshot()?;
-            ensure!(revision >= newest, "the newest holds revision {revision}");
+            ensure!(revision >= newest, "the latest snapshot has revision {revision}");
             Ok(())
         })
     }
 
     /// Waits until the store has a delta that is newer than the latest snapshot.
     pub fn wait_for_delta(&self) -> Result<()> {
-        wait_for(WAIT_TIMEOUT, "changes to be recorded", || -> Result<()> {
+        wait_for(WAIT_TIMEOUT, "a delta newer than the latest snapshot", || -> Result<()> {
             let store = self.status(self.leader()?)?["store"].take();
             ensure!(store["reaches_revision"].as_i64() > store["newest_revision"].as_i64(), "{store}");
             Ok(())
@@ -262,7 +262,7 @@ impl Cluster {
 
     /// Waits until `e2d status` on some machine contains this text.
     pub fn wait_status_contains(&self, text: &str) -> Result<()> {
-        wait_for(WAIT_TIMEOUT, &format!("somebody to say {text:?}"), || -> Result<()> {
+        wait_for(WAIT_TIMEOUT, &format!("the status of some node to contain {text:?}"), || -> Result<()> {
             let statuses: Vec<String> = self.all().filter_map(|n| self.status(n).ok()).map(|s| s.to_string()).collect();
             ensure!(statuses.iter().any(|statuses| statuses.contains(text)), "{}", statuses.join("\n"));
             Ok(())

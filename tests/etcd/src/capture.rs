@@ -43,7 +43,7 @@ type ClientAddr = (Ipv4Addr, u16);
 /// The bytes that a client sent on one TCP connection.
 #[derive(Debug, Default)]
 pub struct CapturedStream {
-    /// The sequence number of its first byte (RFC 9293).
+    /// The TCP sequence number of the stream's first byte (RFC 9293).
     start: u32,
     /// TCP payloads by offset from the first byte, which deduplicates retransmissions.
     payloads: BTreeMap<u32, Vec<u8>>,
@@ -94,7 +94,6 @@ pub struct Recorder {
 }
 
 impl Recorder {
-    /// Stops recording, and returns the captured traffic.
     pub fn stop(self) -> Result<Capture> {
         self.stop.store(true, Ordering::Relaxed);
         self.thread.join().map_err(|_| anyhow::anyhow!("the recorder panicked"))?
@@ -140,7 +139,7 @@ impl Cluster {
                 // checksum.
                 packet[IP_HEADER + 6..IP_HEADER + UDP_HEADER].fill(0);
                 let to = Ipv4Addr::new(packet[16], packet[17], packet[18], packet[19]);
-                sendto(&raw, &packet, SendFlags::empty(), &SocketAddrV4::new(to, 0)).context("cannot play a tape")?;
+                sendto(&raw, &packet, SendFlags::empty(), &SocketAddrV4::new(to, 0)).context("cannot replay a captured datagram")?;
             }
             Ok(())
         })?

@@ -75,20 +75,19 @@ impl TestPki {
     }
 }
 
-/// A way to make a certificate invalid.
 #[derive(Clone, Copy, Debug)]
 pub enum CertificateFault {
     /// The certificate expired yesterday.
     Expired,
     /// The CA certificate, which all machines share, expired yesterday.
     ExpiredCa,
-    /// Its SAN is another machine's address.
+    /// The certificate's SAN is another machine's address.
     OtherHost,
-    /// Its extended key usage allows only client authentication.
+    /// The certificate's extended key usage allows only client authentication.
     ClientOnly,
     /// The certificate file does not exist.
     Missing,
-    /// Another CA signed it.
+    /// The certificate is signed by another CA.
     OtherCa,
     /// The private key belongs to another certificate.
     KeyMismatch,
@@ -116,7 +115,7 @@ impl Cluster {
             let hosts = Host::parse_list(&self.network.node(n).address().to_string())?;
             let leaves = leaf::etcd(&hosts, KeyType::EcdsaP256, Role::None);
             for leaf in leaves.into_iter().filter(|leaf| leaf.stem != "client") {
-                let validity = Validity::from(now, leaf::BACKDATED, lifetime).context("no such life")?;
+                let validity = Validity::from(now, leaf::BACKDATED, lifetime).context("invalid certificate lifetime")?;
                 let action = Action::Issue { leaf: Box::new(leaf), validity, because: Reason::Due(now) };
                 issue::apply(&file(&format!("n{n}")), &action, &ca, None)?;
             }
@@ -124,9 +123,9 @@ impl Cluster {
         for n in self.all() {
             let before = self.log(n)?.matches(RELOADED_MESSAGE).count();
             self.e2d(n)?.signal(Signal::HUP)?;
-            wait_for(WAIT_TIMEOUT, "both certificates to be read again", || -> Result<()> {
+            wait_for(WAIT_TIMEOUT, "both certificates to be reloaded", || -> Result<()> {
                 let read = self.log(n)?.matches(RELOADED_MESSAGE).count() - before;
-                ensure!(read == 2, "n{n} has read {read}");
+                ensure!(read == 2, "n{n} has reloaded {read} certificates");
                 Ok(())
             })?;
         }
@@ -134,7 +133,7 @@ impl Cluster {
     }
 
     /// Applies a fault to machine 1's `peer` or `server` certificate, after undoing any earlier one. The faults that
-    /// use another CA require an earlier call of `other_keys`.
+    /// use another CA require an earlier call of `use_untrusted_ca`.
     pub fn set_certificate_fault(&self, file: &str, fault: CertificateFault) -> Result<()> {
         let [own, kept, kept_ca] = ["pki/n1", "pki/kept", "pki/kept-ca.crt"].map(|name| self.dir.join(name));
         if !kept.exists() {

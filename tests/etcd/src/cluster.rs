@@ -233,7 +233,7 @@ impl Cluster {
 
     /// Restarts the S3 server with its previous contents.
     pub fn restart_s3(&mut self) -> Result<()> {
-        self.s3 = Some(start_s3_server(self.scratch.as_ref().context("the story is over")?, &self.network)?);
+        self.s3 = Some(start_s3_server(self.scratch.as_ref().context("the test has already finished")?, &self.network)?);
         Ok(())
     }
 
@@ -253,7 +253,7 @@ impl Cluster {
         let copy_dir = self.dir.join(format!("past{on}"));
         fs_err::create_dir(&copy_dir)?;
         crate::copy(&self.dir.join(S3Server::BUCKET), &copy_dir.join(S3Server::BUCKET))?;
-        let scratch = self.scratch.as_ref().context("the story is over")?;
+        let scratch = self.scratch.as_ref().context("the test has already finished")?;
         S3Server::versitygw(scratch, &copy_dir, Some(self.network.node(on)))
     }
 
@@ -288,12 +288,11 @@ impl Cluster {
             .args(["--snapshot-interval", &self.setup.snapshot_interval])
             .args(["--etcd-bin-dir", machine.etcd.as_str(), "--data-dir", machine.data_dir.as_str()]);
         run.args(&machine.security).args(&machine.flags);
-        let process = self.scratch.as_ref().context("the story is over")?.spawn(&format!("n{n}"), &mut run)?;
+        let process = self.scratch.as_ref().context("the test has already finished")?.spawn(&format!("n{n}"), &mut run)?;
         self.machine_mut(n).e2d = Some(process);
         Ok(())
     }
 
-    /// Starts e2d on every machine.
     pub fn start_all(&mut self) -> Result<()> {
         self.all().try_for_each(|n| self.start(n))
     }
@@ -318,7 +317,7 @@ impl Cluster {
     pub fn kill_etcd(&self, n: u8) -> Result<()> {
         let pids = etcd_pids(self.data_dir(n))?;
         signal(&pids, "-9")?;
-        wait_for(WAIT_TIMEOUT, "etcd to be gone", || {
+        wait_for(WAIT_TIMEOUT, "etcd to exit", || {
             let left: Vec<u32> = etcd_pids(self.data_dir(n))?.into_iter().filter(|pid| pids.contains(pid)).collect();
             ensure!(left.is_empty(), "{left:?} still run");
             Ok::<_, anyhow::Error>(())
@@ -337,7 +336,6 @@ impl Cluster {
         Ok(fs_err::remove_dir_all(self.data_dir(n))?)
     }
 
-    /// Waits for a machine's e2d to exit.
     pub fn wait_for_exit(&mut self, n: u8) -> Result<ExitStatus> {
         let status = self.e2d(n)?.wait(WAIT_TIMEOUT)?;
         self.machine_mut(n).e2d = None;
@@ -346,14 +344,14 @@ impl Cluster {
 
     /// Waits until at least `count` e2d processes have exited, and returns their machines and exit codes.
     pub fn wait_for_exits(&mut self, count: usize) -> Result<Vec<(u8, Option<i32>)>> {
-        let exited = wait_for(WAIT_TIMEOUT, &format!("{count} nodes to end"), || -> Result<_> {
+        let exited = wait_for(WAIT_TIMEOUT, &format!("{count} nodes to exit"), || -> Result<_> {
             let mut exited = Vec::new();
             for (n, machine) in (1..).zip(&mut self.machines) {
                 if let Some(status) = machine.e2d.as_mut().map(Process::exit_status).transpose()?.flatten() {
                     exited.push((n, status.code()));
                 }
             }
-            ensure!(exited.len() >= count, "{exited:?} have ended");
+            ensure!(exited.len() >= count, "only {exited:?} have exited");
             Ok(exited)
         })?;
         for (n, _) in &exited {
@@ -375,7 +373,7 @@ impl Cluster {
         }
         for mut node in self.machines.iter_mut().filter_map(|machine| machine.e2d.take()) {
             let status = node.wait(WAIT_TIMEOUT)?;
-            ensure!(status.success(), "{} ended with {status}", node.name());
+            ensure!(status.success(), "{} exited with {status}", node.name());
         }
         Ok(())
     }
@@ -387,7 +385,7 @@ impl Cluster {
         self.stop_all(Duration::ZERO)?;
         // The S3 server writes to the scratch directory for as long as it runs.
         drop(self.s3.take());
-        self.scratch.take().context("the story is over")?.passed(gate)
+        self.scratch.take().context("the test has already finished")?.passed(gate)
     }
 }
 

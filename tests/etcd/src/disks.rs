@@ -28,7 +28,6 @@ impl Cluster {
     }
 }
 
-/// Truncates a file to `bytes` bytes.
 pub fn truncate(path: &Utf8Path, bytes: u64) -> Result<()> {
     Ok(std::fs::File::options().write(true).open(path)?.set_len(bytes)?)
 }

@@ -20,17 +20,17 @@ impl Cluster {
         self.e2d(n)?.thaw()
     }
 
-    /// Partitions the leader from the other members, and sends it `count` puts of `failed/N`. They enter its log, but
-    /// can never commit.
+    /// Partitions the leader from the other members, and sends it `count` puts of `failed/N`. The puts enter its raft
+    /// log, but can never commit.
     pub fn strand_leader(&self, leader: u8, count: usize) -> Result<()> {
         let node = self.network.node(leader);
         let address = (node.address(), 2379);
-        // It steps down within two seconds, so the connections are opened first.
+        // The leader steps down within two seconds of the partition, so the connections are opened first.
         let connections =
             node.inside(|| (0..count).map(|_| TcpStream::connect(address)).collect::<io::Result<Vec<_>>>())??;
         self.all().filter(|n| *n != leader).try_for_each(|n| self.network.cut(leader, n))?;
         for (index, mut connection) in connections.iter().enumerate() {
-            // In base64, these are `failed/0` to `failed/9`.
+            // These are the base64 encodings of `failed/0` to `failed/9`.
             let body = format!(r#"{{"key": "ZmFpbGVkLz{}=", "value": "eA=="}}"#, char::from(b"AEIMQUYcgk"[index % 10]));
             write!(
                 connection,

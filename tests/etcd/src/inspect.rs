@@ -50,7 +50,6 @@ impl Cluster {
         Ok(turns)
     }
 
-    /// Reads the lineage object from the store.
     pub fn lineage(&self) -> Result<Value> {
         Ok(serde_json::from_str(&fs_err::read_to_string(self.dir.join("store/lineage"))?)?)
     }
@@ -77,7 +76,7 @@ impl Cluster {
 
     /// Returns the epoch and revision of the latest verified snapshot.
     pub fn latest_snapshot(&self) -> Result<(u64, i64)> {
-        self.verified_snapshots()?.last().copied().context("no verified archive")
+        self.verified_snapshots()?.last().copied().context("no verified snapshot")
     }
 
     /// Returns the highest revision in any delta.

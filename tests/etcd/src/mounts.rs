@@ -136,7 +136,7 @@ impl Cluster {
     pub fn path_on_machine(&mut self, n: u8, dir: &str) -> Result<Utf8PathBuf> {
         let path = self.dir.join(dir);
         let root = format!("/proc/{}/root", self.e2d(n)?.pid());
-        Ok(Utf8PathBuf::from(root).join(path.strip_prefix("/").context("not a full path")?))
+        Ok(Utf8PathBuf::from(root).join(path.strip_prefix("/").context("not an absolute path")?))
     }
 
     /// Fills the file system that holds a machine's directory, and returns the path of the filler file.

@@ -12,7 +12,7 @@ impl Cluster {
         for line in block.lines() {
             let line = given.iter().fold(line.to_owned(), |line, (name, word)| line.replace(&format!("${name}"), word));
             let words: Vec<&str> = line.split_whitespace().collect();
-            let (program, arguments) = words.split_first().context("an empty line")?;
+            let (program, arguments) = words.split_first().context("the runbook block has an empty line")?;
             ensure!(*program == "e2d" && !line.contains('$'), "{line}");
             let mut command = self.command_in_mount_ns(n, &Parts::e2d()?);
             let machine = self.machine(n);

@@ -56,7 +56,6 @@ impl Setup {
         }
     }
 
-    /// Sets the etcd version.
     #[must_use]
     pub fn version(self, version: EtcdVersion) -> Self {
         Self { version, ..self }
@@ -68,7 +67,6 @@ impl Setup {
         Self { size_flag, ..self }
     }
 
-    /// Sets the kind of backup store.
     #[must_use]
     pub fn store(self, store: Store) -> Self {
         Self { store, ..self }

@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The etcd key prefix of all test writes.
 pub(crate) const KEY_PREFIX: &str = "story/";
 
-/// The acknowledged writes of a test.
 #[derive(Debug, Default)]
 pub(crate) struct WriteHistory {
     next: u32,
@@ -40,7 +39,6 @@ impl WriteHistory {
         self.acked.last_key_value().map_or(0, |(write, _)| *write)
     }
 
-    /// Returns the number of acknowledged writes.
     pub(crate) fn len(&self) -> usize {
         self.acked.len()
     }

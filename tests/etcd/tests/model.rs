@@ -12,7 +12,6 @@ use e2d_testkit::EtcdVersion;
 use real::Real;
 use simulated::Simulated;
 
-/// The result of a membership change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Change {
     Done,
@@ -105,7 +104,7 @@ fn run_script(cluster: &mut dyn EtcdCluster) -> Result<Vec<String>> {
     let leader = cluster.leader()?;
     let follower = cluster.members(leader)?.0.into_iter().find(|n| *n != leader).context("no follower")?;
     cluster.cut_one_way(leader, follower)?;
-    let third = cluster.members(leader)?.0.into_iter().find(|n| ![leader, follower].contains(n)).context("no third")?;
+    let third = cluster.members(leader)?.0.into_iter().find(|n| ![leader, follower].contains(n)).context("no third member")?;
     record("with one way cut the third writes", format!("{}", cluster.put(third, 11)?));
     cluster.heal()?;
     for n in cluster.members(third)?.0 {
@@ -119,8 +118,8 @@ fn run_script(cluster: &mut dyn EtcdCluster) -> Result<Vec<String>> {
     Ok(transcript)
 }
 
-/// The model gives the same results as the newest covered etcd version, and as the oldest too if all versions are
-/// covered.
+/// The simulator's model gives the same results as the newest etcd version under test. If all versions are under test,
+/// the oldest is compared too.
 #[test]
 fn simulated_etcd_matches_real_etcd() -> Result<()> {
     let modelled = run_script(&mut Simulated::new())?;
@@ -129,7 +128,7 @@ fn simulated_etcd_matches_real_etcd() -> Result<()> {
     for version in covered.last().into_iter().chain(oldest).copied() {
         let mut cluster = Real::new(version)?;
         let real = run_script(&mut cluster).with_context(|| format!("on etcd {version}"))?;
-        ensure!(real == modelled, "etcd {version} says\n{}\nthe model says\n{}", real.join("\n"), modelled.join("\n"));
+        ensure!(real == modelled, "etcd {version} returned\n{}\nthe model returned\n{}", real.join("\n"), modelled.join("\n"));
         cluster.finish()?;
     }
     Ok(())

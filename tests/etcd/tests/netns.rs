@@ -48,9 +48,9 @@ use std::time::Duration;
 
 fn log_gate() -> LogGate {
     LogGate::new()
-        .allow("action failed", "machines are killed in the middle of acts, which are then done again")
-        .allow("this node cannot restore backups", "etcd 3.4 may stand without etcdutl")
-        .allow("LeadershipTransferFailed", "the others stop at the same time")
+        .allow("action failed", "machines are killed during actions, which are then retried")
+        .allow("this node cannot restore backups", "etcd 3.4 may be installed without etcdutl")
+        .allow("LeadershipTransferFailed", "the other nodes stop at the same time")
         .allow("quarantined etcd data", "a member that was evicted keeps its data in quarantine")
 }
 
@@ -66,11 +66,11 @@ fn three_nodes_form_heal_and_restore() -> Result<()> {
     Ok(())
 }
 
-/// Runs the bootstrap, power loss and restore scenario with TLS, on the oldest covered etcd, which has the fewest
-/// flags. Peers, clients and the gated etcd during a restore all use TLS.
+/// Runs the bootstrap, power loss and restore scenario with TLS, on the oldest etcd version under test, which has the
+/// fewest flags. Peers, clients and the gated etcd during a restore all use TLS.
 #[test]
 fn three_nodes_with_tls_form_heal_and_restore() -> Result<()> {
-    let version = *EtcdVersion::covered()?.first().context("no version is covered")?;
+    let version = *EtcdVersion::covered()?.first().context("no etcd version is under test")?;
     form_heal_and_restore(Setup::new("three_with_keys", 3).version(version).with_tls())
 }
 
@@ -79,13 +79,13 @@ fn form_heal_and_restore(setup: Setup) -> Result<()> {
     for n in cluster.all() {
         cluster.start(n)?;
     }
-    let initial = cluster.wait_healthy("at birth")?;
+    let initial = cluster.wait_healthy("after bootstrap")?;
     let (id, _) = cluster.header()?;
     for n in cluster.all() {
         cluster.power_off(n)?;
-        cluster.wait_serving("without one machine")?;
+        cluster.wait_serving("with one machine down")?;
         cluster.start(n)?;
-        ensure!(cluster.wait_healthy("after its return")? == initial, "a member with its disk is the member it was");
+        ensure!(cluster.wait_healthy("after the machine restarted")? == initial, "a member with an intact disk changed its ID");
     }
     for n in cluster.all() {
         cluster.power_off(n)?;
@@ -93,19 +93,19 @@ fn form_heal_and_restore(setup: Setup) -> Result<()> {
     for n in cluster.all() {
         cluster.start(n)?;
     }
-    ensure!(cluster.wait_healthy("after all machines lost power")? == initial, "all are the members they were");
-    cluster.assert_no_loss("with all disks there")?;
+    ensure!(cluster.wait_healthy("after all machines lost power")? == initial, "the member IDs changed");
+    cluster.assert_no_loss("with all disks intact")?;
 
     cluster.power_off(3)?;
     cluster.wipe(3)?;
     cluster.start(3)?;
     let healed = cluster.wait_one_replaced(&initial, "after one disk was lost")?;
-    ensure!(cluster.header()?.0 == id, "it is the same cluster");
-    cluster.assert_no_loss("with one disk")?;
+    ensure!(cluster.header()?.0 == id, "the cluster ID changed");
+    cluster.assert_no_loss("after one disk was wiped")?;
 
     cluster.wait_for_snapshot()?;
     for _ in 0..5 {
-        cluster.wait_serving("after the last archive")?;
+        cluster.wait_serving("after the last snapshot")?;
     }
     let (_, revision) = cluster.header()?;
     for n in cluster.all() {
@@ -118,11 +118,11 @@ fn form_heal_and_restore(setup: Setup) -> Result<()> {
         cluster.start(n)?;
     }
     let restored = cluster.wait_healthy("after every disk was lost")?;
-    ensure!(restored.is_disjoint(&healed), "every disk has another identity");
+    ensure!(restored.is_disjoint(&healed), "a member ID survived the restore");
     let (another, after) = cluster.header()?;
-    ensure!(another != id, "a new epoch is another cluster");
-    ensure!(after > revision, "revision {after} after {revision}");
-    cluster.assert_no_loss("that was archived")?;
+    ensure!(another != id, "the new epoch kept the old cluster ID");
+    ensure!(after > revision, "the restored revision {after} is not above {revision}");
+    cluster.assert_no_loss("although they were backed up")?;
     cluster.finish(&log_gate())
 }
 
@@ -135,9 +135,9 @@ fn two_of_three_wait_for_the_third() -> Result<()> {
     for n in [1, 2] {
         cluster.wait_for_reason_with(n, "NotEnoughNodes", "2 of 3")?;
     }
-    ensure!(cluster.write().is_err(), "two of three serve");
+    ensure!(cluster.write().is_err(), "two of three nodes formed a cluster");
     cluster.start(3)?;
-    cluster.wait_healthy("when the third has come")?;
+    cluster.wait_healthy("after the third node started")?;
     cluster.finish(&log_gate())
 }
 
@@ -147,10 +147,10 @@ fn two_of_three_wait_for_the_third() -> Result<()> {
 fn backup_does_not_replace_a_lone_survivors_newer_data() -> Result<()> {
     let mut cluster = Cluster::new("lone_survivor", EtcdVersion::DEFAULT, 3)?;
     cluster.start_all()?;
-    cluster.wait_healthy("at birth")?;
+    cluster.wait_healthy("after bootstrap")?;
     cluster.wait_for_snapshot()?;
     let found = cluster.dir().join("found");
-    cluster.wait_serving("after the last archive")?;
+    cluster.wait_serving("after the last snapshot")?;
     for n in [1, 2] {
         cluster.power_off(n)?;
     }
@@ -163,7 +163,7 @@ fn backup_does_not_replace_a_lone_survivors_newer_data() -> Result<()> {
         cluster.wait_for_reason_with(n, "PeerHasData", "data of this epoch")?;
     }
     cluster.wait_for_reason(3, "QuorumLost")?;
-    // Wait longer than a node must have reported an empty disk before a restore may rely on that.
+    // A restore relies on an empty disk only after its node has reported it for a minimum time. Wait longer than that.
     cluster.sleep(Duration::from_secs(15));
     let advice = cluster.status(3)?["advice"].to_string();
     for text in [
@@ -174,16 +174,16 @@ fn backup_does_not_replace_a_lone_survivors_newer_data() -> Result<()> {
     ] {
         ensure!(advice.contains(text), "n3 advises {advice}");
     }
-    ensure!(cluster.write().is_err(), "somebody serves");
+    ensure!(cluster.write().is_err(), "the cluster accepted a write");
     ensure!(cluster.lineage()?["epoch"] == 1, "another epoch was claimed: {}", cluster.lineage()?);
-    ensure!(cluster.logged_cluster_ids()?.len() == 1, "etcd has run in {:?}", cluster.logged_cluster_ids()?);
+    ensure!(cluster.logged_cluster_ids()?.len() == 1, "expected one cluster ID in the etcd logs, found {:?}", cluster.logged_cluster_ids()?);
 
     cluster.ensure_off(1)?;
     cluster.wipe(1)?;
     copy(&found, cluster.disk(1))?;
     cluster.start(1)?;
-    cluster.wait_healthy("when a lost disk was found")?;
-    cluster.assert_no_loss("with a majority of disks")?;
+    cluster.wait_healthy("after a lost disk returned")?;
+    cluster.assert_no_loss("with a majority of disks intact")?;
     ensure!(cluster.lineage()?["epoch"] == 1, "another epoch was claimed: {}", cluster.lineage()?);
     cluster.finish(&log_gate())
 }

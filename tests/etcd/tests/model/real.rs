@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 const SETTLE_TIME: Duration = Duration::from_secs(4);
 /// How long a write is retried before it counts as failed.
 const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
-/// How long etcd may take to give an expected answer.
+/// How long to wait for an expected reply from etcd.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(20);
 
 pub(super) struct Real {
@@ -113,7 +113,7 @@ impl EtcdCluster for Real {
     }
 
     fn kill(&mut self, n: u8) -> Result<()> {
-        drop(self.running.remove(&n).context("it does not run")?);
+        drop(self.running.remove(&n).context("the member is not running")?);
         self.all_run = false;
         std::thread::sleep(SETTLE_TIME);
         Ok(())
@@ -195,7 +195,7 @@ impl EtcdCluster for Real {
         let (mut voters, mut learners) = (Vec::new(), Vec::new());
         for member in self.list(by)? {
             let at =
-                (1..=5).find(|n| member["peerURLs"][0] == self.url(*n, 2380).as_str()).context("a strange member")?;
+                (1..=5).find(|n| member["peerURLs"][0] == self.url(*n, 2380).as_str()).context("a member has an unknown peer URL")?;
             if member["isLearner"] == true { learners.push(at) } else { voters.push(at) }
         }
         voters.sort_unstable();
@@ -203,15 +203,15 @@ impl EtcdCluster for Real {
     }
 
     fn is_removed(&mut self, n: u8) -> Result<bool> {
-        let running = self.running.get_mut(&n).context("it was not started")?;
-        let exited = wait_for(WRITE_TIMEOUT, "it to end", || -> Result<()> {
-            ensure!(running.exit_status()?.is_some(), "it runs");
+        let running = self.running.get_mut(&n).context("the member was not started")?;
+        let exited = wait_for(WRITE_TIMEOUT, "etcd to exit", || -> Result<()> {
+            ensure!(running.exit_status()?.is_some(), "etcd is still running");
             Ok(())
         });
         if exited.is_err() {
             return Ok(false);
         }
-        ensure!(running.log()?.contains("removed"), "m{n} has ended otherwise: {}", running.last_line());
+        ensure!(running.log()?.contains("removed"), "m{n} exited for a reason other than its removal: {}", running.last_line());
         Ok(true)
     }
 
@@ -226,7 +226,7 @@ impl EtcdCluster for Real {
                     return Ok(n);
                 }
             }
-            bail!("nobody leads")
+            bail!("no member is the leader")
         })
     }
 }

@@ -56,7 +56,8 @@ impl Simulated {
         a == b || (!self.cuts.contains(&(a, b)) && !self.cuts.contains(&(b, a)))
     }
 
-    /// Returns the leader that a member reaches, if that has quorum and has committed an entry in its own term.
+    /// Returns the leader that member `n` can reach. The leader must have quorum, and have committed an entry in its
+    /// own term.
     fn leader_for(&self, n: u8) -> Option<u8> {
         let leads = |other: &u8| {
             let (server, disk) = (&self.servers[other], &self.disks[other]);

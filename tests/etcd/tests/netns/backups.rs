@@ -18,7 +18,7 @@ fn restore_waits_for_the_encryption_key() -> Result<()> {
     let (former, other, new) = (key("former", 1)?, key("other", 2)?, key("new", 3)?);
     cluster.set_flags(1, &["--snapshot-key-file", &former]);
     cluster.start(1)?;
-    cluster.wait_healthy("at birth")?;
+    cluster.wait_healthy("after bootstrap")?;
     cluster.wait_for_snapshot()?;
     cluster.power_off(1)?;
     cluster.wipe(1)?;
@@ -28,7 +28,7 @@ fn restore_waits_for_the_encryption_key() -> Result<()> {
         cluster.set_flags(1, flags);
         cluster.start(1)?;
         cluster.wait_for_reason_with(1, "SnapshotUnreadable", "encrypted with master key file-")?;
-        ensure!(cluster.write().is_err(), "somebody serves with {flags:?}");
+        ensure!(cluster.write().is_err(), "the cluster accepted a write with {flags:?}");
         cluster.ensure_off(1)?;
     }
     for block in blocks(WRONG_KEY) {
@@ -37,11 +37,11 @@ fn restore_waits_for_the_encryption_key() -> Result<()> {
     cluster.set_flags(1, &["--snapshot-key-file", &new]);
     cluster.start(1)?;
     cluster.wait_healthy("with the new key")?;
-    cluster.assert_no_loss("that was archived")?;
+    cluster.assert_no_loss("although they were backed up")?;
     cluster.wait_for_snapshot()?;
     let plain = cluster.snapshot_files(1)?.into_iter().chain(cluster.snapshot_files(2)?);
-    ensure!(!plain.into_iter().any(|path| path.extension() == Some("zst")), "something is not encrypted");
-    cluster.finish(&log_gate().allow("SnapshotUnreadable", "their key is not given"))
+    ensure!(!plain.into_iter().any(|path| path.extension() == Some("zst")), "a snapshot is not encrypted");
+    cluster.finish(&log_gate().allow("SnapshotUnreadable", "the node starts without the snapshots' key"))
 }
 
 /// S2 S14 S15: the CA is lost with all machines, and a new CA replaces it. The store then looks like another cluster's,
@@ -50,7 +50,7 @@ fn restore_waits_for_the_encryption_key() -> Result<()> {
 fn backups_are_restorable_after_the_ca_is_lost() -> Result<()> {
     let mut cluster = Setup::new("authority_lost", 3).store(Store::Bucket).with_tls().build()?;
     cluster.start_all()?;
-    cluster.wait_healthy("at birth")?;
+    cluster.wait_healthy("after bootstrap")?;
     cluster.wait_for_snapshot()?;
     for n in cluster.all() {
         cluster.power_off(n)?;
@@ -69,9 +69,9 @@ fn backups_are_restorable_after_the_ca_is_lost() -> Result<()> {
         cluster.set_flags(n, &["--snapshot-key-file", &key, "--lineage", &lineage]);
     }
     cluster.start_all()?;
-    cluster.wait_healthy("under another authority")?;
-    cluster.assert_no_loss("that was archived")?;
-    cluster.finish(&log_gate().allow("StoreOwnerMismatch", "the store bears the mark of a lost key"))
+    cluster.wait_healthy("with the new CA")?;
+    cluster.assert_no_loss("although they were backed up")?;
+    cluster.finish(&log_gate().allow("StoreOwnerMismatch", "the store's owner is derived from the lost CA key"))
 }
 
 /// S3 S14: the lineage object is deleted and all disks are lost. No cluster starts until an operator passes
@@ -80,7 +80,7 @@ fn backups_are_restorable_after_the_ca_is_lost() -> Result<()> {
 fn lost_lineage_object_is_rebuilt_from_snapshots() -> Result<()> {
     let mut cluster = Setup::new("record_lost", 3).snapshot_interval("1h").build()?;
     cluster.start_all()?;
-    cluster.wait_healthy("at birth")?;
+    cluster.wait_healthy("after bootstrap")?;
     cluster.wait_for_delta()?;
     let before = cluster.latest_revision();
     cluster.stop_all(Duration::ZERO)?;
@@ -94,9 +94,9 @@ fn lost_lineage_object_is_rebuilt_from_snapshots() -> Result<()> {
         cluster.set_flags(n, &["--lineage", &lineage]);
     }
     cluster.start_all()?;
-    cluster.wait_healthy("from what the archives tell")?;
-    cluster.assert_no_loss("that was recorded")?;
-    ensure!(cluster.header()?.1 > before, "S9");
+    cluster.wait_healthy("after rebuilding the lineage object from snapshots")?;
+    cluster.assert_no_loss("although they were in a delta")?;
+    ensure!(cluster.header()?.1 > before, "the revision did not increase across the restore (S9)");
     cluster.finish(&log_gate())
 }
 
@@ -105,21 +105,21 @@ fn lost_lineage_object_is_rebuilt_from_snapshots() -> Result<()> {
 fn deleted_store_is_repopulated() -> Result<()> {
     let mut cluster = Setup::new("store_gone", 1).snapshot_interval("1h").build()?;
     cluster.start(1)?;
-    cluster.wait_healthy("at birth")?;
+    cluster.wait_healthy("after bootstrap")?;
     let store = cluster.dir().join("store");
     fs_err::remove_dir_all(&store)?;
     let commands = blocks(STORE_UNAVAILABLE);
     let [inspect, save] = commands[..] else { bail!("{commands:?}") };
     cluster.wait_status_contains("does not exist")?;
     cluster.run_runbook(1, inspect, &[])?;
-    cluster.wait_serving("without its store")?;
+    cluster.wait_serving("without the backup store")?;
     fs_err::create_dir(&store)?;
     cluster.wait_for_snapshot()?;
     let output = cluster.run_runbook(1, save, &[])?;
     ensure!(output.contains("verified"), "{output}");
     cluster.ensure_off(1)?;
-    wipe_and_restore(&mut cluster, "from the new store")?;
-    cluster.assert_no_loss("that was archived anew")?;
+    wipe_and_restore(&mut cluster, "after a restore from the new store")?;
+    cluster.assert_no_loss("although they were backed up to the new store")?;
     cluster.finish(&log_gate())
 }
 
@@ -139,13 +139,13 @@ fn wipe_and_restore(cluster: &mut Cluster, what: &str) -> Result<()> {
 fn losing_all_machines_loses_at_most_two_seconds_of_writes() -> Result<()> {
     let mut cluster = Setup::new("all_gone", 3).snapshot_interval("1h").build()?;
     cluster.start_all()?;
-    cluster.wait_healthy("at birth")?;
+    cluster.wait_healthy("after bootstrap")?;
     cluster.start_writing();
     cluster.wait_for_delta()?;
     cluster.sleep(Duration::from_secs(3));
     cluster.stop_all(Duration::from_millis(400))?;
-    wipe_and_restore(&mut cluster, "after a stop")?;
-    cluster.assert_no_loss("by a stop")?;
+    wipe_and_restore(&mut cluster, "after a graceful stop and a restore")?;
+    cluster.assert_no_loss("after a graceful stop and a restore")?;
 
     cluster.wait_for_delta()?;
     cluster.sleep(Duration::from_secs(3));
@@ -154,9 +154,9 @@ fn losing_all_machines_loses_at_most_two_seconds_of_writes() -> Result<()> {
     for n in cluster.all() {
         cluster.power_off(n)?;
     }
-    wipe_and_restore(&mut cluster, "after the power went")?;
+    wipe_and_restore(&mut cluster, "after a power loss and a restore")?;
     let lost = cluster.lost_writes()?;
-    ensure!(lost.iter().all(|write| *write > safe), "lost {lost:?}, and {safe} was acknowledged two seconds before");
-    ensure!(cluster.header()?.1 > before, "S9");
+    ensure!(lost.iter().all(|write| *write > safe), "lost writes {lost:?}, although write {safe} was acknowledged two seconds before the power loss");
+    ensure!(cluster.header()?.1 > before, "the revision did not increase across the restore (S9)");
     cluster.finish(&log_gate())
 }

@@ -33,15 +33,15 @@ fn staggered_nodes_bootstrap_one_cluster() -> Result<()> {
         cluster.start(n)?;
         cluster.sleep(Duration::from_secs(20));
         cluster.wait_for_reason_with(n, "NotEnoughNodes", &format!("{n} of 3"))?;
-        ensure!(cluster.logged_cluster_ids()?.is_empty(), "{n} of 3 have started an etcd");
+        ensure!(cluster.logged_cluster_ids()?.is_empty(), "etcd was started with only {n} of 3 nodes");
     }
     cluster.start(3)?;
     // The first snapshot is the last step of a bootstrap.
-    let (_, backed_up) = wait_for(WAIT_TIMEOUT, "the first archive", || cluster.latest_snapshot())?;
+    let (_, backed_up) = wait_for(WAIT_TIMEOUT, "the first snapshot", || cluster.latest_snapshot())?;
     let (_, revision) = cluster.header()?;
     let keys = cluster.etcdctl(&["get", "", "--prefix", "--keys-only"])?;
-    ensure!((backed_up, revision, keys.trim()) == (1, 1, ""), "born at revision {revision}, with the keys {keys:?}");
-    cluster.wait_healthy("when the last has come")?;
+    ensure!((backed_up, revision, keys.trim()) == (1, 1, ""), "the new cluster has revision {revision} and the keys {keys:?}");
+    cluster.wait_healthy("after the last node started")?;
     assert_single_bootstrap(&cluster)?;
     cluster.finish(&log_gate())
 }
@@ -63,7 +63,7 @@ fn partitioned_nodes_bootstrap_one_cluster() -> Result<()> {
     for n in [1, 2] {
         cluster.wait_for_reason_with(n, "NotEnoughNodes", "2 of 3")?;
     }
-    ensure!(cluster.logged_cluster_ids()?.is_empty(), "two of three have started an etcd");
+    ensure!(cluster.logged_cluster_ids()?.is_empty(), "etcd was started with only two of three nodes");
     // Heal one direction first: one-way contact with a node may not be enough to bootstrap with it.
     cluster.network().heal_all()?;
     for other in [1, 2] {
@@ -71,7 +71,7 @@ fn partitioned_nodes_bootstrap_one_cluster() -> Result<()> {
     }
     cluster.sleep(Duration::from_secs(5));
     cluster.network().heal_all()?;
-    cluster.wait_healthy("when all see each other")?;
+    cluster.wait_healthy("after the network healed")?;
     assert_single_bootstrap(&cluster)?;
     cluster.finish(&log_gate())
 }
@@ -84,11 +84,11 @@ fn unshared_store_directories_block_bootstrap() -> Result<()> {
     cluster.start_all()?;
     let refused = cluster.wait_for_exits(3)?;
     for (n, code) in refused {
-        ensure!(code == Some(78), "n{n} ended with {code:?}");
-        ensure!(cluster.log(n)?.contains("error: StoreNotShared: "), "n{n} does not say why");
+        ensure!(code == Some(78), "n{n} exited with {code:?}");
+        ensure!(cluster.log(n)?.contains("error: StoreNotShared: "), "n{n} did not log the reason");
     }
-    ensure!(cluster.logged_cluster_ids()?.is_empty(), "somebody has started an etcd");
-    cluster.finish(&log_gate().allow("StoreNotShared", "that is what is shown"))
+    ensure!(cluster.logged_cluster_ids()?.is_empty(), "a node has started etcd");
+    cluster.finish(&log_gate().allow("StoreNotShared", "the test provokes this error"))
 }
 
 /// S2 S21: a store that is missing, is a file, denies access, or has only a corrupt snapshot or lineage object does not
@@ -104,9 +104,9 @@ fn unusable_store_is_not_treated_as_empty() -> Result<()> {
     }
     let all_wait = |cluster: &Cluster, code: &str, detail: &str| -> Result<()> {
         cluster.all().try_for_each(|n| cluster.wait_for_reason_with(n, code, detail))?;
-        ensure!(cluster.logged_cluster_ids()?.is_empty(), "somebody has started an etcd");
+        ensure!(cluster.logged_cluster_ids()?.is_empty(), "a node has started etcd");
         for n in cluster.all() {
-            ensure!(!cluster.log(n)?.contains(BOOTSTRAP), "n{n} has claimed a birth");
+            ensure!(!cluster.log(n)?.contains(BOOTSTRAP), "n{n} began a bootstrap");
         }
         Ok(())
     };
@@ -142,7 +142,7 @@ fn unusable_store_is_not_treated_as_empty() -> Result<()> {
     all_wait(&cluster, "StoreInvalid", "lineage object")?;
 
     fs_err::remove_file(lineage)?;
-    cluster.wait_healthy("when the store is there")?;
+    cluster.wait_healthy("once the store is usable")?;
     cluster.finish(&log_gate())
 }
 
@@ -159,7 +159,7 @@ fn an_empty_mount_point_is_not_an_empty_store() -> Result<()> {
     cluster.start_all()?;
     for n in cluster.all() {
         cluster.wait_for_reason_with(n, "StoreUnreachable", "is not mounted")?;
-        ensure!(!cluster.log(n)?.contains(BOOTSTRAP), "n{n} has claimed a birth");
+        ensure!(!cluster.log(n)?.contains(BOOTSTRAP), "n{n} began a bootstrap");
     }
     for n in cluster.all() {
         cluster.mount_now(n, "store", "mnt")?;
@@ -175,7 +175,7 @@ fn an_empty_mount_point_is_not_an_empty_store() -> Result<()> {
 fn restore_waits_for_a_missing_or_corrupt_store() -> Result<()> {
     let mut cluster = Setup::new("store_away", 3).build()?;
     cluster.start_all()?;
-    let before = cluster.wait_healthy("at birth")?;
+    let before = cluster.wait_healthy("after bootstrap")?;
     let (id, _) = cluster.header()?;
     cluster.wait_for_snapshot()?;
     for n in cluster.all() {
@@ -188,15 +188,15 @@ fn restore_waits_for_a_missing_or_corrupt_store() -> Result<()> {
     cluster.all().try_for_each(|n| cluster.wait_for_reason_with(n, "StoreUnreachable", "does not exist"))?;
 
     copy(&away, &store)?;
-    ensure!(cluster.corrupt_snapshots()? > 0, "there was nothing to damage");
+    ensure!(cluster.corrupt_snapshots()? > 0, "there was no snapshot to corrupt");
     cluster.wait_status_contains("cannot decode snapshot")?;
-    ensure!(cluster.write().is_err(), "somebody serves");
+    ensure!(cluster.write().is_err(), "the cluster accepted a write");
     // Repair the store from another copy of the snapshots.
     fs_err::remove_dir_all(store.join("archives"))?;
     copy(&away.join("archives"), &store.join("archives"))?;
     cluster.wait_all_replaced(&before, "when the store is back")?;
-    cluster.assert_no_loss("that was archived")?;
+    cluster.assert_no_loss("although they were backed up")?;
     let (after, _) = cluster.header()?;
-    ensure!(after != id, "a restored cluster has an id of its own");
+    ensure!(after != id, "the restored cluster kept the old cluster ID");
     cluster.finish(&log_gate().allow("SnapshotDamaged", "every snapshot is damaged"))
 }

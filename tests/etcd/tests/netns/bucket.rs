@@ -16,14 +16,14 @@ fn three_nodes_with_s3_form_heal_and_restore() -> Result<()> {
 fn s3_outage_blocks_a_restore_but_not_a_restart() -> Result<()> {
     let mut cluster = Setup::new("bucket_away", 3).store(Store::Bucket).build()?;
     cluster.start_all()?;
-    let initial = cluster.wait_healthy("at birth")?;
+    let initial = cluster.wait_healthy("after bootstrap")?;
     cluster.wait_for_snapshot()?;
     cluster.kill_s3()?;
     for n in cluster.all() {
         cluster.power_off(n)?;
     }
     cluster.start_all()?;
-    ensure!(cluster.wait_healthy("without S3")? == initial, "somebody was replaced");
+    ensure!(cluster.wait_healthy("without S3")? == initial, "a member was replaced");
     for n in cluster.all() {
         cluster.power_off(n)?;
         cluster.wipe(n)?;
@@ -32,9 +32,9 @@ fn s3_outage_blocks_a_restore_but_not_a_restart() -> Result<()> {
     cluster.allow_loss_above(backed_up);
     cluster.start_all()?;
     cluster.all().try_for_each(|n| cluster.wait_for_reason(n, "StoreUnreachable"))?;
-    ensure!(cluster.write().is_err(), "somebody serves");
+    ensure!(cluster.write().is_err(), "the cluster accepted a write");
     cluster.restart_s3()?;
     cluster.wait_all_replaced(&initial, "when S3 is back")?;
-    cluster.assert_no_loss("that was archived")?;
+    cluster.assert_no_loss("although they were backed up")?;
     cluster.finish(&log_gate())
 }

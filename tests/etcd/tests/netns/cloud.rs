@@ -1,4 +1,4 @@
-//! Replacing machines that the cloud program reports as terminated.
+//! Replacing machines that `--cloud-program` reports as terminated.
 
 use crate::log_gate;
 use anyhow::{Result, ensure};
@@ -22,15 +22,15 @@ fn start_with_cloud_program(cluster: &mut Cluster, machines: RangeInclusive<u8>,
         cluster.set_flags(n, &[&["--cloud-program", cloud.as_str()], more].concat());
     }
     cluster.start_all()?;
-    cluster.wait_healthy("at birth")?;
-    wait_for(WAIT_TIMEOUT, "the record to name the machines", || -> Result<()> {
+    cluster.wait_healthy("after bootstrap")?;
+    wait_for(WAIT_TIMEOUT, "the stored member list to have the instance IDs", || -> Result<()> {
         let members = cluster.lineage()?["members"].to_string();
         ensure!(cluster.all().all(|n| members.contains(&format!("i-{n}"))), "{members}");
         Ok(())
     })
 }
 
-/// Terminates a machine: powers it off, wipes its disk, and makes the cloud program report it as gone.
+/// Terminates a machine: powers it off, wipes its disk, and makes the fake `--cloud-program` report it as gone.
 fn terminate(cluster: &mut Cluster, n: u8) -> Result<()> {
     cluster.power_off(n)?;
     cluster.wipe(n)?;
@@ -72,6 +72,6 @@ fn quorum_is_recovered_after_a_majority_is_terminated() -> Result<()> {
     }
     wait_for_voters(&cluster, 3)?;
     cluster.wait_serving("with new machines")?;
-    cluster.assert_no_loss("that one disk had")?;
+    cluster.assert_no_loss("although the surviving disk had them")?;
     cluster.finish(&log_gate())
 }

@@ -20,23 +20,23 @@ fn plain_etcd_is_adopted() -> Result<()> {
         for (n, etcd) in (1..).zip(&mut plain) {
             cluster.start(n)?;
             let status = cluster.wait_for_exit(n)?;
-            ensure!(status.code() == Some(75), "beside a running etcd e2d ended with {status}");
-            ensure!(etcd.exit_status()?.is_none(), "etcd has ended");
+            ensure!(status.code() == Some(75), "e2d exited with {status} while plain etcd was running");
+            ensure!(etcd.exit_status()?.is_none(), "the plain etcd has exited");
             etcd.terminate()?;
             etcd.wait(WAIT_TIMEOUT)?;
             cluster.start(n)?;
             ensure!(cluster.wait_healthy("with e2d on one more machine")? == members, "the members have changed");
         }
-        ensure!(cluster.header()?.0 == id, "it is another cluster");
-        cluster.assert_no_loss("by adoption")?;
+        ensure!(cluster.header()?.0 == id, "the cluster ID changed");
+        cluster.assert_no_loss("during the adoption")?;
         cluster.wait_for_snapshot()?;
         ensure!(cluster.lineage()?["claim"]["kind"] == "adopt", "the lineage is {}", cluster.lineage()?);
         if size > 1 {
             cluster.power_off(3)?;
             cluster.wipe(3)?;
             cluster.start(3)?;
-            cluster.wait_one_replaced(&members, "after its disk was lost")?;
-            cluster.assert_no_loss("of an adopted cluster")?;
+            cluster.wait_one_replaced(&members, "after one disk was lost")?;
+            cluster.assert_no_loss("after replacing a member of the adopted cluster")?;
         }
         cluster.finish(&log_gate())?;
     }
@@ -50,21 +50,21 @@ fn data_of_a_newer_etcd_is_refused() -> Result<()> {
     for (newer, older) in [(V3_7, &[V3_6][..]), (V3_6, &[V3_5, V3_4])] {
         let mut cluster = Setup::new("newer_data", 1).version(newer).build()?;
         cluster.start(1)?;
-        let members = cluster.wait_healthy("on its own version")?;
+        let members = cluster.wait_healthy("on the newer etcd")?;
         cluster.e2d(1)?.terminate()?;
         cluster.wait_for_exit(1)?;
         for &older in older {
             cluster.install_etcd(1, older)?;
             cluster.start(1)?;
             let status = cluster.wait_for_exit(1)?;
-            ensure!(status.code() == Some(78), "data of {newer} on {older}: it ended with {status}");
-            ensure!(cluster.log(1)?.contains("error: DataTooNew: "), "it does not say why");
+            ensure!(status.code() == Some(78), "with data of etcd {newer} on etcd {older}, e2d exited with {status}");
+            ensure!(cluster.log(1)?.contains("error: DataTooNew: "), "the log does not give the reason");
         }
         cluster.install_etcd(1, newer)?;
         cluster.start(1)?;
-        ensure!(cluster.wait_healthy("on its own version again")? == members, "it is another member");
-        cluster.assert_no_loss("to an older etcd")?;
-        cluster.finish(&log_gate().allow("DataTooNew", "that is what is shown"))?;
+        ensure!(cluster.wait_healthy("back on the newer etcd")? == members, "the member ID changed");
+        cluster.assert_no_loss("after an older etcd was refused")?;
+        cluster.finish(&log_gate().allow("DataTooNew", "the test provokes this error"))?;
     }
     Ok(())
 }
@@ -75,13 +75,13 @@ fn data_of_a_newer_etcd_is_refused() -> Result<()> {
 fn member_with_corrupt_data_is_resynced() -> Result<()> {
     let mut cluster = Setup::new("damaged", 3).build()?;
     cluster.start_all()?;
-    cluster.wait_healthy("at birth")?;
+    cluster.wait_healthy("after bootstrap")?;
     cluster.start_writing();
     for (what, file, truncate_to) in [
-        ("a flipped byte in the log", ".wal", None),
-        ("a log cut to nothing", ".wal", Some(0)),
-        ("a database cut short", "/db", Some(6000)),
-        ("a database cut to nothing", "/db", Some(0)),
+        ("a flipped byte in the WAL", ".wal", None),
+        ("an emptied WAL", ".wal", Some(0)),
+        ("a truncated database", "/db", Some(6000)),
+        ("an emptied database", "/db", Some(0)),
     ] {
         cluster.power_off(3)?;
         let files = cluster.etcd_files(3, file)?;
@@ -92,7 +92,7 @@ fn member_with_corrupt_data_is_resynced() -> Result<()> {
         cluster.wait_serving(what)?;
         cluster.start(3)?;
         cluster.wait_healthy(&format!("after {what}"))?;
-        cluster.assert_no_loss(&format!("by {what}"))?;
+        cluster.assert_no_loss(&format!("after {what}"))?;
     }
     cluster.finish(&log_gate())
 }
@@ -103,7 +103,7 @@ fn member_with_corrupt_data_is_resynced() -> Result<()> {
 fn permission_error_is_not_treated_as_corruption() -> Result<()> {
     let mut cluster = Setup::new("forbidden", 3).build()?;
     cluster.start_all()?;
-    let members = cluster.wait_healthy("at birth")?;
+    let members = cluster.wait_healthy("after bootstrap")?;
     cluster.set_wrapper(3, &ENFORCE_PERMISSIONS);
     for (file, duration) in [("/db", Duration::ZERO), (".wal", Duration::from_secs(62))] {
         cluster.power_off(3)?;
@@ -113,9 +113,9 @@ fn permission_error_is_not_treated_as_corruption() -> Result<()> {
         cluster.wait_status_contains("ermission denied")?;
         ensure!(cluster.status(3)?.to_string().contains(file), "{file} is not named: {}", cluster.status(3)?);
         cluster.sleep(duration);
-        ensure!(cluster.quarantined(3)?.is_empty(), "data that may not be read was set aside");
+        ensure!(cluster.quarantined(3)?.is_empty(), "data was quarantined because of a permission error");
         files.iter().try_for_each(|file| set_mode(file, 0o600))?;
-        ensure!(cluster.wait_healthy("when they may be read")? == members, "the members have changed");
+        ensure!(cluster.wait_healthy("once the files are readable")? == members, "the members have changed");
     }
     cluster.finish(&log_gate())
 }
@@ -125,7 +125,7 @@ fn permission_error_is_not_treated_as_corruption() -> Result<()> {
 fn corrupt_data_of_a_single_node_is_kept() -> Result<()> {
     let mut cluster = Setup::new("only_data", 1).build()?;
     cluster.start(1)?;
-    cluster.wait_healthy("at birth")?;
+    cluster.wait_healthy("after bootstrap")?;
     cluster.power_off(1)?;
     let logs = cluster.etcd_files(1, ".wal")?;
     logs.iter().try_for_each(|log| truncate(log, 0))?;
@@ -141,13 +141,13 @@ fn corrupt_data_of_a_single_node_is_kept() -> Result<()> {
 fn rolled_back_disk_rejoins_as_a_new_member() -> Result<()> {
     let mut cluster = Setup::new("went_back", 3).build()?;
     cluster.start_all()?;
-    let members = cluster.wait_healthy("at birth")?;
+    let members = cluster.wait_healthy("after bootstrap")?;
     cluster.start_writing();
     let old = cluster.dir().join("old");
     cluster.power_off(3)?;
     copy(cluster.disk(3), &old)?;
     cluster.start(3)?;
-    cluster.wait_healthy("after the copy")?;
+    cluster.wait_healthy("after the disk was copied")?;
     let then = cluster.acknowledged();
     wait_for(WAIT_TIMEOUT, "a hundred writes", || -> Result<()> {
         ensure!(cluster.acknowledged() > then + 100, "{} of {then} + 100", cluster.acknowledged());
@@ -157,8 +157,8 @@ fn rolled_back_disk_rejoins_as_a_new_member() -> Result<()> {
     cluster.wipe(3)?;
     copy(&old, cluster.disk(3))?;
     cluster.start(3)?;
-    cluster.wait_one_replaced(&members, "after a disk went back")?;
-    cluster.assert_no_loss("by a disk that went back")?;
+    cluster.wait_one_replaced(&members, "after a disk was rolled back")?;
+    cluster.assert_no_loss("after a disk was rolled back")?;
     cluster.finish(&log_gate())
 }
 
@@ -168,12 +168,12 @@ fn rolled_back_disk_rejoins_as_a_new_member() -> Result<()> {
 fn single_disk_older_than_its_backups_waits_for_an_operator() -> Result<()> {
     let mut cluster = Setup::new("older_than_store", 1).build()?;
     cluster.start(1)?;
-    cluster.wait_healthy("at birth")?;
+    cluster.wait_healthy("after bootstrap")?;
     let [old, aside] = ["old", "aside"].map(|name| cluster.dir().join(name));
     cluster.power_off(1)?;
     copy(cluster.disk(1), &old)?;
     cluster.start(1)?;
-    cluster.wait_serving("after the copy")?;
+    cluster.wait_serving("after the disk was copied")?;
     cluster.wait_for_snapshot()?;
     let newest = cluster.latest_revision();
     cluster.power_off(1)?;
@@ -183,12 +183,12 @@ fn single_disk_older_than_its_backups_waits_for_an_operator() -> Result<()> {
     cluster.wait_for_reason_with(1, "DiskRolledBack", "older than snapshot")?;
     cluster.sleep(Duration::from_secs(5));
     ensure!(cluster.etcd_pid(1).is_err(), "the older disk serves");
-    ensure!(cluster.latest_snapshot()?.1 >= newest, "the newest archive has revision {}", cluster.latest_snapshot()?.1);
+    ensure!(cluster.latest_snapshot()?.1 >= newest, "the latest snapshot has revision {}", cluster.latest_snapshot()?.1);
     cluster.ensure_off(1)?;
     fs_err::rename(cluster.disk(1), aside)?;
     cluster.start(1)?;
-    cluster.wait_healthy("from its backups")?;
-    cluster.assert_no_loss("by a disk that went back")?;
+    cluster.wait_healthy("after a restore from the backups")?;
+    cluster.assert_no_loss("after a disk was rolled back")?;
     cluster.finish(&log_gate())
 }
 
@@ -198,7 +198,7 @@ fn single_disk_older_than_its_backups_waits_for_an_operator() -> Result<()> {
 fn two_rolled_back_disks_do_not_form_a_quorum() -> Result<()> {
     let mut cluster = Setup::new("two_went_back", 3).build()?;
     cluster.start_all()?;
-    let members = cluster.wait_healthy("at birth")?;
+    let members = cluster.wait_healthy("after bootstrap")?;
     let path = |age: &str, n: u8| cluster.dir().join(format!("{age}-{n}"));
     let [old, new] = ["old", "new"].map(|age| [1, 2].map(|n| (n, path(age, n))));
     for n in cluster.all() {
@@ -208,7 +208,7 @@ fn two_rolled_back_disks_do_not_form_a_quorum() -> Result<()> {
         copy(cluster.disk(*n), copied)?;
     }
     cluster.start_all()?;
-    cluster.wait_healthy("after the copies")?;
+    cluster.wait_healthy("after the disks were copied")?;
     for _ in 0..100 {
         cluster.write()?;
     }
@@ -224,15 +224,15 @@ fn two_rolled_back_disks_do_not_form_a_quorum() -> Result<()> {
         cluster.wait_for_reason_with(n, "DiskRolledBack", "older than node")?;
     }
     cluster.sleep(Duration::from_secs(5));
-    ensure!(cluster.write().is_err(), "somebody serves");
+    ensure!(cluster.write().is_err(), "the cluster accepted a write");
     ensure!(cluster.lineage()?["epoch"] == 1, "another epoch was claimed: {}", cluster.lineage()?);
     let (n, kept) = &new[0];
     cluster.ensure_off(*n)?;
     cluster.wipe(*n)?;
     copy(kept, cluster.disk(*n))?;
     cluster.start(*n)?;
-    cluster.wait_one_replaced(&members, "with one of the true disks")?;
-    cluster.assert_no_loss("by disks that went back")?;
+    cluster.wait_one_replaced(&members, "after an up-to-date disk returned")?;
+    cluster.assert_no_loss("after two disks were rolled back")?;
     cluster.finish(&log_gate())
 }
 
@@ -242,7 +242,7 @@ fn two_rolled_back_disks_do_not_form_a_quorum() -> Result<()> {
 fn cloned_disk_that_boots_first_starts_no_etcd() -> Result<()> {
     let mut cluster = Setup::new("copy_first", 3).spares(1).build()?;
     cluster.start_all()?;
-    let members = cluster.wait_healthy("at birth")?;
+    let members = cluster.wait_healthy("after bootstrap")?;
     for n in cluster.all() {
         cluster.power_off(n)?;
     }
@@ -253,15 +253,15 @@ fn cloned_disk_that_boots_first_starts_no_etcd() -> Result<()> {
     cluster.wait_for_reason(4, "DiskMoved")?;
     cluster.sleep(Duration::from_secs(5));
     for n in [1, 4] {
-        ensure!(cluster.etcd_pid(n).is_err(), "n{n} runs an etcd beside a copy alone");
+        ensure!(cluster.etcd_pid(n).is_err(), "n{n} started etcd with only the clone and n1 running");
     }
     for n in [2, 3] {
         cluster.start(n)?;
     }
-    ensure!(cluster.wait_healthy("with the original")? == members, "the members have changed");
-    ensure!(cluster.etcd_pid(4).is_err(), "the copy runs an etcd");
-    cluster.assert_no_loss("by a copy")?;
-    cluster.finish(&log_gate().allow("GossipDuplicateNode", "that is what is shown"))
+    ensure!(cluster.wait_healthy("after the original machine started")? == members, "the members have changed");
+    ensure!(cluster.etcd_pid(4).is_err(), "the clone is running etcd");
+    cluster.assert_no_loss("after a disk was cloned")?;
+    cluster.finish(&log_gate().allow("GossipDuplicateNode", "the test provokes this error"))
 }
 
 /// S1 S11: a clone of a machine's disk on another machine starts no second etcd, and does not disturb the original.
@@ -269,22 +269,22 @@ fn cloned_disk_that_boots_first_starts_no_etcd() -> Result<()> {
 fn cloned_disk_does_not_duplicate_a_running_member() -> Result<()> {
     let mut cluster = Setup::new("cloned", 3).spares(1).build()?;
     cluster.start_all()?;
-    let members = cluster.wait_healthy("at birth")?;
+    let members = cluster.wait_healthy("after bootstrap")?;
     cluster.start_writing();
     cluster.power_off(3)?;
     cluster.clone_machine(3, 4)?;
     cluster.start(3)?;
     cluster.start(4)?;
-    wait_for(WAIT_TIMEOUT, "the copy to say what it is", || -> Result<()> {
+    wait_for(WAIT_TIMEOUT, "the clone to report that its disk is a copy", || -> Result<()> {
         let status = cluster.status(4)?;
         let output = status["waits"].to_string() + &cluster.log(4)?;
-        ensure!(output.contains("copy") || output.contains("this disk belongs at"), "it says {}", status["waits"]);
+        ensure!(output.contains("copy") || output.contains("this disk belongs at"), "the node is waiting for {}", status["waits"]);
         Ok(())
     })?;
-    ensure!(cluster.wait_healthy("beside a copy")? == members, "the members have changed");
+    ensure!(cluster.wait_healthy("while the clone is running")? == members, "the members have changed");
     cluster.sleep(Duration::from_secs(15));
-    ensure!(cluster.etcd_pid(4).is_err(), "the copy runs an etcd");
-    ensure!(cluster.wait_healthy("beside a copy for a while")? == members, "the members have changed");
-    cluster.assert_no_loss("by a copy")?;
-    cluster.finish(&log_gate().allow("GossipDuplicateNode", "that is what is shown"))
+    ensure!(cluster.etcd_pid(4).is_err(), "the clone is running etcd");
+    ensure!(cluster.wait_healthy("after the clone has run for a while")? == members, "the members have changed");
+    cluster.assert_no_loss("after a disk was cloned")?;
+    cluster.finish(&log_gate().allow("GossipDuplicateNode", "the test provokes this error"))
 }

@@ -16,7 +16,8 @@ fn wait_for_health(cluster: &Cluster, n: u8, reason: &str, detail: &str) -> Resu
     })
 }
 
-/// Runs `e2d` with the words of `line` on a machine, in the directory of the CA. Returns its exit code and stdout.
+/// Runs `e2d` on a machine, in the directory of the CA, with `line` split at whitespace as its arguments. Returns the
+/// exit code and stdout.
 fn e2d(cluster: &Cluster, n: u8, line: &str) -> Result<(Option<i32>, String)> {
     let mut command = cluster.network().node(n).command(Parts::e2d()?);
     let output = command.args(line.split_whitespace()).current_dir(cluster.dir().join("pki")).output()?;
@@ -45,7 +46,6 @@ fn add_source_address(cluster: &Cluster, n: u8) -> Result<String> {
     Ok(source)
 }
 
-/// S21
 #[test]
 fn source_address_missing_from_the_sans_is_diagnosed() -> Result<()> {
     for version in EtcdVersion::covered()? {
@@ -82,7 +82,6 @@ fn source_address_missing_from_the_sans_is_diagnosed() -> Result<()> {
     Ok(())
 }
 
-/// S21
 #[test]
 fn peer_certificate_from_another_ca_is_diagnosed_on_both_sides() -> Result<()> {
     let mut cluster = Setup::new("other_ca", 3).with_tls().spares(1).health_check_timeout("5m").build()?;
@@ -102,15 +101,14 @@ fn peer_certificate_from_another_ca_is_diagnosed_on_both_sides() -> Result<()> {
     )?;
     assert_eq!(status["health"]["state"], "degraded");
     cluster.set_certificate_fault("peer", e2d_tests_etcd::CertificateFault::Valid)?;
-    cluster.wait_healthy("with its own certificate")?;
+    cluster.wait_healthy("with a valid certificate")?;
     wait_for_health(&cluster, 2, "", "etcd is serving")?;
     let gate = log_gate()
-        .allow("CertificateInvalid", "another CA signed it")
-        .allow("EtcdCrashLoop", "it cannot reach its peers");
-    cluster.finish(&gate.allow("PeerCertificateRejected", "another CA signed it"))
+        .allow("CertificateInvalid", "the peer certificate is signed by another CA")
+        .allow("EtcdCrashLoop", "etcd cannot reach its peers");
+    cluster.finish(&gate.allow("PeerCertificateRejected", "the peer certificate is signed by another CA"))
 }
 
-/// S21
 #[test]
 fn single_node_with_a_full_disk_advises_freeing_space() -> Result<()> {
     let mut cluster = Setup::new("single_full_disk", 1).build()?;
@@ -127,8 +125,8 @@ fn single_node_with_a_full_disk_advises_freeing_space() -> Result<()> {
 
     let filler = cluster.fill_disk(1, "n1/e2d")?;
     let value = "x".repeat(100_000);
-    ensure!((0..200).any(|n| cluster.etcdctl(&["put", &format!("bulk/{n}"), &value]).is_err()), "every write fits");
-    let status = wait_for(WAIT_TIMEOUT, "the advice", || -> Result<Value> {
+    ensure!((0..200).any(|n| cluster.etcdctl(&["put", &format!("bulk/{n}"), &value]).is_err()), "no write failed on the full disk");
+    let status = wait_for(WAIT_TIMEOUT, "the status to advise freeing disk space", || -> Result<Value> {
         let status = cluster.status(1)?;
         ensure!(status["advice"][0].to_string().contains("free at least 256 MiB"), "{status:#}");
         Ok(status)
@@ -140,7 +138,7 @@ fn single_node_with_a_full_disk_advises_freeing_space() -> Result<()> {
     ensure!(status["fixes"].as_array().into_iter().flatten().all(|fix| fix["command"] == ""), "{status:#}");
     fs_err::remove_file(filler)?;
     ensure!(cluster.wait_healthy("with free space")? == members, "the member has changed");
-    cluster.assert_no_loss("by a full disk")?;
+    cluster.assert_no_loss("after a disk filled up")?;
     let because = "the disk is full";
     let gate = log_gate()
         .allow("LocalWriteFailed", because)

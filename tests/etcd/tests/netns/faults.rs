@@ -20,7 +20,7 @@ const HEALTH_CHECK_TIMEOUT: Duration = Duration::from_secs(10);
 fn three_nodes_under_every_fault() -> Result<()> {
     let mut cluster = Setup::new("every_fault", 3).version(EtcdVersion::for_long_scenarios()?).build()?;
     cluster.start_all()?;
-    let initial = cluster.wait_healthy("at birth")?;
+    let initial = cluster.wait_healthy("after bootstrap")?;
     let (id, _) = cluster.header()?;
     cluster.start_writing();
 
@@ -31,43 +31,43 @@ fn three_nodes_under_every_fault() -> Result<()> {
     power_cycle(&mut cluster, &[leader])?;
     power_cycle(&mut cluster, &[1, 2])?;
     power_cycle(&mut cluster, &[1, 2, 3])?;
-    ensure!(cluster.voters()? == initial, "a member that keeps its disk stays who it is");
+    ensure!(cluster.voters()? == initial, "a member with an intact disk changed its ID");
 
     for (a, b) in [(1, 2), (1, 3), (2, 3)] {
         cluster.network().cut(a, b)?;
-        survive_partition(&mut cluster, &format!("with {a} and {b} cut apart"))?;
+        survive_partition(&mut cluster, &format!("with a partition between {a} and {b}"))?;
         for (from, to) in [(a, b), (b, a)] {
             cluster.network().cut_one_way(from, to)?;
             survive_partition(&mut cluster, &format!("with {from} cut off from {to}, one way"))?;
         }
     }
-    ensure!(cluster.voters()? == initial, "a short cut evicts nobody");
+    ensure!(cluster.voters()? == initial, "a short partition caused a member to be removed");
 
     let frozen = cluster.leader()?;
     cluster.freeze(frozen)?;
-    cluster.wait_serving("while its leader is frozen")?;
+    cluster.wait_serving("while the leader is frozen")?;
     cluster.sleep(FREEZE_DURATION);
     cluster.thaw(frozen)?;
-    let before = cluster.wait_one_replaced(&initial, "after the thaw")?;
-    ensure!(cluster.quarantined(frozen)?.len() == 1, "what the frozen member held is not kept");
-    cluster.assert_no_loss("by a freeze")?;
+    let before = cluster.wait_one_replaced(&initial, "after the frozen machine resumed")?;
+    ensure!(cluster.quarantined(frozen)?.len() == 1, "the frozen member's data was not quarantined");
+    cluster.assert_no_loss("after a freeze")?;
 
     cluster.power_off(3)?;
     cluster.wipe(3)?;
-    cluster.wait_serving("without a disk")?;
+    cluster.wait_serving("with one machine down and its disk wiped")?;
     cluster.start(3)?;
     let before = cluster.wait_one_replaced(&before, "after one disk was lost")?;
-    cluster.assert_no_loss("with one disk")?;
-    ensure!(cluster.header()?.0 == id, "it is the same cluster all the time");
+    cluster.assert_no_loss("after one disk was wiped")?;
+    ensure!(cluster.header()?.0 == id, "the cluster ID changed");
 
     let kept = cluster.dir().join("kept");
     cluster.power_off(3)?;
     copy(cluster.disk(3), &kept)?;
     cluster.start(3)?;
-    cluster.wait_healthy("after the copy")?;
+    cluster.wait_healthy("after the disk was copied")?;
     let quarantined = cluster.quarantined(3)?.len();
     restore_after_losing_every_disk(&mut cluster, &before)?;
-    ensure!(cluster.header()?.0 != id, "a new epoch is another cluster");
+    ensure!(cluster.header()?.0 != id, "the new epoch kept the old cluster ID");
 
     // A disk from the previous epoch reappears on its original machine.
     let restored = cluster.voters()?;
@@ -75,12 +75,12 @@ fn three_nodes_under_every_fault() -> Result<()> {
     cluster.power_off(3)?;
     cluster.wipe(3)?;
     copy(&kept, cluster.disk(3))?;
-    cluster.wait_serving("beside a disk of the former epoch")?;
+    cluster.wait_serving("while a machine has a disk of the previous epoch")?;
     cluster.start(3)?;
-    cluster.wait_one_replaced(&restored, "after a disk of the former epoch was found")?;
-    ensure!(cluster.quarantined(3)?.len() == quarantined + 1, "what the found disk held is not kept");
-    ensure!(cluster.snapshot_files(1)? == written, "the former epoch was written to");
-    cluster.assert_no_loss("to a disk of the former epoch")?;
+    cluster.wait_one_replaced(&restored, "after a disk of the previous epoch returned")?;
+    ensure!(cluster.quarantined(3)?.len() == quarantined + 1, "the old disk's data was not quarantined");
+    ensure!(cluster.snapshot_files(1)? == written, "the snapshots of the previous epoch changed");
+    cluster.assert_no_loss("after a disk of the previous epoch returned")?;
     cluster.wait_hashes_match()?;
     cluster.finish(&log_gate())
 }
@@ -91,7 +91,7 @@ fn three_nodes_under_every_fault() -> Result<()> {
 fn member_reachable_by_gossip_or_raft_is_not_removed() -> Result<()> {
     let mut cluster = Setup::new("heard", 3).version(EtcdVersion::for_long_scenarios()?).build()?;
     cluster.start_all()?;
-    let initial = cluster.wait_healthy("at birth")?;
+    let initial = cluster.wait_healthy("after bootstrap")?;
     cluster.start_writing();
     let cut_off = |cluster: &Cluster, n: u8, port: u16| -> Result<()> {
         let mut others = cluster.all().filter(|&other| other != n);
@@ -108,12 +108,12 @@ fn member_reachable_by_gossip_or_raft_is_not_removed() -> Result<()> {
         cluster.sleep(HEALTH_CHECK_TIMEOUT * 3 / 2);
         cluster.wait_serving(what)?;
         // Retry, because the request may go to the partitioned member, which cannot answer it.
-        let voters = wait_for(WAIT_TIMEOUT, "somebody to list the members", || cluster.voters())?;
-        ensure!(voters == initial, "with {what}: {voters:x?} of {initial:x?}");
+        let voters = wait_for(WAIT_TIMEOUT, "the member list", || cluster.voters())?;
+        ensure!(voters == initial, "with {what}: the voters are {voters:x?}, and were {initial:x?}");
         cluster.network().heal_all()?;
-        ensure!(cluster.wait_healthy("after a cut")? == initial, "after {what}");
+        ensure!(cluster.wait_healthy("after a partition")? == initial, "the members changed after the case: {what}");
     }
-    cluster.assert_no_loss("by long cuts")?;
+    cluster.assert_no_loss("after long partitions")?;
     cluster.finish(&log_gate())
 }
 
@@ -123,7 +123,7 @@ fn member_reachable_by_gossip_or_raft_is_not_removed() -> Result<()> {
 fn five_nodes_survive_two_failures() -> Result<()> {
     let mut cluster = Setup::new("five", 5).version(EtcdVersion::for_long_scenarios()?).build()?;
     cluster.start_all()?;
-    let initial = cluster.wait_healthy("at birth")?;
+    let initial = cluster.wait_healthy("after bootstrap")?;
     let (id, _) = cluster.header()?;
     cluster.start_writing();
 
@@ -135,26 +135,26 @@ fn five_nodes_survive_two_failures() -> Result<()> {
     for n in [leader, leader % 5 + 1] {
         cluster.network().isolate(n)?;
     }
-    survive_partition(&mut cluster, "with two cut off")?;
-    ensure!(cluster.voters()? == initial, "a member that keeps its disk stays who it is");
+    survive_partition(&mut cluster, "with two machines isolated")?;
+    ensure!(cluster.voters()? == initial, "a member with an intact disk changed its ID");
 
     let two = [2, 4];
     for n in two {
         cluster.power_off(n)?;
         cluster.wipe(n)?;
     }
-    cluster.wait_serving("without two disks")?;
+    cluster.wait_serving("with two machines down and their disks wiped")?;
     for n in two {
         cluster.start(n)?;
     }
     wait_for(WAIT_TIMEOUT, "two lost disks to be replaced", || -> Result<()> {
         let voters = cluster.voters()?;
-        ensure!(voters.len() == 5 && voters.intersection(&initial).count() == 3, "voters {voters:x?} of {initial:x?}");
+        ensure!(voters.len() == 5 && voters.intersection(&initial).count() == 3, "the voters are {voters:x?}, and were {initial:x?}");
         Ok(())
     })?;
     let before = cluster.wait_healthy("after two disks were lost")?;
-    cluster.assert_no_loss("with two disks")?;
-    ensure!(cluster.header()?.0 == id, "it is the same cluster all the time");
+    cluster.assert_no_loss("after two disks were wiped")?;
+    ensure!(cluster.header()?.0 == id, "the cluster ID changed");
 
     restore_after_losing_every_disk(&mut cluster, &before)?;
     cluster.wait_hashes_match()?;
@@ -164,8 +164,8 @@ fn five_nodes_survive_two_failures() -> Result<()> {
 /// Wipes every disk, and checks the restored cluster. It must have none of the members in `before`, every write from
 /// the latest snapshot, and no key under `/_e2d` except the restore marker.
 fn restore_after_losing_every_disk(cluster: &mut Cluster, before: &BTreeSet<u64>) -> Result<()> {
-    wait_for(WAIT_TIMEOUT, "a volatile key", || cluster.etcdctl(&["put", "/_e2d/volatile", "x"]))?;
-    cluster.wait_serving("after a volatile key")?;
+    wait_for(WAIT_TIMEOUT, "a write under /_e2d", || cluster.etcdctl(&["put", "/_e2d/volatile", "x"]))?;
+    cluster.wait_serving("after a write under /_e2d")?;
     cluster.wait_for_snapshot()?;
     for n in cluster.all() {
         cluster.power_off(n)?;
@@ -182,7 +182,7 @@ fn restore_after_losing_every_disk(cluster: &mut Cluster, before: &BTreeSet<u64>
     let claim = &cluster.lineage()?["claim"];
     let matches_claim = marker["claim"] == claim["nonce"] && marker["archive"] == claim["source"]["archive"];
     ensure!(matches_claim && marker["archive"].is_string(), "the marker is {marker}, the claim {claim}");
-    cluster.assert_no_loss("that was archived")
+    cluster.assert_no_loss("although they were backed up")
 }
 
 /// Powers these machines off together and back on, with their disks intact.
@@ -207,6 +207,6 @@ fn survive_partition(cluster: &mut Cluster, what: &str) -> Result<()> {
     cluster.sleep(PARTITION_DURATION);
     cluster.wait_serving(what)?;
     cluster.network().heal_all()?;
-    cluster.wait_healthy(&format!("after it lived {what}"))?;
+    cluster.wait_healthy(&format!("after running {what}"))?;
     cluster.assert_no_loss(what)
 }

@@ -24,12 +24,12 @@ fn unusable_etcd_binary_is_refused() -> Result<()> {
     assert_start_refused(&mut cluster, "EtcdBinaryUnusable", "unsupported version; install etcd 3.4 to 3.7")?;
     fs_err::write(&etcd, "#!/bin/sh\nexit 3\n")?;
     assert_start_refused(&mut cluster, "EtcdBinaryUnusable", "unsupported version; install etcd 3.4 to 3.7")?;
-    ensure!(!cluster.disk(1).join("member").exists(), "something was written");
+    ensure!(!cluster.disk(1).join("member").exists(), "etcd's member directory was created");
     cluster.finish(&LogGate::new())
 }
 
 /// S18 S22: e2d exits with 78 before starting etcd if a certificate is missing, expired, signed by another or an
-/// expired CA, valid only for clients, or does not match its key. So it does for a peer certificate with another
+/// expired CA, valid only for clients, or does not match its key. It also exits if the peer certificate has another
 /// machine's SAN. A server certificate with another SAN only causes a warning, because clients may use that name.
 #[test]
 fn invalid_certificates_are_refused() -> Result<()> {
@@ -53,19 +53,19 @@ fn invalid_certificates_are_refused() -> Result<()> {
         }
         cluster.set_certificate_fault(file, CertificateFault::Valid)?;
     }
-    ensure!(!cluster.disk(1).join("member").exists(), "something was written");
+    ensure!(!cluster.disk(1).join("member").exists(), "etcd's member directory was created");
     cluster.set_certificate_fault("server", CertificateFault::OtherHost)?;
     let warning = "certificate has no SAN for this node's IP address";
     cluster.start(1)?;
-    wait_for(WAIT_TIMEOUT, "it to warn", || -> Result<()> {
-        ensure!(cluster.log(1)?.contains(warning), "it says nothing of it");
+    wait_for(WAIT_TIMEOUT, "e2d to warn about the SAN", || -> Result<()> {
+        ensure!(cluster.log(1)?.contains(warning), "the log lacks the expected message");
         Ok(())
     })?;
     cluster.ensure_off(1)?;
     cluster.set_certificate_fault("server", CertificateFault::Valid)?;
     cluster.start(1)?;
-    cluster.wait_healthy("with its own certificates")?;
-    cluster.finish(&log_gate().allow(warning, "it is another machine's"))
+    cluster.wait_healthy("with valid certificates")?;
+    cluster.finish(&log_gate().allow(warning, "the server certificate has another machine's SAN"))
 }
 
 /// S13 S22: if the clock is earlier than the certificates' validity, as it may be just after boot, e2d exits with 75 so
@@ -77,11 +77,11 @@ fn not_yet_valid_certificate_is_a_temporary_failure() -> Result<()> {
     cluster.set_clock(1, -86_400)?;
     cluster.start(1)?;
     let status = cluster.wait_for_exit(1)?;
-    ensure!(status.code() == Some(75), "it ended with {status}");
-    ensure!(cluster.log(1)?.contains("is not valid before"), "it does not say why");
+    ensure!(status.code() == Some(75), "e2d exited with {status}");
+    ensure!(cluster.log(1)?.contains("is not valid before"), "the log does not give the reason");
     cluster.set_clock(1, 0)?;
     cluster.start(1)?;
-    cluster.wait_healthy("with the right time")?;
+    cluster.wait_healthy("with a correct clock")?;
     cluster.finish(&log_gate())
 }
 
@@ -91,14 +91,14 @@ fn not_yet_valid_certificate_is_a_temporary_failure() -> Result<()> {
 fn expired_certificate_stops_only_its_own_node() -> Result<()> {
     let mut cluster = Setup::new("one_wrong_certificate", 3).with_tls().build()?;
     cluster.start_all()?;
-    let members = cluster.wait_healthy("at birth")?;
+    let members = cluster.wait_healthy("after bootstrap")?;
     cluster.power_off(1)?;
     cluster.set_certificate_fault("peer", CertificateFault::Expired)?;
     assert_start_refused(&mut cluster, "CertificateInvalid", "expired")?;
-    cluster.wait_serving("beside a machine with a wrong certificate")?;
+    cluster.wait_serving("while one machine has an expired certificate")?;
     cluster.set_certificate_fault("peer", CertificateFault::Valid)?;
     cluster.start(1)?;
-    ensure!(cluster.wait_healthy("with its own certificates")? == members, "the members have changed");
+    ensure!(cluster.wait_healthy("with valid certificates")? == members, "the members have changed");
     cluster.finish(&log_gate())
 }
 
@@ -109,7 +109,7 @@ fn expired_certificate_stops_only_its_own_node() -> Result<()> {
 fn expired_certificates_are_renewed_without_a_restart() -> Result<()> {
     let mut cluster = Setup::new("expiring", 3).with_tls().build()?;
     cluster.start_all()?;
-    let members = cluster.wait_healthy("at birth")?;
+    let members = cluster.wait_healthy("after bootstrap")?;
     let pids = cluster.all().map(|n| cluster.etcd_pid(n)).collect::<Result<Vec<_>>>()?;
     let ours = Some(("pki/n1/client.crt", "pki/n1/client.key"));
     cluster.renew_certificates(SignedDuration::from_secs(15))?;
@@ -127,19 +127,19 @@ fn expired_certificates_are_renewed_without_a_restart() -> Result<()> {
             Ok(())
         })?;
     }
-    ensure!(!cluster.accepts_tls_client(1, 2379, ours)?, "clients trust what has expired");
+    ensure!(!cluster.accepts_tls_client(1, 2379, ours)?, "a TLS handshake succeeded with an expired certificate");
     cluster.kill_etcd(1)?;
     cluster.wait_status_contains("not confirmed dead: its node is still reachable by gossip")?;
     for n in [2, 3] {
-        ensure!(cluster.status(n)?["serves"] == true, "n{n} does not serve with connections that it has");
+        ensure!(cluster.status(n)?["serves"] == true, "n{n} stopped serving despite its established connections");
     }
     cluster.renew_certificates(leaf::LEAF_LIFETIME)?;
     ensure!(cluster.wait_healthy("with new certificates")? == members, "the members have changed");
     for n in [2, 3] {
         ensure!(cluster.etcd_pid(n)? == pids[usize::from(n) - 1], "the etcd of n{n} was stopped");
     }
-    cluster.assert_no_loss("by certificates")?;
-    cluster.finish(&log_gate().allow("PeerCertificateRejected", "the restarted etcd meets expired certificates"))
+    cluster.assert_no_loss("after the certificates expired")?;
+    cluster.finish(&log_gate().allow("PeerCertificateRejected", "the restarted etcd opens connections with expired certificates"))
 }
 
 /// Starts machine 1, and checks that e2d exits with 78 and logs this reason code and text.
@@ -148,9 +148,9 @@ fn assert_start_refused(cluster: &mut Cluster, code: &str, why: &str) -> Result<
     let status = cluster.wait_for_exit(1)?;
     let log = cluster.log(1)?;
     let last = log.lines().rev().take(4).collect::<Vec<_>>().join("\n");
-    ensure!(status.code() == Some(78), "it ended with {status}: {last}");
+    ensure!(status.code() == Some(78), "e2d exited with {status}: {last}");
     ensure!(last.contains(&format!("error: {code}: ")), "expected {code}: {last}");
-    ensure!(last.contains(why), "it does not say {why:?}, but {last}");
+    ensure!(last.contains(why), "expected {why:?} in the log: {last}");
     Ok(())
 }
 
@@ -161,12 +161,12 @@ fn full_or_read_only_store_does_not_stop_etcd() -> Result<()> {
     let mut cluster = Setup::new("full_store", 1).build()?;
     cluster.mount_small(1, "store", "1m", &ENFORCE_PERMISSIONS)?;
     cluster.start(1)?;
-    cluster.wait_healthy("at birth")?;
+    cluster.wait_healthy("after bootstrap")?;
     cluster.start_writing();
     let filler = cluster.fill_disk(1, "store")?;
     cluster.wait_status_contains("o space left on device")?;
     cluster.kill_etcd(1)?;
-    cluster.wait_serving("beside a full store")?;
+    cluster.wait_serving("while the store is full")?;
     fs_err::remove_file(filler)?;
     wait_for_backup(&cluster)?;
 
@@ -176,12 +176,12 @@ fn full_or_read_only_store_does_not_stop_etcd() -> Result<()> {
     }
     cluster.wait_status_contains("ermission denied")?;
     cluster.kill_etcd(1)?;
-    cluster.wait_serving("beside a store that may only be read")?;
+    cluster.wait_serving("while the store is read-only")?;
     for dir in [store.join("archives/00000000000000000001"), store.join(".e2d-store")] {
         set_mode(&dir, 0o700)?;
     }
     wait_for_backup(&cluster)?;
-    cluster.assert_no_loss("by a store")?;
+    cluster.assert_no_loss("after store failures")?;
     cluster.finish(&log_gate())
 }
 
@@ -191,7 +191,7 @@ fn wait_for_backup(cluster: &Cluster) -> Result<()> {
     wait_for(WAIT_TIMEOUT, &format!("a backup of revision {newest}"), || -> Result<()> {
         let status = cluster.status(1)?;
         let revision = status["store"]["newest_revision"].as_i64().unwrap_or_default();
-        ensure!(revision >= newest, "the newest has {revision}: {}", status["failures"]);
+        ensure!(revision >= newest, "the latest snapshot has revision {revision}: {}", status["failures"]);
         Ok(())
     })
 }
@@ -203,20 +203,20 @@ fn member_with_a_full_disk_resumes_when_space_is_freed() -> Result<()> {
     let mut cluster = Setup::new("full_disk", 3).build()?;
     cluster.mount_small(3, "n3", "400m", &[])?;
     cluster.start_all()?;
-    let members = cluster.wait_healthy("at birth")?;
+    let members = cluster.wait_healthy("after bootstrap")?;
     cluster.start_writing();
     let filler = cluster.fill_disk(3, "n3/e2d")?;
     cluster.write_bulk(80)?;
     cluster.wait_status_contains("o space left on device")?;
-    cluster.wait_serving("beside a full disk")?;
+    cluster.wait_serving("while one disk is full")?;
     fs_err::remove_file(filler)?;
-    ensure!(cluster.wait_healthy("with room again")? == members, "the members have changed");
-    cluster.assert_no_loss("by a full disk")?;
-    let because = "it lies on the full disk";
+    ensure!(cluster.wait_healthy("after disk space was freed")? == members, "the members have changed");
+    cluster.assert_no_loss("after a disk filled up")?;
+    let because = "the decision log is on the full disk";
     let gate = log_gate()
         .allow("failed to write the decision log", because)
         .allow("EtcdCrashLoop", "etcd crash-loops on the full disk")
-        .allow("failed to update etcd process state file", "so does it, and the process is found without it");
+        .allow("failed to update etcd process state file", "the file is on the full disk, and e2d finds etcd without it");
     cluster.finish(&gate)
 }
 
@@ -226,9 +226,9 @@ fn member_with_a_full_disk_resumes_when_space_is_freed() -> Result<()> {
 fn restore_waits_for_disk_space() -> Result<()> {
     let mut cluster = Setup::new("no_room", 1).build()?;
     cluster.start(1)?;
-    let before = cluster.wait_healthy("at birth")?;
+    let before = cluster.wait_healthy("after bootstrap")?;
     cluster.write_bulk(10)?;
-    cluster.wait_serving("with more than fits")?;
+    cluster.wait_serving("with a database larger than the new disk")?;
     cluster.wait_for_snapshot()?;
     cluster.power_off(1)?;
     cluster.wipe(1)?;
@@ -238,8 +238,8 @@ fn restore_waits_for_disk_space() -> Result<()> {
     cluster.resize_mount(1, "n1", "30m")?;
     cluster.wait_status_contains("no space left on device")?;
     cluster.resize_mount(1, "n1", "400m")?;
-    cluster.wait_all_replaced(&before, "with room")?;
-    cluster.assert_no_loss("that was archived")?;
+    cluster.wait_all_replaced(&before, "with enough disk space")?;
+    cluster.assert_no_loss("although they were backed up")?;
     cluster.finish(&log_gate())
 }
 
@@ -248,18 +248,18 @@ fn restore_waits_for_disk_space() -> Result<()> {
 fn read_only_data_directory_is_refused() -> Result<()> {
     let mut cluster = Setup::new("read_only", 3).build()?;
     cluster.start_all()?;
-    let members = cluster.wait_healthy("at birth")?;
+    let members = cluster.wait_healthy("after bootstrap")?;
     cluster.power_off(3)?;
     cluster.mount_read_only(3)?;
     cluster.start(3)?;
     let status = cluster.wait_for_exit(3)?;
-    ensure!(status.code() == Some(75), "it ended with {status}");
+    ensure!(status.code() == Some(75), "e2d exited with {status}");
     let log = cluster.log(3)?;
-    ensure!(log.contains("Read-only file system") && log.contains("n3"), "it does not say why");
-    cluster.wait_serving("beside a disk that may only be read")?;
+    ensure!(log.contains("Read-only file system") && log.contains("n3"), "the log does not give the reason");
+    cluster.wait_serving("while one disk is read-only")?;
     cluster.set_wrapper(3, &[]);
     cluster.start(3)?;
-    ensure!(cluster.wait_healthy("with a disk that may be written")? == members, "the members have changed");
+    ensure!(cluster.wait_healthy("with a writable disk")? == members, "the members have changed");
     cluster.finish(&log_gate())
 }
 
@@ -272,7 +272,7 @@ fn unmounted_disks_are_not_empty_disks() -> Result<()> {
         cluster.mount_disk(n)?;
     }
     cluster.start_all()?;
-    let members = cluster.wait_healthy("at birth")?;
+    let members = cluster.wait_healthy("after bootstrap")?;
     let (id, _) = cluster.header()?;
     for n in cluster.all() {
         cluster.power_off(n)?;
@@ -289,9 +289,9 @@ fn unmounted_disks_are_not_empty_disks() -> Result<()> {
         cluster.mount_disk(n)?;
     }
     cluster.start_all()?;
-    ensure!(cluster.wait_healthy("with its disks")? == members, "the members have changed");
-    ensure!(cluster.header()?.0 == id, "it is another cluster");
-    cluster.assert_no_loss("by a disk that was not mounted")?;
+    ensure!(cluster.wait_healthy("with the disks mounted")? == members, "the members have changed");
+    ensure!(cluster.header()?.0 == id, "the cluster ID changed");
+    cluster.assert_no_loss("after starting with unmounted disks")?;
     cluster.finish(&log_gate())
 }
 
@@ -304,24 +304,24 @@ fn startup_waits_for_the_configured_data_disk() -> Result<()> {
     fs_err::write(&mark, "")?;
     cluster.set_flags(3, &["--data-disk", mark.as_str()]);
     cluster.start_all()?;
-    let members = cluster.wait_healthy("at birth")?;
+    let members = cluster.wait_healthy("after bootstrap")?;
     cluster.power_off(3)?;
     let unplugged = disk.with_extension("unplugged");
     fs_err::rename(&disk, &unplugged)?;
     fs_err::remove_file(&mark)?;
     cluster.start(3)?;
-    wait_for(WAIT_TIMEOUT, "n3 to say what it waits for", || -> Result<()> {
-        ensure!(cluster.log(3)?.contains("DataDiskMissing"), "it says nothing of it");
+    wait_for(WAIT_TIMEOUT, "n3 to log that its data disk is missing", || -> Result<()> {
+        ensure!(cluster.log(3)?.contains("DataDiskMissing"), "the log lacks the expected message");
         Ok(())
     })?;
     cluster.sleep(Duration::from_secs(5));
-    cluster.wait_serving("beside a missing disk")?;
-    ensure!(!disk.exists(), "something was made where the disk is not mounted");
+    cluster.wait_serving("while one disk is missing")?;
+    ensure!(!disk.exists(), "the data directory was created while its disk was missing");
     fs_err::rename(&unplugged, &disk)?;
     fs_err::write(&mark, "")?;
-    ensure!(cluster.wait_healthy("with its disk")? == members, "the members have changed");
-    cluster.assert_no_loss("by a disk that came late")?;
-    cluster.finish(&log_gate().allow("DataDiskMissing", "it is not there"))
+    ensure!(cluster.wait_healthy("after the disk appeared")? == members, "the members have changed");
+    cluster.assert_no_loss("after a disk appeared late")?;
+    cluster.finish(&log_gate().allow("DataDiskMissing", "the test withholds the data disk"))
 }
 
 /// S3 S21: `--data-disk` names a device, but `/dev` has no block devices, as under the systemd unit. e2d waits until
@@ -335,7 +335,7 @@ fn data_disk_is_identified_without_its_device_node() -> Result<()> {
     for mounted in [None, Some(&other)] {
         cluster.hide_devices(1, mounted)?;
         cluster.start(1)?;
-        wait_for(WAIT_TIMEOUT, "n1 to say what it waits for", || -> Result<()> {
+        wait_for(WAIT_TIMEOUT, "n1 to log that its data disk is missing", || -> Result<()> {
             let log = cluster.log(1)?;
             let last = log.lines().last().unwrap_or_default();
             let expected = mounted.map_or(" is on ".to_owned(), |other| format!(" is on {}", other.node()));
@@ -346,9 +346,9 @@ fn data_disk_is_identified_without_its_device_node() -> Result<()> {
     }
     cluster.hide_devices(1, Some(&disk))?;
     cluster.start(1)?;
-    cluster.wait_healthy("on its disk")?;
-    ensure!(cluster.disk(1).read_dir_utf8()?.next().is_none(), "something lies below the mount point");
-    cluster.finish(&log_gate().allow(waiting, "it is not there"))
+    cluster.wait_healthy("with the configured disk mounted")?;
+    ensure!(cluster.disk(1).read_dir_utf8()?.next().is_none(), "files were written to the unmounted data directory");
+    cluster.finish(&log_gate().allow(waiting, "the test withholds the data disk"))
 }
 
 /// S3 S4 S12: each e2d's wall clock in turn jumps a day ahead, and then a day behind. No member is removed, and backups
@@ -358,7 +358,7 @@ fn a_clock_that_jumps_by_a_day_changes_nothing() -> Result<()> {
     let mut cluster = Setup::new("clock", 3).build()?;
     cluster.enable_fake_clocks()?;
     cluster.start_all()?;
-    let members = cluster.wait_healthy("at birth")?;
+    let members = cluster.wait_healthy("after bootstrap")?;
     cluster.start_writing();
     for day in [86_400, -86_400, 0] {
         for n in cluster.all() {
@@ -368,10 +368,10 @@ fn a_clock_that_jumps_by_a_day_changes_nothing() -> Result<()> {
         cluster.wait_for_snapshot()?;
     }
     ensure!(cluster.wait_healthy("after all clocks jumped")? == members, "the members have changed");
-    cluster.assert_no_loss("by clocks")?;
+    cluster.assert_no_loss("after clock jumps")?;
     for n in cluster.all() {
         let log = cluster.log(n)?;
-        ensure!(!log.contains("\"act\":\"remove"), "n{n} has removed somebody");
+        ensure!(!log.contains("\"act\":\"remove"), "n{n} removed a member");
     }
     cluster.finish(&log_gate())
 }

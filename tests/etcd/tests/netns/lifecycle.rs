@@ -11,25 +11,25 @@ use e2d_tests_etcd::{Setup, Store, WAIT_TIMEOUT};
 fn etcd_outlives_its_e2d() -> Result<()> {
     let mut cluster = Setup::new("e2d_dies", 3).build()?;
     cluster.start_all()?;
-    let members = cluster.wait_healthy("at birth")?;
+    let members = cluster.wait_healthy("after bootstrap")?;
     cluster.start_writing();
     let leader = cluster.leader()?;
     let etcd = cluster.etcd_pid(leader)?;
     cluster.e2d(leader)?.kill()?;
     cluster.wait_serving("while the leader's e2d is dead")?;
-    ensure!(cluster.etcd_pid(leader)? == etcd, "the leader's etcd did not live on");
+    ensure!(cluster.etcd_pid(leader)? == etcd, "the leader's etcd did not outlive its e2d");
 
     cluster.start(leader)?;
-    wait_for(WAIT_TIMEOUT, "the new e2d to take its etcd up", || -> Result<()> {
+    wait_for(WAIT_TIMEOUT, "the new e2d to adopt the running etcd", || -> Result<()> {
         let status = cluster.status(leader)?;
-        ensure!(status["serves"] == true, "it says {}", status["waits"]);
+        ensure!(status["serves"] == true, "the node is waiting for {}", status["waits"]);
         Ok(())
     })?;
     ensure!(cluster.etcd_pid(leader)? == etcd, "the new e2d has started another etcd");
     cluster.kill_etcd(leader)?;
-    wait_for(WAIT_TIMEOUT, "another etcd", || cluster.etcd_pid(leader).map(drop))?;
-    ensure!(cluster.wait_healthy("after both died")? == members, "the members have changed");
-    cluster.assert_no_loss("by dead processes")?;
+    wait_for(WAIT_TIMEOUT, "etcd to be restarted", || cluster.etcd_pid(leader).map(drop))?;
+    ensure!(cluster.wait_healthy("after e2d and etcd were killed")? == members, "the members have changed");
+    cluster.assert_no_loss("after e2d and etcd were killed")?;
     cluster.finish(&log_gate())
 }
 
@@ -39,20 +39,20 @@ fn etcd_outlives_its_e2d() -> Result<()> {
 fn stopping_leader_transfers_leadership() -> Result<()> {
     let mut cluster = Setup::new("hand_over", 3).build()?;
     cluster.start_all()?;
-    let members = cluster.wait_healthy("at birth")?;
+    let members = cluster.wait_healthy("after bootstrap")?;
     cluster.start_writing();
     for _ in 0..3 {
         let leader = cluster.leader()?;
         cluster.e2d(leader)?.terminate()?;
         let status = cluster.wait_for_exit(leader)?;
-        ensure!(status.success(), "n{leader} ended with {status}");
-        ensure!(cluster.etcd_pid(leader).is_err(), "its etcd runs on");
-        ensure!(cluster.log(leader)?.contains("\"leadership transferred\""), "n{leader} did not hand over");
+        ensure!(status.success(), "n{leader} exited with {status}");
+        ensure!(cluster.etcd_pid(leader).is_err(), "the stopped node's etcd is still running");
+        ensure!(cluster.log(leader)?.contains("\"leadership transferred\""), "n{leader} did not transfer leadership");
         cluster.wait_serving("without the former leader")?;
         cluster.start(leader)?;
-        ensure!(cluster.wait_healthy("after its return")? == members, "the members have changed");
+        ensure!(cluster.wait_healthy("after the machine restarted")? == members, "the members have changed");
     }
-    cluster.assert_no_loss("by planned stops")?;
+    cluster.assert_no_loss("after graceful stops")?;
     cluster.finish(&log_gate())
 }
 
@@ -62,7 +62,7 @@ fn stopping_leader_transfers_leadership() -> Result<()> {
 fn intact_disks_need_neither_store_nor_dns() -> Result<()> {
     let mut cluster = Setup::new("no_store_no_dns", 3).with_hostnames().build()?;
     cluster.start_all()?;
-    let members = cluster.wait_healthy("at birth")?;
+    let members = cluster.wait_healthy("after bootstrap")?;
     cluster.wait_for_snapshot()?;
     cluster.start_writing();
     cluster.wait_serving("before the power cut")?;
@@ -74,9 +74,9 @@ fn intact_disks_need_neither_store_nor_dns() -> Result<()> {
     cluster.start_all()?;
     ensure!(cluster.wait_healthy("with neither store nor DNS")? == members, "the members have changed");
     cluster.power_off(1)?;
-    cluster.wait_serving("without one machine")?;
+    cluster.wait_serving("with one machine down")?;
     cluster.start(1)?;
-    ensure!(cluster.wait_healthy("after its return")? == members, "the members have changed");
+    ensure!(cluster.wait_healthy("after the machine restarted")? == members, "the members have changed");
     cluster.assert_no_loss("without store and DNS")?;
     cluster.finish(&log_gate())
 }
@@ -91,23 +91,23 @@ fn three_nodes_without_a_store() -> Result<()> {
     for n in [1, 2] {
         cluster.wait_for_reason_with(n, "NotEnoughNodes", "2 of 3")?;
     }
-    ensure!(cluster.logged_cluster_ids()?.is_empty(), "two of three have started an etcd");
+    ensure!(cluster.logged_cluster_ids()?.is_empty(), "etcd was started with only two of three nodes");
     cluster.start(3)?;
-    let initial = cluster.wait_healthy("by vows")?;
-    ensure!(cluster.logged_cluster_ids()?.len() == 1, "etcd has run in {:?}", cluster.logged_cluster_ids()?);
+    let initial = cluster.wait_healthy("after a bootstrap by vote")?;
+    ensure!(cluster.logged_cluster_ids()?.len() == 1, "expected one cluster ID in the etcd logs, found {:?}", cluster.logged_cluster_ids()?);
     cluster.start_writing();
 
     cluster.power_off(2)?;
     cluster.wipe(2)?;
-    cluster.wait_serving("without a disk")?;
+    cluster.wait_serving("with one machine down and its disk wiped")?;
     cluster.start(2)?;
-    let healed = cluster.wait_one_replaced(&initial, "after its disk was lost")?;
+    let healed = cluster.wait_one_replaced(&initial, "after one disk was lost")?;
     for n in cluster.all() {
         cluster.power_off(n)?;
     }
     cluster.start_all()?;
-    ensure!(cluster.wait_healthy("after all lost power")? == healed, "a member that keeps its disk stays who it is");
-    ensure!(cluster.logged_cluster_ids()?.len() == 1, "etcd has run in {:?}", cluster.logged_cluster_ids()?);
+    ensure!(cluster.wait_healthy("after all machines lost power")? == healed, "a member with an intact disk changed its ID");
+    ensure!(cluster.logged_cluster_ids()?.len() == 1, "expected one cluster ID in the etcd logs, found {:?}", cluster.logged_cluster_ids()?);
     cluster.assert_no_loss("without a store")?;
     cluster.finish(&log_gate())
 }

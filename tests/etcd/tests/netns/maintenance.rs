@@ -26,26 +26,26 @@ fn recover_from_nospace(version: EtcdVersion) -> Result<()> {
         cluster.set_flags(n, &["--etcd-quota-bytes", "16MiB"]);
     }
     cluster.start_all()?;
-    let members = cluster.wait_healthy("at birth")?;
+    let members = cluster.wait_healthy("after bootstrap")?;
     cluster.start_writing();
     // Each write is retried until it succeeds, and the value that it overwrites remains as history.
     for _ in 0..20 {
         cluster.write_bulk(2)?;
     }
     let logged = |n: u8, text: &str| cluster.log(n).is_ok_and(|log| log.contains(text));
-    ensure!(cluster.all().any(|n| logged(n, OUT_OF_SPACE)), "the quota was never used up");
-    ensure!(cluster.all().any(|n| logged(n, "NOSPACE alarm cleared")), "it did not say that it is over");
-    cluster.wait_serving("after it was full")?;
-    wait_for(WAIT_TIMEOUT, "the last alarm to be taken back", || -> Result<()> {
+    ensure!(cluster.all().any(|n| logged(n, OUT_OF_SPACE)), "the quota was never exceeded");
+    ensure!(cluster.all().any(|n| logged(n, "NOSPACE alarm cleared")), "no node logged that the alarm was cleared");
+    cluster.wait_serving("after the NOSPACE alarm")?;
+    wait_for(WAIT_TIMEOUT, "all alarms to be disarmed", || -> Result<()> {
         let alarms = cluster.etcdctl(&["alarm", "list"])?;
         ensure!(alarms.trim().is_empty(), "{alarms}");
         Ok(())
     })?;
-    ensure!(cluster.wait_healthy("in the end")? == members, "the members have changed");
+    ensure!(cluster.wait_healthy("at the end of the test")? == members, "the members have changed");
     assert_one_at_a_time(&cluster)?;
-    cluster.assert_no_loss("for want of space")?;
+    cluster.assert_no_loss("during the NOSPACE alarm")?;
     cluster.wait_hashes_match()?;
-    cluster.finish(&log_gate().allow(OUT_OF_SPACE, "that is what is shown"))
+    cluster.finish(&log_gate().allow(OUT_OF_SPACE, "the test provokes this error"))
 }
 
 /// S4 S5: members whose databases are mostly free space are defragmented one at a time, and none while a member is
@@ -69,17 +69,17 @@ fn defragment_after_compaction(version: EtcdVersion) -> Result<()> {
         cluster.set_flags(n, &["--etcd-defrag", "8MiB"]);
     }
     cluster.start_all()?;
-    let members = cluster.wait_healthy("at birth")?;
+    let members = cluster.wait_healthy("after bootstrap")?;
     cluster.write_bulk(20)?;
     let leader = cluster.leader()?;
-    let down = cluster.all().find(|n| *n != leader).context("nobody else")?;
+    let down = cluster.all().find(|n| *n != leader).context("no follower")?;
     cluster.power_off(down)?;
     cluster.etcdctl(&["del", "bulk/", "--prefix"])?;
     let (_, revision) = cluster.header()?;
     cluster.etcdctl(&["compact", "--physical", &revision.to_string(), "--command-timeout", "30s"])?;
     // Wait longer than the cluster must be stable before a defragmentation starts.
     cluster.sleep(Duration::from_secs(25));
-    ensure!(cluster.defragmentations()?.is_empty(), "{:?} while n{down} is away", cluster.defragmentations()?);
+    ensure!(cluster.defragmentations()?.is_empty(), "defragmentations {:?} ran while n{down} was down", cluster.defragmentations()?);
 
     cluster.start(down)?;
     wait_for(WAIT_TIMEOUT, "all members to be defragmented", || -> Result<()> {
@@ -92,9 +92,9 @@ fn defragment_after_compaction(version: EtcdVersion) -> Result<()> {
     let done = assert_one_at_a_time(&cluster)?;
     // Check every node, because on a busy host the leader may have changed.
     let transferred = |n: u8| cluster.log(n).is_ok_and(|log| log.contains("\"leadership transferred\""));
-    ensure!(cluster.all().any(transferred), "nobody handed leadership over before its turn: {done:?}");
-    ensure!(cluster.wait_healthy("in the end")? == members, "the members have changed");
-    cluster.assert_no_loss("by defragmentations")?;
+    ensure!(cluster.all().any(transferred), "no leader transferred leadership before its defragmentation: {done:?}");
+    ensure!(cluster.wait_healthy("at the end of the test")? == members, "the members have changed");
+    cluster.assert_no_loss("during defragmentation")?;
     cluster.wait_hashes_match()?;
     cluster.finish(&log_gate())
 }
@@ -103,7 +103,7 @@ fn defragment_after_compaction(version: EtcdVersion) -> Result<()> {
 fn assert_one_at_a_time(cluster: &Cluster) -> Result<Vec<u8>> {
     let turns = cluster.defragmentations()?;
     for pair in turns.windows(2) {
-        ensure!(pair[0].1 <= pair[1].0, "two at once: {pair:?}");
+        ensure!(pair[0].1 <= pair[1].0, "two defragmentations overlapped: {pair:?}");
     }
     Ok(turns.into_iter().map(|(_, _, n)| n).collect())
 }

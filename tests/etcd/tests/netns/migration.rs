@@ -39,13 +39,13 @@ fn go_e2d_data_directories_are_adopted() -> Result<()> {
     let mut cluster = Setup::new("old_disks", 3).version(EtcdVersion::V3_4).with_tls().build()?;
     install_go_backup(&cluster, |pointer| std::os::unix::fs::symlink(BACKUP, pointer))?;
     let mut plain = cluster.start_plain()?;
-    let members = cluster.wait_healthy("under the program before")?;
+    let members = cluster.wait_healthy("under plain etcd")?;
     for key in ["/_e2d/Cluster/1", "/_e2d/Cluster/_table"] {
         cluster.etcdctl(&["put", key, "a record of its own"])?;
     }
     let (id, _) = cluster.header()?;
     for _ in 0..20 {
-        cluster.wait_serving("under the program before")?;
+        cluster.wait_serving("under plain etcd")?;
     }
     // Go e2d handles no signals, so its etcd never shuts down gracefully.
     for etcd in &mut plain {
@@ -53,8 +53,8 @@ fn go_e2d_data_directories_are_adopted() -> Result<()> {
     }
     cluster.start_all()?;
     ensure!(cluster.wait_healthy("on the same disks")? == members, "the members have changed");
-    ensure!(cluster.header()?.0 == id, "it is another cluster");
-    cluster.assert_no_loss("by the change of programs")?;
+    ensure!(cluster.header()?.0 == id, "the cluster ID changed");
+    cluster.assert_no_loss("during the migration")?;
     let names = cluster.etcdctl(&["member", "list"])?;
     let lineage = wait_for(WAIT_TIMEOUT, "a lineage with all nodes", || -> Result<Value> {
         let lineage = cluster.lineage()?;
@@ -100,14 +100,14 @@ fn encrypted_go_e2d_backup_is_imported_from_s3() -> Result<()> {
         cluster.ensure_off(n)?;
         cluster.set_flags(n, &["--import", "--snapshot-key-file", &key]);
     }
-    ensure!(cluster.logged_cluster_ids()?.is_empty(), "somebody has started an etcd");
+    ensure!(cluster.logged_cluster_ids()?.is_empty(), "a node has started etcd");
     cluster.start_all()?;
-    cluster.wait_healthy("from the old backup")?;
+    cluster.wait_healthy("after importing the Go e2d backup")?;
     assert_fully_imported(&cluster)?;
     let (ever, imported) = (cluster.logged_cluster_ids()?, cluster.snapshot_files(0)?);
     let extensions: Vec<_> = imported.iter().filter_map(|path| path.extension()).collect();
     let is_one = extensions == ["check", "enc", "key", "manifest"];
-    ensure!(ever.len() == 1 && is_one, "clusters {ever:?} have begun, from {imported:?}");
+    ensure!(ever.len() == 1 && is_one, "expected one cluster and one imported snapshot, found {ever:?} and {imported:?}");
     cluster.wait_hashes_match()?;
     cluster.finish(&log_gate())
 }
@@ -128,11 +128,11 @@ fn manual_migration_and_rollback_follow_the_guide() -> Result<()> {
     let commands = blocks(MIGRATION_GUIDE);
     let [_, import, rollback] = commands[..] else { bail!("{commands:?}") };
     cluster.run_runbook(2, import, &[("CA_KEY", key.as_str())])?;
-    cluster.wait_healthy("from the old backup")?;
+    cluster.wait_healthy("after importing the Go e2d backup")?;
     assert_fully_imported(&cluster)?;
     let leader = cluster.leader()?;
     cluster.run_runbook(leader, rollback, &[("OLD_URL", &format!("file://{before}/"))])?;
     let newest = before.join("etcd.snapshot.LATEST");
-    ensure!(newest.is_symlink() && newest.is_file(), "nothing is where the program before looks");
+    ensure!(newest.is_symlink() && newest.is_file(), "there is no LATEST pointer for Go e2d");
     cluster.finish(&log_gate())
 }

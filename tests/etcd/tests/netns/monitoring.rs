@@ -60,7 +60,7 @@ mod slow {
         prometheus.wait_for("sum(up) == 6 and sum(e2d_ready) == 3")?;
         // The latency histograms need a write after the first scrape.
         prometheus.wait_for("e2d_backup_lag_seconds == 0")?;
-        cluster.wait_serving("while it is scraped")?;
+        cluster.wait_serving("while Prometheus scrapes it")?;
         for query in dashboard_queries()? {
             prometheus.wait_for(&query)?;
         }

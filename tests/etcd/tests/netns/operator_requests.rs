@@ -26,7 +26,7 @@ fn replace_all(cluster: &mut Cluster) -> Result<()> {
 fn pause_and_resume_lose_no_writes() -> Result<()> {
     let mut cluster = Setup::new("paused", 3).snapshot_interval("1h").build()?;
     cluster.start_all()?;
-    let initial = cluster.wait_healthy("at birth")?;
+    let initial = cluster.wait_healthy("after bootstrap")?;
     cluster.start_writing();
     cluster.wait_for_delta()?;
     let commands = blocks(PAUSE);
@@ -35,8 +35,8 @@ fn pause_and_resume_lose_no_writes() -> Result<()> {
     ensure!(output.contains("epoch 1 is paused"), "{output}");
     ensure!(cluster.write().is_err(), "a paused cluster serves");
     cluster.run_runbook(3, resume, &[])?;
-    ensure!(cluster.wait_healthy("on its disks")? == initial, "all are the members they were");
-    cluster.assert_no_loss("by a pause")?;
+    ensure!(cluster.wait_healthy("after resuming from the disks")? == initial, "the member IDs changed");
+    cluster.assert_no_loss("after a pause and resume")?;
 
     cluster.sleep(Duration::from_secs(2));
     cluster.run_runbook(1, pause, &[])?;
@@ -44,16 +44,16 @@ fn pause_and_resume_lose_no_writes() -> Result<()> {
     replace_all(&mut cluster)?;
     cluster.wait_for_reason(1, "Paused")?;
     cluster.run_runbook(1, resume, &[])?;
-    cluster.wait_healthy("without its disks")?;
-    cluster.assert_no_loss("by a pause, with the disks")?;
-    ensure!(cluster.header()?.1 > before, "S9");
+    cluster.wait_healthy("after resuming from the store")?;
+    cluster.assert_no_loss("after a pause and the loss of all disks")?;
+    ensure!(cluster.header()?.1 > before, "the revision did not increase across the restore (S9)");
     cluster.finish(&log_gate())
 }
 
 /// Starts the cluster and a writer, and then restarts two of the three machines with empty disks.
 fn lose_two_disks(cluster: &mut Cluster) -> Result<()> {
     cluster.start_all()?;
-    cluster.wait_healthy("at birth")?;
+    cluster.wait_healthy("after bootstrap")?;
     cluster.start_writing();
     cluster.sleep(Duration::from_secs(3));
     for n in [2, 3] {
@@ -74,7 +74,7 @@ fn automatic_quorum_recovery_loses_no_writes() -> Result<()> {
     }
     lose_two_disks(&mut cluster)?;
     cluster.wait_healthy("after two disks were lost")?;
-    cluster.assert_no_loss("that one disk had")?;
+    cluster.assert_no_loss("although the surviving disk had them")?;
     cluster.finish(&log_gate())
 }
 
@@ -84,9 +84,10 @@ fn operator_recovers_from_quorum_loss() -> Result<()> {
     let mut cluster = Setup::new("recovered", 3).snapshot_interval("1h").build()?;
     lose_two_disks(&mut cluster)?;
     cluster.wait_status_contains("`e2d recover` rebuilds")?;
-    // The new nodes give this advice before the survivor, where the commands are typed, has noticed the loss.
+    // The new nodes give this advice before the survivor has noticed the loss, and the runbook's commands run on the
+    // survivor.
     cluster.wait_for_reason(1, "QuorumLost")?;
-    ensure!(cluster.write().is_err(), "one of three serves");
+    ensure!(cluster.write().is_err(), "a write succeeded with one of three members");
     let mut output = String::new();
     for block in blocks(QUORUM_LOSS) {
         output += &cluster.run_runbook(1, block, &[])?;
@@ -95,7 +96,7 @@ fn operator_recovers_from_quorum_loss() -> Result<()> {
     ensure!(output.contains("are at the same revision") || output.contains("uses the more recent source"), "{output}");
     ensure!(expected.iter().all(|part| output.contains(part)), "{output}");
     cluster.wait_healthy("after a recovery")?;
-    cluster.assert_no_loss("that one disk had")?;
+    cluster.assert_no_loss("although the surviving disk had them")?;
     cluster.finish(&log_gate())
 }
 
@@ -116,7 +117,7 @@ fn quorum_loss_without_a_store_is_recovered_after_adding_one() -> Result<()> {
         cluster.run_runbook(1, block, &[])?;
     }
     cluster.wait_healthy("after a recovery")?;
-    cluster.assert_no_loss("that one disk had")?;
+    cluster.assert_no_loss("although the surviving disk had them")?;
     cluster.finish(&log_gate())
 }
 
@@ -126,15 +127,15 @@ fn quorum_loss_without_a_store_is_recovered_after_adding_one() -> Result<()> {
 fn point_in_time_restore_keeps_earlier_writes() -> Result<()> {
     let mut cluster = Setup::new("goes_back", 3).snapshot_interval("1h").build()?;
     cluster.start_all()?;
-    cluster.wait_healthy("at birth")?;
-    cluster.wait_serving("before")?;
+    cluster.wait_healthy("after bootstrap")?;
+    cluster.wait_serving("before the restore point")?;
     let kept = cluster.latest_revision();
     // Deltas are written once per second, so restore times have a resolution of one second.
     cluster.sleep(Duration::from_secs(3));
     let instant = Timestamp::now().to_string();
     cluster.sleep(Duration::from_secs(2));
     for _ in 0..5 {
-        cluster.wait_serving("after that")?;
+        cluster.wait_serving("after the restore point")?;
     }
     let before = cluster.latest_revision();
     cluster.wait_for_delta()?;
@@ -143,11 +144,11 @@ fn point_in_time_restore_keeps_earlier_writes() -> Result<()> {
     let commands = blocks(POINT_IN_TIME_RESTORE);
     let [preview, restore_to_dir, restore] = commands[..] else { bail!("{commands:?}") };
     let shown = cluster.run_runbook(1, preview, &given)? + &cluster.run_runbook(2, restore_to_dir, &given)?;
-    ensure!(shown.contains("lost") && cluster.write().is_ok(), "the cluster was touched: {shown}");
+    ensure!(shown.contains("lost") && cluster.write().is_ok(), "the preview lists no lost writes, or it disrupted the cluster: {shown}");
     cluster.run_runbook(1, restore, &given)?;
     cluster.allow_loss_above(kept);
-    cluster.wait_healthy("of an earlier state")?;
-    cluster.assert_no_loss("from before the instant")?;
-    ensure!(cluster.header()?.1 > before, "S9");
+    cluster.wait_healthy("after the point-in-time restore")?;
+    cluster.assert_no_loss("from before the restore point")?;
+    ensure!(cluster.header()?.1 > before, "the revision did not increase across the restore (S9)");
     cluster.finish(&log_gate())
 }

@@ -34,7 +34,7 @@ fn take_over(production: &mut Cluster, rehearsal: &mut Cluster) -> Result<()> {
     production.all().try_for_each(|n| production.e2d(n)?.freeze())?;
     rehearsal.start_all()?;
     rehearsal.wait_healthy("after an unanswered challenge")?;
-    production.wait_serving("beside the rehearsal")?;
+    production.wait_serving("during the rehearsal")?;
     for n in production.all() {
         production.e2d(n)?.kill()?;
     }
@@ -61,7 +61,7 @@ fn an_idle_cluster_blocks_the_rehearsal() -> Result<()> {
     rehearsal.sleep(Duration::from_secs(7));
     production.start_all()?;
     production.wait_healthy("after its restart")?;
-    production.assert_no_loss("beside the rehearsal")?;
+    production.assert_no_loss("during the rehearsal")?;
     ensure!(lineage(&production)? == before, "the lineage object changed");
     rehearsal.wait_status_contains("copy the backup store to another prefix")?;
     rehearsal.finish(&log_gate())?;
@@ -75,7 +75,7 @@ fn new_machines_restore_at_once_after_a_graceful_shutdown() -> Result<()> {
     // Followers flush their last delta only once they know the epoch's first snapshot.
     wait_for(WAIT_TIMEOUT, "all nodes to see the snapshot", || {
         production.all().try_for_each(|n| {
-            ensure!(production.status(n)?["store"]["verified"].as_u64() > Some(0), "n{n} has seen none");
+            ensure!(production.status(n)?["store"]["verified"].as_u64() > Some(0), "n{n} has seen no verified snapshot");
             Ok(())
         })
     })?;
@@ -101,7 +101,7 @@ fn a_fenced_cluster_keeps_its_writes_and_continues_as_status_advises() -> Result
     production.set_store_dir(&store);
     production.start_all()?;
     production.wait_healthy("as a separate cluster")?;
-    production.assert_no_loss("by being fenced")?;
+    production.assert_no_loss("after the cluster was fenced")?;
     wait_for(WAIT_TIMEOUT, "a snapshot", || production.run_e2d(production.leader()?, &["snapshot", "save"]))?;
     rehearsal.finish(&log_gate().allow(ANSWERED.0, "fenced nodes challenge the newer epoch"))?;
     production.finish(&log_gate().allow(ANSWERED.0, ANSWERED.1))
@@ -115,10 +115,10 @@ fn fenced_node_discards_its_writes_with_the_printed_command() -> Result<()> {
     wait_for(WAIT_TIMEOUT, "a snapshot", || rehearsal.run_e2d(1, &["snapshot", "save"]))?;
     rehearsal.finish(&log_gate().allow(ANSWERED.0, "fenced nodes challenge the newer epoch"))?;
     let status = production.status(1)?;
-    production.run_runbook(1, status["fixes"][0]["command"].as_str().context("no command")?, &[])?;
+    production.run_runbook(1, status["fixes"][0]["command"].as_str().context("the status suggests no command")?, &[])?;
     production.allow_loss_above(restored);
     production.wait_healthy("after restoring the newer epoch")?;
-    production.assert_no_loss("that was backed up")?;
+    production.assert_no_loss("although they were backed up")?;
     production.finish(&log_gate().allow(ANSWERED.0, ANSWERED.1))
 }
 

@@ -14,7 +14,7 @@ fn start_single_member(name: &str, machines: u8) -> Result<Cluster> {
         Setup::new(name, machines).size_flag(1).snapshot_interval("1h").health_check_timeout("1m").build()?;
     cluster.start(1)?;
     cluster.start_writing();
-    cluster.wait_serving("alone")?;
+    cluster.wait_serving("with a single member")?;
     cluster.wait_for_delta()?;
     Ok(cluster)
 }
@@ -88,7 +88,7 @@ mod slow {
         let mut cluster = start_single_member("resize_released", 3)?;
         cluster.set_e2d_binary(3, Some(e2d_testkit::Parts::locate()?.released_e2d()?));
         (2..=3).try_for_each(|n| cluster.start(n))?;
-        wait_for(WAIT_TIMEOUT, "a refusal", || {
+        wait_for(WAIT_TIMEOUT, "the resize to be refused", || {
             assert_refused(&cluster, 1, &["resize", "3"], "upgrade e2d on that node")
         })?;
         wait_for_voters(&mut cluster, 1)?;
@@ -115,7 +115,7 @@ mod slow {
         cluster.start_all()?;
         wait_for_voters(&mut cluster, 4)?;
         cluster.wait_for_reason(leader, "NodeDrained")?;
-        ensure!(cluster.status(leader)?.to_string().contains(undo.trim()), "the status lacks the way back");
+        ensure!(cluster.status(leader)?.to_string().contains(undo.trim()), "the status lacks the command that undoes the drain");
         cluster.run_runbook(leader, undo, &[])?;
         wait_for_voters(&mut cluster, 5)?;
         resize(&mut cluster, 4, shrink, 3)?;

@@ -47,9 +47,9 @@ fn serve_stale_empty_bucket(cluster: &mut Cluster, empty: SocketAddr) -> Result<
 /// Waits until the deltas have every write acknowledged so far.
 fn wait_for_deltas(cluster: &Cluster, what: &str) -> Result<()> {
     let newest = cluster.latest_revision();
-    wait_for(WAIT_TIMEOUT, &format!("revision {newest} to be recorded {what}"), || -> Result<()> {
+    wait_for(WAIT_TIMEOUT, &format!("a delta with revision {newest} {what}"), || -> Result<()> {
         let latest = cluster.latest_delta_revision()?;
-        ensure!(latest >= newest, "{latest} is the last");
+        ensure!(latest >= newest, "the deltas end at revision {latest}");
         Ok(())
     })
 }
@@ -67,23 +67,23 @@ fn write_deltas_from_two_leaders(cluster: &mut Cluster) -> Result<()> {
         }
         ProxyAction::Pass
     });
-    wait_for(WAIT_TIMEOUT, "changes to be on their way", || {
+    wait_for(WAIT_TIMEOUT, "a delta upload to reach the proxy", || {
         ensure!(hold.is_reached());
         Ok(())
     })?;
     cluster.freeze(leader)?;
-    cluster.wait_serving("while its leader is frozen")?;
-    wait_for_deltas(cluster, "by another leader")?;
-    let sent = sent.get().context("nothing was sent")?;
+    cluster.wait_serving("while the leader is frozen")?;
+    wait_for_deltas(cluster, "from the new leader")?;
+    let sent = sent.get().context("no delta was uploaded")?;
     let object = cluster.dir().join(sent.trim_start_matches('/'));
-    ensure!(!object.exists(), "it has arrived before");
+    ensure!(!object.exists(), "the blocked delta is already in the store");
     cluster.thaw(leader)?;
     hold.release();
-    wait_for(WAIT_TIMEOUT, "what the first had sent", || {
-        ensure!(object.exists(), "{object} is not there");
+    wait_for(WAIT_TIMEOUT, "the old leader's delta to arrive", || {
+        ensure!(object.exists(), "{object} does not exist");
         Ok(())
     })?;
-    cluster.wait_healthy("after the thaw").map(drop)
+    cluster.wait_healthy("after the frozen machine resumed").map(drop)
 }
 
 /// S1 S2 S3 S15 S17 T4: three machines whose clocks differ by two days back up to an S3 endpoint that is slow, drops
@@ -99,10 +99,10 @@ fn unreliable_s3_connection_loses_no_backed_up_writes() -> Result<()> {
     cluster.set_clock(1, 86_400)?;
     cluster.set_clock(2, -86_400)?;
     cluster.start_all()?;
-    let initial = cluster.wait_healthy("at birth")?;
-    ensure!(cluster.logged_cluster_ids()?.len() == 1, "etcd has run in {:?}", cluster.logged_cluster_ids()?);
+    let initial = cluster.wait_healthy("after bootstrap")?;
+    ensure!(cluster.logged_cluster_ids()?.len() == 1, "expected one cluster ID in the etcd logs, found {:?}", cluster.logged_cluster_ids()?);
     cluster.start_writing();
-    wait_for_deltas(&cluster, "at birth")?;
+    wait_for_deltas(&cluster, "after bootstrap")?;
 
     let stale = cluster.serve_bucket_copy(5)?;
     for fault in [
@@ -124,7 +124,7 @@ fn unreliable_s3_connection_loses_no_backed_up_writes() -> Result<()> {
         wait_for_deltas(&cluster, &format!("after {fault:?}"))?;
     }
     write_deltas_from_two_leaders(&mut cluster)?;
-    ensure!(cluster.voters()? == initial && cluster.lineage()?["epoch"] == 1, "the line has cost a member");
+    ensure!(cluster.voters()? == initial && cluster.lineage()?["epoch"] == 1, "the S3 faults changed the members or the epoch");
 
     let (safe, before) = (cluster.last_write(), cluster.latest_revision());
     cluster.sleep(Duration::from_secs(2));
@@ -136,7 +136,7 @@ fn unreliable_s3_connection_loses_no_backed_up_writes() -> Result<()> {
     cluster.start_all()?;
     cluster.wait_all_replaced(&initial, "after all machines were lost")?;
     let lost = cluster.lost_writes()?;
-    ensure!(lost.iter().all(|write| *write > safe), "lost {lost:?}, and {safe} was acknowledged two seconds before");
-    ensure!(cluster.header()?.1 > before, "S9");
-    cluster.finish(&log_gate().allow("SnapshotUnreadable", "some look while the past is shown"))
+    ensure!(lost.iter().all(|write| *write > safe), "lost writes {lost:?}, although write {safe} was acknowledged two seconds before the power loss");
+    ensure!(cluster.header()?.1 > before, "the revision did not increase across the restore (S9)");
+    cluster.finish(&log_gate().allow("SnapshotUnreadable", "some nodes poll the store while it serves stale data"))
 }

@@ -15,7 +15,7 @@ const MAX_GROWTH_KB: u64 = 32 * 1024;
 fn untrusted_node_cannot_join_gossip_or_reach_etcd() -> Result<()> {
     let mut cluster = Setup::new("stranger", 3).with_tls().spares(1).build()?;
     cluster.start_all()?;
-    let members = cluster.wait_healthy("with keys")?;
+    let members = cluster.wait_healthy("with TLS")?;
     let untrusted = 4;
     for with_other_keys in [false, true] {
         if with_other_keys {
@@ -26,9 +26,9 @@ fn untrusted_node_cannot_join_gossip_or_reach_etcd() -> Result<()> {
         cluster.sleep(Duration::from_secs(5));
         cluster.wait_for_reason_with(untrusted, "NotEnoughNodes", "1 of 3")?;
         for n in cluster.all() {
-            ensure!(alive_peers(&cluster, n)? == 2, "n{n} has met the stranger");
+            ensure!(alive_peers(&cluster, n)? == 2, "n{n} does not see exactly its two trusted peers");
         }
-        ensure!(alive_peers(&cluster, untrusted)? == 0, "the stranger has met somebody");
+        ensure!(alive_peers(&cluster, untrusted)? == 0, "the untrusted node sees a peer");
         cluster.ensure_off(untrusted)?;
     }
 
@@ -36,14 +36,14 @@ fn untrusted_node_cannot_join_gossip_or_reach_etcd() -> Result<()> {
     let peer = Some(("pki/n1/peer.crt", "pki/n1/peer.key"));
     let theirs = Some(("pki-other/n1/peer.crt", "pki-other/n1/peer.key"));
     for (port, good) in [(2379, ours), (2380, peer)] {
-        ensure!(cluster.accepts_tls_client(1, port, good)?, "port {port} refuses its own");
-        ensure!(!cluster.accepts_tls_client(1, port, None)?, "port {port} lets in who has no certificate");
+        ensure!(cluster.accepts_tls_client(1, port, good)?, "port {port} rejects a trusted certificate");
+        ensure!(!cluster.accepts_tls_client(1, port, None)?, "port {port} accepts a client without a certificate");
         ensure!(
             !cluster.accepts_tls_client(1, port, theirs)?,
-            "port {port} lets in who has another authority's certificate"
+            "port {port} accepts a certificate from another CA"
         );
     }
-    ensure!(cluster.wait_healthy("after the strangers")? == members, "a stranger has changed the members");
+    ensure!(cluster.wait_healthy("after the untrusted node ran")? == members, "the untrusted node changed the members");
     cluster.finish(&log_gate())
 }
 
@@ -55,19 +55,19 @@ fn replayed_gossip_has_no_effect() -> Result<()> {
     // Start capturing before the nodes start, to include their first handshakes.
     let recorder = cluster.capture_gossip();
     cluster.start_all()?;
-    let members = cluster.wait_healthy("with keys")?;
+    let members = cluster.wait_healthy("with TLS")?;
     let capture = recorder.stop()?;
     let captured = (capture.datagrams.len(), capture.streams.len());
-    ensure!(captured.0 > 20 && captured.1 > 5, "{captured:?} datagrams and calls were heard");
+    ensure!(captured.0 > 20 && captured.1 > 5, "captured only {captured:?} datagrams and TCP streams");
     for secret in ["2380", "10.77.0", "phase", "lineage"] {
-        ensure!(!capture.contains_plaintext(secret), "the wire shows {secret:?}");
+        ensure!(!capture.contains_plaintext(secret), "the capture contains {secret:?} in plaintext");
     }
     cluster.power_off(3)?;
     let refused = || -> Result<usize> { Ok(cluster.rejected_replays(1)? + cluster.rejected_replays(2)?) };
     let before = refused()?;
     let replayed = cluster.replay_streams(&capture)?;
-    ensure!(replayed > 3, "{replayed} calls were taken");
-    wait_for(WAIT_TIMEOUT, "what was heard before to be refused", || -> Result<()> {
+    ensure!(replayed > 3, "only {replayed} connections were accepted");
+    wait_for(WAIT_TIMEOUT, "the replayed messages to be rejected", || -> Result<()> {
         let refused = refused()? - before;
         ensure!(refused >= replayed, "{refused} of {replayed}");
         Ok(())
@@ -79,7 +79,7 @@ fn replayed_gossip_has_no_effect() -> Result<()> {
     }
     for _ in 0..5 {
         for n in [1, 2] {
-            wait_for(WAIT_TIMEOUT, "the two to see each other", || -> Result<()> {
+            wait_for(WAIT_TIMEOUT, "n1 and n2 to see each other", || -> Result<()> {
                 let peers = alive_peers(&cluster, n)?;
                 ensure!(peers == 1, "n{n} sees {peers} others");
                 Ok(())
@@ -89,11 +89,11 @@ fn replayed_gossip_has_no_effect() -> Result<()> {
         cluster.replay_streams(&capture)?;
         cluster.sleep(Duration::from_secs(1));
         for n in [1, 2] {
-            ensure!(alive_peers(&cluster, n)? == 1, "n{n} was told by a tape that n3 lives");
+            ensure!(alive_peers(&cluster, n)? == 1, "replayed gossip made n3 appear alive to n{n}");
         }
     }
     cluster.start(3)?;
-    ensure!(cluster.wait_healthy("after the tape")? == members, "a tape has changed the members");
+    ensure!(cluster.wait_healthy("after the replay")? == members, "the replay changed the members");
     cluster.finish(&log_gate())
 }
 
@@ -116,15 +116,15 @@ fn gossip_key_is_rotated_without_downtime() -> Result<()> {
         cluster.set_flags(n, &["--gossip-key-file", &all[usize::from(n) - 1].clone().map(String::from).join(",")]);
     }
     cluster.start_all()?;
-    let members = cluster.wait_healthy("with the former key")?;
+    let members = cluster.wait_healthy("with the old key")?;
     for (rounds, keys) in (1..).zip([[1, 2], [2, 1], [2, 9]]) {
         for n in cluster.all() {
             write(n, keys)?;
             cluster.e2d(n)?.signal(Signal::HUP)?;
-            wait_for(WAIT_TIMEOUT, "the keys to be read again", || -> Result<()> {
+            wait_for(WAIT_TIMEOUT, "the keys to be reloaded", || -> Result<()> {
                 // Each SIGHUP first reloads the peer and server certificates, which logs two lines.
                 let read = cluster.log(n)?.matches("certificate reloaded").count();
-                ensure!(read >= 2 * rounds, "{read} times");
+                ensure!(read >= 2 * rounds, "only {read} certificate reloads were logged");
                 Ok(())
             })?;
             if n == 1 {
@@ -132,7 +132,7 @@ fn gossip_key_is_rotated_without_downtime() -> Result<()> {
                 cluster.sleep(Duration::from_secs(4));
             }
             for n in cluster.all() {
-                ensure!(alive_peers(&cluster, n)? == 2, "n{n} has lost somebody with keys {keys:?}");
+                ensure!(alive_peers(&cluster, n)? == 2, "n{n} lost a peer with keys {keys:?}");
             }
         }
     }
@@ -140,14 +140,14 @@ fn gossip_key_is_rotated_without_downtime() -> Result<()> {
     cluster.start(untrusted)?;
     cluster.wait_for_reason_with(untrusted, "NotEnoughNodes", "1 of 3")?;
     cluster.sleep(Duration::from_secs(5));
-    ensure!(alive_peers(&cluster, untrusted)? == 0, "who has the former key has met somebody");
+    ensure!(alive_peers(&cluster, untrusted)? == 0, "a node with only the old key sees a peer");
     cluster.ensure_off(untrusted)?;
     ensure!(cluster.wait_healthy("with the new key")? == members, "the members have changed");
     for n in cluster.all() {
         cluster.power_off(n)?;
     }
     cluster.start_all()?;
-    ensure!(cluster.wait_healthy("after all lost power")? == members, "the members have changed");
+    ensure!(cluster.wait_healthy("after all machines lost power")? == members, "the members have changed");
     cluster.wait_for_snapshot()?;
     cluster.finish(&log_gate())
 }
@@ -158,14 +158,14 @@ fn gossip_key_is_rotated_without_downtime() -> Result<()> {
 fn garbage_on_the_gossip_port_uses_bounded_memory() -> Result<()> {
     let mut cluster = Setup::new("garbage", 3).with_tls().build()?;
     cluster.start_all()?;
-    let members = cluster.wait_healthy("with keys")?;
+    let members = cluster.wait_healthy("with TLS")?;
     let before = cluster.all().map(|n| cluster.memory_kb(n)).collect::<Result<Vec<_>>>()?;
     let sent = cluster.send_garbage(Duration::from_secs(10))?;
     ensure!(sent > 1000, "only {sent} datagrams were sent");
     for (n, before) in cluster.all().zip(before) {
         let after = cluster.memory_kb(n)?;
         ensure!(after <= before + MAX_GROWTH_KB, "n{n} has {after} kB after {sent} datagrams, and had {before} kB");
-        ensure!(alive_peers(&cluster, n)? == 2, "n{n} has lost somebody");
+        ensure!(alive_peers(&cluster, n)? == 2, "n{n} lost a peer");
     }
     ensure!(cluster.wait_healthy("after the garbage")? == members, "garbage has changed the members");
     cluster.finish(&log_gate())

@@ -113,7 +113,8 @@ mod slow {
         })
     }
 
-    /// e2d rejects such a name, but plain etcd does not. The hold keeps e2d from removing the learner.
+    /// Adds a learner whose name is HTML. e2d rejects such a name, so the learner is a plain etcd. The hold keeps e2d
+    /// from removing it.
     fn add_member_with_html_name(cluster: &Cluster) -> Result<Process> {
         let node = cluster.network().node(1);
         let url = format!("https://{}:2390", node.address());

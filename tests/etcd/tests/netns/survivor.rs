@@ -66,7 +66,7 @@ fn uncommitted_writes_do_not_replace_acknowledged_ones() -> Result<()> {
     lose_the_others(&mut cluster, leader)?;
     cluster.start_all()?;
     cluster.wait_healthy("after the recovery")?;
-    cluster.assert_no_loss("that was in a delta")?;
+    cluster.assert_no_loss("although they were in a delta")?;
     let failed = cluster.etcdctl(&["get", "failed/", "--prefix", "--keys-only"])?;
     ensure!(failed.trim().is_empty(), "failed writes appeared: {failed}");
     ensure!(cluster.log(leader)?.contains("contradicts the deltas"), "the survivor had no uncommitted writes");
@@ -83,7 +83,7 @@ fn a_conflict_after_a_gap_in_the_deltas_waits_for_the_printed_command() -> Resul
     cluster.wait_for_reason(leader, "BackupsConflict")?;
     let status = cluster.status(leader)?;
     let restorable = status["recovery"]["revision"].as_i64().context("no revision to restore")?;
-    cluster.run_runbook(leader, status["fixes"][0]["command"].as_str().context("no command")?, &[])?;
+    cluster.run_runbook(leader, status["fixes"][0]["command"].as_str().context("the status suggests no command")?, &[])?;
     cluster.allow_loss_above(restorable);
     cluster.wait_healthy("after the restore")?;
     cluster.assert_no_loss("before the gap")?;
@@ -114,7 +114,7 @@ fn a_survivor_that_agrees_with_the_deltas_keeps_its_later_writes() -> Result<()>
     lose_the_others(&mut cluster, leader)?;
     cluster.start_all()?;
     cluster.wait_healthy("after the recovery")?;
-    cluster.assert_no_loss("that the survivor had")?;
-    ensure!(cluster.log(leader)?.contains("compare final snapshot"), "nothing was compared");
+    cluster.assert_no_loss("although the surviving disk had them")?;
+    ensure!(cluster.log(leader)?.contains("compare final snapshot"), "the survivor's data was not compared with the deltas");
     cluster.finish(&log_gate())
 }

@@ -11,7 +11,7 @@ mod slow {
 
     const RUNBOOK: &str = include_str!("../../../../docs/runbooks/upgrade.md");
 
-    /// S4 S6 S15: every supported step, each with a power loss or a disk loss midway.
+    /// S4 S6 S15: every supported etcd upgrade and downgrade step, each with a power loss or a disk loss midway.
     #[test]
     fn three_members_move_through_every_version() -> Result<()> {
         let (mut cluster, members) = start("upgrade_all", 3, V3_4, &[V3_5, V3_6, V3_7])?;
@@ -50,7 +50,8 @@ mod slow {
         cluster.finish(&gate())
     }
 
-    /// S6: a binary that crashes halts the upgrade and costs no data. The version survives a restore.
+    /// S6: an etcd binary that crashes halts the upgrade, and no data is lost. The cluster's etcd version survives a
+    /// restore.
     #[test]
     fn a_crashing_binary_is_rolled_back() -> Result<()> {
         let (mut cluster, members) = start("upgrade_crash", 1, V3_7, &[V3_6])?;
@@ -61,10 +62,10 @@ mod slow {
         fs_err::write(broken.join("etcd"), script)?;
         set_mode(&broken.join("etcd"), 0o755)?;
         std::os::unix::fs::symlink(Parts::locate()?.etcd(V3_7)?.join("etcdutl"), broken.join("etcdutl"))?;
-        wait_for(WAIT_TIMEOUT, "the preview", || cluster.run_e2d(1, &["upgrade", "3.7.99"]))?;
+        wait_for(WAIT_TIMEOUT, "the upgrade's dry run to pass", || cluster.run_e2d(1, &["upgrade", "3.7.99"]))?;
         assert_fails(&cluster, &["upgrade", "3.7.99", "--yes", "--timeout", "90s"], "UpgradeHalted")?;
         cluster.wait_status_contains("so the data is kept")?;
-        let fix = wait_for(WAIT_TIMEOUT, "the fix", || {
+        let fix = wait_for(WAIT_TIMEOUT, "the status to suggest a fix", || {
             let fixes = cluster.status(1)?["fixes"].take();
             let fix = fixes.as_array().into_iter().flatten().find(|fix| fix["reason"] == "UpgradeHalted");
             anyhow::Ok(fix.and_then(|fix| fix["command"].as_str()).with_context(|| fixes.to_string())?.to_owned())
@@ -85,7 +86,8 @@ mod slow {
         cluster.finish(&gate().allow("EtcdCrashLoop", "the broken binary crashes"))
     }
 
-    /// The released e2d is replaced one node at a time, and then etcd through new images.
+    /// The nodes move from the previous e2d release to this one, one at a time. Then etcd is upgraded by replacing each
+    /// machine with one that has a newer etcd installed.
     #[test]
     fn previous_e2d_release_and_old_etcd_images_are_replaced() -> Result<()> {
         let mut cluster = Setup::new("upgrade_images", 3).version(V3_5).health_check_timeout("2m").build()?;
@@ -95,7 +97,7 @@ mod slow {
         cluster.start_all()?;
         cluster.wait_healthy("on the released e2d")?;
         cluster.start_writing();
-        // A released leader admits a current node, and the reverse.
+        // A leader on the previous release admits a node on this one, and the reverse.
         let first = cluster.leader()? % 3 + 1;
         cluster.set_e2d_binary(first, None);
         replace(&mut cluster, first)?;
@@ -122,7 +124,7 @@ mod slow {
             replace(&mut cluster, n)?;
         }
         assert_runs_version(&mut cluster, V3_6)?;
-        // The raft log still has the entries of 3.5.
+        // The raft log still has entries written by etcd 3.5.
         cluster.install_etcd(1, V3_7)?;
         replace(&mut cluster, 1)?;
         cluster.assert_no_loss("with a 3.7 member")?;
@@ -188,7 +190,7 @@ mod slow {
     /// Starts a rollout, and returns the first node that runs `version`.
     fn begin_upgrade(cluster: &Cluster, version: EtcdVersion) -> Result<u8> {
         cluster.run_e2d(1, &["upgrade", &version.to_string(), "--yes", "--no-wait"])?;
-        wait_for(WAIT_TIMEOUT * 2, "the first restart", || nodes_on(cluster, version)?.pop().context("none yet"))
+        wait_for(WAIT_TIMEOUT * 2, "the first restart", || nodes_on(cluster, version)?.pop().context("no node runs the new version yet"))
     }
 
     /// Waits for the rollout without repeating the request, which would resume a halted one.
@@ -214,7 +216,8 @@ mod slow {
         cluster.assert_no_loss(&format!("on etcd {version}"))
     }
 
-    /// Makes the databases differ: 3.4.23 drops a tombstone at the compaction revision, and later releases keep it.
+    /// Makes the members' databases differ: etcd 3.4.23 drops a tombstone at the compaction revision, and later
+    /// releases keep it.
     fn compact_at_a_tombstone(cluster: &Cluster) -> Result<()> {
         cluster.etcdctl(&["put", "deleted", "x"])?;
         let deleted: Value = serde_json::from_str(&cluster.etcdctl(&["del", "deleted", "-w", "json"])?)?;

@@ -40,7 +40,7 @@ impl Prometheus {
         Ok(Self { process, namespace: hub.handle()? })
     }
 
-    /// Waits until the query returns a number.
+    /// Waits until the PromQL query returns a value other than NaN.
     pub(super) fn wait_for(&self, query: &str) -> Result<()> {
         wait_for(WAIT_TIMEOUT, query, || -> Result<()> {
             let reply = std::thread::scope(|scope| scope.spawn(|| self.query(query)).join());
