@@ -21,7 +21,6 @@ use std::collections::BTreeSet;
 use std::os::unix::fs::PermissionsExt as _;
 use std::sync::{Arc, Mutex, PoisonError};
 
-/// The point at which a node is killed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum CrashPoint {
     /// Before a request of this kind reaches the store.
@@ -160,7 +159,8 @@ impl Harness {
         self.cluster.data_dir(0).with_file_name("bin")
     }
 
-    /// Sets how the proxy treats each kind of request from now on, and releases the requests blocked since the start.
+    /// Sets how the proxy treats each kind of request from now on, and releases the requests blocked since the node
+    /// started.
     fn set_faults(&self, fate: impl Fn(&str) -> ProxyAction + Send + Sync + 'static) {
         let writes = self.writes.clone();
         self.proxy.set_handler(move |request| {
@@ -181,9 +181,9 @@ impl Harness {
         self.startup_hold = hold.clone();
         self.proxy.set_handler(move |_| ProxyAction::BlockRequest(hold.clone()));
         self.cluster.start_with(0, &self.flags.iter().map(String::as_str).collect::<Vec<_>>())?;
-        self.cluster.wait_status(0, "it to answer", |_| true)?;
+        self.cluster.wait_status(0, "the daemon to respond", |_| true)?;
         let left = plaintext_files(&self.cluster.data_dir(0).join("e2d"))?;
-        ensure!(left.is_empty(), "S19: {left:?}");
+        ensure!(left.is_empty(), "plaintext was left on disk (S19): {left:?}");
         Ok(())
     }
 
@@ -204,7 +204,7 @@ impl Harness {
     /// Checks that `value` is the last acknowledged write, or a later one that was never acknowledged.
     fn check_value(&self, value: &str) -> Result<()> {
         let number = value.trim().strip_prefix(VALUE_PREFIX).map_or(Ok(0), |number| number.trim().parse::<u32>())?;
-        ensure!(number >= self.acknowledged, "{number} is there, and {} was acknowledged", self.acknowledged);
+        ensure!(number >= self.acknowledged, "etcd has write {number}, but write {} was acknowledged", self.acknowledged);
         Ok(())
     }
 
@@ -248,7 +248,7 @@ impl Harness {
         self.cluster.kill(0)?;
         let stopped = self.bin_dir().join("stopped");
         if let Ok(pid) = fs_err::read_to_string(&stopped) {
-            let pid = rustix::process::Pid::from_raw(pid.trim().parse()?).context("no process")?;
+            let pid = rustix::process::Pid::from_raw(pid.trim().parse()?).context("invalid PID")?;
             // The wrapper usually exits with e2d, so it may be gone already.
             let _ = rustix::process::kill_process(pid, rustix::process::Signal::KILL);
             fs_err::remove_file(stopped)?;
@@ -287,7 +287,7 @@ impl Harness {
         let revision = response["header"]["revision"].as_i64();
         ensure!(revision.is_some(), "{response}");
         self.cluster
-            .wait_status(0, "all to be stored", |status| status["store"]["reaches_revision"].as_i64() >= revision)?;
+            .wait_status(0, "the backups to have every write", |status| status["store"]["reaches_revision"].as_i64() >= revision)?;
         Ok(())
     }
 
@@ -296,7 +296,7 @@ impl Harness {
         let points = [&BACKUP[..], &RETENTION, &RESTORE, &PAUSE, &RESUME].concat();
         for kind in &*self.writes.lock().unwrap_or_else(PoisonError::into_inner) {
             let is_named = |point: &CrashPoint| matches!(point, Before(what) | After(what) if what == kind);
-            ensure!(points.iter().any(is_named), "no walk dies at {kind}");
+            ensure!(points.iter().any(is_named), "no crash point covers {kind}");
         }
         self.cluster.finish(gate)
     }
@@ -357,7 +357,7 @@ async fn crash_at_any_backup_step_loses_nothing() -> Result<()> {
         ensure!(contents.damaged.is_empty(), "{point:?}: {:?}", contents.damaged);
         let reaches =
             contents.archives.iter().map(|listed| contents.reachable_revision(listed).0).max().unwrap_or_default();
-        ensure!(reaches >= before, "{point:?}: the store led to {before}, and now to {reaches}");
+        ensure!(reaches >= before, "{point:?}: the restorable revision fell from {before} to {reaches}");
         before = reaches;
     }
     harness.start()?;
@@ -382,14 +382,14 @@ async fn crash_at_any_backup_step_loses_nothing() -> Result<()> {
         let mut prune = harness.cluster.spawn(0, &args)?;
         harness.run_until(point, |_| Ok(()))?;
         prune.kill()?;
-        ensure!(newest(&harness.contents().await?) == kept, "{point:?}: the newest three are others");
+        ensure!(newest(&harness.contents().await?) == kept, "{point:?}: the newest three snapshots changed");
     }
 
     fs_err::remove_dir_all(harness.cluster.data_dir(0))?;
     harness.start()?;
     harness.unblock_store();
     harness.assert_no_loss()?;
-    harness.finish(&base_log_gate().allow("SnapshotUnreadable", "one that is half deleted has lost its key"))
+    harness.finish(&base_log_gate().allow("SnapshotUnreadable", "a partly pruned snapshot has lost its key"))
 }
 
 /// S3 S9 S15 S19: a replacement node is killed at each step of its restore, and still ends up with every write.
@@ -399,7 +399,7 @@ fn crash_at_any_restore_step_loses_nothing() -> Result<()> {
     harness.start()?;
     harness.unblock_store();
     harness.cluster.wait_serving(0)?;
-    harness.cluster.wait_status(0, "a verified archive", |status| status["store"]["verified"] == 1)?;
+    harness.cluster.wait_status(0, "a verified snapshot", |status| status["store"]["verified"] == 1)?;
     for _ in 0..3 {
         harness.write_and_back_up()?;
     }
@@ -423,18 +423,18 @@ fn crash_at_any_restore_step_loses_nothing() -> Result<()> {
     // A restore that fails halfway leaves no plaintext either.
     harness.start()?;
     harness.set_faults(|kind| if kind == "GET segment" { ProxyAction::Reject(500) } else { ProxyAction::Pass });
-    harness.cluster.wait_status(0, "it to fail", |status| {
+    harness.cluster.wait_status(0, "the restore to fail", |status| {
         let failures = status["failures"].to_string();
         failures.contains("RestoreFailed") && failures.contains("cannot download delta")
     })?;
     ensure!(harness.cluster.stop(0)?.success());
     let left = plaintext_files(&harness.cluster.data_dir(0))?;
-    ensure!(left.is_empty(), "S19: {left:?}");
+    ensure!(left.is_empty(), "plaintext was left on disk (S19): {left:?}");
 
     harness.start()?;
     harness.unblock_store();
     harness.assert_no_loss()?;
-    harness.finish(&base_log_gate().allow("action failed", "the changes are refused once"))
+    harness.finish(&base_log_gate().allow("action failed", "the delta download is rejected once"))
 }
 
 /// S16: a snapshot and a delta that a node sent before it was killed reach the store after a new epoch is live. Both
@@ -446,7 +446,7 @@ async fn late_uploads_from_an_old_epoch_are_never_restored() -> Result<()> {
     harness.start()?;
     harness.unblock_store();
     harness.cluster.wait_serving(0)?;
-    harness.cluster.wait_status(0, "a verified archive", |status| status["store"]["verified"] == 1)?;
+    harness.cluster.wait_status(0, "a verified snapshot", |status| status["store"]["verified"] == 1)?;
     harness.write_and_back_up()?;
     let stored = harness.acknowledged;
     let [snapshot, delta] = [(); 2].map(|()| Arc::new(ProxyBarrier::default()));
@@ -458,7 +458,7 @@ async fn late_uploads_from_an_old_epoch_are_never_restored() -> Result<()> {
     });
     harness.write()?;
     let save = harness.cluster.spawn(0, &["snapshot", "save"])?;
-    wait_for(WAIT_TIMEOUT, "both to be on their way", || -> Result<()> {
+    wait_for(WAIT_TIMEOUT, "the snapshot and delta uploads to reach the proxy", || -> Result<()> {
         harness.write()?;
         ensure!(snapshot.is_reached() && delta.is_reached(), "{snapshot:?}, {delta:?}");
         Ok(())
@@ -477,13 +477,13 @@ async fn late_uploads_from_an_old_epoch_are_never_restored() -> Result<()> {
     delta.release();
     let arrived = async || -> Result<()> {
         let contents = harness.contents().await?;
-        let first = contents.archives.first().context("no archive")?;
-        ensure!(contents.archives.len() > before, "{before} archives");
+        let first = contents.archives.first().context("no snapshot")?;
+        ensure!(contents.archives.len() > before, "still {before} snapshots");
         let deltas = delta::list(&*harness.store(), first.stream(), Revision(i64::from(stored) + 1)).await?;
-        ensure!(!deltas.is_empty(), "no segment beyond {stored}");
+        ensure!(!deltas.is_empty(), "no delta after write {stored}");
         Ok(())
     };
-    wait_for_async(WAIT_TIMEOUT, "both to arrive", arrived).await?;
+    wait_for_async(WAIT_TIMEOUT, "the late snapshot and delta to reach the store", arrived).await?;
     harness.crash()?;
     fs_err::remove_dir_all(harness.cluster.data_dir(0))?;
     harness.start()?;
@@ -501,7 +501,7 @@ fn crash_at_any_pause_or_resume_step_loses_nothing() -> Result<()> {
     harness.start()?;
     harness.unblock_store();
     harness.cluster.wait_serving(0)?;
-    harness.cluster.wait_status(0, "a verified archive", |status| status["store"]["verified"] == 1)?;
+    harness.cluster.wait_status(0, "a verified snapshot", |status| status["store"]["verified"] == 1)?;
     for (args, points) in [(&["pause", "--yes"][..], &PAUSE[..]), (&["resume"], &RESUME)] {
         for point in points {
             let mut command: Option<Process> = None;
@@ -535,7 +535,7 @@ fn disk_loss_before_the_final_snapshot_loses_nothing() -> Result<()> {
     harness.start()?;
     harness.unblock_store();
     harness.cluster.wait_serving(0)?;
-    harness.cluster.wait_status(0, "a verified archive", |status| status["store"]["verified"] == 1)?;
+    harness.cluster.wait_status(0, "a verified snapshot", |status| status["store"]["verified"] == 1)?;
     harness.write()?;
     // The last delta is still in flight when the delta writer is stopped.
     let (delta, snapshot) = (Arc::new(ProxyBarrier::default()), Arc::new(ProxyBarrier::default()));
@@ -546,7 +546,7 @@ fn disk_loss_before_the_final_snapshot_loses_nothing() -> Result<()> {
         _ => ProxyAction::Pass,
     });
     let pause = harness.cluster.spawn(0, &["pause", "--yes"])?;
-    wait_for(WAIT_TIMEOUT, "the disk to be sent", || -> Result<()> {
+    wait_for(WAIT_TIMEOUT, "the last delta and the final snapshot to reach the proxy", || -> Result<()> {
         ensure!(delta.is_reached() && snapshot.is_reached(), "{delta:?}, {snapshot:?}");
         Ok(())
     })?;
@@ -557,7 +557,7 @@ fn disk_loss_before_the_final_snapshot_loses_nothing() -> Result<()> {
     harness.start()?;
     harness.unblock_store();
     let is_paused = |status: &Value| is_waiting(status, "Paused");
-    harness.cluster.wait_status(0, "what is left to be kept", is_paused)?;
+    harness.cluster.wait_status(0, "the node to report the pause", is_paused)?;
     ensure!(harness.cluster.wait_health(0, "unavailable: Paused")?.ends_with("Next: e2d resume\n"));
     let (result, progress) = harness.cluster.outputs(0, &["resume"])?;
     ensure!(progress.contains("submitting the resume request") && progress.contains("note: epoch "), "{progress}");

@@ -36,7 +36,7 @@ fn lose_newest_snapshot(name: &str, size: usize, damage: fn(Vec<u8>) -> Vec<u8>)
     }
     (0..size).try_for_each(|n| cluster.kill(n))?;
     (0..size)
-        .try_for_each(|n| wait_for(WAIT_TIMEOUT, "the disk to go", || fs_err::remove_dir_all(cluster.data_dir(n))))?;
+        .try_for_each(|n| wait_for(WAIT_TIMEOUT, "the data directory to be deleted", || fs_err::remove_dir_all(cluster.data_dir(n))))?;
     let store = cluster.data_dir(0).with_file_name("store");
     let files = store
         .join(SnapshotName::epoch_prefix(Epoch(1)))
@@ -55,7 +55,6 @@ fn flip_bytes(mut bytes: Vec<u8>) -> Vec<u8> {
     bytes
 }
 
-/// S3 S15
 #[test]
 fn restore_skips_a_truncated_snapshot() -> Result<()> {
     let (mut cluster, _) = lose_newest_snapshot("truncated", 1, |bytes| bytes[..100].to_vec())?;
@@ -64,30 +63,28 @@ fn restore_skips_a_truncated_snapshot() -> Result<()> {
     cluster.finish(&log_gate())
 }
 
-/// S3 S15
 #[test]
 fn restore_skips_a_damaged_snapshot_if_deltas_cover_it() -> Result<()> {
     let (mut cluster, _) = lose_newest_snapshot("fallback", 3, flip_bytes)?;
     cluster.start_all()?;
     assert_eq!(cluster.etcdctl(0, &["get", "a", "c", "--print-value-only"])?, "a\nb\n");
-    assert_eq!(cluster.status(0)?["lineage"]["epoch"], 3, "one failed attempt");
+    assert_eq!(cluster.status(0)?["lineage"]["epoch"], 3, "expected exactly one failed restore attempt");
     ensure!(cluster.run_ok(0, &["snapshot", "list"])?.contains("damaged"));
     cluster.finish(&log_gate())
 }
 
-/// S3 S21
 #[test]
 fn lossy_fallback_waits_for_the_printed_command() -> Result<()> {
     let (mut cluster, store) = lose_newest_snapshot("lossy", 1, flip_bytes)?;
     fs_err::remove_dir_all(store.join("segments"))?;
     cluster.start(0)?;
-    let status = cluster.wait_status(0, "the loss to show", |status| is_degraded(status, "SnapshotDamaged"))?;
+    let status = cluster.wait_status(0, "the damaged snapshot to be reported", |status| is_degraded(status, "SnapshotDamaged"))?;
     ensure!(
         status["serves"] == false && status["lineage"]["epoch"] == 2 && status["store"]["verified"] == 1,
         "{status}"
     );
     let advice = status["advice"].to_string();
-    let command = advice.split('`').find(|text| text.starts_with("e2d restore")).context("no command")?;
+    let command = advice.split('`').find(|text| text.starts_with("e2d restore")).context("the advice has no restore command")?;
     assert_eq!(command, "e2d restore --revision 1 --cluster --yes");
     cluster.run_fix(0, command)?;
     cluster.wait_serving(0)?;
@@ -113,7 +110,6 @@ fn with_failing_etcd(name: &str, marker: &str, failure: &str) -> Result<(Cluster
     Ok((cluster, node))
 }
 
-/// S6 S12
 #[test]
 fn persistent_fault_causes_only_one_resync() -> Result<()> {
     let (mut cluster, old) = with_failing_etcd("incurable", "../broken", "echo 'panic: bad binary' >&2; exit 2")?;
@@ -122,7 +118,7 @@ fn persistent_fault_causes_only_one_resync() -> Result<()> {
     assert_ne!(node, old);
     cluster.stop(0)?;
     cluster.start(0)?;
-    cluster.wait_status(0, "it to fail after a restart", is_failing)?;
+    cluster.wait_status(0, "etcd to fail again after e2d restarts", is_failing)?;
     assert_eq!(cluster.log(0)?.matches("quarantined etcd data").count(), 1);
     fs_err::remove_file(cluster.data_dir(0).with_file_name("broken"))?;
     cluster.wait_serving(0)?;
@@ -133,17 +129,16 @@ fn persistent_fault_causes_only_one_resync() -> Result<()> {
 mod slow {
     use super::*;
 
-    /// S12 S13
     #[test]
     fn member_that_hangs_on_its_data_is_resynced() -> Result<()> {
         let (cluster, old) = with_failing_etcd("hang", "member/snap/poison", "exec sleep 600")?;
-        wait_for(WAIT_TIMEOUT * 3, "two hangs", || -> Result<()> {
+        wait_for(WAIT_TIMEOUT * 3, "two EtcdHung log lines", || -> Result<()> {
             ensure!(cluster.log(0)?.matches("EtcdHung").count() == 2);
             Ok(())
         })?;
         cluster.wait_serving(0)?;
         assert_ne!(cluster.status(0)?["node"], old);
         assert_eq!(cluster.etcdctl(0, &["get", "key", "--print-value-only"])?, "kept\n");
-        cluster.finish(&log_gate().allow("EtcdHung", "it hangs twice"))
+        cluster.finish(&log_gate().allow("EtcdHung", "etcd hangs twice"))
     }
 }

@@ -40,7 +40,7 @@ fn assert_refused(cluster: &mut Cluster, why: &str) -> Result<()> {
     let (code, log) = (cluster.wait_exit(0)?, cluster.log(0)?);
     ensure!(code == Some(78) && log.contains(why) && log.contains("nothing was changed"), "{code:?}: {log}");
     ensure!(log.contains("error: DataDirWrongOwner: "), "{log}");
-    ensure!(dir_state(&cluster.data_dir(0))? == before, "{why}: the folder was changed");
+    ensure!(dir_state(&cluster.data_dir(0))? == before, "{why}: the directory was changed");
     Ok(())
 }
 
@@ -55,7 +55,7 @@ fn backup_store_inside_the_data_directory_is_accepted() -> Result<()> {
         cluster.start(0)?;
         let (code, log) = (cluster.wait_exit(0)?, cluster.log(0)?);
         ensure!(code == Some(78) && log.contains("error: StorePathInvalid: "), "{reserved}: {code:?}: {log}");
-        ensure!(!dir.exists(), "{reserved}: something was made");
+        ensure!(!dir.exists(), "{reserved}: the data directory was created");
     }
     cluster.set_store_url(&format!("file://{dir}/backups/"));
     fs_err::create_dir_all(dir.join("backups"))?;

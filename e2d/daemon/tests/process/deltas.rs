@@ -96,7 +96,7 @@ fn ignore_expired_lease(outcome: Result<(), etcd_client::Error>) -> Result<()> {
 async fn restore_revision(store: &Arc<dyn Store>, dir: &Utf8Path, at: i64) -> Result<(Keyspace, Vec<i64>)> {
     let contents = catalogue::read(store, &Keys::default()).await?;
     let fits = |listed: &&catalogue::ListedSnapshot| listed.verified.is_some() && listed.revision().0 <= at;
-    let base = contents.archives.iter().rfind(fits).with_context(|| format!("no archive for {at}"))?;
+    let base = contents.archives.iter().rfind(fits).with_context(|| format!("no snapshot at or before revision {at}"))?;
     let path = dir.join(format!("{at}.db"));
     snapshot::fetch(&**store, &Keys::default(), &base.archive, SnapshotForm::Bare, &path).await?;
     let reached = replay(store, &Keys::default(), base.stream(), &path, Revision(at), &AtomicU64::new(0)).await?;
@@ -117,7 +117,7 @@ async fn every_sampled_revision_is_restored_exactly() -> Result<()> {
     let mut cluster = Cluster::new("changes", EtcdVersion::V3_6, 1)?;
     cluster.start_with(0, &["--delta-interval", "100ms", "--delta-size", "16KiB", "--snapshot-interval", "1s"])?;
     cluster.wait_serving(0)?;
-    cluster.wait_status(0, "a verified archive", |status| status["store"]["verified"] == 1)?;
+    cluster.wait_status(0, "a verified snapshot", |status| status["store"]["verified"] == 1)?;
     let mut client = Client::connect([format!("http://{}:2379", cluster.address(0))], None).await?;
     let (mut random, mut leases, mut samples) = (StdRng::seed_from_u64(7), Vec::new(), BTreeMap::new());
     let (mut compacted, mut snapshots) = (1, 0);
@@ -141,15 +141,15 @@ async fn every_sampled_revision_is_restored_exactly() -> Result<()> {
     }
     let last = samples.last_key_value().map_or(0, |(revision, _)| *revision);
     cluster
-        .wait_status(0, "the store to have all", |status| status["store"]["reaches_revision"].as_i64() >= Some(last))?;
+        .wait_status(0, "the backups to have every write", |status| status["store"]["reaches_revision"].as_i64() >= Some(last))?;
 
     let store: Arc<dyn Store> =
         Arc::new(DirectoryStore::new(cluster.data_dir(0).with_file_name("store"), RootPolicy::MustExist));
     let temp = tempfile::tempdir()?;
-    let temp = Utf8Path::from_path(temp.path()).context("a path that is no text")?;
+    let temp = Utf8Path::from_path(temp.path()).context("the path is not UTF-8")?;
     for (revision, expected) in &samples {
         let (keys, leases) = restore_revision(&store, temp, *revision).await?;
-        ensure!(keys == *expected, "revision {revision} is not what it was");
+        ensure!(keys == *expected, "the restored keyspace differs at revision {revision}");
         let lease_ids = keys.values().map(|kv| kv.lease).filter(|lease| *lease != 0);
         ensure!(
             lease_ids.into_iter().all(|lease| leases.contains(&lease)),
@@ -157,7 +157,7 @@ async fn every_sampled_revision_is_restored_exactly() -> Result<()> {
         );
     }
     // Pick an early sample, which has no short leases that could expire during the check.
-    let (at, expected) = samples.iter().nth(20).context("no moment")?;
+    let (at, expected) = samples.iter().nth(20).context("too few samples")?;
     let data_dir = temp.join("etcd");
     let bin_dir = Parts::locate()?.etcd(EtcdVersion::V3_6)?;
     let at = at.to_string();
@@ -184,11 +184,11 @@ async fn assert_plain_etcd_serves(data_dir: &Utf8Path, expected: &Keyspace) -> R
             Err(_) => tokio::time::sleep(Duration::from_millis(100)).await,
         }
     };
-    ensure!(keys == *expected, "a plain etcd shows something else");
+    ensure!(keys == *expected, "plain etcd serves different keys than expected");
     for (key, before) in expected {
         client.put(key.clone(), "again", Some(PutOptions::new().with_ignore_lease())).await?;
         let now = client.get(key.clone(), None).await?;
-        let now = now.kvs().first().context("it is gone")?;
+        let now = now.kvs().first().context("the key is missing")?;
         ensure!(now.version() == before.version + 1 && now.lease() == before.lease, "{now:?} after {before:?}");
     }
     client.delete("", Some(DeleteOptions::new().with_all_keys())).await?;
@@ -205,7 +205,7 @@ async fn assert_plain_etcd_serves(data_dir: &Utf8Path, expected: &Keyspace) -> R
 async fn graceful_stop_backs_up_every_write() -> Result<()> {
     let mut cluster = Cluster::new("stopped", EtcdVersion::V3_6, 1)?;
     cluster.start_all()?;
-    cluster.wait_status(0, "a verified archive", |status| status["store"]["verified"] == 1)?;
+    cluster.wait_status(0, "a verified snapshot", |status| status["store"]["verified"] == 1)?;
     let mut client = Client::connect([format!("http://{}:2379", cluster.address(0))], None).await?;
     cluster.signal(0, Signal::STOP)?;
     for _ in 0..300 {
@@ -242,7 +242,7 @@ async fn stop_cancels_a_running_snapshot_without_a_failure() -> Result<()> {
         let (before, deadline) = (snapshots_started(&cluster)?, Instant::now() + WAIT_TIMEOUT);
         let mut written_at = None;
         while snapshots_started(&cluster)? == before {
-            ensure!(Instant::now() < deadline, "no archive is begun");
+            ensure!(Instant::now() < deadline, "no snapshot was started");
             // A snapshot in progress may already contain all earlier writes, so write again to trigger the next one.
             if written_at.is_none_or(|at: Instant| at.elapsed() > Duration::from_secs(2)) {
                 client.put("/last", "", None).await?;
@@ -252,12 +252,12 @@ async fn stop_cancels_a_running_snapshot_without_a_failure() -> Result<()> {
         }
         ensure!(cluster.stop(0)?.success());
         let log = cluster.log(0)?;
-        ensure!(!log.contains("action failed"), "a stop is taken for a failure");
+        ensure!(!log.contains("action failed"), "the stop was logged as a failed action");
         if log.contains("action cancelled by shutdown") {
             return cluster.finish(&LogGate::new());
         }
     }
-    bail!("each archive was faster than the stop")
+    bail!("every snapshot finished before the stop arrived")
 }
 
 /// T4, S21: revisions that were compacted before they were backed up break the delta chain. The node reports that, and
@@ -267,10 +267,10 @@ async fn compaction_breaks_the_delta_chain_and_a_new_one_starts() -> Result<()> 
     let mut cluster = Cluster::new("cut-off", EtcdVersion::V3_6, 1)?;
     let proxy = cluster.use_s3_store()?;
     cluster.start_all()?;
-    cluster.wait_status(0, "a verified archive", |status| status["store"]["verified"] == 1)?;
+    cluster.wait_status(0, "a verified snapshot", |status| status["store"]["verified"] == 1)?;
     let mut client = Client::connect([format!("http://{}:2379", cluster.address(0))], None).await?;
     client.put("k", "0", None).await?;
-    cluster.wait_status(0, "the first change to be recorded", |status| status["store"]["reaches_revision"] == 2)?;
+    cluster.wait_status(0, "a delta with the first write", |status| status["store"]["reaches_revision"] == 2)?;
     // Write more than etcd buffers for a stalled watcher: 128 responses, plus the connection's buffers.
     cluster.signal(0, Signal::STOP)?;
     for _ in 0..300 {
@@ -282,16 +282,16 @@ async fn compaction_breaks_the_delta_chain_and_a_new_one_starts() -> Result<()> 
         if is_snapshot { ProxyAction::Reject(503) } else { ProxyAction::Pass }
     });
     cluster.signal(0, Signal::CONT)?;
-    cluster.wait_status(0, "it to say so", |status| {
+    cluster.wait_status(0, "the broken delta chain to be reported", |status| {
         status["store"]["not_recorded"].to_string().contains("chain is broken")
     })?;
     cluster.wait_health(0, "degraded: DeltasStalled")?;
     proxy.set_handler(|_| ProxyAction::Pass);
-    cluster.wait_status(0, "another archive", |status| status["store"]["newest_revision"] == 302)?;
+    cluster.wait_status(0, "a new snapshot", |status| status["store"]["newest_revision"] == 302)?;
     client.put("k", "1", None).await?;
-    cluster.wait_status(0, "the record to go on", |status| status["store"]["reaches_revision"] == 303)?;
+    cluster.wait_status(0, "deltas to resume", |status| status["store"]["reaches_revision"] == 303)?;
     let message = "DeltaChainBroken";
-    cluster.finish(&base_log_gate().allow(message, "history was compacted before it was recorded"))
+    cluster.finish(&base_log_gate().allow(message, "history was compacted before it was backed up"))
 }
 
 /// S15: a rolled-back disk reuses revision numbers that the store already has for other writes. The delta chain must
@@ -301,7 +301,7 @@ fn rolled_back_disk_starts_a_new_delta_chain() -> Result<()> {
     let mut cluster = Cluster::new("went-back", EtcdVersion::V3_6, 1)?;
     let put = |cluster: &Cluster, value: &str| cluster.etcdctl(0, &["put", "k", value]).map(drop);
     cluster.start_all()?;
-    cluster.wait_status(0, "a verified archive", |status| status["store"]["verified"] == 1)?;
+    cluster.wait_status(0, "a verified snapshot", |status| status["store"]["verified"] == 1)?;
     put(&cluster, "both")?;
     ensure!(cluster.stop(0)?.success());
     let (now, before) = (cluster.data_dir(0), cluster.data_dir(0).with_file_name("before"));
@@ -323,20 +323,20 @@ fn rolled_back_disk_starts_a_new_delta_chain() -> Result<()> {
     }
 
     cluster.start_all()?;
-    cluster.wait_status(0, "the archive of a start", |status| status["store"]["newest_revision"] == 2)?;
+    cluster.wait_status(0, "the snapshot taken at startup", |status| status["store"]["newest_revision"] == 2)?;
     for value in ["other", "other", "other", "other"] {
         put(&cluster, value)?;
     }
-    cluster.wait_status(0, "another archive", |status| status["store"]["newest_revision"] == 6)?;
+    cluster.wait_status(0, "a new snapshot", |status| status["store"]["newest_revision"] == 6)?;
     put(&cluster, "last")?;
-    cluster.wait_status(0, "the record to go on", |status| status["store"]["reaches_revision"] == 7)?;
+    cluster.wait_status(0, "deltas to resume", |status| status["store"]["reaches_revision"] == 7)?;
     let message = "DeltaChainBroken";
-    cluster.finish(&base_log_gate().allow(message, "the disk went back"))
+    cluster.finish(&base_log_gate().allow(message, "the disk was rolled back"))
 }
 
 fn copy(from: &Utf8Path, to: &Utf8Path) -> Result<()> {
     let status = Command::new("cp").args(["--archive", from.as_str(), to.as_str()]).status()?;
-    ensure!(status.success(), "cp ended with {status}");
+    ensure!(status.success(), "cp exited with {status}");
     Ok(())
 }
 
@@ -360,7 +360,7 @@ fn expired_backups_are_pruned_automatically() -> Result<()> {
             ensure!(snapshots >= 3, "{status:#}");
             break;
         }
-        ensure!(Instant::now() < end, "{most} archives, and now {snapshots}");
+        ensure!(Instant::now() < end, "the snapshot count peaked at {most}, and is now {snapshots}");
     }
     let store = cluster.data_dir(0).with_file_name("store");
     let url = format!("file://{store}/");

@@ -38,7 +38,7 @@ fn another_clusters_store_is_refused_and_untouched() -> Result<()> {
         fs_err::create_dir(store)?;
         cluster.set_store_url(&url(store));
         cluster.start_all()?;
-        cluster.wait_status(0, "an archive", |status| status["store"]["verified"] == 1)?;
+        cluster.wait_status(0, "a snapshot", |status| status["store"]["verified"] == 1)?;
         if *store == theirs {
             ensure!(cluster.stop(0)?.success());
             fs_err::remove_dir_all(cluster.data_dir(0))?;
@@ -49,7 +49,7 @@ fn another_clusters_store_is_refused_and_untouched() -> Result<()> {
     cluster.kill_daemon(0)?;
     cluster.set_store_url(&url(&theirs));
     cluster.start_with(0, &["--snapshot-interval", "1s"])?;
-    cluster.wait_status(0, "it to serve and to say whose the store is", |status| {
+    cluster.wait_status(0, "the node to serve and report LineageMismatch", |status| {
         status["serves"] == true && is_waiting(status, "LineageMismatch")
     })?;
     cluster.wait_health(0, "degraded: LineageMismatch")?;
@@ -90,7 +90,7 @@ fn offline_status_reads_the_disk_and_the_store() -> Result<()> {
         ensure!(error.contains("error: DaemonDown: ") && !cluster.data_dir(0).exists(), "{error}");
     }
     cluster.start_all()?;
-    let up = cluster.wait_status(0, "a verified archive", |status| status["store"]["verified"] == 1)?;
+    let up = cluster.wait_status(0, "a verified snapshot", |status| status["store"]["verified"] == 1)?;
     ensure!(up["down"] == false);
     ensure!(up["store"]["newest_age_seconds"].as_u64().is_some_and(|age| age <= WAIT_TIMEOUT.as_secs()), "{up:#}");
     ensure!(cluster.stop(0)?.success());
@@ -98,7 +98,7 @@ fn offline_status_reads_the_disk_and_the_store() -> Result<()> {
     fs_err::write(&config, format!("snapshot-url = \"{}\"\n", up["store"]["url"].as_str().unwrap_or_default()))?;
     let args = ["status", "--output", "json", "--config", config.as_str()];
     let output = cluster.run(0, &args)?;
-    ensure!(output.status.code() == Some(75), "it is no success: {}", output.status);
+    ensure!(output.status.code() == Some(75), "expected exit code 75, got {}", output.status);
     ensure!(String::from_utf8_lossy(&output.stderr).contains("error: DaemonDown: "));
     let down: serde_json::Value = serde_json::from_slice(&output.stdout)?;
     ensure!(down["down"] == true && down["node"] == up["node"] && down["phase"] == "member", "{down:#}");
@@ -113,7 +113,7 @@ fn offline_status_reads_the_disk_and_the_store() -> Result<()> {
     ensure!(table.contains("StoreUnknown: "), "{table}");
     ensure!(!table.contains("\nbackups ") && !table.contains("StoreUnreachable"), "{table}");
     let output = cluster.run(0, &["members", "--output", "json", "--config", config.as_str()])?;
-    ensure!(output.status.code() == Some(75), "it is no success: {}", output.status);
+    ensure!(output.status.code() == Some(75), "expected exit code 75, got {}", output.status);
     let members: serde_json::Value = serde_json::from_slice(&output.stdout)?;
     ensure!(members.as_array().map(Vec::len) == Some(1) && members[0]["id"] == member, "{members:#}");
     ensure!(members[0]["peer_url"] == up["members"][0]["peer_url"] && members == down["members"], "{members:#}");
@@ -148,7 +148,7 @@ fn status_reports_a_missing_data_disk() -> Result<()> {
     ensure!(!shown.contains("DaemonDown") && !cluster.data_dir(0).exists(), "{shown}");
     fs_err::write(&marker, "")?;
     cluster.wait_serving(0)?;
-    cluster.finish(&base_log_gate().allow(waiting, "it is not there"))
+    cluster.finish(&base_log_gate().allow(waiting, "the test withholds the data disk"))
 }
 
 /// The reason code that is logged when etcd raises the CORRUPT alarm.
@@ -182,7 +182,7 @@ fn silently_corrupted_member_is_resynced() -> Result<()> {
         let bytes = wait_for(WAIT_TIMEOUT, "the write to reach the disk", || {
             let bytes = fs_err::read(&database)?;
             let there = bytes.windows(right.len()).any(|window| window == right);
-            if there { Ok(bytes) } else { Err(std::io::Error::other("not there")) }
+            if there { Ok(bytes) } else { Err(std::io::Error::other("the value is not in the database file yet")) }
         })?;
         let file = std::fs::OpenOptions::new().write(true).open(&database)?;
         for (at, _) in bytes.windows(right.len()).enumerate().filter(|(_, window)| window == right) {
@@ -192,13 +192,13 @@ fn silently_corrupted_member_is_resynced() -> Result<()> {
             // Nothing is written after this, so the only revision left to hash is already compacted.
             cluster.etcdctl(leader, &["compact", "2"])?;
             wait_for(WAIT_TIMEOUT, "etcd's alarm", || -> Result<()> {
-                ensure!(cluster.log(leader)?.contains(CORRUPT_ALARM), "none");
+                ensure!(cluster.log(leader)?.contains(CORRUPT_ALARM), "no CORRUPT alarm was logged");
                 Ok(())
             })?;
         }
         // Keep writing: unless a mismatch is suspected, e2d hashes only new revisions.
         let mut n = 0;
-        cluster.wait_status(good, "the member to be filled again", |status| {
+        cluster.wait_status(good, "the member to be resynced", |status| {
             n += 1;
             let writes = cluster.etcdctl(good, &["put", "tick", &n.to_string()]).is_ok();
             let voters = status["members"].as_array().into_iter().flatten().filter(|member| member["learner"] != true);
@@ -214,9 +214,9 @@ fn silently_corrupted_member_is_resynced() -> Result<()> {
         ensure!(why.contains(found), "{why}");
         ensure!(why.matches("disarm the CORRUPT alarm").count() == usize::from(etcd_detects), "{why}");
         let gate = base_log_gate()
-            .allow("DataDiverged", "its disk lies")
-            .allow(CORRUPT_ALARM, "so etcd found")
-            .allow("quarantined etcd data", "its place is needed");
+            .allow("DataDiverged", "the test corrupts a member's database")
+            .allow(CORRUPT_ALARM, "etcd detects the corruption")
+            .allow("quarantined etcd data", "a resync quarantines the data");
         cluster.finish(&gate)?;
     }
     Ok(())
@@ -237,8 +237,8 @@ fn restore_disarms_an_alarm_from_the_snapshot() -> Result<()> {
         cluster.etcdctl(0, &["put", "first", "1"])?;
         let value = "v".repeat(100_000);
         let full = (0..300).find_map(|n| cluster.etcdctl(0, &["put", &format!("bulk{n}"), &value]).err());
-        ensure!(full.is_some_and(|why| why.to_string().contains("space exceeded")), "the quota was not used up");
-        cluster.wait_status(0, "it to call for a person", |status| {
+        ensure!(full.is_some_and(|why| why.to_string().contains("space exceeded")), "the quota was not exceeded");
+        cluster.wait_status(0, "the status to advise raising the quota", |status| {
             // Also fill any space that e2d has reclaimed meanwhile.
             let _ = cluster.etcdctl(0, &["put", "more", &value]);
             status["advice"].to_string().contains("--etcd-quota-bytes")
@@ -248,22 +248,22 @@ fn restore_disarms_an_alarm_from_the_snapshot() -> Result<()> {
         cluster.etcdctl(0, &["del", "first"])?;
         let read: serde_json::Value = serde_json::from_str(&cluster.etcdctl(0, &["get", "first", "-w", "json"])?)?;
         let revision = read["header"]["revision"].as_u64();
-        cluster.wait_status(0, "an archive", |status| status["store"]["newest_revision"].as_u64() == revision)?;
+        cluster.wait_status(0, "a snapshot", |status| status["store"]["newest_revision"].as_u64() == revision)?;
         cluster.kill(0)?;
         fs_err::remove_dir_all(cluster.data_dir(0))?;
         cluster.start_with(0, &small)?;
         cluster.wait_serving(0)?;
-        ensure!(cluster.etcdctl(0, &["alarm", "list"])?.trim().is_empty(), "the alarm came back");
+        ensure!(cluster.etcdctl(0, &["alarm", "list"])?.trim().is_empty(), "the restored cluster has the alarm");
         let disarmed = cluster.log(0)?.matches(ALARM_DISARMED).count();
-        ensure!(disarmed >= 1, "it says nothing of it");
+        ensure!(disarmed >= 1, "disarming the alarm was not logged");
         ensure!(cluster.stop(0)?.success());
         cluster.start_with(0, &["--etcd-quota-bytes", "64MiB"])?;
         cluster.wait_serving(0)?;
         cluster.etcdctl(0, &["put", "then", "1"])?;
         let gate = base_log_gate()
-            .allow(ALARM_DISARMED, "that is what is shown")
-            .allow("NoSpaceAlarm", "so it is")
-            .allow("etcd quota is exhausted; delete keys or raise the quota", "and nothing of that is history");
+            .allow(ALARM_DISARMED, "the test provokes this error")
+            .allow("NoSpaceAlarm", "the test fills the quota")
+            .allow("etcd quota is exhausted; delete keys or raise the quota", "live keys fill the quota, so compaction frees nothing");
         cluster.finish(&gate)?;
     }
     Ok(())
@@ -287,10 +287,10 @@ fn auth_lockout_is_reported_until_auth_is_disabled() -> Result<()> {
         let locked = |status: &serde_json::Value| {
             is_waiting(status, "EtcdAuthEnabled") && status["advice"].to_string().contains("auth disable")
         };
-        cluster.wait_status(0, "it to be said", locked)?;
+        cluster.wait_status(0, "the auth lockout to be reported", locked)?;
         cluster.etcdctl(0, &[&long_timeouts[..], &["--user", "root:secret", "auth", "disable"]].concat())?;
         cluster.wait_serving(0)?;
-        cluster.wait_status(0, "it to be over", |status| !locked(status))?;
+        cluster.wait_status(0, "the auth lockout to clear", |status| !locked(status))?;
         cluster.finish(&base_log_gate().allow("EtcdAuthEnabled", "e2d has no credentials"))?;
     }
     Ok(())
@@ -302,7 +302,7 @@ fn auth_lockout_is_reported_until_auth_is_disabled() -> Result<()> {
 fn sole_survivor_reports_the_lost_members_and_the_remedy() -> Result<()> {
     let mut cluster = Cluster::new("alone", EtcdVersion::V3_6, 3)?;
     cluster.start_all()?;
-    cluster.wait_status(0, "a verified archive", |status| status["store"]["verified"] != 0)?;
+    cluster.wait_status(0, "a verified snapshot", |status| status["store"]["verified"] != 0)?;
     cluster.kill(1)?;
     cluster.kill(2)?;
     let advised = |status: &serde_json::Value, parts: &[&str]| {
@@ -312,7 +312,7 @@ fn sole_survivor_reports_the_lost_members_and_the_remedy() -> Result<()> {
     };
     let (one, two) = (cluster.address(1).to_string(), cluster.address(2).to_string());
     let parts = [one.as_str(), two.as_str(), "1 of 3 members are reachable", "at least 1 of", "`e2d recover` rebuilds"];
-    cluster.wait_status(0, "the lost to be named", |status| advised(status, &parts))?;
+    cluster.wait_status(0, "the advice to name the unreachable members", |status| advised(status, &parts))?;
     let shown = cluster.wait_health(0, "unavailable: QuorumLost")?;
     ensure!(shown.contains("\nadvice ") && shown.contains("\nNext: e2d recover "), "{shown}");
     let status = cluster.status(0)?;

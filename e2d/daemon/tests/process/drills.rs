@@ -64,7 +64,7 @@ fn run_drills_under_load(clusters: &[(EtcdVersion, usize)]) -> Result<()> {
         let revision = |status: &Value| status["revision"].as_i64().context("no revision");
         drilled(revision(&cluster.status(leader)?)? + 1)?;
         // Stop writing, and compact all history. A drill may already be running, so wait for two more.
-        let head = revision(&cluster.wait_status(leader, "the store to have all", is_complete)?)?;
+        let head = revision(&cluster.wait_status(leader, "the backups to have every write", is_complete)?)?;
         cluster.etcdctl(leader, &["compact", &head.to_string()])?;
         let count = || (0..size).map(|n| Ok(cluster.log(n)?.matches(PASSED).count())).sum::<Result<usize>>();
         for wanted in [count()? + 1, count()? + 2] {
@@ -73,7 +73,7 @@ fn run_drills_under_load(clusters: &[(EtcdVersion, usize)]) -> Result<()> {
                 Ok(())
             })?;
         }
-        let status = cluster.wait_status(leader, "the last to be known", |status| drill_passed(status, head))?;
+        let status = cluster.wait_status(leader, "the last drill's result in the status", |status| drill_passed(status, head))?;
         let drill = &status["store"]["drill"];
         for step in ["fetch_seconds", "restore_seconds", "start_seconds"] {
             ensure!(
@@ -81,7 +81,7 @@ fn run_drills_under_load(clusters: &[(EtcdVersion, usize)]) -> Result<()> {
                 "{step}: {drill:#}"
             );
         }
-        ensure!((drill["node"] == status["node"]) == (size == 1), "a follower does it: {status:#}");
+        ensure!((drill["node"] == status["node"]) == (size == 1), "a follower must run the drill, if there is one: {status:#}");
         let (_, metrics) = get(cluster.address(leader), "/metrics")?;
         for line in ["e2d_drill_passed 1.0", "e2d_drill_seconds{step=\"restore\"} ", "e2d_drill_age_seconds "] {
             ensure!(metrics.lines().any(|found| found.starts_with(line)), "{line} is not in\n{metrics}");
@@ -92,15 +92,15 @@ fn run_drills_under_load(clusters: &[(EtcdVersion, usize)]) -> Result<()> {
     Ok(())
 }
 
-/// `e2d snapshot verify --drill` runs a drill whether the node is up or down. If it is down, there is no cluster to
-/// compare with. A result that was compared is recorded in the backup store.
+/// `e2d snapshot verify --drill` runs a drill whether the node is up or down. If the node is down, there is no cluster
+/// to compare with. The result of a drill that was compared with the cluster is recorded in the backup store.
 #[test]
 fn manual_drill_works_with_and_without_a_running_node() -> Result<()> {
     let mut cluster = Cluster::new("by-hand", EtcdVersion::V3_6, 1)?;
     cluster.start_with(0, &["--drill-interval", "0"])?;
     cluster.wait_serving(0)?;
     cluster.etcdctl(0, &["put", "k", "v"])?;
-    cluster.wait_status(0, "the store to have it", |status| is_complete(status) && status["revision"] == 2)?;
+    cluster.wait_status(0, "the write to be backed up", |status| is_complete(status) && status["revision"] == 2)?;
     let store = format!("file://{}/", cluster.data_dir(0).with_file_name("store"));
     let bin_dir = cluster.bin_dir().to_string();
     let args = ["snapshot", "verify", "--drill", "--snapshot-url", &store, "--etcd-bin-dir", &bin_dir];
@@ -109,7 +109,7 @@ fn manual_drill_works_with_and_without_a_running_node() -> Result<()> {
         output.contains("reached revision 2 in ") && output.contains("the restored data matches the cluster"),
         "{output}"
     );
-    let status = cluster.wait_status(0, "the daemon to know", |status| drill_passed(status, 2))?;
+    let status = cluster.wait_status(0, "the daemon to report the drill's result", |status| drill_passed(status, 2))?;
     ensure!(cluster.stop(0)?.success());
     let output = cluster.run_ok(0, &args)?;
     ensure!(output.contains("not compared with a cluster: no local etcd is running"), "{output}");
@@ -134,7 +134,7 @@ fn drill_detects_a_backup_that_differs_from_the_cluster() -> Result<()> {
     cluster.wait_serving(0)?;
     cluster.etcdctl(0, &["put", "here", "the-right-words"])?;
     cluster.etcdctl(0, &["put", "after", "it"])?;
-    let before = cluster.wait_status(0, "a backup that is right", |status| drill_passed(status, 3))?;
+    let before = cluster.wait_status(0, "a drill to pass", |status| drill_passed(status, 3))?;
     let database = cluster.data_dir(0).join("member/snap/db");
     let file = std::fs::OpenOptions::new().read(true).write(true).open(&database)?;
     let corrupt = || {
@@ -142,11 +142,11 @@ fn drill_detects_a_backup_that_differs_from_the_cluster() -> Result<()> {
         let mut bytes = vec![0; 1 << 20];
         file.read_exact_at(&mut bytes, 0)?;
         let mut matches = bytes.windows(right.len()).enumerate().filter(|(_, window)| window == right).peekable();
-        matches.peek().ok_or_else(|| std::io::Error::other("it is not there"))?;
+        matches.peek().ok_or_else(|| std::io::Error::other("the value is not in the database file"))?;
         matches.try_for_each(|(at, _)| file.write_all_at(wrong, at as u64))
     };
     wait_for(WAIT_TIMEOUT, "the write to reach the disk", corrupt)?;
-    cluster.wait_status(0, "the difference to be told", |status| {
+    cluster.wait_status(0, "the failed drill to be reported", |status| {
         // etcd may have moved the value to another page meanwhile.
         let _ = corrupt();
         let fault = status["store"]["drill"]["fault"].as_str().unwrap_or_default();
@@ -158,9 +158,9 @@ fn drill_detects_a_backup_that_differs_from_the_cluster() -> Result<()> {
     cluster.wait_status(0, "another backup", |status| status["store"]["archives"].as_i64() > snapshots)?;
     let list: Value = serde_json::from_str(&cluster.run_ok(0, &["snapshot", "list", "--output", "json"])?)?;
     let states: Vec<&Value> = list.as_array().into_iter().flatten().map(|row| &row["state"]).collect();
-    ensure!(states.iter().any(|state| **state == "not verified"), "the one that differs counts: {list:#}");
-    cluster.wait_status(0, "a backup of what there is now", |status| drill_passed(status, 3))?;
-    cluster.finish(&base_log_gate().allow(FAILED, "the disk lies"))
+    ensure!(states.iter().any(|state| **state == "not verified"), "the differing snapshot still counts as verified: {list:#}");
+    cluster.wait_status(0, "a drill of the new snapshot to pass", |status| drill_passed(status, 3))?;
+    cluster.finish(&base_log_gate().allow(FAILED, "the test corrupts the member's database"))
 }
 
 /// S19: an interrupted drill leaves no copy of the database. A graceful stop does not wait for the drill, and removes
@@ -183,15 +183,15 @@ fn interrupted_drill_leaves_no_database_copy() -> Result<()> {
         let pid = wait_for(WAIT_TIMEOUT, "a drill to begin", || -> Result<i32> {
             Ok(fs_err::read_to_string(&pid_file)?.trim().parse()?)
         })?;
-        ensure!(drill_dir.join("restore.db").exists(), "the tool was given another file");
+        ensure!(drill_dir.join("restore.db").exists(), "etcdutl's input restore.db is missing");
         if is_killed {
             cluster.kill(0)?;
             ensure!(drill_dir.join("restore.db").exists(), "there is nothing for the next start to remove");
         } else {
             ensure!(cluster.stop(0)?.success() && !drill_dir.exists(), "a copy of the database is left");
         }
-        wait_for(WAIT_TIMEOUT, "the tool to end", || {
-            ensure!(!Utf8Path::new(&format!("/proc/{pid}")).exists(), "it runs");
+        wait_for(WAIT_TIMEOUT, "etcdutl to exit", || {
+            ensure!(!Utf8Path::new(&format!("/proc/{pid}")).exists(), "etcdutl is still running");
             Ok(())
         })?;
         fs_err::remove_file(&pid_file)?;

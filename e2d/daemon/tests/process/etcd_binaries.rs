@@ -14,7 +14,6 @@ use std::os::unix::net::UnixDatagram;
 /// The reason code that is logged when an adopted etcd runs with an outdated binary or flags.
 const CONFIG_DRIFT: &str = "EtcdConfigDrift";
 
-/// Writes an executable script.
 fn write_script(path: &Utf8Path, script: &str) -> Result<()> {
     fs_err::write(path, script)?;
     Ok(fs_err::set_permissions(path, std::fs::Permissions::from_mode(0o755))?)
@@ -25,7 +24,7 @@ fn write_self_killing_script(path: &Utf8Path) -> Result<()> {
     write_script(path, "#!/bin/sh\nkill -9 $$\n")
 }
 
-/// A failed version check may be transient, so the exit code makes systemd restart the service.
+/// A failed check of etcd's version may be transient, so e2d exits with a code that makes systemd restart the service.
 #[test]
 fn failed_version_check_exits_with_a_retryable_code() -> Result<()> {
     let mut cluster = Cluster::new("busy", EtcdVersion::V3_6, 1)?;
@@ -79,13 +78,13 @@ fn restore_tool_is_rechecked_when_needed() -> Result<()> {
     cluster.install_binary("etcdutl", EtcdVersion::V3_6)?;
     fs_err::rename(cluster.data_dir(0).join("member"), cluster.data_dir(0).with_extension("lost"))?;
     cluster.kill_etcd(0);
-    wait_for(WAIT_TIMEOUT, "another etcd", || -> Result<()> {
-        ensure!(cluster.etcd_pid(0).is_some_and(|pid| Some(pid) != before), "none");
+    wait_for(WAIT_TIMEOUT, "etcd to be restarted", || -> Result<()> {
+        ensure!(cluster.etcd_pid(0).is_some_and(|pid| Some(pid) != before), "no new etcd process");
         Ok(())
     })?;
     cluster.wait_serving(0)?;
     ensure!(cluster.log(0)?.contains("database restored"));
-    cluster.finish(&base_log_gate().allow(unknown, "its tool is killed each time"))
+    cluster.finish(&base_log_gate().allow(unknown, "the fake etcdutl kills itself on every run"))
 }
 
 /// S21 S22: without `etcdutl`, a node serves and takes backups, and reports from startup that it cannot restore them.
@@ -113,7 +112,7 @@ fn stop_cancels_a_running_restore() -> Result<()> {
     cluster.start_with(0, &["--snapshot-interval", "1s"])?;
     cluster.wait_serving(0)?;
     cluster.etcdctl(0, &["put", "kept", "1"])?;
-    cluster.wait_status(0, "a backup with it", |status| status["store"]["newest_revision"].as_i64() >= Some(2))?;
+    cluster.wait_status(0, "a snapshot with the write", |status| status["store"]["newest_revision"].as_i64() >= Some(2))?;
     cluster.kill(0)?;
     fs_err::remove_dir_all(cluster.data_dir(0))?;
 
@@ -123,14 +122,14 @@ fn stop_cancels_a_running_restore() -> Result<()> {
         format!("#!/bin/sh\n[ \"$1\" = snapshot ] || exec {real} \"$@\"\necho $$ > {pid_file}\nexec sleep 600\n");
     write_script(&bin_dir.join("etcdutl"), &slow)?;
     cluster.start(0)?;
-    let pid = wait_for(WAIT_TIMEOUT, "the tool to begin", || -> Result<i32> {
+    let pid = wait_for(WAIT_TIMEOUT, "etcdutl to start", || -> Result<i32> {
         Ok(fs_err::read_to_string(&pid_file)?.trim().parse()?)
     })?;
     let database = cluster.data_dir(0).join("e2d/restore.db");
-    ensure!(database.exists(), "the tool was given another file");
+    ensure!(database.exists(), "etcdutl's input restore.db is missing");
     ensure!(cluster.stop(0)?.success() && !database.exists() && !cluster.data_dir(0).join("member").exists());
-    wait_for(WAIT_TIMEOUT, "the tool to end", || {
-        ensure!(!Utf8Path::new(&format!("/proc/{pid}")).exists(), "it runs");
+    wait_for(WAIT_TIMEOUT, "etcdutl to exit", || {
+        ensure!(!Utf8Path::new(&format!("/proc/{pid}")).exists(), "etcdutl is still running");
         Ok(())
     })?;
     fs_err::rename(real, bin_dir.join("etcdutl"))?;
@@ -146,18 +145,18 @@ fn stop_cancels_a_running_restore() -> Result<()> {
         status["etcd"] == "gated" && status["members"][0]["remembered"] == false
     })?;
     let refused = TcpStream::connect((cluster.address(0), 2379)).err().map(|error| error.kind());
-    ensure!(refused == Some(ErrorKind::ConnectionRefused), "a client was let in: {refused:?}");
+    ensure!(refused == Some(ErrorKind::ConnectionRefused), "the gated etcd's client port is not closed: {refused:?}");
     cluster.wait_health(0, "unavailable")?;
     cluster.wait_status(0, "the store error", |status| status["store"]["reason"] == "StoreUnreachable")?;
     fs_err::rename(&real, bin_dir.join("etcd"))?;
     fs_err::rename(moved, store)?;
     cluster.wait_serving(0)?;
     ensure!(cluster.etcdctl(0, &["get", "kept", "--print-value-only"])?.trim() == "1");
-    cluster.finish(&base_log_gate().allow("action failed", "that is what is shown"))
+    cluster.finish(&base_log_gate().allow("action failed", "the test provokes this error"))
 }
 
-/// An etcd that exits immediately may have its exit observed before its start. It is restarted with backoff, its exit
-/// code is reported, and it is never shown as running.
+/// If etcd exits immediately, e2d may observe the exit before the start. etcd is restarted with backoff, its exit code
+/// is reported, and it is never shown as running.
 #[test]
 fn etcd_that_exits_immediately_is_restarted() -> Result<()> {
     let mut cluster = Cluster::new("at_once", EtcdVersion::V3_6, 1)?;
@@ -173,7 +172,7 @@ fn etcd_that_exits_immediately_is_restarted() -> Result<()> {
         let start = failures.iter().find(|failure| failure["act"] == "Start").cloned();
         start.map_or((0, String::new()), |start| (start["count"].as_i64().unwrap_or_default(), start.to_string()))
     };
-    let status = cluster.wait_status(0, "five tries", |status| tries(status).0 >= 5)?;
+    let status = cluster.wait_status(0, "five attempts to start etcd", |status| tries(status).0 >= 5)?;
     ensure!(status["etcd"] == "stopped" && tries(&status).1.contains("code 7"), "{status:#}");
     ensure!(tries(&status).1.contains("EtcdStartFailed"), "{status:#}");
     cluster.wait_health(0, "unavailable: EtcdCrashLoop")?;
@@ -181,7 +180,7 @@ fn etcd_that_exits_immediately_is_restarted() -> Result<()> {
     cluster.wait_serving(0)?;
     let log = cluster.log(0)?;
     let exits = ["pid", "cause"].map(|by| log.matches(&format!("\"etcd exited\",\"{by}\"")).count());
-    ensure!(exits[0] >= 5 && exits[0] == exits[1], "each end counts once: {exits:?}");
+    ensure!(exits[0] >= 5 && exits[0] == exits[1], "each exit must be counted once: {exits:?}");
     ensure!(log.contains("EtcdCrashLoop"), "{log}");
     ensure!(cluster.stop(0)?.success());
     ensure!(cluster.log(0)?.matches("\"degraded\"").count() == 1, "a graceful stop is not a crash loop");
@@ -206,18 +205,18 @@ fn systemd_gets_readiness_and_watchdog_notifications() -> Result<()> {
         match String::from_utf8_lossy(&buffer[..count]).trim() {
             "READY=1" => {
                 ready += 1;
-                ensure!(cluster.status(0)?["serves"] == true, "it was said too early");
+                ensure!(cluster.status(0)?["serves"] == true, "READY=1 was sent before the node served");
             }
             "WATCHDOG=1" => pings += 1,
-            other => bail!("{other:?} was said"),
+            other => bail!("unexpected notification {other:?}"),
         }
     }
-    ensure!(ready == 1 && pings >= 2, "ready was said {ready} times, alive {pings} times");
+    ensure!(ready == 1 && pings >= 2, "got {ready} READY=1 and {pings} WATCHDOG=1 notifications");
     cluster.finish(&base_log_gate())
 }
 
-/// S22: an etcd binary that is upgraded while e2d runs is started with the new version's flags. When it exits, its data
-/// is not mistaken for that of a newer etcd.
+/// S22: an etcd binary that is upgraded while e2d runs is started with the new version's flags. When that etcd exits,
+/// its data is not refused as too new.
 #[test]
 fn upgraded_etcd_binary_is_used_at_the_next_start() -> Result<()> {
     let mut cluster = Cluster::new("upgraded", EtcdVersion::V3_5, 1)?;
@@ -238,8 +237,8 @@ fn upgraded_etcd_binary_is_used_at_the_next_start() -> Result<()> {
     for end in ["first", "second"] {
         let before = cluster.etcd_pid(0);
         cluster.kill_etcd(0);
-        wait_for(WAIT_TIMEOUT, &format!("etcd after its {end} end"), || -> Result<()> {
-            ensure!(cluster.etcd_pid(0).is_some_and(|pid| Some(pid) != before), "it does not run");
+        wait_for(WAIT_TIMEOUT, &format!("etcd to restart after the {end} kill"), || -> Result<()> {
+            ensure!(cluster.etcd_pid(0).is_some_and(|pid| Some(pid) != before), "no new etcd process");
             Ok(())
         })?;
         cluster.wait_serving(0)?;
@@ -251,12 +250,12 @@ fn upgraded_etcd_binary_is_used_at_the_next_start() -> Result<()> {
             ensure!(
                 log.contains("\"to\":\"3.6\"")
                     || log.contains("enabled capabilities for version\",\"cluster-version\":\"3.6\""),
-                "not yet"
+                "etcd has not logged cluster version 3.6"
             );
             Ok(())
         })?;
     }
-    cluster.finish(&base_log_gate().allow(CONFIG_DRIFT, "the old one runs until it ends"))
+    cluster.finish(&base_log_gate().allow(CONFIG_DRIFT, "the old etcd binary runs until its next restart"))
 }
 
 /// S4 S21: a running etcd is adopted without a restart. Flags that have changed are reported by name, and take effect
@@ -268,7 +267,7 @@ fn adopted_etcd_reports_its_changed_flags() -> Result<()> {
     let pid = cluster.etcd_pid(0);
     cluster.kill_daemon(0)?;
     cluster.start_all()?;
-    ensure!(cluster.etcd_pid(0) == pid && !cluster.log(0)?.contains(CONFIG_DRIFT), "nothing has changed");
+    ensure!(cluster.etcd_pid(0) == pid && !cluster.log(0)?.contains(CONFIG_DRIFT), "etcd was restarted, or drift was reported although no flag changed");
     let next = ["--name", "other", "--etcd-quota-bytes", "1GiB", "--etcd-arg", "max-txn-ops=256"];
     cluster.kill_daemon(0)?;
     cluster.start_with(0, &next)?;
@@ -276,10 +275,10 @@ fn adopted_etcd_reports_its_changed_flags() -> Result<()> {
     let differs = "changed flags: --max-txn-ops, --name, --quota-backend-bytes";
     ensure!(cluster.etcd_pid(0) == pid && cluster.log(0)?.contains(differs), "{}", cluster.log(0)?);
     let advised = |status: &serde_json::Value| status["advice"].to_string().contains(differs);
-    cluster.wait_status(0, "it to be told", advised)?;
+    cluster.wait_status(0, "the advice to name the changed flags", advised)?;
     ensure!(cluster.stop(0)?.success());
     cluster.start_with(0, &next)?;
     cluster.wait_serving(0)?;
     ensure!(cluster.etcd_pid(0) != pid && !advised(&cluster.status(0)?));
-    cluster.finish(&base_log_gate().allow(CONFIG_DRIFT, "that is what is shown"))
+    cluster.finish(&base_log_gate().allow(CONFIG_DRIFT, "the test provokes this error"))
 }

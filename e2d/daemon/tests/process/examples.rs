@@ -8,11 +8,11 @@ use e2d_testkit::EtcdVersion;
 
 /// Substrings of the examples that are parsed but not run.
 const NOT_RUN: &[&str] = &[
-    // They run until they are interrupted.
+    // These examples run until they are interrupted.
     "--watch",
     "e2d ui ",
     "e2d run",
-    // They need other machines or an outage. The tests of those commands run them.
+    // These examples need other machines or an outage. The tests of those commands run them.
     "ssh ",
     "e2d members remove ",
     "e2d recover",
@@ -20,7 +20,7 @@ const NOT_RUN: &[&str] = &[
     "e2d resize ",
     "e2d drain ",
     "e2d upgrade --abort",
-    // They need the files of Go e2d or of a Kubernetes controller, or encrypted backups.
+    // These examples need the files of Go e2d or of a Kubernetes controller, or encrypted backups.
     "--old-ca-key",
     "e2d pki backup ",
     "e2d pki restore ",

@@ -59,7 +59,6 @@ fn tear_database(cluster: &mut Cluster, n: usize) -> Result<()> {
     Ok(fs_err::write(path, bytes)?)
 }
 
-/// S3 S6 S21
 #[test]
 fn torn_database_is_restored_by_the_printed_command() -> Result<()> {
     let mut cluster = Cluster::new("torn", EtcdVersion::V3_6, 1)?;
@@ -79,7 +78,6 @@ mod slow {
     use etcd_client::{AlarmAction, AlarmOptions, AlarmType};
     use std::os::unix::fs::PermissionsExt as _;
 
-    /// S3 S6
     #[test]
     fn torn_database_is_restored_automatically_or_by_cluster_restore() -> Result<()> {
         let mut cluster = cluster("torn-auto", 1)?;
@@ -100,7 +98,6 @@ mod slow {
         cluster.finish(&log_gate())
     }
 
-    /// S3 S21
     #[test]
     fn moved_disks_and_a_torn_majority_are_recovered() -> Result<()> {
         let mut cluster = cluster("moved", 3)?;
@@ -120,7 +117,6 @@ mod slow {
         cluster.finish(&log_gate())
     }
 
-    /// S4 S21
     #[test]
     fn followers_manage_the_cluster_while_the_leaders_daemon_is_down() -> Result<()> {
         let mut cluster = cluster("unsupervised", 3)?;
@@ -150,22 +146,21 @@ mod slow {
         cluster.finish(&log_gate())
     }
 
-    /// S1 S21: nothing proves that the old machine is gone.
+    /// S1 S21: nothing proves that the old machine is gone, so the restore waits until an operator declares it lost.
     #[test]
     fn node_on_another_machine_restores_with_the_printed_command() -> Result<()> {
         let mut cluster = cluster("elsewhere", 1)?;
         cluster.kill(0)?;
-        wait_for(WAIT_TIMEOUT, "the disk to go", || fs_err::remove_dir_all(cluster.data_dir(0)))?;
+        wait_for(WAIT_TIMEOUT, "the data directory to be deleted", || fs_err::remove_dir_all(cluster.data_dir(0)))?;
         cluster.readdress();
         cluster.start(0)?;
-        let status = cluster.wait_status(0, "it to wait", |status| is_waiting(status, "MemberLossUnconfirmed"))?;
+        let status = cluster.wait_status(0, "the node to report why it waits", |status| is_waiting(status, "MemberLossUnconfirmed"))?;
         assert_eq!(status["recovery"]["lost"][0], status["members"][0]["id"]);
         cluster.run_fix(0, "e2d recover --lost ")?;
         assert_serves(&cluster, 2)?;
         cluster.finish(&log_gate())
     }
 
-    /// S3 S11 S21
     #[test]
     fn rolled_back_disk_is_replaced_by_the_newer_backup() -> Result<()> {
         let mut cluster = cluster("rolled-back", 1)?;
@@ -186,7 +181,6 @@ mod slow {
         cluster.finish(&log_gate())
     }
 
-    /// S16 S21
     #[test]
     fn abandoned_restore_is_retried_on_old_disks_by_the_printed_command() -> Result<()> {
         let mut cluster = cluster("abandoned", 3)?;
@@ -231,7 +225,6 @@ mod slow {
         cluster.finish(&log_gate())
     }
 
-    /// S21
     #[test]
     fn mixed_release_corrupt_alarm_is_disarmed_by_the_printed_command() -> Result<()> {
         let mut cluster = seeded(Cluster::new("mixed-alarm", EtcdVersion::V3_5, 3)?)?;
@@ -254,7 +247,7 @@ mod slow {
         cluster.etcdctl(leader, &["put", "after", ""])?;
         cluster.wait_status(leader, "the alarm to clear", |status| !is_waiting(status, "CorruptAlarmStuck"))?;
         assert_serves(&cluster, 1)?;
-        cluster.finish(&log_gate().allow("CorruptAlarm", "the test raised it"))
+        cluster.finish(&log_gate().allow("CorruptAlarm", "the test raises the alarm"))
     }
 
     #[test]

@@ -63,7 +63,7 @@ impl Cluster {
     /// Starts an S3 server as the backup store for later starts, and returns the proxy in front of it. The bucket's
     /// objects are the files in the test's `store` directory.
     pub(crate) fn use_s3_store(&mut self) -> Result<Proxy> {
-        let scratch = self.scratch.as_ref().context("the test is over")?;
+        let scratch = self.scratch.as_ref().context("the test has already finished")?;
         let server = S3Server::versitygw(scratch, &self.dir, None)?;
         let proxy = Proxy::start(server.address(), None)?;
         self.variables.extend(server.environment().map(|(name, value)| (name.to_owned(), value)));
@@ -79,7 +79,6 @@ impl Cluster {
         Ok(())
     }
 
-    /// Returns the directory of the etcd binaries.
     pub(crate) fn bin_dir(&self) -> &Utf8Path {
         &self.bin_dir
     }
@@ -159,7 +158,7 @@ impl Cluster {
         if peers.len() > 1 {
             run.args(["--bootstrap-addrs", &peers.join(",")]);
         }
-        let scratch = self.scratch.as_ref().context("the test is over")?;
+        let scratch = self.scratch.as_ref().context("the test has already finished")?;
         self.nodes[n].process = Some(scratch.spawn(&format!("n{n}"), &mut run)?);
         Ok(())
     }
@@ -176,13 +175,13 @@ impl Cluster {
         let all_present = |status: &Value| {
             status["members"].as_array().is_some_and(|members| members.iter().all(|member| member["present"] == true))
         };
-        self.wait_status(leader, "it to hear every member", all_present).map(drop)
+        self.wait_status(leader, "the leader to be in contact with every member", all_present).map(drop)
     }
 
     /// Waits until a node serves, lists all members and, if it is the leader, is in contact with them.
     pub(crate) fn wait_serving(&self, n: usize) -> Result<()> {
         let size = self.nodes.len();
-        self.wait_status(n, "it to serve", |status| {
+        self.wait_status(n, "the node to serve", |status| {
             let members = status["members"].as_array().map(Vec::as_slice).unwrap_or_default();
             let all = members.len() == size && members.iter().all(|member| member["present"] != false);
             status["serves"] == true && status["etcd"] == "open" && all
@@ -270,7 +269,7 @@ impl Cluster {
     pub(crate) fn spawn(&self, n: usize, args: &[&str]) -> Result<Process> {
         let mut command = e2d();
         command.args(args).args(["--data-dir", self.data_dir(n).as_str()]).envs(self.variables.iter().cloned());
-        self.scratch.as_ref().context("the test is over")?.spawn("verb", &mut command)
+        self.scratch.as_ref().context("the test has already finished")?.spawn("verb", &mut command)
     }
 
     /// Runs an e2d command that must succeed, and returns its stdout.
@@ -282,7 +281,7 @@ impl Cluster {
     pub(crate) fn run_err(&self, n: usize, code: i32, args: &[&str]) -> Result<String> {
         let output = self.run(n, args)?;
         let text = String::from_utf8_lossy(&output.stderr).into_owned();
-        ensure!(output.status.code() == Some(code), "{args:?} ended with {}: {text}", output.status);
+        ensure!(output.status.code() == Some(code), "{args:?} exited with {}: {text}", output.status);
         Ok(text)
     }
 
@@ -304,7 +303,7 @@ impl Cluster {
                     return Ok(n);
                 }
             }
-            bail!("nobody leads")
+            bail!("no node is the leader")
         })
     }
 
@@ -325,23 +324,21 @@ impl Cluster {
 
     /// Stops a node's e2d, and thereby its etcd, with SIGTERM. Returns the exit status.
     pub(crate) fn stop(&mut self, n: usize) -> Result<std::process::ExitStatus> {
-        let mut process = self.nodes[n].process.take().context("it does not run")?;
+        let mut process = self.nodes[n].process.take().context("the node is not running")?;
         process.terminate()?;
         process.wait(WAIT_TIMEOUT)
     }
 
-    /// Sends a node's e2d a signal.
     pub(crate) fn signal(&mut self, n: usize, signal: Signal) -> Result<()> {
-        self.nodes[n].process.as_mut().context("it does not run")?.signal(signal)
+        self.nodes[n].process.as_mut().context("the node is not running")?.signal(signal)
     }
 
     /// Waits until a node's e2d exits, and returns its exit code.
     pub(crate) fn wait_exit(&mut self, n: usize) -> Result<Option<i32>> {
-        let mut process = self.nodes[n].process.take().context("it does not run")?;
+        let mut process = self.nodes[n].process.take().context("the node is not running")?;
         Ok(process.wait(WAIT_TIMEOUT)?.code())
     }
 
-    /// Returns a node's e2d log.
     pub(crate) fn log(&self, n: usize) -> Result<String> {
         Ok(fs_err::read_to_string(self.dir.join(format!("n{n}.log")))?)
     }
@@ -364,12 +361,12 @@ impl Cluster {
         for n in 0..self.nodes.len() {
             if self.nodes[n].process.is_some() {
                 let status = self.stop(n)?;
-                ensure!(status.success(), "n{n} ended with {status}");
+                ensure!(status.success(), "n{n} exited with {status}");
             }
         }
         // Stop the S3 server first, because it writes into the scratch directory while it runs.
         drop(self.s3.take());
-        self.scratch.take().context("the test is over")?.passed(gate)
+        self.scratch.take().context("the test has already finished")?.passed(gate)
     }
 }
 
@@ -383,7 +380,7 @@ impl Drop for Cluster {
     }
 }
 
-/// Whether a status has a wait with this reason code.
+/// Returns whether an `e2d status` JSON document lists a wait with this reason code.
 pub(crate) fn is_waiting(status: &Value, reason: &str) -> bool {
     status["waiting"].as_array().is_some_and(|waits| waits.iter().any(|wait| wait["reason"] == reason))
 }

@@ -53,7 +53,7 @@ fn every_go_e2d_backup_format_is_imported() -> Result<()> {
         fs_err::copy(fixture_path(fixture).join(file), store.join(file))?;
         symlink(file, store.join("etcd.snapshot.LATEST"))?;
         cluster.start(0)?;
-        let status = cluster.wait_status(0, "it to wait", |status| is_waiting(status, "ImportRequired"))?;
+        let status = cluster.wait_status(0, "the node to report why it waits", |status| is_waiting(status, "ImportRequired"))?;
         ensure!(status["advice"].to_string().contains("`e2d snapshot import`"), "{status:#}");
         let mut args = vec!["snapshot", "import"];
         let key = store.with_file_name("ca.key");
@@ -124,7 +124,7 @@ fn etcdctl_snapshot_is_imported_and_exported_for_rollback() -> Result<()> {
     ]);
     plain.args(["--listen-peer-urls", &format!("http://{}:2380", cluster.address(0))]);
     let mut plain = Process::spawn("before", &mut plain, &export_dir.join("log"))?;
-    let later = wait_for(WAIT_TIMEOUT, "the program before to serve", || {
+    let later = wait_for(WAIT_TIMEOUT, "plain etcd 3.4 to serve the exported data", || {
         cluster.etcdctl(0, &["get", "later", "--print-value-only"])
     })?;
     ensure!(later.trim() == "yes", "{later}");

@@ -18,14 +18,14 @@ fn lost_key_starts_a_new_delta_chain() -> Result<()> {
         fs_err::set_permissions(&file, std::fs::Permissions::from_mode(0o600))?;
         cluster.start_with(0, &["--snapshot-key-file", file.as_str()])?;
         cluster.wait_serving(0)?;
-        cluster.wait_status(0, "a verified archive", |status| status["store"]["verified"] == 1)?;
+        cluster.wait_status(0, "a verified snapshot", |status| status["store"]["verified"] == 1)?;
         cluster.etcdctl(0, &["put", "k", "v"])?;
         let revision = 2 + n;
         cluster
-            .wait_status(0, "the change to be recorded", |status| status["store"]["reaches_revision"] == revision)?;
+            .wait_status(0, "a delta with the write", |status| status["store"]["reaches_revision"] == revision)?;
         ensure!(cluster.stop(0)?.success());
     }
-    let because = "its key is lost";
+    let because = "the old encryption key is lost";
     let gate = base_log_gate().allow("DeltaChainBroken", because);
     cluster.finish(&gate.allow("SnapshotUnreadable", because))
 }
@@ -45,26 +45,26 @@ fn kms_outage_blocks_only_a_restore() -> Result<()> {
     cluster.set_env("AWS_ENDPOINT_URL", &proxy.endpoint());
     let flags = ["--snapshot-kms-key", &key];
     cluster.start_with(0, &flags)?;
-    cluster.wait_status(0, "a verified archive", |status| status["store"]["verified"] == 1)?;
+    cluster.wait_status(0, "a verified snapshot", |status| status["store"]["verified"] == 1)?;
     cluster.etcdctl(0, &["put", "k", "v"])?;
-    cluster.wait_status(0, "the change to be recorded", |status| status["store"]["reaches_revision"] == 2)?;
+    cluster.wait_status(0, "a delta with the write", |status| status["store"]["reaches_revision"] == 2)?;
 
     proxy.set_handler(|_| ProxyAction::DropRequest);
     cluster.kill(0)?;
     cluster.start_with(0, &flags)?;
     cluster.wait_serving(0)?;
-    ensure!(cluster.etcdctl(0, &["get", "k", "--print-value-only"])?.trim() == "v", "its disk is there");
+    ensure!(cluster.etcdctl(0, &["get", "k", "--print-value-only"])?.trim() == "v", "the key is missing after a restart with an intact disk");
     cluster.kill(0)?;
     fs_err::remove_dir_all(cluster.data_dir(0))?;
     cluster.start_with(0, &flags)?;
-    cluster.wait_status(0, "it to name the key", |status| {
+    cluster.wait_status(0, "the status to name the KMS key", |status| {
         let waits = status["waits"].to_string();
         waits.contains(&key) && waits.contains("master key is unavailable") && is_waiting(status, "SnapshotUnreadable")
     })?;
     proxy.set_handler(|_| ProxyAction::Pass);
     cluster.wait_serving(0)?;
-    ensure!(cluster.etcdctl(0, &["get", "k", "--print-value-only"])?.trim() == "v", "its backup is there");
-    cluster.finish(&base_log_gate().allow("SnapshotUnreadable", "their key is out of reach"))?;
+    ensure!(cluster.etcdctl(0, &["get", "k", "--print-value-only"])?.trim() == "v", "the key is missing after the restore");
+    cluster.finish(&base_log_gate().allow("SnapshotUnreadable", "KMS is unreachable"))?;
     drop(kms);
     scratch.passed(&LogGate::new())
 }

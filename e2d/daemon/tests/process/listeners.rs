@@ -44,7 +44,7 @@ fn health_readiness_and_metrics_reflect_the_node_state() -> Result<()> {
         let (code, etcd_metrics) = get(address, "/metrics/etcd")?;
         ensure!(code == 200 && etcd_metrics.contains("\netcd_server_has_leader 1"), "{etcd_metrics}");
         cluster.etcdctl(0, &["put", "a", "1"])?;
-        let metrics = wait_for(WAIT_TIMEOUT, "metrics of a record", || -> Result<String> {
+        let metrics = wait_for(WAIT_TIMEOUT, "the metrics to show the delta", || -> Result<String> {
             let (code, text) = get(address, "/metrics")?;
             ensure!(code == 200 && text.contains("e2d_backup_reaches_revision 2.0"), "{text}");
             Ok(text)
@@ -63,9 +63,9 @@ fn health_readiness_and_metrics_reflect_the_node_state() -> Result<()> {
             ensure!(metrics.lines().any(|found| found == line), "{line} is not in\n{metrics}");
         }
         // While etcd is frozen, e2d stays healthy but is not ready, so that clients use another node.
-        let pid = cluster.etcd_pid(0).and_then(rustix::process::Pid::from_raw).context("no etcd")?;
+        let pid = cluster.etcd_pid(0).and_then(rustix::process::Pid::from_raw).context("etcd is not running")?;
         rustix::process::kill_process(pid, rustix::process::Signal::STOP)?;
-        wait_for(WAIT_TIMEOUT, "readiness to end", || -> Result<()> {
+        wait_for(WAIT_TIMEOUT, "/readyz to fail", || -> Result<()> {
             ensure!(get(address, "/readyz")?.0 == 503, "still ready");
             Ok(())
         })?;
@@ -173,28 +173,28 @@ async fn admin_api_requires_mutual_tls_and_enforces_roles() -> Result<()> {
 
     let status = async |mut client: AdminClient<Channel>| client.status(StatusRequest {}).await;
     let release = async |mut client: AdminClient<Channel>| client.release(ReleaseRequest {}).await;
-    ensure!(release(ours.client("operator", &ours, address).await?).await.is_ok(), "who operates may act");
+    ensure!(release(ours.client("operator", &ours, address).await?).await.is_ok(), "the operate role was refused an action");
     let shown = status(ours.client("reader", &ours, address).await?).await?.into_inner();
     let kinds: Vec<&str> = shown.certificates.iter().map(|certificate| certificate.kind.as_str()).collect();
     ensure!(kinds == ["server", "peer", "authority"], "{kinds:?}");
-    let refused = release(ours.client("reader", &ours, address).await?).await.err().context("a reader acted")?;
+    let refused = release(ours.client("reader", &ours, address).await?).await.err().context("the read role was allowed an action")?;
     ensure!(refused.code() == Code::PermissionDenied && refused.message().contains("e2d:operate"), "{refused:?}");
     ensure!(refused.metadata().get("e2d-reason").is_some_and(|reason| reason == "PermissionDenied"), "{refused:?}");
-    let refused = status(ours.client("plain", &ours, address).await?).await.err().context("no role was enough")?;
+    let refused = status(ours.client("plain", &ours, address).await?).await.err().context("a certificate without a role was accepted")?;
     ensure!(refused.code() == Code::PermissionDenied, "{refused:?}");
     let foreign = theirs.client("operator", &ours, address).await;
     let foreign = match foreign {
         Ok(client) => status(client).await.map(drop).map_err(anyhow::Error::from),
         Err(error) => Err(error),
     };
-    ensure!(foreign.is_err(), "another authority's certificate was let in");
+    ensure!(foreign.is_err(), "a certificate from another CA was accepted");
     // A plaintext HTTP/2 connection gets no HTTP response.
     let mut plain = TcpStream::connect(SocketAddr::from((address, 7981)))?;
     plain.set_read_timeout(Some(WAIT_TIMEOUT))?;
     plain.write_all(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")?;
     let mut answer = Vec::new();
     let _ = plain.read_to_end(&mut answer);
-    ensure!(!answer.starts_with(b"HTTP") && answer.len() < 64, "plain text was answered");
+    ensure!(!answer.starts_with(b"HTTP") && answer.len() < 64, "a plaintext connection got a response");
 
     // Metrics on a loopback address are served without TLS, and include the certificate expiry.
     ensure!(get(address, "/metrics")?.1.contains("e2d_certificate_expiry_timestamp_seconds{certificate=\"peer\"}"));
@@ -204,12 +204,12 @@ async fn admin_api_requires_mutual_tls_and_enforces_roles() -> Result<()> {
     let previous = fs_err::read(&file)?;
     fs_err::write(&file, "no certificate at all")?;
     cluster.signal(0, rustix::process::Signal::HUP)?;
-    wait_for(WAIT_TIMEOUT, "the broken file to be told", || -> Result<()> {
+    wait_for(WAIT_TIMEOUT, "the invalid certificate to be logged", || -> Result<()> {
         let log = cluster.log(0)?;
         ensure!(log.contains("CertificateInvalid") && log.contains("operator/server.crt"), "{log}");
         Ok(())
     })?;
-    ensure!(status(ours.client("reader", &ours, address).await?).await.is_ok(), "the former serves on");
+    ensure!(status(ours.client("reader", &ours, address).await?).await.is_ok(), "the previous certificate is no longer served");
     // A renewed certificate is loaded.
     fs_err::write(&file, &previous)?;
     let before = shown.certificates[0].not_after_seconds;
@@ -228,13 +228,13 @@ async fn admin_api_requires_mutual_tls_and_enforces_roles() -> Result<()> {
     cluster.wait_status(0, "the renewed certificate to be used", |status| {
         status["certificates"][0]["not_after_seconds"].as_i64() > Some(before)
     })?;
-    ensure!(status(ours.client("reader", &ours, address).await?).await.is_ok(), "the new one serves");
+    ensure!(status(ours.client("reader", &ours, address).await?).await.is_ok(), "a request failed with the renewed certificate");
     // S19: no private key appears in the log, the status or the metrics.
     let key = fs_err::read_to_string(ours.file("operator/server.key"))?;
     let secret = key.lines().nth(1).context("no key")?;
     let outputs = [cluster.log(0)?, format!("{shown:?}"), get(address, "/metrics")?.1];
     ensure!(outputs.iter().all(|text| !text.contains(secret) && !text.contains("PRIVATE KEY")), "a key was shown");
-    let gate = base_log_gate().allow("CertificateInvalid", "it was broken on purpose");
+    let gate = base_log_gate().allow("CertificateInvalid", "the test corrupts the certificate file");
     cluster.finish(&gate)?;
     scratch.passed(&LogGate::new())
 }
@@ -271,12 +271,12 @@ fn certificates_are_renewed_while_a_node_runs() -> Result<()> {
     // Validity has a resolution of one second, so wait for the external renewal to get a later expiry.
     let previous = expiries(&cluster.status(0)?);
     wait_for(WAIT_TIMEOUT, "the next second", || -> Result<()> {
-        ensure!((Timestamp::now() + days(365)).as_second() > previous[0].max(previous[1]), "it is still that one");
+        ensure!((Timestamp::now() + days(365)).as_second() > previous[0].max(previous[1]), "the clock has not reached the next second");
         Ok(())
     })?;
     fs_err::remove_dir_all(pki.file("leaves"))?;
     issue("leaves", Timestamp::now())?;
-    cluster.wait_status(0, "what others renewed", |status| {
+    cluster.wait_status(0, "the externally renewed certificates to be loaded", |status| {
         expiries(status).iter().zip(previous).all(|(end, previous)| *end > previous)
     })?;
     cluster.finish(&base_log_gate())?;
@@ -295,12 +295,12 @@ fn owner_mac_follows_gossip_key_rotation() -> Result<()> {
     cluster.set_store_url(&format!("file://{store}/"));
     let owner = || -> Result<String> {
         let object: serde_json::Value = serde_json::from_slice(&fs_err::read(store.join("lineage"))?)?;
-        Ok(object["owner"].as_str().context("no mark")?.to_owned())
+        Ok(object["owner"].as_str().context("the lineage object has no owner MAC")?.to_owned())
     };
     let wait_for_new_mac = |previous: &str| -> Result<String> {
-        wait_for(WAIT_TIMEOUT, "the mark to follow", || -> Result<String> {
+        wait_for(WAIT_TIMEOUT, "the owner MAC to change", || -> Result<String> {
             let now = owner()?;
-            ensure!(now != previous, "it is still {previous}");
+            ensure!(now != previous, "the owner MAC is still {previous}");
             Ok(now)
         })
     };
@@ -388,7 +388,7 @@ fn invalid_certificate_is_reported_at_startup() -> Result<()> {
     let code = cluster.wait_exit(0)?;
     let log = cluster.log(0)?;
     ensure!(code == Some(78) && log.contains("server.crt expired at 20"), "{code:?}: {log}");
-    ensure!(!cluster.data_dir(0).join("member").exists(), "etcd was not started");
+    ensure!(!cluster.data_dir(0).join("member").exists(), "etcd was started despite the invalid certificates");
     cluster.finish(&LogGate::new())?;
     scratch.passed(&LogGate::new())
 }
@@ -418,7 +418,7 @@ fn path_of_the_wrong_type_is_reported_at_startup() -> Result<()> {
         refused(&mut cluster, &wrong, &dir)?;
     }
     let data = cluster.data_dir(0);
-    ensure!(!data.exists(), "something was made");
+    ensure!(!data.exists(), "the data directory was created");
     fs_err::write(&data, "")?;
     refused(&mut cluster, &good, data.as_str())?;
     fs_err::remove_file(&data)?;

@@ -21,7 +21,7 @@ fn hold_suspends_automatic_actions_and_survives_restarts() -> Result<()> {
     (0..3).try_for_each(|n| cluster.wait_serving(n))?;
     let output = cluster.run_ok(1, &["hold", "--reason", "network maintenance", "--for", "2h"])?;
     ensure!(output.contains("network maintenance"), "{output}");
-    ensure!(cluster.run_ok(1, &["plan"])?.contains("nothing to do"), "all is well");
+    ensure!(cluster.run_ok(1, &["plan"])?.contains("nothing to do"), "a healthy cluster has planned actions");
     let held = |status: &Value| status["hold"]["reason"] == "network maintenance";
     for n in 0..3 {
         cluster.wait_status(n, "the hold to arrive", held)?;
@@ -33,12 +33,12 @@ fn hold_suspends_automatic_actions_and_survives_restarts() -> Result<()> {
     ensure!(cluster.stop(1)?.success());
     ensure!(cluster.stop(2)?.success());
     cluster.start_with(2, &flags)?;
-    cluster.wait_status(2, "the hold to be remembered", held)?;
+    cluster.wait_status(2, "the hold to be loaded from disk", held)?;
     cluster.start_with(0, &flags)?;
     cluster.start_with(1, &flags)?;
     (0..3).try_for_each(|n| cluster.wait_serving(n))?;
     // A dead etcd is still restarted.
-    let pid = cluster.etcd_pid(0).context("no etcd")?;
+    let pid = cluster.etcd_pid(0).context("etcd is not running")?;
     cluster.kill_etcd(0);
     cluster
         .wait_status(0, "etcd to run again", |status| status["serves"] == true && cluster.etcd_pid(0) != Some(pid))?;
@@ -50,12 +50,12 @@ fn hold_suspends_automatic_actions_and_survives_restarts() -> Result<()> {
     let leader = cluster.leader()?;
     let status = cluster.wait_status(leader, "the removal to wait for the operator", waits)?;
     ensure!(status["members"].as_array().map(Vec::len) == Some(3), "{status:#}");
-    ensure!(cluster.run_ok(leader, &["plan"])?.contains("HoldActive: "), "the plan says what is held");
+    ensure!(cluster.run_ok(leader, &["plan"])?.contains("HoldActive: "), "the plan does not mention the hold");
     // Backups continue.
     let taken = cluster.status(leader)?["store"]["verified"].as_i64();
     cluster.etcdctl(leader, &["put", "while", "held"])?;
     cluster.wait_status(leader, "a backup", |status| status["store"]["verified"].as_i64() > taken)?;
-    let other = (0..3).find(|n| *n != leader && *n != dead).context("no other")?;
+    let other = (0..3).find(|n| *n != leader && *n != dead).context("no other live node")?;
     let released = cluster.run_fix(other, "e2d release")?;
     ensure!(released.contains("released"), "{released}");
     cluster.wait_status(leader, "the removal", |status| status["members"].as_array().map(Vec::len) == Some(2))?;
@@ -89,7 +89,7 @@ fn operator_can_remove_only_a_dead_member() -> Result<()> {
         cluster.run_ok(leader, &["members", "remove", &dead_id])
     })?;
     ensure!(shown.contains("nothing was changed") && shown.contains("requested by local operator"), "{shown}");
-    ensure!(cluster.status(leader)?["members"].as_array().map(Vec::len) == Some(3), "only shown");
+    ensure!(cluster.status(leader)?["members"].as_array().map(Vec::len) == Some(3), "the dry run removed the member");
     // Retry: each request needs fresh evidence, and on a busy machine an observation can be stale.
     let done =
         wait_for(WAIT_TIMEOUT, "the removal", || cluster.run_ok(leader, &["members", "remove", &dead_id, "--yes"]))?;
@@ -114,9 +114,9 @@ fn step_down_transfers_leadership() -> Result<()> {
     cluster.start_all()?;
     let leader = cluster.leader()?;
     // Retry: a leader that has just started has counted no Raft messages from its peers, and refuses for now.
-    let output = wait_for(WAIT_TIMEOUT, "somebody to take over", || cluster.run_ok(leader, &["step-down"]))?;
+    let output = wait_for(WAIT_TIMEOUT, "the leadership transfer to succeed", || cluster.run_ok(leader, &["step-down"]))?;
     ensure!(output.contains("leadership transferred to"), "{output}");
-    cluster.wait_status(leader, "another to lead", |status| status["role"] == "follower")?;
+    cluster.wait_status(leader, "the leader to become a follower", |status| status["role"] == "follower")?;
     let next = cluster.leader()?;
     ensure!(next != leader);
     let output = cluster.run_ok(leader, &["step-down"])?;
@@ -136,7 +136,7 @@ fn defrag_covers_every_member_and_needs_all_up() -> Result<()> {
     let (output, progress) = cluster.outputs((leader + 1) % 3, &["defrag"])?;
     ensure!((1..=3).all(|n| progress.contains(&format!("({n} of 3)"))), "{progress}");
     ensure!(output.lines().count() == 3 && output.matches("database size").count() == 3, "{output}");
-    cluster.wait_status(leader, "another to lead", |status| status["role"] == "follower")?;
+    cluster.wait_status(leader, "the leader to become a follower", |status| status["role"] == "follower")?;
     let why = cluster.why(leader, &[])?;
     ensure!(why.matches("defragment member").count() == 3, "{why}");
     let leader = cluster.leader()?;
@@ -208,6 +208,6 @@ fn single_node_refuses_removal_and_step_down() -> Result<()> {
 pub(crate) fn base_log_gate() -> LogGate {
     LogGate::new()
         .allow("this node cannot restore backups", "etcd 3.4 comes without etcdutl")
-        .allow("action failed", "nodes are killed, and what they were asked may fail once")
-        .allow("LeadershipTransferFailed", "the one to take over was killed")
+        .allow("action failed", "nodes are killed, so a request to them may fail once")
+        .allow("LeadershipTransferFailed", "the transfer target was killed")
 }

@@ -34,7 +34,7 @@ async fn restore_may_take_longer_than_a_minute() -> Result<()> {
 
     let snapshots = cluster.data_dir(0).with_file_name("store").join(SnapshotName::epoch_prefix(Epoch(1)));
     let sizes = snapshots.read_dir_utf8()?.map(|entry| Ok(entry?.metadata()?.len())).collect::<Result<Vec<u64>>>()?;
-    let stored = sizes.into_iter().max().context("there is no archive")?;
+    let stored = sizes.into_iter().max().context("there is no snapshot")?;
     let bytes_per_second = usize::try_from(stored / DOWNLOAD_TIME.as_secs())?;
     proxy.set_handler(move |request| {
         if request.uri().path().contains(".db.zst") {
@@ -45,15 +45,15 @@ async fn restore_may_take_longer_than_a_minute() -> Result<()> {
     });
     let started = Instant::now();
     cluster.start(0)?;
-    wait_for(DOWNLOAD_TIME + WAIT_TIMEOUT, "the restore to end", || -> Result<()> {
+    wait_for(DOWNLOAD_TIME + WAIT_TIMEOUT, "the restore to finish", || -> Result<()> {
         let status = cluster.status(0)?;
         ensure!(status["serves"] == true && status["etcd"] == "open", "{status}");
         Ok(())
     })?;
-    ensure!(started.elapsed() > DOWNLOAD_TIME, "it took {:?} alone", started.elapsed());
+    ensure!(started.elapsed() > DOWNLOAD_TIME, "the restore took only {:?}", started.elapsed());
     cluster.wait_serving(0)?;
     let last = Client::connect(&endpoints, None).await?.get("d", None).await?;
-    ensure!(last.kvs().first().context("it is lost")?.value() == noise, "it is another one");
+    ensure!(last.kvs().first().context("the key was not restored")?.value() == noise, "the restored value differs");
     cluster.finish(&base_log_gate())
 }
 
@@ -63,11 +63,11 @@ async fn restore_may_take_longer_than_a_minute() -> Result<()> {
 fn cluster_is_restored_to_an_earlier_revision_and_back() -> Result<()> {
     let mut cluster = Cluster::new("revision", EtcdVersion::V3_6, 1)?;
     cluster.start_all()?;
-    cluster.wait_status(0, "a verified archive", |status| status["store"]["verified"] == 1)?;
+    cluster.wait_status(0, "a verified snapshot", |status| status["store"]["verified"] == 1)?;
     for value in ["2", "3", "4"] {
         cluster.etcdctl(0, &["put", "revision", value])?;
     }
-    cluster.wait_status(0, "the changes to be recorded", |status| status["store"]["reaches_revision"] == 4)?;
+    cluster.wait_status(0, "deltas with the writes", |status| status["store"]["reaches_revision"] == 4)?;
     for revision in ["3", "4"] {
         let args = ["restore", "--revision", revision, "--cluster"];
         let shown = cluster.run_ok(0, &args)?;
@@ -79,7 +79,7 @@ fn cluster_is_restored_to_an_earlier_revision_and_back() -> Result<()> {
     }
     let refused = cluster.run_err(0, 1, &["restore", "--revision", "999999999999", "--cluster", "--yes"])?;
     ensure!(refused.contains("999999999999"), "{refused}");
-    let gate = base_log_gate().allow("quarantined etcd data", "what the cluster held is kept on the disk as well");
+    let gate = base_log_gate().allow("quarantined etcd data", "a restore quarantines the previous data");
     cluster.finish(&gate)
 }
 
@@ -99,7 +99,7 @@ fn restore_into_makes_a_copy_that_e2d_can_run() -> Result<()> {
     let labels: Vec<&str> = preview.lines().filter_map(|line| line.split(' ').next()).collect();
     ensure!(labels.contains(&"omits") && !labels.contains(&"lost"), "{preview}");
 
-    // The node's own directory is refused, also through a relative path, and the hint works.
+    // `--into` refuses the node's own data directory, even through a relative path. Starting e2d restores it instead.
     cluster.stop(0)?;
     fs_err::remove_dir_all(cluster.data_dir(0))?;
     let refused = cluster.shell(0, &cluster.path("store"), "e2d restore --into ../n0 --yes")?;

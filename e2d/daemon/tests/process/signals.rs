@@ -20,12 +20,12 @@ fn reexec_keeps_etcd_running() -> Result<()> {
     let pid = cluster.etcd_pid(0);
     for times in 1..=2 {
         cluster.signal(0, Signal::USR2)?;
-        wait_for(WAIT_TIMEOUT, "the program to be executed", || {
-            ensure!(reexec_count(&cluster)? == times, "not yet");
+        wait_for(WAIT_TIMEOUT, "e2d to re-execute its binary", || {
+            ensure!(reexec_count(&cluster)? == times, "the re-exec is not logged yet");
             Ok(())
         })?;
         cluster.wait_serving(0)?;
-        ensure!(pid.is_some() && cluster.etcd_pid(0) == pid, "etcd was started again");
+        ensure!(pid.is_some() && cluster.etcd_pid(0) == pid, "etcd was restarted");
     }
     // The process is still the same, so SIGTERM stops it and its etcd.
     ensure!(cluster.stop(0)?.success() && cluster.etcd_pid(0).is_none());

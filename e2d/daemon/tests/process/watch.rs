@@ -63,7 +63,7 @@ fn watch_prints_each_change_and_exits_on_a_closed_pipe() -> Result<()> {
     watchers.iter().try_for_each(|(_, file)| wait_for_output(file, &[&url]))?;
     ensure!(cluster.stop(0)?.success());
     watchers.iter().try_for_each(|(_, file)| wait_for_output(file, &[&url, "daemon    not running", &url]))?;
-    wait_for(WAIT_TIMEOUT, "the watch that nobody reads to end", || -> Result<()> {
+    wait_for(WAIT_TIMEOUT, "the watch with a closed pipe to exit", || -> Result<()> {
         ensure!(piped.0.try_wait()?.is_some());
         Ok(())
     })?;
