@@ -14,14 +14,13 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::process::Command;
 use std::time::Duration;
 
-/// The deadline of every wait.
+/// The timeout of every wait.
 pub const TIMEOUT: Duration = Duration::from_mins(1);
 /// The cluster domain.
 pub const DOMAIN: &str = "cluster.test";
 /// The key file of all servers, and of advertisers by default.
 pub const KEY_FILE: &str = "pool.key";
 
-/// A working directory, and the binary under test.
 pub struct Testbed {
     scratch: Scratch,
     binary: Utf8PathBuf,
@@ -36,7 +35,6 @@ impl Testbed {
         testbed.scratch.passed(&LogGate::new())
     }
 
-    /// Returns the path of a file in the working directory.
     #[must_use]
     pub fn path(&self, file: &str) -> Utf8PathBuf {
         self.scratch.path().join(file)
@@ -85,7 +83,6 @@ impl Testbed {
     }
 }
 
-/// Returns a machine's address.
 #[must_use]
 pub fn ip(machine: u8) -> Ipv4Addr {
     Ipv4Addr::new(127, 0, 0, machine)

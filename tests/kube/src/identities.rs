@@ -14,7 +14,7 @@ use std::sync::Arc;
 
 /// The STS endpoints that the mock serves.
 const HOSTS: [&str; 2] = ["sts.amazonaws.com", "sts.us-east-1.amazonaws.com"];
-/// The access key ID of session `ada` of role `admins`.
+/// The access key ID that the mock maps to session `ada` of the IAM role `admins`.
 pub const KEY: &str = "AKIAIOSFODNN7EXAMPLE";
 /// The path of the mock's CA certificate on the machine.
 pub const CA: &str = "/etc/ssl/certs/aws.pem";
@@ -40,7 +40,7 @@ pub fn serve(machine: &Machine) -> Result<()> {
         namespace.enter()?;
         let listener = TcpListener::bind("127.0.0.1:443")?;
         for client in listener.incoming() {
-            // Clients retry failed requests.
+            // Errors are ignored, because clients retry failed requests.
             let _ = handle_request(client?, Arc::clone(&config));
         }
         Ok(())

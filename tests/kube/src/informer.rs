@@ -31,7 +31,6 @@ impl Informer {
         Ok(Self(store))
     }
 
-    /// Returns the names of the cached `ConfigMaps`.
     #[must_use]
     pub fn names(&self) -> BTreeSet<String> {
         self.0.state().iter().filter_map(|map| map.metadata.name.clone()).collect()

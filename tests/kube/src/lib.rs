@@ -40,7 +40,7 @@ impl Laptop {
     pub fn new(test: &str) -> Result<Self> {
         let parts = Parts::locate()?;
         let e2d_path = Parts::e2d()?;
-        let e2d_path = e2d_path.parent().context("e2d is in no folder")?.to_owned();
+        let e2d_path = e2d_path.parent().context("the e2d binary has no parent directory")?.to_owned();
         let bin_dirs = vec![e2d_path, parts.kubernetes()?, parts.etcd(EtcdVersion::DEFAULT)?];
         let scratch = Scratch::new(test)?;
         let shutdown =
@@ -55,7 +55,6 @@ impl Laptop {
         Ok(Self { is_root: false, ..self })
     }
 
-    /// Returns the control plane's state directory.
     #[must_use]
     pub fn state_dir(&self) -> StateDir {
         StateDir(self.scratch.path().join(STATE_DIR))
@@ -149,11 +148,11 @@ impl Laptop {
             let entry = entry?;
             let cmdline = fs_err::read_to_string(entry.path().join("cmdline")).unwrap_or_default();
             if cmdline.ends_with(&suffix) {
-                let pid = Pid::from_raw(entry.file_name().to_string_lossy().parse()?).context("no process id")?;
+                let pid = Pid::from_raw(entry.file_name().to_string_lossy().parse()?).context("invalid PID")?;
                 return Ok(kill_process(pid, Signal::KILL)?);
             }
         }
-        bail!("nobody looks after it")
+        bail!("the supervisor is not running")
     }
 
     /// Sends a signal to every process on the given controllers. The supervisor restarts killed components.
@@ -161,7 +160,7 @@ impl Laptop {
         let mut pids = Vec::new();
         for controller in self.status()?.controllers.iter().filter(|controller| numbers.contains(&controller.number)) {
             for component in &controller.programs {
-                let pid = component.pid.with_context(|| format!("{} does not run", component.name))?;
+                let pid = component.pid.with_context(|| format!("{} is not running", component.name))?;
                 pids.extend(children(pid)?);
                 pids.push(pid);
             }
@@ -193,7 +192,7 @@ impl Laptop {
 
     /// Returns the status that the supervisor last published.
     pub fn status(&self) -> Result<ClusterStatus> {
-        self.state_dir().read(STATUS_FILE)?.context("no supervisor has written anything")
+        self.state_dir().read(STATUS_FILE)?.context("the supervisor has not written its status file")
     }
 
     /// Returns a command that runs in the network namespace of a controller, which must be running.
@@ -201,7 +200,7 @@ impl Laptop {
         let status = self.status()?;
         let controller = status.controllers.iter().find(|controller| controller.number == number);
         let pid = controller.and_then(|controller| controller.programs.iter().find_map(|program| program.pid));
-        let pid = pid.with_context(|| format!("controller {number} does not run"))?;
+        let pid = pid.with_context(|| format!("controller {number} is not running"))?;
         let mut command = Command::new("nsenter");
         command.arg(format!("--net=/proc/{pid}/ns/net")).arg("--");
         // Prefer the binaries under test, and fall back to `PATH`.
@@ -225,7 +224,7 @@ impl Laptop {
 
 fn send_signal(pids: &[u32], signal: Signal) -> Result<()> {
     for pid in pids {
-        let pid = i32::try_from(*pid).ok().and_then(Pid::from_raw).context("no process id")?;
+        let pid = i32::try_from(*pid).ok().and_then(Pid::from_raw).context("invalid PID")?;
         kill_process(pid, signal)?;
     }
     Ok(())
@@ -265,7 +264,7 @@ fn capture(command: &mut Command) -> Result<[String; 2]> {
 }
 
 /// Prints a measurement. To see it for a passing test, run nextest with `--success-output immediate`.
-#[expect(clippy::print_stderr, reason = "figures are for people")]
+#[expect(clippy::print_stderr, reason = "measurements belong in the test output")]
 pub fn print_measurement(what: &str, value: &dyn std::fmt::Debug) {
     eprintln!("measured: {what}: {value:?}");
 }

@@ -41,10 +41,10 @@ impl Machine {
     fn start(test: &str, network: &Arc<Network>, number: u8) -> Result<Self> {
         let (parts, scratch) = (Parts::locate()?, Scratch::new(test)?);
         let e2d = Parts::e2d()?;
-        let built = e2d.parent().context("e2d is in no folder")?;
+        let built = e2d.parent().context("the e2d binary has no parent directory")?;
         let (kubernetes, etcd) = (parts.kubernetes()?, parts.etcd(EtcdVersion::DEFAULT)?);
         let authenticator = parts.binary("aws-iam-authenticator")?;
-        let authenticator = authenticator.parent().context("a program is in a folder")?;
+        let authenticator = authenticator.parent().context("the binary has no parent directory")?;
         let binaries = [
             (built, &["e2d", "control-plane"][..]),
             (&etcd, &["etcd", "etcdctl", "etcdutl"]),
@@ -71,23 +71,23 @@ impl Machine {
         Ok(arguments.chain(mounts.iter().map(|mount| format!("--bind-ro={mount}"))).collect())
     }
 
-    /// Boots, and waits until systemd has started all units.
+    /// Boots a machine, and waits until systemd has started all units.
     fn boot(scratch: Scratch, network: &Arc<Network>, number: u8, mounts: &[String]) -> Result<Self> {
         let arguments = Self::command_line(scratch.path(), mounts)?;
         let mut machine = network.node(number).command(&arguments[0]);
         machine.args(&arguments[1..]);
         let process = scratch.spawn("machine", &mut machine)?;
-        let leader = wait_for(BOOT_TIMEOUT, "the machine's first process", || {
+        let leader = wait_for(BOOT_TIMEOUT, "systemd to start on the machine", || {
             // The child of `unshare` is `systemd-nspawn`, whose child becomes systemd.
             let leader = only_child(only_child(process.pid())?)?;
             let name = fs_err::read_to_string(format!("/proc/{leader}/comm"))?;
-            ensure!(name == "systemd\n", "it is still {name}");
+            ensure!(name == "systemd\n", "PID 1 is still {name}");
             Ok(leader)
         })?;
         let cgroups = Cgroups::of(scratch.path())?;
         let journal = Journal { leader, print_on_drop: true };
         let machine = Self { journal, process, _cgroups: cgroups, scratch, network: Arc::clone(network), number };
-        wait_for(BOOT_TIMEOUT, "the machine", || machine.run("systemctl", &["is-system-running", "--wait"]))?;
+        wait_for(BOOT_TIMEOUT, "the machine to finish booting", || machine.run("systemctl", &["is-system-running", "--wait"]))?;
         Ok(machine)
     }
 
@@ -118,11 +118,10 @@ impl Machine {
     /// Writes a file on the machine, and creates its parent directories.
     pub fn write(&self, path: &str, text: &str) -> Result<()> {
         let path = self.file(path);
-        fs_err::create_dir_all(path.parent().context("a file is in a folder")?)?;
+        fs_err::create_dir_all(path.parent().context("the path has no parent directory")?)?;
         Ok(fs_err::write(path, text)?)
     }
 
-    /// Returns the machine's IP address.
     #[must_use]
     pub fn address(&self) -> String {
         self.network.node(self.number).address().to_string()
@@ -160,11 +159,11 @@ struct Journal {
 }
 
 impl Drop for Journal {
-    #[expect(clippy::print_stderr, reason = "the test has failed, and this is why")]
+    #[expect(clippy::print_stderr, reason = "the journal explains why the test failed")]
     fn drop(&mut self) {
         if self.print_on_drop {
             let tail = run_command(nsenter(self.leader, "journalctl").args(["--lines=40", "--output=cat"]));
-            eprintln!("the journal of a machine ends so:\n{}", tail.unwrap_or_default());
+            eprintln!("last lines of the machine's journal:\n{}", tail.unwrap_or_default());
         }
     }
 }
@@ -174,7 +173,7 @@ impl Drop for Journal {
 pub struct Cgroups(String);
 
 impl Cgroups {
-    /// The cgroups of the machine in `directory`.
+    /// Returns the cgroups of the machine in `directory`.
     pub fn of(directory: &Utf8Path) -> Result<Self> {
         Ok(Self(directory.file_name().context("the machine's directory has no name")?.to_owned()))
     }
@@ -187,7 +186,7 @@ impl Drop for Cgroups {
             all.map(|entry| entry.path().join(&self.0)).filter(|dir| dir.exists()).collect::<Vec<_>>()
         };
         // A cgroup cannot be removed until its killed processes have exited.
-        let _ = wait_for(BOOT_TIMEOUT, "its groups to be empty", || {
+        let _ = wait_for(BOOT_TIMEOUT, "the machine's cgroups to be removed", || {
             for dir in dirs() {
                 remove_cgroup(&dir);
             }
@@ -239,7 +238,7 @@ fn install_units(scratch: &Scratch) -> Result<()> {
     fs_err::copy(format!("{UNITS}/controllers.sysctl"), settings.join("50-controllers.conf"))?;
     for entry in Utf8Path::new(UNITS).read_dir_utf8()? {
         let path = entry?.into_path();
-        let name = path.file_name().context("an entry has a name")?;
+        let name = path.file_name().context("the path has no file name")?;
         match path.extension() {
             Some("service" | "timer") => drop(fs_err::copy(&path, units.join(name))?),
             Some("d") => {

@@ -5,7 +5,7 @@ use anyhow::{Result, ensure};
 
 const NODE: &str = r#"{"apiVersion": "v1", "kind": "Node", "metadata": {"name": "object"}}"#;
 const POD_CAPACITY: &str = r#"{"status": {"capacity": {"pods": "50"}, "allocatable": {"pods": "50"}}}"#;
-/// Its Pods tolerate every taint.
+/// A Deployment whose Pods tolerate every taint.
 const DEPLOYMENT: &str = r#"{"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web"}, "spec": {
     "replicas": 2, "selector": {"matchLabels": {"app": "web"}}, "template": {"metadata": {"labels": {"app": "web"}},
     "spec": {"tolerations": [{"operator": "Exists"}], "containers": [{"name": "web", "image": "web"}]}}}}"#;
@@ -18,7 +18,6 @@ impl Laptop {
         self.apply(DEPLOYMENT).map(drop)
     }
 
-    /// Scales the Deployment to `pods` replicas.
     pub fn scale(&self, pods: usize) -> Result<()> {
         self.kubectl(&["scale", "deployment", "web", &format!("--replicas={pods}")]).map(drop)
     }

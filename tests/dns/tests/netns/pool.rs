@@ -69,7 +69,8 @@ fn e2d_metrics() -> Result<String> {
     Ok(io::read_to_string(stream)?)
 }
 
-/// One advertiser has the default pool key, and the other was given e2d's key file by mistake.
+/// One advertiser has the default pool key, which is derived from e2d's gossip key. The other was given e2d's key file
+/// by mistake.
 #[test]
 fn an_advertiser_that_is_pointed_at_e2d_never_becomes_its_peer() -> Result<()> {
     Testbed::run("separate-pools", &binary()?, |testbed| {
@@ -121,7 +122,7 @@ mod slow {
         })
     }
 
-    /// A forwarder tries the next server after SERVFAIL, but trusts NXDOMAIN.
+    /// A DNS forwarder tries the next server after SERVFAIL, but trusts NXDOMAIN.
     #[test]
     fn isolated_server_returns_servfail_instead_of_nxdomain() -> Result<()> {
         Testbed::run("isolated-server", &binary()?, |testbed| {

@@ -12,7 +12,8 @@ const FACTS: &str = include_str!("../../../../docs/reference/facts.json");
 const CLUSTERS: &str = "{sysenv: prod, region: us-east-1, public_base_domain: example.com, \
     clusters: [{name: tools, service_cidr: 10.96.0.0/16}]}";
 const APPLY: &str = "control-plane addons apply --facts facts.json --no-wait";
-/// kubectl cannot create a CRD and its resources in one call. Each object is applied once.
+/// The `kubectl` baseline. It needs two calls, because `kubectl` cannot create a CRD and its resources in one. Each
+/// object is applied once.
 const BASELINE: &str = "sh -c 'kubectl apply --server-side -f first.yaml && kubectl apply --server-side -f last.yaml'";
 
 struct Sample {

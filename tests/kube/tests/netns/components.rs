@@ -14,7 +14,7 @@ pub(crate) fn pid(machine: &Machine, unit: &str) -> Result<String> {
     machine.run("systemctl", &["show", "--property=MainPID", "--value", unit])
 }
 
-/// A Service whose Pods never run, but get their addresses from the test. Holds a `kubectl` function.
+/// A Service whose Pods never run; the test assigns their IP addresses. The field is a function that runs `kubectl`.
 pub(crate) struct Backends<K>(K);
 
 impl<K: Fn(&[&str]) -> Result<String>> Backends<K> {
@@ -42,7 +42,7 @@ impl<K: Fn(&[&str]) -> Result<String>> Backends<K> {
     fn wait_for(&self, address: &str) -> Result<()> {
         wait_for(TIMEOUT, &format!("the EndpointSlice to list {address}"), || {
             let listed = self.kubectl(&["get", "endpointslices", "--output=jsonpath={..addresses[*]}"])?;
-            ensure!(listed == address, "it lists {listed:?}");
+            ensure!(listed == address, "the EndpointSlice lists {listed:?}");
             Ok(())
         })
     }
@@ -56,7 +56,8 @@ impl<K: Fn(&[&str]) -> Result<String>> Backends<K> {
 const NO_LEASE: &str =
     "[Service]\nExecStart=\nExecStart=/usr/bin/kube-controller-manager $ARGUMENTS --leader-elect=false\n";
 
-/// Endpoints are still updated after a restore has rolled their generation back, even one that the watchdog missed.
+/// Checks that `EndpointSlice` objects are still updated after a restore has rolled their generation back, even if
+/// `kube-watchdog` was stopped during the restore.
 pub(crate) fn endpoints_follow_pods_after_a_restore(machine: &Machine) -> Result<()> {
     machine.write("/run/systemd/system/kube-controller-manager.service.d/lease.conf", NO_LEASE)?;
     machine.shell("systemctl daemon-reload; systemctl restart kube-controller-manager", &[])?;
@@ -100,7 +101,7 @@ fn stream(machine: &Machine, name: &str, arguments: &[&str]) -> Result<()> {
 fn wait_for_output(machine: &Machine, name: &str, text: &str) -> Result<()> {
     wait_for(TIMEOUT, &format!("{name} to print {text}"), || {
         let output = fs_err::read_to_string(machine.file(&format!("/run/{name}")))?;
-        ensure!(output.contains(text), "it printed {output:?}");
+        ensure!(output.contains(text), "the output is {output:?}");
         Ok(())
     })
 }
@@ -114,7 +115,8 @@ pub(crate) fn a_quiet_watch_survives_an_etcd_restart(machine: &Machine) -> Resul
         kubectl(&["create", "configmap", name])?;
     }
     etcdctl(machine, &format!("compact {}", revision(machine)?))?;
-    // Two progress intervals. Asking the API server for its revision would itself request a notification.
+    // Wait for two of etcd's watch progress intervals. Polling the API server's revision instead would itself request a
+    // progress notification.
     std::thread::sleep(Duration::from_secs(12));
     machine.shell("kill -KILL $(pidof etcd)", &[])?;
     wait_for(TIMEOUT, "a write", || kubectl(&["create", "priorityclass", "after-restart"]))?;
@@ -143,7 +145,7 @@ webhooks:
   rules: [{apiGroups: [''], apiVersions: [v1], operations: [UPDATE], resources: [nodes]}]
 ";
 
-/// The API server connects to a webhook on Nodes although no kube-proxy routes its `ClusterIP`.
+/// The API server connects to an admission webhook for Nodes, although no kube-proxy routes the webhook's `ClusterIP`.
 pub(crate) fn a_webhook_is_reached_without_kube_proxy(machine: &Machine) -> Result<()> {
     let (kubectl, namespace, address) = (login(machine)?, machine.network_namespace()?, machine.address());
     machine.write("/root/webhook.yaml", &format!("---{}", WEBHOOK.replace("ADDRESS", &address)))?;
@@ -161,7 +163,7 @@ pub(crate) fn a_webhook_is_reached_without_kube_proxy(machine: &Machine) -> Resu
     kubectl(&["delete", "--filename=/root/webhook.yaml"]).map(drop)
 }
 
-/// The API server stops cleanly while a client follows a Pod's log. Leaves it stopped.
+/// Checks that the API server stops cleanly while a client follows a Pod's log. The API server stays stopped.
 pub(crate) fn an_open_stream_does_not_block_shutdown(machine: &Machine, pod: &str) -> Result<()> {
     stream(machine, "follower", &["logs", "--follow", pod])?;
     wait_for_output(machine, "follower", "hello")?;

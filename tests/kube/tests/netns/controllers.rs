@@ -18,8 +18,8 @@ const GUIDE: &str = include_str!("../../../../docs/kubernetes/controllers.md");
 fn the_guides_local_example_works() -> Result<()> {
     let laptop = Laptop::new("readme")?;
     let up = "control-plane local up --controllers 3";
-    let block = blocks(GUIDE).into_iter().find(|block| block.contains(up)).context("it says nothing of it")?;
-    let [output, progress] = laptop.shell(&block[block.find(up).context("it is there")?..])?;
+    let block = blocks(GUIDE).into_iter().find(|block| block.contains(up)).context("the guide has no `control-plane local up` example")?;
+    let [output, progress] = laptop.shell(&block[block.find(up).context("the block lacks the `up` command")?..])?;
     ensure!(output.lines().any(|line| line.starts_with("kept ")), "{output}");
     let start = ["starting the control plane", "ComponentNotReady: ", "control plane is ready"];
     let pause = ["EtcdPausing: ", "ControllersStopping: ", "control plane is paused"];
@@ -50,10 +50,10 @@ fn objects_survive_controller_replacement_and_shutdown() -> Result<()> {
     // Kill the replacement too, right after it starts.
     laptop.local(&["kill", "1"])?;
     // A request can fail while etcd has no leader, so retry.
-    wait_for(TIMEOUT, "the API to take a change", || laptop.scale(3))?;
+    wait_for(TIMEOUT, "the API to accept a write", || laptop.scale(3))?;
     wait_for(TIMEOUT, "a third Pod to be bound", || laptop.ensure_bound(3))?;
     let all_ready = || if laptop.status()?.is_ready() { Ok(()) } else { anyhow::bail!("{:?}", laptop.status()?) };
-    wait_for(2 * TIMEOUT, "the successor", all_ready)?;
+    wait_for(2 * TIMEOUT, "the replacement controller to be ready", all_ready)?;
 
     // Restart with a different number of controllers, at a different address.
     laptop.local(&["down"])?;
@@ -68,7 +68,7 @@ fn objects_survive_controller_replacement_and_shutdown() -> Result<()> {
     laptop.kill_supervisor()?;
     laptop.local(&["down"])?;
     ensure!(laptop.kubectl(&["get", "--raw=/readyz"]).is_err());
-    let refused = laptop.up(3).err().context("three began with the disk of one")?;
+    let refused = laptop.up(3).err().context("three controllers started on the disk of a one-controller cluster")?;
     let refused = format!("{refused:#}");
     ensure!(refused.contains("ControllerCountMismatch") && refused.contains("1-controller"), "{refused}");
     laptop.up(1)?;
@@ -97,7 +97,7 @@ fn the_api_survives_killed_frozen_and_partitioned_controllers() -> Result<()> {
     };
     let wait_for_recovery = |what: &str| {
         // Allow extra time for the restart delay of processes that exited during the outage.
-        wait_for(2 * TIMEOUT, "all to be ready again", all_ready)?;
+        wait_for(2 * TIMEOUT, "all controllers to be ready again", all_ready)?;
         print_measurement(&format!("longest gap between writes, {what}"), &caller.longest_gap());
         Ok::<_, anyhow::Error>(())
     };
@@ -105,17 +105,17 @@ fn the_api_survives_killed_frozen_and_partitioned_controllers() -> Result<()> {
     wait_for_recovery("undisturbed")?;
     for numbers in [&[1][..], &[2], &[3], &[1, 2]] {
         laptop.signal(numbers, Signal::KILL)?;
-        wait_for_write("a write after a death", Duration::ZERO)?;
+        wait_for_write("a write after a controller was killed", Duration::ZERO)?;
         wait_for_recovery(&format!("{numbers:?} killed"))?;
     }
     laptop.signal(&[1], Signal::STOP)?;
-    wait_for_write("a write while one hangs", FAILURE_DETECTION_DELAY)?;
+    wait_for_write("a write while a controller is frozen", FAILURE_DETECTION_DELAY)?;
     laptop.signal(&[1], Signal::CONT)?;
     wait_for_recovery("1 hung")?;
 
     let link = |state: &str| run_command(laptop.on_controller(2, "ip")?.args(["link", "set", "eth0", state]));
     link("down")?;
-    wait_for_write("a write while one is cut off", FAILURE_DETECTION_DELAY)?;
+    wait_for_write("a write while a controller is partitioned", FAILURE_DETECTION_DELAY)?;
     link("up")?;
     wait_for_recovery("2 cut off")?;
     laptop.local(&["down"])?;

@@ -9,7 +9,7 @@ use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 const TIMEOUT: Duration = Duration::from_mins(2);
-/// Longer than the watchdog takes to kill an API server.
+/// Longer than `kube-watchdog` takes to kill an API server.
 const WATCHDOG_DELAY: Duration = Duration::from_secs(30);
 
 /// A worker fails over from a controller whose etcd is down. An API server is not restarted if its etcd works, or if no

@@ -37,7 +37,7 @@ fn pod(name: &str) -> String {
 /// Starts a machine with the input files of `boot`, but does not run `boot`. The cluster's secrets are generated as of
 /// `at`.
 pub(crate) fn configured_machine(test: &str, at: Timestamp) -> Result<Machine> {
-    configured_machines(test, 1, at)?.pop().context("there is no machine")
+    configured_machines(test, 1, at)?.pop().context("no machine was started")
 }
 
 /// Starts and configures the machines of one cluster. Each gets a copy of the cluster's secrets.
@@ -110,7 +110,7 @@ fn kill_after(machine: &Machine, step: &str) -> Result<()> {
         }
     }
     let inside = i32::try_from(only_child(outside.id())?)?;
-    let inside = rustix::process::Pid::from_raw(inside).context("no process id")?;
+    let inside = rustix::process::Pid::from_raw(inside).context("invalid PID")?;
     rustix::process::kill_process(inside, rustix::process::Signal::KILL)?;
     ensure!(!outside.wait()?.success());
     Ok(())
@@ -151,9 +151,9 @@ fn boot_resumes_after_kills_and_yields_a_working_controller() -> Result<()> {
     machine.write("/etc/kubernetes/manifests/fixed.yaml", &pod("fixed"))?;
     machine.write("/root/free.yaml", &pod("free"))?;
     // Retry until the controller manager has created the namespace's default service account.
-    wait_for(TIMEOUT, "a Pod to be taken", || kubectl(&["apply", "-f", "/root/free.yaml"]))?;
+    wait_for(TIMEOUT, "the API to accept a Pod", || kubectl(&["apply", "-f", "/root/free.yaml"]))?;
     // The machine claims to be an instance, but there is no EC2 API, so the node controller cannot approve its CSR.
-    wait_for(TIMEOUT, "the kubelet's request", || {
+    wait_for(TIMEOUT, "the kubelet's CSR", || {
         let requests = kubectl(&["get", "certificatesigningrequests", "--output=name"])?;
         kubectl(&[&["certificate", "approve"][..], &requests.lines().collect::<Vec<_>>()].concat())
     })?;
@@ -171,7 +171,7 @@ fn boot_resumes_after_kills_and_yields_a_working_controller() -> Result<()> {
     // The kubelet gets ECR credentials from the credential provider.
     let image = "--image=123456789012.dkr.ecr.us-east-1.amazonaws.com/app:1";
     kubectl(&["run", "private", image, &format!("--overrides={TOLERATION}")])?;
-    wait_for(TIMEOUT, "a password to be asked for", || {
+    wait_for(TIMEOUT, "the kubelet to call the credential provider", || {
         let requested = machine.run("cat", &["/run/asked"])?;
         ensure!(requested.contains("123456789012.dkr.ecr.us-east-1.amazonaws.com/app"), "{requested}");
         Ok(())
@@ -179,7 +179,7 @@ fn boot_resumes_after_kills_and_yields_a_working_controller() -> Result<()> {
 
     let mirror_requests = listen(&machine, 5000)?;
     kubectl(&["run", "absent", "--image=docker.io/library/absent:1", &format!("--overrides={TOLERATION}")])?;
-    wait_for(TIMEOUT, "the mirror to be asked for an image", || {
+    wait_for(TIMEOUT, "an image request to reach the registry mirror", || {
         let requested: Vec<String> = mirror_requests.try_iter().collect();
         ensure!(requested.iter().any(|line| line.contains("/v2/library/absent/manifests/1")), "{requested:?}");
         Ok(())
@@ -230,7 +230,7 @@ fn a_kubelet_is_confined_to_its_node(machine: &Machine) -> Result<()> {
         machine.run("kubectl", &[&[login], arguments].concat())
     };
     kubelet(&["label", "node", "n1", "own=yes"])?;
-    wait_for(TIMEOUT, "a kubelet to see what its Pod needs", || kubelet(&["get", "secret", "own"]))?;
+    wait_for(TIMEOUT, "the kubelet to read its Pod's Secret", || kubelet(&["get", "secret", "own"]))?;
     for forbidden in [
         &["label", "node", "n2", "own=yes"][..],
         &["delete", "pod", "far"],
@@ -239,7 +239,7 @@ fn a_kubelet_is_confined_to_its_node(machine: &Machine) -> Result<()> {
         &["label", "node", "n1", "node-role.kubernetes.io/worker="],
         &["create", "configmap", "any"],
     ] {
-        let refused = kubelet(forbidden).err().with_context(|| format!("it may {forbidden:?}"))?;
+        let refused = kubelet(forbidden).err().with_context(|| format!("the kubelet was allowed to run {forbidden:?}"))?;
         ensure!(format!("{refused:#}").contains("forbidden"), "{refused:#}");
     }
     Ok(())
@@ -281,7 +281,7 @@ const RESOLVER: &str = "ip address add 10.96.0.10/32 dev lo
 /// Runs `boot`, and returns its exit code and standard error.
 fn run_boot(machine: &Machine) -> Result<(i32, String)> {
     let Output { status, stderr, .. } = boot(machine).output()?;
-    Ok((status.code().context("it was killed")?, String::from_utf8(stderr)?))
+    Ok((status.code().context("boot was killed by a signal")?, String::from_utf8(stderr)?))
 }
 
 /// S22: `boot` stops at the first error and reports its cause.
@@ -325,7 +325,7 @@ fn a_failed_boot_reports_its_cause() -> Result<()> {
     let mut port_holder = machine.command("busybox").args(["httpd", "-f", "-p", "6443"]).spawn()?;
     machine.run("systemctl", &["start", "--no-block", "control-plane-boot"])?;
     let [diagnose] = blocks(RUNBOOK)[..] else { bail!("{RUNBOOK}") };
-    wait_for(2 * TIMEOUT, "the reason", || {
+    wait_for(2 * TIMEOUT, "the runbook's commands to show the cause", || {
         let stderr = machine.shell(diagnose, &[])?;
         let reason = [
             "ComponentCrashLooping: step programs failed",
@@ -341,7 +341,7 @@ fn a_failed_boot_reports_its_cause() -> Result<()> {
     let inside = only_child(port_holder.id())?;
     run_command(Command::new("kill").arg(inside.to_string()))?;
     port_holder.wait()?;
-    wait_for(2 * TIMEOUT, "the boot to be done", || machine.run("systemctl", &["is-active", "control-plane-boot"]))?;
+    wait_for(2 * TIMEOUT, "boot to finish", || machine.run("systemctl", &["is-active", "control-plane-boot"]))?;
     let running = components::pid(&machine, "containerd")?;
     machine.write(DROP_IN, "version = 2\n[plugins.'io.containerd.grpc.v1.cri']\nmax_concurrent_downloads = 5\n")?;
     expect(1, &["InvalidContainerdConfig", "SystemdCgroup = true", "config_path"])?;
@@ -416,12 +416,12 @@ fn each_certificate_grants_only_its_intended_access() -> Result<()> {
     for (stem, user, may, may_not) in users {
         let actual = user_of(stem)?;
         ensure!(actual == user, "{stem} is {actual}");
-        kubectl(stem, &["auth", "can-i", may]).with_context(|| format!("{user} may not {may}"))?;
-        ensure!(kubectl(stem, &["auth", "can-i", may_not]).is_err(), "{user} may {may_not}");
-        ensure!(etcdctl(stem).is_err(), "etcd lets {user} in");
+        kubectl(stem, &["auth", "can-i", may]).with_context(|| format!("{user} is not allowed to {may}"))?;
+        ensure!(kubectl(stem, &["auth", "can-i", may_not]).is_err(), "{user} is allowed to {may_not}");
+        ensure!(etcdctl(stem).is_err(), "etcd accepts the certificate of {user}");
     }
     for stem in ["pki/apiserver", "pki/proxy", "pki/etcd-apiserver", "etcd/pki/peer", "etcd/pki/server"] {
-        ensure!(kubectl(stem, &["auth", "whoami"]).is_err(), "the API server lets {stem} in");
+        ensure!(kubectl(stem, &["auth", "whoami"]).is_err(), "the API server accepts the certificate {stem}");
     }
     for stem in ["pki/etcd-apiserver", "etcd/pki/peer", "etcd/pki/server"] {
         etcdctl(stem)?;
@@ -460,7 +460,7 @@ fn each_certificate_grants_only_its_intended_access() -> Result<()> {
         let credentials = [("AWS_ACCESS_KEY_ID", key), ("AWS_SECRET_ACCESS_KEY", "any"), ("AWS_REGION", "us-east-1")];
         machine.shell(token, &credentials)
     };
-    let ada = wait_for(TIMEOUT, "Ada to be known", || whoami(identities::KEY))?;
+    let ada = wait_for(TIMEOUT, "IAM authentication to succeed", || whoami(identities::KEY))?;
     ensure!(ada.contains(r#""username":"person:ada""#) && ada.contains(r#""readers""#), "{ada}");
     ensure!(whoami("AKIASOMEBODYELSE").is_err());
 

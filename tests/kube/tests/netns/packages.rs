@@ -8,7 +8,7 @@ use std::time::Duration;
 const GUIDE: &str = include_str!("../../../../docs/e2d/install.md");
 const TIMEOUT: Duration = Duration::from_mins(1);
 
-/// A machine with etcd, and the output of `cargo xtask package` in `/root`.
+/// Starts a machine that has etcd, and the output of `cargo xtask package` in `/root`.
 fn machine(test: &str) -> Result<Machine> {
     let packages = Parts::e2d()?.with_file_name("packages");
     let sums = fs_err::read_to_string(packages.join("SHA256SUMS"))
@@ -33,7 +33,7 @@ fn follow_guide(machine: &Machine, text: &str) -> Result<String> {
     shell(machine, block.with_context(|| format!("docs/e2d/install.md has no block with {text:?}"))?)
 }
 
-/// The process IDs of e2d and etcd.
+/// Returns the PIDs of e2d and etcd.
 fn processes(machine: &Machine) -> Result<String> {
     shell(machine, "systemctl show --property=MainPID --value e2d; busybox pidof etcd")
 }

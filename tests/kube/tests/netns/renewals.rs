@@ -123,7 +123,7 @@ impl Server {
         let name = ServerName::try_from(host.to_owned())?;
         let stream = TlsConnector::from(Arc::new(config)).connect(name, stream).await?;
         let certificates = stream.get_ref().1.peer_certificates().unwrap_or_default();
-        let certificate = certificates.first().context("a server without a certificate")?.clone().into_owned();
+        let certificate = certificates.first().context("the server presented no certificate")?.clone().into_owned();
         let (requests, connection) = handshake(TokioExecutor::new(), TokioIo::new(stream)).await?;
         tokio::spawn(connection);
         Ok((requests, certificate))
@@ -214,12 +214,12 @@ fn renew_all(dir: &Utf8Path) -> Result<()> {
     for path in renew::find(&[dir.to_owned()]).leaves {
         let old = certificate(&path)?;
         let issuer = cas.iter().find(|ca| ca.certificate().subject == old.issuer);
-        let issuer = issuer.with_context(|| format!("{path} is nobody's"))?;
-        let leaf = Leaf::from_certificate(path.file_stem().context("a file has a name")?, &old)
-            .context("it cannot be repeated")?;
+        let issuer = issuer.with_context(|| format!("no cluster CA issued {path}"))?;
+        let leaf = Leaf::from_certificate(path.file_stem().context("the path has no file name")?, &old)
+            .context("cannot derive an issuance request from the certificate")?;
         // A renewal window of the whole lifetime makes the certificate due now.
         let leaf = Leaf { renew_in_last: 1, ..leaf };
-        issue::run(path.parent().context("a file is in a folder")?, &[leaf], issuer, None, Timestamp::now())?;
+        issue::run(path.parent().context("the path has no parent directory")?, &[leaf], issuer, None, Timestamp::now())?;
         ensure!(certificate(&path)?.der() != old.der(), "{path} was not renewed");
     }
     Ok(())
@@ -261,9 +261,9 @@ fn certificate_renewal_fails_no_requests() -> Result<()> {
     print_measurement("requests while all was renewed", &(load.successes.load(Ordering::Relaxed), started.elapsed()));
     for server in &SERVERS {
         let last = certificate(&dir.join(format!("{}.crt", server.certificate)))?;
-        wait_for(TIMEOUT, "a server to show its last certificate", || {
+        wait_for(TIMEOUT, "the server to present its latest certificate", || {
             let is_latest = seen.try_iter().any(|(port, presented)| port == server.port && presented == *last.der());
-            ensure!(is_latest || load.has_failed(), "port {} shows another", server.port);
+            ensure!(is_latest || load.has_failed(), "port {} presents an older certificate", server.port);
             Ok(())
         })?;
     }

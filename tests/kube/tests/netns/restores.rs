@@ -22,7 +22,7 @@ fn revision(laptop: &Laptop) -> Result<u64> {
     revision.and_then(|revision| revision.parse().ok()).with_context(|| format!("no revision in {response}"))
 }
 
-/// The process IDs of the components that must not outlive a restore.
+/// Returns the PIDs of the controller managers and schedulers, which must restart after a restore.
 fn managers_and_schedulers(laptop: &Laptop) -> Result<BTreeSet<u32>> {
     let all = laptop.status()?.controllers.into_iter().flat_map(|controller| controller.programs);
     let stale =
@@ -45,10 +45,10 @@ fn watchers_converge_after_a_restore() -> Result<()> {
     let mut watch = laptop.watch("configmaps")?;
     let ensure_cached = |name: &str| {
         let names = informer.names();
-        ensure!(names.contains(name), "the informer knows of {names:?}");
+        ensure!(names.contains(name), "the informer has cached {names:?}");
         Ok(())
     };
-    wait_for(TIMEOUT, "the informer to know of what there is", || ensure_cached("kept"))?;
+    wait_for(TIMEOUT, "the informer to cache the existing ConfigMap", || ensure_cached("kept"))?;
     let backends = Backends::create(|arguments: &[&str]| laptop.kubectl(arguments))?;
     backends.replace("10.88.1.1")?;
     let stale = managers_and_schedulers(&laptop)?;
@@ -58,29 +58,29 @@ fn watchers_converge_after_a_restore() -> Result<()> {
         create("lost")?;
         backends.replace("10.88.1.2")?;
         before = revision(&laptop)?;
-        wait_for(TIMEOUT, "the informer to know of what will be lost", || ensure_cached("lost"))
+        wait_for(TIMEOUT, "the informer to cache the ConfigMap that the restore will lose", || ensure_cached("lost"))
     })?;
 
     let started = Instant::now();
-    wait_for(3 * TIMEOUT, "the API to take a change", || create("new"))?;
+    wait_for(3 * TIMEOUT, "the API to accept a write", || create("new"))?;
     print_measurement("from the loss of all disks to a write", &started.elapsed());
     let names = names(&laptop)?;
     ensure!(names.contains("kept") && names.contains("new") && !names.contains("lost"), "{names:?}");
-    wait_for(TIMEOUT, "the informer to know what the API has", || {
-        ensure!(informer.names() == names, "the informer knows of {:?}", informer.names());
+    wait_for(TIMEOUT, "the informer's cache to match the API", || {
+        ensure!(informer.names() == names, "the informer has cached {:?}", informer.names());
         Ok(())
     })?;
     // Either `kubectl` exits because its watch was closed, or it prints the new object.
-    wait_for(TIMEOUT, "the watch", || {
+    wait_for(TIMEOUT, "the watch to close or print the new object", || {
         ensure!(watch.exit_status()?.is_some() || watch.log()?.contains("new"), "{}", watch.last_line());
         Ok(())
     })?;
     let after = revision(&laptop)?;
-    ensure!(after > before, "revision {after} after {before}");
+    ensure!(after > before, "the restored revision {after} is not above {before}");
 
-    wait_for(TIMEOUT, "the API to take a change", || laptop.scale(3))?;
+    wait_for(TIMEOUT, "the API to accept a write", || laptop.scale(3))?;
     wait_for(TIMEOUT, "a third Pod to be bound", || laptop.ensure_bound(3))?;
-    wait_for(TIMEOUT, "the API servers to announce themselves", || {
+    wait_for(TIMEOUT, "all API servers to appear in the kubernetes EndpointSlice", || {
         let fields = "jsonpath={.endpoints[*].addresses[0]}";
         let addresses = laptop.kubectl(&["get", "endpointslice", "kubernetes", "-o", fields])?;
         ensure!(addresses.split_whitespace().count() == 3, "{addresses}");
@@ -94,8 +94,8 @@ fn watchers_converge_after_a_restore() -> Result<()> {
     laptop.run_e2d(&["pause", "--yes"])?;
     ensure!(create("refused").is_err());
     laptop.run_e2d(&["resume"])?;
-    wait_for(TIMEOUT, "the API to take a change after a pause", || create("resumed"))?;
-    wait_for(TIMEOUT, "the informer to know of it", || ensure_cached("resumed"))?;
+    wait_for(TIMEOUT, "the API to accept a write after a pause", || create("resumed"))?;
+    wait_for(TIMEOUT, "the informer to cache the new ConfigMap", || ensure_cached("resumed"))?;
     laptop.local(&["down"])?;
     laptop.passed(&LogGate::new().allow("LeadershipTransferFailed", "all members stop at once"))
 }

@@ -16,7 +16,7 @@ use std::time::{Duration, Instant};
 
 const TIMEOUT: Duration = Duration::from_mins(1);
 const ROTATE_CA_RUNBOOK: &str = include_str!("../../../../docs/runbooks/rotate-ca.md");
-/// One Pod on each of the three controllers.
+/// A Deployment with one Pod on each of the three controllers.
 const DEPLOYMENT: &str = r#"{"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web"}, "spec": {
     "replicas": 3, "selector": {"matchLabels": {"app": "web"}}, "template": {"metadata": {"labels": {"app": "web"}}, "spec": {
     "tolerations": [{"operator": "Exists"}], "affinity": {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [
@@ -61,9 +61,9 @@ impl PortMonitor {
     /// down at once.
     fn finish(self) -> Result<[usize; 2]> {
         self.should_stop.store(true, Ordering::Relaxed);
-        let samples = self.samples.join().ok().context("the thread ended")??;
+        let samples = self.samples.join().ok().context("the monitor thread panicked")??;
         let max_down = samples.each_ref().map(|samples| samples.iter().map(BTreeSet::len).max());
-        ensure!(max_down.iter().all(|max_down| *max_down <= Some(1)), "{max_down:?} were away at once");
+        ensure!(max_down.iter().all(|max_down| *max_down <= Some(1)), "{max_down:?} etcds and API servers were down at once");
         Ok(samples.map(|samples| samples.into_iter().flatten().collect::<BTreeSet<_>>().len()))
     }
 }
@@ -76,7 +76,7 @@ fn start_boot(machines: &[Machine]) -> Result<()> {
 fn boot(machines: &[Machine]) -> Result<()> {
     start_boot(machines)?;
     for machine in machines {
-        wait_for(5 * TIMEOUT, "a boot", || machine.run("systemctl", &["is-active", "control-plane-boot"]))?;
+        wait_for(5 * TIMEOUT, "boot to finish", || machine.run("systemctl", &["is-active", "control-plane-boot"]))?;
     }
     Ok(())
 }
@@ -112,8 +112,8 @@ fn a_bad_setting_stops_the_rollout_at_one_controller() -> Result<()> {
     let valid = fs_err::read_to_string(machines[0].file(ARGUMENTS))?;
     let set_arguments = |text: &str| machines.iter().try_for_each(|machine| machine.write(ARGUMENTS, text));
     set_arguments(&format!("{} --backups nowhere://at-all/\n", valid.trim_end()))?;
-    // No controller restarts while the Lease is denied, even after the minute that an API server outage needs to
-    // trigger the fallback to address order.
+    // No controller restarts while writes to the restart Lease are denied. The wait exceeds the minute after which an
+    // API server outage would make the controllers restart in address order instead.
     let kubectl = login(&machines[0])?;
     machines[0].write("/root/policy.yaml", DENY_RESTART_LEASE)?;
     kubectl(&["apply", "--filename=/root/policy.yaml"])?;
@@ -121,7 +121,7 @@ fn a_bad_setting_stops_the_rollout_at_one_controller() -> Result<()> {
     for machine in &machines {
         machine.write("/root/lease.yaml", LEASE)?;
         let kubectl = login(machine)?;
-        wait_for(TIMEOUT, "its API server to refuse Leases", || match kubectl(&lease) {
+        wait_for(TIMEOUT, "the controller's API server to deny the restart Lease", || match kubectl(&lease) {
             Err(error) if format!("{error:#}").contains("no turns") => Ok(()),
             outcome => anyhow::bail!("{outcome:?}"),
         })?;
@@ -130,7 +130,7 @@ fn a_bad_setting_stops_the_rollout_at_one_controller() -> Result<()> {
     start_boot(&machines)?;
     std::thread::sleep(TIMEOUT + Duration::from_secs(10));
     let down = monitor.finish()?;
-    ensure!(down == [0; 2], "{down:?} were restarted without a turn");
+    ensure!(down == [0; 2], "{down:?} etcds and API servers restarted without the Lease");
     for machine in &machines {
         let log = machine.run("journalctl", &["--unit=control-plane-boot", "--output=cat"])?;
         ensure!(log.contains("RestartLeaseUnavailable: waiting to restart e2d"), "{log}");
@@ -139,15 +139,15 @@ fn a_bad_setting_stops_the_rollout_at_one_controller() -> Result<()> {
 
     let monitor = PortMonitor::start(&machines)?;
     let has_failed = |machine: &&Machine| machine.run("systemctl", &["is-failed", "e2d"]).is_ok();
-    wait_for(TIMEOUT, "one of them to give up", || {
-        machines.iter().find(has_failed).map(drop).context("all of them run")
+    wait_for(TIMEOUT, "e2d to fail on one controller", || {
+        machines.iter().find(has_failed).map(drop).context("e2d has not failed on any controller")
     })?;
     // The others must not restart even after the failed controller has lost the Lease.
-    let other = machines.iter().find(|machine| !has_failed(machine)).context("none of them runs")?;
+    let other = machines.iter().find(|machine| !has_failed(machine)).context("e2d has failed on every controller")?;
     login(other)?(&["delete", "lease", "control-plane-boot", "--namespace=kube-system"])?;
     std::thread::sleep(Duration::from_secs(10));
     let [down, _] = monitor.finish()?;
-    ensure!(down == 1, "{down} took it");
+    ensure!(down == 1, "{down} etcds went down instead of one");
     set_arguments(&valid)?;
     boot(&machines)?;
 
@@ -156,7 +156,8 @@ fn a_bad_setting_stops_the_rollout_at_one_controller() -> Result<()> {
     machines.into_iter().chain([worker]).try_for_each(Machine::passed)
 }
 
-/// All controllers get a key that cannot decrypt the existing Secrets. Two keep serving them until it is reverted.
+/// All controllers get a key that cannot decrypt the existing Secrets. Two API servers keep serving the Secrets until
+/// the key is reverted.
 fn a_bad_encryption_key_stops_at_one_api_server(machines: &[Machine]) -> Result<()> {
     let path = format!("{SECRET_STORE}/pki/encryption.keys");
     let good = fs_err::read_to_string(machines[0].file(&path))?;
@@ -174,7 +175,7 @@ fn a_bad_encryption_key_stops_at_one_api_server(machines: &[Machine]) -> Result<
         ensure!(errors.iter().any(|error| error.contains("InternalError")), "{errors:?}");
         Ok(())
     })?;
-    // Long enough for the next controller to begin, had the first one become ready.
+    // Wait long enough that the next controller would have restarted, had the first one become ready.
     std::thread::sleep(Duration::from_secs(20));
     let restarted = before.iter().zip(pids()?).filter(|(before, now)| *before != now).count();
     let serving = read().flatten().count();
@@ -222,7 +223,7 @@ fn ca_rotation_restarts_one_controller_at_a_time() -> Result<()> {
         let down = monitor.finish()?;
         print_measurement(&format!("three controllers take the step {step}"), &started.elapsed());
         // The `issue` step changes only the issuing CA, which needs no restart.
-        ensure!(down == if step == "issue" { [0; 2] } else { [3; 2] }, "{down:?} were restarted after {step}");
+        ensure!(down == if step == "issue" { [0; 2] } else { [3; 2] }, "{down:?} etcds and API servers restarted after step {step}");
         let port = if step == "drop" { 7443 } else { 6443 };
         let ready = "--output=jsonpath={.items[*].status.conditions[?(@.type==\"Ready\")].status}";
         wait_for(TIMEOUT, "all Nodes to be ready", || {

@@ -20,13 +20,13 @@ const ROTATE_CA_RUNBOOK: &str = include_str!("../../../../docs/runbooks/rotate-c
 fn issue_all(dir: &Utf8Path, at: Timestamp) -> Result<()> {
     for path in renew::find(&[dir.to_owned()]).leaves {
         let old = Certificate::parse(CertificateDer::from_pem_file(&path)?)?;
-        let leaf = Leaf::from_certificate(path.file_stem().context("a file has a name")?, &old)
-            .context("it cannot be repeated")?;
+        let leaf = Leaf::from_certificate(path.file_stem().context("the path has no file name")?, &old)
+            .context("cannot derive an issuance request from the certificate")?;
         for trust in ClusterCa::ALL {
             let ca = Ca::load(&trust.files(dir))?;
             if ca.certificate().subject == old.issuer {
                 issue::run(
-                    path.parent().context("a file is in a folder")?,
+                    path.parent().context("the path has no parent directory")?,
                     std::slice::from_ref(&leaf),
                     &ca,
                     None,
@@ -51,8 +51,8 @@ fn the_runbook_replaces_expired_certificates() -> Result<()> {
     let dir = machine.file("/etc/kubernetes");
     issue_all(&dir, Timestamp::now() - days(400))?;
     ensure!(machine.run("e2d", &["pki", "verify", "/etc/kubernetes"]).is_err());
-    wait_for(TIMEOUT, "the API server to show a certificate that has ended", || {
-        let refused = kubectl(&["get", "configmap", "kept"]).err().context("it is taken")?;
+    wait_for(TIMEOUT, "the API server to present an expired certificate", || {
+        let refused = kubectl(&["get", "configmap", "kept"]).err().context("kubectl still accepts the certificate")?;
         ensure!(refused.to_string().contains("expired"), "{refused}");
         Ok(())
     })?;
@@ -68,7 +68,7 @@ fn the_runbook_replaces_expired_certificates() -> Result<()> {
     machine.run("systemctl", &["start", "e2d-renew.service"])?;
     for path in renew::find(std::slice::from_ref(&dir)).leaves {
         let not_after = Certificate::parse(CertificateDer::from_pem_file(&path)?)?.validity.not_after;
-        ensure!(not_after > Timestamp::now() + days(364), "{path} ends {not_after}");
+        ensure!(not_after > Timestamp::now() + days(364), "{path} expires at {not_after}");
     }
     let server = " --server https://127.0.0.1:6443";
     machine.shell(&format!("{}{server}", admin_kubeconfig.trim_end()), &[("HOME", "/root")])?;
@@ -111,12 +111,12 @@ fn the_runbooks_restore_a_ca_key_and_rotate_the_cas() -> Result<()> {
             "etcd Cluster real Root CA 1",
         ] {
             let left = machine.shell(&format!("{} || true", find_old_ca.trim_end()), &[("OLD_CA", old_ca)])?;
-            ensure!(left.is_empty() == (step == "drop"), "before {step}, of {old_ca}: {left}");
+            ensure!(left.is_empty() == (step == "drop"), "at step {step}, the search for {old_ca} found: {left}");
         }
         if step == "trust" {
             machine.shell(by_hand, &[("SECRETS", SECRET_STORE), ("CAS", cas)])?;
             let killed = machine.run("journalctl", &["--unit=kube-apiserver", "--grep=State 'stop-.*' timed out"]);
-            ensure!(killed.is_err(), "the API server did not end in order: {killed:?}");
+            ensure!(killed.is_err(), "the API server did not stop gracefully: {killed:?}");
         } else {
             machine.shell(boot, &[])?;
             login(&machine)?(&["get", "nodes"])?;
@@ -135,7 +135,7 @@ fn the_runbooks_restore_a_ca_key_and_rotate_the_cas() -> Result<()> {
     // A client that trusts the new CA but presents a certificate from the old one is rejected.
     let trusts = "--certificate-authority=/etc/kubernetes/pki/ca.crt";
     let old_client = machine.run("kubectl", &["--kubeconfig=/root/former", trusts, "get", "configmap", "kept"]);
-    let refused = format!("{:#}", old_client.err().context("a certificate of the former authority is still taken")?);
+    let refused = format!("{:#}", old_client.err().context("a certificate from the old CA is still accepted")?);
     ensure!(refused.contains("must be logged in"), "{refused}");
     machine.passed()
 }

@@ -24,7 +24,8 @@ const BOOT: &str = "cd /etc/kubernetes
     control-plane token create --kubeconfig /root/kubeconfig > /root/token";
 pub(super) const JOIN: &str =
     "control-plane join --server https://10.77.0.1:6443 --ca-file /root/ca.crt --token-file /root/token";
-/// The API server is killed, because without etcd its graceful shutdown lasts until the stop timeout.
+/// A script that stops the control plane, deletes etcd's data, and starts it again. The API server is killed, because
+/// without etcd its graceful shutdown lasts until the stop timeout.
 const LOSE_ETCD_DISK: &str = "units='kube-scheduler kube-controller-manager kube-apiserver e2d'
     systemctl stop --no-block $units
     systemctl kill --signal=KILL kube-apiserver
@@ -86,7 +87,8 @@ impl Cluster {
         self.run(&format!("control-plane addons {arguments} {files}"))
     }
 
-    /// As on AWS, etcd's disk is lost during the pause, so the cluster resumes from the final snapshot.
+    /// Pauses and resumes etcd. As on AWS, etcd's disk is lost during the pause, so the cluster resumes from the final
+    /// snapshot.
     pub(super) fn pause_and_resume(&self) -> Result<()> {
         self.e2d("pause --yes")?;
         let is_ready = || self.kubectl("get --raw /readyz --request-timeout 5s");
