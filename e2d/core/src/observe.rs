@@ -64,9 +64,7 @@ impl<T> Seen<T> {
 pub struct Failure {
     /// The number of consecutive failures.
     pub count: u32,
-    /// The time of the last failure.
     pub at: Moment,
-    /// The last error message.
     pub message: String,
 }
 
@@ -83,7 +81,6 @@ pub struct World {
     pub now: Moment,
     /// Fresh random bytes for IDs and nonces.
     pub entropy: [u8; 32],
-    /// The node's configuration.
     pub policy: Policy,
     pub me: LocalNode,
     /// The `identity` file; `None` if the disk has never been used.
@@ -96,7 +93,6 @@ pub struct World {
     pub data: Option<DataDir>,
     /// The free space on the data directory's file system; `None` while unknown.
     pub free_bytes: Option<u64>,
-    /// The local etcd.
     pub etcd: Etcd,
     /// The last successful poll of the backup store.
     pub store: Option<Seen<StoreView>>,
@@ -104,7 +100,8 @@ pub struct World {
     pub store_shows: Option<Seen<Option<LineageId>>>,
     /// The last lineage that this process saw in the backup store, even if its object has since disappeared.
     pub store_showed: Option<LineageId>,
-    /// Whether this process has seen a lineage object that was not paused in the backup store.
+    /// Whether this process has ever read a lineage object that was not paused from the backup store. If so, `--resume`
+    /// does not undo a later pause.
     pub store_showed_life: bool,
     /// Whether this node has written to the backup store, or tried to, since the last poll.
     pub store_is_outdated: bool,
@@ -112,7 +109,7 @@ pub struct World {
     pub trouble: Option<Seen<StorePollError>>,
     /// When gossip started under the current node ID.
     pub listening_since: Moment,
-    /// When this process learned of the lineage object version in `recall`.
+    /// When this process learned of the version of the lineage object that is saved in `recall`.
     pub lineage_since: Moment,
     /// The newest copy of the lineage object that each peer has gossiped.
     pub copies: BTreeMap<NodeId, Lineage>,
@@ -125,8 +122,8 @@ pub struct World {
     pub interview: Option<StartupCheck>,
     /// The start counter that this process has persisted for the next start of etcd.
     pub raised: Option<u64>,
-    /// The claim that this process committed to while the epoch was still forming, so that no member can have started
-    /// yet.
+    /// The claim that this process committed to while the epoch was still forming. No member can have started before
+    /// that commitment, so a bootstrap can skip the startup check.
     pub promised: Option<Nonce>,
     /// The claim under which this process started etcd on an empty directory. It is cleared once data appears, so if it
     /// is set after an exit, etcd wrote nothing.
@@ -159,7 +156,8 @@ pub struct World {
     /// Recent failures of the local etcd.
     pub crashes: Crashes,
     pub binaries: Binaries,
-    /// Challenges, fencing and the comparison of a final snapshot with the deltas.
+    /// Observations for ending an epoch: challenges through the backup store, fencing, and the comparison of a final
+    /// snapshot with the deltas.
     pub epoch_end: EpochEnd,
 }
 
@@ -240,7 +238,6 @@ impl World {
         self.layout().and_then(|layout| layout.size).unwrap_or(self.policy.size)
     }
 
-    /// Returns this node's ID, once it has one.
     #[must_use]
     pub fn node(&self) -> Option<NodeId> {
         self.identity.as_ref().map(|identity| identity.node)
@@ -306,8 +303,9 @@ impl World {
         self.etcd.space.as_ref()?.fresh(self.now, self.policy.observation_ttl).copied()
     }
 
-    /// Returns etcd's member list, if it was recently read linearizably. Any later change has to go through the same
-    /// raft log.
+    /// Returns etcd's member list, if it was recently read linearizably.
+    ///
+    /// Any later membership change has to go through the same raft log.
     #[must_use]
     pub fn members(&self) -> Option<&[Member]> {
         self.runs()?;

@@ -28,34 +28,28 @@ pub use crate::compat::operator::*;
 /// Why a request was refused. Nothing was changed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RequestRefusedError {
-    /// This node is not the leader.
     #[error("{}", not_leader_message(leader.as_ref()))]
     NotLeading {
         /// The leader's ID and name, if known.
         leader: Option<(MemberId, String)>,
     },
-    /// The cluster has no such member.
     #[error("{0} is not a member of this cluster")]
     NoMember(MemberId),
-    /// There is no other voter to transfer leadership to.
     #[error("cannot transfer leadership: this cluster has no other voter")]
     NoHeir,
     /// No other voter is reachable; a retry may succeed.
     #[error("cannot transfer leadership: no other voter is reachable")]
     HeirsAway,
-    /// No backup store is configured.
     #[error("no backup store is configured; set --snapshot-url on all nodes and restart them")]
     NoStore,
     /// The store does not show this cluster's epoch as the current one (S16).
     #[error("the current epoch in the backup store is not this cluster's; refusing to write to it")]
     NotCurrent,
-    /// A cluster-wide request needs a fresh read of the store.
+    /// The backup store has not been read recently enough for a cluster-wide request.
     #[error("the backup store is still being read; retry in a moment")]
     NotLooked,
-    /// There is nothing to recover.
     #[error("the cluster has quorum; there is nothing to recover")]
     Serves,
-    /// A pause needs a quorum.
     #[error(
         "cannot pause without quorum, because the latest writes may be unreachable; start the missing \
                  members or run `e2d recover`"
@@ -64,40 +58,35 @@ pub enum RequestRefusedError {
     /// The epoch's state does not allow the request.
     #[error("epoch {epoch} is {state}")]
     Stands { epoch: Epoch, state: LineageState },
-    /// This node knows no such snapshot.
     #[error("snapshot {0} is not in the backup store, or this node cannot open it; see `e2d snapshot list`")]
     NoArchive(SnapshotId),
-    /// These unreachable members may return with newer data.
+    /// The listed members are unreachable, and may return with newer data.
     #[error("members are unreachable but not confirmed lost: {}; if they are permanently lost, pass --lost \
                  MEMBER for each", .0.join(", "))]
     Missing(Vec<String>),
-    /// Like `Missing`, but the store has no lineage object that could fence them.
+    /// Like `Missing`, but the backup store has no lineage object that could fence the unreachable members.
     #[error("members are unreachable but not confirmed lost: {}; they do not use this backup store and cannot \
                  be fenced, so start an empty node at the address of each", .0.join(", "))]
     Unreached(Vec<String>),
     /// A condition that would also block an automatic action.
     #[error("{0}")]
     Unsafe(Reason),
-    /// A precondition of a resize or drain.
     #[error(transparent)]
     Resize(#[from] crate::protocol::resize::ResizeError),
-    /// The local data neither blocks an abandoned restore nor is kept after fencing.
+    /// The local data neither blocks an abandoned restore nor was kept after fencing, so there is nothing to discard.
     #[error("this node reports neither RestoreAbandoned nor FencedWithWrites, so its data stays; see `e2d status`")]
     NotAbandoned,
-    /// The backup that would replace the local data may not be restorable.
     #[error(
         "snapshot {snapshot} is not verified, or its deltas do not reach revision {revision}; run `e2d \
                  snapshot verify`, or choose another backup with `e2d restore --cluster`"
     )]
     Unrestorable {
         snapshot: SnapshotId,
-        /// The revision to restore.
         revision: Revision,
     },
 }
 
 impl RequestRefusedError {
-    /// Returns the stable reason code.
     #[must_use]
     pub fn code(&self) -> Code {
         match self {
@@ -174,7 +163,6 @@ pub fn check_snapshot(world: &World) -> Result<(), RequestRefusedError> {
     if stored.is_some() && stored == ours { Ok(()) } else { Err(RequestRefusedError::NotCurrent) }
 }
 
-/// A cluster-wide operator request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RequestKind {
     /// Stop all members and take a final snapshot.
@@ -183,7 +171,6 @@ pub enum RequestKind {
     Resume,
     /// Recover from quorum loss using the latest surviving data.
     Recover,
-    /// Restore a snapshot.
     Restore {
         archive: SnapshotId,
         /// The revision to replay deltas to; `None` replays all.
@@ -191,7 +178,8 @@ pub enum RequestKind {
     },
 }
 
-/// The maximum age of the store read behind a request. Snapshots in an older one may have been deleted.
+/// The maximum age of the backup store poll that a request is validated against. An older poll may list snapshots that
+/// have been deleted.
 const MAX_READ_AGE: Duration = Duration::from_secs(5);
 
 /// Plans the lineage write that makes all nodes execute a request. `lost` are the members that the operator `by`
@@ -259,7 +247,7 @@ pub fn request_epoch_end(
             });
         }
     }
-    // From a copy of the network, the request would stop or change the real cluster.
+    // If this node is in an isolated copy of the cluster's network, the request would stop or change the real cluster.
     if matches!(state, LineageState::Live | LineageState::Pausing) {
         challenge::confirm(world, stored, &lost).map_err(RequestRefusedError::Unsafe)?;
     } else if let Some(reason) = challenge::refutation(world, stored, &lost) {
@@ -332,7 +320,8 @@ fn restore_source(
     let snapshots = world.store_view().into_iter().flat_map(|view| &view.archives);
     let found = snapshots.filter(|seen| seen.lineage == stored.lineage).find(|seen| seen.id == archive);
     let found = found.ok_or(RequestRefusedError::NoArchive(archive))?;
-    // Otherwise the cluster would stop for a restore that cannot run. The caller handles the overridable veto.
+    // Without this check, the cluster would stop for a restore that cannot run. The caller handles the other auth veto,
+    // which an operator can override.
     if let Some(veto @ AuthVeto::NoCredentials) =
         world.store_view().and_then(|view| view.auth.veto(archive, found.epoch))
     {
@@ -361,7 +350,7 @@ fn restore_source(
 
 /// Chooses the voter to transfer leadership to: the reachable one with the highest raft index.
 pub fn choose_transfer_target(world: &World) -> Result<MemberId, RequestRefusedError> {
-    // A member that is closed to clients also stops gracefully.
+    // Unlike `require_leader`, this accepts a gated leader, which also transfers leadership when it stops.
     let Some(members) = world.members().filter(|_| world.leads()) else {
         return Err(RequestRefusedError::NotLeading { leader: leader(world) });
     };

@@ -96,16 +96,17 @@ const MEMBERS: &[Decision] = &[
     ("defrag", defrag::consider),
 ];
 
-/// Backups neither wait for membership changes nor delay them.
+/// The backup decisions. They have their own track, so they neither wait for membership changes nor delay them.
 const BACKUP: &[Decision] = &[("archive", snapshot::consider), ("upgrade", upgrade::snapshot)];
 
-/// Runs whenever no snapshot is being taken. Pruning may free the space that a failing snapshot needs.
+/// The pruning decision, which runs whenever no snapshot is being taken. Pruning may free the space that a failing
+/// snapshot needs.
 const PRUNE: &[Decision] = &[("prune", prune::consider)];
 
 /// A drill takes as long as a restore, so it has its own track.
 const DRILL: &[Decision] = &[("drill", drill::consider)];
 
-/// A sequence of actions, of which at most one runs at a time.
+/// An independent sequence of actions. At most one action per track runs at a time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Track {
     /// This node's own disk and etcd.
@@ -124,33 +125,27 @@ pub const TRACKS: [Track; 4] = [Track::Node, Track::Members, Track::Backup, Trac
 /// The next actions and the state to publish.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Plan {
-    /// The next action on the local disk and etcd.
     pub node: Option<Action>,
-    /// The next membership or maintenance action.
     pub members: Option<Action>,
-    /// The next backup action.
     pub backup: Option<Action>,
-    /// The next restore drill.
     pub drill: Option<Action>,
     /// The deltas to write continuously.
     pub recording: Option<DeltaStream>,
-    /// The node state to publish.
+    /// The node state to gossip.
     pub word: NodeState,
     /// The poll interval of the backup store.
     pub look_every: Duration,
-    /// The verdicts behind this plan.
     pub report: Report,
 }
 
 impl Plan {
-    /// Returns the actions with their tracks.
     pub fn actions(&self) -> impl Iterator<Item = (Track, &Action)> {
         let actions = [&self.node, &self.members, &self.backup, &self.drill];
         TRACKS.into_iter().zip(actions).filter_map(|(track, action)| Some((track, action.as_ref()?)))
     }
 }
 
-/// Plans one step.
+/// Plans the next action of each track, and the node state to gossip.
 #[must_use]
 pub fn plan(world: &World) -> Plan {
     let mut lines = Vec::new();

@@ -10,9 +10,7 @@ pub enum Code {
     // Local disk
     /// The data directory has not been inspected yet.
     DataDirPending,
-    /// The data directory cannot be inspected.
     DataDirInaccessible,
-    /// The data directory belongs to another user.
     DataDirWrongOwner,
     /// The local etcd data is unreadable, and there is no quorum to resync from.
     DataCorrupt,
@@ -24,7 +22,7 @@ pub enum Code {
     UnexpectedData,
     /// The adopted data belongs to a different etcd cluster than the lineage.
     ClusterIdMismatch,
-    /// The local data is older than a peer or a snapshot last saw it.
+    /// The local data is older than the raft position that a peer last saw on this node, or that a snapshot recorded.
     DiskRolledBack,
     /// Another machine is running a copy of this disk.
     DiskCloned,
@@ -34,9 +32,7 @@ pub enum Code {
     // Backup store
     /// No recent read of the backup store has completed.
     StorePending,
-    /// The backup store does not respond.
     StoreUnreachable,
-    /// The backup store denied access.
     StoreAccessDenied,
     /// The backup store holds an unreadable object or has an unexpected layout.
     StoreInvalid,
@@ -44,7 +40,6 @@ pub enum Code {
     StoreOwnerMismatch,
     /// The nodes see different backup stores.
     StoreNotShared,
-    /// The request needs a backup store, and none is configured.
     StoreNotConfigured,
     /// The last read of the backup store does not show the latest lineage object.
     StoreStale,
@@ -56,11 +51,10 @@ pub enum Code {
     LineageNotFound,
     /// The backup store has backups but no lineage object.
     OrphanedBackups,
-    /// The backup store has backups that were not written by this e2d.
+    /// The backup store has backups from Go e2d or another tool, which must be imported first.
     ImportRequired,
     /// All members are lost, and there is no snapshot to restore.
     NoSnapshot,
-    /// The requested snapshot is not in the backup store.
     SnapshotNotFound,
     /// This node cannot open the latest snapshot.
     SnapshotUnreadable,
@@ -68,7 +62,6 @@ pub enum Code {
     SnapshotDamaged,
 
     // Bootstrap, restore and pause
-    /// Fewer nodes are available than required.
     NotEnoughNodes,
     /// Instances in other availability zones have not joined gossip yet.
     ZonesPending,
@@ -76,7 +69,7 @@ pub enum Code {
     PeerStatePending,
     /// A peer still has data, which blocks a bootstrap, restore or pause.
     PeerHasData,
-    /// Another node takes the next step first.
+    /// Several nodes could take the next step, and another node goes first.
     WaitingForPeer,
     /// Some initial members have not confirmed the bootstrap.
     BootstrapPending,
@@ -100,15 +93,13 @@ pub enum Code {
     RecoveryScheduled,
     /// Recovery was requested, but the cluster has quorum.
     RecoveryNotNeeded,
-    /// Members declared lost get time to read the backup store, in case they are running.
+    /// Recovery waits so that members declared lost, if still running, can read the backup store and stop.
     FencingDelay,
     /// The cluster is stopping and taking its final snapshot.
     Pausing,
-    /// The cluster is paused.
     Paused,
 
     // etcd and membership
-    /// The local etcd is starting or restarting.
     EtcdStarting,
     /// etcd authentication is enabled, which e2d does not support.
     EtcdAuthEnabled,
@@ -116,7 +107,6 @@ pub enum Code {
     AuthRollback,
     /// A snapshot has authentication enabled, and e2d has no credentials.
     AuthCredentialsMissing,
-    /// e2d is shutting down.
     ShuttingDown,
     /// Linearizable reads fail: etcd has no quorum or is not responding.
     QuorumLost,
@@ -124,7 +114,6 @@ pub enum Code {
     QuorumPending,
     /// The change would leave too few healthy voters for quorum.
     QuorumAtRisk,
-    /// This node knows of no etcd leader.
     NoLeader,
     /// Only the leader's node can handle the request.
     NotLeader,
@@ -138,7 +127,6 @@ pub enum Code {
     MemberUnhealthy,
     /// The member to remove is still running.
     MemberAlive,
-    /// The cluster has no such member.
     MemberNotFound,
     /// This member was removed, and no other member is serving.
     MemberRemoved,
@@ -148,9 +136,7 @@ pub enum Code {
     JoinPending,
     /// All member slots are taken, so this node is a spare.
     ClusterFull,
-    /// A learner was added but has not started.
     LearnerNotStarted,
-    /// A learner is catching up with the leader.
     LearnerCatchingUp,
     /// The members' keyspace hashes differ.
     DataDiverged,
@@ -170,9 +156,7 @@ pub enum Code {
     DrillPostponed,
     /// There is too little free disk space for a restore drill.
     InsufficientDiskSpace,
-    /// An operator hold blocks automatic actions.
     HoldActive,
-    /// An action failed and will be retried.
     RetryBackoff,
 
     // EC2
@@ -188,7 +172,7 @@ pub enum Code {
     InstanceUnverifiable,
     /// A member's instance is terminated, but its data volume may have survived.
     VolumeReattachPending,
-    /// The epoch has no snapshot yet, which delays instance termination.
+    /// The epoch has no snapshot yet, so the instance's termination hook is delayed.
     FirstSnapshotPending,
     /// A terminating member waits for its turn to leave.
     TerminationQueued,
@@ -200,37 +184,22 @@ pub enum Code {
     StateWriteFailed,
     /// Querying the other members before starting etcd failed.
     StartupCheckFailed,
-    /// Writing the lineage object failed.
     LineageWriteFailed,
-    /// Restoring a backup failed.
     RestoreFailed,
     /// etcd failed to start or exited unexpectedly.
     EtcdStartFailed,
-    /// Stopping etcd failed.
     EtcdStopFailed,
-    /// Moving etcd's data into quarantine failed.
     QuarantineFailed,
-    /// Adding a learner failed.
     MemberAddFailed,
-    /// Promoting a learner failed.
     MemberPromoteFailed,
-    /// Removing a member failed.
     MemberRemoveFailed,
-    /// Disarming an etcd alarm failed.
     AlarmDisarmFailed,
-    /// Importing a backup failed.
     ImportFailed,
-    /// Compacting etcd's history failed.
     CompactionFailed,
-    /// Defragmenting a member failed.
     DefragFailed,
-    /// Taking a snapshot failed.
     SnapshotFailed,
-    /// Verifying a snapshot failed.
     SnapshotVerifyFailed,
-    /// Deleting expired backups failed.
     PruneFailed,
-    /// A restore drill failed.
     DrillFailed,
     /// e2d refused to run and exits with code 78.
     StartupRefused,
@@ -250,7 +219,6 @@ pub enum Code {
     EtcdVersionMissing,
     /// No installed etcd can run in this cluster.
     EtcdVersionIncompatible,
-    /// An operator drained this node.
     NodeDrained,
     /// A resize or drain is unfinished.
     ResizeInProgress,
@@ -262,13 +230,14 @@ pub enum Code {
     ResizeNeedsSpares,
     /// A leader that is to be removed failed to transfer leadership.
     DrainTransferFailed,
-    /// Members that look replaced get time to answer through the backup store.
+    /// New machines have the members' addresses. The original members get time to prove, through the backup store, that
+    /// they are still running.
     ChallengePending,
-    /// Members that look replaced are running in another network.
+    /// New machines have the members' addresses, but the original members are still running in another network.
     ClusterAlive,
     /// A fenced member keeps its data, because the newer epoch lacks some of its writes.
     FencedWithWrites,
-    /// The surviving disk contradicts the deltas, and their chain is broken.
+    /// The surviving disk contradicts the stored deltas, and the chain of deltas has a gap.
     BackupsConflict,
     /// etcd was started without a reply from the backup store, so a restore may have superseded its data.
     EpochUnconfirmed,

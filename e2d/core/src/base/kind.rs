@@ -1,8 +1,7 @@
-//! Action kinds, which key retry backoff and metrics.
+//! Action kinds, by which retry backoff and metrics are keyed.
 
 use crate::base::code::Code;
 
-/// The kind of an action.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Kind {
     Identify,
@@ -35,7 +34,6 @@ pub enum Kind {
 }
 
 impl Kind {
-    /// Returns the reason code for a failed action of this kind.
     #[must_use]
     pub fn code(self) -> Code {
         match self {

@@ -1,4 +1,5 @@
-//! etcd releases, the steps between them that etcd supports, and what a node knows about its own.
+//! etcd releases, the upgrades and downgrades that etcd supports between them, and the versions that a node has
+//! installed and runs.
 
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -47,7 +48,6 @@ pub struct Requested {
 }
 
 impl Requested {
-    /// Returns whether `release` satisfies the request.
     #[must_use]
     pub fn matches(self, release: Release) -> bool {
         self.minor == release.minor && self.patch.is_none_or(|patch| patch == release.patch)
@@ -100,7 +100,7 @@ pub struct Server {
 pub struct Binaries {
     /// All releases. The first is the default one, in `--etcd-bin-dir` or `PATH`. Empty until they are known.
     pub installed: Vec<Release>,
-    /// Those that accept the configured arguments and have their restore tools.
+    /// The installed releases that accept the configured arguments and have their restore tools.
     pub usable: Vec<Release>,
     /// The minor cluster version in the WAL when the data directory was last inspected.
     pub on_disk: Option<u16>,
@@ -115,11 +115,11 @@ pub struct Versions {
     pub installed: Vec<Release>,
     /// See [`Binaries::usable`].
     pub usable: Vec<Release>,
-    /// The release that its next start uses.
+    /// The release that the node will use the next time it starts etcd.
     pub selected: Option<Release>,
-    /// Its running etcd.
+    /// The versions that the node's running etcd reports.
     pub server: Option<Server>,
-    /// The release that keeps it from serving, with the last error.
+    /// The release that fails to start or run on the node, with the last error.
     pub failure: Option<(Release, String)>,
 }
 

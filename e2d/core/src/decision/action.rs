@@ -25,7 +25,6 @@ pub enum Cluster {
     Existing,
 }
 
-/// The parameters for starting etcd.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Launch {
     /// `--name`
@@ -45,7 +44,6 @@ pub struct Launch {
     pub compares: bool,
 }
 
-/// An action for the daemon to apply.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Action {
     /// Persist a new node ID in the `identity` file, then an empty `state` file.
@@ -71,7 +69,6 @@ pub enum Action {
         /// The cluster that the restored member belongs to.
         launch: Box<Launch>,
     },
-    /// Start etcd.
     Start(Box<Launch>),
     /// Stop etcd gracefully, transferring leadership first if possible.
     Stop { why: StopReason },
@@ -82,16 +79,12 @@ pub enum Action {
         /// The restored snapshot, which the marker names.
         archive: SnapshotId,
     },
-    /// Add a learner.
     AddLearner {
         /// The joining node.
         node: NodeId,
-        /// Its peer URL.
         peer_url: String,
     },
-    /// Promote a learner to voter.
     Promote { member: MemberId },
-    /// Remove a member.
     Remove(Evidence<Removable>),
     /// Disarm the CORRUPT alarm.
     Disarm,
@@ -105,14 +98,12 @@ pub enum Action {
     /// Defragment a member, which blocks it meanwhile.
     Defragment {
         member: MemberId,
-        /// Its client URL.
         url: String,
         /// The member to transfer leadership to first.
         heir: Option<MemberId>,
     },
     /// Disarm NOSPACE alarms.
     LiftAlarm {
-        /// The members whose alarms to disarm.
         members: Vec<MemberId>,
     },
     /// Take and verify a snapshot.
@@ -121,7 +112,6 @@ pub enum Action {
     Conserve,
     /// Before a restore, verify a snapshot that is newer than all verified ones.
     ReadBack { archive: SnapshotId },
-    /// Delete expired backups.
     Prune,
     /// Run a restore drill: restore a snapshot and its deltas into a private etcd, and compare it with the cluster.
     Drill { archive: SnapshotId },
@@ -131,24 +121,22 @@ pub enum Action {
     Upgrade(Step),
     /// Transfer leadership, because this member is about to be removed.
     TransferLeadership {
-        /// The new leader.
         to: MemberId,
     },
     /// Compare a final snapshot, record by record, with the deltas of its epoch.
     CompareDeltas {
-        /// The final snapshot.
         snapshot: SnapshotId,
         /// Revisions up to this one are known to agree.
         after: Revision,
-        /// The last revision of the deltas in the store view, which may list deltas that have since been deleted.
+        /// The last delta revision that the last poll of the backup store listed. Some listed deltas may have been
+        /// deleted since.
         listed: Revision,
     },
 }
 
-/// Why etcd is stopped.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum StopReason {
-    /// A newer epoch is known, or another claim of the same one.
+    /// A newer epoch is known, or a different claim of the local epoch.
     Fenced {
         /// The local epoch.
         ours: Epoch,
@@ -157,9 +145,8 @@ pub enum StopReason {
     },
     /// This node's ID was retired.
     Abandoned,
-    /// A restored member restarts to open to clients.
+    /// A restored member restarts to open its client port.
     Reopen,
-    /// e2d is shutting down.
     Shutdown,
     /// Another machine, at this address, runs a copy of this disk.
     Cloned(SocketAddr),
@@ -169,10 +156,10 @@ pub enum StopReason {
     Sealing(Epoch),
     /// etcd is making no progress, while the other voters are healthy.
     Hung,
-    /// The local etcd is a new learner that missed the acknowledgement of its publish request. A restart is quicker
-    /// than etcd's own retry.
+    /// The local etcd is a new learner that missed the acknowledgement of its request to publish its name and client
+    /// URLs. A restart is quicker than etcd's own retry.
     Republish,
-    /// It is this member's turn to restart on this release.
+    /// A rolling upgrade has reached this member, which restarts on this release.
     Upgrade(Release),
 }
 
@@ -194,7 +181,6 @@ pub enum Refusal {
 }
 
 impl Refusal {
-    /// Returns the stable reason code.
     #[must_use]
     pub fn code(&self) -> Code {
         match self {

@@ -11,7 +11,6 @@ use crate::state::node_state::DatabaseSize;
 use crate::state::rollout::Condition;
 use std::time::Duration;
 
-/// The condition that blocks a decision.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Reason {
     /// The local keyspace hash matches no majority of the voters.
@@ -38,18 +37,17 @@ pub enum Reason {
     OldBackups,
     /// Too few nodes are available.
     NodesMissing {
-        /// Available nodes, including this one.
+        /// The number of available nodes, including this one.
         present: usize,
-        /// Required nodes.
         needed: usize,
     },
     /// Reachable nodes that have not published their state.
     WordsMissing(Vec<NodeId>),
-    /// A reachable node has data or knows a lineage.
+    /// A reachable node has data or knows a lineage, which blocks a bootstrap.
     SomebodyHasData(NodeId),
     /// A lineage is known, but its object is missing from the store.
     LineageVanished,
-    /// Another node takes the next step.
+    /// Several nodes could take the next step, and this one goes first.
     AnothersTurn(NodeId),
     /// Initial members that have not confirmed the bootstrap.
     FoundersMissing(Vec<NodeId>),
@@ -62,7 +60,8 @@ pub enum Reason {
         /// The store's lineage.
         theirs: LineageId,
     },
-    /// A bootstrap includes this node, which has since voted for another.
+    /// A successful bootstrap lists this node as an initial member, but this node has since voted for a different
+    /// bootstrap.
     VowedToOthers,
     /// No set of available nodes is compatible with their bootstrap votes.
     VowsConflict,
@@ -70,19 +69,17 @@ pub enum Reason {
     ClaimNotInStore,
     /// A peer sees a lineage in its store that this node does not.
     StoreNotShared {
-        /// The peer.
         node: NodeId,
-        /// The lineage it sees.
+        /// The lineage in the peer's backup store.
         theirs: LineageId,
     },
     /// This node sees a lineage in its store that a peer does not.
     StoreNotSharedBy {
-        /// The peer.
         node: NodeId,
-        /// The lineage.
+        /// The lineage in this node's backup store.
         ours: LineageId,
     },
-    /// Other nodes are forming an epoch.
+    /// Other nodes are bootstrapping or restoring this epoch.
     ClaimUnderWay {
         epoch: Epoch,
         /// Time until a stalled claim is replaced.
@@ -99,27 +96,23 @@ pub enum Reason {
         /// Time until recovery starts.
         remaining: Duration,
     },
-    /// The epoch is ending, and this follower stops before the local leader.
+    /// The epoch is pausing, and the local leader waits for this follower to stop etcd first.
     StopsFirst(NodeId),
     /// A snapshot that an operator request needs is no longer in the store.
     ArchiveMissing(SnapshotId),
     /// Another node takes the epoch's final snapshot.
     Keeps(NodeId),
-    /// The cluster is paused.
     Paused {
-        /// The paused epoch.
         epoch: Epoch,
-        /// Who paused it.
+        /// The operator who requested the pause.
         by: String,
     },
-    /// A member declared lost may run until it reads that its epoch has ended.
+    /// A member that was declared lost may keep running until it reads from the backup store that its epoch has ended.
     LostMayLive {
-        /// Time left to wait.
         remaining: Duration,
     },
     /// A running cluster may still rewrite the missing lineage object.
     MayBeRewritten {
-        /// Time left to wait.
         remaining: Duration,
     },
     /// The store has no backups of the lineage given by `--lineage`.
@@ -132,17 +125,16 @@ pub enum Reason {
     NewerEpochForms(Epoch),
     /// A peer knows a newer epoch.
     NewerEpochKnown {
-        /// The peer.
         witness: NodeId,
         epoch: Epoch,
-        /// Its state according to the peer.
+        /// The epoch's state according to the peer.
         state: LineageState,
     },
     /// The last read of the store returned an outdated lineage object.
     StoreLags {
-        /// The `seq` that was read.
+        /// The `seq` of the lineage object that was read.
         stored: u64,
-        /// The latest known `seq`.
+        /// The highest `seq` known to this node.
         known: u64,
     },
     /// Two different claims exist for one epoch.
@@ -153,7 +145,7 @@ pub enum Reason {
         silent: Vec<NodeId>,
         /// Nodes that answered from an unexpected address.
         away: Vec<NodeId>,
-        /// Required answers, including this node's.
+        /// The number of answers required, including this node's.
         needed: usize,
     },
     /// The disk was rolled back, and there is no quorum to resync from.
@@ -161,9 +153,9 @@ pub enum Reason {
         /// The node that saw newer data.
         witness: NodeId,
     },
-    /// The machine at this address uses this node's identity.
+    /// The machine at this address runs a copy of this node's disk.
     Cloned(String),
-    /// The member belongs at this URL on another machine, so the disk may be a copy.
+    /// This disk's member belongs at this peer URL on another machine, so the disk may be a copy.
     Elsewhere(String),
     /// A snapshot is newer than the disk, and there is no quorum to resync from.
     ArchiveIsAhead {
@@ -179,7 +171,6 @@ pub enum Reason {
     NoInvitation,
     /// All member slots are taken.
     NoSeat {
-        /// The number of members.
         members: usize,
     },
     /// etcd has no quorum or does not respond.
@@ -198,12 +189,11 @@ pub enum Reason {
     HashesDiffer,
     /// Too few restored members are running.
     GatedMissing {
-        /// Running members.
+        /// The number of restored members that are running.
         present: usize,
-        /// Required members.
         needed: usize,
     },
-    /// Another initial member restarts for clients first.
+    /// After a restore, another initial member restarts first to open its client port.
     OthersReopen,
     /// A member is unreachable but not confirmed dead.
     DeathNotProved {
@@ -215,32 +205,30 @@ pub enum Reason {
     Alive(MemberId),
     /// A change would leave too few healthy voters.
     QuorumAtRisk {
-        /// The member to change.
+        /// The member to remove, promote or defragment.
         member: MemberId,
-        /// Healthy voters afterwards.
+        /// The number of healthy voters after the change.
         present: usize,
-        /// All voters afterwards.
+        /// The number of voters after the change.
         voters: usize,
     },
     /// After a change, a majority could form outside the stored member list.
     RecordLags {
-        /// The member to change.
+        /// The member to remove or promote.
         member: MemberId,
     },
     /// This unhealthy member blocks other membership changes.
     AnotherUnhealthy(MemberId),
     /// A learner has not caught up.
     CatchingUp {
-        /// The learner.
         member: MemberId,
-        /// Its lag in raft entries.
+        /// The learner's lag behind the leader, in raft entries.
         behind: u64,
     },
     /// A learner was added but has not started.
     LearnerNotStarted {
-        /// The learner.
         member: MemberId,
-        /// Its node, if this leader knows it.
+        /// The learner's node, if this leader knows it.
         node: Option<NodeId>,
     },
     /// A learner has not reported its progress.
@@ -251,11 +239,10 @@ pub enum Reason {
         /// Describes the member's state.
         because: String,
     },
-    /// A slow defragmentation postpones the next until writes stop.
+    /// The last defragmentation was slow, so the next one is postponed until writes stop.
     DefragWasSlow {
-        /// The defragmented member.
         member: MemberId,
-        /// How long it was blocked.
+        /// How long the defragmentation blocked the member.
         took: Duration,
     },
     /// Members are freeing space after a compaction.
@@ -263,57 +250,53 @@ pub enum Reason {
     /// Live data fills a member's quota.
     QuotaUsedUp {
         member: MemberId,
-        /// Its database size and quota.
+        /// The member's database size and quota.
         space: DatabaseSize,
     },
     /// The restore drill waits for this member to serve.
     NoDrillWithout(MemberId),
     /// There is too little disk space for a restore drill.
     NoRoomToRestore { needed_bytes: u64, free_bytes: u64 },
-    /// etcd's member list was read before the stored one that it would replace.
+    /// etcd's member list was read before the stored member list that it would replace, so it may be outdated.
     ListTooOld,
     /// An action failed and will be retried.
     Backoff {
         message: String,
-        /// Time until the retry.
         remaining: Duration,
     },
     /// An operator hold, with this reason, blocks automatic actions.
     Held(String),
     /// Running instances in other availability zones have not joined gossip yet.
     ZonesPending {
-        /// Zones that the initial members would cover now.
+        /// The number of zones that the initial members would cover now.
         covered: usize,
-        /// Zones that they could cover.
+        /// The number of zones that the initial members could cover.
         wanted: usize,
         /// Time until the cluster starts anyway.
         remaining: Duration,
     },
     /// The snapshot to restore is damaged, and the others would lose data.
     SnapshotDamaged {
-        /// The damaged snapshot.
         snapshot: SnapshotId,
-        /// The point that should be restored.
+        /// The epoch and revision that should be restored.
         wanted: (Epoch, Revision),
-        /// The point that the undamaged backups reach.
+        /// The epoch and revision that the undamaged backups reach.
         left: Option<(Epoch, Revision)>,
     },
     /// A change of the etcd version is running, blocked or refused.
     Upgrade(Condition),
-    /// This node was drained.
     Drained,
     /// The next step of a resize or drain has to wait.
     Resizing(String),
-    /// Members look replaced by address alone, and get time to answer through the backup store.
+    /// New machines have the members' addresses. The original members get time to prove, through the backup store, that
+    /// they are still running.
     ChallengePending {
-        /// The challenged epoch.
         epoch: Epoch,
-        /// Time left to answer.
         remaining: Duration,
     },
-    /// Members that look replaced are running, in a network that this node cannot reach.
+    /// New machines have the members' addresses, but the original members are running in a network that this node
+    /// cannot reach.
     ClusterAlive {
-        /// The current epoch.
         epoch: Epoch,
         /// How the cluster showed that it is running.
         evidence: String,
@@ -322,7 +305,6 @@ pub enum Reason {
     FencedWithWrites {
         /// The epoch of the local data.
         ours: Epoch,
-        /// The newer epoch.
         newer: Epoch,
         /// The revision of the local data, if it is readable.
         revision: Option<Revision>,
@@ -331,7 +313,6 @@ pub enum Reason {
     },
     /// A survivor's final snapshot contradicts a delta, and the backups cannot be restored up to their last delta.
     BackupsConflict {
-        /// The final snapshot.
         snapshot: SnapshotId,
         /// The first revision that differs.
         revision: Revision,

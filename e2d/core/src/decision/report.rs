@@ -3,7 +3,6 @@
 use crate::decision::verdict::Verdict;
 use std::fmt;
 
-/// One decision's verdict.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Line {
     /// The decision's name in reports.
@@ -11,10 +10,10 @@ pub struct Line {
     pub verdict: Verdict,
 }
 
-/// The verdicts that were not idle.
+/// The verdicts of one planning pass, without the idle ones.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Report {
-    /// The verdicts in track order.
+    /// In the order in which they were planned: local node, membership, backups, restore drill.
     pub lines: Vec<Line>,
 }
 

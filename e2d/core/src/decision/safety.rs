@@ -48,13 +48,13 @@ impl<T> fmt::Display for Evidence<T> {
     }
 }
 
-/// A member that may be removed.
+/// The subject of evidence that a member may be removed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Removable {
     pub member: MemberId,
 }
 
-/// Local data that no cluster needs any more, and that may be quarantined.
+/// The subject of evidence that no cluster needs the local data any more, so that it may be quarantined.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Obsolete {
     pub node: NodeId,
@@ -195,14 +195,14 @@ pub(crate) fn prove_surplus(
     Ok(Evidence { subject: Removable { member: surplus.id }, because })
 }
 
-/// Proves that a learner which never started may be removed, because nothing depends on it.
+/// Proves that a learner which never started may be removed. No quorum check is needed, because it does not vote.
 #[must_use]
 pub fn prove_unstarted(learner: &Member, because: String) -> Option<Evidence<Removable>> {
     (learner.learner && !learner.has_started())
         .then_some(Evidence { subject: Removable { member: learner.id }, because })
 }
 
-/// Proves that a learner which does not catch up may be removed, because it does not count towards quorum.
+/// Proves that a learner which does not catch up may be removed. No quorum check is needed, because it does not vote.
 #[must_use]
 pub fn prove_stalled(learner: &Member, because: String) -> Option<Evidence<Removable>> {
     learner.learner.then_some(Evidence { subject: Removable { member: learner.id }, because })
@@ -298,8 +298,8 @@ pub fn prove_obsolete(world: &World) -> Option<Evidence<Obsolete>> {
     abandoned.then(|| Evidence { subject: Obsolete { node }, because: format!("node ID {node} was retired: {why}") })
 }
 
-/// Proves that data left by an earlier, failed claim may be quarantined, because this disk never served clients under
-/// it.
+/// Proves that data left by an earlier, failed bootstrap or restore may be quarantined, because etcd never served
+/// clients from it.
 #[must_use]
 pub fn prove_never_served(world: &World) -> Option<Evidence<Obsolete>> {
     let node = world.node()?;

@@ -1,9 +1,8 @@
-//! The result of one decision.
+//! A decision's result: idle, blocked for a reason, or an action to apply.
 
 use crate::decision::action::Action;
 use crate::decision::reason::Reason;
 
-/// Whether a decision is idle, blocked or wants an action.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Verdict {
     /// The decision does not apply.

@@ -5,7 +5,6 @@ use crate::state::lineage::LaunchInfo;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-/// The state of an EC2 instance.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum InstanceState {
     Running,
@@ -38,7 +37,6 @@ pub(crate) enum Unproved {
     Elsewhere { recorded: LaunchInfo, own: LaunchInfo },
 }
 
-/// What this node knows from EC2.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Cloud {
     /// The availability zones of the discovered instances; `None` until discovery has succeeded.

@@ -9,7 +9,6 @@ pub struct Crashes {
     pub exits: u32,
     /// Restarts of a hung process.
     pub hangs: u32,
-    /// The last failure.
     pub last: String,
     /// Whether this process resynced the member, and etcd has not run stably since.
     pub on_probation: bool,

@@ -2,10 +2,8 @@
 
 use crate::base::id::{ClusterId, MemberId};
 
-/// The contents of the data directory.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum DataDir {
-    /// No etcd data.
     Empty,
     /// The data of one member.
     Member(DiskData),

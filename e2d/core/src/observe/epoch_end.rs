@@ -19,7 +19,7 @@ pub struct LivenessRecord {
     pub shutdown_revision: Revision,
 }
 
-/// One node's request that members which look replaced answer if they are running.
+/// One node's request that members prove they are still running, because new machines have taken their addresses.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]
@@ -33,15 +33,15 @@ pub struct Challenge {
 }
 
 impl LivenessRecord {
-    /// Returns whether `node` is known to be stopped, given the last revision in the epoch's backups.
+    /// Returns whether `node` is known to be stopped. `backed_up` is the last revision in the epoch's backups.
     ///
-    /// A later revision shows that the epoch has run since. Its members may run e2d 0.1.0, which withdraws no entry.
+    /// A revision after the shutdown shows that the epoch has run since. Its members may run e2d 0.1.0, which never
+    /// removes a shutdown entry.
     #[must_use]
     pub fn has_shut_down(&self, node: NodeId, backed_up: Revision) -> bool {
         self.shutdowns.contains(&node) && backed_up <= self.shutdown_revision
     }
 
-    /// Returns the challenge that `node` has written.
     #[must_use]
     pub fn challenge_by(&self, node: NodeId) -> Option<&Challenge> {
         self.challenges.iter().find(|challenge| challenge.by == node)
@@ -59,7 +59,7 @@ pub(crate) struct LivenessSeen {
     pub(crate) open_since: Option<Moment>,
     /// When the epoch's backups were last seen to grow during the challenge.
     pub(crate) written_at: Option<Moment>,
-    /// Whether they kept growing for longer than a dead cluster's last uploads can explain.
+    /// Whether the epoch's backups kept growing for longer than a dead cluster's last uploads can explain.
     pub(crate) is_writing: bool,
 }
 
@@ -67,7 +67,7 @@ pub(crate) struct LivenessSeen {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Comparison {
     pub(crate) snapshot: SnapshotId,
-    /// The first revision at which they differ.
+    /// The first revision at which the snapshot and the deltas differ.
     pub(crate) conflict: Option<Revision>,
     /// The highest revision in any delta, including deltas after a gap in the chain.
     pub(crate) last_delta: Revision,

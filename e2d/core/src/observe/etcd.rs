@@ -10,10 +10,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::time::Duration;
 
-/// Why etcd exited.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ExitCause {
-    /// e2d stopped it.
+    /// e2d stopped etcd.
     Stopped,
     /// etcd reported that this member was removed from its cluster.
     Removed,
@@ -44,7 +43,6 @@ impl fmt::Display for Gate {
     }
 }
 
-/// The state of the etcd process.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Process {
     /// This e2d process has neither started etcd nor found it running.
@@ -65,11 +63,9 @@ pub enum Process {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Status {
     pub leader: Option<MemberId>,
-    /// The raft term.
     pub term: u64,
     /// The applied raft index.
     pub index: u64,
-    /// The keyspace revision.
     pub revision: Revision,
     pub learner: bool,
 }
@@ -124,17 +120,14 @@ pub struct HashAgreement {
     pub alarm: bool,
 }
 
-/// The observed state of the local etcd.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Etcd {
     pub process: Process,
-    /// The last status response.
     pub status: Option<Seen<Status>>,
     /// When a linearizable read last succeeded.
     pub read_at: Option<Moment>,
     /// When this process last saw the revision change.
     pub written_at: Option<Moment>,
-    /// The database size and quota.
     pub space: Option<Seen<DatabaseSize>>,
     /// The members with a NOSPACE alarm. etcd rejects writes while there is one.
     pub full: BTreeSet<MemberId>,
@@ -160,7 +153,8 @@ pub struct Etcd {
     pub marked: Option<bool>,
     /// How long etcd has made no progress, not counting waits for the disk, the CPU or its peers.
     pub stalled: Duration,
-    /// Since when etcd has been a learner that has data but responds only on its metrics endpoint.
+    /// Since when etcd has been a learner that has data but responds only on its metrics endpoint, because it has not
+    /// published its name and client URLs.
     pub unpublished: Option<Seen<Moment>>,
     /// The versions that etcd last reported.
     pub server: Option<Server>,

@@ -7,12 +7,11 @@ use crate::state::node_state::DatabaseSize;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// The result of a defragmentation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Defragmented {
     /// How long the member was blocked.
     pub took: Duration,
-    /// Its database size afterwards.
+    /// The member's database size after the defragmentation.
     pub left: DatabaseSize,
 }
 

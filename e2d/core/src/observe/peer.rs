@@ -8,18 +8,18 @@ use std::net::SocketAddr;
 /// Another node, as observed through gossip.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Peer {
-    /// Identifies its current e2d process.
+    /// Identifies the peer's current e2d process.
     pub boot: BootId,
-    /// Its gossip address.
+    /// The peer's gossip address.
     pub addr: SocketAddr,
-    /// Whether gossip considers it alive. A suspected node still counts as alive.
+    /// Whether gossip considers the peer alive. A suspected node still counts as alive.
     pub alive: bool,
-    /// When the last packet arrived directly from it.
+    /// When the last packet arrived directly from the peer.
     pub heard_at: Option<Moment>,
-    /// Its latest gossiped state.
+    /// The peer's latest gossiped node state.
     pub word: Option<NodeState>,
-    /// Since when its liveness, disk state and etcd state have been unchanged.
+    /// Since when the peer's liveness, disk state and etcd state have been unchanged.
     pub steady_since: Moment,
-    /// Since when it has reported the same backup store status.
+    /// Since when the peer has reported the same backup store status.
     pub store_since: Moment,
 }

@@ -6,11 +6,10 @@ use std::time::Duration;
 
 /// The settings that the planner uses.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[expect(clippy::struct_excessive_bools, reason = "each is a choice of its own")]
+#[expect(clippy::struct_excessive_bools, reason = "the settings are independent")]
 pub struct Policy {
     /// The configured number of voting members: 1, 3 or 5. Other comments call it N.
     pub size: usize,
-    /// Whether a backup store is configured.
     pub has_store: bool,
     /// How long a voter must be unreachable by both gossip and raft to be removed without other proof that it is gone.
     pub replace_after: Duration,
@@ -41,8 +40,8 @@ pub struct Policy {
     pub resumes: bool,
     /// Whether a bootstrap automatically imports the backups of Go e2d.
     pub imports: bool,
-    /// The lineage that empty nodes restore even though its lineage object, or the gossip key of its owner mark, is
-    /// lost (`--lineage`).
+    /// The lineage that empty nodes should restore (`--lineage`), even though its lineage object is lost, or the gossip
+    /// key that marks its owner is.
     pub follows: Option<LineageId>,
     /// Whether to recover automatically once a majority of members is proved lost.
     pub recovers: bool,
@@ -85,19 +84,14 @@ impl Default for Policy {
 pub struct LocalNode {
     /// The prefix of the etcd member name, which the node ID follows.
     pub label: String,
-    /// Identifies this e2d process.
     pub boot: BootId,
-    /// The advertised peer URL of the local etcd.
     pub peer_url: String,
-    /// The advertised client URL of the local etcd.
     pub client_url: String,
     /// The host's `/etc/machine-id`.
     pub machine: String,
     /// Whether the data directory is currently a separate mount.
     pub mounted: bool,
-    /// The cloud instance ID.
     pub instance: Option<String>,
-    /// The availability zone.
     pub zone: Option<String>,
     /// Where and when the instance was launched.
     pub launch: Option<LaunchInfo>,

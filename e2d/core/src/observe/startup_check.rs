@@ -12,16 +12,16 @@ use std::collections::BTreeMap;
 pub struct StartupReply {
     /// The start counter of the request. Replies to earlier requests are ignored.
     pub start: u64,
-    /// The peer's latest lineage version.
+    /// The latest version of the lineage object that the peer knows.
     pub known: Option<LineageSummary>,
-    /// Whether the peer has quorum and does not list the requester.
+    /// Whether the peer has quorum and its member list lacks the requester.
     pub removed: bool,
     /// Whether the peer has quorum without the requester, which could therefore resync.
     pub serves: bool,
-    /// The requester's position as the peer last saw it.
+    /// The requester's start counter and raft position as the peer last saw them.
     pub heard: Option<PeerPosition>,
-    /// Whether the peer's own disk is at an unexpected address. It may be a stale copy, so it can object but not
-    /// approve.
+    /// Whether the peer's own disk is at an unexpected address. The disk may be a stale copy, so its reply can block
+    /// the start but does not count towards the majority.
     #[serde(default)]
     pub away: bool,
     /// The peer's last raft index, if it is in the requester's cluster.
@@ -29,16 +29,13 @@ pub struct StartupReply {
     pub index: u64,
 }
 
-/// A running or completed startup check.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StartupCheck {
-    /// The start counter being checked.
+    /// The requester's start counter, which replies must match.
     pub start: u64,
-    /// When the check began.
     pub since: Moment,
     /// When the set of answering peers last grew, or the check began.
     pub grown: Moment,
-    /// The latest answer of each peer.
     pub answers: BTreeMap<NodeId, StartupReply>,
     /// When each peer last answered; the request is repeated.
     pub heard: BTreeMap<NodeId, Moment>,

@@ -13,25 +13,26 @@ use std::time::Duration;
 pub struct SnapshotInfo {
     pub id: SnapshotId,
     pub lineage: LineageId,
-    /// The epoch that it was taken in; 0 for an imported backup.
+    /// The epoch in which the snapshot was taken; 0 for an imported backup.
     pub epoch: Epoch,
     pub revision: Revision,
-    /// The highest revision that can be restored from it: its own, or the end of the unbroken chain of deltas after it.
+    /// The highest revision that can be restored from the snapshot: its own, or the end of the unbroken chain of deltas
+    /// after it.
     pub reaches: Revision,
-    /// The raft term when it was taken.
+    /// The raft term when the snapshot was taken.
     pub term: u64,
-    /// The raft index when it was taken.
+    /// The raft index when the snapshot was taken.
     pub index: u64,
-    /// The node that it was taken from.
+    /// The node that the snapshot was taken from.
     pub node: NodeId,
-    /// Whether it was read back and opened as a database, and has failed no restore drill.
+    /// Whether the snapshot was read back and opened as a database, and has failed no restore drill.
     pub verified: bool,
-    /// The minor version of the etcd that took it, if known.
+    /// The minor version of the etcd that took the snapshot, if known.
     pub etcd_minor: Option<u16>,
-    /// The size of its database.
+    /// The size of the etcd database in the snapshot.
     pub size_bytes: u64,
-    /// Whether it is the final snapshot of a sealed disk, whose last entries may never have been committed. It is used
-    /// only if the lineage object references it.
+    /// Whether this is the final snapshot of a sealed disk, whose last entries may never have been committed. Such a
+    /// snapshot is used only if the lineage object references it.
     pub sealed: bool,
 }
 
@@ -69,19 +70,17 @@ pub struct UnreadableSnapshot {
     /// `None` if the lineage cannot be read either.
     pub lineage: Option<LineageId>,
     pub epoch: Epoch,
-    /// A lower bound on its revision.
+    /// A lower bound on the snapshot's revision.
     pub revision: Revision,
-    /// The error message.
     pub why: String,
 }
 
-/// A snapshot that cannot be restored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct DamagedSnapshot {
     pub id: SnapshotId,
     pub lineage: LineageId,
     pub epoch: Epoch,
-    /// A lower bound on its revision.
+    /// A lower bound on the snapshot's revision.
     pub revision: Revision,
     /// See [`SnapshotInfo::sealed`].
     pub sealed: bool,
@@ -102,9 +101,7 @@ pub enum OtherBackups {
 /// Why a poll of the backup store failed. None of these errors means that the store is empty.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum StorePollError {
-    /// The store did not respond.
     Unreachable(String),
-    /// The store denied access.
     Denied(String),
     /// The store's contents are invalid, such as a file in place of a directory, or an unreadable object.
     Malformed(String),
@@ -113,7 +110,6 @@ pub enum StorePollError {
 }
 
 impl StorePollError {
-    /// Returns the stable reason code.
     #[must_use]
     pub fn code(&self) -> Code {
         match self {
@@ -141,7 +137,8 @@ pub struct Version(pub String);
 pub struct StoreView {
     /// The lineage object and its version; `None` if the store reported that it does not exist.
     pub lineage: Option<(Lineage, Version)>,
-    /// Whether the object's owner mark derives from an older gossip key, so that the object needs rewriting.
+    /// Whether the lineage object's owner mark was derived from an older gossip key, so that the object needs
+    /// rewriting.
     pub former_mark: bool,
     /// The readable snapshots, oldest first.
     pub archives: Vec<SnapshotInfo>,

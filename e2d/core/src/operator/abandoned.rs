@@ -21,7 +21,7 @@ use std::fmt;
 #[doc(hidden)]
 pub use crate::compat::operator::abandoned::*;
 
-/// A stalled restore that too few nodes can retry.
+/// A stalled restore that too few nodes are available to retry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct AbandonedRestore {
     epoch: Epoch,
@@ -44,7 +44,7 @@ impl fmt::Display for AbandonedRestore {
 }
 
 impl AbandonedRestore {
-    /// Describes [`release`], including the data that it discards.
+    /// Describes what [`release`] would do, including the data that it discards.
     #[must_use]
     pub fn consequence(&self) -> String {
         let Self { source: Source { epoch, revision, .. }, own_epoch, .. } = self;

@@ -22,7 +22,8 @@ use std::net::IpAddr;
 /// How many drained nodes are remembered. Most are terminated afterwards, and never undrained.
 const MAX_DRAINED: usize = 64;
 
-/// Returns whether a request that arrived at `since` should wait until every member is confirmed up or seen to be down.
+/// Returns whether a resize or drain request that arrived at `since` should wait, because not every member has yet been
+/// confirmed up or seen to be down.
 #[must_use]
 pub fn awaits_members(world: &World, since: Moment) -> bool {
     let is_unconfirmed = world.members().is_some_and(|members| !roster::all_heard_after(world, members, since));
@@ -87,7 +88,8 @@ fn drain(world: &World, lineage: &mut Lineage, given: &str, by: String) -> Resul
         return Err(ResizeError::Blocked(format!("the cluster has {} of {size} voting members", members.len())).into());
     }
     let layout = &mut lineage.layout;
-    // Every later leader must replace the member up to the same size, whatever its own flag is.
+    // Stores the size, so that every later leader replaces the member up to the same size, whatever its own
+    // `--required-cluster-size` is.
     layout.size = Some(size);
     layout.drained.push(node);
     if layout.drained.len() > MAX_DRAINED {
@@ -168,7 +170,7 @@ fn check_spares(world: &World, members: &[Member], needed: usize) -> Result<(), 
     }
 }
 
-/// Returns the spares that read this cluster's backup store. A single node's default store is private to it.
+/// Returns the spare nodes that use this cluster's backup store. A single node's default store is local to that node.
 fn spares(world: &World, members: &[Member]) -> Vec<NodeId> {
     let shared = world.lineage().map(|lineage| StoreState::Lineage(lineage.lineage));
     let spares = roster::spares(world, members).into_iter();

@@ -12,7 +12,6 @@ use crate::protocol::upgrade;
 use crate::state::lineage::{Lineage, LineageState};
 use crate::state::rollout::{Condition, Rollout, Target};
 
-/// What the operator asks for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Change {
     /// Start or resume a rollout of this version.
@@ -24,7 +23,7 @@ pub enum Change {
 /// The cluster's etcd versions as one node sees them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Overview {
-    /// The `seq` of the lineage object.
+    /// The sequence number of the lineage object that this overview is based on.
     pub seq: u64,
     /// The stored version and rollout.
     pub target: Option<Box<Target>>,
@@ -34,7 +33,7 @@ pub struct Overview {
     pub nodes: Vec<(String, Option<Versions>)>,
 }
 
-/// Returns the current versions, or those after `planned`.
+/// Returns the cluster's current etcd versions, or those after the `planned` lineage object is written.
 #[must_use]
 pub fn overview(world: &World, planned: Option<&Lineage>) -> Overview {
     let lineage = planned.or(world.lineage());
@@ -52,7 +51,7 @@ pub fn overview(world: &World, planned: Option<&Lineage>) -> Overview {
     }
 }
 
-/// Plans the lineage write for a change. Repeating a request is harmless.
+/// Plans the lineage write that starts, resumes or aborts an upgrade. Repeating a request is harmless.
 pub fn request(world: &World, change: Change) -> Result<Action, RequestRefusedError> {
     if !world.policy.has_store {
         return Err(RequestRefusedError::NoStore);
@@ -109,7 +108,7 @@ fn start(world: &World, stored: &Lineage, requested: Requested) -> Result<Target
     Ok(Target { version, snapshot: None, rollout: Some(Rollout { from, start_index, switched, ..Rollout::default() }) })
 }
 
-/// Chooses the latest matching release on any node, and requires it on all of them.
+/// Chooses the latest matching release that is installed on any node, and checks that every node can run it.
 fn resolve(world: &World, requested: Requested) -> Result<Release, Condition> {
     let installed = rollout::nodes(world).into_iter().filter_map(|(_, versions)| versions).flat_map(|of| of.installed);
     let version = installed.filter(|release| requested.matches(*release)).max().ok_or_else(|| {

@@ -18,7 +18,7 @@ use crate::state::local_state::{Membership, Phase, SavedClusterState, State};
 #[doc(hidden)]
 pub use crate::compat::plan::adopt::*;
 
-/// Considers adopting unmanaged data, or creating the lineage of a running cluster that has none.
+/// Adopts etcd data that e2d does not manage yet, and creates the lineage object once that cluster has quorum.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let Some(membership) = world.state.place else { return adopt_data(world) };
@@ -51,7 +51,7 @@ pub fn consider(world: &World) -> Verdict {
     Verdict::Act(Action::WriteLineage { replaces: None, lineage: Box::new(lineage) })
 }
 
-/// Builds the lineage object of a running cluster.
+/// Builds the first lineage object of an adopted cluster.
 fn live_lineage(
     world: &World,
     membership: &Membership,

@@ -17,7 +17,8 @@ use crate::state::lineage::{Claim, ClaimKind, FORMAT, Lineage, LineageState, Sou
 use crate::state::local_state::Phase;
 use crate::state::node_state::StoreState;
 
-/// Considers a bootstrap.
+/// Claims epoch 1 in the backup store if this node is empty and no data exists, importing a Go e2d backup first if
+/// configured.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let empty = world.state.phase == Phase::Empty && world.data == Some(DataDir::Empty) && world.runs().is_none();

@@ -20,7 +20,8 @@ use crate::state::node_state::NodeState;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Considers a bootstrap by vote.
+/// Casts this node's bootstrap vote, and derives the lineage once the vote is unanimous. Applies only without a backup
+/// store.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let idle = world.policy.has_store || world.state.phase != Phase::Empty;
@@ -52,7 +53,8 @@ pub fn consider(world: &World) -> Verdict {
     let highest = highest.map(|vote| vote.round).max().unwrap_or(0);
     let vote = if proposer == me {
         match world.state.vows.last() {
-            // A node that voted differently in this round or later needs a higher round.
+            // This node's vote stands unless a peer voted differently in the same or a later round, which calls for a
+            // higher round.
             Some(last) if last.founders == set && !is_overtaken(world, last) => {
                 return Verdict::Wait(Reason::FoundersMissing(missing_votes(world, last, me)));
             }
@@ -77,7 +79,7 @@ pub fn consider(world: &World) -> Verdict {
     Verdict::Act(Action::Remember(Box::new(State { vows: votes, ..world.state.clone() })))
 }
 
-/// The most nodes to search for a compatible set: 120 sets of three, or 252 of five.
+/// The maximum number of nodes to search for a compatible set of initial members: 120 sets of three, or 252 of five.
 const MAX_CANDIDATES: usize = 10;
 
 /// Returns the first set of initial members that is compatible with its nodes' earlier votes. It tries the latest

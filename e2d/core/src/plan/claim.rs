@@ -61,7 +61,7 @@ pub(crate) fn requested_source(lineage: &Lineage) -> Option<Source> {
     })
 }
 
-/// Considers replacing a stuck claim.
+/// Claims the next epoch if the forming one has stalled or keeps failing, or must restore a different backup.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let Some(lineage) = world.lineage() else { return Verdict::Idle };
@@ -77,7 +77,7 @@ pub fn consider(world: &World) -> Verdict {
     let source =
         requested_backup.or(lineage.claim.source).map(|source| restore_point::undamaged(world, lineage, source));
     let source = match source.transpose() {
-        // Data that was restored before the damage is still good.
+        // This node restored its data before the snapshot was damaged, so it keeps the claim's source.
         _ if requested_backup.is_none() && matches!(world.data, Some(DataDir::Member(_))) => lineage.claim.source,
         Ok(source) => source,
         Err(reason) => return Verdict::Wait(reason),

@@ -18,7 +18,7 @@ use crate::state::local_state::{Membership, Phase};
 use crate::state::node_state::EtcdState;
 use std::net::IpAddr;
 
-/// Considers whether another machine uses this node's ID.
+/// Stops etcd and retires the node ID if another machine runs the same disk and this one is the copy.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let Some(other) = world.clone_at else { return check_duplicate_member(world) };

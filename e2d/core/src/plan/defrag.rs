@@ -24,7 +24,7 @@ const MIN_INTERVAL: Duration = Duration::from_hours(1);
 /// Multiplies the space that a defragmentation must reclaim in a single-member cluster.
 const SINGLE_MEMBER_FACTOR: u64 = 10;
 
-/// Considers defragmenting the next member.
+/// Defragments the next member that is due, followers first. Runs only on the leader.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let (true, Some(members)) = (world.leads(), world.members()) else { return Verdict::Idle };
@@ -39,7 +39,8 @@ pub fn consider(world: &World) -> Verdict {
     maintenance::defragment(world, members, next, true).map_or_else(Verdict::Wait, Verdict::Act)
 }
 
-/// Returns whether over half of the file is free and the gain is large, or fragmentation brings it near the quota.
+/// Returns whether a member should be defragmented: over half of its database file is free and the gain is large, or
+/// fragmentation has brought the file near the quota.
 fn is_due(world: &World, members: &[Member], member: &Member) -> bool {
     let enough = world.policy.defrag_gain_bytes;
     let last = world.upkeep.defragmented.get(&member.id);

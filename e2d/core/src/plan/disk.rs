@@ -14,7 +14,8 @@ use crate::protocol::step::retire;
 use crate::state::lineage::{ClaimKind, LineageState};
 use crate::state::local_state::{Identity, MAX_FORMER_IDS, Phase};
 
-/// Considers creating or retiring the node ID, or quarantining or refusing the local data.
+/// Creates the node ID on a new disk, retires it if the data is missing or rolled back, and quarantines a retired ID's
+/// data. Refuses to run on data that this node must not use.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let Some(data) = &world.data else { return Verdict::Wait(Reason::DataNotSeen) };
@@ -23,7 +24,8 @@ pub fn consider(world: &World) -> Verdict {
         DataDir::ForeignOwner(what) => {
             return Verdict::Act(Action::Refuse { why: Refusal::ForeignOwner(what.clone()) });
         }
-        // etcd notices this only after writing, and 3.4 never does. A running etcd is left alone.
+        // etcd notices data from a newer version only after writing to it, and 3.4 never does. A running etcd is left
+        // alone.
         DataDir::NewerData(what) if world.runs().is_none() => {
             return Verdict::Act(Action::Refuse { why: Refusal::NewerData(what.clone()) });
         }
@@ -52,17 +54,18 @@ pub fn consider(world: &World) -> Verdict {
         }
         // etcd may have voted under this identity, and those votes are lost with its data.
         Phase::Member | Phase::Sealed if empty && !running => retire(world, describe_missing(world, "the data")),
-        // The same holds for a joining or initial member, unless this process is about to start etcd for the first
+        // A joining or initial member may have voted too, unless this process is about to start etcd for the first
         // time.
         Phase::Joining | Phase::Founding if empty && !running && world.state.ran && !about_to_start(world) => {
             retire(world, describe_missing(world, "the raft log"))
         }
-        // The disk was rolled back to before it joined.
+        // The disk was rolled back to a state from before the node joined.
         Phase::Empty if empty && was_a_member(world, identity.node) => retire(
             world,
             "disk rolled back: it is empty, but the member list shows that this member has run".to_owned(),
         ),
-        // The disk was rolled back to before its restore. (A bootstrap marks members as started in advance.)
+        // The disk was rolled back to a state from before etcd first ran on the restored data. A bootstrap is excluded,
+        // because it marks its members as started in advance.
         Phase::Founding
             if !running && !world.state.ran && is_restored_epoch(world) && was_a_member(world, identity.node) =>
         {

@@ -10,12 +10,13 @@ use crate::decision::safety;
 use crate::decision::verdict::Verdict;
 use crate::observe::{HashAgreement, World};
 
-/// Returns the comparison result, which only the leader has.
+/// Returns the result of the keyspace hash comparison, which only the leader's node has.
 fn leader_agreement(world: &World) -> Option<&HashAgreement> {
     world.leads().then_some(&world.etcd.accord)
 }
 
-/// Considers stopping the local leader because it has diverged.
+/// Stops the local etcd if it is the leader, its keyspace hash differs from the majority's, and the other voters keep
+/// quorum.
 #[must_use]
 pub fn stop_diverged_leader(world: &World) -> Verdict {
     let (Some(agreement), Some(membership), Some(members)) =
@@ -33,7 +34,8 @@ pub fn stop_diverged_leader(world: &World) -> Verdict {
     }
 }
 
-/// Considers removing a diverged follower. An unsafe removal does not block later decisions.
+/// Removes a diverged follower, or disarms the CORRUPT alarm once all hashes match. A removal that would be unsafe does
+/// not block later decisions.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let (Some(agreement), Some(members)) = (leader_agreement(world), world.members()) else { return Verdict::Idle };

@@ -20,12 +20,13 @@ pub use crate::compat::plan::drill::*;
 
 /// The minimum etcd uptime before a drill.
 const MIN_UPTIME: Duration = Duration::from_mins(5);
-/// The retry interval after a failed drill, by when there is a new snapshot.
+/// The retry interval after a failed drill. By then there is a new snapshot to test.
 const RETRY_INTERVAL: Duration = Duration::from_hours(1);
 /// The disk space to leave for the serving etcd.
 const RESERVE_BYTES: u64 = 1 << 30;
 
-/// Considers running a restore drill.
+/// Starts a restore drill of the newest verified snapshot if one is due, all members serve, and there is enough disk
+/// space.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let (Some(membership), Some(members), Some(view)) = (world.state.place, world.members(), world.store_view()) else {

@@ -8,7 +8,7 @@ use crate::decision::safety;
 use crate::decision::verdict::Verdict;
 use crate::observe::{Member, World};
 
-/// Considers removing one member.
+/// Removes one member that is proved dead, or reports the missing evidence. Only the leader's node removes members.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     if !world.leads() {
@@ -21,13 +21,13 @@ pub fn consider(world: &World) -> Verdict {
     let suspect = |member: &&Member| member.id != membership.member && safety::may_be_dead(world, member);
     let mut waiting = Verdict::Idle;
     for member in members.iter().filter(suspect) {
-        // `learner` times out learners that never started.
+        // The `learner` decision removes learners that never start, after a timeout.
         if member.learner && !member.has_started() {
             continue;
         }
         match safety::prove_dead(world, members, member) {
             Ok(evidence) => return Verdict::Act(Action::Remove(evidence)),
-            // `learner` also handles stalled learners.
+            // The `learner` decision also removes stalled learners.
             Err(_) if member.learner => {}
             Err(reason) => waiting = Verdict::Wait(reason),
         }

@@ -15,7 +15,8 @@ use crate::state::lineage::{Lineage, LineageState};
 use crate::state::local_state::{Membership, Phase, State};
 use crate::state::node_state::NodeState;
 
-/// Considers whether this disk's epoch is over.
+/// Stops etcd if a newer epoch or a conflicting claim is known, and retires the node ID once the local data is no
+/// longer needed.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let Some(membership) = world.state.place else { return Verdict::Idle };

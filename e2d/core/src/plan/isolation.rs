@@ -7,7 +7,7 @@ use crate::observe::World;
 use crate::protocol::query::challenge;
 use crate::state::local_state::Phase;
 
-/// Considers whether the cluster has answered this node's challenge.
+/// Blocks an empty node if the running cluster has answered its challenge through the backup store.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let Some(lineage) = world.lineage().filter(|_| world.state.phase == Phase::Empty) else { return Verdict::Idle };

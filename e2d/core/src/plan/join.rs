@@ -12,7 +12,7 @@ use crate::protocol::step::{retire, startup};
 use crate::state::lineage::LineageState;
 use crate::state::local_state::{Membership, Phase, State};
 
-/// Considers joining as a learner.
+/// Starts etcd as a learner once the leader has invited this empty node.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let never_ran = match world.state.phase {

@@ -15,7 +15,8 @@ use crate::protocol::query::{health, roster, zones};
 use crate::state::local_state::Phase;
 use crate::state::node_state::NodeState;
 
-/// Considers the current learner, or adds the next.
+/// Promotes the current learner, or removes it if it is stuck. If there is none and a member slot is free, adds a spare
+/// node as a learner.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let (true, Some(members)) = (world.leads(), world.members()) else { return Verdict::Idle };
@@ -44,7 +45,7 @@ fn candidate<'a>(world: &'a World, members: &[Member]) -> Option<(NodeId, &'a No
     spares.min_by_key(|(node, _)| (offered(*node), zones::count_in_zone(world, members, *node), *node))
 }
 
-/// Waits for an unstarted learner, or removes it.
+/// Waits for a learner that has not started, or removes it if its node was replaced or it timed out.
 fn unstarted(world: &World, learner: &Member) -> Verdict {
     let sponsored = world.sponsored.get(&learner.id);
     let recorded = world.lineage().and_then(|l| l.members.iter().find(|r| r.member == learner.id)).and_then(|r| r.node);
@@ -63,7 +64,7 @@ fn unstarted(world: &World, learner: &Member) -> Verdict {
         Some((other, reported)) if Some(other) != node && reported.is_empty() => {
             Some(format!("node {other} replaced {whose} at {}", learner.peer_url))
         }
-        // A reachable learner is running; publishing its name needs quorum.
+        // A learner that sends raft traffic is running, even without a name: publishing the name needs quorum.
         _ if waited > world.policy.learner_patience && !safety::is_present(world, learner) => {
             Some(format!("{whose} did not start etcd within {} s", waited.as_secs()))
         }

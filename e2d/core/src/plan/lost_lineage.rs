@@ -15,10 +15,12 @@ use crate::state::layout::Layout;
 use crate::state::lineage::{Claim, ClaimKind, FORMAT, Lineage, LineageState, Source};
 use crate::state::node_state::{NodeState, StoreState};
 
-/// Epochs to skip. Stalled claims may have used many, and their leftovers must not look newer.
+/// The number of epochs to skip. Stalled claims may have used many epoch numbers, and their leftovers must not look
+/// newer than the restored cluster.
 const SKIPPED_EPOCHS: u64 = 100_000;
 
-/// Considers restoring a lineage whose object is lost.
+/// Claims a new epoch from the latest backup of the `--lineage` lineage, if its lineage object stays missing and no
+/// node has data.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let Some(LostLineage { view, id, since }) = store::lost_lineage(world) else { return Verdict::Idle };
@@ -61,7 +63,7 @@ pub fn consider(world: &World) -> Verdict {
     }
 }
 
-/// Reconstructs the lost lineage object.
+/// Reconstructs the lost lineage object from this node's saved copy, or else from the newest snapshot.
 fn reconstruct(world: &World, view: &StoreView, id: LineageId) -> Option<Lineage> {
     let ours = view.archives.iter().filter(|snapshot| snapshot.lineage == id && snapshot.epoch != Epoch(0));
     // Uncommitted entries that only a sealed disk had were discarded if a snapshot from a later term exists.
@@ -94,7 +96,7 @@ fn reconstruct(world: &World, view: &StoreView, id: LineageId) -> Option<Lineage
         layout: Layout::default(),
         etcd: None,
     };
-    // A final snapshot counts only if it is pinned.
+    // A sealed disk's final snapshot is usable only if the lineage object pins it.
     let pinned = newest.map(survivor::pin);
     Some(Lineage { epoch, ending: None, pinned, ..known.unwrap_or_else(synthesize) })
 }

@@ -16,10 +16,10 @@ use std::time::Duration;
 const KEPT_REVISIONS: i64 = 1_000;
 /// How long followers may take to finish a compaction.
 const COMPACTION_DELAY: Duration = Duration::from_secs(3);
-/// The retry interval, in case keys have been deleted.
+/// How long to wait before compacting or defragmenting again, in case keys have been deleted since.
 const RETRY_INTERVAL: Duration = Duration::from_mins(1);
 
-/// Considers the next step of a NOSPACE recovery.
+/// Takes the next step of a NOSPACE recovery on the leader: compact, defragment or disarm the alarm.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let (true, Some(members), Some(status)) = (world.leads(), world.members(), world.status()) else {

@@ -33,10 +33,11 @@ const BOOT_TIMEOUT: Duration = Duration::from_mins(2);
 /// How long the leader waits for the followers to stop first.
 const FOLLOWER_STOP_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// How long a member declared lost may keep running: two store polls.
+/// How long a member that was declared lost may keep running before it fences itself: two polls of the backup store.
 const FENCING_DELAY: Duration = Duration::from_mins(1);
 
-/// Considers an epoch that is pausing, paused or resuming.
+/// Takes this node's next step in a pause, resume, recovery or cluster restore: seals or unseals its disk, or advances
+/// the request.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let Some(lineage) = world.lineage() else {
@@ -96,7 +97,7 @@ fn seal(world: &World, lineage: &Lineage) -> Verdict {
         (Phase::Founding, Some(DataDir::Empty)) if is_alone || safety::others_have_no_data(world, lineage) => {
             retire(world, format!("epoch {} is {}, and no member has data", lineage.epoch, lineage.state))
         }
-        // There is no data to seal, as the node state already shows.
+        // An initial member with an empty disk has no data to seal, and its gossiped state already shows that.
         (Phase::Founding, Some(DataDir::Empty)) => {
             Verdict::Wait(Reason::LineageStands { epoch: lineage.epoch, state: lineage.state })
         }
@@ -108,7 +109,7 @@ fn sealed_state(world: &World, lineage: &Lineage) -> State {
     State { phase: Phase::Sealed, seal: Some(lineage.seq), ..world.state.clone() }
 }
 
-/// Advances the request on a sealed or empty node.
+/// Advances the pause, restore or recovery request. Runs on sealed and empty nodes.
 fn advance(world: &World, lineage: &Lineage) -> Verdict {
     let Some((stored, version)) = world.stored_lineage() else { return Verdict::Wait(store::wait_reason(world)) };
     if stored.nonce != lineage.nonce {
@@ -154,7 +155,7 @@ fn advance(world: &World, lineage: &Lineage) -> Verdict {
 
 /// Moves from `pausing` to `paused` by pinning a final snapshot.
 fn finish_pause(world: &World, lineage: &Lineage, version: &Version) -> Verdict {
-    // Renew the seal for a newer request.
+    // The lineage object has changed since this disk was sealed, so the seal is renewed for the newer request.
     if world.state.phase == Phase::Sealed && world.state.seal != Some(lineage.seq) {
         return Verdict::Act(Action::Remember(Box::new(sealed_state(world, lineage))));
     }
@@ -273,7 +274,8 @@ fn resumed_lineage(world: &World, lineage: &Lineage) -> Lineage {
     Lineage { state: LineageState::Live, members, ending: None, pinned: None, ..lineage.next(Nonce(nonce)) }
 }
 
-/// Returns the voters according to the latest disk. Startup checks use the stored list, which may be older.
+/// Returns the voters according to the sealed disk with the latest raft log. Startup checks use the stored member list,
+/// which may be older.
 fn voters(world: &World, lineage: &Lineage) -> Option<Vec<StoredMember>> {
     let own = node_state::own_state(world);
     let sealed = sealed_disks(world, lineage, &own, |_| true);
@@ -295,7 +297,7 @@ fn voters(world: &World, lineage: &Lineage) -> Option<Vec<StoredMember>> {
     newest(&sealed)?.log.voters.iter().map(recorded).collect()
 }
 
-/// Returns whether enough disks are at their own addresses to elect a leader.
+/// Returns whether enough sealed disks are at their members' addresses to elect a leader, so that no restore is needed.
 fn can_resume_in_place(world: &World, lineage: &Lineage) -> bool {
     let own = node_state::own_state(world);
     let mut sealed = sealed_disks(world, lineage, &own, |_| true);
@@ -304,7 +306,8 @@ fn can_resume_in_place(world: &World, lineage: &Lineage) -> bool {
     let is_automatic = lineage.ending.as_ref().is_some_and(|request| request.automatic);
     let can_start = |disk: &SealedDisk<'_>| match disk.state.data_fault {
         DataFault::None => true,
-        // The final snapshot succeeded, or failed without blaming the data, so only an operator may replace it.
+        // etcd was crash-looping. If the final snapshot succeeded, or failed for a reason other than the data, an
+        // automatic recovery keeps using this disk; only an operator may replace it.
         DataFault::Suspected => is_automatic && (lineage.pinned.is_some() || disk.failed),
         DataFault::Corrupt => false,
     };
@@ -336,7 +339,7 @@ fn serves(peer_state: &NodeState, lineage: &Lineage) -> bool {
     peer_state.has_epoch_data(lineage.lineage, lineage.epoch) && peer_state.serves()
 }
 
-/// Returns whether a disk is at its member's address. Single members and DNS names always pass.
+/// Returns whether a disk is at its member's IP address. A single member, or one listed under a DNS name, always is.
 fn is_at_own_address(lineage: &Lineage, disk: &SealedDisk<'_>) -> bool {
     let host = |url| safety::host(url).and_then(|host| host.parse::<IpAddr>().ok());
     let home =
@@ -344,17 +347,16 @@ fn is_at_own_address(lineage: &Lineage, disk: &SealedDisk<'_>) -> bool {
     disk.log.voters.len() == 1 || home.is_none_or(|home| host(&disk.state.peer_url) == Some(home))
 }
 
-/// A sealed disk and the end of its raft log.
 struct SealedDisk<'a> {
     node: NodeId,
     member: MemberId,
     state: &'a NodeState,
     log: &'a LogTail,
-    /// Whether its final snapshot keeps failing.
+    /// Whether taking this disk's final snapshot keeps failing.
     failed: bool,
 }
 
-/// Returns the reachable, readable disks whose seal satisfies `under`.
+/// Returns the reachable, readable disks that are sealed at a lineage `seq` which satisfies `under`.
 fn sealed_disks<'a>(
     world: &'a World,
     lineage: &Lineage,
@@ -382,7 +384,7 @@ fn newest<'a, 'b>(sealed: &'b [SealedDisk<'a>]) -> Option<&'b SealedDisk<'a>> {
     })
 }
 
-/// Returns whether a majority of the latest disk's own voters is sealed.
+/// Returns whether a majority is sealed, counted over the voters that the disk with the latest raft log lists.
 fn has_sealed_majority(sealed: &[SealedDisk<'_>]) -> bool {
     newest(sealed).is_some_and(|newest| is_majority(sealed, &newest.log.voters))
 }
@@ -420,12 +422,12 @@ fn check_epoch_over(world: &World, lineage: &Lineage, sealed: &[SealedDisk<'_>])
     }
 }
 
-/// Returns the verified snapshot that matches this disk exactly.
+/// Returns the verified snapshot that has exactly this disk's raft log.
 fn matching_snapshot<'a>(world: &'a World, disk: &SealedDisk<'_>) -> Option<&'a SnapshotInfo> {
     let membership = world.state.place?;
     let holds_all = |snapshot: &&SnapshotInfo| {
         let log = (snapshot.term, snapshot.index) == (disk.log.term, disk.log.index);
-        // Only a final snapshot shows that etcd still starts on this data.
+        // After a crash loop, only a final snapshot shows that etcd still starts on this data.
         let is_tested = snapshot.sealed || disk.state.data_fault != DataFault::Suspected;
         snapshot.node == disk.node && snapshot.is_from_epoch(&membership) && snapshot.verified && log && is_tested
     };

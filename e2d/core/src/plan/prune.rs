@@ -7,7 +7,7 @@ use crate::decision::verdict::Verdict;
 use crate::observe::World;
 use crate::protocol::query::backup;
 
-/// Considers deleting backups.
+/// Prunes expired backups once per interval, if this node writes the backups of the store's current epoch.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let interval = world.policy.prune_interval;

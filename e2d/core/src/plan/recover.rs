@@ -24,7 +24,8 @@ use std::time::Duration;
 /// How long the proofs of loss must remain valid before recovery starts, in case a disk is being moved.
 const CONFIRM_DELAY: Duration = Duration::from_secs(10);
 
-/// Considers automatic recovery.
+/// Requests a recovery once a majority of the voters is proved lost or has damaged data, and the survivors cannot form
+/// a quorum.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let waits = world.policy.recovers && world.policy.has_store && !world.serves();
@@ -41,7 +42,7 @@ pub fn consider(world: &World) -> Verdict {
     if quorum::reached(voters(&left), voters(&left) + voters(&lost)) {
         return Verdict::Idle;
     }
-    // The stored member list may be older than the local one.
+    // The stored member list may be older than the local one, so the last known voters are checked for quorum too.
     let KnownVoters { nodes, voters, .. } = membership::known_voters(world, &membership);
     let holds = |node: &NodeId| {
         let reported = world.peer_states().find(|(other, _)| other == node);
@@ -91,10 +92,10 @@ fn damaged_since(world: &World, lineage: &Lineage) -> BTreeMap<NodeId, Moment> {
     peers.map(|(node, peer)| (node, peer.steady_since)).chain(own).collect()
 }
 
-/// Returns whether no final snapshot has shown the current data to be sound. This keeps a bad flag from triggering one
-/// recovery after another.
+/// Returns whether no final snapshot has shown that etcd starts on the current data. This keeps a bad etcd flag from
+/// triggering one recovery after another.
 fn is_untested(world: &World) -> bool {
-    // Keep restarting etcd if a hold blocks the final snapshot, or if it repeatedly failed without a result.
+    // Keep restarting etcd if a hold blocks the final snapshot, or if taking that snapshot has failed repeatedly.
     if world.hold.is_some() || world.failures.get(&Kind::Conserve).is_some_and(|failure| failure.count >= 3) {
         return false;
     }

@@ -14,7 +14,7 @@ use crate::state::layout::Layout;
 use crate::state::lineage::LineageState;
 use crate::state::local_state::Phase;
 
-/// Keeps a drained node from joining or restoring.
+/// Keeps a drained node from joining the cluster or taking part in a restore.
 #[must_use]
 pub fn stay_drained(world: &World) -> Verdict {
     let is_drained = world.identity.as_ref().is_some_and(|own| roster::is_drained(world, own.node, &own.former));
@@ -30,7 +30,7 @@ pub fn cancel_join(world: &World) -> Verdict {
     if is_unwanted && roster::is_list_stored(world, members) { remove(world, members, learner) } else { Verdict::Idle }
 }
 
-/// Considers removing one voter, or marking the request as finished.
+/// Removes one surplus or drained voter, or marks the resize or drain as finished once none is left.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let Some((layout, members)) = requested(world) else { return Verdict::Idle };

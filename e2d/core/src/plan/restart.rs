@@ -19,7 +19,8 @@ use crate::state::local_state::{PeerPosition, Phase, SavedClusterState, State};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-/// Considers starting etcd on existing data.
+/// Starts etcd on existing data once the startup check passes. While etcd runs, keeps the saved local and cluster state
+/// up to date.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let Some(membership) = world.state.place else { return Verdict::Idle };

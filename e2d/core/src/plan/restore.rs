@@ -17,7 +17,8 @@ use crate::state::lineage::LineageState;
 use crate::state::local_state::Phase;
 use crate::state::node_state::LineageSummary;
 
-/// Considers a restore.
+/// Claims a new epoch from a backup if this node is empty, and either all members are proved lost or a paused epoch
+/// requests a restore.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let Some(lineage) = world.lineage() else { return Verdict::Idle };

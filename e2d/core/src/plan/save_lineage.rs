@@ -8,7 +8,7 @@ use crate::protocol::query::loss;
 use crate::state::lineage::Lineage;
 use crate::state::local_state::{Phase, SavedClusterState};
 
-/// Considers persisting a copy of the lineage object that is newer than the one on this disk.
+/// Saves a copy of the lineage object to disk if it is newer than the saved one.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let Some(newest) = newest(world) else { return Verdict::Idle };
@@ -16,25 +16,26 @@ pub fn consider(world: &World) -> Verdict {
     Verdict::Act(Action::Recall(Box::new(saved)))
 }
 
-/// Returns a copy that supersedes the persisted one.
+/// Returns the copy of the lineage object, from the backup store or a peer, that supersedes the one saved on disk.
 fn newest(world: &World) -> Option<&Lineage> {
     let stored = world.stored_lineage().map(|(lineage, _)| lineage);
     let seen = world.copies.values().chain(stored);
     let order = |copy: &&Lineage| (copy.version(), copy.nonce);
     if let Some(known) = world.lineage() {
-        // An older e2d relays copies without the fields that it does not know.
+        // An older e2d relays the lineage object without the fields that it does not know, so the store's full copy
+        // replaces it.
         if let Some(stored) = stored.filter(|stored| stored.nonce == known.nonce && is_stripped(known, stored)) {
             return Some(stored);
         }
-        // An empty node follows its store rather than a cluster that it remembers.
+        // An empty node follows the lineage in its backup store rather than a different one that it saved earlier.
         if let Some(stored) = stored.filter(|stored| stored.lineage != known.lineage && is_unbound(world)) {
             return Some(stored);
         }
-        // A node follows the bootstrap that it voted for, if that succeeded.
+        // An empty node follows the lineage of the bootstrap that it voted for, if that bootstrap succeeded.
         if let Some(own) = voted_lineage(world).filter(|own| own.lineage != known.lineage && is_unbound(world)) {
             return Some(own);
         }
-        // Without a store a lineage ends with its disks, and another may have started since.
+        // Without a backup store, a lineage ends with its disks, and another lineage may have been bootstrapped since.
         if !world.policy.has_store && is_unbound(world) && loss::all_gone(world, known).is_ok() {
             let served = |copy: &&Lineage| copy.lineage != known.lineage && is_served(world, copy.lineage);
             return world.copies.values().filter(served).max_by_key(order);

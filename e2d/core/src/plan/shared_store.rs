@@ -14,10 +14,10 @@ use crate::state::local_state::Phase;
 use crate::state::node_state::StoreState;
 use std::time::Duration;
 
-/// How long a node publishes the disagreement before exiting, so that its peer exits too.
+/// How long a node gossips that the backup stores differ before it exits, so that the peer learns of it and exits too.
 const ANNOUNCE_DELAY: Duration = Duration::from_secs(3);
 
-/// Considers whether the peers see the same backup store as this node.
+/// Refuses to run, before etcd starts, if the backup store belongs to another cluster or differs from the peers' store.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     if let Some(StorePollError::ForeignOwner(what)) = world.trouble.as_ref().map(|seen| &seen.value)

@@ -11,7 +11,8 @@ use crate::protocol::query::backup;
 use crate::state::lineage::Lineage;
 use crate::state::local_state::Membership;
 
-/// Considers taking a snapshot.
+/// Takes a snapshot if one is due and this node writes the backups. Waits if backups are suspended, or the store holds
+/// another lineage.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     if let Some(reason) = backup::suspension(world) {

@@ -25,13 +25,13 @@ use std::time::Duration;
 /// How long to wait for slower initial members once a majority is ready.
 const STRAGGLER_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// How soon a started member reports that it serves, unless it is still loading.
+/// How long a newly started member takes to report that it serves, unless it is still loading its database.
 const REPORT_DELAY: Duration = Duration::from_secs(2);
 
-/// The maximum age of the store read which shows that an epoch is still forming.
+/// The maximum age of a backup store poll that may prove that an epoch is still forming.
 const MAX_READ_AGE: Duration = Duration::from_secs(2);
 
-/// Considers the next step for a node that the current claim names as an initial member.
+/// Takes the next step of a bootstrap or restore on a node that the current claim names as an initial member.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let (Some(me), Some(lineage)) = (world.node(), world.lineage()) else { return Verdict::Idle };
@@ -105,7 +105,7 @@ fn commit_to_claim(world: &World, lineage: &Lineage, initial_member: &InitialMem
     Verdict::Act(Action::Remember(Box::new(state)))
 }
 
-/// Returns a wait until this node's own store read shows the claim (see `shared_store`).
+/// Returns a wait until this node's own poll of the backup store shows the claim (see `shared_store`).
 fn wait_for_stored_claim(world: &World, lineage: &Lineage) -> Option<Verdict> {
     if world.store_view().is_none() {
         return Some(Verdict::Wait(store::wait_reason(world)));
@@ -114,7 +114,8 @@ fn wait_for_stored_claim(world: &World, lineage: &Lineage) -> Option<Verdict> {
     (!stored).then_some(Verdict::Wait(Reason::ClaimNotInStore))
 }
 
-/// Advances from the commitment to the first start and a live epoch.
+/// Advances an initial member that has committed to the claim: restores its data, starts etcd, and marks the epoch
+/// live.
 fn advance(world: &World, lineage: &Lineage, initial_member: &InitialMember) -> Verdict {
     let is_bootstrap = lineage.claim.kind == ClaimKind::Birth;
     let live = lineage.state == LineageState::Live;
@@ -367,8 +368,8 @@ fn initial_member_list(world: &World, lineage: &Lineage) -> Vec<StoredMember> {
     lineage.claim.founders.iter().map(of).collect()
 }
 
-/// Restarts a gated member for clients: at once while no client is served, otherwise as a rolling restart with the
-/// leader last (S4).
+/// Restarts a gated member to open its client port: at once if no member serves clients yet, otherwise as a rolling
+/// restart with the leader last (S4).
 fn reopen(world: &World, lineage: &Lineage) -> Verdict {
     if world.runs() != Some(Gate::Gated) {
         return Verdict::Idle;

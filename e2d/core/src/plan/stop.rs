@@ -4,7 +4,7 @@ use crate::decision::action::{Action, StopReason};
 use crate::decision::verdict::Verdict;
 use crate::observe::World;
 
-/// Considers a shutdown request.
+/// Stops etcd if e2d is shutting down, and then blocks all later decisions.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     match (world.stopping, world.runs()) {

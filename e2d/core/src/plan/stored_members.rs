@@ -17,7 +17,8 @@ use std::time::Duration;
 /// How long a write may take to become visible to all readers.
 const VISIBILITY_DELAY: Duration = Duration::from_secs(15);
 
-/// Considers updating the stored member list.
+/// Rewrites the lineage object on the leader if etcd's member list has changed, or the owner mark is from an older
+/// gossip key.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     if !world.leads() || !world.policy.has_store {
@@ -26,7 +27,7 @@ pub fn consider(world: &World) -> Verdict {
     let (Some(members), Some(membership)) = (world.members(), world.state.place) else { return Verdict::Idle };
     let Some((stored, version)) = world.stored_lineage() else { return rewrite(world) };
     if world.lineage().is_some_and(|known| known.is_newer_than(stored)) {
-        // Just after another node's write, the last read is merely stale.
+        // Just after another node's write, this node's last poll is merely stale, so the object is not rewritten yet.
         let polled_at = world.store.as_ref().map_or(world.lineage_since, |seen| seen.at);
         return if polled_at.since(world.lineage_since) >= VISIBILITY_DELAY { rewrite(world) } else { Verdict::Idle };
     }

@@ -23,7 +23,8 @@ pub use crate::compat::plan::upgrade::*;
 /// The maximum number of no-op entries in one action. No member can be replaced while the action runs.
 const MAX_NOOP_BATCH: u64 = 2_600;
 
-/// Considers restarting the local etcd on the target version, and blocks the start of an incompatible one.
+/// Restarts the local etcd on the target version when it is this member's turn, and blocks the start of an incompatible
+/// version.
 #[must_use]
 pub fn consider_local(world: &World) -> Verdict {
     let Some(selected) = upgrade::select(world) else { return Verdict::Idle };
@@ -57,7 +58,7 @@ fn check_start(world: &World, selected: Release) -> Result<(), String> {
     }
 }
 
-/// Considers halting the rollout because the target version has failed on a node.
+/// Halts the rollout if the target version has failed on a node.
 #[must_use]
 pub fn halt(world: &World) -> Verdict {
     let halt = || {
@@ -68,7 +69,7 @@ pub fn halt(world: &World) -> Verdict {
     halt().map_or(Verdict::Idle, Verdict::Act)
 }
 
-/// Considers the requests to etcd without which a new member could not join.
+/// Prepares etcd so that a new member can join: ends downgrade mode, or advances the raft log to force a raft snapshot.
 #[must_use]
 pub fn prepare_join(world: &World) -> Verdict {
     let (Some(members), Some(status)) = (world.members(), world.status()) else {
@@ -94,7 +95,7 @@ pub fn prepare_join(world: &World) -> Verdict {
     }
 }
 
-/// Considers the leader's next step. Followers only report it.
+/// Takes the rollout's next step on the leader. Followers only report that step as a wait.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let Some((target, rollout)) = rollout::current(world) else {
@@ -111,7 +112,7 @@ pub fn consider(world: &World) -> Verdict {
     action.filter(|_| world.leads()).map_or_else(wait, Verdict::Act)
 }
 
-/// Considers the snapshot before or after a rollout.
+/// Takes the snapshot that a rollout needs before its first restart or after its last.
 #[must_use]
 pub fn snapshot(world: &World) -> Verdict {
     let Some((target, rollout)) = rollout::current(world) else { return Verdict::Idle };
@@ -123,7 +124,8 @@ pub fn snapshot(world: &World) -> Verdict {
     }
 }
 
-/// Updates the stored version after all members moved to another one without a rollout, as with a new image.
+/// Updates the etcd version in the lineage object after all members changed version without a rollout, as with a new
+/// machine image.
 fn follow_members(world: &World) -> Option<Action> {
     let target = world.lineage()?.etcd.as_deref()?;
     let version = upgrade::own_server(world).filter(|own| own.cluster == Some(own.release.minor))?.release;
@@ -138,7 +140,8 @@ fn advance_log(entries: u64) -> Action {
     Action::Upgrade(Step::AdvanceLog(entries.min(MAX_NOOP_BATCH)))
 }
 
-/// Plans the leader's write of `target`, if the store holds the lineage object that it was derived from.
+/// Plans the leader's write of `target` to the lineage object, provided that the stored object is the one that `target`
+/// was derived from.
 fn store(world: &World, target: Target) -> Option<Action> {
     let (stored, version) = world.stored_lineage().filter(|(stored, _)| Some(stored) == world.lineage())?;
     let lineage = Box::new(Lineage { etcd: Some(Box::new(target)), ..stored.next(Nonce(nonces(world).0)) });

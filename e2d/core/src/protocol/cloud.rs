@@ -21,7 +21,7 @@ pub const ABSENT_FOR: Duration = Duration::from_mins(10);
 /// A longer gap between two listings restarts the `ABSENT_FOR` timer, as a failed query does.
 const MAX_QUERY_GAP: Duration = Duration::from_mins(2);
 
-/// The complete answer to one query by instance id.
+/// The complete result of one EC2 query by instance ID.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Listing {
     /// The instance IDs that were queried.
@@ -69,7 +69,8 @@ impl World {
         self.observe_terminated(terminated);
     }
 
-    /// Returns `None` if the absence of `id` proves that it was terminated.
+    /// Returns why the absence of instance `id` from a listing does not prove that it was terminated; `None` if it
+    /// does.
     fn check_absence(&self, id: &str, previous: Option<&Unproved>) -> Option<Unproved> {
         let recorded = member_on(self, id).and_then(|member| member.launch.as_ref());
         let (Some(recorded), Some(own)) = (recorded, &self.me.launch) else { return Some(Unproved::NoLaunchInfo) };

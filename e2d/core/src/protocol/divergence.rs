@@ -19,7 +19,7 @@ use std::time::Duration;
 pub const HASH_TIMEOUT: Duration = Duration::from_mins(5);
 /// The minimum pause between rounds, as a multiple of the last hash's duration. A hash reads the whole keyspace.
 const PAUSE_FACTOR: u32 = 200;
-/// Replaces `PAUSE_FACTOR` while a mismatch is being confirmed.
+/// The minimum pause between rounds while a mismatch is being confirmed, as a multiple of the last hash's duration.
 const RECHECK_FACTOR: u32 = 2;
 /// The interval between rounds while a mismatch is being confirmed.
 const RECHECK_INTERVAL: Duration = Duration::from_secs(2);
@@ -35,7 +35,6 @@ pub struct HashRequest {
     pub revision: Revision,
 }
 
-/// The result of one [`Detector::poll`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Poll {
     /// The hash to compute now.
@@ -46,7 +45,7 @@ pub struct Poll {
     pub mismatched: u64,
 }
 
-/// Schedules hashing rounds and evaluates them.
+/// Schedules rounds of keyspace hashing, and compares the members' results.
 #[derive(Debug, Default)]
 pub struct Detector {
     comparison: Comparison,
@@ -64,7 +63,6 @@ impl Detector {
         self.comparison.mine.as_ref()
     }
 
-    /// Stores a hash that a peer gossiped.
     pub fn receive(&mut self, node: NodeId, report: HashReport) {
         self.comparison.receive(node, report);
     }

@@ -90,13 +90,13 @@ mod tests {
 
     #[test]
     fn no_forecast_without_enough_samples_growth_or_quota() {
-        assert_eq!(days_left(5, 10_000_000), None, "too short a time");
-        assert_eq!(days_left(48, 0), None, "history alone comes and goes");
-        assert_eq!(days_left(48, -10_000_000), None, "it shrinks");
-        assert_eq!(days_left(48, 10_000), None, "years away");
+        assert_eq!(days_left(5, 10_000_000), None, "too few samples");
+        assert_eq!(days_left(48, 0), None, "history that is compacted is not growth");
+        assert_eq!(days_left(48, -10_000_000), None, "the database is shrinking");
+        assert_eq!(days_left(48, 10_000), None, "beyond the forecast horizon");
         let (growth, space) = simulate(48, 10_000_000);
         assert_eq!(growth.time_left(DatabaseSize { quota_bytes: 0, ..space }), None, "without a quota");
-        assert_eq!(growth.time_left(DatabaseSize { used_bytes: 9 * GB, ..space }), Some(Duration::ZERO), "it is over");
+        assert_eq!(growth.time_left(DatabaseSize { used_bytes: 9 * GB, ..space }), Some(Duration::ZERO), "the quota is already exceeded");
     }
 
     #[test]

@@ -26,7 +26,7 @@ pub struct HoldRequest {
     pub nonce: u64,
     /// The operator's reason; empty for a release.
     pub reason: String,
-    /// The remaining duration.
+    /// The hold's remaining duration.
     pub millis: u64,
 }
 
@@ -36,7 +36,6 @@ impl HoldRequest {
         (self.issue, !self.reason.is_empty(), self.nonce)
     }
 
-    /// Encodes the request for the disk and for gossip.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         local_state::encode(self)
@@ -88,7 +87,6 @@ impl HoldState {
         self.merge(HoldRequest { issue, nonce, reason: reason.to_owned(), millis }, now);
     }
 
-    /// Returns the active hold, if any.
     #[must_use]
     pub fn hold(&self, now: Moment) -> Option<Hold> {
         let request = self.request.as_ref()?;

@@ -16,7 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::time::Duration;
 
-/// How many added learners are remembered, each with the node that it was added for.
+/// How many learners the leader remembers having added, each with the node that it was added for.
 const MAX_ADDED_LEARNERS: usize = 16;
 /// How long etcd must run before its earlier start failures are cleared.
 const STARTED_UPTIME: Duration = Duration::from_secs(30);
@@ -101,7 +101,6 @@ impl World {
         self.copies.remove(&node);
     }
 
-    /// Records the result of inspecting the data directory.
     pub fn observe_data_dir(&mut self, data: DataDir) {
         if data != DataDir::Empty {
             self.launched = None;
@@ -149,7 +148,6 @@ impl World {
         }
     }
 
-    /// Records the result of a poll of the backup store.
     pub fn observe_store(&mut self, poll: Result<StoreView, StorePollError>) {
         let at = self.now;
         self.store_is_outdated = false;
@@ -285,7 +283,6 @@ impl World {
         self.note_fencing();
     }
 
-    /// Records that a startup check has begun.
     pub fn on_startup_check_sent(&mut self, start: u64) {
         self.interview = Some(StartupCheck {
             start,
@@ -328,7 +325,6 @@ impl World {
         self.etcd.space = None;
     }
 
-    /// Records that a hung etcd was killed.
     pub fn on_etcd_hung(&mut self) {
         self.crashes.hangs = self.crashes.hangs.saturating_add(1);
         self.crashes.last = format!("no progress for {} s", self.etcd.stalled.as_secs());
@@ -374,7 +370,7 @@ impl World {
         self.invalidate(kind);
     }
 
-    /// Records that an action failed.
+    /// Counts an action's failure for retry backoff, and invalidates the observations that the action may have changed.
     pub fn on_action_failed(&mut self, kind: Kind, message: String) {
         let count = self.failures.get(&kind).map_or(0, |failure| failure.count).saturating_add(1);
         self.failures.insert(kind, Failure { count, at: self.now, message });

@@ -25,12 +25,13 @@ const REPLACEMENT_TIMEOUT: Duration = Duration::from_mins(3);
 /// A new instance's progress towards joining the cluster.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Readiness {
-    /// It has found no cluster to join or restore.
+    /// The node has found no cluster to join or restore.
     #[default]
     Searching,
-    /// It is restoring or waiting to, joining, or a spare of a cluster that is changing.
+    /// The node is restoring or waiting to restore, is joining, or is a spare of a cluster whose membership is
+    /// changing.
     Starting,
-    /// It is a serving voter, a spare of a healthy cluster, or part of a paused one.
+    /// The node is a serving voter, a spare of a healthy cluster, or part of a paused cluster.
     Ready,
 }
 
@@ -39,7 +40,7 @@ pub enum Readiness {
 pub enum Delay {
     /// Deltas cannot be stored before the epoch has a snapshot.
     FirstSnapshot,
-    /// The other nodes may not have seen the notice yet.
+    /// The other nodes may not have learned of this node's termination notice yet.
     Announcing,
     /// Another terminating member leaves first.
     Turn(NodeId),
@@ -48,7 +49,6 @@ pub enum Delay {
 }
 
 impl Delay {
-    /// Returns the stable reason code.
     #[must_use]
     pub fn code(self) -> Code {
         match self {
@@ -70,7 +70,7 @@ impl fmt::Display for Delay {
     }
 }
 
-/// Returns this node's readiness, for the launch hook.
+/// Returns this node's readiness, which decides when the Auto Scaling launch hook completes.
 #[must_use]
 pub fn readiness(world: &World) -> Readiness {
     let is_paused = world.lineage().is_some_and(|lineage| {
@@ -90,7 +90,7 @@ pub fn readiness(world: &World) -> Readiness {
     if (has_cluster || awaits_restore) && !is_failing { Readiness::Starting } else { Readiness::Searching }
 }
 
-/// Lists the instances whose members keep this spare from becoming ready.
+/// Lists the instances of unhealthy voters, which keep this spare node from becoming ready.
 #[must_use]
 pub fn unhealthy_instances(world: &World) -> Vec<&str> {
     let is_spare = world.state.phase == Phase::Empty && health::other_voters(world, |_| true) > 0;
@@ -133,7 +133,7 @@ pub fn delay(world: &World) -> Option<Delay> {
     if !has_reason_to_wait || health::expected_voters(world) == 1 {
         return None;
     }
-    // A voter that has just reconnected still has its state from before the partition here, and vice versa.
+    // A voter that has just reconnected may not have exchanged its current state with this node yet.
     let has_just_changed =
         world.live_peers().any(|(node, peer)| is_voter(node) && world.now.since(peer.steady_since) < ANNOUNCE_DELAY);
     if elapsed < ANNOUNCE_DELAY || has_just_changed {
@@ -152,7 +152,7 @@ pub fn delay(world: &World) -> Option<Delay> {
     };
     let remaining =
         health::other_voters(world, |peer_state| peer_state.departure != Departure::Stopping && is_listed(peer_state));
-    // Without a successor the cluster may never return to full strength, so a quorum is enough.
+    // Without a replacement node the cluster may never return to full size, so a quorum is enough.
     let strength = health::expected_voters(world);
     let may_stop = if has_successor { remaining + 1 >= strength } else { quorum::reached(remaining, strength) };
     (!may_stop).then_some(Delay::Replacement)

@@ -20,11 +20,11 @@ use crate::state::local_state::Phase;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-/// How often a member polls the record. Three polls fit into [`TIMEOUT`].
+/// How often a member polls the liveness record. Three polls fit into [`TIMEOUT`].
 const MEMBER_POLL_INTERVAL: Duration = Duration::from_secs(5);
-/// How often a challenger polls the record while its challenge is pending.
+/// How often a challenging node polls the liveness record while its challenge is pending.
 const CHALLENGER_POLL_INTERVAL: Duration = Duration::from_secs(1);
-/// The size limit of both lists in the record.
+/// The maximum number of challenges, and of shutdowns, in the liveness record.
 const MAX_ENTRIES: usize = 64;
 
 /// This node's role in the challenge protocol for one epoch.
@@ -40,7 +40,7 @@ pub struct Duty {
     pub suspects: BTreeSet<NodeId>,
     /// The last revision in the epoch's backups, if there are suspects.
     pub backed_up: Revision,
-    /// The poll interval.
+    /// How often to poll the liveness record.
     pub every: Duration,
 }
 
@@ -61,9 +61,9 @@ pub fn duty(world: &World) -> Option<Duty> {
     }
     let every =
         if !suspects.is_empty() && is_pending(world, &[]) { CHALLENGER_POLL_INTERVAL } else { MEMBER_POLL_INTERVAL };
-    // The cluster ID takes several hashes to compute.
+    // Prefer the saved cluster ID, because deriving it from the lineage takes several hashes.
     let cluster = membership.map_or_else(|| lineage.cluster_id(), |membership| membership.cluster);
-    // A changed duty starts a poll, so a member's duty must not change with every delta.
+    // Any change to the `Duty` triggers a poll, so a member's `Duty` must not change with every delta.
     let view = world.store.as_ref().filter(|_| !suspects.is_empty());
     let backed_up = view.and_then(|seen| challenge::backed_up(&seen.value, lineage)).unwrap_or_default();
     Some(Duty { epoch: lineage.epoch, cluster, node: world.node()?, answers, suspects, backed_up, every })
@@ -77,7 +77,7 @@ pub fn is_pending(world: &World, lost: &[MemberId]) -> bool {
 }
 
 impl Duty {
-    /// Returns the record to write in place of `stored`, if it needs a change.
+    /// Returns the liveness record with this node's answers and challenge added; `None` if `stored` needs no change.
     #[must_use]
     pub fn update(&self, stored: &LivenessRecord) -> Option<LivenessRecord> {
         let mut record = stored.clone();
@@ -102,7 +102,8 @@ impl Duty {
     }
 }
 
-/// Returns the record with this member's graceful shutdown at `revision`, if it needs a change.
+/// Returns the liveness record with this member's graceful shutdown at `revision` added; `None` if `stored` needs no
+/// change.
 #[must_use]
 pub fn with_shutdown(world: &World, revision: Revision, stored: &LivenessRecord) -> Option<LivenessRecord> {
     let (lineage, node) = world.lineage().zip(world.node())?;

@@ -21,7 +21,8 @@ pub struct Recovery {
     pub revision: Option<Revision>,
 }
 
-/// Returns `None` if the cluster serves, recovers automatically, or cannot be recovered from this node.
+/// Returns the recovery request to suggest; `None` if the cluster serves, recovers automatically, or cannot be
+/// recovered from this node.
 #[must_use]
 pub fn suggest(world: &World, report: &Report) -> Option<Recovery> {
     let serves = world.serves() || world.peer_states().any(|(_, peer_state)| peer_state.serves());
@@ -39,7 +40,8 @@ pub fn suggest(world: &World, report: &Report) -> Option<Recovery> {
             lost.retain(|_| is_live);
             return left.map(|(_, revision)| Recovery { lost, revision: Some(revision) });
         }
-        // Otherwise the epoch would resume on this disk, which would again refuse to start.
+        // This node's own member must be declared lost too. Otherwise the epoch would resume on this disk, which would
+        // again refuse to start.
         Reason::DiskWentBack { .. } | Reason::RemovedAndAlone(_) => {
             lost.extend(world.node().and_then(|node| lineage.stored_member(node)).map(|own| own.member));
         }
@@ -47,7 +49,7 @@ pub fn suggest(world: &World, report: &Report) -> Option<Recovery> {
         _ if is_live && lacks_quorum(world, lineage) => {}
         _ => return None,
     }
-    // A recovery would cancel a pending restore.
+    // A plain recovery would cancel a pending restore, so the suggestion repeats that restore's revision.
     let revision = match lineage.ending.as_ref().map(|request| request.next) {
         Some(AfterPause::Restore(source)) if !is_live => Some(source.revision),
         _ => None,

@@ -35,7 +35,7 @@ impl fmt::Display for Change {
     }
 }
 
-/// The effect of a valid request.
+/// The effect of a valid resize or drain request.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Preview {
     /// The number of voters afterwards; 0 if the request itself changes no member.
@@ -48,43 +48,35 @@ pub struct Preview {
     pub drained: Option<NodeId>,
 }
 
-/// Why a request was refused. Nothing was changed.
+/// Why a resize or drain request was refused. Nothing was changed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ResizeError {
-    /// The size is even or too large.
     #[error("the cluster size must be 1, 3 or 5, not {0}")]
     InvalidSize(usize),
-    /// The text does not identify one reachable node.
     #[error(
         "{given:?} matches {matches} reachable nodes; pass a node ID, or use `e2d members remove` for a failed member"
     )]
     UnknownNode {
-        /// The operator's text.
+        /// The node ID, name or address that the operator gave.
         given: String,
-        /// How many nodes it matches.
         matches: usize,
     },
     /// The cluster is degraded.
     #[error("cannot change the membership now: {0}")]
     Blocked(String),
-    /// An upgrade is unfinished.
     #[error("an etcd upgrade is in progress; finish or abort it first")]
     Upgrading,
-    /// Too few nodes can join.
     #[error(
         "not enough spare nodes: {found} of {needed}; start e2d on empty nodes with this cluster's keys, etcd \
          version and shared --snapshot-url, or return a drained node with `e2d drain --undo`"
     )]
     TooFewSpares {
-        /// Usable spares.
         found: usize,
-        /// Required spares.
         needed: usize,
     },
-    /// A node would ignore the request, and erase it if it became the leader.
+    /// A node with an older e2d would ignore the request, and erase it if that node became the leader.
     #[error("node {0} runs an e2d that supports neither resize nor drain; upgrade e2d on that node first")]
     PeerTooOld(String),
-    /// Another request is unfinished.
     #[error("a {0}, is in progress; wait for it, or revert it with `{revert}`", revert = revert(.0))]
     InProgress(Pending),
     /// The only member has changed its address, which did not matter while it had no peers.
@@ -94,9 +86,9 @@ pub enum ResizeError {
     )]
     StalePeerUrl {
         member: MemberId,
-        /// Its URL in etcd's member list.
+        /// The member's peer URL in etcd's member list.
         listed: String,
-        /// The URL that it listens on.
+        /// The peer URL that the member listens on.
         actual: String,
     },
 }

@@ -14,7 +14,7 @@ use std::time::Duration;
 
 /// How many of the latest verified snapshots are kept regardless of age.
 const MIN_VERIFIED: usize = 3;
-/// How many unverified snapshots are kept that are newer than the latest verified one.
+/// How many unverified snapshots that are newer than the latest verified one are kept.
 const MAX_UNVERIFIED: usize = 2;
 
 const HOUR: Duration = Duration::from_hours(1);
@@ -68,10 +68,10 @@ pub struct SnapshotEntry {
     pub id: SnapshotId,
     pub epoch: Epoch,
     pub revision: Revision,
-    /// When it was taken, in Unix seconds, by the clock of the node that took it.
+    /// When the snapshot was taken, in Unix seconds, by the clock of the node that took it.
     pub taken_at: i64,
     pub verified: bool,
-    /// Whether no restore would use it: it is damaged, or is the final snapshot of a cancelled pause.
+    /// Whether no restore would use the snapshot: it is damaged, or is the final snapshot of a cancelled pause.
     pub unusable: bool,
 }
 
@@ -83,7 +83,7 @@ pub struct DeltaEntry {
     pub follows: Revision,
     /// The delta's last revision.
     pub last: Revision,
-    /// When its last revision was observed, in Unix seconds.
+    /// When the delta's last revision was observed, in Unix seconds.
     pub written_at: i64,
 }
 
@@ -250,7 +250,7 @@ mod tests {
         // A time bucket that straddles two tiers keeps a snapshot in each.
         assert_eq!([of(0, 1), of(1, 7), of(7, 30), of(30, 365), of(365, 999)], [48, 144, 24, 48, 0]);
         let capped = super::expired_snapshots(&left, &example(), NOW, &Rules::default().capped(DAY * 3));
-        assert_eq!(left.len() - capped.len(), 48 + 48 + 1, "and the one that is just three days old");
+        assert_eq!(left.len() - capped.len(), 48 + 48 + 1, "the cap also keeps the snapshot that is exactly three days old");
     }
 
     /// S14: the snapshots that a restore could need are kept, whatever the clocks say.
@@ -269,7 +269,7 @@ mod tests {
         assert_eq!(
             left,
             [1, 3, 5, 6, 7, 8, 9],
-            "of the newest three that are verified and all behind, and of what is named"
+            "kept: the referenced snapshots, the newest three verified ones, and all later ones"
         );
     }
 
@@ -305,22 +305,22 @@ mod tests {
         let over = |lineage: &Lineage, changes: DeltaEntry| {
             is_delta_expired(&changes, &snapshots, lineage, NOW, &Rules::default())
         };
-        assert!(over(&lineage, changes(12, 59)) && !over(&lineage, changes(12, 23)), "by age");
+        assert!(over(&lineage, changes(12, 59)) && !over(&lineage, changes(12, 23)), "unneeded deltas expire by age");
         assert!(
             !over(&lineage, changes(30, 59)) && !over(&lineage, changes(51, 99)),
-            "those that a restore goes on with"
+            "deltas after the always-kept snapshots never expire"
         );
         let source = Source { archive: snapshots[0].id, epoch: Epoch(1), revision: Revision(15), bump: 1 };
         lineage.claim.source = Some(source);
         assert!(
             !over(&lineage, changes(14, 59)) && over(&lineage, changes(15, 59)),
-            "what this epoch was restored from"
+            "the deltas that this epoch was restored from are kept"
         );
         let expires_if_unreadable =
             |changes| is_delta_expired(&changes, &snapshots[1..], &lineage, NOW, &Rules::default());
         assert!(
             !expires_if_unreadable(changes(14, 59)) && expires_if_unreadable(changes(15, 59)),
-            "the same, where that cannot be opened here"
+            "those deltas are kept even if this node cannot open their snapshot"
         );
     }
 

@@ -16,16 +16,15 @@ use crate::state::local_state::{Membership, PeerPosition, SavedClusterState};
 use crate::state::node_state::LineageSummary;
 use serde::{Deserialize, Serialize};
 
-/// A startup check request.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StartupRequest {
     /// The starting node.
     pub node: NodeId,
-    /// Its current process.
+    /// Identifies the starting node's current e2d process.
     pub boot: BootId,
-    /// Its cluster and member IDs.
+    /// The starting node's cluster and member IDs.
     pub place: Membership,
-    /// Its start counter, incremented for this request.
+    /// The starting node's start counter, incremented for this request.
     pub start: u64,
 }
 
@@ -39,8 +38,8 @@ impl StartupCheck {
     }
 }
 
-/// Answers a request. The returned state must be persisted before the answer is sent, so that a reused start counter is
-/// detected.
+/// Answers a peer's startup check. The returned state must be persisted before the answer is sent, so that a reused
+/// start counter is detected.
 #[must_use]
 pub fn answer_request(world: &World, request: &StartupRequest) -> (StartupReply, SavedClusterState) {
     let mut saved = world.recall.clone();
@@ -78,8 +77,8 @@ fn log_index(world: &World) -> u64 {
     world.status().map_or(on_disk, |status| status.index.max(on_disk))
 }
 
-/// Returns whether the member list was read after the requester announced its member ID. An older list may predate its
-/// addition.
+/// Returns whether the member list was read after the requester gossiped its member ID. An older list may be from
+/// before the requester was added.
 fn is_current(world: &World, request: &StartupRequest) -> bool {
     let announces_member = |peer: &&Peer| {
         let membership = peer.word.as_ref().and_then(|peer_state| peer_state.place);
@@ -108,26 +107,26 @@ pub enum StartupOutcome {
         silent: Vec<NodeId>,
         /// Members that answered from an unexpected address.
         away: Vec<NodeId>,
-        /// Required answers, including this node's.
+        /// The number of answers required, including this node's.
         needed: usize,
     },
     /// A member with quorum reports that this one was removed.
     Removed {
-        /// The reporting node.
+        /// The peer that reported the removal.
         witness: NodeId,
     },
     /// A peer knows a newer epoch.
     NewerEpoch {
-        /// The reporting node.
+        /// The peer that reported the epoch.
         witness: NodeId,
-        /// Its lineage version.
+        /// The version of the lineage object that the peer knows.
         known: LineageSummary,
     },
     /// The disk was rolled back: a peer saw newer data on it than it has now.
     WentBack {
-        /// The reporting node.
+        /// The peer that saw the newer data.
         witness: NodeId,
-        /// The position it saw.
+        /// This node's start counter and raft position as the peer last saw them.
         heard: PeerPosition,
         /// Whether there is a quorum to resync from.
         reseeded: bool,
@@ -174,7 +173,7 @@ pub fn evaluate(world: &World, membership: &Membership, term: u64, index: u64, c
     }
 }
 
-/// Returns whether a peer saw a later position than the disk has now.
+/// Returns whether a peer saw a later start counter or raft position on this node than its disk has now.
 fn is_rolled_back(boot: BootId, start: u64, own: (u64, u64), heard: PeerPosition) -> bool {
     let (term, index) = own;
     let same_start_of_another_run = heard.start == start && heard.boot.is_some_and(|reported| reported != boot);
@@ -192,10 +191,10 @@ mod tests {
     fn disk_rollback_is_detected() {
         let heard = PeerPosition { start: 5, boot: Some(BootId(9)), term: 3, index: 100 };
         assert!(!is_rolled_back(ME, 6, (3, 100), heard));
-        assert!(is_rolled_back(ME, 4, (3, 100), heard), "fewer starts than heard");
-        assert!(is_rolled_back(ME, 5, (3, 100), heard), "the same start, told by another run");
-        assert!(is_rolled_back(ME, 6, (2, 100), heard), "an older term");
-        assert!(is_rolled_back(ME, 6, (3, 99), heard), "fewer entries");
-        assert!(!is_rolled_back(BootId(9), 5, (3, 100), heard), "our own question, asked again");
+        assert!(is_rolled_back(ME, 4, (3, 100), heard), "the start counter is lower than the peer saw");
+        assert!(is_rolled_back(ME, 5, (3, 100), heard), "another process already used this start counter");
+        assert!(is_rolled_back(ME, 6, (2, 100), heard), "the raft term is lower than the peer saw");
+        assert!(is_rolled_back(ME, 6, (3, 99), heard), "the raft index is lower than the peer saw");
+        assert!(!is_rolled_back(BootId(9), 5, (3, 100), heard), "the same process repeated its startup check");
     }
 }

@@ -13,7 +13,8 @@ use crate::observe::World;
 use crate::state::local_state::{Phase, State};
 use std::time::Duration;
 
-/// Returns the delay for the node at `position`, so that usually only the first one acts. Safety does not depend on it.
+/// Returns how long the node at `position` among its peers waits before it acts, so that usually only the first node
+/// acts. Safety does not depend on this delay.
 pub(crate) fn stagger(position: usize) -> Duration {
     Duration::from_millis(500) * u32::try_from(position).unwrap_or(u32::MAX)
 }

@@ -26,7 +26,6 @@ fn store_code(message: &str) -> Code {
 }
 
 impl Reason {
-    /// Returns the stable reason code.
     #[must_use]
     pub fn code(&self) -> Code {
         match self {

@@ -75,13 +75,14 @@ fn prove_replaced(
     Some((format!("node {successor} replaced node {node} at {peer_url}"), peer.steady_since))
 }
 
-/// Returns whether a member is proved gone only by another machine at its address. A copy of the network would look the
-/// same, so a new epoch needs a challenge too (see [`crate::protocol::liveness`]).
+/// Returns whether the only proof that a member is gone is another machine at its address. An isolated copy of the
+/// network would look the same, so a new epoch also needs a challenge through the backup store (see
+/// [`crate::protocol::liveness`]).
 pub(crate) fn is_gone_by_address_only(world: &World, member: &StoredMember) -> bool {
     prove_gone(world, member.node, &member.peer_url, Some(member)).is_some() && !is_gone_without_address(world, member)
 }
 
-/// Returns whether a member's ID is retired, its instance is terminated, or its own machine runs another disk.
+/// Returns whether a member's node ID is retired, its instance is terminated, or its own machine now runs another disk.
 pub(crate) fn is_gone_without_address(world: &World, member: &StoredMember) -> bool {
     let Some(node) = member.node else { return false };
     let is_retired = world.identity.as_ref().is_some_and(|identity| identity.former.contains(&node))
@@ -102,8 +103,9 @@ pub(crate) fn is_gone_without_address(world: &World, member: &StoredMember) -> b
     is_retired || is_terminated || is_here || others.any(|(_, peer)| shares_machine(peer))
 }
 
-/// Returns the instance ID and since when it is known to be terminated, if the member's node is also unreachable. A
-/// mounted volume can outlive its instance, so it first gets time to be attached to another.
+/// Returns the member's instance ID and since when it is known to be terminated, provided that the member's node is
+/// also unreachable. A mounted volume can outlive its instance, so such a member first gets time to reappear on another
+/// instance.
 fn terminated_instance<'a>(world: &World, node: NodeId, stored: Option<&'a StoredMember>) -> Option<(&'a str, Moment)> {
     let stored = stored?;
     let instance = stored.instance.as_deref()?;

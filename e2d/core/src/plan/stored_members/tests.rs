@@ -91,7 +91,7 @@ fn unchanged_member_list_is_not_rewritten() {
     assert_eq!(consider(&leader()), Verdict::Idle);
 }
 
-/// A member whose name has no node ID suffix has no node.
+/// A member name without a node ID suffix maps to no node.
 #[test]
 fn node_id_is_parsed_from_the_member_name() {
     let nodes: Vec<Option<NodeId>> =
@@ -130,7 +130,7 @@ fn stored_machine_details_are_preserved() {
     assert!(record.iter().all(|member| member.mounted));
     world.recall.lineage.as_mut().unwrap().members.clone_from(&record);
     world.observe_peer_state(NodeId(0x22), NodeState { mounted: false, instance: None, ..reported });
-    assert_eq!(build(&world, world.members().unwrap()), record, "a lost mount does not rewrite the record");
+    assert_eq!(build(&world, world.members().unwrap()), record, "a missing mount does not change the stored member list");
 }
 
 /// S1: etcd's member list must be read after the lineage version that it replaces, or a change between the two reads is
@@ -144,7 +144,6 @@ fn member_list_older_than_the_store_poll_is_not_written() {
     assert_eq!(consider(&world), Verdict::Wait(Reason::ListTooOld));
 }
 
-/// A leader updates the member list only for its own claim, and only while the epoch is live.
 #[test]
 fn member_list_is_written_only_for_the_own_live_epoch() {
     let mut world = leader();
@@ -162,7 +161,7 @@ fn deleted_lineage_object_is_recreated() {
     let mut world = leader();
     world.store.as_mut().unwrap().value.lineage = None;
     let Verdict::Act(Action::WriteLineage { replaces: None, lineage }) = consider(&world) else {
-        panic!("it is put back")
+        panic!("expected a write that recreates the lineage object")
     };
     assert_eq!((lineage.seq, lineage.epoch, lineage.members.len()), (5, Epoch(1), 2));
     world.store_is_outdated = true;
@@ -191,11 +190,11 @@ fn restored_member_counts_as_started_only_once_observed() {
     };
     let started = |world: &World, id: MemberId| {
         let record = build(world, world.members().unwrap());
-        assert!(record.iter().any(|member| member.started), "the leader itself runs");
+        assert!(record.iter().any(|member| member.started), "the leader's own member counts as started");
         record.iter().find(|member| member.member == id).unwrap().started
     };
     let (bootstrap, id) = world(ClaimKind::Birth);
-    assert!(started(&bootstrap, id), "nobody is born late");
+    assert!(started(&bootstrap, id), "after a bootstrap, every initial member counts as started");
     let (restore, id) = world(ClaimKind::Restore);
     assert!(!started(&restore, id));
     let mut heard = restore.clone();
@@ -204,7 +203,7 @@ fn restored_member_counts_as_started_only_once_observed() {
     let mut recorded = restore.clone();
     let members = build(&heard, heard.members().unwrap());
     recorded.recall.lineage.as_mut().unwrap().members = members;
-    assert!(started(&recorded, id), "what was once seen holds");
+    assert!(started(&recorded, id), "a member that is stored as started stays started");
     let mut gossiped = restore;
     gossiped.observe_peer(NodeId(0x22), BootId(2), SocketAddr::from(([10, 0, 0, 2], 7980)), true, None);
     gossiped.observe_peer_state(NodeId(0x22), NodeState { phase: Phase::Founding, ..NodeState::default() });

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// How many consecutive mismatching rounds confirm that a member has diverged, or that no majority agrees.
 const MISMATCH_THRESHOLD: u8 = 2;
 
-/// The latest hashes and the mismatches so far.
+/// The latest keyspace hash of each node, and the count of consecutive mismatches.
 #[derive(Debug, Default)]
 pub(super) struct Comparison {
     /// This node's latest hash.
@@ -22,12 +22,10 @@ pub(super) struct Comparison {
 }
 
 impl Comparison {
-    /// Stores a peer's hash.
     pub(super) fn receive(&mut self, node: NodeId, report: HashReport) {
         self.peers.insert(node, report);
     }
 
-    /// Returns a peer's latest hash.
     pub(super) fn received(&self, node: NodeId) -> Option<&HashReport> {
         self.peers.get(&node)
     }
@@ -67,19 +65,17 @@ impl Comparison {
         (equal, different)
     }
 
-    /// Returns whether all `others` have answered the current round.
+    /// Returns whether all `others` have reported a hash for the current round.
     pub(super) fn is_answered(&self, others: &[(MemberId, NodeId)]) -> bool {
         let answers =
             |mine: &HashReport, node| self.peers.get(node).is_some_and(|report| report.request() == mine.request());
         self.mine.as_ref().is_none_or(|mine| others.iter().all(|(_, node)| answers(mine, node)))
     }
 
-    /// Returns whether any mismatch is outstanding.
     pub(super) fn has_mismatch(&self) -> bool {
         self.split_rounds > 0 || !self.mismatches.is_empty()
     }
 
-    /// Summarizes the comparison for the planner.
     pub(super) fn agreement(
         &self,
         own: MemberId,
@@ -121,13 +117,13 @@ mod tests {
         HashReport { claim: Nonce(1), round, etcd, revision: Revision(10), compacted: Revision(compacted), hash }
     }
 
-    /// Runs one round with these hashes.
+    /// Runs one round in which the local member and its two peers report these hashes.
     fn round(comparison: &mut Comparison, round: u64, hashes: [u32; 3]) -> HashAgreement {
         comparison.mine = Some(report(round, 1, hashes[0]));
         comparison.receive(NodeId(20), report(round, 1, hashes[1]));
         comparison.receive(NodeId(30), report(round, 1, hashes[2]));
         comparison.compare(ME, &OTHERS, 3);
-        assert_eq!(comparison.compare(ME, &OTHERS, 3), (0, 0), "once a round");
+        assert_eq!(comparison.compare(ME, &OTHERS, 3), (0, 0), "each member is compared only once per round");
         comparison.agreement(ME, &OTHERS, 3, false)
     }
 
@@ -136,11 +132,11 @@ mod tests {
     fn two_consecutive_mismatches_mark_a_member_diverged() {
         for (diverged, hashes) in [(1, [9, 7, 7]), (2, [7, 9, 7]), (3, [7, 7, 9])] {
             let mut comparison = Comparison::default();
-            assert!(round(&mut comparison, 1, hashes).strays.is_empty(), "once is not enough");
+            assert!(round(&mut comparison, 1, hashes).strays.is_empty(), "one mismatch is below the threshold");
             assert_eq!(round(&mut comparison, 2, hashes).strays, [MemberId(diverged)].into());
             let agreement = round(&mut comparison, 3, [7, 7, 7]);
             assert!(agreement.strays.is_empty() && agreement.is_whole);
-            assert!(round(&mut comparison, 4, hashes).strays.is_empty(), "not in a row");
+            assert!(round(&mut comparison, 4, hashes).strays.is_empty(), "a match resets the mismatch count");
         }
     }
 
@@ -160,7 +156,7 @@ mod tests {
         comparison.receive(NodeId(20), report(1, 1, 7));
         assert_eq!(comparison.compare(ME, &OTHERS[..1], 5), (0, 0));
         assert_eq!(comparison.compare(ME, &OTHERS[..1], 3), (1, 0));
-        assert!(!comparison.agreement(ME, &OTHERS[..1], 3, true).is_whole, "the third may be the one that differs");
+        assert!(!comparison.agreement(ME, &OTHERS[..1], 3, true).is_whole, "the voter without a hash may have diverged");
     }
 
     #[test]
@@ -171,7 +167,7 @@ mod tests {
         for received in [report(4, 5, 9), report(5, 4, 9), other_cluster, upgraded] {
             comparison.receive(NodeId(20), received);
             assert_eq!(comparison.compare(ME, &OTHERS, 3), (0, 0));
-            assert!(!comparison.agreement(ME, &OTHERS, 3, false).is_whole, "not all were compared");
+            assert!(!comparison.agreement(ME, &OTHERS, 3, false).is_whole, "an incomparable hash does not count as compared");
         }
         comparison.receive(NodeId(20), HashReport::decode(&report(5, 5, 7).encode()).unwrap());
         assert_eq!(comparison.compare(ME, &OTHERS, 3), (1, 0), "two of three are a majority");

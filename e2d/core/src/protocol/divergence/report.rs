@@ -4,7 +4,7 @@ use crate::base::id::{Nonce, Revision};
 use crate::state::local_state;
 use serde::{Deserialize, Serialize};
 
-/// One member's answer to a round of hashing.
+/// One member's keyspace hash for one round of comparison.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HashReport {
     /// The nonce of the epoch's claim, which identifies the cluster.
@@ -15,7 +15,6 @@ pub struct HashReport {
     /// The etcd version. Different versions may hash the same data differently.
     #[serde(default)]
     pub etcd: String,
-    /// The hashed revision.
     pub revision: Revision,
     /// The compaction revision.
     pub compacted: Revision,
@@ -24,18 +23,16 @@ pub struct HashReport {
 }
 
 impl HashReport {
-    /// Encodes the report for gossip.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         local_state::encode(self)
     }
 
-    /// Decodes a gossiped report.
     pub fn decode(bytes: &[u8]) -> Result<Self, local_state::DecodeError> {
         local_state::decode(bytes)
     }
 
-    /// Returns the request that this report answers.
+    /// Returns the claim, round and revision of the hash request that this report answers.
     pub(super) fn request(&self) -> (Nonce, u64, Revision) {
         (self.claim, self.round, self.revision)
     }

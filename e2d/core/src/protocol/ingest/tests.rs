@@ -75,7 +75,7 @@ fn only_disk_and_etcd_changes_reset_steady_since() {
     let since = world.peers[&A].steady_since;
     let progress = Some(Progress { index: 99, ..Progress::default() });
     world.observe_peer_state(A, NodeState { progress, start: 3, ..NodeState::default() });
-    assert_eq!(world.peers[&A].steady_since, since, "progress is no change of its standing");
+    assert_eq!(world.peers[&A].steady_since, since, "raft progress does not reset steady_since");
     let changes: [fn(&mut NodeState); 5] = [
         |peer_state| peer_state.phase = Phase::Founding,
         |peer_state| peer_state.has_data = true,
@@ -102,15 +102,15 @@ fn peer_death_or_restart_resets_its_observed_state() {
     let mut world = world_with_peer();
     world.observe_peer(A, BootId(1), addr(), true, None);
     assert!(world.peers[&A].steady_since < world.now);
-    assert!(world.peers[&A].heard_at.is_some(), "what was heard is not forgotten");
+    assert!(world.peers[&A].heard_at.is_some(), "the time of the last direct packet is kept");
     world.observe_peer(A, BootId(1), addr(), false, None);
     assert_eq!(world.peers[&A].steady_since, world.now);
-    assert!(world.peers[&A].word.is_some(), "its last word stands");
+    assert!(world.peers[&A].word.is_some(), "a dead peer's last state is kept");
     world.observe_peer(A, BootId(2), addr(), true, None);
-    assert!(world.peers[&A].word.is_none(), "the word of another run says nothing of this one");
+    assert!(world.peers[&A].word.is_none(), "a restart discards the previous process's state");
     world.forget_peer(A);
     world.observe_peer_state(A, NodeState::default());
-    assert!(world.peers.is_empty(), "a word alone makes no peer");
+    assert!(world.peers.is_empty(), "the state of an unknown peer is dropped");
 }
 
 #[test]
@@ -121,7 +121,7 @@ fn newer_lineage_copy_from_a_peer_is_kept() {
     world.observe_lineage_copy(A, copy(4));
     assert_eq!(world.copies[&A].seq, 5);
     world.observe_lineage_copy(A, Lineage { lineage: LineageId(2), ..copy(1) });
-    assert_eq!(world.copies[&A].lineage, LineageId(2), "another lineage is not older");
+    assert_eq!(world.copies[&A].lineage, LineageId(2), "a copy of another lineage replaces it despite a lower seq");
     world.observe_peer(A, BootId(1), addr(), true, None);
     world.forget_peer(A);
     assert!(world.copies.is_empty());
@@ -135,13 +135,13 @@ fn failed_store_poll_invalidates_the_previous_view() {
     world.observe_store(Ok(empty()));
     assert!(world.store_view().is_some());
     world.observe_store(Err(StorePollError::Unreachable("no route".to_owned())));
-    assert!(world.store_view().is_none(), "at the very same moment");
+    assert!(world.store_view().is_none(), "a failed poll invalidates a view from the same instant");
     world.trouble.iter_mut().for_each(|seen| seen.at = Moment(0));
-    assert!(world.store_view().is_none(), "however long ago it failed");
+    assert!(world.store_view().is_none(), "the view stays invalid however old the failure is");
     world.observe_store(Ok(empty()));
     assert!(world.store_view().is_some());
     world.on_action_failed(Kind::WriteLineage, "the reply was lost".to_owned());
-    assert!(world.store_view().is_none() && world.last_store_view().is_some(), "the write may have landed");
+    assert!(world.store_view().is_none() && world.last_store_view().is_some(), "the failed write may have changed the store");
 }
 
 /// S11: the process tracks which start counter it persisted itself, and runs a new startup check for each increment.
@@ -153,13 +153,13 @@ fn incrementing_the_start_counter_needs_a_new_startup_check() {
     assert_eq!((world.raised, world.interview.is_none()), (Some(1), true));
     world.on_startup_check_sent(1);
     world.on_state_saved(State { opened: true, ..initial_member_state(7, 1) });
-    assert_eq!((world.raised, world.interview.is_some()), (Some(1), true), "nothing was raised");
+    assert_eq!((world.raised, world.interview.is_some()), (Some(1), true), "an unchanged start counter keeps the startup check");
     // After a failed claim, the first start under the next claim reuses the start counter.
     let mut again = self::world();
     again.state = State { ran: false, ..initial_member_state(7, 1) };
     again.on_startup_check_sent(1);
     again.on_state_saved(State { ran: true, ..initial_member_state(7, 1) });
-    assert_eq!((again.raised, again.interview.is_some()), (Some(1), true), "what was asked for it still counts");
+    assert_eq!((again.raised, again.interview.is_some()), (Some(1), true), "the startup check for the reused counter is kept");
 }
 
 /// S11: a commitment to a claim skips the startup check only in the process that made it, and only if the epoch was
@@ -172,22 +172,22 @@ fn commitment_is_fresh_only_in_the_process_that_made_it() {
         ..SavedClusterState::default()
     });
     forming.on_state_saved(initial_member_state(8, 0));
-    assert_eq!(forming.promised, None, "that is another claim than the one that forms");
+    assert_eq!(forming.promised, None, "the commitment is not to the forming claim");
     forming.on_state_saved(initial_member_state(7, 0));
     assert_eq!(forming.promised, Some(Nonce(7)));
     let mut again = forming.clone();
     again.promised = None;
     again.on_state_saved(State { ran: true, ..initial_member_state(7, 0) });
-    assert_eq!(again.promised, None, "found on the disk, not promised now");
+    assert_eq!(again.promised, None, "an earlier process made the commitment");
     forming.on_etcd_started(Process::Running { gate: Gate::Open, since: forming.now });
-    assert_eq!(forming.promised, None, "what was promised is done");
+    assert_eq!(forming.promised, None, "starting etcd clears the commitment");
     let mut live = world();
     live.on_cluster_state_saved(SavedClusterState {
         lineage: Some(lineage(7, LineageState::Live)),
         ..SavedClusterState::default()
     });
     live.on_state_saved(initial_member_state(7, 0));
-    assert_eq!(live.promised, None, "others may have started already, and know of this disk");
+    assert_eq!(live.promised, None, "in a live epoch, peers may already have seen this disk");
 }
 
 /// S11: `launched` marks an etcd that was started on an empty directory and has not been seen to write any data.
@@ -209,7 +209,7 @@ fn launch_on_empty_directory_is_tracked_until_data_appears() {
     assert_eq!(world.launched, Some(Nonce(7)));
     world.observe_data_dir(DataDir::Unreadable("cut short".to_owned()));
     world.observe_data_dir(DataDir::Empty);
-    assert_eq!(world.launched, None, "there was something");
+    assert_eq!(world.launched, None, "the directory has held data since the launch");
 }
 
 #[test]
@@ -271,7 +271,7 @@ fn restore_failures_are_cleared_by_a_new_claim() {
     world.on_state_saved(initial_member_state(7, 0));
     world.on_action_failed(Kind::Restore, "the archive is not there".to_owned());
     world.on_state_saved(State { ran: true, ..initial_member_state(7, 0) });
-    assert_eq!(world.failures.len(), 1, "the same claim");
+    assert_eq!(world.failures.len(), 1, "failures are kept under the same claim");
     world.on_state_saved(initial_member_state(8, 0));
     assert!(world.failures.is_empty());
 }
@@ -294,7 +294,7 @@ fn start_failures_are_cleared_only_once_etcd_stays_up() {
     }
     world.now = world.now + Duration::from_secs(30);
     world.clear_failures_if_stable();
-    assert_eq!(world.failures.len(), 1, "it has not answered since");
+    assert_eq!(world.failures.len(), 1, "etcd has not reported its status recently");
     world.etcd.status = Some(Seen { value: Status::default(), at: world.now });
     world.clear_failures_if_stable();
     assert!(world.failures.is_empty());

@@ -8,11 +8,11 @@ use crate::state::local_state::Membership;
 use crate::state::node_state::StoreState;
 use std::time::Duration;
 
-/// How long a store poll may miss a new snapshot. A poll is timestamped when it ends.
+/// How long a new snapshot may be missing from polls of the backup store. A poll is timestamped when it ends.
 const VISIBILITY_DELAY: Duration = Duration::from_mins(1);
 /// The minimum time since the last snapshot before an auth change triggers another. Such changes come in bursts.
 const AUTH_SNAPSHOT_GAP: Duration = Duration::from_secs(2);
-/// How long the leader may lack store access before another node takes over.
+/// How long the leader's node may be unable to read the backup store before another node takes over the backups.
 const TAKEOVER_TIMEOUT: Duration = Duration::from_mins(1);
 /// A delta replay cost up to this never triggers an early snapshot. It adds a few seconds to a restore.
 const CHEAP_REPLAY_BYTES: u64 = 256 << 20;
@@ -37,7 +37,7 @@ pub(crate) fn is_snapshot_due(world: &World) -> bool {
     };
     let is_shown = |last| view.archives.iter().any(|snapshot| is_of(snapshot, last));
     let is_young = |at| world.store.as_ref().is_none_or(|seen| seen.at.since(at) < VISIBILITY_DELAY);
-    // An earlier read is inconclusive, even if it lists the snapshot as unverified.
+    // A poll from before the snapshot finished is inconclusive, even if it lists the snapshot as unverified.
     let is_older = |at| world.store.as_ref().is_none_or(|seen| seen.at <= at);
     let unseen = |last: &Seen<Revision>| is_older(last.at) || (is_young(last.at) && !is_shown(last.value));
     let last = world.archived.as_ref().filter(|last| newest >= Some(last.value) || unseen(last));
@@ -59,7 +59,7 @@ fn snapshot_interval(world: &World) -> Duration {
     world.policy.archive_interval / if is_costly { MAX_PER_INTERVAL } else { 1 }
 }
 
-/// Returns whether no snapshot has etcd's current users, roles and auth switch, which deltas do not carry.
+/// Returns whether no snapshot has etcd's current users, roles and auth-enabled setting. Deltas do not carry them.
 fn has_auth_changed(world: &World, view: &StoreView, membership: &Membership) -> bool {
     let Some(current) = world.etcd.auth else { return false };
     let states = view.verified_snapshots(membership).filter_map(|snapshot| view.auth.snapshots.get(&snapshot.id));
@@ -70,12 +70,13 @@ fn has_auth_changed(world: &World, view: &StoreView, membership: &Membership) ->
     (current.enabled || saved.enabled) && current > saved && is_settled
 }
 
-/// Returns whether the deltas restart after the latest snapshot, so that they cannot be restored without a new one.
+/// Returns whether the delta chain restarted after the latest snapshot, so that the deltas cannot be restored without a
+/// new snapshot.
 pub(crate) fn has_delta_gap(world: &World, newest: Option<Revision>) -> bool {
     world.record_begins.is_some_and(|begins| newest < Some(begins))
 }
 
-/// Returns why backups are suspended, if the data cannot be trusted.
+/// Returns why backups are suspended: the members' keyspace hashes have no majority, or a CORRUPT alarm is unresolved.
 pub(crate) fn suspension(world: &World) -> Option<Reason> {
     match &world.etcd.accord {
         agreement if agreement.is_split => Some(Reason::MembersDiffer),

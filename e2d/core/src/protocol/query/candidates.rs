@@ -14,7 +14,6 @@ use std::collections::{BTreeMap, VecDeque};
 pub(crate) enum Candidates {
     /// Exactly as many nodes as the cluster size.
     Complete(Vec<InitialMember>),
-    /// The bootstrap is blocked.
     Wait(Reason),
 }
 
@@ -49,8 +48,8 @@ pub(crate) fn for_bootstrap(world: &World) -> Candidates {
     Candidates::Complete(chosen)
 }
 
-/// Chooses `wanted` nodes up to the cluster size, with this node as a candidate too, round-robin by zone and then by
-/// node ID. Nodes with the same view choose the same set.
+/// Chooses up to a full cluster of nodes that satisfy `wanted`, among the peers and this node, round-robin by zone and
+/// then by node ID. Nodes with the same view choose the same set.
 pub(crate) fn choose(world: &World, wanted: impl Fn(&NodeState) -> bool) -> Vec<InitialMember> {
     let mut zones: BTreeMap<Option<String>, Vec<InitialMember>> = BTreeMap::new();
     let own = node_state::own_state(world);
@@ -85,7 +84,8 @@ pub(crate) fn choose(world: &World, wanted: impl Fn(&NodeState) -> bool) -> Vec<
     chosen
 }
 
-/// Returns how many nodes a restore needs after its timeout. Members declared lost are not awaited.
+/// Returns how many nodes a restore needs once it has stopped waiting for a full cluster. Members declared lost are not
+/// awaited.
 #[must_use]
 pub(crate) fn needed_for_restore(world: &World, lineage: &Lineage) -> usize {
     let lost = lineage.ending.as_ref().map_or(0, |request| request.lost.len());

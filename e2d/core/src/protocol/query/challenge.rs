@@ -10,7 +10,7 @@ use std::time::Duration;
 
 /// How long a challenge must stay unanswered. With the polls before and after it, a restore waits at most 20 s.
 pub const TIMEOUT: Duration = Duration::from_secs(18);
-/// How long a recorded shutdown waits for EC2's first reply, which could contradict it.
+/// How long a recorded graceful shutdown is not trusted while EC2's first reply, which could contradict it, is pending.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Returns the unreachable members whose only proof of loss is a new machine at their address. There are none while the
@@ -24,7 +24,8 @@ pub(crate) fn suspects<'a>(world: &World, lineage: &'a Lineage) -> Vec<&'a Store
     lineage.members.iter().filter(is_suspect).collect()
 }
 
-/// Checks that no member which looks replaced is running elsewhere, unless it is declared `lost`. Returns the evidence.
+/// Checks that no member whose address a new machine has taken is still running elsewhere, unless it is declared
+/// `lost`. Returns the evidence for the claim.
 pub(crate) fn confirm(world: &World, lineage: &Lineage, lost: &[MemberId]) -> Result<Option<String>, Reason> {
     if let Some(reason) = refutation(world, lineage, lost) {
         return Err(reason);

@@ -8,7 +8,6 @@ use crate::observe::World;
 use crate::protocol::query::backup;
 use crate::state::local_state::Membership;
 
-/// A stream of deltas to write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct DeltaStream {
     /// The cluster that the deltas come from.
@@ -17,7 +16,7 @@ pub struct DeltaStream {
     pub from: Revision,
 }
 
-/// Returns the deltas that this node should write continuously.
+/// Returns the delta stream that this node should write continuously; `None` unless it is the backup writer.
 #[must_use]
 pub fn stream_to_write(world: &World) -> Option<DeltaStream> {
     stream_to_flush(world).filter(|_| backup::is_writer(world))
@@ -30,7 +29,7 @@ pub fn are_restorable(world: &World) -> bool {
     stream_to_flush(world).is_some_and(|recording| !backup::has_delta_gap(world, taken.max(Some(recording.from))))
 }
 
-/// Returns the deltas that any member flushes when it stops, because it may have the latest writes.
+/// Returns the delta stream to flush when etcd stops. Every member flushes, because it may have the latest writes.
 #[must_use]
 pub fn stream_to_flush(world: &World) -> Option<DeltaStream> {
     let is_wanted = world.policy.has_store && world.policy.records_changes && backup::suspension(world).is_none();

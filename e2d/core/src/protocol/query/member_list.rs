@@ -33,7 +33,7 @@ pub fn build(world: &World, members: &[Member]) -> Vec<StoredMember> {
     to_stored
 }
 
-/// Without a store, returns the leader's next lineage copy if the member list has changed.
+/// Without a backup store, returns the leader's next version of the lineage object if the member list has changed.
 #[must_use]
 pub(crate) fn storeless_update(world: &World) -> Option<Lineage> {
     let (lineage, membership, members) = (world.lineage()?, world.state.place?, world.members()?);

@@ -15,9 +15,9 @@ use std::net::IpAddr;
 pub struct KnownVoters {
     /// The nodes of the voters that e2d manages.
     pub nodes: Vec<NodeId>,
-    /// The number of voters.
+    /// The number of voters, including those that e2d does not manage.
     pub voters: usize,
-    /// Required answers, including this node's.
+    /// The number of answers required, including this node's.
     pub needed: usize,
 }
 
@@ -71,7 +71,8 @@ pub fn lacks_lineage(membership: &Membership) -> bool {
     membership.lineage == LineageId(0)
 }
 
-/// Returns this member's expected peer URL: where it last ran, else from etcd's list, the stored list or the claim.
+/// Returns this member's expected peer URL: the one it last ran at, or else the one in etcd's member list, the stored
+/// member list or the claim.
 pub(crate) fn expected_peer_url(world: &World) -> Option<&str> {
     if let Some(home) = &world.state.home {
         return Some(home);
@@ -83,8 +84,8 @@ pub(crate) fn expected_peer_url(world: &World) -> Option<&str> {
     recorded.or_else(|| Some(lineage?.initial_member(me)?.peer_url.as_str()))
 }
 
-/// Returns the expected peer URL if it is another machine's and there are other voters. The disk may then be a copy;
-/// even if it was moved, its peers still dial the old address.
+/// Returns the expected peer URL if it points to another machine and there are other voters. The disk may then be a
+/// copy; even if it was moved, its peers still dial the old address.
 pub(crate) fn moved_from<'a>(world: &'a World, membership: &Membership) -> Option<&'a str> {
     let home = expected_peer_url(world)?;
     let alone = known_voters(world, membership).voters <= 1;

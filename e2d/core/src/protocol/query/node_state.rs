@@ -15,7 +15,6 @@ use std::time::Duration;
 /// The maximum age of the last linearizable read while a peer waits to terminate: two idle polling intervals.
 const READ_AGE_DURING_TERMINATION: Duration = Duration::from_secs(4);
 
-/// Returns the node state to publish.
 #[must_use]
 pub fn own_state(world: &World) -> NodeState {
     let status = world.status();
@@ -78,7 +77,8 @@ pub fn own_state(world: &World) -> NodeState {
     }
 }
 
-/// A terminating peer stops on the strength of this answer, so it must notice a Raft partition sooner than usual (S4).
+/// Returns whether to gossip that the local etcd serves. A terminating peer relies on this to decide to stop, so while
+/// one is queued, a raft partition must be noticed sooner than usual (S4).
 fn reports_serving(world: &World) -> bool {
     let is_recent = world.etcd.read_at.is_some_and(|at| world.now.since(at) <= READ_AGE_DURING_TERMINATION);
     world.serves() && (is_recent || world.peer_states().all(|(_, word)| word.departure != Departure::Queued))
@@ -137,14 +137,15 @@ fn failed_claim(world: &World) -> Option<Nonce> {
     failure.and(world.state.place).map(|membership| membership.claim)
 }
 
-/// Returns the store's poll interval: short during a transition, otherwise just enough for fencing.
+/// Returns the backup store's poll interval: short during a transition, otherwise just frequent enough to notice a
+/// newer epoch.
 #[must_use]
 pub fn store_poll_interval(world: &World) -> Duration {
     let settled = world.state.phase == Phase::Member
         && world.serves()
         && world.store.is_some()
         && world.lineage().is_some_and(|lineage| lineage.state == LineageState::Live);
-    // A resume is announced through gossip.
+    // A paused node can poll slowly, because a resume is announced through gossip.
     let is_paused = world.lineage().is_some_and(|lineage| {
         let next = lineage.ending.as_ref().map(|request| request.next);
         lineage.state == LineageState::Paused && next == Some(AfterPause::Rest)

@@ -10,7 +10,7 @@ use crate::observe::{DamagedSnapshot, SnapshotInfo, UnreadableSnapshot, World};
 use crate::state::epoch_end::{AfterPause, EpochEndRequest};
 use crate::state::lineage::{Lineage, LineageState, Source, is_fenced};
 
-/// Attempts to verify a snapshot, about two minutes in total.
+/// The maximum number of attempts to verify a snapshot, which take about two minutes in total.
 const VERIFY_ATTEMPTS: u32 = 8;
 
 /// Returns the restore point requested for a paused epoch.
@@ -33,7 +33,8 @@ pub(crate) fn latest(world: &World, lineage: &Lineage) -> Result<(Source, Option
     Ok((Source { archive: archive.id, epoch: archive.epoch, revision, bump }, warning))
 }
 
-/// Returns a snapshot that is newer than all verified ones and should be verified first. Repeated failures skip it.
+/// Returns a snapshot that is newer than all verified ones and should be verified before the restore. Returns `None`
+/// after repeated verification failures.
 pub(crate) fn unverified(world: &World, lineage: &Lineage) -> Option<SnapshotId> {
     let has_failed = world.failures.get(&Kind::ReadBack).is_some_and(|failure| failure.count >= VERIFY_ATTEMPTS);
     newest(world, lineage)?.unverified.filter(|_| !has_failed)
@@ -122,16 +123,15 @@ fn furthest(world: &World, lineage: &Lineage) -> Option<(Epoch, Revision)> {
     newest(world, lineage).map(|found| (found.archive.epoch, found.revision))
 }
 
-/// Returns the last revision of each earlier epoch that is part of this epoch's history.
+/// Returns, for each earlier epoch, the last revision that is part of this epoch's history.
 fn bounds(world: &World, lineage: &Lineage) -> Vec<(Epoch, Revision)> {
     let snapshots = || world.store_view().into_iter().flat_map(|view| &view.archives);
     lineage.bounds(|id| snapshots().find(|snapshot| snapshot.id == id).map(|snapshot| snapshot.revision))
 }
 
-/// A candidate restore point.
 struct Candidate<'a> {
     archive: &'a SnapshotInfo,
-    /// The revision that its deltas reach.
+    /// The revision that the snapshot's deltas reach.
     revision: Revision,
     /// A warning for the claim's evidence.
     warning: Option<String>,

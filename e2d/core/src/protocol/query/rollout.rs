@@ -1,4 +1,4 @@
-//! The state of a rolling upgrade: who runs what, what blocks it, and which stage is next (S4, S5).
+//! The state of a rolling upgrade: each node's etcd version, what blocks the upgrade, and which stage is next (S4, S5).
 
 use crate::base::code::Code;
 use crate::base::id::NodeId;
@@ -18,7 +18,7 @@ const SOAK_TIME: Duration = Duration::from_secs(5);
 /// More entries than etcd applies between two raft snapshots (`--snapshot-count`).
 pub(crate) const SNAPSHOT_ENTRIES: u64 = 10_001;
 
-/// A healthy voter.
+/// A voter that is healthy enough for the rollout to continue.
 pub(crate) struct Voter {
     pub(crate) node: NodeId,
     pub(crate) server: Server,
@@ -33,13 +33,13 @@ pub(crate) enum Stage {
     AdvanceLog(u64),
     /// The cluster version must be lowered.
     Downgrade,
-    /// The leader stores this progress.
+    /// The leader writes this progress to the lineage object.
     Store(Target),
     /// Nothing to do until the described step completes.
     Await(String),
 }
 
-/// Returns the rollout of a live epoch.
+/// Returns the target version and its unfinished rollout, if the epoch is live.
 pub(crate) fn current(world: &World) -> Option<(&Target, &Rollout)> {
     let target = world.lineage().filter(|lineage| lineage.state == LineageState::Live)?.etcd.as_deref()?;
     Some((target, target.rollout.as_ref()?))
@@ -67,7 +67,7 @@ pub(crate) fn check_installed(world: &World, release: Release) -> Result<(), Con
     if problems.is_empty() { Ok(()) } else { Err(Condition::new(Code::EtcdVersionMissing, problems.join("; "))) }
 }
 
-/// Describes a node on which the target version fails. A rollback is never halted.
+/// Describes a node on which the target version fails. Returns `None` during a rollback, which is never halted.
 pub(crate) fn failure(world: &World, target: &Target, rollout: &Rollout) -> Option<String> {
     nodes(world).into_iter().filter(|_| !rollout.reverting).find_map(|(name, versions)| {
         let (release, error) = versions?.failure.filter(|(release, _)| *release == target.version)?;
@@ -154,7 +154,8 @@ pub(crate) fn stage(world: &World, target: &Target, rollout: &Rollout) -> Result
     })
 }
 
-/// Describes the expected absence of the member whose turn it is.
+/// Returns the condition to report while the member whose turn it is restarts, and is therefore expected to be
+/// unhealthy.
 fn restarting(world: &World, rollout: &Rollout) -> Option<Condition> {
     let turn = rollout.turn?;
     let name = match world.members() {
@@ -179,7 +180,7 @@ fn next_turn(world: &World, target: &Target, rollout: &Rollout, voters: &[Voter]
     if let Some(voter) = pending().find(|voter| Some(voter.node) == rollout.turn) {
         return Stage::Await(format!("restarting {} on etcd {}", voter.state.name, target.version));
     }
-    // A node with an older lineage object may still believe that it is its turn.
+    // A node with an older lineage object may still believe that it is its turn to restart.
     let seq = world.lineage().map(|lineage| lineage.seq);
     let are_informed = voters.iter().all(|voter| voter.state.known.map(|known| known.seq) == seq);
     let leader_last = pending().min_by_key(|voter| (voter.state.progress.is_some_and(|of| of.leads), voter.node));

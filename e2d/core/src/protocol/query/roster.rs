@@ -10,7 +10,8 @@ use crate::protocol::upgrade;
 use crate::state::node_state::{Departure, NodeState};
 use std::time::Duration;
 
-/// How long etcd wants its members connected before it accepts a change (`HealthInterval` in its `server.go`).
+/// How long etcd requires its members to have been connected before it accepts a membership change (`HealthInterval` in
+/// etcd's `server.go`).
 const HEALTH_INTERVAL: Duration = Duration::from_secs(5);
 /// How long the last traffic of a failed member may take to appear in etcd's polled counters.
 pub(crate) const CONFIRM_DELAY: Duration = Duration::from_millis(1_500);
@@ -79,7 +80,8 @@ pub(crate) fn is_list_stored(world: &World, members: &[Member]) -> bool {
     })
 }
 
-/// Returns whether every member was still up after `since`. Otherwise one that failed just before would look healthy.
+/// Returns whether every member has sent raft traffic well after `since`. Without this check, a member that failed just
+/// before would look healthy.
 pub(crate) fn all_heard_after(world: &World, members: &[Member], since: Moment) -> bool {
     let is_heard =
         |member: &Member| world.etcd.heard.get(&member.id).is_some_and(|at| at.since(since) >= CONFIRM_DELAY);

@@ -28,7 +28,8 @@ pub(crate) fn unshared_lineage(world: &World) -> Option<LineageId> {
     (since >= settle_time(world, theirs) && !is_lineage_deleted(world)).then_some(theirs)
 }
 
-/// Returns how long a disagreement must last to count: longer if this store once held the peer's lineage.
+/// Returns how long this node's backup store must disagree with a peer's before they count as different: longer if this
+/// store once held the peer's lineage.
 pub(crate) fn settle_time(world: &World, theirs: LineageId) -> Duration {
     if world.store_showed == Some(theirs) { REWRITE_TIMEOUT } else { VISIBILITY_DELAY }
 }
@@ -65,14 +66,14 @@ pub(crate) fn is_lineage_deleted(world: &World) -> bool {
     world.store_view().is_some_and(|view| view.lineage.is_none() && has_backups(view))
 }
 
-/// A lineage given by `--lineage` whose object is missing, and since when.
+/// A lineage given by `--lineage` whose lineage object is missing from the backup store, and since when.
 pub(crate) struct LostLineage<'a> {
     pub(crate) view: &'a StoreView,
     pub(crate) id: LineageId,
     pub(crate) since: Moment,
 }
 
-/// Returns the lineage to continue if the store has no lineage object.
+/// Returns the lineage that `--lineage` names, if the backup store has no lineage object.
 pub(crate) fn lost_lineage(world: &World) -> Option<LostLineage<'_>> {
     let id = world.policy.follows.filter(|_| world.policy.has_store)?;
     let view = world.store_view().filter(|view| view.lineage.is_none())?;

@@ -11,8 +11,8 @@ use crate::state::lineage::LineageState;
 use crate::state::node_state::{DatabaseSize, EtcdState, NodeState};
 use std::time::Duration;
 
-/// How long all members must have been stable. By then, a member that the previous leader is defragmenting reports that
-/// it is not serving.
+/// How long all members must have been stable before a defragmentation. By then, a member that the previous leader is
+/// still defragmenting reports that it is not serving.
 const MIN_STABLE_TIME: Duration = Duration::from_secs(20);
 /// How long a node may take to report its new database size.
 const REPORT_DELAY: Duration = Duration::from_secs(10);
