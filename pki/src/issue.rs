@@ -224,7 +224,7 @@ mod tests {
     }
 
     #[test]
-    fn in_memory_certificate_is_due_in_its_last_quarter() {
+    fn in_memory_certificate_is_renewed_in_the_last_quarter_of_its_life() {
         let now: Timestamp = "2026-12-24T12:00:00Z".parse().unwrap();
         let days = |days: i64| SignedDuration::from_hours(24 * days);
         let [own, other] = [now - days(1), now + days(1)]

@@ -79,7 +79,7 @@ mod tests {
     use crate::store::MemoryStore;
 
     #[tokio::test]
-    async fn a_damaged_record_blocks_restores_until_a_node_rewrites_it() {
+    async fn corrupt_auth_record_blocks_restores_until_a_node_rewrites_it() {
         let (store, lineage, off) = (MemoryStore::new(), LineageId(7), AuthState { revision: 5, enabled: false });
         store.insert(key(lineage), "{");
         assert!(read(&store, lineage).await.unwrap().unwrap().is_ahead_of(Epoch(9), off));
@@ -88,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn the_stored_format_is_stable() {
+    fn auth_record_format_is_stable() {
         let record = decode(br#"{"epoch": 2, "state": {"revision": 4, "enabled": true}, "later": 1}"#);
         assert_eq!((record.epoch, record.state), (Epoch(2), AuthState { revision: 4, enabled: true }));
     }

@@ -159,7 +159,7 @@ mod tests {
     }
 
     #[test]
-    fn round_trips_at_frame_boundaries() {
+    fn encryption_round_trips_at_frame_boundaries() {
         for length in [0, 1, FRAME_BYTES - 1, FRAME_BYTES, FRAME_BYTES + 1, 2 * FRAME_BYTES, 3 * FRAME_BYTES + 5] {
             let sealed = seal(&pattern(length));
             let frames = length.div_ceil(FRAME_BYTES).max(1);

@@ -50,7 +50,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_malformed_record_is_replaced_despite_a_lost_reply() {
+    async fn malformed_liveness_record_is_replaced_despite_a_lost_reply() {
         let store = MemoryStore::new();
         store.insert(key(STREAM), "{");
         store.fail(Fault::LostReply { written: true }, 1);
@@ -59,7 +59,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn the_stored_format_is_stable() {
+    async fn liveness_record_format_is_stable() {
         let store = MemoryStore::new();
         let text = r#"{"challenges": [{"by": "0000000000000001", "suspects": ["0000000000000002"],
             "answered": ["0000000000000002"]}], "shutdowns": ["0000000000000003"], "later": 1}"#;

@@ -19,7 +19,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_kernel_holds_a_page_but_not_a_petabyte() {
+    fn writeback_threshold_is_between_a_page_and_a_petabyte() {
         assert!(can_hold(4096));
         assert!(!can_hold(1 << 50));
     }

@@ -504,7 +504,7 @@ async fn pruning_deletes_only_this_lineages_expired_backups() {
 }
 
 #[tokio::test]
-async fn older_snapshots_reach_the_end_once_newer_ones_are_marked_damaged() {
+async fn older_snapshots_use_the_deltas_once_newer_ones_are_damaged() {
     let store = MemoryStore::new();
     let snapshots = [10, 20, 30, 40, 50].map(|revision| insert_verified(&store, revision));
     // Revisions 16 to 20 are missing.
@@ -537,7 +537,7 @@ fn insert_delta_at(store: &MemoryStore, epoch: u64, second: i64) -> Key {
 /// Simulates an hour of a busy cluster's third epoch, with a catalogue read every five minutes, and counts the LIST
 /// requests.
 #[tokio::test(start_paused = true)]
-async fn polling_lists_from_a_cursor() {
+async fn polling_lists_only_new_deltas_between_rescans() {
     let store = Arc::new(RecordingStore(MemoryStore::new(), Arc::default(), Mutex::default()));
     for epoch in 1..=3 {
         insert_check(
@@ -568,7 +568,7 @@ async fn polling_lists_from_a_cursor() {
 /// S14: an hourly prune lists only the newly expired deltas. It skips the delete markers before them and the recent
 /// deltas after them.
 #[tokio::test]
-async fn pruning_lists_from_a_cursor() {
+async fn pruning_resumes_listing_after_the_deltas_it_deleted() {
     let store = Arc::new(RecordingStore(MemoryStore::new(), Arc::default(), Mutex::default()));
     let shared: Arc<dyn Store> = store.clone();
     store.0.insert(Key::new(lineage::KEY).unwrap(), lineage().encode(""));

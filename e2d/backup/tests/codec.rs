@@ -202,7 +202,7 @@ fn unknown_manifest_fields_are_ignored_but_change_the_id() {
 }
 
 #[test]
-fn unknown_format_is_rejected_before_other_fields() {
+fn unknown_manifest_format_is_reported_before_invalid_fields() {
     assert_eq!(edited("\"format\": 1", "\"format\": 2").unwrap_err(), ManifestError::UnknownFormat(2));
     assert_eq!(Manifest::decode(br#"{"format": 7, "epoch": "seven"}"#).unwrap_err(), ManifestError::UnknownFormat(7));
 }

@@ -150,7 +150,7 @@ fn compacted_or_future_revision_is_rejected() {
 /// S9: after a restore with a revision bump, the database has the bumped revision, and everything earlier is compacted.
 /// The bump marker does not count as a key.
 #[test]
-fn bumped_revision_is_reported() {
+fn database_reports_the_revision_bumped_by_a_restore() {
     let (before, expected) = facts_of("etcd-3.6");
     let mut database = open("etcd-3.6-raised/db");
     let facts = database.facts().unwrap();
@@ -291,7 +291,7 @@ proptest! {
     }
 
     #[test]
-    fn arbitrary_bytes_never_panic(bytes in prop::collection::vec(any::<u8>(), 0..20_000)) {
+    fn arbitrary_wal_bytes_never_cause_a_panic(bytes in prop::collection::vec(any::<u8>(), 0..20_000)) {
         prop_assert!(Database::open(Cursor::new(bytes)).is_err());
     }
 }

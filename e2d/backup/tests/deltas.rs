@@ -118,7 +118,7 @@ async fn compared(theirs: impl Fn(&mut Vec<Record>), cuts: &[(i64, i64)]) -> (Op
 
 /// S3: every record is compared, even if the last shared revision matches or the chain has a gap.
 #[tokio::test]
-async fn a_comparison_finds_the_first_revision_that_differs() {
+async fn comparing_deltas_with_a_database_finds_the_first_conflict() {
     let last = base().last.0;
     let first_of =
         |records: &[Record], n: i64| records.iter().position(|record| record.position.revision.0 == last + n);
@@ -141,7 +141,7 @@ async fn a_comparison_finds_the_first_revision_that_differs() {
 }
 
 #[tokio::test]
-async fn a_comparison_skips_deltas_whose_key_is_missing() {
+async fn comparing_deltas_with_a_database_skips_those_without_a_data_key() {
     let (base, keys) = (base(), keys(1));
     let store: Arc<dyn Store> = Arc::new(MemoryStore::new());
     let (all, end) = (history(base.last, 10), Revision(base.last.0 + 10));

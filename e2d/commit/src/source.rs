@@ -107,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn a_new_commit_changes_an_input_in_every_kind_of_checkout() {
+    fn a_new_commit_triggers_a_rebuild_in_every_kind_of_checkout() {
         for setup in ["git pack-refs --all; pwd", "git checkout -q --detach; pwd", "git worktree add -q w; cd w; pwd"] {
             let (root, id) = repository();
             let tree = PathBuf::from(run(root.path(), setup));
@@ -122,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn an_archive_has_its_own_commit_even_inside_another_repository() {
+    fn git_archive_keeps_its_commit_inside_another_repository() {
         let (root, id) = repository();
         run(root.path(), "git archive --prefix=src/ HEAD | tar x; git commit -qm second --allow-empty; mkdir copy");
         assert_eq!(commit(&root.path().join("src")), id);
@@ -137,7 +137,7 @@ mod tests {
     }
 
     #[test]
-    fn a_tree_without_commits_is_unknown_unless_overridden() {
+    fn commit_is_unknown_in_an_empty_repository_unless_overridden() {
         let root = tempfile::tempdir().unwrap();
         run(root.path(), "git init -q");
         let given = |text: &str| find(root.path(), Some(text)).map(|found| found.commit);

@@ -111,7 +111,7 @@ mod tests {
 
     /// Uses log lines from etcd 3.4.23 and 3.6.16.
     #[test]
-    fn only_errors_between_members_count() {
+    fn only_certificate_errors_between_members_are_reported() {
         let sans = vec!["192.0.2.2".to_owned(), "localhost".to_owned()];
         assert_eq!(parse(SAN), Some(HandshakeError::SourceNotInSans { source: [192, 0, 2, 1].into(), sans }));
         let probe = |error: &str| {

@@ -269,7 +269,7 @@ grpc_server_handled_total{grpc_code=\"OK\",grpc_method=\"}{\"} 1
 
     proptest::proptest! {
         #[test]
-        fn arbitrary_text_never_panics(text in ".*", line in "etcd_network_peer_received_bytes_total.{0,60}") {
+        fn arbitrary_metrics_text_never_causes_a_panic(text in ".*", line in "etcd_network_peer_received_bytes_total.{0,60}") {
             parse(&format!("{text}\n{line}"));
         }
     }

@@ -151,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn a_real_process_is_sampled() {
+    fn sample_of_this_process_shows_a_running_thread() {
         let own = sample(std::process::id().cast_signed(), Utf8Path::new("/nonexistent")).unwrap();
         assert!(own.threads.contains('R'), "{own:?}");
     }

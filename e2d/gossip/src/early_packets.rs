@@ -82,7 +82,7 @@ mod tests {
     }
 
     #[test]
-    fn buffer_is_bounded() {
+    fn early_packet_buffer_is_bounded() {
         let mut early = EarlyPackets::default();
         for n in 0..10_000 {
             early.buffer(NodeId(n % 500), BootId(1), n, vec![0; 1_000]);

@@ -76,7 +76,7 @@ fn ca_from_openssl_issues_leaves_that_openssl_verifies() {
 }
 
 #[test]
-fn ca_with_an_unreproducible_subject_is_rejected() {
+fn ca_whose_subject_cannot_be_copied_as_issuer_is_rejected() {
     let fixture = Fixture::new();
     fixture.openssl("ecparam -name prime256v1 -genkey -noout -out ca.key");
     fixture.openssl("req -x509 -new -key ca.key -days 9 -subj /OU=a/OU=b/CN=two-units -out ca.crt");

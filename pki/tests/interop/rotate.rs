@@ -101,7 +101,7 @@ fn ca_with_a_lost_key_can_be_rotated() {
 
 /// Covers a crash between each pair of writes in a rotation step.
 #[test]
-fn repeating_an_interrupted_step_completes_it() {
+fn repeating_an_interrupted_rotation_step_completes_it() {
     let fixture = Fixture::new();
     fixture.create_ca(KeyType::EcdsaP256);
     let files = ["ca.crt", "ca.key", "ca-next.crt", "ca-next.key"];

@@ -206,7 +206,7 @@ mod tests {
 
     /// Without the record in `auth/`, a snapshot from before authentication was enabled would be restored.
     #[test]
-    fn a_rule_for_any_single_kind_of_object_is_dangerous() {
+    fn expiry_rule_for_any_required_prefix_is_dangerous() {
         for scope in ["lineage", "archives/", "segments/", "auth/", "keys/", "secrets/"] {
             assert!(danger(&expiring("x", &format!("prod/{scope}")), "prod/").is_some(), "{scope}");
         }

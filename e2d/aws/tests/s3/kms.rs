@@ -37,7 +37,7 @@ async fn kms_key_wraps_and_unwraps_with_moto() -> Result<()> {
 }
 
 #[tokio::test]
-async fn backups_open_with_the_previous_key_after_an_alias_moves() -> Result<()> {
+async fn backups_decrypt_with_the_previous_key_after_an_alias_moves() -> Result<()> {
     let scratch = Scratch::new("kms-alias")?;
     let server = S3Server::moto(&scratch)?;
     let (old, new) = (server.kms_key()?, server.kms_key()?);

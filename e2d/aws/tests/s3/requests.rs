@@ -76,7 +76,7 @@ async fn access_denied_names_the_iam_action() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_batch_is_deleted_with_one_request() -> Result<()> {
+async fn a_batch_of_objects_is_deleted_with_one_request() -> Result<()> {
     let scratch = Scratch::new("batch")?;
     let server = S3Server::versitygw(&scratch, &scratch.path().join("s3"), None)?;
     let proxy = Proxy::start(server.address(), None)?;

@@ -383,7 +383,7 @@ mod tests {
     }
 
     #[test]
-    fn an_unfinished_compaction_needs_the_tracker() {
+    fn one_pass_key_count_is_unavailable_during_a_compaction() {
         assert_eq!(tally(COMPACTED[1], |meta| meta.compact_revision.0 += 1).0, None);
         // `etcdutl snapshot restore --mark-compacted` schedules a compaction, but does not finish it.
         assert_eq!(tally(include_bytes!("../../tests/data/etcd-3.6-raised/db"), |_| {}).0, None);

@@ -169,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn names_have_a_fixed_width() {
+    fn delta_keys_have_a_fixed_width() {
         assert_eq!(
             name(1_000_000_020, 14, true).key().as_str(),
             "segments/00000000000000000002/00000000000000ab/00000000001000000020-00000000000000000014-001800000000-\

@@ -189,7 +189,7 @@ mod tests {
     }
 
     #[test]
-    fn round_trips_at_chunk_boundaries() {
+    fn decryption_round_trips_at_chunk_boundaries() {
         for length in [0, 1, 31, 32, 33, CHUNK_BYTES - 32, CHUNK_BYTES - 1, CHUNK_BYTES, 3 * CHUNK_BYTES + 5] {
             assert!(decrypted(&encrypt(&pattern(length)), &key(1)).unwrap() == pattern(length), "{length}");
         }

@@ -76,7 +76,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn snapshots_dated_in_the_future_are_no_gap() {
+    async fn future_dated_snapshots_do_not_shift_the_retention_time() {
         assert_eq!(discount(&mut SteadyClock::default(), &[8, 9, 9000], 10), hour(10));
     }
 }

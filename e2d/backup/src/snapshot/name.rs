@@ -96,7 +96,7 @@ mod tests {
     }
 
     #[test]
-    fn names_have_a_fixed_width() {
+    fn snapshot_keys_have_a_fixed_width() {
         let key = name(2, 1_000_000_014, 0xab).key(Part::Manifest);
         assert_eq!(
             key.as_str(),

@@ -295,7 +295,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_lost_reply_is_ambiguous_whether_or_not_it_was_written() {
+    async fn lost_reply_is_ambiguous_whether_or_not_the_write_succeeded() {
         for written in [true, false] {
             let store = MemoryStore::new();
             store.fail(Fault::LostReply { written }, 1);

@@ -98,7 +98,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_later_state_replaces_the_record() {
+    fn only_a_later_auth_state_replaces_the_record() {
         assert_eq!(AuthRecord::advance(None, Epoch(2), state(4, false)), None);
         let record = AuthRecord::advance(None, Epoch(2), state(4, true));
         for (epoch, revision, replaces) in [(2, 4, false), (1, 9, false), (2, 5, true), (3, 1, true)] {

@@ -91,7 +91,7 @@ mod tests {
 
     /// S1: without a backup store and with fewer than 2N nodes, at most one proposal reaches quorum.
     #[test]
-    fn no_two_proposals_can_both_start() {
+    fn no_two_proposals_can_both_reach_quorum() {
         let shared_pair = proposals([&[1, 2, 3], &[1, 2, 4], &[1, 2, 5]]);
         let chain = proposals([&[1, 2, 3], &[2, 3, 4], &[3, 4, 5]]);
         let rule = |next: &BootstrapVote, earlier: &BootstrapVote| next.may_follow(std::slice::from_ref(earlier));

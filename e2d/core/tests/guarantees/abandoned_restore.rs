@@ -52,7 +52,7 @@ fn a_restore_is_not_abandoned_while_it_can_continue() {
 }
 
 #[test]
-fn data_stays_unless_the_backup_is_restorable() {
+fn old_data_is_kept_unless_the_backup_is_restorable() {
     let release = |stored| abandoned::release(&blocked(None, stored), "root");
     let wanted = snapshot(7);
     assert_eq!(release(vec![snapshot(5)]), Err(RequestRefusedError::NoArchive(wanted.id)));
@@ -66,7 +66,7 @@ fn data_stays_unless_the_backup_is_restorable() {
 }
 
 #[test]
-fn data_is_quarantined_for_the_claimed_or_a_requested_backup() {
+fn old_data_is_quarantined_on_request_if_the_backup_is_restorable() {
     let next = AfterPause::Restore(source(&snapshot(5)));
     let request = EpochEndRequest { next, lost: vec![], by: "root".to_owned(), automatic: false };
     for mut world in [blocked(None, vec![snapshot(7)]), blocked(Some(request), vec![snapshot(5)])] {

@@ -97,7 +97,7 @@ proptest! {
 
     /// S1: every write of the lineage object is conditional on the version that this node read itself.
     #[test]
-    fn a_claim_replaces_what_this_node_read(scene in scenes_of(EPOCH_STARTS)) {
+    fn lineage_write_is_conditional_on_the_version_read(scene in scenes_of(EPOCH_STARTS)) {
         let Scene(world) = &scene;
         let Some(Action::WriteLineage { replaces: Some(version), lineage }) = plan::plan(world).node else { return Ok(()) };
         let Some((stored, read)) = world.stored_lineage() else { return Err(TestCaseError::fail("the store was not read")) };
@@ -625,7 +625,7 @@ fn failed_initial_member_is_left_out_of_the_next_claim() {
 
 /// A seal counts only for the version of the lineage object under which it was made.
 #[test]
-fn seal_counts_only_for_its_own_seq() {
+fn seal_counts_only_for_its_lineage_object_version() {
     let sealed = |seal: u64| {
         let (mut world, old) = all_gone();
         let mut state = member_state(&old, 3);

@@ -144,7 +144,7 @@ fn a_failed_poll_restarts_the_challenge() {
 }
 
 #[test]
-fn an_answer_outlasts_a_restart_a_shutdown_and_a_pause() {
+fn an_answered_challenge_still_blocks_after_restart_shutdown_and_pause() {
     let mut first = Challenger::new(&live());
     first.run(1);
     first.answer();
@@ -174,7 +174,7 @@ fn an_answer_outlasts_a_restart_a_shutdown_and_a_pause() {
 }
 
 #[test]
-fn only_a_named_member_at_its_own_address_answers() {
+fn only_a_challenged_member_at_its_own_address_answers_a_challenge() {
     let mut challenger = Challenger::new(&live());
     challenger.run(1);
     let answers = |world: &World| liveness::duty(world).and_then(|duty| duty.update(&challenger.record)).is_some();
@@ -188,7 +188,7 @@ fn only_a_named_member_at_its_own_address_answers() {
 }
 
 #[test]
-fn a_cluster_that_cannot_answer_blocks_the_restore_with_its_deltas() {
+fn new_deltas_block_the_restore_even_if_the_challenge_is_unanswered() {
     let mut challenger = Challenger::new(&live());
     challenger.run(5);
     challenger.see_delta(21);
@@ -203,7 +203,7 @@ fn a_cluster_that_cannot_answer_blocks_the_restore_with_its_deltas() {
 }
 
 #[test]
-fn a_recorded_shutdown_skips_the_wait_until_the_member_restarts() {
+fn a_recorded_shutdown_skips_the_challenge_until_the_member_restarts() {
     let mut challenger = Challenger::new(&live());
     (1..=3).for_each(|n| challenger.shut_down(n));
     challenger.run(1);
@@ -223,7 +223,7 @@ fn a_delta_after_the_recorded_shutdown_requires_a_challenge() {
 }
 
 #[test]
-fn the_same_machines_skip_the_wait_unless_their_instances_differ() {
+fn matching_machine_ids_skip_the_challenge_unless_instance_ids_differ() {
     for (lineage, expected) in [(live(), None), (on_instances(), PENDING)] {
         let mut challenger = Challenger::new(&lineage);
         challenger.world.me.machine = "machine1".to_owned();
@@ -236,7 +236,7 @@ fn the_same_machines_skip_the_wait_unless_their_instances_differ() {
 }
 
 #[test]
-fn ec2_overrules_both_silence_and_an_answer() {
+fn ec2_instance_state_overrides_the_challenge_result() {
     let mut challenger = Challenger::new(&on_instances());
     challenger.run(60);
     see_instances(&mut challenger.world, &InstanceState::Running);
@@ -252,7 +252,7 @@ fn ec2_overrules_both_silence_and_an_answer() {
 }
 
 #[test]
-fn a_request_from_the_duplicate_network_must_declare_the_members_lost() {
+fn recovery_from_a_network_copy_must_declare_the_members_lost() {
     let mut challenger = Challenger::new(&live());
     let snapshot: SnapshotInfo = snapshot(&live(), 20, node(1), true);
     let refusals = |world: &World| {
@@ -304,7 +304,7 @@ fn automatic_recovery_challenges_the_replaced_majority() {
 }
 
 #[test]
-fn a_replacement_in_a_serving_cluster_challenges_nobody() {
+fn a_replacement_node_issues_no_challenge_while_the_cluster_serves() {
     let mut challenger = Challenger::new(&live());
     challenger.world.peers.clear();
     add_peer(&mut challenger.world, 2, member_state(&live(), 2), SECOND);

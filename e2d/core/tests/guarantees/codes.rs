@@ -43,7 +43,7 @@ fn code_names_are_stable() {
 }
 
 #[test]
-fn store_wait_keeps_the_code_of_its_cause() {
+fn store_error_and_its_wait_reason_share_a_code() {
     for kind in
         [StorePollError::Unreachable, StorePollError::Denied, StorePollError::Malformed, StorePollError::ForeignOwner]
     {
@@ -53,7 +53,7 @@ fn store_wait_keeps_the_code_of_its_cause() {
 }
 
 #[test]
-fn subject_changes_with_the_member_but_not_its_progress() {
+fn reason_subject_changes_with_the_member_but_not_its_progress() {
     let subject = |member, behind| Reason::CatchingUp { member: MemberId(member), behind }.subject();
     assert_eq!(subject(1, 900), subject(1, 600));
     assert_ne!(subject(1, 900), subject(2, 900));

@@ -78,7 +78,7 @@ fn matching_round(detector: &mut Detector, world: &mut World, round: u64) {
 }
 
 #[test]
-fn corrupt_alarm_is_disarmed_only_by_a_later_round() {
+fn corrupt_alarm_is_disarmed_only_after_a_later_hash_round_matches() {
     let (mut detector, mut world) = (Detector::default(), compared(HashAgreement::default()));
     assert_eq!(detector.poll(&mut world, INTERVAL, 1).request, None, "the first round waits one interval");
     world.now = NOW + INTERVAL;
@@ -95,7 +95,7 @@ fn corrupt_alarm_is_disarmed_only_by_a_later_round() {
 }
 
 #[test]
-fn follower_answers_each_round_of_the_leader_once() {
+fn follower_answers_each_hash_round_of_the_leader_once() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let request = HashRequest { claim: lineage.claim.nonce, round: 9, revision: Revision(70) };
     for result in [Some(answer(request)), None] {

@@ -57,7 +57,7 @@ fn one_follower_runs_the_drill() {
 
 /// S15: a drill is due once in each epoch and then at the configured interval, or sooner if the last one failed.
 #[test]
-fn a_drill_is_due_when_the_last_is_old() {
+fn a_drill_is_due_when_the_last_drill_is_old() {
     let of = live(3);
     let due = |last| drills(&with_backups(worlds::follower(&of), &of, last));
     assert!(due(None) && due(Some(last_drill(1, 0, true))), "no drill has run in this epoch");

@@ -45,7 +45,7 @@ fn poll(world: &mut World, times: u32, own: bool, state: Option<&InstanceState>)
 }
 
 #[test]
-fn terminated_is_the_only_state_that_proves_death() {
+fn terminated_is_the_only_instance_state_that_proves_a_member_gone() {
     assert!(poll(&mut observer(launch("a", "r", 0)), 1, true, Some(&InstanceState::Terminated)));
     for name in ["stopped", "stopping", "shutting-down", "pending"] {
         let mut world = observer(launch("a", "r", 9_999));
@@ -57,7 +57,7 @@ fn terminated_is_the_only_state_that_proves_death() {
 }
 
 #[test]
-fn absence_needs_a_later_launch_or_ten_minutes_without_a_failed_query() {
+fn unlisted_instance_is_gone_after_a_later_launch_or_ten_minutes() {
     assert!(poll(&mut observer(launch("a", "r", 900)), 1, true, None));
     let mut world = observer(launch("a", "r", 899));
     assert!(!poll(&mut world, 10, true, None));
@@ -70,7 +70,7 @@ fn absence_needs_a_later_launch_or_ten_minutes_without_a_failed_query() {
 }
 
 #[test]
-fn absence_proves_nothing_from_another_region_or_without_launch_info() {
+fn unlisted_instance_proves_nothing_across_regions_or_without_launch_info() {
     assert!(!poll(&mut observer(launch("b", "r", 9_999)), 60, true, None));
     assert!(!poll(&mut observer(launch("a", "s", 9_999)), 60, true, None));
     let mut world = observer(launch("a", "r", 9_999));
@@ -100,7 +100,7 @@ fn launch_details_are_backfilled_and_stay_with_their_instance() {
 }
 
 #[test]
-fn bootstrap_waits_briefly_for_an_uncovered_zone() {
+fn bootstrap_waits_briefly_for_a_node_in_every_zone() {
     let mut world = worlds::empty_node(3, true);
     see_store(&mut world, None, vec![]);
     (world.policy.discovers, world.listening_since, world.me.zone) = (true, ago(10), Some("a".to_owned()));
@@ -141,7 +141,7 @@ fn a_terminating_voter_keeps_quorum_unless_the_group_scales_to_zero() {
 }
 
 #[test]
-fn terminating_members_take_turns_while_a_voter_stays() {
+fn terminating_members_stop_one_at_a_time_if_a_voter_remains() {
     let live = live();
     let mut world = leader(&live);
     see_store(&mut world, Some(&live), vec![snapshot(&live, 70, node(1), true)]);
@@ -176,7 +176,7 @@ fn a_terminating_voter_waits_for_a_voter_that_is_down() {
 }
 
 #[test]
-fn a_terminating_voter_waits_for_news_from_a_voter_that_has_just_reconnected() {
+fn a_terminating_voter_waits_for_the_state_of_a_reconnected_voter() {
     let live = live();
     let mut world = leader(&live);
     see_store(&mut world, Some(&live), vec![snapshot(&live, 70, node(1), true)]);

@@ -178,7 +178,7 @@ fn restore_waits_for_a_volume_that_may_be_reattached() {
 /// S4: after a restore, the initial members restart one at a time to open to clients. Each waits while another is
 /// loading, because stopping would break quorum. The timeout is shorter for a member that answers but does not serve.
 #[test]
-fn reopening_waits_for_a_member_that_is_loading() {
+fn restart_to_open_the_client_port_waits_for_a_loading_member() {
     let live = lineage(3, 2, LineageState::Live, ClaimKind::Restore);
     let stops = |etcd: EtcdState, answers: bool, seconds: u64| {
         let mut world = worlds::leader(&live);

@@ -46,7 +46,7 @@ fn add_peer_of_newer_epoch(world: &mut World) {
 }
 
 #[test]
-fn a_cluster_with_quorum_and_newer_writes_waits_for_an_operator() {
+fn a_fenced_cluster_with_quorum_and_newer_writes_waits_for_an_operator() {
     let mut world = leader(&old());
     add_peer_of_newer_epoch(&mut world);
     assert_eq!(fence(&mut world, 41), Some(Code::FencedWithWrites));
@@ -58,7 +58,7 @@ fn a_cluster_with_quorum_and_newer_writes_waits_for_an_operator() {
 }
 
 #[test]
-fn a_cluster_without_newer_writes_rejoins_automatically() {
+fn a_fenced_cluster_without_newer_writes_rejoins_automatically() {
     assert_eq!(fence(&mut leader(&old()), 40), None);
 }
 

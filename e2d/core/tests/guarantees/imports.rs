@@ -57,7 +57,7 @@ fn foreign_backups_are_imported_only_on_request() {
 /// S7: if the import is configured, the first initial member runs it for all nodes. No import runs while any node has
 /// data.
 #[test]
-fn one_node_imports_for_all() {
+fn one_node_imports_the_backup_for_all_nodes() {
     let mut world = ready(vec![]);
     world.policy.imports = true;
     assert_eq!(plan::plan(&world).node, Some(Action::Import));

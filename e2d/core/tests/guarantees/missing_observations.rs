@@ -295,7 +295,7 @@ fn check(world: &World) -> Result<(), String> {
 }
 
 #[test]
-fn losing_an_initial_member_is_not_progress() {
+fn an_initial_member_becoming_unreachable_enables_no_destructive_action() {
     let world = generate(ALL, &[0, 3, 0, 0, 1, 13, 99, 0, 0, 0, 99, 0, 0, 0, 0, 99, 0, 0, 0, 0, 13, 0, 13, 2, 4]);
     assert_eq!(check(&world), Ok(()));
 }

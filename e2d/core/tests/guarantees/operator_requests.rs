@@ -29,7 +29,7 @@ fn make_unreachable(world: &mut World, member: MemberId) {
 }
 
 #[test]
-fn removal_request_replaces_proof_of_loss_and_names_the_operator() {
+fn operator_can_remove_an_unreachable_member_without_proof_of_loss() {
     let mut world = cluster(3);
     let dead = ids(&world)[0];
     make_unreachable(&mut world, dead);

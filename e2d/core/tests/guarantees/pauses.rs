@@ -93,7 +93,7 @@ fn newest_disk_of_a_sealed_majority_takes_the_final_snapshot() {
 }
 
 #[test]
-fn an_undamaged_disk_wins_a_tie() {
+fn an_undamaged_disk_takes_the_final_snapshot_if_the_logs_are_equal() {
     let pausing = with_request(LineageState::Pausing, AfterPause::Rest);
     let mut world = sealed(&pausing, 900);
     add_sealed_peer(&mut world, &pausing, 2, 900);

@@ -56,7 +56,7 @@ proptest! {
     #![proptest_config(cases(600))]
 
     #[test]
-    fn the_plan_is_total_and_deterministic(scene in scenes()) {
+    fn planning_is_deterministic_and_never_panics(scene in scenes()) {
         let Scene(world) = &scene;
         let plan = plan::plan(world);
         prop_assert_eq!(&plan, &plan::plan(&world.clone()));

@@ -23,7 +23,7 @@ fn recovers(world: &World) -> bool {
 }
 
 #[test]
-fn a_crash_loop_is_recovered_only_until_the_data_proves_sound() {
+fn a_crash_loop_triggers_recovery_only_until_a_final_snapshot_succeeds() {
     assert!(!recovers(&failing(1, ExitCause::Failed)), "a bad flag or a full disk");
     let mut world = failing(1, ExitCause::Crashed);
     assert!(recovers(&world));
@@ -34,14 +34,14 @@ fn a_crash_loop_is_recovered_only_until_the_data_proves_sound() {
 }
 
 #[test]
-fn an_inconclusive_test_of_the_data_is_not_repeated() {
+fn recovery_is_not_retried_after_repeated_final_snapshot_failures() {
     let mut world = failing(1, ExitCause::Crashed);
     world.failures.insert(Kind::Conserve, Failure { count: 3, at: NOW, message: "no space left".to_owned() });
     assert_eq!(recover::consider(&world), Verdict::Idle);
 }
 
 #[test]
-fn a_majority_must_report_corruption_and_the_rest_must_be_reachable() {
+fn recovery_needs_a_corrupt_majority_and_all_other_members_reachable() {
     let mut world = failing(3, ExitCause::Corrupt);
     for (fault, expected) in [(DataFault::None, false), (DataFault::Suspected, false), (DataFault::Corrupt, true)] {
         let peer = world.peers.get_mut(&node(2)).unwrap();

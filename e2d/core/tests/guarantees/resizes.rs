@@ -76,7 +76,7 @@ const DEGRADED: [Fault; 5] = [
 ];
 
 #[test]
-fn unsafe_requests_are_refused() {
+fn unsafe_resize_and_drain_requests_are_refused() {
     let others: [(Fault, Code); 5] = [
         (start_upgrade, Code::UpgradeInProgress),
         (|world| state(world, 2).versions = None, Code::ResizeBlocked),
@@ -118,7 +118,7 @@ fn shrink_keeps_the_leader_and_every_zone() {
 }
 
 #[test]
-fn removal_needs_a_request_a_healthy_cluster_and_fresh_observations() {
+fn shrinking_needs_a_request_a_healthy_cluster_and_fresh_observations() {
     let mut world = cluster(3, 0);
     world.policy.size = 1;
     assert_eq!(plan::resize::consider(&world), Verdict::Idle);
@@ -137,7 +137,7 @@ fn removal_needs_a_request_a_healthy_cluster_and_fresh_observations() {
 }
 
 #[test]
-fn a_lost_spare_is_reported() {
+fn a_spare_lost_during_a_resize_or_drain_is_reported() {
     for (change, spares) in [(drain(2), 1), (Change::Size(5), 2)] {
         let mut world = cluster(3, spares);
         submit(&mut world, &change);
@@ -182,7 +182,7 @@ fn drained_leader_transfers_leadership_and_undo_needs_no_quorum() {
 
 /// S11: a disk from when the cluster had one member would otherwise elect itself leader.
 #[test]
-fn disk_from_before_a_growth_must_ask_the_new_members() {
+fn disk_from_before_a_scale_up_must_query_the_new_members() {
     let mut world = cluster(1, 0);
     let grown = Lineage { members: cluster(3, 0).recall.members, ..world.lineage().unwrap().clone() };
     store(&mut world, grown);

@@ -37,7 +37,7 @@ fn resync_is_recorded_before_the_data_is_retired() {
 }
 
 #[test]
-fn a_resync_neither_repeats_nor_spreads() {
+fn resync_is_skipped_if_already_tried_or_another_voter_is_unhealthy() {
     assert!(restarts(&after_exits(2, ExitCause::Crashed)));
     assert!(restarts(&after_exits(9, ExitCause::Failed)), "a bad flag or a full disk");
     let obstacles: [fn(&mut World); 6] = [

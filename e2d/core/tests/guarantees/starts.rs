@@ -424,7 +424,7 @@ fn members_that_start_together_do_not_wait_for_each_other() {
 /// leadership is not transferred to one that is about to stop. Once a member serves clients, the leader waits for any
 /// other that is restarting.
 #[test]
-fn initial_members_open_together_until_clients_are_served() {
+fn initial_members_restart_together_only_while_no_client_is_served() {
     let members = lineage(3, 1, LineageState::Live, ClaimKind::Restore);
     let decide_after = |seconds, others: [EtcdState; 2], is_loaded: bool| {
         let mut world = worlds::leader(&members);

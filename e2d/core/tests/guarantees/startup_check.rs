@@ -95,7 +95,7 @@ fn a_detected_rollback_blocks_the_start_without_a_current_listing() {
 
 /// S11, S16: covers each objection to a start that a peer or the store can raise.
 #[test]
-fn any_objection_blocks_the_start() {
+fn any_objection_from_a_peer_or_the_store_blocks_the_start() {
     type Change = fn(&mut World);
     assert!(launch(&answered()).is_some());
     let changes: &[(&str, Change)] = &[
@@ -137,7 +137,7 @@ fn any_objection_blocks_the_start() {
 
 /// One reply, together with the starting node itself, is a majority of three.
 #[test]
-fn a_majority_that_answers_is_enough() {
+fn replies_from_a_majority_pass_the_startup_check() {
     let mut world = answered();
     world.interview.as_mut().unwrap().answers.remove(&node(3));
     assert!(launch(&world).is_some());
@@ -145,7 +145,7 @@ fn a_majority_that_answers_is_enough() {
 
 /// S17: with an intact disk and a majority of peers, the store is not needed.
 #[test]
-fn a_start_does_not_wait_for_the_store() {
+fn a_start_waits_only_briefly_for_the_store() {
     let mut world = answered();
     world.store = None;
     assert!(launch(&world).is_none(), "the node waits briefly for a poll of the store");
@@ -415,7 +415,7 @@ fn startup_check_queries_the_voters_of_the_newest_list() {
 }
 
 #[test]
-fn an_adopted_member_without_a_recorded_node_counts_once_it_reports() {
+fn an_adopted_member_is_queried_once_it_gossips_its_node_id() {
     let mut lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let report = member_state(&lineage, 3);
     lineage.members[2].node = None;

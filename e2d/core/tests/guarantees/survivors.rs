@@ -30,7 +30,7 @@ fn pinned(world: &World) -> Option<(SnapshotId, i64)> {
 }
 
 #[test]
-fn the_deltas_win_a_conflict_whatever_the_revisions() {
+fn deltas_win_a_conflict_with_a_survivor_even_at_a_lower_revision() {
     for reaches in [83, 90] {
         let (mut world, last, backup) = survivor(AfterPause::GoOn, reaches);
         let compare = Action::CompareDeltas { snapshot: last.id, after: Revision(80), listed: Revision(reaches) };
@@ -43,7 +43,7 @@ fn the_deltas_win_a_conflict_whatever_the_revisions() {
 }
 
 #[test]
-fn a_delta_that_arrives_later_is_compared_too() {
+fn a_late_delta_is_also_compared_with_the_final_snapshot() {
     let (mut world, last, _) = survivor(AfterPause::GoOn, 83);
     world.on_deltas_compared(last.id, None, Revision(82));
     assert!(matches!(plan::plan(&world).node, Some(Action::CompareDeltas { .. })));
@@ -58,7 +58,7 @@ fn an_unverified_snapshot_of_a_later_term_rules_out_the_survivor() {
 }
 
 #[test]
-fn a_conflict_after_a_gap_waits_for_the_operator_s_choice() {
+fn a_conflict_after_a_gap_in_the_deltas_waits_for_an_operator() {
     let (mut world, last, backup) = survivor(AfterPause::GoOn, 83);
     world.on_deltas_compared(last.id, Some(Revision(86)), Revision(87));
     assert!(matches!(waits(&world), Some(Reason::BackupsConflict { left: Some(Revision(83)), .. })));

@@ -60,7 +60,7 @@ fn step(world: &mut World) -> Target {
 }
 
 #[test]
-fn unsupported_steps_are_refused() {
+fn unsupported_version_changes_are_refused() {
     for (from, to, advice) in [
         (V4, V6, "move to 3.5 first"),
         (V7, V5, "move to 3.6 first"),
@@ -78,7 +78,7 @@ fn unsupported_steps_are_refused() {
 }
 
 #[test]
-fn a_degraded_cluster_neither_starts_nor_continues() {
+fn an_upgrade_neither_starts_nor_continues_on_a_degraded_cluster() {
     type Fault = fn(&mut World);
     let faults: [(Fault, Code); 10] = [
         (|world| versions(world, 3).installed.truncate(1), Code::EtcdVersionMissing),
@@ -103,7 +103,7 @@ fn a_degraded_cluster_neither_starts_nor_continues() {
 }
 
 #[test]
-fn an_old_or_unverified_snapshot_does_not_count() {
+fn an_upgrade_waits_for_a_current_verified_snapshot() {
     for (index, verified) in [(899, true), (900, false)] {
         let mut world = cluster(V5);
         ask(&mut world, Change::To(V6.into()));
@@ -114,7 +114,7 @@ fn an_old_or_unverified_snapshot_does_not_count() {
 }
 
 #[test]
-fn etcd_is_prepared_before_the_first_restart() {
+fn log_is_advanced_or_downgrade_enabled_before_the_first_restart() {
     for (to, expected) in [(V7, Step::AdvanceLog(2_600)), (V5, Step::EnableDowngrade(5))] {
         let mut world = cluster(V6);
         ask(&mut world, Change::To(to.into()));
@@ -214,7 +214,7 @@ fn a_halted_rollout_can_move_to_another_patch_release() {
 }
 
 #[test]
-fn a_corrupt_alarm_among_mixed_versions_names_the_commands() {
+fn corrupt_alarm_with_mixed_versions_suggests_disarming_it() {
     let mut world = cluster(V5);
     versions(&mut world, 2).server.as_mut().unwrap().release = V6;
     world.etcd.accord.alarm = true;
@@ -223,7 +223,7 @@ fn a_corrupt_alarm_among_mixed_versions_names_the_commands() {
 }
 
 #[test]
-fn a_serving_cluster_is_not_stopped_for_a_snapshot_of_a_newer_etcd() {
+fn restoring_a_snapshot_of_a_newer_etcd_is_refused() {
     for (minor, refusal) in [(5, None), (6, Some(Code::EtcdVersionIncompatible))] {
         let mut world = cluster(V5);
         ask(&mut world, Change::To(V5.into()));

@@ -74,7 +74,7 @@ fn restore_skips_a_damaged_snapshot_if_deltas_cover_it() -> Result<()> {
 }
 
 #[test]
-fn lossy_fallback_waits_for_the_printed_command() -> Result<()> {
+fn lossy_restore_fallback_waits_for_an_operator() -> Result<()> {
     let (mut cluster, store) = lose_newest_snapshot("lossy", 1, flip_bytes)?;
     fs_err::remove_dir_all(store.join("segments"))?;
     cluster.start(0)?;

@@ -251,7 +251,7 @@ mod slow {
     }
 
     #[test]
-    fn blocked_request_times_out_with_its_cause() -> Result<()> {
+    fn blocked_operator_request_times_out_with_its_cause() -> Result<()> {
         let mut cluster = cluster("timeout", 1)?;
         cluster.run_ok(0, &["pause", "--yes"])?;
         tear_database(&mut cluster, 0)?;

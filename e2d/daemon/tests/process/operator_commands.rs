@@ -129,7 +129,7 @@ fn step_down_transfers_leadership() -> Result<()> {
 /// S4 S21: `e2d defrag` defragments every member, the leader last and after a leadership transfer. Any node accepts the
 /// request, but it is refused while a member is down.
 #[test]
-fn defrag_covers_every_member_and_needs_all_up() -> Result<()> {
+fn defrag_covers_every_member_and_needs_all_members_up() -> Result<()> {
     let mut cluster = Cluster::new("defrag", EtcdVersion::V3_6, 3)?;
     cluster.start_all()?;
     let leader = cluster.leader()?;

@@ -157,7 +157,7 @@ mod tests {
 
     proptest::proptest! {
         #[test]
-        fn arbitrary_bytes_never_panic_or_fail(bytes: Vec<u8>) {
+        fn arbitrary_snapshot_file_never_causes_a_panic_or_error(bytes: Vec<u8>) {
             let dir = tempfile::tempdir().unwrap();
             let path = Utf8Path::from_path(dir.path()).unwrap().join("0000000000000001-0000000000000001.snap");
             std::fs::write(&path, bytes).unwrap();

@@ -97,7 +97,7 @@ fn arguments_match_the_golden_list_for_each_version() {
 }
 
 #[test]
-fn the_watch_progress_interval_can_be_overridden() {
+fn watch_progress_interval_can_be_overridden() {
     for (version, prefix) in [("3.5.35", "experimental-"), ("3.6.16", "")] {
         let flag = format!("--{prefix}watch-progress-notify-interval=1m");
         let mut args = args(&Launch { extra: Extra::parse([&flag]).unwrap(), ..launch() }, version);

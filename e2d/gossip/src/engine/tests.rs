@@ -80,7 +80,7 @@ fn member_table_is_bounded() {
 }
 
 #[test]
-fn response_to_a_huge_pull_is_bounded() {
+fn response_to_a_huge_item_request_is_bounded() {
     let (mut a, mut b) = pair();
     for topic in 0..8 {
         a.handle(Moment(1_000_001), Input::Publish { topic, body: vec![0; MAX_ITEM_BYTES].into() });
@@ -93,7 +93,7 @@ fn response_to_a_huge_pull_is_bounded() {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(400))]
     #[test]
-    fn arbitrary_payloads_never_panic(
+    fn arbitrary_authenticated_payloads_never_panic_the_engine(
         payloads in prop::collection::vec((0u8..14, prop::collection::vec(any::<u8>(), 0..200)), 1..8),
     ) {
         let (mut a, mut b) = pair();
@@ -129,7 +129,7 @@ proptest! {
     }
 
     #[test]
-    fn arbitrary_item_heads_never_panic(mask in any::<u64>(), heads in prop::collection::vec(any::<(u64, u8, u32, u64, u64)>(), 0..50)) {
+    fn arbitrary_anti_entropy_messages_never_panic_the_engine(mask in any::<u64>(), heads in prop::collection::vec(any::<(u64, u8, u32, u64, u64)>(), 0..50)) {
         let (mut a, mut b) = pair();
         let head = |(origin, topic, bump, boot, counter): (u64, u8, u32, u64, u64)| crate::items::Head {
             origin: NodeId(origin % 4),

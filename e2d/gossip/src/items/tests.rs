@@ -104,7 +104,7 @@ proptest! {
     }
 
     #[test]
-    fn bucket_hashes_differ_exactly_when_heads_differ(history in history(), other in history()) {
+    fn bucket_hashes_differ_exactly_when_item_versions_differ(history in history(), other in history()) {
         let of = |items: &[Head]| {
             let mut sums = BucketHashes::default();
             for head in model(items) {
@@ -157,7 +157,7 @@ fn relayed_item_is_reported_once_more_when_its_origin_confirms_it() {
 }
 
 #[test]
-fn items_of_a_dead_node_expire_by_the_age_sent_with_them() {
+fn dead_node_items_expire_counting_the_downtime_that_the_sender_reports() {
     let mut items = Items::default();
     let receive = |items: &mut Items, origin, secs| {
         items.merge(head(origin, 0, 0, 1, 1), b"", false, Duration::from_secs(secs), Moment(0))
@@ -177,7 +177,7 @@ fn items_of_a_dead_node_expire_by_the_age_sent_with_them() {
 }
 
 #[test]
-fn the_store_is_bounded() {
+fn item_store_is_bounded() {
     let mut items = Items::default();
     let body = vec![0; MAX_ITEM_BYTES];
     let mut merge = |origin, topic, body: &[u8]| {

@@ -79,7 +79,7 @@ fn long_dead_node_rejoins_immediately() {
 /// The first peer to reply has no record of the old process's bump (generation number). The restarted process must
 /// still exceed the value that the second peer has.
 #[test]
-fn bump_known_to_only_some_peers_is_still_exceeded() {
+fn restart_supersedes_a_generation_that_only_some_peers_know() {
     for seed in 0..20 {
         let mut world = three_node_cluster(seed);
         for _ in 0..4 {
@@ -119,7 +119,7 @@ fn node_that_changes_address_is_not_reported_as_a_clone() {
 }
 
 #[test]
-fn clone_is_reported_by_all_nodes_without_runaway_bumps() {
+fn cloned_node_is_reported_by_all_nodes_without_a_packet_storm() {
     for seed in 0..5 {
         let mut world = three_node_cluster(seed);
         world.start_as(3, 3, &ring(1, None), &ALL);

@@ -191,7 +191,7 @@ fn one_way_link_failure_marks_no_node_down() {
 
 /// After an identity change, foca stops its timers until it receives a packet.
 #[test]
-fn node_partitioned_right_after_a_renewal_still_detects_failures() {
+fn node_partitioned_right_after_an_identity_change_still_detects_failures() {
     let mut world = World::new(3);
     cluster(&mut world, 3);
     world.freeze(1);

@@ -81,7 +81,7 @@ fn replay_to_other_nodes_changes_nothing() {
 /// S18: an on-path attacker copies a fresh handshake request to a different node. Requests must still reach the
 /// intended node, even if that node starts later and the other node does not know it.
 #[test]
-fn redirected_hello_does_not_divert_requests() {
+fn redirected_handshake_does_not_divert_requests() {
     for seed in 0..5 {
         let mut world = World::new(seed);
         world.start(2, &[]);
@@ -214,7 +214,7 @@ fn own_packets_are_ignored() {
 }
 
 #[test]
-fn replayed_hello_flood_is_rate_limited_without_blocking_a_join() {
+fn replayed_handshake_flood_is_rate_limited_without_blocking_a_join() {
     let (mut world, captured) = recorded(6);
     let hellos: Vec<Packet> =
         captured.iter().filter(|packet| packet.to == addr(0) && packet.bytes[21..29] == [0; 8]).cloned().collect();

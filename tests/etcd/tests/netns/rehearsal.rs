@@ -45,7 +45,7 @@ fn take_over(production: &mut Cluster, rehearsal: &mut Cluster) -> Result<()> {
 }
 
 #[test]
-fn an_idle_cluster_blocks_the_rehearsal() -> Result<()> {
+fn idle_production_cluster_blocks_a_restore_rehearsal() -> Result<()> {
     let (mut production, mut rehearsal) = production_and_rehearsal("rehearsal", 3)?;
     let before = lineage(&production)?;
     rehearsal.start_all()?;

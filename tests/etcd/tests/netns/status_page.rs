@@ -13,7 +13,7 @@ mod slow {
     const SECRET: &str = "planted7f3a9c41d2e8";
 
     #[test]
-    fn the_page_follows_a_cluster_through_an_outage() -> Result<()> {
+    fn status_page_follows_a_cluster_through_an_outage() -> Result<()> {
         let mut cluster =
             Setup::new("status_page", 3).with_tls().health_check_timeout("5m").snapshot_interval("1h").build()?;
         let key = cluster.dir().join("backup.key");

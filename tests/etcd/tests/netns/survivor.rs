@@ -74,7 +74,7 @@ fn uncommitted_writes_do_not_replace_acknowledged_ones() -> Result<()> {
 }
 
 #[test]
-fn a_conflict_after_a_gap_in_the_deltas_waits_for_the_printed_command() -> Result<()> {
+fn conflict_after_a_delta_gap_waits_for_an_operator() -> Result<()> {
     let (mut cluster, leader) = start("stranded_gap")?;
     let deltas = diverge(&mut cluster, leader)?;
     lose_the_others(&mut cluster, leader)?;

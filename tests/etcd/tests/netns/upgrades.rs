@@ -13,7 +13,7 @@ mod slow {
 
     /// S4 S6 S15: every supported etcd upgrade and downgrade step, each with a power loss or a disk loss midway.
     #[test]
-    fn three_members_move_through_every_version() -> Result<()> {
+    fn three_members_move_through_every_etcd_version() -> Result<()> {
         let (mut cluster, members) = start("upgrade_all", 3, V3_4, &[V3_5, V3_6, V3_7])?;
         fs_err::remove_file(directory(&cluster, 3).join("3.5"))?;
         assert_upgrade_refused(&cluster, "3.6", "UpgradeUnsupported")?;
@@ -53,7 +53,7 @@ mod slow {
     /// S6: an etcd binary that crashes halts the upgrade, and no data is lost. The cluster's etcd version survives a
     /// restore.
     #[test]
-    fn a_crashing_binary_is_rolled_back() -> Result<()> {
+    fn upgrade_to_a_crashing_etcd_binary_is_rolled_back() -> Result<()> {
         let (mut cluster, members) = start("upgrade_crash", 1, V3_7, &[V3_6])?;
         let broken = directory(&cluster, 1).join("broken");
         fs_err::create_dir(&broken)?;

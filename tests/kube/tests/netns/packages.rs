@@ -106,7 +106,7 @@ const MIRROR: &str = r#"tar --extract --file e2d-*.tar.gz --strip-components 1
     bin/control-plane installer worker --worker"#;
 
 #[test]
-fn install_script_verifies_resumes_and_skips() -> Result<()> {
+fn install_script_verifies_checksums_resumes_and_is_idempotent() -> Result<()> {
     let machine = machine("installer")?;
     let run = |script: &str| shell(&machine, script);
     run(MIRROR)?;

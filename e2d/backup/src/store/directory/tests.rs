@@ -98,7 +98,7 @@ async fn unmounted_directory_is_unreachable() {
 }
 
 #[tokio::test]
-async fn wrong_file_type_is_malformed() {
+async fn unexpected_file_type_is_reported_as_malformed() {
     let scene = fixture();
     fs::write(scene.root.join("file"), "x").unwrap();
     let on_file = errors(&DirectoryStore::new(scene.root.join("file"), RootPolicy::Create), "lineage").await;
@@ -147,7 +147,7 @@ async fn symlinks_are_never_followed() {
 }
 
 #[test]
-fn os_errors_map_to_the_right_disposition() {
+fn os_errors_are_classified_as_retry_wait_or_reread() {
     use super::location::DirectoryError;
     use rustix::io::Errno;
     for (errno, disposition) in [
@@ -186,7 +186,7 @@ async fn files_and_directories_are_private_to_the_owner() {
 }
 
 #[tokio::test]
-async fn crashed_writers_staged_file_is_unlisted_and_swept() {
+async fn staged_file_of_a_crashed_writer_is_hidden_and_then_removed() {
     let scene = fixture();
     scene.store.put(&key("lineage"), b"x", Condition::Absent).await.unwrap();
     let left = scene.root.join(STATE_DIR).join("00000000000000000000000000000001.part");

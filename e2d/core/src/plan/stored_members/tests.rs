@@ -145,7 +145,7 @@ fn member_list_older_than_the_store_poll_is_not_written() {
 }
 
 #[test]
-fn member_list_is_written_only_for_the_own_live_epoch() {
+fn member_list_is_written_only_for_the_leaders_live_epoch() {
     let mut world = leader();
     list(&mut world, vec![member(1, "host-0000000000000011")]);
     stored(&mut world).claim.nonce = Nonce(8);

@@ -165,7 +165,7 @@ fn incrementing_the_start_counter_needs_a_new_startup_check() {
 /// S11: a commitment to a claim skips the startup check only in the process that made it, and only if the epoch was
 /// still forming, so that no member can have started.
 #[test]
-fn commitment_is_fresh_only_in_the_process_that_made_it() {
+fn claim_commitment_skips_the_startup_check_only_in_its_own_process() {
     let mut forming = world();
     forming.on_cluster_state_saved(SavedClusterState {
         lineage: Some(lineage(7, LineageState::Forming)),

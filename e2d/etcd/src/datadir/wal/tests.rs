@@ -253,7 +253,7 @@ proptest! {
     }
 
     #[test]
-    fn arbitrary_bytes_never_panic(bytes: Vec<u8>) {
+    fn arbitrary_wal_bytes_never_cause_a_panic(bytes: Vec<u8>) {
         let _ = read_segments(&[(0, &bytes)]);
     }
 }
