@@ -174,21 +174,21 @@ impl Controller {
         let hosts: BTreeSet<Host> = self.hosts.union(&self.endpoints).cloned().collect();
         let api: BTreeSet<Host> = hosts.iter().cloned().chain(self.service_names()).collect();
         let in_zone = format!("thunder:zone:{zone}");
-        let desired = |issuer, program, leaf: Leaf| DesiredCertificate {
+        let desired = |issuer, component, leaf: Leaf| DesiredCertificate {
             issuer,
-            program,
+            program: component,
             leaf: leaf.with_key_type(self.key_type),
         };
-        let client = |issuer, program, stem: &str, user: &str, group: &str| {
+        let client = |issuer, component, stem: &str, user: &str, group: &str| {
             let name = Name::new(user).with(Attribute::Organization, group);
-            desired(issuer, program, Leaf::new(stem, name, Usage::Client))
+            desired(issuer, component, Leaf::new(stem, name, Usage::Client))
         };
-        let server = |issuer, program, stem: &str, name: Name, usage, hosts: &BTreeSet<Host>| {
-            desired(issuer, program, Leaf::new(stem, name, usage).with_hosts(hosts))
+        let server = |issuer, component, stem: &str, name: Name, usage, hosts: &BTreeSet<Host>| {
+            desired(issuer, component, Leaf::new(stem, name, usage).with_hosts(hosts))
         };
-        let server_and_client = |program, stem: &str, user: &str| {
+        let server_and_client = |component, stem: &str, user: &str| {
             let name = Name::new(user).with(Attribute::Organization, &in_zone);
-            server(Kubernetes, program, stem, name, Usage::ServerAndClient, &BTreeSet::new())
+            server(Kubernetes, component, stem, name, Usage::ServerAndClient, &BTreeSet::new())
         };
         let etcd = |name: &str| Name::new(name).with(Attribute::Organization, "etcd");
         let api_name = Name::new("kubernetes").with(Attribute::Organization, &format!("thunder:{zone}"));

@@ -118,7 +118,7 @@ mod tests {
     use std::collections::BTreeSet;
     use std::time::Duration;
 
-    struct Crashed {
+    struct CrashedIssuance {
         _guard: tempfile::TempDir,
         dir: Utf8PathBuf,
         ca: Ca,
@@ -130,7 +130,7 @@ mod tests {
 
     /// Simulates a crash by applying only the first `steps_done` of the real steps that write a pair. `has_previous`
     /// selects a renewal instead of a first issuance.
-    fn crash_after(steps_done: usize, has_previous: bool) -> Crashed {
+    fn crash_after(steps_done: usize, has_previous: bool) -> CrashedIssuance {
         let guard = tempfile::tempdir().unwrap();
         let dir = Utf8PathBuf::try_from(guard.path().to_path_buf()).unwrap();
         let now: Timestamp = "2026-11-22T12:00:00Z".parse().unwrap();
@@ -160,10 +160,10 @@ mod tests {
         for name in [".server.crt.next.tmp", ".server.key.next.tmp"] {
             std::fs::write(dir.join(name), "-----BEGIN torn").unwrap();
         }
-        Crashed { _guard: guard, dir, ca, desired, renewal_time, new_serial: certificate.serial }
+        CrashedIssuance { _guard: guard, dir, ca, desired, renewal_time, new_serial: certificate.serial }
     }
 
-    fn load(crashed: &Crashed) -> Result<Identity, crate::IdentityError> {
+    fn load(crashed: &CrashedIssuance) -> Result<Identity, crate::IdentityError> {
         let at = |name| crashed.dir.join(name);
         let files =
             IdentityFiles { certificate: at("server.crt"), key: at("server.key"), authorities: vec![at("ca.crt")] };
@@ -209,7 +209,7 @@ mod tests {
     /// directory.
     #[test]
     fn issuing_waits_for_a_subdirectory_lock() {
-        let Crashed { _guard, dir, ca, desired, renewal_time, .. } = crash_after(0, false);
+        let CrashedIssuance { _guard, dir, ca, desired, renewal_time, .. } = crash_after(0, false);
         let below: Vec<Leaf> =
             desired.iter().map(|leaf| Leaf { stem: format!("pki/{}", leaf.stem), ..leaf.clone() }).collect();
         std::fs::create_dir(dir.join("pki")).unwrap();

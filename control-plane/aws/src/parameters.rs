@@ -80,8 +80,8 @@ impl Parameters {
         Ok(changed)
     }
 
-    fn full_name(&self, full_name: &str) -> String {
-        format!("{}/{full_name}", self.path)
+    fn full_name(&self, name: &str) -> String {
+        format!("{}/{name}", self.path)
     }
 
     /// Returns the KMS key of each encrypted parameter, by full name.

@@ -129,10 +129,10 @@ impl Network {
     }
 
     /// Modifies the set of cuts, and updates the nftables rules of the affected machines.
-    fn update_cuts(&self, update_cuts: impl FnOnce(&mut BTreeSet<Cut>)) -> Result<(), NetworkError> {
+    fn update_cuts(&self, change: impl FnOnce(&mut BTreeSet<Cut>)) -> Result<(), NetworkError> {
         let mut cuts = self.cuts.lock().unwrap_or_else(PoisonError::into_inner);
         let before = cuts.clone();
-        update_cuts(&mut cuts);
+        change(&mut cuts);
         let touched: BTreeSet<u8> = before.symmetric_difference(&cuts).map(|cut| cut.to).collect();
         touched.into_iter().try_for_each(|number| self.node(number).apply_ruleset(&ruleset(number, &cuts)))
     }

@@ -26,7 +26,7 @@ type Outcome<T> = Result<T, Box<dyn Error>>;
 async fn main() -> Outcome<()> {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     let [dir, snapshots, seconds] = arguments.as_slice() else {
-        return Err("usage: looks DIR SNAPSHOTS SECONDS".into());
+        return Err("usage: polling DIR SNAPSHOTS SECONDS".into());
     };
     let (dir, duration) = (Utf8Path::new(dir), Duration::from_secs(seconds.parse()?));
     for revision in 1..=snapshots.parse()? {
@@ -38,7 +38,7 @@ async fn main() -> Outcome<()> {
         catalogue::read(&store, &Keys::default()).await?;
         polls += 1;
     }
-    report("anew", polls, &start)?;
+    report("uncached", polls, &start)?;
     let mut reader = Reader::new(store, Keys::default(), MAX_SNAPSHOTS);
     reader.read().await?;
     let (mut polls, start) = (0_u32, Usage::now()?);
@@ -46,7 +46,7 @@ async fn main() -> Outcome<()> {
         reader.read().await?;
         polls += 1;
     }
-    report("again", polls, &start)
+    report("cached", polls, &start)
 }
 
 /// A sample of the wall clock and of this process's CPU time.

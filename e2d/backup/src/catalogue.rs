@@ -106,13 +106,13 @@ impl Contents {
     /// unrecognized objects under the snapshot prefix.
     #[must_use]
     pub fn others(&self) -> OtherBackups {
-        let remains = self.damaged.iter().map(|damaged| damaged.name);
-        let remains =
-            remains.chain(self.unreadable.iter().map(|other| other.name)).chain(self.incomplete.iter().copied());
-        let remains = remains.map(|name| if name.epoch == Epoch(0) { OtherBackups::Old } else { OtherBackups::Ours });
-        let is_lost = !self.foreign.is_empty() || self.left_out > 0 || self.has_only_segments;
+        let unusable = self.damaged.iter().map(|damaged| damaged.name);
+        let unusable =
+            unusable.chain(self.unreadable.iter().map(|other| other.name)).chain(self.incomplete.iter().copied());
+        let unusable = unusable.map(|name| if name.epoch == Epoch(0) { OtherBackups::Old } else { OtherBackups::Ours });
+        let has_other_objects = !self.foreign.is_empty() || self.left_out > 0 || self.has_only_segments;
         let old = if self.old.is_empty() { OtherBackups::Nothing } else { OtherBackups::Old };
-        remains.max().unwrap_or_default().max(if is_lost { OtherBackups::Ours } else { old })
+        unusable.max().unwrap_or_default().max(if has_other_objects { OtherBackups::Ours } else { old })
     }
 
     /// Returns the latest revision that can be restored from a snapshot and its deltas.

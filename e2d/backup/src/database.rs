@@ -41,10 +41,7 @@ pub enum DatabaseError {
     },
     /// An entry other than an MVCC record is corrupt.
     #[error("corrupt entry in bucket {bucket:?}: {what}")]
-    Entry {
-        bucket: &'static str,
-        what: String,
-    },
+    Entry { bucket: &'static str, what: String },
     /// The requested revision is compacted or in the future.
     #[error("revision {asked} is outside the database's range of {oldest} to {newest}")]
     NotHeld { asked: Revision, oldest: Revision, newest: Revision },

@@ -50,8 +50,8 @@ impl<W: Write> Encryptor<W> {
 
     fn seal(&mut self, is_last: bool) -> io::Result<()> {
         let nonce = self.counter.next(is_last)?;
-        let sealed = self.key.seal_in_place_append_tag(nonce, Aad::empty(), &mut self.frame);
-        sealed.map_err(|_| io::Error::other("encryption failed"))?;
+        let encrypted = self.key.seal_in_place_append_tag(nonce, Aad::empty(), &mut self.frame);
+        encrypted.map_err(|_| io::Error::other("encryption failed"))?;
         self.sink.write_all(&self.frame)?;
         self.frame.clear();
         Ok(())
@@ -110,9 +110,9 @@ impl<R: Read> Decryptor<R> {
     }
 
     fn read_ciphertext(&mut self) -> io::Result<Vec<u8>> {
-        let mut sealed = Vec::with_capacity(CIPHERTEXT_BYTES);
-        self.source.by_ref().take(CIPHERTEXT_BYTES as u64).read_to_end(&mut sealed)?;
-        Ok(sealed)
+        let mut ciphertext = Vec::with_capacity(CIPHERTEXT_BYTES);
+        self.source.by_ref().take(CIPHERTEXT_BYTES as u64).read_to_end(&mut ciphertext)?;
+        Ok(ciphertext)
     }
 }
 
@@ -144,14 +144,14 @@ mod tests {
     }
 
     fn seal(plain: &[u8]) -> Vec<u8> {
-        let mut sealer = Encryptor::new(key(7), Vec::new());
-        sealer.write_all(plain).unwrap();
-        sealer.finish().unwrap()
+        let mut encryptor = Encryptor::new(key(7), Vec::new());
+        encryptor.write_all(plain).unwrap();
+        encryptor.finish().unwrap()
     }
 
-    fn open(sealed: &[u8], byte: u8) -> io::Result<Vec<u8>> {
+    fn open(ciphertext: &[u8], byte: u8) -> io::Result<Vec<u8>> {
         let mut plain = Vec::new();
-        Decryptor::new(key(byte), sealed).read_to_end(&mut plain).map(|_| plain)
+        Decryptor::new(key(byte), ciphertext).read_to_end(&mut plain).map(|_| plain)
     }
 
     fn pattern(length: usize) -> Vec<u8> {
@@ -161,26 +161,26 @@ mod tests {
     #[test]
     fn encryption_round_trips_at_frame_boundaries() {
         for length in [0, 1, FRAME_BYTES - 1, FRAME_BYTES, FRAME_BYTES + 1, 2 * FRAME_BYTES, 3 * FRAME_BYTES + 5] {
-            let sealed = seal(&pattern(length));
+            let ciphertext = seal(&pattern(length));
             let frames = length.div_ceil(FRAME_BYTES).max(1);
-            assert_eq!(sealed.len(), length + frames * TAG_BYTES);
-            assert!(open(&sealed, 7).unwrap() == pattern(length), "{length}");
+            assert_eq!(ciphertext.len(), length + frames * TAG_BYTES);
+            assert!(open(&ciphertext, 7).unwrap() == pattern(length), "{length}");
         }
     }
 
     /// S15 S22: covers a wrong key, reordered, dropped and duplicated frames, truncation and trailing bytes.
     #[test]
     fn tampered_frame_sequence_fails_to_decrypt() {
-        let sealed = seal(&pattern(3 * FRAME_BYTES));
-        let frame = |n: usize| &sealed[n * CIPHERTEXT_BYTES..(n + 1) * CIPHERTEXT_BYTES];
-        assert!(open(&sealed, 8).is_err());
+        let ciphertext = seal(&pattern(3 * FRAME_BYTES));
+        let frame = |n: usize| &ciphertext[n * CIPHERTEXT_BYTES..(n + 1) * CIPHERTEXT_BYTES];
+        assert!(open(&ciphertext, 8).is_err());
         for wrong in [
             [frame(1), frame(0), frame(2)].concat(),
             [frame(0), frame(1)].concat(),
             [frame(0), frame(2)].concat(),
             [frame(0), frame(1), frame(1), frame(2)].concat(),
-            [&sealed, &[0][..]].concat(),
-            sealed[..sealed.len() - 1].to_vec(),
+            [&ciphertext, &[0][..]].concat(),
+            ciphertext[..ciphertext.len() - 1].to_vec(),
             vec![],
         ] {
             assert!(open(&wrong, 7).is_err(), "{} bytes", wrong.len());
@@ -190,9 +190,9 @@ mod tests {
     proptest! {
         #[test]
         fn flipped_bit_fails_to_decrypt(at in 0..2 * FRAME_BYTES + 100, bit in 0..8) {
-            let mut sealed = seal(&pattern(2 * FRAME_BYTES + 100));
-            sealed[at] ^= 1_u8 << bit;
-            prop_assert!(open(&sealed, 7).is_err());
+            let mut ciphertext = seal(&pattern(2 * FRAME_BYTES + 100));
+            ciphertext[at] ^= 1_u8 << bit;
+            prop_assert!(open(&ciphertext, 7).is_err());
         }
     }
 }

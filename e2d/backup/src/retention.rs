@@ -120,7 +120,7 @@ fn retention_candidates(contents: &Contents, lineage: &Lineage) -> Vec<SnapshotE
     let damaged = contents.damaged.iter().filter_map(|damaged| damaged.archive.as_deref());
     let damaged = damaged.map(|snapshot| (snapshot, snapshot.manifest.revision, false, true));
     let ours = good.chain(damaged).filter(|(snapshot, ..)| snapshot.manifest.lineage == lineage.lineage);
-    let counts = |snapshot: &StoredSnapshot| {
+    let is_in_history = |snapshot: &StoredSnapshot| {
         !snapshot.manifest.sealed || lineage.referenced_snapshots().any(|named| named == snapshot.id)
     };
     // A sealed disk's snapshot is not part of the cluster's history once the epoch resumes.
@@ -129,8 +129,8 @@ fn retention_candidates(contents: &Contents, lineage: &Lineage) -> Vec<SnapshotE
         epoch: snapshot.manifest.epoch,
         revision,
         taken_at: snapshot.manifest.created_at.as_second(),
-        verified: verified && counts(snapshot),
-        unusable: damaged || !counts(snapshot),
+        verified: verified && is_in_history(snapshot),
+        unusable: damaged || !is_in_history(snapshot),
     })
     .collect()
 }

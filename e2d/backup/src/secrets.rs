@@ -69,9 +69,9 @@ pub async fn save(
     let name = format!("{PREFIX}{second:012}-{nonce}");
     let data_key = keys.create_data_key(store, key_location(&name)).await?.ok_or(SecretsError::InClear)?;
     let object = Key::trusted(format!("{name}{OBJECT_SUFFIX}"));
-    let sealed = encrypt(&data_key, &object, secrets)
+    let ciphertext = encrypt(&data_key, &object, secrets)
         .map_err(|source| SecretsError::Damaged { object: object.to_string(), source })?;
-    put_once(store, &object, &sealed).await?;
+    put_once(store, &object, &ciphertext).await?;
     Ok(object)
 }
 
@@ -134,16 +134,16 @@ fn label(object: &Key) -> Vec<u8> {
 fn encrypt(key: &DataKey, object: &Key, secrets: &Secrets) -> io::Result<Vec<u8>> {
     let key = key.frame_key_for(&label(object)).ok_or(io::ErrorKind::InvalidInput)?;
     let texts: BTreeMap<&str, &str> = secrets.iter().map(|(name, text)| (name.as_str(), text.as_str())).collect();
-    let mut sealer = Encryptor::new(key, Vec::new());
-    serde_json::to_writer(&mut sealer, &texts)?;
-    sealer.finish()
+    let mut encryptor = Encryptor::new(key, Vec::new());
+    serde_json::to_writer(&mut encryptor, &texts)?;
+    encryptor.finish()
 }
 
-fn decrypt(key: &DataKey, object: &Key, sealed: &[u8]) -> io::Result<Secrets> {
+fn decrypt(key: &DataKey, object: &Key, ciphertext: &[u8]) -> io::Result<Secrets> {
     let key = key.frame_key_for(&label(object)).ok_or(io::ErrorKind::InvalidInput)?;
     // Preallocate, because reallocation would leave a copy of the plaintext that is not zeroized.
-    let mut text = Zeroizing::new(Vec::with_capacity(sealed.len() + 1));
-    Decryptor::new(key, sealed).read_to_end(&mut text)?;
+    let mut text = Zeroizing::new(Vec::with_capacity(ciphertext.len() + 1));
+    Decryptor::new(key, ciphertext).read_to_end(&mut text)?;
     let texts: BTreeMap<String, String> = serde_json::from_slice(&text)?;
     Ok(texts.into_iter().map(|(name, text)| (name, Zeroizing::new(text))).collect())
 }
@@ -173,8 +173,8 @@ mod tests {
         // Save a second backup with an earlier timestamp, as if the clock had been set back.
         let object = save(&store, &keys(1), &secrets("new"), Nonce(1), now).await.unwrap();
         let found = async |byte| newest(&store, &keys(byte)).await.map(|found| found.unwrap());
-        let alone = SecretsBackup { secrets: secrets("new"), passed_over: vec![] };
-        assert_eq!(found(1).await.unwrap(), alone);
+        let expected = SecretsBackup { secrets: secrets("new"), passed_over: vec![] };
+        assert_eq!(found(1).await.unwrap(), expected);
         assert!(matches!(found(2).await, Err(SecretsError::Key(_))));
         for none in [Keys::default(), keys(1).decrypt_only()] {
             let kept = save(&store, &none, &secrets("new"), Nonce(3), later).await;
@@ -184,10 +184,10 @@ mod tests {
             let both = Keys::new(vec![Arc::new(FileKey::new(&[2; 32])), Arc::new(FileKey::new(&[1; 32]))]);
             both.rewrap_data_key(&store, &location).await.unwrap();
         }
-        assert_eq!(found(2).await.unwrap(), alone);
+        assert_eq!(found(2).await.unwrap(), expected);
         // A backup saved under the wrong master key does not hide older ones.
         let mistake = save(&store, &keys(3), &secrets("new"), Nonce(4), later).await.unwrap();
-        assert_eq!(found(2).await.unwrap(), SecretsBackup { passed_over: vec![mistake], ..alone });
+        assert_eq!(found(2).await.unwrap(), SecretsBackup { passed_over: vec![mistake], ..expected });
 
         let found = store.get(&object, MAX_BYTES).await.unwrap().unwrap();
         assert!(!found.bytes.windows(3).any(|part| part == b"new"));

@@ -128,20 +128,20 @@ async fn unreadable_verification_result_affects_only_its_snapshot() {
 async fn failed_drill_makes_a_snapshot_unverified() {
     let memory = MemoryStore::new();
     let (older, newer) = (insert_verified(&memory, 10), insert_verified(&memory, 20));
-    let drilled = async |snapshot: &StoredSnapshot, result| {
+    let record_drill = async |snapshot: &StoredSnapshot, result| {
         let drill = Drill { ended_at: Timestamp::UNIX_EPOCH, by: NodeId(1), revision: Revision(25), result };
         snapshot::record_drill(&memory, snapshot, &drill, Nonce(7)).await.unwrap()
     };
-    assert!(drilled(&newer, DrillResult::Failed { reason: "it differs".to_owned() }).await);
+    assert!(record_drill(&newer, DrillResult::Failed { reason: "it differs".to_owned() }).await);
     snapshot::record_check(&memory, &newer, sound(20), NodeId(1), Nonce(8), Timestamp::UNIX_EPOCH).await.unwrap();
     let all = contents(&memory).await;
     let choice = choose(&all, &WANTED);
     assert_eq!(choice.chosen.unwrap().archive.id, older.id);
     assert_eq!(choice.passed_over[0].why, SkipReason::Failed("it differs".to_owned()));
-    assert!(drilled(&newer, DrillResult::Equal(DrillTimings::default())).await);
+    assert!(record_drill(&newer, DrillResult::Equal(DrillTimings::default())).await);
     assert_eq!(choose(&contents(&memory).await, &WANTED).chosen.unwrap().archive.id, newer.id);
     assert!(
-        !drilled(&insert_snapshot(&memory, 30), DrillResult::Equal(DrillTimings::default())).await,
+        !record_drill(&insert_snapshot(&memory, 30), DrillResult::Equal(DrillTimings::default())).await,
         "a drill cannot be recorded for an unverified snapshot"
     );
 }
@@ -353,9 +353,9 @@ async fn newest_snapshot_of_an_epoch_needs_few_reads() {
     insert_snapshot(&memory, 10);
     assert_eq!(newest(1).await, (Some((10, false)), vec![]));
     // Add one damaged snapshot and one without a manifest.
-    let (damaged, half) = (insert_snapshot(&memory, 11), insert_snapshot(&memory, 12));
+    let (damaged, incomplete) = (insert_snapshot(&memory, 11), insert_snapshot(&memory, 12));
     insert_check(&memory, &damaged, Outcome::Damaged { reason: "spoilt".to_owned() });
-    memory.delete(&half.name().key(Part::Manifest)).await.unwrap();
+    memory.delete(&incomplete.name().key(Part::Manifest)).await.unwrap();
     assert_eq!(newest(1).await, (Some((10, false)), vec![11]));
     // Another lineage sees none of these snapshots.
     let another = catalogue::newest(&store, &Keys::default(), LineageId(0xb0b), Epoch(1)).await.unwrap();
@@ -389,7 +389,11 @@ async fn deltas_extend_the_newest_verified_snapshot() {
     assert_eq!(reaches(&reader.read().await.unwrap()), [20]);
     insert_delta(&store, 0xc, (18, 22));
     insert_snapshot(&store, 21);
-    assert_eq!(reaches(&reader.read().await.unwrap()), [22, 22], "an unverified snapshot does not become the start of the delta chain");
+    assert_eq!(
+        reaches(&reader.read().await.unwrap()),
+        [22, 22],
+        "an unverified snapshot does not become the start of the delta chain"
+    );
     insert_verified(&store, 27);
     assert_eq!(reaches(&reader.read().await.unwrap()), [10, 21, 30]);
 }
@@ -461,8 +465,8 @@ async fn pruning_deletes_only_this_lineages_expired_backups() {
     let old = [10, 11].map(|revision| insert_aged(&store, LINEAGE, revision, 2 * 365 * 24 + revision));
     let newest = [20, 21, 22].map(|revision| insert_aged(&store, LINEAGE, revision, 9000 - revision));
     let theirs = insert_aged(&store, LineageId(0xdef), 5, 99_999);
-    let half = SnapshotName { epoch: Epoch(1), revision: Revision(4), nonce: Nonce(4) };
-    store.insert(half.key(Part::Data), "half of a database");
+    let incomplete = SnapshotName { epoch: Epoch(1), revision: Revision(4), nonce: Nonce(4) };
+    store.insert(incomplete.key(Part::Data), "half of a database");
     let stream = |cluster| Stream { epoch: Epoch(1), cluster: ClusterId(cluster) };
     for cluster in [0xb, 0xc, 0xd] {
         insert_delta(&store, cluster, (11, 12));
@@ -479,7 +483,11 @@ async fn pruning_deletes_only_this_lineages_expired_backups() {
     assert_eq!(found.archives, old.each_ref().map(StoredSnapshot::name));
     assert!(found.remains.is_empty(), "an incomplete snapshot may belong to the other lineage");
     let expired: Vec<_> = found.segments.iter().map(|name| (name.stream, name.last.0)).collect();
-    assert_eq!(expired, [(stream(0xb), 12), (stream(0xc), 12)], "the delta at revision 31 follows the newest snapshot, so it is kept");
+    assert_eq!(
+        expired,
+        [(stream(0xb), 12), (stream(0xc), 12)],
+        "the delta at revision 31 follows the newest snapshot, so it is kept"
+    );
 
     let store_lineage = |seq| {
         let object = Lineage { seq, nonce: Nonce(seq.into()), ..lineage() };
@@ -500,7 +508,7 @@ async fn pruning_deletes_only_this_lineages_expired_backups() {
         }
     }
     assert!(find().await.is_empty());
-    assert_eq!(store.get(&half.key(Part::Data), 99).await.unwrap().map(|found| found.bytes.len()), Some(18));
+    assert_eq!(store.get(&incomplete.key(Part::Data), 99).await.unwrap().map(|found| found.bytes.len()), Some(18));
 }
 
 #[tokio::test]

@@ -110,12 +110,12 @@ impl Fixture {
     }
 
     async fn write_delta(&mut self, follows: Revision) {
-        let mut joint = RevisionDigest::at(follows);
-        self.history.iter().filter(|record| record.position.revision == follows).for_each(|record| joint.add(record));
+        let mut digest = RevisionDigest::at(follows);
+        self.history.iter().filter(|record| record.position.revision == follows).for_each(|record| digest.add(record));
         let records = changes(follows);
         self.history.extend(records.iter().cloned());
         let writer = Writer::new(self.store.clone(), &self.keys, STREAM, Nonce(follows.0 as u128)).await.unwrap();
-        let delta = Delta { follows, joint: joint.digest(), leases: vec![], records };
+        let delta = Delta { follows, joint: digest.digest(), leases: vec![], records };
         writer.put(&writer.pack(delta, Timestamp::UNIX_EPOCH).await.unwrap()).await.unwrap();
     }
 

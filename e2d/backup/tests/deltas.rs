@@ -66,9 +66,9 @@ fn history(after: Revision, revisions: i64) -> Vec<Record> {
 }
 
 fn revision_digest(records: impl IntoIterator<Item = Record>, at: Revision) -> Digest {
-    let mut joint = RevisionDigest::at(at);
-    records.into_iter().filter(|record| record.position.revision == at).for_each(|record| joint.add(&record));
-    joint.digest()
+    let mut digest = RevisionDigest::at(at);
+    records.into_iter().filter(|record| record.position.revision == at).for_each(|record| digest.add(&record));
+    digest.digest()
 }
 
 fn make_delta(base: &Base, all: &[Record], (follows, last): (Revision, Revision)) -> Arc<Delta> {
@@ -223,9 +223,9 @@ async fn corrupt_delta_is_bypassed_through_another_chain() {
     let first = write(&store, &Keys::default(), &deltas(&[0, 10, 20, 30])).await;
     let second = write(&store, &Keys::default(), &deltas(&[0, 15, 30])).await;
     memory.insert(second[1].key(), b"rubbish".as_slice());
-    let of_two = self::base();
-    assert_eq!(replay_to(&store, &Keys::default(), &of_two, at(30).0).await.unwrap(), at(30));
-    let added: Vec<Record> = open(&of_two.path).since(at(1)).unwrap().map(Result::unwrap).collect();
+    let copy = self::base();
+    assert_eq!(replay_to(&store, &Keys::default(), &copy, at(30).0).await.unwrap(), at(30));
+    let added: Vec<Record> = open(&copy.path).since(at(1)).unwrap().map(Result::unwrap).collect();
     assert!(added == all);
 
     memory.insert(first[2].key(), b"rubbish".as_slice());
@@ -274,7 +274,9 @@ async fn delta_upload_is_idempotent() {
 /// they adjoin or overlap it.
 #[tokio::test]
 async fn replay_rejects_a_diverged_history() {
-    for (follows, reason) in [(10, "the diverged delta adjoins the previous one"), (5, "the diverged delta overlaps the previous one")] {
+    for (follows, reason) in
+        [(10, "the diverged delta adjoins the previous one"), (5, "the diverged delta overlaps the previous one")]
+    {
         let (base, store) = (base(), Arc::new(MemoryStore::new()) as Arc<dyn Store>);
         let at = |n: i64| Revision(base.last.0 + n);
         let first = history(base.last, 10);
@@ -326,9 +328,9 @@ async fn deltas_are_encrypted_like_snapshots() {
 async fn chain_end_ignores_unencrypted_deltas_when_encrypting() {
     let store = Arc::new(MemoryStore::new()) as Arc<dyn Store>;
     let records = history(Revision(8), 7);
-    let clear =
+    let unencrypted =
         Delta { follows: Revision(8), joint: RevisionDigest::at(Revision(8)).digest(), leases: vec![], records };
-    write(&store, &Keys::default(), &[Arc::new(clear)]).await;
+    write(&store, &Keys::default(), &[Arc::new(unencrypted)]).await;
     let end = async |keys: Keys| delta::find_chain_end(&*store, &keys, STREAM, Revision(10)).await.unwrap();
     assert_eq!(end(Keys::default()).await.revision, Revision(15));
     assert_eq!(end(keys(1)).await, delta::ChainEnd { revision: Revision(10), joint: None });

@@ -141,8 +141,8 @@ async fn previous_master_key_still_decrypts_during_rotation() {
     let old = write(&store, &keys(&[file(1)]), 1).await;
     let both = keys(&[file(2), file(1)]);
     let new = write(&store, &both, 2).await;
-    for archive in [&old, &new] {
-        assert!(fetch(&store, &both, archive).await.unwrap() == etcd_snapshot());
+    for snapshot in [&old, &new] {
+        assert!(fetch(&store, &both, snapshot).await.unwrap() == etcd_snapshot());
     }
     assert!(fetch(&store, &keys(&[file(2)]), &new).await.is_ok());
     assert_eq!(contents(&store, &both).await.archives.len(), 2);
@@ -210,19 +210,22 @@ async fn invalid_or_missing_key_object_is_reported() {
 async fn rewrap_rotates_the_master_key() {
     for (former, new) in [(file(1), file(2)), (passphrase("former"), passphrase("new")), (file(1), passphrase("new"))] {
         let store = MemoryStore::new();
-        let archive = write(&store, &keys(std::slice::from_ref(&former)), 1).await;
+        let snapshot = write(&store, &keys(std::slice::from_ref(&former)), 1).await;
         let plain = write(&store, &Keys::default(), 2).await;
         let only = keys(std::slice::from_ref(&new));
-        assert!(only.rewrap(&store, &archive).await.is_err(), "rewrapping requires the current master key");
-        assert!(fetch(&store, &keys(std::slice::from_ref(&former)), &archive).await.is_ok());
+        assert!(only.rewrap(&store, &snapshot).await.is_err(), "rewrapping requires the current master key");
+        assert!(fetch(&store, &keys(std::slice::from_ref(&former)), &snapshot).await.is_ok());
         let both = keys(&[new, former.clone()]);
         let mut results = Vec::new();
-        for archive in [&archive, &archive, &plain] {
-            results.push(both.rewrap(&store, archive).await.unwrap());
+        for snapshot in [&snapshot, &snapshot, &plain] {
+            results.push(both.rewrap(&store, snapshot).await.unwrap());
         }
         assert_eq!(results, [Rewrapped::Done, Rewrapped::AsItWas, Rewrapped::InClear]);
-        assert!(fetch(&store, &only, &archive).await.unwrap() == etcd_snapshot());
-        assert!(fetch(&store, &keys(&[former]), &archive).await.is_err(), "the previous master key still decrypts the snapshot");
+        assert!(fetch(&store, &only, &snapshot).await.unwrap() == etcd_snapshot());
+        assert!(
+            fetch(&store, &keys(&[former]), &snapshot).await.is_err(),
+            "the previous master key still decrypts the snapshot"
+        );
         assert_eq!(contents(&store, &only.decrypt_only()).await.archives.len(), 2);
     }
 }

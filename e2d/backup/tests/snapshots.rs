@@ -173,7 +173,9 @@ async fn verification_records_the_exact_revision_and_key_count() {
     .await;
     let written = written.unwrap();
     assert_eq!(contents(&store).await.archives[0].verified, None);
-    let Outcome::Sound(found) = check(&store, &written).await.unwrap() else { panic!("verification should have passed") };
+    let Outcome::Sound(found) = check(&store, &written).await.unwrap() else {
+        panic!("verification should have passed")
+    };
     assert_eq!((found.revision, found.compact_revision, found.keys), (Revision(14), Revision(8), 135));
     assert_eq!(found.raft_term, Some(2));
     let listed = contents(&store).await;
@@ -195,7 +197,9 @@ async fn database_below_the_manifest_revision_is_damaged() {
         &mut &*etcd_snapshot(),
     )
     .await;
-    let Outcome::Damaged { reason } = check(&store, &written.unwrap()).await.unwrap() else { panic!("verification should have failed") };
+    let Outcome::Damaged { reason } = check(&store, &written.unwrap()).await.unwrap() else {
+        panic!("verification should have failed")
+    };
     assert_eq!(reason, "revision mismatch: database has 14, manifest has 15");
     assert_eq!(contents(&store).await.damaged[0].reason, reason);
     assert!(contents(&store).await.archives.is_empty());
@@ -213,7 +217,9 @@ async fn verification_detects_corruption_that_predates_the_upload() {
     }
     bytes.extend(Digest::of(&bytes).0);
     let written = try_write(&store, &bytes, 1).await.unwrap();
-    let Outcome::Damaged { reason } = check(&store, &written).await.unwrap() else { panic!("verification should have failed") };
+    let Outcome::Damaged { reason } = check(&store, &written).await.unwrap() else {
+        panic!("verification should have failed")
+    };
     assert!(reason.starts_with("cannot read the etcd database: page "), "{reason}");
 }
 
@@ -321,9 +327,9 @@ async fn store_failure_aborts_a_stalled_snapshot_stream() {
     let store = DirectoryStore::new("/nonexistent/share", RootPolicy::MustExist);
     for length in [0, 100_000] {
         let bytes = etcd_snapshot();
-        let (mut source, statement) = (Stalled(&bytes[..length]), metadata(1, 14, 1));
+        let (mut source, snapshot_metadata) = (Stalled(&bytes[..length]), metadata(1, 14, 1));
         let none = Keys::default();
-        let write = snapshot::write(&store, &none, &statement, FORM, Compression::default(), &mut source);
+        let write = snapshot::write(&store, &none, &snapshot_metadata, FORM, Compression::default(), &mut source);
         let result = tokio::time::timeout(std::time::Duration::from_secs(30), write).await.unwrap();
         assert!(matches!(result, Err(WriteError::Data(StoreError::Unreachable { .. }))), "{result:?}");
     }
@@ -333,9 +339,9 @@ async fn store_failure_aborts_a_stalled_snapshot_stream() {
 #[tokio::test]
 async fn invalid_data_aborts_a_stalled_snapshot_stream() {
     let (store, zeros) = (MemoryStore::new(), vec![0; 1 << 20]);
-    let (mut source, statement) = (Stalled(&zeros), metadata(1, 14, 1));
+    let (mut source, snapshot_metadata) = (Stalled(&zeros), metadata(1, 14, 1));
     let none = Keys::default();
-    let write = snapshot::write(&store, &none, &statement, FORM, Compression::default(), &mut source);
+    let write = snapshot::write(&store, &none, &snapshot_metadata, FORM, Compression::default(), &mut source);
     let result = tokio::time::timeout(std::time::Duration::from_secs(30), write).await.unwrap();
     assert!(matches!(result, Err(WriteError::Snapshot(EncodeError::NotADatabase))), "{result:?}");
 }
@@ -444,7 +450,9 @@ async fn corrupt_data_fails_fetch_and_is_marked_damaged() {
             snapshot::fetch(&store, &Keys::default(), &written, FORM, &dir.path.join("snap.db")).await.unwrap_err();
         assert!(error.is_damage() && error.disposition() == Disposition::Fatal, "{error:?}");
         assert!(dir.names().is_empty());
-        let Outcome::Damaged { reason } = check(&store, &written).await.unwrap() else { panic!("verification should have failed") };
+        let Outcome::Damaged { reason } = check(&store, &written).await.unwrap() else {
+            panic!("verification should have failed")
+        };
         assert!(reason.contains(what), "{reason}");
     }
     store.delete(&key).await.unwrap();

@@ -80,10 +80,7 @@ pub enum RequestRefusedError {
         "snapshot {snapshot} is not verified, or its deltas do not reach revision {revision}; run `e2d \
                  snapshot verify`, or choose another backup with `e2d restore --cluster`"
     )]
-    Unrestorable {
-        snapshot: SnapshotId,
-        revision: Revision,
-    },
+    Unrestorable { snapshot: SnapshotId, revision: Revision },
 }
 
 impl RequestRefusedError {
@@ -314,23 +311,23 @@ fn lineage_to_rewrite(world: &World, kind: RequestKind) -> Option<&Lineage> {
 fn restore_source(
     world: &World,
     stored: &Lineage,
-    archive: SnapshotId,
+    snapshot: SnapshotId,
     revision: Option<Revision>,
 ) -> Result<Source, RequestRefusedError> {
     let snapshots = world.store_view().into_iter().flat_map(|view| &view.archives);
-    let found = snapshots.filter(|seen| seen.lineage == stored.lineage).find(|seen| seen.id == archive);
-    let found = found.ok_or(RequestRefusedError::NoArchive(archive))?;
+    let found = snapshots.filter(|seen| seen.lineage == stored.lineage).find(|seen| seen.id == snapshot);
+    let found = found.ok_or(RequestRefusedError::NoArchive(snapshot))?;
     // Without this check, the cluster would stop for a restore that cannot run. The caller handles the other auth veto,
     // which an operator can override.
     if let Some(veto @ AuthVeto::NoCredentials) =
-        world.store_view().and_then(|view| view.auth.veto(archive, found.epoch))
+        world.store_view().and_then(|view| view.auth.veto(snapshot, found.epoch))
     {
-        return Err(RequestRefusedError::Unsafe(Reason::SnapshotAuth(archive, veto)));
+        return Err(RequestRefusedError::Unsafe(Reason::SnapshotAuth(snapshot, veto)));
     }
     let running = stored.etcd.as_ref().map(|target| target.for_restore().version).filter(|_| world.serves());
     if let Some((minor, running)) = found.etcd_minor.zip(running).filter(|(minor, of)| *minor > of.minor) {
         let message = format!(
-            "snapshot {archive} was taken by etcd 3.{minor}, and etcd {running} cannot restore it; \
+            "snapshot {snapshot} was taken by etcd 3.{minor}, and etcd {running} cannot restore it; \
              run `e2d upgrade 3.{minor} --yes` first"
         );
         return Err(RequestRefusedError::Unsafe(Reason::Upgrade(Condition::new(
@@ -341,7 +338,7 @@ fn restore_source(
     // The caller has checked that deltas reach an explicit revision.
     let revision = revision.unwrap_or(found.reaches).max(found.revision);
     Ok(Source {
-        archive,
+        archive: snapshot,
         epoch: found.epoch,
         revision,
         bump: restore_point::bump(world, stored, found.epoch, revision),

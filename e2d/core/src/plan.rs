@@ -204,12 +204,12 @@ fn apply_hold_and_backoff(world: &World, action: Action) -> Verdict {
         return Verdict::Wait(Reason::Held(hold.reason.clone()));
     }
     if let Some(failure) = world.failures.get(&action.kind()) {
-        let pause = backoff(action.kind(), failure.count);
+        let delay = backoff(action.kind(), failure.count);
         let elapsed = world.now.since(failure.at);
-        if elapsed < pause {
+        if elapsed < delay {
             return Verdict::Wait(Reason::Backoff {
                 message: failure.message.clone(),
-                remaining: pause.saturating_sub(elapsed),
+                remaining: delay.saturating_sub(elapsed),
             });
         }
     }
@@ -243,7 +243,7 @@ mod tests {
 
     #[test]
     fn backoff_doubles_up_to_its_limit() {
-        let pauses = [1, 2, 3, 99].map(|count| backoff(Kind::Restore, count).as_millis());
-        assert_eq!(pauses, [250, 500, 1000, 30_000]);
+        let delays = [1, 2, 3, 99].map(|count| backoff(Kind::Restore, count).as_millis());
+        assert_eq!(delays, [250, 500, 1000, 30_000]);
     }
 }

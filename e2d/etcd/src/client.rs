@@ -202,9 +202,9 @@ impl Client {
     ///
     /// A linearizable list works on every etcd version: a linearizable read first makes this member apply everything
     /// committed, including membership changes, and its local list is then current.
-    pub async fn members(&self, reading: Consistency) -> Result<Vec<Member>, CallError> {
-        if reading == Consistency::Linearizable {
-            self.revision(reading).await?;
+    pub async fn members(&self, consistency: Consistency) -> Result<Vec<Member>, CallError> {
+        if consistency == Consistency::Linearizable {
+            self.revision(consistency).await?;
         }
         let response = self.send(self.read_call("list members"), self.raw.cluster_client().member_list()).await?;
         Ok(sorted_members(response.members()))
@@ -240,13 +240,13 @@ impl Client {
     }
 
     /// Returns the current revision. A successful linearizable read also proves that this member can reach a quorum.
-    pub async fn revision(&self, reading: Consistency) -> Result<Revision, CallError> {
-        let call = self.read_call(match reading {
+    pub async fn revision(&self, consistency: Consistency) -> Result<Revision, CallError> {
+        let call = self.read_call(match consistency {
             Consistency::Local => "local read",
             Consistency::Linearizable => "linearizable read",
         });
         let options = GetOptions::new().with_count_only();
-        let options = if reading == Consistency::Local { options.with_serializable() } else { options };
+        let options = if consistency == Consistency::Local { options.with_serializable() } else { options };
         let response = self.send(call, self.raw.kv_client().get(MARKER, Some(options))).await?;
         Ok(Revision(require_header(call, response.header())?.revision()))
     }

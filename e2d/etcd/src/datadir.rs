@@ -104,7 +104,7 @@ impl MemberData {
             Minor::V3_6 => (3, 6),
             Minor::V3_7 => (3, 7),
         };
-        self.cluster_version.is_some_and(|version| version > known)
+        self.cluster_version.is_some_and(|cluster_version| cluster_version > known)
     }
 }
 
@@ -209,8 +209,9 @@ fn suggests_wrong_path(data_dir: &Utf8Path, name: &str) -> bool {
 /// Creates a data directory with mode 0700. One that also holds other files keeps its mode, because other users may
 /// need them; `member/` and `e2d/` are private in any case (S19).
 pub fn create(data_dir: &Utf8Path) -> io::Result<()> {
-    let is_stray = |name: &String| !name.starts_with('.') && !matches!(name.as_str(), "e2d" | "member" | "lost+found");
-    if !names(data_dir).is_ok_and(|names| names.iter().any(is_stray)) {
+    let is_unrelated =
+        |name: &String| !name.starts_with('.') && !matches!(name.as_str(), "e2d" | "member" | "lost+found");
+    if !names(data_dir).is_ok_and(|names| names.iter().any(is_unrelated)) {
         return durable::private_dir(data_dir);
     }
     let member = data_dir.join("member");

@@ -29,10 +29,7 @@ pub enum HandshakeError {
         sans: Vec<String>,
     },
     /// This member rejected the certificate of a member that it connected to.
-    Untrusted {
-        member: MemberId,
-        error: String,
-    },
+    Untrusted { member: MemberId, error: String },
     /// Another member rejected this member's certificate.
     Rejected {
         member: MemberId,

@@ -266,7 +266,11 @@ mod tests {
     #[test]
     fn leader_measures_how_long_each_peer_is_silent() {
         assert_eq!(leader().silence(PEER, at(20)), Some(Duration::from_secs(10)));
-        assert_eq!(leader().silence(MemberId(8), at(20)), Some(Duration::from_secs(20)), "a peer that never sent traffic is silent for the whole period");
+        assert_eq!(
+            leader().silence(MemberId(8), at(20)),
+            Some(Duration::from_secs(20)),
+            "a peer that never sent traffic is silent for the whole period"
+        );
     }
 
     #[test]
@@ -275,7 +279,11 @@ mod tests {
         traffic.update(at(21), &metrics(false, 10));
         assert_eq!(traffic.silence(PEER, at(21)), None);
         traffic.update(at(22), &metrics(true, 10));
-        assert_eq!(traffic.silence(PEER, at(22)), Some(Duration::ZERO), "the measurement restarts when leadership is regained");
+        assert_eq!(
+            traffic.silence(PEER, at(22)),
+            Some(Duration::ZERO),
+            "the measurement restarts when leadership is regained"
+        );
     }
 
     #[test]

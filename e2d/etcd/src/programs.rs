@@ -62,17 +62,10 @@ pub enum FindError {
         install: &'static str,
     },
     #[error("{path} is not executable; run `chmod +x` on it or install {install}")]
-    NotExecutable {
-        path: Utf8PathBuf,
-        install: &'static str,
-    },
+    NotExecutable { path: Utf8PathBuf, install: &'static str },
     /// The binary failed to run, for example because it is for another platform.
     #[error("cannot execute {path}; install {install} for this platform")]
-    Run {
-        path: Utf8PathBuf,
-        install: &'static str,
-        source: io::Error,
-    },
+    Run { path: Utf8PathBuf, install: &'static str, source: io::Error },
     /// The version check timed out.
     #[error("version check of {path} timed out after {}s", within.as_secs())]
     Silent {
@@ -84,17 +77,9 @@ pub enum FindError {
     #[error("cannot check the version of {path}")]
     Unasked { path: Utf8PathBuf, source: io::Error },
     #[error("{path} has an unsupported version; install {install}")]
-    Version {
-        path: Utf8PathBuf,
-        install: &'static str,
-        source: VersionError,
-    },
+    Version { path: Utf8PathBuf, install: &'static str, source: VersionError },
     #[error("{path} is too old (version {found}); install {install}")]
-    TooOld {
-        path: Utf8PathBuf,
-        found: EtcdVersion,
-        install: &'static str,
-    },
+    TooOld { path: Utf8PathBuf, found: EtcdVersion, install: &'static str },
 }
 
 impl FindError {
@@ -345,7 +330,11 @@ mod tests {
         assert_eq!(installed.restore().await.unwrap().etcdutl.version.to_string(), "3.5.35");
 
         dir.write("etcd", "#!/bin/sh\necho etcd Version: 3.6.16\n");
-        assert_eq!(installed.last_checked().version.to_string(), "3.5.35", "the cached version is kept until the next check");
+        assert_eq!(
+            installed.last_checked().version.to_string(),
+            "3.5.35",
+            "the cached version is kept until the next check"
+        );
         assert_eq!(installed.etcd().await.unwrap().version.to_string(), "3.6.16");
         assert_eq!(installed.last_checked().version.to_string(), "3.6.16");
         std::fs::remove_file(dir.path().join("etcd")).unwrap();

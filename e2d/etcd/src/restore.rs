@@ -143,15 +143,15 @@ async fn restore_with(
     clear(launch).map_err(failed(data_dir))?;
     let scratch = Scratch::of(launch);
     durable::private_dir(&scratch.dir).map_err(failed(&scratch.dir))?;
-    let made = match skeleton {
-        Some(skeleton) => scratch.make_in_place(programs, launch, database, bump, skeleton).await,
-        None => scratch.make(programs, launch, database, bump).await,
+    let tool_result = match skeleton {
+        Some(skeleton) => scratch.run_tools_in_place(programs, launch, database, bump, skeleton).await,
+        None => scratch.run_tools(programs, launch, database, bump).await,
     };
-    let restored = match made {
-        Ok(made) => {
+    let restored = match tool_result {
+        Ok(tool_result) => {
             blocking(&scratch.dir, {
                 let launch = launch.clone();
-                move || install(&launch, &made, expected)
+                move || install(&launch, &tool_result, expected)
             })
             .await
         }
@@ -217,7 +217,7 @@ impl Scratch {
         Self { dir: datadir::state_dir(data_dir).join("restore"), wal }
     }
 
-    async fn make_in_place(
+    async fn run_tools_in_place(
         &self,
         programs: &RestorePrograms,
         launch: &Launch,
@@ -231,14 +231,14 @@ impl Scratch {
         };
         let skeleton = self.dir.join("skeleton.db");
         step(extract, &skeleton).await?;
-        let made = self.make(programs, launch, &skeleton, bump).await?;
-        let restored = made.dir.join("member/snap/db");
+        let output = self.run_tools(programs, launch, &skeleton, bump).await?;
+        let restored = output.dir.join("member/snap/db");
         step(merge, &restored).await?;
         step(|from, to| fs_err::rename(from, to), &restored).await?;
-        Ok(made)
+        Ok(output)
     }
 
-    async fn make(
+    async fn run_tools(
         &self,
         programs: &RestorePrograms,
         launch: &Launch,
@@ -251,23 +251,23 @@ impl Scratch {
         // `hasChecksum`).
         let has_digest = length.len() % 512 == 32;
         let bumped = ToolOutput { dir: self.dir.join("raised"), wal: None };
-        let made = ToolOutput { dir: self.dir.join("made"), wal: self.wal.clone() };
-        let first = if programs.etcdctl.is_some() { &bumped } else { &made };
+        let output = ToolOutput { dir: self.dir.join("made"), wal: self.wal.clone() };
+        let first = if programs.etcdctl.is_some() { &bumped } else { &output };
         let mut options = Vec::new();
         if bump > 0 {
             options.extend([format!("--bump-revision={bump}"), "--mark-compacted".to_owned()]);
         }
         run(&programs.etcdutl, launch, database, has_digest, first, &options).await?;
         if let Some(etcdctl) = &programs.etcdctl {
-            run(etcdctl, launch, &bumped.dir.join("member/snap/db"), false, &made, &[]).await?;
+            run(etcdctl, launch, &bumped.dir.join("member/snap/db"), false, &output, &[]).await?;
         }
-        Ok(made)
+        Ok(output)
     }
 }
 
 /// Verifies the restored IDs, fsyncs the data, and renames it into the data directory.
-fn install(launch: &Launch, made: &ToolOutput, expected: Restored) -> Result<Restored, RestoreError> {
-    let found = match datadir::inspect(&made.dir, made.wal.as_deref())? {
+fn install(launch: &Launch, output: &ToolOutput, expected: Restored) -> Result<Restored, RestoreError> {
+    let found = match datadir::inspect(&output.dir, output.wal.as_deref())? {
         Contents::Member(data) if data.cluster == expected.cluster && data.member == expected.member => None,
         Contents::Member(data) => Some(format!("member {} in cluster {}", data.member, data.cluster)),
         other => Some(format!("{other:?}")),
@@ -279,17 +279,17 @@ fn install(launch: &Launch, made: &ToolOutput, expected: Restored) -> Result<Res
         let path = path.to_owned();
         move |source| RestoreError::Io { path, source }
     };
-    durable::sync_tree(&made.dir).map_err(failed(&made.dir))?;
+    durable::sync_tree(&output.dir).map_err(failed(&output.dir))?;
     // An interrupted start can leave directories that hold no data but would make the rename fail.
     quarantine::quarantine_data(&launch.data_dir, launch.wal_dir.as_deref(), "before-restore")?;
     // Move the WAL first. After a crash, a WAL without a database is detected as corrupt, whereas a database without a
     // WAL could be mistaken for a new member's.
-    if let (Some(from), Some(to)) = (&made.wal, &launch.wal_dir) {
+    if let (Some(from), Some(to)) = (&output.wal, &launch.wal_dir) {
         durable::sync_tree(from).map_err(failed(from))?;
         durable::rename(from, to).map_err(failed(to))?;
     }
     let member = launch.data_dir.join("member");
-    durable::rename(&made.dir.join("member"), &member).map_err(failed(&member))?;
+    durable::rename(&output.dir.join("member"), &member).map_err(failed(&member))?;
     Ok(expected)
 }
 

@@ -47,9 +47,9 @@ mod tests {
         let deep = Utf8Path::from_path(dir.path()).unwrap().join("d".repeat(120));
         std::fs::create_dir(&deep).unwrap();
         // Bind through a short path, as etcd does by using its working directory.
-        let folder = std::fs::File::open(&deep).unwrap();
+        let deep_dir = std::fs::File::open(&deep).unwrap();
         let listener =
-            tokio::net::UnixListener::bind(format!("/proc/self/fd/{}/{CLIENT}", folder.as_raw_fd())).unwrap();
+            tokio::net::UnixListener::bind(format!("/proc/self/fd/{}/{CLIENT}", deep_dir.as_raw_fd())).unwrap();
         let socket = deep.join(CLIENT);
         tokio::try_join!(listener.accept(), connect(&socket)).unwrap();
     }

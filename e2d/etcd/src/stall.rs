@@ -11,7 +11,7 @@ use e2d_core::base::time::Moment;
 use std::time::Duration;
 
 /// The minimum interval between process samples. Each sample adds at most this much to the stall time.
-const STEP: Duration = Duration::from_secs(1);
+const SAMPLE_INTERVAL: Duration = Duration::from_secs(1);
 /// The CPU time that a blocked etcd may use before it counts as stalled, in `/proc`'s ticks of 10 ms.
 const BASE_TICKS: u64 = 1_000;
 /// Additional CPU ticks allowed per MiB of database: two minutes per GiB.
@@ -66,7 +66,7 @@ impl Stall {
         if serves || !is_blocked {
             let applied = metrics.map_or(self.applied, |metrics| metrics.applied);
             *self = Self { pid: self.pid, applied, ..Self::default() };
-        } else if self.last.as_ref().is_none_or(|(at, _)| now.since(*at) >= STEP)
+        } else if self.last.as_ref().is_none_or(|(at, _)| now.since(*at) >= SAMPLE_INTERVAL)
             && let Some(sample) = sample()
             && let Some((_, before)) = self.last.replace((now, sample.clone()))
         {
@@ -86,7 +86,7 @@ impl Stall {
         let budget = BASE_TICKS + (now.database_bytes >> 20) * TICKS_PER_MIB;
         let computes = now.threads.contains('R') && self.cpu_ticks < budget;
         if !computes && !now.threads.contains(['D', 'T', 't']) {
-            self.stalled += STEP;
+            self.stalled += SAMPLE_INTERVAL;
         }
     }
 }

@@ -39,8 +39,11 @@ pub(crate) fn state_files(bytes: &[u8]) {
     if let Ok(state) = local_state::decode::<State>(bytes) {
         ensure(local_state::decode(&local_state::encode(&state)) == Ok(state), "state does not round-trip");
     }
-    if let Ok(recall) = local_state::decode::<SavedClusterState>(bytes) {
-        ensure(local_state::decode(&local_state::encode(&recall)) == Ok(recall), "saved cluster state does not round-trip");
+    if let Ok(saved) = local_state::decode::<SavedClusterState>(bytes) {
+        ensure(
+            local_state::decode(&local_state::encode(&saved)) == Ok(saved),
+            "saved cluster state does not round-trip",
+        );
     }
 }
 

@@ -113,25 +113,32 @@ fn seeds_match_the_current_encoders() {
     };
     let identity = Identity { node: NodeId(1), machine: "m".to_owned(), mounted: true, former: vec![NodeId(8)] };
     let state = State { phase: Phase::Member, place: Some(membership), start: 3, opened: true, ..State::default() };
-    let mut recall =
+    let mut saved =
         SavedClusterState { lineage: Some(lineage()), members: lineage().members, ..SavedClusterState::default() };
-    recall.addresses.insert(NodeId(2), "10.0.0.2:7980".to_owned());
-    recall.record_position(NodeId(2), PeerPosition { start: 1, boot: Some(BootId(2)), term: 2, index: 30 });
+    saved.addresses.insert(NodeId(2), "10.0.0.2:7980".to_owned());
+    saved.record_position(NodeId(2), PeerPosition { start: 1, boot: Some(BootId(2)), term: 2, index: 30 });
     let seeds = [
         ("lineage/restored", lineage().encode("mark")),
         ("memory/identity", local_state::encode(&identity)),
         ("memory/state", local_state::encode(&state)),
-        ("memory/seen", local_state::encode(&recall)),
+        ("memory/seen", local_state::encode(&saved)),
         ("word/member", node_state(membership).encode()),
         ("packet/greeting", first_packet()),
     ];
     let corpora = Path::new(env!("CARGO_MANIFEST_DIR")).join("corpora");
     let released = std::fs::read(corpora.join("word/member-0.1.0")).unwrap();
-    assert_eq!(NodeState::decode(&released), Ok(node_state(membership)), "node state from release 0.1.0 must still decode");
+    assert_eq!(
+        NodeState::decode(&released),
+        Ok(node_state(membership)),
+        "node state from release 0.1.0 must still decode"
+    );
     for (name, bytes) in seeds {
         if std::env::var_os("E2D_FUZZ_SEEDS").is_some() {
             std::fs::write(corpora.join(name), &bytes).unwrap();
         }
-        assert!(std::fs::read(corpora.join(name)).unwrap() == bytes, "{name} is outdated; regenerate it with E2D_FUZZ_SEEDS=1");
+        assert!(
+            std::fs::read(corpora.join(name)).unwrap() == bytes,
+            "{name} is outdated; regenerate it with E2D_FUZZ_SEEDS=1"
+        );
     }
 }

@@ -134,7 +134,7 @@ impl Items {
         if origin.is_none() && (gone_for >= DEAD_ITEM_TTL || self.origins.len() >= MAX_ORIGINS) {
             return MergeResult::Rejected;
         }
-        let ended = origin.map(|origin| origin.boot).filter(|reigning| *reigning != boot);
+        let ended = origin.map(|origin| origin.boot).filter(|current_boot| *current_boot != boot);
         let known = origin.filter(|_| ended.is_none()).and_then(|origin| origin.topics.get(&head.topic));
         let is_same_item = known.is_some_and(|entry| entry.version.counter == counter);
         let confirms = is_same_item && direct && known.is_some_and(|entry| !entry.direct);

@@ -197,7 +197,11 @@ mod tests {
         );
         assert_eq!(sessions.record_contact(new.node, new.boot, Moment(70_000_000)), None);
         assert_eq!(sessions.record_contact(old.node, old.boot, Moment(71_000_000)), Some((new, old)));
-        assert_eq!(sessions.record_contact(new.node, new.boot, Moment(72_000_000)), None, "clones are reported only once");
+        assert_eq!(
+            sessions.record_contact(new.node, new.boot, Moment(72_000_000)),
+            None,
+            "clones are reported only once"
+        );
     }
 
     #[test]

@@ -148,13 +148,13 @@ impl Gossip {
     }
 
     /// Replaces the seed addresses, each of which is retried until it is a live peer. Has no effect once stopped.
-    pub async fn set_seeds(&self, set_seeds: Vec<SocketAddr>) {
-        self.command(Command::Seeds(set_seeds)).await;
+    pub async fn set_seeds(&self, seeds: Vec<SocketAddr>) {
+        self.command(Command::Seeds(seeds)).await;
     }
 
     /// Replaces the gossip encryption keys. Has no effect once gossip has stopped.
-    pub async fn set_keys(&self, set_keys: Keyring) {
-        self.command(Command::Keys(set_keys)).await;
+    pub async fn set_keys(&self, keys: Keyring) {
+        self.command(Command::Keys(keys)).await;
     }
 
     /// Publishes this node's item on a topic, replacing the previous one.

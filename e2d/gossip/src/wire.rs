@@ -140,7 +140,7 @@ impl<'a> Message<'a> {
             Self::Swim(packet) => [&[SWIM], *packet].concat(),
             Self::Items(fields) => with_kind(ITEMS, fields),
             Self::Digest(fields) => with_kind(DIGEST, fields),
-            Self::BucketHashes(sums) => with_kind(BUCKET_HASHES, sums),
+            Self::BucketHashes(hashes) => with_kind(BUCKET_HASHES, hashes),
             Self::Heads(fields) => with_kind(HEADS, fields),
             Self::Pull(keys) => with_kind(PULL, keys),
             Self::Question(fields) => with_kind(QUESTION, fields),

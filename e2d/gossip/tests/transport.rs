@@ -86,46 +86,46 @@ async fn three_nodes_share_small_and_large_items() {
 
 #[tokio::test]
 async fn requests_get_a_response_or_time_out() {
-    let (asker, _questions) = start(1).await;
-    let (other, mut questions) = start(2).await;
-    let answering = other.clone();
-    let answers = tokio::spawn(async move {
-        while let Some(question) = questions.recv().await {
-            let answer = [b"you asked ", question.body.as_ref()].concat();
-            answering.answer(&question, answer.into()).await;
+    let (requester, _requests) = start(1).await;
+    let (other, mut requests) = start(2).await;
+    let responder = other.clone();
+    let responses = tokio::spawn(async move {
+        while let Some(request) = requests.recv().await {
+            let answer = [b"you asked ", request.body.as_ref()].concat();
+            responder.answer(&request, answer.into()).await;
         }
     });
-    let (from, answer) = asker.ask(other.me().addr, Bytes::from_static(b"who"), WAIT_TIMEOUT).await.unwrap();
+    let (from, answer) = requester.ask(other.me().addr, Bytes::from_static(b"who"), WAIT_TIMEOUT).await.unwrap();
     assert_eq!((from, answer.as_ref()), (other.me(), b"you asked who".as_slice()));
-    let (_, answer) = asker.ask(other.me().addr, Bytes::from(vec![7; 60_000]), WAIT_TIMEOUT).await.unwrap();
+    let (_, answer) = requester.ask(other.me().addr, Bytes::from(vec![7; 60_000]), WAIT_TIMEOUT).await.unwrap();
     assert_eq!(answer.len(), 60_010);
 
-    let nobody = UdpSocket::bind(any_port()).await.unwrap().local_addr().unwrap();
-    let silence = asker.ask(nobody, Bytes::from_static(b"who"), Duration::from_millis(300)).await;
-    assert_eq!(silence, Err(AskError::Silent { addr: nobody }));
+    let unused_addr = UdpSocket::bind(any_port()).await.unwrap().local_addr().unwrap();
+    let result = requester.ask(unused_addr, Bytes::from_static(b"who"), Duration::from_millis(300)).await;
+    assert_eq!(result, Err(AskError::Silent { addr: unused_addr }));
     other.leave().await;
     drop(other);
-    answers.await.unwrap();
+    responses.await.unwrap();
 }
 
 /// Guards against a flaw of Go e2d, where a full queue of 100 events blocked the whole protocol.
 #[tokio::test]
 async fn unread_requests_do_not_block_gossip() {
     let all = cluster().await;
-    let (asker, other) = (&all[0].0, &all[1].0);
-    let questions: Vec<_> = (0..400)
+    let (requester, other) = (&all[0].0, &all[1].0);
+    let requests: Vec<_> = (0..400)
         .map(|_| {
-            let (asker, addr) = (asker.clone(), other.me().addr);
-            tokio::spawn(async move { asker.ask(addr, Bytes::from_static(b"?"), WAIT_TIMEOUT).await })
+            let (requester, addr) = (requester.clone(), other.me().addr);
+            tokio::spawn(async move { requester.ask(addr, Bytes::from_static(b"?"), WAIT_TIMEOUT).await })
         })
         .collect();
     wait_for(other, "unread requests to be dropped", |view| view.shell.untaken_questions > 0).await;
     for n in 0..500u32 {
-        asker.publish(0, Bytes::copy_from_slice(&n.to_be_bytes())).await.unwrap();
+        requester.publish(0, Bytes::copy_from_slice(&n.to_be_bytes())).await.unwrap();
     }
     wait_for(other, "the last published item", |view| has_item(view, 1, 0, &499u32.to_be_bytes())).await;
     assert!(other.view().borrow().peers.iter().all(|status| status.state == State::Alive));
-    questions.iter().for_each(tokio::task::JoinHandle::abort);
+    requests.iter().for_each(tokio::task::JoinHandle::abort);
 }
 
 #[tokio::test]
@@ -192,10 +192,10 @@ async fn idle_and_malformed_connections_do_not_block_frames() {
 #[tokio::test]
 async fn new_node_on_the_same_port_is_reported_as_a_replacement() {
     let mut all = cluster().await;
-    let (gone, questions) = all.pop().unwrap();
+    let (gone, requests) = all.pop().unwrap();
     let old = gone.me();
     // Stop the node without announcing a leave.
-    drop((gone, questions));
+    drop((gone, requests));
     let starting = async {
         loop {
             match Gossip::start(settings(33, 77, old.addr)).await {
@@ -210,14 +210,15 @@ async fn new_node_on_the_same_port_is_reported_as_a_replacement() {
     successor.set_seeds(vec![all[0].0.me().addr]).await;
     let new = successor.me();
     for (gossip, _) in &all {
-        wait_for(gossip, "the replacement to be reported", |view| sees(view, new) && view.replaced == [(old, new)]).await;
+        wait_for(gossip, "the replacement to be reported", |view| sees(view, new) && view.replaced == [(old, new)])
+            .await;
     }
 }
 
 #[tokio::test]
 async fn leaving_node_is_marked_down_immediately_and_frees_its_port() {
     let mut all = cluster().await;
-    let (leaver, _questions) = all.pop().unwrap();
+    let (leaver, _requests) = all.pop().unwrap();
     let peer = leaver.me();
     leaver.leave().await;
     for (gossip, _) in &all {
@@ -245,7 +246,8 @@ async fn keys_rotate_without_a_restart() {
         let body = format!("round {round}");
         all[2].0.publish(0, Bytes::copy_from_slice(body.as_bytes())).await.unwrap();
         for (gossip, _) in &all {
-            wait_for(gossip, "the item published with the new keys", |view| has_item(view, 3, 0, body.as_bytes())).await;
+            wait_for(gossip, "the item published with the new keys", |view| has_item(view, 3, 0, body.as_bytes()))
+                .await;
         }
     }
 }
@@ -262,7 +264,10 @@ async fn keyless_node_joins_only_other_keyless_nodes() {
     let (keyed, _keyed) = start(3).await;
     one.set_seeds(vec![two.me().addr, keyed.me().addr]).await;
     wait_for(&one, "the other keyless node", |view| sees(view, two.me())).await;
-    wait_for(&keyed, "the keyless node's packets to be rejected", |view| view.counters.rejected(Rejection::UnknownKey) >= 3).await;
+    wait_for(&keyed, "the keyless node's packets to be rejected", |view| {
+        view.counters.rejected(Rejection::UnknownKey) >= 3
+    })
+    .await;
     assert_eq!(keyed.view().borrow().peers.len(), 0);
 }
 

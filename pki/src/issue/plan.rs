@@ -272,10 +272,10 @@ mod tests {
         ]
     }
 
-    fn decide(found: Option<&LeafState>, ca_validity: Validity, now: Timestamp) -> Plan {
-        let ca_validity = with_fields(&FIXTURE.0, ca_validity, 3);
+    fn decide(found: Option<&LeafState>, ca: Validity, now: Timestamp) -> Plan {
+        let ca = with_fields(&FIXTURE.0, ca, 3);
         let found = found.map(|found| (FIXTURE.1.stem.clone(), found.clone())).into_iter().collect();
-        plan(std::slice::from_ref(&FIXTURE.1), &found, &ca_validity, now)
+        plan(std::slice::from_ref(&FIXTURE.1), &found, &ca, now)
     }
 
     fn issued(plan: &Plan) -> Option<Validity> {

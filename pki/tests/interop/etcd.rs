@@ -183,7 +183,9 @@ fn check_gateway_needs_client_auth(version: EtcdVersion, salt: u8) -> Result<()>
     })?;
     let scratch = Scratch::new("pki-gateway")?;
     let members = Members::start(&scratch, &fixture, version, hosts)?;
-    wait_for(TIMEOUT, "etcd to accept a write", || members.etcdctl(0, &fixture, (&fixture, "client"), &["put", "k", "v"]))?;
+    wait_for(TIMEOUT, "etcd to accept a write", || {
+        members.etcdctl(0, &fixture, (&fixture, "client"), &["put", "k", "v"])
+    })?;
     let reply = members.put_via_gateway(&fixture)?;
     assert_ne!(reply, "HTTP/1.1 200 OK", "{version}: the gateway works without clientAuth");
     drop(members);
@@ -212,7 +214,9 @@ fn no_etcd_3_6_handshake_fails_during_renewal() -> Result<()> {
     let server = Leaf { renew_in_last: 1, ..server };
     let scratch = Scratch::new("pki-renewal")?;
     let members = Members::start(&scratch, &fixture, EtcdVersion::V3_6, hosts)?;
-    wait_for(TIMEOUT, "etcd to accept a write", || members.etcdctl(0, &fixture, (&fixture, "client"), &["put", "k", "v"]))?;
+    wait_for(TIMEOUT, "etcd to accept a write", || {
+        members.etcdctl(0, &fixture, (&fixture, "client"), &["put", "k", "v"])
+    })?;
     let request_count = AtomicU32::new(0);
     let send_requests = || {
         let replies = std::iter::from_fn(|| {

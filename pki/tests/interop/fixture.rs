@@ -44,8 +44,8 @@ impl Fixture {
         path
     }
 
-    pub(crate) fn chmod(&self, name: &str, chmod: u32) {
-        std::fs::set_permissions(self.path(name), std::fs::Permissions::from_mode(chmod)).unwrap();
+    pub(crate) fn chmod(&self, name: &str, mode: u32) {
+        std::fs::set_permissions(self.path(name), std::fs::Permissions::from_mode(mode)).unwrap();
     }
 
     /// Runs openssl in this directory. On failure, returns its stdout and stderr.

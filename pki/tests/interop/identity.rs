@@ -96,11 +96,11 @@ fn each_invalid_file_has_a_specific_error() {
         "peer.crt is not a CA certificate (subject O=etcd, CN=etcd peer)"
     );
     fixture.write("other.crt", other_pki.read("ca.crt"));
-    let mut wrong_ca_files = good.clone();
-    wrong_ca_files.authorities[0] = fixture.path("other.crt");
-    let wrong_ca_files = Identity::load(&wrong_ca_files, now()).unwrap();
+    let mut identity = good.clone();
+    identity.authorities[0] = fixture.path("other.crt");
+    let identity = Identity::load(&identity, now()).unwrap();
     assert!(
-        wrong_ca_files
+        identity
             .verify_own_certificate(Usage::Server, LOCALHOST, now())
             .unwrap_err()
             .to_string()

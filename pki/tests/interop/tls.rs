@@ -325,9 +325,9 @@ fn reload_swaps_certificates_without_dropping_connections() {
 #[test]
 fn removed_ca_is_rejected_on_the_next_connection() {
     let (ours, theirs) = (test_pki(), test_pki());
-    let mut connection = files(&ours, "server");
-    connection.authorities.push(theirs.path("ca.crt"));
-    let server_live = LiveIdentity::new(Identity::load(&connection, now()).unwrap());
+    let mut server_files = files(&ours, "server");
+    server_files.authorities.push(theirs.path("ca.crt"));
+    let server_live = LiveIdentity::new(Identity::load(&server_files, now()).unwrap());
     let server = Arc::new(server_config(&server_live, clock(now())).unwrap());
     let trusting = IdentityFiles { authorities: vec![ours.path("ca.crt")], ..files(&theirs, "client") };
     let mut client =
@@ -335,8 +335,8 @@ fn removed_ca_is_rejected_on_the_next_connection() {
     client.resumption = rustls::client::Resumption::in_memory_sessions(8);
     let client = Arc::new(client);
     for _ in 0..2 {
-        let connection = connect(&client, &server, "localhost").unwrap();
-        assert_eq!(connection.server.handshake_kind(), Some(rustls::HandshakeKind::Full));
+        let server_files = connect(&client, &server, "localhost").unwrap();
+        assert_eq!(server_files.server.handshake_kind(), Some(rustls::HandshakeKind::Full));
     }
     server_live.reload(&files(&ours, "server"), now()).unwrap();
     assert_eq!(connect(&client, &server, "localhost").unwrap_err(), "server: invalid peer certificate: BadSignature");

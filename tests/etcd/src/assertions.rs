@@ -26,8 +26,8 @@ impl Cluster {
         let etcdctl = Parts::locate()?.etcd(self.setup.version)?.join("etcdctl");
         let mut command = self.network.node(Network::HUB).command(etcdctl);
         command.env("ETCDCTL_API", "3").args(["--endpoints", &self.endpoints().join(","), "--command-timeout", "2s"]);
-        if let Some(keys) = &self.pki {
-            command.args(keys.client_flags());
+        if let Some(pki) = &self.pki {
+            command.args(pki.client_flags());
         }
         command.stdin(match input {
             Some(file) => Stdio::from(std::fs::File::open(file)?),
@@ -178,7 +178,10 @@ impl Cluster {
         let size = usize::from(self.setup.size);
         wait_for(WAIT_TIMEOUT, &format!("{size} voters {what}"), || -> Result<_> {
             let voters = self.voters()?;
-            ensure!(voters.len() == size && voters.is_disjoint(gone), "the voters are {voters:x?}; {gone:x?} must be replaced");
+            ensure!(
+                voters.len() == size && voters.is_disjoint(gone),
+                "the voters are {voters:x?}; {gone:x?} must be replaced"
+            );
             Ok(())
         })?;
         self.wait_healthy(what)
@@ -189,7 +192,10 @@ impl Cluster {
         wait_for(WAIT_TIMEOUT, &format!("one voter to be replaced {what}"), || -> Result<()> {
             let voters = self.voters()?;
             let stay = voters.intersection(before).count();
-            ensure!(voters.len() == before.len() && stay + 1 == before.len(), "the voters are {voters:x?}, and were {before:x?}");
+            ensure!(
+                voters.len() == before.len() && stay + 1 == before.len(),
+                "the voters are {voters:x?}, and were {before:x?}"
+            );
             Ok(())
         })?;
         self.wait_healthy(what)
@@ -201,8 +207,8 @@ impl Cluster {
             for n in self.all() {
                 let Ok(status) = self.status(n) else { continue };
                 let members = status["members"].as_array().map(Vec::as_slice).unwrap_or_default();
-                let hears_all = members.iter().all(|member| member["present"] == true);
-                if status["role"] == "leader" && status["serves"] == true && hears_all {
+                let all_present = members.iter().all(|member| member["present"] == true);
+                if status["role"] == "leader" && status["serves"] == true && all_present {
                     return Ok(n);
                 }
             }
@@ -232,9 +238,9 @@ impl Cluster {
     }
 
     /// Runs an e2d command on a machine, and returns its stdout.
-    pub fn run_e2d(&self, n: u8, run_e2d: &[&str]) -> Result<String> {
+    pub fn run_e2d(&self, n: u8, args: &[&str]) -> Result<String> {
         let mut command = self.command_in_mount_ns(n, &Parts::e2d()?);
-        let output = command.args(run_e2d).args(["--data-dir", self.data_dir(n).as_str()]).output()?;
+        let output = command.args(args).args(["--data-dir", self.data_dir(n).as_str()]).output()?;
         if !output.status.success() {
             bail!("{}", String::from_utf8_lossy(&output.stderr).trim());
         }
@@ -263,8 +269,8 @@ impl Cluster {
     /// Waits until `e2d status` on some machine contains this text.
     pub fn wait_status_contains(&self, text: &str) -> Result<()> {
         wait_for(WAIT_TIMEOUT, &format!("the status of some node to contain {text:?}"), || -> Result<()> {
-            let statuses: Vec<String> = self.all().filter_map(|n| self.status(n).ok()).map(|s| s.to_string()).collect();
-            ensure!(statuses.iter().any(|statuses| statuses.contains(text)), "{}", statuses.join("\n"));
+            let status: Vec<String> = self.all().filter_map(|n| self.status(n).ok()).map(|s| s.to_string()).collect();
+            ensure!(status.iter().any(|status| status.contains(text)), "{}", status.join("\n"));
             Ok(())
         })
     }

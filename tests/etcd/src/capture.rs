@@ -139,7 +139,8 @@ impl Cluster {
                 // checksum.
                 packet[IP_HEADER + 6..IP_HEADER + UDP_HEADER].fill(0);
                 let to = Ipv4Addr::new(packet[16], packet[17], packet[18], packet[19]);
-                sendto(&raw, &packet, SendFlags::empty(), &SocketAddrV4::new(to, 0)).context("cannot replay a captured datagram")?;
+                sendto(&raw, &packet, SendFlags::empty(), &SocketAddrV4::new(to, 0))
+                    .context("cannot replay a captured datagram")?;
             }
             Ok(())
         })?

@@ -115,7 +115,8 @@ impl Cluster {
             let hosts = Host::parse_list(&self.network.node(n).address().to_string())?;
             let leaves = leaf::etcd(&hosts, KeyType::EcdsaP256, Role::None);
             for leaf in leaves.into_iter().filter(|leaf| leaf.stem != "client") {
-                let validity = Validity::from(now, leaf::BACKDATED, lifetime).context("invalid certificate lifetime")?;
+                let validity =
+                    Validity::from(now, leaf::BACKDATED, lifetime).context("invalid certificate lifetime")?;
                 let action = Action::Issue { leaf: Box::new(leaf), validity, because: Reason::Due(now) };
                 issue::apply(&file(&format!("n{n}")), &action, &ca, None)?;
             }
@@ -135,10 +136,10 @@ impl Cluster {
     /// Applies a fault to machine 1's `peer` or `server` certificate, after undoing any earlier one. The faults that
     /// use another CA require an earlier call of `use_untrusted_ca`.
     pub fn set_certificate_fault(&self, file: &str, fault: CertificateFault) -> Result<()> {
-        let [own, kept, kept_ca] = ["pki/n1", "pki/kept", "pki/kept-ca.crt"].map(|name| self.dir.join(name));
-        if !kept.exists() {
-            crate::copy(&own, &kept)?;
-            fs_err::copy(self.dir.join("pki/ca.crt"), &kept_ca)?;
+        let [own, saved, saved_ca] = ["pki/n1", "pki/kept", "pki/kept-ca.crt"].map(|name| self.dir.join(name));
+        if !saved.exists() {
+            crate::copy(&own, &saved)?;
+            fs_err::copy(self.dir.join("pki/ca.crt"), &saved_ca)?;
         }
         let other = self.dir.join("pki-other/n1");
         let put = |from: &Utf8Path, extension: &str| -> Result<()> {
@@ -146,10 +147,10 @@ impl Cluster {
             Ok(())
         };
         let put_both = |from: &Utf8Path| put(from, "crt").and_then(|()| put(from, "key"));
-        put_both(&kept)?;
+        put_both(&saved)?;
         let crt = own.join(format!("{file}.crt"));
         let [ca, ca_key] = ["pki/ca.crt", "pki/ca.key"].map(|file| self.dir.join(file));
-        fs_err::copy(&kept_ca, &ca)?;
+        fs_err::copy(&saved_ca, &ca)?;
         match fault {
             CertificateFault::Valid => Ok(()),
             CertificateFault::Missing => Ok(fs_err::remove_file(crt)?),
@@ -166,8 +167,8 @@ impl Cluster {
                 put_both(&elsewhere)
             }
             CertificateFault::ExpiredCa => {
-                let again = ["x509", "-in", kept_ca.as_str(), "-signkey", ca_key.as_str(), "-days", "-1"];
-                openssl(&[&again[..], &["-out", ca.as_str()]].concat())
+                let resign = ["x509", "-in", saved_ca.as_str(), "-signkey", ca_key.as_str(), "-days", "-1"];
+                openssl(&[&resign[..], &["-out", ca.as_str()]].concat())
             }
             CertificateFault::KeyMismatch => put(&other, "key"),
             CertificateFault::OtherCa => put_both(&other),

@@ -73,7 +73,7 @@ impl Cluster {
             fs_err::copy(ca_key, dir.join("pki/ca.key"))?;
             crate::disks::set_mode(&dir.join("pki/ca.key"), 0o600)?;
         }
-        let keys = if setup.tls { Some(TestPki::create(&dir.join("pki"), &network, setup.size)?) } else { None };
+        let pki = if setup.tls { Some(TestPki::create(&dir.join("pki"), &network, setup.size)?) } else { None };
         let backup_key = key_file(&dir.join("backup.key"), 1)?;
         let mut machines = Vec::new();
         for n in 1..=count {
@@ -92,7 +92,7 @@ impl Cluster {
                 Store::Bucket if !spare => vec!["--snapshot-key-file".to_owned(), backup_key.clone()],
                 _ => vec![],
             };
-            let security = keys.as_ref().filter(|_| !spare).map(|keys| keys.flags(n));
+            let security = pki.as_ref().filter(|_| !spare).map(|pki| pki.flags(n));
             machines.push(Machine {
                 e2d: None,
                 binary: None,
@@ -107,7 +107,7 @@ impl Cluster {
         let history = Arc::default();
         let scratch = Some(scratch);
         let mut cluster =
-            Self { writer: None, machines, s3_proxy: None, s3, scratch, dir, history, pki: keys, setup, network };
+            Self { writer: None, machines, s3_proxy: None, s3, scratch, dir, history, pki: pki, setup, network };
         if cluster.setup.uses_hostnames {
             cluster.all().try_for_each(|n| cluster.set_name_resolution(n, true))?;
         }
@@ -178,13 +178,13 @@ impl Cluster {
     }
 
     /// Sets the command prefix through which a machine's e2d is started, for example `setpriv`.
-    pub fn set_wrapper(&mut self, n: u8, set_wrapper: &[&str]) {
-        self.machine_mut(n).wrapper = set_wrapper.iter().map(|&word| word.to_owned()).collect();
+    pub fn set_wrapper(&mut self, n: u8, wrapper: &[&str]) {
+        self.machine_mut(n).wrapper = wrapper.iter().map(|&arg| arg.to_owned()).collect();
     }
 
     /// Replaces a machine's additional e2d flags.
-    pub fn set_flags(&mut self, n: u8, set_flags: &[&str]) {
-        self.machine_mut(n).flags = set_flags.iter().map(|&word| word.to_owned()).collect();
+    pub fn set_flags(&mut self, n: u8, flags: &[&str]) {
+        self.machine_mut(n).flags = flags.iter().map(|&flag| flag.to_owned()).collect();
     }
 
     /// Gives a machine certificates from a separate CA, which no other machine trusts.
@@ -195,14 +195,14 @@ impl Cluster {
     }
 
     /// Builds a command that runs in a machine's network namespace, through its wrapper.
-    pub(crate) fn command(&self, n: u8, program: &Utf8Path) -> Command {
+    pub(crate) fn command(&self, n: u8, binary: &Utf8Path) -> Command {
         let machine = self.machine(n);
         let node = self.network.node(n);
         let mut command = match machine.wrapper.split_first() {
-            None => node.command(program),
+            None => node.command(binary),
             Some((first, rest)) => {
                 let mut command = node.command(first);
-                command.args(rest).arg(program);
+                command.args(rest).arg(binary);
                 command
             }
         };
@@ -233,7 +233,8 @@ impl Cluster {
 
     /// Restarts the S3 server with its previous contents.
     pub fn restart_s3(&mut self) -> Result<()> {
-        self.s3 = Some(start_s3_server(self.scratch.as_ref().context("the test has already finished")?, &self.network)?);
+        self.s3 =
+            Some(start_s3_server(self.scratch.as_ref().context("the test has already finished")?, &self.network)?);
         Ok(())
     }
 
@@ -258,15 +259,15 @@ impl Cluster {
     }
 
     /// Builds a command that runs in the mount namespace of a machine's e2d, so that it sees the same files.
-    pub(crate) fn command_in_mount_ns(&self, n: u8, program: &Utf8Path) -> Command {
+    pub(crate) fn command_in_mount_ns(&self, n: u8, binary: &Utf8Path) -> Command {
         let node = self.network.node(n);
         match &self.machine(n).e2d {
             Some(e2d) => {
                 let mut command = node.command("nsenter");
-                command.arg(format!("--mount=/proc/{}/ns/mnt", e2d.pid())).arg("--").arg(program);
+                command.arg(format!("--mount=/proc/{}/ns/mnt", e2d.pid())).arg("--").arg(binary);
                 command
             }
-            None => node.command(program),
+            None => node.command(binary),
         }
     }
 
@@ -288,7 +289,8 @@ impl Cluster {
             .args(["--snapshot-interval", &self.setup.snapshot_interval])
             .args(["--etcd-bin-dir", machine.etcd.as_str(), "--data-dir", machine.data_dir.as_str()]);
         run.args(&machine.security).args(&machine.flags);
-        let process = self.scratch.as_ref().context("the test has already finished")?.spawn(&format!("n{n}"), &mut run)?;
+        let process =
+            self.scratch.as_ref().context("the test has already finished")?.spawn(&format!("n{n}"), &mut run)?;
         self.machine_mut(n).e2d = Some(process);
         Ok(())
     }

@@ -42,8 +42,8 @@ pub fn flip_a_byte(path: &Utf8Path) -> Result<()> {
     Ok(())
 }
 
-pub fn set_mode(path: &Utf8Path, set_mode: u32) -> Result<()> {
-    Ok(fs_err::set_permissions(path, Permissions::from_mode(set_mode))?)
+pub fn set_mode(path: &Utf8Path, mode: u32) -> Result<()> {
+    Ok(fs_err::set_permissions(path, Permissions::from_mode(mode))?)
 }
 
 /// Copies a directory recursively. `to` must not exist yet.

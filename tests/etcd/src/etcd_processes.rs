@@ -12,9 +12,9 @@ pub(crate) fn etcd_pids(data_dir: &Utf8Path) -> Result<Vec<u32>> {
         let entry = entry?;
         let Some(pid) = entry.file_name().to_str().and_then(|name| name.parse().ok()) else { continue };
         let line = std::fs::read(entry.path().join("cmdline")).unwrap_or_default();
-        let words = String::from_utf8_lossy(&line).replace('\0', " ").replace("--data-dir ", "--data-dir=");
-        let etcd = words.split(' ').next().is_some_and(|program| program.ends_with("/etcd"));
-        if etcd && words.split(' ').any(|word| word == argument) {
+        let cmdline = String::from_utf8_lossy(&line).replace('\0', " ").replace("--data-dir ", "--data-dir=");
+        let etcd = cmdline.split(' ').next().is_some_and(|binary| binary.ends_with("/etcd"));
+        if etcd && cmdline.split(' ').any(|arg| arg == argument) {
             pids.push(pid);
         }
     }

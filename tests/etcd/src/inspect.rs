@@ -31,7 +31,7 @@ impl Cluster {
 
     /// Returns the start time, end time and machine of each defragmentation in the etcd logs, oldest first.
     pub fn defragmentations(&self) -> Result<Vec<(String, String, u8)>> {
-        let mut turns = Vec::new();
+        let mut runs = Vec::new();
         for n in self.all() {
             let mut since = None;
             for log in files(&self.data_dir(n).join("e2d"))?.iter().filter(|path| path.as_str().contains("/etcd.log")) {
@@ -40,14 +40,14 @@ impl Cluster {
                     let at = entry["ts"].as_str().unwrap_or_default().to_owned();
                     match entry["msg"].as_str() {
                         Some("starting defragment") => since = Some(at),
-                        Some("finished defragment") => turns.extend(since.take().map(|since| (since, at, n))),
+                        Some("finished defragment") => runs.extend(since.take().map(|since| (since, at, n))),
                         _ => {}
                     }
                 }
             }
         }
-        turns.sort();
-        Ok(turns)
+        runs.sort();
+        Ok(runs)
     }
 
     pub fn lineage(&self) -> Result<Value> {

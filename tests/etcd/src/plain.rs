@@ -20,7 +20,7 @@ impl Cluster {
                 .args(["--listen-peer-urls", &url(n, 2380), "--initial-advertise-peer-urls", &url(n, 2380)])
                 .args(["--listen-client-urls", &url(n, 2379), "--advertise-client-urls", &url(n, 2379)])
                 .args(["--initial-cluster", &members.join(","), "--initial-cluster-token", "etcd-cluster"])
-                .args(self.pki.iter().flat_map(|keys| keys.plain_flags(n)));
+                .args(self.pki.iter().flat_map(|pki| pki.plain_flags(n)));
             running.push(Process::spawn(&format!("plain{n}"), &mut etcd, &self.dir.join(format!("plain{n}.log")))?);
         }
         Ok(running)

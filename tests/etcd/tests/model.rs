@@ -104,7 +104,8 @@ fn run_script(cluster: &mut dyn EtcdCluster) -> Result<Vec<String>> {
     let leader = cluster.leader()?;
     let follower = cluster.members(leader)?.0.into_iter().find(|n| *n != leader).context("no follower")?;
     cluster.cut_one_way(leader, follower)?;
-    let third = cluster.members(leader)?.0.into_iter().find(|n| ![leader, follower].contains(n)).context("no third member")?;
+    let third =
+        cluster.members(leader)?.0.into_iter().find(|n| ![leader, follower].contains(n)).context("no third member")?;
     record("with one way cut the third writes", format!("{}", cluster.put(third, 11)?));
     cluster.heal()?;
     for n in cluster.members(third)?.0 {
@@ -128,7 +129,12 @@ fn simulated_etcd_matches_real_etcd() -> Result<()> {
     for version in covered.last().into_iter().chain(oldest).copied() {
         let mut cluster = Real::new(version)?;
         let real = run_script(&mut cluster).with_context(|| format!("on etcd {version}"))?;
-        ensure!(real == modelled, "etcd {version} returned\n{}\nthe model returned\n{}", real.join("\n"), modelled.join("\n"));
+        ensure!(
+            real == modelled,
+            "etcd {version} returned\n{}\nthe model returned\n{}",
+            real.join("\n"),
+            modelled.join("\n")
+        );
         cluster.finish()?;
     }
     Ok(())

@@ -85,7 +85,10 @@ fn form_heal_and_restore(setup: Setup) -> Result<()> {
         cluster.power_off(n)?;
         cluster.wait_serving("with one machine down")?;
         cluster.start(n)?;
-        ensure!(cluster.wait_healthy("after the machine restarted")? == initial, "a member with an intact disk changed its ID");
+        ensure!(
+            cluster.wait_healthy("after the machine restarted")? == initial,
+            "a member with an intact disk changed its ID"
+        );
     }
     for n in cluster.all() {
         cluster.power_off(n)?;
@@ -119,8 +122,8 @@ fn form_heal_and_restore(setup: Setup) -> Result<()> {
     }
     let restored = cluster.wait_healthy("after every disk was lost")?;
     ensure!(restored.is_disjoint(&healed), "a member ID survived the restore");
-    let (another, after) = cluster.header()?;
-    ensure!(another != id, "the new epoch kept the old cluster ID");
+    let (new_id, after) = cluster.header()?;
+    ensure!(new_id != id, "the new epoch kept the old cluster ID");
     ensure!(after > revision, "the restored revision {after} is not above {revision}");
     cluster.assert_no_loss("although they were backed up")?;
     cluster.finish(&log_gate())
@@ -149,12 +152,12 @@ fn backup_does_not_replace_a_lone_survivors_newer_data() -> Result<()> {
     cluster.start_all()?;
     cluster.wait_healthy("after bootstrap")?;
     cluster.wait_for_snapshot()?;
-    let found = cluster.dir().join("found");
+    let saved_disk = cluster.dir().join("found");
     cluster.wait_serving("after the last snapshot")?;
     for n in [1, 2] {
         cluster.power_off(n)?;
     }
-    copy(cluster.disk(1), &found)?;
+    copy(cluster.disk(1), &saved_disk)?;
     for n in [1, 2] {
         cluster.wipe(n)?;
         cluster.start(n)?;
@@ -176,11 +179,15 @@ fn backup_does_not_replace_a_lone_survivors_newer_data() -> Result<()> {
     }
     ensure!(cluster.write().is_err(), "the cluster accepted a write");
     ensure!(cluster.lineage()?["epoch"] == 1, "another epoch was claimed: {}", cluster.lineage()?);
-    ensure!(cluster.logged_cluster_ids()?.len() == 1, "expected one cluster ID in the etcd logs, found {:?}", cluster.logged_cluster_ids()?);
+    ensure!(
+        cluster.logged_cluster_ids()?.len() == 1,
+        "expected one cluster ID in the etcd logs, found {:?}",
+        cluster.logged_cluster_ids()?
+    );
 
     cluster.ensure_off(1)?;
     cluster.wipe(1)?;
-    copy(&found, cluster.disk(1))?;
+    copy(&saved_disk, cluster.disk(1))?;
     cluster.start(1)?;
     cluster.wait_healthy("after a lost disk returned")?;
     cluster.assert_no_loss("with a majority of disks intact")?;

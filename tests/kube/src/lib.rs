@@ -196,16 +196,16 @@ impl Laptop {
     }
 
     /// Returns a command that runs in the network namespace of a controller, which must be running.
-    pub fn on_controller(&self, number: u8, program: &str) -> Result<Command> {
+    pub fn on_controller(&self, number: u8, binary: &str) -> Result<Command> {
         let status = self.status()?;
         let controller = status.controllers.iter().find(|controller| controller.number == number);
-        let pid = controller.and_then(|controller| controller.programs.iter().find_map(|program| program.pid));
+        let pid = controller.and_then(|controller| controller.programs.iter().find_map(|binary| binary.pid));
         let pid = pid.with_context(|| format!("controller {number} is not running"))?;
         let mut command = Command::new("nsenter");
         command.arg(format!("--net=/proc/{pid}/ns/net")).arg("--");
         // Prefer the binaries under test, and fall back to `PATH`.
-        let path = self.bin_dirs.iter().map(|dir| dir.join(program)).find(|program| program.is_file());
-        command.arg(path.unwrap_or_else(|| program.into()));
+        let path = self.bin_dirs.iter().map(|dir| dir.join(binary)).find(|binary| binary.is_file());
+        command.arg(path.unwrap_or_else(|| binary.into()));
         Ok(command)
     }
 

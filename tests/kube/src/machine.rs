@@ -87,19 +87,21 @@ impl Machine {
         let cgroups = Cgroups::of(scratch.path())?;
         let journal = Journal { leader, print_on_drop: true };
         let machine = Self { journal, process, _cgroups: cgroups, scratch, network: Arc::clone(network), number };
-        wait_for(BOOT_TIMEOUT, "the machine to finish booting", || machine.run("systemctl", &["is-system-running", "--wait"]))?;
+        wait_for(BOOT_TIMEOUT, "the machine to finish booting", || {
+            machine.run("systemctl", &["is-system-running", "--wait"])
+        })?;
         Ok(machine)
     }
 
     /// Returns a command that runs as root on the machine.
     #[must_use]
-    pub fn command(&self, program: &str) -> Command {
-        nsenter(self.journal.leader, program)
+    pub fn command(&self, binary: &str) -> Command {
+        nsenter(self.journal.leader, binary)
     }
 
     /// Runs a command on the machine, and returns its standard output.
-    pub fn run(&self, program: &str, arguments: &[&str]) -> Result<String> {
-        run_command(self.command(program).args(arguments))
+    pub fn run(&self, binary: &str, arguments: &[&str]) -> Result<String> {
+        run_command(self.command(binary).args(arguments))
     }
 
     /// Runs a shell script, such as a runbook block, on the machine with these environment variables. Returns its
@@ -143,9 +145,9 @@ impl Machine {
     }
 }
 
-fn nsenter(leader: u32, program: &str) -> Command {
+fn nsenter(leader: u32, binary: &str) -> Command {
     let mut command = Command::new("nsenter");
-    command.args(["--target", &leader.to_string(), "--all", "--root", "--wd", program]);
+    command.args(["--target", &leader.to_string(), "--all", "--root", "--wd", binary]);
     command
 }
 

@@ -32,9 +32,9 @@ impl Writer {
         laptop.spawn_in_namespace(move || {
             tokio::runtime::Builder::new_current_thread().enable_all().build()?.block_on(async {
                 let config = Config::from_custom_kubeconfig(kubeconfig, &KubeConfigOptions::default()).await?;
-                for turn in 0_u64.. {
+                for sequence in 0_u64.. {
                     let start = Instant::now();
-                    if write(&config, turn).await.is_ok() {
+                    if write(&config, sequence).await.is_ok() {
                         let mut gaps = shared.lock().unwrap_or_else(PoisonError::into_inner);
                         let gap = start.duration_since(gaps.last);
                         *gaps = Gaps { last: start, longest: gaps.longest.max(gap), writes: gaps.writes + 1 };
@@ -63,9 +63,9 @@ impl Writer {
 }
 
 /// Writes on a new connection, because a reused one would hang if its API server hangs.
-async fn write(config: &Config, turn: u64) -> Result<()> {
+async fn write(config: &Config, sequence: u64) -> Result<()> {
     let maps: Api<ConfigMap> = Api::default_namespaced(Client::try_from(config.clone())?);
-    let map = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "turn"}, "data": {"turn": turn.to_string()}});
+    let map = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "turn"}, "data": {"turn": sequence.to_string()}});
     let params = PatchParams::apply("caller").force();
     tokio::time::timeout(WRITE_TIMEOUT, maps.patch("turn", &params, &Patch::Apply(map))).await??;
     Ok(())

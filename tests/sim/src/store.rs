@@ -250,9 +250,9 @@ impl Store {
 
     /// Returns the keyspace that a correct restore of `expected_restore` produces.
     #[must_use]
-    pub fn expected_restore(&self, expected_restore: &Source) -> Option<Keyspace> {
-        let archive = self.snapshot(expected_restore.archive)?;
-        Some(self.replay(archive, archive.original.clone(), expected_restore.revision, Moment(u64::MAX)))
+    pub fn expected_restore(&self, pinned: &Source) -> Option<Keyspace> {
+        let archive = self.snapshot(pinned.archive)?;
+        Some(self.replay(archive, archive.original.clone(), pinned.revision, Moment(u64::MAX)))
     }
 
     /// Returns whether a delta or a readable snapshot of a cluster's committed data has this write.

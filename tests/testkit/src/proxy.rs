@@ -139,8 +139,8 @@ impl Proxy {
     }
 
     /// Replaces the function that chooses the action for each request.
-    pub fn set_handler(&self, set_handler: impl Fn(&Request<Incoming>) -> ProxyAction + Send + Sync + 'static) {
-        *self.handler.lock().unwrap_or_else(PoisonError::into_inner) = Arc::new(set_handler);
+    pub fn set_handler(&self, handler: impl Fn(&Request<Incoming>) -> ProxyAction + Send + Sync + 'static) {
+        *self.handler.lock().unwrap_or_else(PoisonError::into_inner) = Arc::new(handler);
     }
 
     /// Returns the proxy's URL.
@@ -198,9 +198,11 @@ async fn handle_request(server: SocketAddr, action: ProxyAction, request: Reques
                 head.headers.remove(condition);
             }
         }
-        ProxyAction::TruncateRequest if body.is_empty() => bail!("injected fault: request dropped, since it has no body to truncate"),
+        ProxyAction::TruncateRequest if body.is_empty() => {
+            bail!("injected fault: request dropped, since it has no body to truncate")
+        }
         ProxyAction::ForwardTo(other) => to = *other,
-        ProxyAction::BlockRequest(hold) => hold.wait().await,
+        ProxyAction::BlockRequest(barrier) => barrier.wait().await,
         _ => {}
     }
     let body = if let ProxyAction::TruncateRequest = action {
@@ -214,11 +216,13 @@ async fn handle_request(server: SocketAddr, action: ProxyAction, request: Reques
     let (head, body) = sender.send_request(Request::from_parts(head, body)).await?.into_parts();
     let body = body.collect().await?.to_bytes();
     let body = match action {
-        ProxyAction::DropResponse | ProxyAction::TruncateRequest => return None.context("injected fault: response dropped"),
+        ProxyAction::DropResponse | ProxyAction::TruncateRequest => {
+            return None.context("injected fault: response dropped");
+        }
         ProxyAction::TruncateResponse(bytes) => truncated_body(body.slice(..bytes.min(body.len()))),
         ProxyAction::Throttle(bytes_per_second) => throttled_body(body, bytes_per_second),
-        ProxyAction::BlockResponse(hold) => {
-            hold.wait().await;
+        ProxyAction::BlockResponse(barrier) => {
+            barrier.wait().await;
             full_body(body)
         }
         _ => full_body(body),

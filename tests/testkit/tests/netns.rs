@@ -162,7 +162,10 @@ fn still_running() -> std::io::Error {
 fn wait_until_entered(pid: u32) -> Result<()> {
     let own = std::fs::read_link("/proc/self/ns/net")?;
     wait_for(TIMEOUT, "the process to enter the namespace", || -> Result<()> {
-        ensure!(std::fs::read_link(format!("/proc/{pid}/ns/net"))? != own, "the process is still in the host's namespace");
+        ensure!(
+            std::fs::read_link(format!("/proc/{pid}/ns/net"))? != own,
+            "the process is still in the host's namespace"
+        );
         Ok(())
     })
 }

@@ -78,7 +78,11 @@ fn dropping_a_process_kills_it() -> Result<()> {
 fn wait_timeout_reports_the_last_log_line() -> Result<()> {
     let scratch = Scratch::new("wait")?;
     let mut process = scratch.spawn("n1", &mut shell("echo still busy; exec sleep 600"))?;
-    wait_for(TIMEOUT, "the process to log a line", || if process.log()?.is_empty() { bail!("no line") } else { Ok(()) })?;
+    wait_for(
+        TIMEOUT,
+        "the process to log a line",
+        || if process.log()?.is_empty() { bail!("no line") } else { Ok(()) },
+    )?;
     let error = process.wait(Duration::from_millis(50)).unwrap_err().to_string();
     assert_eq!(error, "waited 50ms for n1 to end; last seen: n1: still busy");
     scratch.passed(&LogGate::new())

@@ -49,9 +49,9 @@ pub(super) async fn check(store: &S3Store, mode: RuleMode) -> RuleReport {
     report
 }
 
-fn failure_message(verb: &str, error: &StoreError, advice: &str) -> String {
+fn failure_message(operation: &str, error: &StoreError, advice: &str) -> String {
     let causes = error.source().map(e2d_support::error::chain).unwrap_or_default();
-    format!("cannot {verb} the lifecycle rules of {} ({causes}); {advice}", error.object())
+    format!("cannot {operation} the lifecycle rules of {} ({causes}); {advice}", error.object())
 }
 
 /// Returns `None` if the server does not implement lifecycle rules.
@@ -164,9 +164,9 @@ fn danger(rule: &LifecycleRule, prefix: &str) -> Option<String> {
         _ => None,
     });
     let mut classes = rule.transitions().iter().filter_map(|transition| transition.storage_class.as_ref());
-    let archives =
+    let cold_class =
         classes.find(|class| matches!(class, TransitionStorageClass::Glacier | TransitionStorageClass::DeepArchive));
-    let effect = expires.or_else(|| archives.map(|class| format!("moves objects to {class}")))?;
+    let effect = expires.or_else(|| cold_class.map(|class| format!("moves objects to {class}")))?;
     let fix = if is_go_rule(rule, prefix) {
         &format!("Go e2d created it: remove it, or allow {WRITE} and use `--snapshot-lifecycle manage`")
     } else {

@@ -97,7 +97,11 @@ async fn a_failed_region_lookup_is_repeated() -> Result<()> {
     if is_client() {
         let (store, key) = (S3Store::new(Bucket::new("store")?, AwsOptions::default()), Key::new("lineage")?);
         ensure!(matches!(store.get(&key, 9).await, Err(StoreError::Denied { .. })));
-        ensure!(wait_for_async(TIMEOUT, "a request signed for the bucket's region", async || store.get(&key, 9).await).await?.is_none());
+        ensure!(
+            wait_for_async(TIMEOUT, "a request signed for the bucket's region", async || store.get(&key, 9).await)
+                .await?
+                .is_none()
+        );
         return Ok(());
     }
     let (scratch, imds, s3) = (Scratch::new("region-lookup")?, imds()?, Proxy::mock()?);

@@ -141,14 +141,19 @@ async fn network_faults_lose_no_data() -> Result<()> {
     let Some(mut download) = store.get_stream(&key, Span::ALL).await? else { bail!("the uploaded object is missing") };
     ensure!(download.body.read_to_end(&mut found).await.is_err(), "a truncated download reported success");
     ensure!(found.len() == 1000 && download.size_bytes == large.len() as u64);
-    let Some(mut rest) = store.get_stream(&key, Span::from(1000)).await? else { bail!("the uploaded object is missing") };
+    let Some(mut rest) = store.get_stream(&key, Span::from(1000)).await? else {
+        bail!("the uploaded object is missing")
+    };
     rest.body.read_to_end(&mut found).await?;
     ensure!(found == large, "the download differs from the upload ({} bytes received)", found.len());
 
     let lost = Key::new("lost")?;
     let error = store.put(&lost, b"x", Condition::Absent).await.err();
     ensure!(matches!(error, Some(StoreError::Ambiguous { .. })), "{error:?}");
-    ensure!(store.get(&lost, 10).await?.is_some_and(|found| found.bytes == b"x"), "the write whose response was lost did not take effect");
+    ensure!(
+        store.get(&lost, 10).await?.is_some_and(|found| found.bytes == b"x"),
+        "the write whose response was lost did not take effect"
+    );
     drop(server);
     scratch.passed(&LogGate::new())
 }
@@ -158,20 +163,20 @@ async fn network_faults_lose_no_data() -> Result<()> {
 async fn serve_list_pages(pages: Vec<&'static str>) -> Result<(String, JoinHandle<Result<Vec<String>>>)> {
     let listener = TcpListener::bind("127.0.0.1:0").await?;
     let endpoint = format!("http://{}", listener.local_addr()?);
-    let server = tokio::spawn(async move {
-        let mut server = Vec::new();
+    let request_lines = tokio::spawn(async move {
+        let mut request_lines = Vec::new();
         for page in pages {
             let (mut connection, _) = listener.accept().await?;
             let mut request = vec![0; 16 * 1024];
             let read = connection.read(&mut request).await?;
-            server.extend(String::from_utf8_lossy(&request[..read]).lines().next().map(str::to_owned));
+            request_lines.extend(String::from_utf8_lossy(&request[..read]).lines().next().map(str::to_owned));
             let body = format!("<ListBucketResult>{page}</ListBucketResult>");
             let head = format!("HTTP/1.1 200 OK\r\ncontent-length: {}\r\nconnection: close\r\n\r\n", body.len());
             connection.write_all((head + &body).as_bytes()).await?;
         }
-        Ok(server)
+        Ok(request_lines)
     });
-    Ok((endpoint, server))
+    Ok((endpoint, request_lines))
 }
 
 /// S22: a list page can be empty after many deletes. Listing follows the continuation token, and fails if a truncated
@@ -180,11 +185,11 @@ async fn serve_list_pages(pages: Vec<&'static str>) -> Result<(String, JoinHandl
 async fn listing_continues_past_an_empty_page() -> Result<()> {
     let empty = "<IsTruncated>true</IsTruncated><NextContinuationToken>more</NextContinuationToken>";
     let last = "<IsTruncated>false</IsTruncated><Contents><Key>a/lineage</Key><Size>1</Size></Contents>";
-    let (endpoint, server) = serve_list_pages(vec![empty, last]).await?;
+    let (endpoint, requests) = serve_list_pages(vec![empty, last]).await?;
     let page = store(endpoint, "a")?.list(&Prefix::default(), None, 10).await?;
-    let server = server.await??;
+    let requests = requests.await??;
     ensure!(page.entries.iter().map(|entry| entry.key.as_str()).eq(["lineage"]), "{page:?}");
-    ensure!(server.len() == 2 && server[1].contains("continuation-token=more"), "{server:?}");
+    ensure!(requests.len() == 2 && requests[1].contains("continuation-token=more"), "{requests:?}");
     let (endpoint, _) = serve_list_pages(vec!["<IsTruncated>true</IsTruncated>"]).await?;
     let without_token = store(endpoint, "a")?.list(&Prefix::default(), None, 10).await;
     ensure!(matches!(without_token, Err(StoreError::Malformed { .. })), "{without_token:?}");

@@ -63,7 +63,10 @@ async fn lifecycle_update_preserves_unrelated_rules() -> Result<()> {
     ensure!(names().await? == [&["logs".to_owned()], all.as_flattened()].concat(), "{:?}", names().await?);
     set(vec![expiring("everything", "")?]).await?;
     let dangers = one.tidy().await?;
-    ensure!(dangers.first().context("no dangerous rule was reported")?.contains("\"everything\" deletes objects"), "{dangers:?}");
+    ensure!(
+        dangers.first().context("no dangerous rule was reported")?.contains("\"everything\" deletes objects"),
+        "{dangers:?}"
+    );
     ensure!(names().await?.len() == 4);
     drop(server);
     scratch.passed(&LogGate::new())

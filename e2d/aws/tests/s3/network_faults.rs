@@ -179,18 +179,22 @@ async fn lost_completion_does_not_repeat_the_upload() -> Result<()> {
     for (n, action) in
         [ProxyAction::DropResponse, ProxyAction::DropRequest, ProxyAction::Reject(503)].into_iter().enumerate()
     {
-        let (begun, ended) = (Arc::new(AtomicUsize::new(0)), AtomicUsize::new(0));
-        let counted = begun.clone();
+        let (uploads_started, completions) = (Arc::new(AtomicUsize::new(0)), AtomicUsize::new(0));
+        let counted = uploads_started.clone();
         proxy.set_handler(move |request| {
             let (is_post, query) = (request.method() == "POST", request.uri().query().unwrap_or_default());
-            let is_end = is_post && query.contains("uploadId");
-            counted.fetch_add(usize::from(is_post && !is_end), Ordering::Relaxed);
-            if is_end && ended.fetch_add(1, Ordering::Relaxed) == 0 { action.clone() } else { ProxyAction::Pass }
+            let is_completion = is_post && query.contains("uploadId");
+            counted.fetch_add(usize::from(is_post && !is_completion), Ordering::Relaxed);
+            if is_completion && completions.fetch_add(1, Ordering::Relaxed) == 0 {
+                action.clone()
+            } else {
+                ProxyAction::Pass
+            }
         });
         let key = Key::new(format!("archive-{n}"))?;
         ensure!(store.put_stream(&key, &mut bytes.as_slice()).await? == bytes.len() as u64);
         ensure!(store.get(&key, READ_LIMIT_BYTES).await?.is_some_and(|found| found.bytes == bytes));
-        ensure!(begun.load(Ordering::Relaxed) == 1, "the multipart upload was restarted");
+        ensure!(uploads_started.load(Ordering::Relaxed) == 1, "the multipart upload was restarted");
         let second_upload = store.put_stream(&key, &mut bytes.as_slice()).await;
         ensure!(matches!(second_upload, Err(StoreError::Conflict { .. })), "{second_upload:?}");
     }

@@ -352,7 +352,9 @@ mod tests {
             cursor.value(&mut bolt, u64::MAX, &mut value).unwrap();
             records.insert(cursor.key().to_vec(), value.clone());
         }
-        let Bucket(Root::Page(root)) = buckets[bucket] else { panic!("the bucket is inline, but should have a root page") };
+        let Bucket(Root::Page(root)) = buckets[bucket] else {
+            panic!("the bucket is inline, but should have a root page")
+        };
         let mut depths = vec![];
         walk(&mut bolt, root, 0, &mut depths);
         (records, depths)
@@ -395,7 +397,10 @@ mod tests {
         }
         let mut extension = Extension::new(Bolt::open(file).unwrap()).unwrap();
         let mut tail = extension.begin_append(b"key").unwrap();
-        assert!(extension.push(&mut tail, &record(next - 1).0, b"").is_err(), "a key that does not sort after the last one was accepted");
+        assert!(
+            extension.push(&mut tail, &record(next - 1).0, b"").is_err(),
+            "a key that does not sort after the last one was accepted"
+        );
     }
 
     #[test]

@@ -91,8 +91,8 @@ pub(super) async fn failed_source_leaves_no_object(stores: Handles) -> Result<()
         let key = key("archives/1/large")?;
         let mut source = InterruptedSource { bytes: io::Cursor::new(noise(5, length)), then: Interruption::Fail };
         let result = stores[0].put_stream(&key, &mut source).await;
-        let named = matches!(result, Err(StoreError::Source { .. }));
-        ensure(named, || format!("a source that failed after {length} bytes gave {result:?}"))?;
+        let is_source_error = matches!(result, Err(StoreError::Source { .. }));
+        ensure(is_source_error, || format!("a source that failed after {length} bytes gave {result:?}"))?;
         ensure_empty(&stores[1], &key).await?;
     }
     let key = key("archives/1/large")?;

@@ -74,8 +74,8 @@ pub(super) async fn get_rejects_an_object_over_the_limit(stores: Handles) -> Res
         "object at the size limit was truncated".to_owned()
     })?;
     let refusal = stores[0].get(&key, 999).await;
-    let named = matches!(refusal, Err(StoreError::TooLarge { size_bytes: 1000, limit_bytes: 999, .. }));
-    ensure(named, || format!("one byte over the limit: {refusal:?}"))
+    let is_too_large = matches!(refusal, Err(StoreError::TooLarge { size_bytes: 1000, limit_bytes: 999, .. }));
+    ensure(is_too_large, || format!("one byte over the limit: {refusal:?}"))
 }
 
 pub(super) async fn delete_is_permanent_and_idempotent(stores: Handles) -> Result<(), Violation> {

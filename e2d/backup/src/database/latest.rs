@@ -293,13 +293,13 @@ mod tests {
     #[test]
     fn a_tombstone_at_the_compacted_revision_deletes_nothing() {
         let mut tally = Tally::new(Revision(5));
-        let mut note = |revision, deletion, version| {
+        let mut add = |revision, deletion, version| {
             tally.add(Position { revision: Revision(revision), change: 0 }, deletion, version);
             tally.count()
         };
-        let counts = [note(3, false, 2), note(5, true, 0), note(6, false, 3), note(7, false, 1), note(8, true, 0)];
+        let counts = [add(3, false, 2), add(5, true, 0), add(6, false, 3), add(7, false, 1), add(8, true, 0)];
         assert_eq!(counts, [1, 1, 1, 2, 1].map(Some));
-        assert_eq!([note(9, true, 0), note(10, true, 0)], [Some(0), None]);
+        assert_eq!([add(9, true, 0), add(10, true, 0)], [Some(0), None]);
     }
 
     /// Keys that exceed the memory limit are read in partitions, without losing or duplicating any.

@@ -148,9 +148,9 @@ fn pack(delta: &Delta, name: &DeltaName, key: Option<&DataKey>) -> io::Result<Ve
     let packed = packed.finish()?;
     let Some(key) = key else { return Ok(packed) };
     let frames = key.frame_key_for(&key_label(name)).ok_or(io::ErrorKind::Other)?;
-    let mut sealer = Encryptor::new(frames, Vec::with_capacity(packed.len() + packed.len() / 1024 + 64));
-    sealer.write_all(&packed)?;
-    sealer.finish()
+    let mut encryptor = Encryptor::new(frames, Vec::with_capacity(packed.len() + packed.len() / 1024 + 64));
+    encryptor.write_all(&packed)?;
+    encryptor.finish()
 }
 
 /// Decodes and validates a stored delta. The error describes the corruption.
@@ -239,17 +239,17 @@ mod tests {
 
     #[test]
     fn delta_round_trips_with_and_without_encryption() {
-        let (name, segment) = delta(&[(5, 0), (5, 1), (5, 2), (6, 0)]);
+        let (name, original) = delta(&[(5, 0), (5, 1), (5, 2), (6, 0)]);
         for key in [None, Some(DataKey::random().unwrap())] {
-            let stored = encode(&segment, &name, key.as_ref()).unwrap();
-            assert_eq!(decode(&stored, &name, key.as_ref()).unwrap(), segment);
+            let stored = encode(&original, &name, key.as_ref()).unwrap();
+            assert_eq!(decode(&stored, &name, key.as_ref()).unwrap(), original);
             // Decoding fails under another name, and if any byte is modified or cut off.
             let other = DeltaName { writer: Nonce(2), ..name };
             assert!(decode(&stored, &other, key.as_ref()).is_err());
             for at in 0..stored.len() {
                 let mut flipped = stored.clone();
                 flipped[at] ^= 4;
-                assert!(decode(&flipped, &name, key.as_ref()).is_err_or(&segment), "byte {at}");
+                assert!(decode(&flipped, &name, key.as_ref()).is_err_or(&original), "byte {at}");
                 assert!(decode(&stored[..at], &name, key.as_ref()).is_err(), "cut at {at}");
             }
         }
@@ -270,10 +270,10 @@ mod tests {
     /// S19: one data key encrypts many deltas, and reusing a keystream would expose their content.
     #[test]
     fn each_delta_is_encrypted_with_its_own_frame_key() {
-        let (name, segment) = delta(&[(5, 0)]);
+        let (name, original) = delta(&[(5, 0)]);
         let key = DataKey::random().unwrap();
-        let sealed = |written_at| encode(&segment, &DeltaName { written_at, ..name }, Some(&key)).unwrap();
-        assert_ne!(sealed(1)[..8], sealed(2)[..8]);
+        let encrypted = |written_at| encode(&original, &DeltaName { written_at, ..name }, Some(&key)).unwrap();
+        assert_ne!(encrypted(1)[..8], encrypted(2)[..8]);
     }
 
     trait ErrOr {
@@ -294,9 +294,9 @@ mod tests {
         for positions in
             [&[(6, 0)][..], &[(5, 1)], &[(5, 0), (7, 0)], &[(5, 0), (5, 2)], &[(5, 0), (6, 1)], &[(5, 0), (5, 0)]]
         {
-            let (name, segment) = delta(positions);
-            assert!(encode(&segment, &name, None).is_err(), "{positions:?}");
-            let stored = pack(&segment, &name, None).unwrap();
+            let (name, incomplete) = delta(positions);
+            assert!(encode(&incomplete, &name, None).is_err(), "{positions:?}");
+            let stored = pack(&incomplete, &name, None).unwrap();
             assert_eq!(decode(&stored, &name, None).unwrap_err(), "records are incomplete", "{positions:?}");
         }
     }

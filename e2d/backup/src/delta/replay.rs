@@ -236,13 +236,13 @@ impl Replay {
         mut self,
         mut deltas: mpsc::Receiver<DecodedDelta>,
     ) -> Result<(Self, Option<DeltaError>), DatabaseError> {
-        while let Some(DecodedDelta { name, delta: segment, permit: room }) = deltas.blocking_recv() {
-            if !self.matches_history(&segment) {
+        while let Some(DecodedDelta { name, delta: decoded, permit: memory_permit }) = deltas.blocking_recv() {
+            if !self.matches_history(&decoded) {
                 let diverged = DeltaError::Parted { segment: name, at: self.head.revision() };
                 return Ok((self, Some(diverged)));
             }
-            self.add(&segment)?;
-            drop((segment, room));
+            self.add(&decoded)?;
+            drop((decoded, memory_permit));
         }
         Ok((self, None))
     }

@@ -155,29 +155,29 @@ mod tests {
 
     /// Encrypts as Go e2d does, without the `ENCRYPTED:` header.
     fn encrypt(plain: &[u8]) -> Vec<u8> {
-        let mut sealed = Vec::new();
+        let mut ciphertext = Vec::new();
         let mut size = (plain.len() as u64) << 1;
         while size >= 0x80 {
-            sealed.push(size as u8 | 0x80);
+            ciphertext.push(size as u8 | 0x80);
             size >>= 7;
         }
-        sealed.push(size as u8);
-        sealed.extend([9; CIPHER_BLOCK_BYTES]);
+        ciphertext.push(size as u8);
+        ciphertext.extend([9; CIPHER_BLOCK_BYTES]);
         // In CTR mode, encryption and decryption are the same operation.
         let cipher = UnboundCipherKey::new(&AES_256, key(1).0.as_slice()).unwrap();
         let context = DecryptionContext::Iv128(FixedLength::from([9; CIPHER_BLOCK_BYTES]));
         let mut out = vec![0; plain.len() + CIPHER_BLOCK_BYTES];
         let mut cipher = StreamingDecryptingKey::ctr(cipher, context).unwrap();
-        sealed.extend(cipher.update(plain, &mut out).unwrap().written());
+        ciphertext.extend(cipher.update(plain, &mut out).unwrap().written());
         let mut tag = Hmac::new(&key(1));
         tag.update(plain);
-        sealed.extend(tag.finish());
-        sealed
+        ciphertext.extend(tag.finish());
+        ciphertext
     }
 
-    fn decrypted(sealed: &[u8], key: &LegacyKey) -> Result<Vec<u8>, BackupImportError> {
+    fn decrypted(ciphertext: &[u8], key: &LegacyKey) -> Result<Vec<u8>, BackupImportError> {
         let mut plain = Vec::new();
-        decrypt(key, &mut { sealed }, |bytes| {
+        decrypt(key, &mut { ciphertext }, |bytes| {
             plain.extend(bytes);
             Ok(())
         })?;
@@ -211,11 +211,11 @@ mod tests {
         /// S15 S22: any modified or missing byte is detected, and the size header is not trusted.
         #[test]
         fn modified_or_truncated_backup_fails_to_decrypt(at in 0..1000_usize, bit in 0..8) {
-            let sealed = encrypt(&pattern(1000 - 50));
-            let mut flipped = sealed.clone();
+            let ciphertext = encrypt(&pattern(1000 - 50));
+            let mut flipped = ciphertext.clone();
             flipped[at] ^= 1_u8 << bit;
             prop_assert!(decrypted(&flipped, &key(1)).is_err());
-            prop_assert!(decrypted(&sealed[..at], &key(1)).is_err());
+            prop_assert!(decrypted(&ciphertext[..at], &key(1)).is_err());
         }
     }
 }

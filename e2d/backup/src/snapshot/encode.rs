@@ -131,7 +131,7 @@ impl<W: Write> MaybeEncrypted<W> {
     fn finish(self) -> io::Result<W> {
         match self {
             Self::Plaintext(sink) => Ok(sink),
-            Self::Encrypted(sealer) => sealer.finish(),
+            Self::Encrypted(encryptor) => encryptor.finish(),
         }
     }
 }
@@ -140,14 +140,14 @@ impl<W: Write> Write for MaybeEncrypted<W> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         match self {
             Self::Plaintext(sink) => sink.write(bytes),
-            Self::Encrypted(sealer) => sealer.write(bytes),
+            Self::Encrypted(encryptor) => encryptor.write(bytes),
         }
     }
 
     fn flush(&mut self) -> io::Result<()> {
         match self {
             Self::Plaintext(sink) => sink.flush(),
-            Self::Encrypted(sealer) => sealer.flush(),
+            Self::Encrypted(encryptor) => encryptor.flush(),
         }
     }
 }

@@ -157,15 +157,16 @@ async fn fetch_to_temp_with<T: Send + 'static>(
     keys: &Keys,
     snapshot: &StoredSnapshot,
     dir: &Utf8Path,
-    (checksums, spares_etcd): (Checksums, bool),
+    (checksums, protects_etcd): (Checksums, bool),
     read_bytes: &AtomicU64,
     then: impl FnOnce(TempFile) -> T + Send + 'static,
 ) -> Result<T, FetchError> {
     let key = keys.load_snapshot_key(store, snapshot).await.map_err(FetchError::Key)?;
     let (feed, stored) = pipe::into_thread();
     let (manifest, dir) = (snapshot.manifest.clone(), dir.to_owned());
-    let unpack = move || unpack(stored, &manifest, key.as_ref(), (checksums, spares_etcd), &dir).map(then);
-    let mut thread = tokio::task::spawn_blocking(move || if spares_etcd { at_low_priority(unpack) } else { unpack() });
+    let unpack = move || unpack(stored, &manifest, key.as_ref(), (checksums, protects_etcd), &dir).map(then);
+    let mut thread =
+        tokio::task::spawn_blocking(move || if protects_etcd { at_low_priority(unpack) } else { unpack() });
     let downloaded = tokio::select! {
         // If the disk is full, fail without waiting for the rest of the download.
         unpacked = &mut thread => return flatten_join(snapshot, unpacked),
@@ -192,13 +193,13 @@ fn unpack(
     stored: impl io::Read,
     manifest: &Manifest,
     key: Option<&DataKey>,
-    (checksums, spares_etcd): (Checksums, bool),
+    (checksums, protects_etcd): (Checksums, bool),
     dir: &Utf8Path,
 ) -> Result<TempFile, FetchError> {
     let failed = |source| FetchError::File { path: dir.to_owned(), source };
     let mut temp_file = TempFile::new(dir).map_err(failed)?;
     let space = temp_file.space().map_err(failed)?;
-    let reserved_bytes = if spares_etcd { space.reserved_bytes() } else { 0 };
+    let reserved_bytes = if protects_etcd { space.reserved_bytes() } else { 0 };
     let needed_bytes = manifest.plain.size_bytes.saturating_add(OVERHEAD_BYTES.max(reserved_bytes));
     if space.available_bytes < needed_bytes {
         let available_bytes = space.available_bytes;
@@ -206,7 +207,7 @@ fn unpack(
     }
     // A small copy for verification is deleted before it reaches the disk. The kernel would write a large one in
     // bursts that delay etcd's fsyncs.
-    let unflushed = (!spares_etcd || !page_cache::can_hold(manifest.plain.size_bytes)).then_some(0..0);
+    let unflushed = (!protects_etcd || !page_cache::can_hold(manifest.plain.size_bytes)).then_some(0..0);
     let mut file =
         BufWriter::with_capacity(CHUNK_BYTES, ReserveWriter { file: temp_file.file(), reserved_bytes, unflushed });
     let decoded = decode_with(stored, manifest, key, checksums, &mut file)

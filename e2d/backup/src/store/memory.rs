@@ -89,12 +89,12 @@ impl MemoryStore {
     /// Returns the injected fault and decrements its count, if it applies to this call.
     fn take_fault(&self, key: &str, applies: impl Fn(Fault) -> bool) -> Option<Fault> {
         let mut state = self.lock();
-        let planned = state.fault.as_mut()?;
-        if planned.times == 0 || !key.ends_with(&planned.suffix) || !applies(planned.fault) {
+        let injected = state.fault.as_mut()?;
+        if injected.times == 0 || !key.ends_with(&injected.suffix) || !applies(injected.fault) {
             return None;
         }
-        planned.times -= 1;
-        Some(planned.fault)
+        injected.times -= 1;
+        Some(injected.fault)
     }
 
     fn read_fault(&self, object: &str) -> Result<(), StoreError> {

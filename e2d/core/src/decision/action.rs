@@ -71,7 +71,9 @@ pub enum Action {
     },
     Start(Box<Launch>),
     /// Stop etcd gracefully, transferring leadership first if possible.
-    Stop { why: StopReason },
+    Stop {
+        why: StopReason,
+    },
     /// Move etcd's data into quarantine.
     Quarantine(Evidence<Obsolete>),
     /// Write the restore marker and delete the volatile prefix in one transaction.
@@ -84,7 +86,9 @@ pub enum Action {
         node: NodeId,
         peer_url: String,
     },
-    Promote { member: MemberId },
+    Promote {
+        member: MemberId,
+    },
     Remove(Evidence<Removable>),
     /// Disarm the CORRUPT alarm.
     Disarm,
@@ -111,12 +115,18 @@ pub enum Action {
     /// Take and verify the final snapshot of this sealed disk, including entries not known to be committed.
     Conserve,
     /// Before a restore, verify a snapshot that is newer than all verified ones.
-    ReadBack { archive: SnapshotId },
+    ReadBack {
+        archive: SnapshotId,
+    },
     Prune,
     /// Run a restore drill: restore a snapshot and its deltas into a private etcd, and compare it with the cluster.
-    Drill { archive: SnapshotId },
+    Drill {
+        archive: SnapshotId,
+    },
     /// Exit with code 78, because operator action is required.
-    Refuse { why: Refusal },
+    Refuse {
+        why: Refusal,
+    },
     /// Prepare etcd for a version change.
     Upgrade(Step),
     /// Transfer leadership, because this member is about to be removed.

@@ -24,7 +24,10 @@ pub enum Reason {
     /// The local data is unreadable, and there is no quorum to resync from.
     DataUnreadable(String),
     /// The adopted data belongs to another cluster than the lineage.
-    OtherClusterKnown { disk: ClusterId, known: ClusterId },
+    OtherClusterKnown {
+        disk: ClusterId,
+        known: ClusterId,
+    },
     /// An empty node's data directory holds etcd data.
     UnexpectedData,
     /// The backup store has not been read yet.
@@ -52,7 +55,10 @@ pub enum Reason {
     /// Initial members that have not confirmed the bootstrap.
     FoundersMissing(Vec<NodeId>),
     /// The etcd leader is running, but its e2d is down.
-    LeaderUnattended { leader: MemberId, node: NodeId },
+    LeaderUnattended {
+        leader: MemberId,
+        node: NodeId,
+    },
     /// The store belongs to another lineage.
     OtherLineageStored {
         /// This cluster's lineage.
@@ -120,7 +126,10 @@ pub enum Reason {
     /// This node cannot open the latest snapshot.
     ArchiveClosed(UnreadableSnapshot),
     /// The epoch's state does not allow the next step.
-    LineageStands { epoch: Epoch, state: LineageState },
+    LineageStands {
+        epoch: Epoch,
+        state: LineageState,
+    },
     /// A newer epoch is not live yet, so the local data is kept.
     NewerEpochForms(Epoch),
     /// A peer knows a newer epoch.
@@ -256,7 +265,10 @@ pub enum Reason {
     /// The restore drill waits for this member to serve.
     NoDrillWithout(MemberId),
     /// There is too little disk space for a restore drill.
-    NoRoomToRestore { needed_bytes: u64, free_bytes: u64 },
+    NoRoomToRestore {
+        needed_bytes: u64,
+        free_bytes: u64,
+    },
     /// etcd's member list was read before the stored member list that it would replace, so it may be outdated.
     ListTooOld,
     /// An action failed and will be retried.

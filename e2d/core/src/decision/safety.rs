@@ -219,7 +219,7 @@ fn stored_member(world: &World, member: MemberId) -> Option<&StoredMember> {
 
 fn prove_unreachable(world: &World, members: &[Member], member: &Member) -> Result<String, Reason> {
     let missing = |missing: String| Err(Reason::DeathNotProved { member: member.id, missing });
-    let bound = world.policy.replace_after;
+    let timeout = world.policy.replace_after;
     // Linearizable reads succeed, so a majority is reachable. If the peer metrics do not show a majority, they were not
     // read correctly, and missing traffic proves nothing.
     let voters: Vec<&Member> = members.iter().filter(|member| !member.learner).collect();
@@ -234,8 +234,8 @@ fn prove_unreachable(world: &World, members: &[Member], member: &Member) -> Resu
         ));
     }
     let etcd = time_without_raft_traffic(world, member.id);
-    if etcd < bound {
-        return missing(format!("no raft traffic for {} s (timeout {} s)", etcd.as_secs(), bound.as_secs()));
+    if etcd < timeout {
+        return missing(format!("no raft traffic for {} s (timeout {} s)", etcd.as_secs(), timeout.as_secs()));
     }
     let Some(node) = node_of(world, member) else {
         return missing("it is not managed by e2d, so gossip cannot confirm the failure".to_owned());
@@ -253,14 +253,14 @@ fn prove_unreachable(world: &World, members: &[Member], member: &Member) -> Resu
     // packet is.
     let last = peer.map(|peer| peer.heard_at.map_or(peer.steady_since, |at| at.max(peer.steady_since)));
     let gossip = world.now.since(last.map_or(world.listening_since, |at| at.max(world.listening_since)));
-    if gossip < bound {
-        return missing(format!("no gossip traffic for {} s (timeout {} s)", gossip.as_secs(), bound.as_secs()));
+    if gossip < timeout {
+        return missing(format!("no gossip traffic for {} s (timeout {} s)", gossip.as_secs(), timeout.as_secs()));
     }
     Ok(format!(
         "no gossip traffic for {} s and no raft traffic for {} s (timeout {} s)",
         gossip.as_secs(),
         etcd.as_secs(),
-        bound.as_secs()
+        timeout.as_secs()
     ))
 }
 
@@ -292,10 +292,10 @@ pub fn may_change(
 #[must_use]
 pub fn prove_obsolete(world: &World) -> Option<Evidence<Obsolete>> {
     let identity = world.identity.as_ref()?;
-    let abandoned = world.state.phase == Phase::Abandoned;
+    let is_retired = world.state.phase == Phase::Abandoned;
     let node = identity.node;
     let why = world.state.because.as_deref().unwrap_or("no reason recorded");
-    abandoned.then(|| Evidence { subject: Obsolete { node }, because: format!("node ID {node} was retired: {why}") })
+    is_retired.then(|| Evidence { subject: Obsolete { node }, because: format!("node ID {node} was retired: {why}") })
 }
 
 /// Proves that data left by an earlier, failed bootstrap or restore may be quarantined, because etcd never served
@@ -303,8 +303,8 @@ pub fn prove_obsolete(world: &World) -> Option<Evidence<Obsolete>> {
 #[must_use]
 pub fn prove_never_served(world: &World) -> Option<Evidence<Obsolete>> {
     let node = world.node()?;
-    let founding = world.state.phase == Phase::Founding && !world.state.opened;
-    founding.then(|| Evidence {
+    let never_served = world.state.phase == Phase::Founding && !world.state.opened;
+    never_served.then(|| Evidence {
         subject: Obsolete { node },
         because: "left over from an abandoned restore that never served clients".to_owned(),
     })

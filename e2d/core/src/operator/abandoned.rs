@@ -103,9 +103,9 @@ pub fn release(world: &World, by: &str) -> Result<Action, RequestRefusedError> {
     }
     let source = restore_point::undamaged(world, lineage, source).map_err(RequestRefusedError::Unsafe)?;
     let mut snapshots = world.store_view().into_iter().flat_map(|view| &view.archives);
-    let archive =
+    let snapshot =
         snapshots.find(|seen| seen.id == source.archive).ok_or(RequestRefusedError::NoArchive(source.archive))?;
-    if !archive.verified || archive.reaches < source.revision {
+    if !snapshot.verified || snapshot.reaches < source.revision {
         return Err(RequestRefusedError::Unrestorable { snapshot: source.archive, revision: source.revision });
     }
     if let Some(veto) = restore_point::auth_veto(world, source) {

@@ -98,8 +98,8 @@ fn adopt_data(world: &World) -> Verdict {
     if world.state.phase != Phase::Empty {
         return Verdict::Idle;
     }
-    let had_an_identity = world.identity.as_ref().is_some_and(|identity| !identity.former.is_empty());
-    if had_an_identity || world.state.start > 0 {
+    let has_former_ids = world.identity.as_ref().is_some_and(|identity| !identity.former.is_empty());
+    if has_former_ids || world.state.start > 0 {
         return Verdict::Wait(Reason::UnexpectedData);
     }
     let membership = Membership {

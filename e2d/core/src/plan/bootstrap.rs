@@ -44,12 +44,15 @@ pub fn consider(world: &World) -> Verdict {
     };
     let me = world.node();
     let shown = if matches!(origin, Origin::Nothing) { StoreState::Absent } else { StoreState::ArchivesOnly };
-    let sees_it = |node: NodeId| {
+    let sees_same_store = |node: NodeId| {
         Some(node) == me || world.peer_states().any(|(id, peer_state)| id == node && peer_state.store == shown)
     };
-    let able: Vec<NodeId> =
-        initial_members.iter().map(|initial_member| initial_member.node).filter(|node| sees_it(*node)).collect();
-    let Some(position) = able.iter().position(|node| Some(*node) == me) else {
+    let eligible: Vec<NodeId> = initial_members
+        .iter()
+        .map(|initial_member| initial_member.node)
+        .filter(|node| sees_same_store(*node))
+        .collect();
+    let Some(position) = eligible.iter().position(|node| Some(*node) == me) else {
         return Verdict::Wait(Reason::NoSeat { members: initial_members.len() });
     };
     let steady = world
@@ -58,7 +61,7 @@ pub fn consider(world: &World) -> Verdict {
         .max()
         .unwrap_or(world.listening_since);
     if world.now.since(steady) < stagger(position) {
-        return Verdict::Wait(Reason::AnothersTurn(able[0]));
+        return Verdict::Wait(Reason::AnothersTurn(eligible[0]));
     }
     let (nonce, random) = nonces(world);
     let (kind, id, source, evidence) = match origin {
@@ -90,7 +93,7 @@ pub fn consider(world: &World) -> Verdict {
     }
     let claim = Claim {
         nonce: Nonce(random),
-        by: able[position],
+        by: eligible[position],
         kind,
         founders: initial_members,
         source,

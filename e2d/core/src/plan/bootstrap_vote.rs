@@ -86,17 +86,17 @@ const MAX_CANDIDATES: usize = 10;
 /// votes, then `chosen`, then all other sets.
 fn compatible_set(world: &World, me: NodeId, chosen: BTreeSet<NodeId>) -> Option<BTreeSet<NodeId>> {
     let own = node_state::own_state(world);
-    let here: BTreeMap<NodeId, &NodeState> = world.peer_states().chain([(me, &own)]).collect();
+    let reachable: BTreeMap<NodeId, &NodeState> = world.peer_states().chain([(me, &own)]).collect();
     let fits = |set: &BTreeSet<NodeId>| {
         let shares = |bound: &BTreeSet<NodeId>| set.intersection(bound).count() >= majority(bound.len());
-        set.iter().all(|node| here.get(node).is_some_and(|peer_state| peer_state.bound.iter().all(shares)))
+        set.iter().all(|node| reachable.get(node).is_some_and(|peer_state| peer_state.bound.iter().all(shares)))
     };
-    let mut made: Vec<&BootstrapVote> = here.values().filter_map(|peer_state| peer_state.vow.as_ref()).collect();
-    made.sort_by_key(|vote| (Reverse(vote.round), &vote.founders));
-    let made = made.into_iter().map(|vote| vote.founders.clone());
+    let mut votes: Vec<&BootstrapVote> = reachable.values().filter_map(|peer_state| peer_state.vow.as_ref()).collect();
+    votes.sort_by_key(|vote| (Reverse(vote.round), &vote.founders));
+    let votes = votes.into_iter().map(|vote| vote.founders.clone());
     let size = world.policy.size;
-    let searched: Vec<NodeId> = here.keys().copied().take(MAX_CANDIDATES).collect();
-    made.chain([chosen]).chain(subsets(&searched, size)).find(|set| set.len() == size && fits(set))
+    let searched: Vec<NodeId> = reachable.keys().copied().take(MAX_CANDIDATES).collect();
+    votes.chain([chosen]).chain(subsets(&searched, size)).find(|set| set.len() == size && fits(set))
 }
 
 /// Returns all subsets of `size` nodes, in order.

@@ -101,18 +101,21 @@ pub fn consider(world: &World) -> Verdict {
     {
         return Verdict::Wait(Reason::EpochHasData(node));
     }
-    let unheard: Vec<_> = world.live_peers().filter(|(_, peer)| peer.word.is_none()).map(|(node, _)| node).collect();
-    if !unheard.is_empty() {
-        return Verdict::Wait(Reason::WordsMissing(unheard));
+    let unreported: Vec<_> = world.live_peers().filter(|(_, peer)| peer.word.is_none()).map(|(node, _)| node).collect();
+    if !unreported.is_empty() {
+        return Verdict::Wait(Reason::WordsMissing(unreported));
     }
     let is_bootstrap = lineage.claim.kind == ClaimKind::Birth;
     let needed = if is_bootstrap { world.size() } else { candidates::needed_for_restore(world, lineage) };
     // A failing node is left out if enough others remain, and joins later.
-    let able = candidates::choose(world, |peer_state| {
+    let healthy = candidates::choose(world, |peer_state| {
         peer_state.is_available() && peer_state.failed != Some(lineage.claim.nonce)
     });
-    let initial_members =
-        if able.len() >= needed && !has_new_source { able } else { candidates::choose(world, NodeState::is_available) };
+    let initial_members = if healthy.len() >= needed && !has_new_source {
+        healthy
+    } else {
+        candidates::choose(world, NodeState::is_available)
+    };
     if initial_members.len() < needed {
         return Verdict::Wait(Reason::NodesMissing { present: initial_members.len(), needed });
     }

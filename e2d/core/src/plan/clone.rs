@@ -23,8 +23,8 @@ use std::net::IpAddr;
 pub fn consider(world: &World) -> Verdict {
     let Some(other) = world.clone_at else { return check_duplicate_member(world) };
     let home = membership::expected_peer_url(world);
-    let at_home = home == Some(world.me.peer_url.as_str());
-    if at_home {
+    let is_at_expected_url = home == Some(world.me.peer_url.as_str());
+    if is_at_expected_url {
         return Verdict::Idle;
     }
     if world.runs().is_some() {
@@ -54,21 +54,25 @@ pub fn consider(world: &World) -> Verdict {
 fn check_duplicate_member(world: &World) -> Verdict {
     let Some(membership) = world.state.place else { return Verdict::Idle };
     let here = safety::host(&world.me.peer_url);
-    let twin = world.live_peers().find(|(_, peer)| {
+    let duplicate = world.live_peers().find(|(_, peer)| {
         let reported = peer.word.as_ref().and_then(|peer_state| peer_state.place);
         let same =
             reported.is_some_and(|theirs| (theirs.cluster, theirs.member) == (membership.cluster, membership.member));
         same && here != Some(peer.addr.ip().to_string().as_str())
     });
-    let Some((_, twin)) = twin else { return Verdict::Idle };
+    let Some((_, duplicate)) = duplicate else { return Verdict::Idle };
     if world.runs().is_none() {
-        return Verdict::Wait(Reason::Cloned(twin.addr.to_string()));
+        return Verdict::Wait(Reason::Cloned(duplicate.addr.to_string()));
     }
-    let runs = twin.word.as_ref().is_some_and(|peer_state| peer_state.etcd != EtcdState::Stopped);
+    let runs = duplicate.word.as_ref().is_some_and(|peer_state| peer_state.etcd != EtcdState::Stopped);
     let listed = world.members().into_iter().flatten().find(|member| member.id == membership.member);
     let listed = listed.and_then(|member| safety::host(&member.peer_url)?.parse::<IpAddr>().ok());
     let is_moved = listed.is_some_and(|listed| here.and_then(|host| host.parse().ok()) != Some(listed));
-    if runs && is_moved { Verdict::Act(Action::Stop { why: StopReason::Cloned(twin.addr) }) } else { Verdict::Idle }
+    if runs && is_moved {
+        Verdict::Act(Action::Stop { why: StopReason::Cloned(duplicate.addr) })
+    } else {
+        Verdict::Idle
+    }
 }
 
 /// Returns whether the member list is known and has neither this member nor this node.

@@ -69,8 +69,8 @@ fn is_due(world: &World, membership: &Membership, view: &StoreView) -> bool {
     let Process::Running { since, .. } = world.etcd.process else { return false };
     let poll_age = world.store.as_ref().map_or(Duration::ZERO, |seen| world.now.since(seen.at));
     let is_expired = view.drill.filter(|last| last.epoch == membership.epoch).is_none_or(|last| {
-        let pause = if last.passed { interval } else { interval.min(RETRY_INTERVAL) };
-        last.ago.saturating_add(poll_age) >= pause
+        let next_after = if last.passed { interval } else { interval.min(RETRY_INTERVAL) };
+        last.ago.saturating_add(poll_age) >= next_after
     });
     !interval.is_zero() && is_expired && world.now.since(since) >= interval.min(MIN_UPTIME)
 }

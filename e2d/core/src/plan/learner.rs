@@ -41,8 +41,8 @@ pub fn consider(world: &World) -> Verdict {
 fn candidate<'a>(world: &'a World, members: &[Member]) -> Option<(NodeId, &'a NodeState)> {
     let spares = roster::spares(world, members).into_iter();
     // A node that failed to join goes last.
-    let offered = |node: NodeId| world.sponsored.values().filter(|(whose, _)| *whose == node).count();
-    spares.min_by_key(|(node, _)| (offered(*node), zones::count_in_zone(world, members, *node), *node))
+    let invitations = |node: NodeId| world.sponsored.values().filter(|(whose, _)| *whose == node).count();
+    spares.min_by_key(|(node, _)| (invitations(*node), zones::count_in_zone(world, members, *node), *node))
 }
 
 /// Waits for a learner that has not started, or removes it if its node was replaced or it timed out.
@@ -59,8 +59,8 @@ fn unstarted(world: &World, learner: &Member) -> Verdict {
     let led_since = world.etcd.listening_since.unwrap_or(world.now);
     let since = sponsored.map_or(world.lineage_since.max(world.listening_since).max(led_since), |(_, at)| *at);
     let waited = world.now.since(since);
-    let at_home = world.peer_states().find(|(_, peer_state)| peer_state.peer_url == learner.peer_url);
-    let because = match at_home {
+    let at_learner_url = world.peer_states().find(|(_, peer_state)| peer_state.peer_url == learner.peer_url);
+    let because = match at_learner_url {
         Some((other, reported)) if Some(other) != node && reported.is_empty() => {
             Some(format!("node {other} replaced {whose} at {}", learner.peer_url))
         }

@@ -40,7 +40,7 @@ pub fn consider(world: &World) -> Verdict {
         return Verdict::Wait(Reason::StoreNotShared { node, theirs });
     }
     let Some(mut past) = reconstruct(world, view, id) else { return Verdict::Wait(Reason::NothingToFollow(id)) };
-    let pinned = past.pinned.and_then(|pinned| view.archives.iter().find(|archive| archive.id == pinned.archive));
+    let pinned = past.pinned.and_then(|pinned| view.archives.iter().find(|listed| listed.id == pinned.archive));
     match pinned.map(|snapshot| survivor::covers_backups(world, &past, snapshot)) {
         Some(Err(verdict)) => return verdict,
         Some(Ok(false)) => past.pinned = None,

@@ -37,8 +37,8 @@ pub fn consider(world: &World) -> Verdict {
         };
         near_quota.extend(space.is_near_quota().then_some((member, space)));
     }
-    let is_tight = |id: &MemberId| near_quota.iter().any(|(member, _)| member.id == *id);
-    let below: Vec<MemberId> = full.iter().copied().filter(|id| !is_tight(id)).collect();
+    let is_near_quota = |id: &MemberId| near_quota.iter().any(|(member, _)| member.id == *id);
+    let below: Vec<MemberId> = full.iter().copied().filter(|id| !is_near_quota(id)).collect();
     let disarm = Verdict::Act(Action::LiftAlarm { members: below.clone() });
     let Some((largest, space)) = near_quota.iter().max_by_key(|(_, space)| space.file_bytes) else { return disarm };
 

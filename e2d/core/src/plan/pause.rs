@@ -342,9 +342,9 @@ fn serves(peer_state: &NodeState, lineage: &Lineage) -> bool {
 /// Returns whether a disk is at its member's IP address. A single member, or one listed under a DNS name, always is.
 fn is_at_own_address(lineage: &Lineage, disk: &SealedDisk<'_>) -> bool {
     let host = |url| safety::host(url).and_then(|host| host.parse::<IpAddr>().ok());
-    let home =
+    let listed_ip =
         lineage.members.iter().find(|member| member.member == disk.member).and_then(|member| host(&member.peer_url));
-    disk.log.voters.len() == 1 || home.is_none_or(|home| host(&disk.state.peer_url) == Some(home))
+    disk.log.voters.len() == 1 || listed_ip.is_none_or(|listed_ip| host(&disk.state.peer_url) == Some(listed_ip))
 }
 
 struct SealedDisk<'a> {
@@ -379,8 +379,8 @@ fn sealed_disks<'a>(
 /// Returns the disk that would win an election, preferring an undamaged one that can take a snapshot.
 fn newest<'a, 'b>(sealed: &'b [SealedDisk<'a>]) -> Option<&'b SealedDisk<'a>> {
     sealed.iter().max_by_key(|disk| {
-        let is_sound = disk.state.data_fault == DataFault::None;
-        (disk.log.term, disk.log.index, !disk.failed, is_sound, Reverse(disk.node))
+        let is_intact = disk.state.data_fault == DataFault::None;
+        (disk.log.term, disk.log.index, !disk.failed, is_intact, Reverse(disk.node))
     })
 }
 

@@ -18,6 +18,6 @@ pub fn consider(world: &World) -> Verdict {
         return Verdict::Idle;
     };
     let stored = view.lineage.as_ref().map(|(stored, _)| (stored.lineage, stored.claim.nonce));
-    let may = stored == Some((membership.lineage, membership.claim)) && backup::suspension(world).is_none();
-    if may { Verdict::Act(Action::Prune) } else { Verdict::Idle }
+    let may_prune = stored == Some((membership.lineage, membership.claim)) && backup::suspension(world).is_none();
+    if may_prune { Verdict::Act(Action::Prune) } else { Verdict::Idle }
 }

@@ -36,10 +36,10 @@ pub fn consider(world: &World) -> Verdict {
     }
     let damaged = damaged_since(world, lineage);
     let damage = |member: &StoredMember| damaged.get(&member.node?).copied();
-    let (left, lost): (Vec<&StoredMember>, Vec<&StoredMember>) =
+    let (surviving, lost): (Vec<&StoredMember>, Vec<&StoredMember>) =
         lineage.members.iter().partition(|member| loss::survives(world, lineage, member) && damage(member).is_none());
     let voters = |members: &[&StoredMember]| members.iter().filter(|member| !member.learner).count();
-    if quorum::reached(voters(&left), voters(&left) + voters(&lost)) {
+    if quorum::reached(voters(&surviving), voters(&surviving) + voters(&lost)) {
         return Verdict::Idle;
     }
     // The stored member list may be older than the local one, so the last known voters are checked for quorum too.
@@ -54,7 +54,7 @@ pub fn consider(world: &World) -> Verdict {
     }
     let since = |member: &&StoredMember| safety::gone_since(world, member).or_else(|| damage(member));
     let Some(proofs) = lost.iter().map(since).collect::<Option<Vec<_>>>() else { return Verdict::Idle };
-    let survivors: Vec<NodeId> = left.iter().filter_map(|member| member.node).collect();
+    let survivors: Vec<NodeId> = surviving.iter().filter_map(|member| member.node).collect();
     let position = survivors.iter().filter(|node| Some(**node) < world.node()).count();
     let due = CONFIRM_DELAY + stagger(position);
     let elapsed = world.now.since(proofs.into_iter().max().unwrap_or(world.now).max(world.lineage_since));

@@ -27,7 +27,7 @@ pub fn consider(world: &World) -> Verdict {
     }
     let Some(view) = store::view_before_start(world) else { return Verdict::Idle };
     let ours = store::lineage_in(view);
-    let judge = |is_sure: bool, reason: Reason| {
+    let refuse_or_wait = |is_sure: bool, reason: Reason| {
         let refusal = Action::Refuse { why: Refusal::StoreNotShared(reason.to_string()) };
         if is_sure { Verdict::Act(refusal) } else { Verdict::Wait(reason) }
     };
@@ -40,7 +40,7 @@ pub fn consider(world: &World) -> Verdict {
         // This node exits last, because the others depend on its published state.
         let is_over = |peer: &Peer| !peer.alive || world.now.since(peer.store_since) >= ANNOUNCE_DELAY * 2;
         if let Some((node, _)) = reporters.first() {
-            return judge(
+            return refuse_or_wait(
                 reporters.iter().all(|(_, peer)| is_over(peer)),
                 Reason::StoreNotSharedBy { node: **node, ours },
             );
@@ -51,7 +51,7 @@ pub fn consider(world: &World) -> Verdict {
         Some((node, theirs, since)) => {
             let is_sure =
                 since >= store::settle_time(world, theirs) + ANNOUNCE_DELAY && !store::is_lineage_deleted(world);
-            judge(is_sure, Reason::StoreNotShared { node, theirs })
+            refuse_or_wait(is_sure, Reason::StoreNotShared { node, theirs })
         }
     }
 }

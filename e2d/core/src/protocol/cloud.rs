@@ -96,10 +96,10 @@ pub fn explain(world: &World) -> Vec<String> {
 /// Returns the lines of [`explain`] with their reason codes.
 #[must_use]
 pub fn waits(world: &World) -> Vec<(Code, String)> {
-    let doubted = safety::suspect_instances(world);
+    let suspects = safety::suspect_instances(world);
     let line = |member: &StoredMember| {
         let id = member.instance.as_ref()?;
-        let (code, why) = if doubted.contains(id) {
+        let (code, why) = if suspects.contains(id) {
             describe(world, id, member)?
         } else if member.mounted && world.ended.contains_key(id) && safety::gone_since(world, member).is_none() {
             let why = "is terminated, but its data volume may have survived; waiting 5 minutes for it to be reattached";

@@ -96,7 +96,11 @@ mod tests {
         assert_eq!(days_left(48, 10_000), None, "beyond the forecast horizon");
         let (growth, space) = simulate(48, 10_000_000);
         assert_eq!(growth.time_left(DatabaseSize { quota_bytes: 0, ..space }), None, "without a quota");
-        assert_eq!(growth.time_left(DatabaseSize { used_bytes: 9 * GB, ..space }), Some(Duration::ZERO), "the quota is already exceeded");
+        assert_eq!(
+            growth.time_left(DatabaseSize { used_bytes: 9 * GB, ..space }),
+            Some(Duration::ZERO),
+            "the quota is already exceeded"
+        );
     }
 
     #[test]

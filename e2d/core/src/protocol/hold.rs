@@ -97,8 +97,8 @@ impl HoldState {
     /// Returns the request to store and gossip now, with its remaining time rounded up.
     #[must_use]
     pub fn to_publish(&self, now: Moment) -> Option<HoldRequest> {
-        let grains = self.until.since(now).as_millis().div_ceil(GRANULARITY.as_millis());
-        let millis = u64::try_from(grains * GRANULARITY.as_millis()).unwrap_or(u64::MAX);
+        let units = self.until.since(now).as_millis().div_ceil(GRANULARITY.as_millis());
+        let millis = u64::try_from(units * GRANULARITY.as_millis()).unwrap_or(u64::MAX);
         self.request.clone().map(|request| HoldRequest { millis: millis.min(request.millis), ..request })
     }
 }

@@ -153,8 +153,8 @@ pub fn delay(world: &World) -> Option<Delay> {
     let remaining =
         health::other_voters(world, |peer_state| peer_state.departure != Departure::Stopping && is_listed(peer_state));
     // Without a replacement node the cluster may never return to full size, so a quorum is enough.
-    let strength = health::expected_voters(world);
-    let may_stop = if has_successor { remaining + 1 >= strength } else { quorum::reached(remaining, strength) };
+    let expected = health::expected_voters(world);
+    let may_stop = if has_successor { remaining + 1 >= expected } else { quorum::reached(remaining, expected) };
     (!may_stop).then_some(Delay::Replacement)
 }
 

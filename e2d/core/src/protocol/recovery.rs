@@ -62,11 +62,11 @@ fn lacks_quorum(world: &World, lineage: &Lineage) -> bool {
     let own = node_state::own_state(world);
     let voters: Vec<&StoredMember> = lineage.members.iter().filter(|member| !member.learner).collect();
     let usable = world.peer_states().chain(world.node().map(|node| (node, &own))).filter(|(node, peer_state)| {
-        let is_home = |voter: &StoredMember| {
+        let is_at_own_address = |voter: &StoredMember| {
             voters.len() == 1 || safety::host(&voter.peer_url) == safety::host(&peer_state.peer_url)
         };
         peer_state.data_fault == DataFault::None
-            && voters.iter().any(|voter| voter.node == Some(*node) && is_home(voter))
+            && voters.iter().any(|voter| voter.node == Some(*node) && is_at_own_address(voter))
     });
     !quorum::reached(usable.count(), voters.len())
 }

@@ -70,10 +70,7 @@ pub enum ResizeError {
         "not enough spare nodes: {found} of {needed}; start e2d on empty nodes with this cluster's keys, etcd \
          version and shared --snapshot-url, or return a drained node with `e2d drain --undo`"
     )]
-    TooFewSpares {
-        found: usize,
-        needed: usize,
-    },
+    TooFewSpares { found: usize, needed: usize },
     /// A node with an older e2d would ignore the request, and erase it if that node became the leader.
     #[error("node {0} runs an e2d that supports neither resize nor drain; upgrade e2d on that node first")]
     PeerTooOld(String),

@@ -250,7 +250,11 @@ mod tests {
         // A time bucket that straddles two tiers keeps a snapshot in each.
         assert_eq!([of(0, 1), of(1, 7), of(7, 30), of(30, 365), of(365, 999)], [48, 144, 24, 48, 0]);
         let capped = super::expired_snapshots(&left, &example(), NOW, &Rules::default().capped(DAY * 3));
-        assert_eq!(left.len() - capped.len(), 48 + 48 + 1, "the cap also keeps the snapshot that is exactly three days old");
+        assert_eq!(
+            left.len() - capped.len(),
+            48 + 48 + 1,
+            "the cap also keeps the snapshot that is exactly three days old"
+        );
     }
 
     /// S14: the snapshots that a restore could need are kept, whatever the clocks say.
@@ -296,30 +300,33 @@ mod tests {
         let mut lineage = example();
         let snapshots: Vec<SnapshotEntry> =
             [(10, 60), (20, 50), (30, 40), (40, 30), (50, 20)].map(|(n, hours)| snapshot_entry(n, hours)).to_vec();
-        let changes = |follows: i64, hours: i64| DeltaEntry {
+        let delta_entry = |follows: i64, hours: i64| DeltaEntry {
             epoch: Epoch(1),
             follows: Revision(follows),
             last: Revision(follows + 1),
             written_at: NOW - hours * 3600,
         };
-        let over = |lineage: &Lineage, changes: DeltaEntry| {
-            is_delta_expired(&changes, &snapshots, lineage, NOW, &Rules::default())
+        let is_expired = |lineage: &Lineage, delta_entry: DeltaEntry| {
+            is_delta_expired(&delta_entry, &snapshots, lineage, NOW, &Rules::default())
         };
-        assert!(over(&lineage, changes(12, 59)) && !over(&lineage, changes(12, 23)), "unneeded deltas expire by age");
         assert!(
-            !over(&lineage, changes(30, 59)) && !over(&lineage, changes(51, 99)),
+            is_expired(&lineage, delta_entry(12, 59)) && !is_expired(&lineage, delta_entry(12, 23)),
+            "unneeded deltas expire by age"
+        );
+        assert!(
+            !is_expired(&lineage, delta_entry(30, 59)) && !is_expired(&lineage, delta_entry(51, 99)),
             "deltas after the always-kept snapshots never expire"
         );
         let source = Source { archive: snapshots[0].id, epoch: Epoch(1), revision: Revision(15), bump: 1 };
         lineage.claim.source = Some(source);
         assert!(
-            !over(&lineage, changes(14, 59)) && over(&lineage, changes(15, 59)),
+            !is_expired(&lineage, delta_entry(14, 59)) && is_expired(&lineage, delta_entry(15, 59)),
             "the deltas that this epoch was restored from are kept"
         );
         let expires_if_unreadable =
-            |changes| is_delta_expired(&changes, &snapshots[1..], &lineage, NOW, &Rules::default());
+            |delta_entry| is_delta_expired(&delta_entry, &snapshots[1..], &lineage, NOW, &Rules::default());
         assert!(
-            !expires_if_unreadable(changes(14, 59)) && expires_if_unreadable(changes(15, 59)),
+            !expires_if_unreadable(delta_entry(14, 59)) && expires_if_unreadable(delta_entry(15, 59)),
             "those deltas are kept even if this node cannot open their snapshot"
         );
     }
@@ -350,9 +357,9 @@ mod tests {
             let newest = verified.first().map(|kept| position(kept));
             // Snapshots of an epoch later than the current one are never pruned.
             let lineage = example();
-            let is_open = |kept: &&SnapshotEntry| !is_restorable(kept) && Some(position(kept)) >= newest && kept.epoch <= lineage.epoch;
-            prop_assert_eq!(left.iter().filter(is_open).count(), snapshots.iter().filter(is_open).count().min(MAX_UNVERIFIED));
-            let is_good = |kept: &&SnapshotEntry| is_open(kept) && !kept.unusable;
+            let is_newer_unverified = |kept: &&SnapshotEntry| !is_restorable(kept) && Some(position(kept)) >= newest && kept.epoch <= lineage.epoch;
+            prop_assert_eq!(left.iter().filter(is_newer_unverified).count(), snapshots.iter().filter(is_newer_unverified).count().min(MAX_UNVERIFIED));
+            let is_good = |kept: &&SnapshotEntry| is_newer_unverified(kept) && !kept.unusable;
             prop_assert_eq!(left.iter().filter(is_good).count(), snapshots.iter().filter(is_good).count().min(MAX_UNVERIFIED));
         }
     }

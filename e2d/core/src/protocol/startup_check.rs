@@ -137,23 +137,23 @@ pub enum StartupOutcome {
 #[must_use]
 pub fn evaluate(world: &World, membership: &Membership, term: u64, index: u64, check: &StartupCheck) -> StartupOutcome {
     let me = world.node();
-    let answers = || check.answers.iter().filter(|(_, testimony)| testimony.start == check.start);
+    let answers = || check.answers.iter().filter(|(_, peer_reply)| peer_reply.start == check.start);
     // Conclusive outcomes are checked first, so that losing a reply cannot trigger a destructive one. A current
     // invitation overrides a reported removal, because it is newer than a member list without this member.
     let is_offered = membership::received_invitation(world).is_some_and(|offer| offer.member == membership.member);
-    if let Some((responder, _)) = check.fresh(world).find(|(_, testimony)| testimony.removed && !is_offered) {
+    if let Some((responder, _)) = check.fresh(world).find(|(_, peer_reply)| peer_reply.removed && !is_offered) {
         return StartupOutcome::Removed { witness: responder };
     }
-    let can_resync = check.fresh(world).any(|(_, testimony)| testimony.serves);
-    let rollback = answers().find_map(|(&responder, testimony)| {
-        let heard = testimony.heard?;
+    let can_resync = check.fresh(world).any(|(_, peer_reply)| peer_reply.serves);
+    let rollback = answers().find_map(|(&responder, peer_reply)| {
+        let heard = peer_reply.heard?;
         is_rolled_back(world.me.boot, check.start, (term, index), heard).then_some((responder, heard))
     });
     if let Some((responder, heard)) = rollback.filter(|_| can_resync) {
         return StartupOutcome::WentBack { witness: responder, heard, reseeded: can_resync };
     }
     let newer = |known: &LineageSummary| known.lineage == membership.lineage && known.epoch > membership.epoch;
-    let newest = answers().find_map(|(&responder, testimony)| Some((responder, testimony.known.filter(newer)?)));
+    let newest = answers().find_map(|(&responder, peer_reply)| Some((responder, peer_reply.known.filter(newer)?)));
     if let Some((responder, known)) = newest {
         return StartupOutcome::NewerEpoch { witness: responder, known };
     }

@@ -86,7 +86,7 @@ mod tests {
     }
 
     fn proposals(sets: [&[u64]; 3]) -> Vec<BootstrapVote> {
-        (1..=2).flat_map(|round| sets.map(|founders| BootstrapVote { round, founders: set(founders) })).collect()
+        (1..=2).flat_map(|round| sets.map(|nodes| BootstrapVote { round, founders: set(nodes) })).collect()
     }
 
     /// S1: without a backup store and with fewer than 2N nodes, at most one proposal reaches quorum.

@@ -499,6 +499,9 @@ pub(crate) mod tests {
         assert!(other.is_newer_than(&copy) && !copy.is_newer_than(&other) && !copy.is_newer_than(&example()));
         let later = Lineage { seq: 2, nonce: Nonce(0), ..example() };
         assert!(later.is_newer_than(&other) && !other.is_newer_than(&later));
-        assert!(!Lineage { lineage: LineageId(1), seq: 9, ..example() }.is_newer_than(&copy), "a copy of another lineage is never newer");
+        assert!(
+            !Lineage { lineage: LineageId(1), seq: 9, ..example() }.is_newer_than(&copy),
+            "a copy of another lineage is never newer"
+        );
     }
 }

@@ -278,7 +278,7 @@ impl NodeState {
     /// Returns whether the node has, or may have, data of this epoch that it has not retired.
     #[must_use]
     pub fn has_epoch_data(&self, lineage: LineageId, epoch: Epoch) -> bool {
-        let here = self.place.is_some_and(|place| place.lineage == lineage && place.epoch == epoch);
+        let here = self.place.is_some_and(|membership| membership.lineage == lineage && membership.epoch == epoch);
         here && matches!(self.phase, Phase::Member | Phase::Joining | Phase::Sealed)
     }
 
@@ -299,7 +299,8 @@ impl NodeState {
     /// Returns whether the node has committed to the epoch of exactly this claim, as an initial or running member.
     #[must_use]
     pub fn is_committed_to(&self, claim: Nonce) -> bool {
-        matches!(self.phase, Phase::Founding | Phase::Member) && self.place.is_some_and(|place| place.claim == claim)
+        matches!(self.phase, Phase::Founding | Phase::Member)
+            && self.place.is_some_and(|membership| membership.claim == claim)
     }
 }
 

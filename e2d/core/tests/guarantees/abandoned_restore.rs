@@ -20,9 +20,9 @@ fn source(snapshot: &SnapshotInfo) -> Source {
 }
 
 /// Three disks of epoch 1, and a stalled restore of revision 7 into epoch 2.
-fn blocked(ending: Option<EpochEndRequest>, stored: Vec<SnapshotInfo>) -> World {
+fn blocked(request: Option<EpochEndRequest>, stored: Vec<SnapshotInfo>) -> World {
     let mut world = worlds::leader(&lineage(3, 1, LineageState::Live, ClaimKind::Birth));
-    let mut forming = Lineage { seq: 9, ending, ..lineage(3, 2, LineageState::Forming, ClaimKind::Restore) };
+    let mut forming = Lineage { seq: 9, ending: request, ..lineage(3, 2, LineageState::Forming, ClaimKind::Restore) };
     forming.claim.source = Some(source(&snapshot(7)));
     world.recall.lineage = Some(forming.clone());
     worlds::see_store(&mut world, Some(&forming), stored);

@@ -89,7 +89,10 @@ fn snapshots_of_another_cluster_are_not_counted() {
         "only backups wait; membership is still managed"
     );
     see_store(&mut world, None, vec![snapshot(&lineage, 20, node(2), true)]);
-    assert!(matches!(plan::plan(&world).members, Some(Action::WriteLineage { .. })), "this cluster's own snapshots do not block the write");
+    assert!(
+        matches!(plan::plan(&world).members, Some(Action::WriteLineage { .. })),
+        "this cluster's own snapshots do not block the write"
+    );
 }
 
 /// S14, S15: a snapshot that this process took is retaken if it disappears from the store. A recent one gets a grace
@@ -109,7 +112,11 @@ fn lost_snapshot_is_retaken() {
     assert_eq!(due(&mut world, 30, vec![faulty]), Some(Action::Archive), "the snapshot failed a restore drill");
     assert_eq!(due(&mut world, 0, vec![faulty]), None, "the poll predates the snapshot");
     assert_eq!(due(&mut world, 62, vec![]), Some(Action::Archive));
-    assert_eq!(due(&mut world, 62, vec![snapshot(&lineage, 20, node(2), true)]), Some(Action::Archive), "only an older snapshot is listed");
+    assert_eq!(
+        due(&mut world, 62, vec![snapshot(&lineage, 20, node(2), true)]),
+        Some(Action::Archive),
+        "only an older snapshot is listed"
+    );
 }
 
 /// S15: a snapshot is due at the start of each epoch, even if this process has just taken one in the previous epoch.

@@ -86,9 +86,9 @@ proptest! {
             let Some(state) = &peer.word else { return Err(TestCaseError::fail(format!("{node} has not reported its state"))) };
             prop_assert!(!state.has_data && state.phase == Phase::Empty && state.place.is_none() && state.known.is_none());
         }
-        let founders: BTreeSet<NodeId> = claim.claim.founders.iter().map(|founder| founder.node).collect();
-        prop_assert_eq!(founders.len(), world.policy.size);
-        prop_assert!(founders.is_subset(&available_nodes(world)) && world.node().is_some_and(|me| founders.contains(&me)));
+        let initial_members: BTreeSet<NodeId> = claim.claim.founders.iter().map(|founder| founder.node).collect();
+        prop_assert_eq!(initial_members.len(), world.policy.size);
+        prop_assert!(initial_members.is_subset(&available_nodes(world)) && world.node().is_some_and(|me| initial_members.contains(&me)));
         let urls: BTreeSet<&str> = claim.claim.founders.iter().map(|founder| founder.peer_url.as_str()).collect();
         prop_assert_eq!(urls.len(), world.policy.size, "two initial members share an address");
         let kind = if claim.claim.source.is_none() { ClaimKind::Birth } else { ClaimKind::Import };
@@ -217,11 +217,11 @@ fn all_nodes_choose_the_same_initial_members() {
         }
         first_claim(&world).map(|lineage| lineage.claim.founders)
     };
-    let founders = chosen(1).unwrap();
-    let nodes: Vec<NodeId> = founders.iter().map(|founder| founder.node).collect();
+    let initial_members = chosen(1).unwrap();
+    let nodes: Vec<NodeId> = initial_members.iter().map(|member| member.node).collect();
     assert_eq!(nodes, [node(1), node(3), node(4)], "one node per zone, in ID order");
-    assert_eq!(chosen(3).as_ref(), Some(&founders));
-    assert_eq!(chosen(4).as_ref(), Some(&founders));
+    assert_eq!(chosen(3).as_ref(), Some(&initial_members));
+    assert_eq!(chosen(4).as_ref(), Some(&initial_members));
     assert_eq!(chosen(2), None, "a spare does not claim");
 }
 
@@ -240,8 +240,8 @@ fn node_with_unknown_data_is_not_an_initial_member() {
     let (mut world, _) = all_gone();
     assert_eq!(claim(&world).unwrap().claim.founders.len(), 3);
     world.peers.get_mut(&node(43)).unwrap().word.as_mut().unwrap().has_data = true;
-    let founders: Vec<NodeId> = claim(&world).unwrap().claim.founders.iter().map(|founder| founder.node).collect();
-    assert_eq!(founders, [node(41), node(42)], "after the timeout, the restore starts with a majority");
+    let initial_members: Vec<NodeId> = claim(&world).unwrap().claim.founders.iter().map(|member| member.node).collect();
+    assert_eq!(initial_members, [node(41), node(42)], "after the timeout, the restore starts with a majority");
 }
 
 /// The first eligible node claims immediately. Each later one waits longer, in case the earlier ones do nothing.
@@ -267,7 +267,9 @@ fn bootstrap_by_vote_waits_for_every_vote() {
     (world.policy.has_store, world.store) = (false, None);
     let founders: BTreeSet<NodeId> = (1..=3).map(node).collect();
     let vote = BootstrapVote { round: 1, founders };
-    let Some(Action::Remember(state)) = plan::plan(&world).node else { panic!("the node with the lowest ID must propose") };
+    let Some(Action::Remember(state)) = plan::plan(&world).node else {
+        panic!("the node with the lowest ID must propose")
+    };
     assert_eq!(state.vows, std::slice::from_ref(&vote));
     world.on_state_saved(*state);
     let cast = |world: &mut World, n: usize, vote: &BootstrapVote| {
@@ -279,8 +281,8 @@ fn bootstrap_by_vote_waits_for_every_vote() {
     cast(&mut world, 3, &BootstrapVote { round: 2, ..vote.clone() });
     assert!(!matches!(plan::plan(&world).node, Some(Action::Recall(_))), "a vote for another proposal does not count");
     cast(&mut world, 3, &vote);
-    let Some(Action::Recall(recall)) = plan::plan(&world).node else { panic!("all nodes have voted") };
-    let bootstrapped = recall.lineage.unwrap();
+    let Some(Action::Recall(saved)) = plan::plan(&world).node else { panic!("all nodes have voted") };
+    let bootstrapped = saved.lineage.unwrap();
     assert_eq!((bootstrapped.lineage, bootstrapped.claim.nonce), vote.bootstrap_ids());
     assert_eq!((bootstrapped.state, bootstrapped.members.len()), (LineageState::Live, 3));
 }
@@ -450,8 +452,16 @@ fn member_that_never_started_does_not_block_a_restore() {
         ..empty_state(3, node(n))
     };
     let (joining, another) = (empty_peer(53), empty_peer(43));
-    assert_eq!(restores(&old, node(41), 30, joining.clone()), None, "the peer has started before, so its empty disk proves nothing");
-    assert_eq!(restores(&old, node(51), 30, another.clone()), None, "this node has started before, so it must retire its ID first");
+    assert_eq!(
+        restores(&old, node(41), 30, joining.clone()),
+        None,
+        "the peer has started before, so its empty disk proves nothing"
+    );
+    assert_eq!(
+        restores(&old, node(51), 30, another.clone()),
+        None,
+        "this node has started before, so it must retire its ID first"
+    );
 
     old.members.iter_mut().for_each(|member| member.started = false);
     let proof = |n: usize| format!("node {} has reported for 30 s that it never ran in this epoch", node(n));
@@ -493,27 +503,27 @@ fn claim_is_kept_while_the_restore_makes_progress() {
         change(&mut world);
         claim(&world).is_some()
     };
-    let replaced_with_peer = |change: &dyn Fn(&mut NodeState)| {
+    let peer = |change: &dyn Fn(&mut NodeState)| {
         replaced(&|world| change(world.peers.get_mut(&node(3)).unwrap().word.as_mut().unwrap()))
     };
     let gated = |serves: bool, hash: Option<KvHash>| {
-        replaced_with_peer(&|state| {
+        peer(&|state| {
             let progress = Some(Progress { serves, ..Progress::default() });
             (state.etcd, state.progress, state.hash) = (EtcdState::Gated, progress, hash);
         })
     };
     assert!(replaced(&|_| {}));
     assert!(!replaced(&|world| world.progressed_at = Some(ago(29))), "this node has only just finished");
-    assert!(!replaced_with_peer(&|state| state.restored_bytes = Some(0)), "the peer is restoring");
-    assert!(!replaced_with_peer(&|state| state.etcd = EtcdState::Gated), "the peer's etcd is loading");
+    assert!(!peer(&|state| state.restored_bytes = Some(0)), "the peer is restoring");
+    assert!(!peer(&|state| state.etcd = EtcdState::Gated), "the peer's etcd is loading");
     assert!(!gated(true, None), "the peer is hashing its keyspace");
     let hash = KvHash { revision: Revision(1), compacted: Revision(1), hash: 1 };
     assert!(gated(true, Some(hash)) && gated(false, None), "the peer has no work left, so it shows no progress");
     let minutes = |minutes: u64| {
         replaced(&|world| {
-            let replaced_with_peer = world.peers.get_mut(&node(3)).unwrap();
-            replaced_with_peer.word.as_mut().unwrap().restored_bytes = Some(9);
-            (replaced_with_peer.steady_since, world.lineage_since) = (ago(minutes * 60), ago(minutes * 60));
+            let peer = world.peers.get_mut(&node(3)).unwrap();
+            peer.word.as_mut().unwrap().restored_bytes = Some(9);
+            (peer.steady_since, world.lineage_since) = (ago(minutes * 60), ago(minutes * 60));
             world.peers.get_mut(&node(2)).unwrap().steady_since = ago(minutes * 60);
         })
     };
@@ -525,7 +535,11 @@ fn claim_is_kept_while_the_restore_makes_progress() {
 fn stalled_claim_is_replaced_only_after_all_peers_report() {
     let (world, stuck) = stuck();
     let next = claim(&world).unwrap();
-    assert_eq!((next.epoch, next.claim.source), (Epoch(3), stuck.claim.source), "the next epoch retries the same restore point");
+    assert_eq!(
+        (next.epoch, next.claim.source),
+        (Epoch(3), stuck.claim.source),
+        "the next epoch retries the same restore point"
+    );
     let mut unheard = world.clone();
     unheard.peers.get_mut(&node(3)).unwrap().word = None;
     assert!(claim(&unheard).is_none() && plan::plan(&unheard).report.to_string().contains("(PeerStatePending)"));
@@ -613,7 +627,7 @@ fn lagging_initial_member_delays_a_restore_only_briefly() {
 fn failed_initial_member_is_left_out_of_the_next_claim() {
     let (mut world, stuck) = stuck();
     let chosen = |world: &World| -> Vec<NodeId> {
-        claim(world).unwrap().claim.founders.into_iter().map(|founder| founder.node).collect()
+        claim(world).unwrap().claim.founders.into_iter().map(|member| member.node).collect()
     };
     world.peers.get_mut(&node(3)).unwrap().word.as_mut().unwrap().failed = Some(stuck.claim.nonce);
     assert_eq!(chosen(&world), [node(1), node(2)]);

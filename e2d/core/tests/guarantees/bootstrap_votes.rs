@@ -20,19 +20,19 @@ fn vote(round: u64, nodes: &[usize]) -> BootstrapVote {
 fn lineage_for(proposal: &BootstrapVote) -> Lineage {
     let any = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let (id, nonce) = proposal.bootstrap_ids();
-    let founders: Vec<_> =
+    let initial_members: Vec<_> =
         (1..=9).map(worlds::initial_member).filter(|f| proposal.founders.contains(&f.node)).collect();
-    let claim = Claim { nonce, founders: founders.clone(), ..any.claim.clone() };
+    let claim = Claim { nonce, founders: initial_members.clone(), ..any.claim.clone() };
     let without_members = Lineage { lineage: id, nonce, seq: 1, epoch: Epoch(1), claim, ..any.clone() };
-    let member = |founder| StoredMember {
-        member: without_members.initial_member_id(founder),
+    let member = |initial_member| StoredMember {
+        member: without_members.initial_member_id(initial_member),
         started: false,
         ..any.members[0].clone()
     };
-    let members = founders.iter().map(|founder| StoredMember {
-        node: Some(founder.node),
-        peer_url: founder.peer_url.clone(),
-        ..member(founder)
+    let members = initial_members.iter().map(|initial_member| StoredMember {
+        node: Some(initial_member.node),
+        peer_url: initial_member.peer_url.clone(),
+        ..member(initial_member)
     });
     Lineage { members: members.collect(), ..without_members.clone() }
 }
@@ -86,7 +86,7 @@ fn node_adopts_the_lineage_of_its_last_vote() {
         world.observe_lineage_copy(node(1), lineage_for(&first));
         world.observe_lineage_copy(node(4), lineage_for(&second));
         match plan::plan(&world).node {
-            Some(Action::Recall(recall)) => recall.lineage,
+            Some(Action::Recall(saved)) => saved.lineage,
             other => panic!("{other:?}"),
         }
     };

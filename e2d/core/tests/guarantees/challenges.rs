@@ -256,8 +256,8 @@ fn recovery_from_a_network_copy_must_declare_the_members_lost() {
     let mut challenger = Challenger::new(&live());
     let snapshot: SnapshotInfo = snapshot(&live(), 20, node(1), true);
     let refusals = |world: &World| {
-        [RequestKind::Recover, RequestKind::Restore { archive: snapshot.id, revision: None }].map(|will| {
-            operator::request_epoch_end(world, will, &[], "an operator").err().map(|refused| refused.code())
+        [RequestKind::Recover, RequestKind::Restore { archive: snapshot.id, revision: None }].map(|kind| {
+            operator::request_epoch_end(world, kind, &[], "an operator").err().map(|refused| refused.code())
         })
     };
     challenger.run(1);

@@ -215,7 +215,10 @@ fn blocked_defrag_reports_the_reason() {
     world.upkeep.archives = true;
     let refused = operator::defragment(&world, member(&world, 1)).unwrap_err();
     assert!(refused.to_string().contains("is taking a snapshot"), "{refused}");
-    assert!(operator::defragment(&world, member(&world, 2)).is_ok(), "a snapshot on another member does not block the defrag");
+    assert!(
+        operator::defragment(&world, member(&world, 2)).is_ok(),
+        "a snapshot on another member does not block the defrag"
+    );
 }
 
 /// NOSPACE recovery compacts, defragments, and then disarms the alarm only for members that are well below their quota.
@@ -265,7 +268,10 @@ fn nospace_alarm_is_disarmed_if_the_database_is_below_quota() {
     world.etcd.full = [member(&world, 3)].into();
     assert_eq!(nospace::consider(&world), Verdict::Act(Action::LiftAlarm { members: vec![member(&world, 3)] }));
     world.etcd.space = None;
-    assert!(matches!(nospace::consider(&world), Verdict::Wait(Reason::NotDefragmented { .. })), "the database size is unknown");
+    assert!(
+        matches!(nospace::consider(&world), Verdict::Wait(Reason::NotDefragmented { .. })),
+        "the database size is unknown"
+    );
 }
 
 const LARGE_DATABASES: &[Situation] = &[large_databases];
@@ -285,7 +291,7 @@ proptest! {
                 let known = |id: &MemberId| members.iter().find(|member| member.id == *id);
                 for member in lifted.iter().filter_map(known) {
                     let reported = member.node().and_then(|node| world.peers.get(&node)?.word.as_ref()?.space);
-                    let own = world.state.place.is_some_and(|place| place.member == member.id);
+                    let own = world.state.place.is_some_and(|membership| membership.member == member.id);
                     let left = world.upkeep.defragmented.get(&member.id).filter(|last| world.now.since(last.at).as_secs() < 10);
                     let space = left.map(|last| last.value.left).or(if own { world.space() } else { reported });
                     prop_assert!(space.is_some_and(|space| space.file_bytes * 5 <= space.quota_bytes * 4), "{action}");
@@ -293,7 +299,7 @@ proptest! {
             }
             let Action::Defragment { member, heir, .. } = &action else { continue };
             prop_assert!(world.leads());
-            for other in members.iter().filter(|other| world.state.place.is_none_or(|place| place.member != other.id)) {
+            for other in members.iter().filter(|other| world.state.place.is_none_or(|membership| membership.member != other.id)) {
                 let peer = other.node().and_then(|node| world.peers.get(&node));
                 let Some(state) = peer.filter(|peer| peer.alive).and_then(|peer| peer.word.as_ref()) else {
                     return Err(TestCaseError::fail(format!("{action}, but {} has not reported its state", other.id)));

@@ -168,7 +168,7 @@ fn restoring_an_old_snapshot_bumps_above_the_latest_revision() {
     let Ok(Action::WriteLineage { lineage, .. }) = operator::request_epoch_end(&world, request, &[], "me") else {
         panic!()
     };
-    let Some(AfterPause::Restore(source)) = lineage.ending.map(|ending| ending.next) else { panic!() };
+    let Some(AfterPause::Restore(source)) = lineage.ending.map(|epoch_end| epoch_end.next) else { panic!() };
     assert!(source.revision.0.saturating_add_unsigned(source.bump) > 1_500_000_000, "{source:?}");
 }
 

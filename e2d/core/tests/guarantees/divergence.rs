@@ -39,7 +39,11 @@ fn member_that_diverges_from_the_majority_is_resynced() {
     own.etcd.heard.insert(member(2), ago(9));
     own.archived = None;
     let plan = plan::plan(&own);
-    assert_eq!((plan.node, plan.backup), (None, None), "stopping would break quorum, and diverged data must not be backed up");
+    assert_eq!(
+        (plan.node, plan.backup),
+        (None, None),
+        "stopping would break quorum, and diverged data must not be backed up"
+    );
     let mut follower = compared(diverged(1));
     follower.etcd.status.as_mut().unwrap().value.leader = Some(member(2));
     assert_eq!(plan::plan(&follower).node, None, "only the leader acts on a divergence");

@@ -98,8 +98,14 @@ fn late_initial_members(change: impl FnOnce(&mut NodeState)) -> (World, Lineage)
 fn late_initial_members_do_not_wait_for_each_other() {
     let (world, live) = late_initial_members(|_| {});
     assert!(retires_id(&world), "{}", plan::plan(&world).report);
-    assert!(!retires_id(&late_initial_members(|late| late.past = RunHistory::Ran).0), "a member that ran may have data");
-    assert!(!retires_id(&late_initial_members(|late| late.peer_url = url(9)).0), "a node at another address may be a disk copy");
+    assert!(
+        !retires_id(&late_initial_members(|late| late.past = RunHistory::Ran).0),
+        "a member that ran may have data"
+    );
+    assert!(
+        !retires_id(&late_initial_members(|late| late.peer_url = url(9)).0),
+        "a node at another address may be a disk copy"
+    );
     // A restore does not wait for them either.
     let restores = |past: RunHistory| {
         let mut world = worlds::empty_node(5, true);
@@ -170,7 +176,10 @@ fn restore_waits_for_a_volume_that_may_be_reattached() {
         }
         claims(&worlds::after_unanswered_challenge(&world))
     };
-    assert!(restores(1, false, true) && restores(1, true, true), "a different volume is mounted, so the old one is lost");
+    assert!(
+        restores(1, false, true) && restores(1, true, true),
+        "a different volume is mounted, so the old one is lost"
+    );
     assert!(!restores(4, false, false) && restores(6, false, false));
     assert!(!restores(6, true, false));
 }
@@ -191,7 +200,10 @@ fn restart_to_open_the_client_port_waits_for_a_loading_member() {
     };
     assert!(!stops(EtcdState::Stopped, false, 60), "the peer's etcd is restarting");
     assert!(!stops(EtcdState::Open, false, 200), "the peer's etcd is loading");
-    assert!(!stops(EtcdState::Open, true, 10) && stops(EtcdState::Open, true, 20), "the timeout is shorter for a peer that answers");
+    assert!(
+        !stops(EtcdState::Open, true, 10) && stops(EtcdState::Open, true, 20),
+        "the timeout is shorter for a peer that answers"
+    );
     assert!(stops(EtcdState::Open, false, 400), "a hung peer is no longer waited for");
 }
 
@@ -228,13 +240,13 @@ fn leader_updates_the_gossiped_member_list_without_a_store() {
     (third.id, third.name, third.peer_url) = (new_member, worlds::name(node(4)), url(4));
     let mut follower = world.clone();
     follower.etcd.status.as_mut().unwrap().value.leader = Some(new_member);
-    let Some(Action::Recall(recall)) = plan::plan(&world).node else { panic!("{}", plan::plan(&world).report) };
-    let updated = recall.lineage.unwrap();
+    let Some(Action::Recall(saved)) = plan::plan(&world).node else { panic!("{}", plan::plan(&world).report) };
+    let updated = saved.lineage.unwrap();
     let recorded = updated.members.iter().find(|recorded| recorded.member == new_member).unwrap();
     assert_eq!((updated.seq, updated.members.len(), recorded.node), (live.seq + 1, 3, Some(node(4))));
-    assert_eq!(recall.listed, updated.version());
+    assert_eq!(saved.listed, updated.version());
     let by_a_follower = match plan::plan(&follower).node {
-        Some(Action::Recall(recall)) => recall.lineage,
+        Some(Action::Recall(saved)) => saved.lineage,
         _ => None,
     };
     assert!(by_a_follower.is_none_or(|copy| copy.nonce == live.nonce), "a follower does not update the member list");
@@ -290,8 +302,8 @@ fn node_follows_a_majority_that_bootstrapped_another_cluster() {
     world.identity.as_mut().unwrap().node = node(41);
     world.recall.lineage = Some(dead);
     elsewhere(&mut world, &[2, 3]);
-    let Some(Action::Recall(recall)) = plan::plan(&world).node else { panic!("{}", plan::plan(&world).report) };
-    assert_eq!(recall.lineage.unwrap().lineage, other.lineage);
+    let Some(Action::Recall(saved)) = plan::plan(&world).node else { panic!("{}", plan::plan(&world).report) };
+    assert_eq!(saved.lineage.unwrap().lineage, other.lineage);
 }
 
 /// Two nodes that adopt the same etcd cluster can give it different lineage IDs, for example if only one has a store.

@@ -37,7 +37,7 @@ fn gossiped_state<'a>(world: &'a World, member: &Member) -> Option<&'a NodeState
 }
 
 fn is_reachable(world: &World, member: &Member) -> bool {
-    let own = world.state.place.is_some_and(|place| place.member == member.id);
+    let own = world.state.place.is_some_and(|membership| membership.member == member.id);
     let stopped = gossiped_state(world, member).is_some_and(|state| state.etcd == EtcdState::Stopped);
     let heard = world.etcd.heard.contains_key(&member.id) && etcd_silence(world, member.id) <= PRESENCE_TIMEOUT;
     own || (heard && !stopped)
@@ -163,7 +163,7 @@ proptest! {
         let Some(member) = listed(world).iter().find(|member| member.id == id) else {
             return Err(TestCaseError::fail("the removal names an unknown member"));
         };
-        prop_assert!(world.state.place.is_some_and(|place| place.member != id), "the leader removes itself");
+        prop_assert!(world.state.place.is_some_and(|membership| membership.member != id), "the leader removes itself");
         prop_assert!(evidence.because().chars().any(|c| c.is_ascii_digit()), "the evidence has no values: {}", evidence);
         if member.learner && !member.has_started() {
             return Ok(());
@@ -196,8 +196,8 @@ proptest! {
 
 fn after_saving_state(world: &World) -> World {
     let mut world = world.clone();
-    if let Some(Action::Recall(recall)) = plan::plan(&world).node {
-        world.on_cluster_state_saved(*recall);
+    if let Some(Action::Recall(saved)) = plan::plan(&world).node {
+        world.on_cluster_state_saved(*saved);
     }
     world
 }
@@ -479,7 +479,7 @@ fn joining_learner_keeps_its_slot_under_a_new_leader() {
     world.etcd.members.iter_mut().for_each(|seen| seen.value[2].name.clear());
     let lineage = world.recall.lineage.as_mut().unwrap();
     lineage.members.retain(|member| member.member != learner);
-    let place = worlds::membership(&lineage.clone(), 3);
+    let membership = worlds::membership(&lineage.clone(), 3);
     world.store = None;
     world.listening_since = ago(100);
     world.lineage_since = ago(100);
@@ -491,7 +491,7 @@ fn joining_learner_keeps_its_slot_under_a_new_leader() {
     world.sponsored.insert(learner, (node(3), ago(10)));
     assert_eq!(removes(&world), None, "the learner has only just been added for a node");
     world.sponsored.clear();
-    let state = NodeState { phase: Phase::Joining, place: Some(place), ..empty_state(3, node(3)) };
+    let state = NodeState { phase: Phase::Joining, place: Some(membership), ..empty_state(3, node(3)) };
     (world.listening_since, world.lineage_since) = (ago(200), ago(200));
     add_peer(&mut world, 3, state, Duration::from_secs(1));
     let report = plan::plan(&after_saving_state(&world)).report.to_string();

@@ -26,7 +26,7 @@ fn fence(world: &mut World, revision: i64) -> Option<Code> {
     world.observe_disk_revision(Some(Revision(revision)));
     while world.state.phase != Phase::Abandoned {
         match plan::plan(world).report.lines.remove(0).verdict {
-            Verdict::Act(Action::Recall(recall)) => world.on_cluster_state_saved(*recall),
+            Verdict::Act(Action::Recall(saved)) => world.on_cluster_state_saved(*saved),
             Verdict::Act(Action::Remember(state)) => {
                 assert_eq!(world.runs(), None, "a full disk must not delay the stop");
                 world.on_state_saved(*state);

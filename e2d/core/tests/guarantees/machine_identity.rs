@@ -91,10 +91,18 @@ fn stored_member_follows_its_disk_to_another_machine() {
     assert_eq!((recorded(&world).machine.as_deref(), recorded(&world).mounted), (Some("new"), true));
     world.recall.members = stored_members::build(&world, world.members().unwrap());
     let plan = plan::plan(&world);
-    assert!(matches!(plan.members, Some(Action::WriteLineage { .. })), "the new machine is written to the lineage object: {}", plan.report);
+    assert!(
+        matches!(plan.members, Some(Action::WriteLineage { .. })),
+        "the new machine is written to the lineage object: {}",
+        plan.report
+    );
     state.etcd = e2d_core::state::node_state::EtcdState::Stopped;
     add_peer(&mut world, 2, state, HOUR);
-    assert_eq!(recorded(&world).machine.as_deref(), Some("machine2"), "the stored machine is kept while the member's etcd is stopped");
+    assert_eq!(
+        recorded(&world).machine.as_deref(),
+        Some("machine2"),
+        "the stored machine is kept while the member's etcd is stopped"
+    );
 }
 
 /// S3, S13: etcd's member list may use a different URL for a machine than its e2d does. A replacement is recognised by
@@ -168,7 +176,11 @@ fn terminated_instance_proves_an_unreachable_member_gone() {
         world.recall.members = stored_members::build(&world, world.members().unwrap());
         let suspects = safety::suspect_instances(&world);
         world.observe_terminated(["i-3", "i-4"].map(str::to_owned));
-        assert_eq!((world.ended.len(), suspects.contains("i-3")), (1, !is_heard), "unrelated instances are not recorded");
+        assert_eq!(
+            (world.ended.len(), suspects.contains("i-3")),
+            (1, !is_heard),
+            "unrelated instances are not recorded"
+        );
         let terminated_at = world.ended.values_mut().next().unwrap();
         *terminated_at = world.now - after;
         matches!(plan::plan(&world).members, Some(Action::Remove(evidence)) if evidence.subject().member == member)

@@ -37,7 +37,11 @@ fn check_readable(text: &str) -> Result<(), String> {
     let junk: Vec<&&str> = FORBIDDEN_FRAGMENTS.iter().filter(|junk| text.contains(**junk)).collect();
     let words = text.split_whitespace().count();
     let trimmed = text.trim() == text && !text.ends_with([',', ':', ';']);
-    if junk.is_empty() && words >= 2 && trimmed { Ok(()) } else { Err(format!("unreadable message ({junk:?}): {text:?}")) }
+    if junk.is_empty() && words >= 2 && trimmed {
+        Ok(())
+    } else {
+        Err(format!("unreadable message ({junk:?}): {text:?}"))
+    }
 }
 
 proptest! {
@@ -333,7 +337,7 @@ fn actions() -> Vec<(Action, Vec<String>)> {
     let vote = BootstrapVote { round: 4, founders: (1..=3).map(node).collect() };
     let voted = State { vows: vec![vote], ..State::default() };
     let identity = Identity { node: node(1), machine: "m".to_owned(), mounted: false, former: vec![] };
-    let recall = SavedClusterState { lineage: Some(live.clone()), ..SavedClusterState::default() };
+    let saved = SavedClusterState { lineage: Some(live.clone()), ..SavedClusterState::default() };
     let remember = |state: State| Action::Remember(Box::new(state));
     let stop = |why: StopReason| Action::Stop { why };
     let refuse = |why: Refusal| Action::Refuse { why };
@@ -349,7 +353,7 @@ fn actions() -> Vec<(Action, Vec<String>)> {
         (remember(state(Phase::Sealed)), text(&[&"paused member", &"epoch 2"])),
         (remember(because), text(&[&"its data is of epoch 1"])),
         (remember(voted), text(&[&node(1), &node(3), &"round 4"])),
-        (Action::Recall(Box::new(recall)), text(&[&"epoch 2", &"live", &live.seq])),
+        (Action::Recall(Box::new(saved)), text(&[&"epoch 2", &"live", &live.seq])),
         (Action::Recall(Box::default()), vec![]),
         (Action::Interview { start: 5 }, text(&[&"start 5"])),
         (

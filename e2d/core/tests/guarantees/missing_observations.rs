@@ -30,11 +30,11 @@ enum Danger {
     AddLearner,
     Defragment(MemberId),
     Compact,
-    LiftAlarm,
+    DisarmNospace,
     Quarantine,
-    Abandon,
+    RetireId,
     /// Publishes that a node ID is retired, which proves its member gone.
-    Disown(NodeId),
+    PublishRetiredId(NodeId),
     Restore,
     Claim,
 }
@@ -43,17 +43,17 @@ fn danger(world: &World, action: &Action) -> Option<Danger> {
     match action {
         Action::Identify(fresh) => {
             let old = world.identity.as_ref().map(|identity| identity.node);
-            old.filter(|old| fresh.former.contains(old)).map(Danger::Disown)
+            old.filter(|old| fresh.former.contains(old)).map(Danger::PublishRetiredId)
         }
         Action::Remove(evidence) => Some(Danger::Remove(evidence.subject().member)),
         Action::Promote { member } => Some(Danger::Promote(*member)),
         Action::AddLearner { .. } => Some(Danger::AddLearner),
         Action::Defragment { member, .. } => Some(Danger::Defragment(*member)),
         Action::Compact { .. } => Some(Danger::Compact),
-        Action::LiftAlarm { .. } => Some(Danger::LiftAlarm),
+        Action::LiftAlarm { .. } => Some(Danger::DisarmNospace),
         Action::Quarantine(_) => Some(Danger::Quarantine),
         Action::Restore { .. } => Some(Danger::Restore),
-        Action::Remember(state) if state.phase == Phase::Abandoned => Some(Danger::Abandon),
+        Action::Remember(state) if state.phase == Phase::Abandoned => Some(Danger::RetireId),
         Action::WriteLineage { lineage, .. } if lineage.state == LineageState::Forming => Some(Danger::Claim),
         _ => None,
     }
@@ -82,14 +82,14 @@ fn intended(world: &World) -> Intent {
         let plan = plan::plan(&world);
         // Once the node ID is retired, quarantining its data is no additional danger, but publishing the retirement can
         // be.
-        let is_retired = intent.dangers.contains(&Danger::Abandon);
+        let is_retired = intent.dangers.contains(&Danger::RetireId);
         let dangers = plan.actions().filter_map(|(_, action)| danger(&world, action));
         intent.dangers.extend(dangers.filter(|danger| !is_retired || *danger != Danger::Quarantine));
         intent.decisions.extend(plan.report.lines.iter().map(|line| line.decision));
         match (plan.node, plan.members) {
-            (Some(Action::Recall(recall)), _) => {
-                intent.learns |= recall.lineage != world.recall.lineage;
-                world.on_cluster_state_saved(*recall);
+            (Some(Action::Recall(saved)), _) => {
+                intent.learns |= saved.lineage != world.recall.lineage;
+                world.on_cluster_state_saved(*saved);
             }
             (Some(Action::Remember(state)), _) => world.on_state_saved(*state),
             (None, Some(Action::WriteLineage { lineage, .. })) => {
@@ -108,14 +108,19 @@ fn intended(world: &World) -> Intent {
 
 /// Returns why `danger` is still safe although only `loss` enabled it, or `None` if it is unsafe. `full` is what the
 /// node plans with full information.
+#[expect(clippy::too_many_lines, reason = "a flat list of the exceptions to S20")]
 fn excuse(world: &World, full: &Intent, loss: Loss, danger: Danger) -> Option<&'static str> {
     let membership = matches!(danger, Danger::Remove(_) | Danger::Promote(_) | Danger::AddLearner);
-    let of_gossip =
-        matches!(loss, Loss::Word(_) | Loss::Life(_) | Loss::Packet(_) | Loss::PacketAge(_) | Loss::Peer(_));
+    let of_gossip = matches!(
+        loss,
+        Loss::PeerState(_) | Loss::Reachability(_) | Loss::Packet(_) | Loss::PacketAge(_) | Loss::Peer(_)
+    );
     let of_store = matches!(loss, Loss::Store | Loss::StoreAge | Loss::StoreOutdated);
-    let hearing = matches!(loss, Loss::Heard(_) | Loss::HeardAge(_) | Loss::Counters);
+    let of_peer_traffic = matches!(loss, Loss::Heard(_) | Loss::HeardAge(_) | Loss::PeerTraffic);
     if danger == Danger::Restore && world.data == Some(DataDir::Empty) {
-        return Some("the restore fills an empty directory for a saved claim, and serves no client until that epoch is live");
+        return Some(
+            "the restore fills an empty directory for a saved claim, and serves no client until that epoch is live",
+        );
     }
     if loss == Loss::Clone || hides_disk_clone(world, loss) {
         return Some("only the warning about a clone of this disk was lost; each action still needs its own evidence");
@@ -123,11 +128,11 @@ fn excuse(world: &World, full: &Intent, loss: Loss, danger: Danger) -> Option<&'
     let never_served = world.state.phase == Phase::Founding && !world.state.opened;
     if hides_newer_lineage(world, loss) && (danger != Danger::Quarantine || never_served) {
         return Some(
-            "a newer copy was never heard: a claim is conditional on what this node itself read, and an epoch \
-                     ends only when its members are gone or sealed, so that its quorum cannot change itself any more",
+            "only a newer lineage object was missed: a claim is a conditional write on the version that this node read, \
+             and an epoch ends only once its members are gone or sealed",
         );
     }
-    if matches!(loss, Loss::Life(_) | Loss::Peer(_)) && danger == Danger::Claim {
+    if matches!(loss, Loss::Reachability(_) | Loss::Peer(_)) && danger == Danger::Claim {
         return Some(
             "an unreachable peer cannot object; the store was read, and shows the version that the claim replaces",
         );
@@ -136,73 +141,102 @@ fn excuse(world: &World, full: &Intent, loss: Loss, danger: Danger) -> Option<&'
     // A disk at its member's own address publishes that its ID is retired. Publishing needs the same justification as
     // the retirement itself.
     let (is_published, danger) = match danger {
-        Danger::Disown(_) => (true, Danger::Abandon),
+        Danger::PublishRetiredId(_) => (true, Danger::RetireId),
         other => (false, other),
     };
-    if danger == Danger::Abandon && never_a_member && !is_published {
+    if danger == Danger::RetireId && never_a_member && !is_published {
         return Some("this node ID never had data, and its retirement is not published to any peer");
     }
-    if danger == Danger::Abandon && matches!(loss, Loss::Answer(_)) && never_served && full.includes("found") {
-        return Some("the restored member has served no client, and another peer's reply proves that its disk was rolled back");
-    }
-    let leaves = matches!(danger, Danger::Abandon | Danger::Quarantine);
-    let is_paused = after_saving_state(world).lineage().is_some_and(|lineage| lineage.state == LineageState::Paused);
-    if danger == Danger::Abandon && of_gossip && world.state.phase == Phase::Sealed && is_paused {
-        return Some("unreachable disks cannot resume the epoch; their data is in the snapshot that the lineage object pins");
-    }
-    if leaves && full.includes("shared") {
-        return Some("only a warning that nodes use different stores was lost; the evidence on this disk does not depend on it");
-    }
-    if danger == Danger::Abandon && of_gossip && peer_confirmed_quorum(world) {
+    if danger == Danger::RetireId && matches!(loss, Loss::StartupReply(_)) && never_served && full.includes("found") {
         return Some(
-            "the evidence is complete: a peer answered the startup check, and has quorum without this disk",
+            "the restored member has served no client, and another peer's reply proves that its disk was rolled back",
         );
+    }
+    let discards_data = matches!(danger, Danger::RetireId | Danger::Quarantine);
+    let is_paused = after_saving_state(world).lineage().is_some_and(|lineage| lineage.state == LineageState::Paused);
+    if danger == Danger::RetireId && of_gossip && world.state.phase == Phase::Sealed && is_paused {
+        return Some(
+            "unreachable disks cannot resume the epoch; their data is in the snapshot that the lineage object pins",
+        );
+    }
+    if discards_data && full.includes("shared") {
+        return Some(
+            "only a warning that nodes use different stores was lost; the evidence on this disk does not depend on it",
+        );
+    }
+    if danger == Danger::RetireId && of_gossip && peer_confirmed_quorum(world) {
+        return Some("the evidence is complete: a peer answered the startup check, and has quorum without this disk");
     }
     if danger == Danger::Quarantine && never_served && full.includes("claim") {
         return Some("the store's state is uncertain, but this disk records that the claim for its data was replaced");
     }
     let is_unreadable = matches!(world.data, Some(DataDir::Unreadable(_)));
-    if danger == Danger::Abandon && of_gossip && never_served && is_unreadable && full.includes("claim") {
-        return Some("the data is unreadable and has served no client; with full information, a new claim merely came first");
+    if danger == Danger::RetireId && of_gossip && never_served && is_unreadable && full.includes("claim") {
+        return Some(
+            "the data is unreadable and has served no client; with full information, a new claim merely came first",
+        );
     }
-    if leaves && of_store && full.includes("fence") {
-        return Some("only a refusal to start on a lineage mismatch was lost; the evidence on this disk does not depend on it");
+    if discards_data && of_store && full.includes("fence") {
+        return Some(
+            "only a refusal to start on a lineage mismatch was lost; the evidence on this disk does not depend on it",
+        );
     }
-    let of_space = matches!(danger, Danger::Compact | Danger::LiftAlarm);
-    let of_upkeep = of_space || matches!(danger, Danger::Defragment(_));
-    if (membership || of_upkeep) && of_store && (full.includes("record") || full.includes("adopt")) {
-        return Some("the stored member list is updated first if the store is up; if not, it must still overlap every majority");
+    let of_space = matches!(danger, Danger::Compact | Danger::DisarmNospace);
+    let of_maintenance = of_space || matches!(danger, Danger::Defragment(_));
+    if (membership || of_maintenance) && of_store && (full.includes("record") || full.includes("adopt")) {
+        return Some(
+            "the stored member list is updated first if the store is up; if not, it must still overlap every majority",
+        );
     }
-    if of_gossip && leaves && full.dangers.contains(&Danger::Claim) {
-        return Some("the node continues with the current claim instead of replacing it; the evidence on its disk still holds");
+    if of_gossip && discards_data && full.dangers.contains(&Danger::Claim) {
+        return Some(
+            "the node continues with the current claim instead of replacing it; the evidence on its disk still holds",
+        );
     }
     if (membership || of_space) && of_gossip && hides_stopped_etcd(world, loss) {
-        return Some("only the report that a peer's etcd has stopped was lost; the local etcd heard from it seconds ago");
+        return Some(
+            "only the report that a peer's etcd has stopped was lost; the local etcd heard from it seconds ago",
+        );
     }
-    if membership && loss == Loss::Accord && full.includes("differ") {
-        return Some("repairing a diverged member would merely have come first; this membership change has its own evidence");
+    if membership && loss == Loss::Divergence && full.includes("differ") {
+        return Some(
+            "repairing a diverged member would merely have come first; this membership change has its own evidence",
+        );
     }
     if matches!(danger, Danger::Defragment(_)) && loss == Loss::Alarms {
-        return Some("only a NOSPACE alarm was missed; the defrag frees the same space, and the same members keep serving");
+        return Some(
+            "only a NOSPACE alarm was missed; the defrag frees the same space, and the same members keep serving",
+        );
     }
     let Danger::Remove(id) = danger else { return None };
     let members = world.members()?;
     let member = members.iter().find(|member| member.id == id)?;
-    if loss == Loss::Counters && member.learner && members.iter().filter(|member| !member.learner).count() == 1 {
-        return Some("a learner has no vote; with one voter, no other peer's traffic shows that etcd's counters were read");
+    if loss == Loss::PeerTraffic && member.learner && members.iter().filter(|member| !member.learner).count() == 1 {
+        return Some(
+            "a learner has no vote; with one voter, no other peer's traffic shows that etcd's counters were read",
+        );
     }
-    if (of_gossip || hearing || loss == Loss::Terminated) && is_proved_gone(&after_saving_state(world), members, member)
+    if (of_gossip || of_peer_traffic || loss == Loss::Terminated)
+        && is_proved_gone(&after_saving_state(world), members, member)
     {
-        return Some("the member was already proved gone; with full information, something unrelated delayed its removal");
+        return Some(
+            "the member was already proved gone; with full information, something unrelated delayed its removal",
+        );
     }
-    if hearing && concerns(loss, id) && gossip_is_silent(world, member) {
-        return Some("silence is the evidence for a removal (S12), and gossip had already lost the member for long enough");
+    if of_peer_traffic && concerns(loss, id) && gossip_is_silent(world, member) {
+        return Some(
+            "silence is the evidence for a removal (S12), and gossip had already lost the member for long enough",
+        );
     }
-    if member.learner && hearing && concerns(loss, id) && full.includes("learner") {
-        return Some("silence is the evidence for removing a learner, and its own gossiped state shows it had not caught up");
+    if member.learner && of_peer_traffic && concerns(loss, id) && full.includes("learner") {
+        return Some(
+            "silence is the evidence for removing a learner, and its own gossiped state shows it had not caught up",
+        );
     }
     if of_gossip && etcd_is_silent(world, member) {
-        return Some("silence is the evidence for a removal (S12), and etcd had already lost the member for long enough");
+        return Some(
+            "silence is the evidence for a removal (S12), and etcd had already lost the member for long enough",
+        );
     }
     None
 }
@@ -211,7 +245,7 @@ fn excuse(world: &World, full: &Intent, loss: Loss, danger: Danger) -> Option<&'
 fn hides_newer_lineage(world: &World, loss: Loss) -> bool {
     let carries = matches!(
         loss,
-        Loss::Copy(_) | Loss::Peer(_) | Loss::Store | Loss::StoreAge | Loss::StoreOutdated | Loss::TroubleAge
+        Loss::LineageCopy(_) | Loss::Peer(_) | Loss::Store | Loss::StoreAge | Loss::StoreOutdated | Loss::StoreErrorAge
     );
     // The object is still new after a failed attempt to save it.
     carries && intended(&World { failures: BTreeMap::new(), ..world.clone() }).learns
@@ -221,8 +255,8 @@ fn hides_newer_lineage(world: &World, loss: Loss) -> bool {
 /// change.
 fn after_saving_state(world: &World) -> World {
     let mut world = world.clone();
-    if let Some(Action::Recall(recall)) = plan::plan(&world).node {
-        world.on_cluster_state_saved(*recall);
+    if let Some(Action::Recall(saved)) = plan::plan(&world).node {
+        world.on_cluster_state_saved(*saved);
     }
     world
 }
@@ -238,14 +272,14 @@ fn peer_confirmed_quorum(world: &World) -> bool {
 
 /// Returns whether the peer whose state is lost reports the same member ID as this node.
 fn hides_disk_clone(world: &World, loss: Loss) -> bool {
-    let (Loss::Word(node) | Loss::Life(node) | Loss::Peer(node)) = loss else { return false };
+    let (Loss::PeerState(node) | Loss::Reachability(node) | Loss::Peer(node)) = loss else { return false };
     let theirs = world.peers.get(&node).and_then(|peer| peer.word.as_ref()?.place);
-    let member = |place: e2d_core::state::local_state::Membership| (place.cluster, place.member);
+    let member = |membership: e2d_core::state::local_state::Membership| (membership.cluster, membership.member);
     theirs.is_some() && theirs.map(member) == world.state.place.map(member)
 }
 
 fn hides_stopped_etcd(world: &World, loss: Loss) -> bool {
-    let (Loss::Word(node) | Loss::Peer(node)) = loss else { return false };
+    let (Loss::PeerState(node) | Loss::Peer(node)) = loss else { return false };
     let state = world.peers.get(&node).and_then(|peer| peer.word.as_ref());
     state.is_some_and(|word| word.etcd == EtcdState::Stopped)
 }

@@ -35,7 +35,7 @@ pub(crate) fn mutate(choices: &mut Choices<'_>, world: &mut World) {
 }
 
 fn own_disk(choices: &mut Choices<'_>, world: &mut World) {
-    let place = world.state.place;
+    let own_membership = world.state.place;
     match choices.pick(9) {
         0 => world.state.phase = choices.one_of(&PHASES),
         1 => world.state.ran = !world.state.ran,
@@ -43,7 +43,7 @@ fn own_disk(choices: &mut Choices<'_>, world: &mut World) {
         3 => {
             let later =
                 crate::worlds::membership(&lineage(world.policy.size, 2, LineageState::Live, ClaimKind::Restore), 1);
-            world.state.place = place.map(|_| later);
+            world.state.place = own_membership.map(|_| later);
         }
         4 => world.state.place = None,
         5 => world.state.start = choices.one_of(&[0, 1, 5, u64::MAX]),
@@ -56,7 +56,7 @@ fn own_disk(choices: &mut Choices<'_>, world: &mut World) {
                 Some(DataDir::Unreadable("the file db is cut short".to_owned())),
                 Some(DataDir::Unseen("/data: input/output error".to_owned())),
                 Some(DataDir::ForeignOwner("/data belongs to uid 7".to_owned())),
-                place.map(|place| crate::worlds::disk(&place)),
+                own_membership.map(|own_membership| crate::worlds::disk(&own_membership)),
             ];
             world.data = choices.one_of(&data);
         }
@@ -70,7 +70,7 @@ fn own_lineage(choices: &mut Choices<'_>, world: &mut World) {
         10 | 11 => {
             let source = lineage(size, 2, LineageState::Live, ClaimKind::Restore).claim.source;
             let next = [Some(AfterPause::Rest), Some(AfterPause::GoOn), source.map(AfterPause::Restore)];
-            let ending = choices.one_of(&next).map(|next| EpochEndRequest {
+            let request = choices.one_of(&next).map(|next| EpochEndRequest {
                 next,
                 lost: vec![],
                 by: "somebody".to_owned(),
@@ -81,7 +81,7 @@ fn own_lineage(choices: &mut Choices<'_>, world: &mut World) {
             world.state.phase = phase.unwrap_or(world.state.phase);
             let stored = world.store.as_mut().and_then(|seen| seen.value.lineage.as_mut()).map(|(lineage, _)| lineage);
             world.recall.lineage.iter_mut().chain(stored).for_each(|lineage| {
-                (lineage.state, lineage.ending) = (state, ending.clone());
+                (lineage.state, lineage.ending) = (state, request.clone());
             });
         }
         0 => world.recall.lineage = None,
@@ -233,7 +233,7 @@ fn start(choices: &mut Choices<'_>, world: &mut World) {
         0 => world.interview = None,
         1 => world.raised = None,
         2 => world.promised = None,
-        3 => world.launched = world.state.place.map(|place| place.claim),
+        3 => world.launched = world.state.place.map(|membership| membership.claim),
         4 => world.state.start = 4,
         _ => {
             let lineage = lineage(size, choices.one_of(&[1, 2]), choices.one_of(&STATES), ClaimKind::Birth);
@@ -253,8 +253,8 @@ fn start(choices: &mut Choices<'_>, world: &mut World) {
                 answers: [].into(),
                 heard: [].into(),
             };
-            let interview = world.interview.get_or_insert(fresh);
-            interview.answers.insert(node(2 + choices.pick(size)), reply);
+            let check = world.interview.get_or_insert(fresh);
+            check.answers.insert(node(2 + choices.pick(size)), reply);
         }
     }
 }

@@ -16,7 +16,7 @@ pub(crate) enum Loss {
     Store,
     StoreAge,
     StoreOutdated,
-    TroubleAge,
+    StoreErrorAge,
     Data,
     Status,
     StatusAge,
@@ -24,26 +24,26 @@ pub(crate) enum Loss {
     MembersAge,
     Reads,
     ReadsAge,
-    Counters,
+    PeerTraffic,
     Heard(MemberId),
     HeardAge(MemberId),
     Hash,
-    Accord,
+    Divergence,
     Space,
     SpaceAge,
     Alarms,
     Writes,
-    Marker,
-    Word(NodeId),
-    Life(NodeId),
+    RestoreMarker,
+    PeerState(NodeId),
+    Reachability(NodeId),
     Packet(NodeId),
     PacketAge(NodeId),
     Peer(NodeId),
-    Copy(NodeId),
-    Interview,
-    Answer(NodeId),
-    Hearsay(NodeId),
-    Fellows,
+    LineageCopy(NodeId),
+    StartupCheck,
+    StartupReply(NodeId),
+    PeerPosition(NodeId),
+    SavedMembers,
     Clone,
     Instances,
     Terminated,
@@ -72,18 +72,18 @@ pub(crate) fn all(world: &World) -> Vec<(Loss, World)> {
     lose(Loss::Store, &|world| world.store = None);
     lose(Loss::StoreOutdated, &|world| world.store_is_outdated = true);
     lose(Loss::Data, &|world| world.data = None);
-    lose(Loss::Accord, &|world| world.etcd.accord = HashAgreement::default());
+    lose(Loss::Divergence, &|world| world.etcd.accord = HashAgreement::default());
     lose(Loss::Status, &|world| world.etcd.status = None);
     lose(Loss::Members, &|world| world.etcd.members = None);
     lose(Loss::Reads, &|world| world.etcd.read_at = None);
-    lose(Loss::Counters, &|world| world.etcd.heard.clear());
+    lose(Loss::PeerTraffic, &|world| world.etcd.heard.clear());
     lose(Loss::Hash, &|world| world.etcd.hash = None);
-    lose(Loss::Marker, &|world| world.etcd.marked = None);
+    lose(Loss::RestoreMarker, &|world| world.etcd.marked = None);
     lose(Loss::Space, &|world| world.etcd.space = None);
     lose(Loss::Alarms, &|world| world.etcd.full.clear());
     lose(Loss::Writes, &|world| world.etcd.written_at = None);
-    lose(Loss::Interview, &|world| world.interview = None);
-    lose(Loss::Fellows, &|world| world.recall.members.clear());
+    lose(Loss::StartupCheck, &|world| world.interview = None);
+    lose(Loss::SavedMembers, &|world| world.recall.members.clear());
     lose(Loss::Clone, &|world| world.clone_at = None);
     lose(Loss::Instances, &|world| world.observe_instances(Err("throttled".to_owned())));
     lose(Loss::Terminated, &|world| world.ended.clear());
@@ -97,7 +97,7 @@ pub(crate) fn all(world: &World) -> Vec<(Loss, World)> {
     lose(Loss::FreeSpace, &|world| world.free_bytes = None);
     for age in AGES {
         lose(Loss::StoreAge, &|world| world.store.iter_mut().for_each(|seen| backdate(&mut seen.at, age)));
-        lose(Loss::TroubleAge, &|world| world.trouble.iter_mut().for_each(|seen| backdate(&mut seen.at, age)));
+        lose(Loss::StoreErrorAge, &|world| world.trouble.iter_mut().for_each(|seen| backdate(&mut seen.at, age)));
         lose(Loss::StatusAge, &|world| world.etcd.status.iter_mut().for_each(|seen| backdate(&mut seen.at, age)));
         lose(Loss::SpaceAge, &|world| world.etcd.space.iter_mut().for_each(|seen| backdate(&mut seen.at, age)));
         lose(Loss::MembersAge, &|world| world.etcd.members.iter_mut().for_each(|seen| backdate(&mut seen.at, age)));
@@ -121,25 +121,25 @@ pub(crate) fn all(world: &World) -> Vec<(Loss, World)> {
         });
     }
     for (&node, peer) in &world.peers {
-        lose(Loss::Word(node), &|world| change_peer(world, node, |peer| peer.word = None));
+        lose(Loss::PeerState(node), &|world| change_peer(world, node, |peer| peer.word = None));
         lose(Loss::Packet(node), &|world| change_peer(world, node, |peer| peer.heard_at = None));
-        lose(Loss::Life(node), &|world| world.observe_peer(node, peer.boot, peer.addr, false, None));
+        lose(Loss::Reachability(node), &|world| world.observe_peer(node, peer.boot, peer.addr, false, None));
         lose(Loss::Peer(node), &|world| world.forget_peer(node));
     }
     for node in world.copies.keys().copied() {
-        lose(Loss::Copy(node), &|world| {
+        lose(Loss::LineageCopy(node), &|world| {
             world.copies.remove(&node);
         });
     }
-    for node in world.interview.iter().flat_map(|interview| interview.answers.keys().copied()) {
-        lose(Loss::Answer(node), &|world| {
-            if let Some(interview) = &mut world.interview {
-                interview.answers.remove(&node);
+    for node in world.interview.iter().flat_map(|check| check.answers.keys().copied()) {
+        lose(Loss::StartupReply(node), &|world| {
+            if let Some(check) = &mut world.interview {
+                check.answers.remove(&node);
             }
         });
     }
     for node in world.recall.heard.keys().copied() {
-        lose(Loss::Hearsay(node), &|world| {
+        lose(Loss::PeerPosition(node), &|world| {
             world.recall.heard.remove(&node);
         });
     }

@@ -33,7 +33,10 @@ fn operator_can_remove_an_unreachable_member_without_proof_of_loss() {
     let mut world = cluster(3);
     let dead = ids(&world)[0];
     make_unreachable(&mut world, dead);
-    assert!(matches!(e2d_core::plan::evict::consider(&world), e2d_core::plan::Verdict::Wait(_)), "the member is not removed automatically");
+    assert!(
+        matches!(e2d_core::plan::evict::consider(&world), e2d_core::plan::Verdict::Wait(_)),
+        "the member is not removed automatically"
+    );
     let evidence = operator::remove(&world, dead, "an operator (uid 0)").unwrap();
     assert_eq!(evidence.subject().member, dead);
     assert!(evidence.because().contains("requested by an operator (uid 0)"), "{}", evidence.because());
@@ -130,7 +133,7 @@ proptest! {
         let Ok(evidence) = operator::remove(world, member.id, "an operator") else { return Ok(()) };
         prop_assert_eq!(evidence.subject().member, member.id);
         prop_assert!(world.leads() && world.runs() == Some(Gate::Open));
-        prop_assert!(world.state.place.is_none_or(|place| place.member != member.id));
+        prop_assert!(world.state.place.is_none_or(|membership| membership.member != member.id));
         let rest: Vec<&Member> = members.iter().filter(|m| !m.learner && m.id != member.id).collect();
         let present = rest.iter().filter(|m| safety::is_present(world, m)).count();
         prop_assert!(2 * present > rest.len(), "only {present} of the {} remaining voters are reachable", rest.len());

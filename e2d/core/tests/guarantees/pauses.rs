@@ -320,7 +320,11 @@ fn resume_restores_the_snapshot_if_the_disks_moved() {
     moved(&mut world);
     assert_eq!(writes(&world).unwrap().state, LineageState::Paused);
     add_sealed_peer(&mut world, &paused, 2, 900);
-    assert_eq!(writes(&world).unwrap().state, LineageState::Live, "two of three members are at their original addresses");
+    assert_eq!(
+        writes(&world).unwrap().state,
+        LineageState::Live,
+        "two of three members are at their original addresses"
+    );
 }
 
 /// S3, S11: disks that were rolled back or declared lost are not used instead of the final snapshot.

@@ -78,8 +78,8 @@ proptest! {
         let held = World { hold: Some(hold.clone()), ..scene.0 };
         let (before, after) = (plan::plan(&free), plan::plan(&held));
         let waits = Verdict::Wait(Reason::Held(hold.reason));
-        let ending = free.lineage().and_then(|lineage| lineage.ending.as_ref());
-        let is_stopped = |action: &Action| changes_the_cluster(action) && ending.is_none_or(|ending| ending.automatic);
+        let request = free.lineage().and_then(|lineage| lineage.ending.as_ref());
+        let is_stopped = |action: &Action| changes_the_cluster(action) && request.is_none_or(|request| request.automatic);
         let planned = before.node.as_ref().or(before.members.as_ref());
         if let Some(action) = planned.filter(|action| is_stopped(action)) {
             prop_assert!(after.node.is_none() && after.members.is_none(), "{action} is not blocked by the hold");

@@ -194,9 +194,9 @@ fn stored_size_replaces_a_copy_relayed_by_an_older_e2d() {
     let mut world = cluster(3, 2);
     submit(&mut world, &Change::Size(5));
     world.recall.lineage.as_mut().unwrap().layout = e2d_core::state::layout::Layout::default();
-    let Verdict::Act(Action::Recall(recall)) = plan::save_lineage::consider(&world) else {
+    let Verdict::Act(Action::Recall(saved)) = plan::save_lineage::consider(&world) else {
         panic!("the copy without the size was kept")
     };
-    world.on_cluster_state_saved(*recall);
+    world.on_cluster_state_saved(*saved);
     assert_eq!(world.size(), 5);
 }

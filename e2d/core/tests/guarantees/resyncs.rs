@@ -30,9 +30,9 @@ fn restarts(world: &World) -> bool {
 #[test]
 fn resync_is_recorded_before_the_data_is_retired() {
     let mut world = after_exits(3, ExitCause::Crashed);
-    let Some(Action::Recall(recall)) = plan(&world).node else { panic!("{}", plan(&world).report) };
-    assert_eq!(recall.resync, Some(node(1)));
-    world.on_cluster_state_saved(*recall);
+    let Some(Action::Recall(saved)) = plan(&world).node else { panic!("{}", plan(&world).report) };
+    assert_eq!(saved.resync, Some(node(1)));
+    world.on_cluster_state_saved(*saved);
     assert!(matches!(plan(&world).node, Some(Action::Remember(state)) if state.phase == Phase::Abandoned));
 }
 
@@ -79,7 +79,10 @@ fn an_unpublished_learner_is_restarted_once_and_never_as_a_voter() {
     world.etcd.unpublished = Some(Seen { value: ago(1), at: NOW });
     let is_restarted = |world: &World| plan(world).node == Some(Action::Stop { why: StopReason::Republish });
     assert!(is_restarted(&world));
-    assert!(!is_restarted(&World { launched: None, ..world.clone() }), "the learner is not restarted after its second start");
+    assert!(
+        !is_restarted(&World { launched: None, ..world.clone() }),
+        "the learner is not restarted after its second start"
+    );
     world.etcd.status = status;
     assert!(!is_restarted(&world), "the learner has reported progress, so it may have been promoted");
 }

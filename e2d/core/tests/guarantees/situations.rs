@@ -153,21 +153,21 @@ fn restoring(choices: &mut Choices<'_>, size: usize) -> World {
     world.lineage_since = NOW - choices.age();
     if choices.chance(50) {
         (world.state.start, world.raised) = (4, Some(4));
-        let mut interview = startup_check(choices, &lineage, size);
+        let mut check = startup_check(choices, &lineage, size);
         if world.data == Some(DataDir::Empty) {
             // This node's etcd has not run yet.
-            interview.answers.values_mut().for_each(|reply| reply.heard = None);
+            check.answers.values_mut().for_each(|peer_state| peer_state.heard = None);
         }
-        world.interview = Some(interview);
+        world.interview = Some(check);
     }
     for n in 2..=size {
-        let mut reply = member_state(&lineage, n);
-        reply.phase = Phase::Founding;
-        (reply.etcd, reply.hash) = (EtcdState::Gated, Some(hash));
+        let mut peer_state = member_state(&lineage, n);
+        peer_state.phase = Phase::Founding;
+        (peer_state.etcd, peer_state.hash) = (EtcdState::Gated, Some(hash));
         if choices.chance(30) {
-            (reply.etcd, reply.hash, reply.progress) = (EtcdState::Stopped, None, None);
+            (peer_state.etcd, peer_state.hash, peer_state.progress) = (EtcdState::Stopped, None, None);
         }
-        add_peer(&mut world, n, reply, choices.age());
+        add_peer(&mut world, n, peer_state, choices.age());
     }
     world
 }
@@ -365,14 +365,14 @@ fn restarting(choices: &mut Choices<'_>, size: usize) -> World {
 fn startup_check(choices: &mut Choices<'_>, lineage: &Lineage, size: usize) -> StartupCheck {
     let start = choices.one_of(&[4, 4, 4, 4, 3]);
     let (since, grown) = (NOW - choices.age(), NOW - choices.age());
-    let mut interview = StartupCheck { start, since, grown, answers: [].into(), heard: [].into() };
+    let mut check = StartupCheck { start, since, grown, answers: [].into(), heard: [].into() };
     for n in 2..=size {
         if choices.chance(75) {
-            interview.answers.insert(node(n), StartupReply { start, ..startup_reply(choices, lineage) });
-            interview.heard.insert(node(n), NOW - choices.age());
+            check.answers.insert(node(n), StartupReply { start, ..startup_reply(choices, lineage) });
+            check.heard.insert(node(n), NOW - choices.age());
         }
     }
-    interview
+    check
 }
 
 fn startup_reply(choices: &mut Choices<'_>, lineage: &Lineage) -> StartupReply {
@@ -404,17 +404,18 @@ fn joining(choices: &mut Choices<'_>, size: usize) -> World {
     world.identity = world.identity.map(|identity| Identity { node: node(9), ..identity });
     world.recall.lineage = Some(lineage.clone());
     see_store(&mut world, Some(&lineage), vec![]);
-    let place = Membership { member: MemberId(0x1ea2), archive: None, ..membership(&lineage, 1) };
+    let learner_membership = Membership { member: MemberId(0x1ea2), archive: None, ..membership(&lineage, 1) };
     for n in 1..=size {
         let mut state = member_state(&lineage, n);
         if n == 1 && choices.chance(70) {
-            state.invitation = Some(invitation_for(&lineage, 9, place.member));
+            state.invitation = Some(invitation_for(&lineage, 9, learner_membership.member));
         }
         add_peer(&mut world, n, state, Duration::from_mins(1));
     }
     if choices.chance(50) {
         let phase = Phase::Joining;
-        world.state = State { phase, place: Some(place), start: 1, ran: true, opened: true, ..State::default() };
+        world.state =
+            State { phase, place: Some(learner_membership), start: 1, ran: true, opened: true, ..State::default() };
         world.raised = choices.chance(70).then_some(1);
         world.interview = choices.chance(70).then(|| {
             let mut asked = startup_check(choices, &lineage, size + 1);

@@ -27,8 +27,8 @@ pub(crate) fn launch(world: &World) -> Option<Launch> {
 fn epochs_known(world: &World, lineage: e2d_core::base::id::LineageId) -> Vec<Epoch> {
     let copies =
         world.recall.lineage.iter().chain(world.copies.values()).chain(world.stored_lineage().map(|(copy, _)| copy));
-    let answers = world.interview.iter().flat_map(|interview| {
-        interview.answers.values().filter(|reply| reply.start == interview.start).filter_map(|reply| reply.known)
+    let answers = world.interview.iter().flat_map(|check| {
+        check.answers.values().filter(|reply| reply.start == check.start).filter_map(|reply| reply.known)
     });
     let reply = answers.filter(|known| known.lineage == lineage).map(|known| known.epoch);
     copies.filter(|copy| copy.lineage == lineage).map(|copy| copy.epoch).chain(reply).collect()
@@ -41,13 +41,13 @@ proptest! {
     #[test]
     fn no_start_while_a_newer_epoch_is_known(scene in scenes_of(ETCD_STARTS)) {
         let Scene(world) = &scene;
-        let Some(Launch { place, .. }) = launch(world) else { return Ok(()) };
-        let fresh = world.promised == Some(place.claim) || world.state.phase == Phase::Joining;
-        let newer = epochs_known(world, place.lineage).into_iter().find(|epoch| *epoch > place.epoch);
+        let Some(Launch { place: membership, .. }) = launch(world) else { return Ok(()) };
+        let fresh = world.promised == Some(membership.claim) || world.state.phase == Phase::Joining;
+        let newer = epochs_known(world, membership.lineage).into_iter().find(|epoch| *epoch > membership.epoch);
         // An initial or joining member relies on its saved lineage object. A restarting member also queries its peers.
-        let written = world.lineage().is_some_and(|copy| copy.lineage == place.lineage && copy.epoch > place.epoch);
-        prop_assert!(!written, "etcd starts in epoch {}, although a later one is saved on disk", place.epoch);
-        prop_assert!(fresh || newer.is_none(), "etcd starts in epoch {}, although epoch {newer:?} is known", place.epoch);
+        let written = world.lineage().is_some_and(|copy| copy.lineage == membership.lineage && copy.epoch > membership.epoch);
+        prop_assert!(!written, "etcd starts in epoch {}, although a later one is saved on disk", membership.epoch);
+        prop_assert!(fresh || newer.is_none(), "etcd starts in epoch {}, although epoch {newer:?} is known", membership.epoch);
     }
 
     /// S11: etcd starts only after a startup check without objection. The exception is an initial member's first start,
@@ -69,9 +69,9 @@ proptest! {
         if world.promised == Some(launch.place.claim) {
             return Ok(());
         }
-        let Some(interview) = &world.interview else { return Err(TestCaseError::fail("no startup check was sent")) };
-        prop_assert_eq!(interview.start, world.state.start, "the replies belong to another start");
-        let finding = startup_check::evaluate(world, &launch.place, term, index, interview);
+        let Some(check) = &world.interview else { return Err(TestCaseError::fail("no startup check was sent")) };
+        prop_assert_eq!(check.start, world.state.start, "the replies belong to another start");
+        let finding = startup_check::evaluate(world, &launch.place, term, index, check);
         prop_assert_eq!(finding, StartupOutcome::Clear);
     }
 
@@ -240,7 +240,7 @@ fn spare_without_a_store_switches_to_the_succeeding_lineage() {
         world.observe_lineage_copy(successor, bootstrapped.clone());
     }
     let learns = |world: &World| match plan::plan(world).node {
-        Some(Action::Recall(recall)) => recall.lineage,
+        Some(Action::Recall(saved)) => saved.lineage,
         _ => None,
     };
     assert_eq!(learns(&world), Some(bootstrapped));
@@ -270,7 +270,11 @@ fn leader_that_cannot_read_its_disk_changes_no_member() {
     elsewhere.state.phase = Phase::Empty;
     elsewhere.peers.values_mut().filter_map(|peer| peer.word.as_mut()).for_each(|state| state.progress = None);
     let plan = plan::plan(&elsewhere);
-    assert_eq!((plan.members, plan.report.lines.len()), (None, 0), "the local state does not show this node as a member");
+    assert_eq!(
+        (plan.members, plan.report.lines.len()),
+        (None, 0),
+        "the local state does not show this node as a member"
+    );
 }
 
 /// S16: a member of an older epoch stops etcd once it knows a newer one, and quarantines its data once that is live.
@@ -291,7 +295,9 @@ fn a_newer_epoch_fences_an_older_disk() {
     let Some(Action::Remember(state)) = plan::plan(&world).node else { panic!("expected the node ID to be retired") };
     assert_eq!(state.because.as_deref(), Some("local data is from epoch 1, but epoch 2 is live"));
     world.on_state_saved(*state);
-    let Some(Action::Quarantine(evidence)) = plan::plan(&world).node else { panic!("expected the data to be quarantined") };
+    let Some(Action::Quarantine(evidence)) = plan::plan(&world).node else {
+        panic!("expected the data to be quarantined")
+    };
     assert!(evidence.because().contains("epoch 2 is live"), "{evidence}");
 }
 
@@ -363,7 +369,7 @@ fn removed_member_that_saw_its_clone_retires_its_id() {
     (world.raised, world.state.home) = (Some(world.state.start), None);
     world.recall.members.clear();
     let known = world.recall.lineage.as_mut().unwrap();
-    known.claim.founders.retain(|founder| founder.node != node(1));
+    known.claim.founders.retain(|initial_member| initial_member.node != node(1));
     // The member was adopted and has not published its name, so it is listed only by member ID, and no address was
     // saved for its disk.
     let own = world.state.place.unwrap().member;
@@ -440,8 +446,15 @@ fn initial_members_restart_together_only_while_no_client_is_served() {
     let decide = |others, is_loaded| decide_after(3, others, is_loaded);
     let second = members.initial_member_id(&worlds::initial_member(2));
     assert_eq!(decide([EtcdState::Gated, EtcdState::Gated], true), (true, None));
-    assert_eq!(decide([EtcdState::Open, EtcdState::Gated], false), (true, None), "a member that is loading serves no client yet");
-    assert!(!decide_after(1, [EtcdState::Open, EtcdState::Gated], false).0, "the peer's e2d may have just restarted while its etcd serves");
+    assert_eq!(
+        decide([EtcdState::Open, EtcdState::Gated], false),
+        (true, None),
+        "a member that is loading serves no client yet"
+    );
+    assert!(
+        !decide_after(1, [EtcdState::Open, EtcdState::Gated], false).0,
+        "the peer's e2d may have just restarted while its etcd serves"
+    );
     assert_eq!(decide([EtcdState::Open, EtcdState::Gated], true), (false, Some(second)));
     assert!(decide([EtcdState::Open, EtcdState::Open], true).0);
 }

@@ -122,9 +122,9 @@ fn any_objection_from_a_peer_or_the_store_blocks_the_start() {
             change_replies(world, |reply| reply.serves = false);
         }),
         ("no answer from: ", |world| {
-            let interview = world.interview.as_mut().unwrap();
-            interview.answers.remove(&node(3));
-            interview.grown = world.now;
+            let check = world.interview.as_mut().unwrap();
+            check.answers.remove(&node(3));
+            check.grown = world.now;
         }),
     ];
     for (expected, change) in changes {
@@ -187,19 +187,22 @@ fn a_removed_member_keeps_its_data_until_others_serve() {
 fn reply_reports_quorum_only_if_members_were_heard_recently() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = worlds::leader(&lineage);
-    let question = StartupRequest { node: node(2), ..question(&world) };
-    assert!(startup_check::answer_request(&world, &question).0.serves);
+    let request = StartupRequest { node: node(2), ..startup_request(&world) };
+    assert!(startup_check::answer_request(&world, &request).0.serves);
     for member in world.etcd.heard.values_mut() {
         *member = ago(9);
     }
     world.etcd.process = Process::Running { gate: Gate::Open, since: ago(1) };
-    assert!(!startup_check::answer_request(&world, &question).0.serves, "etcd has heard from no member for nine seconds");
+    assert!(
+        !startup_check::answer_request(&world, &request).0.serves,
+        "etcd has heard from no member for nine seconds"
+    );
 }
 
-fn question(world: &World) -> StartupRequest {
-    let place = world.state.place.unwrap();
+fn startup_request(world: &World) -> StartupRequest {
+    let own_membership = world.state.place.unwrap();
     let member = lineage(3, 1, LineageState::Live, ClaimKind::Birth).initial_member_id(&worlds::initial_member(2));
-    StartupRequest { node: node(2), boot: BootId(5), start: 9, place: Membership { member, ..place } }
+    StartupRequest { node: node(2), boot: BootId(5), start: 9, place: Membership { member, ..own_membership } }
 }
 
 /// S11, S20: a reply that reports this member's removal takes precedence over one that reports a forming epoch. Losing
@@ -224,8 +227,8 @@ fn node_without_a_member_list_does_not_start_alone() {
     world.interview.as_mut().unwrap().since = ago(60);
     assert!(launch(&world).is_none());
     // A member of a newly adopted cluster knows only itself.
-    let place = world.state.place.as_mut().unwrap();
-    (place.lineage, place.epoch) = (e2d_core::base::id::LineageId(0), Epoch(0));
+    let membership = world.state.place.as_mut().unwrap();
+    (membership.lineage, membership.epoch) = (e2d_core::base::id::LineageId(0), Epoch(0));
     assert!(launch(&world).is_some());
 }
 
@@ -239,7 +242,9 @@ fn initial_member_runs_the_startup_check_before_starting() {
         let mut world = worlds::node_with_data(lineage, Phase::Founding);
         world.lineage_since = ago(1);
         world.promised = promised.then_some(lineage.claim.nonce);
-        let Some(Action::Remember(state)) = plan::plan(&world).node else { panic!("expected the start counter to be incremented") };
+        let Some(Action::Remember(state)) = plan::plan(&world).node else {
+            panic!("expected the start counter to be incremented")
+        };
         world.on_state_saved(*state);
         assert_eq!(plan::plan(&world).node, Some(Action::Interview { start: 2 }));
         world.on_startup_check_sent(2);
@@ -247,7 +252,11 @@ fn initial_member_runs_the_startup_check_before_starting() {
     }
     let mut world = worlds::node_with_data(&bootstrapped, Phase::Founding);
     (world.promised, world.state.opened) = (Some(bootstrapped.claim.nonce), true);
-    assert!(launch(&world).is_some(), "this process committed to the claim, so it needs no startup check: {}", plan::plan(&world).report);
+    assert!(
+        launch(&world).is_some(),
+        "this process committed to the claim, so it needs no startup check: {}",
+        plan::plan(&world).report
+    );
 }
 
 /// S11: a restored member polls the store before its first start, because the store may show that this disk ran before
@@ -273,10 +282,10 @@ fn restored_member_polls_the_store_before_its_first_start() {
 fn reply_from_a_moved_disk_can_only_block_the_start() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = worlds::node_with_data(&lineage, Phase::Member);
-    let question = StartupRequest { node: node(1), boot: BootId(7), place: world.state.place.unwrap(), start: 4 };
-    assert!(!startup_check::answer_request(&world, &question).0.away);
+    let request = StartupRequest { node: node(1), boot: BootId(7), place: world.state.place.unwrap(), start: 4 };
+    assert!(!startup_check::answer_request(&world, &request).0.away);
     world.state.home = Some(worlds::url(9));
-    assert!(startup_check::answer_request(&world, &question).0.away);
+    assert!(startup_check::answer_request(&world, &request).0.away);
 
     let mut world = worlds::node_with_data(&lineage, Phase::Member);
     (world.state.start, world.raised) = (4, Some(4));
@@ -337,8 +346,8 @@ fn joining_member_that_lost_its_slot_retires_its_id() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = worlds::node_with_data(&lineage, Phase::Joining);
     (world.state.start, world.data) = (1, Some(DataDir::Empty));
-    world.state.place = world.state.place.map(|place| Membership { member: MemberId(0x1ea2), ..place });
-    world.launched = world.state.place.map(|place| place.claim);
+    world.state.place = world.state.place.map(|membership| Membership { member: MemberId(0x1ea2), ..membership });
+    world.launched = world.state.place.map(|membership| membership.claim);
     for n in [2, 3] {
         worlds::add_peer(&mut world, n, member_state(&lineage, n), Duration::from_secs(30));
     }
@@ -373,14 +382,14 @@ fn damaged_data_is_not_retired_on_a_stale_reply() {
 fn stale_member_list_does_not_report_a_removal() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = worlds::leader(&lineage);
-    let place = Membership { member: MemberId(0x1ea2), ..worlds::membership(&lineage, 3) };
-    let question = StartupRequest { node: node(3), boot: BootId(9), place, start: 2 };
-    let removed = |world: &World| startup_check::answer_request(world, &question).0.removed;
-    let announce = |world: &mut World, place: Membership| {
+    let learner_membership = Membership { member: MemberId(0x1ea2), ..worlds::membership(&lineage, 3) };
+    let request = StartupRequest { node: node(3), boot: BootId(9), place: learner_membership, start: 2 };
+    let removed = |world: &World| startup_check::answer_request(world, &request).0.removed;
+    let announce = |world: &mut World, learner_membership: Membership| {
         let peer = world.peers.get_mut(&node(3)).unwrap();
-        (peer.steady_since, peer.word.as_mut().unwrap().place) = (ago(2), Some(place));
+        (peer.steady_since, peer.word.as_mut().unwrap().place) = (ago(2), Some(learner_membership));
     };
-    announce(&mut world, place);
+    announce(&mut world, learner_membership);
     world.etcd.members.as_mut().unwrap().at = ago(3);
     assert!(!removed(&world));
     world.etcd.members.as_mut().unwrap().at = ago(1);
@@ -397,8 +406,8 @@ fn startup_check_queries_the_voters_of_the_newest_list() {
     let mut world = worlds::node_with_data(&lineage, Phase::Member);
     world.recall.members.clone_from(&lineage.members);
     world.recall.listed = lineage.version();
-    let place = world.state.place.unwrap();
-    let asked = |world: &World| startup_check::known_voters(world, &place);
+    let own_membership = world.state.place.unwrap();
+    let asked = |world: &World| startup_check::known_voters(world, &own_membership);
     let expected = |nodes: &[usize], needed| KnownVoters {
         nodes: nodes.iter().copied().map(node).collect(),
         voters: nodes.len(),
@@ -421,13 +430,13 @@ fn an_adopted_member_is_queried_once_it_gossips_its_node_id() {
     lineage.members[2].node = None;
     let mut world = worlds::node_with_data(&lineage, Phase::Member);
     world.peers.clear();
-    let place = world.state.place.unwrap();
+    let own_membership = world.state.place.unwrap();
     assert_eq!(
-        startup_check::known_voters(&world, &place),
+        startup_check::known_voters(&world, &own_membership),
         KnownVoters { nodes: vec![node(1), node(2)], voters: 3, needed: 2 }
     );
     worlds::add_peer(&mut world, 3, report, std::time::Duration::from_mins(1));
-    assert_eq!(startup_check::known_voters(&world, &place).nodes, [1, 2, 3].map(node));
+    assert_eq!(startup_check::known_voters(&world, &own_membership).nodes, [1, 2, 3].map(node));
 }
 
 /// S3, S11: a snapshot holds only committed entries, so a majority of disks behind it was rolled back, whichever node
@@ -453,8 +462,8 @@ fn a_late_lineage_write_does_not_hide_a_promoted_voter() {
         let mut stored = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
         let mut world = worlds::follower(&stored);
         let save = |world: &mut World| {
-            while let Some(Action::Recall(recall)) = plan::plan(world).node {
-                (world.recall, world.recalled_at) = (*recall, Some(world.now));
+            while let Some(Action::Recall(saved)) = plan::plan(world).node {
+                (world.recall, world.recalled_at) = (*saved, Some(world.now));
             }
         };
         world.state.home = Some(world.me.peer_url.clone());
@@ -464,7 +473,7 @@ fn a_late_lineage_write_does_not_hide_a_promoted_voter() {
         (world.recall.lineage, world.lineage_since) = (Some(stored.clone()), ago(2));
         world.etcd.members.as_mut().unwrap().at = ago(polled_ago);
         save(&mut world);
-        let fellows = startup_check::known_voters(&world, &worlds::membership(&stored, 1));
-        assert_eq!(fellows.voters, voters, "etcd was polled {polled_ago} s ago");
+        let known = startup_check::known_voters(&world, &worlds::membership(&stored, 1));
+        assert_eq!(known.voters, voters, "etcd was polled {polled_ago} s ago");
     }
 }

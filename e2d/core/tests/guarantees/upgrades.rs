@@ -51,7 +51,7 @@ fn store(world: &mut World, action: Option<Action>) -> Target {
     *lineage.etcd.unwrap()
 }
 
-fn ask(world: &mut World, change: Change) -> Target {
+fn submit(world: &mut World, change: Change) -> Target {
     store(world, Some(request(world, change).unwrap()))
 }
 
@@ -94,7 +94,7 @@ fn an_upgrade_neither_starts_nor_continues_on_a_degraded_cluster() {
     ];
     for (n, (fault, code)) in faults.into_iter().enumerate() {
         let (mut idle, mut rolling) = (cluster(V5), cluster(V5));
-        ask(&mut rolling, Change::To(V6.into()));
+        submit(&mut rolling, Change::To(V6.into()));
         fault(&mut idle);
         fault(&mut rolling);
         assert_eq!(request(&idle, Change::To(V6.into())).unwrap_err().code(), code, "fault {n}");
@@ -106,7 +106,7 @@ fn an_upgrade_neither_starts_nor_continues_on_a_degraded_cluster() {
 fn an_upgrade_waits_for_a_current_verified_snapshot() {
     for (index, verified) in [(899, true), (900, false)] {
         let mut world = cluster(V5);
-        ask(&mut world, Change::To(V6.into()));
+        submit(&mut world, Change::To(V6.into()));
         let snapshot = &mut world.store.as_mut().unwrap().value.archives[0];
         (snapshot.index, snapshot.verified) = (index, verified);
         assert_eq!((plan(&world).members, upgrade::snapshot(&world)), (None, Verdict::Act(Action::Archive)));
@@ -117,7 +117,7 @@ fn an_upgrade_waits_for_a_current_verified_snapshot() {
 fn log_is_advanced_or_downgrade_enabled_before_the_first_restart() {
     for (to, expected) in [(V7, Step::AdvanceLog(2_600)), (V5, Step::EnableDowngrade(5))] {
         let mut world = cluster(V6);
-        ask(&mut world, Change::To(to.into()));
+        submit(&mut world, Change::To(to.into()));
         assert!(step(&mut world).snapshot.is_some());
         assert_eq!(plan(&world).members, Some(Action::Upgrade(expected)));
     }
@@ -126,7 +126,7 @@ fn log_is_advanced_or_downgrade_enabled_before_the_first_restart() {
 #[test]
 fn a_failure_halts_the_rollout_until_it_is_resumed() {
     let mut world = cluster(V5);
-    ask(&mut world, Change::To(V6.into()));
+    submit(&mut world, Change::To(V6.into()));
     step(&mut world);
     assert_eq!(step(&mut world).rollout.unwrap().turn, Some(node(2)), "a follower goes first");
     versions(&mut world, 2).failure = Some((V6, "panic".into()));
@@ -135,7 +135,7 @@ fn a_failure_halts_the_rollout_until_it_is_resumed() {
     versions(&mut world, 2).failure = None;
     versions(&mut world, 2).server.as_mut().unwrap().release = V6;
     assert_eq!(plan(&world).members, None);
-    ask(&mut world, Change::To(V6.into()));
+    submit(&mut world, Change::To(V6.into()));
     assert_eq!(step(&mut world).for_restore().version, V5);
     assert_eq!(select(&world), Some(V5));
 
@@ -174,7 +174,7 @@ fn a_patch_release_or_a_finished_upgrade_does_not_block_a_resync() {
     let mut upgraded = cluster(V6);
     upgraded.recall.etcd = Some(V5);
     assert!(resync::obstacle(&upgraded).is_some());
-    assert_eq!(ask(&mut upgraded, Change::To(V6.into())).rollout, None);
+    assert_eq!(submit(&mut upgraded, Change::To(V6.into())).rollout, None);
     assert_eq!(resync::obstacle(&upgraded), None);
 }
 
@@ -193,7 +193,7 @@ fn a_binary_replaced_in_place_must_meet_the_upgrade_conditions() {
 fn a_halted_rollout_can_move_to_another_patch_release() {
     let fixed = Release { patch: 17, ..V6 };
     let mut world = cluster(V5);
-    ask(&mut world, Change::To(V6.into()));
+    submit(&mut world, Change::To(V6.into()));
     step(&mut world);
     step(&mut world);
     let refusal = |world: &World, to: Release| request(world, Change::To(to.into())).unwrap_err().code();
@@ -208,7 +208,7 @@ fn a_halted_rollout_can_move_to_another_patch_release() {
         versions(&mut world, n).installed.push(fixed);
         versions(&mut world, n).usable.push(fixed);
     }
-    let target = ask(&mut world, Change::To(fixed.into()));
+    let target = submit(&mut world, Change::To(fixed.into()));
     let rollout = target.rollout.unwrap();
     assert_eq!((target.version, rollout.from, rollout.halted, rollout.switched), (fixed, V5, None, vec![node(2)]));
 }
@@ -226,10 +226,10 @@ fn corrupt_alarm_with_mixed_versions_suggests_disarming_it() {
 fn restoring_a_snapshot_of_a_newer_etcd_is_refused() {
     for (minor, refusal) in [(5, None), (6, Some(Code::EtcdVersionIncompatible))] {
         let mut world = cluster(V5);
-        ask(&mut world, Change::To(V5.into()));
+        submit(&mut world, Change::To(V5.into()));
         let snapshot = &mut world.store.as_mut().unwrap().value.archives[0];
         snapshot.etcd_minor = Some(minor);
-        let will = RequestKind::Restore { archive: snapshot.id, revision: None };
-        assert_eq!(request_epoch_end(&world, will, &[], "root").err().map(|refused| refused.code()), refusal);
+        let kind = RequestKind::Restore { archive: snapshot.id, revision: None };
+        assert_eq!(request_epoch_end(&world, kind, &[], "root").err().map(|refused| refused.code()), refusal);
     }
 }

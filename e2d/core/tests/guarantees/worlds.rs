@@ -145,15 +145,15 @@ pub(crate) fn lineage_summary(lineage: &Lineage) -> LineageSummary {
 }
 
 /// Returns the data directory of a member whose etcd has run.
-pub(crate) fn disk(place: &Membership) -> DataDir {
+pub(crate) fn disk(membership: &Membership) -> DataDir {
     DataDir::Member(DiskData {
-        cluster: place.cluster,
-        member: place.member,
+        cluster: membership.cluster,
+        member: membership.member,
         term: 3,
         index: 900,
         last_term: 3,
-        voters: vec![place.member],
-        electors: vec![place.member],
+        voters: vec![membership.member],
+        electors: vec![membership.member],
     })
 }
 

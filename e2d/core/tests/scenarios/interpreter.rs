@@ -133,7 +133,7 @@ impl Scenario {
             ("room", [n, free]) => self.host(*n).free_bytes = Some((*free as u64) << 20),
             ("lag", [n, behind]) => self.host(*n).behind = *behind as u64,
             ("plain-etcd", hosts) => self.plain_etcd(hosts),
-            (verb, hosts) => hosts.iter().for_each(|n| self.run_host_command(verb, *n)),
+            (command, hosts) => hosts.iter().for_each(|n| self.run_host_command(command, *n)),
         }
         self.observe_all();
     }
@@ -239,16 +239,17 @@ impl Scenario {
         let hosts: Vec<usize> = self.hosts.keys().copied().collect();
         for n in &hosts {
             let Some(asker) = self.hosts[n].world.as_ref().filter(|_| self.hosts[n].can_gossip()) else { continue };
-            let (Some(interview), Some(place), Some(node)) = (&asker.interview, asker.state.place, asker.node()) else {
+            let (Some(check), Some(membership), Some(node)) = (&asker.interview, asker.state.place, asker.node())
+            else {
                 continue;
             };
-            let question = StartupRequest { node, boot: asker.me.boot, place, start: interview.start };
+            let request = StartupRequest { node, boot: asker.me.boot, place: membership, start: check.start };
             for other in hosts.iter().filter(|other| *other != n) {
                 let host = self.hosts.get_mut(other).unwrap();
                 let can_gossip = host.can_gossip();
                 let Some(world) = host.world.as_mut().filter(|_| can_gossip) else { continue };
-                let (reply, recall) = startup_check::answer_request(world, &question);
-                world.recall = recall;
+                let (reply, saved) = startup_check::answer_request(world, &request);
+                world.recall = saved;
                 let responder = world.node();
                 let asker = self.hosts.get_mut(n).and_then(|host| host.world.as_mut());
                 if let (Some(responder), Some(asker)) = (responder, asker) {
@@ -300,7 +301,7 @@ impl Scenario {
         match action {
             Action::Identify(identity) => world.on_identity_saved(identity.clone()),
             Action::Remember(state) => world.on_state_saved((**state).clone()),
-            Action::Recall(recall) => world.on_cluster_state_saved((**recall).clone()),
+            Action::Recall(saved) => world.on_cluster_state_saved((**saved).clone()),
             Action::Interview { start } => world.on_startup_check_sent(*start),
             Action::Start(launch) => world.on_etcd_started(Process::Running { gate: launch.gate, since: now }),
             Action::Stop { .. } => world.on_etcd_exited(Process::Exited { cause: ExitCause::Stopped, at: now }),
@@ -370,7 +371,7 @@ impl Scenario {
                 }
             }
             Action::Drill { .. } => {
-                let epoch = host.disk.state.place.map(|place| place.epoch);
+                let epoch = host.disk.state.place.map(|membership| membership.epoch);
                 self.stores[host.store].drill = epoch.map(|epoch| (epoch, now));
             }
             _ => {}
@@ -398,7 +399,8 @@ impl Scenario {
                 host.disk.identity.as_ref().map_or("no identity".to_owned(), |identity| identity.node.to_string());
             let etcd = host.etcd.map_or("etcd stopped".to_owned(), |gate| format!("etcd {gate}"));
             let power = if host.world.is_some() { "on" } else { "off" };
-            let epoch = host.disk.state.place.map_or(String::new(), |place| format!(" of epoch {}", place.epoch));
+            let epoch =
+                host.disk.state.place.map_or(String::new(), |membership| format!(" of epoch {}", membership.epoch));
             let phase = format!("{:?}", host.disk.state.phase).to_lowercase();
             let quarantined =
                 if host.quarantined > 0 { format!(", {} quarantined", host.quarantined) } else { String::new() };
@@ -466,8 +468,8 @@ fn snapshot(world: &World, cluster: &Cluster) -> SnapshotInfo {
     SnapshotInfo {
         sealed: false,
         id: SnapshotId(Digest::of(&cluster.revision.0.to_be_bytes())),
-        lineage: world.state.place.map_or(LineageId(0), |place| place.lineage),
-        epoch: world.state.place.map(|place| place.epoch).unwrap_or_default(),
+        lineage: world.state.place.map_or(LineageId(0), |membership| membership.lineage),
+        epoch: world.state.place.map(|membership| membership.epoch).unwrap_or_default(),
         revision: cluster.revision,
         reaches: cluster.revision,
         term: 2,

@@ -91,8 +91,8 @@ pub(crate) fn write_state(home: &Utf8Path, state: &State) -> io::Result<()> {
 }
 
 /// Persists what this node has recorded about its peers.
-pub(crate) fn write_recall(home: &Utf8Path, write_recall: &SavedClusterState) -> io::Result<()> {
-    write(home, SEEN, write_recall)
+pub(crate) fn write_recall(home: &Utf8Path, state: &SavedClusterState) -> io::Result<()> {
+    write(home, SEEN, state)
 }
 
 /// Persists a hold or release.

@@ -161,15 +161,15 @@ impl Harness {
 
     /// Sets how the proxy treats each kind of request from now on, and releases the requests blocked since the node
     /// started.
-    fn set_faults(&self, fate: impl Fn(&str) -> ProxyAction + Send + Sync + 'static) {
+    fn set_faults(&self, action_for: impl Fn(&str) -> ProxyAction + Send + Sync + 'static) {
         let writes = self.writes.clone();
         self.proxy.set_handler(move |request| {
             let kind = request_kind(request.method().as_str(), request.uri().path());
-            let fate = fate(&kind);
+            let action_for = action_for(&kind);
             if !kind.starts_with("GET") && !kind.starts_with("HEAD") {
                 writes.lock().unwrap_or_else(PoisonError::into_inner).insert(kind);
             }
-            fate
+            action_for
         });
         self.startup_hold.release();
     }
@@ -177,9 +177,9 @@ impl Harness {
     /// Starts the node with all store requests blocked. Checks that, once the daemon responds, no plaintext from the
     /// previous run is left (S19).
     fn start(&mut self) -> Result<()> {
-        let hold = Arc::new(ProxyBarrier::default());
-        self.startup_hold = hold.clone();
-        self.proxy.set_handler(move |_| ProxyAction::BlockRequest(hold.clone()));
+        let barrier = Arc::new(ProxyBarrier::default());
+        self.startup_hold = barrier.clone();
+        self.proxy.set_handler(move |_| ProxyAction::BlockRequest(barrier.clone()));
         self.cluster.start_with(0, &self.flags.iter().map(String::as_str).collect::<Vec<_>>())?;
         self.cluster.wait_status(0, "the daemon to respond", |_| true)?;
         let left = plaintext_files(&self.cluster.data_dir(0).join("e2d"))?;
@@ -204,29 +204,29 @@ impl Harness {
     /// Checks that `value` is the last acknowledged write, or a later one that was never acknowledged.
     fn check_value(&self, value: &str) -> Result<()> {
         let number = value.trim().strip_prefix(VALUE_PREFIX).map_or(Ok(0), |number| number.trim().parse::<u32>())?;
-        ensure!(number >= self.acknowledged, "etcd has write {number}, but write {} was acknowledged", self.acknowledged);
+        ensure!(
+            number >= self.acknowledged,
+            "etcd has write {number}, but write {} was acknowledged",
+            self.acknowledged
+        );
         Ok(())
     }
 
     /// Calls `meanwhile` repeatedly until the node is blocked at the crash point. The caller then kills the blocked
     /// process.
     fn run_until(&mut self, point: CrashPoint, mut meanwhile: impl FnMut(&mut Self) -> Result<()>) -> Result<()> {
-        let hold = Arc::new(ProxyBarrier::default());
-        let (stop, bin_dir) = (hold.clone(), self.bin_dir());
+        let barrier = Arc::new(ProxyBarrier::default());
+        let (handler_barrier, bin_dir) = (barrier.clone(), self.bin_dir());
         match point {
-            Before(what) => {
-                self.set_faults(
-                    move |kind| if kind == what { ProxyAction::BlockRequest(stop.clone()) } else { ProxyAction::Pass },
-                )
-            }
-            After(what) => {
-                self.set_faults(
-                    move |kind| if kind == what { ProxyAction::BlockResponse(stop.clone()) } else { ProxyAction::Pass },
-                )
-            }
-            BeforeRun(name, with) | AfterRun(name, with) => {
+            Before(what) => self.set_faults(move |kind| {
+                if kind == what { ProxyAction::BlockRequest(handler_barrier.clone()) } else { ProxyAction::Pass }
+            }),
+            After(what) => self.set_faults(move |kind| {
+                if kind == what { ProxyAction::BlockResponse(handler_barrier.clone()) } else { ProxyAction::Pass }
+            }),
+            BeforeRun(name, argument) | AfterRun(name, argument) => {
                 let when = if let BeforeRun(..) = point { "begins" } else { "ends" };
-                fs_err::write(bin_dir.join(format!("{name}.{when}")), with)?;
+                fs_err::write(bin_dir.join(format!("{name}.{when}")), argument)?;
                 self.unblock_store();
             }
         }
@@ -235,7 +235,7 @@ impl Harness {
             let result = meanwhile(self);
             let log = self.cluster.log(0)?;
             ensure!(
-                result.is_err() || hold.is_reached() || stopped.exists(),
+                result.is_err() || barrier.is_reached() || stopped.exists(),
                 "{}",
                 log.lines().last().unwrap_or_default()
             );
@@ -286,8 +286,9 @@ impl Harness {
         let response: Value = serde_json::from_str(&self.cluster.etcdctl(0, &["get", "number", "-w", "json"])?)?;
         let revision = response["header"]["revision"].as_i64();
         ensure!(revision.is_some(), "{response}");
-        self.cluster
-            .wait_status(0, "the backups to have every write", |status| status["store"]["reaches_revision"].as_i64() >= revision)?;
+        self.cluster.wait_status(0, "the backups to have every write", |status| {
+            status["store"]["reaches_revision"].as_i64() >= revision
+        })?;
         Ok(())
     }
 
@@ -355,10 +356,10 @@ async fn crash_at_any_backup_step_loses_nothing() -> Result<()> {
         harness.crash()?;
         let contents = harness.contents().await?;
         ensure!(contents.damaged.is_empty(), "{point:?}: {:?}", contents.damaged);
-        let reaches =
+        let reachable =
             contents.archives.iter().map(|listed| contents.reachable_revision(listed).0).max().unwrap_or_default();
-        ensure!(reaches >= before, "{point:?}: the restorable revision fell from {before} to {reaches}");
-        before = reaches;
+        ensure!(reachable >= before, "{point:?}: the restorable revision fell from {before} to {reachable}");
+        before = reachable;
     }
     harness.start()?;
     harness.unblock_store();
@@ -509,9 +510,9 @@ fn crash_at_any_pause_or_resume_step_loses_nothing() -> Result<()> {
                 let status = harness.cluster.status(0)?;
                 let revision = |of: &Value, name: &str| of[name].as_i64().unwrap_or_default();
                 let is_in_snapshot = revision(&status["store"], "newest_revision") >= revision(&status, "revision");
-                let runs = status["serves"] == true && is_in_snapshot;
+                let is_serving = status["serves"] == true && is_in_snapshot;
                 // Repeat the command after each crash, until the request has been stored.
-                if command.is_none() && (runs || is_waiting(&status, "Paused")) {
+                if command.is_none() && (is_serving || is_waiting(&status, "Paused")) {
                     // If etcd is serving, this gives the disk a write that no snapshot has.
                     harness.write()?;
                     command = Some(harness.cluster.spawn(0, args)?);

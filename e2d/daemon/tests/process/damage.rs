@@ -35,8 +35,9 @@ fn lose_newest_snapshot(name: &str, size: usize, damage: fn(Vec<u8>) -> Vec<u8>)
         }
     }
     (0..size).try_for_each(|n| cluster.kill(n))?;
-    (0..size)
-        .try_for_each(|n| wait_for(WAIT_TIMEOUT, "the data directory to be deleted", || fs_err::remove_dir_all(cluster.data_dir(n))))?;
+    (0..size).try_for_each(|n| {
+        wait_for(WAIT_TIMEOUT, "the data directory to be deleted", || fs_err::remove_dir_all(cluster.data_dir(n)))
+    })?;
     let store = cluster.data_dir(0).with_file_name("store");
     let files = store
         .join(SnapshotName::epoch_prefix(Epoch(1)))
@@ -78,13 +79,15 @@ fn lossy_restore_fallback_waits_for_an_operator() -> Result<()> {
     let (mut cluster, store) = lose_newest_snapshot("lossy", 1, flip_bytes)?;
     fs_err::remove_dir_all(store.join("segments"))?;
     cluster.start(0)?;
-    let status = cluster.wait_status(0, "the damaged snapshot to be reported", |status| is_degraded(status, "SnapshotDamaged"))?;
+    let status = cluster
+        .wait_status(0, "the damaged snapshot to be reported", |status| is_degraded(status, "SnapshotDamaged"))?;
     ensure!(
         status["serves"] == false && status["lineage"]["epoch"] == 2 && status["store"]["verified"] == 1,
         "{status}"
     );
     let advice = status["advice"].to_string();
-    let command = advice.split('`').find(|text| text.starts_with("e2d restore")).context("the advice has no restore command")?;
+    let command =
+        advice.split('`').find(|text| text.starts_with("e2d restore")).context("the advice has no restore command")?;
     assert_eq!(command, "e2d restore --revision 1 --cluster --yes");
     cluster.run_fix(0, command)?;
     cluster.wait_serving(0)?;

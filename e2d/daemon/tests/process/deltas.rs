@@ -96,7 +96,8 @@ fn ignore_expired_lease(outcome: Result<(), etcd_client::Error>) -> Result<()> {
 async fn restore_revision(store: &Arc<dyn Store>, dir: &Utf8Path, at: i64) -> Result<(Keyspace, Vec<i64>)> {
     let contents = catalogue::read(store, &Keys::default()).await?;
     let fits = |listed: &&catalogue::ListedSnapshot| listed.verified.is_some() && listed.revision().0 <= at;
-    let base = contents.archives.iter().rfind(fits).with_context(|| format!("no snapshot at or before revision {at}"))?;
+    let base =
+        contents.archives.iter().rfind(fits).with_context(|| format!("no snapshot at or before revision {at}"))?;
     let path = dir.join(format!("{at}.db"));
     snapshot::fetch(&**store, &Keys::default(), &base.archive, SnapshotForm::Bare, &path).await?;
     let reached = replay(store, &Keys::default(), base.stream(), &path, Revision(at), &AtomicU64::new(0)).await?;
@@ -140,8 +141,9 @@ async fn every_sampled_revision_is_restored_exactly() -> Result<()> {
         }
     }
     let last = samples.last_key_value().map_or(0, |(revision, _)| *revision);
-    cluster
-        .wait_status(0, "the backups to have every write", |status| status["store"]["reaches_revision"].as_i64() >= Some(last))?;
+    cluster.wait_status(0, "the backups to have every write", |status| {
+        status["store"]["reaches_revision"].as_i64() >= Some(last)
+    })?;
 
     let store: Arc<dyn Store> =
         Arc::new(DirectoryStore::new(cluster.data_dir(0).with_file_name("store"), RootPolicy::MustExist));

@@ -167,12 +167,12 @@ fn silently_corrupted_member_is_resynced() -> Result<()> {
         let mut cluster = Cluster::new("bad", version, 3)?;
         // e2d compares hashes every ten health check intervals. If etcd is to detect the corruption first, give it a
         // minute.
-        let args = if etcd_detects {
+        let value = if etcd_detects {
             &["--health-check-interval", "6s", "--etcd-arg", "compact-hash-check-time=1s"][..]
         } else {
             &["--health-check-interval", "1s"]
         };
-        (0..3).try_for_each(|n| cluster.start_with(n, args))?;
+        (0..3).try_for_each(|n| cluster.start_with(n, value))?;
         (0..3).try_for_each(|n| cluster.wait_serving(n))?;
         let leader = cluster.leader()?;
         cluster.etcdctl(leader, &["put", "here", "the-right-words"])?;
@@ -207,7 +207,7 @@ fn silently_corrupted_member_is_resynced() -> Result<()> {
             writes
                 && is_quarantined
                 && voters.count() == 3
-                && reads().is_ok_and(|args| args.trim() == "the-right-words")
+                && reads().is_ok_and(|value| value.trim() == "the-right-words")
         })?;
         let why = (0..3).map(|n| cluster.why(n, &[])).collect::<Result<String>>()?;
         let found = if etcd_detects { "this leader's keyspace hash differs" } else { "its keyspace hash at revision" };
@@ -263,7 +263,10 @@ fn restore_disarms_an_alarm_from_the_snapshot() -> Result<()> {
         let gate = base_log_gate()
             .allow(ALARM_DISARMED, "the test provokes this error")
             .allow("NoSpaceAlarm", "the test fills the quota")
-            .allow("etcd quota is exhausted; delete keys or raise the quota", "live keys fill the quota, so compaction frees nothing");
+            .allow(
+                "etcd quota is exhausted; delete keys or raise the quota",
+                "live keys fill the quota, so compaction frees nothing",
+            );
         cluster.finish(&gate)?;
     }
     Ok(())

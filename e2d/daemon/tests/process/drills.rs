@@ -73,7 +73,8 @@ fn run_drills_under_load(clusters: &[(EtcdVersion, usize)]) -> Result<()> {
                 Ok(())
             })?;
         }
-        let status = cluster.wait_status(leader, "the last drill's result in the status", |status| drill_passed(status, head))?;
+        let status = cluster
+            .wait_status(leader, "the last drill's result in the status", |status| drill_passed(status, head))?;
         let drill = &status["store"]["drill"];
         for step in ["fetch_seconds", "restore_seconds", "start_seconds"] {
             ensure!(
@@ -81,7 +82,10 @@ fn run_drills_under_load(clusters: &[(EtcdVersion, usize)]) -> Result<()> {
                 "{step}: {drill:#}"
             );
         }
-        ensure!((drill["node"] == status["node"]) == (size == 1), "a follower must run the drill, if there is one: {status:#}");
+        ensure!(
+            (drill["node"] == status["node"]) == (size == 1),
+            "a follower must run the drill, if there is one: {status:#}"
+        );
         let (_, metrics) = get(cluster.address(leader), "/metrics")?;
         for line in ["e2d_drill_passed 1.0", "e2d_drill_seconds{step=\"restore\"} ", "e2d_drill_age_seconds "] {
             ensure!(metrics.lines().any(|found| found.starts_with(line)), "{line} is not in\n{metrics}");
@@ -158,7 +162,10 @@ fn drill_detects_a_backup_that_differs_from_the_cluster() -> Result<()> {
     cluster.wait_status(0, "another backup", |status| status["store"]["archives"].as_i64() > snapshots)?;
     let list: Value = serde_json::from_str(&cluster.run_ok(0, &["snapshot", "list", "--output", "json"])?)?;
     let states: Vec<&Value> = list.as_array().into_iter().flatten().map(|row| &row["state"]).collect();
-    ensure!(states.iter().any(|state| **state == "not verified"), "the differing snapshot still counts as verified: {list:#}");
+    ensure!(
+        states.iter().any(|state| **state == "not verified"),
+        "the differing snapshot still counts as verified: {list:#}"
+    );
     cluster.wait_status(0, "a drill of the new snapshot to pass", |status| drill_passed(status, 3))?;
     cluster.finish(&base_log_gate().allow(FAILED, "the test corrupts the member's database"))
 }

@@ -112,7 +112,8 @@ fn stop_cancels_a_running_restore() -> Result<()> {
     cluster.start_with(0, &["--snapshot-interval", "1s"])?;
     cluster.wait_serving(0)?;
     cluster.etcdctl(0, &["put", "kept", "1"])?;
-    cluster.wait_status(0, "a snapshot with the write", |status| status["store"]["newest_revision"].as_i64() >= Some(2))?;
+    cluster
+        .wait_status(0, "a snapshot with the write", |status| status["store"]["newest_revision"].as_i64() >= Some(2))?;
     cluster.kill(0)?;
     fs_err::remove_dir_all(cluster.data_dir(0))?;
 
@@ -234,10 +235,10 @@ fn upgraded_etcd_binary_is_used_at_the_next_start() -> Result<()> {
             && log.contains("is installed"),
         "{log}"
     );
-    for end in ["first", "second"] {
+    for ordinal in ["first", "second"] {
         let before = cluster.etcd_pid(0);
         cluster.kill_etcd(0);
-        wait_for(WAIT_TIMEOUT, &format!("etcd to restart after the {end} kill"), || -> Result<()> {
+        wait_for(WAIT_TIMEOUT, &format!("etcd to restart after the {ordinal} kill"), || -> Result<()> {
             ensure!(cluster.etcd_pid(0).is_some_and(|pid| Some(pid) != before), "no new etcd process");
             Ok(())
         })?;
@@ -267,7 +268,10 @@ fn adopted_etcd_reports_its_changed_flags() -> Result<()> {
     let pid = cluster.etcd_pid(0);
     cluster.kill_daemon(0)?;
     cluster.start_all()?;
-    ensure!(cluster.etcd_pid(0) == pid && !cluster.log(0)?.contains(CONFIG_DRIFT), "etcd was restarted, or drift was reported although no flag changed");
+    ensure!(
+        cluster.etcd_pid(0) == pid && !cluster.log(0)?.contains(CONFIG_DRIFT),
+        "etcd was restarted, or drift was reported although no flag changed"
+    );
     let next = ["--name", "other", "--etcd-quota-bytes", "1GiB", "--etcd-arg", "max-txn-ops=256"];
     cluster.kill_daemon(0)?;
     cluster.start_with(0, &next)?;

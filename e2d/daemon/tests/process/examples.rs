@@ -36,8 +36,8 @@ fn examples(command: &clap::Command, name: &str) -> Vec<(String, Vec<String>)> {
 }
 
 fn parse(example: &str) -> Result<()> {
-    let words = shlex::split(example).context("invalid quoting")?;
-    let arguments = words.into_iter().skip_while(|word| word != "e2d").take_while(|word| word != ">");
+    let tokens = shlex::split(example).context("invalid quoting")?;
+    let arguments = tokens.into_iter().skip_while(|token| token != "e2d").take_while(|token| token != ">");
     ensure!(e2d::cli::parse(arguments.map(Into::into)).is_ok(), "{example}");
     Ok(())
 }

@@ -154,7 +154,8 @@ mod slow {
         wait_for(WAIT_TIMEOUT, "the data directory to be deleted", || fs_err::remove_dir_all(cluster.data_dir(0)))?;
         cluster.readdress();
         cluster.start(0)?;
-        let status = cluster.wait_status(0, "the node to report why it waits", |status| is_waiting(status, "MemberLossUnconfirmed"))?;
+        let status = cluster
+            .wait_status(0, "the node to report why it waits", |status| is_waiting(status, "MemberLossUnconfirmed"))?;
         assert_eq!(status["recovery"]["lost"][0], status["members"][0]["id"]);
         cluster.run_fix(0, "e2d recover --lost ")?;
         assert_serves(&cluster, 2)?;

@@ -200,15 +200,14 @@ impl Cluster {
 
     /// Waits until the output of `e2d status --check` starts with `wait_health`, then checks its exit code. Returns the
     /// output.
-    pub(crate) fn wait_health(&self, n: usize, wait_health: &str) -> Result<String> {
-        let (text, code) =
-            wait_for(WAIT_TIMEOUT, &format!("n{n}: {wait_health}"), || -> Result<(String, Option<i32>)> {
-                let output = self.run(n, &["status", "--check"])?;
-                let text = String::from_utf8(output.stdout)?;
-                ensure!(text.starts_with(&format!("{wait_health}: ")), "{text}");
-                Ok((text, output.status.code()))
-            })?;
-        let expected = match wait_health.split(':').next() {
+    pub(crate) fn wait_health(&self, n: usize, health: &str) -> Result<String> {
+        let (text, code) = wait_for(WAIT_TIMEOUT, &format!("n{n}: {health}"), || -> Result<(String, Option<i32>)> {
+            let output = self.run(n, &["status", "--check"])?;
+            let text = String::from_utf8(output.stdout)?;
+            ensure!(text.starts_with(&format!("{health}: ")), "{text}");
+            Ok((text, output.status.code()))
+        })?;
+        let expected = match health.split(':').next() {
             Some("healthy") => 0,
             Some("degraded") => 1,
             _ => 75,

@@ -30,8 +30,8 @@ fn assert_matches_fixture(cluster: &Cluster, fixture: &str) -> Result<()> {
     let found = cluster.etcdctl(0, &["get", "", "--prefix", "-w", "json"])?;
     let expected = fs_err::read_to_string(fixture_path(fixture).join("expected.json"))?;
     ensure!(user_keys(&found)? == user_keys(&expected)?, "{fixture}: {found}");
-    let own = cluster.etcdctl(0, &["get", "/_e2d", "--prefix", "--keys-only"])?;
-    ensure!(own.trim() == "/_e2d/snapshot", "{fixture}: {own}");
+    let e2d_keys = cluster.etcdctl(0, &["get", "/_e2d", "--prefix", "--keys-only"])?;
+    ensure!(e2d_keys.trim() == "/_e2d/snapshot", "{fixture}: {e2d_keys}");
     Ok(())
 }
 
@@ -53,7 +53,8 @@ fn every_go_e2d_backup_format_is_imported() -> Result<()> {
         fs_err::copy(fixture_path(fixture).join(file), store.join(file))?;
         symlink(file, store.join("etcd.snapshot.LATEST"))?;
         cluster.start(0)?;
-        let status = cluster.wait_status(0, "the node to report why it waits", |status| is_waiting(status, "ImportRequired"))?;
+        let status =
+            cluster.wait_status(0, "the node to report why it waits", |status| is_waiting(status, "ImportRequired"))?;
         ensure!(status["advice"].to_string().contains("`e2d snapshot import`"), "{status:#}");
         let mut args = vec!["snapshot", "import"];
         let key = store.with_file_name("ca.key");

@@ -21,8 +21,7 @@ fn lost_key_starts_a_new_delta_chain() -> Result<()> {
         cluster.wait_status(0, "a verified snapshot", |status| status["store"]["verified"] == 1)?;
         cluster.etcdctl(0, &["put", "k", "v"])?;
         let revision = 2 + n;
-        cluster
-            .wait_status(0, "a delta with the write", |status| status["store"]["reaches_revision"] == revision)?;
+        cluster.wait_status(0, "a delta with the write", |status| status["store"]["reaches_revision"] == revision)?;
         ensure!(cluster.stop(0)?.success());
     }
     let because = "the old encryption key is lost";
@@ -53,7 +52,10 @@ fn kms_outage_blocks_only_a_restore() -> Result<()> {
     cluster.kill(0)?;
     cluster.start_with(0, &flags)?;
     cluster.wait_serving(0)?;
-    ensure!(cluster.etcdctl(0, &["get", "k", "--print-value-only"])?.trim() == "v", "the key is missing after a restart with an intact disk");
+    ensure!(
+        cluster.etcdctl(0, &["get", "k", "--print-value-only"])?.trim() == "v",
+        "the key is missing after a restart with an intact disk"
+    );
     cluster.kill(0)?;
     fs_err::remove_dir_all(cluster.data_dir(0))?;
     cluster.start_with(0, &flags)?;
@@ -63,7 +65,10 @@ fn kms_outage_blocks_only_a_restore() -> Result<()> {
     })?;
     proxy.set_handler(|_| ProxyAction::Pass);
     cluster.wait_serving(0)?;
-    ensure!(cluster.etcdctl(0, &["get", "k", "--print-value-only"])?.trim() == "v", "the key is missing after the restore");
+    ensure!(
+        cluster.etcdctl(0, &["get", "k", "--print-value-only"])?.trim() == "v",
+        "the key is missing after the restore"
+    );
     cluster.finish(&base_log_gate().allow("SnapshotUnreadable", "KMS is unreachable"))?;
     drop(kms);
     scratch.passed(&LogGate::new())

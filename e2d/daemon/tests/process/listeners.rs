@@ -173,14 +173,23 @@ async fn admin_api_requires_mutual_tls_and_enforces_roles() -> Result<()> {
 
     let status = async |mut client: AdminClient<Channel>| client.status(StatusRequest {}).await;
     let release = async |mut client: AdminClient<Channel>| client.release(ReleaseRequest {}).await;
-    ensure!(release(ours.client("operator", &ours, address).await?).await.is_ok(), "the operate role was refused an action");
+    ensure!(
+        release(ours.client("operator", &ours, address).await?).await.is_ok(),
+        "the operate role was refused an action"
+    );
     let shown = status(ours.client("reader", &ours, address).await?).await?.into_inner();
     let kinds: Vec<&str> = shown.certificates.iter().map(|certificate| certificate.kind.as_str()).collect();
     ensure!(kinds == ["server", "peer", "authority"], "{kinds:?}");
-    let refused = release(ours.client("reader", &ours, address).await?).await.err().context("the read role was allowed an action")?;
+    let refused = release(ours.client("reader", &ours, address).await?)
+        .await
+        .err()
+        .context("the read role was allowed an action")?;
     ensure!(refused.code() == Code::PermissionDenied && refused.message().contains("e2d:operate"), "{refused:?}");
     ensure!(refused.metadata().get("e2d-reason").is_some_and(|reason| reason == "PermissionDenied"), "{refused:?}");
-    let refused = status(ours.client("plain", &ours, address).await?).await.err().context("a certificate without a role was accepted")?;
+    let refused = status(ours.client("plain", &ours, address).await?)
+        .await
+        .err()
+        .context("a certificate without a role was accepted")?;
     ensure!(refused.code() == Code::PermissionDenied, "{refused:?}");
     let foreign = theirs.client("operator", &ours, address).await;
     let foreign = match foreign {
@@ -209,7 +218,10 @@ async fn admin_api_requires_mutual_tls_and_enforces_roles() -> Result<()> {
         ensure!(log.contains("CertificateInvalid") && log.contains("operator/server.crt"), "{log}");
         Ok(())
     })?;
-    ensure!(status(ours.client("reader", &ours, address).await?).await.is_ok(), "the previous certificate is no longer served");
+    ensure!(
+        status(ours.client("reader", &ours, address).await?).await.is_ok(),
+        "the previous certificate is no longer served"
+    );
     // A renewed certificate is loaded.
     fs_err::write(&file, &previous)?;
     let before = shown.certificates[0].not_after_seconds;
@@ -228,7 +240,10 @@ async fn admin_api_requires_mutual_tls_and_enforces_roles() -> Result<()> {
     cluster.wait_status(0, "the renewed certificate to be used", |status| {
         status["certificates"][0]["not_after_seconds"].as_i64() > Some(before)
     })?;
-    ensure!(status(ours.client("reader", &ours, address).await?).await.is_ok(), "a request failed with the renewed certificate");
+    ensure!(
+        status(ours.client("reader", &ours, address).await?).await.is_ok(),
+        "a request failed with the renewed certificate"
+    );
     // S19: no private key appears in the log, the status or the metrics.
     let key = fs_err::read_to_string(ours.file("operator/server.key"))?;
     let secret = key.lines().nth(1).context("no key")?;
@@ -271,7 +286,10 @@ fn certificates_are_renewed_while_a_node_runs() -> Result<()> {
     // Validity has a resolution of one second, so wait for the external renewal to get a later expiry.
     let previous = expiries(&cluster.status(0)?);
     wait_for(WAIT_TIMEOUT, "the next second", || -> Result<()> {
-        ensure!((Timestamp::now() + days(365)).as_second() > previous[0].max(previous[1]), "the clock has not reached the next second");
+        ensure!(
+            (Timestamp::now() + days(365)).as_second() > previous[0].max(previous[1]),
+            "the clock has not reached the next second"
+        );
         Ok(())
     })?;
     fs_err::remove_dir_all(pki.file("leaves"))?;

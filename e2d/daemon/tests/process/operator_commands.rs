@@ -114,7 +114,8 @@ fn step_down_transfers_leadership() -> Result<()> {
     cluster.start_all()?;
     let leader = cluster.leader()?;
     // Retry: a leader that has just started has counted no Raft messages from its peers, and refuses for now.
-    let output = wait_for(WAIT_TIMEOUT, "the leadership transfer to succeed", || cluster.run_ok(leader, &["step-down"]))?;
+    let output =
+        wait_for(WAIT_TIMEOUT, "the leadership transfer to succeed", || cluster.run_ok(leader, &["step-down"]))?;
     ensure!(output.contains("leadership transferred to"), "{output}");
     cluster.wait_status(leader, "the leader to become a follower", |status| status["role"] == "follower")?;
     let next = cluster.leader()?;

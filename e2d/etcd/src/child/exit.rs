@@ -172,7 +172,7 @@ fn explanation(lines: &[ParsedLine], fatal: Option<usize>, cause: Cause) -> Opti
         return lines.last().filter(is_error).filter(|_| cause == Cause::Other);
     };
     let patterns = CAUSE_PATTERNS.iter().filter(|(of, _)| *of == cause).flat_map(|(_, patterns)| *patterns);
-    let matches_cause = |line: &&ParsedLine| line.severe && patterns.clone().any(|sign| line.text.contains(sign));
+    let matches_cause = |line: &&ParsedLine| line.severe && patterns.clone().any(|pattern| line.text.contains(pattern));
     lines.iter().skip(first).find(matches_cause).or(lines.get(first))
 }
 
@@ -180,8 +180,8 @@ const TERM: i32 = 15;
 
 fn cause_from_patterns(lines: &[ParsedLine]) -> Cause {
     let mut severe = lines.iter().filter(|line| line.severe);
-    let has = |sign: &str| lines.iter().any(|line| line.severe && line.text.contains(sign));
-    if let Some((cause, _)) = CAUSE_PATTERNS.iter().find(|(_, signs)| signs.iter().any(|sign| has(sign))) {
+    let has = |pattern: &str| lines.iter().any(|line| line.severe && line.text.contains(pattern));
+    if let Some((cause, _)) = CAUSE_PATTERNS.iter().find(|(_, signs)| signs.iter().any(|pattern| has(pattern))) {
         return *cause;
     }
     match severe.next().map(|line| line.text.as_str()) {

@@ -67,8 +67,8 @@ impl Identity {
 /// Returns whether the process has exited, whether or not it has been reaped.
 pub(super) fn has_exited(pidfd: &OwnedFd) -> bool {
     // A pidfd becomes readable when its process exits.
-    let mut ended = [PollFd::new(pidfd, PollFlags::IN)];
-    rustix::event::poll(&mut ended, Some(&Timespec::default())).is_ok_and(|count| count > 0)
+    let mut poll_fds = [PollFd::new(pidfd, PollFlags::IN)];
+    rustix::event::poll(&mut poll_fds, Some(&Timespec::default())).is_ok_and(|count| count > 0)
 }
 
 /// Reaps an exited child and returns its status. Returns `None` if it is not a child of this process.
@@ -103,7 +103,7 @@ pub(super) fn user_of(data_dir: &Utf8Path) -> io::Result<Option<User>> {
         let pair = args
             .windows(2)
             .any(|pair| matches!(pair[0], b"--data-dir" | b"-data-dir") && pair[1] == data_dir.as_str().as_bytes());
-        let is_etcd = args.first().is_some_and(|program| program.ends_with(b"etcd"));
+        let is_etcd = args.first().is_some_and(|binary| binary.ends_with(b"etcd"));
         is_etcd && (pair || args.iter().any(|arg| *arg == data_dir_flag || Some(*arg) == data_dir_flag.get(1..)))
     };
     if let Some(pid) = pids()?.find(|&pid| uses_data_dir(pid)) {

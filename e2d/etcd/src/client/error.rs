@@ -244,7 +244,10 @@ mod tests {
         {
             assert!(is_ambiguous(message), "{message}");
         }
-        assert!(is_ambiguous("etcdserver: mvcc: database space exceeded"), "etcd applies the put that exceeds the quota");
+        assert!(
+            is_ambiguous("etcdserver: mvcc: database space exceeded"),
+            "etcd applies the put that exceeds the quota"
+        );
         for message in ["etcdserver: unhealthy cluster", "etcdserver: not leader", "etcdserver: member not found"] {
             assert!(!is_ambiguous(message), "{message}");
         }

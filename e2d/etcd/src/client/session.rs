@@ -82,7 +82,7 @@ impl Client {
     /// Authenticates all calls through `session`, if there is one.
     pub async fn with_session(mut self, session: Option<Arc<Session>>) -> Result<Self, CallError> {
         if let Some(session) = &session {
-            self.raw = Arc::new(self.over(session.clone().wrap(self.channel.clone())).await?);
+            self.raw = Arc::new(self.raw_client_on(session.clone().wrap(self.channel.clone())).await?);
         }
         Ok(Self { session, ..self })
     }
@@ -172,10 +172,10 @@ impl Client {
     }
 
     async fn anonymous(&self) -> Result<Raw, CallError> {
-        self.over(etcd_client::Channel::Tonic(self.channel.clone())).await
+        self.raw_client_on(etcd_client::Channel::Tonic(self.channel.clone())).await
     }
 
-    async fn over(&self, channel: etcd_client::Channel) -> Result<Raw, CallError> {
+    async fn raw_client_on(&self, channel: etcd_client::Channel) -> Result<Raw, CallError> {
         Box::pin(Raw::from_channel(channel, None)).await.map_err(|error| self.login_call().failed(&error))
     }
 

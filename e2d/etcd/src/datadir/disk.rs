@@ -46,10 +46,10 @@ impl Disk {
         self.is_by(&DeviceResolver::default(), device)
     }
 
-    fn is_by(&self, names: &DeviceResolver, device: &Utf8Path) -> bool {
+    fn is_by(&self, resolver: &DeviceResolver, device: &Utf8Path) -> bool {
         let source = Utf8Path::new(&self.source);
-        match names.numbers(device) {
-            Some(wanted) => wanted == self.numbers || names.numbers(source) == Some(wanted),
+        match resolver.numbers(device) {
+            Some(wanted) => wanted == self.numbers || resolver.numbers(source) == Some(wanted),
             // The name cannot be resolved, so compare it with the mount source.
             None => device == source,
         }
@@ -143,17 +143,18 @@ mod tests {
     fn device_matches_by_number_kernel_name_or_udev_link() {
         let dir = tempfile::tempdir().unwrap();
         let root = Utf8Path::from_path(dir.path()).unwrap();
-        let names = DeviceResolver { kernel: root.join("block"), links: root.join("data") };
+        let resolver = DeviceResolver { kernel: root.join("block"), links: root.join("data") };
         for (name, numbers) in
             [("nvme9n1p3", "259:3"), ("nvme9n2", "259:9"), ("dm-1", "253:1"), ("cciss!c0d0", "104:0")]
         {
-            std::fs::create_dir_all(names.kernel.join(name)).unwrap();
-            std::fs::write(names.kernel.join(name).join("dev"), format!("{numbers}\n")).unwrap();
+            std::fs::create_dir_all(resolver.kernel.join(name)).unwrap();
+            std::fs::write(resolver.kernel.join(name).join("dev"), format!("{numbers}\n")).unwrap();
         }
-        std::fs::create_dir(&names.links).unwrap();
-        std::fs::write(names.links.join("b253:1"), "S:mapper/none-etcd\nS:disk/by-uuid/none-7\nE:DM_NAME=x\n").unwrap();
-        std::fs::write(names.links.join("c1:3"), "S:disk/by-uuid/none-8\n").unwrap();
-        let is = |disk: &Disk, device: &str| disk.is_by(&names, device.into());
+        std::fs::create_dir(&resolver.links).unwrap();
+        std::fs::write(resolver.links.join("b253:1"), "S:mapper/none-etcd\nS:disk/by-uuid/none-7\nE:DM_NAME=x\n")
+            .unwrap();
+        std::fs::write(resolver.links.join("c1:3"), "S:disk/by-uuid/none-8\n").unwrap();
+        let is = |disk: &Disk, device: &str| disk.is_by(&resolver, device.into());
         let on = |source: &str, numbers| Disk { source: source.to_owned(), numbers };
 
         assert!(is(&on("/dev/root", (259, 3)), "/dev/nvme9n1p3"), "matches by major and minor number");

@@ -266,6 +266,10 @@ mod tests {
         assert_eq!((prune(9, DAY, now + 2 * DAY), fixture.numbers()), (2, vec![4]));
         assert_eq!((prune(0, Duration::ZERO, now + 9 * DAY), fixture.numbers()), (0, vec![4]));
         fixture.fill("5");
-        assert_eq!(quarantine_data(&fixture.data, None, "r").unwrap().unwrap().number, 5, "sequence numbers are not reused");
+        assert_eq!(
+            quarantine_data(&fixture.data, None, "r").unwrap().unwrap().number,
+            5,
+            "sequence numbers are not reused"
+        );
     }
 }

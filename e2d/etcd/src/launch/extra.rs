@@ -203,7 +203,7 @@ mod tests {
 
     #[test]
     fn managed_malformed_and_repeated_flags_are_rejected() {
-        for owned in [
+        for managed in [
             "data-dir=/x",
             "--pre-vote=false",
             "experimental-initial-corrupt-check=false",
@@ -215,7 +215,7 @@ mod tests {
             "unsafe-no-fsync=true",
             "force-new-cluster=true",
         ] {
-            assert!(matches!(Extra::parse([owned]), Err(ExtraError::Owned { .. })), "{owned}");
+            assert!(matches!(Extra::parse([managed]), Err(ExtraError::Owned { .. })), "{managed}");
         }
         for malformed in ["max-txn-ops", "=1", "Max=1", "a b=1"] {
             assert!(matches!(Extra::parse([malformed]), Err(ExtraError::Malformed { .. })), "{malformed}");

@@ -20,8 +20,8 @@ on_each_version!(
     leader_detects_a_frozen_follower_by_its_traffic,
 );
 
-async fn three_members_bootstrap_with_the_predicted_ids(parts: Binaries) {
-    let mut cluster = Cluster::new(&parts, 3);
+async fn three_members_bootstrap_with_the_predicted_ids(binaries: Binaries) {
+    let mut cluster = Cluster::new(&binaries, 3);
     let clients = cluster.serve().await;
     let expected: Vec<_> = cluster.iter().map(|node| restore::expected_ids(&node.launch).unwrap()).collect();
     for (client, expected) in clients.iter().zip(&expected) {
@@ -57,8 +57,8 @@ async fn three_members_bootstrap_with_the_predicted_ids(parts: Binaries) {
     }
 }
 
-async fn leadership_transfers_on_request(parts: Binaries) {
-    let mut cluster = Cluster::new(&parts, 3);
+async fn leadership_transfers_on_request(binaries: Binaries) {
+    let mut cluster = Cluster::new(&binaries, 3);
     let clients = cluster.serve().await;
     let leader = cluster.leader(&clients).await;
     let (follower, other) = ((leader + 1) % 3, (leader + 2) % 3);
@@ -103,11 +103,11 @@ async fn leadership_transfers_on_request(parts: Binaries) {
     writes_seen.wait_for(|&count| count > before + 10).await.unwrap();
     stop.send(()).unwrap();
     let longest = writes.await.unwrap();
-    println!("etcd {}: longest write gap while the leader hands over and stops: {longest:?}", parts.minor);
+    println!("etcd {}: longest write gap while the leader hands over and stops: {longest:?}", binaries.minor);
 }
 
-async fn member_without_quorum_serves_only_local_reads(parts: Binaries) {
-    let mut cluster = Cluster::new(&parts, 3);
+async fn member_without_quorum_serves_only_local_reads(binaries: Binaries) {
+    let mut cluster = Cluster::new(&binaries, 3);
     let clients = cluster.serve().await;
     let all = clients[0].members(Consistency::Linearizable).await.unwrap();
     for node in &mut cluster[1..] {
@@ -134,21 +134,21 @@ async fn member_without_quorum_serves_only_local_reads(parts: Binaries) {
 
 /// Removes a member, retrying while etcd reports an unhealthy cluster. etcd ignores peer connections younger than 5 s.
 async fn remove(client: &Client, member: MemberId) -> Vec<Member> {
-    let mut left = Vec::new();
+    let mut remaining = Vec::new();
     until("the member to be removed", async || match client.remove(member).await {
         Ok(members) => {
-            left = members;
+            remaining = members;
             Ok(())
         }
         Err(error) if error.kind == Kind::Unhealthy => Err(error.to_string()),
         Err(error) => panic!("{error}"),
     })
     .await;
-    left
+    remaining
 }
 
-async fn removed_member_exits_as_removed_from_cluster(parts: Binaries) {
-    let mut cluster = Cluster::new(&parts, 3);
+async fn removed_member_exits_as_removed_from_cluster(binaries: Binaries) {
+    let mut cluster = Cluster::new(&binaries, 3);
     let clients = cluster.serve().await;
     let leader = cluster.leader(&clients).await;
     let (victim, rest) = ((leader + 1) % 3, (leader + 2) % 3);
@@ -166,8 +166,8 @@ async fn removed_member_exits_as_removed_from_cluster(parts: Binaries) {
     put(&clients[rest], 1).await;
 }
 
-async fn a_learner_joins_and_is_promoted(parts: Binaries) {
-    let mut first = Node::new(&parts, "n0");
+async fn a_learner_joins_and_is_promoted(binaries: Binaries) {
+    let mut first = Node::new(&binaries, "n0");
     let client = first.serve().await;
     put(&client, 10).await;
     let peer = url("http");
@@ -186,13 +186,13 @@ async fn a_learner_joins_and_is_promoted(parts: Binaries) {
     assert_eq!(refused(client.promote(MemberId(7)).await.map(drop)), Kind::MemberNotFound);
 
     let listed = vec![("n0".to_owned(), first.launch.peer.advertise.clone()), ("n1".to_owned(), vec![peer.clone()])];
-    let mut second = Node::with(&parts, "n1", peer, Start::Join { members: listed });
+    let mut second = Node::with(&binaries, "n1", peer, Start::Join { members: listed });
     second.start();
     let joined = second.client().await;
     until("the learner to catch up", async || {
-        let behind = client.status().await.map_err(|e| e.to_string())?.applied;
+        let leader_applied = client.status().await.map_err(|e| e.to_string())?.applied;
         let status = joined.status().await.map_err(|e| e.to_string())?;
-        if status.applied >= behind { Ok(()) } else { Err(format!("{} of {behind}", status.applied)) }
+        if status.applied >= leader_applied { Ok(()) } else { Err(format!("{} of {leader_applied}", status.applied)) }
     })
     .await;
     let status = joined.status().await.unwrap();
@@ -216,8 +216,8 @@ async fn a_learner_joins_and_is_promoted(parts: Binaries) {
     assert_eq!(get(&client, "k9").await.as_deref(), Some("v9"));
 }
 
-async fn leader_detects_a_frozen_follower_by_its_traffic(parts: Binaries) {
-    let mut cluster = Cluster::new(&parts, 3);
+async fn leader_detects_a_frozen_follower_by_its_traffic(binaries: Binaries) {
+    let mut cluster = Cluster::new(&binaries, 3);
     let clients = cluster.serve().await;
     let leader = cluster.leader(&clients).await;
     let (frozen, other) = ((leader + 1) % 3, (leader + 2) % 3);

@@ -19,8 +19,8 @@ on_each_version!(
     data_of_a_newer_etcd_is_detected,
 );
 
-async fn misconfigurations_have_distinct_exit_causes(parts: Binaries) {
-    let mut node = Node::new(&parts, "n0");
+async fn misconfigurations_have_distinct_exit_causes(binaries: Binaries) {
+    let mut node = Node::new(&binaries, "n0");
     let taken = std::net::TcpListener::bind(node.launch.peer.listen[0].authority()).unwrap();
     let exit = node.run_until_exit().await;
     assert_eq!((exit.cause, exit.code), (Cause::PortInUse, Some(1)), "{exit:?}");
@@ -47,8 +47,8 @@ async fn misconfigurations_have_distinct_exit_causes(parts: Binaries) {
 }
 
 /// Returns a gracefully stopped member with twenty keys.
-async fn stopped(parts: &Binaries) -> Node {
-    let mut node = Node::new(parts, "n0");
+async fn stopped(binaries: &Binaries) -> Node {
+    let mut node = Node::new(binaries, "n0");
     let client = node.serve().await;
     put(&client, 20).await;
     node.stop().await;
@@ -86,8 +86,8 @@ async fn assert_corrupt_and_run(node: &mut Node, what: &str) -> Exit {
     node.run_until_exit().await
 }
 
-async fn flipped_wal_byte_is_detected_by_e2d_and_etcd(parts: Binaries) {
-    let mut node = stopped(&parts).await;
+async fn flipped_wal_byte_is_detected_by_e2d_and_etcd(binaries: Binaries) {
+    let mut node = stopped(&binaries).await;
     let (file, frames) = frames(&node);
     let mut byte = [0];
     // Target the end of a record's data, after its CRC and before up to seven bytes of padding.
@@ -98,8 +98,8 @@ async fn flipped_wal_byte_is_detected_by_e2d_and_etcd(parts: Binaries) {
     assert_eq!(exit.cause, Cause::DataCorrupt, "{exit:?}");
 }
 
-async fn torn_wal_tail_is_reported_and_repaired_by_etcd(parts: Binaries) {
-    let mut node = stopped(&parts).await;
+async fn torn_wal_tail_is_reported_and_repaired_by_etcd(binaries: Binaries) {
+    let mut node = stopped(&binaries).await;
     let whole = node.data();
     let (file, frames) = frames(&node);
     let last = *frames.last().unwrap();
@@ -115,8 +115,8 @@ async fn torn_wal_tail_is_reported_and_repaired_by_etcd(parts: Binaries) {
 
 /// etcd 3.5 and later miss this corruption. They truncate the WAL there, and either drop the acknowledged entries after
 /// it or hang because the database is ahead. The test pins this undesirable behavior so that a change is noticed.
-async fn corrupt_wal_length_is_detected_even_if_etcd_misses_it(parts: Binaries) {
-    let mut node = stopped(&parts).await;
+async fn corrupt_wal_length_is_detected_even_if_etcd_misses_it(binaries: Binaries) {
+    let mut node = stopped(&binaries).await;
     let (file, frames) = frames(&node);
     let middle = frames[frames.len() / 2];
     file.write_all_at(&[0x7f], middle + 5).unwrap();
@@ -124,7 +124,7 @@ async fn corrupt_wal_length_is_detected_even_if_etcd_misses_it(parts: Binaries) 
         Contents::Damaged(damage) => assert!(damage.what.contains("followed by valid records"), "{damage:?}"),
         other => panic!("{other:?}"),
     }
-    match parts.minor {
+    match binaries.minor {
         Minor::V3_4 => assert_eq!(node.run_until_exit().await.cause, Cause::DataCorrupt),
         Minor::V3_5 | Minor::V3_6 | Minor::V3_7 => {
             node.start();
@@ -142,8 +142,8 @@ async fn corrupt_wal_length_is_detected_even_if_etcd_misses_it(parts: Binaries) 
     }
 }
 
-async fn corrupt_database_exits_as_data_corrupt(parts: Binaries) {
-    let mut node = stopped(&parts).await;
+async fn corrupt_database_exits_as_data_corrupt(binaries: Binaries) {
+    let mut node = stopped(&binaries).await;
     let database = File::options().write(true).open(node.launch.data_dir.join("member/snap/db")).unwrap();
     database.write_all_at(&[0xaa; 8192], 0).unwrap();
     let exit = node.run_until_exit().await;
@@ -159,8 +159,8 @@ async fn corrupt_database_exits_as_data_corrupt(parts: Binaries) {
     assert_eq!(get(&client, "k19").await.as_deref(), Some("v19"));
 }
 
-async fn data_of_a_newer_etcd_is_detected(parts: Binaries) {
-    let newer = match parts.minor {
+async fn data_of_a_newer_etcd_is_detected(binaries: Binaries) {
+    let newer = match binaries.minor {
         Minor::V3_4 => Minor::V3_5,
         Minor::V3_5 => Minor::V3_6,
         Minor::V3_6 => Minor::V3_7,
@@ -169,7 +169,7 @@ async fn data_of_a_newer_etcd_is_detected(parts: Binaries) {
     };
     let mut node = stopped(&Binaries::of(newer).await).await;
     assert!(!node.data().is_newer_than(node.program.version));
-    node.program = parts.programs.etcd;
+    node.program = binaries.programs.etcd;
     assert!(node.data().is_newer_than(node.program.version));
     let exit = node.run_until_exit().await;
     assert_eq!((exit.cause, exit.code), (Cause::NewerData, Some(1)), "{exit:?}");

@@ -65,14 +65,14 @@ const LONG_DIR_NAME: &str =
 
 impl Node {
     /// Creates a node that bootstraps a single-member cluster.
-    pub(crate) fn new(parts: &Binaries, name: &str) -> Self {
+    pub(crate) fn new(binaries: &Binaries, name: &str) -> Self {
         let peer = url("http");
         let start =
             Start::Found { founders: vec![(name.to_owned(), vec![peer.clone()])], token: "e2d-test".to_owned() };
-        Self::with(parts, name, peer, start)
+        Self::with(binaries, name, peer, start)
     }
 
-    pub(crate) fn with(parts: &Binaries, name: &str, peer: Url, start: Start) -> Self {
+    pub(crate) fn with(binaries: &Binaries, name: &str, peer: Url, start: Start) -> Self {
         let dir = match std::fs::metadata("/dev/shm") {
             Ok(_) => tempfile::tempdir_in("/dev/shm").unwrap(),
             Err(_) => tempfile::tempdir().unwrap(),
@@ -95,7 +95,7 @@ impl Node {
             tuning: Tuning { skip_fsync: true, ..Tuning::default() },
             extra: Extra::default(),
         };
-        Self { launch, program: parts.programs.etcd.clone(), child: None, dir: Some(dir) }
+        Self { launch, program: binaries.programs.etcd.clone(), child: None, dir: Some(dir) }
     }
 
     /// Switches to a data directory that the caller created and will remove.
@@ -157,8 +157,8 @@ impl Node {
     /// Waits for etcd to exit without signaling it.
     pub(crate) async fn wait_for_exit(&mut self) -> Exit {
         let child = self.child.take().unwrap();
-        let ended = tokio::time::timeout(WAIT_TIMEOUT, child.wait_for_exit()).await;
-        ended.unwrap_or_else(|_| panic!("etcd did not exit: {}", self.log())).clone()
+        let exit = tokio::time::timeout(WAIT_TIMEOUT, child.wait_for_exit()).await;
+        exit.unwrap_or_else(|_| panic!("etcd did not exit: {}", self.log())).clone()
     }
 
     /// Starts an etcd that is expected to fail, and waits for its exit.
@@ -235,11 +235,11 @@ pub(crate) struct Cluster(pub(crate) Vec<Node>);
 
 impl Cluster {
     /// Configures nodes `n0`, `n1`, … as initial members, without starting them.
-    pub(crate) fn new(parts: &Binaries, size: usize) -> Self {
+    pub(crate) fn new(binaries: &Binaries, size: usize) -> Self {
         let members: Vec<(String, Vec<Url>)> = (0..size).map(|n| (format!("n{n}"), vec![url("http")])).collect();
         let node = |(name, urls): &(String, Vec<Url>)| {
             let start = Start::Found { founders: members.clone(), token: "e2d-test-cluster".to_owned() };
-            Node::with(parts, name, urls[0].clone(), start)
+            Node::with(binaries, name, urls[0].clone(), start)
         };
         Self(members.iter().map(node).collect())
     }

@@ -22,8 +22,8 @@ on_each_version!(
     missing_quorum_is_observable,
 );
 
-async fn a_member_starts_serves_and_stops(parts: Binaries) {
-    let mut node = Node::new(&parts, "n0");
+async fn a_member_starts_serves_and_stops(binaries: Binaries) {
+    let mut node = Node::new(&binaries, "n0");
     let expected = restore::expected_ids(&node.launch).unwrap();
     assert_eq!(node.inspect(), Contents::Absent);
     let client = node.serve().await;
@@ -61,7 +61,7 @@ async fn a_member_starts_serves_and_stops(parts: Binaries) {
     assert!(data.last.index >= status.committed && data.hard_state.commit >= status.committed, "{data:?}");
     assert_eq!((data.last.term, data.hard_state.term), (status.term, status.term));
     assert_eq!(data.torn, None);
-    let cluster_version = match parts.minor {
+    let cluster_version = match binaries.minor {
         Minor::V3_4 => (3, 4),
         Minor::V3_5 => (3, 5),
         Minor::V3_6 => (3, 6),
@@ -82,8 +82,8 @@ async fn a_member_starts_serves_and_stops(parts: Binaries) {
     assert!(exit.lines.iter().any(|line| line.contains("cannot fetch cluster info")), "{exit:?}");
 }
 
-async fn client_port_opens_after_an_ungated_restart(parts: Binaries) {
-    let mut node = Node::new(&parts, "n0");
+async fn client_port_opens_after_an_ungated_restart(binaries: Binaries) {
+    let mut node = Node::new(&binaries, "n0");
     let port = node.launch.client.listen[0].authority().to_owned();
     let client = node.serve().await;
     put(&client, 1).await;
@@ -108,8 +108,8 @@ async fn client_port_opens_after_an_ungated_restart(parts: Binaries) {
 const DATA_DIR: &str = "E2D_TEST_SPAWN_ON";
 
 /// Runs in a subprocess: starts etcd and aborts, like a crashing e2d.
-fn start_etcd_and_crash(parts: &Binaries, launch: &str) -> ! {
-    let mut node = Node::new(parts, "n0");
+fn start_etcd_and_crash(binaries: &Binaries, launch: &str) -> ! {
+    let mut node = Node::new(binaries, "n0");
     let (data_dir, peer, client) = {
         let mut fields = launch.split(' ');
         (fields.next().unwrap(), fields.next().unwrap(), fields.next().unwrap())
@@ -126,11 +126,14 @@ fn start_etcd_and_crash(parts: &Binaries, launch: &str) -> ! {
 }
 
 /// Runs [`start_etcd_and_crash`] on the node's data directory, which leaves an orphaned etcd running.
-async fn spawn_orphaned_etcd(parts: &Binaries, node: &Node) {
+async fn spawn_orphaned_etcd(binaries: &Binaries, node: &Node) {
     let args =
         [node.launch.data_dir.as_str(), node.launch.peer.listen[0].as_str(), node.launch.client.listen[0].as_str()];
     let run = tokio::process::Command::new(std::env::current_exe().unwrap())
-        .args(["--exact", &format!("lifecycle::{:?}::restarted_e2d_adopts_a_running_etcd", parts.minor).to_lowercase()])
+        .args([
+            "--exact",
+            &format!("lifecycle::{:?}::restarted_e2d_adopts_a_running_etcd", binaries.minor).to_lowercase(),
+        ])
         .env(DATA_DIR, args.join(" "))
         // If etcd inherited these variables, it would exit or notify systemd.
         .envs([("ETCD_NAME", "other"), ("ETCD_FORCE_NEW_CLUSTER", "true"), ("NOTIFY_SOCKET", "/dev/null")])
@@ -140,13 +143,13 @@ async fn spawn_orphaned_etcd(parts: &Binaries, node: &Node) {
     assert_eq!(std::os::unix::process::ExitStatusExt::signal(&run.status), Some(6), "{run:?}");
 }
 
-async fn restarted_e2d_adopts_a_running_etcd(parts: Binaries) {
+async fn restarted_e2d_adopts_a_running_etcd(binaries: Binaries) {
     // This test is also the entry point of the subprocess.
     if let Ok(launch) = std::env::var(DATA_DIR) {
-        start_etcd_and_crash(&parts, &launch);
+        start_etcd_and_crash(&binaries, &launch);
     }
-    let mut node = Node::new(&parts, "n0");
-    spawn_orphaned_etcd(&parts, &node).await;
+    let mut node = Node::new(&binaries, "n0");
+    spawn_orphaned_etcd(&binaries, &node).await;
     let Found::Running(child) = child::find(&node.launch.data_dir).unwrap() else { panic!("not found") };
     let pid = child.pid();
     node.adopt(*child);
@@ -172,9 +175,9 @@ async fn restarted_e2d_adopts_a_running_etcd(parts: Binaries) {
     assert_eq!((exit.code, exit.signal), (None, None), "an adopted etcd has no exit status");
 }
 
-async fn restarted_e2d_reports_an_unmonitored_exit(parts: Binaries) {
-    let node = Node::new(&parts, "n0");
-    spawn_orphaned_etcd(&parts, &node).await;
+async fn restarted_e2d_reports_an_unmonitored_exit(binaries: Binaries) {
+    let node = Node::new(&binaries, "n0");
+    spawn_orphaned_etcd(&binaries, &node).await;
     let Found::Running(child) = child::find(&node.launch.data_dir).unwrap() else { panic!("not found") };
     let pid = rustix::process::Pid::from_raw(child.pid()).unwrap();
     drop(child);
@@ -190,8 +193,8 @@ async fn restarted_e2d_reports_an_unmonitored_exit(parts: Binaries) {
     assert!(matches!(child::find(&node.launch.data_dir).unwrap(), Found::Nothing), "an exit is reported only once");
 }
 
-async fn second_etcd_on_a_data_directory_is_refused(parts: Binaries) {
-    let mut node = Node::new(&parts, "n0");
+async fn second_etcd_on_a_data_directory_is_refused(binaries: Binaries) {
+    let mut node = Node::new(&binaries, "n0");
     node.start();
     let pid = node.child().pid();
     let second = |node: &Node| child::spawn(&node.program, &node.launch).unwrap_err();
@@ -220,8 +223,8 @@ async fn second_etcd_on_a_data_directory_is_refused(parts: Binaries) {
     assert!(client.status().await.is_ok(), "the client reconnects automatically");
 }
 
-async fn missing_quorum_is_observable(parts: Binaries) {
-    let mut cluster = crate::fixtures::Cluster::new(&parts, 3);
+async fn missing_quorum_is_observable(binaries: Binaries) {
+    let mut cluster = crate::fixtures::Cluster::new(&binaries, 3);
     let node = &mut cluster[0];
     node.start();
     let data_dir = node.launch.data_dir.clone();

@@ -31,13 +31,17 @@ async fn save_snapshot(client: &Client, path: &Utf8Path) {
         remaining = chunk.remaining;
         file.write_all(&chunk.bytes).unwrap();
     }
-    assert_eq!((remaining, file.metadata().unwrap().len() % 512), (0, 32), "the snapshot is a database followed by its checksum");
+    assert_eq!(
+        (remaining, file.metadata().unwrap().len() % 512),
+        (0, 32),
+        "the snapshot is a database followed by its checksum"
+    );
 }
 
 /// Returns a stopped member, the path of its snapshot, and its revision. The member has ten keys, plus some under and
 /// next to the `/_e2d` prefix.
-async fn node_with_snapshot(parts: &Binaries) -> (Node, Utf8PathBuf, Revision) {
-    let mut node = Node::new(parts, "n0");
+async fn node_with_snapshot(binaries: &Binaries) -> (Node, Utf8PathBuf, Revision) {
+    let mut node = Node::new(binaries, "n0");
     let client = node.serve().await;
     put(&client, 10).await;
     for key in ["/_e2d", "/_e2d/a", "/_e2d/snapshot/old", "/_e2e"] {
@@ -56,10 +60,10 @@ fn set_cluster_token(node: &mut Node, text: &str) {
     }
 }
 
-async fn restore_bumps_the_revision(parts: Binaries) {
-    let (mut node, path, before) = node_with_snapshot(&parts).await;
+async fn restore_bumps_the_revision(binaries: Binaries) {
+    let (mut node, path, before) = node_with_snapshot(&binaries).await;
     let old = node.data();
-    let programs = parts.programs.restore.as_ref().unwrap();
+    let programs = binaries.programs.restore.as_ref().unwrap();
     let refused = restore::restore(programs, &node.launch, &path, BUMP).await.unwrap_err();
     assert!(matches!(refused, RestoreError::NotEmpty { .. }), "{refused}");
     assert_eq!(node.data(), old);
@@ -104,9 +108,9 @@ async fn restore_bumps_the_revision(parts: Binaries) {
     assert_eq!(node.stop().await.cause, Cause::Stopped);
 }
 
-async fn a_failed_restore_changes_nothing(parts: Binaries) {
-    let mut node = Node::new(&parts, "n0");
-    let programs = parts.programs.restore.as_ref().unwrap();
+async fn a_failed_restore_changes_nothing(binaries: Binaries) {
+    let mut node = Node::new(&binaries, "n0");
+    let programs = binaries.programs.restore.as_ref().unwrap();
     std::fs::create_dir_all(node.state_dir()).unwrap();
     let garbage = node.state_dir().join("garbage");
     std::fs::write(&garbage, vec![7; 8192]).unwrap();
@@ -119,7 +123,7 @@ async fn a_failed_restore_changes_nothing(parts: Binaries) {
     assert!(!node.state_dir().join("restore").exists(), "the temporary database copy is removed");
 
     // A wrong trailing checksum, as after an undetected transfer error.
-    let (source, path, _) = node_with_snapshot(&parts).await;
+    let (source, path, _) = node_with_snapshot(&binaries).await;
     let mut bytes = std::fs::read(&path).unwrap();
     *bytes.last_mut().unwrap() ^= 1;
     std::fs::write(&garbage, bytes).unwrap();
@@ -136,16 +140,16 @@ async fn a_failed_restore_changes_nothing(parts: Binaries) {
     drop(source);
 }
 
-async fn restore_creates_one_member_of_a_three_member_cluster(parts: Binaries) {
-    let (source, path, _) = node_with_snapshot(&parts).await;
+async fn restore_creates_one_member_of_a_three_member_cluster(binaries: Binaries) {
+    let (source, path, _) = node_with_snapshot(&binaries).await;
     let members: Vec<(String, Vec<Url>)> = (0..3).map(|n| (format!("r{n}"), vec![url("http")])).collect();
     let start = Start::Found { founders: members.clone(), token: "e2d-three".to_owned() };
-    let mut node = Node::with(&parts, "r1", members[1].1[0].clone(), start);
+    let mut node = Node::with(&binaries, "r1", members[1].1[0].clone(), start);
     // Put the WAL on a separate disk.
     let other_disk = tempfile::tempdir_in("/dev/shm").unwrap();
     let wal_dir = Utf8Path::from_path(other_disk.path()).unwrap().join("wal");
     node.launch.wal_dir = Some(wal_dir.clone());
-    let programs = parts.programs.restore.as_ref().unwrap();
+    let programs = binaries.programs.restore.as_ref().unwrap();
     let restored = restore::restore(programs, &node.launch, &path, BUMP).await.unwrap();
     let ids: Vec<MemberId> =
         members.iter().map(|(_, urls)| raft_id::initial_member_id(&[urls[0].as_str()], "e2d-three")).collect();
@@ -158,7 +162,11 @@ async fn restore_creates_one_member_of_a_three_member_cluster(parts: Binaries) {
     let client = node.client().await;
     crate::fixtures::until("the restored member's metrics to report no leader", async || {
         let metrics = e2d_etcd::scrape::metrics(&node.launch.data_dir, std::time::Duration::from_secs(5)).await;
-        if metrics.is_ok_and(|metrics| metrics.has_leader == Some(false)) { Ok(()) } else { Err("no such metrics yet".to_owned()) }
+        if metrics.is_ok_and(|metrics| metrics.has_leader == Some(false)) {
+            Ok(())
+        } else {
+            Err("no such metrics yet".to_owned())
+        }
     })
     .await;
     assert!(

@@ -12,8 +12,8 @@ on_each_version!(copy_serves_uncommitted_entries);
 
 /// An entry beyond one disk's commit index may still have been acknowledged, because that disk can lack the leader's
 /// last message.
-async fn copy_serves_uncommitted_entries(parts: Binaries) {
-    let mut cluster = Cluster::new(&parts, 3);
+async fn copy_serves_uncommitted_entries(binaries: Binaries) {
+    let mut cluster = Cluster::new(&binaries, 3);
     // Low enough to trigger a raft snapshot.
     cluster.iter_mut().for_each(|node| node.launch.tuning.snapshot_entries = 20);
     // The leader keeps its role for this long after losing its followers.
@@ -42,9 +42,9 @@ async fn copy_serves_uncommitted_entries(parts: Binaries) {
     let data = cluster[leader].data();
     assert_eq!((&data.voters, &data.electors), (&members, &members));
     assert!(data.hard_state.commit < data.last.index && data.snapshot.is_some(), "{data:?}");
-    let home = cluster[leader].state_dir().join("scratch");
-    datadir::copy_as_committed(&cluster[leader].launch.data_dir, None, &home.join("data")).unwrap();
-    let scratch = Scratch::start(&parts.programs.etcd, &home).await.unwrap();
+    let scratch_dir = cluster[leader].state_dir().join("scratch");
+    datadir::copy_as_committed(&cluster[leader].launch.data_dir, None, &scratch_dir.join("data")).unwrap();
+    let scratch = Scratch::start(&binaries.programs.etcd, &scratch_dir).await.unwrap();
     assert_eq!(get(scratch.client(), "k59").await.as_deref(), Some("v59"));
     assert_eq!(get(scratch.client(), "late").await.as_deref(), Some("x"));
     assert_eq!(scratch.client().members(Consistency::Linearizable).await.unwrap().len(), 1);
@@ -54,11 +54,11 @@ async fn copy_serves_uncommitted_entries(parts: Binaries) {
 
 #[tokio::test]
 async fn start_on_a_corrupt_database_returns_the_etcd_error() {
-    let parts = Binaries::of(e2d_etcd::version::Minor::V3_6).await;
+    let binaries = Binaries::of(e2d_etcd::version::Minor::V3_6).await;
     let dir = tempfile::tempdir().unwrap();
-    let home = Utf8Path::from_path(dir.path()).unwrap();
-    std::fs::create_dir_all(home.join("data/member/snap")).unwrap();
-    std::fs::write(home.join("data/member/snap/db"), vec![7; 40_960]).unwrap();
-    let error = Scratch::start(&parts.programs.etcd, home).await.unwrap_err();
+    let scratch_dir = Utf8Path::from_path(dir.path()).unwrap();
+    std::fs::create_dir_all(scratch_dir.join("data/member/snap")).unwrap();
+    std::fs::write(scratch_dir.join("data/member/snap/db"), vec![7; 40_960]).unwrap();
+    let error = Scratch::start(&binaries.programs.etcd, scratch_dir).await.unwrap_err();
     assert!(matches!(&error, ScratchError::Ended { said, .. } if said.contains("database")), "{error}");
 }

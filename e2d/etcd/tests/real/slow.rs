@@ -9,8 +9,8 @@ use std::time::Duration;
 
 on_each_version!(a_session_survives_token_expiry_and_auth_changes);
 
-async fn a_session_survives_token_expiry_and_auth_changes(parts: Binaries) {
-    let mut node = Node::new(&parts, "auth");
+async fn a_session_survives_token_expiry_and_auth_changes(binaries: Binaries) {
+    let mut node = Node::new(&binaries, "auth");
     node.launch.extra = Extra::parse(["--auth-token-ttl=1", "--bcrypt-cost=4"]).unwrap();
     let credentials = |password: &str| Credentials { user: "root".into(), password: password.into() };
     let session = Session::new(Login::Passwords(Box::new(move || Ok(["new", "old"].map(credentials).into()))));

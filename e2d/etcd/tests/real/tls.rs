@@ -61,8 +61,8 @@ impl TestCa {
     }
 }
 
-async fn open_client_port_requires_mutual_tls(parts: Binaries) {
-    let mut node = Node::new(&parts, "n0");
+async fn open_client_port_requires_mutual_tls(binaries: Binaries) {
+    let mut node = Node::new(&binaries, "n0");
     let files = tempfile::tempdir_in("/dev/shm").unwrap();
     let files = Utf8Path::from_path(files.path()).unwrap();
     let (ip, port) = address();
@@ -86,7 +86,11 @@ async fn open_client_port_requires_mutual_tls(parts: Binaries) {
     settings.send_replace(ca.client(Some(other_ca.issue(ip))));
     assert!(client.status().await.is_err(), "a client certificate from another CA is rejected");
     settings.send_replace(ca.client(Some(identity())));
-    assert_eq!(client.revision(Consistency::Linearizable).await.unwrap().0, 2, "the same client connects once its certificate is valid");
+    assert_eq!(
+        client.revision(Consistency::Linearizable).await.unwrap().0,
+        2,
+        "the same client connects once its certificate is valid"
+    );
     assert_eq!(get(&client, "k0").await.as_deref(), Some("v0"));
     assert_eq!(node.stop().await.cause, Cause::Stopped);
 }

@@ -16,8 +16,8 @@ enum Corruption {
     Repeat(usize),
 }
 
-async fn corrupt_wal_never_yields_wrong_ids_or_extra_entries(parts: Binaries) {
-    let mut node = Node::new(&parts, "n0");
+async fn corrupt_wal_never_yields_wrong_ids_or_extra_entries(binaries: Binaries) {
+    let mut node = Node::new(&binaries, "n0");
     let client = node.serve().await;
     put(&client, 30).await;
     node.stop().await;
@@ -54,8 +54,8 @@ async fn corrupt_wal_never_yields_wrong_ids_or_extra_entries(parts: Binaries) {
             Corruption::Cut => bytes.truncate(at),
             Corruption::Zero(count) => bytes[at..used.min(at + count)].fill(0),
             Corruption::Write(with) => {
-                for (place, byte) in bytes[at..].iter_mut().zip(with) {
-                    *place = *byte;
+                for (target, byte) in bytes[at..].iter_mut().zip(with) {
+                    *target = *byte;
                 }
             }
             Corruption::Repeat(count) => {

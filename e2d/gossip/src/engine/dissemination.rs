@@ -111,9 +111,9 @@ impl Engine {
         let direct = (from.node, from.boot) == (origin, version.boot);
         let gone_for = Duration::from_secs(item.gone_for_secs.into());
         match self.items.merge(item.head, item.body.0, direct, gone_for, self.now) {
-            MergeResult::Accepted { notify: says_more, ended } => {
+            MergeResult::Accepted { notify: should_notify, ended } => {
                 self.events.extend(ended.map(|boot| Event::ItemsEnded { origin, boot }));
-                if says_more {
+                if should_notify {
                     let body = Bytes::copy_from_slice(item.body.0);
                     let Version { boot, counter, .. } = version;
                     self.events.push(Event::Item { origin, boot, topic, counter, body, direct });
@@ -188,8 +188,8 @@ impl Engine {
         self.send(from, response);
     }
 
-    pub(super) fn receive_bucket_hashes(&mut self, from: Peer, sums: &[u8]) -> Result<(), Rejection> {
-        let theirs = BucketHashes::from_bytes(sums).ok_or(Rejection::Malformed)?;
+    pub(super) fn receive_bucket_hashes(&mut self, from: Peer, hashes: &[u8]) -> Result<(), Rejection> {
+        let theirs = BucketHashes::from_bytes(hashes).ok_or(Rejection::Malformed)?;
         let differing = self.items.hashes().differing(&theirs);
         let first = self.rng.random_range(0..BUCKETS);
         let mut response = Heads { mask: 0, heads: Vec::new() };

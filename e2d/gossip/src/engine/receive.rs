@@ -121,7 +121,7 @@ impl Engine {
             Message::Items(batch) => self.receive_items(from, &batch),
             Message::Digest(digest) => self.receive_digest(from, digest),
             Message::Members(members) => self.receive_members(members),
-            Message::BucketHashes(sums) => return self.receive_bucket_hashes(from, sums.0),
+            Message::BucketHashes(hashes) => return self.receive_bucket_hashes(from, hashes.0),
             Message::Heads(heads) => self.receive_heads(from, &heads),
             Message::Pull(keys) => self.push(&[from], &keys, false),
             Message::Question(question) => {

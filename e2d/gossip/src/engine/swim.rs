@@ -363,4 +363,7 @@ fn update_suspicion(peers: &mut Peers, counters: &mut Counters, id: Identity, st
     }
 }
 
-const _: () = assert!(SMALL_CLUSTER_PEERS <= ALWAYS_SCAN_MEMBERS, "small clusters must check for suspicions after every foca call");
+const _: () = assert!(
+    SMALL_CLUSTER_PEERS <= ALWAYS_SCAN_MEMBERS,
+    "small clusters must check for suspicions after every foca call"
+);

@@ -61,8 +61,8 @@ impl BucketHashes {
     /// Returns `None` unless `bytes` holds exactly one hash per bucket.
     pub(crate) fn from_bytes(bytes: &[u8]) -> Option<Self> {
         let (chunks, rest) = bytes.as_chunks::<8>();
-        let sums: Vec<u64> = chunks.iter().map(|chunk| u64::from_be_bytes(*chunk)).collect();
+        let hashes: Vec<u64> = chunks.iter().map(|chunk| u64::from_be_bytes(*chunk)).collect();
         rest.is_empty().then_some(())?;
-        sums.try_into().ok().map(Self)
+        hashes.try_into().ok().map(Self)
     }
 }

@@ -68,11 +68,11 @@ proptest! {
         let heads: Vec<Head> = items.heads(u64::MAX).collect();
         prop_assert_eq!(&heads, &model(&history));
 
-        let mut sums = BucketHashes::default();
+        let mut hashes = BucketHashes::default();
         for head in &heads {
-            sums.toggle(head);
+            hashes.toggle(head);
         }
-        prop_assert_eq!(&sums, items.hashes());
+        prop_assert_eq!(&hashes, items.hashes());
         prop_assert_eq!(items.bytes, heads.len() * 8);
         for item in &history {
             let is_last = heads.contains(item);
@@ -106,11 +106,11 @@ proptest! {
     #[test]
     fn bucket_hashes_differ_exactly_when_item_versions_differ(history in history(), other in history()) {
         let of = |items: &[Head]| {
-            let mut sums = BucketHashes::default();
+            let mut hashes = BucketHashes::default();
             for head in model(items) {
-                sums.toggle(&head);
+                hashes.toggle(&head);
             }
-            sums
+            hashes
         };
         let (left, right) = (of(&history), of(&other));
         let differing = left.differing(&right);
@@ -139,20 +139,28 @@ fn membership_change_drops_old_items_before_the_new_process_publishes() {
     assert_eq!(items.set_current_process(NodeId(1), 4, BootId(9)), Some(BootId(50)));
     assert_eq!(items.iter().count(), 0);
     assert_eq!(merge(&mut items, head(1, 0, 3, 50, 8)), MergeResult::Superseded(4));
-    assert_eq!(merge(&mut items, head(1, 0, 0, 9, 1)), accepted(None), "the current process's items are accepted with any bump");
+    assert_eq!(
+        merge(&mut items, head(1, 0, 0, 9, 1)),
+        accepted(None),
+        "the current process's items are accepted with any bump"
+    );
 }
 
 #[test]
 fn relayed_item_is_reported_once_more_when_its_origin_confirms_it() {
     let mut items = Items::default();
-    let word = head(1, 0, 0, 50, 7);
-    let merge = |items: &mut Items, direct| items.merge(word, b"word", direct, Duration::ZERO, NOW);
+    let item_head = head(1, 0, 0, 50, 7);
+    let merge = |items: &mut Items, direct| items.merge(item_head, b"word", direct, Duration::ZERO, NOW);
     assert_eq!(merge(&mut items, false), accepted(None));
     assert_eq!(merge(&mut items, true), accepted(None));
     assert_eq!(merge(&mut items, true), MergeResult::Duplicate);
     assert_eq!(merge(&mut items, false), MergeResult::Duplicate);
     let renewed = items.merge(head(1, 0, 5, 50, 7), b"word", false, Duration::ZERO, NOW);
-    assert_eq!(renewed, MergeResult::Accepted { notify: false, ended: None }, "the same item with a higher bump causes no event");
+    assert_eq!(
+        renewed,
+        MergeResult::Accepted { notify: false, ended: None },
+        "the same item with a higher bump causes no event"
+    );
     assert!(items.iter().all(|item| item.direct), "the item is still marked as received directly");
 }
 
@@ -164,9 +172,17 @@ fn dead_node_items_expire_counting_the_downtime_that_the_sender_reports() {
     };
     assert_eq!(receive(&mut items, 1, 600), MergeResult::Rejected);
     assert_eq!(receive(&mut items, 2, 599), accepted(None));
-    assert_eq!(items.gone_for(NodeId(2), Moment(0)), Duration::from_secs(599), "the reported downtime counts even right after this node starts");
+    assert_eq!(
+        items.gone_for(NodeId(2), Moment(0)),
+        Duration::from_secs(599),
+        "the reported downtime counts even right after this node starts"
+    );
     items.set_current_process(NodeId(3), 0, BootId(1));
-    assert_eq!(receive(&mut items, 3, 599), accepted(None), "a live node's items are accepted whatever downtime is reported");
+    assert_eq!(
+        receive(&mut items, 3, 599),
+        accepted(None),
+        "a live node's items are accepted whatever downtime is reported"
+    );
     let later = Moment(0) + Duration::from_secs(1);
     assert_eq!(items.expire(later), [(NodeId(2), BootId(1))]);
     assert_eq!(items.expire(later + DEAD_ITEM_TTL * 10), []);

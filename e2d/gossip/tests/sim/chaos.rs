@@ -74,12 +74,12 @@ impl Chaos {
 
     /// Replays 100 random captured packets, as an attacker could.
     fn replay(&mut self) {
-        let tape = self.world.take_capture();
+        let captured = self.world.take_capture();
         for _ in 0..100 {
-            let at = self.world.random(tape.len() as u64) as usize;
-            self.world.transmit(tape[at].clone());
+            let at = self.world.random(captured.len() as u64) as usize;
+            self.world.transmit(captured[at].clone());
         }
-        self.world.capture = Some(tape);
+        self.world.capture = Some(captured);
     }
 
     fn thaw(&mut self, n: u32) {

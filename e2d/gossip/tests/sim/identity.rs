@@ -37,7 +37,11 @@ fn restarted_process_supersedes_the_old_one_immediately() {
             let renewals = world.engine(2).counters().renewals;
             assert!(renewals <= 1, "the new process raises its bump in one step, not {renewals}");
         }
-        assert_eq!(world.times(0, |event| matches!(event, Event::Down(_))), [], "the old process is replaced without first being marked down");
+        assert_eq!(
+            world.times(0, |event| matches!(event, Event::Down(_))),
+            [],
+            "the old process is replaced without first being marked down"
+        );
     }
 }
 
@@ -92,7 +96,9 @@ fn restart_supersedes_a_generation_that_only_some_peers_know() {
         let new = world.start(2, &[0]);
         world.publish(2, 0, "fresh");
         world.until("machine 0 to see the new process", SECOND, |w| w.sees(0, new));
-        world.until("machine 0 to receive the new item", millis(20), |w| w.item_body(0, 3, 0).as_deref() == Some("fresh"));
+        world.until("machine 0 to receive the new item", millis(20), |w| {
+            w.item_body(0, 3, 0).as_deref() == Some("fresh")
+        });
         world.heal();
         world.send_input(1, Input::Seeds(vec![addr(0)]));
         world.until("the cluster to converge after healing", SECOND * 5, World::is_converged);
@@ -157,5 +163,9 @@ fn advertising_another_nodes_address_does_not_displace_it() {
     assert!(world.engine(2).counters().rejected(Rejection::AddressClash) > 0, "the address clash is counted");
     world.send_input(0, Input::Ask { to: addr(2), id: 1, body: Bytes::new() });
     world.run(millis(50));
-    assert_eq!(world.times(2, |event| matches!(event, Event::Question { .. })).len(), 1, "the request reaches the address's real owner");
+    assert_eq!(
+        world.times(2, |event| matches!(event, Event::Question { .. })).len(),
+        1,
+        "the request reaches the address's real owner"
+    );
 }

@@ -57,8 +57,12 @@ fn joining_node_receives_all_items_including_large_ones() {
     }
     world.until("the large items to reach all nodes", SECOND, |w| (1..=3).all(|node| w.all_have(node, 7, &long)));
     world.start(3, &[0]);
-    world.until("the joining node to receive the small items", SECOND, |w| (1..=3).all(|node| (0..7).all(|topic| w.all_have(node, topic, "short"))));
-    world.until("the joining node to receive the large items", SECOND, |w| (1..=3).all(|node| w.all_have(node, 7, &long)));
+    world.until("the joining node to receive the small items", SECOND, |w| {
+        (1..=3).all(|node| (0..7).all(|topic| w.all_have(node, topic, "short")))
+    });
+    world.until("the joining node to receive the large items", SECOND, |w| {
+        (1..=3).all(|node| w.all_have(node, 7, &long))
+    });
 }
 
 #[test]
@@ -139,7 +143,9 @@ fn items_of_a_dead_node_expire_permanently_after_ten_minutes() {
     assert!(world.all_have(3, 0, "last words"));
     world.start(3, &[0, 1]);
     world.until("the joining node to receive the dead node's item", SECOND * 2, |w| w.all_have(3, 0, "last words"));
-    world.until("the dead node's item to expire", SECOND * 30, |w| [0, 1, 3].iter().all(|n| w.item_body(*n, 3, 0).is_none()));
+    world.until("the dead node's item to expire", SECOND * 30, |w| {
+        [0, 1, 3].iter().all(|n| w.item_body(*n, 3, 0).is_none())
+    });
     for _ in 0..60 {
         world.run(SECOND * 10);
         assert!([0, 1, 3].iter().all(|n| world.item_body(*n, 3, 0).is_none()));

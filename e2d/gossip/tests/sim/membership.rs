@@ -42,7 +42,9 @@ fn failure_is_detected_by_all_within_three_seconds_at_p95() {
             let phase = millis(world.random(4_000));
             world.run(phase);
             world.kill(0);
-            world.until("the killed node to be marked down", SECOND * 10, |w| (1..3).all(|n| w.state(n, 0) == Some(State::Down)))
+            world.until("the killed node to be marked down", SECOND * 10, |w| {
+                (1..3).all(|n| w.state(n, 0) == Some(State::Down))
+            })
         })
         .collect();
     assert!(quantile(&samples, 0.95) <= SECOND * 3, "p95 is {:?}", quantile(&samples, 0.95));
@@ -54,7 +56,9 @@ fn failure_detected_by_one_node_reaches_all_immediately() {
         let mut world = World::new(seed);
         cluster(&mut world, 5);
         world.kill(0);
-        world.until("the killed node to be marked down", SECOND * 10, |w| (1..5).all(|n| w.state(n, 0) == Some(State::Down)));
+        world.until("the killed node to be marked down", SECOND * 10, |w| {
+            (1..5).all(|n| w.state(n, 0) == Some(State::Down))
+        });
         let down_times = (1..5).flat_map(|n| world.times(n, |event| matches!(event, Event::Down(_))));
         let down_times: Vec<Duration> = down_times.collect();
         let spread = down_times.iter().max().unwrap().abs_diff(*down_times.iter().min().unwrap());
@@ -95,7 +99,11 @@ fn frozen_node_rejoins_automatically_and_marks_no_peer_down() {
         assert_eq!(world.times(1, |event| matches!(event, Event::Down(_))), [], "the frozen node marks no peer down");
         assert_eq!(world.engine(0).counters().false_deaths, 1);
         assert_eq!(world.engine(1).counters().freezes, 1);
-        assert_eq!(world.times(0, |event| matches!(event, Event::Replaced { .. })), [], "a thawed process is not reported as replaced");
+        assert_eq!(
+            world.times(0, |event| matches!(event, Event::Replaced { .. })),
+            [],
+            "a thawed process is not reported as replaced"
+        );
     }
 }
 
@@ -199,7 +207,9 @@ fn node_partitioned_right_after_an_identity_change_still_detects_failures() {
     world.thaw(1);
     world.until("the thawed node to raise its bump", SECOND, |w| w.engine(1).counters().renewals == 1);
     world.partition(&[1], &[0, 2]);
-    world.until("the isolated node to mark its peers down", SECOND * 10, |w| [0, 2].iter().all(|n| w.state(1, *n) == Some(State::Down)));
+    world.until("the isolated node to mark its peers down", SECOND * 10, |w| {
+        [0, 2].iter().all(|n| w.state(1, *n) == Some(State::Down))
+    });
 }
 
 #[test]
@@ -207,7 +217,9 @@ fn leaving_node_is_marked_down_immediately() {
     let mut world = World::new(5);
     cluster(&mut world, 5);
     world.send_input(2, Input::Leave);
-    world.until("the peers to mark the leaving node down", millis(10), |w| [0, 1, 3, 4].iter().all(|n| w.state(*n, 2) == Some(State::Down)));
+    world.until("the peers to mark the leaving node down", millis(10), |w| {
+        [0, 1, 3, 4].iter().all(|n| w.state(*n, 2) == Some(State::Down))
+    });
     world.run(SECOND * 30);
     let sent = world.engine(2).counters().packets_out;
     world.run(SECOND * 30);

@@ -12,24 +12,24 @@ fn ask(world: &mut World, from: u32, to: u32, id: u64, body: &[u8]) {
 }
 
 fn requests_received(world: &World, at: u32) -> Vec<(Peer, u64, Bytes)> {
-    let at_it = world.seen.iter().filter(|seen| seen.by == addr(at));
-    let question = |event: &Event| match event {
+    let events = world.seen.iter().filter(|seen| seen.by == addr(at));
+    let as_request = |event: &Event| match event {
         Event::Question { from, id, body } => Some((*from, *id, body.clone())),
         _ => None,
     };
-    at_it.filter_map(|seen| question(&seen.event)).collect()
+    events.filter_map(|seen| as_request(&seen.event)).collect()
 }
 
 #[test]
 fn request_reaches_a_non_member() {
     let mut world = World::new(1);
-    let asker = world.start(0, &[]);
+    let requester = world.start(0, &[]);
     let other = world.start(1, &[]);
     for (id, size) in [(1, 3), (2, 64 * 1024)] {
         ask(&mut world, 0, 1, id, &vec![b'q'; size]);
         world.until("the request to arrive", millis(50), |w| requests_received(w, 1).len() as u64 == id);
         let (from, got, body) = requests_received(&world, 1).pop().unwrap();
-        assert_eq!((from, got, body.len()), (asker, id, size));
+        assert_eq!((from, got, body.len()), (requester, id, size));
         world.send_input(1, Input::Answer { to: from, id, body: Bytes::from(vec![b'a'; size]) });
         world.until("the response to arrive", millis(50), |w| {
             let body = Bytes::from(vec![b'a'; size]);
@@ -51,7 +51,9 @@ fn retried_request_reaches_a_restarted_process() {
         ask(&mut world, 0, 1, 2, b"who");
         world.run(millis(50));
         ask(&mut world, 0, 1, 3, b"who");
-        world.until("the retry to reach the restarted process", millis(50), |w| requests_received(w, 1).iter().any(|(_, id, _)| *id == 3));
+        world.until("the retry to reach the restarted process", millis(50), |w| {
+            requests_received(w, 1).iter().any(|(_, id, _)| *id == 3)
+        });
     }
 }
 
@@ -82,13 +84,19 @@ fn seed_that_advertises_a_different_address_is_reachable() {
         let mut world = World::new(seed);
         world.alias(9, 1);
         let other = world.start(1, &[]);
-        let asker = world.start(0, &[9]);
-        world.until("the nodes to see each other through the alias", millis(300), |w| w.sees(0, other) && w.sees(1, asker));
+        let requester = world.start(0, &[9]);
+        world.until("the nodes to see each other through the alias", millis(300), |w| {
+            w.sees(0, other) && w.sees(1, requester)
+        });
         ask(&mut world, 0, 9, 1, b"there?");
         world.until("the request to arrive through the alias", millis(50), |w| requests_received(w, 1).len() == 1);
         let before = world.packets;
         world.run(SECOND * 10);
-        assert!(world.packets - before < 300, "handshakes with the seed did not back off: {} packets", world.packets - before);
+        assert!(
+            world.packets - before < 300,
+            "handshakes with the seed did not back off: {} packets",
+            world.packets - before
+        );
         world.kill(1);
         world.run(SECOND * 10);
         let next = world.start(1, &[]);

@@ -48,8 +48,8 @@ fn replay_to_running_nodes_changes_nothing() {
                 captured.swap(at, world.random(at as u64 + 1) as usize);
             }
             for packet in &captured {
-                let answers = world.inject(packet.clone());
-                assert!(answers.is_empty(), "seed {seed}: a replayed packet got a reply");
+                let replies = world.inject(packet.clone());
+                assert!(replies.is_empty(), "seed {seed}: a replayed packet got a reply");
             }
         }
         assert_eq!(before, ALL.map(|n| visible_state(&world, n)), "seed {seed}");
@@ -67,8 +67,11 @@ fn replay_to_other_nodes_changes_nothing() {
     let seen = world.seen.len();
     for packet in &captured {
         for to in ALL.map(addr).into_iter().filter(|to| *to != packet.to && *to != packet.from) {
-            for answer in world.inject(Packet { to, ..packet.clone() }) {
-                assert!(answer.bytes.len() <= packet.bytes.len().max(140), "an oversized reply allows traffic amplification");
+            for reply in world.inject(Packet { to, ..packet.clone() }) {
+                assert!(
+                    reply.bytes.len() <= packet.bytes.len().max(140),
+                    "an oversized reply allows traffic amplification"
+                );
             }
         }
     }
@@ -119,8 +122,11 @@ fn replay_to_a_restarted_node_changes_nothing() {
         world.start(0, &[]);
         for _ in 0..3 {
             for packet in captured.iter().filter(|packet| packet.to == addr(0)) {
-                for answer in world.inject(packet.clone()) {
-                    assert!(answer.bytes.len() <= packet.bytes.len().max(140), "seed {seed}: an oversized reply allows traffic amplification");
+                for reply in world.inject(packet.clone()) {
+                    assert!(
+                        reply.bytes.len() <= packet.bytes.len().max(140),
+                        "seed {seed}: an oversized reply allows traffic amplification"
+                    );
                 }
             }
             world.run(SECOND * 7);
@@ -176,8 +182,8 @@ fn a_packet_with_any_bit_flipped_is_dropped() {
             let mut bytes = packet.bytes.to_vec();
             bytes[bit / 8] ^= 1 << (bit % 8);
             let before = (visible_state(&world, 0), world.engine(0).counters().rejected_total());
-            let answers = world.inject(Packet { bytes: bytes.into(), ..packet.clone() });
-            assert!(answers.is_empty(), "bit {bit}");
+            let replies = world.inject(Packet { bytes: bytes.into(), ..packet.clone() });
+            assert!(replies.is_empty(), "bit {bit}");
             let after = (visible_state(&world, 0), world.engine(0).counters().rejected_total());
             assert_eq!((before.0, before.1 + 1), after, "bit {bit}");
         }
@@ -228,7 +234,8 @@ fn replayed_handshake_flood_is_rate_limited_without_blocking_a_join() {
         world.run(Duration::from_micros(100));
     }
     assert!(hellos.len() >= 2 && answers < 100, "{answers} replies to 1000 replays of {} hellos", hellos.len());
-    world.until("machine 1 to join despite the flood", millis(300), |w| w.state(0, 1) == Some(e2d_gossip::State::Alive));
+    world
+        .until("machine 1 to join despite the flood", millis(300), |w| w.state(0, 1) == Some(e2d_gossip::State::Alive));
 }
 
 #[test]
@@ -244,14 +251,16 @@ fn keys_rotate_in_a_live_cluster() {
                 world.send_input(n, Input::Keys(ring(first, second)));
                 let text = format!("step {step} node {n}");
                 world.publish(n, 0, &text);
-                world.until("the item to propagate during the key rotation", SECOND * 2, |w| w.all_have(u64::from(n) + 1, 0, &text));
+                world.until("the item to propagate during the key rotation", SECOND * 2, |w| {
+                    w.all_have(u64::from(n) + 1, 0, &text)
+                });
                 world.run(SECOND * 3);
             }
         }
         let died = world.seen.iter().any(|seen| matches!(seen.event, e2d_gossip::Event::Down(_)));
         assert!(!died, "seed {seed}: a node was marked down during the key rotation");
-        let unopened: u64 = ALL.iter().map(|n| world.engine(*n).counters().rejected(Rejection::UnknownKey)).sum();
-        assert_eq!(unopened, 0);
+        let undecryptable: u64 = ALL.iter().map(|n| world.engine(*n).counters().rejected(Rejection::UnknownKey)).sum();
+        assert_eq!(undecryptable, 0);
         world.start_as(3, 4, &ring(1, None), &ALL);
         world.run(SECOND * 5);
         assert_eq!(world.engine(3).peers().count(), 0, "a node with only the old key cannot join");

@@ -238,8 +238,8 @@ impl World {
     pub fn transmit(&mut self, packet: Packet) {
         self.packets += 1;
         self.bytes += packet.bytes.len() as u64;
-        if let Some(tape) = &mut self.capture {
-            tape.push(packet.clone());
+        if let Some(capture) = &mut self.capture {
+            capture.push(packet.clone());
         }
         let is_lost = packet.via == Via::Datagram && self.loss > 0.0 && self.rng.random_bool(self.loss);
         if is_lost || self.cuts.contains(&(packet.from, packet.to)) {

@@ -65,9 +65,9 @@ impl Real {
             ("too many learner members", Refusal::TooManyLearners),
             ("can only promote a learner member", Refusal::NotReady),
         ];
-        match known.iter().find(|(sign, _)| stderr.contains(sign)) {
+        match known.iter().find(|(text, _)| stderr.contains(text)) {
             Some((_, refusal)) => Ok(Change::Refused(*refusal)),
-            None if ["deadline exceeded", "no leader", "timed out"].iter().any(|sign| stderr.contains(sign)) => {
+            None if ["deadline exceeded", "no leader", "timed out"].iter().any(|text| stderr.contains(text)) => {
                 Ok(Change::NoAnswer)
             }
             None => bail!("{args:?}: {}", stderr.trim()),
@@ -172,12 +172,12 @@ impl EtcdCluster for Real {
 
     fn promote(&mut self, by: u8, n: u8) -> Result<Change> {
         let id = self.member(by, n)?;
-        let may = self.running.contains_key(&n) && self.members(by)?.1.contains(&n);
+        let is_running_learner = self.running.contains_key(&n) && self.members(by)?.1.contains(&n);
         // A running learner eventually catches up, which can take a while on a busy host.
         let end = Instant::now() + ANSWER_TIMEOUT;
         loop {
             let done = self.change(by, &["member", "promote", &id])?;
-            if done != Change::Refused(Refusal::NotReady) || !may || Instant::now() >= end {
+            if done != Change::Refused(Refusal::NotReady) || !is_running_learner || Instant::now() >= end {
                 return Ok(done);
             }
             std::thread::sleep(SETTLE_TIME / 4);
@@ -194,8 +194,9 @@ impl EtcdCluster for Real {
     fn members(&mut self, by: u8) -> Result<(Vec<u8>, Vec<u8>)> {
         let (mut voters, mut learners) = (Vec::new(), Vec::new());
         for member in self.list(by)? {
-            let at =
-                (1..=5).find(|n| member["peerURLs"][0] == self.url(*n, 2380).as_str()).context("a member has an unknown peer URL")?;
+            let at = (1..=5)
+                .find(|n| member["peerURLs"][0] == self.url(*n, 2380).as_str())
+                .context("a member has an unknown peer URL")?;
             if member["isLearner"] == true { learners.push(at) } else { voters.push(at) }
         }
         voters.sort_unstable();
@@ -211,7 +212,11 @@ impl EtcdCluster for Real {
         if exited.is_err() {
             return Ok(false);
         }
-        ensure!(running.log()?.contains("removed"), "m{n} exited for a reason other than its removal: {}", running.last_line());
+        ensure!(
+            running.log()?.contains("removed"),
+            "m{n} exited for a reason other than its removal: {}",
+            running.last_line()
+        );
         Ok(true)
     }
 

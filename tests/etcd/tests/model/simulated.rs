@@ -132,10 +132,10 @@ impl EtcdCluster for Simulated {
     }
 
     fn add_learner(&mut self, by: u8, n: u8) -> Result<Change> {
-        let taken = url(n);
+        let peer_url = url(n);
         let done = self.change(
             by,
-            |tick, disk, server| raft::may_add(tick, disk, server, &taken),
+            |tick, disk, server| raft::may_add(tick, disk, server, &peer_url),
             Op::AddLearner(id(n), url(n)),
         );
         if done == Change::Done {
@@ -155,8 +155,9 @@ impl EtcdCluster for Simulated {
     fn members(&mut self, by: u8) -> Result<(Vec<u8>, Vec<u8>)> {
         let leader = self.leader_for(by).context("no leader")?;
         let slots = &self.disks[&leader].applied.members;
-        let of = |voter: bool| slots.iter().filter(|(_, seat)| seat.voter == voter).map(|(id, _)| id.0 as u8).collect();
-        Ok((of(true), of(false)))
+        let ids_of =
+            |voter: bool| slots.iter().filter(|(_, slot)| slot.voter == voter).map(|(id, _)| id.0 as u8).collect();
+        Ok((ids_of(true), ids_of(false)))
     }
 
     fn is_removed(&mut self, n: u8) -> Result<bool> {

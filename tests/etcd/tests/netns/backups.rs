@@ -15,8 +15,8 @@ const STORE_UNAVAILABLE: &str = include_str!("../../../../docs/runbooks/backup-s
 fn restore_waits_for_the_encryption_key() -> Result<()> {
     let mut cluster = Setup::new("backup_keys", 1).build()?;
     let key = |name: &str, number| key_file(&cluster.dir().join(name), number);
-    let (former, other, new) = (key("former", 1)?, key("other", 2)?, key("new", 3)?);
-    cluster.set_flags(1, &["--snapshot-key-file", &former]);
+    let (old, other, new) = (key("former", 1)?, key("other", 2)?, key("new", 3)?);
+    cluster.set_flags(1, &["--snapshot-key-file", &old]);
     cluster.start(1)?;
     cluster.wait_healthy("after bootstrap")?;
     cluster.wait_for_snapshot()?;
@@ -32,15 +32,15 @@ fn restore_waits_for_the_encryption_key() -> Result<()> {
         cluster.ensure_off(1)?;
     }
     for block in blocks(WRONG_KEY) {
-        cluster.run_runbook(1, block, &[("KEY", &former), ("NEW", &new)])?;
+        cluster.run_runbook(1, block, &[("KEY", &old), ("NEW", &new)])?;
     }
     cluster.set_flags(1, &["--snapshot-key-file", &new]);
     cluster.start(1)?;
     cluster.wait_healthy("with the new key")?;
     cluster.assert_no_loss("although they were backed up")?;
     cluster.wait_for_snapshot()?;
-    let plain = cluster.snapshot_files(1)?.into_iter().chain(cluster.snapshot_files(2)?);
-    ensure!(!plain.into_iter().any(|path| path.extension() == Some("zst")), "a snapshot is not encrypted");
+    let files = cluster.snapshot_files(1)?.into_iter().chain(cluster.snapshot_files(2)?);
+    ensure!(!files.into_iter().any(|path| path.extension() == Some("zst")), "a snapshot is not encrypted");
     cluster.finish(&log_gate().allow("SnapshotUnreadable", "the node starts without the snapshots' key"))
 }
 
@@ -156,7 +156,10 @@ fn losing_all_machines_loses_at_most_two_seconds_of_writes() -> Result<()> {
     }
     wipe_and_restore(&mut cluster, "after a power loss and a restore")?;
     let lost = cluster.lost_writes()?;
-    ensure!(lost.iter().all(|write| *write > safe), "lost writes {lost:?}, although write {safe} was acknowledged two seconds before the power loss");
+    ensure!(
+        lost.iter().all(|write| *write > safe),
+        "lost writes {lost:?}, although write {safe} was acknowledged two seconds before the power loss"
+    );
     ensure!(cluster.header()?.1 > before, "the revision did not increase across the restore (S9)");
     cluster.finish(&log_gate())
 }

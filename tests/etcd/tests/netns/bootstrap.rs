@@ -12,8 +12,8 @@ const BOOTSTRAP: &str = "begin bootstrap of epoch";
 /// Checks that exactly one cluster has ever existed, and that it was bootstrapped once.
 fn assert_single_bootstrap(cluster: &Cluster) -> Result<()> {
     ensure!(cluster.all().any(|n| cluster.log(n).is_ok_and(|log| log.contains(BOOTSTRAP))), "no bootstrap was logged");
-    let ever = cluster.logged_cluster_ids()?;
-    ensure!(ever.len() == 1, "etcd has run in the clusters {ever:?}");
+    let cluster_ids = cluster.logged_cluster_ids()?;
+    ensure!(cluster_ids.len() == 1, "etcd has run in the clusters {cluster_ids:?}");
     let lineage = cluster.lineage()?;
     let is_first_epoch = lineage["epoch"] == 1 && lineage["history"].as_array().is_some_and(Vec::is_empty);
     ensure!(is_first_epoch && lineage["state"] == "live", "the lineage is {lineage}");
@@ -40,7 +40,10 @@ fn staggered_nodes_bootstrap_one_cluster() -> Result<()> {
     let (_, backed_up) = wait_for(WAIT_TIMEOUT, "the first snapshot", || cluster.latest_snapshot())?;
     let (_, revision) = cluster.header()?;
     let keys = cluster.etcdctl(&["get", "", "--prefix", "--keys-only"])?;
-    ensure!((backed_up, revision, keys.trim()) == (1, 1, ""), "the new cluster has revision {revision} and the keys {keys:?}");
+    ensure!(
+        (backed_up, revision, keys.trim()) == (1, 1, ""),
+        "the new cluster has revision {revision} and the keys {keys:?}"
+    );
     cluster.wait_healthy("after the last node started")?;
     assert_single_bootstrap(&cluster)?;
     cluster.finish(&log_gate())
@@ -182,18 +185,18 @@ fn restore_waits_for_a_missing_or_corrupt_store() -> Result<()> {
         cluster.power_off(n)?;
         cluster.wipe(n)?;
     }
-    let (store, away) = (cluster.dir().join("store"), cluster.dir().join("away"));
-    fs_err::rename(&store, &away)?;
+    let (store, moved) = (cluster.dir().join("store"), cluster.dir().join("away"));
+    fs_err::rename(&store, &moved)?;
     cluster.start_all()?;
     cluster.all().try_for_each(|n| cluster.wait_for_reason_with(n, "StoreUnreachable", "does not exist"))?;
 
-    copy(&away, &store)?;
+    copy(&moved, &store)?;
     ensure!(cluster.corrupt_snapshots()? > 0, "there was no snapshot to corrupt");
     cluster.wait_status_contains("cannot decode snapshot")?;
     ensure!(cluster.write().is_err(), "the cluster accepted a write");
     // Repair the store from another copy of the snapshots.
     fs_err::remove_dir_all(store.join("archives"))?;
-    copy(&away.join("archives"), &store.join("archives"))?;
+    copy(&moved.join("archives"), &store.join("archives"))?;
     cluster.wait_all_replaced(&before, "when the store is back")?;
     cluster.assert_no_loss("although they were backed up")?;
     let (after, _) = cluster.header()?;

@@ -148,9 +148,9 @@ fn rolled_back_disk_rejoins_as_a_new_member() -> Result<()> {
     copy(cluster.disk(3), &old)?;
     cluster.start(3)?;
     cluster.wait_healthy("after the disk was copied")?;
-    let then = cluster.acknowledged();
+    let before = cluster.acknowledged();
     wait_for(WAIT_TIMEOUT, "a hundred writes", || -> Result<()> {
-        ensure!(cluster.acknowledged() > then + 100, "{} of {then} + 100", cluster.acknowledged());
+        ensure!(cluster.acknowledged() > before + 100, "{} of {before} + 100", cluster.acknowledged());
         Ok(())
     })?;
     cluster.power_off(3)?;
@@ -169,7 +169,7 @@ fn single_disk_older_than_its_backups_waits_for_an_operator() -> Result<()> {
     let mut cluster = Setup::new("older_than_store", 1).build()?;
     cluster.start(1)?;
     cluster.wait_healthy("after bootstrap")?;
-    let [old, aside] = ["old", "aside"].map(|name| cluster.dir().join(name));
+    let [old, moved] = ["old", "aside"].map(|name| cluster.dir().join(name));
     cluster.power_off(1)?;
     copy(cluster.disk(1), &old)?;
     cluster.start(1)?;
@@ -183,9 +183,13 @@ fn single_disk_older_than_its_backups_waits_for_an_operator() -> Result<()> {
     cluster.wait_for_reason_with(1, "DiskRolledBack", "older than snapshot")?;
     cluster.sleep(Duration::from_secs(5));
     ensure!(cluster.etcd_pid(1).is_err(), "the older disk serves");
-    ensure!(cluster.latest_snapshot()?.1 >= newest, "the latest snapshot has revision {}", cluster.latest_snapshot()?.1);
+    ensure!(
+        cluster.latest_snapshot()?.1 >= newest,
+        "the latest snapshot has revision {}",
+        cluster.latest_snapshot()?.1
+    );
     cluster.ensure_off(1)?;
-    fs_err::rename(cluster.disk(1), aside)?;
+    fs_err::rename(cluster.disk(1), moved)?;
     cluster.start(1)?;
     cluster.wait_healthy("after a restore from the backups")?;
     cluster.assert_no_loss("after a disk was rolled back")?;
@@ -215,8 +219,8 @@ fn two_rolled_back_disks_do_not_form_a_quorum() -> Result<()> {
     for n in cluster.all() {
         cluster.power_off(n)?;
     }
-    for ((n, copied), (_, kept)) in old.iter().zip(&new) {
-        fs_err::rename(cluster.disk(*n), kept)?;
+    for ((n, copied), (_, current)) in old.iter().zip(&new) {
+        fs_err::rename(cluster.disk(*n), current)?;
         copy(copied, cluster.disk(*n))?;
     }
     cluster.start_all()?;
@@ -226,10 +230,10 @@ fn two_rolled_back_disks_do_not_form_a_quorum() -> Result<()> {
     cluster.sleep(Duration::from_secs(5));
     ensure!(cluster.write().is_err(), "the cluster accepted a write");
     ensure!(cluster.lineage()?["epoch"] == 1, "another epoch was claimed: {}", cluster.lineage()?);
-    let (n, kept) = &new[0];
+    let (n, current) = &new[0];
     cluster.ensure_off(*n)?;
     cluster.wipe(*n)?;
-    copy(kept, cluster.disk(*n))?;
+    copy(current, cluster.disk(*n))?;
     cluster.start(*n)?;
     cluster.wait_one_replaced(&members, "after an up-to-date disk returned")?;
     cluster.assert_no_loss("after two disks were rolled back")?;
@@ -278,7 +282,11 @@ fn cloned_disk_does_not_duplicate_a_running_member() -> Result<()> {
     wait_for(WAIT_TIMEOUT, "the clone to report that its disk is a copy", || -> Result<()> {
         let status = cluster.status(4)?;
         let output = status["waits"].to_string() + &cluster.log(4)?;
-        ensure!(output.contains("copy") || output.contains("this disk belongs at"), "the node is waiting for {}", status["waits"]);
+        ensure!(
+            output.contains("copy") || output.contains("this disk belongs at"),
+            "the node is waiting for {}",
+            status["waits"]
+        );
         Ok(())
     })?;
     ensure!(cluster.wait_healthy("while the clone is running")? == members, "the members have changed");

@@ -125,7 +125,10 @@ fn single_node_with_a_full_disk_advises_freeing_space() -> Result<()> {
 
     let filler = cluster.fill_disk(1, "n1/e2d")?;
     let value = "x".repeat(100_000);
-    ensure!((0..200).any(|n| cluster.etcdctl(&["put", &format!("bulk/{n}"), &value]).is_err()), "no write failed on the full disk");
+    ensure!(
+        (0..200).any(|n| cluster.etcdctl(&["put", &format!("bulk/{n}"), &value]).is_err()),
+        "no write failed on the full disk"
+    );
     let status = wait_for(WAIT_TIMEOUT, "the status to advise freeing disk space", || -> Result<Value> {
         let status = cluster.status(1)?;
         ensure!(status["advice"][0].to_string().contains("free at least 256 MiB"), "{status:#}");

@@ -60,9 +60,9 @@ fn three_nodes_under_every_fault() -> Result<()> {
     cluster.assert_no_loss("after one disk was wiped")?;
     ensure!(cluster.header()?.0 == id, "the cluster ID changed");
 
-    let kept = cluster.dir().join("kept");
+    let old_disk = cluster.dir().join("kept");
     cluster.power_off(3)?;
-    copy(cluster.disk(3), &kept)?;
+    copy(cluster.disk(3), &old_disk)?;
     cluster.start(3)?;
     cluster.wait_healthy("after the disk was copied")?;
     let quarantined = cluster.quarantined(3)?.len();
@@ -74,7 +74,7 @@ fn three_nodes_under_every_fault() -> Result<()> {
     let written = cluster.snapshot_files(1)?;
     cluster.power_off(3)?;
     cluster.wipe(3)?;
-    copy(&kept, cluster.disk(3))?;
+    copy(&old_disk, cluster.disk(3))?;
     cluster.wait_serving("while a machine has a disk of the previous epoch")?;
     cluster.start(3)?;
     cluster.wait_one_replaced(&restored, "after a disk of the previous epoch returned")?;
@@ -149,7 +149,10 @@ fn five_nodes_survive_two_failures() -> Result<()> {
     }
     wait_for(WAIT_TIMEOUT, "two lost disks to be replaced", || -> Result<()> {
         let voters = cluster.voters()?;
-        ensure!(voters.len() == 5 && voters.intersection(&initial).count() == 3, "the voters are {voters:x?}, and were {initial:x?}");
+        ensure!(
+            voters.len() == 5 && voters.intersection(&initial).count() == 3,
+            "the voters are {voters:x?}, and were {initial:x?}"
+        );
         Ok(())
     })?;
     let before = cluster.wait_healthy("after two disks were lost")?;
@@ -176,8 +179,8 @@ fn restore_after_losing_every_disk(cluster: &mut Cluster, before: &BTreeSet<u64>
     cluster.start_all()?;
     cluster.wait_all_replaced(before, "after every disk was lost")?;
     let read = |what: &[&str]| wait_for(WAIT_TIMEOUT, "e2d's keys", || cluster.etcdctl(&[&["get"], what].concat()));
-    let ours = read(&["/_e2d", "--prefix", "--keys-only"])?;
-    ensure!(ours.split_whitespace().eq(["/_e2d/snapshot"]), "after a restore there are {ours:?}");
+    let e2d_keys = read(&["/_e2d", "--prefix", "--keys-only"])?;
+    ensure!(e2d_keys.split_whitespace().eq(["/_e2d/snapshot"]), "after a restore there are {e2d_keys:?}");
     let marker: serde_json::Value = serde_json::from_str(&read(&["/_e2d/snapshot", "--print-value-only"])?)?;
     let claim = &cluster.lineage()?["claim"];
     let matches_claim = marker["claim"] == claim["nonce"] && marker["archive"] == claim["source"]["archive"];

@@ -111,9 +111,9 @@ fn expired_certificates_are_renewed_without_a_restart() -> Result<()> {
     cluster.start_all()?;
     let members = cluster.wait_healthy("after bootstrap")?;
     let pids = cluster.all().map(|n| cluster.etcd_pid(n)).collect::<Result<Vec<_>>>()?;
-    let ours = Some(("pki/n1/client.crt", "pki/n1/client.key"));
+    let client = Some(("pki/n1/client.crt", "pki/n1/client.key"));
     cluster.renew_certificates(SignedDuration::from_secs(15))?;
-    ensure!(cluster.accepts_tls_client(1, 2379, ours)?, "n1 refuses its clients");
+    ensure!(cluster.accepts_tls_client(1, 2379, client)?, "n1 refuses its clients");
     for n in cluster.all() {
         wait_for(WAIT_TIMEOUT, "the certificates to expire", || -> Result<()> {
             let status =
@@ -127,7 +127,7 @@ fn expired_certificates_are_renewed_without_a_restart() -> Result<()> {
             Ok(())
         })?;
     }
-    ensure!(!cluster.accepts_tls_client(1, 2379, ours)?, "a TLS handshake succeeded with an expired certificate");
+    ensure!(!cluster.accepts_tls_client(1, 2379, client)?, "a TLS handshake succeeded with an expired certificate");
     cluster.kill_etcd(1)?;
     cluster.wait_status_contains("not confirmed dead: its node is still reachable by gossip")?;
     for n in [2, 3] {
@@ -139,7 +139,9 @@ fn expired_certificates_are_renewed_without_a_restart() -> Result<()> {
         ensure!(cluster.etcd_pid(n)? == pids[usize::from(n) - 1], "the etcd of n{n} was stopped");
     }
     cluster.assert_no_loss("after the certificates expired")?;
-    cluster.finish(&log_gate().allow("PeerCertificateRejected", "the restarted etcd opens connections with expired certificates"))
+    cluster.finish(
+        &log_gate().allow("PeerCertificateRejected", "the restarted etcd opens connections with expired certificates"),
+    )
 }
 
 /// Starts machine 1, and checks that e2d exits with 78 and logs this reason code and text.
@@ -216,7 +218,10 @@ fn member_with_a_full_disk_resumes_when_space_is_freed() -> Result<()> {
     let gate = log_gate()
         .allow("failed to write the decision log", because)
         .allow("EtcdCrashLoop", "etcd crash-loops on the full disk")
-        .allow("failed to update etcd process state file", "the file is on the full disk, and e2d finds etcd without it");
+        .allow(
+            "failed to update etcd process state file",
+            "the file is on the full disk, and e2d finds etcd without it",
+        );
     cluster.finish(&gate)
 }
 
@@ -300,15 +305,15 @@ fn unmounted_disks_are_not_empty_disks() -> Result<()> {
 #[test]
 fn startup_waits_for_the_configured_data_disk() -> Result<()> {
     let mut cluster = Setup::new("named_disk", 3).build()?;
-    let (disk, mark) = (cluster.disk(3).to_owned(), cluster.dir().join("mark"));
-    fs_err::write(&mark, "")?;
-    cluster.set_flags(3, &["--data-disk", mark.as_str()]);
+    let (disk, marker) = (cluster.disk(3).to_owned(), cluster.dir().join("mark"));
+    fs_err::write(&marker, "")?;
+    cluster.set_flags(3, &["--data-disk", marker.as_str()]);
     cluster.start_all()?;
     let members = cluster.wait_healthy("after bootstrap")?;
     cluster.power_off(3)?;
     let unplugged = disk.with_extension("unplugged");
     fs_err::rename(&disk, &unplugged)?;
-    fs_err::remove_file(&mark)?;
+    fs_err::remove_file(&marker)?;
     cluster.start(3)?;
     wait_for(WAIT_TIMEOUT, "n3 to log that its data disk is missing", || -> Result<()> {
         ensure!(cluster.log(3)?.contains("DataDiskMissing"), "the log lacks the expected message");
@@ -318,7 +323,7 @@ fn startup_waits_for_the_configured_data_disk() -> Result<()> {
     cluster.wait_serving("while one disk is missing")?;
     ensure!(!disk.exists(), "the data directory was created while its disk was missing");
     fs_err::rename(&unplugged, &disk)?;
-    fs_err::write(&mark, "")?;
+    fs_err::write(&marker, "")?;
     ensure!(cluster.wait_healthy("after the disk appeared")? == members, "the members have changed");
     cluster.assert_no_loss("after a disk appeared late")?;
     cluster.finish(&log_gate().allow("DataDiskMissing", "the test withholds the data disk"))

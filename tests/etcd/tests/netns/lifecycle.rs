@@ -94,7 +94,11 @@ fn three_nodes_without_a_store() -> Result<()> {
     ensure!(cluster.logged_cluster_ids()?.is_empty(), "etcd was started with only two of three nodes");
     cluster.start(3)?;
     let initial = cluster.wait_healthy("after a bootstrap by vote")?;
-    ensure!(cluster.logged_cluster_ids()?.len() == 1, "expected one cluster ID in the etcd logs, found {:?}", cluster.logged_cluster_ids()?);
+    ensure!(
+        cluster.logged_cluster_ids()?.len() == 1,
+        "expected one cluster ID in the etcd logs, found {:?}",
+        cluster.logged_cluster_ids()?
+    );
     cluster.start_writing();
 
     cluster.power_off(2)?;
@@ -106,8 +110,15 @@ fn three_nodes_without_a_store() -> Result<()> {
         cluster.power_off(n)?;
     }
     cluster.start_all()?;
-    ensure!(cluster.wait_healthy("after all machines lost power")? == healed, "a member with an intact disk changed its ID");
-    ensure!(cluster.logged_cluster_ids()?.len() == 1, "expected one cluster ID in the etcd logs, found {:?}", cluster.logged_cluster_ids()?);
+    ensure!(
+        cluster.wait_healthy("after all machines lost power")? == healed,
+        "a member with an intact disk changed its ID"
+    );
+    ensure!(
+        cluster.logged_cluster_ids()?.len() == 1,
+        "expected one cluster ID in the etcd logs, found {:?}",
+        cluster.logged_cluster_ids()?
+    );
     cluster.assert_no_loss("without a store")?;
     cluster.finish(&log_gate())
 }

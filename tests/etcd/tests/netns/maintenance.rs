@@ -79,7 +79,11 @@ fn defragment_after_compaction(version: EtcdVersion) -> Result<()> {
     cluster.etcdctl(&["compact", "--physical", &revision.to_string(), "--command-timeout", "30s"])?;
     // Wait longer than the cluster must be stable before a defragmentation starts.
     cluster.sleep(Duration::from_secs(25));
-    ensure!(cluster.defragmentations()?.is_empty(), "defragmentations {:?} ran while n{down} was down", cluster.defragmentations()?);
+    ensure!(
+        cluster.defragmentations()?.is_empty(),
+        "defragmentations {:?} ran while n{down} was down",
+        cluster.defragmentations()?
+    );
 
     cluster.start(down)?;
     wait_for(WAIT_TIMEOUT, "all members to be defragmented", || -> Result<()> {
@@ -101,9 +105,9 @@ fn defragment_after_compaction(version: EtcdVersion) -> Result<()> {
 
 /// Checks in the etcd logs that no two defragmentations overlapped, and returns their machines in order.
 fn assert_one_at_a_time(cluster: &Cluster) -> Result<Vec<u8>> {
-    let turns = cluster.defragmentations()?;
-    for pair in turns.windows(2) {
+    let runs = cluster.defragmentations()?;
+    for pair in runs.windows(2) {
         ensure!(pair[0].1 <= pair[1].0, "two defragmentations overlapped: {pair:?}");
     }
-    Ok(turns.into_iter().map(|(_, _, n)| n).collect())
+    Ok(runs.into_iter().map(|(_, _, n)| n).collect())
 }

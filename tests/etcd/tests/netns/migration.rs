@@ -27,8 +27,8 @@ fn install_go_backup(cluster: &Cluster, point: impl Fn(&Utf8Path) -> std::io::Re
 fn keys(printed: &str) -> Result<Vec<Value>> {
     let printed: Value = serde_json::from_str(printed)?;
     let kvs = printed["kvs"].as_array().context("no keys")?;
-    let is_theirs = |kv: &&Value| !kv["key"].as_str().unwrap_or_default().starts_with("L19lMmQv");
-    Ok(kvs.iter().filter(is_theirs).cloned().collect())
+    let is_user_key = |kv: &&Value| !kv["key"].as_str().unwrap_or_default().starts_with("L19lMmQv");
+    Ok(kvs.iter().filter(is_user_key).cloned().collect())
 }
 
 /// S1 S3 S6 S22: three members with Go e2d's member names, token, internal keys and backups are killed together, and
@@ -59,8 +59,9 @@ fn go_e2d_data_directories_are_adopted() -> Result<()> {
     let lineage = wait_for(WAIT_TIMEOUT, "a lineage with all nodes", || -> Result<Value> {
         let lineage = cluster.lineage()?;
         let members = lineage["members"].as_array().context("no members")?;
-        let is_ours = |member: &Value| member["node"].as_str().is_some_and(|node| names.contains(&format!("-{node}")));
-        ensure!(members.len() == 3 && members.iter().all(is_ours), "{names}\n{lineage:#}");
+        let has_e2d_name =
+            |member: &Value| member["node"].as_str().is_some_and(|node| names.contains(&format!("-{node}")));
+        ensure!(members.len() == 3 && members.iter().all(has_e2d_name), "{names}\n{lineage:#}");
         Ok(lineage)
     })?;
     ensure!(lineage["claim"]["kind"] == "adopt" && lineage["epoch"] == 1, "{lineage:#}");
@@ -76,8 +77,8 @@ fn assert_fully_imported(cluster: &Cluster) -> Result<()> {
     let found = keys(&cluster.etcdctl(&["get", "", "--prefix", "-w", "json"])?)?;
     let expected = keys(&fs_err::read_to_string(go_fixture("expected.json"))?)?;
     ensure!(expected.iter().all(|kv| found.contains(kv)), "{found:#?}");
-    let own = cluster.etcdctl(&["get", "/_e2d", "--prefix", "--keys-only"])?;
-    ensure!(own.trim() == "/_e2d/snapshot", "{own}");
+    let e2d_keys = cluster.etcdctl(&["get", "/_e2d", "--prefix", "--keys-only"])?;
+    ensure!(e2d_keys.trim() == "/_e2d/snapshot", "{e2d_keys}");
     ensure!(cluster.lineage()?["claim"]["kind"] == "import", "{}", cluster.lineage()?);
     Ok(())
 }
@@ -104,10 +105,13 @@ fn encrypted_go_e2d_backup_is_imported_from_s3() -> Result<()> {
     cluster.start_all()?;
     cluster.wait_healthy("after importing the Go e2d backup")?;
     assert_fully_imported(&cluster)?;
-    let (ever, imported) = (cluster.logged_cluster_ids()?, cluster.snapshot_files(0)?);
+    let (cluster_ids, imported) = (cluster.logged_cluster_ids()?, cluster.snapshot_files(0)?);
     let extensions: Vec<_> = imported.iter().filter_map(|path| path.extension()).collect();
-    let is_one = extensions == ["check", "enc", "key", "manifest"];
-    ensure!(ever.len() == 1 && is_one, "expected one cluster and one imported snapshot, found {ever:?} and {imported:?}");
+    let is_one_snapshot = extensions == ["check", "enc", "key", "manifest"];
+    ensure!(
+        cluster_ids.len() == 1 && is_one_snapshot,
+        "expected one cluster and one imported snapshot, found {cluster_ids:?} and {imported:?}"
+    );
     cluster.wait_hashes_match()?;
     cluster.finish(&log_gate())
 }
@@ -118,10 +122,10 @@ fn encrypted_go_e2d_backup_is_imported_from_s3() -> Result<()> {
 fn manual_migration_and_rollback_follow_the_guide() -> Result<()> {
     let mut cluster = Setup::new("by_hand", 3).snapshot_interval("1h").build()?;
     install_go_backup(&cluster, |pointer| std::os::unix::fs::symlink(BACKUP, pointer))?;
-    let (key, before) = (cluster.dir().join("ca.key"), cluster.dir().join("before"));
+    let (key, rollback_dir) = (cluster.dir().join("ca.key"), cluster.dir().join("before"));
     fs_err::copy(go_fixture("ca.key"), &key)?;
     set_mode(&key, 0o600)?;
-    fs_err::create_dir(&before)?;
+    fs_err::create_dir(&rollback_dir)?;
     cluster.start_all()?;
     cluster.wait_for_reason(2, "ImportRequired")?;
     cluster.wait_status_contains("`e2d snapshot import`")?;
@@ -131,8 +135,8 @@ fn manual_migration_and_rollback_follow_the_guide() -> Result<()> {
     cluster.wait_healthy("after importing the Go e2d backup")?;
     assert_fully_imported(&cluster)?;
     let leader = cluster.leader()?;
-    cluster.run_runbook(leader, rollback, &[("OLD_URL", &format!("file://{before}/"))])?;
-    let newest = before.join("etcd.snapshot.LATEST");
+    cluster.run_runbook(leader, rollback, &[("OLD_URL", &format!("file://{rollback_dir}/"))])?;
+    let newest = rollback_dir.join("etcd.snapshot.LATEST");
     ensure!(newest.is_symlink() && newest.is_file(), "there is no LATEST pointer for Go e2d");
     cluster.finish(&log_gate())
 }

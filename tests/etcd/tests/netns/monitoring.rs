@@ -97,7 +97,7 @@ mod slow {
 
     /// Returns the selectors of e2d metrics, except for the quota forecast, which a new cluster does not report.
     fn rule_selectors(rules: &str) -> impl Iterator<Item = &str> {
-        let words = rules.split([' ', '\n', '(', ')', '[']);
-        words.filter(|word| word.starts_with("e2d_") && *word != "e2d_database_full_seconds")
+        let tokens = rules.split([' ', '\n', '(', ')', '[']);
+        tokens.filter(|token| token.starts_with("e2d_") && *token != "e2d_database_full_seconds")
     }
 }

@@ -144,7 +144,10 @@ fn point_in_time_restore_keeps_earlier_writes() -> Result<()> {
     let commands = blocks(POINT_IN_TIME_RESTORE);
     let [preview, restore_to_dir, restore] = commands[..] else { bail!("{commands:?}") };
     let shown = cluster.run_runbook(1, preview, &given)? + &cluster.run_runbook(2, restore_to_dir, &given)?;
-    ensure!(shown.contains("lost") && cluster.write().is_ok(), "the preview lists no lost writes, or it disrupted the cluster: {shown}");
+    ensure!(
+        shown.contains("lost") && cluster.write().is_ok(),
+        "the preview lists no lost writes, or it disrupted the cluster: {shown}"
+    );
     cluster.run_runbook(1, restore, &given)?;
     cluster.allow_loss_above(kept);
     cluster.wait_healthy("after the point-in-time restore")?;

@@ -75,7 +75,10 @@ fn new_machines_restore_at_once_after_a_graceful_shutdown() -> Result<()> {
     // Followers flush their last delta only once they know the epoch's first snapshot.
     wait_for(WAIT_TIMEOUT, "all nodes to see the snapshot", || {
         production.all().try_for_each(|n| {
-            ensure!(production.status(n)?["store"]["verified"].as_u64() > Some(0), "n{n} has seen no verified snapshot");
+            ensure!(
+                production.status(n)?["store"]["verified"].as_u64() > Some(0),
+                "n{n} has seen no verified snapshot"
+            );
             Ok(())
         })
     })?;
@@ -115,7 +118,11 @@ fn fenced_node_discards_its_writes_with_the_printed_command() -> Result<()> {
     wait_for(WAIT_TIMEOUT, "a snapshot", || rehearsal.run_e2d(1, &["snapshot", "save"]))?;
     rehearsal.finish(&log_gate().allow(ANSWERED.0, "fenced nodes challenge the newer epoch"))?;
     let status = production.status(1)?;
-    production.run_runbook(1, status["fixes"][0]["command"].as_str().context("the status suggests no command")?, &[])?;
+    production.run_runbook(
+        1,
+        status["fixes"][0]["command"].as_str().context("the status suggests no command")?,
+        &[],
+    )?;
     production.allow_loss_above(restored);
     production.wait_healthy("after restoring the newer epoch")?;
     production.assert_no_loss("although they were backed up")?;
@@ -129,18 +136,18 @@ fn old_disk_image_warns_while_the_store_is_down_and_is_then_fenced() -> Result<(
     cluster.wait_healthy("after bootstrap")?;
     cluster.wait_for_snapshot()?;
     cluster.stop_all(Duration::ZERO)?;
-    let [image, store, away] = ["image", "store", "away"].map(|name| cluster.dir().join(name));
+    let [image, store, moved] = ["image", "store", "away"].map(|name| cluster.dir().join(name));
     fs_err::rename(cluster.disk(1), &image)?;
     cluster.start(1)?;
     cluster.wait_healthy("after a restore")?;
     cluster.stop_all(Duration::ZERO)?;
     cluster.wipe(1)?;
     fs_err::rename(&image, cluster.disk(1))?;
-    fs_err::rename(&store, &away)?;
+    fs_err::rename(&store, &moved)?;
     cluster.start(1)?;
     cluster.wait_for_reason(1, "EpochUnconfirmed")?;
     wait_for(WAIT_TIMEOUT, "a write to the old data", || cluster.etcdctl(&["put", "stale", "x"]))?;
-    fs_err::rename(&away, &store)?;
+    fs_err::rename(&moved, &store)?;
     cluster.wait_for_reason(1, "FencedWithWrites")?;
     ensure!(cluster.write().is_err(), "the old image still serves");
     cluster.finish(&log_gate())

@@ -115,7 +115,10 @@ mod slow {
         cluster.start_all()?;
         wait_for_voters(&mut cluster, 4)?;
         cluster.wait_for_reason(leader, "NodeDrained")?;
-        ensure!(cluster.status(leader)?.to_string().contains(undo.trim()), "the status lacks the command that undoes the drain");
+        ensure!(
+            cluster.status(leader)?.to_string().contains(undo.trim()),
+            "the status lacks the command that undoes the drain"
+        );
         cluster.run_runbook(leader, undo, &[])?;
         wait_for_voters(&mut cluster, 5)?;
         resize(&mut cluster, 4, shrink, 3)?;

@@ -25,7 +25,7 @@ fn inject_faults(cluster: &mut Cluster, faults: &[ProxyAction]) -> Result<()> {
             _ if draw.is_multiple_of(3) => ProxyAction::Pass,
             // Only reads are sent to the stale copy, because no store accepts a write and then loses it.
             ProxyAction::ForwardTo(_) if request.method() != "GET" => ProxyAction::Pass,
-            fate => fate.clone(),
+            fault => fault.clone(),
         }
     });
     Ok(())
@@ -58,17 +58,17 @@ fn wait_for_deltas(cluster: &Cluster, what: &str) -> Result<()> {
 /// The old leader then thaws, still believing that it leads, and its delta arrives.
 fn write_deltas_from_two_leaders(cluster: &mut Cluster) -> Result<()> {
     let leader = cluster.leader()?;
-    let (hold, sent) = (Arc::new(ProxyBarrier::default()), Arc::new(OnceLock::new()));
-    let (stop, path) = (hold.clone(), sent.clone());
+    let (barrier, sent) = (Arc::new(ProxyBarrier::default()), Arc::new(OnceLock::new()));
+    let (handler_barrier, path) = (barrier.clone(), sent.clone());
     cluster.s3_proxy()?.set_handler(move |request| {
         let is_delta = request.method() == "PUT" && request.uri().path().contains("/segments/");
         if is_delta && path.set(request.uri().path().to_owned()).is_ok() {
-            return ProxyAction::BlockRequest(stop.clone());
+            return ProxyAction::BlockRequest(handler_barrier.clone());
         }
         ProxyAction::Pass
     });
     wait_for(WAIT_TIMEOUT, "a delta upload to reach the proxy", || {
-        ensure!(hold.is_reached());
+        ensure!(barrier.is_reached());
         Ok(())
     })?;
     cluster.freeze(leader)?;
@@ -78,7 +78,7 @@ fn write_deltas_from_two_leaders(cluster: &mut Cluster) -> Result<()> {
     let object = cluster.dir().join(sent.trim_start_matches('/'));
     ensure!(!object.exists(), "the blocked delta is already in the store");
     cluster.thaw(leader)?;
-    hold.release();
+    barrier.release();
     wait_for(WAIT_TIMEOUT, "the old leader's delta to arrive", || {
         ensure!(object.exists(), "{object} does not exist");
         Ok(())
@@ -100,7 +100,11 @@ fn unreliable_s3_connection_loses_no_backed_up_writes() -> Result<()> {
     cluster.set_clock(2, -86_400)?;
     cluster.start_all()?;
     let initial = cluster.wait_healthy("after bootstrap")?;
-    ensure!(cluster.logged_cluster_ids()?.len() == 1, "expected one cluster ID in the etcd logs, found {:?}", cluster.logged_cluster_ids()?);
+    ensure!(
+        cluster.logged_cluster_ids()?.len() == 1,
+        "expected one cluster ID in the etcd logs, found {:?}",
+        cluster.logged_cluster_ids()?
+    );
     cluster.start_writing();
     wait_for_deltas(&cluster, "after bootstrap")?;
 
@@ -124,7 +128,10 @@ fn unreliable_s3_connection_loses_no_backed_up_writes() -> Result<()> {
         wait_for_deltas(&cluster, &format!("after {fault:?}"))?;
     }
     write_deltas_from_two_leaders(&mut cluster)?;
-    ensure!(cluster.voters()? == initial && cluster.lineage()?["epoch"] == 1, "the S3 faults changed the members or the epoch");
+    ensure!(
+        cluster.voters()? == initial && cluster.lineage()?["epoch"] == 1,
+        "the S3 faults changed the members or the epoch"
+    );
 
     let (safe, before) = (cluster.last_write(), cluster.latest_revision());
     cluster.sleep(Duration::from_secs(2));
@@ -136,7 +143,10 @@ fn unreliable_s3_connection_loses_no_backed_up_writes() -> Result<()> {
     cluster.start_all()?;
     cluster.wait_all_replaced(&initial, "after all machines were lost")?;
     let lost = cluster.lost_writes()?;
-    ensure!(lost.iter().all(|write| *write > safe), "lost writes {lost:?}, although write {safe} was acknowledged two seconds before the power loss");
+    ensure!(
+        lost.iter().all(|write| *write > safe),
+        "lost writes {lost:?}, although write {safe} was acknowledged two seconds before the power loss"
+    );
     ensure!(cluster.header()?.1 > before, "the revision did not increase across the restore (S9)");
     cluster.finish(&log_gate().allow("SnapshotUnreadable", "some nodes poll the store while it serves stale data"))
 }

@@ -32,14 +32,14 @@ fn untrusted_node_cannot_join_gossip_or_reach_etcd() -> Result<()> {
         cluster.ensure_off(untrusted)?;
     }
 
-    let ours = Some(("pki/n1/client.crt", "pki/n1/client.key"));
+    let client = Some(("pki/n1/client.crt", "pki/n1/client.key"));
     let peer = Some(("pki/n1/peer.crt", "pki/n1/peer.key"));
-    let theirs = Some(("pki-other/n1/peer.crt", "pki-other/n1/peer.key"));
-    for (port, good) in [(2379, ours), (2380, peer)] {
-        ensure!(cluster.accepts_tls_client(1, port, good)?, "port {port} rejects a trusted certificate");
+    let untrusted_cert = Some(("pki-other/n1/peer.crt", "pki-other/n1/peer.key"));
+    for (port, trusted) in [(2379, client), (2380, peer)] {
+        ensure!(cluster.accepts_tls_client(1, port, trusted)?, "port {port} rejects a trusted certificate");
         ensure!(!cluster.accepts_tls_client(1, port, None)?, "port {port} accepts a client without a certificate");
         ensure!(
-            !cluster.accepts_tls_client(1, port, theirs)?,
+            !cluster.accepts_tls_client(1, port, untrusted_cert)?,
             "port {port} accepts a certificate from another CA"
         );
     }

@@ -83,7 +83,11 @@ fn conflict_after_a_delta_gap_waits_for_an_operator() -> Result<()> {
     cluster.wait_for_reason(leader, "BackupsConflict")?;
     let status = cluster.status(leader)?;
     let restorable = status["recovery"]["revision"].as_i64().context("no revision to restore")?;
-    cluster.run_runbook(leader, status["fixes"][0]["command"].as_str().context("the status suggests no command")?, &[])?;
+    cluster.run_runbook(
+        leader,
+        status["fixes"][0]["command"].as_str().context("the status suggests no command")?,
+        &[],
+    )?;
     cluster.allow_loss_above(restorable);
     cluster.wait_healthy("after the restore")?;
     cluster.assert_no_loss("before the gap")?;
@@ -115,6 +119,9 @@ fn a_survivor_that_agrees_with_the_deltas_keeps_its_later_writes() -> Result<()>
     cluster.start_all()?;
     cluster.wait_healthy("after the recovery")?;
     cluster.assert_no_loss("although the surviving disk had them")?;
-    ensure!(cluster.log(leader)?.contains("compare final snapshot"), "the survivor's data was not compared with the deltas");
+    ensure!(
+        cluster.log(leader)?.contains("compare final snapshot"),
+        "the survivor's data was not compared with the deltas"
+    );
     cluster.finish(&log_gate())
 }

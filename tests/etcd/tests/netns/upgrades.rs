@@ -190,7 +190,9 @@ mod slow {
     /// Starts a rollout, and returns the first node that runs `version`.
     fn begin_upgrade(cluster: &Cluster, version: EtcdVersion) -> Result<u8> {
         cluster.run_e2d(1, &["upgrade", &version.to_string(), "--yes", "--no-wait"])?;
-        wait_for(WAIT_TIMEOUT * 2, "the first restart", || nodes_on(cluster, version)?.pop().context("no node runs the new version yet"))
+        wait_for(WAIT_TIMEOUT * 2, "the first restart", || {
+            nodes_on(cluster, version)?.pop().context("no node runs the new version yet")
+        })
     }
 
     /// Waits for the rollout without repeating the request, which would resume a halted one.

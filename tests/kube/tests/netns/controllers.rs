@@ -18,7 +18,10 @@ const GUIDE: &str = include_str!("../../../../docs/kubernetes/controllers.md");
 fn the_guides_local_example_works() -> Result<()> {
     let laptop = Laptop::new("readme")?;
     let up = "control-plane local up --controllers 3";
-    let block = blocks(GUIDE).into_iter().find(|block| block.contains(up)).context("the guide has no `control-plane local up` example")?;
+    let block = blocks(GUIDE)
+        .into_iter()
+        .find(|block| block.contains(up))
+        .context("the guide has no `control-plane local up` example")?;
     let [output, progress] = laptop.shell(&block[block.find(up).context("the block lacks the `up` command")?..])?;
     ensure!(output.lines().any(|line| line.starts_with("kept ")), "{output}");
     let start = ["starting the control plane", "ComponentNotReady: ", "control plane is ready"];
@@ -84,7 +87,7 @@ fn objects_survive_controller_replacement_and_shutdown() -> Result<()> {
 fn the_api_survives_killed_frozen_and_partitioned_controllers() -> Result<()> {
     let laptop = Laptop::new("disturbed")?;
     laptop.up(3)?;
-    let caller = Writer::start(&laptop)?;
+    let writer = Writer::start(&laptop)?;
     let all_ready = || {
         let status = laptop.status()?;
         ensure!(status.is_ready(), "{status:?}");
@@ -93,12 +96,12 @@ fn the_api_survives_killed_frozen_and_partitioned_controllers() -> Result<()> {
     // Waits for a write that starts at least `after` from now, which gives the cluster time to detect the fault.
     let wait_for_write = |what: &str, after: Duration| {
         let moment = Instant::now() + after;
-        wait_for(TIMEOUT, what, || caller.has_written_since(moment))
+        wait_for(TIMEOUT, what, || writer.has_written_since(moment))
     };
     let wait_for_recovery = |what: &str| {
         // Allow extra time for the restart delay of processes that exited during the outage.
         wait_for(2 * TIMEOUT, "all controllers to be ready again", all_ready)?;
-        print_measurement(&format!("longest gap between writes, {what}"), &caller.longest_gap());
+        print_measurement(&format!("longest gap between writes, {what}"), &writer.longest_gap());
         Ok::<_, anyhow::Error>(())
     };
     wait_for_write("the first write", Duration::ZERO)?;

@@ -239,7 +239,8 @@ fn a_kubelet_is_confined_to_its_node(machine: &Machine) -> Result<()> {
         &["label", "node", "n1", "node-role.kubernetes.io/worker="],
         &["create", "configmap", "any"],
     ] {
-        let refused = kubelet(forbidden).err().with_context(|| format!("the kubelet was allowed to run {forbidden:?}"))?;
+        let refused =
+            kubelet(forbidden).err().with_context(|| format!("the kubelet was allowed to run {forbidden:?}"))?;
         ensure!(format!("{refused:#}").contains("forbidden"), "{refused:#}");
     }
     Ok(())
@@ -413,11 +414,11 @@ fn each_certificate_grants_only_its_intended_access() -> Result<()> {
             "list configmaps",
         ),
     ];
-    for (stem, user, may, may_not) in users {
+    for (stem, user, allowed, denied) in users {
         let actual = user_of(stem)?;
         ensure!(actual == user, "{stem} is {actual}");
-        kubectl(stem, &["auth", "can-i", may]).with_context(|| format!("{user} is not allowed to {may}"))?;
-        ensure!(kubectl(stem, &["auth", "can-i", may_not]).is_err(), "{user} is allowed to {may_not}");
+        kubectl(stem, &["auth", "can-i", allowed]).with_context(|| format!("{user} is not allowed to {allowed}"))?;
+        ensure!(kubectl(stem, &["auth", "can-i", denied]).is_err(), "{user} is allowed to {denied}");
         ensure!(etcdctl(stem).is_err(), "etcd accepts the certificate of {user}");
     }
     for stem in ["pki/apiserver", "pki/proxy", "pki/etcd-apiserver", "etcd/pki/peer", "etcd/pki/server"] {

@@ -219,7 +219,13 @@ fn renew_all(dir: &Utf8Path) -> Result<()> {
             .context("cannot derive an issuance request from the certificate")?;
         // A renewal window of the whole lifetime makes the certificate due now.
         let leaf = Leaf { renew_in_last: 1, ..leaf };
-        issue::run(path.parent().context("the path has no parent directory")?, &[leaf], issuer, None, Timestamp::now())?;
+        issue::run(
+            path.parent().context("the path has no parent directory")?,
+            &[leaf],
+            issuer,
+            None,
+            Timestamp::now(),
+        )?;
         ensure!(certificate(&path)?.der() != old.der(), "{path} was not renewed");
     }
     Ok(())

@@ -63,7 +63,10 @@ impl PortMonitor {
         self.should_stop.store(true, Ordering::Relaxed);
         let samples = self.samples.join().ok().context("the monitor thread panicked")??;
         let max_down = samples.each_ref().map(|samples| samples.iter().map(BTreeSet::len).max());
-        ensure!(max_down.iter().all(|max_down| *max_down <= Some(1)), "{max_down:?} etcds and API servers were down at once");
+        ensure!(
+            max_down.iter().all(|max_down| *max_down <= Some(1)),
+            "{max_down:?} etcds and API servers were down at once"
+        );
         Ok(samples.map(|samples| samples.into_iter().flatten().collect::<BTreeSet<_>>().len()))
     }
 }
@@ -223,7 +226,10 @@ fn ca_rotation_restarts_one_controller_at_a_time() -> Result<()> {
         let down = monitor.finish()?;
         print_measurement(&format!("three controllers take the step {step}"), &started.elapsed());
         // The `issue` step changes only the issuing CA, which needs no restart.
-        ensure!(down == if step == "issue" { [0; 2] } else { [3; 2] }, "{down:?} etcds and API servers restarted after step {step}");
+        ensure!(
+            down == if step == "issue" { [0; 2] } else { [3; 2] },
+            "{down:?} etcds and API servers restarted after step {step}"
+        );
         let port = if step == "drop" { 7443 } else { 6443 };
         let ready = "--output=jsonpath={.items[*].status.conditions[?(@.type==\"Ready\")].status}";
         wait_for(TIMEOUT, "all Nodes to be ready", || {

@@ -91,7 +91,7 @@ fn the_runbooks_restore_a_ca_key_and_rotate_the_cas() -> Result<()> {
     // Lose one CA's key, and restore it from the copy in the backup store.
     let store = [("SECRETS", SECRET_STORE), ("STORE", "file:///root/store/"), ("KEY", "/root/backup.key")];
     machine.run("sh", &["-c", "umask 077; mkdir /root/store; head -c 32 /dev/urandom | base64 > /root/backup.key"])?;
-    let [restore, by_hand, backup] = blocks(LOST_CA_KEY_RUNBOOK)[..] else { anyhow::bail!("{LOST_CA_KEY_RUNBOOK}") };
+    let [restore, manual, backup] = blocks(LOST_CA_KEY_RUNBOOK)[..] else { anyhow::bail!("{LOST_CA_KEY_RUNBOOK}") };
     machine.shell(backup, &store)?;
     let key = machine.file(&format!("{SECRET_STORE}/pki/ca.key"));
     let before = fs_err::read(&key)?;
@@ -114,7 +114,7 @@ fn the_runbooks_restore_a_ca_key_and_rotate_the_cas() -> Result<()> {
             ensure!(left.is_empty() == (step == "drop"), "at step {step}, the search for {old_ca} found: {left}");
         }
         if step == "trust" {
-            machine.shell(by_hand, &[("SECRETS", SECRET_STORE), ("CAS", cas)])?;
+            machine.shell(manual, &[("SECRETS", SECRET_STORE), ("CAS", cas)])?;
             let killed = machine.run("journalctl", &["--unit=kube-apiserver", "--grep=State 'stop-.*' timed out"]);
             ensure!(killed.is_err(), "the API server did not stop gracefully: {killed:?}");
         } else {

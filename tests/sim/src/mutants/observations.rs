@@ -116,18 +116,18 @@ impl Mutant {
 
     /// Returns the node state that a node with this mutant gossips.
     #[must_use]
-    pub fn falsify_node_state(self, falsify_node_state: NodeState, memo: &mut MutantState) -> NodeState {
+    pub fn falsify_node_state(self, state: NodeState, memo: &mut MutantState) -> NodeState {
         if self != Self::StatusSticks {
-            return falsify_node_state;
+            return state;
         }
-        if falsify_node_state.phase == Phase::Member {
-            memo.last_member_state = Some(falsify_node_state.clone());
+        if state.phase == Phase::Member {
+            memo.last_member_state = Some(state.clone());
         }
-        memo.last_member_state.clone().map_or(falsify_node_state.clone(), |ran| NodeState {
+        memo.last_member_state.clone().map_or(state.clone(), |ran| NodeState {
             phase: ran.phase,
             has_data: true,
             place: ran.place,
-            ..falsify_node_state
+            ..state
         })
     }
 }

@@ -50,15 +50,15 @@ impl Walk<'_> {
     }
 
     /// Lists a directory recursively. `path` is its key prefix with a trailing slash, or empty for the root.
-    fn visit_dir(&mut self, visit_dir: &OwnedFd, path: &str, start: &str) -> Result<(), DirectoryError> {
+    fn visit_dir(&mut self, dir: &OwnedFd, path: &str, start: &str) -> Result<(), DirectoryError> {
         let mut done: Option<String> = None;
         while self.remaining() > 0 {
-            let (names, all) = self.names(visit_dir, path, start, done.as_deref())?;
+            let (names, all) = self.names(dir, path, start, done.as_deref())?;
             for (name, kind) in &names {
                 match kind {
-                    Kind::Object => self.visit_object(visit_dir, path, name)?,
+                    Kind::Object => self.visit_object(dir, path, name)?,
                     Kind::Directory => {
-                        if let Some(below) = location::descend_one(visit_dir, name.trim_end_matches('/'))? {
+                        if let Some(below) = location::descend_one(dir, name.trim_end_matches('/'))? {
                             self.visit_dir(&below, &format!("{path}{name}"), "")?;
                         }
                     }

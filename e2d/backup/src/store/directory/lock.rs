@@ -82,7 +82,9 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let state = state(&dir);
         let held = acquire(&state, LOCK_TIMEOUT).unwrap();
-        let Err(DirectoryError::Unreachable(why)) = acquire(&state, Duration::ZERO) else { panic!("the lock was acquired twice") };
+        let Err(DirectoryError::Unreachable(why)) = acquire(&state, Duration::ZERO) else {
+            panic!("the lock was acquired twice")
+        };
         assert_eq!(why, "timed out after 0ns waiting for another process to release the store lock");
         drop(held);
         acquire(&state, Duration::ZERO).unwrap();

@@ -48,10 +48,10 @@ fn all(errors: &[StoreError], count: usize, disposition: Disposition) -> bool {
 async fn two_handles_on_one_directory_pass_the_conformance_suite() {
     let mut fixtures = vec![];
     contract::check(|| {
-        let scene = fixture();
-        let other = DirectoryStore::new(format!("{}/", scene.root), RootPolicy::MustExist);
-        let handles: contract::Handles = vec![Arc::new(scene.store.clone()), Arc::new(other)];
-        fixtures.push(scene);
+        let setup = fixture();
+        let other = DirectoryStore::new(format!("{}/", setup.root), RootPolicy::MustExist);
+        let handles: contract::Handles = vec![Arc::new(setup.store.clone()), Arc::new(other)];
+        fixtures.push(setup);
         async { handles }
     })
     .await
@@ -61,57 +61,57 @@ async fn two_handles_on_one_directory_pass_the_conformance_suite() {
 /// S2: a configured directory that does not exist is not an empty store.
 #[tokio::test]
 async fn missing_directory_is_unreachable_and_not_created() {
-    let scene = fixture();
-    let store = DirectoryStore::new(scene.root.join("share"), RootPolicy::MustExist);
+    let setup = fixture();
+    let store = DirectoryStore::new(setup.root.join("share"), RootPolicy::MustExist);
     let errors = errors(&store, "lineage").await;
     assert!(all(&errors, 5, Disposition::Retry), "{errors:?}");
     assert!(errors.iter().all(|error| matches!(error, StoreError::Unreachable { .. })));
-    assert!(!scene.root.join("share").exists());
-    assert_eq!(errors[0].object(), format!("file://{}/share/lineage", scene.root));
+    assert!(!setup.root.join("share").exists());
+    assert_eq!(errors[0].object(), format!("file://{}/share/lineage", setup.root));
 }
 
 #[tokio::test]
 async fn default_directory_is_created_but_not_its_parent() {
-    let scene = fixture();
-    let store = DirectoryStore::new(scene.root.join("store"), RootPolicy::Create);
+    let setup = fixture();
+    let store = DirectoryStore::new(setup.root.join("store"), RootPolicy::Create);
     assert_eq!(store.get(&key("lineage"), 9).await.unwrap(), None);
-    assert_eq!(fs::metadata(scene.root.join("store")).unwrap().mode() & 0o777, 0o700);
-    let store = DirectoryStore::new(scene.root.join("disk/store"), RootPolicy::Create);
+    assert_eq!(fs::metadata(setup.root.join("store")).unwrap().mode() & 0o777, 0o700);
+    let store = DirectoryStore::new(setup.root.join("disk/store"), RootPolicy::Create);
     let errors = errors(&store, "lineage").await;
-    assert!(all(&errors, 5, Disposition::Retry) && !scene.root.join("disk").exists(), "{errors:?}");
+    assert!(all(&errors, 5, Disposition::Retry) && !setup.root.join("disk").exists(), "{errors:?}");
 }
 
 /// S2: an empty mount point is not an empty store.
 #[tokio::test]
 async fn unmounted_directory_is_unreachable() {
-    let mut scene = fixture();
-    let table = scene.root.join("../fstab");
-    fs::write(&table, format!("nas:/b {} nfs4 rw 0 0\n", scene.root)).unwrap();
-    scene.store.location.mounts.fstab = table.into();
-    let errors = errors(&scene.store, "lineage").await;
+    let mut setup = fixture();
+    let table = setup.root.join("../fstab");
+    fs::write(&table, format!("nas:/b {} nfs4 rw 0 0\n", setup.root)).unwrap();
+    setup.store.location.mounts.fstab = table.into();
+    let errors = errors(&setup.store, "lineage").await;
     assert!(all(&errors, 5, Disposition::Retry), "{errors:?}");
     assert!(format!("{:?}", errors[0]).contains("is not mounted"), "{errors:?}");
-    let table = scene.root.join("../mountinfo");
-    fs::write(&table, format!("40 22 0:5 / {} rw - nfs4 nas:/b rw\n", scene.root)).unwrap();
-    scene.store.location.mounts.mountinfo = table.into();
-    assert_eq!(scene.store.get(&key("lineage"), 9).await.unwrap(), None);
+    let table = setup.root.join("../mountinfo");
+    fs::write(&table, format!("40 22 0:5 / {} rw - nfs4 nas:/b rw\n", setup.root)).unwrap();
+    setup.store.location.mounts.mountinfo = table.into();
+    assert_eq!(setup.store.get(&key("lineage"), 9).await.unwrap(), None);
 }
 
 #[tokio::test]
 async fn unexpected_file_type_is_reported_as_malformed() {
-    let scene = fixture();
-    fs::write(scene.root.join("file"), "x").unwrap();
-    let on_file = errors(&DirectoryStore::new(scene.root.join("file"), RootPolicy::Create), "lineage").await;
+    let setup = fixture();
+    fs::write(setup.root.join("file"), "x").unwrap();
+    let on_file = errors(&DirectoryStore::new(setup.root.join("file"), RootPolicy::Create), "lineage").await;
     assert!(all(&on_file, 5, Disposition::Wait), "{on_file:?}");
-    let below_file = errors(&scene.store, "file/lineage").await;
+    let below_file = errors(&setup.store, "file/lineage").await;
     assert!(all(&below_file, 5, Disposition::Wait), "{below_file:?}");
-    fs::create_dir(scene.root.join("lineage")).unwrap();
+    fs::create_dir(setup.root.join("lineage")).unwrap();
     let mode = rustix::fs::Mode::RUSR;
-    rustix::fs::mknodat(rustix::fs::CWD, scene.root.join("pipe").as_str(), rustix::fs::FileType::Fifo, mode, 0)
+    rustix::fs::mknodat(rustix::fs::CWD, setup.root.join("pipe").as_str(), rustix::fs::FileType::Fifo, mode, 0)
         .unwrap();
     // Opening a FIFO must not block waiting for a writer.
     for name in ["lineage", "pipe"] {
-        let error = scene.store.get(&key(name), 9).await.unwrap_err();
+        let error = setup.store.get(&key(name), 9).await.unwrap_err();
         assert!(matches!(error, StoreError::Malformed { .. }), "{name}: {error:?}");
     }
 }
@@ -119,30 +119,30 @@ async fn unexpected_file_type_is_reported_as_malformed() {
 /// S22: no content of the directory can make the store read or write outside it.
 #[tokio::test]
 async fn symlinks_are_never_followed() {
-    let scene = fixture();
-    let outside = scene.root.join("../outside");
+    let setup = fixture();
+    let outside = setup.root.join("../outside");
     fs::create_dir(&outside).unwrap();
     fs::write(outside.join("secret"), "secret").unwrap();
-    symlink(outside.join("secret"), scene.root.join("lineage")).unwrap();
-    symlink(&outside, scene.root.join("archives")).unwrap();
+    symlink(outside.join("secret"), setup.root.join("lineage")).unwrap();
+    symlink(&outside, setup.root.join("archives")).unwrap();
     for name in ["lineage", "archives/secret", "archives/new"] {
-        let error = scene.store.get(&key(name), 9).await.unwrap_err();
+        let error = setup.store.get(&key(name), 9).await.unwrap_err();
         assert!(matches!(error, StoreError::Malformed { .. }), "{name}: {error:?}");
     }
-    let error = scene.store.put(&key("archives/new"), b"x", Condition::Absent).await.unwrap_err();
+    let error = setup.store.put(&key("archives/new"), b"x", Condition::Absent).await.unwrap_err();
     assert!(matches!(error, StoreError::Malformed { .. }), "{error:?}");
-    assert!(scene.store.put(&key("lineage"), b"x", Condition::Absent).await.is_err());
-    assert!(scene.store.delete(&key("archives/secret")).await.is_err());
+    assert!(setup.store.put(&key("lineage"), b"x", Condition::Absent).await.is_err());
+    assert!(setup.store.delete(&key("archives/secret")).await.is_err());
     assert_eq!(fs::read_dir(&outside).unwrap().count(), 1);
     assert_eq!(fs::read(outside.join("secret")).unwrap(), b"secret");
     // S2: the contents of a linked directory are unknown, so the listing fails.
     for prefix in ["", "archives/", "archives/1/"] {
-        let error = scene.store.list(&Prefix::new(prefix).unwrap(), None, 9).await.unwrap_err();
+        let error = setup.store.list(&Prefix::new(prefix).unwrap(), None, 9).await.unwrap_err();
         assert!(matches!(error, StoreError::Malformed { .. }), "{prefix}: {error:?}");
     }
     // A link to a file, like Go e2d's pointer, is listed as an object.
-    fs::remove_file(scene.root.join("archives")).unwrap();
-    let page = scene.store.list(&Prefix::default(), None, 9).await.unwrap();
+    fs::remove_file(setup.root.join("archives")).unwrap();
+    let page = setup.store.list(&Prefix::default(), None, 9).await.unwrap();
     assert_eq!(page.entries.len(), 1);
 }
 
@@ -175,60 +175,60 @@ fn os_errors_are_classified_as_retry_wait_or_reread() {
 
 #[tokio::test]
 async fn files_and_directories_are_private_to_the_owner() {
-    let scene = fixture();
-    scene.store.put(&key("archives/1/m"), b"x", Condition::Absent).await.unwrap();
-    scene.store.put_stream(&key("archives/1/d"), &mut b"x".as_slice()).await.unwrap();
+    let setup = fixture();
+    setup.store.put(&key("archives/1/m"), b"x", Condition::Absent).await.unwrap();
+    setup.store.put_stream(&key("archives/1/d"), &mut b"x".as_slice()).await.unwrap();
     for (name, mode) in [("archives", 0o700), ("archives/1", 0o700), ("archives/1/m", 0o600), ("archives/1/d", 0o600)] {
-        assert_eq!(fs::metadata(scene.root.join(name)).unwrap().mode() & 0o777, mode, "{name}");
+        assert_eq!(fs::metadata(setup.root.join(name)).unwrap().mode() & 0o777, mode, "{name}");
     }
-    let state = fs::metadata(scene.root.join(STATE_DIR)).unwrap();
+    let state = fs::metadata(setup.root.join(STATE_DIR)).unwrap();
     assert_eq!(state.mode() & 0o777, 0o700);
 }
 
 #[tokio::test]
 async fn staged_file_of_a_crashed_writer_is_hidden_and_then_removed() {
-    let scene = fixture();
-    scene.store.put(&key("lineage"), b"x", Condition::Absent).await.unwrap();
-    let left = scene.root.join(STATE_DIR).join("00000000000000000000000000000001.part");
-    let live = scene.root.join(STATE_DIR).join("00000000000000000000000000000002.part");
+    let setup = fixture();
+    setup.store.put(&key("lineage"), b"x", Condition::Absent).await.unwrap();
+    let left = setup.root.join(STATE_DIR).join("00000000000000000000000000000001.part");
+    let live = setup.root.join(STATE_DIR).join("00000000000000000000000000000002.part");
     fs::write(&left, "half an archive").unwrap();
     let writer = fs::File::create(&live).unwrap();
     rustix::fs::flock(&writer, rustix::fs::FlockOperation::LockExclusive).unwrap();
     let names = |page: super::Page| page.entries.into_iter().map(|entry| entry.key.to_string()).collect::<Vec<_>>();
-    assert_eq!(names(scene.store.list(&Prefix::default(), None, 9).await.unwrap()), ["lineage"]);
-    scene.store.put_stream(&key("archives/1/d"), &mut b"x".as_slice()).await.unwrap();
+    assert_eq!(names(setup.store.list(&Prefix::default(), None, 9).await.unwrap()), ["lineage"]);
+    setup.store.put_stream(&key("archives/1/d"), &mut b"x".as_slice()).await.unwrap();
     assert!(!left.exists(), "the crashed writer's staged file was not removed");
     assert!(live.exists(), "a running writer's staged file was removed");
-    assert_eq!(names(scene.store.list(&Prefix::default(), None, 9).await.unwrap()), ["archives/1/d", "lineage"]);
+    assert_eq!(names(setup.store.list(&Prefix::default(), None, 9).await.unwrap()), ["archives/1/d", "lineage"]);
 }
 
 /// Replacements and deletes take the lock. Creates do not need it.
 #[tokio::test]
 async fn replace_and_delete_wait_for_the_store_lock() {
-    let mut scene = fixture();
-    let version = scene.store.put(&key("lineage"), b"one", Condition::Absent).await.unwrap();
-    scene.store.location.lock_timeout = std::time::Duration::ZERO;
-    let held = super::lock::acquire(&scene.store.location.open_state().unwrap(), super::lock::LOCK_TIMEOUT).unwrap();
-    let replaced = scene.store.put(&key("lineage"), b"two", Condition::Matches(version.clone())).await;
-    let deleted = scene.store.delete(&key("lineage")).await;
+    let mut setup = fixture();
+    let version = setup.store.put(&key("lineage"), b"one", Condition::Absent).await.unwrap();
+    setup.store.location.lock_timeout = std::time::Duration::ZERO;
+    let held = super::lock::acquire(&setup.store.location.open_state().unwrap(), super::lock::LOCK_TIMEOUT).unwrap();
+    let replaced = setup.store.put(&key("lineage"), b"two", Condition::Matches(version.clone())).await;
+    let deleted = setup.store.delete(&key("lineage")).await;
     assert!(matches!(replaced, Err(StoreError::Unreachable { .. })), "{replaced:?}");
     assert!(matches!(deleted, Err(StoreError::Unreachable { .. })), "{deleted:?}");
-    scene.store.put(&key("other"), b"x", Condition::Absent).await.unwrap();
-    assert_eq!(scene.store.get(&key("lineage"), 9).await.unwrap().unwrap().version, version);
+    setup.store.put(&key("other"), b"x", Condition::Absent).await.unwrap();
+    assert_eq!(setup.store.get(&key("lineage"), 9).await.unwrap().unwrap().version, version);
     drop(held);
-    scene.store.put(&key("lineage"), b"two", Condition::Matches(version)).await.unwrap();
-    scene.store.delete(&key("lineage")).await.unwrap();
+    setup.store.put(&key("lineage"), b"two", Condition::Matches(version)).await.unwrap();
+    setup.store.delete(&key("lineage")).await.unwrap();
 }
 
 /// An unreadable directory is never silently omitted. Root can read everything, so as root this tests nothing.
 #[tokio::test]
 async fn unreadable_directory_fails_the_listing() {
-    let scene = fixture();
-    scene.store.put(&key("archives/1/m"), b"x", Condition::Absent).await.unwrap();
-    let dir = scene.root.join("archives/1");
+    let setup = fixture();
+    setup.store.put(&key("archives/1/m"), b"x", Condition::Absent).await.unwrap();
+    let dir = setup.root.join("archives/1");
     fs::set_permissions(&dir, fs::Permissions::from_mode(0o000)).unwrap();
     let forbidden = fs::read_dir(&dir).is_err();
-    let listed = scene.store.list(&Prefix::new("archives/").unwrap(), None, 9).await;
+    let listed = setup.store.list(&Prefix::new("archives/").unwrap(), None, 9).await;
     fs::set_permissions(&dir, fs::Permissions::from_mode(0o700)).unwrap();
     match listed {
         Err(StoreError::Denied { .. }) => assert!(forbidden),
@@ -242,21 +242,21 @@ async fn files_created_by_root_belong_to_the_directory_owner() {
     if !rustix::process::geteuid().is_root() {
         return;
     }
-    let scene = fixture();
+    let setup = fixture();
     let owner = |path: &Utf8Path| fs::metadata(path).map(|found| (found.uid(), found.gid())).unwrap();
-    std::os::unix::fs::chown(&scene.root, Some(4242), Some(4343)).unwrap();
-    let created = scene.store.put(&key("archives/1/m.check"), b"one", Condition::Absent).await.unwrap();
-    scene.store.put(&key("archives/1/m.check"), b"two", Condition::Matches(created)).await.unwrap();
-    scene.store.put_stream(&key("archives/1/d"), &mut b"x".as_slice()).await.unwrap();
+    std::os::unix::fs::chown(&setup.root, Some(4242), Some(4343)).unwrap();
+    let created = setup.store.put(&key("archives/1/m.check"), b"one", Condition::Absent).await.unwrap();
+    setup.store.put(&key("archives/1/m.check"), b"two", Condition::Matches(created)).await.unwrap();
+    setup.store.put_stream(&key("archives/1/d"), &mut b"x".as_slice()).await.unwrap();
     let state = Utf8Path::new(STATE_DIR);
     for made in ["archives", "archives/1", "archives/1/m.check", "archives/1/d", STATE_DIR, state.join("lock").as_str()]
     {
-        assert_eq!(owner(&scene.root.join(made)), (4242, 4343), "{made}");
+        assert_eq!(owner(&setup.root.join(made)), (4242, 4343), "{made}");
     }
-    let below = DirectoryStore::new(scene.root.join("store"), RootPolicy::Create);
+    let below = DirectoryStore::new(setup.root.join("store"), RootPolicy::Create);
     below.put(&key("lineage"), b"x", Condition::Absent).await.unwrap();
-    assert_eq!(owner(&scene.root.join("store")), (4242, 4343), "a new store directory gets the owner of its parent");
-    assert_eq!(owner(&scene.root.join("store/lineage")), (4242, 4343));
+    assert_eq!(owner(&setup.root.join("store")), (4242, 4343), "a new store directory gets the owner of its parent");
+    assert_eq!(owner(&setup.root.join("store/lineage")), (4242, 4343));
 }
 
 /// S14: backups on etcd's disk leave the reserve free, even if free space shrinks during the write. Objects that the
@@ -264,27 +264,27 @@ async fn files_created_by_root_belong_to_the_directory_owner() {
 #[tokio::test]
 async fn backups_respect_the_disk_reserve() {
     const MIB: u64 = 1 << 20;
-    let mut scene = fixture();
+    let mut setup = fixture();
     // 16 MiB are free, of which 10 MiB are reserved.
-    scene.store.location.space = |file| {
+    setup.store.location.space = |file| {
         let written = rustix::fs::fstat(file)?.st_size.cast_unsigned();
         Ok(DiskSpace { size_bytes: 100 * MIB, available_bytes: (16 * MIB).saturating_sub(written) })
     };
     let bytes = vec![7; 20 << 20];
-    let store = &scene.store;
+    let store = &setup.store;
     let upload = async |mib: usize| store.put_stream(&key("archives/a"), &mut &bytes[..mib << 20]).await;
     let error = upload(20).await.unwrap_err();
     assert_eq!(error.disposition(), Disposition::Wait);
     assert!(format!("{error:?}").contains("would leave 9 MiB free, but 10 MiB are reserved"), "{error:?}");
-    assert_eq!(fs::read_dir(scene.root.join(STATE_DIR)).unwrap().count(), 0, "a staged file was left behind");
-    assert!(!scene.root.join("archives").exists());
+    assert_eq!(fs::read_dir(setup.root.join(STATE_DIR)).unwrap().count(), 0, "a staged file was left behind");
+    assert!(!setup.root.join("archives").exists());
     assert_eq!(upload(5).await.unwrap(), 5 * MIB);
     // A sealed disk's snapshot may use the reserve, because etcd is no longer running.
-    let all = scene.store.to_the_last_byte().unwrap();
+    let all = setup.store.to_the_last_byte().unwrap();
     assert_eq!(all.put_stream(&key("archives/b"), &mut &bytes[..]).await.unwrap(), 20 * MIB);
 
-    scene.store.location.space = |_| Ok(DiskSpace { size_bytes: 1 << 50, available_bytes: 1000 * MIB });
-    let put = async |name: &str| scene.store.put(&key(name), b"x", Condition::Absent).await;
+    setup.store.location.space = |_| Ok(DiskSpace { size_bytes: 1 << 50, available_bytes: 1000 * MIB });
+    let put = async |name: &str| setup.store.put(&key(name), b"x", Condition::Absent).await;
     assert!(matches!(put("segments/s").await, Err(StoreError::Full { .. })), "a large file system keeps 1 GiB free");
     put("lineage").await.unwrap();
     put("archives/a.manifest").await.unwrap();

@@ -103,7 +103,7 @@ fn describe_state(f: &mut fmt::Formatter<'_>, state: &State) -> fmt::Result {
 fn describe_lineage_write(f: &mut fmt::Formatter<'_>, lineage: &Lineage) -> fmt::Result {
     let Lineage { epoch, state, seq, claim, members, .. } = lineage;
     if *state == LineageState::Forming {
-        let verb = match claim.kind {
+        let operation = match claim.kind {
             ClaimKind::Birth => "bootstrap",
             ClaimKind::Restore => "restore",
             ClaimKind::Import => "import",
@@ -112,7 +112,7 @@ fn describe_lineage_write(f: &mut fmt::Formatter<'_>, lineage: &Lineage) -> fmt:
         let initial_members = list(claim.founders.iter().map(|initial_member| initial_member.node));
         return write!(
             f,
-            "begin {verb} of epoch {epoch} on nodes {initial_members} (seq {seq}): {}",
+            "begin {operation} of epoch {epoch} on nodes {initial_members} (seq {seq}): {}",
             claim.evidence.join("; ")
         );
     }

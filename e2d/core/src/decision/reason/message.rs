@@ -175,7 +175,7 @@ impl fmt::Display for Reason {
                 f,
                 "two different clusters were started for epoch {epoch}; operator action required to choose one"
             ),
-            Self::AnswersMissing { silent, away, needed } => answers_missing(f, silent, away, *needed),
+            Self::AnswersMissing { silent, away, needed } => describe_missing_answers(f, silent, away, *needed),
             Self::DiskWentBack { witness } => write!(
                 f,
                 "local data is older than node {witness} last saw, and there is no quorum to resync from; operator \
@@ -294,7 +294,12 @@ impl fmt::Display for Reason {
     }
 }
 
-fn answers_missing(f: &mut fmt::Formatter<'_>, unanswered: &[NodeId], moved: &[NodeId], needed: usize) -> fmt::Result {
+fn describe_missing_answers(
+    f: &mut fmt::Formatter<'_>,
+    unanswered: &[NodeId],
+    moved: &[NodeId],
+    needed: usize,
+) -> fmt::Result {
     write!(f, "etcd starts once {needed} members, including this one, have answered the startup check")?;
     if unanswered.is_empty() && moved.is_empty() {
         f.write_str("; the member list is unknown")?;

@@ -181,10 +181,10 @@ fn is_same_address(peer_url: &str, stored: Option<&StoredMember>, machine: &str)
 #[must_use]
 pub(crate) fn prove_left(world: &World, lineage: &Lineage, member: &StoredMember) -> Option<String> {
     let (node, state) = world.peer_states().find(|(node, _)| Some(*node) == member.node)?;
-    let place = state.place.filter(|_| !world.policy.has_store)?;
-    let is_other_lineage = place.lineage != LineageId(0) && place.lineage != lineage.lineage;
-    let is_other_cluster = is_other_lineage && place.cluster != lineage.cluster_id();
-    is_other_cluster.then(|| format!("node {node} reports that it belongs to lineage {}", place.lineage))
+    let membership = state.place.filter(|_| !world.policy.has_store)?;
+    let is_other_lineage = membership.lineage != LineageId(0) && membership.lineage != lineage.lineage;
+    let is_other_cluster = is_other_lineage && membership.cluster != lineage.cluster_id();
+    is_other_cluster.then(|| format!("node {node} reports that it belongs to lineage {}", membership.lineage))
 }
 
 /// Returns whether a majority of the voters has left the lineage, so that the rest can never reach quorum.

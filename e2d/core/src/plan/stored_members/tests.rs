@@ -109,10 +109,10 @@ fn unstarted_learner_maps_to_the_node_it_was_added_for() {
     let mut world = leader();
     world.sponsored.insert(MemberId(3), (NodeId(0x33), world.now));
     list(&mut world, vec![member(1, "host-0000000000000011"), member(3, "")]);
-    let record = written(&world);
-    assert_eq!((record[1].node, record[1].started), (Some(NodeId(0x33)), false));
+    let stored_members = written(&world);
+    assert_eq!((stored_members[1].node, stored_members[1].started), (Some(NodeId(0x33)), false));
     world.sponsored.clear();
-    world.recall.lineage.as_mut().unwrap().members = record;
+    world.recall.lineage.as_mut().unwrap().members = stored_members;
     assert_eq!(build(&world, world.members().unwrap())[1].node, Some(NodeId(0x33)));
 }
 
@@ -124,13 +124,17 @@ fn stored_machine_details_are_preserved() {
         NodeState { machine: "m2".to_owned(), instance: Some("i-2".to_owned()), mounted: true, ..NodeState::default() };
     world.observe_peer(NodeId(0x22), BootId(2), SocketAddr::from(([10, 0, 0, 2], 7980)), true, None);
     world.observe_peer_state(NodeId(0x22), reported.clone());
-    let record = build(&world, world.members().unwrap());
-    let machines: Vec<Option<&str>> = record.iter().map(|member| member.instance.as_deref()).collect();
+    let stored_members = build(&world, world.members().unwrap());
+    let machines: Vec<Option<&str>> = stored_members.iter().map(|member| member.instance.as_deref()).collect();
     assert_eq!(machines, [Some("i-1"), Some("i-2")]);
-    assert!(record.iter().all(|member| member.mounted));
-    world.recall.lineage.as_mut().unwrap().members.clone_from(&record);
+    assert!(stored_members.iter().all(|member| member.mounted));
+    world.recall.lineage.as_mut().unwrap().members.clone_from(&stored_members);
     world.observe_peer_state(NodeId(0x22), NodeState { mounted: false, instance: None, ..reported });
-    assert_eq!(build(&world, world.members().unwrap()), record, "a missing mount does not change the stored member list");
+    assert_eq!(
+        build(&world, world.members().unwrap()),
+        stored_members,
+        "a missing mount does not change the stored member list"
+    );
 }
 
 /// S1: etcd's member list must be read after the lineage version that it replaces, or a change between the two reads is
@@ -189,9 +193,9 @@ fn restored_member_counts_as_started_only_once_observed() {
         (world, id(2))
     };
     let started = |world: &World, id: MemberId| {
-        let record = build(world, world.members().unwrap());
-        assert!(record.iter().any(|member| member.started), "the leader's own member counts as started");
-        record.iter().find(|member| member.member == id).unwrap().started
+        let stored_members = build(world, world.members().unwrap());
+        assert!(stored_members.iter().any(|member| member.started), "the leader's own member counts as started");
+        stored_members.iter().find(|member| member.member == id).unwrap().started
     };
     let (bootstrap, id) = world(ClaimKind::Birth);
     assert!(started(&bootstrap, id), "after a bootstrap, every initial member counts as started");

@@ -156,7 +156,10 @@ mod tests {
         comparison.receive(NodeId(20), report(1, 1, 7));
         assert_eq!(comparison.compare(ME, &OTHERS[..1], 5), (0, 0));
         assert_eq!(comparison.compare(ME, &OTHERS[..1], 3), (1, 0));
-        assert!(!comparison.agreement(ME, &OTHERS[..1], 3, true).is_whole, "the voter without a hash may have diverged");
+        assert!(
+            !comparison.agreement(ME, &OTHERS[..1], 3, true).is_whole,
+            "the voter without a hash may have diverged"
+        );
     }
 
     #[test]
@@ -167,7 +170,10 @@ mod tests {
         for received in [report(4, 5, 9), report(5, 4, 9), other_cluster, upgraded] {
             comparison.receive(NodeId(20), received);
             assert_eq!(comparison.compare(ME, &OTHERS, 3), (0, 0));
-            assert!(!comparison.agreement(ME, &OTHERS, 3, false).is_whole, "an incomparable hash does not count as compared");
+            assert!(
+                !comparison.agreement(ME, &OTHERS, 3, false).is_whole,
+                "an incomparable hash does not count as compared"
+            );
         }
         comparison.receive(NodeId(20), HashReport::decode(&report(5, 5, 7).encode()).unwrap());
         assert_eq!(comparison.compare(ME, &OTHERS, 3), (1, 0), "two of three are a majority");

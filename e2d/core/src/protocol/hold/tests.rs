@@ -37,23 +37,23 @@ proptest! {
     /// Nodes that received the same requests have the same hold, regardless of ordering and duplicates.
     #[test]
     fn merging_is_commutative_and_idempotent(
-        (orders, shuffled) in requests().prop_flat_map(|o| (Just(o.clone()), Just(o).prop_shuffle())),
+        (issued, shuffled) in requests().prop_flat_map(|o| (Just(o.clone()), Just(o).prop_shuffle())),
     ) {
-        let twice: Vec<HoldRequest> = shuffled.iter().chain(&orders).cloned().collect();
-        prop_assert_eq!(outcome(&merge_all(&orders, at(5)), at(9)), outcome(&merge_all(&twice, at(5)), at(9)));
+        let twice: Vec<HoldRequest> = shuffled.iter().chain(&issued).cloned().collect();
+        prop_assert_eq!(outcome(&merge_all(&issued, at(5)), at(9)), outcome(&merge_all(&twice, at(5)), at(9)));
     }
 
     /// A newly issued request supersedes all known ones, and a release ends all of their holds.
     #[test]
-    fn a_new_request_supersedes_known_ones(orders in requests(), nonce in 0u64..3, later in requests()) {
-        let mut state = merge_all(&orders, at(0));
+    fn a_new_request_supersedes_known_ones(issued in requests(), nonce in 0u64..3, later in requests()) {
+        let mut state = merge_all(&issued, at(0));
         state.issue(nonce, "why", Duration::from_mins(3), at(1));
         prop_assert_eq!(state.hold(at(1)).map(|hold| (hold.reason, hold.remaining)),
             Some(("why".to_owned(), Duration::from_mins(3))));
         state.issue(nonce, "", Duration::from_mins(3), at(2));
         prop_assert_eq!(state.hold(at(2)), None);
         // Receiving an older request again does not revive its hold.
-        for request in orders {
+        for request in issued {
             prop_assert!(!state.merge(request, at(3)));
         }
         prop_assert_eq!(state.hold(at(3)), None);

@@ -141,7 +141,10 @@ fn failed_store_poll_invalidates_the_previous_view() {
     world.observe_store(Ok(empty()));
     assert!(world.store_view().is_some());
     world.on_action_failed(Kind::WriteLineage, "the reply was lost".to_owned());
-    assert!(world.store_view().is_none() && world.last_store_view().is_some(), "the failed write may have changed the store");
+    assert!(
+        world.store_view().is_none() && world.last_store_view().is_some(),
+        "the failed write may have changed the store"
+    );
 }
 
 /// S11: the process tracks which start counter it persisted itself, and runs a new startup check for each increment.
@@ -153,13 +156,21 @@ fn incrementing_the_start_counter_needs_a_new_startup_check() {
     assert_eq!((world.raised, world.interview.is_none()), (Some(1), true));
     world.on_startup_check_sent(1);
     world.on_state_saved(State { opened: true, ..initial_member_state(7, 1) });
-    assert_eq!((world.raised, world.interview.is_some()), (Some(1), true), "an unchanged start counter keeps the startup check");
+    assert_eq!(
+        (world.raised, world.interview.is_some()),
+        (Some(1), true),
+        "an unchanged start counter keeps the startup check"
+    );
     // After a failed claim, the first start under the next claim reuses the start counter.
-    let mut again = self::world();
-    again.state = State { ran: false, ..initial_member_state(7, 1) };
-    again.on_startup_check_sent(1);
-    again.on_state_saved(State { ran: true, ..initial_member_state(7, 1) });
-    assert_eq!((again.raised, again.interview.is_some()), (Some(1), true), "the startup check for the reused counter is kept");
+    let mut retried = self::world();
+    retried.state = State { ran: false, ..initial_member_state(7, 1) };
+    retried.on_startup_check_sent(1);
+    retried.on_state_saved(State { ran: true, ..initial_member_state(7, 1) });
+    assert_eq!(
+        (retried.raised, retried.interview.is_some()),
+        (Some(1), true),
+        "the startup check for the reused counter is kept"
+    );
 }
 
 /// S11: a commitment to a claim skips the startup check only in the process that made it, and only if the epoch was
@@ -175,10 +186,10 @@ fn claim_commitment_skips_the_startup_check_only_in_its_own_process() {
     assert_eq!(forming.promised, None, "the commitment is not to the forming claim");
     forming.on_state_saved(initial_member_state(7, 0));
     assert_eq!(forming.promised, Some(Nonce(7)));
-    let mut again = forming.clone();
-    again.promised = None;
-    again.on_state_saved(State { ran: true, ..initial_member_state(7, 0) });
-    assert_eq!(again.promised, None, "an earlier process made the commitment");
+    let mut restarted = forming.clone();
+    restarted.promised = None;
+    restarted.on_state_saved(State { ran: true, ..initial_member_state(7, 0) });
+    assert_eq!(restarted.promised, None, "an earlier process made the commitment");
     forming.on_etcd_started(Process::Running { gate: Gate::Open, since: forming.now });
     assert_eq!(forming.promised, None, "starting etcd clears the commitment");
     let mut live = world();
@@ -329,7 +340,7 @@ fn shortened_delta_chain_is_recorded_as_a_gap() {
         archive: None,
     };
     world.state.place = Some(membership);
-    let mut shows = |reaches| {
+    let mut gap_after_poll = |reaches| {
         let snapshot = SnapshotInfo {
             id: SnapshotId(Digest([1; 32])),
             lineage: membership.lineage,
@@ -347,5 +358,5 @@ fn shortened_delta_chain_is_recorded_as_a_gap() {
         world.observe_store(Ok(StoreView { archives: vec![snapshot], ..StoreView::default() }));
         world.record_begins
     };
-    assert_eq!([7, 9, 5].map(&mut shows), [None, None, Some(Revision(9))]);
+    assert_eq!([7, 9, 5].map(&mut gap_after_poll), [None, None, Some(Revision(9))]);
 }

@@ -97,8 +97,8 @@ fn is_responsible(world: &World) -> bool {
         return true;
     }
     let serving = world.peer_states().filter(|(_, peer_state)| peer_state.serves());
-    let mut able = serving.filter(|(_, peer_state)| peer_state.store != StoreState::Unknown);
-    let lowest = |me: NodeId| able.all(|(node, _)| me < node);
+    let mut with_store = serving.filter(|(_, peer_state)| peer_state.store != StoreState::Unknown);
+    let lowest = |me: NodeId| with_store.all(|(node, _)| me < node);
     let is_wanted = safety::unsupervised_leader(world).is_some() || leader_lacks_store(world);
     world.serves() && is_wanted && world.node().is_some_and(lowest)
 }

@@ -19,21 +19,22 @@ pub(crate) enum Candidates {
 
 /// Returns as many empty nodes as the cluster size, provided that no reachable node has data.
 pub(crate) fn for_bootstrap(world: &World) -> Candidates {
-    let unheard: Vec<NodeId> =
+    let unreported: Vec<NodeId> =
         world.live_peers().filter(|(_, peer)| peer.word.is_none()).map(|(node, _)| node).collect();
-    if !unheard.is_empty() {
-        return Candidates::Wait(Reason::WordsMissing(unheard));
+    if !unreported.is_empty() {
+        return Candidates::Wait(Reason::WordsMissing(unreported));
     }
     // The caller has already checked this node's own lineage.
-    let judged = world.lineage().map(|lineage| lineage.lineage);
+    let own_lineage = world.lineage().map(|lineage| lineage.lineage);
     // Without a store, a lineage that a peer remembers may have ended with its disks.
     let is_over = |id: LineageId| {
         let copy = world.copies.values().find(|copy| copy.lineage == id).filter(|_| !world.policy.has_store);
         copy.is_some_and(|copy| loss::all_gone(world, copy).is_ok())
     };
     let knows = |peer_state: &NodeState| {
-        let news = peer_state.known.is_some_and(|known| Some(known.lineage) != judged && !is_over(known.lineage));
-        news || peer_state.has_data || peer_state.phase != Phase::Empty || peer_state.place.is_some()
+        let knows_other_lineage =
+            peer_state.known.is_some_and(|known| Some(known.lineage) != own_lineage && !is_over(known.lineage));
+        knows_other_lineage || peer_state.has_data || peer_state.phase != Phase::Empty || peer_state.place.is_some()
     };
     if let Some((node, _)) = world.peer_states().find(|(_, peer_state)| knows(peer_state)) {
         return Candidates::Wait(Reason::SomebodyHasData(node));

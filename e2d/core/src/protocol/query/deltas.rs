@@ -26,7 +26,7 @@ pub fn stream_to_write(world: &World) -> Option<DeltaStream> {
 #[must_use]
 pub fn are_restorable(world: &World) -> bool {
     let taken = world.archived.as_ref().map(|last| last.value);
-    stream_to_flush(world).is_some_and(|recording| !backup::has_delta_gap(world, taken.max(Some(recording.from))))
+    stream_to_flush(world).is_some_and(|stream| !backup::has_delta_gap(world, taken.max(Some(stream.from))))
 }
 
 /// Returns the delta stream to flush when etcd stops. Every member flushes, because it may have the latest writes.

@@ -55,8 +55,8 @@ pub(crate) fn all_gone(world: &World, lineage: &Lineage) -> Result<Vec<String>, 
 
 /// Checks that every reachable node has published its state.
 pub(crate) fn all_reported(world: &World) -> Result<(), Reason> {
-    let unheard: Vec<_> = world.live_peers().filter(|(_, peer)| peer.word.is_none()).map(|(node, _)| node).collect();
-    if unheard.is_empty() { Ok(()) } else { Err(Reason::WordsMissing(unheard)) }
+    let unreported: Vec<_> = world.live_peers().filter(|(_, peer)| peer.word.is_none()).map(|(node, _)| node).collect();
+    if unreported.is_empty() { Ok(()) } else { Err(Reason::WordsMissing(unreported)) }
 }
 
 /// Returns whether the member's node is reachable and reports data of this epoch.

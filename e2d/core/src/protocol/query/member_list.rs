@@ -14,8 +14,8 @@ pub fn build(world: &World, members: &[Member]) -> Vec<StoredMember> {
     let known = || world.lineage().into_iter().chain(stored).flat_map(|lineage| &lineage.members);
     let to_stored = |member: &Member| {
         let before = known().find(|recorded| recorded.member == member.id);
-        let sponsored = world.sponsored.get(&member.id).map(|(node, _)| *node);
-        let node = member.node().or(sponsored).or(before.and_then(|recorded| recorded.node));
+        let added_for = world.sponsored.get(&member.id).map(|(node, _)| *node);
+        let node = member.node().or(added_for).or(before.and_then(|recorded| recorded.node));
         let own = node.is_some() && node == world.node();
         let reported = node.and_then(|node| world.peers.get(&node)).and_then(|peer| peer.word.as_ref());
         let machine = location(world, member, before, reported, own);
@@ -38,10 +38,11 @@ pub fn build(world: &World, members: &[Member]) -> Vec<StoredMember> {
 pub(crate) fn storeless_update(world: &World) -> Option<Lineage> {
     let (lineage, membership, members) = (world.lineage()?, world.state.place?, world.members()?);
     let mine = lineage.lineage == membership.lineage && lineage.claim.nonce == membership.claim;
-    let keeps = !world.policy.has_store && world.leads() && mine && lineage.state == LineageState::Live;
+    let is_maintainer = !world.policy.has_store && world.leads() && mine && lineage.state == LineageState::Live;
     let list = build(world, members);
     let (nonce, _) = nonces(world);
-    (keeps && !is_same(&list, &lineage.members)).then(|| Lineage { members: list, ..lineage.next(Nonce(nonce)) })
+    (is_maintainer && !is_same(&list, &lineage.members))
+        .then(|| Lineage { members: list, ..lineage.next(Nonce(nonce)) })
 }
 
 /// Returns a member's machine: as reported while its etcd runs, otherwise as stored. Keeping the stored value reveals a

@@ -81,7 +81,8 @@ pub fn own_state(world: &World) -> NodeState {
 /// one is queued, a raft partition must be noticed sooner than usual (S4).
 fn reports_serving(world: &World) -> bool {
     let is_recent = world.etcd.read_at.is_some_and(|at| world.now.since(at) <= READ_AGE_DURING_TERMINATION);
-    world.serves() && (is_recent || world.peer_states().all(|(_, word)| word.departure != Departure::Queued))
+    world.serves()
+        && (is_recent || world.peer_states().all(|(_, peer_state)| peer_state.departure != Departure::Queued))
 }
 
 fn data_fault(world: &World) -> DataFault {

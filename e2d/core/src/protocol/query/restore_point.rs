@@ -22,15 +22,15 @@ pub(crate) fn requested(lineage: &Lineage) -> Option<(Source, &EpochEndRequest)>
 /// Returns the default restore point, with an optional warning for the claim's evidence.
 pub(crate) fn latest(world: &World, lineage: &Lineage) -> Result<(Source, Option<String>), Reason> {
     let found = newest(world, lineage);
-    if let Some(closed) = unreadable(world, lineage, found.as_ref()) {
-        return Err(Reason::ArchiveClosed(closed.clone()));
+    if let Some(unreadable_snapshot) = unreadable(world, lineage, found.as_ref()) {
+        return Err(Reason::ArchiveClosed(unreadable_snapshot.clone()));
     }
     if let Some(damaged) = damaged(world, lineage, found.as_ref()) {
         return Err(data_loss(world, lineage, damaged.id, damaged.epoch, damaged.revision));
     }
-    let Candidate { archive, revision, warning, .. } = found.ok_or(Reason::NoArchive)?;
-    let bump = bump(world, lineage, archive.epoch, revision);
-    Ok((Source { archive: archive.id, epoch: archive.epoch, revision, bump }, warning))
+    let Candidate { archive: snapshot, revision, warning, .. } = found.ok_or(Reason::NoArchive)?;
+    let bump = bump(world, lineage, snapshot.epoch, revision);
+    Ok((Source { archive: snapshot.id, epoch: snapshot.epoch, revision, bump }, warning))
 }
 
 /// Returns a snapshot that is newer than all verified ones and should be verified before the restore. Returns `None`
@@ -94,9 +94,9 @@ fn unreadable<'a>(
     lineage: &Lineage,
     found: Option<&Candidate<'_>>,
 ) -> Option<&'a UnreadableSnapshot> {
-    let closed = world.store_view().into_iter().flat_map(|view| &view.closed);
+    let unreadable = world.store_view().into_iter().flat_map(|view| &view.closed);
     let bounds = bounds(world, lineage);
-    let may_be_ours = closed.filter(|snapshot| {
+    let may_be_ours = unreadable.filter(|snapshot| {
         let is_past = snapshot.epoch == lineage.epoch || !is_fenced(&bounds, snapshot.epoch, snapshot.revision);
         snapshot.lineage.is_none_or(|of| of == lineage.lineage) && snapshot.epoch <= lineage.epoch && is_past
     });
@@ -160,8 +160,8 @@ fn newest<'a>(world: &'a World, lineage: &Lineage) -> Option<Candidate<'a>> {
     let order = |snapshot: &&SnapshotInfo| (snapshot.epoch, reach(snapshot), snapshot.revision, snapshot.index);
     let snapshots = || world.store_view().into_iter().flat_map(|view| &view.archives).filter(usable);
     let newest = snapshots().max_by_key(order)?;
-    let found = |snapshot: &'a SnapshotInfo, warning, unread| {
-        Some(Candidate { archive: snapshot, revision: reach(snapshot), warning, unverified: unread })
+    let found = |snapshot: &'a SnapshotInfo, warning, newer_unverified| {
+        Some(Candidate { archive: snapshot, revision: reach(snapshot), warning, unverified: newer_unverified })
     };
     match snapshots().filter(|snapshot| snapshot.verified).max_by_key(order) {
         None => found(

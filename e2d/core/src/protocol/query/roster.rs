@@ -58,9 +58,9 @@ pub(crate) fn leaving(world: &World, members: &[Member], keep: usize, named: &[M
     let mut leaving = Vec::new();
     while rest.len() > keep {
         let priority = |member: &&Member| {
-            let crowd = member.node().map(|node| zones::count_in_zone(world, &rest, node));
+            let zone_members = member.node().map(|node| zones::count_in_zone(world, &rest, node));
             let is_named = named.contains(&member.id);
-            (member.learner, is_draining(world, member), is_named, !is_own(world, member), crowd, member.id)
+            (member.learner, is_draining(world, member), is_named, !is_own(world, member), zone_members, member.id)
         };
         let Some(next) = rest.iter().max_by_key(priority).cloned() else { break };
         rest.retain(|member| member.id != next.id);

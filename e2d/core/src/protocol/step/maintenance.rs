@@ -25,7 +25,7 @@ pub(crate) fn followers_first<'a>(world: &World, members: &'a [Member]) -> impl 
 }
 
 fn own_member(world: &World) -> Option<MemberId> {
-    world.state.place.map(|place| place.member)
+    world.state.place.map(|membership| membership.member)
 }
 
 /// Returns a member's database size: as reported, or as measured by a defragmentation that just finished.

@@ -37,9 +37,9 @@ pub(crate) fn claim(
         return Verdict::Wait(Reason::AnothersTurn(founders[0].node));
     }
     if restore_point::requested(lineage).is_none()
-        && let Some(archive) = restore_point::unverified(world, lineage)
+        && let Some(snapshot) = restore_point::unverified(world, lineage)
     {
-        return Verdict::Act(Action::ReadBack { archive });
+        return Verdict::Act(Action::ReadBack { archive: snapshot });
     }
     if let Some(reason) = restore_point::auth_veto(world, source) {
         return Verdict::Wait(reason);

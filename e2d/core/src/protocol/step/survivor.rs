@@ -16,21 +16,21 @@ pub(crate) fn covers_backups(world: &World, lineage: &Lineage, snapshot: &Snapsh
     if !snapshot.sealed {
         return Ok(true);
     }
-    let archives = world.store_view().into_iter().flat_map(|view| &view.archives);
-    let same_epoch = |archive: &&SnapshotInfo| (archive.lineage, archive.epoch) == (snapshot.lineage, snapshot.epoch);
-    let committed: Vec<&SnapshotInfo> = archives.filter(same_epoch).filter(|archive| !archive.sealed).collect();
+    let listed = world.store_view().into_iter().flat_map(|view| &view.archives);
+    let same_epoch = |other: &&SnapshotInfo| (other.lineage, other.epoch) == (snapshot.lineage, snapshot.epoch);
+    let committed: Vec<&SnapshotInfo> = listed.filter(same_epoch).filter(|other| !other.sealed).collect();
     // A snapshot from a later term has every entry committed before that term, so any extra entries on the disk were
     // never committed.
-    if committed.iter().any(|archive| archive.term > snapshot.term) {
+    if committed.iter().any(|other| other.term > snapshot.term) {
         return Ok(false);
     }
-    let verified = || committed.iter().filter(|archive| archive.verified);
-    let reaches = verified().map(|archive| archive.reaches).max().unwrap_or_default();
+    let verified = || committed.iter().filter(|other| other.verified);
+    let reaches = verified().map(|other| other.reaches).max().unwrap_or_default();
     if reaches > snapshot.revision {
         return Ok(false);
     }
     // No snapshot is from a later term, so the disk agrees with each of them.
-    let after = verified().map(|archive| archive.revision).max().unwrap_or_default();
+    let after = verified().map(|other| other.revision).max().unwrap_or_default();
     let is_current = |found: &Comparison| found.snapshot == snapshot.id && found.last_delta.max(after) >= reaches;
     let Some(Comparison { conflict, last_delta, .. }) = world.epoch_end.comparison.filter(is_current) else {
         return Err(Verdict::Act(Action::CompareDeltas { snapshot: snapshot.id, after, listed: reaches }));

@@ -28,11 +28,16 @@ pub(super) enum Kind {
 
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Step<'a> {
-    Record { kind: Kind, data: &'a [u8] },
+    Record {
+        kind: Kind,
+        data: &'a [u8],
+    },
     /// The segment ends cleanly.
     End,
     /// The newest segment ends in a partially written record.
-    Torn { lost_bytes: u64 },
+    Torn {
+        lost_bytes: u64,
+    },
     /// Corruption that a crash cannot explain.
     Damaged(&'static str),
 }
