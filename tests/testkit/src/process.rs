@@ -66,14 +66,14 @@ impl Process {
 
     /// Waits for the process to exit. On timeout, the error includes its name and last log line.
     pub fn wait(&mut self, deadline: Duration) -> Result<ExitStatus> {
-        let what = format!("{} to end", self.name);
+        let what = format!("{} to exit", self.name);
         wait_for(deadline, &what, || self.exit_status()?.with_context(|| self.last_line()))
     }
 
     /// Sends a signal. Fails if the process has exited, because once it is reaped its PID may be reused.
     pub fn signal(&mut self, signal: Signal) -> Result<()> {
         if let Some(status) = self.exit_status()? {
-            anyhow::bail!("{} has ended: {status}", self.name);
+            anyhow::bail!("{} has exited: {status}", self.name);
         }
         let pid = i32::try_from(self.pid()).ok().and_then(Pid::from_raw).context("not a process id")?;
         kill_process(pid, signal).with_context(|| format!("cannot send {signal:?} to {}", self.name))

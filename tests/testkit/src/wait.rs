@@ -45,7 +45,7 @@ pub async fn wait_for_async<T, S: Display>(
             Ok(Ok(value)) => return Ok(value),
             Ok(Err(now)) => status = format!("{now:#}"),
             Err(_) => {
-                return Err(timed_out(deadline, what, &format!("{status} (and then a look that did not return)")));
+                return Err(timed_out(deadline, what, &format!("{status} (the next poll did not return)")));
             }
         }
         if last {
@@ -104,7 +104,7 @@ mod tests {
         })
         .await
         .unwrap_err();
-        let expected = "waited 20ms for an answer; last seen: connection refused (and then a look that did not return)";
+        let expected = "waited 20ms for an answer; last seen: connection refused (the next poll did not return)";
         assert_eq!(error.to_string(), expected);
     }
 

@@ -36,7 +36,7 @@ fn a_killed_process_is_gone_and_cannot_be_killed_twice() -> Result<()> {
     let status = process.exit_status()?.context("the process is still running")?;
     assert_eq!(status.signal(), Some(9));
     let error = process.kill().unwrap_err().to_string();
-    assert!(error.starts_with("n1 has ended"), "{error}");
+    assert!(error.starts_with("n1 has exited"), "{error}");
     scratch.passed(&LogGate::new())
 }
 
@@ -84,7 +84,7 @@ fn wait_timeout_reports_the_last_log_line() -> Result<()> {
         || if process.log()?.is_empty() { bail!("no line") } else { Ok(()) },
     )?;
     let error = process.wait(Duration::from_millis(50)).unwrap_err().to_string();
-    assert_eq!(error, "waited 50ms for n1 to end; last seen: n1: still busy");
+    assert_eq!(error, "waited 50ms for n1 to exit; last seen: n1: still busy");
     scratch.passed(&LogGate::new())
 }
 
