@@ -9,6 +9,7 @@ use crate::decision::reason::Reason;
 use crate::decision::safety;
 use crate::decision::verdict::Verdict;
 use crate::observe::{HashAgreement, World};
+use crate::protocol::lifecycle;
 
 /// Returns the result of the keyspace hash comparison, which only the leader's node has.
 fn leader_agreement(world: &World) -> Option<&HashAgreement> {
@@ -28,7 +29,9 @@ pub fn stop_diverged_leader(world: &World) -> Verdict {
         || safety::may_change(world, members, membership.member, |member| member.id != membership.member).is_ok();
     match agreement.strays.contains(&membership.member) {
         false => Verdict::Idle,
-        true if keeps_quorum() => Verdict::Act(Action::Stop { why: StopReason::Differs }),
+        true if keeps_quorum() && !lifecycle::is_any_voter_terminating(world) => {
+            Verdict::Act(Action::Stop { why: StopReason::Differs })
+        }
         // Waiting blocks membership changes, which would copy the diverged data to a learner.
         true => Verdict::Wait(Reason::MembersDiffer),
     }
@@ -39,7 +42,8 @@ pub fn stop_diverged_leader(world: &World) -> Verdict {
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let (Some(agreement), Some(members)) = (leader_agreement(world), world.members()) else { return Verdict::Idle };
-    let mut diverged = members.iter().filter(|member| agreement.strays.contains(&member.id));
+    let may_remove = !lifecycle::is_any_voter_terminating(world);
+    let mut diverged = members.iter().filter(|member| may_remove && agreement.strays.contains(&member.id));
     match diverged.find_map(|suspect| safety::prove_diverged(world, members, suspect).ok()) {
         Some(evidence) => Verdict::Act(Action::Remove(evidence)),
         None if agreement.alarm && agreement.is_whole => Verdict::Act(Action::Disarm),

@@ -145,10 +145,11 @@ pub fn delay(world: &World) -> Option<Delay> {
     if let Some((node, _)) = world.peer_states().find(is_earlier) {
         return Some(Delay::Turn(node));
     }
-    // A member that was just removed still serves, and is still in the saved member list.
+    // A member that was just removed still serves, and is still in the saved member list. If this node removed it,
+    // etcd's list is unknown until the next poll.
     let is_listed = |peer_state: &NodeState| {
         let id = peer_state.place.map(|membership| membership.member);
-        world.members().is_none_or(|members| members.iter().any(|member| Some(member.id) == id))
+        world.members().map_or(!world.serves(), |members| members.iter().any(|member| Some(member.id) == id))
     };
     let remaining =
         health::other_voters(world, |peer_state| peer_state.departure != Departure::Stopping && is_listed(peer_state));
@@ -156,6 +157,12 @@ pub fn delay(world: &World) -> Option<Delay> {
     let expected = health::expected_voters(world);
     let may_stop = if has_successor { remaining + 1 >= expected } else { quorum::reached(remaining, expected) };
     (!may_stop).then_some(Delay::Replacement)
+}
+
+/// Returns whether this node or another voter has a termination notice. Such a voter stops as soon as it sees that the
+/// others are healthy, so none of them may be taken away meanwhile.
+pub(crate) fn is_any_voter_terminating(world: &World) -> bool {
+    world.terminating.is_some() || departures(world).any(|departure| departure != Departure::Staying)
 }
 
 /// Returns whether this node accepts writes that it could not flush as deltas, because it knows no snapshot to base

@@ -7,6 +7,7 @@ use e2d_core::observe::{HashAgreement, World};
 use e2d_core::plan;
 use e2d_core::protocol::divergence::{Detector, HashReport, HashRequest};
 use e2d_core::state::lineage::{ClaimKind, LineageState};
+use e2d_core::state::node_state::Departure;
 use std::time::Duration;
 
 /// Returns the leader of three members, with this result of comparing their keyspace hashes.
@@ -47,6 +48,17 @@ fn member_that_diverges_from_the_majority_is_resynced() {
     let mut follower = compared(diverged(1));
     follower.etcd.status.as_mut().unwrap().value.leader = Some(member(2));
     assert_eq!(plan::plan(&follower).node, None, "only the leader acts on a divergence");
+}
+
+#[test]
+fn diverged_member_stays_while_a_voter_waits_to_terminate() {
+    for n in [1, 3] {
+        let mut world = compared(HashAgreement { strays: [member(n)].into(), ..HashAgreement::default() });
+        world.peers.get_mut(&node(2)).unwrap().word.as_mut().unwrap().departure = Departure::Queued;
+        let plan = plan::plan(&world);
+        assert!(!matches!(plan.node, Some(Action::Stop { .. })), "{}", plan.report);
+        assert!(!matches!(plan.members, Some(Action::Remove(_))), "{}", plan.report);
+    }
 }
 
 /// If no majority agrees, an operator must decide, and no backup is taken. etcd's CORRUPT alarm is disarmed once all

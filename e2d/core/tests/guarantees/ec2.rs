@@ -208,6 +208,8 @@ fn a_terminating_voter_does_not_count_on_a_member_that_was_just_removed() {
     assert_eq!(lifecycle::delay(&world), None);
     world.etcd.members.as_mut().unwrap().value.pop();
     assert_eq!(lifecycle::delay(&world), Some(Delay::Replacement));
+    world.etcd.members = None;
+    assert_eq!(lifecycle::delay(&world), Some(Delay::Replacement), "this node has just changed the membership");
 }
 
 #[test]
