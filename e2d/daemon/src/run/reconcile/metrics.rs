@@ -116,7 +116,9 @@ impl Reconciler {
         }
         let crash_loop = if world.crashes.is_looping() {
             let next = match resync::obstacle(world) {
-                Some(_) if world.size() == 1 => "there is no other member to resync from",
+                Some(_) if world.size() == 1 && !e2d_core::protocol::upgrade::is_unproven(world) => {
+                    "there is no other member to resync from"
+                }
                 obstacle => obstacle.unwrap_or("the member is resynced at its next failure"),
             };
             Some(format!("{}; {next}", world.crashes))
