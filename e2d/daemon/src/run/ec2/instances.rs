@@ -60,8 +60,9 @@ async fn describe(shared: &Shared, own: &str, others: &BTreeSet<String>) -> Resu
 /// could count as terminated.
 fn listing(own: &str, asked: BTreeSet<String>, lookup: Lookup) -> Result<Listing, Error> {
     let Lookup { found, unresolved } = lookup;
-    if asked.iter().all(|id| unresolved.contains_key(id))
-        && let Some(error) = asked.first().and_then(|id| unresolved.get(id))
+    // If the causes differ, each instance reports its own.
+    if let Some(error) = asked.first().and_then(|id| unresolved.get(id))
+        && asked.iter().all(|id| unresolved.get(id) == Some(error))
     {
         return Err(error.clone());
     }
@@ -74,4 +75,21 @@ fn listing(own: &str, asked: BTreeSet<String>, lookup: Lookup) -> Result<Listing
         states.insert(id, state);
     }
     Ok(Listing { asked, states })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_instance_keeps_its_own_lookup_error() {
+        let error = |cause: &str| Error::Failed { action: "ec2:DescribeInstances", cause: cause.to_owned() };
+        let list = |second: &str| {
+            let unresolved = [("i-1".to_owned(), error("NotFound")), ("i-2".to_owned(), error(second))].into();
+            listing("i-own", ["i-1".to_owned(), "i-2".to_owned()].into(), Lookup { found: Vec::new(), unresolved })
+        };
+        assert_eq!(list("NotFound").err(), Some(error("NotFound")));
+        let states = list("Unavailable").unwrap().states;
+        assert_eq!(states["i-2"], InstanceState::unknown(&error("Unavailable").to_string()));
+    }
 }
