@@ -107,7 +107,7 @@ impl Cluster {
         let history = Arc::default();
         let scratch = Some(scratch);
         let mut cluster =
-            Self { writer: None, machines, s3_proxy: None, s3, scratch, dir, history, pki: pki, setup, network };
+            Self { writer: None, machines, s3_proxy: None, s3, scratch, dir, history, pki, setup, network };
         if cluster.setup.uses_hostnames {
             cluster.all().try_for_each(|n| cluster.set_name_resolution(n, true))?;
         }
