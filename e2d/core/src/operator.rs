@@ -73,7 +73,7 @@ pub enum RequestRefusedError {
     Unsafe(Reason),
     #[error(transparent)]
     Resize(#[from] crate::protocol::resize::ResizeError),
-    /// The local data neither blocks an abandoned restore nor was kept after fencing, so there is nothing to discard.
+    /// A discard was requested, but this node keeps no data that is waiting for an operator.
     #[error("this node reports neither RestoreAbandoned nor FencedWithWrites, so its data stays; see `e2d status`")]
     NotAbandoned,
     #[error(
@@ -290,7 +290,7 @@ fn lineage_to_rewrite(world: &World, kind: RequestKind) -> Option<&Lineage> {
         Some((stored, _)) => known.is_newer_than(stored),
         None => view.foreign_snapshot(known.lineage).is_none(),
     };
-    // The cluster may have continued without this node.
+    // A stored snapshot past this position shows that the cluster continued without this node.
     let kept = known.pinned.map_or((known.epoch, Revision(i64::MAX)), |pinned| (pinned.epoch, pinned.revision));
     let ours = view.archives.iter().filter(|snapshot| snapshot.lineage == known.lineage && !snapshot.sealed);
     let unreadable = view.closed.iter().map(|snapshot| (snapshot.epoch, snapshot.revision));

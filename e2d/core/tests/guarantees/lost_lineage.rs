@@ -103,7 +103,8 @@ fn lost_lineage_is_restored_only_on_request() {
     assert!(report(&world).contains("(OrphanedBackups)"));
 }
 
-/// S3: the epoch may have continued after the final snapshot of a pause, with other writes at the same revisions.
+/// S3: if a pause was cancelled, the uncommitted writes in its final snapshot can differ from the writes that the
+/// cluster later committed at the same revisions.
 #[test]
 fn final_snapshot_that_contradicts_the_deltas_is_not_restored() {
     let (mut world, final_snapshot) = lost();

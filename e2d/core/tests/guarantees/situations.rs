@@ -39,7 +39,6 @@ pub(crate) const ALL: &[Situation] = &[
 ];
 /// Situations in which an epoch may start.
 pub(crate) const EPOCH_STARTS: &[Situation] = &[empty_nodes, all_gone, bootstrap_claimed, restoring];
-/// Situations in which the membership may change.
 pub(crate) const MEMBERSHIP_CHANGES: &[Situation] = &[leading, leading_with_a_learner];
 /// Situations in which data may be quarantined.
 pub(crate) const QUARANTINES: &[Situation] = &[leaving, newer_epoch, restoring];

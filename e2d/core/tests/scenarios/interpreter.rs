@@ -204,8 +204,6 @@ impl Scenario {
         self.clusters.insert(id, Cluster { members, index: 500, revision: Revision(400), marked: false, leader: None });
     }
 
-    // ---- observe ----
-
     /// Refreshes every node's observations.
     fn observe_all(&mut self) {
         etcd::elect(&mut self.clusters, &self.hosts);
@@ -258,8 +256,6 @@ impl Scenario {
             }
         }
     }
-
-    // ---- plan and apply ----
 
     fn print_plan(&mut self, n: usize) {
         let Some(world) = &self.hosts[&n].world else { return self.print(&format!("  node {n} is off")) };

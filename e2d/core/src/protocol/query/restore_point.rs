@@ -133,7 +133,7 @@ struct Candidate<'a> {
     archive: &'a SnapshotInfo,
     /// The revision that the snapshot's deltas reach.
     revision: Revision,
-    /// A warning for the claim's evidence.
+    /// A caveat about this restore point, which is added to the explanation of the claim.
     warning: Option<String>,
     /// A newer snapshot that has not been verified.
     unverified: Option<SnapshotId>,
