@@ -46,6 +46,14 @@ impl Owners for CurrentUser {
     }
 }
 
+/// A controller's status after an attempt to converge.
+#[derive(Clone)]
+pub(super) struct Report {
+    /// The desired state of that attempt.
+    pub(super) applied: DesiredState,
+    pub(super) status: ControllerStatus,
+}
+
 /// The controller's runtime state, which is reset when it stops or is killed.
 #[derive(Default)]
 struct Running {
@@ -58,10 +66,12 @@ struct Running {
 
 impl Machine {
     /// Converges the controller to the desired state and publishes its status. Never returns.
-    pub(super) async fn run(self, desired: watch::Receiver<DesiredState>, statuses: watch::Sender<ControllerStatus>) {
+    pub(super) async fn run(self, desired: watch::Receiver<DesiredState>, reports: watch::Sender<Report>) {
         let mut running = Running::default();
         loop {
-            let outcome = match *desired.borrow() {
+            // Copied, because holding the channel's read lock across an await would block the supervisor's next send.
+            let applied = *desired.borrow();
+            let outcome = match applied {
                 DesiredState::Up => self.ensure_running(&mut running).await,
                 DesiredState::Off => {
                     self.stop(&mut running).await;
@@ -72,11 +82,9 @@ impl Machine {
                     self.delete_disk()
                 }
             };
-            self.publish_status(
-                &running,
-                outcome.err().map(|error| format!("{}: {error:#}", Code::of(&error))),
-                &statuses,
-            );
+            let error = outcome.err().map(|error| format!("{}: {error:#}", Code::of(&error)));
+            let status = self.refresh_status(&running, error);
+            reports.send_replace(Report { applied, status });
             tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
@@ -184,14 +192,13 @@ impl Machine {
         Ok(())
     }
 
-    fn publish_status(&self, running: &Running, error: Option<String>, statuses: &watch::Sender<ControllerStatus>) {
+    /// Returns the controller's status, and tells the proxy whether its API server is ready.
+    fn refresh_status(&self, running: &Running, error: Option<String>) -> ControllerStatus {
         let address = self.controller.machine.address;
         let Running { units, has_rbac: has_rights, .. } = running;
         let serves = units.iter().any(|unit| unit.name() == "kube-apiserver" && unit.is_ready());
         self.backends.set(self.number, serves.then(|| SocketAddr::new(address, self.controller.cluster.api_port)));
         let programs = units.iter().map(Unit::status).collect();
-        let status =
-            ControllerStatus { number: self.number, address, trouble: error, has_rights: *has_rights, programs };
-        statuses.send_if_modified(|current| std::mem::replace(current, status.clone()) != status);
+        ControllerStatus { number: self.number, address, trouble: error, has_rights: *has_rights, programs }
     }
 }

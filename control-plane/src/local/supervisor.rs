@@ -1,6 +1,6 @@
 //! The background process that runs all controllers of a local control plane.
 
-use super::machine::Machine;
+use super::machine::{Machine, Report};
 use super::proxy::{self, Backends};
 use super::state_dir::{
     ClusterStatus, ControllerStatus, DESIRED_STATE_FILE, DesiredState, Options, STATUS_FILE, StateDir,
@@ -102,7 +102,7 @@ pub fn run(dir: &StateDir) -> Result<()> {
 async fn watch(
     dir: &StateDir,
     requests: &watch::Sender<DesiredState>,
-    statuses: &[watch::Receiver<ControllerStatus>],
+    statuses: &[watch::Receiver<Report>],
 ) -> Result<()> {
     let mut previous = None;
     loop {
@@ -111,7 +111,10 @@ async fn watch(
         }
         let desired = dir.read(DESIRED_STATE_FILE)?.unwrap_or(DesiredState::Up);
         requests.send_if_modified(|current| std::mem::replace(current, desired) != desired);
-        let status = ClusterStatus { controllers: statuses.iter().map(|status| status.borrow().clone()).collect() };
+        let reports: Vec<Report> = statuses.iter().map(|status| status.borrow().clone()).collect();
+        // A controller that is still booting has no components yet, but is about to start them.
+        let is_applied = reports.iter().all(|report| report.applied == desired);
+        let status = ClusterStatus { controllers: reports.into_iter().map(|report| report.status).collect() };
         let is_stopped = status.controllers.iter().all(|controller| controller.programs.is_empty());
         if previous.as_ref() != Some(&status) {
             dir.write(STATUS_FILE, &status)?;
@@ -128,7 +131,7 @@ async fn watch(
             DesiredState::Off => true,
             DesiredState::Gone => (1..).zip(statuses).all(|(number, _)| !dir.disk(number).exists()),
         };
-        if is_stopped && is_converged {
+        if is_applied && is_stopped && is_converged {
             return Ok(());
         }
         tokio::time::sleep(POLL_INTERVAL).await;
@@ -140,10 +143,10 @@ fn start(
     machine: Machine,
     namespace: Option<NamespaceHandle>,
     desired: watch::Receiver<DesiredState>,
-) -> Result<watch::Receiver<ControllerStatus>> {
+) -> Result<watch::Receiver<Report>> {
     let (number, address) = (machine.number, machine.controller.machine.address);
     let initial = ControllerStatus { number, address, trouble: None, has_rights: false, programs: Vec::new() };
-    let (statuses, status) = watch::channel(initial);
+    let (statuses, status) = watch::channel(Report { applied: DesiredState::Up, status: initial });
     std::thread::Builder::new().name(format!("controller-{number}")).spawn(move || -> Result<()> {
         if let Some(namespace) = namespace {
             namespace.enter()?;
