@@ -17,7 +17,7 @@ pub struct LocalArgs {
     #[command(subcommand)]
     pub verb: LocalVerb,
     /// State directory [default: `$XDG_STATE_HOME/control-plane` or `~/.local/state/control-plane`]
-    #[arg(long, value_name = "DIR", global = true)]
+    #[arg(long = "state-dir", alias = "folder", value_name = "DIR", global = true)]
     pub folder: Option<Utf8PathBuf>,
 }
 
@@ -47,7 +47,7 @@ pub enum LocalVerb {
         delete: bool,
     },
     /// Run the supervisor (started by `up`)
-    #[command(hide = true)]
+    #[command(name = "supervise", alias = "tend", hide = true)]
     Tend,
 }
 
@@ -61,7 +61,7 @@ pub struct UpArgs {
     #[arg(long, value_name = "PORT", default_value_t = 6443)]
     pub port: u16,
     /// Directory to search before PATH for the e2d, etcd and Kubernetes binaries; repeatable
-    #[arg(long, value_name = "DIR")]
+    #[arg(long = "bin-dir", alias = "programs", value_name = "DIR")]
     pub programs: Vec<Utf8PathBuf>,
     /// Path to a cluster file, whose first cluster is used [default: a built-in cluster named `local`]
     #[arg(long, value_name = "FILE")]
@@ -106,7 +106,7 @@ impl LocalArgs {
     }
 }
 
-/// The state directory to use without `--folder`.
+/// The state directory to use without `--state-dir`.
 pub(super) fn default_directory() -> Utf8PathBuf {
     let env_path = |name: &str| std::env::var(name).ok().filter(|value| !value.is_empty()).map(Utf8PathBuf::from);
     let state = env_path("XDG_STATE_HOME").or_else(|| env_path("HOME").map(|home| home.join(".local/state")));

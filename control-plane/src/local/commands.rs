@@ -39,7 +39,7 @@ pub fn up(dir: &StateDir, options: Option<&Options>) -> Result<()> {
         (None, _) => drop(dir.options()?),
         // `down --delete` removes the whole directory.
         (Some(_), None) if dir.0.read_dir().is_ok_and(|mut entries| entries.next().is_some()) => {
-            let message = format!("{} contains other files; pass a new or empty directory as --folder", dir.0);
+            let message = format!("{} contains other files; pass a new or empty directory as --state-dir", dir.0);
             bail!(Code::StateDirectoryNotEmpty.error(message))
         }
         (Some(options), Some(previous)) if *options != previous && is_running(dir)? => {
@@ -105,7 +105,7 @@ fn start_supervisor(dir: &StateDir) -> Result<()> {
     // Truncate the log, so that old errors are not reported again.
     let log = fs_err::File::create(supervisor_log(dir))?.into_parts().0;
     let mut supervisor = Command::new("setsid");
-    supervisor.arg(std::env::current_exe()?).args(["local", "tend", "--folder", dir.0.as_str()]);
+    supervisor.arg(std::env::current_exe()?).args(["local", "supervise", "--state-dir", dir.0.as_str()]);
     supervisor.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log).process_group(0);
     supervisor.spawn().context(Code::LocalSupervisorFailed.error("cannot run setsid; install util-linux"))?;
     Ok(())

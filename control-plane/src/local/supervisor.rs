@@ -178,7 +178,7 @@ pub(super) fn find_binary(directories: &[Utf8PathBuf], name: &str) -> Result<Utf
     let path = std::env::var("PATH").unwrap_or_default();
     let search_path = directories.iter().map(Utf8PathBuf::as_path).chain(path.split(':').map(Utf8Path::new));
     let found = search_path.map(|directory| directory.join(name)).find(|program| program.is_file());
-    found.with_context(|| Code::ComponentBinaryNotFound.error(format!("{name} not found in --programs or PATH")))
+    found.with_context(|| Code::ComponentBinaryNotFound.error(format!("{name} not found in --bin-dir or PATH")))
 }
 
 /// Returns the source address of the default route. An API server refuses to advertise a loopback address.

@@ -46,8 +46,10 @@ pub enum Step {
     /// Write configuration files and set the hostname.
     Files,
     /// Enable and start each component, and wait until it is ready.
+    #[value(name = "components", alias = "programs")]
     Programs,
     /// Apply the components' RBAC roles and bindings.
+    #[value(name = "rbac", alias = "rights")]
     Rights,
     /// Label this machine's Node as a control plane node.
     Node,
@@ -67,8 +69,8 @@ impl fmt::Display for Step {
             Self::Secrets => "secrets",
             Self::Certificates => "certificates",
             Self::Files => "files",
-            Self::Programs => "programs",
-            Self::Rights => "rights",
+            Self::Programs => "components",
+            Self::Rights => "rbac",
             Self::Node => "node",
         })
     }

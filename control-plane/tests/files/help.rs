@@ -1,6 +1,6 @@
-//! Snapshot of every command's help.
+//! Snapshot of every command's help, and the aliases that it hides.
 
-use clap::{Command, CommandFactory as _};
+use clap::{Command, CommandFactory as _, Parser as _};
 use control_plane::cli::Cli;
 
 fn help(command: &mut Command) -> String {
@@ -18,4 +18,14 @@ fn every_command_has_help() {
     let mut command = Cli::command();
     command.build();
     insta::assert_snapshot!(help(&mut command));
+}
+
+#[test]
+fn released_spellings_parse_like_the_current_ones() {
+    let parse = |line: &str| format!("{:?}", Cli::try_parse_from(format!("control-plane {line}").split(' ')).unwrap());
+    let boot = |step| format!("boot --secrets s --controllers 10.0.0.1 --from {step}");
+    assert_eq!(parse("local --folder d up --programs a"), parse("local --state-dir d up --bin-dir a"));
+    assert_eq!(parse("local tend --folder d"), parse("local supervise --state-dir d"));
+    assert_eq!(parse(&boot("programs")), parse(&boot("components")));
+    assert_eq!(parse(&boot("rights")), parse(&boot("rbac")));
 }
