@@ -1,9 +1,11 @@
 //! Command-line conventions shared by `e2d` and `control-plane`: [`exit`] codes and error reports, table and JSON
-//! [`output`], [`spelling`] suggestions, checks for [`stray`] text, the [`version`] and the generated CLI
-//! [`mod@reference`].
+//! [`output`], [`logging`], [`doctor`] reports, [`spelling`] suggestions, checks for [`stray`] text, the [`version`]
+//! and the generated CLI [`mod@reference`].
 
 mod code;
+pub mod doctor;
 pub mod exit;
+pub mod logging;
 pub mod output;
 pub mod reference;
 pub mod spelling;

@@ -4,6 +4,7 @@ use crate::code::Code;
 use crate::error::report;
 use anyhow::Result;
 use e2d_support::error::chain;
+use e2d_terminal::doctor::CheckReport;
 use e2d_terminal::exit::Failure;
 use serde::Serialize;
 use std::fmt;
@@ -55,14 +56,12 @@ impl Check {
 
 impl fmt::Display for Check {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let outcome = match self.outcome {
+        let status = match self.outcome {
             Outcome::Pass => "pass",
             Outcome::Fail => "FAIL",
             Outcome::Skip => "skip",
         };
-        write!(f, "{outcome}  {}", self.name)?;
-        self.message.iter().try_for_each(|message| write!(f, ": {message}"))?;
-        self.hint.iter().try_for_each(|hint| write!(f, "\n      hint: {hint}"))?;
-        writeln!(f)
+        let advice = self.hint.as_deref().map(|hint| ("hint", hint));
+        CheckReport { status, name: self.name, detail: self.message.as_deref(), advice }.fmt(f)
     }
 }

@@ -9,7 +9,7 @@ use super::snapshot::until_interrupted;
 use crate::config;
 use crate::doctor::{self, Check, Status};
 use clap::Args;
-use std::fmt::Write as _;
+use e2d_terminal::doctor::CheckReport;
 
 pub(super) const HELP: &str = "Accepts the flags, environment variables and configuration file of `e2d run`. Run it as \
     the daemon's user, before or after the first start. It writes and removes a probe object in the backup store and a \
@@ -39,7 +39,7 @@ impl DoctorArgs {
             let checks = Box::pin(doctor::run(&config, &status)).await;
             print(&match self.output {
                 Format::Json => json(&serde_json::json!({ "checks": checks }))?,
-                Format::Table => text(&checks),
+                Format::Table => checks.iter().map(text).collect(),
             })?;
             let failed: Vec<_> =
                 checks.into_iter().filter(|check| check.status == Status::Fail).map(|check| check.name).collect();
@@ -52,18 +52,11 @@ impl DoctorArgs {
     }
 }
 
-fn text(checks: &[Check]) -> String {
-    let mut text = String::new();
-    for Check { name, status, detail, fix } in checks {
-        let status = match status {
-            Status::Ok => "ok",
-            Status::Warn => "WARN",
-            Status::Fail => "FAIL",
-        };
-        let _ = writeln!(text, "{status:4}  {name}: {detail}");
-        if let Some(fix) = fix {
-            let _ = writeln!(text, "      fix: {fix}");
-        }
-    }
-    text
+fn text(Check { name, status, detail, fix }: &Check) -> String {
+    let status = match status {
+        Status::Ok => "ok",
+        Status::Warn => "WARN",
+        Status::Fail => "FAIL",
+    };
+    CheckReport { status, name, detail: Some(detail), advice: fix.as_deref().map(|fix| ("fix", fix)) }.to_string()
 }
