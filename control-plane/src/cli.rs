@@ -17,6 +17,7 @@ mod instance;
 mod join;
 mod kubeconfig;
 mod local;
+mod logging;
 mod maintenance;
 mod node_controller;
 mod outputs;
@@ -137,6 +138,16 @@ pub fn parse(arguments: impl IntoIterator<Item = OsString>) -> Result<Cli, Failu
 impl Cli {
     /// Runs the command.
     pub fn execute(self) -> Result<(), Failure> {
+        match self.verb {
+            Verb::NodeController(_)
+            | Verb::Dns(_)
+            | Verb::HostDns(_)
+            | Verb::Advertise(_)
+            | Verb::Watchdog(_)
+            | Verb::RouteFailover(_)
+            | Verb::DrainOnTermination => logging::start_for_daemon(),
+            _ => logging::start_for_command(),
+        }
         let outcome = match self.verb {
             Verb::Init(args) => args.run(),
             Verb::Template(args) => args.run(),

@@ -1,4 +1,7 @@
 //! Long-running services on each controller.
+//!
+//! They log through `tracing`, and each warning has a `reason` field. Operators search for some messages by their
+//! released text, so those keep their reason code and values in the message.
 
 pub(crate) mod election;
 pub(crate) mod node_controller;

@@ -5,7 +5,6 @@ mod config;
 use super::pool;
 use crate::code::Code;
 use crate::node::systemd;
-use crate::support::progress;
 use camino::Utf8PathBuf;
 use clap::Args;
 use config::{Config, KeySource};
@@ -79,10 +78,10 @@ async fn serve(config: Config, key: &PoolKey) -> Result<(), Failure> {
         }
     };
     let pool = pool::join(SocketAddr::new(ip, config.gossip_port), key, config.seeds).await?;
-    progress::line(&format!("advertising services at {ip}"));
+    tracing::info!("advertising services at {ip}");
     systemd::notify_ready();
     tokio::select! {
-        () = advertise(&pool, &config.services, report, stop) => progress::line("withdrew all services"),
+        () = advertise(&pool, &config.services, report, stop) => tracing::info!("withdrew all services"),
         () = address_lost(ip) => {
             let error = Code::PoolListenFailed.error(format!("this machine no longer has address {ip}"));
             return Err(super::failed(error.hint("restart the advertiser; its unit does").exit(Exit::TryAgain).into()));
@@ -111,8 +110,10 @@ async fn detect_address(seeds: &[Seed]) -> Result<IpAddr, Failure> {
 }
 
 fn report(Service { name, port, .. }: &Service, result: Result<(), String>) {
-    progress::line(&match result {
-        Ok(()) => format!("service {name} (port {port}) is healthy"),
-        Err(cause) => format!("{}: service {name} (port {port}) is unhealthy: {cause}", Code::ServiceCheckFailed),
-    });
+    let reason = Code::ServiceCheckFailed;
+    if let Err(cause) = result {
+        tracing::warn!(%reason, "{reason}: service {name} (port {port}) is unhealthy: {cause}");
+    } else {
+        tracing::info!("service {name} (port {port}) is healthy");
+    }
 }

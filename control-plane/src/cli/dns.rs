@@ -11,7 +11,6 @@ use clap::Args;
 use control_plane_dns::{Domain, Listener, Services, Zones};
 use control_plane_services::{Pool, Seed};
 use e2d_terminal::exit::Failure;
-use e2d_terminal::output;
 use futures_util::future::OptionFuture;
 use std::net::SocketAddr;
 use tokio::signal::unix::{SignalKind, signal};
@@ -93,6 +92,6 @@ pub(super) async fn listen(address: SocketAddr) -> Result<Listener, Failure> {
     let hint = format!("check that the address is local and the port is free: `ss -tulpn sport = {}`", address.port());
     let context = Code::DnsListenFailed.error(format!("cannot listen on {address}")).hint(hint);
     let listener = Listener::bind(address).await.context(context).map_err(failed)?;
-    output::note(&format!("serving DNS on {address}"));
+    tracing::info!(%address, "serving DNS");
     Ok(listener)
 }

@@ -60,7 +60,7 @@ impl Election {
                 Ok(false) => {}
                 Err(error) => {
                     let message = format!("cannot acquire Lease kube-system/{}: {error}", self.name);
-                    progress.report(Code::LeaderElectionFailed, &message);
+                    progress.warn(Code::LeaderElectionFailed, &message);
                 }
             }
             sleep(self.duration / ATTEMPTS_PER_DURATION).await;

@@ -17,7 +17,6 @@ use crate::daemons::election::Election;
 use crate::support::kube_client;
 use anyhow::{Context, Result};
 use camino::Utf8PathBuf;
-use e2d_terminal::output;
 use kube::Client;
 use std::time::Duration;
 use tokio::signal::unix::{SignalKind, signal};
@@ -43,7 +42,7 @@ impl NodeController {
     /// Runs until SIGTERM. API and EC2 errors are logged and retried.
     pub(crate) async fn run(&self) -> Result<()> {
         let mut terminate = signal(SignalKind::terminate())?;
-        output::note(&format!("waiting for Lease kube-system/{LEASE}"));
+        tracing::info!("waiting for Lease kube-system/{LEASE}");
         loop {
             let client = kube_client::connect(&self.kubeconfig).await;
             let client = client.context(Code::InvalidKubeconfig.error("cannot configure the Kubernetes API client"))?;
@@ -65,7 +64,7 @@ impl NodeController {
         if tokio::time::timeout(STANDBY_RELOAD_INTERVAL, election.acquire()).await.is_err() {
             return;
         }
-        output::note(&format!("acquired Lease kube-system/{LEASE}"));
+        tracing::info!("acquired Lease kube-system/{LEASE}");
         let sweep = async {
             match &self.ec2 {
                 Some((ec2, own_instance)) => sweeper::run(client, ec2, own_instance).await,
@@ -79,6 +78,6 @@ impl NodeController {
             () = approver::run(client, &self.reserved, self.ec2.as_ref().map(|(ec2, _)| ec2)) => {}
             () = sweep => {}
         }
-        output::note(&format!("{}: lost Lease kube-system/{LEASE}", Code::LeaderElectionFailed));
+        tracing::warn!(reason = %Code::LeaderElectionFailed, "lost Lease kube-system/{LEASE}");
     }
 }

@@ -1,7 +1,6 @@
 //! Keeps a pool member's seeds resolved, and logs why it cannot join.
 
 use crate::code::Code;
-use crate::support::progress;
 use control_plane_services::{Pool, Seed};
 use futures_util::future::join_all;
 use std::net::SocketAddr;
@@ -50,7 +49,7 @@ pub(crate) async fn follow_seeds(pool: Pool, seeds: Vec<Seed>) {
 
         let is_joined = pool.has_any(&addresses);
         if is_joined && !was_joined {
-            progress::line(&format!("joined the service pool as {}", pool.address()));
+            tracing::info!(address = %pool.address(), "joined the service pool");
             log = ProblemLog::default();
         } else if !is_joined && let Some(problem) = diagnose(&pool, &seeds, &addresses).await {
             log.report(problem);
@@ -101,7 +100,7 @@ impl ProblemLog {
         }
         self.polls = self.polls.saturating_add(1);
         if self.polls >= CONFIRMATIONS && self.logged_at.is_none_or(|at| at.elapsed() >= REPEAT_INTERVAL) {
-            progress::line(&format!("{code}: {message}"));
+            tracing::warn!(reason = %code, "{code}: {message}");
             self.logged_at = Some(Instant::now());
         }
     }
@@ -113,10 +112,11 @@ pub(crate) async fn report_wrong_keys(pool: Pool) {
     loop {
         let dropped = pool.wrong_key_packets() - reported;
         if dropped > 0 {
-            progress::line(&format!(
-                "{}: dropped {dropped} gossip packets with an unknown key; the sender logs the same reason code",
-                Code::PoolKeyMismatch
-            ));
+            let reason = Code::PoolKeyMismatch;
+            tracing::warn!(
+                %reason,
+                "{reason}: dropped {dropped} gossip packets with an unknown key; the sender logs the same reason code"
+            );
             reported += dropped;
         }
         sleep(if dropped > 0 { REPEAT_INTERVAL } else { POLL_INTERVAL }).await;

@@ -12,7 +12,6 @@ use crate::support::progress::Progress;
 use anyhow::{Context, Result};
 use camino::Utf8Path;
 use control_plane_aws::{Aws, AwsError, Route};
-use e2d_terminal::output;
 use plan::{Hop, Liveness, Table};
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -50,12 +49,12 @@ impl Failover {
             }
             refresh_at = now + REFRESH_INTERVAL;
             if let Err(error) = Box::pin(self.reconcile(&mut tables, &liveness)).await {
-                failures.report(Code::RouteUpdateFailed, &format!("{error:#}; retrying"));
+                failures.warn(Code::RouteUpdateFailed, &format!("{error:#}; retrying"));
                 tokio::time::sleep(plan::ROUND_INTERVAL).await;
             }
             if let Some((id, _)) = tables.iter().find(|(_, table)| table.hop == Hop::Foreign) {
                 let message = format!("{id} routes {} to another target; delete that route", self.cidr);
-                conflicts.report(Code::RouteConflict, &message);
+                conflicts.warn(Code::RouteConflict, &message);
             }
         }
     }
@@ -104,7 +103,7 @@ impl Failover {
         }
         table.hop = Hop::Controller(self.own);
         let cause = if table.home == self.own { "its own zone" } else { "failover" };
-        output::note(&format!("routed {cidr} in {id} to this controller, {interface} ({cause})"));
+        tracing::info!(%cidr, table = id, %interface, cause, "routed the Service CIDR to this controller");
         Ok(())
     }
 }

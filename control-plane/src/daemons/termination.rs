@@ -9,7 +9,6 @@ use crate::node::{probe, systemd};
 use crate::support::progress::Progress;
 use anyhow::{Context, Result, ensure};
 use control_plane_aws::Metadata;
-use e2d_terminal::output;
 use std::time::Duration;
 use tokio::process::Command;
 
@@ -33,10 +32,10 @@ pub(crate) async fn run() -> Result<()> {
     fs_err::write(SERVING_FILE, "")?;
     systemd::notify_ready();
     wait_for_notice().await;
-    output::note("instance is terminating; stopping the API server");
+    tracing::info!("instance is terminating; stopping the API server");
     match stop_units().await {
-        Ok(()) => output::note("API server stopped; e2d may now stop etcd"),
-        Err(error) => output::note(&format!("{}: {error:#}; e2d may now stop etcd", Code::SystemctlFailed)),
+        Ok(()) => tracing::info!("API server stopped; e2d may now stop etcd"),
+        Err(error) => tracing::warn!(reason = %Code::SystemctlFailed, "{error:#}; e2d may now stop etcd"),
     }
     fs_err::remove_file(SERVING_FILE)?;
     std::future::pending().await
@@ -48,7 +47,7 @@ async fn wait_for_notice() {
         match metadata.is_terminating().await {
             Ok(true) => return,
             Ok(false) => {}
-            Err(error) => progress.report(Code::InstanceIdentityUnavailable, &e2d_support::error::chain(&error)),
+            Err(error) => progress.warn(Code::InstanceIdentityUnavailable, &e2d_support::error::chain(&error)),
         }
         tokio::time::sleep(POLL_INTERVAL).await;
     }
@@ -62,7 +61,7 @@ async fn stop_units() -> Result<()> {
         () = etcd_outage() => "etcd is not serving",
         () = tokio::time::sleep(STOP_TIMEOUT) => "the graceful stop timed out",
     };
-    output::note(&format!("{cause}; killing the remaining components"));
+    tracing::info!(cause, "killing the remaining components");
     // The queued stop jobs keep systemd from restarting them.
     systemctl(&["kill", "--signal=KILL"]).await
 }

@@ -14,7 +14,6 @@ use crate::node::systemd::{self, UnitError};
 use crate::support::progress::Progress;
 use camino::Utf8Path;
 use e2d_support::error::chain;
-use e2d_terminal::output;
 use plan::{Action, Epoch, State};
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};
@@ -35,7 +34,7 @@ pub(crate) async fn run(api_server: SocketAddr, peers: &[SocketAddr], ca: &Utf8P
         let observed = observe::controller(api_server, peers, ca).await;
         for action in state.plan(&observed, started.elapsed()) {
             if let Err(error) = apply(action, &mut state).await {
-                output::note(&format!("{}: {}; retrying", error.code(), chain(&error)));
+                tracing::warn!(reason = %error.code(), error = %chain(&error), "cannot restart a component; retrying");
                 break;
             }
         }
@@ -46,26 +45,26 @@ pub(crate) async fn run(api_server: SocketAddr, peers: &[SocketAddr], ca: &Utf8P
 async fn apply(action: Action, state: &mut State) -> Result<(), UnitError> {
     match action {
         Action::KillApiServer { peer, outage } => {
-            output::note(&format!(
-                "{}: kube-apiserver has had no etcd for {}s while {peer} is ready; killing it so that its clients \
-                 fail over. Next: `e2d status`",
-                Code::ApiServerWithoutEtcd,
-                outage.as_secs()
-            ));
+            tracing::warn!(
+                reason = %Code::ApiServerWithoutEtcd,
+                outage_s = outage.as_secs(),
+                ready_peer = %peer,
+                "kube-apiserver has no etcd; killing it so that its clients fail over. Next: `e2d status`"
+            );
             // A graceful shutdown would wait for the requests that hang on etcd.
             systemd::kill("kube-apiserver").await?;
             state.stranded_since = None;
         }
         Action::RestartStaleComponents(Epoch(epoch)) => {
             let units = STALE_AFTER_RESTORE.join(" and ");
-            output::note(&format!("{}: etcd now serves {epoch}; restarting {units}", Code::EtcdEpochChanged));
+            tracing::info!(reason = %Code::EtcdEpochChanged, epoch, units, "etcd serves a new epoch; restarting units");
             for unit in STALE_AFTER_RESTORE {
                 systemd::systemctl("try-restart", unit).await?;
             }
         }
         Action::RecordEpoch(epoch) => {
             if let Err(error) = fs_err::write(EPOCH_FILE, &epoch.0) {
-                output::note(&format!("{}: cannot record the epoch: {}", Code::SystemError, chain(&error)));
+                tracing::warn!(reason = %Code::SystemError, error = %chain(&error), "cannot record the epoch");
             }
             state.epoch = Some(epoch);
         }
@@ -80,7 +79,7 @@ async fn apply(action: Action, state: &mut State) -> Result<(), UnitError> {
 pub(crate) async fn wait_for_etcd(ca: &Utf8Path) {
     let mut progress = Progress::start();
     while !observe::is_etcd_serving(ca).await {
-        progress.report(Code::ApiServerWithoutEtcd, "waiting for the local etcd to serve clients; see `e2d status`");
+        progress.warn(Code::ApiServerWithoutEtcd, "waiting for the local etcd to serve clients; see `e2d status`");
         tokio::time::sleep(POLL_INTERVAL / 4).await;
     }
 }

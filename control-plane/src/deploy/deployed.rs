@@ -13,7 +13,6 @@ use crate::support::progress;
 use anyhow::Result;
 use control_plane_aws::{Aws, Group, Parameters, Stack};
 use control_plane_stack::{Names, Outputs};
-use e2d_terminal::output;
 
 /// A cluster of the cluster file and its AWS account. The cluster need not exist yet.
 #[derive(Clone)]
@@ -32,9 +31,6 @@ impl Target {
     pub(crate) async fn connect(file: ClusterFile, cluster: Cluster) -> Result<Self> {
         let names = file.names(&cluster)?;
         let aws = Aws::connect(Some(&names.region)).await;
-        for warning in aws.warnings() {
-            output::note(&format!("warning: {}: {warning}", e2d_support::code::Code::AwsSettingInvalid));
-        }
         let caller = aws.caller().await?;
         let name = names.cluster.clone();
         Ok(Self { aws, file, cluster, name, names, account: caller.account, caller_arn: caller.arn })

@@ -193,7 +193,7 @@ pub(crate) async fn kill(name: &'static str) -> Result<(), UnitError> {
 /// Reports readiness to systemd. Does nothing outside a `Type=notify` unit.
 pub(crate) fn notify_ready() {
     if let Err(error) = sd_notify::notify(&[sd_notify::NotifyState::Ready]) {
-        e2d_terminal::output::note(&format!("{}: cannot report readiness to systemd: {error}", Code::SystemError));
+        tracing::warn!(reason = %Code::SystemError, %error, "cannot report readiness to systemd");
     }
 }
 

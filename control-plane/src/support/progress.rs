@@ -36,6 +36,13 @@ impl Progress {
         }
     }
 
+    /// Like [`Self::report`], but for a daemon: logs a warning.
+    pub(crate) fn warn(&mut self, code: Code, message: &str) {
+        if self.next_line(code, message, self.elapsed()).is_some() {
+            tracing::warn!(reason = %code, "{message}");
+        }
+    }
+
     fn next_line(&mut self, code: Code, message: &str, elapsed: Duration) -> Option<String> {
         let line = format!("{code}: {message}");
         if line == self.last_line && elapsed < self.last_printed + REPEAT_INTERVAL {

@@ -23,6 +23,8 @@ mod identity;
 #[cfg(test)]
 mod local;
 #[cfg(test)]
+mod logging;
+#[cfg(test)]
 mod suspicious_values;
 #[cfg(test)]
 mod workspace;

@@ -6,7 +6,6 @@ use crate::code::Code;
 use crate::support::progress::Progress;
 use anyhow::{Context, Result};
 use e2d_ec2::Instance;
-use e2d_terminal::output;
 use k8s_openapi::api::certificates::v1::{CertificateSigningRequest as Csr, CertificateSigningRequestCondition};
 use kube::api::{ListParams, PostParams};
 use kube::{Api, Client, ResourceExt};
@@ -37,7 +36,7 @@ pub(super) async fn run(client: &Client, reserved: &Reserved, ec2: Option<&e2d_e
     let mut progress = Progress::start();
     loop {
         if let Err(error) = approver.reconcile().await {
-            progress.report(Code::of(&error), &format!("{error:#}"));
+            progress.warn(Code::of(&error), &format!("{error:#}"));
         }
         tokio::time::sleep(POLL_INTERVAL).await;
     }
@@ -78,17 +77,15 @@ impl Approver<'_> {
         let requesters = nodes.iter().filter(|node| names.contains(node.name.as_str()));
         let ids: Vec<String> = requesters.filter_map(|node| node.instance.clone()).collect();
         let found = self.ec2?.lookup(&ids).await.map(|lookup| lookup.found);
-        Some(
-            found
-                .inspect_err(|error| output::note(&format!("{}: {error}", Code::NodeInstanceLookupFailed)))
-                .unwrap_or_default(),
-        )
+        let code = Code::NodeInstanceLookupFailed;
+        Some(found.inspect_err(|error| tracing::warn!(reason = %code, "{code}: {error}")).unwrap_or_default())
     }
 
     fn defer(&mut self, name: &str, reason: String) {
         let (now, previous) = (Instant::now(), self.deferred.get(name));
         if previous.is_none_or(|previous| previous.reason != reason) {
-            output::note(&format!("{}: CSR {name:?}: {reason}", Code::KubeletCsrPending));
+            let code = Code::KubeletCsrPending;
+            tracing::warn!(reason = %code, "{code}: CSR {name:?}: {reason}");
         }
         let since = previous.map_or(now, |previous| previous.since);
         let retry_at = now + ((now - since) / 4).min(MAX_RETRY_DELAY);
@@ -105,17 +102,20 @@ fn is_pending(csr: &Csr) -> bool {
 async fn decide(api: &Api<Csr>, mut csr: Csr, denial: Option<String>) -> Result<(), String> {
     let name = csr.name_any();
     let subject = format!("CSR {name:?} of {}", csr.spec.username.as_deref().unwrap_or_default());
-    let (verdict, line) = match &denial {
-        None => ("Approved", format!("approved {subject}")),
-        Some(reason) => ("Denied", format!("{}: {subject}: {reason}", Code::KubeletCsrDenied)),
-    };
+    let verdict = if denial.is_some() { "Denied" } else { "Approved" };
     csr.status.get_or_insert_default().conditions.get_or_insert_default().push(CertificateSigningRequestCondition {
         type_: verdict.into(),
         status: "True".into(),
         reason: Some(format!("NodeController{verdict}")),
-        message: denial,
+        message: denial.clone(),
         ..CertificateSigningRequestCondition::default()
     });
     let updated = api.replace_subresource("approval", &name, &PostParams::default(), &csr).await;
-    updated.map(|_| output::note(&line)).map_err(|error| format!("cannot update the approval: {error}"))
+    updated.map_err(|error| format!("cannot update the approval: {error}"))?;
+    if let Some(denial) = denial {
+        tracing::warn!(reason = %Code::KubeletCsrDenied, "denied {subject}: {denial}");
+    } else {
+        tracing::info!("approved {subject}");
+    }
+    Ok(())
 }

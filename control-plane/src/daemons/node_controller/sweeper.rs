@@ -4,7 +4,6 @@ use super::cleanup::{self, History};
 use super::node::{self, Node};
 use crate::code::Code;
 use anyhow::{Context, Result};
-use e2d_terminal::output;
 use k8s_openapi::api::core::v1::{self, ConfigMap};
 use kube::api::{DeleteParams, PostParams, Preconditions};
 use kube::{Api, Client};
@@ -21,7 +20,7 @@ pub(super) async fn run(client: &Client, ec2: &e2d_ec2::Client, own_id: &str) {
     loop {
         // A failure restarts the count of how long each instance has been absent.
         absent_since = sweep(client, ec2, own_id, absent_since).await.unwrap_or_else(|error| {
-            output::note(&format!("{}: {error:#}", Code::of(&error)));
+            tracing::warn!(reason = %Code::of(&error), "cannot check for terminated instances: {error:#}");
             BTreeMap::new()
         });
         tokio::time::sleep(INTERVAL).await;
@@ -76,8 +75,8 @@ async fn delete(client: &Client, node: &Node, evidence: &str) {
     let preconditions = Preconditions { uid: node.uid.clone(), resource_version: node.resource_version.clone() };
     let params = DeleteParams::default().preconditions(preconditions);
     match Api::<v1::Node>::all(client.clone()).delete(&node.name, &params).await {
-        Ok(_) => output::note(&format!("deleted Node {}: {evidence}", node.name)),
+        Ok(_) => tracing::info!(evidence, "deleted Node {}", node.name),
         Err(kube::Error::Api(status)) if [404, 409].contains(&status.code) => {}
-        Err(error) => output::note(&format!("{}: cannot delete Node {}: {error}", Code::ApiRequestFailed, node.name)),
+        Err(error) => tracing::warn!(reason = %Code::ApiRequestFailed, %error, "cannot delete Node {}", node.name),
     }
 }

@@ -42,10 +42,10 @@ pub(super) async fn run(kubeconfig: &Utf8Path, own: usize, controllers: usize, l
             Ok(versions) => {
                 liveness.send_modify(|liveness| liveness.record(Round { at, renewed, versions }));
                 if !renewed {
-                    progress.report(Code::RouteTargetUnhealthy, "kube-proxy is not healthy at 127.0.0.1:10256");
+                    progress.warn(Code::RouteTargetUnhealthy, "kube-proxy is not healthy at 127.0.0.1:10256");
                 }
             }
-            Err(error) => progress.report(Code::RouteTargetUnhealthy, &format!("local API server: {error:#}")),
+            Err(error) => progress.warn(Code::RouteTargetUnhealthy, &format!("local API server: {error:#}")),
         }
         tokio::time::sleep(ROUND_INTERVAL.saturating_sub(at.elapsed())).await;
     }
