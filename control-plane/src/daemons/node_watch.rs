@@ -1,55 +1,37 @@
-//! Keeps the DNS server's Node records current with a list and a watch.
+//! Keeps the DNS server's Node records current with kube's watcher.
 //!
-//! Only names and addresses are deserialized. The records are replaced only by a complete list, so they outlast an
+//! Only metadata and addresses are deserialized. The records are replaced only by a complete list, so they outlast an
 //! outage of the API server.
 
 use crate::code::Code;
 use crate::support::kube_client;
-use anyhow::{Result, anyhow};
+use anyhow::{Result, anyhow, bail};
 use camino::Utf8Path;
 use control_plane_dns::{Nodes, Zones};
-use e2d_terminal::output;
-use futures_util::StreamExt;
-use k8s_openapi::api::core::v1::NodeAddress;
-use kube::Client;
-use kube::api::{ListParams, ObjectList, Request, WatchEvent, WatchParams};
+use futures_util::TryStreamExt as _;
+use k8s_openapi::api::core::v1::{self, NodeAddress};
+use kube::api::{ApiResource, NotUsed, Object};
+use kube::client::Body;
+use kube::runtime::watcher::{self, Event};
+use kube::{Api, Client, ResourceExt as _};
 use serde::Deserialize;
 use std::convert::Infallible;
-use std::net::IpAddr;
 use std::time::Duration;
 use tokio::sync::watch::Sender;
 
-const PATH: &str = "/api/v1/nodes";
-/// A page is held in memory, and a Node with its image list takes tens of kilobytes.
+/// A page is held in memory, and a Node's metadata takes several kilobytes.
 const PAGE_SIZE: u32 = 100;
-/// Below the client's read timeout, which then detects a hung API server.
-const WATCH_SECONDS: u32 = 15;
+/// The client's 20 s read timeout must fall between this and the watcher's idle timeout, which is 5 s longer. Only the
+/// read timeout reports a hung API server as an error.
+const WATCH_SECONDS: u32 = 17;
+const WATCH_DELAY: Duration = Duration::from_millis(200);
 const RETRY_INTERVAL: Duration = Duration::from_secs(2);
 
-#[derive(Clone, Deserialize)]
-struct Node {
-    metadata: Metadata,
-    #[serde(default)]
-    status: Status,
-}
+type Node = Object<Option<NotUsed>, Status>;
 
-#[derive(Clone, Default, Deserialize)]
-#[serde(default, rename_all = "camelCase")]
-struct Metadata {
-    name: String,
-    resource_version: String,
-}
-
-#[derive(Clone, Default, Deserialize)]
+#[derive(Clone, Debug, Default, Deserialize)]
 struct Status {
     addresses: Option<Vec<NodeAddress>>,
-}
-
-impl Node {
-    fn internal_addresses(&self) -> Vec<IpAddr> {
-        let internal = self.status.addresses.iter().flatten().filter(|entry| entry.type_ == "InternalIP");
-        internal.filter_map(|entry| entry.address.parse().ok()).collect()
-    }
 }
 
 /// Runs until it is dropped. A repeated error is logged once.
@@ -58,68 +40,72 @@ pub(crate) async fn run(kubeconfig: &Utf8Path, zones: &Sender<Zones>) -> Infalli
     loop {
         let Err(error) = sync(kubeconfig, zones, &mut last_error).await;
         zones.send_modify(|zones| zones.nodes.iter_mut().for_each(Nodes::mark_stale));
-        let error = error.downcast_ref().map_or_else(|| format!("{error:#}"), kube_client::describe);
+        let error = format!("{error:#}");
         if error != last_error {
             let effect = if zones.borrow().nodes.is_some() { "the last known records" } else { "SERVFAIL" };
-            output::note(&format!(
-                "{}: cannot watch Nodes: {error}; retrying, and answering with {effect}",
-                Code::NodeWatchFailed
-            ));
+            tracing::warn!(
+                reason = %Code::NodeWatchFailed,
+                %error,
+                "cannot watch Nodes; retrying, and answering with {effect}"
+            );
             last_error = error;
         }
         tokio::time::sleep(RETRY_INTERVAL).await;
     }
 }
 
-/// Each attempt has a new client, which picks up a renewed certificate.
+/// Returns at the first error instead of letting the watcher retry. The next attempt has a new client, which picks up a
+/// renewed certificate, and a new list, which replaces the stale records.
 async fn sync(kubeconfig: &Utf8Path, zones: &Sender<Zones>, last_error: &mut String) -> Result<Infallible> {
-    let client = kube_client::connect(kubeconfig).await?;
-    let (nodes, mut version) = list(&client).await?;
-    let message = format!("synced Nodes: {}", nodes.count());
-    zones.send_modify(|zones| zones.nodes = Some(nodes));
-    output::note(&message);
-    last_error.clear();
-    loop {
-        // A server that is shutting down closes watches at once.
-        let earliest = tokio::time::sleep(RETRY_INTERVAL);
-        version = watch(&client, version, zones).await?;
-        earliest.await;
-    }
-}
-
-/// Returns all Nodes and the list's resource version.
-async fn list(client: &Client) -> Result<(Nodes, String)> {
-    let (mut nodes, mut params) = (Nodes::default(), ListParams::default().limit(PAGE_SIZE));
-    loop {
-        let page: ObjectList<Node> = client.request(Request::new(PATH).list(&params)?).await?;
-        for node in page.items {
-            nodes.set(&node.metadata.name, node.internal_addresses());
-        }
-        params.continue_token = page.metadata.continue_.filter(|token| !token.is_empty());
-        if params.continue_token.is_none() {
-            return Ok((nodes, page.metadata.resource_version.unwrap_or_default()));
-        }
-    }
-}
-
-/// Applies events until the server closes the watch, and returns the resource version to resume from.
-async fn watch(client: &Client, mut version: String, zones: &Sender<Zones>) -> Result<String> {
-    let request = Request::new(PATH).watch(&WatchParams::default().timeout(WATCH_SECONDS), &version)?;
-    let mut events = Box::pin(client.request_events::<Node>(request).await?);
+    let client = delay_watches(kube_client::connect(kubeconfig).await?);
+    let api = Api::<Node>::all_with(client, &ApiResource::erase::<v1::Node>(&()));
+    let config = watcher::Config::default().page_size(PAGE_SIZE).timeout(WATCH_SECONDS);
+    let (mut events, mut listed) = (Box::pin(watcher::watcher(api, config)), Nodes::default());
     let update = |change: &dyn Fn(&mut Nodes)| zones.send_modify(|zones| zones.nodes.iter_mut().for_each(change));
-    while let Some(event) = events.next().await {
-        version = match event? {
-            WatchEvent::Added(node) | WatchEvent::Modified(node) => {
-                update(&|nodes| nodes.set(&node.metadata.name, node.internal_addresses()));
-                node.metadata.resource_version
+    while let Some(event) = events.try_next().await.map_err(describe)? {
+        match event {
+            Event::Init => listed = Nodes::default(),
+            Event::InitApply(node) => insert(&mut listed, &node),
+            Event::InitDone => {
+                let count = listed.count();
+                zones.send_modify(|zones| zones.nodes = Some(std::mem::take(&mut listed)));
+                tracing::info!("synced Nodes: {count}");
+                last_error.clear();
             }
-            WatchEvent::Deleted(node) => {
-                update(&|nodes| nodes.remove(&node.metadata.name));
-                node.metadata.resource_version
-            }
-            WatchEvent::Bookmark(bookmark) => bookmark.metadata.resource_version,
-            WatchEvent::Error(status) => return Err(anyhow!("{status}")),
-        };
+            Event::Apply(node) => update(&|nodes| insert(nodes, &node)),
+            Event::Delete(node) => update(&|nodes| nodes.remove(&node.name_any())),
+        }
     }
-    Ok(version)
+    bail!("the watcher stopped")
+}
+
+fn insert(nodes: &mut Nodes, node: &Node) {
+    let addresses = node.status.iter().flat_map(|status| status.addresses.iter().flatten());
+    let internal = addresses.filter(|entry| entry.type_ == "InternalIP");
+    nodes.set(&node.name_any(), internal.filter_map(|entry| entry.address.parse().ok()).collect());
+}
+
+/// Prevents a busy loop: a server that is shutting down closes watches at once, and the watcher reopens them at once.
+fn delay_watches(client: Client) -> Client {
+    let send = move |request: http::Request<Body>| {
+        let client = client.clone();
+        async move {
+            if request.uri().query().is_some_and(|query| query.contains("watch=true")) {
+                tokio::time::sleep(WATCH_DELAY).await;
+            }
+            client.send(request).await
+        }
+    };
+    Client::new(tower::service_fn(send), "default")
+}
+
+fn describe(error: watcher::Error) -> anyhow::Error {
+    use watcher::Error::{InitialListFailed, WatchError, WatchFailed, WatchStartFailed};
+    match error {
+        InitialListFailed(error) | WatchStartFailed(error) | WatchFailed(error) => {
+            anyhow!(kube_client::describe(&error))
+        }
+        WatchError(status) => anyhow!("{status}"),
+        watcher::Error::NoResourceVersion => anyhow!("the response has no resource version"),
+    }
 }
