@@ -4,8 +4,9 @@
 //! with themselves, and they don't cover a download that breaks off.
 
 use aws_sdk_s3::error::{ProvideErrorMetadata, SdkError};
+use backon::ExponentialBuilder;
+use e2d_backup::store::with_backoff;
 use std::error::Error;
-use std::hash::{BuildHasher as _, RandomState};
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -29,19 +30,10 @@ pub(crate) async fn retry_up_to<T, E: Error, F: Future<Output = Result<T, E>>>(
     is_transient: impl Fn(&E) -> bool,
     attempt: impl Fn() -> F,
 ) -> Result<T, E> {
-    let (started, max_attempts) = (Instant::now(), max_attempts.unwrap_or(ATTEMPTS));
-    let (mut attempts, mut delay) = (1, FIRST_DELAY);
-    loop {
-        match Box::pin(attempt()).await {
-            Err(error) if attempts < max_attempts && started.elapsed() < DEADLINE && is_transient(&error) => {
-                tracing::debug!(%error, attempts, "retrying AWS request");
-            }
-            outcome => return outcome,
-        }
-        let percent = (RandomState::new().hash_one(attempts) % 100) as u32;
-        tokio::time::sleep(delay + delay * percent / 100).await;
-        (attempts, delay) = (attempts + 1, delay * 2);
-    }
+    let (started, retries) = (Instant::now(), max_attempts.unwrap_or(ATTEMPTS).saturating_sub(1));
+    let backoff = ExponentialBuilder::new().with_min_delay(FIRST_DELAY).with_jitter().with_max_times(retries as usize);
+    let may_retry = move |error: &E| started.elapsed() < DEADLINE && is_transient(error);
+    with_backoff(backoff, may_retry, move || Box::pin(attempt())).await
 }
 
 /// Returns whether a retry of the same request may succeed.

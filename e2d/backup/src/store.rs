@@ -28,7 +28,7 @@ pub use key::{InvalidKeyError, Key, Prefix};
 pub use memory::{Fault, MemoryStore};
 pub(crate) use once::put_once;
 pub(crate) use paginate::{for_each_entry, next_page};
-pub use retry::with_retries;
+pub use retry::{with_backoff, with_retries};
 pub use rules::{RuleMode, RuleReport};
 
 use e2d_core::base::id::Digest;
@@ -53,6 +53,13 @@ pub const LIST_LIMIT: usize = 1000;
 /// each write, such as a nonce.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Version(pub String);
+
+impl Version {
+    /// Returns the version that the directory and memory stores give to this content: its SHA-256.
+    fn of(bytes: &[u8]) -> Self {
+        Self(Digest::of(bytes).to_string())
+    }
+}
 
 impl fmt::Display for Version {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -31,9 +31,6 @@ const MAX_CONCURRENT_PARTS: usize = 3;
 /// The checksum with which the server verifies each part. It must be the same for all parts, and declared when the
 /// upload is created.
 const CHECKSUM_ALGORITHM: ChecksumAlgorithm = ChecksumAlgorithm::Crc32;
-/// The maximum number of `CompleteMultipartUpload` attempts. The delay between them starts at one second and grows by
-/// one second each time.
-const MAX_COMPLETE_ATTEMPTS: u32 = 5;
 /// The timeout for `CompleteMultipartUpload`. It is long because the server may copy all parts.
 const COMPLETE_TIMEOUT: Duration = Duration::from_mins(3);
 /// The metadata key for a unique token that identifies the upload that created an object. It is the only way to
@@ -219,22 +216,18 @@ impl Upload {
     /// upload token shows whether this upload succeeded.
     async fn complete(&self, parts: Vec<CompletedPart>) -> Result<(), StoreError> {
         let parts = CompletedMultipartUpload::builder().set_parts(Some(parts)).build();
-        let mut tries = 1;
-        loop {
-            let Err(error) = self.target.try_complete(parts.clone()).await else { return Ok(()) };
-            if error.disposition() != Disposition::LookAgain {
-                return Err(error);
-            }
-            match self.target.existing_token().await {
-                Ok(Some(token)) if token == self.target.token => return Ok(()),
-                Ok(Some(_)) => return Err(StoreError::Conflict { object: self.target.object.clone() }),
-                Ok(None) | Err(_) if tries == MAX_COMPLETE_ATTEMPTS => return Err(error),
-                Ok(None) | Err(_) => {
-                    tracing::debug!(%error, tries, "retrying CompleteMultipartUpload");
-                    tokio::time::sleep(Duration::from_secs(tries.into())).await;
-                    tries += 1;
-                }
-            }
+        with_retries(|_| Disposition::Retry, || self.complete_once(parts.clone())).await?
+    }
+
+    /// Returns the final result, or an outer error if the object is missing or unreadable and a retry is needed.
+    async fn complete_once(&self, parts: CompletedMultipartUpload) -> Result<Result<(), StoreError>, StoreError> {
+        match self.target.try_complete(parts).await {
+            Err(error) if error.disposition() == Disposition::LookAgain => match self.target.existing_token().await {
+                Ok(Some(token)) if token == self.target.token => Ok(Ok(())),
+                Ok(Some(_)) => Ok(Err(StoreError::Conflict { object: self.target.object.clone() })),
+                Ok(None) | Err(_) => Err(error),
+            },
+            done => Ok(done),
         }
     }
 
