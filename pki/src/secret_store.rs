@@ -6,6 +6,7 @@
 use crate::durable::{self, PUBLIC_MODE, ReadError, SECRET_MODE};
 use camino::Utf8PathBuf;
 use std::error::Error;
+use std::fs::File;
 use std::io;
 use std::pin::Pin;
 use zeroize::Zeroizing;
@@ -57,12 +58,18 @@ impl DirectorySecretStore {
         }
     }
 
-    fn create_blocking(&self, name: &str, value: &[u8], private: bool) -> io::Result<bool> {
+    /// Creates and locks a secret's directory, because concurrent writers of one secret would use the same temporary
+    /// file. Returns the secret's path and the lock.
+    fn lock(&self, name: &str) -> io::Result<(Utf8PathBuf, File)> {
         let path = self.0.join(name);
         let dir = durable::parent_dir(&path);
         std::fs::create_dir_all(dir)?;
-        // Concurrent writers of one secret would use the same temporary file.
-        let _lock = durable::lock(dir)?;
+        let lock = durable::lock(dir)?;
+        Ok((path, lock))
+    }
+
+    fn create_blocking(&self, name: &str, value: &[u8], private: bool) -> io::Result<bool> {
+        let (path, _lock) = self.lock(name)?;
         match durable::create(&path, value, if private { SECRET_MODE } else { PUBLIC_MODE }, None) {
             Ok(()) => Ok(true),
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists => Ok(false),
@@ -71,8 +78,7 @@ impl DirectorySecretStore {
     }
 
     fn replace_blocking(&self, name: &str, value: &[u8], private: bool) -> io::Result<()> {
-        let path = self.0.join(name);
-        std::fs::create_dir_all(durable::parent_dir(&path))?;
+        let (path, _lock) = self.lock(name)?;
         durable::write(&path, value, if private { SECRET_MODE } else { PUBLIC_MODE }, None)
     }
 }
@@ -106,5 +112,25 @@ impl SecretStore for DirectorySecretStore {
         let replaced =
             replaced.map_err(|source| SecretStoreError { name: name.into(), writing: true, source: source.into() });
         Box::pin(std::future::ready(replaced))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::time::Duration;
+
+    #[test]
+    fn replace_waits_for_the_directory_lock() {
+        let dir = tempfile::tempdir().unwrap();
+        let store = DirectorySecretStore(dir.path().to_owned().try_into().unwrap());
+        let (path, other_writer) = store.lock("pki/ca.key").unwrap();
+        std::thread::scope(|scope| {
+            scope.spawn(|| store.replace_blocking("pki/ca.key", b"new", true).unwrap());
+            std::thread::sleep(Duration::from_millis(500));
+            assert!(!path.exists());
+            drop(other_writer);
+        });
+        assert_eq!(std::fs::read(path).unwrap(), b"new");
     }
 }
