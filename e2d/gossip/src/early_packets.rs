@@ -44,7 +44,8 @@ impl EarlyPackets {
         let has_capacity = count.map_or(self.payloads.len() < MAX_PROCESSES, |count| count < MAX_PER_PROCESS);
         if has_capacity && self.bytes + payload.len() <= MAX_BYTES {
             self.bytes += payload.len();
-            self.payloads.entry((node, boot)).or_default().insert(counter, payload);
+            let replayed = self.payloads.entry((node, boot)).or_default().insert(counter, payload);
+            self.bytes -= replayed.as_ref().map_or(0, Vec::len);
         }
     }
 
@@ -79,6 +80,17 @@ mod tests {
         assert_eq!(early.take(node, boot, 5).into_iter().collect::<Vec<_>>(), [(7, vec![7]), (9, vec![9])]);
         assert_eq!(early.take(node, boot, 0).len(), 0);
         assert_eq!(early.bytes, 1);
+    }
+
+    #[test]
+    fn replayed_packet_does_not_fill_the_buffer() {
+        let mut early = EarlyPackets::default();
+        for _ in 0..MAX_BYTES / 1024 {
+            early.buffer(NodeId(1), BootId(1), 7, vec![0; 1024]);
+        }
+        early.buffer(NodeId(2), BootId(1), 7, vec![0]);
+        assert_eq!(early.take(NodeId(2), BootId(1), 0).len(), 1);
+        assert_eq!(early.bytes, 1024);
     }
 
     #[test]
