@@ -203,10 +203,8 @@ async fn missing_delta_is_reported_as_a_gap() {
     let three = [(0, 10), (10, 20), (20, 30)].map(|(from, to)| make_delta(&base, &all, (at(from), at(to))));
     let names = write(&store, &Keys::default(), &three).await;
     store.delete(&names[1].key()).await.unwrap();
-    match replay_to(&store, &Keys::default(), &base, at(30).0).await {
-        Err(ReplayError::Gap { reaches, .. }) => assert_eq!(reaches, at(10)),
-        other => assert!(other.is_err(), "{other:?}"),
-    }
+    let outcome = replay_to(&store, &Keys::default(), &base, at(30).0).await;
+    assert!(matches!(outcome, Err(ReplayError::Gap { reaches, source: None, .. }) if reaches == at(10)), "{outcome:?}");
     assert_eq!(replay_to(&store, &Keys::default(), &base, at(10).0).await.unwrap(), at(10));
 }
 
