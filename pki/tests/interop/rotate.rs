@@ -27,9 +27,8 @@ fn ca_rotation_keeps_certificates_trusted_at_every_step() {
     let fixture = Fixture::new();
     let old_ca = fixture.create_ca(KeyType::EcdsaP256);
     fixture.issue(&old_ca, &leaves(), now());
-    for early in [Step::Issue, Step::Issue] {
-        assert!(matches!(run_step(&fixture, early), Err(RotateError::OutOfOrder(_))));
-    }
+    assert!(matches!(run_step(&fixture, Step::Issue), Err(RotateError::OutOfOrder(_))));
+    // Before a rotation starts, `Drop` counts as already applied. It is premature only after `Trust`.
     assert!(!run_step(&fixture, Step::Drop).unwrap());
     for (index, next) in [Step::Trust, Step::Issue, Step::Drop].into_iter().enumerate() {
         fixture.write("trusted-before.crt", fixture.read("ca.crt"));
