@@ -294,8 +294,7 @@ mod tests {
     proptest! {
         /// S20: a missing observation never leads to an action.
         #[test]
-        fn unobserved_or_unreadable_files_cause_no_action(found in any_found(), ca_validity in any_validity(), hour in 300_000_i64..600_000) {
-            let _ = found;
+        fn unobserved_or_unreadable_files_cause_no_action(ca_validity in any_validity(), hour in 300_000_i64..600_000) {
             prop_assert_eq!(decide(None, ca_validity, at_hour(hour)).actions, []);
             let hidden = LeafState::Hidden { why: "denied".into() };
             prop_assert_eq!(decide(Some(&hidden), ca_validity, at_hour(hour)).actions, []);

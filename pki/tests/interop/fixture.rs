@@ -1,7 +1,7 @@
 //! Test fixture: a temporary directory, an openssl runner and sample certificates.
 
 use camino::{Utf8Path, Utf8PathBuf};
-use e2d_pki::{Ca, CaFiles, Host, IfExists, KeyType, Leaf, Role, issue, leaf};
+use e2d_pki::{Ca, CaFiles, Host, IdentityFiles, IfExists, KeyType, Leaf, Role, issue, leaf};
 use jiff::{SignedDuration, Timestamp};
 use std::collections::BTreeSet;
 use std::os::unix::fs::PermissionsExt;
@@ -83,6 +83,11 @@ impl Fixture {
         CaFiles { certificate: self.path("ca.crt"), key: self.path("ca.key") }
     }
 
+    pub(crate) fn identity_files(&self, stem: &str) -> IdentityFiles {
+        let [certificate, key] = ["crt", "key"].map(|extension| self.path(&format!("{stem}.{extension}")));
+        IdentityFiles { certificate, key, authorities: vec![self.path("ca.crt")] }
+    }
+
     /// Creates a CA in `ca.crt` and `ca.key`.
     pub(crate) fn create_ca(&self, key_type: KeyType) -> Ca {
         Ca::init(&self.ca_files(), &Ca::default_name(), key_type, IfExists::Keep, None, now()).unwrap().0
@@ -115,4 +120,12 @@ pub(crate) fn hosts() -> BTreeSet<Host> {
 /// Returns an etcd member's certificate specifications, with ECDSA keys because they are fast to generate.
 pub(crate) fn leaves() -> Vec<Leaf> {
     leaf::etcd(&hosts(), KeyType::EcdsaP256, Role::Operate)
+}
+
+/// Returns a directory with a CA and an etcd member's certificates.
+pub(crate) fn member_pki() -> Fixture {
+    let fixture = Fixture::new();
+    let ca = fixture.create_ca(KeyType::EcdsaP256);
+    fixture.issue(&ca, &leaves(), now());
+    fixture
 }

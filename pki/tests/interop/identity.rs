@@ -1,26 +1,11 @@
 //! Tests that each kind of invalid identity file has its own error message.
 
-use crate::fixture::{Fixture, days, leaves, now};
+use crate::fixture::{Fixture, days, member_pki, now};
 use e2d_pki::{Identity, IdentityError, IdentityFiles, KeyType, Usage, Warning};
 use std::net::{IpAddr, Ipv4Addr};
 
 /// An address that is in the SANs of the test certificates.
 const LOCALHOST: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
-
-fn files(fixture: &Fixture, stem: &str) -> IdentityFiles {
-    IdentityFiles {
-        certificate: fixture.path(&format!("{stem}.crt")),
-        key: fixture.path(&format!("{stem}.key")),
-        authorities: vec![fixture.path("ca.crt")],
-    }
-}
-
-fn member_pki() -> Fixture {
-    let fixture = Fixture::new();
-    let ca = fixture.create_ca(KeyType::EcdsaP256);
-    fixture.issue(&ca, &leaves(), now());
-    fixture
-}
 
 /// Returns the error chain from loading an identity, with the directory removed from paths.
 fn load_error(fixture: &Fixture, files: &IdentityFiles) -> String {
@@ -32,7 +17,7 @@ fn load_error(fixture: &Fixture, files: &IdentityFiles) -> String {
 fn valid_identity_has_no_warnings() {
     let fixture = member_pki();
     for stem in ["server", "peer", "client"] {
-        let identity = Identity::load(&files(&fixture, stem), now()).unwrap();
+        let identity = Identity::load(&fixture.identity_files(stem), now()).unwrap();
         assert_eq!(identity.warnings(), []);
         assert_eq!(identity.certificate().subject.common_name(), format!("etcd {stem}"));
     }
@@ -42,7 +27,7 @@ fn valid_identity_has_no_warnings() {
 fn own_certificate_verifies_only_for_its_usages_and_sans() {
     let fixture = member_pki();
     let accepted = |stem: &str, usage, host: IpAddr| {
-        let identity = Identity::load(&files(&fixture, stem), now()).unwrap();
+        let identity = Identity::load(&fixture.identity_files(stem), now()).unwrap();
         identity.verify_own_certificate(usage, host, now()).map_err(|error| error.to_string())
     };
     assert_eq!(accepted("peer", Usage::ServerAndClient, LOCALHOST), Ok(()));
@@ -58,7 +43,7 @@ fn own_certificate_verifies_only_for_its_usages_and_sans() {
 fn each_invalid_file_has_a_specific_error() {
     let fixture = member_pki();
     let other_pki = member_pki();
-    let good = files(&fixture, "server");
+    let good = fixture.identity_files("server");
     let with = |change: &dyn Fn(&mut IdentityFiles)| {
         let mut files = good.clone();
         change(&mut files);
@@ -130,7 +115,7 @@ fn each_invalid_file_has_a_specific_error() {
 #[test]
 fn validity_errors_report_the_dates() {
     let fixture = member_pki();
-    let at = |now| Identity::load(&files(&fixture, "server"), now).unwrap_err().to_string();
+    let at = |now| Identity::load(&fixture.identity_files("server"), now).unwrap_err().to_string();
     let path = fixture.path("server.crt");
     assert_eq!(
         at(now() + days(366)),
@@ -145,7 +130,7 @@ fn validity_errors_report_the_dates() {
     let long_ago = now() - days(3700);
     let ca = e2d_pki::Ca::create(&e2d_pki::Name::new("old"), KeyType::EcdsaP256, long_ago).unwrap();
     old.write("ca.crt", ca.certificate_pem());
-    let mut expired = files(&fixture, "server");
+    let mut expired = fixture.identity_files("server");
     expired.authorities = vec![old.path("ca.crt")];
     let error = Identity::load(&expired, now()).unwrap_err();
     assert!(matches!(&error, IdentityError::Expired { path, .. } if *path == old.path("ca.crt")), "{error}");
@@ -158,7 +143,7 @@ fn validity_errors_report_the_dates() {
 #[test]
 fn world_accessible_key_fails_and_group_accessible_key_warns() {
     let fixture = member_pki();
-    let files = files(&fixture, "server");
+    let files = fixture.identity_files("server");
     for mode in [0o644, 0o604, 0o602, 0o666] {
         fixture.chmod("server.key", mode);
         let error = Identity::load(&files, now()).unwrap_err();
@@ -192,7 +177,7 @@ fn external_key_types_and_chains_are_accepted() {
     fixture.openssl("x509 -req -in server.csr -CA middle.crt -CAkey middle.key -set_serial 2 -days 99 -extfile leaf.ext -out server.crt");
     fixture.write("server.crt", fixture.read("server.crt") + &fixture.read("middle.crt"));
     let today = jiff::Timestamp::now();
-    let identity = Identity::load(&files(&fixture, "server"), today).unwrap();
+    let identity = Identity::load(&fixture.identity_files("server"), today).unwrap();
     assert_eq!(identity.warnings(), []);
     assert_eq!(identity.certificate().key, "RSA 3072");
 }

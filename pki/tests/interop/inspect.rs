@@ -1,16 +1,9 @@
 //! Tests `inspect` on valid and invalid files.
 
-use crate::fixture::{Fixture, days, hosts, leaves, now};
+use crate::fixture::{Fixture, days, hosts, leaves, member_pki, now};
 use camino::Utf8PathBuf;
 use e2d_pki::inspect::{self, Content, PrivateKeyFile, Verdict, inspect};
 use e2d_pki::{Ca, Exposure, KeyType, Name};
-
-fn member_pki() -> Fixture {
-    let fixture = Fixture::new();
-    let ca = fixture.create_ca(KeyType::EcdsaP256);
-    fixture.issue(&ca, &leaves(), now());
-    fixture
-}
 
 fn inspect_dir(fixture: &Fixture) -> inspect::Inspection {
     inspect(std::slice::from_ref(&fixture.dir), now())

@@ -37,16 +37,8 @@ fn test_pki() -> Fixture {
     fixture
 }
 
-fn files(fixture: &Fixture, stem: &str) -> IdentityFiles {
-    IdentityFiles {
-        certificate: fixture.path(&format!("{stem}.crt")),
-        key: fixture.path(&format!("{stem}.key")),
-        authorities: vec![fixture.path("ca.crt")],
-    }
-}
-
 fn live(fixture: &Fixture, stem: &str) -> Arc<LiveIdentity> {
-    LiveIdentity::new(Identity::load(&files(fixture, stem), now()).unwrap())
+    LiveIdentity::new(Identity::load(&fixture.identity_files(stem), now()).unwrap())
 }
 
 /// The client and server ends of an in-memory TLS connection.
@@ -151,7 +143,7 @@ fn handshake_enforces_usages_and_assigns_roles() {
 fn untrusted_ca_is_rejected_by_client_and_server() {
     let (ours, theirs) = (test_pki(), test_pki());
     let with = |fixture: &Fixture, stem, trusted: &Fixture| {
-        let files = IdentityFiles { authorities: vec![trusted.path("ca.crt")], ..files(fixture, stem) };
+        let files = IdentityFiles { authorities: vec![trusted.path("ca.crt")], ..fixture.identity_files(stem) };
         LiveIdentity::new(Identity::load(&files, now()).unwrap())
     };
     let untrusted_client =
@@ -161,7 +153,7 @@ fn untrusted_ca_is_rejected_by_client_and_server() {
         handshake(&with(&ours, "client", &ours), &with(&theirs, "server", &ours), now()).unwrap_err();
     assert_eq!(untrusted_server, "client: invalid peer certificate: BadSignature");
     // During a CA rotation, both CAs are trusted.
-    let mut both = files(&ours, "server");
+    let mut both = ours.identity_files("server");
     both.authorities.push(theirs.path("ca.crt"));
     let server = LiveIdentity::new(Identity::load(&both, now()).unwrap());
     handshake(&with(&theirs, "client", &ours), &server, now()).unwrap();
@@ -264,7 +256,7 @@ fn tls_1_3_is_preferred_and_1_2_is_supported() {
     assert_eq!(connection.server.protocol_version(), Some(rustls::ProtocolVersion::TLSv1_3));
     // rustls cannot restrict the versions of a finished configuration, so build a TLS 1.2 client, like old etcd's, from
     // scratch.
-    let identity = files(&fixture, "client");
+    let identity = fixture.identity_files("client");
     let pem = |path: &camino::Utf8Path| std::fs::read(path).unwrap();
     let chain: Vec<_> =
         rustls_pki_types::pem::PemObject::pem_slice_iter(&pem(&identity.certificate)).map(Result::unwrap).collect();
@@ -302,12 +294,14 @@ fn reload_swaps_certificates_without_dropping_connections() {
     let later = now() + days(300);
     assert_eq!(fixture.issue(&ca, &leaves(), later).done.len(), 3);
     // A failed reload keeps the current identity.
-    server_live.reload(&IdentityFiles { key: fixture.path("no.key"), ..files(&fixture, "server") }, later).unwrap_err();
+    server_live
+        .reload(&IdentityFiles { key: fixture.path("no.key"), ..fixture.identity_files("server") }, later)
+        .unwrap_err();
     assert_eq!(presented(&connect(&client, &server, "localhost").unwrap()), before);
 
-    server_live.reload(&files(&fixture, "server"), now()).unwrap_err();
-    server_live.reload(&files(&fixture, "server"), later).unwrap();
-    client_live.reload(&files(&fixture, "client"), later).unwrap();
+    server_live.reload(&fixture.identity_files("server"), now()).unwrap_err();
+    server_live.reload(&fixture.identity_files("server"), later).unwrap();
+    client_live.reload(&fixture.identity_files("client"), later).unwrap();
     let at = |config: &Arc<ClientConfig>| {
         let mut config = ClientConfig::clone(config);
         config.time_provider = clock(later);
@@ -325,11 +319,11 @@ fn reload_swaps_certificates_without_dropping_connections() {
 #[test]
 fn removed_ca_is_rejected_on_the_next_connection() {
     let (ours, theirs) = (test_pki(), test_pki());
-    let mut server_files = files(&ours, "server");
+    let mut server_files = ours.identity_files("server");
     server_files.authorities.push(theirs.path("ca.crt"));
     let server_live = LiveIdentity::new(Identity::load(&server_files, now()).unwrap());
     let server = Arc::new(server_config(&server_live, clock(now())).unwrap());
-    let trusting = IdentityFiles { authorities: vec![ours.path("ca.crt")], ..files(&theirs, "client") };
+    let trusting = IdentityFiles { authorities: vec![ours.path("ca.crt")], ..theirs.identity_files("client") };
     let mut client =
         client_config(&LiveIdentity::new(Identity::load(&trusting, now()).unwrap()), clock(now())).unwrap();
     client.resumption = rustls::client::Resumption::in_memory_sessions(8);
@@ -338,7 +332,7 @@ fn removed_ca_is_rejected_on_the_next_connection() {
         let server_files = connect(&client, &server, "localhost").unwrap();
         assert_eq!(server_files.server.handshake_kind(), Some(rustls::HandshakeKind::Full));
     }
-    server_live.reload(&files(&ours, "server"), now()).unwrap();
+    server_live.reload(&ours.identity_files("server"), now()).unwrap();
     assert_eq!(connect(&client, &server, "localhost").unwrap_err(), "server: invalid peer certificate: BadSignature");
 }
 

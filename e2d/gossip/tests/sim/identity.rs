@@ -9,17 +9,6 @@ use std::time::Duration;
 const SECOND: Duration = Duration::from_secs(1);
 const ALL: [u32; 3] = [0, 1, 2];
 
-fn three_node_cluster(seed: u64) -> World {
-    let mut world = World::new(seed);
-    for n in ALL {
-        world.start(n, &ALL);
-    }
-    world.until("the cluster to converge", SECOND, World::is_converged);
-    let pause = millis(world.random(5_000));
-    world.run(pause);
-    world
-}
-
 fn replaced(world: &World, viewer: u32, old: Peer, new: Peer) -> usize {
     world.times(viewer, |event| *event == Event::Replaced { old, new }).len()
 }
@@ -27,7 +16,7 @@ fn replaced(world: &World, viewer: u32, old: Peer, new: Peer) -> usize {
 #[test]
 fn restarted_process_supersedes_the_old_one_immediately() {
     for seed in 0..20 {
-        let mut world = three_node_cluster(seed);
+        let mut world = World::with_cluster(seed, 3);
         for _ in 0..5 {
             let old = world.engine(2).me();
             let new = world.start(2, &ALL);
@@ -48,7 +37,7 @@ fn restarted_process_supersedes_the_old_one_immediately() {
 #[test]
 fn replacement_at_the_same_address_is_recognized_immediately() {
     for seed in 0..20 {
-        let mut world = three_node_cluster(seed);
+        let mut world = World::with_cluster(seed, 3);
         let old = world.engine(2).me();
         let new = world.start_as(2, 77 + seed, &ring(1, None), &ALL);
         world.until("all nodes to see the replacement", millis(100), World::is_converged);
@@ -62,7 +51,7 @@ fn replacement_at_the_same_address_is_recognized_immediately() {
 #[test]
 fn restarted_process_without_seeds_is_found_within_a_second() {
     for seed in 0..20 {
-        let mut world = three_node_cluster(seed);
+        let mut world = World::with_cluster(seed, 3);
         for n in ALL {
             world.send_input(n, Input::Seeds(vec![]));
         }
@@ -73,7 +62,7 @@ fn restarted_process_without_seeds_is_found_within_a_second() {
 
 #[test]
 fn long_dead_node_rejoins_immediately() {
-    let mut world = three_node_cluster(4);
+    let mut world = World::with_cluster(4, 3);
     world.kill(2);
     world.run(SECOND * 700);
     let new = world.start(2, &ALL);
@@ -85,7 +74,7 @@ fn long_dead_node_rejoins_immediately() {
 #[test]
 fn restart_supersedes_a_generation_that_only_some_peers_know() {
     for seed in 0..20 {
-        let mut world = three_node_cluster(seed);
+        let mut world = World::with_cluster(seed, 3);
         for _ in 0..4 {
             world.start(2, &ALL);
             world.until("all nodes to see the restart", millis(100), World::is_converged);
@@ -108,7 +97,7 @@ fn restart_supersedes_a_generation_that_only_some_peers_know() {
 
 #[test]
 fn node_that_changes_address_is_not_reported_as_a_clone() {
-    let mut world = three_node_cluster(6);
+    let mut world = World::with_cluster(6, 3);
     let old = world.engine(2).me();
     world.publish(2, 0, "here");
     world.run(millis(100));
@@ -127,7 +116,7 @@ fn node_that_changes_address_is_not_reported_as_a_clone() {
 #[test]
 fn cloned_node_is_reported_by_all_nodes_without_a_packet_storm() {
     for seed in 0..5 {
-        let mut world = three_node_cluster(seed);
+        let mut world = World::with_cluster(seed, 3);
         world.start_as(3, 3, &ring(1, None), &ALL);
         world.publish(2, 0, "one");
         world.publish(3, 0, "other");
@@ -146,7 +135,7 @@ fn cloned_node_is_reported_by_all_nodes_without_a_packet_storm() {
 /// A process can replace another only by responding at its address. Merely advertising the address is not enough.
 #[test]
 fn advertising_another_nodes_address_does_not_displace_it() {
-    let mut world = three_node_cluster(8);
+    let mut world = World::with_cluster(8, 3);
     let real = world.engine(2).me();
     // The other nodes also have the impostor's real address as a seed, and it has theirs.
     let impostor = world.start_advertising(9, addr(2), 99, &ring(1, None), &ALL);

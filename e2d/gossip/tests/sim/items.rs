@@ -8,19 +8,9 @@ use std::time::Duration;
 
 const SECOND: Duration = Duration::from_secs(1);
 
-fn cluster(seed: u64, size: u32) -> World {
-    let mut world = World::new(seed);
-    let all: Vec<u32> = (0..size).collect();
-    for n in &all {
-        world.start(*n, &all);
-    }
-    world.until("the cluster to converge", SECOND, World::is_converged);
-    world
-}
-
 #[test]
 fn item_reaches_five_nodes_in_one_hop() {
-    let mut world = cluster(1, 5);
+    let mut world = World::with_cluster(1, 5);
     for body in ["one", "two", "three"] {
         world.publish(3, 1, body);
         world.until("the item to arrive in one hop", millis(2), |w| w.all_have(4, 1, body));
@@ -33,7 +23,7 @@ fn item_reaches_five_nodes_in_one_hop() {
 fn anti_entropy_repairs_a_lost_item_in_about_a_second() {
     let samples: Vec<Duration> = (0..200)
         .map(|seed| {
-            let mut world = cluster(seed, 3);
+            let mut world = World::with_cluster(seed, 3);
             world.cut(0, 1);
             world.cut(0, 2);
             world.publish(0, 0, "lost");
@@ -48,7 +38,7 @@ fn anti_entropy_repairs_a_lost_item_in_about_a_second() {
 
 #[test]
 fn joining_node_receives_all_items_including_large_ones() {
-    let mut world = cluster(2, 3);
+    let mut world = World::with_cluster(2, 3);
     let long = "x".repeat(MAX_ITEM_BYTES);
     for n in 0..3 {
         for topic in 0..8 {
@@ -67,7 +57,7 @@ fn joining_node_receives_all_items_including_large_ones() {
 
 #[test]
 fn oversized_item_and_ninth_topic_are_refused() {
-    let mut world = cluster(3, 1);
+    let mut world = World::with_cluster(3, 1);
     world.send_input(0, Input::Publish { topic: 0, body: Bytes::from(vec![0; MAX_ITEM_BYTES + 1]) });
     for topic in 0..9 {
         world.publish(0, topic, "word");
@@ -82,7 +72,7 @@ fn oversized_item_and_ninth_topic_are_refused() {
 /// Peers must not keep a restarted node's old state while they wait for its first new item.
 #[test]
 fn items_of_a_process_are_dropped_when_its_restart_is_seen() {
-    let mut world = cluster(4, 3);
+    let mut world = World::with_cluster(4, 3);
     world.publish(2, 0, "running");
     world.publish(2, 1, "fine");
     world.run(SECOND);
@@ -104,7 +94,7 @@ fn items_of_a_process_are_dropped_when_its_restart_is_seen() {
 #[test]
 fn stale_item_never_overrides_a_newer_one() {
     for seed in 0..20 {
-        let mut world = cluster(seed, 4);
+        let mut world = World::with_cluster(seed, 4);
         world.publish(0, 0, "old");
         world.run(SECOND);
         // Two nodes miss the update, which comes from the same or a restarted process, and keep offering the old item.
@@ -131,7 +121,7 @@ fn stale_item_never_overrides_a_newer_one() {
 
 #[test]
 fn items_of_a_dead_node_expire_permanently_after_ten_minutes() {
-    let mut world = cluster(5, 3);
+    let mut world = World::with_cluster(5, 3);
     world.publish(2, 0, "last words");
     world.run(SECOND);
     world.kill(2);

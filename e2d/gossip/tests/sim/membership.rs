@@ -6,15 +6,6 @@ use std::time::Duration;
 
 const SECOND: Duration = Duration::from_secs(1);
 
-fn cluster(world: &mut World, size: u32) -> Vec<u32> {
-    let all: Vec<u32> = (0..size).collect();
-    for n in &all {
-        world.start(*n, &all);
-    }
-    world.until("the cluster to converge", SECOND, World::is_converged);
-    all
-}
-
 #[test]
 fn three_nodes_converge_within_300_ms_of_the_last_start() {
     let shapes: [[&[u32]; 3]; 4] =
@@ -38,7 +29,7 @@ fn failure_is_detected_by_all_within_three_seconds_at_p95() {
     let samples: Vec<Duration> = (0..100)
         .map(|seed| {
             let mut world = World::new(seed);
-            cluster(&mut world, 3);
+            world.start_cluster(3);
             let phase = millis(world.random(4_000));
             world.run(phase);
             world.kill(0);
@@ -54,7 +45,7 @@ fn failure_is_detected_by_all_within_three_seconds_at_p95() {
 fn failure_detected_by_one_node_reaches_all_immediately() {
     for seed in 0..10 {
         let mut world = World::new(seed);
-        cluster(&mut world, 5);
+        world.start_cluster(5);
         world.kill(0);
         world.until("the killed node to be marked down", SECOND * 10, |w| {
             (1..5).all(|n| w.state(n, 0) == Some(State::Down))
@@ -71,7 +62,7 @@ fn live_nodes_are_not_marked_down_at_ten_percent_loss() {
     let mut suspected = 0;
     for seed in 0..8 {
         let mut world = World::new(seed);
-        let all = cluster(&mut world, 3 + 2 * (seed as u32 % 2));
+        let all = world.start_cluster(3 + 2 * (seed as u32 % 2));
         world.loss = 0.1;
         world.run(SECOND * 120);
         for n in all {
@@ -86,7 +77,7 @@ fn live_nodes_are_not_marked_down_at_ten_percent_loss() {
 fn frozen_node_rejoins_automatically_and_marks_no_peer_down() {
     for seed in 0..10 {
         let mut world = World::new(seed);
-        cluster(&mut world, 3);
+        world.start_cluster(3);
         world.run(SECOND * 3);
         world.freeze(1);
         let frozen = world.engine(1).me();
@@ -112,7 +103,7 @@ fn frozen_node_rejoins_automatically_and_marks_no_peer_down() {
 fn suspicion_timeout_excludes_the_time_spent_frozen() {
     for seed in 0..10 {
         let mut world = World::new(seed);
-        cluster(&mut world, 3);
+        world.start_cluster(3);
         world.run(SECOND * 3);
         for other in [0, 2] {
             world.cut(other, 1);
@@ -134,7 +125,7 @@ fn suspicion_timeout_excludes_the_time_spent_frozen() {
 fn frozen_node_is_marked_alive_soon_after_it_thaws() {
     for seed in 0..3 {
         let mut world = World::new(seed);
-        cluster(&mut world, 3);
+        world.start_cluster(3);
         world.loss = 0.1;
         for _ in 0..30 {
             let n = world.random(3) as u32;
@@ -156,7 +147,7 @@ fn healed_partition_merges_within_seconds_with_or_without_seeds() {
     for seed in 0..10 {
         for seeds in [vec![], (0..5).map(addr).collect()] {
             let mut world = World::new(seed);
-            let all = cluster(&mut world, 5);
+            let all = world.start_cluster(5);
             for n in all {
                 world.send_input(n, Input::Seeds(seeds.clone()));
             }
@@ -175,7 +166,7 @@ fn healed_partition_merges_within_seconds_with_or_without_seeds() {
 #[test]
 fn fully_partitioned_cluster_merges_after_healing() {
     let mut world = World::new(1);
-    cluster(&mut world, 3);
+    world.start_cluster(3);
     world.partition(&[0], &[1, 2]);
     world.partition(&[1], &[2]);
     world.run(SECOND * 60);
@@ -188,7 +179,7 @@ fn fully_partitioned_cluster_merges_after_healing() {
 fn one_way_link_failure_marks_no_node_down() {
     for seed in 0..5 {
         let mut world = World::new(seed);
-        let all = cluster(&mut world, 3);
+        let all = world.start_cluster(3);
         world.cut(0, 1);
         world.run(SECOND * 60);
         for n in all {
@@ -201,7 +192,7 @@ fn one_way_link_failure_marks_no_node_down() {
 #[test]
 fn node_partitioned_right_after_an_identity_change_still_detects_failures() {
     let mut world = World::new(3);
-    cluster(&mut world, 3);
+    world.start_cluster(3);
     world.freeze(1);
     world.run(SECOND * 5);
     world.thaw(1);
@@ -215,7 +206,7 @@ fn node_partitioned_right_after_an_identity_change_still_detects_failures() {
 #[test]
 fn leaving_node_is_marked_down_immediately() {
     let mut world = World::new(5);
-    cluster(&mut world, 5);
+    world.start_cluster(5);
     world.send_input(2, Input::Leave);
     world.until("the peers to mark the leaving node down", millis(10), |w| {
         [0, 1, 3, 4].iter().all(|n| w.state(*n, 2) == Some(State::Down))

@@ -129,6 +129,23 @@ impl World {
         self.start_as(n, u64::from(n) + 1, &ring(1, None), seeds)
     }
 
+    /// Starts machines `0..size`, each with all of them as seeds, and waits until they converge. Returns their numbers.
+    pub fn start_cluster(&mut self, size: u32) -> Vec<u32> {
+        let all: Vec<u32> = (0..size).collect();
+        for n in &all {
+            self.start(*n, &all);
+        }
+        self.until("the cluster to converge", Duration::from_secs(1), Self::is_converged);
+        all
+    }
+
+    /// Returns a world with a converged cluster.
+    pub fn with_cluster(seed: u64, size: u32) -> Self {
+        let mut world = Self::new(seed);
+        world.start_cluster(size);
+        world
+    }
+
     /// Starts a process at the address of machine `n`, killing any previous one.
     pub fn start_as(&mut self, n: u32, node: u64, keys: &Keyring, seeds: &[u32]) -> Peer {
         self.start_advertising(n, addr(n), node, keys, seeds)
