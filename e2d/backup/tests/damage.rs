@@ -2,15 +2,19 @@
 
 #![expect(clippy::unwrap_used, reason = "a panic is how a test fails")]
 
+#[path = "common/fixtures.rs"]
+mod fixtures;
+
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_backup::catalogue;
 use e2d_backup::choice::{SelectionCriteria, Trust, choose};
 use e2d_backup::database::{Database, KeyValue, Position, Record};
 use e2d_backup::delta::{self, Delta, RevisionDigest, Stream, Writer, replay};
 use e2d_backup::keys::{FileKey, Keys};
-use e2d_backup::snapshot::{self, Compression, Part, SnapshotForm, SnapshotMetadata, StoredSnapshot};
+use e2d_backup::snapshot::{self, Compression, Part, SnapshotForm, StoredSnapshot};
 use e2d_backup::store::{Condition, Key, MemoryStore, Prefix, Store};
-use e2d_core::base::id::{ClusterId, Epoch, LineageId, MemberId, NodeId, Nonce, Revision};
+use e2d_core::base::id::{ClusterId, Epoch, NodeId, Nonce, Revision};
+use fixtures::LINEAGE;
 use jiff::Timestamp;
 use prost::Message as _;
 use std::error::Error;
@@ -19,7 +23,6 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
 const STREAM: Stream = Stream { epoch: Epoch(1), cluster: ClusterId(0xc) };
-const LINEAGE: LineageId = LineageId(0xabc);
 const REVISIONS_PER_DELTA: i64 = 10;
 /// The number of offsets at which each object is corrupted, one at a time, including its first and last byte.
 const CORRUPTED_OFFSETS: usize = 6;
@@ -79,20 +82,7 @@ impl Fixture {
     }
 
     async fn write_snapshot(&mut self, database: &Utf8Path, revision: Revision, nonce: u128) {
-        let metadata = SnapshotMetadata {
-            lineage: LINEAGE,
-            epoch: STREAM.epoch,
-            nonce: Nonce(nonce),
-            cluster_id: STREAM.cluster,
-            member_id: MemberId(0xd),
-            node_id: NodeId(0xe),
-            etcd_version: "3.6.16".to_owned(),
-            revision,
-            raft_term: 2,
-            raft_index: 22,
-            sealed: false,
-            created_at: Timestamp::UNIX_EPOCH,
-        };
+        let metadata = fixtures::metadata(STREAM.epoch.0, revision.0, nonce);
         let bytes = std::fs::read(database).unwrap();
         let (form, how) = (SnapshotForm::Bare, Compression::default());
         let snapshot = snapshot::write(&*self.store, &self.keys, &metadata, form, how, &mut &*bytes).await.unwrap();

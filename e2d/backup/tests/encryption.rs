@@ -2,14 +2,17 @@
 
 #![expect(clippy::unwrap_used, reason = "a panic is how a test fails")]
 
+#[path = "common/fixtures.rs"]
+mod fixtures;
+
 use camino::Utf8Path;
 use e2d_backup::catalogue::{self, Contents};
 use e2d_backup::keys::{FileKey, KeyError, Keys, MasterKey, MasterKeyError, Passphrase, Rewrapped};
 use e2d_backup::snapshot::{
-    self, Compression, FetchError, Manifest, Outcome, Part, SnapshotForm, SnapshotMetadata, StoredSnapshot, WrappedKey,
+    self, Compression, FetchError, Manifest, Outcome, Part, SnapshotForm, StoredSnapshot, WrappedKey,
 };
 use e2d_backup::store::{Condition, MemoryStore, Store};
-use e2d_core::base::id::{ClusterId, Digest, Epoch, LineageId, MemberId, NodeId, Nonce, Revision, SnapshotId};
+use e2d_core::base::id::{Digest, LineageId, SnapshotId};
 use jiff::Timestamp;
 use std::sync::Arc;
 
@@ -32,20 +35,7 @@ fn keys(masters: &[Arc<dyn MasterKey>]) -> Keys {
 }
 
 async fn write(store: &MemoryStore, keys: &Keys, nonce: u128) -> StoredSnapshot {
-    let metadata = SnapshotMetadata {
-        lineage: LineageId(0xabc),
-        epoch: Epoch(1),
-        nonce: Nonce(nonce),
-        cluster_id: ClusterId(0xc),
-        member_id: MemberId(0xd),
-        node_id: NodeId(0xe),
-        etcd_version: "3.6.16".to_owned(),
-        revision: Revision(14),
-        raft_term: 2,
-        raft_index: 22,
-        sealed: false,
-        created_at: Timestamp::UNIX_EPOCH,
-    };
+    let metadata = fixtures::metadata(1, 14, nonce);
     let written = snapshot::write(store, keys, &metadata, FORM, Compression::default(), &mut &*etcd_snapshot()).await;
     written.unwrap()
 }

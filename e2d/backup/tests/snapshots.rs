@@ -2,20 +2,27 @@
 
 #![expect(clippy::unwrap_used, reason = "a panic is how a test fails")]
 
+#[path = "common/fixtures.rs"]
+mod fixtures;
+#[path = "snapshots/listing.rs"]
+mod listing;
+#[path = "snapshots/reading.rs"]
+mod reading;
+
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_backup::catalogue::{self, Contents};
 use e2d_backup::choice::{SelectionCriteria, Trust, choose};
 use e2d_backup::keys::{FileKey, Keys};
 use e2d_backup::snapshot::{
     self, CheckError, Compression, EncodeError, FetchError, Manifest, Outcome, Part, SnapshotForm, SnapshotMetadata,
-    SnapshotName, StoredSnapshot, WriteError,
+    StoredSnapshot, WriteError,
 };
 use e2d_backup::store::{
-    BoxFuture, Condition, DirectoryStore, Disposition, Download, Fault, Key, MemoryStore, Object, Page, Prefix,
-    RootPolicy, Span, Store, StoreError, Version,
+    Condition, DirectoryStore, Disposition, Fault, Key, MemoryStore, Prefix, RootPolicy, Store, StoreError,
 };
-use e2d_core::base::id::{ClusterId, Digest, Epoch, LineageId, MemberId, NodeId, Nonce, Revision, SnapshotId};
+use e2d_core::base::id::{Digest, Epoch, NodeId, Nonce, Revision, SnapshotId};
 use e2d_core::observe::OtherBackups;
+use fixtures::LINEAGE;
 use jiff::Timestamp;
 use std::io;
 use std::os::unix::fs::MetadataExt as _;
@@ -25,7 +32,6 @@ use std::task::{Context, Poll};
 use tokio::io::{AsyncRead, ReadBuf};
 
 const FORM: SnapshotForm = SnapshotForm::WithDigest;
-const LINEAGE: LineageId = LineageId(0xabc);
 
 fn data(path: &str) -> Vec<u8> {
     std::fs::read(format!("{}/tests/data/{path}", env!("CARGO_MANIFEST_DIR"))).unwrap()
@@ -40,20 +46,7 @@ fn now() -> Timestamp {
 }
 
 fn metadata(epoch: u64, revision: i64, nonce: u128) -> SnapshotMetadata {
-    SnapshotMetadata {
-        lineage: LINEAGE,
-        epoch: Epoch(epoch),
-        nonce: Nonce(nonce),
-        cluster_id: ClusterId(0xc),
-        member_id: MemberId(0xd),
-        node_id: NodeId(0xe),
-        etcd_version: "3.6.16".to_owned(),
-        revision: Revision(revision),
-        raft_term: 2,
-        raft_index: 22,
-        sealed: false,
-        created_at: now(),
-    }
+    SnapshotMetadata { created_at: now(), ..fixtures::metadata(epoch, revision, nonce) }
 }
 
 async fn try_write(store: &MemoryStore, bytes: &[u8], nonce: u128) -> Result<StoredSnapshot, WriteError> {
@@ -370,304 +363,6 @@ async fn duplicate_snapshot_name_conflicts_and_keeps_the_first() {
     assert_eq!(contents(&store).await.archives[0].archive, written);
 }
 
-#[tokio::test]
-async fn interrupted_download_resumes_at_its_offset() {
-    let (store, dir) = (MemoryStore::new(), ScratchDir::new());
-    let written = write(&store).await;
-    store.fail(Fault::CutDownload { after_bytes: 100 }, usize::MAX);
-    let path = dir.path.join("snap.db");
-    snapshot::fetch(&store, &Keys::default(), &written, FORM, &path).await.unwrap();
-    assert!(std::fs::read(&path).unwrap() == etcd_snapshot());
-    // A brief store outage is retried too.
-    store.fail_on(".zst", Fault::Down, 2);
-    snapshot::fetch(&store, &Keys::default(), &written, FORM, &dir.path.join("later.db")).await.unwrap();
-    std::fs::remove_file(dir.path.join("later.db")).unwrap();
-
-    store.fail(Fault::CutDownload { after_bytes: 0 }, usize::MAX);
-    let error =
-        snapshot::fetch(&store, &Keys::default(), &written, FORM, &dir.path.join("other.db")).await.unwrap_err();
-    assert!(matches!(error, FetchError::Broken { read_bytes: 0, .. }), "{error:?}");
-    assert!(!error.is_damage() && error.disposition() == Disposition::Retry);
-    assert_eq!(dir.names(), ["snap.db"]);
-}
-
-/// S15 S2: a failure to read a snapshot is not evidence that it is corrupt.
-#[tokio::test]
-async fn verification_stores_no_result_after_an_io_error() {
-    let store = MemoryStore::new();
-    let written = write(&store).await;
-    for fault in [Fault::Down, Fault::Denied, Fault::CutDownload { after_bytes: 0 }] {
-        store.fail_on(".zst", fault, usize::MAX);
-        let error = check(&store, &written).await.unwrap_err();
-        assert!(matches!(error, CheckError::Fetch(_)), "{fault:?}: {error:?}");
-    }
-    store.fail_on(".check", Fault::Down, usize::MAX);
-    assert!(matches!(check(&store, &written).await, Err(CheckError::Record { .. })));
-    store.heal();
-    let check = written.name().key(Part::Check);
-    assert_eq!(store.get(&check, 1 << 20).await.unwrap(), None);
-    let missing = Utf8Path::new("/nonexistent/folder");
-    let error =
-        snapshot::check(&store, &Keys::default(), &written, missing, NodeId(1), Nonce(1), now()).await.unwrap_err();
-    assert!(matches!(error, CheckError::Fetch(FetchError::File { .. })), "{error:?}");
-}
-
-#[tokio::test]
-async fn verification_result_write_recovers_from_a_lost_reply() {
-    for written in [true, false] {
-        let store = MemoryStore::new();
-        let snapshot = write(&store).await;
-        store.fail_on(".check", Fault::LostReply { written }, 1);
-        check(&store, &snapshot).await.unwrap();
-        assert!(contents(&store).await.archives[0].verified.is_some());
-    }
-}
-
-/// S22: a malicious manifest cannot fill the disk.
-#[tokio::test]
-async fn fetch_fails_early_if_the_database_cannot_fit() {
-    let (store, dir) = (MemoryStore::new(), ScratchDir::new());
-    let mut written = write(&store).await;
-    written.manifest.plain.size_bytes = 1 << 60;
-    let error = snapshot::fetch(&store, &Keys::default(), &written, FORM, &dir.path.join("snap.db")).await.unwrap_err();
-    assert!(matches!(error, FetchError::NoSpace { needed_bytes, .. } if needed_bytes > 1 << 60), "{error:?}");
-    assert!(dir.names().is_empty() && error.disposition() == Disposition::Wait);
-}
-
-#[tokio::test]
-async fn corrupt_data_fails_fetch_and_is_marked_damaged() {
-    let (store, dir) = (MemoryStore::new(), ScratchDir::new());
-    let written = write(&store).await;
-    let key = written.name().key(Part::Data);
-    let good = object(&store, &key).await;
-    let mut flipped = good.clone();
-    flipped[1000] ^= 4;
-    for (bytes, what) in
-        [(flipped, "snapshot checksum mismatch"), (good[..1000].to_vec(), "snapshot size mismatch: found 1000 bytes")]
-    {
-        store.insert(key.clone(), bytes);
-        let error =
-            snapshot::fetch(&store, &Keys::default(), &written, FORM, &dir.path.join("snap.db")).await.unwrap_err();
-        assert!(error.is_damage() && error.disposition() == Disposition::Fatal, "{error:?}");
-        assert!(dir.names().is_empty());
-        let Outcome::Damaged { reason } = check(&store, &written).await.unwrap() else {
-            panic!("verification should have failed")
-        };
-        assert!(reason.contains(what), "{reason}");
-    }
-    store.delete(&key).await.unwrap();
-    let error = snapshot::fetch(&store, &Keys::default(), &written, FORM, &dir.path.join("snap.db")).await.unwrap_err();
-    assert!(matches!(error, FetchError::NoData { .. }) && error.is_damage());
-}
-
-/// S2: the catalogue distinguishes an empty store, Go e2d's backups, and damaged, unreadable and incomplete snapshots.
-#[tokio::test]
-async fn catalogue_classifies_every_kind_of_object() {
-    let store = MemoryStore::new();
-    assert_eq!(contents(&store).await, Contents::default());
-    let key = |text: &str| Key::new(text).unwrap();
-    store.insert(key("lineage"), "{}");
-    assert_eq!(contents(&store).await.others(), OtherBackups::Nothing);
-
-    store.insert(key("etcd.snapshot.1795339717"), "old");
-    store.insert(key("etcd.snapshot.LATEST"), "{}");
-    assert_eq!(contents(&store).await.old.len(), 2);
-    assert_eq!(contents(&store).await.others(), OtherBackups::Old);
-
-    let good = write(&store).await;
-    check(&store, &good).await.unwrap();
-    let unverified = try_write(&store, &etcd_snapshot(), 2).await.unwrap();
-    let manifest = object(&store, &good.name().key(Part::Manifest)).await;
-    let text = String::from_utf8(manifest.clone()).unwrap();
-    let name = |nonce| SnapshotName { epoch: Epoch(1), revision: Revision(14), nonce: Nonce(nonce) };
-    let insert = |nonce, bytes: &[u8], data: bool| {
-        store.insert(name(nonce).key(Part::Manifest), bytes.to_vec());
-        if data {
-            store.insert(name(nonce).key(Part::Data), vec![0; 9]);
-        }
-    };
-    insert(0x10, b"half a mani", true);
-    insert(0x11, &manifest, true);
-    insert(
-        0x12,
-        text.replace("\"nonce\": \"00000000000000000000000000000001", "\"nonce\": \"00000000000000000000000000000012")
-            .as_bytes(),
-        true,
-    );
-    insert(
-        0x13,
-        text.replace("00000000000000000000000000000001", "00000000000000000000000000000013").as_bytes(),
-        false,
-    );
-    insert(0x14, &vec![b' '; 70_000], true);
-    insert(0x15, text.replace("\"format\": 1", "\"format\": 2").as_bytes(), true);
-    let encrypted = text.replace(
-        "\"encryption\": null",
-        &format!(
-            "\"encryption\": {{\"scheme\": \"aes-256-gcm-stream\", \"frame_bytes\": 65536, \"data_key_id\": \"{}\"}}",
-            Digest([1; 32])
-        ),
-    );
-    insert(
-        0x16,
-        encrypted.replace("00000000000000000000000000000001", "00000000000000000000000000000016").as_bytes(),
-        true,
-    );
-    store.insert(name(0x17).key(Part::Data), "half");
-    store.insert(key("archives/notes.txt"), "what is this?");
-
-    let all = contents(&store).await;
-    let listed: Vec<_> = all.archives.iter().map(|listed| (listed.archive.id, listed.verified.is_some())).collect();
-    assert_eq!(listed, [(good.id, true), (unverified.id, false)]);
-    let damaged: Vec<_> = all.damaged.iter().map(|bad| (bad.name.nonce.0, bad.reason.as_str())).collect();
-    let reason = |nonce| damaged.iter().find(|(other, _)| *other == nonce).map(|(_, reason)| *reason).unwrap();
-    assert_eq!(damaged.len(), 5, "{damaged:?}");
-    assert!(reason(0x10).starts_with("cannot parse manifest"), "{damaged:?}");
-    assert!(reason(0x11).starts_with("manifest belongs to snapshot archives/"), "{damaged:?}");
-    assert!(reason(0x12).starts_with("snapshot size mismatch: found 9 bytes"), "{damaged:?}");
-    assert_eq!(reason(0x13), "data object is missing");
-    assert!(reason(0x14).starts_with("manifest is too large: 70000 bytes"), "{damaged:?}");
-    let unreadable: Vec<_> = all.unreadable.iter().map(|other| other.reason.as_str()).collect();
-    assert_eq!(unreadable.len(), 2);
-    assert!(
-        unreadable[0].contains("format 2") && unreadable[1].contains("data key is missing from the backup store"),
-        "{unreadable:?}"
-    );
-    assert_eq!((all.incomplete.as_slice(), all.foreign.len()), ([name(0x17)].as_slice(), 1));
-    assert_eq!((all.others(), all.find(good.id).is_some()), (OtherBackups::Ours, true));
-
-    let wanted =
-        SelectionCriteria { lineage: LINEAGE, epoch: Epoch(1), bounds: vec![], named: None, trust: Trust::Verified };
-    let choice = choose(&all, &wanted);
-    assert_eq!(choice.chosen.unwrap().archive.id, good.id);
-    assert_eq!(choice.passed_over.len(), 9);
-}
-
-/// S2: a store failure never results in a partial catalogue.
-#[tokio::test]
-async fn store_failure_fails_the_catalogue_read() {
-    let memory = MemoryStore::new();
-    let snapshot = write(&memory).await;
-    check(&memory, &snapshot).await.unwrap();
-    let store: Arc<dyn Store> = Arc::new(memory.clone());
-    for (suffix, faults) in [
-        ("", [Fault::Down, Fault::Denied].as_slice()),
-        ("archives/", &[Fault::Down, Fault::Denied]),
-        (".manifest", &[Fault::Down]),
-        (".check", &[Fault::Down]),
-        ("etcd.snapshot", &[Fault::Down, Fault::Denied]),
-    ] {
-        for fault in faults {
-            memory.fail_on(suffix, *fault, 1);
-            let error = catalogue::read(&store, &Keys::default()).await.unwrap_err();
-            assert_ne!(error.disposition(), Disposition::Fatal, "{suffix}: {error:?}");
-        }
-    }
-    let denying: Arc<dyn Store> = Arc::new(QuirkyStore(memory, Quirk::DeniesReads));
-    let error = catalogue::read(&denying, &Keys::default()).await.unwrap_err();
-    assert!(matches!(error, StoreError::Denied { .. }), "losing access to the whole store must fail the read: {error}");
-    for suffix in ["archives/", "segments/", "etcd.snapshot"] {
-        let empty = MemoryStore::new();
-        empty.fail_on(suffix, Fault::Down, usize::MAX);
-        let empty: Arc<dyn Store> = Arc::new(empty);
-        catalogue::read(&empty, &Keys::default()).await.unwrap_err();
-    }
-}
-
-/// A way in which a store misbehaves.
-#[derive(Clone, Copy, Debug)]
-enum Quirk {
-    /// Listings omit data objects, as if those were written after the listing had passed their keys.
-    OmitsData,
-    /// Every listing restarts from the first key, and claims to have more pages.
-    Endless,
-    /// Listings succeed, but reads are denied.
-    DeniesReads,
-}
-
-#[derive(Debug)]
-struct QuirkyStore(MemoryStore, Quirk);
-
-impl Store for QuirkyStore {
-    fn describe(&self) -> String {
-        self.0.describe()
-    }
-
-    fn get<'a>(&'a self, key: &'a Key, limit_bytes: usize) -> BoxFuture<'a, Result<Option<Object>, StoreError>> {
-        if let Quirk::DeniesReads = self.1 {
-            let object = key.to_string();
-            return Box::pin(async { Err(StoreError::Denied { object, source: "the key has expired".into() }) });
-        }
-        self.0.get(key, limit_bytes)
-    }
-
-    fn put<'a>(
-        &'a self,
-        key: &'a Key,
-        bytes: &'a [u8],
-        condition: Condition,
-    ) -> BoxFuture<'a, Result<Version, StoreError>> {
-        self.0.put(key, bytes, condition)
-    }
-
-    fn list<'a>(
-        &'a self,
-        prefix: &'a Prefix,
-        after: Option<&'a Key>,
-        limit: usize,
-    ) -> BoxFuture<'a, Result<Page, StoreError>> {
-        Box::pin(async move {
-            match self.1 {
-                Quirk::OmitsData => {
-                    let mut page = self.0.list(prefix, after, limit).await?;
-                    page.entries.retain(|entry| !entry.key.as_str().contains(".db.zst"));
-                    Ok(page)
-                }
-                Quirk::DeniesReads => self.0.list(prefix, after, limit).await,
-                Quirk::Endless => Ok(Page { more: true, ..self.0.list(prefix, None, limit).await? }),
-            }
-        })
-    }
-
-    fn put_stream<'a>(
-        &'a self,
-        key: &'a Key,
-        source: &'a mut (dyn AsyncRead + Send + Unpin),
-    ) -> BoxFuture<'a, Result<u64, StoreError>> {
-        self.0.put_stream(key, source)
-    }
-
-    fn get_stream<'a>(&'a self, key: &'a Key, span: Span) -> BoxFuture<'a, Result<Option<Download>, StoreError>> {
-        self.0.get_stream(key, span)
-    }
-
-    fn delete<'a>(&'a self, key: &'a Key) -> BoxFuture<'a, Result<(), StoreError>> {
-        self.0.delete(key)
-    }
-}
-
-/// Listings are not atomic, so a data object written during one must not be reported as missing.
-#[tokio::test]
-async fn snapshot_written_during_a_listing_is_not_damaged() {
-    let memory = MemoryStore::new();
-    let written = write(&memory).await;
-    let store: Arc<dyn Store> = Arc::new(QuirkyStore(memory, Quirk::OmitsData));
-    let listed = catalogue::read(&store, &Keys::default()).await.unwrap();
-    assert!(listed.find(written.id).is_some(), "{:?}", listed.damaged);
-}
-
-/// S22: broken pagination cannot cause an endless loop or unbounded memory use.
-#[tokio::test]
-async fn endless_pagination_is_reported_as_malformed() {
-    let (empty, full) = (MemoryStore::new(), MemoryStore::new());
-    write(&full).await;
-    for memory in [empty, full] {
-        let store: Arc<dyn Store> = Arc::new(QuirkyStore(memory, Quirk::Endless));
-        let error = catalogue::read(&store, &Keys::default()).await.unwrap_err();
-        assert!(matches!(error, StoreError::Malformed { .. }), "{error:?}");
-    }
-}
-
 /// Writes, verifies, selects and fetches a snapshot on a real file system.
 #[tokio::test]
 async fn snapshot_round_trips_through_a_directory_store() {
@@ -687,21 +382,6 @@ async fn snapshot_round_trips_through_a_directory_store() {
     let chosen = choose(&listed, &wanted).chosen.unwrap();
     snapshot::fetch(&*store, &Keys::default(), &chosen.archive, FORM, &out.path.join("snap.db")).await.unwrap();
     assert!(std::fs::read(out.path.join("snap.db")).unwrap() == etcd_snapshot());
-}
-
-/// A verification result copied from another snapshot, or in an unknown format, leaves the snapshot unverified.
-#[tokio::test]
-async fn mismatched_verification_result_is_ignored() {
-    let store = MemoryStore::new();
-    let (one, other) = (write(&store).await, try_write(&store, &etcd_snapshot(), 2).await.unwrap());
-    check(&store, &one).await.unwrap();
-    let record = object(&store, &one.name().key(Part::Check)).await;
-    store.insert(other.name().key(Part::Check), record);
-    let listed = contents(&store).await;
-    assert!(listed.find(one.id).unwrap().verified.is_some());
-    assert!(listed.find(other.id).unwrap().verified.is_none());
-    store.insert(one.name().key(Part::Check), "{\"format\": 2}");
-    assert!(contents(&store).await.find(one.id).unwrap().verified.is_none());
 }
 
 #[tokio::test]
