@@ -1,16 +1,15 @@
 //! Reads the instance identity and tags from EC2 instance metadata, using `IMDSv2` only.
 
 use crate::http::Settings;
+use crate::http::imds::{self, DOCUMENT_PATH, TARGET_STATE_PATH};
 use aws_config::imds::client::{Client, error::ImdsError};
 use serde::Deserialize;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 use tokio::sync::OnceCell;
 
-const DOCUMENT_PATH: &str = "/latest/dynamic/instance-identity/document";
 /// Lists the tag names; each value is at a subpath. Exists only if tags in instance metadata are enabled.
 const TAGS_PATH: &str = "/latest/meta-data/tags/instance";
-const TARGET_STATE_PATH: &str = "/latest/meta-data/autoscaling/target-lifecycle-state";
 
 /// An EC2 instance's identity document and tags.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
@@ -61,15 +60,8 @@ impl Metadata {
 
     /// Returns whether Auto Scaling is terminating this instance.
     pub async fn is_terminating(&self) -> Result<bool, IdentityError> {
-        Ok(get_or_empty(self.client().await?, TARGET_STATE_PATH).await?.trim().ends_with("Terminated"))
-    }
-}
-
-async fn get_or_empty(client: &Client, path: &str) -> Result<String, IdentityError> {
-    match client.get(path).await {
-        Ok(text) => Ok(text.as_ref().to_owned()),
-        Err(ImdsError::ErrorResponse(error)) if error.response().status().as_u16() == 404 => Ok(String::new()),
-        Err(error) => Err(request_error(error)),
+        let state = imds::get(self.client().await?, TARGET_STATE_PATH).await.map_err(IdentityError::Ask)?;
+        Ok(state.is_some_and(|state| state.ends_with("Terminated")))
     }
 }
 
@@ -81,7 +73,7 @@ impl Identity {
         let document = client.get(DOCUMENT_PATH).await.map_err(request_error)?;
         let identity: Self = serde_json::from_str(document.as_ref())?;
         let mut tags = BTreeMap::new();
-        for name in get_or_empty(client, TAGS_PATH).await?.lines() {
+        for name in imds::get(client, TAGS_PATH).await.map_err(IdentityError::Ask)?.unwrap_or_default().lines() {
             let value = client.get(format!("{TAGS_PATH}/{name}")).await.map_err(request_error)?;
             tags.insert(name.to_owned(), value.as_ref().to_owned());
         }

@@ -4,6 +4,7 @@
 
 mod config;
 mod credentials;
+pub mod imds;
 mod service;
 mod settings;
 

@@ -4,6 +4,7 @@ use crate::error::Error;
 use aws_config::imds::client::error::ImdsError;
 use aws_config::provider_config::ProviderConfig;
 use aws_sdk_ec2::config::SharedHttpClient;
+use e2d_aws_http::imds::{self, DOCUMENT_PATH, TARGET_STATE_PATH};
 use serde::Deserialize;
 
 /// This instance, from its identity document.
@@ -37,14 +38,14 @@ impl Imds {
     }
 
     pub async fn identity(&self) -> Result<Identity, Error> {
-        let document = self.get("/latest/dynamic/instance-identity/document").await?;
+        let document = self.get(DOCUMENT_PATH).await?;
         let document = document.ok_or_else(|| Error::Metadata("instance identity document not found".to_owned()))?;
         serde_json::from_str(&document).map_err(|error| Error::Metadata(format!("invalid identity document: {error}")))
     }
 
     /// Reads the state that Auto Scaling is moving this instance to, such as `InService` or `Terminated`.
     pub async fn target_state(&self) -> Result<Option<String>, Error> {
-        self.get("/latest/meta-data/autoscaling/target-lifecycle-state").await
+        self.get(TARGET_STATE_PATH).await
     }
 
     /// Returns whether EC2 has announced a spot interruption.
@@ -54,13 +55,13 @@ impl Imds {
 
     async fn get(&self, path: &str) -> Result<Option<String>, Error> {
         let client = self.0.as_ref().ok_or_else(|| Error::Metadata("AWS_EC2_METADATA_DISABLED is true".to_owned()))?;
-        match client.get(path).await {
-            Ok(text) => Ok(Some(text.as_ref().trim().to_owned())),
-            Err(ImdsError::ErrorResponse(error)) => match error.response().status().as_u16() {
-                404 => Ok(None),
-                status => Err(Error::Metadata(format!("{path} returned HTTP {status}"))),
-            },
-            Err(error) => Err(Error::Metadata(e2d_support::error::chain(&error))),
-        }
+        imds::get(client, path).await.map_err(|error| {
+            Error::Metadata(match &*error {
+                ImdsError::ErrorResponse(error) => {
+                    format!("{path} returned HTTP {}", error.response().status().as_u16())
+                }
+                error => e2d_support::error::chain(error),
+            })
+        })
     }
 }
