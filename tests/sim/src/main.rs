@@ -1,79 +1,77 @@
 //! The simulator's command line: runs a range of seeds, traces one seed, or runs the soak test.
 
+use clap::error::ErrorKind;
+use clap::{CommandFactory, Parser, value_parser};
 use e2d_sim::faults::scenarios::{self, Scenario};
 use e2d_sim::invariants::self_healing::Verdict;
 use e2d_sim::mutants::Mutant;
 use e2d_sim::run::{Outcome, run_setup};
 use e2d_sim::setup::Setup;
 use e2d_sim::soak::soak;
+use std::fmt::Debug;
 use std::io::{self, Write};
 use std::ops::Range;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc;
 use std::time::{Duration, Instant};
 
-const USAGE: &str = "\
-Simulate e2d clusters under faults and check their invariants
+/// Simulate e2d clusters under faults and check their invariants
+#[derive(Debug, Parser)]
+#[command(after_help = format!("Scenarios: {:?}\n\nMutants: {:?}", scenarios::ALL, mutants()))]
+struct Arguments {
+    /// Number of seeds to run
+    #[arg(long, value_name = "N", default_value_t = 200, value_parser = value_parser!(u64).range(1..))]
+    seeds: u64,
+    /// First seed
+    #[arg(long, value_name = "SEED", default_value_t = 0)]
+    from: u64,
+    /// Run one seed and print its trace
+    #[arg(long, conflicts_with_all = ["seeds", "from"])]
+    seed: Option<u64>,
+    /// Run a scenario instead of random faults
+    #[arg(long, value_name = "NAME", value_parser = |name: &str| by_name(&scenarios::ALL, name))]
+    scenario: Option<Scenario>,
+    /// Inject a deliberate bug
+    #[arg(long, value_name = "NAME", value_parser = |name: &str| by_name(&mutants(), name))]
+    mutant: Option<Mutant>,
+    /// Run the soak test for this many simulated hours
+    #[arg(long, value_name = "HOURS", value_parser = value_parser!(u64).range(1..=100_000))]
+    #[arg(conflicts_with_all = ["seeds", "from", "seed", "scenario", "mutant"])]
+    soak: Option<u64>,
+}
 
-Usage: e2d-sim [OPTIONS]
+fn mutants() -> Vec<Mutant> {
+    Mutant::ALL.into_iter().map(|(mutant, _)| mutant).collect()
+}
 
-Options:
-      --seeds <N>      Number of seeds to run [default: 200]
-      --from <SEED>    First seed [default: 0]
-      --seed <SEED>    Run one seed and print its trace
-      --story <NAME>   Run a scenario instead of random faults
-      --mutant <NAME>  Inject a deliberate bug
-      --soak <HOURS>   Run the soak test for this many simulated hours
-  -h, --help           Print help";
-
-struct Arguments(Vec<String>);
+/// Looks up an enum variant by its name.
+fn by_name<T: Copy + Debug>(all: &[T], name: &str) -> Result<T, String> {
+    all.iter().copied().find(|variant| format!("{variant:?}") == name).ok_or_else(|| format!("expected one of {all:?}"))
+}
 
 impl Arguments {
-    fn value(&self, name: &str) -> Option<&str> {
-        let at = self.0.iter().position(|argument| argument == name)?;
-        self.0.get(at + 1).map(String::as_str)
-    }
-
-    fn number(&self, name: &str) -> Option<u64> {
-        self.value(name)?.parse().ok()
-    }
-
-    fn mutant(&self) -> Option<Mutant> {
-        self.value("--mutant").and_then(Mutant::from_name)
-    }
-
-    fn scenario(&self) -> Option<Scenario> {
-        let name = self.value("--story")?;
-        scenarios::ALL.into_iter().find(|story| format!("{story:?}") == name)
-    }
-
     fn run(&self, seed: u64, traced: bool) -> Outcome {
-        let setup = Setup::new(seed, self.mutant());
-        run_setup(self.scenario().map_or(setup, |story| story.configure(setup)), traced)
+        let setup = Setup::new(seed, self.mutant);
+        run_setup(self.scenario.map_or(setup, |scenario| scenario.configure(setup)), traced)
     }
 
     /// Returns the command that reproduces one seed of this run.
     fn replay_command(&self, seed: u64) -> String {
-        let given = |name| self.value(name).map(|value| format!(" {name} {value}")).unwrap_or_default();
-        format!("cargo xtask sim --seed {seed}{}{}", given("--story"), given("--mutant"))
+        let scenario = self.scenario.map(|scenario| format!(" --scenario {scenario:?}")).unwrap_or_default();
+        let mutant = self.mutant.map(|mutant| format!(" --mutant {mutant:?}")).unwrap_or_default();
+        format!("cargo xtask sim --seed {seed}{scenario}{mutant}")
     }
 }
 
 fn main() -> io::Result<()> {
-    let arguments = Arguments(std::env::args().skip(1).collect());
+    let arguments = Arguments::parse();
+    if arguments.from.checked_add(arguments.seeds).is_none() {
+        Arguments::command().error(ErrorKind::ValueValidation, "--from plus --seeds must fit in 64 bits").exit();
+    }
     let mut out = io::stdout().lock();
-    if arguments.0.iter().any(|argument| argument == "--help" || argument == "-h") {
-        let mutants = Mutant::ALL.map(|(mutant, _)| mutant);
-        return writeln!(out, "{USAGE}\n\nScenarios: {:?}\n\nMutants: {mutants:?}", scenarios::ALL);
-    }
-    for (flag, is_known) in [("--story", arguments.scenario().is_some()), ("--mutant", arguments.mutant().is_some())] {
-        if let Some(name) = arguments.value(flag).filter(|_| !is_known) {
-            return Err(io::Error::other(format!("unknown {flag} {name}; see --help")));
-        }
-    }
-    let failed = if let Some(hours) = arguments.number("--soak") {
+    let failed = if let Some(hours) = arguments.soak {
         run_soak(&mut out, hours)?
-    } else if let Some(seed) = arguments.number("--seed") {
+    } else if let Some(seed) = arguments.seed {
         trace_seed(&mut out, &arguments, seed)?
     } else {
         run_many(&mut out, &arguments)?
@@ -139,8 +137,8 @@ fn on_all_cores(
 }
 
 fn run_many(out: &mut impl Write, arguments: &Arguments) -> io::Result<u64> {
-    let (from, seeds) = (arguments.number("--from").unwrap_or(0), arguments.number("--seeds").unwrap_or(200));
-    let begun = Instant::now();
+    let (from, seeds) = (arguments.from, arguments.seeds);
+    let started = Instant::now();
     let (mut failed, mut need_operator, mut acks, mut restores, mut evictions) = (0, 0, 0, 0, 0);
     let run = |seed| arguments.run(seed, false);
     on_all_cores(from..from + seeds, run, |seed, outcome| {
@@ -155,10 +153,34 @@ fn run_many(out: &mut impl Write, arguments: &Arguments) -> io::Result<u64> {
         }
         Ok(())
     })?;
-    let seconds = begun.elapsed().as_secs_f64();
+    let seconds = started.elapsed().as_secs_f64();
     let rate = seeds as f64 / seconds;
     writeln!(out, "{seeds} seeds in {seconds:.1} s ({rate:.0} per second): {need_operator} require operator action")?;
     writeln!(out, "{acks} writes acknowledged, {restores} restores, {evictions} removals")?;
     writeln!(out, "{} passed, {failed} failed", seeds - failed)?;
     Ok(failed)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn parse(line: &str) -> Result<Arguments, clap::Error> {
+        Arguments::try_parse_from(std::iter::once("e2d-sim").chain(line.split_whitespace()))
+    }
+
+    #[test]
+    fn bad_arguments_are_refused() {
+        for line in ["--seeds x", "--seeds 0", "--seeds", "--sed 1", "--scenario x", "--mutant x", "--seed 1 --from 2"]
+        {
+            assert!(parse(line).is_err(), "{line}");
+        }
+        assert!(parse("--soak 1 --seed 1").is_err() && parse("--soak 1").is_ok());
+    }
+
+    #[test]
+    fn replay_command_repeats_the_scenario_and_mutant() {
+        let line = "--seed 7 --scenario Resize --mutant NoBump";
+        assert_eq!(parse(line).unwrap().replay_command(7), format!("cargo xtask sim {line}"));
+    }
 }
