@@ -328,7 +328,7 @@ fn finish(sim: &mut Sim, running: RunningAction, outcome: Outcome) {
             let id = *id;
             let store = sim.hosts[h].store;
             sim.stores[store].mark_verified(id);
-            if sim.setup.mutant == Some(Mutant::PointerFirst) {
+            if sim.setup.mutant == Some(Mutant::ListedBeforeWritten) {
                 crate::mutants::effects::complete_snapshot(sim, store, id);
             }
             let revision = sim.stores[store].snapshot(id).map(|archive| archive.seen.revision);

@@ -66,7 +66,7 @@ pub enum Fault {
     /// The lineage object is deleted, and the snapshots remain.
     DeleteLineage,
     /// All snapshots are corrupted.
-    DamageArchives,
+    CorruptSnapshots,
     /// An image of the disk is saved, for a later rollback.
     Copy(usize),
     /// The machine reboots with its disk rolled back to the saved image.
@@ -86,9 +86,9 @@ pub enum Fault {
     /// An operator sets or releases a hold on the host.
     Hold(usize, bool),
     /// An operator submits a cluster-wide request on this host, with this many retries if it is refused.
-    Order(usize, RequestKind, u32),
+    Request(usize, RequestKind, u32),
     /// An operator requests a restore of a random snapshot that this host lists.
-    GoBack(usize),
+    RequestRestore(usize),
     /// An operator requests a resize or drain, with this many retries.
     Resize(crate::resize::Request, u32),
     /// A new machine with an empty disk takes the host's address.
@@ -161,7 +161,7 @@ pub fn inject(sim: &mut Sim, fault: Fault) {
             let stores = sim.stores.iter_mut().filter(|store| store.snapshots.iter().any(is_of_an_epoch));
             stores.for_each(|store| store.delete_lineage(now));
         }
-        Fault::DamageArchives => {
+        Fault::CorruptSnapshots => {
             sim.stores.iter_mut().flat_map(|store| &mut store.snapshots).for_each(|archive| archive.damaged = true);
         }
         Fault::Copy(h) => {
@@ -183,7 +183,7 @@ pub fn inject(sim: &mut Sim, fault: Fault) {
             sim.hosts[h].volume.damaged = sim.hosts[h].volume.data.is_some();
         }
         // All wrong hashes agree, so a second diverged member could outvote the healthy one.
-        Fault::Diverge(_) if sim.setup.scenario == scenarios::Scenario::Any && !sim.ledger.diverged.is_empty() => {}
+        Fault::Diverge(_) if sim.setup.scenario == scenarios::Scenario::Random && !sim.ledger.diverged.is_empty() => {}
         Fault::Diverge(h) => sim.ledger.diverged.extend(sim.hosts[h].running_member()),
         Fault::HashGlitch(h) => sim.hosts[h].process.iter_mut().for_each(|process| process.hashing.glitch = true),
         Fault::TearRestore(h) => sim.hosts[h].crash_in_restore = true,
@@ -198,9 +198,9 @@ pub fn inject(sim: &mut Sim, fault: Fault) {
             sim.hosts[h].held = held;
             sim.sync_hold(h);
         }
-        Fault::Order(h, will, tries) => submit_request(sim, h, will, tries),
+        Fault::Request(h, will, tries) => submit_request(sim, h, will, tries),
         Fault::Resize(request, retries) => crate::resize::submit(sim, request, retries),
-        Fault::GoBack(h) => request_restore(sim, h),
+        Fault::RequestRestore(h) => request_restore(sim, h),
     }
 }
 

@@ -19,13 +19,13 @@ pub enum Mutant {
     /// The lineage object is written without compare-and-swap.
     UnconditionalWrite,
     /// An unreachable member counts as lost, so a restore needs no other evidence.
-    RestoreOnSilence,
+    RestoreWhenUnreachable,
     /// All epochs use the same `--initial-cluster-token`.
     ConstantToken,
     /// A restored etcd is open to clients before its epoch is live.
     NoGate,
     /// Members are replaced no matter how outdated the stored member list is.
-    NoRecordLimit,
+    OutdatedMemberListIgnored,
     /// A node at a member's address runs as that member, even with an empty disk.
     AddressIsIdentity,
     /// A sealed member restarts etcd when it cannot read the store.
@@ -35,11 +35,11 @@ pub enum Mutant {
     /// A conditional write that timed out is treated as successful.
     TimeoutIsSuccess,
     /// Each initial member restores the latest snapshot that it sees, instead of the claimed one.
-    NewestArchiveEach,
+    EachRestoresLatestSnapshot,
     /// A bootstrap vote is accepted even if its round does not increase.
-    VowsFall,
+    BootstrapVoteRoundIgnored,
     /// A bootstrap vote is accepted even if it shares no majority with earlier votes.
-    VowsPart,
+    DisjointBootstrapVotes,
     /// A failed restore starts an empty etcd.
     FailedRestoreStartsEmpty,
     /// A failed restore starts etcd on the node's previous data.
@@ -49,9 +49,9 @@ pub enum Mutant {
     /// A member that cannot start within 3 s discards its data.
     SelfDestruct,
     /// Data is quarantined before the node retires its ID.
-    DataFirst,
+    QuarantineBeforeRetiring,
     /// A snapshot is listed as verified before it is completely written.
-    PointerFirst,
+    ListedBeforeWritten,
     /// Snapshots are trusted without verification.
     NothingVerified,
     /// Any member writes snapshots, and stores them under the latest epoch.
@@ -61,9 +61,9 @@ pub enum Mutant {
     /// A restore does not bump the revision.
     NoBump,
     /// Every visible empty node becomes an initial member.
-    AllVisibleFound,
+    AllVisibleNodesBootstrap,
     /// An older gossiped node state overrides a newer one.
-    StaleWords,
+    StaleNodeState,
     /// Every member issues removals, after a long delay, and they hit whichever member has the target's peer URL by
     /// then.
     LateEviction,
@@ -86,14 +86,14 @@ pub enum Mutant {
     /// A member is added without waiting for the previous membership change to finish.
     ManyChanges,
     /// A single sealed disk counts as a majority.
-    LoneVote,
+    OneDiskIsMajority,
     /// A sealed disk's final snapshot has only the entries that it knows to be committed, as with etcd's
     /// `--force-new-cluster`.
-    CommittedAlone,
+    CommittedEntriesOnly,
     /// A sealed disk's final snapshot is treated as a regular one, although its epoch resumed without its last entries.
-    OutlivedCounts,
+    SupersededSnapshotUsed,
     /// Snapshots are pruned by age alone.
-    AgeAlone,
+    PruneByAgeOnly,
     /// Any instance that EC2 does not list counts as terminated.
     AbsenceIsDeath,
     /// A stopped instance counts as terminated.
@@ -126,43 +126,43 @@ impl Mutant {
     /// Every mutant, with the scenario that exposes it.
     pub const ALL: [(Self, Scenario); 51] = [
         (Self::UnconditionalWrite, Scenario::TwoHalves),
-        (Self::RestoreOnSilence, Scenario::PartedSpares),
+        (Self::RestoreWhenUnreachable, Scenario::PartitionedSpares),
         (Self::ConstantToken, Scenario::Straggler),
-        (Self::NoGate, Scenario::PartedRestore),
-        (Self::NoRecordLimit, Scenario::LaggingRecord),
+        (Self::NoGate, Scenario::PartitionedRestore),
+        (Self::OutdatedMemberListIgnored, Scenario::OutdatedMemberList),
         (Self::AddressIsIdentity, Scenario::Replacements),
-        (Self::UnsealAnyTime, Scenario::Unseen),
-        (Self::EmptyOnStoreError, Scenario::LostInTheDark),
-        (Self::TimeoutIsSuccess, Scenario::PartedBirth),
-        (Self::NewestArchiveEach, Scenario::AllLost),
-        (Self::VowsFall, Scenario::PartedVows),
-        (Self::VowsPart, Scenario::PartedVows),
-        (Self::FailedRestoreStartsEmpty, Scenario::AllLost),
-        (Self::FailedRestoreStartsOld, Scenario::AllLost),
+        (Self::UnsealAnyTime, Scenario::ResumeWithoutMembers),
+        (Self::EmptyOnStoreError, Scenario::UnusableStore),
+        (Self::TimeoutIsSuccess, Scenario::PartitionedBootstrap),
+        (Self::EachRestoresLatestSnapshot, Scenario::AllDisksLost),
+        (Self::BootstrapVoteRoundIgnored, Scenario::PartitionedBootstrapVote),
+        (Self::DisjointBootstrapVotes, Scenario::PartitionedBootstrapVote),
+        (Self::FailedRestoreStartsEmpty, Scenario::AllDisksLost),
+        (Self::FailedRestoreStartsOld, Scenario::AllDisksLost),
         (Self::RestartRestores, Scenario::Outages),
         (Self::SelfDestruct, Scenario::Outages),
-        (Self::DataFirst, Scenario::Outages),
-        (Self::PointerFirst, Scenario::AllLost),
-        (Self::NothingVerified, Scenario::LostInTheDark),
-        (Self::UnfencedWriter, Scenario::LaggingRecord),
-        (Self::EditsBypassRaft, Scenario::AllLost),
-        (Self::NoBump, Scenario::AllLost),
-        (Self::AllVisibleFound, Scenario::AllLost),
-        (Self::StaleWords, Scenario::Replacements),
+        (Self::QuarantineBeforeRetiring, Scenario::Outages),
+        (Self::ListedBeforeWritten, Scenario::AllDisksLost),
+        (Self::NothingVerified, Scenario::UnusableStore),
+        (Self::UnfencedWriter, Scenario::OutdatedMemberList),
+        (Self::EditsBypassRaft, Scenario::AllDisksLost),
+        (Self::NoBump, Scenario::AllDisksLost),
+        (Self::AllVisibleNodesBootstrap, Scenario::AllDisksLost),
+        (Self::StaleNodeState, Scenario::Replacements),
         (Self::LateEviction, Scenario::Replacements),
         (Self::JoinAsVoter, Scenario::Replacements),
         (Self::RemovedStaysDown, Scenario::Replacements),
         (Self::StatusSticks, Scenario::Replacements),
-        (Self::EveryMemberNeeded, Scenario::Gone),
-        (Self::SuspectsForgotten, Scenario::Gone),
+        (Self::EveryMemberNeeded, Scenario::MemberLost),
+        (Self::SuspectsForgotten, Scenario::MemberLost),
         (Self::GossipIsHealth, Scenario::Replacements),
         (Self::EtcdIsHealth, Scenario::Replacements),
-        (Self::TornRestoreStarts, Scenario::AllLost),
+        (Self::TornRestoreStarts, Scenario::AllDisksLost),
         (Self::ManyChanges, Scenario::Replacements),
-        (Self::LoneVote, Scenario::Endings),
-        (Self::CommittedAlone, Scenario::Endings),
-        (Self::OutlivedCounts, Scenario::Outlived),
-        (Self::AgeAlone, Scenario::Endings),
+        (Self::OneDiskIsMajority, Scenario::OperatorRequests),
+        (Self::CommittedEntriesOnly, Scenario::OperatorRequests),
+        (Self::SupersededSnapshotUsed, Scenario::DisksLostAfterResume),
+        (Self::PruneByAgeOnly, Scenario::OperatorRequests),
         (Self::AbsenceIsDeath, Scenario::Ec2),
         (Self::StoppedIsDeath, Scenario::Ec2),
         (Self::LeaderHashWins, Scenario::Divergence),
@@ -178,17 +178,14 @@ impl Mutant {
         (Self::TerminationSkipsTurns, Scenario::Terminations),
     ];
 
-    /// Looks up a mutant by its variant name.
-    #[must_use]
-    pub fn from_name(name: &str) -> Option<Self> {
-        Self::ALL.into_iter().map(|(mutant, _)| mutant).find(|mutant| format!("{mutant:?}") == name)
-    }
-
     /// Adjusts a setup to the scenario that exposes this mutant.
     #[must_use]
     pub fn configure(self, setup: Setup) -> Setup {
-        let story = Self::ALL.into_iter().find(|(mutant, _)| *mutant == self).map_or(Scenario::Any, |(_, story)| story);
-        story.configure(setup)
+        let scenario = Self::ALL
+            .into_iter()
+            .find(|(mutant, _)| *mutant == self)
+            .map_or(Scenario::Random, |(_, scenario)| scenario);
+        scenario.configure(setup)
     }
 
     /// Returns the delay before an action takes effect under this mutant.
@@ -200,6 +197,6 @@ impl Mutant {
     /// Returns the delay between an action's effect and its completion under this mutant.
     #[must_use]
     pub fn completion_delay(self, action: &Action, delay: Duration) -> Duration {
-        if self == Self::PointerFirst && action.kind() == Kind::Archive { delay * 500 } else { delay }
+        if self == Self::ListedBeforeWritten && action.kind() == Kind::Archive { delay * 500 } else { delay }
     }
 }

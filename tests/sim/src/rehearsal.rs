@@ -48,7 +48,7 @@ pub(crate) fn start(sim: &mut Sim) {
         sim.hosts.push(Host { is_duplicate: true, ..Host::new(original) });
         sim.queue.after(delay, Event::Fault(Fault::PowerOn(h)));
         if sim.rng.random_bool(0.2) {
-            sim.queue.after(delay + Duration::from_secs(3), Event::Fault(Fault::Order(h, RequestKind::Recover, 12)));
+            sim.queue.after(delay + Duration::from_secs(3), Event::Fault(Fault::Request(h, RequestKind::Recover, 12)));
         }
     }
 }

@@ -65,8 +65,8 @@ pub(crate) fn faults(sim: &mut Sim) -> Drawn {
         drawn.extend(match sim.rng.random_range(0..8) {
             0 => vec![],
             1 => vec![
-                (from, Fault::Order(h, RequestKind::Pause, 2)),
-                (span.long, Fault::Order(h, RequestKind::Resume, 2)),
+                (from, Fault::Request(h, RequestKind::Pause, 2)),
+                (span.long, Fault::Request(h, RequestKind::Resume, 2)),
             ],
             _ => random_fault(sim, h, span),
         });

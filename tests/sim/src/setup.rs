@@ -60,13 +60,13 @@ impl Setup {
     /// Returns whether the hosts are EC2 instances.
     #[must_use]
     pub fn has_ec2(&self) -> bool {
-        self.scenario == Scenario::Ec2 || (self.scenario == Scenario::Any && self.seed % 5 < 2)
+        self.scenario == Scenario::Ec2 || (self.scenario == Scenario::Random && self.seed % 5 < 2)
     }
 
     /// Returns whether the members compare their keyspace hashes.
     #[must_use]
     pub fn compares_hashes(&self) -> bool {
-        matches!(self.scenario, Scenario::Any | Scenario::Divergence | Scenario::Upgrade)
+        matches!(self.scenario, Scenario::Random | Scenario::Divergence | Scenario::Upgrade)
     }
 
     /// Derives a setup from a seed. With a mutant, it uses the scenario that exposes that mutant.
@@ -98,7 +98,7 @@ impl Setup {
             sharing,
             initial_data: begin,
             replace_after,
-            scenario: Scenario::Any,
+            scenario: Scenario::Random,
             mutant,
         };
         mutant.map_or(plain, |mutant| mutant.configure(plain))

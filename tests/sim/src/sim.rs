@@ -145,7 +145,7 @@ impl Sim {
             sim.install_plain_etcd();
         }
         sim.queue.after(HEARTBEAT_INTERVAL, Event::Heartbeat);
-        if sim.setup.scenario != Scenario::Nothing {
+        if sim.setup.scenario != Scenario::NoFaults {
             sim.queue.after(Duration::from_secs(1), Event::Client);
         }
         sim

@@ -30,7 +30,7 @@ pub fn soak(seed: u64, span: Duration) -> SoakResult {
         sharing: StoreSharing::Shared,
         initial_data: InitialData::Empty,
         replace_after: Duration::from_secs(10),
-        scenario: Scenario::Nothing,
+        scenario: Scenario::NoFaults,
         mutant: None,
     });
     (0..3).for_each(|h| sim.boot(h));

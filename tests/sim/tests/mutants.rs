@@ -18,23 +18,23 @@ const MAX_SEEDS: u64 = 1_000;
 const CLEAN_SEEDS: u64 = 8;
 
 fn assert_caught(mutant: Mutant, guarantees: &[&str], known: u64) {
-    let is_expected = |why: &str| guarantees.iter().any(|promise| why.split([' ', ':']).next() == Some(promise));
+    let is_expected = |why: &str| guarantees.iter().any(|guarantee| why.split([' ', ':']).next() == Some(guarantee));
     let mut seeds = std::iter::once(known).chain((0..MAX_SEEDS).filter(|seed| *seed != known));
     let found = seeds.find(|seed| match run_setup(Setup::new(*seed, Some(mutant)), false).verdict {
         Verdict::Violated(why) => is_expected(&why),
         Verdict::Healed | Verdict::NeedsOperator(_) => false,
     });
-    let seed = found.unwrap_or_else(|| panic!("{mutant:?} was not caught in {MAX_SEEDS} worlds"));
+    let seed = found.unwrap_or_else(|| panic!("{mutant:?} was not caught in {MAX_SEEDS} seeds"));
     if seed != known {
         eprintln!("{mutant:?}: replace seed {known} with {seed}");
     }
 }
 
 macro_rules! caught {
-    ($($test:ident: $mutant:ident breaks $($promise:ident)|+, seed $seed:literal;)+) => {
+    ($($test:ident: $mutant:ident breaks $($guarantee:ident)|+, seed $seed:literal;)+) => {
         $(#[test]
         fn $test() {
-            assert_caught(Mutant::$mutant, &[$(stringify!($promise)),+], $seed);
+            assert_caught(Mutant::$mutant, &[$(stringify!($guarantee)),+], $seed);
         })+
 
         /// A new entry in `Mutant::ALL` needs a line in the table below.
@@ -50,29 +50,29 @@ macro_rules! caught {
 
 caught! {
     catches_lineage_write_without_compare_and_swap: UnconditionalWrite breaks S2 | S13, seed 0;
-    catches_restore_while_members_are_only_unreachable: RestoreOnSilence breaks S3, seed 0;
+    catches_restore_while_members_are_only_unreachable: RestoreWhenUnreachable breaks S3, seed 0;
     catches_cluster_token_reused_across_epochs: ConstantToken breaks S16, seed 0;
     catches_serving_before_the_epoch_is_live: NoGate breaks S1 | S9, seed 455;
-    catches_replacement_with_an_outdated_member_list: NoRecordLimit breaks S3, seed 0;
+    catches_replacement_with_an_outdated_member_list: OutdatedMemberListIgnored breaks S3, seed 0;
     catches_member_id_reused_on_an_empty_disk: AddressIsIdentity breaks S11, seed 1;
     catches_unsealing_without_reading_the_store: UnsealAnyTime breaks S3, seed 20;
     catches_store_error_treated_as_no_store: EmptyOnStoreError breaks S2, seed 0;
     catches_write_timeout_treated_as_success: TimeoutIsSuccess breaks S13, seed 0;
-    catches_members_restoring_different_snapshots: NewestArchiveEach breaks S7, seed 9;
-    catches_bootstrap_vote_for_an_earlier_round: VowsFall breaks S1 | S13, seed 61;
-    catches_disjoint_bootstrap_votes: VowsPart breaks S1 | S13, seed 4;
+    catches_members_restoring_different_snapshots: EachRestoresLatestSnapshot breaks S7, seed 9;
+    catches_bootstrap_vote_for_an_earlier_round: BootstrapVoteRoundIgnored breaks S1 | S13, seed 61;
+    catches_disjoint_bootstrap_votes: DisjointBootstrapVotes breaks S1 | S13, seed 4;
     catches_empty_start_after_failed_restore: FailedRestoreStartsEmpty breaks S7, seed 1;
     catches_old_data_after_failed_restore: FailedRestoreStartsOld breaks S7, seed 1;
     catches_restore_after_a_full_restart: RestartRestores breaks S13, seed 0;
     catches_data_discarded_after_a_slow_start: SelfDestruct breaks S4, seed 1;
-    catches_quarantine_before_the_node_id_is_retired: DataFirst breaks S6, seed 0;
-    catches_snapshot_listed_before_it_is_complete: PointerFirst breaks S15, seed 4;
+    catches_quarantine_before_the_node_id_is_retired: QuarantineBeforeRetiring breaks S6, seed 0;
+    catches_snapshot_listed_before_it_is_complete: ListedBeforeWritten breaks S15, seed 4;
     catches_restore_without_verification: NothingVerified breaks S15, seed 1;
     catches_backup_written_into_a_newer_epoch: UnfencedWriter breaks S16, seed 0;
     catches_keyspace_edit_that_bypasses_raft: EditsBypassRaft breaks S7 | S8, seed 1;
     catches_restore_without_a_revision_bump: NoBump breaks S9, seed 1;
-    catches_too_many_initial_members: AllVisibleFound breaks S13, seed 14;
-    catches_stale_node_state_overriding_a_newer_one: StaleWords breaks S13, seed 1;
+    catches_too_many_initial_members: AllVisibleNodesBootstrap breaks S13, seed 14;
+    catches_stale_node_state_overriding_a_newer_one: StaleNodeState breaks S13, seed 1;
     catches_delayed_removal_of_the_wrong_member: LateEviction breaks S12, seed 12;
     catches_joining_as_a_voter: JoinAsVoter breaks S10, seed 0;
     catches_removed_member_that_never_rejoins: RemovedStaysDown breaks S13, seed 4;
@@ -83,10 +83,10 @@ caught! {
     catches_removal_on_raft_failure_alone: EtcdIsHealth breaks S12, seed 2;
     catches_start_on_a_partial_restore: TornRestoreStarts breaks S7, seed 2;
     catches_concurrent_membership_changes: ManyChanges breaks S5, seed 0;
-    catches_one_sealed_disk_counted_as_a_majority: LoneVote breaks S3, seed 72;
-    catches_final_snapshot_without_uncommitted_entries: CommittedAlone breaks S3, seed 7;
-    catches_restore_from_a_superseded_final_snapshot: OutlivedCounts breaks S3, seed 14;
-    catches_pruning_by_age_alone: AgeAlone breaks S14, seed 15;
+    catches_one_sealed_disk_counted_as_a_majority: OneDiskIsMajority breaks S3, seed 72;
+    catches_final_snapshot_without_uncommitted_entries: CommittedEntriesOnly breaks S3, seed 7;
+    catches_restore_from_a_superseded_final_snapshot: SupersededSnapshotUsed breaks S3, seed 14;
+    catches_pruning_by_age_alone: PruneByAgeOnly breaks S14, seed 15;
     catches_unlisted_instance_treated_as_terminated: AbsenceIsDeath breaks S1 | S3, seed 0;
     catches_stopped_instance_treated_as_terminated: StoppedIsDeath breaks S3, seed 1;
     catches_diverged_leader_overruling_the_majority: LeaderHashWins breaks S6 | S12, seed 0;
@@ -104,7 +104,7 @@ caught! {
 
 #[test]
 fn scenarios_pass_without_a_mutant() {
-    for scenario in scenarios::ALL.into_iter().filter(|scenario| *scenario != Scenario::Any) {
+    for scenario in scenarios::ALL.into_iter().filter(|scenario| *scenario != Scenario::Random) {
         for seed in 0..CLEAN_SEEDS {
             let end = run_setup(scenario.configure(Setup::new(seed, None)), false).verdict;
             assert!(!matches!(end, Verdict::Violated(_)), "{scenario:?}, seed {seed}: {end:?}");

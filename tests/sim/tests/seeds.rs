@@ -18,10 +18,10 @@ fn same_seed_produces_the_same_digest() {
 fn regression_seeds_pass() {
     let lines = include_str!("../seeds.txt").lines().filter(|line| !line.starts_with('#'));
     for line in lines {
-        let (seed, lesson) = line.split_once(' ').unwrap_or((line, ""));
+        let (seed, bug) = line.split_once(' ').unwrap_or((line, ""));
         let seed = seed.parse().unwrap_or_else(|_| panic!("{line:?} does not begin with a seed"));
         let end = run_setup(Setup::new(seed, None), false).verdict;
-        assert!(!matches!(end, Verdict::Violated(_)), "seed {seed} ({}): {end:?}", lesson.trim());
+        assert!(!matches!(end, Verdict::Violated(_)), "seed {seed} ({}): {end:?}", bug.trim());
     }
 }
 

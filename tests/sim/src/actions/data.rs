@@ -100,7 +100,7 @@ impl Effect {
         let (from, store, now) = ((disk.cluster, disk.claim), host.store, sim.queue.now());
         invariants::fencing::on_snapshot(sim, h, seen.epoch);
         let id = sim.stores[store].put_snapshot(seen, keys, from, now);
-        if sim.setup.mutant == Some(Mutant::PointerFirst) {
+        if sim.setup.mutant == Some(Mutant::ListedBeforeWritten) {
             crate::mutants::effects::write_partial_snapshot(sim, store, id);
         }
         Outcome::Snapshot(id)
@@ -116,7 +116,7 @@ impl Effect {
         if !host.access.is_available() || host.volume.damaged {
             return Outcome::Failed("store unreachable or disk damaged".into());
         }
-        let committed_only = sim.setup.mutant == Some(Mutant::CommittedAlone);
+        let committed_only = sim.setup.mutant == Some(Mutant::CommittedEntriesOnly);
         let (keys, (term, index)) =
             (if committed_only { disk.applied.keys.clone() } else { disk.keyspace_with_uncommitted() }, disk.last());
         let seen = SnapshotInfo {
@@ -131,7 +131,7 @@ impl Effect {
             verified: false,
             etcd_minor: None,
             size_bytes: 0,
-            sealed: sim.setup.mutant != Some(Mutant::OutlivedCounts),
+            sealed: sim.setup.mutant != Some(Mutant::SupersededSnapshotUsed),
         };
         let (from, store, now) = ((disk.cluster, disk.claim), host.store, sim.queue.now());
         Outcome::Snapshot(sim.stores[store].put_snapshot(seen, keys, from, now))
@@ -188,9 +188,10 @@ fn try_restore(sim: &mut Sim, h: usize, source: &Source, launch: &Launch) -> Out
         return failed("store unreachable");
     }
     let newest = store.snapshots.iter().max_by_key(|archive| (archive.seen.epoch, archive.seen.revision));
-    let named = if mutant == Some(Mutant::NewestArchiveEach) { newest } else { store.snapshot(source.archive) };
+    let named =
+        if mutant == Some(Mutant::EachRestoresLatestSnapshot) { newest } else { store.snapshot(source.archive) };
     let Some(archive) = named else { return failed("no such snapshot") };
-    let skips_checksum = matches!(mutant, Some(Mutant::NothingVerified | Mutant::PointerFirst));
+    let skips_checksum = matches!(mutant, Some(Mutant::NothingVerified | Mutant::ListedBeforeWritten));
     if archive.damaged && !skips_checksum {
         return failed("snapshot checksum mismatch");
     }

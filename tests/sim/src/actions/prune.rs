@@ -28,7 +28,7 @@ pub(super) fn prune(sim: &mut Sim, h: usize) -> Outcome {
     // In one of five runs, the clock is wrong by up to three years.
     let skew_secs = if sim.rng.random_bool(0.2) { sim.rng.random_range(-100_000_000..100_000_000) } else { 0 };
     let before = sim.stores[s].snapshots.len();
-    if sim.setup.mutant == Some(Mutant::AgeAlone) {
+    if sim.setup.mutant == Some(Mutant::PruneByAgeOnly) {
         crate::mutants::effects::prune_by_age(&mut sim.stores[s], listed_at);
     } else {
         sim.stores[s].prune(&lineage, listed_at, skew_secs, &rules());

@@ -44,7 +44,7 @@ pub(super) fn submit_request(sim: &mut Sim, h: usize, kind: RequestKind, retries
             sim.note(|| format!("host{h} refuses to {kind:?}: {why}"));
             sim.poll_store_now(h);
             if retries > 0 {
-                sim.queue.after(RETRY_INTERVAL, Event::Fault(Fault::Order(h, kind, retries - 1)));
+                sim.queue.after(RETRY_INTERVAL, Event::Fault(Fault::Request(h, kind, retries - 1)));
             }
         }
     }
@@ -79,7 +79,7 @@ pub(crate) fn operate(sim: &mut Sim, step: usize) {
         _ => return,
     };
     if let Some(h) = sim.hosts.iter().position(|host| host.process.is_some()) {
-        sim.queue.after(Duration::from_secs(1), Event::Fault(Fault::Order(h, kind, 1)));
+        sim.queue.after(Duration::from_secs(1), Event::Fault(Fault::Request(h, kind, 1)));
     }
 }
 

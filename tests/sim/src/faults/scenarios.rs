@@ -11,47 +11,47 @@ use e2d_core::operator::RequestKind;
 use rand::RngExt;
 use std::time::Duration;
 
-/// A fault scenario. The variant names are the values of `--story`.
+/// A fault scenario. The variant names are the values of `--scenario`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Scenario {
     /// A random fault schedule.
-    Any,
+    Random,
     /// No faults, except those that the caller injects.
-    Nothing,
+    NoFaults,
     /// All disks are lost at once, followed by store outages, power losses and crashes during the restore.
-    AllLost,
+    AllDisksLost,
     /// All disks are lost, and the initial members are partitioned while they restore.
-    PartedRestore,
+    PartitionedRestore,
     /// All disks are lost, and the store is unavailable or has only corrupt snapshots.
-    LostInTheDark,
+    UnusableStore,
     /// Partitions and store faults alternate during bootstrap.
-    PartedBirth,
+    PartitionedBootstrap,
     /// Five hosts vote to bootstrap three members without a store, under changing partitions.
-    PartedVows,
+    PartitionedBootstrapVote,
     /// Two spares are partitioned from all members.
-    PartedSpares,
+    PartitionedSpares,
     /// Spares replace two members during a store outage, so the stored member list is outdated. The original hosts then
     /// return with empty disks.
-    LaggingRecord,
+    OutdatedMemberList,
     /// A member is partitioned, with its e2d running or killed, and then all other members lose their disks.
     Straggler,
     /// Operators pause, resume, recover or restore the cluster while machines fail.
-    Endings,
+    OperatorRequests,
     /// The cluster is paused while only its leader has some writes, and resumes from its disks. It then loses all disks
     /// before the next snapshot is due.
-    Outlived,
+    DisksLostAfterResume,
     /// Spares resume a paused cluster while its members can reach neither the spares nor the store.
-    Unseen,
+    ResumeWithoutMembers,
     /// One member at a time is partitioned, blocked on one port, wiped or frozen.
     Replacements,
     /// One member is lost permanently, the others lose power, and the spare's gossip flaps.
-    Gone,
+    MemberLost,
     /// Six hosts for a cluster of three start in two partitioned halves, with a slow store.
     TwoHalves,
     /// All e2d services or all machines stop together, and restart at different times.
     Outages,
     /// The cluster imports a Go e2d backup during crashes and store outages, and later loses all its disks.
-    Imported,
+    Import,
     /// Instances are terminated, stopped or missing from EC2 listings, with no operator: see [`crate::ec2`].
     Ec2,
     /// A minority of members silently diverges: see [`crate::divergence`].
@@ -70,25 +70,25 @@ pub enum Scenario {
     OldImage,
 }
 
-/// Every scenario except `Nothing`.
+/// Every scenario except `NoFaults`.
 pub const ALL: [Scenario; 25] = [
-    Scenario::Any,
-    Scenario::AllLost,
-    Scenario::PartedRestore,
-    Scenario::LostInTheDark,
-    Scenario::PartedBirth,
-    Scenario::PartedVows,
-    Scenario::PartedSpares,
-    Scenario::LaggingRecord,
+    Scenario::Random,
+    Scenario::AllDisksLost,
+    Scenario::PartitionedRestore,
+    Scenario::UnusableStore,
+    Scenario::PartitionedBootstrap,
+    Scenario::PartitionedBootstrapVote,
+    Scenario::PartitionedSpares,
+    Scenario::OutdatedMemberList,
     Scenario::Straggler,
-    Scenario::Endings,
-    Scenario::Outlived,
-    Scenario::Unseen,
+    Scenario::OperatorRequests,
+    Scenario::DisksLostAfterResume,
+    Scenario::ResumeWithoutMembers,
     Scenario::Replacements,
-    Scenario::Gone,
+    Scenario::MemberLost,
     Scenario::TwoHalves,
     Scenario::Outages,
-    Scenario::Imported,
+    Scenario::Import,
     Scenario::Ec2,
     Scenario::Divergence,
     Scenario::Upgrade,
@@ -107,63 +107,71 @@ impl Scenario {
         let setup = Setup { scenario: self, ..setup };
         let plain = Setup { initial_data: InitialData::Empty, sharing: StoreSharing::Shared, has_store: true, ..setup };
         match self {
-            Self::Any | Self::Nothing => setup,
-            Self::AllLost
-            | Self::LostInTheDark
-            | Self::PartedBirth
+            Self::Random | Self::NoFaults => setup,
+            Self::AllDisksLost
+            | Self::UnusableStore
+            | Self::PartitionedBootstrap
             | Self::Outages
-            | Self::Endings
+            | Self::OperatorRequests
             | Self::Upgrade
             | Self::Rehearsal => plain,
             Self::Ec2 => Setup { size: 3, hosts: 6, replace_after: Duration::from_mins(5), ..plain },
             Self::Divergence => Setup { size: setup.size.max(3), hosts: setup.hosts.max(3), ..plain },
             Self::Resize => crate::resize::configure(plain),
             Self::TwoHalves => Setup { size: 3, hosts: 6, ..plain },
-            Self::PartedVows => Setup { size: 3, hosts: 5, has_store: false, ..plain },
-            Self::PartedRestore | Self::PartedSpares | Self::LaggingRecord | Self::Unseen => {
-                Setup { size: 3, hosts: 5, ..plain }
-            }
+            Self::PartitionedBootstrapVote => Setup { size: 3, hosts: 5, has_store: false, ..plain },
+            Self::PartitionedRestore
+            | Self::PartitionedSpares
+            | Self::OutdatedMemberList
+            | Self::ResumeWithoutMembers => Setup { size: 3, hosts: 5, ..plain },
             Self::Terminations => Setup { size: setup.size.max(3), hosts: setup.size.max(3), ..plain },
             Self::OldImage => Setup { size: 1, hosts: 1, ..plain },
-            Self::Outlived | Self::Survivor => Setup { size: 3, hosts: 3, ..plain },
-            Self::Straggler | Self::Gone => Setup { size: 3, hosts: 4, ..plain },
+            Self::DisksLostAfterResume | Self::Survivor => Setup { size: 3, hosts: 3, ..plain },
+            Self::Straggler | Self::MemberLost => Setup { size: 3, hosts: 4, ..plain },
             Self::Replacements => Setup { size: setup.size.max(3), hosts: setup.hosts.max(4), ..plain },
-            Self::Imported => Setup { initial_data: InitialData::Import, ..plain },
+            Self::Import => Setup { initial_data: InitialData::Import, ..plain },
         }
     }
 
     /// Returns whether the spares boot only after bootstrap, so that the first hosts are known to be the members.
     #[must_use]
     pub fn delays_spares(self) -> bool {
-        !matches!(self, Self::Any | Self::Nothing | Self::PartedBirth | Self::PartedVows | Self::TwoHalves)
+        !matches!(
+            self,
+            Self::Random
+                | Self::NoFaults
+                | Self::PartitionedBootstrap
+                | Self::PartitionedBootstrapVote
+                | Self::TwoHalves
+        )
     }
 
     /// Schedules this scenario's faults, and returns the length of the safety phase.
     pub fn schedule_faults(self, sim: &mut Sim) -> Duration {
         let drawn = match self {
-            Self::Any => {
+            Self::Random => {
                 let from = Duration::from_secs(sim.rng.random_range(0..25));
                 let span = Duration::from_secs(90);
                 schedule(sim, from, span);
                 return from + span + Duration::from_mins(1);
             }
-            Self::Nothing => vec![],
-            Self::AllLost => all_disks_lost(sim),
-            Self::PartedRestore => partitioned_restore(sim),
-            Self::LostInTheDark => disks_lost_with_unusable_store(sim),
-            Self::PartedBirth => partitioned_bootstrap(sim),
-            Self::PartedVows => partitioned_bootstrap_vote(sim),
-            Self::PartedSpares => partitioned_spares(sim),
-            Self::LaggingRecord => outdated_member_list(sim),
+            Self::NoFaults => vec![],
+            Self::AllDisksLost => all_disks_lost(sim),
+            Self::PartitionedRestore => partitioned_restore(sim),
+            Self::UnusableStore => disks_lost_with_unusable_store(sim),
+            Self::PartitionedBootstrap => partitioned_bootstrap(sim),
+            Self::PartitionedBootstrapVote => partitioned_bootstrap_vote(sim),
+            Self::PartitionedSpares => partitioned_spares(sim),
+            Self::OutdatedMemberList => outdated_member_list(sim),
             Self::Straggler => straggler(sim),
-            Self::Endings => operator_requests(sim),
-            Self::Outlived => disks_lost_after_resume(sim),
-            Self::Unseen => resume_without_members(sim),
+            Self::OperatorRequests => operator_requests(sim),
+            Self::DisksLostAfterResume => disks_lost_after_resume(sim),
+            Self::ResumeWithoutMembers => resume_without_members(sim),
             Self::Replacements => replacements(sim),
-            Self::Gone => member_lost(sim),
+            Self::MemberLost => member_lost(sim),
             Self::TwoHalves => two_halves(sim),
             Self::Outages => outages(sim),
-            Self::Imported => imported(sim),
+            Self::Import => imported(sim),
             Self::Resize => crate::resize::faults(sim),
             Self::Upgrade => crate::upgrade::faults(sim),
             Self::Survivor => vec![(jittered(sim, 35), Fault::StrandLeader(sim.millis(4_000, 9_000)))],
@@ -278,7 +286,7 @@ fn disks_lost_with_unusable_store(sim: &mut Sim) -> Drawn {
     let (at, hosts) = (jittered(sim, 30), 0..sim.hosts.len());
     let mut drawn: Drawn = hosts.clone().map(|h| (at, Fault::Wipe(h))).collect();
     if sim.rng.random_bool(0.5) {
-        drawn.push((at, Fault::DamageArchives));
+        drawn.push((at, Fault::CorruptSnapshots));
     } else {
         let access = if sim.rng.random_bool(0.5) { Access::Down } else { Access::Denied };
         drawn.extend(set_store_access(at, hosts.clone(), access));
@@ -397,7 +405,8 @@ fn straggler(sim: &mut Sim) -> Drawn {
 fn resume_without_members(sim: &mut Sim) -> Drawn {
     let at = jittered(sim, 35);
     let cut = at + sim.millis(9_000, 14_000);
-    let mut drawn = vec![(at, Fault::Order(0, RequestKind::Pause, 1)), (cut, Fault::Order(3, RequestKind::Resume, 5))];
+    let mut drawn =
+        vec![(at, Fault::Request(0, RequestKind::Pause, 1)), (cut, Fault::Request(3, RequestKind::Resume, 5))];
     drawn.extend(partition(cut, &[0, 1, 2], &[3, 4]));
     drawn.extend(set_store_access(cut, 0..3, Access::Down));
     let end = cut + Duration::from_secs(40);
@@ -418,20 +427,20 @@ fn operator_requests(sim: &mut Sim) -> Drawn {
             8 | 9 => {
                 let others: Vec<usize> = (0..sim.hosts.len()).filter(|n| *n != h).collect();
                 drawn.extend(partition(at.saturating_sub(Duration::from_secs(14)), &[h], &others));
-                drawn.extend(others.first().map(|other| (at, Fault::Order(*other, RequestKind::Pause, 2))));
-                drawn.extend([(later, Fault::Heal), (later, Fault::Order(other, RequestKind::Resume, 2))]);
+                drawn.extend(others.first().map(|other| (at, Fault::Request(*other, RequestKind::Pause, 2))));
+                drawn.extend([(later, Fault::Heal), (later, Fault::Request(other, RequestKind::Resume, 2))]);
             }
             0..4 => {
-                drawn.push((at, Fault::Order(h, RequestKind::Pause, 1)));
+                drawn.push((at, Fault::Request(h, RequestKind::Pause, 1)));
                 drawn.extend(fault_during_request(sim, soon, later));
-                drawn.push((later, Fault::Order(other, RequestKind::Resume, 2)));
+                drawn.push((later, Fault::Request(other, RequestKind::Resume, 2)));
             }
             4 | 5 => {
                 drawn.extend((0..sim.setup.size).filter(|lost| *lost != h).map(|lost| (at, Fault::Wipe(lost))));
-                drawn.push((soon, Fault::Order(h, RequestKind::Recover, 2)));
+                drawn.push((soon, Fault::Request(h, RequestKind::Recover, 2)));
             }
             _ => {
-                drawn.push((at, Fault::GoBack(h)));
+                drawn.push((at, Fault::RequestRestore(h)));
                 drawn.extend(fault_during_request(sim, soon, later));
             }
         }
@@ -447,9 +456,9 @@ fn disks_lost_after_resume(sim: &mut Sim) -> Drawn {
         let (resume_at, wipe_at) = (at + sim.millis(8_000, 12_000), at + sim.millis(20_000, 26_000));
         drawn.extend([
             (at, Fault::DeafLeader),
-            (at + sim.millis(0, 600), Fault::Order(random_host(sim), RequestKind::Pause, 2)),
+            (at + sim.millis(0, 600), Fault::Request(random_host(sim), RequestKind::Pause, 2)),
             (at + sim.millis(2_000, 4_000), Fault::Heal),
-            (resume_at, Fault::Order(random_host(sim), RequestKind::Resume, 2)),
+            (resume_at, Fault::Request(random_host(sim), RequestKind::Resume, 2)),
         ]);
         drawn.extend((0..3).map(|n| (wipe_at, Fault::Wipe(n))));
         at = wipe_at + sim.millis(20_000, 25_000);

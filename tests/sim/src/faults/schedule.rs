@@ -47,11 +47,11 @@ fn operator_requests(sim: &mut Sim, at: Duration) -> Drawn {
     let later = at + sim.millis(200, 40_000);
     match sim.rng.random_range(0..6) {
         0..3 => {
-            vec![(at, Fault::Order(h, RequestKind::Pause, 3)), (later, Fault::Order(other, RequestKind::Resume, 3))]
+            vec![(at, Fault::Request(h, RequestKind::Pause, 3)), (later, Fault::Request(other, RequestKind::Resume, 3))]
         }
-        3 => vec![(at, Fault::Order(h, RequestKind::Recover, 3))],
-        4 => vec![(at, Fault::GoBack(h))],
-        _ => vec![(at, Fault::Order(h, RequestKind::Pause, 3)), (later, Fault::GoBack(other))],
+        3 => vec![(at, Fault::Request(h, RequestKind::Recover, 3))],
+        4 => vec![(at, Fault::RequestRestore(h))],
+        _ => vec![(at, Fault::Request(h, RequestKind::Pause, 3)), (later, Fault::RequestRestore(other))],
     }
 }
 
@@ -160,7 +160,7 @@ fn store_fault(sim: &mut Sim, h: usize, Span { at, short, long }: Span) -> Drawn
         7 => vec![(at, Fault::Lossy(h, true)), (long, Fault::Lossy(h, false))],
         8 => on_all_hosts(sim, |n| vec![(at, Fault::Stale(n, true)), (long, Fault::Stale(n, false))]),
         9 => vec![(at, Fault::DeleteLineage)],
-        10 => vec![(at, Fault::DamageArchives)],
+        10 => vec![(at, Fault::CorruptSnapshots)],
         _ => on_all_hosts(sim, |n| vec![(at, Fault::Hold(n, true)), (short, Fault::Hold(n, false))]),
     }
 }

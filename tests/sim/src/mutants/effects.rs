@@ -18,7 +18,7 @@ impl Mutant {
     pub fn alter_lineage(self, sim: &Sim, h: usize, lineage: &Lineage) -> Lineage {
         let mut lineage = lineage.clone();
         let Some(process) = &sim.hosts[h].process else { return lineage };
-        if self == Self::AllVisibleFound && lineage.state == LineageState::Forming {
+        if self == Self::AllVisibleNodesBootstrap && lineage.state == LineageState::Forming {
             for (node, state) in process.world.peer_states() {
                 let known = lineage.claim.founders.iter().any(|founder| founder.node == node);
                 if state.phase == Phase::Empty && !known {

@@ -38,8 +38,8 @@ impl Mutant {
     pub fn falsify_world(self, world: &World, memo: &mut MutantState) -> World {
         let mut world = world.clone();
         match self {
-            Self::RestoreOnSilence => treat_unreachable_as_lost(&mut world),
-            Self::NoRecordLimit => fake_current_member_list(&mut world),
+            Self::RestoreWhenUnreachable => treat_unreachable_as_lost(&mut world),
+            Self::OutdatedMemberListIgnored => fake_current_member_list(&mut world),
             Self::UnsealAnyTime if world.state.phase == Phase::Sealed && world.trouble.is_some() => {
                 (world.state.phase, world.state.seal) = (Phase::Member, None);
                 world.recall.lineage.iter_mut().for_each(|lineage| lineage.state = LineageState::Live);
@@ -49,11 +49,11 @@ impl Mutant {
                 world.peers.values_mut().filter_map(|peer| peer.word.as_mut()).for_each(|word| word.known = None);
             }
             Self::TimeoutIsSuccess => assume_write_succeeded(&mut world, memo),
-            Self::VowsFall => accept_earlier_round(&mut world),
-            Self::VowsPart => accept_disjoint_votes(&mut world),
+            Self::BootstrapVoteRoundIgnored => accept_earlier_round(&mut world),
+            Self::DisjointBootstrapVotes => accept_disjoint_votes(&mut world),
             Self::RestartRestores => restart_restores(&mut world),
             Self::SelfDestruct => fake_removal_on_slow_start(&mut world),
-            Self::DataFirst if world.runs().is_none() && world.state.phase == Phase::Member => {
+            Self::QuarantineBeforeRetiring if world.runs().is_none() && world.state.phase == Phase::Member => {
                 world.state.phase = Phase::Abandoned;
             }
             Self::NothingVerified => {
@@ -62,7 +62,7 @@ impl Mutant {
                 }
             }
             Self::UnfencedWriter => make_every_member_writer(&mut world),
-            Self::StaleWords => {
+            Self::StaleNodeState => {
                 for (node, peer) in &mut world.peers {
                     let runs = peer.word.as_ref().is_some_and(|word| word.phase == Phase::Member);
                     if let Some(first) = memo.first_states.get(node).filter(|_| runs) {
@@ -95,7 +95,7 @@ impl Mutant {
                 world.store.take_if(|_| memo.ignores_store);
             }
             Self::DivergenceIgnored => world.etcd.accord.strays.clear(),
-            Self::LoneVote => {
+            Self::OneDiskIsMajority => {
                 if let Some(DataDir::Member(data)) = &mut world.data {
                     (data.voters, data.electors) = (vec![data.member], vec![data.member]);
                 }

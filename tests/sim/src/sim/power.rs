@@ -67,7 +67,7 @@ impl Sim {
         }
         let boot = BootId(self.rng.next_u64().max(1));
         let ahead = Duration::from_micros(self.rng.random_range(0..1_000_000_000_000));
-        let has_rare_snapshots = matches!(self.setup.scenario, Scenario::Outlived | Scenario::Survivor);
+        let has_rare_snapshots = matches!(self.setup.scenario, Scenario::DisksLostAfterResume | Scenario::Survivor);
         let policy = Policy {
             size: self.setup.size,
             has_store: self.setup.has_store,
