@@ -76,7 +76,7 @@ pub(crate) fn failures(workspace: &Workspace) -> Result<Vec<&'static str>> {
     record("modules", Ok(modules::check(&tree)));
     record("markers", Ok(markers::check(&tree)));
     record("guarantees", Ok(guarantees::check(&tree)));
-    record("reason codes", Ok(codes::check(&tree)));
+    record("reason codes", codes::check(&tree));
     record("test tiers", Ok(tiers::check(&tree)));
     record("shellcheck", linters::shellcheck(workspace, &tree));
     record("cfn-lint", linters::cfn_lint(workspace, &tree));

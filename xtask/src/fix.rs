@@ -1,5 +1,7 @@
 //! `cargo xtask fix`: applies clippy fixes, formats, and regenerates the reference pages.
 
+pub(crate) mod troubleshooting;
+
 use crate::build;
 use crate::parts::{self, Part};
 use crate::program::{self, cargo};
@@ -19,6 +21,9 @@ const GENERATED: [(&str, [&str; 3]); 7] = [
 ];
 
 pub(crate) fn run(workspace: &Workspace) -> Result<ExitCode> {
+    let read = |path: &str| anyhow::Ok(fs_err::read_to_string(workspace.root.join(path))?);
+    let page = troubleshooting::render(&read(troubleshooting::PAGE)?, &troubleshooting::tables(read)?);
+    fs_err::write(workspace.root.join(troubleshooting::PAGE), page)?;
     parts::ensure(workspace, &[Part::Protoc])?;
     let mut clippy = cargo();
     clippy.args(["clippy", "--fix", "--allow-dirty", "--allow-staged", "--quiet", "--workspace", "--all-targets"]);

@@ -186,13 +186,37 @@ impl fmt::Display for Status {
             }
             write!(f, "\n{}", agents.text())?;
         }
+        let mut printed = BTreeSet::new();
         for Problem { code, message, hint } in &self.problems {
-            writeln!(f, "\n{code}: {message}\n  hint: {hint}")?;
+            writeln!(f, "\n{code}: {message}")?;
+            if printed.insert(hint) {
+                writeln!(f, "  hint: {hint}")?;
+            }
         }
         match self.state {
             "paused" => writeln!(f, "\nNext: control-plane resume"),
             "healthy" if self.controllers.iter().any(|one| one.outdated) => writeln!(f, "\nNext: control-plane roll"),
             _ => Ok(()),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_shared_hint_is_printed_once() {
+        let status = Status {
+            summary: Summary::default(),
+            version: "",
+            commit: "",
+            state: "degraded",
+            controllers: Vec::new(),
+            agent_groups: Vec::new(),
+            final_snapshot: None,
+            problems: ["a", "b"].map(|zone| Problem::new(Code::EtcdDegraded, zone, "check")).into(),
+        };
+        assert!(status.to_string().ends_with("\nEtcdDegraded: a\n  hint: check\n\nEtcdDegraded: b\n"), "{status}");
     }
 }

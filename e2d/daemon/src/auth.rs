@@ -13,9 +13,6 @@ use std::os::unix::fs::MetadataExt as _;
 use std::sync::Arc;
 use zeroize::Zeroizing;
 
-/// The advice when e2d has no credentials.
-pub(crate) const NEEDS_CREDENTIALS: &str = "set --etcd-password-file to a file with the password of etcd's root user \
-    (or of --etcd-user), or set --etcd-cert-auth, on every node";
 /// The warning for a snapshot that has authentication enabled, but predates the last change to etcd's users and roles.
 pub(crate) const OUTDATED_USERS_WARNING: &str =
     "etcd users, roles or passwords were changed after this snapshot; repeat those changes after the restore";

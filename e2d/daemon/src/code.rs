@@ -1,4 +1,6 @@
 //! Reason codes of the daemon's runtime. The codes of waits, refusals and failed actions are in the core.
+//!
+//! `e2d/daemon/src/codes.toml` has the meaning of each code, and what to do about it.
 
 use std::fmt;
 

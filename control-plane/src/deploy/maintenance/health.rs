@@ -39,8 +39,7 @@ pub(super) fn voter(controller: &Controller) -> Result<(), Problem> {
 
 fn not_ready(controller: &Controller, cause: &str) -> Problem {
     let instance = controller.instance().unwrap_or_default();
-    let hint =
-        format!("read the boot log: `aws ec2 get-console-output --latest --output text --instance-id {instance}`");
+    let hint = Code::ControllerUnhealthy.step().replace("INSTANCE", instance);
     Problem::new(Code::ControllerUnhealthy, format!("{controller}: {cause}"), hint)
 }
 
@@ -59,7 +58,7 @@ fn no_instance(controller: &Controller) -> Problem {
 }
 
 pub(super) fn activities(group: &str) -> String {
-    format!("see `aws autoscaling describe-scaling-activities --auto-scaling-group-name {group}`")
+    Code::ControllerMissing.step().replace("GROUP", group)
 }
 
 /// Checks that EC2 has described a controller's instance and interface.
@@ -80,15 +79,14 @@ pub(crate) fn e2d(controller: &Controller, expect_peer_down: bool) -> Result<(),
         Ok(Etcd { condition: Some((reason, message)), .. }) => format!("{reason}: {message}"),
         Ok(_) => return Ok(()),
     };
-    Err(Problem::new(Code::EtcdDegraded, format!("{controller}: {cause}"), "run `e2d status` on that controller"))
+    Err(Problem::new(Code::EtcdDegraded, format!("{controller}: {cause}"), Code::EtcdDegraded.step()))
 }
 
 /// Checks that a verified snapshot and its deltas are close to the current revision.
 pub(crate) fn backups(world: &World) -> Result<(), Problem> {
     let leader = world.controllers.iter().flat_map(|controller| &controller.etcd).find(|etcd| etcd.is_leader);
     let cause = leader.map_or(Some("no etcd leader is reachable"), |leader| leader.backup_problem.as_deref());
-    let hint = "run `e2d status` on the etcd leader";
-    cause.map_or(Ok(()), |cause| Err(Problem::new(Code::BackupNotCurrent, cause, hint)))
+    cause.map_or(Ok(()), |cause| Err(Problem::new(Code::BackupNotCurrent, cause, Code::BackupNotCurrent.step())))
 }
 
 /// Checks the backups and every controller, except one that is known to have failed.
@@ -106,8 +104,6 @@ pub(crate) fn scaling(group: &Group) -> Result<(), Problem> {
         return Ok(());
     };
     let name = &group.name;
-    let hint = format!(
-        "run `aws autoscaling resume-processes --auto-scaling-group-name {name} --scaling-processes {process}`"
-    );
+    let hint = Code::ScalingSuspended.step().replace("PROCESS", process).replace("GROUP", name);
     Err(Problem::new(Code::ScalingSuspended, format!("the {process} process of group {name} is suspended"), hint))
 }

@@ -22,6 +22,7 @@ pub(super) struct View<'a> {
     problems: Vec<Health>,
     /// The waits that are not shown as problems.
     waits: Vec<String>,
+    advice: Vec<String>,
     voters: Figure,
     database: Figure,
     members: Vec<MemberRow<'a>>,
@@ -65,6 +66,7 @@ pub(super) fn of(observed: &Observed) -> View<'_> {
         at: at.strftime("%F %T UTC").to_string(),
         name: nodes.first().map_or("", |local| &local.name),
         status,
+        advice: render::advice(status, &[health.next.as_str()]),
         health,
         problems,
         waits,

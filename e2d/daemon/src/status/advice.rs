@@ -1,13 +1,14 @@
 //! Suggests operator actions for the waits that do not clear automatically (S21). Makes no decisions.
+//!
+//! Only advice that depends on run-time values is here. The rest is in `codes.toml`.
 
-use crate::auth::NEEDS_CREDENTIALS;
+use super::remedy::{self, Row};
 use e2d_core::base::id::{Epoch, LineageId, NodeId};
 use e2d_core::base::quorum;
 use e2d_core::decision::reason::Reason;
 use e2d_core::decision::report::Report;
 use e2d_core::observe::World;
 use e2d_core::plan::Verdict;
-use e2d_core::state::auth::AuthVeto;
 use e2d_core::state::lineage::StoredMember;
 use std::collections::BTreeSet;
 
@@ -27,13 +28,6 @@ fn remedies(world: &World, reason: &Reason) -> Vec<String> {
             away.iter().filter_map(|node| reattach(world, *node)).chain(quorum_advice(world, away)).collect()
         }
         Reason::NoQuorum | Reason::AnswersMissing { .. } | Reason::NotProvedGone(_) => quorum_advice(world, &[]),
-        Reason::QuorumAtRisk { .. } => {
-            one("restart an unreachable voter first; e2d makes no membership change that would lose quorum")
-        }
-        Reason::DataUnseen(_) => one("check the disk and the kernel log (`dmesg`); e2d retries every second"),
-        Reason::StoreTrouble(_) => {
-            one("restore access to the backup store; a running cluster keeps serving without it")
-        }
         Reason::BackupsWithoutLineage | Reason::NothingToFollow(_) => {
             let follow = lineages(world).into_iter().map(|id| {
                 format!("if lineage {id} in the backup store is this cluster's and all its disks are lost, start all nodes with \
@@ -50,11 +44,6 @@ fn remedies(world: &World, reason: &Reason) -> Vec<String> {
             let follow = id.map(|id| format!("if all disks are lost, start all nodes with `--lineage {id}`"));
             one(back).into_iter().chain(follow).collect()
         }
-        Reason::OldBackups => one(
-            "if the cluster that wrote these backups no longer exists, run `e2d snapshot import` to bootstrap from \
-             the latest one; otherwise set --snapshot-url to an empty backup store",
-        ),
-        Reason::NoArchive => one("start a node that still has its disk; there is no verified snapshot to restore"),
         Reason::SnapshotDamaged { left, .. } => {
             let accept = left.map(|(_, revision)| {
                 format!("to accept the loss: `e2d restore --revision {revision} --cluster --yes`")
@@ -62,58 +51,15 @@ fn remedies(world: &World, reason: &Reason) -> Vec<String> {
             let repair = "if you have an intact copy of the snapshot, such as an earlier S3 version, put it back and verify it with `e2d snapshot verify`";
             one(repair).into_iter().chain(accept).collect()
         }
-        Reason::ArchiveClosed(_) => {
-            one("give this node the snapshot's key (--snapshot-key-file, or access to KMS); to restore an older \
-             snapshot instead, move this one out of the backup store")
-        }
         Reason::DataUnreadable(_) if world.recall.last_members().len() == 1 => one(if world.policy.has_store {
             "run `e2d recover --yes` to quarantine the damaged data and restore the latest backup"
         } else {
             "there is no other member and no backup store; move the data directory away to start an empty cluster"
         }),
-        Reason::DiskWentBack { .. } | Reason::DataUnreadable(_) | Reason::Elsewhere(_) => {
-            one("start enough other members for a quorum; this node then quarantines its data and resyncs from them")
-        }
         Reason::EpochHasData(node) => vec![format!(
-            "run `e2d status` on node {node}; its data can be older than the backups only if it was removed, \
+            "check the status of node {node}; its data can be older than the backups only if it was removed, \
              partitioned or still catching up, in which case move its data directory away"
         )],
-        Reason::LeaderUnattended { .. } => {
-            one("restart e2d on the leader's node, or move leadership to this node with `e2d take-over`")
-        }
-        Reason::OtherLineageStored { .. } => {
-            one("check which cluster owns this backup store; each cluster needs its own directory or S3 prefix")
-        }
-        Reason::OtherClusterKnown { .. } => {
-            one("if `e2d restore --into` made this data: stop e2d, move the data directory away, and start e2d, which \
-             rejoins or restores the latest backup; for an earlier point, then run `e2d restore --cluster`")
-        }
-        Reason::VowsConflict => one("start one more empty node, or restart one of these with a new data directory"),
-        Reason::EtcdLocked => one(&format!("{NEEDS_CREDENTIALS}; or run `etcdctl --user root auth disable`")),
-        Reason::SnapshotAuth(_, AuthVeto::NoCredentials) => one(NEEDS_CREDENTIALS),
-        Reason::SnapshotAuth(_, AuthVeto::Rollback) => one(
-            "block client access, run `e2d restore --cluster --allow-auth-rollback --yes`, then recreate the users \
-             and enable authentication again",
-        ),
-        Reason::Paused { .. } => one("run `e2d resume` to restart the cluster"),
-        Reason::ArchiveMissing(_) => one(
-            "cancel the request with `e2d resume`, or choose another snapshot with `e2d restore SNAPSHOT --cluster`",
-        ),
-        Reason::QuotaUsedUp { .. } => one(
-            "delete unneeded keys (allowed during NOSPACE), and e2d compacts, defragments and disarms the alarm; or \
-             raise --etcd-quota-bytes on every node and do a rolling restart",
-        ),
-        Reason::DefragWasSlow { .. } => {
-            one("run `e2d defrag` when clients can tolerate each member being unavailable for that long")
-        }
-        Reason::Held(_) => one("run `e2d release` to re-enable automatic actions"),
-        _ => competing_histories(world, reason),
-    }
-}
-
-/// Advises on the waits in which an operator has to choose between two clusters or two histories.
-fn competing_histories(world: &World, reason: &Reason) -> Vec<String> {
-    match reason {
         Reason::ClusterAlive { .. } => {
             let unreachable = world.lineage().into_iter().flat_map(|lineage| &lineage.members).filter(|member| {
                 member.node != world.node() && !world.live_peers().any(|(node, _)| Some(node) == member.node)
@@ -146,7 +92,7 @@ fn competing_histories(world: &World, reason: &Reason) -> Vec<String> {
             let disk = format!("to keep the surviving disk: `e2d restore {snapshot} --cluster --yes`");
             backups.into_iter().chain([disk]).collect()
         }
-        _ => Vec::new(),
+        _ => remedy::of(&reason.code().to_string()).filter(|row| row.advice).map(Row::step).into_iter().collect(),
     }
 }
 

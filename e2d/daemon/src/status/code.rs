@@ -1,4 +1,6 @@
 //! Reason codes of health checks and of the commands that call the daemon.
+//!
+//! `e2d/daemon/src/codes.toml` has the meaning of each code, and what to do about it.
 
 use std::fmt;
 

@@ -1,10 +1,11 @@
 //! Turns the remedies of the current conditions into complete commands. Pure.
 
 use super::members::State;
-use super::remedy::{self, Operation, Remedy};
+use super::remedy::{self, Remedy, Row};
 use super::{full_disk, health};
 use crate::code::Code as Run;
 use crate::proto::{Fix, Recovery, StatusReply};
+use e2d_core::base::code::Code as Core;
 use jiff::Timestamp;
 use std::collections::BTreeSet;
 
@@ -20,48 +21,34 @@ pub(crate) fn list(reply: &StatusReply, now: Timestamp) -> Vec<Fix> {
 }
 
 fn fix(reason: String, reply: &StatusReply) -> Option<Fix> {
-    let (message, command) = match remedy::of(&reason)? {
-        // On a full disk, `e2d recover` would need space too, and would discard intact data.
-        _ if reason == Run::EtcdCrashLoop.to_string() && full_disk::is_cause(reply) => (full_disk::FIX, String::new()),
+    // On a full disk, `e2d recover` would need space too, and would discard intact data.
+    if reason == Run::EtcdCrashLoop.to_string() && full_disk::is_cause(reply) {
+        return Some(Fix { reason, message: full_disk::FIX.to_owned(), command: String::new() });
+    }
+    let row = remedy::of(&reason)?;
+    // The condition under which to run the command, and the command; `None` if no command would help.
+    let command = match row.remedy {
         Remedy::Automatic | Remedy::NotInStatus => return None,
-        Remedy::External(message) => (message, String::new()),
-        Remedy::Command(operation, alternative) => {
-            command(operation, reply).filter(|_| !reply.down).unwrap_or((alternative, String::new()))
-        }
+        Remedy::Manual => listed_command(row),
+        Remedy::Recover => reply.recovery.as_ref().map(recover),
+        Remedy::RemoveMember => remove_member(reply),
     };
-    Some(Fix { reason, message: message.to_owned(), command })
+    Some(match command.filter(|_| !reply.down) {
+        Some((when, command)) => Fix { reason, message: when.to_owned(), command },
+        None => Fix { reason, message: row.step(), command: String::new() },
+    })
 }
 
-/// Returns the condition under which to run the command, and the command. Returns `None` if it would not help.
-fn command(operation: Operation, reply: &StatusReply) -> Option<(&'static str, String)> {
-    Some(match operation {
-        Operation::Recover => recover(reply.recovery.as_ref()?),
-        Operation::RetryRestore => (
-            "if the missing nodes are lost, on every node that still reports this; the restore lacks any later writes",
-            "e2d recover --quarantine --yes --no-wait".into(),
-        ),
-        Operation::Quarantine => (
-            "only to give up those writes and follow the newer epoch, on every node that reports this",
-            "e2d recover --quarantine --yes --no-wait".into(),
-        ),
-        Operation::TakeOver => ("if e2d cannot be started on the leader's node", "e2d take-over".into()),
-        Operation::Remove => {
-            let member = reply.members.iter().find(|member| State::of(member, reply) == State::Unreachable)?;
-            if member.id == reply.leader {
-                return command(Operation::TakeOver, reply);
-            }
-            ("if the member is permanently lost", format!("e2d members remove {} --yes", member.id))
-        }
-        Operation::Undrain => ("to let this node join again", "e2d drain --undo --yes".into()),
-        Operation::Abort => ("to roll back instead of fixing the new etcd", "e2d upgrade --abort --yes".into()),
-        Operation::Disarm => (
-            "only if `etcdctl endpoint hashkv --cluster` matches among members on the same release",
-            format!("eval \"$({ENV})\" && etcdctl alarm disarm"),
-        ),
-        Operation::Resume => ("to restart the cluster", "e2d resume".into()),
-        Operation::Release => ("to re-enable automatic actions", "e2d release".into()),
-        Operation::Import => ("if the cluster that wrote the backups no longer exists", "e2d snapshot import".into()),
-    })
+fn listed_command(row: &Row) -> Option<(&str, String)> {
+    row.command.as_ref().map(|command| (command.when.as_str(), command.run.clone()))
+}
+
+fn remove_member(reply: &StatusReply) -> Option<(&'static str, String)> {
+    let member = reply.members.iter().find(|member| State::of(member, reply) == State::Unreachable)?;
+    if member.id == reply.leader {
+        return listed_command(remedy::of(&Core::LeaderUnsupervised.to_string())?);
+    }
+    Some(("if the member is permanently lost", format!("e2d members remove {} --yes", member.id)))
 }
 
 fn recover(Recovery { lost, revision }: &Recovery) -> (&'static str, String) {

@@ -3,7 +3,9 @@
 use super::advice::advice;
 use super::convert::{self, condition, remembered};
 use super::names::Names;
+use super::remedy::{self, Row};
 use super::{backups, fix, full_disk, health};
+use crate::code::Code as Run;
 use crate::config::{Config, Security};
 use crate::metrics::{self, PublishedState, Stats};
 use crate::proto::{
@@ -22,9 +24,6 @@ use e2d_core::protocol::{cloud, lifecycle, recovery, upgrade};
 use e2d_core::state::node_state::EtcdState;
 use jiff::Timestamp;
 use std::collections::BTreeSet;
-
-const DRILL_ADVICE: &str = "a backup failed its restore drill and no longer counts as verified; check that a new \
-    snapshot is taken, look for a diverged member with `e2d members`, then run `e2d snapshot verify --drill`";
 
 /// The parts of the status that are not in the core's world.
 pub(crate) struct Daemon<'a> {
@@ -53,8 +52,8 @@ pub(crate) fn collect(daemon: Daemon<'_>, world: &World, report: &Report, number
     let status = world.status();
     let actions = report.lines.iter().filter(|line| matches!(line.verdict, Verdict::Act(_)));
     let (waits, waiting) = waits(world, report).into_iter().unzip();
-    let drill_advice =
-        numbers.drilled.as_ref().and_then(|last| last.drill.failure_reason()).map(|_| DRILL_ADVICE.to_owned());
+    let drill_failure = numbers.drilled.as_ref().and_then(|last| last.drill.failure_reason());
+    let drill_advice = drill_failure.and_then(|_| remedy::of(&Run::BackupUnrestorable.to_string())).map(Row::step);
     let mut reply = StatusReply {
         version: env!("CARGO_PKG_VERSION").to_owned(),
         commit: e2d_terminal::version::commit().to_owned(),

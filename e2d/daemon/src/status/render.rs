@@ -39,24 +39,46 @@ pub(crate) fn status(reply: &StatusReply, source: &str, now: Timestamp) -> Strin
             lines.add("problem", &problem);
         }
     }
-    lines.plan(reply);
+    let commands: Vec<&str> = reply.fixes.iter().map(|fix| fix.command.as_str()).chain([next.as_str()]).collect();
+    lines.plan(reply, &commands);
 
     let mut sections = vec![headline + "\n", lines.0];
     sections.extend((!reply.members.is_empty()).then(|| member_list(reply, source)));
     sections.extend((!reply.peers.is_empty()).then(|| members::peer_table(&reply.peers)));
-    sections.extend(fixes(reply, &next));
+    sections.extend(fixes(reply, &next, &commands));
     sections.extend((!next.is_empty()).then(|| format!("Next: {next}\n")));
     sections.join("\n")
 }
 
 /// Renders the fixes that the advice and `next` do not already cover. Commands are not wrapped, so that they can be
 /// pasted.
-fn fixes(reply: &StatusReply, next: &str) -> Vec<String> {
+fn fixes(reply: &StatusReply, next: &str, commands: &[&str]) -> Vec<String> {
+    let mut printed = BTreeSet::from([next]);
     let shown = reply.fixes.iter().enumerate().filter_map(|(index, fix)| match fix.command.as_str() {
-        "" => (index == 0 && reply.advice.is_empty()).then(|| format!("Fix: {}\n", fix.message)),
-        command => (command != next).then(|| format!("Fix, {}:\n  {command}\n", fix.message)),
+        "" if index > 0 || !reply.advice.is_empty() => None,
+        "" => without_repeats(&fix.message, commands).map(|message| text::wrap("Fix: ", &message, 2)),
+        command => printed.insert(command).then(|| format!("Fix, {}:\n  {command}\n", fix.message)),
     });
     shown.collect()
+}
+
+/// Lists the advice that repeats neither itself, a degraded condition, nor one of the `commands` shown with it.
+pub(crate) fn advice(reply: &StatusReply, commands: &[&str]) -> Vec<String> {
+    let mut printed: BTreeSet<&str> = reply.degraded.iter().map(|condition| condition.message.as_str()).collect();
+    let lines = reply.advice.iter().map(String::as_str).filter(|line| printed.insert(*line));
+    lines.filter_map(|line| without_repeats(line, commands)).collect()
+}
+
+/// Drops the clauses of `line` that only suggest one of `commands`, which may have more arguments than the clause
+/// quotes. Returns `None` if no clause remains.
+fn without_repeats(line: &str, commands: &[&str]) -> Option<String> {
+    let is_shown = |quoted: &str| commands.iter().any(|shown| format!("{shown} ").starts_with(&format!("{quoted} ")));
+    let is_repeat = |clause: &str| {
+        let quoted: Vec<&str> = clause.split('`').skip(1).step_by(2).filter(|text| text.starts_with("e2d ")).collect();
+        !quoted.is_empty() && quoted.into_iter().all(is_shown)
+    };
+    let clauses: Vec<&str> = line.split("; ").filter(|clause| !is_repeat(clause)).collect();
+    (!clauses.is_empty()).then(|| clauses.join("; "))
 }
 
 /// Renders the member list. If the daemon is down, the offline status precedes it.
@@ -65,7 +87,7 @@ pub(crate) fn members(reply: &StatusReply, source: &str) -> String {
     if reply.down {
         lines.daemon(reply);
         lines.cluster(reply);
-        lines.plan(reply);
+        lines.plan(reply, &[]);
     }
     lines.0 + &member_list(reply, source)
 }
@@ -79,7 +101,7 @@ pub(crate) fn plan(reply: &StatusReply) -> String {
     for condition in &reply.degraded {
         lines.add("problem", &coded(condition));
     }
-    lines.plan(reply);
+    lines.plan(reply, &[]);
     if lines.0.is_empty() { "nothing to do\n".to_owned() } else { lines.0 }
 }
 
@@ -219,15 +241,16 @@ impl Lines {
         self.add("drill", &result);
     }
 
-    fn plan(&mut self, reply: &StatusReply) {
+    /// Adds the actions, waits and advice. `commands` are printed elsewhere, so the advice leaves them out.
+    fn plan(&mut self, reply: &StatusReply, commands: &[&str]) {
         for action in &reply.acts {
             self.add("action", &super::label::line(action));
         }
         for wait in waits(reply) {
             self.add(if reply.down { "problem" } else { "waiting" }, &wait);
         }
-        for advice in reply.advice.iter().filter(|line| !reply.degraded.iter().any(|found| found.message == **line)) {
-            self.add("advice", advice);
+        for line in advice(reply, commands) {
+            self.add("advice", &line);
         }
     }
 }

@@ -4,6 +4,9 @@ use super::*;
 use crate::proto::{Certificate, Drill, Failure, Hold, Lineage, Peer};
 use crate::status::convert::condition;
 
+const WATCH: &str = "e2d status --watch";
+const LOG: &str = "journalctl -u e2d";
+
 /// The leader of a healthy three-node cluster.
 pub(crate) fn leader() -> StatusReply {
     let member = |n: u8| Member {

@@ -2,7 +2,9 @@
 
 use super::*;
 use crate::metrics::PublishedState;
+use crate::proto::Recovery;
 use crate::status::convert::condition;
+use crate::status::fix;
 use crate::status::health::tests::leader;
 use std::time::Duration;
 
@@ -22,6 +24,34 @@ fn health_comes_first_and_the_next_command_last() {
     let paused = rendered(&StatusReply { serves: false, waiting: vec![condition("Paused", "by root")], ..leader() });
     assert!(paused.starts_with("unavailable: Paused: by root\n\n"), "{paused}");
     assert!(paused.ends_with("\n\nNext: e2d resume\n"), "{paused}");
+}
+
+#[test]
+fn each_command_and_step_is_printed_once() {
+    let outage = |code: &str, advice: &[&str]| {
+        let reply = StatusReply {
+            serves: false,
+            peers: Vec::new(),
+            waiting: vec![condition(code, "detail")],
+            advice: advice.iter().map(|line| (*line).to_owned()).collect(),
+            recovery: Some(Recovery { lost: vec!["a1".into()], revision: None }),
+            ..leader()
+        };
+        rendered(&StatusReply { fixes: fix::list(&reply, Timestamp::UNIX_EPOCH), ..reply })
+    };
+    let advice = ["restart a node", "restart a node", "`e2d recover` rebuilds it; the backups reach revision 7"];
+    let lost = outage("QuorumLost", &advice);
+    assert!(lost.contains("detail\nadvice    restart a node\nadvice    the backups reach revision 7\n"), "{lost}");
+    // The dry run, and the command that discards data.
+    let commands: Vec<&str> = lost.lines().filter(|line| line.contains("e2d recover")).collect();
+    let dry_run = "Next: e2d recover  # dry run; first try to restart the unreachable nodes";
+    assert_eq!(commands, ["  e2d recover --lost a1 --yes", dry_run]);
+
+    let paused = outage("Paused", &["run `e2d resume`"]);
+    assert_eq!(paused.matches("e2d resume").count(), 1, "{paused}");
+    let discovery = outage("DiscoveryFailed", &[]);
+    assert_eq!(discovery.matches("e2d doctor").count(), 1, "{discovery}");
+    assert!(discovery.contains("\nFix: check `--peer-discovery`"), "{discovery}");
 }
 
 #[test]
