@@ -16,8 +16,7 @@ use e2d_etcd::programs::{Program, RestorePrograms};
 use e2d_etcd::restore::RestoreError;
 use e2d_etcd::scratch::{Scratch, ScratchError};
 use e2d_support::error::chain;
-use rustix::fs::FlockOperation;
-use std::fs::File;
+use std::fs::{File, TryLockError};
 use std::io;
 use std::sync::atomic::AtomicU64;
 use std::time::{Duration, Instant};
@@ -67,10 +66,10 @@ impl DrillDir {
         let path = home.join(DRILL_DIR);
         let failed = |source| DrillError::Directory { folder: path.clone(), source };
         let lock = File::open(home).map_err(failed)?;
-        match rustix::fs::flock(&lock, FlockOperation::NonBlockingLockExclusive) {
-            Err(errno) if errno == rustix::io::Errno::WOULDBLOCK => return Err(DrillError::Busy),
-            other => other.map_err(|errno| failed(errno.into()))?,
-        }
+        lock.try_lock().map_err(|error| match error {
+            TryLockError::WouldBlock => DrillError::Busy,
+            TryLockError::Error(error) => failed(error),
+        })?;
         durable::remove_tree(&path).and_then(|()| durable::private_dir(&path)).map_err(failed)?;
         Ok(Self { path, _lock: lock })
     }

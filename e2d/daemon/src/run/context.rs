@@ -23,7 +23,6 @@ use e2d_gossip::Keyring;
 use e2d_pki::IdentityError;
 use e2d_support::error::chain;
 use e2d_terminal::exit::{Exit, Failure};
-use rustix::fs::FlockOperation;
 use std::collections::BTreeSet;
 use std::error::Error;
 use std::fs::File;
@@ -388,6 +387,6 @@ fn lock(state_dir: &Utf8Path) -> Result<File, Failure> {
         Failure::with_hint(Exit::TryAgain, error, hint).reason(Code::DataDirLocked)
     };
     let file = File::options().create(true).append(true).mode(0o600).open(&path).map_err(failed)?;
-    rustix::fs::flock(&file, FlockOperation::NonBlockingLockExclusive).map_err(|errno| failed(errno.into()))?;
+    file.try_lock().map_err(|error| failed(error.into()))?;
     Ok(file)
 }

@@ -6,9 +6,9 @@ use super::User;
 use camino::Utf8Path;
 use e2d_core::base::id::Digest;
 use rustix::event::{PollFd, PollFlags, Timespec};
-use rustix::fs::FlockOperation;
 use rustix::process::{Pid, PidfdFlags, WaitId, WaitIdOptions};
 use serde::{Deserialize, Serialize};
+use std::fs::TryLockError;
 use std::io;
 use std::os::fd::{AsFd, OwnedFd};
 
@@ -115,10 +115,10 @@ pub(super) fn user_of(data_dir: &Utf8Path) -> io::Result<Option<User>> {
         Err(e) => return Err(e),
     };
     // A shared lock, so that concurrent checks do not detect each other. Closing the file releases it.
-    match rustix::fs::flock(&database, FlockOperation::NonBlockingLockShared) {
+    match database.file().try_lock_shared() {
         Ok(()) => Ok(None),
-        Err(rustix::io::Errno::WOULDBLOCK) => Ok(Some(User::Unseen)),
-        Err(e) => Err(e.into()),
+        Err(TryLockError::WouldBlock) => Ok(Some(User::Unseen)),
+        Err(TryLockError::Error(e)) => Err(e),
     }
 }
 
@@ -203,7 +203,8 @@ mod tests {
         std::fs::create_dir_all(data_dir.join("member/snap")).unwrap();
         let database = std::fs::File::create(data_dir.join("member/snap/db")).unwrap();
         assert_eq!(user_of(data_dir).unwrap(), None);
-        rustix::fs::flock(&database, FlockOperation::LockExclusive).unwrap();
+        // bbolt calls flock(2), so this also checks that `File::try_lock_shared` does.
+        rustix::fs::flock(&database, rustix::fs::FlockOperation::LockExclusive).unwrap();
         assert_eq!(user_of(data_dir).unwrap(), Some(User::Unseen));
     }
 }

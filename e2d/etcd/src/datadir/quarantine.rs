@@ -226,7 +226,7 @@ mod tests {
         let fixture = Fixture::new();
         fixture.fill("db");
         let database = std::fs::File::open(fixture.data.join("member/snap/db")).unwrap();
-        rustix::fs::flock(&database, rustix::fs::FlockOperation::LockExclusive).unwrap();
+        database.lock().unwrap();
         let error = quarantine_data(&fixture.data, None, "x").unwrap_err();
         assert!(matches!(error, QuarantineError::InUse { .. }), "{error}");
         assert!(fixture.data.join("member/snap/db").exists());

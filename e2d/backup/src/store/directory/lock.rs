@@ -4,8 +4,9 @@
 //! If the holder is suspended, other writers time out with an error.
 
 use super::location::{DirectoryError, StateDir};
-use rustix::fs::{AtFlags, FlockOperation, Mode, OFlags};
+use rustix::fs::{AtFlags, Mode, OFlags};
 use rustix::io::Errno;
+use std::fs::{File, TryLockError};
 use std::os::fd::OwnedFd;
 use std::time::{Duration, Instant};
 
@@ -16,16 +17,16 @@ const RETRY_INTERVAL: Duration = Duration::from_millis(2);
 
 /// Holds the lock until it is dropped.
 #[derive(Debug)]
-pub(super) struct LockGuard(OwnedFd);
+pub(super) struct LockGuard(File);
 
 pub(super) fn acquire(state: &StateDir, timeout: Duration) -> Result<LockGuard, DirectoryError> {
     let deadline = Instant::now() + timeout;
     loop {
-        let held = LockGuard(open(state)?);
-        match rustix::fs::flock(&held.0, FlockOperation::NonBlockingLockExclusive) {
+        let held = LockGuard(open(state)?.into());
+        match held.0.try_lock() {
             Ok(()) if held.is_current(&state.dir)? => return Ok(held),
-            Ok(()) | Err(Errno::WOULDBLOCK) => {}
-            Err(errno) => return Err(errno.into()),
+            Ok(()) | Err(TryLockError::WouldBlock) => {}
+            Err(TryLockError::Error(error)) => return Err(error.into()),
         }
         if Instant::now() >= deadline {
             return Err(DirectoryError::Unreachable(format!(
@@ -73,7 +74,7 @@ mod tests {
     use super::*;
 
     fn state(dir: &tempfile::TempDir) -> StateDir {
-        let dir = OwnedFd::from(std::fs::File::open(dir.path()).unwrap());
+        let dir = OwnedFd::from(File::open(dir.path()).unwrap());
         StateDir { owner: Owner::of(&dir).unwrap(), dir }
     }
 

@@ -9,9 +9,9 @@ use super::lock;
 use super::reserve;
 use crate::rename::rename_no_replace;
 use e2d_support::code::Code;
-use rustix::fs::{AtFlags, Dir, FlockOperation, Mode, OFlags};
+use rustix::fs::{AtFlags, Dir, Mode, OFlags};
 use rustix::io::Errno;
-use std::fs::File;
+use std::fs::{File, TryLockError};
 use std::io::{self, Read, Write as _};
 use std::os::fd::OwnedFd;
 
@@ -33,16 +33,16 @@ impl StagedFile {
             aws_lc_rs::rand::fill(&mut random).map_err(|_| std::io::Error::other("random number generator failed"))?;
             let name = format!("{:032x}{SUFFIX}", u128::from_ne_bytes(random));
             let flags = OFlags::RDWR | OFlags::CREATE | OFlags::EXCL | OFlags::NOFOLLOW | OFlags::CLOEXEC;
-            let file = rustix::fs::openat(&state, &*name, flags, Mode::RUSR | Mode::WUSR)?;
-            match rustix::fs::flock(&file, FlockOperation::NonBlockingLockExclusive) {
+            let file = File::from(rustix::fs::openat(&state, &*name, flags, Mode::RUSR | Mode::WUSR)?);
+            match file.try_lock() {
                 // A concurrent sweep removed the file between creation and locking, so retry.
                 Ok(()) if rustix::fs::fstat(&file)?.st_nlink == 0 => {}
-                Err(Errno::WOULDBLOCK) => {}
+                Err(TryLockError::WouldBlock) => {}
                 Ok(()) => {
-                    let part = Self { state, name, file: file.into(), committed: false };
+                    let part = Self { state, name, file, committed: false };
                     return owner.chown(&part.file).map(|()| part).map_err(DirectoryError::from);
                 }
-                Err(errno) => return Err(errno.into()),
+                Err(TryLockError::Error(error)) => return Err(error.into()),
             }
         }
     }
@@ -104,7 +104,7 @@ pub(super) fn replace(location: &Location, key: &Key, bytes: &[u8], seen: &Versi
     part.sync()?;
     let _held = lock::acquire(&state, location.lock_timeout)?;
     match location::open_file(&dir, key.split().1)? {
-        Some(file) if location::version_of(&location::read_at_most(&file, u64::MAX - 1)?) == *seen => {
+        Some(file) if Version::of(&location::read_at_most(&file, u64::MAX - 1)?) == *seen => {
             part.replace(&dir, key.split().1)
         }
         _ => Err(DirectoryError::Conflict),
@@ -135,18 +135,19 @@ pub(super) fn sweep(location: &Location) -> Result<(), DirectoryError> {
             continue;
         }
         let flags = OFlags::RDWR | OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::CLOEXEC;
-        let removed = rustix::fs::openat(&state, name, flags, Mode::empty()).and_then(|file| {
-            rustix::fs::flock(&file, FlockOperation::NonBlockingLockExclusive)?;
-            rustix::fs::unlinkat(&state, name, AtFlags::empty())
+        let opened = rustix::fs::openat(&state, name, flags, Mode::empty()).map(File::from);
+        let removed = opened.map_err(io::Error::from).and_then(|file| {
+            file.try_lock()?;
+            Ok(rustix::fs::unlinkat(&state, name, AtFlags::empty())?)
         });
         match removed {
             Ok(()) => tracing::info!(name = ?name, "removed partial object left by an interrupted write"),
-            Err(Errno::WOULDBLOCK | Errno::NOENT) => {}
-            Err(errno) => {
+            Err(error) if matches!(error.kind(), io::ErrorKind::WouldBlock | io::ErrorKind::NotFound) => {}
+            Err(error) => {
                 tracing::warn!(
                     reason = %Code::PartialUploadLeft,
                     name = ?name,
-                    error = %errno,
+                    %error,
                     "failed to remove partial object from the backup store"
                 );
             }

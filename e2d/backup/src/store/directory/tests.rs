@@ -193,6 +193,7 @@ async fn staged_file_of_a_crashed_writer_is_hidden_and_then_removed() {
     let live = setup.root.join(STATE_DIR).join("00000000000000000000000000000002.part");
     fs::write(&left, "half an archive").unwrap();
     let writer = fs::File::create(&live).unwrap();
+    // Released versions call flock(2), so this also checks that `File::try_lock` does.
     rustix::fs::flock(&writer, rustix::fs::FlockOperation::LockExclusive).unwrap();
     let names = |page: super::Page| page.entries.into_iter().map(|entry| entry.key.to_string()).collect::<Vec<_>>();
     assert_eq!(names(setup.store.list(&Prefix::default(), None, 9).await.unwrap()), ["lineage"]);
