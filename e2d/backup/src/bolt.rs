@@ -15,6 +15,7 @@ mod page;
 
 pub use cursor::Cursor;
 pub use extend::{Extension, Tail};
+pub(crate) use meta::MAGIC;
 pub use meta::Meta;
 
 use page::Page;

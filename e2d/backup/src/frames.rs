@@ -136,6 +136,7 @@ pub(crate) struct FrameAuthError {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::pipe::tests::pattern;
     use aws_lc_rs::aead::{AES_256_GCM, UnboundKey};
     use proptest::prelude::*;
 
@@ -152,10 +153,6 @@ mod tests {
     fn open(ciphertext: &[u8], byte: u8) -> io::Result<Vec<u8>> {
         let mut plain = Vec::new();
         Decryptor::new(key(byte), ciphertext).read_to_end(&mut plain).map(|_| plain)
-    }
-
-    fn pattern(length: usize) -> Vec<u8> {
-        (0..length).map(|n| (n % 251) as u8).collect()
     }
 
     #[test]

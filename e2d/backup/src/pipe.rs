@@ -156,11 +156,11 @@ impl Read for ThreadReader {
 }
 
 #[cfg(test)]
-mod tests {
+pub(crate) mod tests {
     use super::*;
     use tokio::task::spawn_blocking;
 
-    fn pattern(length: usize) -> Vec<u8> {
+    pub(crate) fn pattern(length: usize) -> Vec<u8> {
         (0..length).map(|n| (n % 251) as u8).collect()
     }
 

@@ -20,11 +20,11 @@ mod read;
 mod temp_file;
 mod write;
 
-pub(crate) use check::MAX_CHECK_BYTES;
 pub use check::{
     Check, CheckError, DatabaseSummary, Drill, DrillResult, DrillTimings, Outcome, check, mark_damaged, read_back,
     record_check, record_drill,
 };
+pub(crate) use check::{MAX_CHECK_BYTES, truncate_reason};
 pub use decode::{DecodeError, decode};
 pub use encode::{EncodeError, Encoded, SnapshotForm, encode};
 pub(crate) use encode::{fill, is_database};

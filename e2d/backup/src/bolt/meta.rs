@@ -1,12 +1,11 @@
 //! Parses the two meta pages and selects the newest valid one.
 
 use super::BoltError;
+use super::page::HEADER_BYTES;
 use std::io::{self, Read, Seek, SeekFrom};
 
-const MAGIC: u32 = 0xED0C_DAED;
+pub(crate) const MAGIC: u32 = 0xED0C_DAED;
 const VERSION: u32 = 2;
-/// The size of the page header that precedes the meta structure.
-const HEADER_BYTES: u64 = 16;
 const META_BYTES: usize = 64;
 /// The number of bytes that the meta checksum covers.
 const CHECKSUMMED_BYTES: usize = 56;

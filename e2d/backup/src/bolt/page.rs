@@ -4,7 +4,7 @@ use super::{BoltError, Meta};
 use std::io::{Read, Seek, SeekFrom};
 use std::ops::Range;
 
-const HEADER_BYTES: u64 = 16;
+pub(super) const HEADER_BYTES: u64 = 16;
 const ELEMENT_BYTES: u64 = 16;
 /// Maximum bytes of a page kept in memory: the header plus the largest possible element array. Values beyond that are
 /// read on demand.

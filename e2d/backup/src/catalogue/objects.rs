@@ -5,12 +5,10 @@ use super::{Contents, DamagedSnapshot, ListedSnapshot, UnreadableSnapshot};
 use crate::keys::Keys;
 use crate::snapshot::{
     Check, DrillResult, MAX_CHECK_BYTES, MAX_MANIFEST_BYTES, Manifest, ManifestError, Outcome, Part, SnapshotName,
-    StoredSnapshot, WrappedKey,
+    StoredSnapshot, WrappedKey, truncate_reason,
 };
 use crate::store::{Span, Store, StoreError};
 use std::error::Error;
-
-const MAX_REASON_CHARS: usize = 500;
 
 #[derive(Debug)]
 enum ReadResult<T> {
@@ -281,9 +279,4 @@ async fn read_check(store: &dyn Store, name: SnapshotName) -> Result<ReadResult<
 /// Formats an error chain, truncated to the length limit of a reason.
 pub(super) fn chain(error: &dyn Error) -> String {
     truncate_reason(&e2d_support::error::chain(error))
-}
-
-/// Limits the length of a reason, which may come from an untrusted object.
-fn truncate_reason(reason: &str) -> String {
-    reason.chars().take(MAX_REASON_CHARS).collect()
 }

@@ -147,6 +147,7 @@ impl Hmac {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::pipe::tests::pattern;
     use proptest::prelude::*;
 
     fn key(byte: u8) -> LegacyKey {
@@ -182,10 +183,6 @@ mod tests {
             Ok(())
         })?;
         Ok(plain)
-    }
-
-    fn pattern(length: usize) -> Vec<u8> {
-        (0..length).map(|n| (n % 251) as u8).collect()
     }
 
     #[test]

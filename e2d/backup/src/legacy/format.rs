@@ -7,7 +7,7 @@ use std::io::Read;
 
 /// The number of leading bytes that format detection reads: enough for both of bbolt's meta pages.
 pub(super) const HEAD_BYTES: u64 = 8192;
-const BOLT_MAGIC: [u8; 4] = 0xED0C_DAED_u32.to_le_bytes();
+const BOLT_MAGIC: [u8; 4] = crate::bolt::MAGIC.to_le_bytes();
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Format {

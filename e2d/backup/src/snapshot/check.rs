@@ -255,8 +255,12 @@ impl From<Facts> for DatabaseSummary {
 }
 
 fn damaged(error: &dyn Error) -> Outcome {
-    let reason = e2d_support::error::chain(error);
-    Outcome::Damaged { reason: reason.chars().take(MAX_REASON_CHARS).collect() }
+    Outcome::Damaged { reason: truncate_reason(&e2d_support::error::chain(error)) }
+}
+
+/// Limits the length of a reason, which may come from an untrusted object.
+pub(crate) fn truncate_reason(reason: &str) -> String {
+    reason.chars().take(MAX_REASON_CHARS).collect()
 }
 
 impl Check {

@@ -16,7 +16,7 @@ const PAGE_MULTIPLE: u64 = 512;
 const CHUNK_BYTES: usize = 128 * 1024;
 /// The offset of bbolt's magic number.
 const MAGIC_OFFSET: usize = 16;
-const MAGIC: [u8; 4] = [0xED, 0xDA, 0x0C, 0xED];
+const MAGIC: [u8; 4] = crate::bolt::MAGIC.to_le_bytes();
 
 /// Whether a database has etcd's SHA-256 trailer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -78,7 +78,7 @@ impl Store for DirectoryStore {
         Box::pin(self.blocking(key.as_str(), DirectoryError::Io, move |location| {
             let Some(file) = location.open_object(&wanted)? else { return Ok(None) };
             let bytes = location::read_at_most(&file, limit_bytes as u64)?;
-            Ok(Some(Object { version: location::version_of(&bytes), bytes }))
+            Ok(Some(Object { version: Version::of(&bytes), bytes }))
         }))
     }
 
@@ -90,7 +90,7 @@ impl Store for DirectoryStore {
     ) -> BoxFuture<'a, Result<Version, StoreError>> {
         let (wanted, bytes) = (key.clone(), bytes.to_vec());
         Box::pin(self.blocking(key.as_str(), DirectoryError::Ambiguous, move |location| {
-            let version = location::version_of(&bytes);
+            let version = Version::of(&bytes);
             match condition {
                 Condition::Absent => {
                     let keeps_reserve = reserve::is_delta(&wanted);

@@ -7,7 +7,6 @@ use super::{
     BoxFuture, Condition, Download, Entry, Key, Object, Page, Prefix, Span, Stamp, Store, StoreError, Version,
 };
 use bytes::Bytes;
-use e2d_core::base::id::Digest;
 use rustix::io::Errno;
 use std::collections::BTreeMap;
 use std::io;
@@ -148,14 +147,10 @@ fn injected_error(fault: Fault, key: &str) -> StoreError {
     }
 }
 
-fn version_of(bytes: &[u8]) -> Version {
-    Version(Digest::of(bytes).to_string())
-}
-
 fn condition_holds(condition: &Condition, found: Option<&Bytes>) -> bool {
     match (condition, found) {
         (Condition::Absent, found) => found.is_none(),
-        (Condition::Matches(seen), Some(bytes)) => version_of(bytes) == *seen,
+        (Condition::Matches(seen), Some(bytes)) => Version::of(bytes) == *seen,
         (Condition::Matches(_), None) => false,
     }
 }
@@ -169,7 +164,7 @@ fn put_if(
     if !condition_holds(condition, objects.get(key)) {
         return Err(StoreError::Conflict { object: url(key.as_str()) });
     }
-    let version = version_of(&bytes);
+    let version = Version::of(&bytes);
     objects.insert(key.clone(), bytes);
     Ok(version)
 }
@@ -190,7 +185,7 @@ impl Store for MemoryStore {
                     limit_bytes: limit_bytes as u64,
                 });
             }
-            Ok(Some(Object { version: version_of(&bytes), bytes: bytes.into() }))
+            Ok(Some(Object { version: Version::of(&bytes), bytes: bytes.into() }))
         })
     }
 

@@ -1,12 +1,11 @@
 //! Opens the store directory and its entries, and classifies OS errors.
 
-use super::super::{Key, StoreError, Version};
+use super::super::{Key, StoreError};
 use super::mount::MountTables;
 use super::owner::Owner;
 use super::{RootPolicy, lock};
 use crate::disk_reserve::DiskSpace;
 use camino::{Utf8Path, Utf8PathBuf};
-use e2d_core::base::id::Digest;
 use rustix::fs::{AtFlags, CWD, FileType, Mode, OFlags};
 use rustix::io::Errno;
 use std::fs::File;
@@ -256,9 +255,4 @@ pub(super) fn read_at_most(mut file: &File, limit_bytes: u64) -> Result<Vec<u8>,
     }
     let size_bytes = size_bytes.max(bytes.len() as u64);
     if size_bytes > limit_bytes { Err(DirectoryError::TooLarge { size_bytes, limit_bytes }) } else { Ok(bytes) }
-}
-
-/// Returns an object's version, which is the SHA-256 of its content.
-pub(super) fn version_of(bytes: &[u8]) -> Version {
-    Version(Digest::of(bytes).to_string())
 }
