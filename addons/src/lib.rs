@@ -44,7 +44,7 @@ pub use diff::FieldChange;
 pub use error::Error;
 pub use helm::Helm;
 pub use input::{Facts, Input, KUBERNETES_VERSION, Peer, Secret};
-pub use object::{Id, Object};
+pub use object::{ADDON_LABEL, Id, Object};
 pub use observe::{Conflicts, Observed, observe};
 pub use plan::{Action, Change, Plan, Retention, Scope, plan};
 pub use readiness::{Readiness, status, wait, waiting_for};

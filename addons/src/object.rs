@@ -5,7 +5,7 @@ use serde_json::Value;
 use std::fmt;
 
 /// The label that names an object's add-on.
-pub(crate) const ADDON_LABEL: &str = "control-plane.e2d/addon";
+pub const ADDON_LABEL: &str = "control-plane.e2d/addon";
 pub(crate) const CRD: &str = "CustomResourceDefinition";
 
 /// Identifies an object or a Helm release, regardless of API version.

@@ -185,6 +185,10 @@ impl Cli {
     }
 }
 
+fn runtime() -> Result<tokio::runtime::Runtime, Failure> {
+    crate::support::runtime::new().map_err(Failure::failed)
+}
+
 /// Converts an `anyhow` error to a failure with its reason code.
 fn failed(error: anyhow::Error) -> Failure {
     crate::error::report(error)

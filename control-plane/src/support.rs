@@ -6,3 +6,4 @@ pub(crate) mod kube_client;
 pub(crate) mod pool_key;
 pub(crate) mod process;
 pub(crate) mod progress;
+pub(crate) mod runtime;

@@ -44,7 +44,7 @@ pub struct AdvertiseArgs {
 impl AdvertiseArgs {
     pub(super) fn run(self) -> Result<(), Failure> {
         let config = Config::read(&self.config)?;
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(Failure::failed)?;
+        let runtime = super::runtime()?;
         let key = match &config.key {
             KeySource::File(path) => pool::read_key(path)?,
             KeySource::Store(store) => runtime.block_on(store.pool_key())?,

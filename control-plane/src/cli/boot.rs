@@ -90,7 +90,7 @@ impl BootArgs {
         if let Some(stray) = self.backups.as_deref().and_then(stray::find) {
             output::note(&format!("warning: {}: --backups {stray}; {}", Code::SuspiciousValue, stray.fix()));
         }
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(Failure::failed)?;
+        let runtime = super::runtime()?;
         let machine = runtime.block_on(machine(self.machine.as_deref(), &file))?;
         let secrets = runtime.block_on(self.secrets.read_for_boot(&self.root))?;
         let controller = Controller {

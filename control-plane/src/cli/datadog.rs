@@ -9,10 +9,9 @@ use e2d_pki::secret_store::{DirectorySecretStore, SecretStore};
 use e2d_terminal::exit::Failure;
 
 pub(super) fn run() -> Result<(), Failure> {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(Failure::failed)?;
     let context = Code::DatadogNotConfigured.error("cannot configure the Datadog agent");
     let context = context.hint("fix the cause; configure-datadog.service retries every minute");
-    runtime.block_on(configure()).context(context).map_err(super::failed)
+    super::runtime()?.block_on(configure()).context(context).map_err(super::failed)
 }
 
 async fn configure() -> Result<()> {

@@ -24,7 +24,7 @@ pub struct HostDnsArgs {
 
 impl HostDnsArgs {
     pub(super) fn run(self) -> Result<(), Failure> {
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(Failure::failed)?;
+        let runtime = super::runtime()?;
         if self.configure {
             return runtime.block_on(host_dns::configure(&self.domains, self.link_stub)).map_err(super::failed);
         }

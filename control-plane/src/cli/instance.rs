@@ -6,7 +6,7 @@ use crate::daemons::routes::Failover;
 use crate::daemons::termination;
 use crate::node::controller::RouteTarget;
 use crate::node::systemd;
-use anyhow::{Context, Result};
+use anyhow::Context;
 use camino::Utf8PathBuf;
 use clap::Args;
 use control_plane_aws::Aws;
@@ -38,22 +38,18 @@ impl RouteFailoverArgs {
     pub(super) fn run(self) -> Result<(), Failure> {
         let Self { kubeconfig, region, address, service_cidr, mut targets } = self;
         targets.sort();
-        block_on(async {
+        let failover = async {
             let own = targets.iter().position(|target| target.address == address);
             let own = own.context(Code::InvalidControllerConfig.error(format!("no --route-target for {address}")))?;
             systemd::notify_ready();
             let aws = Aws::connect(Some(&region)).await;
             Box::pin(Failover { aws, cidr: service_cidr.to_string(), targets, own }.run(&kubeconfig)).await;
-            Ok(())
-        })
+            anyhow::Ok(())
+        };
+        super::runtime()?.block_on(failover).map_err(failed)
     }
 }
 
 pub(super) fn drain_on_termination() -> Result<(), Failure> {
-    block_on(termination::run())
-}
-
-fn block_on(task: impl Future<Output = Result<()>>) -> Result<(), Failure> {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(Failure::failed)?;
-    runtime.block_on(task).map_err(failed)
+    super::runtime()?.block_on(termination::run()).map_err(failed)
 }

@@ -81,7 +81,7 @@ pub struct JoinArgs {
 
 impl JoinArgs {
     pub(super) fn run(self) -> Result<(), Failure> {
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(Failure::failed)?;
+        let runtime = super::runtime()?;
         let file = read_cluster_file(&self.file)?;
         let worker = runtime.block_on(self.worker(&file))?;
         let problems = worker.problems();

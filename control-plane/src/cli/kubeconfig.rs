@@ -66,8 +66,7 @@ impl KubeconfigArgs {
             Failure::boxed(Exit::Usage, error.into(), Some("pass --server https://ADDRESS:PORT".into()))
                 .reason(Code::ApiEndpointUnknown)
         })?;
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(Failure::failed)?;
-        let secrets = runtime.block_on(self.secrets.read())?;
+        let secrets = super::runtime()?.block_on(self.secrets.read())?;
         let endpoint = Endpoint { file: &file, cluster, name: &name, server, tls_server_name: None };
         let text = if self.aws {
             require_new(&self.output).map_err(failed)?;

@@ -38,7 +38,7 @@ pub struct NodeControllerArgs {
 impl NodeControllerArgs {
     pub(super) fn run(self) -> Result<(), Failure> {
         let Self { kubeconfig, node, controllers, service_cidr, reserved_domains: domains, instance_id, region } = self;
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(Failure::failed)?;
+        let runtime = super::runtime()?;
         let aws = region.map(|region| runtime.block_on(Aws::connect(Some(&region))));
         let ec2 =
             aws.map(|aws| e2d_ec2::Client::with_services(|service| aws.service_config(service), aws.max_attempts()));

@@ -46,9 +46,8 @@ pub struct SecretsArgs {
 
 impl SecretsArgs {
     pub(super) fn execute(self) -> Result<(), Failure> {
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(Failure::failed)?;
         let mut table = Table::new(&["SECRET", "RESULT"]);
-        for (name, result) in runtime.block_on(self.update())? {
+        for (name, result) in super::runtime()?.block_on(self.update())? {
             table.row([name, result.into()]);
         }
         output::print(&table.text())

@@ -35,7 +35,7 @@ impl TargetArgs {
     /// Reads the cluster file, connects to AWS and runs a command.
     pub(super) fn run<T>(&self, command: impl AsyncFnOnce(Target) -> anyhow::Result<T>) -> Result<T, Failure> {
         let (file, cluster) = self.read()?;
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(Failure::failed)?;
+        let runtime = super::runtime()?;
         let target = runtime.block_on(Target::connect(file, cluster)).map_err(failed)?;
         let result = runtime.block_on(command(target));
         // Dropping the runtime would wait for an interrupted prompt or a stuck DNS lookup.

@@ -43,8 +43,7 @@ fn ttl(text: &str) -> Result<SignedDuration, &'static str> {
 impl TokenCommand {
     pub(super) fn run(self) -> Result<(), Failure> {
         let Self::Create(args) = self;
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(Failure::failed)?;
-        let token = runtime.block_on(args.create()).map_err(super::failed)?;
+        let token = super::runtime()?.block_on(args.create()).map_err(super::failed)?;
         output::print(&format!("{}\n", token.expose()))
     }
 }

@@ -26,7 +26,7 @@ pub enum Watchdog {
 
 impl Watchdog {
     pub(super) fn run(self) -> Result<(), Failure> {
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(Failure::failed)?;
+        let runtime = super::runtime()?;
         let ca = Utf8Path::new(CA);
         match self {
             Self::Run { api_server, peer } => runtime.block_on(watchdog::run(api_server, &peer, ca)),

@@ -7,6 +7,7 @@ use super::state_dir::{
 };
 use super::supervisor::{BINARIES, find_binary, load_cluster};
 use crate::code::Code;
+use crate::node::systemd::CRASH_LOOP_RESTARTS;
 use crate::support::child_log;
 use crate::support::progress::Progress;
 use anyhow::{Context, Result, bail};
@@ -21,8 +22,6 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
-/// The number of restarts that counts as a crash loop.
-const CRASH_LOOP_RESTARTS: u32 = 5;
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// How long a control plane may take to be ready.
 const READY_TIMEOUT: Duration = Duration::from_mins(3);
@@ -124,7 +123,7 @@ fn wait_until_ready(dir: &StateDir) -> Result<()> {
         }
         if !is_running && progress.elapsed() > 10 * POLL_INTERVAL {
             let log = fs_err::read_to_string(supervisor_log(dir))?;
-            let cause = child_log::cause(&log).unwrap_or_else(|| "it logged no error".into());
+            let cause = child_log::exit_cause(&log);
             bail!(Code::LocalSupervisorFailed.error(format!("the supervisor exited: {cause}")));
         }
         if let Some((number, program)) = crash_looping(&status, &previous) {

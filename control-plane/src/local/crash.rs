@@ -1,6 +1,6 @@
 //! Explains why a component of a local control plane exited.
 
-use crate::support::child_log;
+use crate::support::child_log::exit_cause;
 use camino::Utf8Path;
 use std::io::{self, Read as _, Seek as _, SeekFrom};
 
@@ -15,10 +15,9 @@ pub(super) fn describe(log: &Utf8Path) -> io::Result<String> {
     let mut tail = Vec::new();
     file.take(TAIL_BYTES).read_to_end(&mut tail)?;
     let tail = String::from_utf8_lossy(&tail);
-    let cause = |run| child_log::cause(run).unwrap_or_else(|| "it logged no error".into());
-    let Some((runs, rest)) = tail.rsplit_once(EXIT_MARKER) else { return Ok(cause(&tail)) };
+    let Some((runs, rest)) = tail.rsplit_once(EXIT_MARKER) else { return Ok(exit_cause(&tail)) };
     let run = runs.rsplit_once(EXIT_MARKER).map_or(runs, |(_, run)| run.split_once('\n').unwrap_or_default().1);
-    Ok(format!("{}; {}", rest.lines().next().unwrap_or_default(), cause(run)))
+    Ok(format!("{}; {}", rest.lines().next().unwrap_or_default(), exit_cause(run)))
 }
 
 #[cfg(test)]

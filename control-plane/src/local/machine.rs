@@ -11,10 +11,9 @@ use crate::daemons::watchdog;
 use crate::daemons::watchdog::plan::Epoch;
 use crate::node::boot::{Boot, Step};
 use crate::node::controller::{CONFIG_DIR, Controller};
-use crate::node::tree::Owners;
+use crate::node::tree::CurrentUser;
 use anyhow::{Context, Result};
 use camino::Utf8PathBuf;
-use e2d_pki::Owner;
 use e2d_pki::cluster::{ClusterCa, Component};
 use jiff::Timestamp;
 use std::net::SocketAddr;
@@ -35,15 +34,6 @@ pub(super) struct Machine {
     /// The `PATH` of every component. e2d finds etcd through it.
     pub(super) path: String,
     pub(super) backends: Backends,
-}
-
-/// Leaves all files owned by the user who runs the supervisor.
-struct CurrentUser;
-
-impl Owners for CurrentUser {
-    fn of(&self, _: Component) -> Option<Owner> {
-        None
-    }
 }
 
 /// A controller's status after an attempt to converge.

@@ -44,8 +44,7 @@ pub(super) fn open(
     listener.set_nonblocking(true)?;
     std::thread::Builder::new().name("proxy".into()).spawn(move || {
         namespace.enter()?;
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-        if let Ok(runtime) = runtime {
+        if let Ok(runtime) = crate::support::runtime::new() {
             runtime.block_on(async {
                 let Ok(listener) = TcpListener::from_std(listener) else { return };
                 let mut sequence = 0;

@@ -9,6 +9,7 @@ use crate::cluster::machine::Machine as Identity;
 use crate::cluster::{self, Cluster, ClusterFile};
 use crate::code::Code;
 use crate::node::controller::{Controller, SharedSecrets};
+use crate::support::runtime;
 use anyhow::{Context, Result, bail};
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_netns::{NamespaceHandle, Network};
@@ -35,7 +36,7 @@ pub fn run(dir: &StateDir) -> Result<()> {
         bail!(Code::LocalClusterAlreadyRunning.error(format!("another supervisor is running in {}", dir.0)));
     }
     let options = dir.options()?;
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+    let runtime = runtime::new()?;
     let (name, mut cluster) = load_cluster(&options)?;
     // Local controllers have no AWS identity.
     cluster.enable_iam_authenticator = false;
@@ -151,8 +152,7 @@ fn start(
         if let Some(namespace) = namespace {
             namespace.enter()?;
         }
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-        runtime.block_on(machine.run(desired, statuses));
+        runtime::new()?.block_on(machine.run(desired, statuses));
         Ok(())
     })?;
     Ok(status)

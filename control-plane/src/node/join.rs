@@ -10,12 +10,10 @@ pub(crate) use worker::{Credential, Worker};
 use crate::code::Code;
 use crate::node::boot::{self, Cause, Change, apply, observe, plan};
 use crate::node::controller::host::RESOLVERS;
-use crate::node::tree::{self, Owners};
+use crate::node::tree::{self, CurrentUser};
 use crate::node::{probe, systemd};
 use anyhow::{Result, ensure};
 use camino::Utf8Path;
-use e2d_pki::Owner;
-use e2d_pki::cluster::Component;
 use e2d_terminal::exit::Exit;
 use std::time::Duration;
 
@@ -31,15 +29,6 @@ pub(crate) struct Join<'a> {
     pub(crate) is_dry_run: bool,
     /// The limit for each wait for the API server.
     pub(crate) timeout: Duration,
-}
-
-/// All of a worker's files belong to the user who writes them.
-struct CurrentUser;
-
-impl Owners for CurrentUser {
-    fn of(&self, _: Component) -> Option<Owner> {
-        None
-    }
 }
 
 impl Join<'_> {

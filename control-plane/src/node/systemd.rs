@@ -17,7 +17,7 @@ use tokio::process::Command;
 /// How long a component may take to become ready. e2d and the API server wait for the other controllers.
 const READY_TIMEOUT: Duration = Duration::from_mins(15);
 /// The number of restarts that counts as a crash loop.
-const CRASH_LOOP_RESTARTS: u32 = 5;
+pub(crate) const CRASH_LOOP_RESTARTS: u32 = 5;
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// How long systemd may take to set up a sandbox before the component counts as not running.
 const EXEC_TIMEOUT: Duration = Duration::from_mins(1);
@@ -247,7 +247,7 @@ async fn describe_failure(name: &str, waited: Duration) -> io::Result<String> {
     let journal =
         journal.args([&filter, &since, "--output=cat", "--quiet", "--reverse", "--lines=5000"]).output().await?;
     let log = String::from_utf8_lossy(&journal.stdout).lines().rev().collect::<Vec<_>>().join("\n");
-    let cause = child_log::cause(&log).unwrap_or_else(|| "it logged no error".into());
+    let cause = child_log::exit_cause(&log);
     let mut show = Command::new("systemctl");
     let properties = show.args(["show", "--property=Result,ExecMainStatus", name]).output().await?.stdout;
     Ok(match describe_exit(&String::from_utf8_lossy(&properties)) {

@@ -56,6 +56,15 @@ pub trait Owners {
     fn of(&self, program: Component) -> Option<Owner>;
 }
 
+/// Leaves all files owned by the user who writes them.
+pub(crate) struct CurrentUser;
+
+impl Owners for CurrentUser {
+    fn of(&self, _: Component) -> Option<Owner> {
+        None
+    }
+}
+
 impl File {
     /// Creates a world-readable file.
     pub(crate) fn public(path: impl Into<Utf8PathBuf>, text: String) -> Self {

@@ -19,7 +19,7 @@ enum Rank {
 }
 
 /// Returns the most recent line of the best rank, or `None` if the log has only routine records.
-pub(crate) fn cause(log: &str) -> Option<String> {
+fn cause(log: &str) -> Option<String> {
     let lines: Vec<&str> = log.lines().collect();
     let ranked = lines.iter().enumerate().filter_map(|(index, line)| Some((rank(line)?, index)));
     let (rank, index) = ranked.max()?;
@@ -30,6 +30,11 @@ pub(crate) fn cause(log: &str) -> Option<String> {
         text = format!("{text}; {}", line.trim());
     }
     Some(text.chars().map(|c| if c.is_control() { ' ' } else { c }).take(MAX_CHARS).collect())
+}
+
+/// Describes why a service exited.
+pub(crate) fn exit_cause(log: &str) -> String {
+    cause(log).unwrap_or_else(|| "it logged no error".into())
 }
 
 /// Describes why a command failed.

@@ -20,6 +20,17 @@ pub(crate) async fn from_kubeconfig(
     kubeconfig: Result<Kubeconfig, KubeconfigError>,
     context: Option<String>,
 ) -> Result<Client> {
+    Client::try_from(config(kubeconfig, context).await?).map_err(|error| match error {
+        // The default message includes the plugin's standard output, which may hold a token.
+        kube::Error::Auth(kube::client::AuthError::AuthExecRun { cmd, out }) => {
+            anyhow!("{cmd} failed ({}): {}", out.status, String::from_utf8_lossy(&out.stderr).trim())
+        }
+        other => other.into(),
+    })
+}
+
+/// Returns the settings of [`from_kubeconfig`], for callers that adjust them.
+pub(crate) async fn config(kubeconfig: Result<Kubeconfig, KubeconfigError>, context: Option<String>) -> Result<Config> {
     let kubeconfig = kubeconfig.map_err(|error| match error {
         // The parser quotes the file, which holds credentials.
         KubeconfigError::Parse(_) => anyhow!("failed to parse the kubeconfig"),
@@ -31,13 +42,7 @@ pub(crate) async fn from_kubeconfig(
     config.default_retry = false;
     // Proxy support is not compiled in, and HTTPS_PROXY would make the client fail even for hosts in NO_PROXY.
     config.proxy_url = None;
-    Client::try_from(config).map_err(|error| match error {
-        // The default message includes the plugin's standard output, which may hold a token.
-        kube::Error::Auth(kube::client::AuthError::AuthExecRun { cmd, out }) => {
-            anyhow!("{cmd} failed ({}): {}", out.status, String::from_utf8_lossy(&out.stderr).trim())
-        }
-        other => other.into(),
-    })
+    Ok(config)
 }
 
 /// Describes a failed request in one line, without kube's debug dump of the response.

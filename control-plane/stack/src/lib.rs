@@ -21,7 +21,7 @@ pub mod user_data;
 pub use config::Config;
 pub use error::Error;
 pub use facts::{Facts, Image, Subnet};
-pub use names::{Names, OPERATIONS_PREFIX, TERMINATION_HOOK};
+pub use names::{Names, OPERATIONS_PREFIX, TERMINATION_HOOK, partition};
 pub use outputs::{Controller, Outputs};
 pub use placement::controller_subnets;
 pub use resources::cluster_template;

@@ -62,11 +62,7 @@ impl Names {
     /// The region's ARN partition.
     #[must_use]
     pub fn partition(&self) -> &'static str {
-        match &self.region {
-            region if region.starts_with("cn-") => "aws-cn",
-            region if region.starts_with("us-gov-") => "aws-us-gov",
-            _ => "aws",
-        }
+        partition(&self.region)
     }
 
     /// The SSM path of the CAs and shared keys.
@@ -185,6 +181,16 @@ impl Names {
 fn hash(text: &str, digits: usize) -> String {
     let mut sum = hex::encode(Md5::digest(text));
     sum.split_off(sum.len() - digits)
+}
+
+/// Returns the ARN partition of a region.
+#[must_use]
+pub fn partition(region: &str) -> &'static str {
+    match region {
+        _ if region.starts_with("cn-") => "aws-cn",
+        _ if region.starts_with("us-gov-") => "aws-us-gov",
+        _ => "aws",
+    }
 }
 
 #[cfg(test)]

@@ -35,7 +35,7 @@ impl AddonsArgs {
             }
         }
         let cluster = &cluster;
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(Failure::failed)?;
+        let runtime = crate::cli::runtime()?;
         let facts = match &self.facts {
             Some(path) => facts::from_file(path).map_err(failure)?,
             None if is_online && cluster.addons.aws => {

@@ -1,14 +1,13 @@
 //! The parts of a Node that decisions depend on.
 
 use crate::code::Code;
+use crate::node::boot::plan::CONTROLLER_LABEL;
 use anyhow::{Context, Result};
 use k8s_openapi::api::core::v1;
 use kube::api::ListParams;
 use kube::{Api, Client, ResourceExt};
 use std::net::IpAddr;
 
-/// Boot sets this label. The `NodeRestriction` admission plugin keeps kubelets from setting it.
-const CONTROLLER_LABEL: &str = "node-role.kubernetes.io/control-plane";
 const PAGE_SIZE: u32 = 250;
 
 /// A Node. Its kubelet reports `addresses`, `instance` and `is_ready`, so they are only claims.

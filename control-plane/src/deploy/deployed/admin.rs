@@ -3,6 +3,7 @@
 use crate::code::Code;
 use crate::deploy::kubeconfig::CA_BUNDLE;
 use crate::node::controller::SharedSecrets;
+use crate::support::kube_client;
 use anyhow::{Context as _, Result};
 use control_plane_stack::Outputs;
 use e2d_pki::cluster::{ClusterCa, MASTERS_GROUP};
@@ -11,7 +12,6 @@ use e2d_pki::{Attribute, KeyType, Leaf, Name, Usage};
 use e2d_support::error::sources;
 use e2d_terminal::exit::Exit;
 use jiff::{SignedDuration, Timestamp};
-use kube::config::KubeConfigOptions;
 use kube::{Client, Config};
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
@@ -23,7 +23,6 @@ const USER: &str = "control-plane-operator";
 /// Long enough for the slowest roll. The key never leaves this process.
 const CERTIFICATE_LIFETIME: SignedDuration = SignedDuration::from_hours(24);
 const PROBE_TIMEOUT: Duration = Duration::from_secs(3);
-const REQUEST_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Creates cluster-admin clients. Controllers are identified by their private addresses.
 #[derive(Clone)]
@@ -53,13 +52,9 @@ impl Admin {
             user: USER,
             credential: Credential::Inline { certificate: &certificate, key: &key },
         };
-        let kubeconfig = kube::config::Kubeconfig::from_yaml(&kubeconfig.to_yaml())?;
-        let mut config = Config::from_custom_kubeconfig(kubeconfig, &KubeConfigOptions::default()).await?;
-        (config.connect_timeout, config.read_timeout) = (Some(PROBE_TIMEOUT), Some(REQUEST_TIMEOUT));
+        let mut config = kube_client::config(kube::config::Kubeconfig::from_yaml(&kubeconfig.to_yaml()), None).await?;
+        config.connect_timeout = Some(PROBE_TIMEOUT);
         config.tls_server_name = Some(Self::SERVER_NAME.into());
-        config.default_retry = false;
-        // Proxy support is not compiled in, so HTTPS_PROXY would make the client fail.
-        config.proxy_url = None;
         let addresses = outputs.controllers.iter().map(|one| (one.address, one.public_address)).collect();
         Ok(Self { config, port: outputs.api_port, addresses, uses_public: Arc::default() })
     }

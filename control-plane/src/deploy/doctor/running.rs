@@ -5,6 +5,7 @@ use crate::code::Code;
 use crate::deploy::deployed::Deployed;
 use crate::deploy::discovery::Network;
 use crate::deploy::maintenance::World;
+use addons::ADDON_LABEL;
 use anyhow::{Context as _, Result, ensure};
 use control_plane_stack::Outputs;
 use k8s_openapi::api::apps::v1::{DaemonSet, Deployment};
@@ -13,8 +14,6 @@ use kube::api::{Api, ListParams};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::net::IpAddr;
-
-const ADDON_LABEL: &str = "control-plane.e2d/addon";
 
 pub(super) async fn dns(outputs: &Outputs) -> Result<()> {
     let resolved = tokio::net::lookup_host((outputs.endpoint.as_str(), outputs.api_port)).await;

@@ -1,6 +1,7 @@
 //! Lists, cordons and deletes Nodes.
 
 use super::world;
+use crate::node::boot::plan::CONTROLLER_LABEL;
 use k8s_openapi::api::core::v1::Node;
 use kube::api::{Api, DeleteParams, ListParams, Patch, PatchParams};
 use kube::{Client, ResourceExt as _, Result};
@@ -8,7 +9,6 @@ use serde_json::json;
 
 /// Marks a cordon by `roll` or `pause`, so that `resume` leaves an operator's cordon in place.
 const DRAINED: &str = "control-plane.e2d/drained";
-const CONTROLLER: &str = "node-role.kubernetes.io/control-plane";
 
 pub(super) async fn list(client: &Client) -> Result<Vec<world::Node>> {
     Ok(Api::all(client.clone()).list(&ListParams::default()).await?.into_iter().map(summarize).collect())
@@ -16,7 +16,8 @@ pub(super) async fn list(client: &Client) -> Result<Vec<world::Node>> {
 
 fn summarize(node: Node) -> world::Node {
     let name = node.name_any();
-    let (is_controller, is_marked) = (node.labels().contains_key(CONTROLLER), node.annotations().contains_key(DRAINED));
+    let (is_controller, is_marked) =
+        (node.labels().contains_key(CONTROLLER_LABEL), node.annotations().contains_key(DRAINED));
     let (spec, status) = (node.spec.unwrap_or_default(), node.status.unwrap_or_default());
     let provider = spec.provider_id.as_deref().and_then(|id| id.strip_prefix("aws://"));
     world::Node {

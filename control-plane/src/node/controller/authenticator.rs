@@ -4,6 +4,7 @@ use super::{CONFIG_DIR, Controller, yaml};
 use crate::node::service::{Flags, Ready, Service};
 use crate::node::tree::{File, Private};
 use camino::Utf8PathBuf;
+use control_plane_stack::partition;
 use e2d_pki::cluster::{ClusterCa, Component};
 use serde_json::json;
 use std::net::Ipv4Addr;
@@ -23,6 +24,7 @@ impl Controller {
             .set("cluster-id", &self.name)
             .set("kubeconfig", self.path(KUBECONFIG))
             .set("kubeconfig-pregenerated", true)
+            // Determines which STS hosts the authenticator accepts in tokens.
             .set("partition", partition(&self.machine.region))
             .set("port", PORT)
             .set("state-dir", self.authenticator_state());
@@ -58,14 +60,5 @@ impl Controller {
             "current-context": "webhook",
         }));
         self.cluster.enable_iam_authenticator.then(|| File::public(format!("{CONFIG_DIR}/{WEBHOOK}"), text))
-    }
-}
-
-/// Returns the AWS partition of a region. It determines which STS hosts the authenticator accepts in tokens.
-fn partition(region: &str) -> &'static str {
-    match region {
-        _ if region.starts_with("cn-") => "aws-cn",
-        _ if region.starts_with("us-gov-") => "aws-us-gov",
-        _ => "aws",
     }
 }
