@@ -1,7 +1,7 @@
 //! S3, S16, S21: when disks of an older epoch block a stalled restore, their data is quarantined only on an operator's
 //! request, and only if the backup is restorable.
 
-use crate::worlds::{self, ago, lineage, node};
+use crate::worlds::{self, ago, healthy_leader, lineage, live_lineage, node};
 use e2d_core::base::id::Revision;
 use e2d_core::decision::action::Action;
 use e2d_core::observe::{Process, SnapshotInfo, World};
@@ -12,7 +12,7 @@ use e2d_core::state::lineage::{ClaimKind, Lineage, LineageState, Source};
 use e2d_core::state::local_state::Phase;
 
 fn snapshot(revision: i64) -> SnapshotInfo {
-    worlds::snapshot(&lineage(3, 1, LineageState::Live, ClaimKind::Birth), revision, node(1), true)
+    worlds::snapshot(&live_lineage(3), revision, node(1), true)
 }
 
 fn source(snapshot: &SnapshotInfo) -> Source {
@@ -21,7 +21,7 @@ fn source(snapshot: &SnapshotInfo) -> Source {
 
 /// Three disks of epoch 1, and a stalled restore of revision 7 into epoch 2.
 fn blocked(request: Option<EpochEndRequest>, stored: Vec<SnapshotInfo>) -> World {
-    let mut world = worlds::leader(&lineage(3, 1, LineageState::Live, ClaimKind::Birth));
+    let mut world = healthy_leader(3);
     let mut forming = Lineage { seq: 9, ending: request, ..lineage(3, 2, LineageState::Forming, ClaimKind::Restore) };
     forming.claim.source = Some(source(&snapshot(7)));
     world.recall.lineage = Some(forming.clone());

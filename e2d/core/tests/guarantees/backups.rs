@@ -1,6 +1,6 @@
 //! S14, S15, S21: which node takes snapshots, when, and what is restored if none is verified.
 
-use crate::worlds::{self, ago, lineage, node, see_store, snapshot};
+use crate::worlds::{self, ago, lineage, live_lineage, node, see_store, snapshot};
 use e2d_core::base::id::{Epoch, LineageId, Revision};
 use e2d_core::decision::action::{Action, Kind, Refusal};
 use e2d_core::decision::reason::Reason;
@@ -13,7 +13,7 @@ use std::time::Duration;
 
 /// Returns a follower whose leader's e2d has been down for `seconds`, while that node's etcd is still the leader.
 fn follower_of_unsupervised_leader(seconds: u64) -> World {
-    let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let lineage = live_lineage(3);
     let mut world = worlds::leader(&lineage);
     world.archived = None;
     world.etcd.status.as_mut().unwrap().value.leader = Some(lineage.initial_member_id(&worlds::initial_member(3)));
@@ -41,7 +41,7 @@ fn follower_takes_snapshots_while_the_leader_is_unsupervised() {
 #[test]
 fn follower_takes_snapshots_if_the_leader_cannot_reach_the_store() {
     let takes_snapshot = |seconds| {
-        let live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+        let live = live_lineage(3);
         let mut world = worlds::follower(&live);
         see_store(&mut world, Some(&live), vec![snapshot(&live, 20, node(1), true)]);
         let leads = |peer: &&mut Peer| {
@@ -58,7 +58,7 @@ fn follower_takes_snapshots_if_the_leader_cannot_reach_the_store() {
 /// S15: an unverified snapshot does not count, because its node may have died before reading it back.
 #[test]
 fn unverified_snapshot_does_not_postpone_the_next_one() {
-    let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let lineage = live_lineage(3);
     let mut world = worlds::leader(&lineage);
     world.archived = None;
     let due = |world: &mut World, verified| {
@@ -73,7 +73,7 @@ fn unverified_snapshot_does_not_postpone_the_next_one() {
 /// which cluster owns the store, nothing is written to it, and the mismatch is reported.
 #[test]
 fn snapshots_of_another_cluster_are_not_counted() {
-    let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let lineage = live_lineage(3);
     let theirs = Lineage { lineage: LineageId(0xb0b), ..lineage.clone() };
     let mut world = worlds::leader(&lineage);
     world.archived = None;
@@ -99,7 +99,7 @@ fn snapshots_of_another_cluster_are_not_counted() {
 /// period, because the listing may be stale.
 #[test]
 fn lost_snapshot_is_retaken() {
-    let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let lineage = live_lineage(3);
     let mut world = worlds::leader(&lineage);
     let due = |world: &mut World, seconds: u64, listed: Vec<SnapshotInfo>| {
         world.archived = Some(Seen { value: Revision(80), at: ago(seconds) });
@@ -122,7 +122,7 @@ fn lost_snapshot_is_retaken() {
 /// S15: a snapshot is due at the start of each epoch, even if this process has just taken one in the previous epoch.
 #[test]
 fn new_epoch_starts_with_a_snapshot() {
-    let first = lineage(1, 1, LineageState::Live, ClaimKind::Birth);
+    let first = live_lineage(1);
     let mut world = worlds::leader(&first);
     world.archived = Some(Seen { value: Revision(80), at: ago(1) });
     see_store(&mut world, Some(&first), vec![snapshot(&first, 80, node(1), true)]);
@@ -140,7 +140,7 @@ fn new_epoch_starts_with_a_snapshot() {
 fn rolled_back_lineage_object_is_rewritten() {
     let lineage = lineage(3, 2, LineageState::Live, ClaimKind::Restore);
     let mut world = worlds::leader(&lineage);
-    let old = worlds::lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let old = live_lineage(3);
     see_store(&mut world, Some(&old), vec![]);
     let plan = plan::plan(&world);
     let Some(Action::WriteLineage { replaces, lineage: written }) = &plan.members else { panic!("{}", plan.report) };
@@ -164,7 +164,7 @@ fn foreign_store_stops_only_an_empty_node() {
     foreign(&mut empty);
     let refusal = Refusal::ForeignStore("marked with another key".to_owned());
     assert_eq!(plan::plan(&empty).node, Some(Action::Refuse { why: refusal }));
-    let mut member = worlds::node_with_data(&lineage(3, 1, LineageState::Live, ClaimKind::Birth), Phase::Member);
+    let mut member = worlds::node_with_data(&live_lineage(3), Phase::Member);
     foreign(&mut member);
     let continues = plan::plan(&member);
     assert!(matches!(continues.node, Some(Action::Remember(_))), "{}", continues.report);
@@ -174,7 +174,7 @@ fn foreign_store_stops_only_an_empty_node() {
 /// data or writing. A member that is already serving continues.
 #[test]
 fn lineage_mismatch_refuses_to_start_and_keeps_the_data() {
-    let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let lineage = live_lineage(3);
     let theirs = Lineage { lineage: LineageId(0xb0b), ..lineage.clone() };
     let (disk, store) = (lineage.lineage.to_string(), theirs.lineage.to_string());
     let refusal = Some(Action::Refuse { why: Refusal::OtherLineage { disk, store } });
@@ -196,7 +196,7 @@ fn lineage_mismatch_refuses_to_start_and_keeps_the_data() {
 /// S14, S21: another cluster's lineage object in this cluster's store is reported and not overwritten.
 #[test]
 fn foreign_lineage_object_is_not_overwritten() {
-    let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let lineage = live_lineage(3);
     let mut world = worlds::leader(&lineage);
     world.archived = None;
     let theirs = Lineage { lineage: LineageId(0xb0b), ..lineage.clone() };
@@ -211,7 +211,7 @@ fn foreign_lineage_object_is_not_overwritten() {
 /// uses the newest.
 #[test]
 fn restore_reports_unverified_snapshots() {
-    let old = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let old = live_lineage(3);
     let decide = |snapshots, tries| {
         let mut world = worlds::empty_node(3, true);
         world.identity.as_mut().unwrap().node = node(41);
@@ -285,7 +285,7 @@ fn node_that_takes_snapshots_also_prunes() {
 
 #[test]
 fn costly_deltas_trigger_an_early_snapshot_at_a_bounded_rate() {
-    let live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let live = live_lineage(3);
     let mut world = worlds::leader(&live);
     world.policy.archive_interval = Duration::from_hours(1);
     see_store(&mut world, Some(&live), vec![snapshot(&live, 70, node(1), true)]);

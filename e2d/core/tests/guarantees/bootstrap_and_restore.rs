@@ -1,8 +1,12 @@
 //! S1, S2: a bootstrap requires proof that no data exists. S3, S7, S15: a restore requires that no newer data survives.
 
 use crate::choices::{Scene, cases, scenes_of};
+use crate::planned::claim;
 use crate::situations::EPOCH_STARTS;
-use crate::worlds::{self, add_peer, ago, empty_state, lineage, lineage_summary, member_state, node, snapshot};
+use crate::worlds::{
+    self, add_peer, ago, empty_state, lineage, lineage_summary, live_lineage, member_state, node, peer_state_mut,
+    snapshot,
+};
 use e2d_core::base::id::{Epoch, LineageId, NodeId, Nonce, Revision, SnapshotId};
 use e2d_core::decision::action::Action;
 use e2d_core::observe::{
@@ -25,13 +29,6 @@ fn first_claim(world: &World) -> Option<Box<Lineage>> {
         Some(Action::WriteLineage { replaces: None, lineage }) if lineage.state == LineageState::Forming => {
             Some(lineage)
         }
-        _ => None,
-    }
-}
-
-fn claim(world: &World) -> Option<Box<Lineage>> {
-    match plan::plan(world).node {
-        Some(Action::WriteLineage { lineage, .. }) if lineage.state == LineageState::Forming => Some(lineage),
         _ => None,
     }
 }
@@ -173,20 +170,20 @@ fn bootstrap_waits_for_each_precondition() {
         ("(OrphanedBackups)", |world| world.store.as_mut().unwrap().value.others = OtherBackups::Ours),
         ("(ImportRequired)", |world| world.store.as_mut().unwrap().value.others = OtherBackups::Old),
         ("(OrphanedBackups)", |world| {
-            let from = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+            let from = live_lineage(3);
             world.store.as_mut().unwrap().value.archives.push(snapshot(&from, 3, node(1), false));
         }),
         ("(NotEnoughNodes): 2 of 3", |world| world.forget_peer(node(3))),
         ("(NotEnoughNodes): 2 of 3", |world| world.peers.get_mut(&node(3)).unwrap().alive = false),
         ("(PeerStatePending)", |world| world.peers.get_mut(&node(3)).unwrap().word = None),
-        ("(PeerHasData)", |world| world.peers.get_mut(&node(3)).unwrap().word.as_mut().unwrap().has_data = true),
+        ("(PeerHasData)", |world| peer_state_mut(world, 3).has_data = true),
         ("(PeerHasData)", |world| {
-            let other = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
-            world.peers.get_mut(&node(3)).unwrap().word.as_mut().unwrap().known = Some(lineage_summary(&other));
+            let other = live_lineage(3);
+            peer_state_mut(world, 3).known = Some(lineage_summary(&other));
         }),
         ("(LineageMissing)", |world| {
             world.identity.as_mut().unwrap().node = node(9);
-            world.recall.lineage = Some(lineage(3, 1, LineageState::Live, ClaimKind::Birth));
+            world.recall.lineage = Some(live_lineage(3));
         }),
         ("(DataDirPending)", |world| world.data = None),
         ("(DataDirInaccessible)", |world| world.data = Some(DataDir::Unseen("/data: input/output error".to_owned()))),
@@ -229,7 +226,7 @@ fn all_nodes_choose_the_same_initial_members() {
 #[test]
 fn initial_members_need_distinct_addresses() {
     let mut world = ready();
-    let duplicate = world.peers.get_mut(&node(3)).unwrap().word.as_mut().unwrap();
+    let duplicate = peer_state_mut(&mut world, 3);
     duplicate.peer_url = worlds::url(2);
     assert!(plan::plan(&world).report.to_string().contains("(NotEnoughNodes): 2 of 3"));
 }
@@ -239,7 +236,7 @@ fn initial_members_need_distinct_addresses() {
 fn node_with_unknown_data_is_not_an_initial_member() {
     let (mut world, _) = all_gone();
     assert_eq!(claim(&world).unwrap().claim.founders.len(), 3);
-    world.peers.get_mut(&node(43)).unwrap().word.as_mut().unwrap().has_data = true;
+    peer_state_mut(&mut world, 43).has_data = true;
     let initial_members: Vec<NodeId> = claim(&world).unwrap().claim.founders.iter().map(|member| member.node).collect();
     assert_eq!(initial_members, [node(41), node(42)], "after the timeout, the restore starts with a majority");
 }
@@ -250,7 +247,7 @@ fn bootstrap_claims_are_staggered() {
     let second = |steady: u64, first: StoreState| {
         let mut world = ready();
         world.identity.as_mut().unwrap().node = node(9);
-        world.peers.get_mut(&node(2)).unwrap().word.as_mut().unwrap().store = first;
+        peer_state_mut(&mut world, 2).store = first;
         world.peers.values_mut().for_each(|peer| peer.steady_since = world.now - Duration::from_millis(steady));
         first_claim(&world).is_some()
     };
@@ -273,7 +270,7 @@ fn bootstrap_by_vote_waits_for_every_vote() {
     assert_eq!(state.vows, std::slice::from_ref(&vote));
     world.on_state_saved(*state);
     let cast = |world: &mut World, n: usize, vote: &BootstrapVote| {
-        world.peers.get_mut(&node(n)).unwrap().word.as_mut().unwrap().vow = Some(vote.clone());
+        peer_state_mut(world, n).vow = Some(vote.clone());
     };
     assert!(plan::plan(&world).node.is_none());
     cast(&mut world, 2, &vote);
@@ -289,7 +286,7 @@ fn bootstrap_by_vote_waits_for_every_vote() {
 
 /// Returns a world in which all three members of an epoch are proved gone, and the store has two snapshots.
 fn all_gone() -> (World, Lineage) {
-    let old = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let old = live_lineage(3);
     let mut world = ready();
     world.identity.as_mut().unwrap().node = node(41);
     world.peers.clear();
@@ -503,9 +500,7 @@ fn claim_is_kept_while_the_restore_makes_progress() {
         change(&mut world);
         claim(&world).is_some()
     };
-    let peer = |change: &dyn Fn(&mut NodeState)| {
-        replaced(&|world| change(world.peers.get_mut(&node(3)).unwrap().word.as_mut().unwrap()))
-    };
+    let peer = |change: &dyn Fn(&mut NodeState)| replaced(&|world| change(peer_state_mut(world, 3)));
     let gated = |serves: bool, hash: Option<KvHash>| {
         peer(&|state| {
             let progress = Some(Progress { serves, ..Progress::default() });
@@ -568,7 +563,7 @@ fn only_the_node_with_a_different_store_exits() {
 /// rewrites the object. A node whose store keeps lacking it still exits.
 #[test]
 fn deleted_lineage_object_makes_no_node_exit() {
-    let live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let live = live_lineage(3);
     let mut world = worlds::empty_node(3, true);
     world.me.peer_url = worlds::url(9);
     world.identity.as_mut().unwrap().node = node(44);
@@ -618,7 +613,7 @@ fn lagging_initial_member_delays_a_restore_only_briefly() {
     assert!(!live(&world), "the third member may only be slow: {}", plan::plan(&world).report);
     world.peers.get_mut(&node(3)).unwrap().steady_since = ago(5);
     assert!(live(&world), "{}", plan::plan(&world).report);
-    world.peers.get_mut(&node(2)).unwrap().word.as_mut().unwrap().hash = None;
+    peer_state_mut(&mut world, 2).hash = None;
     assert!(!live(&world), "one of three is no majority");
 }
 
@@ -629,9 +624,9 @@ fn failed_initial_member_is_left_out_of_the_next_claim() {
     let chosen = |world: &World| -> Vec<NodeId> {
         claim(world).unwrap().claim.founders.into_iter().map(|member| member.node).collect()
     };
-    world.peers.get_mut(&node(3)).unwrap().word.as_mut().unwrap().failed = Some(stuck.claim.nonce);
+    peer_state_mut(&mut world, 3).failed = Some(stuck.claim.nonce);
     assert_eq!(chosen(&world), [node(1), node(2)]);
-    world.peers.get_mut(&node(2)).unwrap().word.as_mut().unwrap().failed = Some(stuck.claim.nonce);
+    peer_state_mut(&mut world, 2).failed = Some(stuck.claim.nonce);
     assert_eq!(claim(&world), None, "too few are left, so all retry without using up another epoch");
     world.peers.values_mut().for_each(|peer| peer.word.as_mut().unwrap().failed = Some(Nonce(7)));
     assert_eq!(chosen(&world), [node(1), node(2), node(3)], "the failures belong to another claim");

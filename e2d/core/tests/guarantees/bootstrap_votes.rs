@@ -1,13 +1,13 @@
 //! S1, S13: bootstrap votes without a store, and how conflicting votes are resolved.
 
-use crate::worlds::{self, add_peer, empty_state, lineage, node};
+use crate::worlds::{self, add_peer, empty_state, live_lineage, node};
 use e2d_core::base::id::Epoch;
 use e2d_core::decision::action::Action;
 use e2d_core::decision::reason::Reason;
 use e2d_core::observe::World;
 use e2d_core::plan;
 use e2d_core::state::bootstrap_vote::BootstrapVote;
-use e2d_core::state::lineage::{Claim, ClaimKind, Lineage, LineageState, StoredMember};
+use e2d_core::state::lineage::{Claim, Lineage, StoredMember};
 use e2d_core::state::local_state::{Phase, State};
 use e2d_core::state::node_state::NodeState;
 use std::time::Duration;
@@ -18,7 +18,7 @@ fn vote(round: u64, nodes: &[usize]) -> BootstrapVote {
 
 /// Returns the lineage object that a proposal's initial members create.
 fn lineage_for(proposal: &BootstrapVote) -> Lineage {
-    let any = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let any = live_lineage(3);
     let (id, nonce) = proposal.bootstrap_ids();
     let initial_members: Vec<_> =
         (1..=9).map(worlds::initial_member).filter(|f| proposal.founders.contains(&f.node)).collect();

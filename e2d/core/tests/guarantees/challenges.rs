@@ -1,7 +1,7 @@
 //! S1: a new disk at a member's address starts an epoch only if that member fails a challenge through the store.
 
 use crate::worlds::{
-    LINEAGE, NOW, add_peer, empty_node, empty_state, lineage, lineage_summary, member_state, node, see_store, snapshot,
+    NOW, add_peer, empty_node, healthy_leader, live_lineage, member_state, node, replacement, see_store, snapshot,
 };
 use e2d_core::base::code::Code;
 use e2d_core::base::id::Revision;
@@ -12,18 +12,14 @@ use e2d_core::plan::{self, Verdict};
 use e2d_core::protocol::cloud::{InstanceState, Listing};
 use e2d_core::protocol::liveness::{self, LivenessRecord, TIMEOUT};
 use e2d_core::state::epoch_end::{AfterPause, EpochEndRequest};
-use e2d_core::state::lineage::{ClaimKind, Lineage, LineageState, Pinned};
+use e2d_core::state::lineage::{Lineage, LineageState, Pinned};
 use e2d_core::state::local_state::Phase;
-use e2d_core::state::node_state::{NodeState, StoreState};
+use e2d_core::state::node_state::NodeState;
 use std::time::Duration;
 
 const SECOND: Duration = Duration::from_secs(1);
 const PENDING: Option<Code> = Some(Code::ChallengePending);
 const ALIVE: Option<Code> = Some(Code::ClusterAlive);
-
-fn live() -> Lineage {
-    lineage(3, 1, LineageState::Live, ClaimKind::Birth)
-}
 
 /// An empty node on a new machine, and the liveness record in the store. All three members' addresses now belong to new
 /// machines.
@@ -39,7 +35,7 @@ impl Challenger {
         world.recall.lineage = Some(lineage.clone());
         see_store(&mut world, Some(lineage), vec![snapshot(lineage, 20, node(1), true)]);
         for n in 2..=3 {
-            add_peer(&mut world, n, replacement(lineage, n), SECOND * 30);
+            add_peer(&mut world, n, on_new_machine(lineage, n), SECOND * 30);
         }
         Self { world, record: LivenessRecord::default() }
     }
@@ -89,20 +85,19 @@ impl Challenger {
     }
 }
 
-fn replacement(lineage: &Lineage, n: usize) -> NodeState {
-    let (known, store) = (Some(lineage_summary(lineage)), StoreState::Lineage(LINEAGE));
-    NodeState { machine: format!("new{n}"), known, store, ..empty_state(n, node(40 + n)) }
+fn on_new_machine(lineage: &Lineage, n: usize) -> NodeState {
+    NodeState { machine: format!("new{n}"), ..replacement(lineage, n) }
 }
 
 /// Returns member `n`'s world in the original network, as opposed to the copy that the challenger runs in.
 fn member(n: usize) -> World {
-    let mut world = crate::worlds::leader(&live());
+    let mut world = healthy_leader(3);
     world.identity.as_mut().unwrap().node = node(n);
     world
 }
 
 fn on_instances() -> Lineage {
-    let mut lineage = live();
+    let mut lineage = live_lineage(3);
     for (n, member) in (1..).zip(&mut lineage.members) {
         member.instance = Some(format!("i-{n}"));
     }
@@ -119,7 +114,7 @@ fn see_instances(world: &mut World, state: &InstanceState) {
 
 #[test]
 fn an_unanswered_challenge_allows_the_restore_within_twenty_seconds() {
-    let mut challenger = Challenger::new(&live());
+    let mut challenger = Challenger::new(&live_lineage(3));
     assert_eq!(challenger.waits(), PENDING);
     challenger.run(TIMEOUT.as_secs());
     assert_eq!(challenger.waits(), PENDING);
@@ -133,9 +128,9 @@ fn an_unanswered_challenge_allows_the_restore_within_twenty_seconds() {
 
 #[test]
 fn a_failed_poll_restarts_the_challenge() {
-    let mut challenger = Challenger::new(&live());
+    let mut challenger = Challenger::new(&live_lineage(3));
     challenger.run(15);
-    challenger.world.observe_liveness(live().cluster_id(), NOW, Err(StorePollError::Denied("403".to_owned())));
+    challenger.world.observe_liveness(live_lineage(3).cluster_id(), NOW, Err(StorePollError::Denied("403".to_owned())));
     assert_eq!(challenger.waits(), Some(Code::StoreAccessDenied));
     challenger.run(15);
     assert_eq!(challenger.waits(), PENDING);
@@ -145,16 +140,16 @@ fn a_failed_poll_restarts_the_challenge() {
 
 #[test]
 fn an_answered_challenge_still_blocks_after_restart_shutdown_and_pause() {
-    let mut first = Challenger::new(&live());
+    let mut first = Challenger::new(&live_lineage(3));
     first.run(1);
     first.answer();
-    let mut challenger = Challenger { record: first.record, ..Challenger::new(&live()) };
+    let mut challenger = Challenger { record: first.record, ..Challenger::new(&live_lineage(3)) };
     challenger.run(600);
     assert_eq!(challenger.waits(), ALIVE);
     (1..=3).for_each(|n| challenger.shut_down(n));
     challenger.run(1);
     assert_eq!(challenger.waits(), ALIVE);
-    let snapshot = snapshot(&live(), 20, node(1), true);
+    let snapshot = snapshot(&live_lineage(3), 20, node(1), true);
     let paused = Lineage {
         state: LineageState::Paused,
         pinned: Some(Pinned { archive: snapshot.id, epoch: snapshot.epoch, revision: snapshot.revision }),
@@ -164,7 +159,7 @@ fn an_answered_challenge_still_blocks_after_restart_shutdown_and_pause() {
             by: "an operator".to_owned(),
             automatic: false,
         }),
-        ..live()
+        ..live_lineage(3)
     };
     challenger.store_shows(&paused);
     assert_eq!(challenger.waits(), ALIVE);
@@ -175,7 +170,7 @@ fn an_answered_challenge_still_blocks_after_restart_shutdown_and_pause() {
 
 #[test]
 fn only_a_challenged_member_at_its_own_address_answers_a_challenge() {
-    let mut challenger = Challenger::new(&live());
+    let mut challenger = Challenger::new(&live_lineage(3));
     challenger.run(1);
     let answers = |world: &World| liveness::duty(world).and_then(|duty| duty.update(&challenger.record)).is_some();
     assert!(answers(&member(2)));
@@ -189,7 +184,7 @@ fn only_a_challenged_member_at_its_own_address_answers_a_challenge() {
 
 #[test]
 fn new_deltas_block_the_restore_even_if_the_challenge_is_unanswered() {
-    let mut challenger = Challenger::new(&live());
+    let mut challenger = Challenger::new(&live_lineage(3));
     challenger.run(5);
     challenger.see_delta(21);
     challenger.run(15);
@@ -204,7 +199,7 @@ fn new_deltas_block_the_restore_even_if_the_challenge_is_unanswered() {
 
 #[test]
 fn a_recorded_shutdown_skips_the_challenge_until_the_member_restarts() {
-    let mut challenger = Challenger::new(&live());
+    let mut challenger = Challenger::new(&live_lineage(3));
     (1..=3).for_each(|n| challenger.shut_down(n));
     challenger.run(1);
     assert_eq!((challenger.waits(), challenger.record.challenges.len()), (None, 0));
@@ -215,7 +210,7 @@ fn a_recorded_shutdown_skips_the_challenge_until_the_member_restarts() {
 
 #[test]
 fn a_delta_after_the_recorded_shutdown_requires_a_challenge() {
-    let mut challenger = Challenger::new(&live());
+    let mut challenger = Challenger::new(&live_lineage(3));
     (1..=3).for_each(|n| challenger.shut_down(n));
     challenger.see_delta(21);
     challenger.run(1);
@@ -224,11 +219,11 @@ fn a_delta_after_the_recorded_shutdown_requires_a_challenge() {
 
 #[test]
 fn matching_machine_ids_skip_the_challenge_unless_instance_ids_differ() {
-    for (lineage, expected) in [(live(), None), (on_instances(), PENDING)] {
+    for (lineage, expected) in [(live_lineage(3), None), (on_instances(), PENDING)] {
         let mut challenger = Challenger::new(&lineage);
         challenger.world.me.machine = "machine1".to_owned();
         for n in 2..=3 {
-            let same = NodeState { machine: format!("machine{n}"), ..replacement(&lineage, n) };
+            let same = NodeState { machine: format!("machine{n}"), ..on_new_machine(&lineage, n) };
             add_peer(&mut challenger.world, n, same, SECOND * 30);
         }
         assert_eq!(challenger.waits(), expected);
@@ -253,8 +248,8 @@ fn ec2_instance_state_overrides_the_challenge_result() {
 
 #[test]
 fn recovery_from_a_network_copy_must_declare_the_members_lost() {
-    let mut challenger = Challenger::new(&live());
-    let snapshot: SnapshotInfo = snapshot(&live(), 20, node(1), true);
+    let mut challenger = Challenger::new(&live_lineage(3));
+    let snapshot: SnapshotInfo = snapshot(&live_lineage(3), 20, node(1), true);
     let refusals = |world: &World| {
         [RequestKind::Recover, RequestKind::Restore { archive: snapshot.id, revision: None }].map(|kind| {
             operator::request_epoch_end(world, kind, &[], "an operator").err().map(|refused| refused.code())
@@ -265,7 +260,7 @@ fn recovery_from_a_network_copy_must_declare_the_members_lost() {
     challenger.answer();
     challenger.run(1);
     assert_eq!(refusals(&challenger.world), [ALIVE; 2]);
-    let lost: Vec<_> = live().members.iter().map(|member| member.member).collect();
+    let lost: Vec<_> = live_lineage(3).members.iter().map(|member| member.member).collect();
     let Ok(Action::WriteLineage { lineage, .. }) =
         operator::request_epoch_end(&challenger.world, RequestKind::Recover, &lost, "")
     else {
@@ -282,7 +277,7 @@ fn recovery_from_a_network_copy_must_declare_the_members_lost() {
 fn a_node_that_reaches_no_member_cannot_change_a_pause_in_progress() {
     let ending =
         Some(EpochEndRequest { next: AfterPause::Rest, lost: vec![], by: "an operator".to_owned(), automatic: false });
-    let mut challenger = Challenger::new(&Lineage { state: LineageState::Pausing, ending, ..live() });
+    let mut challenger = Challenger::new(&Lineage { state: LineageState::Pausing, ending, ..live_lineage(3) });
     let refusal = |world: &World| {
         operator::request_epoch_end(world, RequestKind::Resume, &[], "").err().map(|refused| refused.code())
     };
@@ -293,9 +288,9 @@ fn a_node_that_reaches_no_member_cannot_change_a_pause_in_progress() {
 
 #[test]
 fn automatic_recovery_challenges_the_replaced_majority() {
-    let mut challenger = Challenger::new(&live());
+    let mut challenger = Challenger::new(&live_lineage(3));
     let peers = challenger.world.peers.clone();
-    challenger.world = crate::worlds::node_with_data(&live(), Phase::Member);
+    challenger.world = crate::worlds::node_with_data(&live_lineage(3), Phase::Member);
     (challenger.world.peers, challenger.world.policy.recovers) = (peers, true);
     challenger.run(1);
     assert_eq!(challenger.waits(), PENDING);
@@ -305,8 +300,8 @@ fn automatic_recovery_challenges_the_replaced_majority() {
 
 #[test]
 fn a_replacement_node_issues_no_challenge_while_the_cluster_serves() {
-    let mut challenger = Challenger::new(&live());
+    let mut challenger = Challenger::new(&live_lineage(3));
     challenger.world.peers.clear();
-    add_peer(&mut challenger.world, 2, member_state(&live(), 2), SECOND);
+    add_peer(&mut challenger.world, 2, member_state(&live_lineage(3), 2), SECOND);
     assert_eq!(liveness::duty(&challenger.world), None);
 }

@@ -4,7 +4,7 @@
 
 use crate::choices::{Choices, Scene, cases, scenes_of};
 use crate::situations::Situation;
-use crate::worlds::{self, NOW, SMALL, ago, initial_member, lineage, node};
+use crate::worlds::{NOW, SMALL, ago, healthy_leader, initial_member, node, peer_state_mut};
 use e2d_core::base::id::{MemberId, Revision};
 use e2d_core::base::quorum;
 use e2d_core::decision::action::Action;
@@ -12,7 +12,7 @@ use e2d_core::decision::reason::Reason;
 use e2d_core::observe::{Defragmented, Seen, World};
 use e2d_core::operator::{self, RequestRefusedError};
 use e2d_core::plan::{self, Verdict, defrag, nospace};
-use e2d_core::state::lineage::{ClaimKind, LineageState};
+use e2d_core::state::lineage::LineageState;
 use e2d_core::state::node_state::{DatabaseSize, EtcdState};
 use proptest::prelude::*;
 use std::time::Duration;
@@ -27,7 +27,7 @@ const USED_UP: DatabaseSize = DatabaseSize { file_bytes: 8_000 * MB, used_bytes:
 
 /// Generates a cluster that is healthy except for fragmented or full databases.
 pub(crate) fn large_databases(choices: &mut Choices<'_>, size: usize) -> World {
-    let mut world = cluster(size);
+    let mut world = healthy_leader(size);
     let common = choices.one_of(&[FRAGMENTED, OVER_QUOTA, USED_UP]);
     for n in 1..=size {
         set_size(&mut world, n, choices.one_of(&[common, common, SMALL]));
@@ -56,11 +56,6 @@ pub(crate) fn large_databases(choices: &mut Choices<'_>, size: usize) -> World {
     world
 }
 
-/// Returns the leader of `size` healthy voters.
-fn cluster(size: usize) -> World {
-    worlds::leader(&lineage(size, 1, LineageState::Live, ClaimKind::Birth))
-}
-
 fn member(world: &World, n: usize) -> MemberId {
     world.lineage().unwrap().initial_member_id(&initial_member(n))
 }
@@ -69,7 +64,7 @@ fn set_size(world: &mut World, n: usize, space: DatabaseSize) {
     if n == 1 {
         world.etcd.space = Some(Seen { value: space, at: NOW });
     } else {
-        world.peers.get_mut(&node(n)).unwrap().word.as_mut().unwrap().space = Some(space);
+        peer_state_mut(world, n).space = Some(space);
     }
 }
 
@@ -117,7 +112,7 @@ fn defragments(verdict: &Verdict) -> Option<(MemberId, Option<MemberId>)> {
 /// S4: each member is defragmented once: the followers first, then the leader after it has transferred leadership.
 #[test]
 fn members_are_defragmented_one_at_a_time_with_the_leader_last() {
-    let mut world = cluster(3);
+    let mut world = healthy_leader(3);
     set_all_sizes(&mut world, FRAGMENTED);
     let mut done = Vec::new();
     while let Some(next) = defragments(&step(&mut world)) {
@@ -132,7 +127,7 @@ fn members_are_defragmented_one_at_a_time_with_the_leader_last() {
 
 #[test]
 fn defrag_is_skipped_if_it_would_free_little() {
-    let mut world = cluster(3);
+    let mut world = healthy_leader(3);
     for (space, is_due) in [
         (SMALL, false),
         (FRAGMENTED, true),
@@ -147,7 +142,7 @@ fn defrag_is_skipped_if_it_would_free_little() {
     world.policy.defrag_gain_bytes = 0;
     assert_eq!(defrag::consider(&world), Verdict::Idle, "with a threshold of 0, only an operator can start a defrag");
     // A single node has no other member to serve while it is defragmented.
-    let mut alone = cluster(1);
+    let mut alone = healthy_leader(1);
     set_all_sizes(&mut alone, FRAGMENTED);
     assert_eq!(defrag::consider(&alone), Verdict::Idle);
     assert!(operator::defragment(&alone, member(&alone, 1)).is_ok(), "an operator's request is accepted");
@@ -159,7 +154,7 @@ fn defrag_is_skipped_if_it_would_free_little() {
 /// writes, or on an operator's request.
 #[test]
 fn slow_defrag_postpones_the_other_members() {
-    let mut world = cluster(3);
+    let mut world = healthy_leader(3);
     set_all_sizes(&mut world, FRAGMENTED);
     let (slow, next) = (member(&world, 2), member(&world, 3));
     set_size(&mut world, 2, SMALL);
@@ -177,7 +172,7 @@ fn slow_defrag_postpones_the_other_members() {
 fn blocked_defrag_reports_the_reason() {
     type Fault = fn(&mut World, MemberId);
     fn peer_state(world: &mut World) -> &mut e2d_core::state::node_state::NodeState {
-        world.peers.get_mut(&node(3)).unwrap().word.as_mut().unwrap()
+        peer_state_mut(world, 3)
     }
     let faults: [(&str, Fault); 9] = [
         ("is unreachable", |world, id| {
@@ -193,7 +188,7 @@ fn blocked_defrag_reports_the_reason() {
         ("epoch 1 is pausing", |world, _| world.recall.lineage.as_mut().unwrap().state = LineageState::Pausing),
     ];
     for (message, fault) in faults {
-        let mut world = cluster(3);
+        let mut world = healthy_leader(3);
         set_size(&mut world, 2, FRAGMENTED);
         let (other, next) = (member(&world, 3), member(&world, 2));
         fault(&mut world, other);
@@ -204,14 +199,14 @@ fn blocked_defrag_reports_the_reason() {
         assert_eq!(operator::defragment(&world, next), Err(RequestRefusedError::Unsafe(reason)));
     }
     // A removed node still leads according to a stale member list, whose only member is another node.
-    let mut world = cluster(3);
+    let mut world = healthy_leader(3);
     let other = member(&world, 2);
     world.etcd.members.as_mut().unwrap().value.retain(|listed| listed.id == other);
     world.peers.clear();
     let refused = operator::defragment(&world, other).unwrap_err();
     assert!(refused.to_string().contains("has not reported its state"), "{refused}");
     // The member would not answer until its snapshot is uploaded.
-    let mut world = cluster(3);
+    let mut world = healthy_leader(3);
     world.upkeep.archives = true;
     let refused = operator::defragment(&world, member(&world, 1)).unwrap_err();
     assert!(refused.to_string().contains("is taking a snapshot"), "{refused}");
@@ -224,7 +219,7 @@ fn blocked_defrag_reports_the_reason() {
 /// NOSPACE recovery compacts, defragments, and then disarms the alarm only for members that are well below their quota.
 #[test]
 fn nospace_recovery_compacts_defragments_and_disarms() {
-    let mut world = cluster(3);
+    let mut world = healthy_leader(3);
     world.etcd.status.as_mut().unwrap().value.revision = Revision(50_000);
     set_all_sizes(&mut world, OVER_QUOTA);
     let gone = MemberId(0xdead);
@@ -244,7 +239,7 @@ fn nospace_recovery_compacts_defragments_and_disarms() {
 /// History that is not yet in the deltas is kept at first, and compacted only if the quota is still exceeded.
 #[test]
 fn nospace_recovery_first_keeps_history_that_deltas_need() {
-    let mut world = cluster(3);
+    let mut world = healthy_leader(3);
     world.etcd.status.as_mut().unwrap().value.revision = Revision(50_000);
     world.upkeep.recorded = Some(Revision(7_000));
     set_all_sizes(&mut world, USED_UP);
@@ -264,7 +259,7 @@ fn nospace_recovery_first_keeps_history_that_deltas_need() {
 /// After an operator raises the quota, only the alarm still blocks writes.
 #[test]
 fn nospace_alarm_is_disarmed_if_the_database_is_below_quota() {
-    let mut world = cluster(3);
+    let mut world = healthy_leader(3);
     world.etcd.full = [member(&world, 3)].into();
     assert_eq!(nospace::consider(&world), Verdict::Act(Action::LiftAlarm { members: vec![member(&world, 3)] }));
     world.etcd.space = None;

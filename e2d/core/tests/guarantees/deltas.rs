@@ -1,6 +1,8 @@
 //! T4, S3, S15, S16: which node writes deltas, how gaps are handled, and how far a restore reaches.
 
-use crate::worlds::{self, add_peer, ago, empty_state, lineage, lineage_summary, node, see_store, snapshot, url};
+use crate::worlds::{
+    self, add_peer, ago, empty_state, lineage, lineage_summary, live_lineage, node, see_store, snapshot, url,
+};
 use e2d_core::base::id::{Epoch, Revision};
 use e2d_core::decision::action::Action;
 use e2d_core::observe::{Seen, SnapshotInfo, StorePollError, UnreadableSnapshot, World};
@@ -17,7 +19,7 @@ fn with_deltas_to(reaches: i64, base: SnapshotInfo) -> SnapshotInfo {
 
 /// Returns a leader whose store lists these snapshots.
 fn leader(listed: impl FnOnce(&Lineage) -> Vec<SnapshotInfo>) -> (World, Lineage) {
-    let live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let live = live_lineage(3);
     let mut world = worlds::leader(&live);
     see_store(&mut world, Some(&live), listed(&live));
     (world, live)
@@ -109,7 +111,7 @@ fn restores(world: &World) -> Option<(Epoch, i64)> {
 /// S3: the restore uses the snapshot whose deltas reach the highest revision, and replays all of them.
 #[test]
 fn restore_uses_the_highest_reachable_revision() {
-    let live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let live = live_lineage(3);
     let listed = vec![
         with_deltas_to(75, snapshot(&live, 60, node(1), true)),
         snapshot(&live, 70, node(1), true),
@@ -129,7 +131,7 @@ fn restore_uses_the_highest_reachable_revision() {
 /// S16: an ended epoch's backups count only up to the revision that the next epoch was restored from.
 #[test]
 fn backups_written_after_an_epoch_ended_are_not_restored() {
-    let first = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let first = live_lineage(3);
     let base = snapshot(&first, 60, node(1), true);
     let mut live = lineage(3, 2, LineageState::Live, ClaimKind::Restore);
     live.lineage = first.lineage;
@@ -147,7 +149,7 @@ fn backups_written_after_an_epoch_ended_are_not_restored() {
 /// snapshots.
 #[test]
 fn unverified_snapshot_of_the_last_epoch_is_verified_first() {
-    let first = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let first = live_lineage(3);
     let mut live = lineage(3, 2, LineageState::Live, ClaimKind::Restore);
     let base = snapshot(&first, 60, node(1), true);
     live.claim.source =

@@ -1,24 +1,23 @@
 //! S3, S4, S6, S15: detecting and removing diverged members.
 
-use crate::worlds::{NOW, ago, follower, initial_member, leader, lineage, node};
+use crate::worlds::{NOW, ago, follower, healthy_leader, initial_member, live_lineage, node, peer_state_mut};
 use e2d_core::base::id::{MemberId, Revision};
 use e2d_core::decision::action::{Action, StopReason};
 use e2d_core::observe::{HashAgreement, World};
 use e2d_core::plan;
 use e2d_core::protocol::divergence::{Detector, HashReport, HashRequest};
-use e2d_core::state::lineage::{ClaimKind, LineageState};
 use e2d_core::state::node_state::Departure;
 use std::time::Duration;
 
 /// Returns the leader of three members, with this result of comparing their keyspace hashes.
 fn compared(agreement: HashAgreement) -> World {
-    let mut world = leader(&lineage(3, 1, LineageState::Live, ClaimKind::Birth));
+    let mut world = healthy_leader(3);
     world.etcd.accord = agreement;
     world
 }
 
 fn member(n: usize) -> MemberId {
-    let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let lineage = live_lineage(3);
     lineage.initial_member_id(&initial_member(n))
 }
 
@@ -54,7 +53,7 @@ fn member_that_diverges_from_the_majority_is_resynced() {
 fn diverged_member_stays_while_a_voter_waits_to_terminate() {
     for n in [1, 3] {
         let mut world = compared(HashAgreement { strays: [member(n)].into(), ..HashAgreement::default() });
-        world.peers.get_mut(&node(2)).unwrap().word.as_mut().unwrap().departure = Departure::Queued;
+        peer_state_mut(&mut world, 2).departure = Departure::Queued;
         let plan = plan::plan(&world);
         assert!(!matches!(plan.node, Some(Action::Stop { .. })), "{}", plan.report);
         assert!(!matches!(plan.members, Some(Action::Remove(_))), "{}", plan.report);
@@ -112,7 +111,7 @@ fn corrupt_alarm_is_disarmed_only_after_a_later_hash_round_matches() {
 
 #[test]
 fn follower_answers_each_hash_round_of_the_leader_once() {
-    let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let lineage = live_lineage(3);
     let request = HashRequest { claim: lineage.claim.nonce, round: 9, revision: Revision(70) };
     for result in [Some(answer(request)), None] {
         let (mut detector, mut world) = (Detector::default(), follower(&lineage));

@@ -1,6 +1,8 @@
 //! S1, S4, S12: EC2 state as proof of death, zone spreading, and the order of terminations.
 
-use crate::worlds::{self, add_peer, ago, empty_state, leader, lineage, member_state, node, see_store, snapshot};
+use crate::worlds::{
+    self, add_peer, ago, empty_state, healthy_leader, leader, live_lineage, member_state, node, see_store, snapshot,
+};
 use e2d_core::base::code::Code;
 use e2d_core::decision::action::Action;
 use e2d_core::decision::reason::Reason;
@@ -9,15 +11,11 @@ use e2d_core::observe::{Seen, World};
 use e2d_core::plan::{self, Verdict, stored_members};
 use e2d_core::protocol::cloud::{self, InstanceState, Listing};
 use e2d_core::protocol::lifecycle::{self, Delay, Readiness};
-use e2d_core::state::lineage::{ClaimKind, LaunchInfo, Lineage, LineageState};
+use e2d_core::state::lineage::LaunchInfo;
 use e2d_core::state::node_state::{Departure, NodeState};
 use std::time::Duration;
 
 const MINUTE: Duration = Duration::from_mins(1);
-
-fn live() -> Lineage {
-    lineage(3, 1, LineageState::Live, ClaimKind::Birth)
-}
 
 fn launch(account: &str, region: &str, time: i64) -> LaunchInfo {
     LaunchInfo { account: account.to_owned(), region: region.to_owned(), time }
@@ -25,7 +23,7 @@ fn launch(account: &str, region: &str, time: i64) -> LaunchInfo {
 
 /// Returns a node on instance `i-own` that cannot reach member 3, which is on instance `i-3`.
 fn observer(own: LaunchInfo) -> World {
-    let mut live = live();
+    let mut live = live_lineage(3);
     (live.members[2].instance, live.members[2].launch) = (Some("i-3".to_owned()), Some(launch("a", "r", 0)));
     let mut world = worlds::empty_node(3, true);
     (world.recall.lineage, world.me.instance, world.me.launch) = (Some(live), Some("i-own".to_owned()), Some(own));
@@ -82,12 +80,12 @@ fn unlisted_instance_proves_nothing_across_regions_or_without_launch_info() {
 
 #[test]
 fn launch_details_are_backfilled_and_stay_with_their_instance() {
-    let mut world = leader(&live());
+    let mut world = healthy_leader(3);
     let mut recorded = |instance: &str, launch| {
         add_peer(
             &mut world,
             2,
-            NodeState { instance: Some(instance.to_owned()), launch, ..member_state(&live(), 2) },
+            NodeState { instance: Some(instance.to_owned()), launch, ..member_state(&live_lineage(3), 2) },
             MINUTE,
         );
         world.recall.lineage.as_mut().unwrap().members = stored_members::build(&world, world.members().unwrap());
@@ -121,7 +119,7 @@ fn bootstrap_waits_briefly_for_a_node_in_every_zone() {
 
 #[test]
 fn a_terminating_voter_keeps_quorum_unless_the_group_scales_to_zero() {
-    let live = live();
+    let live = live_lineage(3);
     let mut world = leader(&live);
     world.terminating = Some(Seen { value: MINUTE, at: ago(5) });
     assert_eq!(lifecycle::delay(&world), Some(Delay::FirstSnapshot));
@@ -142,7 +140,7 @@ fn a_terminating_voter_keeps_quorum_unless_the_group_scales_to_zero() {
 
 #[test]
 fn terminating_members_stop_one_at_a_time_if_a_voter_remains() {
-    let live = live();
+    let live = live_lineage(3);
     let mut world = leader(&live);
     see_store(&mut world, Some(&live), vec![snapshot(&live, 70, node(1), true)]);
     let after = |world: &World, seconds| {
@@ -159,7 +157,7 @@ fn terminating_members_stop_one_at_a_time_if_a_voter_remains() {
 
 #[test]
 fn a_terminating_voter_waits_for_a_voter_that_is_down() {
-    let live = live();
+    let live = live_lineage(3);
     let mut world = leader(&live);
     see_store(&mut world, Some(&live), vec![snapshot(&live, 70, node(1), true)]);
     world.terminating = Some(Seen { value: MINUTE * 10, at: ago(3) });
@@ -177,7 +175,7 @@ fn a_terminating_voter_waits_for_a_voter_that_is_down() {
 
 #[test]
 fn a_terminating_voter_waits_for_the_state_of_a_reconnected_voter() {
-    let live = live();
+    let live = live_lineage(3);
     let mut world = leader(&live);
     see_store(&mut world, Some(&live), vec![snapshot(&live, 70, node(1), true)]);
     world.terminating = Some(Seen { value: MINUTE * 10, at: ago(3) });
@@ -189,7 +187,7 @@ fn a_terminating_voter_waits_for_the_state_of_a_reconnected_voter() {
 
 #[test]
 fn a_voter_reports_failing_reads_sooner_while_a_peer_waits_to_terminate() {
-    let live = live();
+    let live = live_lineage(3);
     let mut world = leader(&live);
     world.etcd.read_at = Some(ago(5));
     assert!(plan::plan(&world).word.serves());
@@ -201,7 +199,7 @@ fn a_voter_reports_failing_reads_sooner_while_a_peer_waits_to_terminate() {
 
 #[test]
 fn a_terminating_voter_does_not_count_on_a_member_that_was_just_removed() {
-    let live = live();
+    let live = live_lineage(3);
     let mut world = leader(&live);
     see_store(&mut world, Some(&live), vec![snapshot(&live, 70, node(1), true)]);
     world.terminating = Some(Seen { value: MINUTE * 10, at: ago(3) });
@@ -214,7 +212,7 @@ fn a_terminating_voter_does_not_count_on_a_member_that_was_just_removed() {
 
 #[test]
 fn a_spare_is_ready_only_while_all_voters_are_healthy() {
-    let live = live();
+    let live = live_lineage(3);
     let mut world = worlds::empty_node(3, true);
     (world.identity.as_mut().unwrap().node, world.recall.lineage) = (node(9), Some(live.clone()));
     see_store(&mut world, Some(&live), vec![]);
@@ -233,7 +231,7 @@ fn the_launch_hook_times_out_if_running_members_are_unreachable() {
         let mut world = observer(launch("a", "r", 0));
         poll(&mut world, 1, true, state.as_ref());
         world.now = worlds::NOW;
-        see_store(&mut world, Some(&live()), vec![]);
+        see_store(&mut world, Some(&live_lineage(3)), vec![]);
         assert_eq!(lifecycle::readiness(&world), readiness);
     }
 }

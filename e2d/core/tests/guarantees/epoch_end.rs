@@ -1,8 +1,9 @@
 //! S3, S13: a node retires its ID to make way for a new epoch only if its local state is obsolete.
 
+use crate::planned::{claims, retires_id};
 use crate::worlds::{
-    self, add_peer, ago, disk, empty_state, lineage, lineage_summary, member_state, membership, node, see_store,
-    snapshot, url,
+    self, add_peer, ago, disk, lineage, lineage_summary, live_lineage, member_state, membership, node, replacement,
+    see_store, snapshot, url,
 };
 use e2d_core::base::id::MemberId;
 use e2d_core::decision::action::Action;
@@ -15,28 +16,9 @@ use std::time::Duration;
 
 const HOUR: Duration = Duration::from_hours(1);
 
-/// Returns whether the node plans to retire its ID.
-fn retires_id(world: &World) -> bool {
-    matches!(plan::plan(world).node, Some(Action::Remember(state)) if state.phase == Phase::Abandoned)
-}
-
-/// Returns whether the node plans to claim the next epoch.
-fn claims(world: &World) -> bool {
-    matches!(plan::plan(world).node, Some(Action::WriteLineage { lineage, .. }) if lineage.state == LineageState::Forming)
-}
-
-/// Returns the gossiped state of an empty node that has replaced node `n` on its machine, and knows the lineage.
-fn replacement(lineage: &Lineage, n: usize) -> NodeState {
-    NodeState {
-        known: Some(lineage_summary(lineage)),
-        store: StoreState::Lineage(lineage.lineage),
-        ..empty_state(n, node(n + 40))
-    }
-}
-
 /// Returns node 53 on machine 3, which is in the stored member list and has persisted that it is joining.
 fn joining_member(data: DataDir) -> (World, Lineage) {
-    let mut live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let mut live = live_lineage(3);
     let joined = Membership { member: MemberId(0x77), archive: None, ..membership(&live, 1) };
     live.members[2] = StoredMember {
         node: Some(node(53)),
@@ -159,7 +141,7 @@ fn moved_initial_member_retires_once_others_serve() {
 /// never proves the disk lost.
 #[test]
 fn restore_waits_for_a_volume_that_may_be_reattached() {
-    let mut live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let mut live = live_lineage(3);
     live.members.iter_mut().for_each(|member| member.mounted = true);
     let restores = |minutes: u64, same_machine: bool, mounted: bool| {
         let mut world = worlds::empty_node(3, true);
@@ -210,7 +192,7 @@ fn restart_to_open_the_client_port_waits_for_a_loading_member() {
 /// While a peer reports a newer lineage object whose copy has not arrived yet, no restore is based on the older one.
 #[test]
 fn restore_waits_for_a_newer_lineage_object_that_a_peer_reports() {
-    let old = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let old = live_lineage(3);
     let mut world = worlds::empty_node(3, true);
     world.identity.as_mut().unwrap().node = node(41);
     world.recall.lineage = Some(old.clone());
@@ -229,7 +211,7 @@ fn restore_waits_for_a_newer_lineage_object_that_a_peer_reports() {
 /// spreads it.
 #[test]
 fn leader_updates_the_gossiped_member_list_without_a_store() {
-    let live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let live = live_lineage(3);
     let mut world = worlds::leader(&live);
     (world.policy.has_store, world.store) = (false, None);
     assert!(plan::plan(&world).node.is_none(), "{}", plan::plan(&world).report);
@@ -267,7 +249,7 @@ fn leader_updates_the_gossiped_member_list_without_a_store() {
 /// remaining nodes join that one.
 #[test]
 fn node_follows_a_majority_that_bootstrapped_another_cluster() {
-    let dead = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let dead = live_lineage(3);
     let mut other = dead.clone();
     (other.lineage, other.claim.nonce, other.nonce) =
         (e2d_core::base::id::LineageId(0xb0b), e2d_core::base::id::Nonce(0xb), e2d_core::base::id::Nonce(0xb));

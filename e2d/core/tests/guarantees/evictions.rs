@@ -3,15 +3,16 @@
 //! Expectations are computed from the observations, independently of the planner.
 
 use crate::choices::{Scene, cases, scenes_of};
+use crate::planned::after_saving_state;
 use crate::situations::{MEMBERSHIP_CHANGES, QUARANTINES};
-use crate::worlds::{self, add_peer, addr, ago, empty_state, initial_member, lineage, node};
+use crate::worlds::{self, add_peer, addr, ago, empty_state, initial_member, live_lineage, node, peer_state_mut};
 use e2d_core::base::id::{MemberId, NodeId};
 use e2d_core::decision::action::{Action, Kind};
 use e2d_core::decision::reason::Reason;
 use e2d_core::decision::safety::{self, PRESENCE_TIMEOUT};
 use e2d_core::observe::{Member, Process, World};
 use e2d_core::plan;
-use e2d_core::state::lineage::{ClaimKind, Lineage, LineageState, StoredMember};
+use e2d_core::state::lineage::{Lineage, StoredMember};
 use e2d_core::state::local_state::Phase;
 use e2d_core::state::node_state::{EtcdState, NodeState};
 use proptest::prelude::*;
@@ -194,18 +195,10 @@ proptest! {
     }
 }
 
-fn after_saving_state(world: &World) -> World {
-    let mut world = world.clone();
-    if let Some(Action::Recall(saved)) = plan::plan(&world).node {
-        world.on_cluster_state_saved(*saved);
-    }
-    world
-}
-
 /// Returns the leader of three members and the third member's ID. Gossip and etcd have not heard from that member for
 /// the given seconds.
 fn one_unreachable(gossip: u64, etcd: u64) -> (World, MemberId) {
-    let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let lineage = live_lineage(3);
     let mut world = worlds::leader(&lineage);
     let dead = lineage.initial_member_id(&initial_member(3));
     world.etcd.heard.insert(dead, ago(etcd));
@@ -254,7 +247,7 @@ fn gossip_timeout_starts_when_the_peer_is_declared_dead() {
 /// are stale.
 #[test]
 fn stale_peer_traffic_counters_remove_no_member() {
-    let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let lineage = live_lineage(3);
     let (mut world, _) = one_unreachable(4_000, 4_000);
     // Two voters are left, and gossip has lost the other one.
     let gone = lineage.initial_member_id(&initial_member(2));
@@ -360,7 +353,7 @@ fn no_learner_is_added_while_a_voter_is_unreachable() {
 /// asks for it.
 #[test]
 fn quarantine_evidence_requires_a_retired_or_unserved_disk() {
-    let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let lineage = live_lineage(3);
     for phase in [Phase::Empty, Phase::Founding, Phase::Joining, Phase::Member, Phase::Sealed, Phase::Abandoned] {
         for opened in [false, true] {
             let mut world = worlds::node_with_data(&lineage, phase);
@@ -386,7 +379,7 @@ fn promotion_waits_for_the_stored_member_list() {
 
 /// Returns the leader of two voters, and a learner that has caught up.
 fn caught_up() -> (World, MemberId) {
-    let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let lineage = live_lineage(3);
     let mut world = worlds::leader(&lineage);
     let learner = lineage.initial_member_id(&initial_member(3));
     world.etcd.members.iter_mut().for_each(|seen| seen.value[2].learner = true);
@@ -401,7 +394,7 @@ fn caught_up() -> (World, MemberId) {
 /// S12: a new leader has not monitored the followers for long enough to consider any of them unreachable.
 #[test]
 fn new_leader_waits_a_full_timeout_before_removing_a_member() {
-    let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let lineage = live_lineage(3);
     let mut world = worlds::leader(&lineage);
     let unreachable = lineage.initial_member_id(&initial_member(3));
     world.etcd.heard.remove(&unreachable);
@@ -419,7 +412,7 @@ fn new_leader_waits_a_full_timeout_before_removing_a_member() {
 /// time.
 #[test]
 fn replacement_is_ignored_while_etcd_hears_the_old_member() {
-    let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let lineage = live_lineage(3);
     let mut world = worlds::leader(&lineage);
     let old = lineage.initial_member_id(&initial_member(3));
     let peer = world.peers.remove(&node(3)).unwrap();
@@ -439,7 +432,7 @@ fn replacement_is_ignored_while_etcd_hears_the_old_member() {
 /// S13: a node that was invited and never joined does not block other nodes from joining.
 #[test]
 fn unused_member_slot_is_offered_to_another_node() {
-    let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let lineage = live_lineage(3);
     let mut world = worlds::leader(&lineage);
     world.policy.size = 5;
     let known = world.lineage().map(worlds::lineage_summary);
@@ -461,7 +454,7 @@ fn unused_member_slot_is_offered_to_another_node() {
 #[test]
 fn a_learner_that_stalls_is_removed_by_a_new_leader_too() {
     let (mut world, learner) = caught_up();
-    world.peers.get_mut(&node(3)).unwrap().word.as_mut().unwrap().progress = None;
+    peer_state_mut(&mut world, 3).progress = None;
     world.etcd.heard.insert(learner, ago(4_000));
     assert!(world.sponsored.is_empty(), "another leader added the learner");
     assert_eq!(removes(&world), Some(learner));

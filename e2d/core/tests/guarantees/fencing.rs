@@ -1,6 +1,6 @@
 //! S6, S16: a fenced member keeps writes that the newer epoch lacks.
 
-use crate::worlds::{NOW, add_peer, leader, lineage, member_state, node_with_data, see_store};
+use crate::worlds::{NOW, add_peer, leader, lineage, live_lineage, member_state, node_with_data, see_store};
 use e2d_core::base::code::Code;
 use e2d_core::base::id::Revision;
 use e2d_core::decision::action::{Action, StopReason};
@@ -12,7 +12,7 @@ use e2d_core::state::local_state::Phase;
 use std::time::Duration;
 
 fn old() -> Lineage {
-    lineage(3, 1, LineageState::Live, ClaimKind::Birth)
+    live_lineage(3)
 }
 
 /// Epoch 2, restored from revision 40 of epoch 1.

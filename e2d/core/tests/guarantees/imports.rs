@@ -1,18 +1,19 @@
 //! S2, S7: another tool's backup is used only on request, and all nodes restore the same one.
 
 use crate::choices::Choices;
-use crate::worlds::{self, add_peer, empty_state, lineage, node, snapshot};
+use crate::planned::report;
+use crate::worlds::{self, add_peer, empty_state, live_lineage, node, peer_state_mut, snapshot, store_view_mut};
 use e2d_core::base::id::{Epoch, LineageId, Revision};
 use e2d_core::decision::action::Action;
-use e2d_core::observe::{OtherBackups, SnapshotInfo, StoreView, UnreadableSnapshot, World};
+use e2d_core::observe::{OtherBackups, SnapshotInfo, UnreadableSnapshot, World};
 use e2d_core::plan;
-use e2d_core::state::lineage::{ClaimKind, LineageState};
+use e2d_core::state::lineage::ClaimKind;
 use e2d_core::state::node_state::{NodeState, StoreState};
 use std::time::Duration;
 
 /// Returns another tool's backup, as an import stores it.
 fn imported(revision: i64, verified: bool) -> SnapshotInfo {
-    let any = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let any = live_lineage(3);
     let lineage = LineageId(0x01d + u128::from(revision.unsigned_abs()));
     SnapshotInfo { lineage, epoch: Epoch(0), ..snapshot(&any, revision, node(0), verified) }
 }
@@ -24,7 +25,7 @@ pub(crate) fn old_backups(choices: &mut Choices<'_>, size: usize) -> World {
     let count = choices.pick(3);
     let snapshots = (50..).take(count).map(|revision| imported(revision, choices.chance(80))).collect();
     worlds::see_store(&mut world, None, snapshots);
-    view(&mut world).others = OtherBackups::Old;
+    store_view_mut(&mut world).others = OtherBackups::Old;
     for n in 2..=size {
         let state = NodeState { store: StoreState::ArchivesOnly, ..empty_state(n, node(n)) };
         add_peer(&mut world, n, state, Duration::from_secs(30));
@@ -32,19 +33,10 @@ pub(crate) fn old_backups(choices: &mut Choices<'_>, size: usize) -> World {
     world
 }
 
-fn view(world: &mut World) -> &mut StoreView {
-    &mut world.store.as_mut().unwrap().value
-}
-
 fn ready(snapshots: Vec<SnapshotInfo>) -> World {
     let mut world = old_backups(&mut Choices::new(&[]), 3);
-    view(&mut world).archives = snapshots;
+    store_view_mut(&mut world).archives = snapshots;
     world
-}
-
-/// Returns the planned action, or the reason for waiting.
-fn report(world: &World) -> String {
-    plan::plan(world).report.to_string()
 }
 
 /// S2: e2d cannot tell which cluster these backups belong to, or whether that cluster is gone.
@@ -71,7 +63,7 @@ fn one_node_imports_the_backup_for_all_nodes() {
     );
     second.peers.remove(&node(3));
     assert!(report(&second).contains(&format!("(WaitingForPeer): node {}", node(1))), "{}", report(&second));
-    world.peers.get_mut(&node(3)).unwrap().word.as_mut().unwrap().has_data = true;
+    peer_state_mut(&mut world, 3).has_data = true;
     assert!(report(&world).contains("(PeerHasData)"), "{}", report(&world));
 }
 
@@ -96,7 +88,7 @@ fn import_is_blocked_by_backups_that_may_be_newer() {
     let of_an_epoch = SnapshotInfo { epoch: Epoch(1), ..imported(10, true) };
     assert!(report(&ready(vec![imported(50, true), of_an_epoch])).contains("(OrphanedBackups)"));
     let mut world = ready(vec![imported(50, true)]);
-    view(&mut world).others = OtherBackups::Ours;
+    store_view_mut(&mut world).others = OtherBackups::Ours;
     assert!(report(&world).contains("(OrphanedBackups)"));
     let mut world = ready(vec![imported(50, true)]);
     let unreadable = |revision| UnreadableSnapshot {
@@ -105,8 +97,8 @@ fn import_is_blocked_by_backups_that_may_be_newer() {
         revision: Revision(revision),
         why: "its key is not given".to_owned(),
     };
-    view(&mut world).closed = vec![unreadable(50)];
+    store_view_mut(&mut world).closed = vec![unreadable(50)];
     assert!(report(&world).contains("begin import of epoch 1"), "{}", report(&world));
-    view(&mut world).closed = vec![unreadable(51)];
+    store_view_mut(&mut world).closed = vec![unreadable(51)];
     assert!(report(&world).contains("its key is not given"), "{}", report(&world));
 }

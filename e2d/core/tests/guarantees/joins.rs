@@ -1,14 +1,14 @@
 //! S10, S11: how an empty node accepts an invitation to join.
 
 use crate::worlds::{
-    self, LINEAGE, add_peer, ago, invitation_for, lineage, lineage_summary, member_state, membership, node, url,
+    self, LINEAGE, add_peer, ago, invitation_for, lineage_summary, live_lineage, member_state, membership, node, url,
 };
 use e2d_core::base::id::{BootId, MemberId};
 use e2d_core::decision::action::{Action, Cluster};
 use e2d_core::observe::World;
 use e2d_core::plan;
 use e2d_core::protocol::startup_check::StartupReply;
-use e2d_core::state::lineage::{ClaimKind, Lineage, LineageState};
+use e2d_core::state::lineage::Lineage;
 use e2d_core::state::local_state::{PeerPosition, Phase};
 use std::time::Duration;
 
@@ -17,7 +17,7 @@ const LEARNER: MemberId = MemberId(0x1ea2);
 /// Returns an empty node at member 3's address, which the leader invites to join, and the lineage object, which still
 /// lists member 3.
 fn invited() -> (World, Lineage) {
-    let live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let live = live_lineage(3);
     let mut world = worlds::empty_node(3, true);
     world.identity.as_mut().unwrap().node = node(43);
     world.me.peer_url = url(3);

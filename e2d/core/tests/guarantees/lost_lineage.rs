@@ -1,11 +1,12 @@
 //! S2, S3: `--lineage` restores the latest backup after the lineage object and all disks are lost.
 
 use crate::choices::{Choices, Scene, cases, scenes_of};
+use crate::planned::report;
 use crate::situations::EPOCH_STARTS;
-use crate::worlds::{self, add_peer, empty_state, lineage, node, snapshot};
+use crate::worlds::{self, add_peer, empty_state, lineage, node, snapshot, store_view_mut};
 use e2d_core::base::id::{Digest, Epoch, LineageId, Revision, SnapshotId};
 use e2d_core::decision::action::Action;
-use e2d_core::observe::{Seen, SnapshotInfo, StoreView, UnreadableSnapshot, World};
+use e2d_core::observe::{Seen, SnapshotInfo, UnreadableSnapshot, World};
 use e2d_core::plan;
 use e2d_core::state::lineage::{ClaimKind, Lineage, LineageState, Pinned};
 use e2d_core::state::node_state::{NodeState, StoreState};
@@ -44,10 +45,6 @@ fn lost() -> (World, SnapshotInfo) {
     (world, final_snapshot)
 }
 
-fn view(world: &mut World) -> &mut StoreView {
-    &mut world.store.as_mut().unwrap().value
-}
-
 /// Returns the lineage object if the node plans to create it with a restore claim.
 fn restore_claim(world: &World) -> Option<Box<Lineage>> {
     match plan::plan(world).node {
@@ -56,10 +53,6 @@ fn restore_claim(world: &World) -> Option<Box<Lineage>> {
         }
         _ => None,
     }
-}
-
-fn report(world: &World) -> String {
-    plan::plan(world).report.to_string()
 }
 
 proptest! {
@@ -94,7 +87,7 @@ proptest! {
 #[test]
 fn lost_lineage_is_restored_only_on_request() {
     let (mut world, final_snapshot) = lost();
-    view(&mut world).archives.push(SnapshotInfo { lineage: LineageId(1), epoch: Epoch(9), ..final_snapshot });
+    store_view_mut(&mut world).archives.push(SnapshotInfo { lineage: LineageId(1), epoch: Epoch(9), ..final_snapshot });
     let next = restore_claim(&world).unwrap();
     assert_eq!((next.lineage, next.epoch, next.state), (final_snapshot.lineage, Epoch(100_005), LineageState::Forming));
     assert_eq!(next.claim.source.map(|source| source.archive), Some(final_snapshot.id));
@@ -116,7 +109,7 @@ fn final_snapshot_that_contradicts_the_deltas_is_not_restored() {
 #[test]
 fn missing_requested_lineage_blocks_bootstrap() {
     let (mut world, _) = lost();
-    view(&mut world).archives.clear();
+    store_view_mut(&mut world).archives.clear();
     assert!(report(&world).contains("(LineageNotFound)"), "{}", report(&world));
 }
 
@@ -127,7 +120,7 @@ fn lost_lineage_is_restored_from_the_newest_snapshot() {
     let (mut world, final_snapshot) = lost();
     let id = SnapshotId(Digest([5; 32]));
     let (revision, term) = (Revision(55), final_snapshot.term + 1);
-    view(&mut world).archives.push(SnapshotInfo {
+    store_view_mut(&mut world).archives.push(SnapshotInfo {
         id,
         revision,
         reaches: revision,
@@ -137,7 +130,8 @@ fn lost_lineage_is_restored_from_the_newest_snapshot() {
     });
     assert_eq!(restore_claim(&world).unwrap().claim.source.map(|source| source.archive), Some(id));
     let why = "its key is lost".to_owned();
-    view(&mut world).closed = vec![UnreadableSnapshot { lineage: None, epoch: Epoch(5), revision: Revision(2), why }];
+    store_view_mut(&mut world).closed =
+        vec![UnreadableSnapshot { lineage: None, epoch: Epoch(5), revision: Revision(2), why }];
     assert!(report(&world).contains("its key is lost"), "{}", report(&world));
 }
 

@@ -1,27 +1,24 @@
 //! S1, S3, S11, S13: which machine a recorded address identifies, and which node may report for it.
 
+use crate::planned::claims;
 use crate::worlds::{
-    self, add_peer, empty_state, leader, lineage, member_state, membership, node, see_store, snapshot, url,
+    self, add_peer, empty_state, leader, live_lineage, member_state, membership, node, see_store, snapshot, url,
 };
 use e2d_core::decision::action::Action;
 use e2d_core::decision::safety;
 use e2d_core::observe::World;
 use e2d_core::plan::{self, stored_members};
 use e2d_core::protocol::startup_check::StartupReply;
-use e2d_core::state::lineage::{ClaimKind, Lineage, LineageState};
+use e2d_core::state::lineage::Lineage;
 use e2d_core::state::local_state::Phase;
 use std::time::Duration;
 
 const HOUR: Duration = Duration::from_hours(1);
 
-fn claims(world: &World) -> bool {
-    matches!(plan::plan(world).node, Some(Action::WriteLineage { lineage, .. }) if lineage.state == LineageState::Forming)
-}
-
 /// Returns an empty node with this machine ID and peer URL. Its store lists a single member at the same URL, on the
 /// machine `recorded`.
 fn at_single_member_address(machine: &str, peer_url: &str, recorded: &str) -> World {
-    let mut live = lineage(1, 1, LineageState::Live, ClaimKind::Birth);
+    let mut live = live_lineage(1);
     (live.members[0].peer_url, live.members[0].machine) = (peer_url.to_owned(), Some(recorded.to_owned()));
     let mut world = worlds::empty_node(1, true);
     world.identity.as_mut().unwrap().node = node(41);
@@ -57,7 +54,7 @@ fn loopback_address_proves_replacement_only_on_the_same_machine() {
 #[test]
 fn partly_adopted_cluster_restarts() {
     let restarts = |size: usize, under_e2d: usize, answers: usize| {
-        let mut live = lineage(size, 1, LineageState::Live, ClaimKind::Birth);
+        let mut live = live_lineage(size);
         live.members.iter_mut().skip(under_e2d).for_each(|member| member.node = None);
         let mut world = worlds::node_with_data(&live, Phase::Member);
         world.recall.members.clone_from(&live.members);
@@ -79,7 +76,7 @@ fn partly_adopted_cluster_restarts() {
 /// S3: proof that a disk is lost must refer to the machine that it was last on, not the one that it started on.
 #[test]
 fn stored_member_follows_its_disk_to_another_machine() {
-    let live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let live = live_lineage(3);
     let mut world = leader(&live);
     let mut state = member_state(&live, 2);
     (state.machine, state.mounted) = ("new".to_owned(), true);
@@ -109,7 +106,7 @@ fn stored_member_follows_its_disk_to_another_machine() {
 /// either.
 #[test]
 fn member_listed_by_hostname_is_replaced() {
-    let mut live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let mut live = live_lineage(3);
     let mut world = leader(&live);
     let by_name = |world: &mut World| {
         for (n, member) in (1..).zip(&mut world.etcd.members.as_mut().unwrap().value) {
@@ -148,7 +145,7 @@ fn member_listed_by_hostname_is_replaced() {
 /// S10: an invitation lists every peer URL of every member, as etcd requires.
 #[test]
 fn invitation_lists_all_peer_urls_of_a_member() {
-    let live: Lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let live: Lineage = live_lineage(3);
     let mut world = leader(&live);
     let listed = &mut world.etcd.members.as_mut().unwrap().value;
     listed[1].more_urls = vec!["http://192.168.0.2:2380".to_owned()];
@@ -165,7 +162,7 @@ fn invitation_lists_all_peer_urls_of_a_member() {
 /// gets time to be attached to another instance.
 #[test]
 fn terminated_instance_proves_an_unreachable_member_gone() {
-    let mut live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let mut live = live_lineage(3);
     live.members[2].instance = Some("i-3".to_owned());
     let removes = |live: &Lineage, is_heard: bool, after: Duration| {
         let mut world = leader(live);

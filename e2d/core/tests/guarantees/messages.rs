@@ -1,7 +1,7 @@
 //! S21: every wait and action has a readable message that includes its values.
 
 use crate::choices::{Scene, cases, scenes};
-use crate::worlds::{self, addr, lineage, membership, node, url};
+use crate::worlds::{self, addr, lineage, live_lineage, membership, node, url};
 use e2d_core::base::id::{ClusterId, Digest, Epoch, LineageId, MemberId, Revision, SnapshotId};
 use e2d_core::decision::action::{Action, Cluster, Launch, Refusal, StopReason};
 use e2d_core::decision::reason::Reason;
@@ -415,7 +415,7 @@ fn every_action_message_is_readable_and_has_its_values() {
 /// A report puts the decision's name before its verdict. An empty report reads "nothing to do".
 #[test]
 fn a_report_names_its_decisions() {
-    let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let lineage = live_lineage(3);
     let leader = worlds::leader(&lineage);
     assert_eq!(plan::plan(&leader).report.to_string(), "nothing to do");
     let blind = e2d_core::observe::World { data: None, ..leader };

@@ -10,6 +10,7 @@
 
 use crate::choices::{cases, scenes};
 use crate::observation_loss::{self, Loss};
+use crate::planned::after_saving_state;
 use crate::situations::{ALL, generate};
 use e2d_core::base::id::{MemberId, NodeId};
 use e2d_core::decision::action::{Action, Kind};
@@ -249,16 +250,6 @@ fn hides_newer_lineage(world: &World, loss: Loss) -> bool {
     );
     // The object is still new after a failed attempt to save it.
     carries && intended(&World { failures: BTreeMap::new(), ..world.clone() }).learns
-}
-
-/// Returns the world after the node has saved a newly learned lineage object, which it does before any membership
-/// change.
-fn after_saving_state(world: &World) -> World {
-    let mut world = world.clone();
-    if let Some(Action::Recall(saved)) = plan::plan(&world).node {
-        world.on_cluster_state_saved(*saved);
-    }
-    world
 }
 
 fn peer_confirmed_quorum(world: &World) -> bool {

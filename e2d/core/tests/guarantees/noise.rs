@@ -1,7 +1,9 @@
 //! Mutations that make a generated world unusual or contradictory.
 
 use crate::choices::Choices;
-use crate::worlds::{LINEAGE, NOW, addr, empty_state, lineage, lineage_summary, member_state, node, snapshot, url};
+use crate::worlds::{
+    LINEAGE, NOW, addr, empty_state, lineage, lineage_summary, live_lineage, member_state, node, snapshot, url,
+};
 use e2d_core::base::id::{BootId, LineageId, MemberId, NodeId, Nonce};
 use e2d_core::decision::action::Kind;
 use e2d_core::observe::{
@@ -132,7 +134,7 @@ fn store(choices: &mut Choices<'_>, world: &mut World) {
                 5 => seen.at = at,
                 6 => seen.value.others = choices.one_of(&[OtherBackups::Ours, OtherBackups::Old]),
                 7 => {
-                    let from = lineage(size, 1, LineageState::Live, ClaimKind::Birth);
+                    let from = live_lineage(size);
                     let verified = choices.chance(70);
                     seen.value.archives.push(snapshot(&from, 30, node(choices.pick(3)), verified));
                 }
@@ -167,7 +169,7 @@ fn peer(choices: &mut Choices<'_>, world: &mut World) {
             crate::worlds::add_peer(world, 7, stranger, age);
         }
         8 => {
-            let live = lineage(size, 1, LineageState::Live, ClaimKind::Birth);
+            let live = live_lineage(size);
             peer.word = Some(member_state(&live, 1 + which));
         }
         n => {

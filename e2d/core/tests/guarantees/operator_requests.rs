@@ -1,7 +1,7 @@
 //! S4, S5: an operator's removal request is refused if it would break quorum or the member is alive.
 
 use crate::choices::{Scene, cases, scenes};
-use crate::worlds::{self, ago, lineage};
+use crate::worlds::{self, ago, healthy_leader, lineage};
 use e2d_core::base::id::MemberId;
 use e2d_core::decision::reason::Reason;
 use e2d_core::decision::safety;
@@ -10,11 +10,6 @@ use e2d_core::operator::{self, RequestRefusedError};
 use e2d_core::state::lineage::{ClaimKind, LineageState};
 use proptest::prelude::*;
 use std::time::Duration;
-
-/// Returns the leader of `size` voters, all of them reachable.
-fn cluster(size: usize) -> World {
-    worlds::leader(&lineage(size, 1, LineageState::Live, ClaimKind::Birth))
-}
 
 fn ids(world: &World) -> Vec<MemberId> {
     let me = world.state.place.unwrap().member;
@@ -30,7 +25,7 @@ fn make_unreachable(world: &mut World, member: MemberId) {
 
 #[test]
 fn operator_can_remove_an_unreachable_member_without_proof_of_loss() {
-    let mut world = cluster(3);
+    let mut world = healthy_leader(3);
     let dead = ids(&world)[0];
     make_unreachable(&mut world, dead);
     assert!(
@@ -47,7 +42,7 @@ fn operator_can_remove_an_unreachable_member_without_proof_of_loss() {
 
 #[test]
 fn removing_a_live_member_is_refused() {
-    let mut world = cluster(3);
+    let mut world = healthy_leader(3);
     let (one, me) = (ids(&world)[0], world.state.place.unwrap().member);
     for member in [one, me] {
         let refused = operator::remove(&world, member, "an operator").unwrap_err();
@@ -60,13 +55,13 @@ fn removing_a_live_member_is_refused() {
 
 #[test]
 fn removal_needs_quorum_and_a_current_stored_member_list() {
-    let mut world = cluster(3);
+    let mut world = healthy_leader(3);
     let [one, other] = ids(&world)[..] else { panic!() };
     make_unreachable(&mut world, one);
     make_unreachable(&mut world, other);
     let at_risk = Reason::QuorumAtRisk { member: one, present: 1, voters: 2 };
     assert_eq!(operator::remove(&world, one, "an operator").unwrap_err(), RequestRefusedError::Unsafe(at_risk));
-    let mut world = cluster(3);
+    let mut world = healthy_leader(3);
     make_unreachable(&mut world, one);
     world.recall.lineage.as_mut().unwrap().members.retain(|recorded| recorded.member == one);
     let lags = Reason::RecordLags { member: one };
@@ -75,7 +70,7 @@ fn removal_needs_quorum_and_a_current_stored_member_list() {
 
 #[test]
 fn follower_refuses_requests_and_names_the_leader() {
-    let mut world = cluster(3);
+    let mut world = healthy_leader(3);
     let one = ids(&world)[0];
     world.etcd.status.as_mut().unwrap().value.leader = Some(one);
     let refused = operator::remove(&world, one, "an operator").unwrap_err();
@@ -83,7 +78,7 @@ fn follower_refuses_requests_and_names_the_leader() {
     assert!(refused.to_string().contains(&one.to_string()), "{refused}");
     assert!(matches!(operator::check_snapshot(&world), Err(RequestRefusedError::NotLeading { .. })));
     assert!(matches!(operator::choose_transfer_target(&world), Err(RequestRefusedError::NotLeading { .. })));
-    let unknown = operator::remove(&cluster(3), MemberId(99), "an operator").unwrap_err();
+    let unknown = operator::remove(&healthy_leader(3), MemberId(99), "an operator").unwrap_err();
     assert_eq!(unknown, RequestRefusedError::NoMember(MemberId(99)));
 }
 
@@ -104,7 +99,7 @@ fn snapshot_request_requires_the_current_epoch() {
 
 #[test]
 fn leadership_goes_to_the_voter_with_the_highest_index() {
-    let mut world = cluster(3);
+    let mut world = healthy_leader(3);
     let members: Vec<Member> = world.members().unwrap().to_vec();
     let [one, other] = ids(&world)[..] else { panic!() };
     let node = |id| members.iter().find(|member: &&Member| member.id == id).unwrap().node().unwrap();
@@ -117,7 +112,7 @@ fn leadership_goes_to_the_voter_with_the_highest_index() {
     assert_eq!(operator::choose_transfer_target(&world), Ok(other));
     make_unreachable(&mut world, other);
     assert_eq!(operator::choose_transfer_target(&world), Err(RequestRefusedError::HeirsAway));
-    assert_eq!(operator::choose_transfer_target(&cluster(1)), Err(RequestRefusedError::NoHeir));
+    assert_eq!(operator::choose_transfer_target(&healthy_leader(1)), Err(RequestRefusedError::NoHeir));
 }
 
 proptest! {

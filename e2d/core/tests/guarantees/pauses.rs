@@ -1,7 +1,11 @@
 //! S1, S3, S14: after a pause, restore or recovery, the old epoch never runs alongside the new one, and no data is
 //! lost.
 
-use crate::worlds::{self, LINEAGE, add_peer, ago, empty_state, lineage, membership, node, see_store, snapshot, url};
+use crate::planned::{retires_id, waits, writes};
+use crate::worlds::{
+    self, LINEAGE, add_peer, ago, empty_state, lineage, live_lineage, membership, node, peer_state_mut, see_store,
+    snapshot, url,
+};
 use e2d_core::base::id::{MemberId, Revision};
 use e2d_core::decision::action::Action;
 use e2d_core::decision::reason::Reason;
@@ -54,18 +58,6 @@ fn add_sealed_peer(world: &mut World, lineage: &Lineage, n: usize, index: u64) {
         ..empty_state(n, node(n))
     };
     add_peer(world, n, state, MINUTE);
-}
-
-pub(crate) fn writes(world: &World) -> Option<Lineage> {
-    match plan::plan(world).node {
-        Some(Action::WriteLineage { lineage, .. }) => Some(*lineage),
-        _ => None,
-    }
-}
-
-pub(crate) fn waits(world: &World) -> Option<Reason> {
-    let lines = plan::plan(world).report.lines;
-    lines.into_iter().find_map(|line| if let Verdict::Wait(reason) = line.verdict { Some(reason) } else { None })
 }
 
 /// Once a majority is sealed, the node with the newest log entry takes the final snapshot. That snapshot is pinned only
@@ -121,7 +113,7 @@ fn a_crash_looping_member_does_not_reuse_a_periodic_snapshot() {
 
 #[test]
 fn a_restore_that_needs_missing_credentials_does_not_stop_the_cluster() {
-    let live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let live = live_lineage(3);
     let (mut world, snapshot) = (worlds::leader(&live), snapshot(&live, 70, node(1), true));
     see_store(&mut world, Some(&live), vec![snapshot]);
     for has_credentials in [false, true] {
@@ -143,7 +135,7 @@ fn seal_counts_only_for_the_current_request() {
     let pausing = with_request(LineageState::Pausing, AfterPause::Rest);
     let mut world = sealed(&pausing, 900);
     add_sealed_peer(&mut world, &pausing, 2, 899);
-    world.peers.get_mut(&node(2)).unwrap().word.as_mut().unwrap().seal = Some(pausing.seq - 1);
+    peer_state_mut(&mut world, 2).seal = Some(pausing.seq - 1);
     assert_ne!(plan::plan(&world).node, Some(Action::Conserve));
 }
 
@@ -186,7 +178,7 @@ fn sealed_disk_is_kept_until_the_final_snapshot_is_listed() {
         automatic: false,
     });
     let mut world = sealed(&paused, 900);
-    assert!(matches!(plan::plan(&world).node, Some(Action::Remember(state)) if state.phase == Phase::Abandoned));
+    assert!(retires_id(&world));
     see_store(&mut world, Some(&paused), vec![]);
     assert_eq!(waits(&world), Some(Reason::ArchiveMissing(final_snapshot.id)));
 }
@@ -206,7 +198,7 @@ fn pause_known_only_through_gossip_does_not_stop_etcd() {
 /// keeps waiting for a member that is only unreachable.
 #[test]
 fn majority_proved_lost_triggers_automatic_recovery() {
-    let live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let live = live_lineage(3);
     let mut world = worlds::node_with_data(&live, Phase::Member);
     world.policy.recovers = true;
     for n in [2, 3] {
@@ -225,7 +217,7 @@ fn majority_proved_lost_triggers_automatic_recovery() {
 
 #[test]
 fn unsafe_pause_resume_and_recover_requests_are_refused() {
-    let live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let live = live_lineage(3);
     let mut world = worlds::leader(&live);
     let request = |world: &World, kind, lost: &[MemberId]| operator::request_epoch_end(world, kind, lost, "me");
     assert!(request(&world, RequestKind::Pause, &[]).is_ok());
@@ -282,7 +274,7 @@ fn paused_epoch_is_restored_from_the_pinned_snapshot() {
 /// is no longer part of its history.
 #[test]
 fn final_snapshot_counts_only_while_the_lineage_object_names_it() {
-    let live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let live = live_lineage(3);
     let taken = snapshot(&live, 70, node(1), true);
     let obsolete = SnapshotInfo { sealed: true, index: 9999, ..snapshot(&live, 85, node(1), true) };
     let mut world = worlds::leader(&live);
@@ -312,7 +304,7 @@ fn resume_restores_the_snapshot_if_the_disks_moved() {
     let moved = |world: &mut World| {
         for n in [2, 3] {
             add_sealed_peer(world, &paused, n, 900);
-            let state = world.peers.get_mut(&node(n)).unwrap().word.as_mut().unwrap();
+            let state = peer_state_mut(world, n);
             state.peer_url = url(n + 10);
         }
     };
@@ -394,7 +386,7 @@ fn final_snapshot_waits_until_sealed_disks_are_inspected() {
     let mut world = sealed(&pausing, 900);
     add_sealed_peer(&mut world, &pausing, 2, 950);
     add_peer(&mut world, 3, NodeState { store: StoreState::Lineage(LINEAGE), ..empty_state(3, node(43)) }, MINUTE);
-    let set_log = |world: &mut World, log| world.peers.get_mut(&node(2)).unwrap().word.as_mut().unwrap().log = log;
+    let set_log = |world: &mut World, log| peer_state_mut(world, 2).log = log;
     set_log(&mut world, None);
     assert_eq!(waits(&world), Some(Reason::WordsMissing(vec![node(2)])));
     set_log(&mut world, Some(LogTail::default()));
@@ -440,8 +432,7 @@ fn hold_does_not_interrupt_a_requested_restore() {
         paused.ending.as_mut().unwrap().automatic = automatic;
         let mut world = sealed(&paused, 900);
         world.hold = Some(Hold { reason: "hands off".to_owned(), remaining: MINUTE });
-        let retires =
-            matches!(plan::plan(&world).node, Some(Action::Remember(state)) if state.phase == Phase::Abandoned);
+        let retires = retires_id(&world);
         assert_eq!(retires, !automatic);
     }
 }
@@ -502,7 +493,7 @@ fn sole_survivor_retries_a_stalled_recovery_alone() {
 /// S3: an operator who set a hold may be about to reattach the disks, so no recovery or resume starts automatically.
 #[test]
 fn hold_blocks_automatic_recovery_and_resume() {
-    let live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let live = live_lineage(3);
     let mut world = worlds::node_with_data(&live, Phase::Member);
     world.policy.recovers = true;
     for n in [2, 3] {
@@ -553,7 +544,7 @@ fn resume_recreates_a_lost_lineage_object() {
 /// may have been deleted, or the nodes may have had no store before.
 #[test]
 fn recover_recreates_a_lost_lineage_object() {
-    let live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let live = live_lineage(3);
     let mut world = worlds::node_with_data(&live, Phase::Member);
     see_store(&mut world, None, vec![]);
     let lost: Vec<MemberId> = [2, 3].map(|n| live.initial_member_id(&worlds::initial_member(n))).to_vec();
@@ -583,7 +574,7 @@ fn recover_recreates_a_lost_lineage_object() {
 /// S16: a request for one cluster never affects another cluster whose store this node was configured with.
 #[test]
 fn request_is_refused_if_the_store_holds_another_lineage() {
-    let live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let live = live_lineage(3);
     let mut world = worlds::leader(&live);
     assert!(operator::request_epoch_end(&world, RequestKind::Pause, &[], "me").is_ok());
     let others = Lineage { lineage: e2d_core::base::id::LineageId(7), ..live };

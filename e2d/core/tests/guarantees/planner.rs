@@ -1,13 +1,13 @@
 //! Planning is deterministic for every world, and a hold blocks exactly the documented actions.
 
 use crate::choices::{Scene, cases, scenes};
-use crate::worlds;
+use crate::worlds::{self, live_lineage};
 use e2d_core::base::id::{Epoch, Nonce};
 use e2d_core::decision::action::{Action, Kind, StopReason};
 use e2d_core::decision::reason::Reason;
 use e2d_core::observe::{Gate, Hold, World};
 use e2d_core::plan::{self, Verdict};
-use e2d_core::state::lineage::{ClaimKind, LineageState};
+use e2d_core::state::lineage::LineageState;
 use e2d_core::state::local_state::Phase;
 use proptest::prelude::*;
 use std::time::Duration;
@@ -44,7 +44,7 @@ fn changes_the_cluster(action: &Action) -> bool {
 /// Counters read from disk or from the store may be at their maximum, and planning must still work.
 #[test]
 fn counters_at_their_maximum_do_not_break_the_plan() {
-    let mut lineage = worlds::lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let mut lineage = live_lineage(3);
     (lineage.seq, lineage.epoch) = (u64::MAX, Epoch(u64::MAX));
     let mut world = worlds::node_with_data(&lineage, Phase::Member);
     world.state.start = u64::MAX;

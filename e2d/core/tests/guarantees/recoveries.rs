@@ -1,14 +1,13 @@
 //! S3, S6: damaged data triggers automatic recovery only if no quorum is left, and never in a loop.
 
-use crate::worlds::{NOW, ago, leader, lineage, node, see_store, snapshot};
+use crate::worlds::{NOW, ago, leader, live_lineage, node, see_store, snapshot};
 use e2d_core::decision::action::{Action, Kind};
 use e2d_core::observe::{ExitCause, Failure, Process, SnapshotInfo, World};
 use e2d_core::plan::{Verdict, recover};
-use e2d_core::state::lineage::{ClaimKind, LineageState};
 use e2d_core::state::node_state::DataFault;
 
 fn failing(size: usize, cause: fn(String) -> ExitCause) -> World {
-    let lineage = lineage(size, 1, LineageState::Live, ClaimKind::Birth);
+    let lineage = live_lineage(size);
     let mut world = leader(&lineage);
     (world.policy.recovers, world.lineage_since, world.listening_since) = (true, ago(60), ago(60));
     see_store(&mut world, Some(&lineage), vec![snapshot(&lineage, 5, node(1), true)]);
@@ -28,7 +27,7 @@ fn a_crash_loop_triggers_recovery_only_until_a_final_snapshot_succeeds() {
     let mut world = failing(1, ExitCause::Crashed);
     assert!(recovers(&world));
     let snapshots = &mut world.store.as_mut().unwrap().value.archives;
-    let live = lineage(1, 1, LineageState::Live, ClaimKind::Birth);
+    let live = live_lineage(1);
     snapshots.push(SnapshotInfo { sealed: true, ..snapshot(&live, 5, node(1), true) });
     assert!(!recovers(&world));
 }

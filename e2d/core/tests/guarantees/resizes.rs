@@ -1,20 +1,20 @@
 //! S4, S5: resize and drain requests, the steps that follow, and the decisions that depend on the size.
 
-use crate::worlds::{self, ago, lineage, node};
+use crate::worlds::{self, ago, live_lineage, node, peer_state_mut};
 use e2d_core::base::code::Code;
 use e2d_core::decision::action::Action;
 use e2d_core::observe::{Hold, World};
 use e2d_core::operator::resize::request;
 use e2d_core::plan::{self, Verdict, node_state};
 use e2d_core::protocol::resize::{Change, Preview};
-use e2d_core::state::lineage::{ClaimKind, Lineage, LineageState};
+use e2d_core::state::lineage::Lineage;
 use e2d_core::state::node_state::{NodeState, StoreState};
 use e2d_core::state::rollout::{Rollout, Target};
 use std::time::Duration;
 
 /// Returns the healthy leader of `size` voters, with spares on the following machines.
 fn cluster(size: usize, spares: usize) -> World {
-    let live = lineage(size, 1, LineageState::Live, ClaimKind::Birth);
+    let live = live_lineage(size);
     let mut world = worlds::leader(&live);
     for n in size + 1..=size + spares {
         let (known, store) = (Some(worlds::lineage_summary(&live)), StoreState::Lineage(live.lineage));
@@ -26,15 +26,11 @@ fn cluster(size: usize, spares: usize) -> World {
         );
     }
     for n in 2..=size + spares {
-        state(&mut world, n).versions = node_state::own_state(&world).versions;
+        peer_state_mut(&mut world, n).versions = node_state::own_state(&world).versions;
     }
     let members = world.recall.members.clone();
     store(&mut world, Lineage { members, ..live });
     world
-}
-
-fn state(world: &mut World, n: usize) -> &mut NodeState {
-    world.peers.get_mut(&node(n)).unwrap().word.as_mut().unwrap()
 }
 
 fn store(world: &mut World, lineage: Lineage) {
@@ -70,7 +66,7 @@ type Fault = fn(&mut World);
 const DEGRADED: [Fault; 5] = [
     |world| world.etcd.heard.values_mut().take(1).for_each(|at| *at = ago(4)),
     |world| world.peers.get_mut(&node(2)).unwrap().alive = false,
-    |world| state(world, 3).progress = None,
+    |world| peer_state_mut(world, 3).progress = None,
     |world| world.etcd.accord.alarm = true,
     |world| world.etcd.full.extend(world.state.place.map(|place| place.member)),
 ];
@@ -79,8 +75,8 @@ const DEGRADED: [Fault; 5] = [
 fn unsafe_resize_and_drain_requests_are_refused() {
     let others: [(Fault, Code); 5] = [
         (start_upgrade, Code::UpgradeInProgress),
-        (|world| state(world, 2).versions = None, Code::ResizeBlocked),
-        (|world| state(world, 5).versions = None, Code::ResizeBlocked),
+        (|world| peer_state_mut(world, 2).versions = None, Code::ResizeBlocked),
+        (|world| peer_state_mut(world, 5).versions = None, Code::ResizeBlocked),
         (|world| world.policy.has_store = false, Code::StoreNotConfigured),
         (|world| world.hold = Some(Hold { reason: "test".into(), remaining: Duration::MAX }), Code::HoldActive),
     ];
@@ -103,7 +99,7 @@ fn single_member_grows_only_if_spares_can_reach_it_and_its_store() {
     let mut world = cluster(1, 2);
     world.etcd.members.as_mut().unwrap().value[0].peer_url = "http://127.0.0.1:2380".into();
     assert_eq!(refusal(&world, &Change::Size(3)), Code::ResizeBlocked);
-    state(&mut world, 2).store = StoreState::Absent;
+    peer_state_mut(&mut world, 2).store = StoreState::Absent;
     assert_eq!(refusal(&world, &Change::Size(3)), Code::ResizeNeedsSpares);
 }
 
@@ -112,7 +108,7 @@ fn shrink_keeps_the_leader_and_every_zone() {
     let mut world = cluster(5, 0);
     world.me.zone = Some("a".into());
     for (n, zone) in [(2, "a"), (3, "b"), (4, "a"), (5, "c")] {
-        state(&mut world, n).zone = Some(zone.into());
+        peer_state_mut(&mut world, n).zone = Some(zone.into());
     }
     assert_eq!(submit(&mut world, &Change::Size(3)).leaving, [node(2), node(4)]);
 }

@@ -1,16 +1,16 @@
 //! S4, S6, S12: a crash-looping member is resynced once, and only while all other voters are healthy.
 
-use crate::worlds::{NOW, ago, follower, lineage, node};
+use crate::planned::retires_id;
+use crate::worlds::{NOW, ago, follower, live_lineage, node, peer_state_mut};
 use e2d_core::decision::action::{Action, StopReason};
 use e2d_core::observe::{DataDir, ExitCause, Gate, Hold, Process, Seen, World};
 use e2d_core::plan::plan;
 use e2d_core::protocol::startup_check::StartupReply;
-use e2d_core::state::lineage::{ClaimKind, LineageState};
 use e2d_core::state::local_state::Phase;
 use std::time::Duration;
 
 fn after_exits(count: u32, cause: fn(String) -> ExitCause) -> World {
-    let mut world = follower(&lineage(3, 1, LineageState::Live, ClaimKind::Birth));
+    let mut world = follower(&live_lineage(3));
     for _ in 0..count {
         world.on_etcd_exited(Process::Exited { cause: cause("index out of range".to_owned()), at: NOW });
     }
@@ -33,7 +33,7 @@ fn resync_is_recorded_before_the_data_is_retired() {
     let Some(Action::Recall(saved)) = plan(&world).node else { panic!("{}", plan(&world).report) };
     assert_eq!(saved.resync, Some(node(1)));
     world.on_cluster_state_saved(*saved);
-    assert!(matches!(plan(&world).node, Some(Action::Remember(state)) if state.phase == Phase::Abandoned));
+    assert!(retires_id(&world));
 }
 
 #[test]
@@ -44,7 +44,7 @@ fn resync_is_skipped_if_already_tried_or_another_voter_is_unhealthy() {
         |world| world.recall.resync = Some(node(77)),
         |world| world.crashes.on_probation = true,
         |world| world.peers.get_mut(&node(2)).unwrap().alive = false,
-        |world| world.peers.get_mut(&node(2)).unwrap().word.as_mut().unwrap().crashing = true,
+        |world| peer_state_mut(world, 2).crashing = true,
         |world| world.recall.lineage.as_mut().unwrap().members[2].learner = true,
         |world| world.hold = Some(Hold { reason: "debugging".to_owned(), remaining: Duration::from_mins(1) }),
     ];

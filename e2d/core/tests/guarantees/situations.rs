@@ -4,7 +4,8 @@ use crate::choices::Choices;
 use crate::defrag_and_nospace::large_databases;
 use crate::worlds::{
     LINEAGE, NOW, add_peer, addr, ago, disk, empty_node, empty_state, initial_member, invitation_for, leader, lineage,
-    lineage_summary, make_follower, member_state, membership, name, node, node_with_data, see_store, snapshot, url,
+    lineage_summary, live_lineage, make_follower, member_state, membership, name, node, node_with_data, see_store,
+    snapshot, url,
 };
 use crate::{environment, noise};
 use e2d_core::base::id::{BootId, ClusterId, Epoch, LineageId, MemberId, Nonce, Revision};
@@ -102,7 +103,7 @@ fn bootstrap_claimed(choices: &mut Choices<'_>, size: usize) -> World {
 }
 
 fn bootstrap_live(choices: &mut Choices<'_>, size: usize) -> World {
-    let lineage = lineage(size, 1, LineageState::Live, ClaimKind::Birth);
+    let lineage = live_lineage(size);
     let mut world = node_with_data(&lineage, Phase::Founding);
     (world.data, world.state.ran, world.state.start) = (Some(DataDir::Empty), false, 0);
     world.promised = Some(lineage.claim.nonce);
@@ -267,7 +268,7 @@ fn leading(choices: &mut Choices<'_>, size: usize) -> World {
 
 /// A leader with a vacant member slot, and the node that is joining to fill it.
 fn leading_with_a_learner(choices: &mut Choices<'_>, size: usize) -> World {
-    let mut lineage = lineage(size, 1, LineageState::Live, ClaimKind::Birth);
+    let mut lineage = live_lineage(size);
     let mut world = leader(&lineage);
     let (slot, joining_node) = (size.max(2), node(size + 40));
     let lost = lineage.initial_member_id(&initial_member(slot));
@@ -329,7 +330,7 @@ fn leading_with_a_learner(choices: &mut Choices<'_>, size: usize) -> World {
 
 /// A member with its data, before or during its startup check.
 fn restarting(choices: &mut Choices<'_>, size: usize) -> World {
-    let lineage = lineage(size, 1, LineageState::Live, ClaimKind::Birth);
+    let lineage = live_lineage(size);
     let mut world =
         node_with_data(&lineage, choices.one_of(&[Phase::Member, Phase::Member, Phase::Founding, Phase::Joining]));
     world.recall.members.clone_from(&lineage.members);
@@ -397,7 +398,7 @@ fn startup_reply(choices: &mut Choices<'_>, lineage: &Lineage) -> StartupReply {
 
 /// An empty node next to a running cluster.
 fn joining(choices: &mut Choices<'_>, size: usize) -> World {
-    let lineage = lineage(size, 1, LineageState::Live, ClaimKind::Birth);
+    let lineage = live_lineage(size);
     let mut world = empty_node(size, true);
     world.me.peer_url = url(9);
     world.identity = world.identity.map(|identity| Identity { node: node(9), ..identity });
@@ -479,7 +480,7 @@ fn all_gone(choices: &mut Choices<'_>, size: usize) -> World {
 
 /// A node whose epoch has been superseded.
 fn newer_epoch(choices: &mut Choices<'_>, size: usize) -> World {
-    let old = lineage(size, 1, LineageState::Live, ClaimKind::Birth);
+    let old = live_lineage(size);
     let state = choices.one_of(&[LineageState::Forming, LineageState::Live]);
     let new = lineage(size, 2, state, ClaimKind::Restore);
     let phase = choices.one_of(&[Phase::Member, Phase::Member, Phase::Founding, Phase::Sealed]);
@@ -495,7 +496,7 @@ fn newer_epoch(choices: &mut Choices<'_>, size: usize) -> World {
 
 /// A node that has retired its ID, or is about to.
 fn leaving(choices: &mut Choices<'_>, size: usize) -> World {
-    let lineage = lineage(size, 1, LineageState::Live, ClaimKind::Birth);
+    let lineage = live_lineage(size);
     let mut world = leader(&lineage);
     if !choices.chance(30) {
         world.etcd = e2d_core::observe::Etcd::default();
@@ -516,7 +517,7 @@ fn leaving(choices: &mut Choices<'_>, size: usize) -> World {
 
 /// A node with etcd data but no lineage, which e2d has yet to adopt.
 fn unadopted(choices: &mut Choices<'_>, size: usize) -> World {
-    let lineage = lineage(size, 1, LineageState::Live, ClaimKind::Birth);
+    let lineage = live_lineage(size);
     let mut world = leader(&lineage);
     world.recall = SavedClusterState::default();
     see_store(&mut world, None, vec![]);

@@ -1,8 +1,9 @@
 //! S3, S7, S11, S16, S17: when etcd may start, and on which data.
 
 use crate::choices::{Scene, cases, scenes_of};
+use crate::planned::{launch, retires_id};
 use crate::situations::ETCD_STARTS;
-use crate::worlds::{self, ago, lineage, member_state, node};
+use crate::worlds::{self, ago, lineage, live_lineage, member_state, node};
 use e2d_core::base::id::{Epoch, LineageId, NodeId};
 use e2d_core::decision::action::{Action, Launch, Refusal, StopReason};
 use e2d_core::observe::{DataDir, ExitCause, Gate, Process, World};
@@ -14,14 +15,6 @@ use e2d_core::state::local_state::Phase;
 use e2d_core::state::node_state::{EtcdState, NodeState};
 use proptest::prelude::*;
 use std::time::Duration;
-
-/// Returns the etcd start that the node plans, if any.
-pub(crate) fn launch(world: &World) -> Option<Launch> {
-    match plan::plan(world).node {
-        Some(Action::Start(launch)) => Some(*launch),
-        _ => None,
-    }
-}
 
 /// Returns every epoch of a lineage that this node has seen, from any source.
 fn epochs_known(world: &World, lineage: e2d_core::base::id::LineageId) -> Vec<Epoch> {
@@ -143,7 +136,7 @@ fn late_initial_member_retires_once_the_others_are_gone() {
         for &n in gone {
             worlds::add_peer(&mut world, n, worlds::empty_state(n, node(n + 40)), Duration::from_secs(9));
         }
-        matches!(plan::plan(&world).node, Some(Action::Remember(state)) if state.phase == Phase::Abandoned)
+        retires_id(&world)
     };
     let restored = || worlds::disk(&worlds::membership(&lineage, 1));
     assert!(retires(&[2, 3], false, DataDir::Empty) && retires(&[2, 3], false, restored()));
@@ -154,17 +147,16 @@ fn late_initial_member_retires_once_the_others_are_gone() {
 /// S11: an initial member whose data is lost retires its node ID, unless its etcd never wrote anything.
 #[test]
 fn initial_member_with_missing_data_retires_its_id() {
-    let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let lineage = live_lineage(3);
     let mut world = worlds::node_with_data(&lineage, Phase::Founding);
     world.data = Some(DataDir::Empty);
-    let retires = |world: &World| matches!(plan::plan(world).node, Some(Action::Remember(state)) if state.phase == Phase::Abandoned);
-    assert!(retires(&world));
+    assert!(retires_id(&world));
     world.promised = Some(lineage.claim.nonce);
-    assert!(!retires(&world), "this process committed to the claim, and has not started etcd yet");
+    assert!(!retires_id(&world), "this process committed to the claim, and has not started etcd yet");
     (world.promised, world.launched) = (None, Some(lineage.claim.nonce));
-    assert!(!retires(&world), "etcd exited before it wrote anything");
+    assert!(!retires_id(&world), "etcd exited before it wrote anything");
     world.launched = Some(e2d_core::base::id::Nonce(1));
-    assert!(retires(&world), "the last start was for another claim");
+    assert!(retires_id(&world), "the last start was for another claim");
 }
 
 /// S16: etcd is not started on data whose cluster ID differs from the persisted one, in any phase.
@@ -174,7 +166,7 @@ fn data_of_another_cluster_is_refused() {
         let lineage = lineage(3, 2, LineageState::Live, ClaimKind::Restore);
         let mut world = worlds::node_with_data(&lineage, phase);
         world.promised = Some(lineage.claim.nonce);
-        let older = worlds::lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+        let older = live_lineage(3);
         world.data = Some(worlds::disk(&worlds::membership(&older, 1)));
         let plan = plan::plan(&world);
         assert!(matches!(plan.node, Some(Action::Refuse { .. })), "{phase:?}: {}", plan.report);
@@ -184,7 +176,7 @@ fn data_of_another_cluster_is_refused() {
 /// S6, S22: an etcd that exited because its data is from a newer version is not restarted, in any phase.
 #[test]
 fn etcd_is_not_restarted_after_rejecting_newer_data() {
-    let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let lineage = live_lineage(3);
     for phase in [Phase::Founding, Phase::Joining, Phase::Member] {
         let mut world = worlds::node_with_data(&lineage, phase);
         world.promised = Some(lineage.claim.nonce);
@@ -201,7 +193,7 @@ fn etcd_is_not_restarted_after_rejecting_newer_data() {
 /// move is detected from the peer URL that the disk has saved.
 #[test]
 fn hostname_in_the_member_list_is_not_a_moved_disk() {
-    let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let lineage = live_lineage(3);
     let mut world = worlds::node_with_data(&lineage, Phase::Member);
     world.recall.members.clone_from(&lineage.members);
     let here = world.me.peer_url.clone();
@@ -225,8 +217,8 @@ fn hostname_in_the_member_list_is_not_a_moved_disk() {
 /// bootstrapped after it, and to no other.
 #[test]
 fn spare_without_a_store_switches_to_the_succeeding_lineage() {
-    let dead = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
-    let bootstrapped = Lineage { lineage: LineageId(0xb0b), ..lineage(3, 1, LineageState::Live, ClaimKind::Birth) };
+    let dead = live_lineage(3);
+    let bootstrapped = Lineage { lineage: LineageId(0xb0b), ..live_lineage(3) };
     let mut world = worlds::empty_node(3, false);
     world.identity.as_mut().unwrap().node = node(9);
     world.me.peer_url = worlds::url(9);
@@ -255,7 +247,7 @@ fn spare_without_a_store_switches_to_the_succeeding_lineage() {
 /// S20: a node that is unsure of its own state makes no membership change.
 #[test]
 fn leader_that_cannot_read_its_disk_changes_no_member() {
-    let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let lineage = live_lineage(3);
     let mut world = worlds::leader(&lineage);
     let dead = lineage.initial_member_id(&worlds::initial_member(3));
     world.etcd.heard.insert(dead, ago(4_000));
@@ -280,7 +272,7 @@ fn leader_that_cannot_read_its_disk_changes_no_member() {
 /// S16: a member of an older epoch stops etcd once it knows a newer one, and quarantines its data once that is live.
 #[test]
 fn a_newer_epoch_fences_an_older_disk() {
-    let old = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let old = live_lineage(3);
     let mut world = worlds::leader(&old);
     let next = |state| Lineage { seq: 9, ..lineage(3, 2, state, ClaimKind::Restore) };
     world.recall.lineage = Some(next(LineageState::Forming));
@@ -305,7 +297,7 @@ fn a_newer_epoch_fences_an_older_disk() {
 /// on it keeps running.
 #[test]
 fn data_of_a_newer_etcd_blocks_the_start() {
-    let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let lineage = live_lineage(3);
     let mut world = worlds::node_with_data(&lineage, Phase::Member);
     world.data = Some(DataDir::NewerData("its cluster ran etcd 3.6, and the etcd here is 3.4".to_owned()));
     let refused = matches!(plan::plan(&world).node, Some(Action::Refuse { why: Refusal::NewerData(_) }));
@@ -335,7 +327,7 @@ fn clone_of_an_empty_disk_does_not_retire_the_original_id() {
 /// the other. If both already run, the one that is not at the member's listed address stops.
 #[test]
 fn same_member_never_runs_on_two_machines() {
-    let members = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let members = live_lineage(3);
     let twin =
         |etcd: EtcdState| NodeState { etcd, place: Some(worlds::membership(&members, 1)), ..member_state(&members, 9) };
     let stops = |world: &World| matches!(plan::plan(world).node, Some(Action::Stop { .. }));
@@ -363,7 +355,7 @@ fn same_member_never_runs_on_two_machines() {
 /// more, so the node retires its ID as soon as a serving peer answers, instead of waiting forever.
 #[test]
 fn removed_member_that_saw_its_clone_retires_its_id() {
-    let members = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let members = live_lineage(3);
     let mut world = worlds::node_with_data(&members, Phase::Member);
     world.clone_at = Some(worlds::addr(77));
     (world.raised, world.state.home) = (Some(world.state.start), None);
@@ -405,7 +397,7 @@ fn removed_member_that_saw_its_clone_retires_its_id() {
 /// because members that start together would wait for each other.
 #[test]
 fn members_that_start_together_do_not_wait_for_each_other() {
-    let members = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let members = live_lineage(3);
     let compares = |others: EtcdState| {
         let mut world = worlds::node_with_data(&members, Phase::Member);
         let start = world.state.start;

@@ -1,7 +1,7 @@
 //! S4, S11, S13: which members the startup check queries, and the effect of their answers.
 
-use crate::starts::launch;
-use crate::worlds::{self, ago, lineage, lineage_summary, member_state, node, see_store, snapshot};
+use crate::planned::{launch, retires_id};
+use crate::worlds::{self, ago, lineage, lineage_summary, live_lineage, member_state, node, see_store, snapshot};
 use e2d_core::base::id::{BootId, Epoch, MemberId, NodeId};
 use e2d_core::base::time::Moment;
 use e2d_core::decision::action::Action;
@@ -36,7 +36,7 @@ fn base_reply(lineage: &Lineage, heard: Option<PeerPosition>) -> StartupReply {
 
 /// Returns one of three members, with its data. Both peers have answered its startup check without objection.
 fn answered() -> World {
-    let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let lineage = live_lineage(3);
     let mut world = worlds::node_with_data(&lineage, Phase::Member);
     world.recall.members.clone_from(&lineage.members);
     (world.state.start, world.raised) = (4, Some(4));
@@ -52,7 +52,7 @@ fn change_replies(world: &mut World, change: impl Fn(&mut StartupReply)) {
 }
 
 fn add_own_snapshot_ahead_of_disk(world: &mut World) {
-    let own = snapshot(&lineage(3, 1, LineageState::Live, ClaimKind::Birth), 50, node(1), true);
+    let own = snapshot(&live_lineage(3), 50, node(1), true);
     let ahead = SnapshotInfo { index: 901, ..own };
     world.store.as_mut().unwrap().value.archives.push(ahead);
 }
@@ -163,7 +163,7 @@ fn rolled_back_data_is_retired_only_if_a_quorum_can_resync_it() {
         change_replies(&mut world, |reply| {
             (reply.serves, reply.heard) = (serves, Some(PeerPosition { term: 4, ..PeerPosition::default() }));
         });
-        matches!(plan::plan(&world).node, Some(Action::Remember(state)) if state.phase == Phase::Abandoned)
+        retires_id(&world)
     };
     assert!(retires(true) && !retires(false));
 }
@@ -185,7 +185,7 @@ fn a_removed_member_keeps_its_data_until_others_serve() {
 /// S4: a peer whose etcd has only just started does not assume that members it has not heard from are reachable.
 #[test]
 fn reply_reports_quorum_only_if_members_were_heard_recently() {
-    let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let lineage = live_lineage(3);
     let mut world = worlds::leader(&lineage);
     let request = StartupRequest { node: node(2), ..startup_request(&world) };
     assert!(startup_check::answer_request(&world, &request).0.serves);
@@ -201,7 +201,7 @@ fn reply_reports_quorum_only_if_members_were_heard_recently() {
 
 fn startup_request(world: &World) -> StartupRequest {
     let own_membership = world.state.place.unwrap();
-    let member = lineage(3, 1, LineageState::Live, ClaimKind::Birth).initial_member_id(&worlds::initial_member(2));
+    let member = live_lineage(3).initial_member_id(&worlds::initial_member(2));
     StartupRequest { node: node(2), boot: BootId(5), start: 9, place: Membership { member, ..own_membership } }
 }
 
@@ -237,7 +237,7 @@ fn node_without_a_member_list_does_not_start_alone() {
 #[test]
 fn initial_member_runs_the_startup_check_before_starting() {
     let forming = lineage(3, 2, LineageState::Forming, ClaimKind::Restore);
-    let bootstrapped = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let bootstrapped = live_lineage(3);
     for (lineage, promised) in [(&forming, true), (&forming, false), (&bootstrapped, false)] {
         let mut world = worlds::node_with_data(lineage, Phase::Founding);
         world.lineage_since = ago(1);
@@ -280,7 +280,7 @@ fn restored_member_polls_the_store_before_its_first_start() {
 /// this in its reply, which can then block a start but does not count towards the majority.
 #[test]
 fn reply_from_a_moved_disk_can_only_block_the_start() {
-    let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let lineage = live_lineage(3);
     let mut world = worlds::node_with_data(&lineage, Phase::Member);
     let request = StartupRequest { node: node(1), boot: BootId(7), place: world.state.place.unwrap(), start: 4 };
     assert!(!startup_check::answer_request(&world, &request).0.away);
@@ -324,7 +324,7 @@ fn rolled_back_initial_member_retires_while_the_epoch_is_forming() {
 /// the original that it was rolled back.
 #[test]
 fn disk_copy_sends_no_startup_check() {
-    let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let lineage = live_lineage(3);
     let damages = [None, Some(DataDir::Unreadable("a torn record".to_owned()))];
     for (damage, moved) in damages.into_iter().flat_map(|damage| [(damage.clone(), false), (damage, true)]) {
         let mut world = worlds::node_with_data(&lineage, Phase::Member);
@@ -343,7 +343,7 @@ fn disk_copy_sends_no_startup_check() {
 /// retires its ID.
 #[test]
 fn joining_member_that_lost_its_slot_retires_its_id() {
-    let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let lineage = live_lineage(3);
     let mut world = worlds::node_with_data(&lineage, Phase::Joining);
     (world.state.start, world.data) = (1, Some(DataDir::Empty));
     world.state.place = world.state.place.map(|membership| Membership { member: MemberId(0x1ea2), ..membership });
@@ -371,16 +371,15 @@ fn joining_member_that_lost_its_slot_retires_its_id() {
 fn damaged_data_is_not_retired_on_a_stale_reply() {
     let mut world = answered();
     world.data = Some(DataDir::Unreadable("a torn record".to_owned()));
-    let retires = |world: &World| matches!(plan::plan(world).node, Some(Action::Remember(state)) if state.phase == Phase::Abandoned);
-    assert!(retires(&world));
+    assert!(retires_id(&world));
     world.interview.as_mut().unwrap().heard.values_mut().for_each(|at| *at = ago(22));
-    assert!(!retires(&world));
+    assert!(!retires_id(&world));
 }
 
 /// S11: a member that was just added is missing from an older member list, which does not mean that it was removed.
 #[test]
 fn stale_member_list_does_not_report_a_removal() {
-    let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let lineage = live_lineage(3);
     let mut world = worlds::leader(&lineage);
     let learner_membership = Membership { member: MemberId(0x1ea2), ..worlds::membership(&lineage, 3) };
     let request = StartupRequest { node: node(3), boot: BootId(9), place: learner_membership, start: 2 };
@@ -402,7 +401,7 @@ fn stale_member_list_does_not_report_a_removal() {
 /// one.
 #[test]
 fn startup_check_queries_the_voters_of_the_newest_list() {
-    let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let lineage = live_lineage(3);
     let mut world = worlds::node_with_data(&lineage, Phase::Member);
     world.recall.members.clone_from(&lineage.members);
     world.recall.listed = lineage.version();
@@ -425,7 +424,7 @@ fn startup_check_queries_the_voters_of_the_newest_list() {
 
 #[test]
 fn an_adopted_member_is_queried_once_it_gossips_its_node_id() {
-    let mut lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let mut lineage = live_lineage(3);
     let report = member_state(&lineage, 3);
     lineage.members[2].node = None;
     let mut world = worlds::node_with_data(&lineage, Phase::Member);
@@ -445,7 +444,7 @@ fn an_adopted_member_is_queried_once_it_gossips_its_node_id() {
 fn rolled_back_majority_does_not_start() {
     let starts = |peer_index: u64, serves: bool| {
         let mut world = answered();
-        let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+        let lineage = live_lineage(3);
         let ahead = SnapshotInfo { index: 901, ..snapshot(&lineage, 95, node(2), true) };
         see_store(&mut world, Some(&lineage), vec![ahead]);
         change_replies(&mut world, |reply| (reply.serves, reply.index) = (serves, peer_index));
@@ -459,7 +458,7 @@ fn rolled_back_majority_does_not_start() {
 #[test]
 fn a_late_lineage_write_does_not_hide_a_promoted_voter() {
     for (polled_ago, voters) in [(1, 3), (3, 2)] {
-        let mut stored = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+        let mut stored = live_lineage(3);
         let mut world = worlds::follower(&stored);
         let save = |world: &mut World| {
             while let Some(Action::Recall(saved)) = plan::plan(world).node {

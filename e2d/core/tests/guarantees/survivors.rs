@@ -1,6 +1,7 @@
 //! S3: a survivor's final snapshot is restored only if it agrees with the deltas.
 
-use crate::pauses::{sealed, waits, with_request, writes};
+use crate::pauses::{sealed, with_request};
+use crate::planned::{waits, writes};
 use crate::worlds::{add_peer, empty_state, node, see_store, snapshot};
 use e2d_core::base::id::{Revision, SnapshotId};
 use e2d_core::decision::action::Action;

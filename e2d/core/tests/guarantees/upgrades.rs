@@ -1,6 +1,6 @@
 //! S4, S6: what `e2d upgrade` refuses, and the order of its steps.
 
-use crate::worlds::{leader, lineage, node, see_store, snapshot};
+use crate::worlds::{healthy_leader, node, peer_state_mut, see_store, snapshot};
 use e2d_core::base::code::Code;
 use e2d_core::base::version::{Release, Server, Versions};
 use e2d_core::decision::action::Action;
@@ -9,8 +9,7 @@ use e2d_core::operator::upgrade::{Change, request};
 use e2d_core::operator::{RequestKind, request_epoch_end};
 use e2d_core::plan::{Verdict, plan, resync, upgrade};
 use e2d_core::protocol::upgrade::{classify_exit, select};
-use e2d_core::state::lineage::{ClaimKind, LineageState};
-use e2d_core::state::node_state::{Departure, NodeState};
+use e2d_core::state::node_state::Departure;
 use e2d_core::state::rollout::{Step, Target};
 use std::time::Duration;
 
@@ -21,23 +20,19 @@ const V7: Release = Release { minor: 7, patch: 3 };
 
 /// The leader of three healthy members on `release`, with every version installed.
 fn cluster(release: Release) -> World {
-    let mut world = leader(&lineage(3, 1, LineageState::Live, ClaimKind::Birth));
+    let mut world = healthy_leader(3);
     world.binaries.installed = vec![release, V4, V5, V6, V7];
     world.binaries.usable.clone_from(&world.binaries.installed);
     world.etcd.server = Some(Server { release, cluster: Some(release.minor), ..Server::default() });
     world.recall.etcd = Some(release);
     for n in [2, 3] {
-        state(&mut world, n).versions = plan(&world).word.versions;
+        peer_state_mut(&mut world, n).versions = plan(&world).word.versions;
     }
     world
 }
 
-fn state(world: &mut World, n: usize) -> &mut NodeState {
-    world.peers.get_mut(&node(n)).unwrap().word.as_mut().unwrap()
-}
-
 fn versions(world: &mut World, n: usize) -> &mut Versions {
-    state(world, n).versions.as_mut().unwrap()
+    peer_state_mut(world, n).versions.as_mut().unwrap()
 }
 
 /// Applies a lineage write on all nodes, with a current snapshot in the store.
@@ -45,7 +40,7 @@ fn store(world: &mut World, action: Option<Action>) -> Target {
     let Some(Action::WriteLineage { lineage, .. }) = action else { panic!("{action:?}") };
     see_store(world, Some(&lineage), vec![SnapshotInfo { index: 900, ..snapshot(&lineage, 80, node(1), true) }]);
     for n in [2, 3] {
-        state(world, n).known = Some(crate::worlds::lineage_summary(&lineage));
+        peer_state_mut(world, n).known = Some(crate::worlds::lineage_summary(&lineage));
     }
     world.recall.lineage = Some((*lineage).clone());
     *lineage.etcd.unwrap()
@@ -83,9 +78,9 @@ fn an_upgrade_neither_starts_nor_continues_on_a_degraded_cluster() {
     let faults: [(Fault, Code); 10] = [
         (|world| versions(world, 3).installed.truncate(1), Code::EtcdVersionMissing),
         (|world| versions(world, 3).usable.clear(), Code::EtcdVersionMissing),
-        (|world| state(world, 3).versions = None, Code::EtcdVersionMissing),
-        (|world| state(world, 3).progress = None, Code::UpgradeBlocked),
-        (|world| state(world, 3).departure = Departure::Queued, Code::UpgradeBlocked),
+        (|world| peer_state_mut(world, 3).versions = None, Code::EtcdVersionMissing),
+        (|world| peer_state_mut(world, 3).progress = None, Code::UpgradeBlocked),
+        (|world| peer_state_mut(world, 3).departure = Departure::Queued, Code::UpgradeBlocked),
         (|world| world.forget_peer(node(3)), Code::UpgradeBlocked),
         (|world| world.etcd.heard.clear(), Code::UpgradeBlocked),
         (|world| world.etcd.accord.alarm = true, Code::UpgradeBlocked),

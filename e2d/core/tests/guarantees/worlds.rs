@@ -98,6 +98,11 @@ pub(crate) fn lineage(size: usize, epoch: u64, state: LineageState, kind: ClaimK
     lineage
 }
 
+/// Returns the lineage object of a bootstrapped cluster in its first epoch.
+pub(crate) fn live_lineage(size: usize) -> Lineage {
+    lineage(size, 1, LineageState::Live, ClaimKind::Birth)
+}
+
 fn stored_member(lineage: &Lineage, n: usize) -> StoredMember {
     StoredMember {
         node: Some(node(n)),
@@ -138,6 +143,12 @@ pub(crate) fn member_state(lineage: &Lineage, n: usize) -> NodeState {
         space: Some(SMALL),
         ..empty_state(n, node(n))
     }
+}
+
+/// Returns the gossiped state of an empty node that has replaced node `n` on its machine, and knows the lineage.
+pub(crate) fn replacement(lineage: &Lineage, n: usize) -> NodeState {
+    let (known, store) = (Some(lineage_summary(lineage)), StoreState::Lineage(lineage.lineage));
+    NodeState { known, store, ..empty_state(n, node(n + 40)) }
 }
 
 pub(crate) fn lineage_summary(lineage: &Lineage) -> LineageSummary {
@@ -187,6 +198,15 @@ pub(crate) fn add_peer(world: &mut World, n: usize, state: NodeState, steady: Du
         store_since: world.now - steady,
     };
     world.peers.insert(node, peer);
+}
+
+/// Returns the gossiped state of node `n`, which must be a peer.
+pub(crate) fn peer_state_mut(world: &mut World, n: usize) -> &mut NodeState {
+    world.peers.get_mut(&node(n)).unwrap().word.as_mut().unwrap()
+}
+
+pub(crate) fn store_view_mut(world: &mut World) -> &mut StoreView {
+    &mut world.store.as_mut().unwrap().value
 }
 
 pub(crate) fn see_store(world: &mut World, lineage: Option<&Lineage>, snapshots: Vec<SnapshotInfo>) {
@@ -257,6 +277,11 @@ pub(crate) fn leader(lineage: &Lineage) -> World {
     world.archived = Some(Seen { value: Revision(80), at: ago(60) });
     world.pruned_at = Some(ago(60));
     world
+}
+
+/// Returns the leader of `size` healthy voters in their first epoch.
+pub(crate) fn healthy_leader(size: usize) -> World {
+    leader(&live_lineage(size))
 }
 
 /// Returns node 1 as a follower in a healthy cluster.
