@@ -144,12 +144,16 @@ impl Reconciler {
             Operation::Hold { reason, span } => {
                 let (reason, span) = (reason.clone(), *span);
                 let outcome = self.issue_hold(&reason, span).await;
-                tracing::info!(reason, seconds = span.as_secs(), "hold placed; automatic actions suspended");
+                if outcome.is_ok() {
+                    tracing::info!(reason, seconds = span.as_secs(), "hold placed; automatic actions suspended");
+                }
                 self.reply(request, hold_reply(outcome));
             }
             Operation::Release => {
                 let outcome = self.issue_hold("", Duration::ZERO).await;
-                tracing::info!("hold released; automatic actions resumed");
+                if matches!(outcome, Ok(Some(_))) {
+                    tracing::info!("hold released; automatic actions resumed");
+                }
                 self.reply(request, hold_reply(outcome));
             }
             Operation::TakeOver => self.take_over(request),
