@@ -135,6 +135,7 @@ impl GossipHandle {
                         "failed to publish node state to gossip"
                     );
                 }
+                // Also after an error: an oversized payload or a stopped session would fail again on every plan.
                 session.published.insert(topic, body);
             }
         }
