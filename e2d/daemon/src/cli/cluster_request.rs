@@ -16,9 +16,7 @@ use crate::status::code::Code;
 use crate::status::render;
 use camino::Utf8Path;
 use clap::Args;
-use std::time::{Duration, Instant};
-
-const POLL_INTERVAL: Duration = Duration::from_millis(500);
+use std::time::Duration;
 
 /// Flags that control how a request is followed.
 #[derive(Debug, Clone, Args)]
@@ -87,7 +85,7 @@ pub(super) async fn follow(
     timeout: Duration,
 ) -> Result<(), Failure> {
     let pauses = will == Will::Pause;
-    let (mut progress, started) = (Progress::start(), Instant::now());
+    let mut progress = Progress::start();
     loop {
         let status = rpc::status(socket).await?;
         let lineage = status.lineage.clone().unwrap_or_default();
@@ -109,11 +107,9 @@ pub(super) async fn follow(
         let action = status.acts.first().and_then(|line| line.split_once(": ")).map(|(_, action)| action);
         let detail = render::waits(&status).first().map(String::as_str).or(action).map(|line| format!("; {line}"));
         let message = format!("epoch {epoch} is {state}{}", detail.unwrap_or_default());
-        if started.elapsed() >= timeout {
+        if !progress.wait_to_poll(&format!("{epoch} {state} {step:?}"), &message, timeout).await {
             return Err(rpc::timed_out(timeout, &message));
         }
-        progress.report(&format!("{epoch} {state} {step:?}"), &message);
-        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 

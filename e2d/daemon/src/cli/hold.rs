@@ -8,6 +8,7 @@ use crate::config::duration;
 use crate::proto::{HoldRequest, ReleaseRequest};
 use crate::status::text::duration;
 use clap::Args;
+use e2d_core::protocol::hold::MAX_REASON;
 use std::time::Duration;
 
 /// Arguments of `e2d hold`.
@@ -67,7 +68,7 @@ fn parse_duration(text: &str) -> Result<Duration, String> {
 fn parse_reason(text: &str) -> Result<String, String> {
     match text.trim() {
         "" => Err("must not be empty".into()),
-        text if text.chars().count() > 200 => Err("must be at most 200 characters".into()),
+        text if text.chars().count() > MAX_REASON => Err(format!("must be at most {MAX_REASON} characters")),
         text if text.chars().any(char::is_control) => Err("must not contain control characters".into()),
         text => Ok(text.to_owned()),
     }

@@ -3,12 +3,25 @@
 use super::output::note;
 use std::pin::pin;
 use std::time::Duration;
-use tokio::time::{Instant, timeout};
+use tokio::time::{Instant, sleep, timeout};
 
 /// Interval at which an unchanged step is printed again.
 const REPEAT_INTERVAL: Duration = Duration::from_secs(5);
 /// How long a request that is usually instant may take without a progress line.
 const QUIET_PERIOD: Duration = Duration::from_secs(2);
+/// Interval at which a request that is being followed is polled.
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+
+/// Awaits `work`, and calls `tick` after each `interval` that it takes.
+pub(super) async fn with_ticks<T>(interval: Duration, work: impl Future<Output = T>, mut tick: impl FnMut()) -> T {
+    let mut work = pin!(work);
+    loop {
+        match timeout(interval, &mut work).await {
+            Ok(output) => return output,
+            Err(_) => tick(),
+        }
+    }
+}
 
 /// Prints each new step at once, and repeats a slow one with the elapsed time.
 pub(super) struct Progress {
@@ -29,15 +42,20 @@ impl Progress {
         }
     }
 
+    /// Reports the current step and sleeps until the next poll. Returns `false` instead if `limit` has elapsed.
+    pub(super) async fn wait_to_poll(&mut self, key: &str, message: &str, limit: Duration) -> bool {
+        if self.started.elapsed() >= limit {
+            return false;
+        }
+        self.report(key, message);
+        sleep(POLL_INTERVAL).await;
+        true
+    }
+
     /// Reports one step until `work` completes.
     pub(super) async fn during<T>(mut self, message: &str, work: impl Future<Output = T>) -> T {
-        let mut work = pin!(work);
-        loop {
-            self.report(message, message);
-            if let Ok(output) = timeout(REPEAT_INTERVAL, &mut work).await {
-                return output;
-            }
-        }
+        self.report(message, message);
+        with_ticks(REPEAT_INTERVAL, Box::pin(work), || self.report(message, message)).await
     }
 
     /// Like [`Self::during`], but prints nothing if `work` completes quickly.

@@ -295,8 +295,7 @@ struct InterruptedError;
 /// Runs a command until it finishes or is interrupted. Dropping the command removes its temporary files.
 pub(super) fn until_interrupted<T>(command: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
     let internal = |error| Failure::failed(error).reason(RunCode::InternalError);
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(internal)?;
-    runtime.block_on(async {
+    rpc::block_on(async {
         let mut term = signal(SignalKind::terminate()).map_err(internal)?;
         let mut int = signal(SignalKind::interrupt()).map_err(internal)?;
         tokio::select! {

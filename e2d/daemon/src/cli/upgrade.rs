@@ -14,9 +14,7 @@ use camino::Utf8Path;
 use clap::Args;
 use e2d_core::base::code::Code as CoreCode;
 use e2d_core::base::version::Requested;
-use std::time::{Duration, Instant};
-
-const POLL_INTERVAL: Duration = Duration::from_millis(500);
+use std::time::Duration;
 
 /// Arguments of `e2d upgrade`.
 #[derive(Debug, Clone, Args)]
@@ -82,7 +80,7 @@ async fn status(socket: &Utf8Path) -> Result<UpgradeReply, AdminCallError> {
 
 /// Reports progress until the accepted rollout ends. A restart of the local daemon does not end it.
 async fn follow(socket: &Utf8Path, accepted: &UpgradeReply, timeout: Duration) -> Result<UpgradeReply, Failure> {
-    let (mut progress, started) = (Progress::start(), Instant::now());
+    let mut progress = Progress::start();
     let version = &accepted.version;
     loop {
         let step = match status(socket).await {
@@ -97,13 +95,12 @@ async fn follow(socket: &Utf8Path, accepted: &UpgradeReply, timeout: Duration) -
             Ok(reply) if !reply.in_progress => return Ok(reply),
             Ok(reply) => current_step(reply)?,
         };
-        progress.report(&step, &step);
-        if started.elapsed() >= timeout {
+        if !progress.wait_to_poll(&step, &step, timeout).await {
+            progress.report(&step, &step);
             let error = UnfinishedError(format!("timed out after {} s: {step}", timeout.as_secs()));
             let hint = format!("the upgrade continues; follow it with `e2d upgrade {version} --yes`");
             return Err(Failure::with_hint(Exit::TryAgain, error, hint).reason(Code::RequestTimedOut));
         }
-        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 

@@ -10,9 +10,8 @@ use crate::status::code::Code;
 use crate::status::render;
 use camino::Utf8Path;
 use std::time::Duration;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::timeout;
 
-const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// How long to wait for the leader's status before showing the local one.
 const LEADER_TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -27,18 +26,16 @@ pub(super) async fn until_done(
     reply: &ResizeReply,
     limit: Duration,
 ) -> Result<(), Failure> {
-    let (started, mut progress) = (Instant::now(), Progress::start());
+    let mut progress = Progress::start();
     loop {
         let (key, message) = match rpc::try_status(socket).await {
             Ok(status) if is_done(&status, change, reply)? => return Ok(()),
             Ok(local) => step(&timeout(LEADER_TIMEOUT, leader_status(socket)).await.ok().flatten().unwrap_or(local)),
             Err(error) => (String::new(), error.to_string()),
         };
-        if started.elapsed() >= limit {
+        if !progress.wait_to_poll(&key, &message, limit).await {
             return Err(rpc::timed_out(limit, &message));
         }
-        progress.report(&key, &message);
-        sleep(POLL_INTERVAL).await;
     }
 }
 

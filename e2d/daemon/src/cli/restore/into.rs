@@ -14,6 +14,7 @@ use crate::cli::output::print;
 use crate::cli::rpc;
 use crate::cli::snapshot::{Catalog, exit_of, short_id};
 use crate::config::Site;
+use crate::disk::RESTORED_DATABASE;
 use crate::restore::{Backup, RestoreBackupError, standalone_launch};
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_backup::catalogue::ListedSnapshot;
@@ -173,7 +174,7 @@ async fn create_data_dir(
     let archive = &source.listed.archive;
     let launch = standalone_launch(directory).map_err(IntoError::Url).map_err(failure(CoreCode::RestoreFailed))?;
     let home = datadir::state_dir(directory);
-    let cleanup = Cleanup { launch: &launch, database: home.join("restore.db"), before };
+    let cleanup = Cleanup { launch: &launch, database: home.join(RESTORED_DATABASE), before };
     for directory in [directory, &home] {
         durable::private_dir(directory).map_err(|source| {
             let hint = "check the permissions of the parent directory";

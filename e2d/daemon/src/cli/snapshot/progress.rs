@@ -1,11 +1,12 @@
 //! Progress of downloads and long requests: a bar on a terminal, periodic lines otherwise.
 
 use crate::cli::output::note;
+use crate::cli::progress::with_ticks;
 use crate::status::text::duration;
 use e2d_backup::store::Version;
 use e2d_backup::store::{BoxFuture, Condition, Download, Key, Object, Page, Prefix, Span, Store, StoreError};
 use indicatif::{BinaryBytes, ProgressBar, ProgressStyle};
-use std::pin::{Pin, pin};
+use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
@@ -16,13 +17,8 @@ const BAR: &str = "{wide_bar} {binary_bytes} of {binary_total_bytes}, {binary_by
 
 /// Awaits `work`, periodically calling `report` with the elapsed time.
 pub(super) async fn with_progress<T>(work: impl Future<Output = T>, report: impl Fn(&str)) -> T {
-    let (began, mut work) = (tokio::time::Instant::now(), pin!(work));
-    loop {
-        match tokio::time::timeout(REPORT_INTERVAL, &mut work).await {
-            Ok(done) => return done,
-            Err(_) => report(&duration(began.elapsed().as_secs())),
-        }
-    }
+    let started = tokio::time::Instant::now();
+    with_ticks(REPORT_INTERVAL, Box::pin(work), || report(&duration(started.elapsed().as_secs()))).await
 }
 
 /// A backup store that reports download progress on stderr.
