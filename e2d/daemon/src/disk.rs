@@ -7,6 +7,9 @@ use crate::config::store::StoreUrl;
 use camino::Utf8Path;
 use e2d_etcd::datadir::{self, Contents, InspectError};
 
+/// etcd's database, in the data directory.
+pub(crate) const DATABASE: &str = "member/snap/db";
+
 /// The temporary database of a restore, in the state directory.
 pub(crate) const RESTORED_DATABASE: &str = "restore.db";
 

@@ -2,6 +2,7 @@
 
 use super::context::Context;
 use crate::code::Code;
+use crate::disk::DATABASE;
 use e2d_backup::database::Database;
 use e2d_core::base::id::{Epoch, LineageId};
 use e2d_core::observe::World;
@@ -46,7 +47,7 @@ pub(super) async fn run(context: Arc<Context>, mut latest: watch::Receiver<Optio
 
 /// Records an `auth enable` that came between the last poll and etcd's shutdown.
 pub(super) async fn flush(context: &Context, world: &World) {
-    let path = context.data_dir.join("member/snap/db");
+    let path = context.data_dir.join(DATABASE);
     let read = tokio::task::spawn_blocking(move || Database::open(std::fs::File::open(path).ok()?).ok()?.auth().ok());
     let state = read.await.ok().flatten().filter(|state| state.enabled);
     if let Some(observed) = state.and_then(|state| observed(world, state)) {

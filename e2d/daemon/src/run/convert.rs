@@ -115,6 +115,13 @@ fn describe_exit(exit: &Exit) -> String {
     format!("{what}{status}{detail}")
 }
 
+pub(super) fn gate(gate: launch::Gate) -> observe::Gate {
+    match gate {
+        launch::Gate::Gated => observe::Gate::Gated,
+        launch::Gate::Open => observe::Gate::Open,
+    }
+}
+
 /// Builds etcd's launch parameters for a planned start.
 pub(crate) fn launch(context: &Context, launch: &Launch) -> Result<launch::Launch, UrlError> {
     let members = |list: &[(String, String)]| {

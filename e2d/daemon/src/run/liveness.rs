@@ -5,6 +5,7 @@
 use super::context::Context;
 use super::event::Event;
 use super::observe::disk;
+use super::observe::store::report_poll;
 use crate::code::Code;
 use crate::store::classify_error;
 use e2d_backup::delta::Stream;
@@ -16,8 +17,6 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{mpsc, watch};
 
-/// How long a poll may take before the store is reported as unreachable.
-const POLL_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long a shutdown waits for its entry in the liveness record to be written. Without the entry, a later restore
 /// only takes longer.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(3);
@@ -34,22 +33,9 @@ pub(super) async fn run(context: Arc<Context>, events: mpsc::Sender<Event>, mut 
         };
         let (at, cluster, every) = (context.now(), duty.cluster, duty.every);
         let store = store.clone();
-        let mut task = tokio::spawn(async move { poll(&*store, &duty).await });
-        // Never overlap polls: each one that hangs would occupy another blocking thread.
-        loop {
-            let (poll, is_done) = match tokio::time::timeout(POLL_TIMEOUT, &mut task).await {
-                Ok(Ok(poll)) => (poll, true),
-                Ok(Err(failed)) => (Err(StorePollError::Unreachable(failed.to_string())), true),
-                Err(_) => {
-                    (Err(StorePollError::Unreachable(format!("timed out after {} s", POLL_TIMEOUT.as_secs()))), false)
-                }
-            };
-            if events.send(Event::Liveness { cluster, at, poll }).await.is_err() {
-                return;
-            }
-            if is_done {
-                break;
-            }
+        let task = tokio::spawn(async move { poll(&*store, &duty).await });
+        if !report_poll(task, &events, |poll| Event::Liveness { cluster, at, poll }).await {
+            return;
         }
         if let Ok(Err(_)) = tokio::time::timeout(every, wanted.changed()).await {
             return;

@@ -15,6 +15,7 @@ mod termination;
 
 use super::apply::Executor;
 use super::context::Context;
+use super::convert;
 use super::event::Event;
 use super::gossip::{self, GossipHandle};
 use super::observe::{self, Observers};
@@ -25,7 +26,7 @@ use e2d_core::base::id::NodeId;
 use e2d_core::base::time::Moment;
 use e2d_core::decision::action::{Action, Kind, Refusal};
 use e2d_core::decision::safety;
-use e2d_core::observe::{Gate, Process, World};
+use e2d_core::observe::{Process, World};
 use e2d_core::plan::{self, Plan, TRACKS, Track, Verdict};
 use hashes::Hashes;
 use holds::Holds;
@@ -128,7 +129,7 @@ impl Reconciler {
         let StateFiles { identity, state, recall, hold } = files;
         let mut world = World::new(context.now(), context.policy.clone(), context.me.clone(), identity, state, recall);
         if let Some(child) = executor.child() {
-            let gate = if child.gate() == e2d_etcd::launch::Gate::Gated { Gate::Gated } else { Gate::Open };
+            let gate = convert::gate(child.gate());
             world.on_etcd_started(Process::Running { gate, since: context.now() });
         }
         Self {

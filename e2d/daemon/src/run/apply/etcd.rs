@@ -8,7 +8,7 @@ use crate::run::liveness;
 use e2d_core::base::id::{MemberId, SnapshotId};
 use e2d_core::base::time::Moment;
 use e2d_core::decision::action::{Launch, StopReason};
-use e2d_core::observe::{Gate, World};
+use e2d_core::observe::World;
 use e2d_core::operator;
 use e2d_core::plan::deltas;
 use e2d_etcd::child;
@@ -39,7 +39,7 @@ impl Executor {
         };
         match child::spawn(&etcd, &flags) {
             Ok(child) => {
-                let gate = if child.gate() == e2d_etcd::launch::Gate::Gated { Gate::Gated } else { Gate::Open };
+                let gate = convert::gate(child.gate());
                 self.set_child(child);
                 Outcome::Started(gate)
             }

@@ -5,6 +5,7 @@
 
 use super::Executor;
 use crate::code::Code;
+use crate::disk::DATABASE;
 use crate::run::auth_recorder;
 use camino::Utf8PathBuf;
 use e2d_backup::database::{Database, DatabaseError, Lease, Record};
@@ -41,7 +42,7 @@ impl Executor {
             keys: self.context.backup_keys.clone(),
             stream: Stream { epoch: recording.place.epoch, cluster: recording.place.cluster },
             from: recording.from,
-            database: self.context.data_dir.join("member/snap/db"),
+            database: self.context.data_dir.join(DATABASE),
             delta_bytes: self.context.config.snapshots.delta_bytes,
         };
         // A learner can be stopped before etcd has created its database.

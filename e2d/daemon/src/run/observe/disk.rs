@@ -63,7 +63,7 @@ async fn inspect_once(context: &Context, etcd: EtcdVersion, is_persistent: bool)
 
 /// Returns the latest revision in etcd's database. After a crash, the WAL can hold a few more.
 pub(in crate::run) async fn read_revision(context: &Context) -> Option<Revision> {
-    let path = context.data_dir.join("member/snap/db");
+    let path = context.data_dir.join(disk::DATABASE);
     let read = tokio::task::spawn_blocking(move || Database::open(File::open(path).ok()?).ok()?.revisions().ok());
     read.await.ok().flatten().map(|(_, latest)| latest)
 }

@@ -26,6 +26,7 @@ use jiff::Timestamp;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{Mutex, mpsc, watch};
+use tokio::task::JoinHandle;
 use tokio::time::Instant;
 
 /// How long a poll may take before the store is reported as unreachable.
@@ -55,24 +56,35 @@ pub(in crate::run) async fn run(
             interval = pace::poll_interval(interval, changed_at.elapsed());
         }
         let (poller, keyring) = (poller.clone(), context.keyring());
-        let mut task = tokio::spawn(async move { poll_once(&mut *poller.lock().await, &keyring, ttl).await });
-        // Never overlap polls: each one that hangs would occupy another blocking thread.
-        loop {
-            let (poll, is_done) = match tokio::time::timeout(STORE_TIMEOUT, &mut task).await {
-                Ok(Ok(poll)) => (poll, true),
-                Ok(Err(failed)) => (Err(StorePollError::Unreachable(failed.to_string())), true),
-                Err(_) => {
-                    (Err(StorePollError::Unreachable(format!("timed out after {} s", STORE_TIMEOUT.as_secs()))), false)
-                }
-            };
-            if events.send(Event::Store { request_seq, poll: Box::new(poll) }).await.is_err() {
-                return;
-            }
-            if is_done {
-                break;
-            }
+        let task = tokio::spawn(async move { poll_once(&mut *poller.lock().await, &keyring, ttl).await });
+        if !report_poll(task, &events, |poll| Event::Store { request_seq, poll: Box::new(poll) }).await {
+            return;
         }
         let _ = tokio::time::timeout(interval, pace.changed()).await;
+    }
+}
+
+/// Sends the result of a store poll as an event, and an error for each [`STORE_TIMEOUT`] that passes before it. Returns
+/// `false` if the reconciler has exited.
+///
+/// Waits for the poll however long it takes: if polls overlapped, each one that hangs would occupy a blocking thread.
+pub(in crate::run) async fn report_poll<T>(
+    mut task: JoinHandle<Result<T, StorePollError>>,
+    events: &mpsc::Sender<Event>,
+    event: impl Fn(Result<T, StorePollError>) -> Event,
+) -> bool {
+    loop {
+        let (poll, is_done) = match tokio::time::timeout(STORE_TIMEOUT, &mut task).await {
+            Ok(Ok(poll)) => (poll, true),
+            Ok(Err(failed)) => (Err(StorePollError::Unreachable(failed.to_string())), true),
+            Err(_) => {
+                (Err(StorePollError::Unreachable(format!("timed out after {} s", STORE_TIMEOUT.as_secs()))), false)
+            }
+        };
+        let is_sent = events.send(event(poll)).await.is_ok();
+        if is_done || !is_sent {
+            return is_sent;
+        }
     }
 }
 
