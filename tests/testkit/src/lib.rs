@@ -1,4 +1,5 @@
-//! Helpers for tests on real processes: polling, binary lookup, network namespaces, signals and log checks.
+//! Helpers for tests on real processes: polling, binary lookup, network namespaces, commands, signals, certificates,
+//! write load and log checks.
 //!
 //! A test has this shape:
 //!
@@ -24,22 +25,32 @@
 //! The kit never touches the host's network and never skips a test: a missing prerequisite is an error.
 
 mod clock;
+mod command;
+mod files;
+mod json;
 mod log_gate;
 mod parts;
+mod pki;
 mod process;
 mod proxy;
 mod runbook;
 mod s3;
 mod scratch;
 mod wait;
+mod writer;
 
 pub use clock::Clock;
+pub use command::{capture, run_command, without_e2d_variables};
 pub use e2d_netns::{Namespace, NamespaceHandle, Network};
+pub use files::{copy, set_mode, write_executable, write_private};
+pub use json::{is_serving, is_waiting, user_keys, wait_for_json};
 pub use log_gate::{LogGate, UnexpectedLog};
 pub use parts::{EtcdVersion, Parts};
-pub use process::{Process, Signal};
+pub use pki::PkiDir;
+pub use process::{Process, Signal, find_processes, send_signal};
 pub use proxy::{Proxy, ProxyAction, ProxyBarrier};
 pub use runbook::blocks;
 pub use s3::S3Server;
 pub use scratch::Scratch;
-pub use wait::{wait_for, wait_for_async};
+pub use wait::{wait_for, wait_for_async, wait_for_text, wait_until};
+pub use writer::{Ack, Pace, PendingWrite, WriteHistory, Writer, check_no_loss, longest_gap, lost_writes, write_key};

@@ -75,8 +75,7 @@ impl Process {
         if let Some(status) = self.exit_status()? {
             anyhow::bail!("{} has exited: {status}", self.name);
         }
-        let pid = i32::try_from(self.pid()).ok().and_then(Pid::from_raw).context("not a process id")?;
-        kill_process(pid, signal).with_context(|| format!("cannot send {signal:?} to {}", self.name))
+        send_signal(self.pid(), signal).with_context(|| format!("cannot signal {}", self.name))
     }
 
     /// Sends SIGKILL and waits for the process to exit. Its children keep running.
@@ -90,6 +89,12 @@ impl Process {
     /// Sends SIGTERM.
     pub fn terminate(&mut self) -> Result<()> {
         self.signal(Signal::TERM)
+    }
+
+    /// Sends SIGTERM, and waits for the process to exit.
+    pub fn stop(&mut self, deadline: Duration) -> Result<ExitStatus> {
+        self.terminate()?;
+        self.wait(deadline)
     }
 
     /// Sends SIGSTOP and waits until all threads have stopped. The process keeps its sockets and locks.
@@ -119,4 +124,24 @@ impl Drop for Process {
         let _ = self.child.kill();
         let _ = self.child.wait();
     }
+}
+
+/// Sends a signal to a process that is not a child of the test.
+pub fn send_signal(pid: u32, signal: Signal) -> Result<()> {
+    let target = i32::try_from(pid).ok().and_then(Pid::from_raw).context("invalid PID")?;
+    kill_process(target, signal).with_context(|| format!("cannot send {signal:?} to process {pid}"))
+}
+
+/// Returns the PIDs of the processes whose command line `matches`. In it, each argument ends with a NUL.
+pub fn find_processes(matches: impl Fn(&str) -> bool) -> Result<Vec<u32>> {
+    let mut pids = Vec::new();
+    for entry in fs_err::read_dir("/proc")? {
+        let entry = entry?;
+        let Some(pid) = entry.file_name().to_str().and_then(|name| name.parse().ok()) else { continue };
+        // The process may have exited since the directory was listed.
+        if matches(&String::from_utf8_lossy(&fs_err::read(entry.path().join("cmdline")).unwrap_or_default())) {
+            pids.push(pid);
+        }
+    }
+    Ok(pids)
 }

@@ -30,6 +30,19 @@ pub fn wait_for<T, S: Display>(deadline: Duration, what: &str, mut probe: impl F
     }
 }
 
+/// Polls until `condition` holds. Prefer [`wait_for`] if there is a state to report on timeout.
+pub fn wait_until(deadline: Duration, what: &str, mut condition: impl FnMut() -> Result<bool>) -> Result<()> {
+    wait_for(deadline, what, || if condition()? { Ok(()) } else { Err(anyhow!("the condition is false")) })
+}
+
+/// Polls until the text that `read` returns, such as a log or a command's output, contains `expected`.
+pub fn wait_for_text(deadline: Duration, expected: &str, mut read: impl FnMut() -> Result<String>) -> Result<()> {
+    wait_for(deadline, &format!("the text {expected:?}"), || {
+        let text = read()?;
+        if text.contains(expected) { Ok(()) } else { Err(anyhow!(text)) }
+    })
+}
+
 /// Like [`wait_for`], for an async probe. A probe that hangs is cancelled at the deadline.
 pub async fn wait_for_async<T, S: Display>(
     deadline: Duration,
@@ -78,12 +91,12 @@ mod tests {
     #[test]
     fn timeout_error_has_the_condition_and_last_status() {
         let mut polls = 0;
-        let error = wait_for::<(), _>(Duration::from_millis(20), "the moon", || {
+        let error = wait_for::<(), _>(Duration::from_millis(20), "a leader", || {
             polls += 1;
-            Err(anyhow!("only clouds").context(format!("look {polls}")))
+            Err(anyhow!("no quorum").context(format!("poll {polls}")))
         })
         .unwrap_err();
-        assert_eq!(error.to_string(), format!("waited 20ms for the moon; last seen: look {polls}: only clouds"));
+        assert_eq!(error.to_string(), format!("waited 20ms for a leader; last seen: poll {polls}: no quorum"));
         assert!(polls >= 2, "polled only {polls} times");
     }
 
