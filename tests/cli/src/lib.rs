@@ -6,6 +6,7 @@
 use assert_cmd::Command;
 use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
+use std::process::Output;
 use std::sync::OnceLock;
 
 /// The exit code and output of one run.
@@ -15,6 +16,13 @@ pub struct CommandOutput {
     pub code: i32,
     pub stdout: String,
     pub stderr: String,
+}
+
+impl From<Output> for CommandOutput {
+    fn from(output: Output) -> Self {
+        let text = |bytes: Vec<u8>| String::from_utf8_lossy(&bytes).into_owned();
+        Self { code: output.status.code().unwrap_or(-1), stdout: text(output.stdout), stderr: text(output.stderr) }
+    }
 }
 
 impl CommandOutput {
@@ -64,19 +72,14 @@ impl<'a> Run<'a> {
     /// # Panics
     ///
     /// If the binary cannot be built or run.
-    #[expect(clippy::expect_used, reason = "a test that cannot run its program has failed")]
+    #[expect(clippy::expect_used, reason = "a test that cannot run its binary has failed")]
     #[must_use]
     pub fn output(&self) -> CommandOutput {
         let mut command = Command::new(binary());
         command.env_clear().current_dir(self.dir).args(&self.arguments);
         command.envs(self.variables.iter().map(|(name, value)| (name, value)));
         command.timeout(std::time::Duration::from_secs(30));
-        let output = command.output().expect("e2d could not be run");
-        CommandOutput {
-            code: output.status.code().unwrap_or(-1),
-            stdout: String::from_utf8_lossy(&output.stdout).into_owned(),
-            stderr: String::from_utf8_lossy(&output.stderr).into_owned(),
-        }
+        command.output().expect("e2d could not be run").into()
     }
 }
 
@@ -85,10 +88,10 @@ impl<'a> Run<'a> {
 /// # Panics
 ///
 /// If it cannot be built.
-#[expect(clippy::expect_used, reason = "a test that cannot build its program has failed")]
+#[expect(clippy::expect_used, reason = "a test that cannot build its binary has failed")]
 pub fn binary() -> &'static Path {
-    static PROGRAM: OnceLock<PathBuf> = OnceLock::new();
-    PROGRAM.get_or_init(|| {
+    static BINARY: OnceLock<PathBuf> = OnceLock::new();
+    BINARY.get_or_init(|| {
         if let Some(given) = std::env::var_os("E2D_TEST_BIN") {
             return given.into();
         }
@@ -103,6 +106,6 @@ pub fn binary() -> &'static Path {
         let messages = String::from_utf8_lossy(&built.stdout);
         let executable =
             messages.lines().rev().find_map(|line| line.split_once("\"executable\":\"")?.1.split_once('"'));
-        PathBuf::from(executable.expect("cargo named no program").0)
+        PathBuf::from(executable.expect("cargo named no executable").0)
     })
 }

@@ -1,15 +1,15 @@
 //! A three-node e2d cluster in the test cloud, and the checks that tests and benchmarks share.
 
-use crate::writer::{Ack, History, PREFIX, Writer, connect};
+use crate::api::Api;
 use crate::{Cloud, Host, Image, Instance, Lifecycle, TIMEOUT, lock};
-use anyhow::{Context as _, Result, bail, ensure};
+use anyhow::{Context as _, Result, ensure};
 use camino::{Utf8Path, Utf8PathBuf};
-use e2d_testkit::{EtcdVersion, LogGate, Parts, Scratch, wait_for};
+use e2d_testkit::{EtcdVersion, LogGate, Pace, Parts, Scratch, WriteHistory, Writer, lost_writes, wait_for, write_key};
 use etcd_client::{Client, GetOptions, KeyValue};
 use serde_json::Value;
 use std::collections::BTreeSet;
+use std::net::Ipv4Addr;
 use std::process::{Command, Output};
-use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 /// Name of the Auto Scaling group.
@@ -23,6 +23,8 @@ pub const FLAGS: [&str; 4] = [
 ];
 
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
+const WRITE_TIMEOUT: Duration = Duration::from_secs(2);
+const KEY_PREFIX: &str = "writer/";
 
 /// A command that runs an e2d binary on an instance, with etcd in `PATH` and the instance id as the host name.
 pub fn e2d_command(host: &Host, binary: &Utf8Path) -> Result<Command> {
@@ -44,6 +46,16 @@ pub fn e2d_image(flags: &[&str]) -> Image {
     })
 }
 
+/// An image that runs nothing.
+#[must_use]
+pub fn idle_image() -> Image {
+    Box::new(|host| {
+        let mut command = host.command("sleep");
+        command.arg("infinity");
+        Ok(command)
+    })
+}
+
 /// The warnings that the loss of any instance can cause.
 fn common_warnings() -> LogGate {
     LogGate::new()
@@ -52,10 +64,25 @@ fn common_warnings() -> LogGate {
         .allow("this node cannot restore backups", "etcd 3.4 has no etcdutl")
 }
 
+async fn connect(address: Ipv4Addr) -> Result<Client> {
+    Ok(Client::connect([format!("http://{address}:2379")], None).await?)
+}
+
+/// Sends a write, whose value equals its key, to the powered-on instance whose turn it is. Returns the revision.
+async fn write(api: &Api, number: u64) -> Result<i64> {
+    let powered: Vec<Ipv4Addr> =
+        lock(&api.state).instances.iter().filter(|i| i.booted.is_some()).map(|i| i.address).collect();
+    ensure!(!powered.is_empty(), "no instance is powered on");
+    let key = write_key(KEY_PREFIX, number);
+    let response =
+        connect(powered[number as usize % powered.len()]).await?.put(key.as_str(), key.as_str(), None).await?;
+    Ok(response.header().context("no response header")?.revision())
+}
+
 /// The group [`GROUP`] in three zones. Logs are kept unless [`Cluster::finish`] succeeds.
 pub struct Cluster {
     writer: Option<Writer>,
-    history: Arc<Mutex<History>>,
+    history: WriteHistory,
     pub cloud: Cloud,
     gate: LogGate,
     scratch: Scratch,
@@ -67,7 +94,7 @@ impl Cluster {
         let scratch = Scratch::new(name)?;
         let cloud = Cloud::start(&scratch, image)?;
         cloud.create_group(GROUP, &["us-east-1a", "us-east-1b", "us-east-1c"], &[])?;
-        Ok(Self { writer: None, history: Arc::default(), cloud, gate: common_warnings(), scratch })
+        Ok(Self { writer: None, history: WriteHistory::default(), cloud, gate: common_warnings(), scratch })
     }
 
     /// Creates an empty Auto Scaling group with launch and termination hooks, whose instances run e2d with [`FLAGS`].
@@ -86,7 +113,10 @@ impl Cluster {
 
     /// Starts the writer, or changes its rate.
     pub fn start_writer(&mut self, per_second: u32) -> Result<()> {
-        self.writer = Some(Writer::start(&self.cloud, self.history.clone(), Duration::from_secs(1) / per_second)?);
+        let api = self.cloud.api.clone();
+        let pace = Pace::Concurrent { interval: Duration::from_secs(1) / per_second, timeout: WRITE_TIMEOUT };
+        let setup = async move || Ok(async move |number: u64| write(&api, number).await);
+        self.writer = Some(Writer::start(Some(self.cloud.client()), &self.history, pace, setup)?);
         Ok(())
     }
 
@@ -214,33 +244,29 @@ impl Cluster {
 
     /// Waits for a write sent after `since`, and returns when the first one was acknowledged.
     pub fn wait_write(&self, since: Instant) -> Result<Instant> {
-        wait_for(TIMEOUT, "an acknowledged write", || {
-            lock(&self.history).acks.iter().find(|ack| ack.sent >= since).map(|ack| ack.received).ok_or("none")
-        })
+        Ok(wait_for(TIMEOUT, "an acknowledged write", || self.history.first_ack_since(since))?.at)
     }
 
     /// Number of acknowledged writes.
     #[must_use]
     pub fn acknowledged(&self) -> usize {
-        lock(&self.history).acks.len()
+        self.history.acks().len()
     }
 
     /// Returns the acknowledgement times of the writes that are missing or wrong on any voter. Fails if the revision
     /// ever decreased.
     pub fn lost(&self) -> Result<Vec<Instant>> {
-        let acks = lock(&self.history).acks.clone();
+        let acks = self.history.acks();
         ensure!(!acks.is_empty(), "no write was acknowledged");
         let responses = wait_for(TIMEOUT, "three serving voters", || {
-            let read = async |client: &mut Client| client.get(PREFIX, Some(GetOptions::new().with_prefix())).await;
+            let read = async |client: &mut Client| client.get(KEY_PREFIX, Some(GetOptions::new().with_prefix())).await;
             self.voters()?.iter().map(|voter| self.etcd(voter, read)).collect::<Result<Vec<_>>>()
         })?;
-        if let Some(regression) = &lock(&self.history).regression {
-            bail!("revision went back: {regression}");
-        }
+        self.history.check_revisions()?;
         let intact = responses.iter().map(|response| response.kvs().iter().filter(|kv| kv.key() == kv.value()));
         let intact: Vec<BTreeSet<&[u8]>> = intact.map(|kvs| kvs.map(KeyValue::key).collect()).collect();
-        let is_lost = |ack: &&Ack| intact.iter().any(|keys| !keys.contains(ack.key.as_bytes()));
-        Ok(acks.iter().filter(is_lost).map(|ack| ack.received).collect())
+        let on_every_voter = intact[0].iter().filter(|key| intact.iter().all(|keys| keys.contains(*key)));
+        Ok(lost_writes(&acks, KEY_PREFIX, on_every_voter).iter().map(|ack| ack.at).collect())
     }
 
     /// Waits for three voters and a new write, and fails if any acknowledged write is lost.

@@ -27,12 +27,11 @@ mod resource;
 mod root_volume;
 mod s3;
 mod state;
-mod writer;
 mod xml;
 
 pub use call::{Call, Hold};
 pub use cloud::{Cloud, LAUNCH_HOOK, TERMINATION_HOOK};
-pub use cluster::{Cluster, FLAGS, GROUP, e2d_command, e2d_image};
+pub use cluster::{Cluster, FLAGS, GROUP, e2d_command, e2d_image, idle_image};
 pub use host::{Host, Image};
 pub use instance::{HookResult, Instance, InstanceState, Lifecycle};
 pub use resource::Resource;

@@ -2,17 +2,14 @@
 
 use crate::WAIT_TIMEOUT;
 use crate::cluster::Cluster;
-use crate::write_history::{KEY_PREFIX, WriteHistory};
-use crate::writer::{Writer, lock_history};
 use anyhow::{Context as _, Result, bail, ensure};
 use camino::Utf8Path;
-use e2d_testkit::{Network, Parts, wait_for};
+use e2d_testkit::{Network, Parts, run_command, wait_for, wait_for_json};
 use serde_json::Value;
 use std::collections::BTreeSet;
-use std::process::Stdio;
 
 impl Cluster {
-    fn endpoints(&self) -> Vec<String> {
+    pub(crate) fn endpoints(&self) -> Vec<String> {
         let scheme = if self.pki.is_some() { "https" } else { "http" };
         self.all().map(|n| format!("{scheme}://{}:2379", self.network.node(n).address())).collect()
     }
@@ -27,36 +24,12 @@ impl Cluster {
         let mut command = self.network.node(Network::HUB).command(etcdctl);
         command.env("ETCDCTL_API", "3").args(["--endpoints", &self.endpoints().join(","), "--command-timeout", "2s"]);
         if let Some(pki) = &self.pki {
-            command.args(pki.client_flags());
+            command.args(pki.etcdctl_flags("n1"));
         }
-        command.stdin(match input {
-            Some(file) => Stdio::from(std::fs::File::open(file)?),
-            None => Stdio::null(),
-        });
-        let output = command.args(args).output()?;
-        ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr).trim());
-        Ok(String::from_utf8(output.stdout)?)
-    }
-
-    /// Starts a client that writes continuously during the rest of the test.
-    ///
-    /// # Panics
-    /// If the cluster uses TLS, which this client does not support.
-    pub fn start_writing(&mut self) {
-        assert!(!self.setup.tls, "the background writer does not support TLS");
-        self.writer = Some(Writer::start(self.network.clone(), self.endpoints(), self.history.clone()));
-    }
-
-    /// Writes one key, and records the acknowledgement. A write that gets no reply may or may not have been applied.
-    pub fn write(&mut self) -> Result<()> {
-        let number = lock_history(&self.history).next_write();
-        let answer = self.etcdctl(&["put", &WriteHistory::key(number), "x", "-w", "json"])?;
-        let answer: Value = serde_json::from_str(&answer)?;
-        let revision = answer["header"]["revision"].as_i64().context("no revision in etcdctl's answer")?;
-        if self.writer.is_none() {
-            lock_history(&self.history).acknowledge(number, revision);
+        if let Some(file) = input {
+            command.stdin(std::fs::File::open(file)?);
         }
-        Ok(())
+        run_command(command.args(args))
     }
 
     /// Writes this many keys of one megabyte each, without recording them in the write history.
@@ -67,59 +40,6 @@ impl Cluster {
             wait_for(WAIT_TIMEOUT, "a large write", || {
                 self.etcdctl_from(&["put", &format!("bulk/{n}"), "--command-timeout", "5s"], Some(&file))
             })?;
-        }
-        Ok(())
-    }
-
-    /// Waits until a write that started after this call is acknowledged.
-    pub fn wait_serving(&mut self, what: &str) -> Result<()> {
-        let what = format!("the cluster to serve {what}");
-        if self.writer.is_none() {
-            return wait_for(WAIT_TIMEOUT, &what, || self.write());
-        }
-        let marker = lock_history(&self.history).next_write();
-        wait_for(WAIT_TIMEOUT, &what, || {
-            let history = lock_history(&self.history);
-            ensure!(history.last() > marker, "{} acknowledged writes, the last is {}", history.len(), history.last());
-            Ok(())
-        })
-    }
-
-    /// Returns the number of the last acknowledged write. Later writes have higher numbers.
-    #[must_use]
-    pub fn last_write(&self) -> u32 {
-        lock_history(&self.history).last()
-    }
-
-    /// Returns how many writes were acknowledged.
-    #[must_use]
-    pub fn acknowledged(&self) -> usize {
-        lock_history(&self.history).len()
-    }
-
-    /// Returns the highest revision that a client has seen.
-    #[must_use]
-    pub fn latest_revision(&self) -> i64 {
-        lock_history(&self.history).latest_revision()
-    }
-
-    /// Returns the writes that were acknowledged before this call and are missing from etcd.
-    pub fn lost_writes(&self) -> Result<Vec<u32>> {
-        let acknowledged = lock_history(&self.history).acknowledged();
-        let text = wait_for(WAIT_TIMEOUT, "a read of the written keys to succeed", || {
-            self.etcdctl(&["get", KEY_PREFIX, "--prefix", "--keys-only", "--command-timeout", "10s"])
-        })?;
-        let present: BTreeSet<u32> =
-            text.lines().filter_map(|line| line.strip_prefix(KEY_PREFIX)?.parse().ok()).collect();
-        Ok(acknowledged.difference(&present).copied().collect())
-    }
-
-    /// Checks that every acknowledged write exists, and that the revision never decreased.
-    pub fn assert_no_loss(&self, what: &str) -> Result<()> {
-        let lost = self.lost_writes()?;
-        ensure!(lost.is_empty(), "acknowledged writes were lost {what}: {lost:?}");
-        if let Some(why) = lock_history(&self.history).revision_regression() {
-            bail!("the revision decreased {what}: {why}");
         }
         Ok(())
     }
@@ -141,11 +61,6 @@ impl Cluster {
             );
             Ok(())
         })
-    }
-
-    /// Allows the loss of acknowledged writes above `revision`, because no backup or surviving disk has them.
-    pub fn allow_loss_above(&self, revision: i64) {
-        lock_history(&self.history).allow_loss_above(revision);
     }
 
     /// Returns the IDs of the voters that have started at least once.
@@ -171,6 +86,13 @@ impl Cluster {
         })?;
         self.wait_serving(what)?;
         Ok(voters)
+    }
+
+    /// Waits until the cluster is healthy, and checks that its voters are still `members`.
+    pub fn wait_same_members(&mut self, members: &BTreeSet<u64>, what: &str) -> Result<()> {
+        let voters = self.wait_healthy(what)?;
+        ensure!(voters == *members, "the members changed {what}: {voters:x?}, and were {members:x?}");
+        Ok(())
     }
 
     /// Waits until all members in `gone` have been replaced, and the cluster is healthy.
@@ -232,6 +154,11 @@ impl Cluster {
         Ok(serde_json::from_str(&self.status_text(n, &["--output", "json"])?)?)
     }
 
+    /// Waits until a node's status satisfies `wanted`, and returns that status.
+    pub fn wait_status(&self, n: u8, what: &str, wanted: impl FnMut(&Value) -> bool) -> Result<Value> {
+        wait_for_json(WAIT_TIMEOUT, &format!("n{n}: {what}"), || self.status(n), wanted)
+    }
+
     /// Returns the output of `e2d status` with these additional arguments.
     pub fn status_text(&self, n: u8, more: &[&str]) -> Result<String> {
         self.run_e2d(n, &[&["status"], more].concat())
@@ -241,9 +168,7 @@ impl Cluster {
     pub fn run_e2d(&self, n: u8, args: &[&str]) -> Result<String> {
         let mut command = self.command_in_mount_ns(n, &Parts::e2d()?);
         let output = command.args(args).args(["--data-dir", self.data_dir(n).as_str()]).output()?;
-        if !output.status.success() {
-            bail!("{}", String::from_utf8_lossy(&output.stderr).trim());
-        }
+        ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr).trim());
         Ok(String::from_utf8(output.stdout)?)
     }
 
@@ -282,11 +207,8 @@ impl Cluster {
 
     /// As [`Self::wait_for_reason`], and that wait's message must contain `detail`.
     pub fn wait_for_reason_with(&self, n: u8, code: &str, detail: &str) -> Result<()> {
-        wait_for(WAIT_TIMEOUT, &format!("n{n} to report {code} {detail}"), || -> Result<()> {
-            let waiting = self.status(n)?["waiting"].take();
-            let matches = |wait: &Value| wait["reason"] == code && wait["message"].to_string().contains(detail);
-            ensure!(waiting.as_array().is_some_and(|waits| waits.iter().any(matches)), "n{n} reports {waiting}");
-            Ok(())
-        })
+        let matches = |wait: &Value| wait["reason"] == code && wait["message"].to_string().contains(detail);
+        let is_listed = |status: &Value| status["waiting"].as_array().is_some_and(|waits| waits.iter().any(matches));
+        self.wait_status(n, &format!("the wait {code} {detail}"), is_listed).map(drop)
     }
 }

@@ -1,78 +1,23 @@
-//! Creates a CA and certificates with `e2d pki`.
+//! Creates, renews and breaks the machines' certificates.
 
 use crate::WAIT_TIMEOUT;
 use crate::cluster::Cluster;
-use crate::disks::set_mode;
 use anyhow::{Context as _, Result, ensure};
-use camino::{Utf8Path, Utf8PathBuf};
+use camino::Utf8Path;
 use e2d_pki::issue::{self, Action, Reason};
 use e2d_pki::{Ca, CaFiles, Host, KeyType, Role, Validity, leaf};
-use e2d_testkit::{Network, Parts, Signal, wait_for};
+use e2d_testkit::{Network, PkiDir, Signal, copy, run_command, wait_for, write_private};
 use jiff::{SignedDuration, Timestamp};
 use std::process::Command;
 
 /// The message that e2d logs after reloading a certificate.
 const RELOADED_MESSAGE: &str = "certificate reloaded";
 
-/// The directory with a test's CA and certificates.
-#[derive(Debug)]
-pub(crate) struct TestPki {
-    dir: Utf8PathBuf,
-}
-
-impl TestPki {
-    /// Creates a CA and a directory of certificates for each machine. An existing `ca.key` is reused.
-    pub(crate) fn create(dir: &Utf8Path, network: &Network, machines: u8) -> Result<Self> {
-        fs_err::create_dir_all(dir)?;
-        let (cert, key) = (dir.join("ca.crt"), dir.join("ca.key"));
-        let ca_flags = ["--ca-cert", cert.as_str(), "--ca-key", key.as_str(), "--key-type", "ecdsa"];
-        pki(&[&["init"], &ca_flags[..]].concat())?;
-        for n in 1..=machines {
-            let (host, to) = (network.node(n).address().to_string(), dir.join(format!("n{n}")));
-            fs_err::create_dir(&to)?;
-            pki(&[&["gencerts", "--hosts", &host, "--output-dir", to.as_str()], &ca_flags[..]].concat())?;
-        }
-        Ok(Self { dir: dir.to_owned() })
-    }
-
-    /// Returns a machine's TLS flags for `e2d run`.
-    pub(crate) fn flags(&self, n: u8) -> Vec<String> {
-        let own = self.dir.join(format!("n{n}"));
-        let files = [
-            ("--ca-cert", self.dir.join("ca.crt")),
-            ("--ca-key", self.dir.join("ca.key")),
-            ("--peer-cert", own.join("peer.crt")),
-            ("--peer-key", own.join("peer.key")),
-            ("--server-cert", own.join("server.crt")),
-            ("--server-key", own.join("server.key")),
-        ];
-        files.into_iter().flat_map(|(flag, file)| [flag.to_owned(), file.to_string()]).collect()
-    }
-
-    /// Returns a machine's TLS flags for plain etcd.
-    pub(crate) fn plain_flags(&self, n: u8) -> Vec<String> {
-        let own = self.dir.join(format!("n{n}"));
-        let files = [
-            ("--trusted-ca-file", self.dir.join("ca.crt")),
-            ("--cert-file", own.join("server.crt")),
-            ("--key-file", own.join("server.key")),
-            ("--peer-trusted-ca-file", self.dir.join("ca.crt")),
-            ("--peer-cert-file", own.join("peer.crt")),
-            ("--peer-key-file", own.join("peer.key")),
-        ];
-        files.into_iter().flat_map(|(flag, file)| [flag.to_owned(), file.to_string()]).collect()
-    }
-
-    /// Returns the TLS flags for `etcdctl`.
-    pub(crate) fn client_flags(&self) -> Vec<String> {
-        let own = self.dir.join("n1");
-        let files = [
-            ("--cacert", self.dir.join("ca.crt")),
-            ("--cert", own.join("client.crt")),
-            ("--key", own.join("client.key")),
-        ];
-        files.into_iter().flat_map(|(flag, file)| [flag.to_owned(), file.to_string()]).collect()
-    }
+/// Creates a CA in `dir`, and the certificates of machine N in its subdirectory `nN`. An existing `ca.key` is reused.
+pub(crate) fn create_pki(dir: &Utf8Path, network: &Network, machines: u8) -> Result<PkiDir> {
+    let pki = PkiDir::new(dir)?;
+    (1..=machines).try_for_each(|n| pki.issue_certs(&format!("n{n}"), network.node(n).address(), "none"))?;
+    Ok(pki)
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -101,7 +46,7 @@ impl Cluster {
     pub fn replace_ca(&mut self) -> Result<()> {
         let dir = self.dir.join("pki");
         fs_err::remove_dir_all(&dir)?;
-        self.pki = Some(TestPki::create(&dir, &self.network, self.setup.size)?);
+        self.pki = Some(create_pki(&dir, &self.network, self.setup.size)?);
         Ok(())
     }
 
@@ -138,7 +83,7 @@ impl Cluster {
     pub fn set_certificate_fault(&self, file: &str, fault: CertificateFault) -> Result<()> {
         let [own, saved, saved_ca] = ["pki/n1", "pki/kept", "pki/kept-ca.crt"].map(|name| self.dir.join(name));
         if !saved.exists() {
-            crate::copy(&own, &saved)?;
+            copy(&own, &saved)?;
             fs_err::copy(self.dir.join("pki/ca.crt"), &saved_ca)?;
         }
         let other = self.dir.join("pki-other/n1");
@@ -160,11 +105,8 @@ impl Cluster {
                 Ok(())
             }
             CertificateFault::OtherHost => {
-                let elsewhere = self.dir.join("pki/elsewhere");
-                fs_err::create_dir_all(&elsewhere)?;
-                let args = ["gencerts", "--hosts", "10.99.0.1", "--output-dir", elsewhere.as_str()];
-                pki(&[&args[..], &["--ca-cert", ca.as_str(), "--ca-key", ca_key.as_str()]].concat())?;
-                put_both(&elsewhere)
+                PkiDir(self.dir.join("pki")).issue_certs("elsewhere", "10.99.0.1", "none")?;
+                put_both(&self.dir.join("pki/elsewhere"))
             }
             CertificateFault::ExpiredCa => {
                 let resign = ["x509", "-in", saved_ca.as_str(), "-signkey", ca_key.as_str(), "-days", "-1"];
@@ -178,19 +120,8 @@ impl Cluster {
                 let ca = ["-CA", ca.as_str(), "-CAkey", ca_key.as_str()];
                 let extensions = own.join("extensions");
                 fs_err::write(&extensions, "basicConstraints=CA:FALSE\n")?;
-                let sign = [
-                    "x509",
-                    "-req",
-                    "-days",
-                    "-1",
-                    "-extfile",
-                    extensions.as_str(),
-                    "-in",
-                    request.as_str(),
-                    "-out",
-                    crt.as_str(),
-                ];
-                openssl(&[&sign[..], &ca].concat())
+                let sign = ["x509", "-req", "-days", "-1", "-extfile", extensions.as_str()];
+                openssl(&[&sign[..], &["-in", request.as_str(), "-out", crt.as_str()], &ca].concat())
             }
         }
     }
@@ -198,20 +129,10 @@ impl Cluster {
 
 /// Writes a key file whose contents depend on `number`, and returns its path.
 pub fn key_file(path: &Utf8Path, number: u8) -> Result<String> {
-    fs_err::write(path, format!("{number:02x}ee57cfb3c184e6c489c45897ff0754684accf6376e1bfac280f74c5e1b4a30"))?;
-    set_mode(path, 0o600)?;
+    write_private(path, format!("{number:02x}ee57cfb3c184e6c489c45897ff0754684accf6376e1bfac280f74c5e1b4a30"))?;
     Ok(path.to_string())
 }
 
 fn openssl(args: &[&str]) -> Result<()> {
-    let output = Command::new("openssl").args(args).output()?;
-    ensure!(output.status.success(), "openssl {args:?}: {}", String::from_utf8_lossy(&output.stderr).trim());
-    Ok(())
-}
-
-/// Runs `e2d pki`.
-pub(crate) fn pki(args: &[&str]) -> Result<()> {
-    let output = Command::new(Parts::e2d()?).arg("pki").args(args).output()?;
-    ensure!(output.status.success(), "e2d pki {args:?}: {}", String::from_utf8_lossy(&output.stderr).trim());
-    Ok(())
+    run_command(Command::new("openssl").args(args)).map(drop)
 }

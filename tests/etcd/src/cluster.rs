@@ -1,16 +1,17 @@
 //! Controls the test machines: power, disks and processes.
 
 use crate::WAIT_TIMEOUT;
-use crate::certificates::{TestPki, key_file};
+use crate::certificates::{create_pki, key_file};
 use crate::etcd_processes::{etcd_pids, signal};
 use crate::setup::{Setup, Store};
-use crate::write_history::WriteHistory;
-use crate::writer::Writer;
 use anyhow::{Context as _, Result, ensure};
 use camino::{Utf8Path, Utf8PathBuf};
-use e2d_testkit::{EtcdVersion, LogGate, Network, Parts, Process, Proxy, S3Server, Scratch, wait_for};
+use e2d_testkit::{
+    EtcdVersion, LogGate, Network, Parts, PkiDir, Process, Proxy, S3Server, Scratch, Signal, WriteHistory, Writer,
+    copy, wait_for, without_e2d_variables, write_private,
+};
 use std::process::{Command, ExitStatus};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 /// The processes and configuration of one test machine.
@@ -42,8 +43,8 @@ pub struct Cluster {
     s3: Option<S3Server>,
     scratch: Option<Scratch>,
     pub(crate) dir: Utf8PathBuf,
-    pub(crate) history: Arc<Mutex<WriteHistory>>,
-    pub(crate) pki: Option<TestPki>,
+    pub(crate) history: WriteHistory,
+    pub(crate) pki: Option<PkiDir>,
     pub(crate) setup: Setup,
     pub(crate) network: Arc<Network>,
 }
@@ -55,11 +56,6 @@ fn start_s3_server(scratch: &Scratch, network: &Network) -> Result<S3Server> {
 }
 
 impl Cluster {
-    /// Creates `size` powered-off machines with a shared store and this version of etcd.
-    pub fn new(test_name: &str, version: EtcdVersion, size: u8) -> Result<Self> {
-        Setup::new(test_name, size).version(version).build()
-    }
-
     pub(crate) fn build(setup: Setup) -> Result<Self> {
         let scratch = Scratch::new(&setup.test_name)?;
         let dir = scratch.path().to_owned();
@@ -70,10 +66,9 @@ impl Cluster {
         let s3 = (setup.store == Store::Bucket).then(|| start_s3_server(&scratch, &network)).transpose()?;
         if let Some(ca_key) = &setup.ca_key {
             fs_err::create_dir(dir.join("pki"))?;
-            fs_err::copy(ca_key, dir.join("pki/ca.key"))?;
-            crate::disks::set_mode(&dir.join("pki/ca.key"), 0o600)?;
+            write_private(dir.join("pki/ca.key"), fs_err::read(ca_key)?)?;
         }
-        let pki = if setup.tls { Some(TestPki::create(&dir.join("pki"), &network, setup.size)?) } else { None };
+        let pki = if setup.tls { Some(create_pki(&dir.join("pki"), &network, setup.size)?) } else { None };
         let backup_key = key_file(&dir.join("backup.key"), 1)?;
         let mut machines = Vec::new();
         for n in 1..=count {
@@ -92,7 +87,7 @@ impl Cluster {
                 Store::Bucket if !spare => vec!["--snapshot-key-file".to_owned(), backup_key.clone()],
                 _ => vec![],
             };
-            let security = pki.as_ref().filter(|_| !spare).map(|pki| pki.flags(n));
+            let security = pki.as_ref().filter(|_| !spare).map(|pki| pki.tls_flags(&format!("n{n}")));
             machines.push(Machine {
                 e2d: None,
                 binary: None,
@@ -104,7 +99,7 @@ impl Cluster {
                 flags,
             });
         }
-        let history = Arc::default();
+        let history = WriteHistory::default();
         let scratch = Some(scratch);
         let mut cluster =
             Self { writer: None, machines, s3_proxy: None, s3, scratch, dir, history, pki, setup, network };
@@ -144,14 +139,10 @@ impl Cluster {
         self.machine_mut(n).e2d.as_mut().with_context(|| format!("n{n} is off"))
     }
 
-    pub(crate) fn data_dir(&self, n: u8) -> &Utf8Path {
-        &self.machine(n).data_dir
-    }
-
     /// Returns a machine's data directory.
     #[must_use]
-    pub fn disk(&self, n: u8) -> &Utf8Path {
-        self.data_dir(n)
+    pub fn data_dir(&self, n: u8) -> &Utf8Path {
+        &self.machine(n).data_dir
     }
 
     /// Sets a machine's etcd version for its next start.
@@ -187,10 +178,15 @@ impl Cluster {
         self.machine_mut(n).flags = flags.iter().map(|&flag| flag.to_owned()).collect();
     }
 
+    /// Replaces every machine's additional e2d flags.
+    pub fn set_all_flags(&mut self, flags: &[&str]) {
+        self.all().for_each(|n| self.set_flags(n, flags));
+    }
+
     /// Gives a machine certificates from a separate CA, which no other machine trusts.
     pub fn use_untrusted_ca(&mut self, n: u8) -> Result<()> {
-        let other = TestPki::create(&self.dir.join("pki-other"), &self.network, self.setup.size + self.setup.spares)?;
-        self.machine_mut(n).security = other.flags(n);
+        let other = create_pki(&self.dir.join("pki-other"), &self.network, self.setup.size + self.setup.spares)?;
+        self.machine_mut(n).security = other.tls_flags(&format!("n{n}"));
         Ok(())
     }
 
@@ -198,7 +194,7 @@ impl Cluster {
     pub(crate) fn command(&self, n: u8, binary: &Utf8Path) -> Command {
         let machine = self.machine(n);
         let node = self.network.node(n);
-        let mut command = match machine.wrapper.split_first() {
+        let command = match machine.wrapper.split_first() {
             None => node.command(binary),
             Some((first, rest)) => {
                 let mut command = node.command(first);
@@ -206,10 +202,7 @@ impl Cluster {
                 command
             }
         };
-        // The test harness's `E2D_*` variables must not be read as e2d settings.
-        for (name, _) in std::env::vars().filter(|(name, _)| name.starts_with("E2D_")) {
-            command.env_remove(name);
-        }
+        let mut command = without_e2d_variables(command);
         if let Some(s3) = &self.s3 {
             command.envs(s3.environment());
         }
@@ -253,7 +246,7 @@ impl Cluster {
     pub fn serve_bucket_copy(&self, on: u8) -> Result<S3Server> {
         let copy_dir = self.dir.join(format!("past{on}"));
         fs_err::create_dir(&copy_dir)?;
-        crate::copy(&self.dir.join(S3Server::BUCKET), &copy_dir.join(S3Server::BUCKET))?;
+        copy(&self.dir.join(S3Server::BUCKET), &copy_dir.join(S3Server::BUCKET))?;
         let scratch = self.scratch.as_ref().context("the test has already finished")?;
         S3Server::versitygw(scratch, &copy_dir, Some(self.network.node(on)))
     }
@@ -309,6 +302,27 @@ impl Cluster {
         self.kill_etcd(n)
     }
 
+    pub fn power_off_all(&mut self) -> Result<()> {
+        self.all().try_for_each(|n| self.power_off(n))
+    }
+
+    /// Powers a machine off, and wipes its disk.
+    pub fn destroy(&mut self, n: u8) -> Result<()> {
+        self.power_off(n)?;
+        self.wipe(n)
+    }
+
+    pub fn destroy_all(&mut self) -> Result<()> {
+        self.all().try_for_each(|n| self.destroy(n))
+    }
+
+    /// Destroys every machine, and allows the loss of the writes that are not in the latest snapshot.
+    pub fn destroy_all_allowing_loss(&mut self) -> Result<()> {
+        self.destroy_all()?;
+        self.allow_loss_above(self.latest_snapshot()?.1);
+        Ok(())
+    }
+
     /// Simulates a power loss on a machine whose etcd may or may not be running.
     pub fn ensure_off(&mut self, n: u8) -> Result<()> {
         drop(self.machine_mut(n).e2d.take());
@@ -318,7 +332,7 @@ impl Cluster {
     /// Kills a machine's etcd (SIGKILL) and waits until it is gone; e2d is left alone.
     pub fn kill_etcd(&self, n: u8) -> Result<()> {
         let pids = etcd_pids(self.data_dir(n))?;
-        signal(&pids, "-9")?;
+        signal(&pids, Signal::KILL);
         wait_for(WAIT_TIMEOUT, "etcd to exit", || {
             let left: Vec<u32> = etcd_pids(self.data_dir(n))?.into_iter().filter(|pid| pids.contains(pid)).collect();
             ensure!(left.is_empty(), "{left:?} still run");
@@ -392,7 +406,7 @@ impl Cluster {
 }
 
 pub(crate) fn hostname(n: u8) -> String {
-    format!("n{n}.story.test")
+    format!("n{n}.cluster.test")
 }
 
 impl Drop for Cluster {
@@ -401,7 +415,7 @@ impl Drop for Cluster {
         for machine in &mut self.machines {
             // Kill e2d first, or it would restart etcd.
             drop(machine.e2d.take());
-            let _ = signal(&etcd_pids(&machine.data_dir).unwrap_or_default(), "-9");
+            signal(&etcd_pids(&machine.data_dir).unwrap_or_default(), Signal::KILL);
         }
     }
 }

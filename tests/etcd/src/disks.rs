@@ -2,11 +2,10 @@
 
 use crate::cluster::Cluster;
 use crate::inspect::files;
-use anyhow::{Result, ensure};
+use anyhow::Result;
 use camino::Utf8Path;
-use std::fs::Permissions;
-use std::os::unix::fs::{FileExt as _, PermissionsExt as _};
-use std::process::Command;
+use e2d_testkit::copy;
+use std::os::unix::fs::FileExt as _;
 
 impl Cluster {
     /// Copies a powered-off machine's disk, store URL and TLS flags to another machine.
@@ -39,16 +38,5 @@ pub fn flip_a_byte(path: &Utf8Path) -> Result<()> {
     let mut byte = [0];
     file.read_exact_at(&mut byte, middle)?;
     file.write_all_at(&[!byte[0]], middle)?;
-    Ok(())
-}
-
-pub fn set_mode(path: &Utf8Path, mode: u32) -> Result<()> {
-    Ok(fs_err::set_permissions(path, Permissions::from_mode(mode))?)
-}
-
-/// Copies a directory recursively. `to` must not exist yet.
-pub fn copy(from: &Utf8Path, to: &Utf8Path) -> Result<()> {
-    let status = Command::new("cp").args(["-a", from.as_str(), to.as_str()]).status()?;
-    ensure!(status.success(), "cp -a {from} {to}: {status}");
     Ok(())
 }

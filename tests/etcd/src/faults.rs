@@ -3,6 +3,7 @@
 use crate::cluster::Cluster;
 use crate::etcd_processes::{etcd_pids, signal};
 use anyhow::Result;
+use e2d_testkit::Signal;
 use std::io::{self, Write as _};
 use std::net::TcpStream;
 use std::time::Duration;
@@ -11,12 +12,13 @@ impl Cluster {
     /// Suspends a machine's e2d and etcd with SIGSTOP. They keep their sockets and locks.
     pub fn freeze(&mut self, n: u8) -> Result<()> {
         self.e2d(n)?.freeze()?;
-        signal(&etcd_pids(self.data_dir(n))?, "-STOP")
+        signal(&etcd_pids(self.data_dir(n))?, Signal::STOP);
+        Ok(())
     }
 
     /// Resumes a frozen machine.
     pub fn thaw(&mut self, n: u8) -> Result<()> {
-        signal(&etcd_pids(self.data_dir(n))?, "-CONT")?;
+        signal(&etcd_pids(self.data_dir(n))?, Signal::CONT);
         self.e2d(n)?.thaw()
     }
 

@@ -1,7 +1,7 @@
 //! Reads history from disks and the backup store: cluster IDs, defragmentations and snapshots.
 
 use crate::cluster::Cluster;
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, ensure};
 use camino::{Utf8Path, Utf8PathBuf};
 use serde_json::Value;
 use std::collections::BTreeSet;
@@ -19,6 +19,13 @@ impl Cluster {
         }
         ids.retain(|id| id != "0");
         Ok(ids)
+    }
+
+    /// Checks that etcd has only ever run in one cluster.
+    pub fn assert_single_cluster(&self) -> Result<()> {
+        let ids = self.logged_cluster_ids()?;
+        ensure!(ids.len() == 1, "expected one cluster ID in the etcd logs, found {ids:?}");
+        Ok(())
     }
 
     /// Returns the files in a machine's etcd `member` directory whose path has this suffix.

@@ -15,13 +15,12 @@ mod plain;
 mod runbook;
 mod setup;
 mod untrusted_client;
-mod write_history;
-mod writer;
+mod writes;
 
 pub use capture::{Capture, Recorder};
 pub use certificates::{CertificateFault, key_file};
 pub use cluster::Cluster;
-pub use disks::{copy, flip_a_byte, set_mode, truncate};
+pub use disks::{flip_a_byte, truncate};
 pub use mounts::Device;
 pub use setup::{ENFORCE_PERMISSIONS, Setup, Store};
 

@@ -1,10 +1,12 @@
 //! Small, read-only and missing disks. Each e2d gets its own mount namespace, so nothing is mounted on the host.
 
 use crate::cluster::{Cluster, hostname};
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Context as _, Result};
 use camino::{Utf8Path, Utf8PathBuf};
+use e2d_testkit::run_command;
 use std::fmt::Write as _;
 use std::io::Write as _;
+use std::process::Command;
 
 /// A loop device with an empty ext4 file system. It is detached once this value is dropped and nothing has it mounted.
 #[derive(Debug)]
@@ -20,7 +22,7 @@ impl Device {
 
 impl Drop for Device {
     fn drop(&mut self) {
-        let _ = std::process::Command::new("losetup").arg("--detach").arg(&self.0).status();
+        let _ = Command::new("losetup").arg("--detach").arg(&self.0).status();
     }
 }
 
@@ -33,11 +35,8 @@ impl Cluster {
     pub fn create_device(&self, name: &str) -> Result<Device> {
         let file = self.dir.join(name);
         fs_err::File::create(&file)?.set_len(1 << 30)?;
-        let made = std::process::Command::new("mkfs.ext4").arg("-q").arg(&file).status()?;
-        ensure!(made.success(), "mkfs.ext4 {file}: {made}");
-        let found = std::process::Command::new("losetup").args(["--find", "--show"]).arg(&file).output()?;
-        ensure!(found.status.success(), "losetup {file}: {}", String::from_utf8_lossy(&found.stderr));
-        Ok(Device(String::from_utf8(found.stdout)?.trim().into()))
+        run_command(Command::new("mkfs.ext4").arg("-q").arg(&file))?;
+        Ok(Device(run_command(Command::new("losetup").args(["--find", "--show"]).arg(&file))?.trim().into()))
     }
 
     /// Hides all block devices from a machine's `/dev` from its next start. If `disk` is given, it is mounted on the
@@ -64,9 +63,7 @@ impl Cluster {
     /// Resizes a file system from [`Self::mount_small`] while the machine runs.
     pub fn resize_mount(&self, n: u8, dir: &str, size: &str) -> Result<()> {
         let mut mount = self.command_in_mount_ns(n, "mount".into());
-        let resized = mount.args(["-o", &format!("remount,size={size}")]).arg(self.dir.join(dir)).status()?;
-        ensure!(resized.success(), "mount -o remount,size={size} {dir}: {resized}");
-        Ok(())
+        run_command(mount.args(["-o", &format!("remount,size={size}")]).arg(self.dir.join(dir))).map(drop)
     }
 
     /// Makes a machine's data directory read-only from its next start.
@@ -122,9 +119,7 @@ impl Cluster {
     /// Bind-mounts one subdirectory of the test's directory on another, in a running machine's mount namespace.
     pub fn mount_now(&self, n: u8, dir: &str, at: &str) -> Result<()> {
         let mut mount = self.command_in_mount_ns(n, "mount".into());
-        let mounted = mount.arg("--bind").args([self.dir.join(dir), self.dir.join(at)]).status()?;
-        ensure!(mounted.success(), "mount --bind {dir} {at}: {mounted}");
-        Ok(())
+        run_command(mount.arg("--bind").args([self.dir.join(dir), self.dir.join(at)])).map(drop)
     }
 
     fn mount(&mut self, n: u8, mount: &str, then: &[&str]) {

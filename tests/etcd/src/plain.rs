@@ -4,6 +4,15 @@ use crate::cluster::Cluster;
 use anyhow::Result;
 use e2d_testkit::Process;
 
+const TLS_FILES: [(&str, &str); 6] = [
+    ("--trusted-ca-file", "ca.crt"),
+    ("--cert-file", "server.crt"),
+    ("--key-file", "server.key"),
+    ("--peer-trusted-ca-file", "ca.crt"),
+    ("--peer-cert-file", "peer.crt"),
+    ("--peer-key-file", "peer.key"),
+];
+
 impl Cluster {
     /// Starts plain etcd on every machine as one static cluster, with the member names, token and certificates that Go
     /// e2d would use. The logs go to the same directory as e2d's.
@@ -20,7 +29,7 @@ impl Cluster {
                 .args(["--listen-peer-urls", &url(n, 2380), "--initial-advertise-peer-urls", &url(n, 2380)])
                 .args(["--listen-client-urls", &url(n, 2379), "--advertise-client-urls", &url(n, 2379)])
                 .args(["--initial-cluster", &members.join(","), "--initial-cluster-token", "etcd-cluster"])
-                .args(self.pki.iter().flat_map(|pki| pki.plain_flags(n)));
+                .args(self.pki.iter().flat_map(|pki| pki.flags(&TLS_FILES, &format!("n{n}"))));
             running.push(Process::spawn(&format!("plain{n}"), &mut etcd, &self.dir.join(format!("plain{n}.log")))?);
         }
         Ok(running)

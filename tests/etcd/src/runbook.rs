@@ -2,7 +2,7 @@
 
 use crate::Cluster;
 use anyhow::{Context as _, Result, ensure};
-use e2d_testkit::Parts;
+use e2d_testkit::{Parts, capture};
 
 impl Cluster {
     /// Runs a runbook's code block on a machine, substituting the `given` variables. Returns the commands' stderr and
@@ -19,10 +19,8 @@ impl Cluster {
             let machine = self.machine(n);
             command.env("E2D_DATA_DIR", self.data_dir(n)).env("E2D_SNAPSHOT_URL", &machine.store);
             command.env("E2D_ETCD_BIN_DIR", &machine.etcd);
-            let output = command.args(arguments).output()?;
-            ensure!(output.status.success(), "{line}: {}", String::from_utf8_lossy(&output.stderr).trim());
-            transcript.push_str(&String::from_utf8(output.stderr)?);
-            transcript.push_str(&String::from_utf8(output.stdout)?);
+            let [stdout, stderr] = capture(command.args(arguments))?;
+            transcript.extend([stderr, stdout]);
         }
         Ok(transcript)
     }

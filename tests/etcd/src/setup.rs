@@ -4,6 +4,7 @@ use crate::cluster::Cluster;
 use anyhow::Result;
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_testkit::EtcdVersion;
+use std::collections::BTreeSet;
 
 /// A command prefix that drops root's capabilities to bypass file permissions.
 pub const ENFORCE_PERMISSIONS: [&str; 2] = ["setpriv", "--bounding-set=-dac_override,-dac_read_search"];
@@ -111,5 +112,13 @@ impl Setup {
     /// Creates the cluster with all machines powered off.
     pub fn build(self) -> Result<Cluster> {
         Cluster::build(self)
+    }
+
+    /// Creates and starts the cluster, and waits until it is healthy. Also returns the members' IDs.
+    pub fn bootstrap(self) -> Result<(Cluster, BTreeSet<u64>)> {
+        let mut cluster = self.build()?;
+        cluster.start_all()?;
+        let members = cluster.wait_healthy("after bootstrap")?;
+        Ok((cluster, members))
     }
 }

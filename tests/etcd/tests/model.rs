@@ -52,61 +52,64 @@ trait EtcdCluster {
 /// Runs the script, and returns a transcript of the results.
 fn run_script(cluster: &mut dyn EtcdCluster) -> Result<Vec<String>> {
     let mut transcript = Vec::new();
-    let mut record = |what: &str, answer: String| transcript.push(format!("{what}: {answer}"));
+    let mut record = |what: &str, result: String| transcript.push(format!("{what}: {result}"));
     (1..=3).try_for_each(|n| cluster.start(n))?;
-    record("three of three write", format!("{}", cluster.put(1, 1)?));
-    record("a URL that is taken", format!("{:?}", cluster.add_learner(1, 2)?));
+    record("write with 3 of 3 members", format!("{}", cluster.put(1, 1)?));
+    record("add a learner with a peer URL in use", format!("{:?}", cluster.add_learner(1, 2)?));
 
     cluster.kill(3)?;
-    record("two of three write", format!("{}", cluster.put(1, 2)?));
-    record("a learner while one is away", format!("{:?}", cluster.add_learner(1, 4)?));
+    record("write with 2 of 3 members", format!("{}", cluster.put(1, 2)?));
+    record("add a learner while a member is down", format!("{:?}", cluster.add_learner(1, 4)?));
     cluster.kill(2)?;
-    record("one of three writes", format!("{}", cluster.put(1, 3)?));
+    record("write with 1 of 3 members", format!("{}", cluster.put(1, 3)?));
     // One etcd version checks its peer connections before it checks for a leader, so only success or failure is
     // compared.
-    record("a learner without a quorum", format!("{}", cluster.add_learner(1, 4)? == Change::Done));
+    record("add a learner without quorum", format!("{}", cluster.add_learner(1, 4)? == Change::Done));
     cluster.start(2)?;
     cluster.start(3)?;
-    record("three again", format!("{} {}", cluster.put(3, 4)?, cluster.has_write(3, 2)?));
+    record("write and read after quorum returns", format!("{} {}", cluster.put(3, 4)?, cluster.has_write(3, 2)?));
 
-    record("a learner", format!("{:?}", cluster.add_learner(1, 4)?));
-    record("a second learner", format!("{:?}", cluster.add_learner(1, 5)?));
-    record("a vote for one that never ran", format!("{:?}", cluster.promote(1, 4)?));
+    record("add a learner", format!("{:?}", cluster.add_learner(1, 4)?));
+    record("add a second learner", format!("{:?}", cluster.add_learner(1, 5)?));
+    record("promote a learner that never started", format!("{:?}", cluster.promote(1, 4)?));
     record("members", format!("{:?}", cluster.members(1)?));
     cluster.start(4)?;
-    record("a vote for one that has caught up", format!("{:?}", cluster.promote(1, 4)?));
-    record("a vote for one that has it", format!("{:?}", cluster.promote(1, 4)?));
+    record("promote a learner that has caught up", format!("{:?}", cluster.promote(1, 4)?));
+    record("promote a voter", format!("{:?}", cluster.promote(1, 4)?));
     record("members", format!("{:?}", cluster.members(4)?));
     cluster.kill(1)?;
     cluster.kill(2)?;
-    record("two of four write", format!("{}", cluster.put(4, 5)?));
+    record("write with 2 of 4 members", format!("{}", cluster.put(4, 5)?));
     cluster.start(1)?;
     cluster.start(2)?;
-    record("four write", format!("{} {}", cluster.put(4, 6)?, cluster.has_write(4, 1)?));
+    record("write and read with 4 of 4 members", format!("{} {}", cluster.put(4, 6)?, cluster.has_write(4, 1)?));
 
     let leader = cluster.leader()?;
     let other = if leader == 3 { 1 } else { 3 };
-    record("the leader is removed", format!("{:?}", cluster.remove(other, leader)?));
-    record("it knows", format!("{}", cluster.is_removed(leader)?));
-    record("the rest write", format!("{}", cluster.put(other, 7)?));
+    record("remove the leader", format!("{:?}", cluster.remove(other, leader)?));
+    record("the member detects its removal", format!("{}", cluster.is_removed(leader)?));
+    record("write after the removal", format!("{}", cluster.put(other, 7)?));
     cluster.start(leader)?;
-    record("started again it knows", format!("{}", cluster.is_removed(leader)?));
-    record("three members are left", format!("{:?}", cluster.members(other)?.0.len()));
+    record("the member detects its removal after a restart", format!("{}", cluster.is_removed(leader)?));
+    record("voters after the removal", format!("{:?}", cluster.members(other)?.0.len()));
 
     let leader = cluster.leader()?;
     let follower = cluster.members(leader)?.0.into_iter().find(|n| *n != leader).context("no follower")?;
     cluster.isolate(leader)?;
-    record("a leader that is cut off writes", format!("{}", cluster.put(leader, 8)?));
-    record("the others write", format!("{}", cluster.put(follower, 9)?));
+    record("write through an isolated leader", format!("{}", cluster.put(leader, 8)?));
+    record("write through the majority", format!("{}", cluster.put(follower, 9)?));
     cluster.heal()?;
-    record("after that", format!("{} {}", cluster.put(leader, 10)?, cluster.has_write(leader, 9)?));
+    record(
+        "write and read after the partition heals",
+        format!("{} {}", cluster.put(leader, 10)?, cluster.has_write(leader, 9)?),
+    );
 
     let leader = cluster.leader()?;
     let follower = cluster.members(leader)?.0.into_iter().find(|n| *n != leader).context("no follower")?;
     cluster.cut_one_way(leader, follower)?;
     let third =
         cluster.members(leader)?.0.into_iter().find(|n| ![leader, follower].contains(n)).context("no third member")?;
-    record("with one way cut the third writes", format!("{}", cluster.put(third, 11)?));
+    record("write through the third member during a one-way partition", format!("{}", cluster.put(third, 11)?));
     cluster.heal()?;
     for n in cluster.members(third)?.0 {
         cluster.kill(n)?;
@@ -115,7 +118,7 @@ fn run_script(cluster: &mut dyn EtcdCluster) -> Result<Vec<String>> {
     all.iter().try_for_each(|n| cluster.start(*n))?;
     let kept =
         [1, 2, 4, 6, 7, 9, 10, 11].iter().map(|write| cluster.has_write(third, *write)).collect::<Result<Vec<_>>>()?;
-    record("after all were killed", format!("{} {kept:?}", cluster.put(third, 12)?));
+    record("write and read after all members restart", format!("{} {kept:?}", cluster.put(third, 12)?));
     Ok(transcript)
 }
 

@@ -7,17 +7,17 @@ mod workload;
 mod writer;
 
 pub use informer::Informer;
-pub use machine::{Cgroups, Machine, only_child};
-pub use writer::Writer;
+pub use machine::{CNI_CONFIG, Cgroups, Machine, only_child};
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result};
 use camino::Utf8PathBuf;
 use control_plane::local::commands::is_running;
 use control_plane::local::state_dir::{ClusterStatus, STATUS_FILE, StateDir};
 use control_plane::node::systemd::children;
-use e2d_testkit::{EtcdVersion, LogGate, Network, Parts, Process, Scratch, Signal};
-use rustix::process::{Pid, kill_process};
-use std::process::{Command, Output, Stdio};
+use e2d_testkit::{
+    EtcdVersion, LogGate, Network, Parts, Process, Scratch, Signal, capture, find_processes, run_command, send_signal,
+};
+use std::process::Command;
 
 /// The default state directory of `control-plane local`, relative to `XDG_STATE_HOME`.
 const STATE_DIR: &str = "control-plane";
@@ -144,15 +144,8 @@ impl Laptop {
     /// Sends SIGKILL to the supervisor process of `control-plane local`, and to no other process.
     pub fn kill_supervisor(&self) -> Result<()> {
         let suffix = format!("local\0tend\0--folder\0{}\0", self.state_dir().0);
-        for entry in fs_err::read_dir("/proc")? {
-            let entry = entry?;
-            let cmdline = fs_err::read_to_string(entry.path().join("cmdline")).unwrap_or_default();
-            if cmdline.ends_with(&suffix) {
-                let pid = Pid::from_raw(entry.file_name().to_string_lossy().parse()?).context("invalid PID")?;
-                return Ok(kill_process(pid, Signal::KILL)?);
-            }
-        }
-        bail!("the supervisor is not running")
+        let pids = find_processes(|line| line.ends_with(&suffix))?;
+        send_signal(*pids.first().context("the supervisor is not running")?, Signal::KILL)
     }
 
     /// Sends a signal to every process on the given controllers. The supervisor restarts killed components.
@@ -165,7 +158,7 @@ impl Laptop {
                 pids.push(pid);
             }
         }
-        send_signal(&pids, signal)
+        signal_all(&pids, signal)
     }
 
     /// Kills every e2d and etcd and deletes their data, while the API servers keep running.
@@ -176,18 +169,18 @@ impl Laptop {
         let components = status.controllers.iter().flat_map(|controller| &controller.programs);
         let pids: Vec<u32> =
             components.filter(|component| component.name == "e2d").filter_map(|component| component.pid).collect();
-        send_signal(&pids, Signal::STOP)?;
+        signal_all(&pids, Signal::STOP)?;
         last_writes()?;
         let mut all = Vec::new();
         for pid in &pids {
             all.extend(children(*pid)?);
         }
-        send_signal(&all, Signal::STOP)?;
+        signal_all(&all, Signal::STOP)?;
         all.extend(pids);
         for controller in &status.controllers {
             fs_err::remove_dir_all(self.state_dir().disk(controller.number).join("var/lib/etcd/data"))?;
         }
-        send_signal(&all, Signal::KILL)
+        signal_all(&all, Signal::KILL)
     }
 
     /// Returns the status that the supervisor last published.
@@ -222,12 +215,8 @@ impl Laptop {
     }
 }
 
-fn send_signal(pids: &[u32], signal: Signal) -> Result<()> {
-    for pid in pids {
-        let pid = i32::try_from(*pid).ok().and_then(Pid::from_raw).context("invalid PID")?;
-        kill_process(pid, signal)?;
-    }
-    Ok(())
+fn signal_all(pids: &[u32], signal: Signal) -> Result<()> {
+    pids.iter().try_for_each(|pid| send_signal(*pid, signal))
 }
 
 /// Runs `control-plane local down` when dropped, because the control plane would otherwise outlive a failed test.
@@ -245,22 +234,6 @@ impl Drop for ShutdownGuard {
                 run_command(Command::new(&self.binary).args(["local", "down", "--folder", self.state_dir.as_str()]));
         }
     }
-}
-
-/// Runs a command and returns its standard output. If the command fails, the error includes its status and output.
-pub fn run_command(command: &mut Command) -> Result<String> {
-    capture(command).map(|[stdout, _]| stdout)
-}
-
-/// Returns the standard output and standard error of a command that must succeed.
-fn capture(command: &mut Command) -> Result<[String; 2]> {
-    let Output { status, stdout, stderr } =
-        command.stdin(Stdio::null()).output().with_context(|| format!("{command:?}"))?;
-    let [stdout, stderr] = [stdout, stderr].map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
-    if !status.success() {
-        bail!("{command:?}: {status}: {stderr}{stdout}");
-    }
-    Ok([stdout, stderr])
 }
 
 /// Prints a measurement. To see it for a passing test, run nextest with `--success-output immediate`.

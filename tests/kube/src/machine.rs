@@ -1,10 +1,9 @@
 //! A test machine: a minimal Debian under `systemd-nspawn`, with this repository's units and the binaries under test.
 
-use crate::run_command;
 use anyhow::{Context, Result, ensure};
 use camino::{Utf8Path, Utf8PathBuf};
 use control_plane::node::systemd::children;
-use e2d_testkit::{EtcdVersion, LogGate, NamespaceHandle, Network, Parts, Process, Scratch, wait_for};
+use e2d_testkit::{EtcdVersion, LogGate, NamespaceHandle, Network, Parts, Process, Scratch, run_command, wait_for};
 use std::process::Command;
 use std::sync::Arc;
 use std::time::Duration;
@@ -218,7 +217,9 @@ const PREPARE: &str = "set -e
     for group in /sys/fs/cgroup/*/; do mount -o remount,rw,bind $group; done
     ip route add default via 10.77.0.254 2>/dev/null || true
     ctr -n k8s.io images import /usr/share/busybox.tar";
-const CNI_CONFIG: &str = r#"{"cniVersion": "0.4.0", "name": "pods", "plugins": [
+
+/// A Pod network that is local to each machine, which is enough for its Node to become Ready.
+pub const CNI_CONFIG: &str = r#"{"cniVersion": "0.4.0", "name": "pods", "plugins": [
     {"type": "ptp", "ipam": {"type": "host-local", "subnet": "10.88.0.0/24"}}]}"#;
 
 /// The machine has no IMDS. Without this drop-in, `aws-iam-authenticator` spends 15 s querying it for the region at

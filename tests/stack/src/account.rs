@@ -3,9 +3,8 @@
 use crate::{image, script};
 use anyhow::{Context as _, Result};
 use camino::Utf8Path;
-use e2d_testkit::{LogGate, Parts, Scratch};
-use e2d_tests_cloud::{Cloud, Instance};
-use e2d_tests_kube::run_command;
+use e2d_testkit::{LogGate, Parts, Scratch, WriteHistory, run_command};
+use e2d_tests_cloud::{Cloud, Instance, idle_image};
 use serde_json::{Value, json};
 use std::ffi::OsStr;
 use std::process::Command;
@@ -39,6 +38,7 @@ pub struct Account {
     /// ID of the stock image.
     pub ami: String,
     pub(crate) binary: camino::Utf8PathBuf,
+    pub(crate) history: WriteHistory,
     environment: Vec<(&'static str, String)>,
     scratch: Scratch,
 }
@@ -48,7 +48,7 @@ impl Account {
     pub fn start(test: &str, machines: Machines) -> Result<Self> {
         let scratch = Scratch::new(test)?;
         let is_real = machines == Machines::Real;
-        let cloud = Cloud::start(&scratch, if is_real { image::systemd(scratch.path())? } else { image::idle() })?;
+        let cloud = Cloud::start(&scratch, if is_real { image::systemd(scratch.path())? } else { idle_image() })?;
         cloud.configure(|conditions| conditions.hook_timeout = (!is_real).then_some(Duration::ZERO));
         script::write_entry_points(&cloud, scratch.path())?;
         let mut account = Self {
@@ -57,6 +57,7 @@ impl Account {
             route_tables: Vec::new(),
             ami: Cloud::AMI.into(),
             binary: Parts::e2d()?.with_file_name("control-plane"),
+            history: WriteHistory::default(),
             environment: script::environment(scratch.path())?,
             cloud,
             scratch,

@@ -68,8 +68,17 @@ impl Account {
         Ok(run)
     }
 
+    /// Runs a command once for each point, and kills it there. Fails if it exits first.
+    pub fn kill_at_each(&self, arguments: &[&str], points: &[KillPoint<'_>]) -> Result<()> {
+        for &point in points {
+            let run = self.kill_at(arguments, point)?;
+            ensure!(run.code.is_none(), "{arguments:?} exited before {point:?}: {run}");
+        }
+        Ok(())
+    }
+
     /// Sends SIGKILL to a command at `point`, unless it exits first.
-    pub fn kill_at(&self, arguments: &[&str], point: KillPoint<'_>) -> Result<Run> {
+    fn kill_at(&self, arguments: &[&str], point: KillPoint<'_>) -> Result<Run> {
         let hold = match point {
             KillPoint::Request(action) => Hold::Action(action.into()),
             KillPoint::Write(n) => Hold::Write(n),

@@ -3,12 +3,11 @@
 //! Like a baked AMI, it has the large binaries installed. The user data downloads and verifies the package, etcd and
 //! the ECR credential provider.
 
-use crate::script::write_executable;
 use anyhow::{Context as _, Result};
 use camino::Utf8Path;
-use e2d_testkit::{EtcdVersion, Parts};
+use e2d_testkit::{EtcdVersion, Parts, run_command, write_executable};
 use e2d_tests_cloud::{Cloud, Host, Image};
-use e2d_tests_kube::{Cgroups, Machine, run_command};
+use e2d_tests_kube::{CNI_CONFIG, Cgroups, Machine};
 use serde_json::{Value, json};
 use std::process::Command;
 use std::sync::{Mutex, PoisonError};
@@ -19,24 +18,13 @@ const KUBERNETES: [&str; 5] = ["kube-apiserver", "kube-controller-manager", "kub
 const AUTHENTICATOR: &str = "aws-iam-authenticator";
 /// The checksum under which the preinstalled components are recorded.
 const PREINSTALLED: &str = "0000000000000000000000000000000000000000000000000000000000000000";
-/// Replaces the VPC CNI, so that Nodes become Ready.
-const POD_NETWORK: &str = r#"{"cniVersion": "0.4.0", "name": "pods", "plugins": [
-    {"type": "ptp", "ipam": {"type": "host-local", "subnet": "10.88.0.0/24"}}]}"#;
 
 fn preinstalled() -> impl Iterator<Item = &'static str> {
     KUBERNETES.into_iter().chain([AUTHENTICATOR, "containerd", "runc", "cni-plugins"])
 }
 
-pub(crate) fn idle() -> Image {
-    Box::new(|host| {
-        let mut command = host.command("sleep");
-        command.arg("infinity");
-        Ok(command)
-    })
-}
-
 pub(crate) fn systemd(directory: &Utf8Path) -> Result<Image> {
-    write_executable(&directory.join("ssh"), include_str!("image/ssh.sh"))?;
+    write_executable(directory.join("ssh"), include_str!("image/ssh.sh"))?;
     let parts = Parts::locate()?;
     let kubernetes = parts.kubernetes()?;
     let mut mounts = KUBERNETES.map(|name| format!("{kubernetes}/{name}:/usr/bin/{name}")).to_vec();
@@ -81,12 +69,12 @@ fn prepare_disk(host: &Host) -> Result<()> {
     )?;
     // Unlike the real sandbox image, busybox ignores SIGTERM, which would delay each shutdown by 90 s.
     write("etc/systemd/system/cri-containerd-.scope.d/cloud.conf", "[Scope]\nKillSignal=SIGKILL\n")?;
-    write("etc/cni/net.d/10-pods.conflist", POD_NETWORK)?;
+    write("etc/cni/net.d/10-pods.conflist", CNI_CONFIG)?;
     for name in preinstalled() {
         write(&format!("var/lib/control-plane/installed/{name}"), PREINSTALLED)?;
     }
     if !host.user_data.is_empty() && !host.disk.with_file_name(SKIP_USER_DATA).exists() {
-        write_executable(&root.join("var/lib/user-data"), &host.user_data)?;
+        write_executable(root.join("var/lib/user-data"), &host.user_data)?;
     }
     Ok(())
 }
@@ -99,16 +87,8 @@ pub(crate) fn configure(cloud: &Cloud, directory: &Utf8Path, cluster: &mut Value
 
     let (etcd, provider) = (directory.join("etcd.tar"), directory.join("ecr-credential-provider"));
     let mut tar = Command::new("tar");
-    tar.args([
-        "--create",
-        "--dereference",
-        "--transform=s,^,etcd/,",
-        "--file",
-        etcd.as_str(),
-        "etcd",
-        "etcdctl",
-        "etcdutl",
-    ]);
+    tar.args(["--create", "--dereference", "--transform=s,^,etcd/,", "--file", etcd.as_str()]);
+    tar.args(["etcd", "etcdctl", "etcdutl"]);
     run_command(tar.current_dir(parts.etcd(EtcdVersion::DEFAULT)?))?;
     fs_err::write(&provider, "#!/bin/sh\necho 'the test cloud has no ECR' >&2\nexit 1\n")?;
     for (name, file) in [("etcd", etcd), ("ecr-credential-provider", provider)] {

@@ -2,15 +2,8 @@
 
 use anyhow::Result;
 use camino::Utf8Path;
-use e2d_testkit::{Parts, S3Server};
+use e2d_testkit::{Parts, S3Server, write_executable};
 use e2d_tests_cloud::{Cloud, Host};
-use std::fs::Permissions;
-use std::os::unix::fs::PermissionsExt as _;
-
-pub(crate) fn write_executable(path: &Utf8Path, content: impl AsRef<[u8]>) -> Result<()> {
-    fs_err::write(path, content)?;
-    Ok(fs_err::set_permissions(path, Permissions::from_mode(0o755))?)
-}
 
 /// Returns the complete environment of the operator's machine. Nothing else is inherited, so no real AWS credentials
 /// leak in.
@@ -43,5 +36,5 @@ pub(crate) fn write_entry_points(cloud: &Cloud, directory: &Utf8Path) -> Result<
     let variables: Vec<_> = environment(directory)?.iter().map(|(name, value)| format!("{name}={value}")).collect();
     let variables = shlex::try_join(variables.iter().map(String::as_str))?;
     let run = format!("#!/bin/sh\ncd \"${{0%/*}}\" && exec env -i TERM=\"$TERM\" {variables} sh ./enter \"$@\"\n");
-    write_executable(&directory.join("run"), run)
+    write_executable(directory.join("run"), run)
 }

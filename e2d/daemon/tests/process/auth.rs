@@ -2,13 +2,10 @@
 
 mod slow;
 
-use crate::fixture::{Cluster, WAIT_TIMEOUT, is_waiting};
-use crate::operator_commands::base_log_gate;
+use crate::fixture::{Cluster, WAIT_TIMEOUT, base_log_gate};
 use anyhow::{Context as _, Result, ensure};
-use camino::Utf8PathBuf;
-use e2d_testkit::{EtcdVersion, LogGate, wait_for};
+use e2d_testkit::{EtcdVersion, LogGate, is_waiting, wait_for, write_private};
 use serde_json::Value;
-use std::os::unix::fs::PermissionsExt as _;
 
 const PASSWORD: &str = "made-up password";
 /// etcdctl's own timeouts are too short for a login on a busy machine.
@@ -21,24 +18,19 @@ fn log_gate() -> LogGate {
         .allow("quarantined etcd data", "a restore quarantines the data")
 }
 
-fn sibling_path(cluster: &Cluster, name: &str) -> Utf8PathBuf {
-    cluster.data_dir(0).with_file_name(name)
-}
-
 /// Writes the password file, and configures it for later starts.
 fn set_password(cluster: &mut Cluster, password: &str) -> Result<String> {
-    let path = sibling_path(cluster, "password");
-    fs_err::write(&path, format!("{password}\n"))?;
-    fs_err::set_permissions(&path, std::fs::Permissions::from_mode(0o600))?;
+    let path = cluster.path("password");
+    write_private(&path, format!("{password}\n"))?;
     cluster.set_env("E2D_ETCD_PASSWORD_FILE", path.as_str());
     Ok(format!("--etcd-password-file={path}"))
 }
 
-fn as_root(cluster: &Cluster, n: usize, args: &[&str]) -> Result<String> {
+pub(crate) fn as_root(cluster: &Cluster, n: usize, args: &[&str]) -> Result<String> {
     cluster.etcdctl(n, &[&LONG_TIMEOUTS[..], &["--user", "root", "--password", PASSWORD], args].concat())
 }
 
-fn enable_auth(cluster: &Cluster) -> Result<()> {
+pub(crate) fn enable_auth(cluster: &Cluster) -> Result<()> {
     let root = format!("root:{PASSWORD}");
     for args in [&["user", "add", &root][..], &["user", "grant-role", "root", "root"], &["auth", "enable"]] {
         cluster.etcdctl(0, &[&LONG_TIMEOUTS[..], args].concat())?;
@@ -57,16 +49,11 @@ fn wait_backed_up(cluster: &Cluster, snapshots: u64, revision: i64) -> Result<()
 
 fn wait_auth_record(cluster: &Cluster, enabled: bool) -> Result<()> {
     wait_for(WAIT_TIMEOUT, "the auth record", || -> Result<()> {
-        let file = sibling_path(cluster, "store/auth").read_dir_utf8()?.next().context("no record")??;
+        let file = cluster.path("store/auth").read_dir_utf8()?.next().context("no record")??;
         let record: Value = serde_json::from_slice(&fs_err::read(file.path())?)?;
         ensure!(record["state"]["enabled"] == enabled, "{record}");
         Ok(())
     })
-}
-
-fn kill_and_wipe(cluster: &mut Cluster, n: usize) -> Result<()> {
-    cluster.kill(n)?;
-    wait_for(WAIT_TIMEOUT, "the disk to go", || fs_err::remove_dir_all(cluster.data_dir(n)))
 }
 
 /// Checks that root can read the key `late`, and that an anonymous client cannot.
@@ -106,13 +93,13 @@ fn override_refusal(cluster: &Cluster) -> Result<()> {
 fn restore_and_import_keep_authentication() -> Result<()> {
     let mut cluster = Cluster::new("auth", EtcdVersion::V3_6, 1)?;
     let flag = start_with_auth(&mut cluster)?;
-    let (file, store) = (sibling_path(&cluster, "auth.db"), sibling_path(&cluster, "store"));
+    let (file, store) = (cluster.path("auth.db"), cluster.path("store"));
     cluster.run_ok(0, &["snapshot", "save", file.as_str(), &flag])?;
-    kill_and_wipe(&mut cluster, 0)?;
+    cluster.destroy(0)?;
     cluster.start_all()?;
     assert_auth_enforced(&cluster, 0)?;
 
-    kill_and_wipe(&mut cluster, 0)?;
+    cluster.destroy(0)?;
     fs_err::remove_dir_all(&store)?;
     fs_err::create_dir(&store)?;
     let import = ["snapshot", "import", file.as_str(), &format!("--snapshot-url=file://{store}/"), &flag];
@@ -126,18 +113,17 @@ fn restore_and_import_keep_authentication() -> Result<()> {
 
 #[test]
 fn pre_auth_snapshot_needs_the_override_without_credentials() -> Result<()> {
-    let mut cluster = Cluster::new("auth-refused", EtcdVersion::V3_6, 1)?;
-    cluster.start_all()?;
+    let mut cluster = Cluster::bootstrap("auth-refused", EtcdVersion::V3_6, 1)?;
     cluster.etcdctl(0, &["put", "early", "1"])?;
     wait_backed_up(&cluster, 1, 2)?;
     enable_auth(&cluster)?;
     wait_auth_record(&cluster, true)?;
-    let into = sibling_path(&cluster, "into");
+    let into = cluster.path("into");
     ensure!(
         cluster.run_err(0, 1, &["restore", "--revision=2", "--into", into.as_str(), "--yes"])?.contains("AuthRollback")
     );
     ensure!(!into.exists());
-    kill_and_wipe(&mut cluster, 0)?;
+    cluster.destroy(0)?;
     cluster.start(0)?;
     override_refusal(&cluster)?;
     assert_eq!(cluster.etcdctl(0, &["get", "early", "--print-value-only"])?, "1\n");

@@ -1,11 +1,10 @@
 //! Certificates that are expired or not yet valid, and clients of a node with TLS.
 
-use crate::fixture::{Cluster, WAIT_TIMEOUT};
-use crate::operator_commands::base_log_gate;
+use crate::fixture::{Cluster, WAIT_TIMEOUT, base_log_gate};
 use anyhow::{Context as _, Result, ensure};
 use e2d_pki::tls::{self, LiveIdentity};
 use e2d_pki::{Identity, IdentityFiles};
-use e2d_testkit::{EtcdVersion, wait_for};
+use e2d_testkit::{EtcdVersion, wait_for, write_private};
 use rustls::time_provider::DefaultTimeProvider;
 use rustls::{ClientConnection, StreamOwned};
 use serde_json::Value;
@@ -23,12 +22,7 @@ fn with_tls(test: &str, version: EtcdVersion, has_ca_key: bool) -> Result<Cluste
     cluster.sh(0, "mkdir ca && cd ca && e2d pki init --key-type ecdsa")?;
     cluster.sh(0, "cd ca && e2d pki gencerts --key-type ecdsa --hosts $E2D_HOST --output-dir ../node")?;
     cluster.sh(0, "mkdir client && mv node/client.* client/")?;
-    e2d_pki::write_file(
-        &cluster.path("gossip.key"),
-        b"5fee57cfb3c184e6c489c45897ff0754684accf6376e1bfac280f74c5e1b4a30",
-        0o600,
-        None,
-    )?;
+    write_private(cluster.path("gossip.key"), "5fee57cfb3c184e6c489c45897ff0754684accf6376e1bfac280f74c5e1b4a30")?;
     for (name, file) in [
         ("E2D_CA_CERT", "ca/ca.crt"),
         if has_ca_key { ("E2D_CA_KEY", "ca/ca.key") } else { ("E2D_GOSSIP_KEY_FILE", "gossip.key") },

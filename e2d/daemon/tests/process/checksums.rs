@@ -1,7 +1,6 @@
 //! Backups on an S3-compatible server that rejects the checksum headers.
 
-use crate::fixture::Cluster;
-use crate::operator_commands::base_log_gate;
+use crate::fixture::{Cluster, base_log_gate};
 use anyhow::{Result, ensure};
 use e2d_testkit::{EtcdVersion, ProxyAction};
 use rand::distr::{Alphanumeric, SampleString as _};
@@ -25,7 +24,7 @@ fn multipart_snapshot_is_restored_without_checksum_headers() -> Result<()> {
     cluster.set_env("AWS_REQUEST_CHECKSUM_CALCULATION", "when_required");
     cluster.set_env("AWS_RESPONSE_CHECKSUM_VALIDATION", "when_required");
     cluster.start_all()?;
-    cluster.wait_status(0, "a verified snapshot", |status| status["store"]["verified"] == 1)?;
+    cluster.wait_first_snapshot(0)?;
     // These compress to more than the 8 MiB of one part.
     for n in 0..110 {
         cluster.etcdctl(0, &["put", &format!("big/{n}"), &Alphanumeric.sample_string(&mut rand::rng(), 120_000)])?;
@@ -34,9 +33,8 @@ fn multipart_snapshot_is_restored_without_checksum_headers() -> Result<()> {
     cluster.run_ok(0, &["snapshot", "save"])?;
     ensure!(parts.load(Ordering::Relaxed) >= 2, "the snapshot was not uploaded in parts");
 
-    cluster.kill(0)?;
-    fs_err::remove_dir_all(cluster.data_dir(0))?;
+    cluster.destroy(0)?;
     cluster.start_all()?;
-    assert_eq!(cluster.etcdctl(0, &["get", "kept", "--print-value-only"])?.trim(), "1");
+    assert_eq!(cluster.value(0, "kept")?, "1");
     cluster.finish(&base_log_gate())
 }

@@ -1,9 +1,8 @@
 //! Backups on a node whose clock was wrong for a while.
 
-use crate::fixture::{Cluster, WAIT_TIMEOUT};
-use crate::operator_commands::base_log_gate;
+use crate::fixture::{Cluster, WAIT_TIMEOUT, base_log_gate};
 use anyhow::{Result, ensure};
-use e2d_testkit::{EtcdVersion, wait_for};
+use e2d_testkit::{EtcdVersion, wait_until};
 use jiff::Timestamp;
 use serde_json::Value;
 use std::time::Duration;
@@ -50,7 +49,7 @@ fn restore_at_a_time_is_correct_or_refused_after_a_clock_step() -> Result<()> {
     refusal(&cluster)?;
     cluster.run_ok(0, &["restore", "--at", &after, "--cluster", "--yes"])?;
     cluster.wait_serving(0)?;
-    assert_eq!(cluster.etcdctl(0, &["get", "state", "--print-value-only"])?.trim(), "good");
+    assert_eq!(cluster.value(0, "state")?, "good");
     cluster.finish(&base_log_gate().allow("quarantined etcd data", "a restore quarantines the data"))
 }
 
@@ -59,8 +58,7 @@ fn restore_at_a_time_is_correct_or_refused_after_a_clock_step() -> Result<()> {
 fn forward_clock_jump_expires_no_backup() -> Result<()> {
     let mut cluster = Cluster::new("clock-retention", EtcdVersion::V3_6, 1)?;
     let clock = cluster.clock()?;
-    cluster.start_with(0, &["--snapshot-interval", "1s"])?;
-    cluster.wait_serving(0)?;
+    cluster.serve_with(&["--snapshot-interval", "1s"])?;
     for revision in 2..=6 {
         cluster.etcdctl(0, &["put", "state", "any"])?;
         cluster.wait_status(0, "a snapshot", |status| status["store"]["newest_revision"] == revision)?;
@@ -73,10 +71,7 @@ fn forward_clock_jump_expires_no_backup() -> Result<()> {
     let runs = || Ok::<_, anyhow::Error>(cluster.log(0)?.matches(r#""decision":"prune""#).count());
     // The second run starts after the first has finished.
     let wanted = runs()? + 2;
-    wait_for(WAIT_TIMEOUT, "pruning", || -> Result<()> {
-        ensure!(runs()? >= wanted);
-        Ok(())
-    })?;
+    wait_until(WAIT_TIMEOUT, "pruning", || Ok(runs()? >= wanted))?;
     assert_eq!(snapshots()?, before);
     cluster.finish(&base_log_gate())
 }

@@ -1,22 +1,20 @@
 //! Behavior that users expect from plain etcd, etcdctl and Go e2d.
 
-use crate::fixture::{Cluster, e2d};
-use crate::operator_commands::base_log_gate;
+use crate::fixture::{Cluster, base_log_gate, e2d};
 use anyhow::{Result, ensure};
-use e2d_testkit::{EtcdVersion, Parts};
-use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
+use e2d_testkit::{EtcdVersion, Parts, run_command, set_mode};
+use std::os::unix::fs::MetadataExt as _;
 use std::process::Command;
 
 #[test]
 fn unrelated_files_and_the_node_name_survive_a_restart() -> Result<()> {
-    let mut cluster = Cluster::new("strays", EtcdVersion::V3_6, 1)?;
+    let mut cluster = Cluster::new("unrelated-files", EtcdVersion::V3_6, 1)?;
     let dir = cluster.data_dir(0);
     fs_err::create_dir_all(dir.join("old"))?;
-    fs_err::set_permissions(&dir, std::fs::Permissions::from_mode(0o755))?;
+    set_mode(&dir, 0o755)?;
     let unrelated = [".DS_Store", "README", "snapshot.db", "old/notes.txt"];
     unrelated.iter().try_for_each(|name| fs_err::write(dir.join(name), name))?;
-    cluster.start_with(0, &["--name", "first"])?;
-    cluster.wait_serving(0)?;
+    cluster.serve_with(&["--name", "first"])?;
     cluster.stop(0)?;
     cluster.start_all()?;
     ensure!(cluster.etcdctl(0, &["member", "list"])?.contains(" first-"));
@@ -32,7 +30,7 @@ fn unrelated_files_and_the_node_name_survive_a_restart() -> Result<()> {
 #[test]
 fn snapshot_save_writes_a_file_that_etcdutl_restores() -> Result<()> {
     let mut cluster = Cluster::new("save-file", EtcdVersion::V3_6, 1)?;
-    let [file, into] = ["snapshot.db", "into"].map(|name| cluster.data_dir(0).with_file_name(name).into_string());
+    let [file, into] = ["snapshot.db", "into"].map(|name| cluster.path(name).into_string());
     fs_err::write(&file, "yesterday")?;
     cluster.run_err(0, 75, &["snapshot", "save", &file])?;
     assert_eq!(fs_err::read_to_string(&file)?, "yesterday");
@@ -41,8 +39,7 @@ fn snapshot_save_writes_a_file_that_etcdutl_restores() -> Result<()> {
     ensure!(cluster.run_ok(0, &["snapshot", "save", &file])?.contains("at revision 2"));
     assert_eq!(fs_err::metadata(&file)?.mode() & 0o777, 0o600);
     let restore = ["snapshot", "restore", &file, "--data-dir", &into];
-    let output = Command::new(cluster.bin_dir().join("etcdutl")).args(restore).output()?;
-    ensure!(output.status.success(), "{output:?}");
+    run_command(Command::new(cluster.bin_dir().join("etcdutl")).args(restore))?;
     cluster.finish(&base_log_gate())
 }
 

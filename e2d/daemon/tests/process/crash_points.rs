@@ -5,8 +5,7 @@
 //!
 //! Limitation: these tests use one node. The same crashes in a three-node cluster are only simulated.
 
-use crate::fixture::{Cluster, WAIT_TIMEOUT, is_waiting};
-use crate::operator_commands::base_log_gate;
+use crate::fixture::{Cluster, WAIT_TIMEOUT, base_log_gate};
 use anyhow::{Context as _, Result, ensure};
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_backup::catalogue::{self, Contents};
@@ -15,10 +14,12 @@ use e2d_backup::keys::{FileKey, Keys};
 use e2d_backup::snapshot::{self, Outcome};
 use e2d_backup::store::{DirectoryStore, RootPolicy, Store};
 use e2d_core::base::id::{Digest, Revision};
-use e2d_testkit::{EtcdVersion, LogGate, Process, Proxy, ProxyAction, ProxyBarrier, wait_for, wait_for_async};
+use e2d_testkit::{
+    EtcdVersion, LogGate, Process, Proxy, ProxyAction, ProxyBarrier, Signal, is_waiting, send_signal, wait_for,
+    wait_for_async, write_private,
+};
 use serde_json::Value;
 use std::collections::BTreeSet;
-use std::os::unix::fs::PermissionsExt as _;
 use std::sync::{Arc, Mutex, PoisonError};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -139,24 +140,16 @@ impl Harness {
     fn new(test: &str, flags: &[&str]) -> Result<Self> {
         let mut cluster = Cluster::new(test, EtcdVersion::V3_6, 1)?;
         let proxy = cluster.use_s3_store()?;
-        let bin_dir = cluster.use_empty_bin_dir()?;
-        for name in ["etcd", "etcdctl", "etcdutl"] {
-            cluster.install_binary(name, EtcdVersion::V3_6)?;
-        }
+        cluster.link_binaries(EtcdVersion::V3_6)?;
         for name in ["etcd", "etcdutl"] {
-            install_blocking_wrapper(&bin_dir, name)?;
+            install_blocking_wrapper(&cluster, name)?;
         }
-        let (secret, file) = (std::array::from_fn(|n| n as u8), cluster.data_dir(0).with_file_name("backup.key"));
-        fs_err::write(&file, Digest(secret).to_string())?;
-        fs_err::set_permissions(&file, std::fs::Permissions::from_mode(0o600))?;
+        let (secret, file) = (std::array::from_fn(|n| n as u8), cluster.path("backup.key"));
+        write_private(&file, Digest(secret).to_string())?;
         let flags = [&["--snapshot-key-file", file.as_str()], flags].concat();
         let flags = flags.into_iter().map(str::to_owned).collect();
         let keys = Keys::new(vec![Arc::new(FileKey::new(&secret))]);
         Ok(Self { cluster, proxy, flags, keys, startup_hold: Arc::default(), writes: Arc::default(), acknowledged: 0 })
-    }
-
-    fn bin_dir(&self) -> Utf8PathBuf {
-        self.cluster.data_dir(0).with_file_name("bin")
     }
 
     /// Sets how the proxy treats each kind of request from now on, and releases the requests blocked since the node
@@ -184,6 +177,13 @@ impl Harness {
         self.cluster.wait_status(0, "the daemon to respond", |_| true)?;
         let left = plaintext_files(&self.cluster.data_dir(0).join("e2d"))?;
         ensure!(left.is_empty(), "plaintext was left on disk (S19): {left:?}");
+        Ok(())
+    }
+
+    /// Starts the node, and then lets all requests through.
+    fn start_unblocked(&mut self) -> Result<()> {
+        self.start()?;
+        self.unblock_store();
         Ok(())
     }
 
@@ -216,7 +216,7 @@ impl Harness {
     /// process.
     fn run_until(&mut self, point: CrashPoint, mut meanwhile: impl FnMut(&mut Self) -> Result<()>) -> Result<()> {
         let barrier = Arc::new(ProxyBarrier::default());
-        let (handler_barrier, bin_dir) = (barrier.clone(), self.bin_dir());
+        let (handler_barrier, bin_dir) = (barrier.clone(), self.cluster.bin_dir().to_owned());
         match point {
             Before(what) => self.set_faults(move |kind| {
                 if kind == what { ProxyAction::BlockRequest(handler_barrier.clone()) } else { ProxyAction::Pass }
@@ -225,7 +225,7 @@ impl Harness {
                 if kind == what { ProxyAction::BlockResponse(handler_barrier.clone()) } else { ProxyAction::Pass }
             }),
             BeforeRun(name, argument) | AfterRun(name, argument) => {
-                let when = if let BeforeRun(..) = point { "begins" } else { "ends" };
+                let when = if let BeforeRun(..) = point { "before" } else { "after" };
                 fs_err::write(bin_dir.join(format!("{name}.{when}")), argument)?;
                 self.unblock_store();
             }
@@ -246,25 +246,24 @@ impl Harness {
     /// Kills e2d and etcd, and any wrapper script that is blocked at a crash point.
     fn crash(&mut self) -> Result<()> {
         self.cluster.kill(0)?;
-        let stopped = self.bin_dir().join("stopped");
+        let stopped = self.cluster.bin_dir().join("stopped");
         if let Ok(pid) = fs_err::read_to_string(&stopped) {
-            let pid = rustix::process::Pid::from_raw(pid.trim().parse()?).context("invalid PID")?;
             // The wrapper usually exits with e2d, so it may be gone already.
-            let _ = rustix::process::kill_process(pid, rustix::process::Signal::KILL);
+            let _ = send_signal(pid.trim().parse()?, Signal::KILL);
             fs_err::remove_file(stopped)?;
         }
         Ok(())
     }
 
     fn store(&self) -> Arc<dyn Store> {
-        Arc::new(DirectoryStore::new(self.cluster.data_dir(0).with_file_name("store"), RootPolicy::MustExist))
+        Arc::new(DirectoryStore::new(self.cluster.path("store"), RootPolicy::MustExist))
     }
 
     /// Lists the store, and checks that every listed snapshot passes verification.
     async fn contents(&self) -> Result<Contents> {
         let store = self.store();
         let contents = catalogue::read(&store, &self.keys).await?;
-        let dir = self.cluster.data_dir(0).with_file_name("read-back");
+        let dir = self.cluster.path("read-back");
         fs_err::create_dir_all(&dir)?;
         for listed in &contents.archives {
             let found = snapshot::read_back(&*store, &self.keys, &listed.archive, &dir).await?;
@@ -304,19 +303,16 @@ impl Harness {
 }
 
 /// Replaces a binary with a wrapper script that blocks, on request, before or after running it.
-fn install_blocking_wrapper(bin_dir: &Utf8Path, name: &str) -> Result<()> {
-    let (wrapper, real) = (bin_dir.join(name), bin_dir.join(format!("{name}-real")));
-    fs_err::rename(&wrapper, &real)?;
+fn install_blocking_wrapper(cluster: &Cluster, name: &str) -> Result<()> {
+    let (bin_dir, wrapper) = (cluster.bin_dir(), cluster.bin_dir().join(name));
     let script = format!(
-        "#!/bin/sh\n\
-         stop() {{ rm {wrapper}.$1; echo $$ > {bin_dir}/stopping; mv {bin_dir}/stopping {bin_dir}/stopped; exec sleep 600; }}\n\
-         told() {{ [ -e {wrapper}.$1 ] && case \" $2 \" in *\" $(cat {wrapper}.$1)\"*) ;; *) false ;; esac; }}\n\
-         told begins \"$*\" && stop begins\n\
-         told ends \"$*\" || exec {real} \"$@\"\n\
-         {real} \"$@\" && stop ends\n"
+        "stop() {{ rm {wrapper}.$1; echo $$ > {bin_dir}/stopping; mv {bin_dir}/stopping {bin_dir}/stopped; exec sleep 600; }}\n\
+         requested() {{ [ -e {wrapper}.$1 ] && case \" $2 \" in *\" $(cat {wrapper}.$1)\"*) ;; *) false ;; esac; }}\n\
+         requested before \"$*\" && stop before\n\
+         requested after \"$*\" || exec $real \"$@\"\n\
+         $real \"$@\" && stop after"
     );
-    fs_err::write(&wrapper, script)?;
-    Ok(fs_err::set_permissions(wrapper, std::fs::Permissions::from_mode(0o755))?)
+    cluster.wrap_binary(name, &script).map(drop)
 }
 
 /// Returns the files in a directory tree that contain a client's value in plaintext. Quarantined data is kept on
@@ -344,9 +340,8 @@ fn plaintext_files(dir: &Utf8Path) -> Result<Vec<Utf8PathBuf>> {
 #[tokio::test(flavor = "multi_thread")]
 async fn crash_at_any_backup_step_loses_nothing() -> Result<()> {
     let flags = ["--snapshot-interval", "1s", "--delta-interval", "100ms"];
-    let mut harness = Harness::new("backup_deaths", &flags)?;
-    harness.start()?;
-    harness.unblock_store();
+    let mut harness = Harness::new("backup_crashes", &flags)?;
+    harness.start_unblocked()?;
     harness.cluster.wait_serving(0)?;
     harness.crash()?;
     let mut before = 0;
@@ -361,8 +356,7 @@ async fn crash_at_any_backup_step_loses_nothing() -> Result<()> {
         ensure!(reachable >= before, "{point:?}: the restorable revision fell from {before} to {reachable}");
         before = reachable;
     }
-    harness.start()?;
-    harness.unblock_store();
+    harness.start_unblocked()?;
     harness.assert_no_loss()?;
     // Take more than three snapshots, because pruning always keeps the newest three.
     for _ in 0..4 {
@@ -387,8 +381,7 @@ async fn crash_at_any_backup_step_loses_nothing() -> Result<()> {
     }
 
     fs_err::remove_dir_all(harness.cluster.data_dir(0))?;
-    harness.start()?;
-    harness.unblock_store();
+    harness.start_unblocked()?;
     harness.assert_no_loss()?;
     harness.finish(&base_log_gate().allow("SnapshotUnreadable", "a partly pruned snapshot has lost its key"))
 }
@@ -396,11 +389,10 @@ async fn crash_at_any_backup_step_loses_nothing() -> Result<()> {
 /// S3 S9 S15 S19: a replacement node is killed at each step of its restore, and still ends up with every write.
 #[test]
 fn crash_at_any_restore_step_loses_nothing() -> Result<()> {
-    let mut harness = Harness::new("restore_deaths", &["--delta-interval", "100ms"])?;
-    harness.start()?;
-    harness.unblock_store();
+    let mut harness = Harness::new("restore_crashes", &["--delta-interval", "100ms"])?;
+    harness.start_unblocked()?;
     harness.cluster.wait_serving(0)?;
-    harness.cluster.wait_status(0, "a verified snapshot", |status| status["store"]["verified"] == 1)?;
+    harness.cluster.wait_first_snapshot(0)?;
     for _ in 0..3 {
         harness.write_and_back_up()?;
     }
@@ -412,8 +404,7 @@ fn crash_at_any_restore_step_loses_nothing() -> Result<()> {
         harness.run_until(point, |_| Ok(()))?;
         harness.crash()?;
     }
-    harness.start()?;
-    harness.unblock_store();
+    harness.start_unblocked()?;
     harness.assert_no_loss()?;
     // The first write may land in the new epoch's first snapshot. The second is in a delta, which the next restore needs.
     harness.write_and_back_up()?;
@@ -432,8 +423,7 @@ fn crash_at_any_restore_step_loses_nothing() -> Result<()> {
     let left = plaintext_files(&harness.cluster.data_dir(0))?;
     ensure!(left.is_empty(), "plaintext was left on disk (S19): {left:?}");
 
-    harness.start()?;
-    harness.unblock_store();
+    harness.start_unblocked()?;
     harness.assert_no_loss()?;
     harness.finish(&base_log_gate().allow("action failed", "the delta download is rejected once"))
 }
@@ -444,10 +434,9 @@ fn crash_at_any_restore_step_loses_nothing() -> Result<()> {
 #[tokio::test(flavor = "multi_thread")]
 async fn late_uploads_from_an_old_epoch_are_never_restored() -> Result<()> {
     let mut harness = Harness::new("late_writes", &["--delta-interval", "100ms"])?;
-    harness.start()?;
-    harness.unblock_store();
+    harness.start_unblocked()?;
     harness.cluster.wait_serving(0)?;
-    harness.cluster.wait_status(0, "a verified snapshot", |status| status["store"]["verified"] == 1)?;
+    harness.cluster.wait_first_snapshot(0)?;
     harness.write_and_back_up()?;
     let stored = harness.acknowledged;
     let [snapshot, delta] = [(); 2].map(|()| Arc::new(ProxyBarrier::default()));
@@ -487,8 +476,7 @@ async fn late_uploads_from_an_old_epoch_are_never_restored() -> Result<()> {
     wait_for_async(WAIT_TIMEOUT, "the late snapshot and delta to reach the store", arrived).await?;
     harness.crash()?;
     fs_err::remove_dir_all(harness.cluster.data_dir(0))?;
-    harness.start()?;
-    harness.unblock_store();
+    harness.start_unblocked()?;
     harness.cluster.wait_serving(0)?;
     let value = harness.cluster.etcdctl(0, &["get", "number", "--print-value-only"])?;
     ensure!(value.trim() == format!("{VALUE_PREFIX} {stored}"), "{value} instead of {stored}");
@@ -498,11 +486,10 @@ async fn late_uploads_from_an_old_epoch_are_never_restored() -> Result<()> {
 /// T7 S3 S15 S19: the node is killed at each step of a pause and of the following resume.
 #[test]
 fn crash_at_any_pause_or_resume_step_loses_nothing() -> Result<()> {
-    let mut harness = Harness::new("pause_deaths", &[])?;
-    harness.start()?;
-    harness.unblock_store();
+    let mut harness = Harness::new("pause_crashes", &[])?;
+    harness.start_unblocked()?;
     harness.cluster.wait_serving(0)?;
-    harness.cluster.wait_status(0, "a verified snapshot", |status| status["store"]["verified"] == 1)?;
+    harness.cluster.wait_first_snapshot(0)?;
     for (args, points) in [(&["pause", "--yes"][..], &PAUSE[..]), (&["resume"], &RESUME)] {
         for point in points {
             let mut command: Option<Process> = None;
@@ -533,10 +520,9 @@ fn crash_at_any_pause_or_resume_step_loses_nothing() -> Result<()> {
 #[test]
 fn disk_loss_before_the_final_snapshot_loses_nothing() -> Result<()> {
     let mut harness = Harness::new("sealed_loss", &["--delta-interval", "1h"])?;
-    harness.start()?;
-    harness.unblock_store();
+    harness.start_unblocked()?;
     harness.cluster.wait_serving(0)?;
-    harness.cluster.wait_status(0, "a verified snapshot", |status| status["store"]["verified"] == 1)?;
+    harness.cluster.wait_first_snapshot(0)?;
     harness.write()?;
     // The last delta is still in flight when the delta writer is stopped.
     let (delta, snapshot) = (Arc::new(ProxyBarrier::default()), Arc::new(ProxyBarrier::default()));
@@ -555,8 +541,7 @@ fn disk_loss_before_the_final_snapshot_loses_nothing() -> Result<()> {
     drop(pause);
     fs_err::remove_dir_all(harness.cluster.data_dir(0))?;
 
-    harness.start()?;
-    harness.unblock_store();
+    harness.start_unblocked()?;
     let is_paused = |status: &Value| is_waiting(status, "Paused");
     harness.cluster.wait_status(0, "the node to report the pause", is_paused)?;
     ensure!(harness.cluster.wait_health(0, "unavailable: Paused")?.ends_with("Next: e2d resume\n"));

@@ -1,14 +1,12 @@
 //! Damaged snapshots, and members whose etcd keeps failing.
 
-use crate::fixture::{Cluster, WAIT_TIMEOUT};
-use crate::operator_commands::base_log_gate;
+use crate::fixture::{Cluster, WAIT_TIMEOUT, base_log_gate};
 use anyhow::{Context as _, Result, ensure};
 use camino::Utf8PathBuf;
 use e2d_backup::snapshot::SnapshotName;
 use e2d_core::base::id::Epoch;
-use e2d_testkit::{EtcdVersion, LogGate, wait_for};
+use e2d_testkit::{EtcdVersion, LogGate, wait_for, wait_until, write_executable};
 use serde_json::Value;
-use std::os::unix::fs::PermissionsExt as _;
 
 fn log_gate() -> LogGate {
     base_log_gate()
@@ -23,10 +21,9 @@ fn is_degraded(status: &Value, reason: &str) -> bool {
 
 /// Writes `a`, takes a second snapshot, writes `b`, loses all disks, and damages that snapshot.
 fn lose_newest_snapshot(name: &str, size: usize, damage: fn(Vec<u8>) -> Vec<u8>) -> Result<(Cluster, Utf8PathBuf)> {
-    let mut cluster = Cluster::new(name, EtcdVersion::V3_6, size)?;
-    cluster.start_all()?;
+    let mut cluster = Cluster::bootstrap(name, EtcdVersion::V3_6, size)?;
     let leader = cluster.leader()?;
-    cluster.wait_status(leader, "a snapshot", |status| status["store"]["verified"] == 1)?;
+    cluster.wait_first_snapshot(leader)?;
     for (key, revision) in [("a", 2), ("b", 3)] {
         cluster.etcdctl(leader, &["put", key, key])?;
         cluster.wait_status(leader, "the delta", |status| status["store"]["reaches_revision"] == revision)?;
@@ -38,7 +35,7 @@ fn lose_newest_snapshot(name: &str, size: usize, damage: fn(Vec<u8>) -> Vec<u8>)
     (0..size).try_for_each(|n| {
         wait_for(WAIT_TIMEOUT, "the data directory to be deleted", || fs_err::remove_dir_all(cluster.data_dir(n)))
     })?;
-    let store = cluster.data_dir(0).with_file_name("store");
+    let store = cluster.path("store");
     let files = store
         .join(SnapshotName::epoch_prefix(Epoch(1)))
         .read_dir_utf8()?
@@ -97,16 +94,14 @@ fn lossy_restore_fallback_waits_for_an_operator() -> Result<()> {
 /// Starts three nodes, then restarts node 0 with an etcd wrapper that runs the shell command `failure` while `marker`
 /// exists. `marker` is relative to the data directory. Returns the cluster and node 0's original node ID.
 fn with_failing_etcd(name: &str, marker: &str, failure: &str) -> Result<(Cluster, Value)> {
-    let mut cluster = Cluster::new(name, EtcdVersion::V3_6, 3)?;
-    cluster.start_all()?;
+    let mut cluster = Cluster::bootstrap(name, EtcdVersion::V3_6, 3)?;
     cluster.etcdctl(0, &["put", "key", "kept"])?;
     let node = cluster.status(0)?["node"].clone();
     cluster.stop(0)?;
     let (real, marker) = (cluster.bin_dir().join("etcd"), cluster.data_dir(0).join(marker));
     let wrapper = cluster.use_empty_bin_dir()?.join("etcd");
     let script = format!("#!/bin/sh\nif [ $# -gt 2 ] && [ -e '{marker}' ]; then {failure}; fi\nexec '{real}' \"$@\"\n");
-    fs_err::write(&wrapper, script)?;
-    fs_err::set_permissions(&wrapper, std::fs::Permissions::from_mode(0o755))?;
+    write_executable(&wrapper, script)?;
     ["etcdctl", "etcdutl"].into_iter().try_for_each(|name| cluster.install_binary(name, EtcdVersion::V3_6))?;
     fs_err::write(marker, "")?;
     cluster.start(0)?;
@@ -123,7 +118,7 @@ fn persistent_fault_causes_only_one_resync() -> Result<()> {
     cluster.start(0)?;
     cluster.wait_status(0, "etcd to fail again after e2d restarts", is_failing)?;
     assert_eq!(cluster.log(0)?.matches("quarantined etcd data").count(), 1);
-    fs_err::remove_file(cluster.data_dir(0).with_file_name("broken"))?;
+    fs_err::remove_file(cluster.path("broken"))?;
     cluster.wait_serving(0)?;
     assert_eq!(cluster.etcdctl(0, &["get", "key", "--print-value-only"])?, "kept\n");
     cluster.finish(&log_gate())
@@ -135,10 +130,11 @@ mod slow {
     #[test]
     fn member_that_hangs_on_its_data_is_resynced() -> Result<()> {
         let (cluster, old) = with_failing_etcd("hang", "member/snap/poison", "exec sleep 600")?;
-        wait_for(WAIT_TIMEOUT * 3, "two EtcdHung log lines", || -> Result<()> {
-            ensure!(cluster.log(0)?.matches("EtcdHung").count() == 2);
-            Ok(())
-        })?;
+        wait_until(
+            WAIT_TIMEOUT * 3,
+            "two EtcdHung log lines",
+            || Ok(cluster.log(0)?.matches("EtcdHung").count() == 2),
+        )?;
         cluster.wait_serving(0)?;
         assert_ne!(cluster.status(0)?["node"], old);
         assert_eq!(cluster.etcdctl(0, &["get", "key", "--print-value-only"])?, "kept\n");

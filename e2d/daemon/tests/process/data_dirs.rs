@@ -1,11 +1,10 @@
 //! Data directories that contain foreign files or the backup store.
 
-use crate::fixture::Cluster;
-use crate::operator_commands::base_log_gate;
+use crate::fixture::{Cluster, base_log_gate};
 use anyhow::{Result, ensure};
 use camino::Utf8Path;
-use e2d_testkit::EtcdVersion;
-use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _, chown};
+use e2d_testkit::{EtcdVersion, set_mode};
+use std::os::unix::fs::{MetadataExt as _, chown};
 
 /// Returns a directory's mode, ctime and entries, to detect any change to it.
 fn dir_state(dir: &Utf8Path) -> Result<(u32, i64, i64, Vec<String>)> {
@@ -18,10 +17,10 @@ fn dir_state(dir: &Utf8Path) -> Result<(u32, i64, i64, Vec<String>)> {
 /// changes neither its permissions nor its contents.
 #[test]
 fn foreign_directory_is_refused_and_untouched() -> Result<()> {
-    let mut cluster = Cluster::new("stranger", EtcdVersion::V3_6, 1)?;
+    let mut cluster = Cluster::new("foreign", EtcdVersion::V3_6, 1)?;
     let dir = cluster.data_dir(0);
     fs_err::create_dir(&dir)?;
-    fs_err::set_permissions(&dir, std::fs::Permissions::from_mode(0o755))?;
+    set_mode(&dir, 0o755)?;
     fs_err::write(dir.join("passwd"), "")?;
     assert_refused(&mut cluster, "not etcd's: passwd")?;
     fs_err::remove_file(dir.join("passwd"))?;
@@ -36,8 +35,7 @@ fn foreign_directory_is_refused_and_untouched() -> Result<()> {
 
 fn assert_refused(cluster: &mut Cluster, why: &str) -> Result<()> {
     let before = dir_state(&cluster.data_dir(0))?;
-    cluster.start(0)?;
-    let (code, log) = (cluster.wait_exit(0)?, cluster.log(0)?);
+    let (code, log) = cluster.run_until_exit(&[])?;
     ensure!(code == Some(78) && log.contains(why) && log.contains("nothing was changed"), "{code:?}: {log}");
     ensure!(log.contains("error: DataDirWrongOwner: "), "{log}");
     ensure!(dir_state(&cluster.data_dir(0))? == before, "{why}: the directory was changed");
@@ -48,19 +46,17 @@ fn assert_refused(cluster: &mut Cluster, why: &str) -> Result<()> {
 /// foreign, either before the first start or after the etcd data is lost, and the data is restored from it.
 #[test]
 fn backup_store_inside_the_data_directory_is_accepted() -> Result<()> {
-    let mut cluster = Cluster::new("beside", EtcdVersion::V3_6, 1)?;
+    let mut cluster = Cluster::new("inner-store", EtcdVersion::V3_6, 1)?;
     let dir = cluster.data_dir(0);
     for reserved in ["", "member/backups/", "e2d/", "e2d/quarantine/"] {
         cluster.set_store_url(&format!("file://{dir}/{reserved}"));
-        cluster.start(0)?;
-        let (code, log) = (cluster.wait_exit(0)?, cluster.log(0)?);
+        let (code, log) = cluster.run_until_exit(&[])?;
         ensure!(code == Some(78) && log.contains("error: StorePathInvalid: "), "{reserved}: {code:?}: {log}");
         ensure!(!dir.exists(), "{reserved}: the data directory was created");
     }
     cluster.set_store_url(&format!("file://{dir}/backups/"));
     fs_err::create_dir_all(dir.join("backups"))?;
-    cluster.start_with(0, &["--snapshot-interval", "1s"])?;
-    cluster.wait_serving(0)?;
+    cluster.serve_with(&["--snapshot-interval", "1s"])?;
     cluster.etcdctl(0, &["put", "kept", "yes"])?;
     let revision = |status: &serde_json::Value| status["store"]["newest_revision"].as_i64();
     cluster.wait_status(0, "a backup of the key", |status| revision(status) >= Some(2))?;
@@ -69,6 +65,6 @@ fn backup_store_inside_the_data_directory_is_accepted() -> Result<()> {
         fs_err::remove_dir_all(dir.join(lost))?;
     }
     cluster.start_all()?;
-    ensure!(cluster.etcdctl(0, &["get", "kept", "--print-value-only"])?.trim() == "yes");
+    ensure!(cluster.value(0, "kept")? == "yes");
     cluster.finish(&base_log_gate())
 }

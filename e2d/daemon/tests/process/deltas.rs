@@ -1,7 +1,6 @@
 //! T4, S3, S15: deltas reproduce every revision between snapshots, and a graceful stop loses no write.
 
-use crate::fixture::{Cluster, WAIT_TIMEOUT};
-use crate::operator_commands::base_log_gate;
+use crate::fixture::{Cluster, WAIT_TIMEOUT, base_log_gate};
 use anyhow::{Context as _, Result, bail, ensure};
 use camino::Utf8Path;
 use e2d_backup::catalogue;
@@ -11,7 +10,7 @@ use e2d_backup::keys::Keys;
 use e2d_backup::snapshot::{self, SnapshotForm, SnapshotName};
 use e2d_backup::store::{DirectoryStore, RootPolicy, Store};
 use e2d_core::base::id::{Epoch, Revision};
-use e2d_testkit::{EtcdVersion, LogGate, Parts, Process, ProxyAction, Signal};
+use e2d_testkit::{EtcdVersion, LogGate, Parts, Process, ProxyAction, Signal, copy};
 use etcd_client::{Client, CompactionOptions, DeleteOptions, GetOptions, PutOptions, Txn, TxnOp};
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
@@ -115,10 +114,9 @@ async fn restore_revision(store: &Arc<dyn Store>, dir: &Utf8Path, at: i64) -> Re
 /// must be restored with the same values, versions, revisions and leases, whichever snapshot is its base.
 #[tokio::test(flavor = "multi_thread")]
 async fn every_sampled_revision_is_restored_exactly() -> Result<()> {
-    let mut cluster = Cluster::new("changes", EtcdVersion::V3_6, 1)?;
-    cluster.start_with(0, &["--delta-interval", "100ms", "--delta-size", "16KiB", "--snapshot-interval", "1s"])?;
-    cluster.wait_serving(0)?;
-    cluster.wait_status(0, "a verified snapshot", |status| status["store"]["verified"] == 1)?;
+    let mut cluster = Cluster::new("deltas", EtcdVersion::V3_6, 1)?;
+    cluster.serve_with(&["--delta-interval", "100ms", "--delta-size", "16KiB", "--snapshot-interval", "1s"])?;
+    cluster.wait_first_snapshot(0)?;
     let mut client = Client::connect([format!("http://{}:2379", cluster.address(0))], None).await?;
     let (mut random, mut leases, mut samples) = (StdRng::seed_from_u64(7), Vec::new(), BTreeMap::new());
     let (mut compacted, mut snapshots) = (1, 0);
@@ -145,8 +143,7 @@ async fn every_sampled_revision_is_restored_exactly() -> Result<()> {
         status["store"]["reaches_revision"].as_i64() >= Some(last)
     })?;
 
-    let store: Arc<dyn Store> =
-        Arc::new(DirectoryStore::new(cluster.data_dir(0).with_file_name("store"), RootPolicy::MustExist));
+    let store: Arc<dyn Store> = Arc::new(DirectoryStore::new(cluster.path("store"), RootPolicy::MustExist));
     let temp = tempfile::tempdir()?;
     let temp = Utf8Path::from_path(temp.path()).context("the path is not UTF-8")?;
     for (revision, expected) in &samples {
@@ -178,14 +175,9 @@ async fn assert_plain_etcd_serves(data_dir: &Utf8Path, expected: &Keyspace) -> R
     command.args(["--advertise-client-urls", "http://127.0.0.1:23790", "--listen-peer-urls", "http://127.0.0.1:23800"]);
     let mut process = Process::spawn("etcd", &mut command, &data_dir.with_extension("log"))?;
     let mut client = Client::connect(["http://127.0.0.1:23790"], None).await?;
-    let deadline = Instant::now() + WAIT_TIMEOUT;
-    let keys = loop {
-        match keyspace(&mut client, 0).await {
-            Ok((_, keys)) => break keys,
-            Err(error) if Instant::now() > deadline => return Err(error),
-            Err(_) => tokio::time::sleep(Duration::from_millis(100)).await,
-        }
-    };
+    let (_, keys) =
+        e2d_testkit::wait_for_async(WAIT_TIMEOUT, "plain etcd to serve", async || keyspace(&mut client, 0).await)
+            .await?;
     ensure!(keys == *expected, "plain etcd serves different keys than expected");
     for (key, before) in expected {
         client.put(key.clone(), "again", Some(PutOptions::new().with_ignore_lease())).await?;
@@ -198,16 +190,14 @@ async fn assert_plain_etcd_serves(data_dir: &Utf8Path, expected: &Keyspace) -> R
     ensure!(keys.is_empty());
     client.compact(revision, Some(CompactionOptions::new().with_physical())).await?;
     client.defragment().await?;
-    process.terminate()?;
-    process.wait(WAIT_TIMEOUT).map(drop)
+    process.stop(WAIT_TIMEOUT).map(drop)
 }
 
 /// T4: a graceful stop loses no write, even those that e2d had not yet received from its watch when it got SIGTERM.
 #[tokio::test(flavor = "multi_thread")]
 async fn graceful_stop_backs_up_every_write() -> Result<()> {
-    let mut cluster = Cluster::new("stopped", EtcdVersion::V3_6, 1)?;
-    cluster.start_all()?;
-    cluster.wait_status(0, "a verified snapshot", |status| status["store"]["verified"] == 1)?;
+    let mut cluster = Cluster::bootstrap("stopped", EtcdVersion::V3_6, 1)?;
+    cluster.wait_first_snapshot(0)?;
     let mut client = Client::connect([format!("http://{}:2379", cluster.address(0))], None).await?;
     cluster.signal(0, Signal::STOP)?;
     for _ in 0..300 {
@@ -216,8 +206,8 @@ async fn graceful_stop_backs_up_every_write() -> Result<()> {
     cluster.signal(0, Signal::TERM)?;
     cluster.signal(0, Signal::CONT)?;
     ensure!(cluster.wait_exit(0)? == Some(0));
-    let dir = cluster.data_dir(0).with_file_name("restored");
-    let store = format!("file://{}/", cluster.data_dir(0).with_file_name("store"));
+    let dir = cluster.path("restored");
+    let store = format!("file://{}/", cluster.path("store"));
     let bin_dir = Parts::locate()?.etcd(EtcdVersion::V3_6)?;
     let args =
         ["restore", "--snapshot-url", &store, "--into", dir.as_str(), "--etcd-bin-dir", bin_dir.as_str(), "--yes"];
@@ -229,14 +219,13 @@ async fn graceful_stop_backs_up_every_write() -> Result<()> {
 /// Stopping a node during a snapshot cancels the snapshot, and is not logged as a failed action.
 #[tokio::test(flavor = "multi_thread")]
 async fn stop_cancels_a_running_snapshot_without_a_failure() -> Result<()> {
-    let mut cluster = Cluster::new("broken-off", EtcdVersion::V3_6, 1)?;
+    let mut cluster = Cluster::new("cancelled-snapshot", EtcdVersion::V3_6, 1)?;
     let snapshots_started =
         |cluster: &Cluster| Ok::<_, anyhow::Error>(cluster.log(0)?.matches("take and verify a snapshot").count());
     let mut random = StdRng::seed_from_u64(7);
     // Retry, because a snapshot may finish before the stop arrives.
     for _ in 0..10 {
-        cluster.start_with(0, &["--snapshot-interval", "1s"])?;
-        cluster.wait_serving(0)?;
+        cluster.serve_with(&["--snapshot-interval", "1s"])?;
         let mut client = Client::connect([format!("http://{}:2379", cluster.address(0))], None).await?;
         for n in 0..100 {
             client.put(format!("/{n}"), (0..1 << 16).map(|_| random.random()).collect::<Vec<u8>>(), None).await?;
@@ -269,7 +258,7 @@ async fn compaction_breaks_the_delta_chain_and_a_new_one_starts() -> Result<()> 
     let mut cluster = Cluster::new("cut-off", EtcdVersion::V3_6, 1)?;
     let proxy = cluster.use_s3_store()?;
     cluster.start_all()?;
-    cluster.wait_status(0, "a verified snapshot", |status| status["store"]["verified"] == 1)?;
+    cluster.wait_first_snapshot(0)?;
     let mut client = Client::connect([format!("http://{}:2379", cluster.address(0))], None).await?;
     client.put("k", "0", None).await?;
     cluster.wait_status(0, "a delta with the first write", |status| status["store"]["reaches_revision"] == 2)?;
@@ -300,13 +289,13 @@ async fn compaction_breaks_the_delta_chain_and_a_new_one_starts() -> Result<()> 
 /// not mix the two histories, so a new chain starts where they meet.
 #[test]
 fn rolled_back_disk_starts_a_new_delta_chain() -> Result<()> {
-    let mut cluster = Cluster::new("went-back", EtcdVersion::V3_6, 1)?;
+    let mut cluster = Cluster::new("rolled-back", EtcdVersion::V3_6, 1)?;
     let put = |cluster: &Cluster, value: &str| cluster.etcdctl(0, &["put", "k", value]).map(drop);
     cluster.start_all()?;
-    cluster.wait_status(0, "a verified snapshot", |status| status["store"]["verified"] == 1)?;
+    cluster.wait_first_snapshot(0)?;
     put(&cluster, "both")?;
     ensure!(cluster.stop(0)?.success());
-    let (now, before) = (cluster.data_dir(0), cluster.data_dir(0).with_file_name("before"));
+    let (now, before) = (cluster.data_dir(0), cluster.path("before"));
     copy(&now, &before)?;
     cluster.start_all()?;
     for value in ["one", "one", "one"] {
@@ -336,22 +325,13 @@ fn rolled_back_disk_starts_a_new_delta_chain() -> Result<()> {
     cluster.finish(&base_log_gate().allow(message, "the disk was rolled back"))
 }
 
-fn copy(from: &Utf8Path, to: &Utf8Path) -> Result<()> {
-    let status = Command::new("cp").args(["--archive", from.as_str(), to.as_str()]).status()?;
-    ensure!(status.success(), "cp exited with {status}");
-    Ok(())
-}
-
 /// S14: expired snapshots and their deltas are pruned automatically, but the newest three snapshots are kept at any
 /// age.
 #[test]
 fn expired_backups_are_pruned_automatically() -> Result<()> {
     let mut cluster = Cluster::new("pruned", EtcdVersion::V3_6, 1)?;
-    cluster.start_with(
-        0,
-        &["--snapshot-interval", "1s", "--snapshot-retention-time", "1s", "--delta-interval", "100ms"],
-    )?;
-    cluster.wait_serving(0)?;
+    let flags = ["--snapshot-interval", "1s", "--snapshot-retention-time", "1s", "--delta-interval", "100ms"];
+    cluster.serve_with(&flags)?;
     let (mut most, end) = (0, Instant::now() + WAIT_TIMEOUT);
     loop {
         cluster.etcdctl(0, &["put", "k", "v"])?;
@@ -364,7 +344,7 @@ fn expired_backups_are_pruned_automatically() -> Result<()> {
         }
         ensure!(Instant::now() < end, "the snapshot count peaked at {most}, and is now {snapshots}");
     }
-    let store = cluster.data_dir(0).with_file_name("store");
+    let store = cluster.path("store");
     let url = format!("file://{store}/");
     let left = cluster
         .run_ok(0, &["snapshot", "prune", "--snapshot-url", &url, "--snapshot-retention-time", "1h", "--dry-run"])?;

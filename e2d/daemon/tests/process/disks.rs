@@ -1,28 +1,25 @@
 //! Mismatched, missing, corrupt and full data directories, and the status that each one produces.
 
-use crate::fixture::{Cluster, WAIT_TIMEOUT, is_waiting};
-use crate::operator_commands::base_log_gate;
+use crate::auth::{as_root, enable_auth};
+use crate::fixture::{Cluster, WAIT_TIMEOUT, base_log_gate};
 use anyhow::{Result, ensure};
 use camino::Utf8Path;
-use e2d_testkit::{EtcdVersion, wait_for};
+use e2d_testkit::{EtcdVersion, is_waiting, wait_for, wait_for_text};
 use std::os::unix::fs::FileExt as _;
 
 /// S3, S22: data written by a newer etcd is refused before etcd starts (3.4 would serve it), and is left untouched. The
 /// right etcd version then serves it.
 #[test]
 fn data_of_a_newer_etcd_is_refused_and_untouched() -> Result<()> {
-    let mut cluster = Cluster::new("newer", EtcdVersion::V3_6, 1)?;
-    cluster.start_all()?;
+    let mut cluster = Cluster::bootstrap("newer", EtcdVersion::V3_6, 1)?;
     cluster.etcdctl(0, &["put", "kept", "yes"])?;
     ensure!(cluster.stop(0)?.success());
     cluster.use_etcd_version(EtcdVersion::V3_4)?;
-    cluster.start(0)?;
-    let code = cluster.wait_exit(0)?;
-    let log = cluster.log(0)?;
+    let (code, log) = cluster.run_until_exit(&[])?;
     ensure!(code == Some(78) && log.contains("cluster version is 3.6, but etcd 3.4"), "{code:?}: {log}");
     cluster.use_etcd_version(EtcdVersion::V3_6)?;
     cluster.start_all()?;
-    ensure!(cluster.etcdctl(0, &["get", "kept", "--print-value-only"])?.trim() == "yes");
+    ensure!(cluster.value(0, "kept")? == "yes");
     cluster.finish(&base_log_gate().allow("DataTooNew", "the etcd was too old"))
 }
 
@@ -32,13 +29,13 @@ fn data_of_a_newer_etcd_is_refused_and_untouched() -> Result<()> {
 #[test]
 fn another_clusters_store_is_refused_and_untouched() -> Result<()> {
     let mut cluster = Cluster::new("mixed", EtcdVersion::V3_6, 1)?;
-    let [ours, theirs] = ["ours", "theirs"].map(|name| cluster.data_dir(0).with_file_name(name));
+    let [ours, theirs] = ["ours", "theirs"].map(|name| cluster.path(name));
     let url = |store: &Utf8Path| format!("file://{store}/");
     for store in [&theirs, &ours] {
         fs_err::create_dir(store)?;
         cluster.set_store_url(&url(store));
         cluster.start_all()?;
-        cluster.wait_status(0, "a snapshot", |status| status["store"]["verified"] == 1)?;
+        cluster.wait_first_snapshot(0)?;
         if *store == theirs {
             ensure!(cluster.stop(0)?.success());
             fs_err::remove_dir_all(cluster.data_dir(0))?;
@@ -54,13 +51,12 @@ fn another_clusters_store_is_refused_and_untouched() -> Result<()> {
     })?;
     cluster.wait_health(0, "degraded: LineageMismatch")?;
     ensure!(cluster.stop(0)?.success());
-    cluster.start(0)?;
-    let (code, log) = (cluster.wait_exit(0)?, cluster.log(0)?);
+    let (code, log) = cluster.run_until_exit(&[])?;
     ensure!(code == Some(78) && log.contains("error: LineageMismatch: "), "{code:?}: {log}");
     ensure!(fs_err::read(theirs.join("lineage"))? == object, "the store was written to");
     cluster.set_store_url(&url(&ours));
     cluster.start_all()?;
-    ensure!(cluster.etcdctl(0, &["get", "kept", "--print-value-only"])?.trim() == "yes");
+    ensure!(cluster.value(0, "kept")? == "yes");
     cluster.finish(&base_log_gate().allow("LineageMismatch", "the store is another cluster's"))
 }
 
@@ -90,7 +86,7 @@ fn offline_status_reads_the_disk_and_the_store() -> Result<()> {
         ensure!(error.contains("error: DaemonDown: ") && !cluster.data_dir(0).exists(), "{error}");
     }
     cluster.start_all()?;
-    let up = cluster.wait_status(0, "a verified snapshot", |status| status["store"]["verified"] == 1)?;
+    let up = cluster.wait_first_snapshot(0)?;
     ensure!(up["down"] == false);
     ensure!(up["store"]["newest_age_seconds"].as_u64().is_some_and(|age| age <= WAIT_TIMEOUT.as_secs()), "{up:#}");
     ensure!(cluster.stop(0)?.success());
@@ -136,10 +132,7 @@ fn status_reports_a_missing_data_disk() -> Result<()> {
     let marker = cluster.data_dir(0).with_extension("mark");
     cluster.start_with(0, &["--data-disk", marker.as_str()])?;
     let waiting = "DataDiskMissing";
-    e2d_testkit::wait_for(WAIT_TIMEOUT, "the node to wait", || -> Result<()> {
-        ensure!(cluster.log(0)?.contains(waiting));
-        Ok(())
-    })?;
+    wait_for_text(WAIT_TIMEOUT, waiting, || cluster.log(0))?;
     let config = cluster.data_dir(0).with_extension("toml");
     fs_err::write(&config, format!("data-disk = \"{marker}\"\n"))?;
     let shown = cluster.run(0, &["status", "--config", config.as_str()])?;
@@ -162,7 +155,7 @@ const ALARM_DISARMED: &str = "RestoredAlarmDisarmed";
 /// automatically.
 #[test]
 fn silently_corrupted_member_is_resynced() -> Result<()> {
-    let (right, wrong) = (b"the-right-words", b"the-wrong-words");
+    let (right, wrong) = (b"the-right-value", b"the-wrong-value");
     for (version, etcd_detects) in [(EtcdVersion::V3_4, false), (EtcdVersion::V3_6, true)] {
         let mut cluster = Cluster::new("bad", version, 3)?;
         // e2d compares hashes every ten health check intervals. If etcd is to detect the corruption first, give it a
@@ -172,10 +165,9 @@ fn silently_corrupted_member_is_resynced() -> Result<()> {
         } else {
             &["--health-check-interval", "1s"]
         };
-        (0..3).try_for_each(|n| cluster.start_with(n, value))?;
-        (0..3).try_for_each(|n| cluster.wait_serving(n))?;
+        cluster.serve_with(value)?;
         let leader = cluster.leader()?;
-        cluster.etcdctl(leader, &["put", "here", "the-right-words"])?;
+        cluster.etcdctl(leader, &["put", "here", "the-right-value"])?;
         let bad = if etcd_detects { leader } else { (leader + 1) % 3 };
         let good = (bad + 1) % 3;
         let database = cluster.data_dir(bad).join("member/snap/db");
@@ -191,10 +183,7 @@ fn silently_corrupted_member_is_resynced() -> Result<()> {
         if etcd_detects {
             // Nothing is written after this, so the only revision left to hash is already compacted.
             cluster.etcdctl(leader, &["compact", "2"])?;
-            wait_for(WAIT_TIMEOUT, "etcd's alarm", || -> Result<()> {
-                ensure!(cluster.log(leader)?.contains(CORRUPT_ALARM), "no CORRUPT alarm was logged");
-                Ok(())
-            })?;
+            wait_for_text(WAIT_TIMEOUT, CORRUPT_ALARM, || cluster.log(leader))?;
         }
         // Keep writing: unless a mismatch is suspected, e2d hashes only new revisions.
         let mut n = 0;
@@ -207,7 +196,7 @@ fn silently_corrupted_member_is_resynced() -> Result<()> {
             writes
                 && is_quarantined
                 && voters.count() == 3
-                && reads().is_ok_and(|value| value.trim() == "the-right-words")
+                && reads().is_ok_and(|value| value.trim() == "the-right-value")
         })?;
         let why = (0..3).map(|n| cluster.why(n, &[])).collect::<Result<String>>()?;
         let found = if etcd_detects { "this leader's keyspace hash differs" } else { "its keyspace hash at revision" };
@@ -228,12 +217,9 @@ fn silently_corrupted_member_is_resynced() -> Result<()> {
 fn restore_disarms_an_alarm_from_the_snapshot() -> Result<()> {
     for version in [EtcdVersion::V3_4, EtcdVersion::V3_6] {
         let mut cluster = Cluster::new("alarm", version, 1)?;
-        cluster.use_empty_bin_dir()?;
-        ["etcd", "etcdctl"].iter().try_for_each(|name| cluster.install_binary(name, version))?;
-        cluster.install_binary("etcdutl", EtcdVersion::V3_6)?;
+        cluster.link_binaries(version)?;
         let small = ["--etcd-quota-bytes", "16MiB", "--snapshot-interval", "1s"];
-        cluster.start_with(0, &small)?;
-        cluster.wait_serving(0)?;
+        cluster.serve_with(&small)?;
         cluster.etcdctl(0, &["put", "first", "1"])?;
         let value = "v".repeat(100_000);
         let full = (0..300).find_map(|n| cluster.etcdctl(0, &["put", &format!("bulk{n}"), &value]).err());
@@ -249,16 +235,13 @@ fn restore_disarms_an_alarm_from_the_snapshot() -> Result<()> {
         let read: serde_json::Value = serde_json::from_str(&cluster.etcdctl(0, &["get", "first", "-w", "json"])?)?;
         let revision = read["header"]["revision"].as_u64();
         cluster.wait_status(0, "a snapshot", |status| status["store"]["newest_revision"].as_u64() == revision)?;
-        cluster.kill(0)?;
-        fs_err::remove_dir_all(cluster.data_dir(0))?;
-        cluster.start_with(0, &small)?;
-        cluster.wait_serving(0)?;
+        cluster.destroy(0)?;
+        cluster.serve_with(&small)?;
         ensure!(cluster.etcdctl(0, &["alarm", "list"])?.trim().is_empty(), "the restored cluster has the alarm");
         let disarmed = cluster.log(0)?.matches(ALARM_DISARMED).count();
         ensure!(disarmed >= 1, "disarming the alarm was not logged");
         ensure!(cluster.stop(0)?.success());
-        cluster.start_with(0, &["--etcd-quota-bytes", "64MiB"])?;
-        cluster.wait_serving(0)?;
+        cluster.serve_with(&["--etcd-quota-bytes", "64MiB"])?;
         cluster.etcdctl(0, &["put", "then", "1"])?;
         let gate = base_log_gate()
             .allow(ALARM_DISARMED, "the test provokes this error")
@@ -280,18 +263,12 @@ fn auth_lockout_is_reported_until_auth_is_disabled() -> Result<()> {
         let mut cluster = Cluster::new("locked", version, 1)?;
         cluster.start(0)?;
         cluster.wait_serving(0)?;
-        // etcdctl times out after five seconds, or after two when it logs in with a password. A busy machine may need
-        // longer.
-        let long_timeouts = ["--command-timeout=1m", "--dial-timeout=1m"];
-        for args in [&["user", "add", "root:secret"][..], &["user", "grant-role", "root", "root"], &["auth", "enable"]]
-        {
-            cluster.etcdctl(0, &[&long_timeouts[..], args].concat())?;
-        }
+        enable_auth(&cluster)?;
         let locked = |status: &serde_json::Value| {
             is_waiting(status, "EtcdAuthEnabled") && status["advice"].to_string().contains("auth disable")
         };
         cluster.wait_status(0, "the auth lockout to be reported", locked)?;
-        cluster.etcdctl(0, &[&long_timeouts[..], &["--user", "root:secret", "auth", "disable"]].concat())?;
+        as_root(&cluster, 0, &["auth", "disable"])?;
         cluster.wait_serving(0)?;
         cluster.wait_status(0, "the auth lockout to clear", |status| !locked(status))?;
         cluster.finish(&base_log_gate().allow("EtcdAuthEnabled", "e2d has no credentials"))?;
@@ -303,8 +280,7 @@ fn auth_lockout_is_reported_until_auth_is_disabled() -> Result<()> {
 /// returns.
 #[test]
 fn sole_survivor_reports_the_lost_members_and_the_remedy() -> Result<()> {
-    let mut cluster = Cluster::new("alone", EtcdVersion::V3_6, 3)?;
-    cluster.start_all()?;
+    let mut cluster = Cluster::bootstrap("alone", EtcdVersion::V3_6, 3)?;
     cluster.wait_status(0, "a verified snapshot", |status| status["store"]["verified"] != 0)?;
     cluster.kill(1)?;
     cluster.kill(2)?;

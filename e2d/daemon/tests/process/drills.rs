@@ -1,13 +1,12 @@
 //! S15, S19, S21: restore drills run, publish their result, and leave no copy of the database behind.
 
-use crate::fixture::{Cluster, WAIT_TIMEOUT};
+use crate::fixture::{Cluster, WAIT_TIMEOUT, base_log_gate};
 use crate::listeners::get;
-use crate::operator_commands::base_log_gate;
 use anyhow::{Context as _, Result, ensure};
 use camino::Utf8Path;
-use e2d_testkit::{EtcdVersion, wait_for};
+use e2d_testkit::{EtcdVersion, wait_for, wait_until};
 use serde_json::Value;
-use std::os::unix::fs::{FileExt as _, PermissionsExt as _};
+use std::os::unix::fs::FileExt as _;
 
 /// The log message of a successful drill.
 const PASSED: &str = "restore drill passed";
@@ -40,13 +39,10 @@ fn drills_pass_on_older_etcd_versions() -> Result<()> {
 
 fn run_drills_under_load(clusters: &[(EtcdVersion, usize)]) -> Result<()> {
     for &(version, size) in clusters {
-        let mut cluster = Cluster::new("practice", version, size)?;
-        cluster.use_empty_bin_dir()?;
-        ["etcd", "etcdctl"].iter().try_for_each(|name| cluster.install_binary(name, version))?;
-        cluster.install_binary("etcdutl", if version == EtcdVersion::V3_4 { EtcdVersion::V3_6 } else { version })?;
+        let mut cluster = Cluster::new("drills", version, size)?;
+        cluster.link_binaries(version)?;
         let flags = ["--drill-interval", "1s", "--delta-interval", "100ms"];
-        (0..size).try_for_each(|n| cluster.start_with(n, &flags))?;
-        (0..size).try_for_each(|n| cluster.wait_serving(n))?;
+        cluster.serve_with(&flags)?;
         let leader = cluster.leader()?;
         let mut n = 0;
         let mut drilled = |from: i64| {
@@ -100,12 +96,11 @@ fn run_drills_under_load(clusters: &[(EtcdVersion, usize)]) -> Result<()> {
 /// to compare with. The result of a drill that was compared with the cluster is recorded in the backup store.
 #[test]
 fn manual_drill_works_with_and_without_a_running_node() -> Result<()> {
-    let mut cluster = Cluster::new("by-hand", EtcdVersion::V3_6, 1)?;
-    cluster.start_with(0, &["--drill-interval", "0"])?;
-    cluster.wait_serving(0)?;
+    let mut cluster = Cluster::new("manual-drill", EtcdVersion::V3_6, 1)?;
+    cluster.serve_with(&["--drill-interval", "0"])?;
     cluster.etcdctl(0, &["put", "k", "v"])?;
     cluster.wait_status(0, "the write to be backed up", |status| is_complete(status) && status["revision"] == 2)?;
-    let store = format!("file://{}/", cluster.data_dir(0).with_file_name("store"));
+    let store = format!("file://{}/", cluster.path("store"));
     let bin_dir = cluster.bin_dir().to_string();
     let args = ["snapshot", "verify", "--drill", "--snapshot-url", &store, "--etcd-bin-dir", &bin_dir];
     let output = cluster.run_ok(0, &args)?;
@@ -131,12 +126,11 @@ fn manual_drill_works_with_and_without_a_running_node() -> Result<()> {
 /// a remedy, and a new snapshot is taken immediately.
 #[test]
 fn drill_detects_a_backup_that_differs_from_the_cluster() -> Result<()> {
-    let (right, wrong) = (b"the-right-words", b"the-wrong-words");
+    let (right, wrong) = (b"the-right-value", b"the-wrong-value");
     let mut cluster = Cluster::new("differs", EtcdVersion::V3_6, 1)?;
     // The next drill passes, so the interval must be long enough to read the status in between.
-    cluster.start_with(0, &["--drill-interval", "4s"])?;
-    cluster.wait_serving(0)?;
-    cluster.etcdctl(0, &["put", "here", "the-right-words"])?;
+    cluster.serve_with(&["--drill-interval", "4s"])?;
+    cluster.etcdctl(0, &["put", "here", "the-right-value"])?;
     cluster.etcdctl(0, &["put", "after", "it"])?;
     let before = cluster.wait_status(0, "a drill to pass", |status| drill_passed(status, 3))?;
     let database = cluster.data_dir(0).join("member/snap/db");
@@ -174,19 +168,13 @@ fn drill_detects_a_backup_that_differs_from_the_cluster() -> Result<()> {
 /// the copy; after a kill, the next start removes it.
 #[test]
 fn interrupted_drill_leaves_no_database_copy() -> Result<()> {
-    let mut cluster = Cluster::new("cut-short", EtcdVersion::V3_6, 1)?;
-    let bin_dir = cluster.use_empty_bin_dir()?;
-    ["etcd", "etcdctl", "etcdutl"].iter().try_for_each(|name| cluster.install_binary(name, EtcdVersion::V3_6))?;
-    let (real, pid_file) = (bin_dir.join("etcdutl-real"), bin_dir.join("begun"));
-    fs_err::rename(bin_dir.join("etcdutl"), &real)?;
-    let slow =
-        format!("#!/bin/sh\n[ \"$1\" = snapshot ] || exec {real} \"$@\"\necho $$ > {pid_file}\nexec sleep 600\n");
-    fs_err::write(bin_dir.join("etcdutl"), slow)?;
-    fs_err::set_permissions(bin_dir.join("etcdutl"), std::fs::Permissions::from_mode(0o755))?;
+    let mut cluster = Cluster::new("interrupted-drill", EtcdVersion::V3_6, 1)?;
+    let bin_dir = cluster.link_binaries(EtcdVersion::V3_6)?;
+    let pid_file = bin_dir.join("etcdutl.pid");
+    cluster.hang_etcdutl(&pid_file)?;
     let drill_dir = cluster.data_dir(0).join("e2d/drill");
     for is_killed in [false, true] {
-        cluster.start_with(0, &["--drill-interval", "1s"])?;
-        cluster.wait_serving(0)?;
+        cluster.serve_with(&["--drill-interval", "1s"])?;
         let pid = wait_for(WAIT_TIMEOUT, "a drill to begin", || -> Result<i32> {
             Ok(fs_err::read_to_string(&pid_file)?.trim().parse()?)
         })?;
@@ -197,14 +185,10 @@ fn interrupted_drill_leaves_no_database_copy() -> Result<()> {
         } else {
             ensure!(cluster.stop(0)?.success() && !drill_dir.exists(), "a copy of the database is left");
         }
-        wait_for(WAIT_TIMEOUT, "etcdutl to exit", || {
-            ensure!(!Utf8Path::new(&format!("/proc/{pid}")).exists(), "etcdutl is still running");
-            Ok(())
-        })?;
+        wait_until(WAIT_TIMEOUT, "etcdutl to exit", || Ok(!Utf8Path::new(&format!("/proc/{pid}")).exists()))?;
         fs_err::remove_file(&pid_file)?;
     }
-    cluster.start_with(0, &["--drill-interval", "0"])?;
-    cluster.wait_serving(0)?;
+    cluster.serve_with(&["--drill-interval", "0"])?;
     ensure!(!drill_dir.exists(), "a copy of the database is left");
     cluster.finish(&base_log_gate())
 }

@@ -1,27 +1,20 @@
 //! etcd binaries that are missing, slow, failing or upgraded while e2d runs.
 
-use crate::fixture::{Cluster, WAIT_TIMEOUT};
-use crate::operator_commands::base_log_gate;
+use crate::fixture::{Cluster, WAIT_TIMEOUT, base_log_gate};
 use anyhow::{Result, bail, ensure};
 use camino::Utf8Path;
-use e2d_testkit::{EtcdVersion, wait_for};
+use e2d_testkit::{EtcdVersion, wait_for, wait_until, write_executable};
 use serde_json::Value;
 use std::io::ErrorKind;
 use std::net::TcpStream;
-use std::os::unix::fs::PermissionsExt as _;
 use std::os::unix::net::UnixDatagram;
 
 /// The reason code that is logged when an adopted etcd runs with an outdated binary or flags.
 const CONFIG_DRIFT: &str = "EtcdConfigDrift";
 
-fn write_script(path: &Utf8Path, script: &str) -> Result<()> {
-    fs_err::write(path, script)?;
-    Ok(fs_err::set_permissions(path, std::fs::Permissions::from_mode(0o755))?)
-}
-
 /// Writes a script that kills itself with SIGKILL, as the OOM killer would.
 fn write_self_killing_script(path: &Utf8Path) -> Result<()> {
-    write_script(path, "#!/bin/sh\nkill -9 $$\n")
+    write_executable(path, "#!/bin/sh\nkill -9 $$\n")
 }
 
 /// A failed check of etcd's version may be transient, so e2d exits with a code that makes systemd restart the service.
@@ -30,8 +23,7 @@ fn failed_version_check_exits_with_a_retryable_code() -> Result<()> {
     let mut cluster = Cluster::new("busy", EtcdVersion::V3_6, 1)?;
     let bin_dir = cluster.use_empty_bin_dir()?;
     write_self_killing_script(&bin_dir.join("etcd"))?;
-    cluster.start(0)?;
-    let (code, log) = (cluster.wait_exit(0)?, cluster.log(0)?);
+    let (code, log) = cluster.run_until_exit(&[])?;
     ensure!(code == Some(75) && log.contains("EtcdBinaryUnusable: cannot check the version"), "{code:?}: {log}");
     ensure!(!cluster.data_dir(0).exists());
     cluster.finish(&base_log_gate())
@@ -55,8 +47,7 @@ fn invalid_etcd_arg_is_reported_at_startup() -> Result<()> {
             );
             ensure!(!cluster.data_dir(0).exists());
         }
-        cluster.start_with(0, &["--etcd-arg", "max-txn-ops=5", "--etcd-compaction", "1000"])?;
-        cluster.wait_serving(0)?;
+        cluster.serve_with(&["--etcd-arg", "max-txn-ops=5", "--etcd-compaction", "1000"])?;
         cluster.finish(&base_log_gate())?;
     }
     Ok(())
@@ -69,8 +60,7 @@ fn restore_tool_is_rechecked_when_needed() -> Result<()> {
     let bin_dir = cluster.use_empty_bin_dir()?;
     cluster.install_binary("etcd", EtcdVersion::V3_6)?;
     write_self_killing_script(&bin_dir.join("etcdutl"))?;
-    cluster.start_with(0, &["--snapshot-interval", "1s"])?;
-    cluster.wait_serving(0)?;
+    cluster.serve_with(&["--snapshot-interval", "1s"])?;
     let unknown = "failed to check the restore tools; will retry when needed";
     ensure!(cluster.log(0)?.contains(unknown));
     cluster.wait_status(0, "a backup", |status| status["store"]["verified"].as_i64() >= Some(1))?;
@@ -78,9 +68,8 @@ fn restore_tool_is_rechecked_when_needed() -> Result<()> {
     cluster.install_binary("etcdutl", EtcdVersion::V3_6)?;
     fs_err::rename(cluster.data_dir(0).join("member"), cluster.data_dir(0).with_extension("lost"))?;
     cluster.kill_etcd(0);
-    wait_for(WAIT_TIMEOUT, "etcd to be restarted", || -> Result<()> {
-        ensure!(cluster.etcd_pid(0).is_some_and(|pid| Some(pid) != before), "no new etcd process");
-        Ok(())
+    wait_until(WAIT_TIMEOUT, "etcd to be restarted", || {
+        Ok(cluster.etcd_pid(0).is_some_and(|pid| Some(pid) != before))
     })?;
     cluster.wait_serving(0)?;
     ensure!(cluster.log(0)?.contains("database restored"));
@@ -94,8 +83,7 @@ fn missing_restore_tool_is_reported_before_it_is_needed() -> Result<()> {
     cluster.use_empty_bin_dir()?;
     cluster.install_binary("etcd", EtcdVersion::V3_6)?;
     cluster.set_env("PATH", "/nowhere");
-    cluster.start_with(0, &["--snapshot-interval", "1s"])?;
-    cluster.wait_serving(0)?;
+    cluster.serve_with(&["--snapshot-interval", "1s"])?;
     let status = cluster.wait_status(0, "a backup", |status| status["store"]["verified"].as_i64() >= Some(1))?;
     let advice = status["advice"].to_string();
     ensure!(advice.contains("this node cannot restore backups: etcdutl not found in"), "{status:#}");
@@ -106,22 +94,16 @@ fn missing_restore_tool_is_reported_before_it_is_needed() -> Result<()> {
 /// start restores again. The restored etcd serves no client until its epoch is live, which requires the backup store.
 #[test]
 fn stop_cancels_a_running_restore() -> Result<()> {
-    let mut cluster = Cluster::new("broken_off", EtcdVersion::V3_6, 1)?;
-    let bin_dir = cluster.use_empty_bin_dir()?;
-    ["etcd", "etcdctl", "etcdutl"].iter().try_for_each(|name| cluster.install_binary(name, EtcdVersion::V3_6))?;
-    cluster.start_with(0, &["--snapshot-interval", "1s"])?;
-    cluster.wait_serving(0)?;
+    let mut cluster = Cluster::new("cancelled-restore", EtcdVersion::V3_6, 1)?;
+    let bin_dir = cluster.link_binaries(EtcdVersion::V3_6)?;
+    cluster.serve_with(&["--snapshot-interval", "1s"])?;
     cluster.etcdctl(0, &["put", "kept", "1"])?;
     cluster
         .wait_status(0, "a snapshot with the write", |status| status["store"]["newest_revision"].as_i64() >= Some(2))?;
-    cluster.kill(0)?;
-    fs_err::remove_dir_all(cluster.data_dir(0))?;
+    cluster.destroy(0)?;
 
-    let (real, pid_file) = (bin_dir.join("etcdutl-real"), bin_dir.join("begun"));
-    fs_err::rename(bin_dir.join("etcdutl"), &real)?;
-    let slow =
-        format!("#!/bin/sh\n[ \"$1\" = snapshot ] || exec {real} \"$@\"\necho $$ > {pid_file}\nexec sleep 600\n");
-    write_script(&bin_dir.join("etcdutl"), &slow)?;
+    let pid_file = bin_dir.join("etcdutl.pid");
+    let real = cluster.hang_etcdutl(&pid_file)?;
     cluster.start(0)?;
     let pid = wait_for(WAIT_TIMEOUT, "etcdutl to start", || -> Result<i32> {
         Ok(fs_err::read_to_string(&pid_file)?.trim().parse()?)
@@ -129,18 +111,14 @@ fn stop_cancels_a_running_restore() -> Result<()> {
     let database = cluster.data_dir(0).join("e2d/restore.db");
     ensure!(database.exists(), "etcdutl's input restore.db is missing");
     ensure!(cluster.stop(0)?.success() && !database.exists() && !cluster.data_dir(0).join("member").exists());
-    wait_for(WAIT_TIMEOUT, "etcdutl to exit", || {
-        ensure!(!Utf8Path::new(&format!("/proc/{pid}")).exists(), "etcdutl is still running");
-        Ok(())
-    })?;
+    wait_until(WAIT_TIMEOUT, "etcdutl to exit", || Ok(!Utf8Path::new(&format!("/proc/{pid}")).exists()))?;
     fs_err::rename(real, bin_dir.join("etcdutl"))?;
 
     // The store becomes unreachable just as the restored etcd starts.
-    let store = cluster.data_dir(0).with_file_name("store");
-    let (real, moved) = (bin_dir.join("etcd-real"), store.with_extension("away"));
-    fs_err::rename(bin_dir.join("etcd"), &real)?;
-    let wrapper = format!("#!/bin/sh\n[ \"$1\" = --version ] || mv {store} {moved}\nexec {real} \"$@\"\n");
-    write_script(&bin_dir.join("etcd"), &wrapper)?;
+    let store = cluster.path("store");
+    let moved = store.with_extension("moved");
+    let real =
+        cluster.wrap_binary("etcd", &format!("[ \"$1\" = --version ] || mv {store} {moved}\nexec $real \"$@\""))?;
     cluster.start(0)?;
     cluster.wait_status(0, "the restored etcd to answer e2d", |status| {
         status["etcd"] == "gated" && status["members"][0]["remembered"] == false
@@ -152,7 +130,7 @@ fn stop_cancels_a_running_restore() -> Result<()> {
     fs_err::rename(&real, bin_dir.join("etcd"))?;
     fs_err::rename(moved, store)?;
     cluster.wait_serving(0)?;
-    ensure!(cluster.etcdctl(0, &["get", "kept", "--print-value-only"])?.trim() == "1");
+    ensure!(cluster.value(0, "kept")? == "1");
     cluster.finish(&base_log_gate().allow("action failed", "the test provokes this error"))
 }
 
@@ -161,12 +139,8 @@ fn stop_cancels_a_running_restore() -> Result<()> {
 #[test]
 fn etcd_that_exits_immediately_is_restarted() -> Result<()> {
     let mut cluster = Cluster::new("at_once", EtcdVersion::V3_6, 1)?;
-    let bin_dir = cluster.use_empty_bin_dir()?;
-    ["etcd", "etcdctl", "etcdutl"].iter().try_for_each(|name| cluster.install_binary(name, EtcdVersion::V3_6))?;
-    let real = bin_dir.join("etcd-real");
-    fs_err::rename(bin_dir.join("etcd"), &real)?;
-    let wrapper = format!("#!/bin/sh\n[ \"$1\" = --version ] && exec {real} --version\nexit 7\n");
-    write_script(&bin_dir.join("etcd"), &wrapper)?;
+    let bin_dir = cluster.link_binaries(EtcdVersion::V3_6)?;
+    let real = cluster.wrap_binary("etcd", "[ \"$1\" = --version ] && exec $real --version\nexit 7")?;
     cluster.start(0)?;
     let tries = |status: &Value| {
         let failures = status["failures"].as_array().cloned().unwrap_or_default();
@@ -192,8 +166,7 @@ fn etcd_that_exits_immediately_is_restarted() -> Result<()> {
 #[test]
 fn systemd_gets_readiness_and_watchdog_notifications() -> Result<()> {
     let mut cluster = Cluster::new("notify", EtcdVersion::V3_6, 1)?;
-    let dir = cluster.use_empty_bin_dir()?;
-    ["etcd", "etcdctl", "etcdutl"].iter().try_for_each(|name| cluster.install_binary(name, EtcdVersion::V3_6))?;
+    let dir = cluster.link_binaries(EtcdVersion::V3_6)?;
     let socket = UnixDatagram::bind(dir.join("notify"))?;
     socket.set_read_timeout(Some(WAIT_TIMEOUT))?;
     cluster.set_env("NOTIFY_SOCKET", dir.join("notify").as_str());
@@ -238,9 +211,8 @@ fn upgraded_etcd_binary_is_used_at_the_next_start() -> Result<()> {
     for ordinal in ["first", "second"] {
         let before = cluster.etcd_pid(0);
         cluster.kill_etcd(0);
-        wait_for(WAIT_TIMEOUT, &format!("etcd to restart after the {ordinal} kill"), || -> Result<()> {
-            ensure!(cluster.etcd_pid(0).is_some_and(|pid| Some(pid) != before), "no new etcd process");
-            Ok(())
+        wait_until(WAIT_TIMEOUT, &format!("etcd to restart after the {ordinal} kill"), || {
+            Ok(cluster.etcd_pid(0).is_some_and(|pid| Some(pid) != before))
         })?;
         cluster.wait_serving(0)?;
         let status = cluster.status(0)?;
@@ -263,8 +235,7 @@ fn upgraded_etcd_binary_is_used_at_the_next_start() -> Result<()> {
 /// at its next start.
 #[test]
 fn adopted_etcd_reports_its_changed_flags() -> Result<()> {
-    let mut cluster = Cluster::new("former", EtcdVersion::V3_6, 1)?;
-    cluster.start_all()?;
+    let mut cluster = Cluster::bootstrap("former", EtcdVersion::V3_6, 1)?;
     let pid = cluster.etcd_pid(0);
     cluster.kill_daemon(0)?;
     cluster.start_all()?;
@@ -274,15 +245,13 @@ fn adopted_etcd_reports_its_changed_flags() -> Result<()> {
     );
     let next = ["--name", "other", "--etcd-quota-bytes", "1GiB", "--etcd-arg", "max-txn-ops=256"];
     cluster.kill_daemon(0)?;
-    cluster.start_with(0, &next)?;
-    cluster.wait_serving(0)?;
+    cluster.serve_with(&next)?;
     let differs = "changed flags: --max-txn-ops, --name, --quota-backend-bytes";
     ensure!(cluster.etcd_pid(0) == pid && cluster.log(0)?.contains(differs), "{}", cluster.log(0)?);
     let advised = |status: &serde_json::Value| status["advice"].to_string().contains(differs);
     cluster.wait_status(0, "the advice to name the changed flags", advised)?;
     ensure!(cluster.stop(0)?.success());
-    cluster.start_with(0, &next)?;
-    cluster.wait_serving(0)?;
+    cluster.serve_with(&next)?;
     ensure!(cluster.etcd_pid(0) != pid && !advised(&cluster.status(0)?));
     cluster.finish(&base_log_gate().allow(CONFIG_DRIFT, "the test provokes this error"))
 }

@@ -1,7 +1,6 @@
 //! Runs the examples in the help of every command against a single node.
 
-use crate::fixture::Cluster;
-use crate::operator_commands::base_log_gate;
+use crate::fixture::{Cluster, base_log_gate};
 use anyhow::{Context as _, Result, ensure};
 use clap::CommandFactory as _;
 use e2d_testkit::EtcdVersion;

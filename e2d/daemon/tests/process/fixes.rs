@@ -1,9 +1,8 @@
 //! Conditions that need an operator are resolved by the command that `e2d status` prints.
 
-use crate::fixture::{Cluster, WAIT_TIMEOUT, is_waiting};
-use crate::operator_commands::base_log_gate;
+use crate::fixture::{Cluster, WAIT_TIMEOUT, base_log_gate};
 use anyhow::{Result, ensure};
-use e2d_testkit::{EtcdVersion, LogGate, wait_for};
+use e2d_testkit::{EtcdVersion, LogGate, copy, is_waiting, wait_for, write_executable};
 
 fn log_gate() -> LogGate {
     base_log_gate()
@@ -76,7 +75,6 @@ fn torn_database_is_restored_by_the_printed_command() -> Result<()> {
 mod slow {
     use super::*;
     use etcd_client::{AlarmAction, AlarmOptions, AlarmType};
-    use std::os::unix::fs::PermissionsExt as _;
 
     #[test]
     fn torn_database_is_restored_automatically_or_by_cluster_restore() -> Result<()> {
@@ -150,8 +148,7 @@ mod slow {
     #[test]
     fn node_on_another_machine_restores_with_the_printed_command() -> Result<()> {
         let mut cluster = cluster("elsewhere", 1)?;
-        cluster.kill(0)?;
-        wait_for(WAIT_TIMEOUT, "the data directory to be deleted", || fs_err::remove_dir_all(cluster.data_dir(0)))?;
+        cluster.destroy(0)?;
         cluster.readdress();
         cluster.start(0)?;
         let status = cluster
@@ -166,14 +163,14 @@ mod slow {
     fn rolled_back_disk_is_replaced_by_the_newer_backup() -> Result<()> {
         let mut cluster = cluster("rolled-back", 1)?;
         cluster.stop(0)?;
-        let (data, copy) = (cluster.data_dir(0), cluster.data_dir(0).with_file_name("copy"));
-        ensure!(std::process::Command::new("cp").arg("-a").args([&data, &copy]).status()?.success());
+        let (data, old) = (cluster.data_dir(0), cluster.path("old"));
+        copy(&data, &old)?;
         cluster.start_all()?;
         cluster.etcdctl(0, &["put", "later", "kept"])?;
         cluster.run_ok(0, &["snapshot", "save"])?;
         cluster.stop(0)?;
         fs_err::remove_dir_all(&data)?;
-        fs_err::rename(copy, data)?;
+        fs_err::rename(old, data)?;
         cluster.start(0)?;
         cluster.wait_health(0, "unavailable: DiskRolledBack")?;
         cluster.run_fix(0, "e2d recover --yes")?;
@@ -193,8 +190,7 @@ mod slow {
         let real = cluster.bin_dir().join("etcdutl");
         let tool = cluster.use_empty_bin_dir()?.join("etcdutl");
         cluster.install_binary("etcd", EtcdVersion::V3_6)?;
-        fs_err::write(&tool, format!("#!/bin/sh\n[ \"$1\" = version ] && exec '{real}' version\nexit 1\n"))?;
-        fs_err::set_permissions(&tool, std::fs::Permissions::from_mode(0o755))?;
+        write_executable(&tool, format!("#!/bin/sh\n[ \"$1\" = version ] && exec '{real}' version\nexit 1\n"))?;
         (0..3).try_for_each(|n| cluster.start(n))?;
         cluster.wait_status(0, "the claim", |status| status["lineage"]["epoch"] == 2)?;
         (0..3).try_for_each(|n| cluster.stop(n).map(drop))?;

@@ -2,7 +2,10 @@
 
 use anyhow::{Context as _, Result, bail, ensure};
 use camino::{Utf8Path, Utf8PathBuf};
-use e2d_testkit::{Clock, EtcdVersion, LogGate, Parts, Process, Proxy, S3Server, Scratch, Signal, wait_for};
+use e2d_testkit::{
+    Clock, EtcdVersion, LogGate, Parts, Process, Proxy, S3Server, Scratch, Signal, is_serving, run_command,
+    send_signal, wait_for, wait_for_json, without_e2d_variables, write_executable,
+};
 use serde_json::Value;
 use std::net::Ipv4Addr;
 use std::process::{Command, Output};
@@ -45,6 +48,13 @@ impl Cluster {
         let nodes = (0..size).map(|_| Node { address: next_address(), process: None }).collect();
         let store_url = format!("file://{}/", dir.join("store"));
         Ok(Self { s3: None, scratch: Some(scratch), dir, bin_dir, store_url, variables: Vec::new(), nodes })
+    }
+
+    /// Creates a cluster, and calls [`Self::start_all`].
+    pub(crate) fn bootstrap(test: &str, version: EtcdVersion, size: usize) -> Result<Self> {
+        let mut cluster = Self::new(test, version, size)?;
+        cluster.start_all()?;
+        Ok(cluster)
     }
 
     pub(crate) fn address(&self, n: usize) -> Ipv4Addr {
@@ -98,6 +108,30 @@ impl Cluster {
         Ok(fs_err::rename(new, target)?)
     }
 
+    /// Switches to a new directory with links to the binaries of `version`, and returns its path. etcd 3.4 has no
+    /// `etcdutl`, so it gets that of 3.6.
+    pub(crate) fn link_binaries(&mut self, version: EtcdVersion) -> Result<Utf8PathBuf> {
+        let bin_dir = self.use_empty_bin_dir()?;
+        ["etcd", "etcdctl"].iter().try_for_each(|name| self.install_binary(name, version))?;
+        self.install_binary("etcdutl", if version == EtcdVersion::V3_4 { EtcdVersion::V3_6 } else { version })?;
+        Ok(bin_dir)
+    }
+
+    /// Renames the linked binary `name` to `NAME-real`, whose path it returns, and puts a shell script in its place.
+    /// The script finds that path in `$real`.
+    pub(crate) fn wrap_binary(&self, name: &str, script: &str) -> Result<Utf8PathBuf> {
+        let (wrapper, real) = (self.bin_dir.join(name), self.bin_dir.join(format!("{name}-real")));
+        fs_err::rename(&wrapper, &real)?;
+        write_executable(wrapper, format!("#!/bin/sh\nreal={real}\n{script}\n"))?;
+        Ok(real)
+    }
+
+    /// Makes `etcdutl snapshot` hang, after it has written its PID to `pid_file`. Returns the real binary's path.
+    pub(crate) fn hang_etcdutl(&self, pid_file: &Utf8Path) -> Result<Utf8PathBuf> {
+        let script = format!("[ \"$1\" = snapshot ] || exec $real \"$@\"\necho $$ > {pid_file}\nexec sleep 600");
+        self.wrap_binary("etcdutl", &script)
+    }
+
     /// Sets an environment variable for every node, from its next start.
     pub(crate) fn set_env(&mut self, name: &str, value: &str) {
         self.variables.push((name.to_owned(), value.to_owned()));
@@ -144,6 +178,11 @@ impl Cluster {
         self.wait_status(n, "the backup", is_complete).map(drop)
     }
 
+    /// Waits until a node reports exactly one verified snapshot, and returns that status.
+    pub(crate) fn wait_first_snapshot(&self, n: usize) -> Result<Value> {
+        self.wait_status(n, "a verified snapshot", |status| status["store"]["verified"] == 1)
+    }
+
     /// Starts a node with extra arguments.
     pub(crate) fn start_with(&mut self, n: usize, more: &[&str]) -> Result<()> {
         let peers: Vec<String> = self.nodes.iter().map(|node| node.address.to_string()).collect();
@@ -167,10 +206,22 @@ impl Cluster {
         self.start_with(n, &[])
     }
 
+    /// Starts all nodes with extra arguments, and waits until each serves.
+    pub(crate) fn serve_with(&mut self, more: &[impl AsRef<str>]) -> Result<()> {
+        let more: Vec<&str> = more.iter().map(AsRef::as_ref).collect();
+        (0..self.nodes.len()).try_for_each(|n| self.start_with(n, &more))?;
+        (0..self.nodes.len()).try_for_each(|n| self.wait_serving(n))
+    }
+
+    /// Starts the first node, which is expected to exit, and returns its exit code and log.
+    pub(crate) fn run_until_exit(&mut self, more: &[String]) -> Result<(Option<i32>, String)> {
+        self.start_with(0, &more.iter().map(String::as_str).collect::<Vec<_>>())?;
+        Ok((self.wait_exit(0)?, self.log(0)?))
+    }
+
     /// Starts all nodes, and waits until each serves and the leader is in contact with every member.
     pub(crate) fn start_all(&mut self) -> Result<()> {
-        (0..self.nodes.len()).try_for_each(|n| self.start(n))?;
-        (0..self.nodes.len()).try_for_each(|n| self.wait_serving(n))?;
+        self.serve_with(&[] as &[&str])?;
         let leader = self.leader()?;
         let all_present = |status: &Value| {
             status["members"].as_array().is_some_and(|members| members.iter().all(|member| member["present"] == true))
@@ -184,21 +235,17 @@ impl Cluster {
         self.wait_status(n, "the node to serve", |status| {
             let members = status["members"].as_array().map(Vec::as_slice).unwrap_or_default();
             let all = members.len() == size && members.iter().all(|member| member["present"] != false);
-            status["serves"] == true && status["etcd"] == "open" && all
+            is_serving(status) && all
         })
         .map(drop)
     }
 
     /// Waits until a node's status satisfies `wanted`, and returns that status.
-    pub(crate) fn wait_status(&self, n: usize, what: &str, mut wanted: impl FnMut(&Value) -> bool) -> Result<Value> {
-        wait_for(WAIT_TIMEOUT, &format!("n{n}: {what}"), || -> Result<Value> {
-            let status = self.status(n)?;
-            ensure!(wanted(&status), "{status:#}");
-            Ok(status)
-        })
+    pub(crate) fn wait_status(&self, n: usize, what: &str, wanted: impl FnMut(&Value) -> bool) -> Result<Value> {
+        wait_for_json(WAIT_TIMEOUT, &format!("n{n}: {what}"), || self.status(n), wanted)
     }
 
-    /// Waits until the output of `e2d status --check` starts with `wait_health`, then checks its exit code. Returns the
+    /// Waits until the output of `e2d status --check` starts with `health`, then checks its exit code. Returns the
     /// output.
     pub(crate) fn wait_health(&self, n: usize, health: &str) -> Result<String> {
         let (text, code) = wait_for(WAIT_TIMEOUT, &format!("n{n}: {health}"), || -> Result<(String, Option<i32>)> {
@@ -234,9 +281,7 @@ impl Cluster {
         let binary = std::path::PathBuf::from(e2d().get_program());
         let path =
             std::env::join_paths([binary.parent().context("the binary has no directory")?, self.bin_dir.as_ref()])?;
-        let output = Command::new("/bin/sh").args(["-c", &command]).env_clear().env("PATH", path).output()?;
-        ensure!(output.status.success(), "{command}: {}", String::from_utf8_lossy(&output.stderr));
-        Ok(String::from_utf8(output.stdout)?)
+        run_command(Command::new("/bin/sh").args(["-c", &command]).env_clear().env("PATH", path))
     }
 
     /// Gives every node a new address from its next start.
@@ -268,7 +313,7 @@ impl Cluster {
     pub(crate) fn spawn(&self, n: usize, args: &[&str]) -> Result<Process> {
         let mut command = e2d();
         command.args(args).args(["--data-dir", self.data_dir(n).as_str()]).envs(self.variables.iter().cloned());
-        self.scratch.as_ref().context("the test has already finished")?.spawn("verb", &mut command)
+        self.scratch.as_ref().context("the test has already finished")?.spawn("command", &mut command)
     }
 
     /// Runs an e2d command that must succeed, and returns its stdout.
@@ -288,10 +333,13 @@ impl Cluster {
     pub(crate) fn etcdctl(&self, n: usize, args: &[&str]) -> Result<String> {
         let mut command = Command::new(self.bin_dir.join("etcdctl"));
         let endpoint = format!("http://{}:2379", self.address(n));
-        command.env("ETCDCTL_API", "3").args(["--endpoints", &endpoint, "--command-timeout", "3s"]).args(args);
-        let output = command.output()?;
-        ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr).trim());
-        Ok(String::from_utf8(output.stdout)?)
+        command.env("ETCDCTL_API", "3").args(["--endpoints", &endpoint, "--command-timeout", "3s"]);
+        run_command(command.args(args))
+    }
+
+    /// Returns a key's value, as a node serves it.
+    pub(crate) fn value(&self, n: usize, key: &str) -> Result<String> {
+        Ok(self.etcdctl(n, &["get", key, "--print-value-only"])?.trim().to_owned())
     }
 
     /// Waits until a running node reports that it is the leader, and returns its index.
@@ -313,6 +361,12 @@ impl Cluster {
         Ok(())
     }
 
+    /// Kills a node, and deletes its data directory. The deletion is retried, because the dying etcd may still write.
+    pub(crate) fn destroy(&mut self, n: usize) -> Result<()> {
+        self.kill(n)?;
+        wait_for(WAIT_TIMEOUT, "the data directory to be deleted", || fs_err::remove_dir_all(self.data_dir(n)))
+    }
+
     /// Kills a node's e2d, and leaves its etcd running.
     pub(crate) fn kill_daemon(&mut self, n: usize) -> Result<()> {
         match self.nodes[n].process.take() {
@@ -323,9 +377,7 @@ impl Cluster {
 
     /// Stops a node's e2d, and thereby its etcd, with SIGTERM. Returns the exit status.
     pub(crate) fn stop(&mut self, n: usize) -> Result<std::process::ExitStatus> {
-        let mut process = self.nodes[n].process.take().context("the node is not running")?;
-        process.terminate()?;
-        process.wait(WAIT_TIMEOUT)
+        self.nodes[n].process.take().context("the node is not running")?.stop(WAIT_TIMEOUT)
     }
 
     pub(crate) fn signal(&mut self, n: usize, signal: Signal) -> Result<()> {
@@ -343,15 +395,15 @@ impl Cluster {
     }
 
     /// Returns the PID of a node's etcd, from the `child` file in its state directory.
-    pub(crate) fn etcd_pid(&self, n: usize) -> Option<i32> {
+    pub(crate) fn etcd_pid(&self, n: usize) -> Option<u32> {
         let record = fs_err::read(self.data_dir(n).join("e2d/child")).ok()?;
         let record: Value = serde_json::from_slice(&record).ok()?;
-        record["process"]["pid"].as_i64().and_then(|pid| i32::try_from(pid).ok())
+        record["process"]["pid"].as_i64().and_then(|pid| u32::try_from(pid).ok())
     }
 
     pub(crate) fn kill_etcd(&self, n: usize) {
-        if let Some(pid) = self.etcd_pid(n).and_then(rustix::process::Pid::from_raw) {
-            let _ = rustix::process::kill_process(pid, rustix::process::Signal::KILL);
+        if let Some(pid) = self.etcd_pid(n) {
+            let _ = send_signal(pid, Signal::KILL);
         }
     }
 
@@ -379,16 +431,15 @@ impl Drop for Cluster {
     }
 }
 
-/// Returns whether an `e2d status` JSON document lists a wait with this reason code.
-pub(crate) fn is_waiting(status: &Value, reason: &str) -> bool {
-    status["waiting"].as_array().is_some_and(|waits| waits.iter().any(|wait| wait["reason"] == reason))
-}
-
 /// Returns a command for the e2d binary, without the `E2D_*` variables of the test's environment.
 pub(crate) fn e2d() -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_e2d"));
-    for (name, _) in std::env::vars().filter(|(name, _)| name.starts_with("E2D_")) {
-        command.env_remove(name);
-    }
-    command
+    without_e2d_variables(Command::new(env!("CARGO_BIN_EXE_e2d")))
+}
+
+/// Returns a log gate that allows the warnings expected when a test kills nodes.
+pub(crate) fn base_log_gate() -> LogGate {
+    LogGate::new()
+        .allow("this node cannot restore backups", "etcd 3.4 comes without etcdutl")
+        .allow("action failed", "nodes are killed, so a request to them may fail once")
+        .allow("LeadershipTransferFailed", "the transfer target was killed")
 }

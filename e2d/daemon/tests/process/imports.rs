@@ -1,28 +1,16 @@
 //! Bootstrap from Go e2d and etcdctl snapshots, and export for a rollback to Go e2d.
 
-use crate::fixture::{Cluster, WAIT_TIMEOUT, is_waiting};
-use crate::operator_commands::base_log_gate;
-use anyhow::{Context as _, Result, ensure};
+use crate::fixture::{Cluster, WAIT_TIMEOUT, base_log_gate};
+use anyhow::{Result, ensure};
 use camino::Utf8PathBuf;
-use e2d_testkit::{EtcdVersion, Parts, Process, wait_for};
+use e2d_testkit::{EtcdVersion, Parts, Process, is_waiting, run_command, user_keys, wait_for, write_private};
 use serde_json::Value;
-use std::os::unix::fs::{PermissionsExt, symlink};
+use std::os::unix::fs::symlink;
 use std::process::Command;
 
 /// Returns the path of a backup fixture written by Go e2d or etcdctl.
 fn fixture_path(path: &str) -> Utf8PathBuf {
     Utf8PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/../backup/tests/data")).join(path)
-}
-
-/// `/_e2d/` in base64, as etcdctl prints it.
-const E2D_PREFIX_BASE64: &str = "L19lMmQv";
-
-/// Parses etcdctl's JSON output, and returns the keys outside e2d's own prefix.
-fn user_keys(printed: &str) -> Result<Vec<Value>> {
-    let printed: Value = serde_json::from_str(printed)?;
-    let kvs = printed["kvs"].as_array().context("no keys")?;
-    let is_user_key = |kv: &&Value| !kv["key"].as_str().unwrap_or_default().starts_with(E2D_PREFIX_BASE64);
-    Ok(kvs.iter().filter(is_user_key).cloned().collect())
 }
 
 /// Checks that the node has the same keys as the fixture, and that the restore marker is its only key under `/_e2d`.
@@ -49,7 +37,7 @@ fn every_go_e2d_backup_format_is_imported() -> Result<()> {
     ];
     for ((fixture, file), version) in fixtures.into_iter().zip(versions.iter().cycle()) {
         let mut cluster = Cluster::new("import", *version, 1)?;
-        let store = cluster.data_dir(0).with_file_name("store");
+        let store = cluster.path("store");
         fs_err::copy(fixture_path(fixture).join(file), store.join(file))?;
         symlink(file, store.join("etcd.snapshot.LATEST"))?;
         cluster.start(0)?;
@@ -61,8 +49,7 @@ fn every_go_e2d_backup_format_is_imported() -> Result<()> {
         if fixture == "old-encrypted" {
             let refused = cluster.run_err(0, 1, &args)?;
             ensure!(refused.contains(file) && refused.contains("--old-ca-key"), "{refused}");
-            fs_err::copy(fixture_path(fixture).join("ca.key"), &key)?;
-            fs_err::set_permissions(&key, PermissionsExt::from_mode(0o600))?;
+            write_private(&key, fs_err::read(fixture_path(fixture).join("ca.key"))?)?;
             args.extend(["--old-ca-key", key.as_str()]);
         }
         let output = if fixture == "old-encrypted" {
@@ -89,7 +76,7 @@ fn every_go_e2d_backup_format_is_imported() -> Result<()> {
 #[test]
 fn etcdctl_snapshot_is_imported_and_exported_for_rollback() -> Result<()> {
     let mut cluster = Cluster::new("back", EtcdVersion::V3_6, 1)?;
-    let store = cluster.data_dir(0).with_file_name("store");
+    let store = cluster.path("store");
     let url = format!("file://{store}/");
     let import =
         ["snapshot", "import", fixture_path("old-etcdctl/snap.db").as_str(), "--snapshot-url", &url].map(str::to_owned);
@@ -111,18 +98,11 @@ fn etcdctl_snapshot_is_imported_and_exported_for_rollback() -> Result<()> {
     let data_dir = export_dir.join("data");
     let latest = export_dir.join("etcd.snapshot.LATEST");
     let restore = ["snapshot", "restore", latest.as_str(), "--skip-hash-check", "--data-dir", data_dir.as_str()];
-    let restored = Command::new(etcd.join("etcdctl")).env("ETCDCTL_API", "3").args(restore).output()?;
-    ensure!(restored.status.success(), "{}", String::from_utf8_lossy(&restored.stderr));
+    run_command(Command::new(etcd.join("etcdctl")).env("ETCDCTL_API", "3").args(restore))?;
     let clients = format!("http://{}:2379", cluster.address(0));
     let mut plain = Command::new(etcd.join("etcd"));
-    plain.args([
-        "--data-dir",
-        data_dir.as_str(),
-        "--listen-client-urls",
-        &clients,
-        "--advertise-client-urls",
-        &clients,
-    ]);
+    plain.args(["--data-dir", data_dir.as_str()]);
+    plain.args(["--listen-client-urls", &clients, "--advertise-client-urls", &clients]);
     plain.args(["--listen-peer-urls", &format!("http://{}:2380", cluster.address(0))]);
     let mut plain = Process::spawn("before", &mut plain, &export_dir.join("log"))?;
     let later = wait_for(WAIT_TIMEOUT, "plain etcd 3.4 to serve the exported data", || {

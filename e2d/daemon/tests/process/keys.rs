@@ -1,24 +1,20 @@
 //! Lost and unreachable backup encryption keys.
 
-use crate::fixture::{Cluster, is_waiting};
-use crate::operator_commands::base_log_gate;
+use crate::fixture::{Cluster, base_log_gate};
 use anyhow::{Result, ensure};
 use e2d_core::base::id::Digest;
-use e2d_testkit::{EtcdVersion, LogGate, Proxy, ProxyAction, S3Server, Scratch};
-use std::os::unix::fs::PermissionsExt as _;
+use e2d_testkit::{EtcdVersion, LogGate, Proxy, ProxyAction, S3Server, Scratch, is_waiting, write_private};
 
 /// S17: deltas encrypted with a lost key are unusable, so a new delta chain starts with the new key.
 #[test]
 fn lost_key_starts_a_new_delta_chain() -> Result<()> {
     let mut cluster = Cluster::new("lost-key", EtcdVersion::V3_6, 1)?;
     for n in 0..2 {
-        let file = cluster.data_dir(0).with_file_name(format!("{n}.key"));
+        let file = cluster.path(&format!("{n}.key"));
         let secret = std::array::from_fn(|byte| 100 * n + byte as u8);
-        fs_err::write(&file, Digest(secret).to_string())?;
-        fs_err::set_permissions(&file, std::fs::Permissions::from_mode(0o600))?;
-        cluster.start_with(0, &["--snapshot-key-file", file.as_str()])?;
-        cluster.wait_serving(0)?;
-        cluster.wait_status(0, "a verified snapshot", |status| status["store"]["verified"] == 1)?;
+        write_private(&file, Digest(secret).to_string())?;
+        cluster.serve_with(&["--snapshot-key-file", file.as_str()])?;
+        cluster.wait_first_snapshot(0)?;
         cluster.etcdctl(0, &["put", "k", "v"])?;
         let revision = 2 + n;
         cluster.wait_status(0, "a delta with the write", |status| status["store"]["reaches_revision"] == revision)?;
@@ -44,20 +40,15 @@ fn kms_outage_blocks_only_a_restore() -> Result<()> {
     cluster.set_env("AWS_ENDPOINT_URL", &proxy.endpoint());
     let flags = ["--snapshot-kms-key", &key];
     cluster.start_with(0, &flags)?;
-    cluster.wait_status(0, "a verified snapshot", |status| status["store"]["verified"] == 1)?;
+    cluster.wait_first_snapshot(0)?;
     cluster.etcdctl(0, &["put", "k", "v"])?;
     cluster.wait_status(0, "a delta with the write", |status| status["store"]["reaches_revision"] == 2)?;
 
     proxy.set_handler(|_| ProxyAction::DropRequest);
     cluster.kill(0)?;
-    cluster.start_with(0, &flags)?;
-    cluster.wait_serving(0)?;
-    ensure!(
-        cluster.etcdctl(0, &["get", "k", "--print-value-only"])?.trim() == "v",
-        "the key is missing after a restart with an intact disk"
-    );
-    cluster.kill(0)?;
-    fs_err::remove_dir_all(cluster.data_dir(0))?;
+    cluster.serve_with(&flags)?;
+    ensure!(cluster.value(0, "k")? == "v", "the key is missing after a restart with an intact disk");
+    cluster.destroy(0)?;
     cluster.start_with(0, &flags)?;
     cluster.wait_status(0, "the status to name the KMS key", |status| {
         let waits = status["waits"].to_string();
@@ -65,10 +56,7 @@ fn kms_outage_blocks_only_a_restore() -> Result<()> {
     })?;
     proxy.set_handler(|_| ProxyAction::Pass);
     cluster.wait_serving(0)?;
-    ensure!(
-        cluster.etcdctl(0, &["get", "k", "--print-value-only"])?.trim() == "v",
-        "the key is missing after the restore"
-    );
+    ensure!(cluster.value(0, "k")? == "v", "the key is missing after the restore");
     cluster.finish(&base_log_gate().allow("SnapshotUnreadable", "KMS is unreachable"))?;
     drop(kms);
     scratch.passed(&LogGate::new())

@@ -1,14 +1,12 @@
 //! The daemon's listeners and their certificates: health and metrics over HTTP, and the admin API over mutual TLS.
 
-use crate::fixture::{Cluster, WAIT_TIMEOUT, e2d};
-use crate::operator_commands::base_log_gate;
+use crate::fixture::{Cluster, WAIT_TIMEOUT, base_log_gate};
 use anyhow::{Context as _, Result, ensure};
-use camino::{Utf8Path, Utf8PathBuf};
 use e2d::proto::admin_client::AdminClient;
 use e2d::proto::{ReleaseRequest, StatusRequest};
 use e2d_pki::tls::{LiveIdentity, client_config};
 use e2d_pki::{Ca, CaFiles, Host, Identity, IdentityFiles, IfExists, KeyType, Role, issue};
-use e2d_testkit::{EtcdVersion, LogGate, Scratch, wait_for};
+use e2d_testkit::{EtcdVersion, LogGate, PkiDir, Signal, send_signal, wait_for, wait_until, write_private};
 use jiff::{SignedDuration, Timestamp};
 use rustls::time_provider::DefaultTimeProvider;
 use rustls_pki_types::ServerName;
@@ -34,8 +32,7 @@ pub(crate) fn get(address: Ipv4Addr, path: &str) -> Result<(u16, String)> {
 #[test]
 fn health_readiness_and_metrics_reflect_the_node_state() -> Result<()> {
     for version in [EtcdVersion::V3_4, EtcdVersion::V3_6] {
-        let mut cluster = Cluster::new("doors", version, 1)?;
-        cluster.start_all()?;
+        let cluster = Cluster::bootstrap("http", version, 1)?;
         cluster.leader()?;
         let address = cluster.address(0);
         ensure!(get(address, "/healthz")?.0 == 200);
@@ -63,135 +60,75 @@ fn health_readiness_and_metrics_reflect_the_node_state() -> Result<()> {
             ensure!(metrics.lines().any(|found| found == line), "{line} is not in\n{metrics}");
         }
         // While etcd is frozen, e2d stays healthy but is not ready, so that clients use another node.
-        let pid = cluster.etcd_pid(0).and_then(rustix::process::Pid::from_raw).context("etcd is not running")?;
-        rustix::process::kill_process(pid, rustix::process::Signal::STOP)?;
-        wait_for(WAIT_TIMEOUT, "/readyz to fail", || -> Result<()> {
-            ensure!(get(address, "/readyz")?.0 == 503, "still ready");
-            Ok(())
-        })?;
+        let pid = cluster.etcd_pid(0).context("etcd is not running")?;
+        send_signal(pid, Signal::STOP)?;
+        wait_until(WAIT_TIMEOUT, "/readyz to fail", || Ok(get(address, "/readyz")?.0 == 503))?;
         ensure!(get(address, "/healthz")?.0 == 200);
-        rustix::process::kill_process(pid, rustix::process::Signal::CONT)?;
-        wait_for(WAIT_TIMEOUT, "readiness to return", || -> Result<()> {
-            ensure!(get(address, "/readyz")?.0 == 200, "not ready");
-            Ok(())
-        })?;
+        send_signal(pid, Signal::CONT)?;
+        wait_until(WAIT_TIMEOUT, "readiness to return", || Ok(get(address, "/readyz")?.0 == 200))?;
         cluster.finish(&base_log_gate())?;
     }
     Ok(())
 }
 
-/// A directory with a CA and certificates, created with `e2d pki`.
-pub(crate) struct PkiDir(Utf8PathBuf);
-
-impl PkiDir {
-    /// Creates the directory and a CA in it.
-    pub(crate) fn new(dir: &Utf8Path) -> Result<Self> {
-        fs_err::create_dir_all(dir)?;
-        let pki_dir = Self(dir.to_owned());
-        pki_dir.pki("init", &["--key-type", "ecdsa"])?;
-        Ok(pki_dir)
-    }
-
-    fn pki(&self, subcommand: &str, more: &[&str]) -> Result<()> {
-        let mut command = e2d();
-        command
-            .args(["pki", subcommand, "--ca-cert", &self.file("ca.crt"), "--ca-key", &self.file("ca.key")])
-            .args(more);
-        let output = command.output()?;
-        ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-        Ok(())
-    }
-
-    /// Issues server, peer and client certificates for `host` into the subdirectory `name`. `role` is the client
-    /// certificate's role.
-    pub(crate) fn issue_certs(&self, name: &str, host: Ipv4Addr, role: &str) -> Result<()> {
-        let (host, dir) = (host.to_string(), self.file(name));
-        let options = ["--hosts", &host, "--output-dir", &dir, "--client-role", role, "--key-type", "ecdsa"];
-        self.pki("gencerts", &options)
-    }
-
-    pub(crate) fn file(&self, name: &str) -> String {
-        self.0.join(name).to_string()
-    }
-
-    /// Returns the TLS flags of a node that uses the certificates in the subdirectory `leaves`.
-    pub(crate) fn tls_flags(&self, leaves: &str) -> Vec<String> {
-        let file = |name: &str| self.file(&format!("{leaves}/{name}"));
-        let pairs = [
-            ("--ca-cert", self.file("ca.crt")),
-            ("--ca-key", self.file("ca.key")),
-            ("--server-cert", file("server.crt")),
-            ("--server-key", file("server.key")),
-            ("--peer-cert", file("peer.crt")),
-            ("--peer-key", file("peer.key")),
-        ];
-        pairs.into_iter().flat_map(|(flag, value)| [flag.to_owned(), value]).collect()
-    }
-
-    /// Connects to the admin API with the client certificate in the subdirectory `leaves`, and trusts the CA of
-    /// `trusted`.
-    async fn client(&self, leaves: &str, trusted: &Self, to: Ipv4Addr) -> Result<AdminClient<Channel>> {
-        let files = IdentityFiles {
-            certificate: self.file(&format!("{leaves}/client.crt")).into(),
-            key: self.file(&format!("{leaves}/client.key")).into(),
-            authorities: vec![trusted.file("ca.crt").into()],
-        };
-        let live = LiveIdentity::new(Identity::load(&files, Timestamp::now())?);
-        let mut config = client_config(&live, Arc::new(DefaultTimeProvider))?;
-        config.alpn_protocols = vec![b"h2".to_vec()];
-        let connector = TlsConnector::from(Arc::new(config));
-        let connect = tower::service_fn(move |_: Uri| {
-            let connector = connector.clone();
-            async move {
-                let stream = tokio::net::TcpStream::connect((to, 7981)).await?;
-                let name = ServerName::IpAddress(std::net::IpAddr::V4(to).into());
-                connector.connect(name, stream).await.map(hyper_util::rt::TokioIo::new)
-            }
-        });
-        let endpoint = Endpoint::from(Uri::from_static("http://e2d")).timeout(WAIT_TIMEOUT);
-        Ok(AdminClient::new(endpoint.connect_with_connector(connect).await?))
-    }
+/// Connects to the admin API with the client certificate in `leaves` of `pki`, and trusts the CA of `trusted`.
+async fn admin_client(pki: &PkiDir, leaves: &str, trusted: &PkiDir, to: Ipv4Addr) -> Result<AdminClient<Channel>> {
+    let files = IdentityFiles {
+        certificate: pki.file(&format!("{leaves}/client.crt")).into(),
+        key: pki.file(&format!("{leaves}/client.key")).into(),
+        authorities: vec![trusted.file("ca.crt").into()],
+    };
+    let live = LiveIdentity::new(Identity::load(&files, Timestamp::now())?);
+    let mut config = client_config(&live, Arc::new(DefaultTimeProvider))?;
+    config.alpn_protocols = vec![b"h2".to_vec()];
+    let connector = TlsConnector::from(Arc::new(config));
+    let connect = tower::service_fn(move |_: Uri| {
+        let connector = connector.clone();
+        async move {
+            let stream = tokio::net::TcpStream::connect((to, 7981)).await?;
+            let name = ServerName::IpAddress(std::net::IpAddr::V4(to).into());
+            connector.connect(name, stream).await.map(hyper_util::rt::TokioIo::new)
+        }
+    });
+    let endpoint = Endpoint::from(Uri::from_static("http://e2d")).timeout(WAIT_TIMEOUT);
+    Ok(AdminClient::new(endpoint.connect_with_connector(connect).await?))
 }
 
 /// S18: the admin API requires a client certificate from the cluster's CA, whose organization determines the role.
 /// SIGHUP loads a renewed server certificate, and rejects an invalid one.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn admin_api_requires_mutual_tls_and_enforces_roles() -> Result<()> {
-    let scratch = Scratch::new("tree")?;
     let mut cluster = Cluster::new("tls", EtcdVersion::V3_6, 1)?;
     let address = cluster.address(0);
-    let ours = PkiDir::new(&scratch.path().join("ours"))?;
-    let theirs = PkiDir::new(&scratch.path().join("theirs"))?;
+    let ours = PkiDir::new(&cluster.path("ours"))?;
+    let theirs = PkiDir::new(&cluster.path("theirs"))?;
     ours.issue_certs("reader", address, "read")?;
     ours.issue_certs("operator", address, "operate")?;
     ours.issue_certs("plain", address, "none")?;
     theirs.issue_certs("operator", address, "operate")?;
-    let arguments = ours.tls_flags("operator");
-    let arguments: Vec<&str> = arguments.iter().map(String::as_str).collect();
-    cluster.start_with(0, &arguments)?;
-    cluster.wait_serving(0)?;
+    cluster.serve_with(&ours.tls_flags("operator"))?;
 
     let status = async |mut client: AdminClient<Channel>| client.status(StatusRequest {}).await;
     let release = async |mut client: AdminClient<Channel>| client.release(ReleaseRequest {}).await;
     ensure!(
-        release(ours.client("operator", &ours, address).await?).await.is_ok(),
+        release(admin_client(&ours, "operator", &ours, address).await?).await.is_ok(),
         "the operate role was refused an action"
     );
-    let shown = status(ours.client("reader", &ours, address).await?).await?.into_inner();
+    let shown = status(admin_client(&ours, "reader", &ours, address).await?).await?.into_inner();
     let kinds: Vec<&str> = shown.certificates.iter().map(|certificate| certificate.kind.as_str()).collect();
     ensure!(kinds == ["server", "peer", "authority"], "{kinds:?}");
-    let refused = release(ours.client("reader", &ours, address).await?)
+    let refused = release(admin_client(&ours, "reader", &ours, address).await?)
         .await
         .err()
         .context("the read role was allowed an action")?;
     ensure!(refused.code() == Code::PermissionDenied && refused.message().contains("e2d:operate"), "{refused:?}");
     ensure!(refused.metadata().get("e2d-reason").is_some_and(|reason| reason == "PermissionDenied"), "{refused:?}");
-    let refused = status(ours.client("plain", &ours, address).await?)
+    let refused = status(admin_client(&ours, "plain", &ours, address).await?)
         .await
         .err()
         .context("a certificate without a role was accepted")?;
     ensure!(refused.code() == Code::PermissionDenied, "{refused:?}");
-    let foreign = theirs.client("operator", &ours, address).await;
+    let foreign = admin_client(&theirs, "operator", &ours, address).await;
     let foreign = match foreign {
         Ok(client) => status(client).await.map(drop).map_err(anyhow::Error::from),
         Err(error) => Err(error),
@@ -212,14 +149,14 @@ async fn admin_api_requires_mutual_tls_and_enforces_roles() -> Result<()> {
     let file = ours.file("operator/server.crt");
     let previous = fs_err::read(&file)?;
     fs_err::write(&file, "no certificate at all")?;
-    cluster.signal(0, rustix::process::Signal::HUP)?;
+    cluster.signal(0, Signal::HUP)?;
     wait_for(WAIT_TIMEOUT, "the invalid certificate to be logged", || -> Result<()> {
         let log = cluster.log(0)?;
         ensure!(log.contains("CertificateInvalid") && log.contains("operator/server.crt"), "{log}");
         Ok(())
     })?;
     ensure!(
-        status(ours.client("reader", &ours, address).await?).await.is_ok(),
+        status(admin_client(&ours, "reader", &ours, address).await?).await.is_ok(),
         "the previous certificate is no longer served"
     );
     // A renewed certificate is loaded.
@@ -236,12 +173,12 @@ async fn admin_api_requires_mutual_tls_and_enforces_roles() -> Result<()> {
     for name in ["server.key", "server.crt"] {
         fs_err::copy(ours.file(&format!("renewed/{name}")), ours.file(&format!("operator/{name}")))?;
     }
-    cluster.signal(0, rustix::process::Signal::HUP)?;
+    cluster.signal(0, Signal::HUP)?;
     cluster.wait_status(0, "the renewed certificate to be used", |status| {
         status["certificates"][0]["not_after_seconds"].as_i64() > Some(before)
     })?;
     ensure!(
-        status(ours.client("reader", &ours, address).await?).await.is_ok(),
+        status(admin_client(&ours, "reader", &ours, address).await?).await.is_ok(),
         "a request failed with the renewed certificate"
     );
     // S19: no private key appears in the log, the status or the metrics.
@@ -250,17 +187,15 @@ async fn admin_api_requires_mutual_tls_and_enforces_roles() -> Result<()> {
     let outputs = [cluster.log(0)?, format!("{shown:?}"), get(address, "/metrics")?.1];
     ensure!(outputs.iter().all(|text| !text.contains(secret) && !text.contains("PRIVATE KEY")), "a key was shown");
     let gate = base_log_gate().allow("CertificateInvalid", "the test corrupts the certificate file");
-    cluster.finish(&gate)?;
-    scratch.passed(&LogGate::new())
+    cluster.finish(&gate)
 }
 
 /// A node with the CA key renews a certificate in the last third of its lifetime, and uses it immediately. A
 /// certificate that is renewed externally is also loaded, without a signal.
 #[test]
 fn certificates_are_renewed_while_a_node_runs() -> Result<()> {
-    let scratch = Scratch::new("renewals")?;
     let mut cluster = Cluster::new("renewed", EtcdVersion::V3_6, 1)?;
-    let (address, pki) = (cluster.address(0), PkiDir::new(&scratch.path().join("ours"))?);
+    let (address, pki) = (cluster.address(0), PkiDir::new(&cluster.path("ours"))?);
     let days = |days: i64| SignedDuration::from_hours(24 * days);
     let files = CaFiles { certificate: pki.file("old.crt").into(), key: pki.file("old.key").into() };
     let issue = |dir: &str, at: Timestamp| -> Result<()> {
@@ -275,8 +210,7 @@ fn certificates_are_renewed_while_a_node_runs() -> Result<()> {
     issue("leaves", now - days(300))?;
     let arguments = pki.tls_flags("leaves");
     let arguments: Vec<String> = arguments.iter().map(|text| text.replace("/ca.", "/old.")).collect();
-    cluster.start_with(0, &arguments.iter().map(String::as_str).collect::<Vec<_>>())?;
-    cluster.wait_serving(0)?;
+    cluster.serve_with(&arguments)?;
     let expiries = |status: &serde_json::Value| {
         [0, 1].map(|index| status["certificates"][index]["not_after_seconds"].as_i64().unwrap_or_default())
     };
@@ -285,29 +219,23 @@ fn certificates_are_renewed_while_a_node_runs() -> Result<()> {
 
     // Validity has a resolution of one second, so wait for the external renewal to get a later expiry.
     let previous = expiries(&cluster.status(0)?);
-    wait_for(WAIT_TIMEOUT, "the next second", || -> Result<()> {
-        ensure!(
-            (Timestamp::now() + days(365)).as_second() > previous[0].max(previous[1]),
-            "the clock has not reached the next second"
-        );
-        Ok(())
+    wait_until(WAIT_TIMEOUT, "the next second", || {
+        Ok((Timestamp::now() + days(365)).as_second() > previous[0].max(previous[1]))
     })?;
     fs_err::remove_dir_all(pki.file("leaves"))?;
     issue("leaves", Timestamp::now())?;
     cluster.wait_status(0, "the externally renewed certificates to be loaded", |status| {
         expiries(status).iter().zip(previous).all(|(end, previous)| *end > previous)
     })?;
-    cluster.finish(&base_log_gate())?;
-    scratch.passed(&LogGate::new())
+    cluster.finish(&base_log_gate())
 }
 
 /// S14: the lineage object's owner MAC is rewritten when the gossip key changes: from no key to a key, and from one key
 /// to the next. The cluster keeps owning the store, and backups continue.
 #[test]
 fn owner_mac_follows_gossip_key_rotation() -> Result<()> {
-    let scratch = Scratch::new("marks")?;
     let mut cluster = Cluster::new("marked", EtcdVersion::V3_6, 1)?;
-    let pki = PkiDir::new(&scratch.path().join("ours"))?;
+    let pki = PkiDir::new(&cluster.path("ours"))?;
     pki.issue_certs("node", cluster.address(0), "operate")?;
     let store = cluster.data_dir(0).join("e2d/store");
     cluster.set_store_url(&format!("file://{store}/"));
@@ -337,46 +265,35 @@ fn owner_mac_follows_gossip_key_rotation() -> Result<()> {
     };
     let (a, b, c) = (key(1), key(2), key(3));
     let write = |one: &str, two: &str| -> Result<()> {
-        for (file, content) in [(&first, one), (&second, two)] {
-            fs_err::write(file, content)?;
-            fs_err::set_permissions(file, std::os::unix::fs::PermissionsExt::from_mode(0o600))?;
-        }
-        Ok(())
+        write_private(&first, one)?;
+        write_private(&second, two)
     };
     write(&a, &b)?;
     let keys = format!("{first},{second}");
     let mut arguments = pki.tls_flags("node");
     arguments.extend(["--gossip-key-file".to_owned(), keys]);
-    let arguments: Vec<&str> = arguments.iter().map(String::as_str).collect();
-    cluster.start_with(0, &arguments)?;
-    cluster.wait_serving(0)?;
+    cluster.serve_with(&arguments)?;
     let by_a = wait_for_new_mac(&keyless)?;
     write(&b, &a)?;
-    cluster.signal(0, rustix::process::Signal::HUP)?;
+    cluster.signal(0, Signal::HUP)?;
     wait_for_new_mac(&by_a)?;
     write(&b, &c)?;
-    cluster.signal(0, rustix::process::Signal::HUP)?;
+    cluster.signal(0, Signal::HUP)?;
     cluster.run_ok(0, &["snapshot", "save"])?;
-    cluster.finish(&base_log_gate())?;
-    scratch.passed(&LogGate::new())
+    cluster.finish(&base_log_gate())
 }
 
 /// S22: an unusable certificate or key makes startup exit with code 78 before etcd starts. The error names the flag,
 /// the file and, if relevant, the date.
 #[test]
 fn invalid_certificate_is_reported_at_startup() -> Result<()> {
-    let scratch = Scratch::new("bad-tree")?;
     let mut cluster = Cluster::new("bad-tls", EtcdVersion::V3_6, 1)?;
     let address = cluster.address(0);
-    let pki = PkiDir::new(&scratch.path().join("ours"))?;
+    let pki = PkiDir::new(&cluster.path("ours"))?;
     pki.issue_certs("good", address, "none")?;
     pki.issue_certs("other", address, "none")?;
     fs_err::copy(pki.file("other/server.key"), pki.file("good/server.key"))?;
-    let arguments = pki.tls_flags("good");
-    let arguments: Vec<&str> = arguments.iter().map(String::as_str).collect();
-    cluster.start_with(0, &arguments)?;
-    let code = cluster.wait_exit(0)?;
-    let log = cluster.log(0)?;
+    let (code, log) = cluster.run_until_exit(&pki.tls_flags("good"))?;
     let expected = "CertificateInvalid: failed to load --server-key\n";
     ensure!(
         code == Some(78) && log.contains(expected) && log.contains("good/server.key does not match"),
@@ -389,10 +306,7 @@ fn invalid_certificate_is_reported_at_startup() -> Result<()> {
             Some(at) => arguments[at + 1].clone_from(&missing),
             None => arguments.extend([flag.to_owned(), missing.clone()]),
         }
-        let arguments: Vec<&str> = arguments.iter().map(String::as_str).collect();
-        cluster.start_with(0, &arguments)?;
-        let code = cluster.wait_exit(0)?;
-        let log = cluster.log(0)?;
+        let (code, log) = cluster.run_until_exit(&arguments)?;
         let expected = [format!("failed to load {flag}\n"), format!("{missing} does not exist")];
         ensure!(
             code == Some(78) && expected.iter().all(|part| log.contains(part)),
@@ -400,35 +314,29 @@ fn invalid_certificate_is_reported_at_startup() -> Result<()> {
         );
     }
     // An expired certificate whose CA is still valid.
-    let expired = expired_tls_flags(&scratch, address)?;
-    let arguments: Vec<&str> = expired.iter().map(String::as_str).collect();
-    cluster.start_with(0, &arguments)?;
-    let code = cluster.wait_exit(0)?;
-    let log = cluster.log(0)?;
+    let expired = expired_tls_flags(&cluster, address)?;
+    let (code, log) = cluster.run_until_exit(&expired)?;
     ensure!(code == Some(78) && log.contains("server.crt expired at 20"), "{code:?}: {log}");
     ensure!(!cluster.data_dir(0).join("member").exists(), "etcd was started despite the invalid certificates");
-    cluster.finish(&LogGate::new())?;
-    scratch.passed(&LogGate::new())
+    cluster.finish(&LogGate::new())
 }
 
 /// S22: a directory where a flag expects a file, or the reverse, makes startup exit with code 78 and an error that
 /// names the path.
 #[test]
 fn path_of_the_wrong_type_is_reported_at_startup() -> Result<()> {
-    let scratch = Scratch::new("kinds-tree")?;
     let mut cluster = Cluster::new("kinds", EtcdVersion::V3_6, 1)?;
-    let pki = PkiDir::new(&scratch.path().join("ours"))?;
+    let pki = PkiDir::new(&cluster.path("ours"))?;
     pki.issue_certs("node", cluster.address(0), "none")?;
     let good = pki.tls_flags("node");
     let refused = |cluster: &mut Cluster, arguments: &[String], path: &str| -> Result<()> {
-        cluster.start_with(0, &arguments.iter().map(String::as_str).collect::<Vec<_>>())?;
-        let (code, log) = (cluster.wait_exit(0)?, cluster.log(0)?);
+        let (code, log) = cluster.run_until_exit(arguments)?;
         ensure!(code == Some(78) && log.contains(path), "{path}: {code:?}: {log}");
         Ok(())
     };
     let with_key_file = [&good[..], &["--gossip-key-file".to_owned(), String::new()]].concat();
     for value in (1..with_key_file.len()).step_by(2) {
-        let dir = pki.file(&format!("folder{}", with_key_file[value - 1]));
+        let dir = pki.file(&format!("directory{}", with_key_file[value - 1]));
         fs_err::create_dir(&dir)?;
         // The CA key is read only if there is no gossip key file, so omit that flag for the other cases.
         let mut wrong = if value < good.len() { good.clone() } else { with_key_file.clone() };
@@ -444,20 +352,18 @@ fn path_of_the_wrong_type_is_reported_at_startup() -> Result<()> {
     fs_err::remove_dir(&bin_dir)?;
     fs_err::write(&bin_dir, "")?;
     refused(&mut cluster, &good, &format!("in {bin_dir}"))?;
-    cluster.finish(&LogGate::new())?;
-    scratch.passed(&LogGate::new())
+    cluster.finish(&LogGate::new())
 }
 
 /// Returns the TLS flags of a node whose one-year certificates were issued two years ago.
-fn expired_tls_flags(scratch: &Scratch, address: Ipv4Addr) -> Result<Vec<String>> {
-    use e2d_pki::{Ca, CaFiles, Host, IfExists, KeyType, Role, issue, leaf};
-    let dir = scratch.path().join("expired");
+fn expired_tls_flags(cluster: &Cluster, address: Ipv4Addr) -> Result<Vec<String>> {
+    let dir = cluster.path("expired");
     fs_err::create_dir_all(&dir)?;
     let then = Timestamp::now() - jiff::SignedDuration::from_hours(2 * 365 * 24);
     let files = CaFiles { certificate: dir.join("ca.crt"), key: dir.join("ca.key") };
     Ca::init(&files, &Ca::default_name(), KeyType::EcdsaP256, IfExists::Keep, None, then)?;
     let ca = Ca::load(&files)?;
-    let leaves = leaf::etcd(&Host::parse_list(&address.to_string())?, KeyType::EcdsaP256, Role::None);
+    let leaves = e2d_pki::leaf::etcd(&Host::parse_list(&address.to_string())?, KeyType::EcdsaP256, Role::None);
     issue::run(&dir.join("leaves"), &leaves, &ca, None, then)?;
     Ok(PkiDir(dir).tls_flags("leaves"))
 }

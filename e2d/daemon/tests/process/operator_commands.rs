@@ -1,8 +1,8 @@
 //! Operator commands on running clusters: `hold`, `release`, `step-down`, `defrag`, `members remove` and `env`.
 
-use crate::fixture::{Cluster, WAIT_TIMEOUT, is_waiting};
+use crate::fixture::{Cluster, WAIT_TIMEOUT, base_log_gate};
 use anyhow::{Context as _, Result, ensure};
-use e2d_testkit::{EtcdVersion, LogGate, wait_for};
+use e2d_testkit::{EtcdVersion, is_waiting, wait_for};
 use serde_json::Value;
 
 fn member_id<'a>(status: &'a Value, address: &str) -> Result<&'a str> {
@@ -17,8 +17,7 @@ fn member_id<'a>(status: &'a Value, address: &str) -> Result<&'a str> {
 fn hold_suspends_automatic_actions_and_survives_restarts() -> Result<()> {
     let mut cluster = Cluster::new("hold", EtcdVersion::V3_6, 3)?;
     let flags = ["--health-check-timeout", "2s", "--snapshot-interval", "1s"];
-    (0..3).try_for_each(|n| cluster.start_with(n, &flags))?;
-    (0..3).try_for_each(|n| cluster.wait_serving(n))?;
+    cluster.serve_with(&flags)?;
     let output = cluster.run_ok(1, &["hold", "--reason", "network maintenance", "--for", "2h"])?;
     ensure!(output.contains("network maintenance"), "{output}");
     ensure!(cluster.run_ok(1, &["plan"])?.contains("nothing to do"), "a healthy cluster has planned actions");
@@ -70,8 +69,7 @@ fn hold_suspends_automatic_actions_and_survives_restarts() -> Result<()> {
 /// default is a dry run, and the decision log records the request.
 #[test]
 fn operator_can_remove_only_a_dead_member() -> Result<()> {
-    let mut cluster = Cluster::new("remove", EtcdVersion::V3_4, 3)?;
-    cluster.start_all()?;
+    let mut cluster = Cluster::bootstrap("remove", EtcdVersion::V3_4, 3)?;
     let leader = cluster.leader()?;
     let (dead, other) = ((leader + 1) % 3, (leader + 2) % 3);
     let status = cluster.status(leader)?;
@@ -110,8 +108,7 @@ fn operator_can_remove_only_a_dead_member() -> Result<()> {
 /// T8: `e2d step-down` transfers leadership, and does nothing on a follower.
 #[test]
 fn step_down_transfers_leadership() -> Result<()> {
-    let mut cluster = Cluster::new("step-down", EtcdVersion::V3_6, 3)?;
-    cluster.start_all()?;
+    let cluster = Cluster::bootstrap("step-down", EtcdVersion::V3_6, 3)?;
     let leader = cluster.leader()?;
     // Retry: a leader that has just started has counted no Raft messages from its peers, and refuses for now.
     let output =
@@ -131,8 +128,7 @@ fn step_down_transfers_leadership() -> Result<()> {
 /// request, but it is refused while a member is down.
 #[test]
 fn defrag_covers_every_member_and_needs_all_members_up() -> Result<()> {
-    let mut cluster = Cluster::new("defrag", EtcdVersion::V3_6, 3)?;
-    cluster.start_all()?;
+    let mut cluster = Cluster::bootstrap("defrag", EtcdVersion::V3_6, 3)?;
     let leader = cluster.leader()?;
     let (output, progress) = cluster.outputs((leader + 1) % 3, &["defrag"])?;
     ensure!((1..=3).all(|n| progress.contains(&format!("({n} of 3)"))), "{progress}");
@@ -152,8 +148,7 @@ fn defrag_covers_every_member_and_needs_all_members_up() -> Result<()> {
 /// `e2d env` lists the endpoints of all three members on any node, even if a member or the local daemon is down.
 #[test]
 fn env_lists_every_member() -> Result<()> {
-    let mut cluster = Cluster::new("env", EtcdVersion::V3_6, 3)?;
-    cluster.start_all()?;
+    let mut cluster = Cluster::bootstrap("env", EtcdVersion::V3_6, 3)?;
     let assert_lists_all = |cluster: &Cluster, n: usize| -> Result<()> {
         let variables = cluster.run_ok(n, &["env"])?;
         let all = (0..3).all(|other| variables.contains(&format!("http://{}:2379", cluster.address(other))));
@@ -177,7 +172,7 @@ fn env_lists_every_member() -> Result<()> {
     // such.
     (0..3).try_for_each(|n| cluster.kill(n))?;
     cluster.start(0)?;
-    cluster.wait_status(0, "it to wait for the others", |status| is_waiting(status, "QuorumPending"))?;
+    cluster.wait_status(0, "the node to wait for the others", |status| is_waiting(status, "QuorumPending"))?;
     assert_lists_all(&cluster, 0)?;
     let members = cluster.run_ok(0, &["members"])?;
     let all = (0..3).all(|n| members.contains(&format!("http://{}:2380", cluster.address(n))));
@@ -189,8 +184,7 @@ fn env_lists_every_member() -> Result<()> {
 #[test]
 fn single_node_refuses_removal_and_step_down() -> Result<()> {
     for version in [EtcdVersion::V3_4, EtcdVersion::V3_6] {
-        let mut cluster = Cluster::new("alone", version, 1)?;
-        cluster.start_all()?;
+        let cluster = Cluster::bootstrap("alone", version, 1)?;
         cluster.leader()?;
         let status = cluster.status(0)?;
         let own = member_id(&status, &cluster.address(0).to_string())?;
@@ -203,12 +197,4 @@ fn single_node_refuses_removal_and_step_down() -> Result<()> {
         cluster.finish(&base_log_gate())?;
     }
     Ok(())
-}
-
-/// Returns a log gate that allows the warnings expected when a test kills nodes.
-pub(crate) fn base_log_gate() -> LogGate {
-    LogGate::new()
-        .allow("this node cannot restore backups", "etcd 3.4 comes without etcdutl")
-        .allow("action failed", "nodes are killed, so a request to them may fail once")
-        .allow("LeadershipTransferFailed", "the transfer target was killed")
 }

@@ -1,11 +1,10 @@
 //! Slow restores, and point-in-time restores of a running cluster.
 
-use crate::fixture::{Cluster, WAIT_TIMEOUT};
-use crate::operator_commands::base_log_gate;
+use crate::fixture::{Cluster, WAIT_TIMEOUT, base_log_gate};
 use anyhow::{Context as _, Result, ensure};
 use e2d_backup::snapshot::SnapshotName;
 use e2d_core::base::id::Epoch;
-use e2d_testkit::{EtcdVersion, ProxyAction, wait_for};
+use e2d_testkit::{EtcdVersion, ProxyAction, is_serving, wait_for_json};
 use etcd_client::Client;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
@@ -29,10 +28,9 @@ async fn restore_may_take_longer_than_a_minute() -> Result<()> {
         client.put(key, noise.clone(), None).await?;
     }
     cluster.run_ok(0, &["snapshot", "save"])?;
-    cluster.kill(0)?;
-    fs_err::remove_dir_all(cluster.data_dir(0))?;
+    cluster.destroy(0)?;
 
-    let snapshots = cluster.data_dir(0).with_file_name("store").join(SnapshotName::epoch_prefix(Epoch(1)));
+    let snapshots = cluster.path("store").join(SnapshotName::epoch_prefix(Epoch(1)));
     let sizes = snapshots.read_dir_utf8()?.map(|entry| Ok(entry?.metadata()?.len())).collect::<Result<Vec<u64>>>()?;
     let stored = sizes.into_iter().max().context("there is no snapshot")?;
     let bytes_per_second = usize::try_from(stored / DOWNLOAD_TIME.as_secs())?;
@@ -45,11 +43,7 @@ async fn restore_may_take_longer_than_a_minute() -> Result<()> {
     });
     let started = Instant::now();
     cluster.start(0)?;
-    wait_for(DOWNLOAD_TIME + WAIT_TIMEOUT, "the restore to finish", || -> Result<()> {
-        let status = cluster.status(0)?;
-        ensure!(status["serves"] == true && status["etcd"] == "open", "{status}");
-        Ok(())
-    })?;
+    wait_for_json(DOWNLOAD_TIME + WAIT_TIMEOUT, "the restore to finish", || cluster.status(0), is_serving)?;
     ensure!(started.elapsed() > DOWNLOAD_TIME, "the restore took only {:?}", started.elapsed());
     cluster.wait_serving(0)?;
     let last = Client::connect(&endpoints, None).await?.get("d", None).await?;
@@ -61,9 +55,8 @@ async fn restore_may_take_longer_than_a_minute() -> Result<()> {
 /// revision, because the old epoch's backups are kept.
 #[test]
 fn cluster_is_restored_to_an_earlier_revision_and_back() -> Result<()> {
-    let mut cluster = Cluster::new("revision", EtcdVersion::V3_6, 1)?;
-    cluster.start_all()?;
-    cluster.wait_status(0, "a verified snapshot", |status| status["store"]["verified"] == 1)?;
+    let cluster = Cluster::bootstrap("revision", EtcdVersion::V3_6, 1)?;
+    cluster.wait_first_snapshot(0)?;
     for value in ["2", "3", "4"] {
         cluster.etcdctl(0, &["put", "revision", value])?;
     }
@@ -85,14 +78,13 @@ fn cluster_is_restored_to_an_earlier_revision_and_back() -> Result<()> {
 
 #[test]
 fn restore_into_makes_a_copy_that_e2d_can_run() -> Result<()> {
-    let mut cluster = Cluster::new("copy", EtcdVersion::V3_6, 1)?;
-    cluster.start_all()?;
+    let mut cluster = Cluster::bootstrap("copy", EtcdVersion::V3_6, 1)?;
     cluster.wait_backed_up(0, 1)?;
     cluster.etcdctl(0, &["put", "key", "value"])?;
     cluster.wait_backed_up(0, 2)?;
     let has_key = |cluster: &Cluster| -> Result<()> {
         cluster.wait_health(0, "healthy")?;
-        ensure!(cluster.etcdctl(0, &["get", "key", "--print-value-only"])?.trim() == "value");
+        ensure!(cluster.value(0, "key")? == "value");
         Ok(())
     };
     let preview = cluster.sh(0, "e2d restore --into copy --yes")?;

@@ -1,10 +1,8 @@
 //! Signal handling: re-exec, graceful stop, and a suspended daemon.
 
-use crate::fixture::{Cluster, WAIT_TIMEOUT};
-use crate::operator_commands::base_log_gate;
+use crate::fixture::{Cluster, WAIT_TIMEOUT, base_log_gate};
 use anyhow::{Result, ensure};
-use e2d_testkit::{EtcdVersion, wait_for};
-use rustix::process::Signal;
+use e2d_testkit::{EtcdVersion, Signal, wait_until};
 use std::time::Duration;
 
 /// Returns how many times node 0 has re-executed its binary.
@@ -15,15 +13,11 @@ fn reexec_count(cluster: &Cluster) -> Result<usize> {
 /// S4: SIGUSR2 re-executes the installed e2d binary in the same process, and etcd keeps running.
 #[test]
 fn reexec_keeps_etcd_running() -> Result<()> {
-    let mut cluster = Cluster::new("reload", EtcdVersion::V3_6, 1)?;
-    cluster.start_all()?;
+    let mut cluster = Cluster::bootstrap("reload", EtcdVersion::V3_6, 1)?;
     let pid = cluster.etcd_pid(0);
     for times in 1..=2 {
         cluster.signal(0, Signal::USR2)?;
-        wait_for(WAIT_TIMEOUT, "e2d to re-execute its binary", || {
-            ensure!(reexec_count(&cluster)? == times, "the re-exec is not logged yet");
-            Ok(())
-        })?;
+        wait_until(WAIT_TIMEOUT, "e2d to re-execute its binary", || Ok(reexec_count(&cluster)? == times))?;
         cluster.wait_serving(0)?;
         ensure!(pid.is_some() && cluster.etcd_pid(0) == pid, "etcd was restarted");
     }
@@ -35,8 +29,7 @@ fn reexec_keeps_etcd_running() -> Result<()> {
 /// S21: if the daemon hangs, `e2d status` falls back to the disk and the backup store.
 #[test]
 fn status_falls_back_to_the_disk_if_the_daemon_hangs() -> Result<()> {
-    let mut cluster = Cluster::new("hangs", EtcdVersion::V3_6, 1)?;
-    cluster.start_all()?;
+    let mut cluster = Cluster::bootstrap("hangs", EtcdVersion::V3_6, 1)?;
     cluster.signal(0, Signal::STOP)?;
     let shown = cluster.run(0, &["status"])?;
     let (text, errors) = (String::from_utf8_lossy(&shown.stdout), String::from_utf8_lossy(&shown.stderr));
@@ -52,8 +45,7 @@ fn status_falls_back_to_the_disk_if_the_daemon_hangs() -> Result<()> {
 /// S13: a SIGTERM that arrives together with SIGUSR2 stops e2d and its etcd, and is not lost in a re-exec.
 #[test]
 fn stop_takes_precedence_over_a_simultaneous_reexec() -> Result<()> {
-    let mut cluster = Cluster::new("stop", EtcdVersion::V3_6, 1)?;
-    cluster.start_all()?;
+    let mut cluster = Cluster::bootstrap("stop", EtcdVersion::V3_6, 1)?;
     // Freeze the process, so that both signals are delivered at the same time.
     for signal in [Signal::STOP, Signal::USR2, Signal::TERM, Signal::CONT] {
         cluster.signal(0, signal)?;

@@ -1,10 +1,9 @@
 //! `status --watch` and `members --watch`.
 
-use crate::fixture::{Cluster, WAIT_TIMEOUT, e2d};
-use crate::operator_commands::base_log_gate;
+use crate::fixture::{Cluster, WAIT_TIMEOUT, base_log_gate, e2d};
 use anyhow::{Result, ensure};
 use camino::Utf8Path;
-use e2d_testkit::{EtcdVersion, wait_for};
+use e2d_testkit::{EtcdVersion, wait_for, wait_until};
 use std::io::Read as _;
 use std::process::{Child, Stdio};
 
@@ -30,8 +29,7 @@ impl Drop for Watcher {
 /// file. It exits when its reader closes the pipe.
 #[test]
 fn watch_prints_each_change_and_exits_on_a_closed_pipe() -> Result<()> {
-    let mut cluster = Cluster::new("watch", EtcdVersion::V3_6, 1)?;
-    cluster.start_all()?;
+    let mut cluster = Cluster::bootstrap("watch", EtcdVersion::V3_6, 1)?;
     let refused = cluster.run_err(0, 2, &["members", "--watch", "remove", "1"])?;
     ensure!(refused.contains("'--watch' cannot be used with 'remove'"), "{refused}");
     cluster.run_err(0, 2, &["status", "--watch", "--check"])?;
@@ -63,10 +61,7 @@ fn watch_prints_each_change_and_exits_on_a_closed_pipe() -> Result<()> {
     watchers.iter().try_for_each(|(_, file)| wait_for_output(file, &[&url]))?;
     ensure!(cluster.stop(0)?.success());
     watchers.iter().try_for_each(|(_, file)| wait_for_output(file, &[&url, "daemon    not running", &url]))?;
-    wait_for(WAIT_TIMEOUT, "the watch with a closed pipe to exit", || -> Result<()> {
-        ensure!(piped.0.try_wait()?.is_some());
-        Ok(())
-    })?;
+    wait_until(WAIT_TIMEOUT, "the watch with a closed pipe to exit", || Ok(piped.0.try_wait()?.is_some()))?;
     cluster.start_all()?;
     watchers.iter().try_for_each(|(_, file)| wait_for_output(file, &["daemon    not running", "leader  up"]))?;
     cluster.finish(&base_log_gate())

@@ -55,7 +55,7 @@ fn restore_refuses_a_non_empty_directory() {
     let output = restore(dir.path(), &store, &["--into", "into", "--yes"]);
     assert!(output.failed(1, "DestinationExists") && output.stderr.contains("contains mine"), "{output:#?}");
     assert_eq!(fs::read_dir(&into).unwrap().count(), 1);
-    assert_eq!(fs::metadata(&into).unwrap().permissions().mode() & 0o777, 0o755, "its rights were changed");
+    assert_eq!(fs::metadata(&into).unwrap().permissions().mode() & 0o777, 0o755, "the permissions were changed");
     let output = restore(dir.path(), &store, &["--into", "into/mine", "--yes"]);
     assert!(output.failed(1, "RestoreFailed") && output.stderr.contains("cannot read directory"), "{output:#?}");
 }
@@ -85,7 +85,7 @@ fn restore_into_a_directory_uses_the_requested_snapshot() {
     let into = dir.path().join("deep/a");
     assert_eq!(fs::metadata(&into).unwrap().permissions().mode() & 0o777, 0o700);
     let names: Vec<_> = fs::read_dir(&into).unwrap().map(|entry| entry.unwrap().file_name()).collect();
-    assert_eq!(names, ["member"], "a copy of the database, or a scratch folder, was left");
+    assert_eq!(names, ["member"], "a copy of the database, or a scratch directory, was left");
 }
 
 /// Each failure is reported with its reason, and leaves no destination directory.

@@ -105,8 +105,8 @@ fn every_key_lists_invalid_values() {
     let names: Vec<&str> = keys.iter().map(|key| key["name"].as_str().unwrap()).collect();
     for name in names.iter().filter(|name| !ELSEWHERE.contains(name)) {
         let wrong = WRONG.iter().find(|(key, _)| key == name).map(|(_, wrong)| *wrong);
-        let wrong = wrong.unwrap_or_else(|| panic!("say in WRONG what {name} does not take"));
-        assert!(!wrong.is_empty() || ANY_TEXT.contains(name), "say in WRONG what {name} does not take");
+        let wrong = wrong.unwrap_or_else(|| panic!("add an invalid value of {name} to WRONG"));
+        assert!(!wrong.is_empty() || ANY_TEXT.contains(name), "add an invalid value of {name} to WRONG");
     }
     for (name, _) in WRONG {
         assert!(names.contains(name), "{name} is no key any more");

@@ -3,9 +3,10 @@
 
 mod stack;
 
-use crate::machine::{CommandOutput, Machine, WAIT_TIMEOUT, e2d_with_mounts, log_gate};
+use crate::machine::{Machine, e2d_with_mounts, log_gate};
 use anyhow::{Context as _, Result, ensure};
-use e2d_testkit::{EtcdVersion, Parts, wait_for};
+use e2d_testkit::{EtcdVersion, Parts, is_serving, run_command};
+use e2d_tests_cli::CommandOutput;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::process::Command;
@@ -19,8 +20,7 @@ const MACHINE_ID: &str = "0123456789abcdef0123456789abcdef";
 fn unpack(test: &str, release: &str) -> Result<Machine> {
     let machine = Machine::new(&format!("{test}-{release}"), EtcdVersion::V3_6)?;
     let node = format!("{FIXTURES}/release-{release}/node.tar.zst");
-    let tar = machine.command("tar").args(["--extract", "--zstd", "--file", &node]).output()?;
-    ensure!(tar.status.success(), "{tar:?}");
+    run_command(machine.command("tar").args(["--extract", "--zstd", "--file", &node]))?;
     Ok(machine)
 }
 
@@ -35,11 +35,7 @@ fn serve_expected_keys(machine: &Machine) -> Result<u64> {
     run.arg(format!("--snapshot-url=file://{directory}/store/"))
         .arg(format!("--snapshot-passphrase-file={directory}/passphrase"));
     let node = machine.scratch.spawn("node", &mut run)?;
-    wait_for(WAIT_TIMEOUT, "the node to serve", || -> Result<()> {
-        let status = machine.status()?;
-        ensure!(status["serves"] == true && status["etcd"] == "open", "{status}");
-        Ok(())
-    })?;
+    machine.wait_status("the node to serve", is_serving)?;
 
     let expected: Value = serde_json::from_slice(&fs_err::read(directory.join("expected.json"))?)?;
     let found: Value = serde_json::from_str(&machine.etcdctl(&[], "get --prefix k/ -w json")?)?;
@@ -95,11 +91,10 @@ fn released_commands_and_flags_still_exist() -> Result<()> {
             Ok(binary.env_clear().args(&command[1..]).args(flag).arg("--help").output()?.into())
         };
         let plain = help(None)?;
-        ensure!(plain.code == Some(0), "{command:?}: {}", plain.stderr);
+        ensure!(plain.code == 0, "{command:?}: {}", plain.stderr);
         // Ask the parser, since help text may mention a flag that is gone or omit one that is hidden.
-        let accepts = |flag| {
-            help(Some(flag)).map(|output| output.code == Some(0) || output.stderr.contains(&format!("for '{flag} <")))
-        };
+        let accepts =
+            |flag| help(Some(flag)).map(|output| output.code == 0 || output.stderr.contains(&format!("for '{flag} <")));
         ensure!(!accepts("--no-such-flag")?, "{command:?} accepts any flag");
         for flag in flags {
             ensure!(accepts(flag)?, "{command:?} rejects {flag}: {}", help(Some(flag))?.stderr);

@@ -1,8 +1,9 @@
 //! Commands discover the endpoints and the backup store from the running daemon.
 
-use crate::machine::{CommandOutput, Machine, WAIT_TIMEOUT, log_gate};
+use crate::machine::{Machine, WAIT_TIMEOUT, log_gate};
 use anyhow::{Result, ensure};
 use e2d_testkit::{EtcdVersion, Parts, wait_for};
+use e2d_tests_cli::CommandOutput;
 
 /// `env` gets the endpoint from a running daemon, and falls back to the data directory when the daemon is down.
 #[test]
@@ -30,12 +31,12 @@ fn env_output_includes_the_client_certificate() -> Result<()> {
     let config = machine.create_pki("it's keys")?;
     let node = machine.serve(&["--config", config.as_str()])?;
     let variables = machine.cli_ok(&["env", "--config", config.as_str()])?;
-    ensure!(machine.cli_ok(&["env"])? == variables, "the daemon says the same");
+    ensure!(machine.cli_ok(&["env"])? == variables, "the daemon reports different variables");
     ensure!(variables.contains(&format!("https://{}:2379", machine.address())) && variables.contains("client.key"));
     machine.etcdctl(&["--config", config.as_str()], "put a b")?;
     Machine::stop(node)?;
     let bare = machine.cli(&["env"])?;
-    ensure!(bare.code == Some(78) && bare.stdout.is_empty(), "https without certificates: {bare:#?}");
+    ensure!(bare.code == 78 && bare.stdout.is_empty(), "https without certificates: {bare:#?}");
     machine.passed(&log_gate())
 }
 
@@ -48,7 +49,7 @@ fn commands_default_to_the_daemon_store() -> Result<()> {
         fs_err::create_dir(dir)?;
     }
     let node = machine.serve(&["--snapshot-url", &format!("file://{used}/")])?;
-    let saved = wait_for(WAIT_TIMEOUT, "an archive", || machine.json(&["snapshot", "save"]))?;
+    let saved = wait_for(WAIT_TIMEOUT, "a snapshot", || machine.json(&["snapshot", "save"]))?;
     let id = saved["id"].as_str().unwrap_or_default();
     for command in [
         &["snapshot", "show", &id[..12]][..],
@@ -62,20 +63,20 @@ fn commands_default_to_the_daemon_store() -> Result<()> {
 
     let other = format!("file://{other}/");
     let list = |more: &[&str]| machine.json(&[&["snapshot", "list"], more].concat());
-    ensure!(list(&["--snapshot-url", &other])?.as_array().is_some_and(Vec::is_empty), "a flag says otherwise");
+    ensure!(list(&["--snapshot-url", &other])?.as_array().is_some_and(Vec::is_empty), "the flag was ignored");
     let config = machine.dir().join("e2d.toml");
     fs_err::write(&config, format!("snapshot-url = {other:?}\n"))?;
-    ensure!(list(&["--config", config.as_str()])?.as_array().is_some_and(Vec::is_empty), "a file says otherwise");
+    ensure!(list(&["--config", config.as_str()])?.as_array().is_some_and(Vec::is_empty), "the file was ignored");
     // A file that sets only other keys does not override the store.
     fs_err::write(&config, "required-cluster-size = 3\n")?;
     ensure!(list(&["--config", config.as_str()])?.as_array().is_some_and(|rows| !rows.is_empty()));
     Machine::stop(node)?;
     let down = machine.cli(&["snapshot", "list"])?;
-    ensure!(down.code == Some(75) && down.stdout.is_empty(), "the daemon cannot be asked: {down:#?}");
+    ensure!(down.code == 75 && down.stdout.is_empty(), "the daemon is down: {down:#?}");
 
     let node = machine.serve(&["--snapshot-url", "none"])?;
     let listed = machine.cli(&["snapshot", "list"])?;
-    ensure!(listed.code == Some(78) && listed.stderr.contains("error: StoreNotConfigured: "), "{listed:#?}");
+    ensure!(listed.code == 78 && listed.stderr.contains("error: StoreNotConfigured: "), "{listed:#?}");
     Machine::stop(node)?;
     machine.passed(&log_gate())
 }

@@ -1,9 +1,10 @@
 //! Snapshot verification when the data disk is full.
 
-use crate::machine::{CommandOutput, Machine, WAIT_TIMEOUT, e2d_with_mounts, log_gate};
+use crate::machine::{Machine, WAIT_TIMEOUT, e2d_with_mounts, log_gate};
 use anyhow::{Context as _, Result, ensure};
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_testkit::{EtcdVersion, Process, wait_for};
+use e2d_tests_cli::CommandOutput;
 use serde_json::Value;
 use std::io::Write as _;
 
@@ -50,7 +51,7 @@ impl SmallDiskNode {
 
     fn save_ok(&self) -> Result<Value> {
         let saved = self.save()?;
-        ensure!(saved.code == Some(0), "{saved:#?}");
+        ensure!(saved.code == 0, "{saved:#?}");
         Ok(serde_json::from_str(&saved.stdout)?)
     }
 
@@ -77,7 +78,7 @@ fn fill(dir: &Utf8Path) -> Result<Utf8PathBuf> {
 #[test]
 fn unverified_snapshot_is_verified_before_another_is_taken() -> Result<()> {
     let fixture = SmallDiskNode::start("scratch")?;
-    wait_for(WAIT_TIMEOUT, "the first archive", || -> Result<()> {
+    wait_for(WAIT_TIMEOUT, "the first snapshot", || -> Result<()> {
         let states = fixture.states()?;
         ensure!(states == ["verified"], "{states:?}");
         Ok(())
@@ -87,7 +88,7 @@ fn unverified_snapshot_is_verified_before_another_is_taken() -> Result<()> {
     for _ in 0..3 {
         let refused = fixture.save()?;
         let expected = format!("{}/e2d: need ", fixture.machine.data);
-        ensure!(refused.code == Some(1) && refused.stderr.contains(&expected), "{refused:#?}");
+        ensure!(refused.code == 1 && refused.stderr.contains(&expected), "{refused:#?}");
         ensure!(refused.stderr.contains("was uploaded but not verified"), "{refused:#?}");
         // Keep changing the data, so that a new snapshot would differ.
         fixture.machine.etcdctl(&[], "put a c")?;
@@ -108,5 +109,5 @@ fn unverified_snapshot_is_verified_before_another_is_taken() -> Result<()> {
     ensure!(again == saved, "{again:#} {saved:#}");
     ensure!(fixture.states()? == ["verified", "verified", "verified"], "{:?}", fixture.list()?);
     Machine::stop(fixture.node)?;
-    fixture.machine.passed(&log_gate().allow("action failed", "there is no room for a read-back"))
+    fixture.machine.passed(&log_gate().allow("action failed", "the disk is too full to verify a snapshot"))
 }

@@ -1,9 +1,9 @@
 //! Ports and locks in use, wrong ownership, unusable binaries, and read-only or full backup stores.
 
-use crate::machine::{CommandOutput, Machine, WAIT_TIMEOUT, e2d_with_mounts, log_gate};
+use crate::machine::{Machine, WAIT_TIMEOUT, e2d_with_mounts, log_gate};
 use anyhow::{Result, ensure};
-use e2d_testkit::{EtcdVersion, LogGate, Parts, wait_for};
-use std::os::unix::fs::PermissionsExt as _;
+use e2d_testkit::{EtcdVersion, LogGate, Parts, is_serving, set_mode, wait_for};
+use e2d_tests_cli::CommandOutput;
 
 fn machine(scenario: &str) -> Result<Machine> {
     Machine::new(scenario, EtcdVersion::DEFAULT)
@@ -12,9 +12,9 @@ fn machine(scenario: &str) -> Result<Machine> {
 /// Checks that the node exits with `code`, and prints an error, a hint and every string in `expected`.
 fn expect_startup_error(machine: &Machine, code: i32, more: &[&str], expected: &[&str]) -> Result<()> {
     let output = machine.run_until_exit(more)?;
-    ensure!(output.code == Some(code), "{more:?}: {output:#?}");
+    ensure!(output.code == code, "{more:?}: {output:#?}");
     for part in expected.iter().chain(&["error: ", "hint: "]) {
-        ensure!(output.stderr.contains(part), "{more:?}: {part:?} is not said: {output:#?}");
+        ensure!(output.stderr.contains(part), "{more:?}: {part:?} is missing from the output: {output:#?}");
     }
     Ok(())
 }
@@ -81,12 +81,12 @@ fn unusable_etcd_binary_exits_with_code_78() -> Result<()> {
     ] {
         if let Some(script) = script {
             fs_err::write(&etcd, script)?;
-            fs_err::set_permissions(&etcd, std::fs::Permissions::from_mode(mode))?;
+            set_mode(&etcd, mode)?;
         }
-        let ended = with(&["--etcd-bin-dir", empty.as_str()])?;
-        ensure!(ended.code == Some(78) && ended.stderr.contains(expected), "{expected}: {ended:#?}");
-        ensure!(ended.stderr.contains("hint: ") && ended.stdout.is_empty(), "{expected}: {ended:#?}");
-        ensure!(ended.stderr.contains("error: EtcdBinaryUnusable: "), "{expected}: {ended:#?}");
+        let output = with(&["--etcd-bin-dir", empty.as_str()])?;
+        ensure!(output.code == 78 && output.stderr.contains(expected), "{expected}: {output:#?}");
+        ensure!(output.stderr.contains("hint: ") && output.stdout.is_empty(), "{expected}: {output:#?}");
+        ensure!(output.stderr.contains("error: EtcdBinaryUnusable: "), "{expected}: {output:#?}");
         ensure!(!machine.data.exists(), "{expected}: a data directory was made");
     }
     machine.passed(&LogGate::new())
@@ -100,7 +100,7 @@ fn read_only_store_is_reported_and_the_node_keeps_serving() -> Result<()> {
     fs_err::create_dir(&store)?;
     let url = format!("file://{store}/");
     let node = machine.serve(&["--snapshot-url", &url])?;
-    wait_for(WAIT_TIMEOUT, "an archive", || -> Result<()> {
+    wait_for(WAIT_TIMEOUT, "a snapshot", || -> Result<()> {
         let listed = machine.json(&["snapshot", "list", "--snapshot-url", &url])?;
         ensure!(listed[0]["state"] == "verified", "{listed}");
         Ok(())
@@ -113,12 +113,12 @@ fn read_only_store_is_reported_and_the_node_keeps_serving() -> Result<()> {
         Ok(e2d_with_mounts(&machine, &read_only, &[arguments, &common[..]].concat())?.output()?.into())
     };
     let listed = cli(&["snapshot", "list"])?;
-    ensure!(listed.code == Some(0) && listed.stdout.contains("verified"), "{listed:#?}");
+    ensure!(listed.code == 0 && listed.stdout.contains("verified"), "{listed:#?}");
     let verified = cli(&["snapshot", "verify"])?;
-    ensure!(verified.code == Some(0) && verified.stdout.contains("  verified: "), "{verified:#?}");
+    ensure!(verified.code == 0 && verified.stdout.contains("  verified: "), "{verified:#?}");
     ensure!(verified.stderr.contains("note: the result is not recorded"), "{verified:#?}");
     let exported = cli(&["snapshot", "export", "--to", out.as_str()])?;
-    ensure!(exported.code == Some(0) && out.exists(), "{exported:#?}");
+    ensure!(exported.code == 0 && out.exists(), "{exported:#?}");
 
     let run = ["run", "--etcd-bin-dir", machine.etcd.as_str(), "--log-format", "json", "--snapshot-interval", "1s"];
     let mut command = e2d_with_mounts(&machine, &read_only, &[&run[..], &common[..]].concat())?;
@@ -127,8 +127,8 @@ fn read_only_store_is_reported_and_the_node_keeps_serving() -> Result<()> {
     wait_for(WAIT_TIMEOUT, "a write", || machine.etcdctl(&[], "put a b"))?;
     wait_for_snapshot_failure(&machine)?;
     Machine::stop(node)?;
-    let gate = log_gate().allow("action failed", "the store takes no archive");
-    machine.passed(&gate.allow("FinalDeltaFailed", "nor anything else"))
+    let gate = log_gate().allow("action failed", "the store rejects snapshots");
+    machine.passed(&gate.allow("FinalDeltaFailed", "the store rejects deltas"))
 }
 
 /// S14: existing backups are not deleted to make space for a new one.
@@ -142,11 +142,7 @@ fn full_store_is_reported_and_the_node_keeps_serving() -> Result<()> {
     let run = ["run", "--etcd-bin-dir", machine.etcd.as_str(), "--log-format", "json", "--snapshot-interval", "1s"];
     let arguments = [&run[..], &["--snapshot-url", &url, "--data-dir", machine.data.as_str()]].concat();
     let node = machine.scratch.spawn("full", &mut e2d_with_mounts(&machine, &small, &arguments)?)?;
-    wait_for(WAIT_TIMEOUT, "the first archive", || -> Result<()> {
-        let status = machine.status()?;
-        ensure!(status["store"]["verified"].as_u64() >= Some(1), "{status:#}");
-        Ok(())
-    })?;
+    machine.wait_status("the first snapshot", |status| status["store"]["verified"].as_u64() >= Some(1))?;
     // Write more incompressible data than the store can hold.
     for n in 0..12 {
         machine.etcdctl(&[], &format!("put full-{n} \"$(head -c 90000 /dev/urandom | base64 -w0)\""))?;
@@ -154,16 +150,13 @@ fn full_store_is_reported_and_the_node_keeps_serving() -> Result<()> {
     wait_for_snapshot_failure(&machine)?;
     machine.etcdctl(&[], "put after full")?;
     Machine::stop(node)?;
-    let gate = log_gate().allow("action failed", "the store takes no archive");
-    machine.passed(&gate.allow("FinalDeltaFailed", "nor anything else"))
+    let gate = log_gate().allow("action failed", "the store rejects snapshots");
+    machine.passed(&gate.allow("FinalDeltaFailed", "the store rejects deltas"))
 }
 
 fn wait_for_snapshot_failure(machine: &Machine) -> Result<()> {
-    wait_for(WAIT_TIMEOUT, "the node to serve and to say that its archives fail", || -> Result<()> {
-        let status = machine.status()?;
-        ensure!(status["serves"] == true && status["etcd"] == "open", "{status:#}");
+    machine.wait_status("the node to serve and to report SnapshotFailed", |status| {
         let mut failures = status["failures"].as_array().into_iter().flatten();
-        ensure!(failures.any(|failure| failure["reason"] == "SnapshotFailed"), "{status:#}");
-        Ok(())
+        is_serving(status) && failures.any(|failure| failure["reason"] == "SnapshotFailed")
     })
 }

@@ -1,10 +1,14 @@
 //! Test fixture: one node in its own network namespace.
 
-use anyhow::{Context as _, Result, bail, ensure};
+use anyhow::{Context as _, Result, ensure};
 use camino::{Utf8Path, Utf8PathBuf};
-use e2d_testkit::{EtcdVersion, LogGate, Network, Parts, Process, Scratch, wait_for};
+use e2d_testkit::{
+    EtcdVersion, LogGate, Network, Parts, PkiDir, Process, Scratch, is_serving, run_command, wait_for_json,
+    without_e2d_variables,
+};
+use e2d_tests_cli::CommandOutput;
 use serde_json::Value;
-use std::process::{Command, Output};
+use std::process::Command;
 use std::time::Duration;
 
 /// Timeout for anything that a node does automatically.
@@ -15,21 +19,6 @@ pub(crate) struct Machine {
     network: Network,
     pub(crate) etcd: Utf8PathBuf,
     pub(crate) data: Utf8PathBuf,
-}
-
-/// The exit code and output of one command.
-#[derive(Debug)]
-pub(crate) struct CommandOutput {
-    pub(crate) code: Option<i32>,
-    pub(crate) stdout: String,
-    pub(crate) stderr: String,
-}
-
-impl From<Output> for CommandOutput {
-    fn from(output: Output) -> Self {
-        let text = |bytes: Vec<u8>| String::from_utf8_lossy(&bytes).into_owned();
-        Self { code: output.status.code(), stdout: text(output.stdout), stderr: text(output.stderr) }
-    }
 }
 
 impl Machine {
@@ -50,11 +39,7 @@ impl Machine {
 
     /// Builds a command that runs in this machine's network namespace.
     pub(crate) fn command(&self, program: impl AsRef<std::ffi::OsStr>) -> Command {
-        let mut command = self.network.node(1).command(program);
-        // The tests' own `E2D_` variables must not configure the binary under test.
-        for (name, _) in std::env::vars().filter(|(name, _)| name.starts_with("E2D_")) {
-            command.env_remove(name);
-        }
+        let mut command = without_e2d_variables(self.network.node(1).command(program));
         command.current_dir(self.dir());
         command
     }
@@ -72,17 +57,7 @@ impl Machine {
     /// them.
     pub(crate) fn create_pki(&self, name: &str) -> Result<Utf8PathBuf> {
         let (dir, config) = (self.dir().join(name), self.dir().join("e2d.toml"));
-        let run = |arguments: &[&str]| -> Result<()> {
-            let output = self.command(Parts::e2d()?).arg("pki").args(arguments).output()?;
-            ensure!(output.status.success(), "{output:?}");
-            Ok(())
-        };
-        let (ca_cert, ca_key) = (dir.join("ca.crt"), dir.join("ca.key"));
-        let ca_flags = ["--ca-cert", ca_cert.as_str(), "--ca-key", ca_key.as_str(), "--key-type", "ecdsa"];
-        fs_err::create_dir(&dir)?;
-        run(&[&["init"], &ca_flags[..]].concat())?;
-        let hosts = format!("{},127.0.0.1", self.address());
-        run(&[&["gencerts", "--hosts", &hosts, "--output-dir", dir.as_str()], &ca_flags[..]].concat())?;
+        PkiDir::new(&dir)?.issue_certs("", format!("{},127.0.0.1", self.address()), "none")?;
         let file = |name: &str, file: &str| format!("{name} = {:?}\n", dir.join(file));
         let keys = [
             file("ca-cert", "ca.crt"),
@@ -106,24 +81,19 @@ impl Machine {
     pub(crate) fn run_until_exit(&self, more: &[&str]) -> Result<CommandOutput> {
         let mut process = self.run(more)?;
         let status = process.wait(WAIT_TIMEOUT)?;
-        Ok(CommandOutput { code: status.code(), stdout: String::new(), stderr: process.log()? })
+        Ok(CommandOutput { code: status.code().unwrap_or(-1), stdout: String::new(), stderr: process.log()? })
     }
 
     /// Starts the node and waits until it serves.
     pub(crate) fn serve(&self, more: &[&str]) -> Result<Process> {
         let node = self.run(more)?;
-        wait_for(WAIT_TIMEOUT, "the node to serve", || -> Result<()> {
-            let status = self.status()?;
-            ensure!(status["serves"] == true && status["etcd"] == "open", "{}", node.last_line());
-            Ok(())
-        })?;
+        self.wait_status("the node to serve", is_serving).with_context(|| node.last_line())?;
         Ok(node)
     }
 
     /// Gracefully stops the node and its etcd.
     pub(crate) fn stop(mut node: Process) -> Result<()> {
-        node.terminate()?;
-        ensure!(node.wait(WAIT_TIMEOUT)?.success(), "{}", node.last_line());
+        ensure!(node.stop(WAIT_TIMEOUT)?.success(), "{}", node.last_line());
         Ok(())
     }
 
@@ -134,28 +104,23 @@ impl Machine {
 
     /// Runs an e2d command that must succeed, and returns its stdout.
     pub(crate) fn cli_ok(&self, arguments: &[&str]) -> Result<String> {
-        let output = self.cli(arguments)?;
-        ensure!(output.code == Some(0), "{arguments:?}: {output:#?}");
-        Ok(output.stdout)
+        run_command(&mut self.e2d(arguments)?)
     }
 
     pub(crate) fn json(&self, arguments: &[&str]) -> Result<Value> {
         serde_json::from_str(&self.cli_ok(&[arguments, &["--output", "json"]].concat())?).context("not JSON")
     }
 
-    pub(crate) fn status(&self) -> Result<Value> {
-        self.json(&["status"])
+    /// Waits until the node's status satisfies `wanted`.
+    pub(crate) fn wait_status(&self, what: &str, wanted: impl FnMut(&Value) -> bool) -> Result<()> {
+        wait_for_json(WAIT_TIMEOUT, what, || self.json(&["status"]), wanted).map(drop)
     }
 
     /// Runs etcdctl from a shell that has evaluated the output of `e2d env`.
     pub(crate) fn etcdctl(&self, env: &[&str], arguments: &str) -> Result<String> {
         let variables = self.cli_ok(&[&["env"], env].concat())?;
         let script = format!("{variables}exec {}/etcdctl {arguments}", self.etcd);
-        let output = CommandOutput::from(self.command("sh").args(["-c", &script]).output()?);
-        if output.code != Some(0) {
-            bail!("{arguments}: {output:#?}");
-        }
-        Ok(output.stdout)
+        run_command(self.command("sh").args(["-c", &script]))
     }
 
     /// Ends the test, and fails if the logs contain a warning or error that `gate` does not allow.

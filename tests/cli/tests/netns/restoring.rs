@@ -10,7 +10,7 @@ use serde_json::Value;
 fn snapshot_save_stores_a_verified_snapshot() -> Result<()> {
     let machine = Machine::new("save", EtcdVersion::DEFAULT)?;
     let down = machine.cli(&["snapshot", "save"])?;
-    ensure!(down.code == Some(75) && down.stdout.is_empty(), "{down:#?}");
+    ensure!(down.code == 75 && down.stdout.is_empty(), "{down:#?}");
     let node = machine.serve(&[])?;
     machine.etcdctl(&[], "put a b")?;
     let saved = machine.json(&["snapshot", "save"])?;
@@ -46,7 +46,7 @@ fn plain_etcd_serves_a_restored_snapshot() -> Result<()> {
         }
         let before: Value = serde_json::from_str(&machine.etcdctl(&[], "get key-19 -w json")?)?;
         let revision = before["header"]["revision"].as_i64().unwrap_or_default();
-        let taken = wait_for(WAIT_TIMEOUT, "an archive with everything in it", || -> Result<Value> {
+        let taken = wait_for(WAIT_TIMEOUT, "a snapshot with every write", || -> Result<Value> {
             let listed = machine.json(&["snapshot", "list"])?;
             let rows = listed.as_array().cloned().unwrap_or_default();
             let complete = rows.into_iter().find(|row| row["check"]["revision"].as_i64() == Some(revision));
@@ -66,14 +66,13 @@ fn plain_etcd_serves_a_restored_snapshot() -> Result<()> {
         let found = wait_for(WAIT_TIMEOUT, "the plain etcd to serve", || get("get key-19 -w json"))?;
         let found: Value = serde_json::from_str(&found)?;
         ensure!(found["kvs"] == before["kvs"], "{found}");
-        ensure!(found["header"]["cluster_id"] != before["header"]["cluster_id"], "it passes for the old cluster");
+        ensure!(found["header"]["cluster_id"] != before["header"]["cluster_id"], "the cluster ID is unchanged");
         let after = found["header"]["revision"].as_i64().unwrap_or_default();
         ensure!(after == revision + 1_000_000_000, "{after} after {revision}");
         let old = get(&format!("get key-19 --rev={revision}")).err().map(|error| error.to_string());
-        ensure!(old.is_some_and(|error| error.contains("compacted")), "what was before is not compacted");
+        ensure!(old.is_some_and(|error| error.contains("compacted")), "the earlier revisions are not compacted");
         ensure!(get("get key- --prefix --keys-only")?.matches("key-").count() == 20);
-        plain.terminate()?;
-        plain.wait(WAIT_TIMEOUT)?;
+        plain.stop(WAIT_TIMEOUT)?;
         machine.passed(&log_gate())?;
     }
     Ok(())

@@ -1,9 +1,9 @@
 //! Peer discovery, member placement and API faults.
 
-use crate::{idle_image, scale_to_zero, text};
+use crate::{scale_to_zero, text};
 use anyhow::{Result, ensure};
 use e2d_testkit::wait_for;
-use e2d_tests_cloud::{Cluster, FLAGS, GROUP, TIMEOUT, e2d_image};
+use e2d_tests_cloud::{Cluster, FLAGS, GROUP, TIMEOUT, e2d_image, idle_image};
 use std::collections::BTreeSet;
 
 #[test]

@@ -1,9 +1,8 @@
 //! The AWS rules that the emulator adds to moto, tested without e2d.
 
-use crate::idle_image;
 use anyhow::Result;
 use e2d_tests_cloud::{
-    Cloud, Cluster, GROUP, HookResult, Instance, InstanceState, LAUNCH_HOOK, Lifecycle, TERMINATION_HOOK,
+    Cloud, Cluster, GROUP, HookResult, Instance, InstanceState, LAUNCH_HOOK, Lifecycle, TERMINATION_HOOK, idle_image,
 };
 use std::io::{Read as _, Write as _};
 use std::time::Duration;

@@ -1,23 +1,16 @@
 //! The environment and command line that Go e2d's machine image uses.
 
-use crate::text;
 use anyhow::{Result, ensure};
 use camino::Utf8Path;
-use e2d_testkit::{EtcdVersion, Parts, wait_for};
+use e2d_testkit::{EtcdVersion, Parts, capture, run_command, wait_for};
 use e2d_tests_cloud::{Cluster, Host, InstanceState, TIMEOUT, e2d_command};
 use std::process::Command;
 
 const CA: [&str; 4] = ["--ca-cert", "../ca.crt", "--ca-key", "../ca.key"];
 const GROUPS: [&str; 3] = ["us-east-1a", "us-east-1b", "us-east-1c"];
 
-fn run(command: &mut Command) -> Result<String> {
-    let output = command.output()?;
-    ensure!(output.status.success(), "{}", text(&output));
-    Ok(text(&output))
-}
-
 fn pki(directory: &Utf8Path, args: &[&str]) -> Result<String> {
-    run(Command::new(Parts::e2d()?).env_clear().current_dir(directory).arg("pki").args(args))
+    run_command(Command::new(Parts::e2d()?).env_clear().current_dir(directory).arg("pki").args(args))
 }
 
 fn boot(host: &Host) -> Result<Command> {
@@ -57,14 +50,14 @@ fn etcdctl(cluster: &Cluster, args: &[&str]) -> Result<Vec<String>> {
         let mut command = cluster.cloud.host(&instance.id)?.command(etcdctl);
         command.args(["--cacert", CA[1], "--cert=server.crt", "--key=server.key"]);
         command.arg(format!("--endpoints=https://{}:2379", instance.address)).args(args);
-        outputs.push(wait_for(TIMEOUT, &format!("{} to serve", instance.id), || run(&mut command))?);
+        outputs.push(wait_for(TIMEOUT, &format!("{} to serve", instance.id), || capture(&mut command))?.concat());
     }
     Ok(outputs)
 }
 
 #[test]
 fn go_e2d_configuration_bootstraps_and_resumes() -> Result<()> {
-    let cluster = Cluster::with_image("predecessor", Box::new(boot))?;
+    let cluster = Cluster::with_image("go-e2d", Box::new(boot))?;
     pki(cluster.directory(), &["init"])?;
     for zone in GROUPS {
         cluster.cloud.create_group(

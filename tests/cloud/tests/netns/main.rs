@@ -13,17 +13,8 @@ mod termination;
 mod zone_outage;
 
 use anyhow::Result;
-use e2d_tests_cloud::{Cluster, GROUP, HookResult, Host, Image, Instance, InstanceState, TERMINATION_HOOK};
+use e2d_tests_cloud::{Cluster, GROUP, HookResult, Instance, InstanceState, TERMINATION_HOOK};
 use std::process::Output;
-
-/// An image that runs nothing.
-fn idle_image() -> Image {
-    Box::new(|host: &Host| {
-        let mut command = host.command("sleep");
-        command.arg("infinity");
-        Ok(command)
-    })
-}
 
 /// Standard output followed by standard error.
 fn text(output: &Output) -> String {

@@ -2,7 +2,7 @@
 
 use crate::{scale_to_zero, text};
 use anyhow::{Result, ensure};
-use e2d_testkit::Parts;
+use e2d_testkit::{Parts, run_command};
 use e2d_tests_cloud::{Cluster, FLAGS, GROUP};
 use serde_json::Value;
 use std::collections::BTreeSet;
@@ -10,15 +10,8 @@ use std::process::Command;
 
 fn generated_policy(flags: &[&str]) -> Result<Value> {
     let mut command = Command::new(Parts::e2d()?);
-    let output = command
-        .env_clear()
-        .env("AWS_EC2_METADATA_DISABLED", "true")
-        .args(["generate", "iam-policy"])
-        .args(FLAGS)
-        .args(flags)
-        .output()?;
-    ensure!(output.status.success(), "{}", text(&output));
-    Ok(serde_json::from_slice(&output.stdout)?)
+    command.env_clear().env("AWS_EC2_METADATA_DISABLED", "true").args(["generate", "iam-policy"]);
+    Ok(serde_json::from_str(&run_command(command.args(FLAGS).args(flags))?)?)
 }
 
 fn actions(policy: &Value) -> Result<Vec<&str>> {

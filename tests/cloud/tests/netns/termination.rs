@@ -2,7 +2,7 @@
 
 use crate::{scale_to_zero, wait_terminated_by_hook};
 use anyhow::{Result, ensure};
-use e2d_testkit::wait_for;
+use e2d_testkit::wait_for_text;
 use e2d_tests_cloud::{Cluster, FLAGS, GROUP, Instance, TIMEOUT, e2d_image};
 use std::time::{Duration, Instant};
 
@@ -88,14 +88,7 @@ fn spot_interruption_loses_nothing() -> Result<()> {
 }
 
 fn wait_drained(cluster: &Cluster, instance: &Instance) -> Result<()> {
-    wait_for(TIMEOUT, "the node to drain", || {
-        ensure!(
-            cluster.log(instance)?.contains("drained; waiting for the instance to shut down"),
-            "{} has not drained",
-            instance.id
-        );
-        Ok(())
-    })?;
+    wait_for_text(TIMEOUT, "drained; waiting for the instance to shut down", || cluster.log(instance))?;
     ensure!(!cluster.serves(instance), "{} still serves", instance.id);
     Ok(())
 }

@@ -1,9 +1,9 @@
 //! The EC2 API fails for one zone, whose instances keep running.
 
-use crate::{idle_image, text};
+use crate::text;
 use anyhow::{Result, ensure};
 use e2d_testkit::wait_for;
-use e2d_tests_cloud::{Cluster, FLAGS, GROUP, Instance, TIMEOUT, e2d_image};
+use e2d_tests_cloud::{Cluster, FLAGS, GROUP, Instance, TIMEOUT, e2d_image, idle_image};
 use serde_json::Value;
 use std::time::Duration;
 

@@ -4,7 +4,7 @@ use super::{Change, EtcdCluster};
 use anyhow::{Context as _, Result, bail, ensure};
 use camino::Utf8PathBuf;
 use e2d_sim::raft::Refusal;
-use e2d_testkit::{EtcdVersion, LogGate, Network, Parts, Process, Scratch, wait_for};
+use e2d_testkit::{EtcdVersion, LogGate, Network, Parts, Process, Scratch, wait_for, wait_until};
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -23,7 +23,7 @@ pub(super) struct Real {
     network: Network,
     bin_dir: Utf8PathBuf,
     joined: Option<String>,
-    all_run: bool,
+    all_running: bool,
 }
 
 impl Real {
@@ -34,7 +34,7 @@ impl Real {
             network: Network::new(5)?,
             bin_dir: Parts::locate()?.etcd(version)?,
             joined: None,
-            all_run: false,
+            all_running: false,
         })
     }
 
@@ -105,8 +105,8 @@ impl EtcdCluster for Real {
         // The log is not checked for errors, because the script causes them deliberately.
         let log = self.scratch.path().join(format!("m{n}.txt"));
         self.running.insert(n, Process::spawn(&format!("m{n}"), &mut etcd, &log)?);
-        self.all_run = (1..=3).all(|n| self.running.contains_key(&n));
-        if self.all_run || self.joined.is_some() {
+        self.all_running = (1..=3).all(|n| self.running.contains_key(&n));
+        if self.all_running || self.joined.is_some() {
             std::thread::sleep(SETTLE_TIME);
         }
         Ok(())
@@ -114,7 +114,7 @@ impl EtcdCluster for Real {
 
     fn kill(&mut self, n: u8) -> Result<()> {
         drop(self.running.remove(&n).context("the member is not running")?);
-        self.all_run = false;
+        self.all_running = false;
         std::thread::sleep(SETTLE_TIME);
         Ok(())
     }
@@ -158,7 +158,7 @@ impl EtcdCluster for Real {
         let mut done = self.change(by, &add)?;
         // On a busy host, running members take longer to count as connected.
         let end = Instant::now() + ANSWER_TIMEOUT;
-        while self.all_run && done == Change::Refused(Refusal::Unhealthy) && Instant::now() < end {
+        while self.all_running && done == Change::Refused(Refusal::Unhealthy) && Instant::now() < end {
             std::thread::sleep(Duration::from_secs(1));
             done = self.change(by, &add)?;
         }
@@ -205,10 +205,7 @@ impl EtcdCluster for Real {
 
     fn is_removed(&mut self, n: u8) -> Result<bool> {
         let running = self.running.get_mut(&n).context("the member was not started")?;
-        let exited = wait_for(WRITE_TIMEOUT, "etcd to exit", || -> Result<()> {
-            ensure!(running.exit_status()?.is_some(), "etcd is still running");
-            Ok(())
-        });
+        let exited = wait_until(WRITE_TIMEOUT, "etcd to exit", || Ok(running.exit_status()?.is_some()));
         if exited.is_err() {
             return Ok(false);
         }

@@ -20,10 +20,7 @@ fn restore_waits_for_the_encryption_key() -> Result<()> {
     cluster.start(1)?;
     cluster.wait_healthy("after bootstrap")?;
     cluster.wait_for_snapshot()?;
-    cluster.power_off(1)?;
-    cluster.wipe(1)?;
-    let (_, backed_up) = cluster.latest_snapshot()?;
-    cluster.allow_loss_above(backed_up);
+    cluster.destroy_all_allowing_loss()?;
     for flags in [&[][..], &["--snapshot-key-file", &other]] {
         cluster.set_flags(1, flags);
         cluster.start(1)?;
@@ -48,16 +45,9 @@ fn restore_waits_for_the_encryption_key() -> Result<()> {
 /// so the nodes refuse it until an operator passes `--lineage`.
 #[test]
 fn backups_are_restorable_after_the_ca_is_lost() -> Result<()> {
-    let mut cluster = Setup::new("authority_lost", 3).store(Store::Bucket).with_tls().build()?;
-    cluster.start_all()?;
-    cluster.wait_healthy("after bootstrap")?;
+    let (mut cluster, _) = Setup::new("ca_lost", 3).store(Store::Bucket).with_tls().bootstrap()?;
     cluster.wait_for_snapshot()?;
-    for n in cluster.all() {
-        cluster.power_off(n)?;
-        cluster.wipe(n)?;
-    }
-    let (_, backed_up) = cluster.latest_snapshot()?;
-    cluster.allow_loss_above(backed_up);
+    cluster.destroy_all_allowing_loss()?;
     let lineage = cluster.lineage()?["lineage"].as_str().context("no lineage")?.to_owned();
     cluster.replace_ca()?;
     cluster.start_all()?;
@@ -65,9 +55,7 @@ fn backups_are_restorable_after_the_ca_is_lost() -> Result<()> {
         ensure!(code == Some(78) && cluster.log(n)?.contains(&lineage), "n{n}: {code:?}");
     }
     let key = cluster.dir().join("backup.key").to_string();
-    for n in cluster.all() {
-        cluster.set_flags(n, &["--snapshot-key-file", &key, "--lineage", &lineage]);
-    }
+    cluster.set_all_flags(&["--snapshot-key-file", &key, "--lineage", &lineage]);
     cluster.start_all()?;
     cluster.wait_healthy("with the new CA")?;
     cluster.assert_no_loss("although they were backed up")?;
@@ -78,9 +66,7 @@ fn backups_are_restorable_after_the_ca_is_lost() -> Result<()> {
 /// `--lineage`.
 #[test]
 fn lost_lineage_object_is_rebuilt_from_snapshots() -> Result<()> {
-    let mut cluster = Setup::new("record_lost", 3).snapshot_interval("1h").build()?;
-    cluster.start_all()?;
-    cluster.wait_healthy("after bootstrap")?;
+    let (mut cluster, _) = Setup::new("lineage_lost", 3).snapshot_interval("1h").bootstrap()?;
     cluster.wait_for_delta()?;
     let before = cluster.latest_revision();
     cluster.stop_all(Duration::ZERO)?;
@@ -103,9 +89,7 @@ fn lost_lineage_object_is_rebuilt_from_snapshots() -> Result<()> {
 /// S14 S17: if a running cluster's store is deleted, the cluster repopulates it once the directory exists again.
 #[test]
 fn deleted_store_is_repopulated() -> Result<()> {
-    let mut cluster = Setup::new("store_gone", 1).snapshot_interval("1h").build()?;
-    cluster.start(1)?;
-    cluster.wait_healthy("after bootstrap")?;
+    let (mut cluster, _) = Setup::new("store_gone", 1).snapshot_interval("1h").bootstrap()?;
     let store = cluster.dir().join("store");
     fs_err::remove_dir_all(&store)?;
     let commands = blocks(STORE_UNAVAILABLE);
@@ -137,10 +121,8 @@ fn wipe_and_restore(cluster: &mut Cluster, what: &str) -> Result<()> {
 /// writes may be lost.
 #[test]
 fn losing_all_machines_loses_at_most_two_seconds_of_writes() -> Result<()> {
-    let mut cluster = Setup::new("all_gone", 3).snapshot_interval("1h").build()?;
-    cluster.start_all()?;
-    cluster.wait_healthy("after bootstrap")?;
-    cluster.start_writing();
+    let (mut cluster, _) = Setup::new("all_gone", 3).snapshot_interval("1h").bootstrap()?;
+    cluster.start_writing()?;
     cluster.wait_for_delta()?;
     cluster.sleep(Duration::from_secs(3));
     cluster.stop_all(Duration::from_millis(400))?;
@@ -149,17 +131,11 @@ fn losing_all_machines_loses_at_most_two_seconds_of_writes() -> Result<()> {
 
     cluster.wait_for_delta()?;
     cluster.sleep(Duration::from_secs(3));
-    let (safe, before) = (cluster.last_write(), cluster.latest_revision());
+    let before = cluster.latest_revision();
     cluster.sleep(Duration::from_secs(2));
-    for n in cluster.all() {
-        cluster.power_off(n)?;
-    }
+    cluster.power_off_all()?;
     wipe_and_restore(&mut cluster, "after a power loss and a restore")?;
-    let lost = cluster.lost_writes()?;
-    ensure!(
-        lost.iter().all(|write| *write > safe),
-        "lost writes {lost:?}, although write {safe} was acknowledged two seconds before the power loss"
-    );
+    cluster.assert_no_loss_up_to(before, "that were acknowledged two seconds before the power loss")?;
     ensure!(cluster.header()?.1 > before, "the revision did not increase across the restore (S9)");
     cluster.finish(&log_gate())
 }

@@ -2,8 +2,8 @@
 
 use crate::log_gate;
 use anyhow::{Result, ensure};
-use e2d_testkit::wait_for;
-use e2d_tests_etcd::{Cluster, ENFORCE_PERMISSIONS, Setup, Store, WAIT_TIMEOUT, copy, set_mode};
+use e2d_testkit::{copy, set_mode, wait_for};
+use e2d_tests_etcd::{Cluster, ENFORCE_PERMISSIONS, Setup, Store, WAIT_TIMEOUT};
 use std::time::Duration;
 
 /// The logged action that starts a bootstrap.
@@ -12,8 +12,7 @@ const BOOTSTRAP: &str = "begin bootstrap of epoch";
 /// Checks that exactly one cluster has ever existed, and that it was bootstrapped once.
 fn assert_single_bootstrap(cluster: &Cluster) -> Result<()> {
     ensure!(cluster.all().any(|n| cluster.log(n).is_ok_and(|log| log.contains(BOOTSTRAP))), "no bootstrap was logged");
-    let cluster_ids = cluster.logged_cluster_ids()?;
-    ensure!(cluster_ids.len() == 1, "etcd has run in the clusters {cluster_ids:?}");
+    cluster.assert_single_cluster()?;
     let lineage = cluster.lineage()?;
     let is_first_epoch = lineage["epoch"] == 1 && lineage["history"].as_array().is_some_and(Vec::is_empty);
     ensure!(is_first_epoch && lineage["state"] == "live", "the lineage is {lineage}");
@@ -53,7 +52,7 @@ fn staggered_nodes_bootstrap_one_cluster() -> Result<()> {
 /// heals.
 #[test]
 fn partitioned_nodes_bootstrap_one_cluster() -> Result<()> {
-    let mut cluster = Setup::new("blind", 3).build()?;
+    let mut cluster = Setup::new("partitioned", 3).build()?;
     let pairs = [(1, 2), (1, 3), (2, 3)];
     for (a, b) in pairs {
         cluster.network().cut(a, b)?;
@@ -83,7 +82,7 @@ fn partitioned_nodes_bootstrap_one_cluster() -> Result<()> {
 /// not shared, and exit before any etcd has started.
 #[test]
 fn unshared_store_directories_block_bootstrap() -> Result<()> {
-    let mut cluster = Setup::new("private_folders", 3).store(Store::Private).build()?;
+    let mut cluster = Setup::new("private_directories", 3).store(Store::Private).build()?;
     cluster.start_all()?;
     let refused = cluster.wait_for_exits(3)?;
     for (n, code) in refused {
@@ -99,7 +98,7 @@ fn unshared_store_directories_block_bootstrap() -> Result<()> {
 /// once the store is usable.
 #[test]
 fn unusable_store_is_not_treated_as_empty() -> Result<()> {
-    let mut cluster = Setup::new("store_trouble", 3).build()?;
+    let mut cluster = Setup::new("unusable_store", 3).build()?;
     let store = cluster.dir().join("mnt/store");
     cluster.set_store_dir(&store);
     for n in cluster.all() {
@@ -118,7 +117,7 @@ fn unusable_store_is_not_treated_as_empty() -> Result<()> {
     all_wait(&cluster, "StoreUnreachable", "mnt/store does not exist")?;
 
     fs_err::create_dir(cluster.dir().join("mnt"))?;
-    fs_err::write(&store, "a file where a folder was")?;
+    fs_err::write(&store, "not a directory")?;
     all_wait(&cluster, "StoreInvalid", "Not a directory")?;
 
     fs_err::remove_file(&store)?;
@@ -128,15 +127,15 @@ fn unusable_store_is_not_treated_as_empty() -> Result<()> {
 
     // Fill the directory while it is moved away, so that no node sees it empty.
     set_mode(&store, 0o700)?;
-    fs_err::rename(&store, store.with_extension("aside"))?;
+    fs_err::rename(&store, store.with_extension("moved"))?;
     all_wait(&cluster, "StoreUnreachable", "mnt/store does not exist")?;
-    let snapshot_dir = store.with_extension("aside").join("archives/00000000000000000001");
+    let snapshot_dir = store.with_extension("moved").join("archives/00000000000000000001");
     fs_err::create_dir_all(&snapshot_dir)?;
     let name = format!("{:020}-{:032x}", 7, 7);
     for extension in ["db.zst", "manifest", "check"] {
         fs_err::write(snapshot_dir.join(format!("{name}.{extension}")), "damaged")?;
     }
-    fs_err::rename(store.with_extension("aside"), &store)?;
+    fs_err::rename(store.with_extension("moved"), &store)?;
     all_wait(&cluster, "OrphanedBackups", "")?;
 
     let lineage = store.join("lineage");
@@ -176,16 +175,11 @@ fn an_empty_mount_point_is_not_an_empty_store() -> Result<()> {
 /// starts, the status gives the reason, and the restore proceeds automatically once the store is repaired.
 #[test]
 fn restore_waits_for_a_missing_or_corrupt_store() -> Result<()> {
-    let mut cluster = Setup::new("store_away", 3).build()?;
-    cluster.start_all()?;
-    let before = cluster.wait_healthy("after bootstrap")?;
+    let (mut cluster, before) = Setup::new("missing_store", 3).bootstrap()?;
     let (id, _) = cluster.header()?;
     cluster.wait_for_snapshot()?;
-    for n in cluster.all() {
-        cluster.power_off(n)?;
-        cluster.wipe(n)?;
-    }
-    let (store, moved) = (cluster.dir().join("store"), cluster.dir().join("away"));
+    cluster.destroy_all()?;
+    let (store, moved) = (cluster.dir().join("store"), cluster.dir().join("moved"));
     fs_err::rename(&store, &moved)?;
     cluster.start_all()?;
     cluster.all().try_for_each(|n| cluster.wait_for_reason_with(n, "StoreUnreachable", "does not exist"))?;

@@ -14,22 +14,13 @@ fn three_nodes_with_s3_form_heal_and_restore() -> Result<()> {
 /// starts: the nodes report what they wait for, and restore automatically when S3 returns.
 #[test]
 fn s3_outage_blocks_a_restore_but_not_a_restart() -> Result<()> {
-    let mut cluster = Setup::new("bucket_away", 3).store(Store::Bucket).build()?;
-    cluster.start_all()?;
-    let initial = cluster.wait_healthy("after bootstrap")?;
+    let (mut cluster, initial) = Setup::new("s3_outage", 3).store(Store::Bucket).bootstrap()?;
     cluster.wait_for_snapshot()?;
     cluster.kill_s3()?;
-    for n in cluster.all() {
-        cluster.power_off(n)?;
-    }
+    cluster.power_off_all()?;
     cluster.start_all()?;
-    ensure!(cluster.wait_healthy("without S3")? == initial, "a member was replaced");
-    for n in cluster.all() {
-        cluster.power_off(n)?;
-        cluster.wipe(n)?;
-    }
-    let (_, backed_up) = cluster.latest_snapshot()?;
-    cluster.allow_loss_above(backed_up);
+    cluster.wait_same_members(&initial, "without S3")?;
+    cluster.destroy_all_allowing_loss()?;
     cluster.start_all()?;
     cluster.all().try_for_each(|n| cluster.wait_for_reason(n, "StoreUnreachable"))?;
     ensure!(cluster.write().is_err(), "the cluster accepted a write");

@@ -2,8 +2,8 @@
 
 use crate::log_gate;
 use anyhow::{Result, ensure};
-use e2d_testkit::wait_for;
-use e2d_tests_etcd::{Cluster, Setup, WAIT_TIMEOUT, set_mode};
+use e2d_testkit::{wait_for, write_executable};
+use e2d_tests_etcd::{Cluster, Setup, WAIT_TIMEOUT};
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
@@ -17,8 +17,7 @@ fn start_with_cloud_program(cluster: &mut Cluster, machines: RangeInclusive<u8>,
             "#!/bin/sh\n[ $# -gt 0 ] || echo i-{n}\n\
              for name; do if [ -e {dir}/$name ]; then echo $name gone; else echo $name running; fi; done\n"
         );
-        fs_err::write(&cloud, script)?;
-        set_mode(&cloud, 0o755)?;
+        write_executable(&cloud, script)?;
         cluster.set_flags(n, &[&["--cloud-program", cloud.as_str()], more].concat());
     }
     cluster.start_all()?;
@@ -32,8 +31,7 @@ fn start_with_cloud_program(cluster: &mut Cluster, machines: RangeInclusive<u8>,
 
 /// Terminates a machine: powers it off, wipes its disk, and makes the fake `--cloud-program` report it as gone.
 fn terminate(cluster: &mut Cluster, n: u8) -> Result<()> {
-    cluster.power_off(n)?;
-    cluster.wipe(n)?;
+    cluster.destroy(n)?;
     Ok(fs_err::write(cluster.dir().join(format!("i-{n}")), "")?)
 }
 
@@ -48,7 +46,7 @@ fn wait_for_voters(cluster: &Cluster, number: usize) -> Result<()> {
 /// S12: a machine that the cloud reports as terminated is removed long before `--health-check-timeout` expires.
 #[test]
 fn terminated_machine_is_removed_before_the_timeout() -> Result<()> {
-    let mut cluster = Setup::new("ended", 3).health_check_timeout("1h").build()?;
+    let mut cluster = Setup::new("terminated", 3).health_check_timeout("1h").build()?;
     start_with_cloud_program(&mut cluster, 1..=3, &[])?;
     terminate(&mut cluster, 3)?;
     wait_for_voters(&cluster, 2)?;
@@ -60,11 +58,11 @@ fn terminated_machine_is_removed_before_the_timeout() -> Result<()> {
 #[test]
 fn quorum_is_recovered_after_a_majority_is_terminated() -> Result<()> {
     let mut cluster =
-        Setup::new("ended_two", 3).spares(2).health_check_timeout("1h").snapshot_interval("1h").build()?;
+        Setup::new("two_terminated", 3).spares(2).health_check_timeout("1h").snapshot_interval("1h").build()?;
     let store = cluster.dir().join("store");
     cluster.set_store_dir(&store);
     start_with_cloud_program(&mut cluster, 1..=5, &["--quorum-loss-policy", "auto", "--delta-interval", "0"])?;
-    cluster.start_writing();
+    cluster.start_writing()?;
     cluster.sleep(Duration::from_secs(3));
     for (gone, new) in [(2, 4), (3, 5)] {
         terminate(&mut cluster, gone)?;

@@ -2,8 +2,8 @@
 
 use crate::log_gate;
 use anyhow::{Result, ensure};
-use e2d_testkit::{EtcdVersion, wait_for};
-use e2d_tests_etcd::{ENFORCE_PERMISSIONS, Setup, WAIT_TIMEOUT, copy, flip_a_byte, set_mode, truncate};
+use e2d_testkit::{EtcdVersion, copy, set_mode, wait_for};
+use e2d_tests_etcd::{ENFORCE_PERMISSIONS, Setup, WAIT_TIMEOUT, flip_a_byte, truncate};
 use std::time::Duration;
 
 /// S3 S6 S22: e2d adopts a running plain etcd 3.4 cluster of one or three members, one machine at a time. The data and
@@ -15,25 +15,23 @@ fn plain_etcd_is_adopted() -> Result<()> {
         let mut plain = cluster.start_plain()?;
         let members = cluster.wait_healthy("under plain etcd")?;
         let (id, _) = cluster.header()?;
-        cluster.start_writing();
+        cluster.start_writing()?;
         // Migrate one machine at a time. e2d refuses to start while the plain etcd is still running.
         for (n, etcd) in (1..).zip(&mut plain) {
             cluster.start(n)?;
             let status = cluster.wait_for_exit(n)?;
             ensure!(status.code() == Some(75), "e2d exited with {status} while plain etcd was running");
             ensure!(etcd.exit_status()?.is_none(), "the plain etcd has exited");
-            etcd.terminate()?;
-            etcd.wait(WAIT_TIMEOUT)?;
+            etcd.stop(WAIT_TIMEOUT)?;
             cluster.start(n)?;
-            ensure!(cluster.wait_healthy("with e2d on one more machine")? == members, "the members have changed");
+            cluster.wait_same_members(&members, "with e2d on one more machine")?;
         }
         ensure!(cluster.header()?.0 == id, "the cluster ID changed");
         cluster.assert_no_loss("during the adoption")?;
         cluster.wait_for_snapshot()?;
         ensure!(cluster.lineage()?["claim"]["kind"] == "adopt", "the lineage is {}", cluster.lineage()?);
         if size > 1 {
-            cluster.power_off(3)?;
-            cluster.wipe(3)?;
+            cluster.destroy(3)?;
             cluster.start(3)?;
             cluster.wait_one_replaced(&members, "after one disk was lost")?;
             cluster.assert_no_loss("after replacing a member of the adopted cluster")?;
@@ -48,9 +46,7 @@ fn plain_etcd_is_adopted() -> Result<()> {
 fn data_of_a_newer_etcd_is_refused() -> Result<()> {
     use EtcdVersion::{V3_4, V3_5, V3_6, V3_7};
     for (newer, older) in [(V3_7, &[V3_6][..]), (V3_6, &[V3_5, V3_4])] {
-        let mut cluster = Setup::new("newer_data", 1).version(newer).build()?;
-        cluster.start(1)?;
-        let members = cluster.wait_healthy("on the newer etcd")?;
+        let (mut cluster, members) = Setup::new("newer_data", 1).version(newer).bootstrap()?;
         cluster.e2d(1)?.terminate()?;
         cluster.wait_for_exit(1)?;
         for &older in older {
@@ -62,7 +58,7 @@ fn data_of_a_newer_etcd_is_refused() -> Result<()> {
         }
         cluster.install_etcd(1, newer)?;
         cluster.start(1)?;
-        ensure!(cluster.wait_healthy("back on the newer etcd")? == members, "the member ID changed");
+        cluster.wait_same_members(&members, "back on the newer etcd")?;
         cluster.assert_no_loss("after an older etcd was refused")?;
         cluster.finish(&log_gate().allow("DataTooNew", "the test provokes this error"))?;
     }
@@ -73,10 +69,8 @@ fn data_of_a_newer_etcd_is_refused() -> Result<()> {
 /// resyncs from the quorum.
 #[test]
 fn member_with_corrupt_data_is_resynced() -> Result<()> {
-    let mut cluster = Setup::new("damaged", 3).build()?;
-    cluster.start_all()?;
-    cluster.wait_healthy("after bootstrap")?;
-    cluster.start_writing();
+    let (mut cluster, _) = Setup::new("damaged", 3).bootstrap()?;
+    cluster.start_writing()?;
     for (what, file, truncate_to) in [
         ("a flipped byte in the WAL", ".wal", None),
         ("an emptied WAL", ".wal", Some(0)),
@@ -101,9 +95,7 @@ fn member_with_corrupt_data_is_resynced() -> Result<()> {
 /// quarantined, the status names the file, and the member resumes with the same ID once the permissions are fixed.
 #[test]
 fn permission_error_is_not_treated_as_corruption() -> Result<()> {
-    let mut cluster = Setup::new("forbidden", 3).build()?;
-    cluster.start_all()?;
-    let members = cluster.wait_healthy("after bootstrap")?;
+    let (mut cluster, members) = Setup::new("forbidden", 3).bootstrap()?;
     cluster.set_wrapper(3, &ENFORCE_PERMISSIONS);
     for (file, duration) in [("/db", Duration::ZERO), (".wal", Duration::from_secs(62))] {
         cluster.power_off(3)?;
@@ -115,7 +107,7 @@ fn permission_error_is_not_treated_as_corruption() -> Result<()> {
         cluster.sleep(duration);
         ensure!(cluster.quarantined(3)?.is_empty(), "data was quarantined because of a permission error");
         files.iter().try_for_each(|file| set_mode(file, 0o600))?;
-        ensure!(cluster.wait_healthy("once the files are readable")? == members, "the members have changed");
+        cluster.wait_same_members(&members, "once the files are readable")?;
     }
     cluster.finish(&log_gate())
 }
@@ -123,9 +115,7 @@ fn permission_error_is_not_treated_as_corruption() -> Result<()> {
 /// S6 S21: if the only copy of the data is corrupt, e2d leaves it in place and reports `DataCorrupt`.
 #[test]
 fn corrupt_data_of_a_single_node_is_kept() -> Result<()> {
-    let mut cluster = Setup::new("only_data", 1).build()?;
-    cluster.start(1)?;
-    cluster.wait_healthy("after bootstrap")?;
+    let (mut cluster, _) = Setup::new("only_data", 1).bootstrap()?;
     cluster.power_off(1)?;
     let logs = cluster.etcd_files(1, ".wal")?;
     logs.iter().try_for_each(|log| truncate(log, 0))?;
@@ -139,13 +129,11 @@ fn corrupt_data_of_a_single_node_is_kept() -> Result<()> {
 /// S3 S11: a disk that is rolled back to an older copy never runs under its old member ID.
 #[test]
 fn rolled_back_disk_rejoins_as_a_new_member() -> Result<()> {
-    let mut cluster = Setup::new("went_back", 3).build()?;
-    cluster.start_all()?;
-    let members = cluster.wait_healthy("after bootstrap")?;
-    cluster.start_writing();
+    let (mut cluster, members) = Setup::new("rolled_back", 3).bootstrap()?;
+    cluster.start_writing()?;
     let old = cluster.dir().join("old");
     cluster.power_off(3)?;
-    copy(cluster.disk(3), &old)?;
+    copy(cluster.data_dir(3), &old)?;
     cluster.start(3)?;
     cluster.wait_healthy("after the disk was copied")?;
     let before = cluster.acknowledged();
@@ -153,9 +141,8 @@ fn rolled_back_disk_rejoins_as_a_new_member() -> Result<()> {
         ensure!(cluster.acknowledged() > before + 100, "{} of {before} + 100", cluster.acknowledged());
         Ok(())
     })?;
-    cluster.power_off(3)?;
-    cluster.wipe(3)?;
-    copy(&old, cluster.disk(3))?;
+    cluster.destroy(3)?;
+    copy(&old, cluster.data_dir(3))?;
     cluster.start(3)?;
     cluster.wait_one_replaced(&members, "after a disk was rolled back")?;
     cluster.assert_no_loss("after a disk was rolled back")?;
@@ -166,19 +153,16 @@ fn rolled_back_disk_rejoins_as_a_new_member() -> Result<()> {
 /// discards that data. Once an operator moves it away, the backups are restored.
 #[test]
 fn single_disk_older_than_its_backups_waits_for_an_operator() -> Result<()> {
-    let mut cluster = Setup::new("older_than_store", 1).build()?;
-    cluster.start(1)?;
-    cluster.wait_healthy("after bootstrap")?;
-    let [old, moved] = ["old", "aside"].map(|name| cluster.dir().join(name));
+    let (mut cluster, _) = Setup::new("older_than_store", 1).bootstrap()?;
+    let [old, moved] = ["old", "moved"].map(|name| cluster.dir().join(name));
     cluster.power_off(1)?;
-    copy(cluster.disk(1), &old)?;
+    copy(cluster.data_dir(1), &old)?;
     cluster.start(1)?;
     cluster.wait_serving("after the disk was copied")?;
     cluster.wait_for_snapshot()?;
     let newest = cluster.latest_revision();
-    cluster.power_off(1)?;
-    cluster.wipe(1)?;
-    copy(&old, cluster.disk(1))?;
+    cluster.destroy(1)?;
+    copy(&old, cluster.data_dir(1))?;
     cluster.start(1)?;
     cluster.wait_for_reason_with(1, "DiskRolledBack", "older than snapshot")?;
     cluster.sleep(Duration::from_secs(5));
@@ -189,7 +173,7 @@ fn single_disk_older_than_its_backups_waits_for_an_operator() -> Result<()> {
         cluster.latest_snapshot()?.1
     );
     cluster.ensure_off(1)?;
-    fs_err::rename(cluster.disk(1), moved)?;
+    fs_err::rename(cluster.data_dir(1), moved)?;
     cluster.start(1)?;
     cluster.wait_healthy("after a restore from the backups")?;
     cluster.assert_no_loss("after a disk was rolled back")?;
@@ -200,28 +184,22 @@ fn single_disk_older_than_its_backups_waits_for_an_operator() -> Result<()> {
 /// third node detects that, so they never serve stale data. The cluster recovers when one of the current disks returns.
 #[test]
 fn two_rolled_back_disks_do_not_form_a_quorum() -> Result<()> {
-    let mut cluster = Setup::new("two_went_back", 3).build()?;
-    cluster.start_all()?;
-    let members = cluster.wait_healthy("after bootstrap")?;
+    let (mut cluster, members) = Setup::new("two_rolled_back", 3).bootstrap()?;
     let path = |age: &str, n: u8| cluster.dir().join(format!("{age}-{n}"));
     let [old, new] = ["old", "new"].map(|age| [1, 2].map(|n| (n, path(age, n))));
-    for n in cluster.all() {
-        cluster.power_off(n)?;
-    }
+    cluster.power_off_all()?;
     for (n, copied) in &old {
-        copy(cluster.disk(*n), copied)?;
+        copy(cluster.data_dir(*n), copied)?;
     }
     cluster.start_all()?;
     cluster.wait_healthy("after the disks were copied")?;
     for _ in 0..100 {
         cluster.write()?;
     }
-    for n in cluster.all() {
-        cluster.power_off(n)?;
-    }
+    cluster.power_off_all()?;
     for ((n, copied), (_, current)) in old.iter().zip(&new) {
-        fs_err::rename(cluster.disk(*n), current)?;
-        copy(copied, cluster.disk(*n))?;
+        fs_err::rename(cluster.data_dir(*n), current)?;
+        copy(copied, cluster.data_dir(*n))?;
     }
     cluster.start_all()?;
     for n in [1, 2] {
@@ -233,7 +211,7 @@ fn two_rolled_back_disks_do_not_form_a_quorum() -> Result<()> {
     let (n, current) = &new[0];
     cluster.ensure_off(*n)?;
     cluster.wipe(*n)?;
-    copy(current, cluster.disk(*n))?;
+    copy(current, cluster.data_dir(*n))?;
     cluster.start(*n)?;
     cluster.wait_one_replaced(&members, "after an up-to-date disk returned")?;
     cluster.assert_no_loss("after two disks were rolled back")?;
@@ -244,12 +222,8 @@ fn two_rolled_back_disks_do_not_form_a_quorum() -> Result<()> {
 /// the original keeps its member ID.
 #[test]
 fn cloned_disk_that_boots_first_starts_no_etcd() -> Result<()> {
-    let mut cluster = Setup::new("copy_first", 3).spares(1).build()?;
-    cluster.start_all()?;
-    let members = cluster.wait_healthy("after bootstrap")?;
-    for n in cluster.all() {
-        cluster.power_off(n)?;
-    }
+    let (mut cluster, members) = Setup::new("copy_first", 3).spares(1).bootstrap()?;
+    cluster.power_off_all()?;
     cluster.clone_machine(3, 4)?;
     for n in [4, 1] {
         cluster.start(n)?;
@@ -262,7 +236,7 @@ fn cloned_disk_that_boots_first_starts_no_etcd() -> Result<()> {
     for n in [2, 3] {
         cluster.start(n)?;
     }
-    ensure!(cluster.wait_healthy("after the original machine started")? == members, "the members have changed");
+    cluster.wait_same_members(&members, "after the original machine started")?;
     ensure!(cluster.etcd_pid(4).is_err(), "the clone is running etcd");
     cluster.assert_no_loss("after a disk was cloned")?;
     cluster.finish(&log_gate().allow("GossipDuplicateNode", "the test provokes this error"))
@@ -271,10 +245,8 @@ fn cloned_disk_that_boots_first_starts_no_etcd() -> Result<()> {
 /// S1 S11: a clone of a machine's disk on another machine starts no second etcd, and does not disturb the original.
 #[test]
 fn cloned_disk_does_not_duplicate_a_running_member() -> Result<()> {
-    let mut cluster = Setup::new("cloned", 3).spares(1).build()?;
-    cluster.start_all()?;
-    let members = cluster.wait_healthy("after bootstrap")?;
-    cluster.start_writing();
+    let (mut cluster, members) = Setup::new("cloned", 3).spares(1).bootstrap()?;
+    cluster.start_writing()?;
     cluster.power_off(3)?;
     cluster.clone_machine(3, 4)?;
     cluster.start(3)?;
@@ -289,10 +261,10 @@ fn cloned_disk_does_not_duplicate_a_running_member() -> Result<()> {
         );
         Ok(())
     })?;
-    ensure!(cluster.wait_healthy("while the clone is running")? == members, "the members have changed");
+    cluster.wait_same_members(&members, "while the clone is running")?;
     cluster.sleep(Duration::from_secs(15));
     ensure!(cluster.etcd_pid(4).is_err(), "the clone is running etcd");
-    ensure!(cluster.wait_healthy("after the clone has run for a while")? == members, "the members have changed");
+    cluster.wait_same_members(&members, "after the clone has run for a while")?;
     cluster.assert_no_loss("after a disk was cloned")?;
     cluster.finish(&log_gate().allow("GossipDuplicateNode", "the test provokes this error"))
 }

@@ -2,17 +2,14 @@
 
 use crate::log_gate;
 use anyhow::{Result, ensure};
-use e2d_testkit::{EtcdVersion, Parts, wait_for};
+use e2d_testkit::{EtcdVersion, Parts, wait_for_text};
 use e2d_tests_etcd::{Cluster, Setup, WAIT_TIMEOUT};
 use serde_json::Value;
 
 /// Waits until a node's health has this reason code, and its message contains `detail`.
 fn wait_for_health(cluster: &Cluster, n: u8, reason: &str, detail: &str) -> Result<Value> {
-    wait_for(WAIT_TIMEOUT, &format!("n{n} to report {reason}"), || -> Result<Value> {
-        let status = cluster.status(n)?;
-        let health = &status["health"];
-        ensure!(health["reason"] == reason && health["message"].to_string().contains(detail), "{status:#}");
-        Ok(status)
+    cluster.wait_status(n, &format!("the health reason {reason:?}"), |status| {
+        status["health"]["reason"] == reason && status["health"]["message"].to_string().contains(detail)
     })
 }
 
@@ -32,7 +29,7 @@ fn doctor(cluster: &Cluster, n: u8) -> Result<(Option<i32>, String)> {
          --server-key n{n}/server.key",
         cluster.network().node(n).address(),
         peers.join(","),
-        cluster.disk(n),
+        cluster.data_dir(n),
         Parts::locate()?.etcd(EtcdVersion::DEFAULT)?,
     );
     e2d(cluster, n, &line)
@@ -117,10 +114,7 @@ fn single_node_with_a_full_disk_advises_freeing_space() -> Result<()> {
     let members = cluster.wait_healthy("at bootstrap")?;
 
     cluster.kill_etcd(1)?;
-    wait_for(WAIT_TIMEOUT, "the kill to be logged with its cause", || -> Result<()> {
-        ensure!(cluster.log(1)?.contains("etcd was killed (signal 9); check `dmesg`"));
-        Ok(())
-    })?;
+    wait_for_text(WAIT_TIMEOUT, "etcd was killed (signal 9); check `dmesg`", || cluster.log(1))?;
     cluster.wait_healthy("after the kill")?;
 
     let filler = cluster.fill_disk(1, "n1/e2d")?;
@@ -129,10 +123,8 @@ fn single_node_with_a_full_disk_advises_freeing_space() -> Result<()> {
         (0..200).any(|n| cluster.etcdctl(&["put", &format!("bulk/{n}"), &value]).is_err()),
         "no write failed on the full disk"
     );
-    let status = wait_for(WAIT_TIMEOUT, "the status to advise freeing disk space", || -> Result<Value> {
-        let status = cluster.status(1)?;
-        ensure!(status["advice"][0].to_string().contains("free at least 256 MiB"), "{status:#}");
-        Ok(status)
+    let status = cluster.wait_status(1, "the advice to free disk space", |status| {
+        status["advice"][0].to_string().contains("free at least 256 MiB")
     })?;
     ensure!(
         status["health"]["state"] == "unavailable" && status["health"]["next"].to_string().contains("df -h"),
@@ -140,7 +132,7 @@ fn single_node_with_a_full_disk_advises_freeing_space() -> Result<()> {
     );
     ensure!(status["fixes"].as_array().into_iter().flatten().all(|fix| fix["command"] == ""), "{status:#}");
     fs_err::remove_file(filler)?;
-    ensure!(cluster.wait_healthy("with free space")? == members, "the member has changed");
+    cluster.wait_same_members(&members, "with free space")?;
     cluster.assert_no_loss("after a disk filled up")?;
     let because = "the disk is full";
     let gate = log_gate()

@@ -2,8 +2,8 @@
 
 use crate::log_gate;
 use anyhow::{Result, ensure};
-use e2d_testkit::{EtcdVersion, wait_for};
-use e2d_tests_etcd::{Cluster, Setup, WAIT_TIMEOUT, copy};
+use e2d_testkit::{EtcdVersion, copy, wait_for};
+use e2d_tests_etcd::{Cluster, Setup, WAIT_TIMEOUT};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -18,11 +18,10 @@ const HEALTH_CHECK_TIMEOUT: Duration = Duration::from_secs(10);
 /// Revisions never decrease, and the cluster heals without an operator.
 #[test]
 fn three_nodes_under_every_fault() -> Result<()> {
-    let mut cluster = Setup::new("every_fault", 3).version(EtcdVersion::for_long_scenarios()?).build()?;
-    cluster.start_all()?;
-    let initial = cluster.wait_healthy("after bootstrap")?;
+    let (mut cluster, initial) =
+        Setup::new("every_fault", 3).version(EtcdVersion::for_long_scenarios()?).bootstrap()?;
     let (id, _) = cluster.header()?;
-    cluster.start_writing();
+    cluster.start_writing()?;
 
     for n in cluster.all() {
         power_cycle(&mut cluster, &[n])?;
@@ -52,8 +51,7 @@ fn three_nodes_under_every_fault() -> Result<()> {
     ensure!(cluster.quarantined(frozen)?.len() == 1, "the frozen member's data was not quarantined");
     cluster.assert_no_loss("after a freeze")?;
 
-    cluster.power_off(3)?;
-    cluster.wipe(3)?;
+    cluster.destroy(3)?;
     cluster.wait_serving("with one machine down and its disk wiped")?;
     cluster.start(3)?;
     let before = cluster.wait_one_replaced(&before, "after one disk was lost")?;
@@ -62,7 +60,7 @@ fn three_nodes_under_every_fault() -> Result<()> {
 
     let old_disk = cluster.dir().join("kept");
     cluster.power_off(3)?;
-    copy(cluster.disk(3), &old_disk)?;
+    copy(cluster.data_dir(3), &old_disk)?;
     cluster.start(3)?;
     cluster.wait_healthy("after the disk was copied")?;
     let quarantined = cluster.quarantined(3)?.len();
@@ -72,9 +70,8 @@ fn three_nodes_under_every_fault() -> Result<()> {
     // A disk from the previous epoch reappears on its original machine.
     let restored = cluster.voters()?;
     let written = cluster.snapshot_files(1)?;
-    cluster.power_off(3)?;
-    cluster.wipe(3)?;
-    copy(&old_disk, cluster.disk(3))?;
+    cluster.destroy(3)?;
+    copy(&old_disk, cluster.data_dir(3))?;
     cluster.wait_serving("while a machine has a disk of the previous epoch")?;
     cluster.start(3)?;
     cluster.wait_one_replaced(&restored, "after a disk of the previous epoch returned")?;
@@ -89,20 +86,18 @@ fn three_nodes_under_every_fault() -> Result<()> {
 /// a partition from the leader only, a blocked etcd peer port, and a blocked gossip port.
 #[test]
 fn member_reachable_by_gossip_or_raft_is_not_removed() -> Result<()> {
-    let mut cluster = Setup::new("heard", 3).version(EtcdVersion::for_long_scenarios()?).build()?;
-    cluster.start_all()?;
-    let initial = cluster.wait_healthy("after bootstrap")?;
-    cluster.start_writing();
+    let (mut cluster, initial) = Setup::new("reachable", 3).version(EtcdVersion::for_long_scenarios()?).bootstrap()?;
+    cluster.start_writing()?;
     let cut_off = |cluster: &Cluster, n: u8, port: u16| -> Result<()> {
         let mut others = cluster.all().filter(|&other| other != n);
         Ok(others.try_for_each(|other| cluster.network().cut_port(n, other, port))?)
     };
-    for what in ["the leader and another apart", "one without etcd's port", "one without gossip's port"] {
+    for what in ["a partition from the leader", "a blocked peer port", "a blocked gossip port"] {
         let leader = cluster.leader()?;
         let other = leader % 3 + 1;
         match what {
-            "the leader and another apart" => cluster.network().cut(leader, other)?,
-            "one without etcd's port" => cut_off(&cluster, other, 2380)?,
+            "a partition from the leader" => cluster.network().cut(leader, other)?,
+            "a blocked peer port" => cut_off(&cluster, other, 2380)?,
             _ => cut_off(&cluster, other, 7980)?,
         }
         cluster.sleep(HEALTH_CHECK_TIMEOUT * 3 / 2);
@@ -121,11 +116,9 @@ fn member_reachable_by_gossip_or_raft_is_not_removed() -> Result<()> {
 /// serving, no acknowledged write is lost, and the cluster heals without an operator.
 #[test]
 fn five_nodes_survive_two_failures() -> Result<()> {
-    let mut cluster = Setup::new("five", 5).version(EtcdVersion::for_long_scenarios()?).build()?;
-    cluster.start_all()?;
-    let initial = cluster.wait_healthy("after bootstrap")?;
+    let (mut cluster, initial) = Setup::new("five", 5).version(EtcdVersion::for_long_scenarios()?).bootstrap()?;
     let (id, _) = cluster.header()?;
-    cluster.start_writing();
+    cluster.start_writing()?;
 
     let leader = cluster.leader()?;
     power_cycle(&mut cluster, &[leader, leader % 5 + 1])?;
@@ -140,8 +133,7 @@ fn five_nodes_survive_two_failures() -> Result<()> {
 
     let two = [2, 4];
     for n in two {
-        cluster.power_off(n)?;
-        cluster.wipe(n)?;
+        cluster.destroy(n)?;
     }
     cluster.wait_serving("with two machines down and their disks wiped")?;
     for n in two {
@@ -170,12 +162,7 @@ fn restore_after_losing_every_disk(cluster: &mut Cluster, before: &BTreeSet<u64>
     wait_for(WAIT_TIMEOUT, "a write under /_e2d", || cluster.etcdctl(&["put", "/_e2d/volatile", "x"]))?;
     cluster.wait_serving("after a write under /_e2d")?;
     cluster.wait_for_snapshot()?;
-    for n in cluster.all() {
-        cluster.power_off(n)?;
-        cluster.wipe(n)?;
-    }
-    let (_, backed_up) = cluster.latest_snapshot()?;
-    cluster.allow_loss_above(backed_up);
+    cluster.destroy_all_allowing_loss()?;
     cluster.start_all()?;
     cluster.wait_all_replaced(before, "after every disk was lost")?;
     let read = |what: &[&str]| wait_for(WAIT_TIMEOUT, "e2d's keys", || cluster.etcdctl(&[&["get"], what].concat()));

@@ -3,8 +3,8 @@
 use crate::log_gate;
 use anyhow::{Result, ensure};
 use e2d_pki::leaf;
-use e2d_testkit::{LogGate, wait_for};
-use e2d_tests_etcd::{CertificateFault, Cluster, ENFORCE_PERMISSIONS, Setup, WAIT_TIMEOUT, set_mode};
+use e2d_testkit::{LogGate, set_mode, wait_for, wait_for_text};
+use e2d_tests_etcd::{CertificateFault, Cluster, ENFORCE_PERMISSIONS, Setup, WAIT_TIMEOUT};
 use jiff::SignedDuration;
 use std::time::Duration;
 
@@ -24,7 +24,7 @@ fn unusable_etcd_binary_is_refused() -> Result<()> {
     assert_start_refused(&mut cluster, "EtcdBinaryUnusable", "unsupported version; install etcd 3.4 to 3.7")?;
     fs_err::write(&etcd, "#!/bin/sh\nexit 3\n")?;
     assert_start_refused(&mut cluster, "EtcdBinaryUnusable", "unsupported version; install etcd 3.4 to 3.7")?;
-    ensure!(!cluster.disk(1).join("member").exists(), "etcd's member directory was created");
+    ensure!(!cluster.data_dir(1).join("member").exists(), "etcd's member directory was created");
     cluster.finish(&LogGate::new())
 }
 
@@ -53,14 +53,11 @@ fn invalid_certificates_are_refused() -> Result<()> {
         }
         cluster.set_certificate_fault(file, CertificateFault::Valid)?;
     }
-    ensure!(!cluster.disk(1).join("member").exists(), "etcd's member directory was created");
+    ensure!(!cluster.data_dir(1).join("member").exists(), "etcd's member directory was created");
     cluster.set_certificate_fault("server", CertificateFault::OtherHost)?;
     let warning = "certificate has no SAN for this node's IP address";
     cluster.start(1)?;
-    wait_for(WAIT_TIMEOUT, "e2d to warn about the SAN", || -> Result<()> {
-        ensure!(cluster.log(1)?.contains(warning), "the log lacks the expected message");
-        Ok(())
-    })?;
+    wait_for_text(WAIT_TIMEOUT, warning, || cluster.log(1))?;
     cluster.ensure_off(1)?;
     cluster.set_certificate_fault("server", CertificateFault::Valid)?;
     cluster.start(1)?;
@@ -89,16 +86,14 @@ fn not_yet_valid_certificate_is_a_temporary_failure() -> Result<()> {
 /// it resumes with the same member ID once its certificate is valid.
 #[test]
 fn expired_certificate_stops_only_its_own_node() -> Result<()> {
-    let mut cluster = Setup::new("one_wrong_certificate", 3).with_tls().build()?;
-    cluster.start_all()?;
-    let members = cluster.wait_healthy("after bootstrap")?;
+    let (mut cluster, members) = Setup::new("one_wrong_certificate", 3).with_tls().bootstrap()?;
     cluster.power_off(1)?;
     cluster.set_certificate_fault("peer", CertificateFault::Expired)?;
     assert_start_refused(&mut cluster, "CertificateInvalid", "expired")?;
     cluster.wait_serving("while one machine has an expired certificate")?;
     cluster.set_certificate_fault("peer", CertificateFault::Valid)?;
     cluster.start(1)?;
-    ensure!(cluster.wait_healthy("with valid certificates")? == members, "the members have changed");
+    cluster.wait_same_members(&members, "with valid certificates")?;
     cluster.finish(&log_gate())
 }
 
@@ -107,9 +102,7 @@ fn expired_certificate_stops_only_its_own_node() -> Result<()> {
 /// without a restart.
 #[test]
 fn expired_certificates_are_renewed_without_a_restart() -> Result<()> {
-    let mut cluster = Setup::new("expiring", 3).with_tls().build()?;
-    cluster.start_all()?;
-    let members = cluster.wait_healthy("after bootstrap")?;
+    let (mut cluster, members) = Setup::new("expiring", 3).with_tls().bootstrap()?;
     let pids = cluster.all().map(|n| cluster.etcd_pid(n)).collect::<Result<Vec<_>>>()?;
     let client = Some(("pki/n1/client.crt", "pki/n1/client.key"));
     cluster.renew_certificates(SignedDuration::from_secs(15))?;
@@ -134,7 +127,7 @@ fn expired_certificates_are_renewed_without_a_restart() -> Result<()> {
         ensure!(cluster.status(n)?["serves"] == true, "n{n} stopped serving despite its established connections");
     }
     cluster.renew_certificates(leaf::LEAF_LIFETIME)?;
-    ensure!(cluster.wait_healthy("with new certificates")? == members, "the members have changed");
+    cluster.wait_same_members(&members, "with new certificates")?;
     for n in [2, 3] {
         ensure!(cluster.etcd_pid(n)? == pids[usize::from(n) - 1], "the etcd of n{n} was stopped");
     }
@@ -164,7 +157,7 @@ fn full_or_read_only_store_does_not_stop_etcd() -> Result<()> {
     cluster.mount_small(1, "store", "1m", &ENFORCE_PERMISSIONS)?;
     cluster.start(1)?;
     cluster.wait_healthy("after bootstrap")?;
-    cluster.start_writing();
+    cluster.start_writing()?;
     let filler = cluster.fill_disk(1, "store")?;
     cluster.wait_status_contains("o space left on device")?;
     cluster.kill_etcd(1)?;
@@ -190,12 +183,8 @@ fn full_or_read_only_store_does_not_stop_etcd() -> Result<()> {
 /// Waits until the status reports a snapshot with the latest acknowledged write.
 fn wait_for_backup(cluster: &Cluster) -> Result<()> {
     let newest = cluster.latest_revision();
-    wait_for(WAIT_TIMEOUT, &format!("a backup of revision {newest}"), || -> Result<()> {
-        let status = cluster.status(1)?;
-        let revision = status["store"]["newest_revision"].as_i64().unwrap_or_default();
-        ensure!(revision >= newest, "the latest snapshot has revision {revision}: {}", status["failures"]);
-        Ok(())
-    })
+    let what = format!("a backup of revision {newest}");
+    cluster.wait_status(1, &what, |status| status["store"]["newest_revision"].as_i64() >= Some(newest)).map(drop)
 }
 
 /// S3 S21: a member whose data disk is full stops and reports why, while the others serve. It resumes automatically,
@@ -206,13 +195,13 @@ fn member_with_a_full_disk_resumes_when_space_is_freed() -> Result<()> {
     cluster.mount_small(3, "n3", "400m", &[])?;
     cluster.start_all()?;
     let members = cluster.wait_healthy("after bootstrap")?;
-    cluster.start_writing();
+    cluster.start_writing()?;
     let filler = cluster.fill_disk(3, "n3/e2d")?;
     cluster.write_bulk(80)?;
     cluster.wait_status_contains("o space left on device")?;
     cluster.wait_serving("while one disk is full")?;
     fs_err::remove_file(filler)?;
-    ensure!(cluster.wait_healthy("after disk space was freed")? == members, "the members have changed");
+    cluster.wait_same_members(&members, "after disk space was freed")?;
     cluster.assert_no_loss("after a disk filled up")?;
     let because = "the decision log is on the full disk";
     let gate = log_gate()
@@ -229,14 +218,11 @@ fn member_with_a_full_disk_resumes_when_space_is_freed() -> Result<()> {
 /// status reports the shortage, and the restore proceeds automatically once there is enough space.
 #[test]
 fn restore_waits_for_disk_space() -> Result<()> {
-    let mut cluster = Setup::new("no_room", 1).build()?;
-    cluster.start(1)?;
-    let before = cluster.wait_healthy("after bootstrap")?;
+    let (mut cluster, before) = Setup::new("no_disk_space", 1).bootstrap()?;
     cluster.write_bulk(10)?;
     cluster.wait_serving("with a database larger than the new disk")?;
     cluster.wait_for_snapshot()?;
-    cluster.power_off(1)?;
-    cluster.wipe(1)?;
+    cluster.destroy(1)?;
     cluster.mount_small(1, "n1", "8m", &[])?;
     cluster.start(1)?;
     cluster.wait_status_contains("not enough disk space for")?;
@@ -251,9 +237,7 @@ fn restore_waits_for_disk_space() -> Result<()> {
 /// S3 S22: e2d refuses a read-only data directory, names it in the error, and leaves its contents unchanged.
 #[test]
 fn read_only_data_directory_is_refused() -> Result<()> {
-    let mut cluster = Setup::new("read_only", 3).build()?;
-    cluster.start_all()?;
-    let members = cluster.wait_healthy("after bootstrap")?;
+    let (mut cluster, members) = Setup::new("read_only", 3).bootstrap()?;
     cluster.power_off(3)?;
     cluster.mount_read_only(3)?;
     cluster.start(3)?;
@@ -264,7 +248,7 @@ fn read_only_data_directory_is_refused() -> Result<()> {
     cluster.wait_serving("while one disk is read-only")?;
     cluster.set_wrapper(3, &[]);
     cluster.start(3)?;
-    ensure!(cluster.wait_healthy("with a writable disk")? == members, "the members have changed");
+    cluster.wait_same_members(&members, "with a writable disk")?;
     cluster.finish(&log_gate())
 }
 
@@ -294,7 +278,7 @@ fn unmounted_disks_are_not_empty_disks() -> Result<()> {
         cluster.mount_disk(n)?;
     }
     cluster.start_all()?;
-    ensure!(cluster.wait_healthy("with the disks mounted")? == members, "the members have changed");
+    cluster.wait_same_members(&members, "with the disks mounted")?;
     ensure!(cluster.header()?.0 == id, "the cluster ID changed");
     cluster.assert_no_loss("after starting with unmounted disks")?;
     cluster.finish(&log_gate())
@@ -305,7 +289,7 @@ fn unmounted_disks_are_not_empty_disks() -> Result<()> {
 #[test]
 fn startup_waits_for_the_configured_data_disk() -> Result<()> {
     let mut cluster = Setup::new("named_disk", 3).build()?;
-    let (disk, marker) = (cluster.disk(3).to_owned(), cluster.dir().join("mark"));
+    let (disk, marker) = (cluster.data_dir(3).to_owned(), cluster.dir().join("mark"));
     fs_err::write(&marker, "")?;
     cluster.set_flags(3, &["--data-disk", marker.as_str()]);
     cluster.start_all()?;
@@ -315,16 +299,13 @@ fn startup_waits_for_the_configured_data_disk() -> Result<()> {
     fs_err::rename(&disk, &unplugged)?;
     fs_err::remove_file(&marker)?;
     cluster.start(3)?;
-    wait_for(WAIT_TIMEOUT, "n3 to log that its data disk is missing", || -> Result<()> {
-        ensure!(cluster.log(3)?.contains("DataDiskMissing"), "the log lacks the expected message");
-        Ok(())
-    })?;
+    wait_for_text(WAIT_TIMEOUT, "DataDiskMissing", || cluster.log(3))?;
     cluster.sleep(Duration::from_secs(5));
     cluster.wait_serving("while one disk is missing")?;
     ensure!(!disk.exists(), "the data directory was created while its disk was missing");
     fs_err::rename(&unplugged, &disk)?;
     fs_err::write(&marker, "")?;
-    ensure!(cluster.wait_healthy("after the disk appeared")? == members, "the members have changed");
+    cluster.wait_same_members(&members, "after the disk appeared")?;
     cluster.assert_no_loss("after a disk appeared late")?;
     cluster.finish(&log_gate().allow("DataDiskMissing", "the test withholds the data disk"))
 }
@@ -352,7 +333,10 @@ fn data_disk_is_identified_without_its_device_node() -> Result<()> {
     cluster.hide_devices(1, Some(&disk))?;
     cluster.start(1)?;
     cluster.wait_healthy("with the configured disk mounted")?;
-    ensure!(cluster.disk(1).read_dir_utf8()?.next().is_none(), "files were written to the unmounted data directory");
+    ensure!(
+        cluster.data_dir(1).read_dir_utf8()?.next().is_none(),
+        "files were written to the unmounted data directory"
+    );
     cluster.finish(&log_gate().allow(waiting, "the test withholds the data disk"))
 }
 
@@ -364,7 +348,7 @@ fn a_clock_that_jumps_by_a_day_changes_nothing() -> Result<()> {
     cluster.enable_fake_clocks()?;
     cluster.start_all()?;
     let members = cluster.wait_healthy("after bootstrap")?;
-    cluster.start_writing();
+    cluster.start_writing()?;
     for day in [86_400, -86_400, 0] {
         for n in cluster.all() {
             cluster.set_clock(n, day)?;
@@ -372,7 +356,7 @@ fn a_clock_that_jumps_by_a_day_changes_nothing() -> Result<()> {
         }
         cluster.wait_for_snapshot()?;
     }
-    ensure!(cluster.wait_healthy("after all clocks jumped")? == members, "the members have changed");
+    cluster.wait_same_members(&members, "after all clocks jumped")?;
     cluster.assert_no_loss("after clock jumps")?;
     for n in cluster.all() {
         let log = cluster.log(n)?;

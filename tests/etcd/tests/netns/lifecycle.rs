@@ -9,10 +9,8 @@ use e2d_tests_etcd::{Setup, Store, WAIT_TIMEOUT};
 /// dies.
 #[test]
 fn etcd_outlives_its_e2d() -> Result<()> {
-    let mut cluster = Setup::new("e2d_dies", 3).build()?;
-    cluster.start_all()?;
-    let members = cluster.wait_healthy("after bootstrap")?;
-    cluster.start_writing();
+    let (mut cluster, members) = Setup::new("e2d_dies", 3).bootstrap()?;
+    cluster.start_writing()?;
     let leader = cluster.leader()?;
     let etcd = cluster.etcd_pid(leader)?;
     cluster.e2d(leader)?.kill()?;
@@ -20,15 +18,11 @@ fn etcd_outlives_its_e2d() -> Result<()> {
     ensure!(cluster.etcd_pid(leader)? == etcd, "the leader's etcd did not outlive its e2d");
 
     cluster.start(leader)?;
-    wait_for(WAIT_TIMEOUT, "the new e2d to adopt the running etcd", || -> Result<()> {
-        let status = cluster.status(leader)?;
-        ensure!(status["serves"] == true, "the node is waiting for {}", status["waits"]);
-        Ok(())
-    })?;
+    cluster.wait_status(leader, "the new e2d to adopt the running etcd", |status| status["serves"] == true)?;
     ensure!(cluster.etcd_pid(leader)? == etcd, "the new e2d has started another etcd");
     cluster.kill_etcd(leader)?;
     wait_for(WAIT_TIMEOUT, "etcd to be restarted", || cluster.etcd_pid(leader).map(drop))?;
-    ensure!(cluster.wait_healthy("after e2d and etcd were killed")? == members, "the members have changed");
+    cluster.wait_same_members(&members, "after e2d and etcd were killed")?;
     cluster.assert_no_loss("after e2d and etcd were killed")?;
     cluster.finish(&log_gate())
 }
@@ -37,10 +31,8 @@ fn etcd_outlives_its_e2d() -> Result<()> {
 /// same member ID.
 #[test]
 fn stopping_leader_transfers_leadership() -> Result<()> {
-    let mut cluster = Setup::new("hand_over", 3).build()?;
-    cluster.start_all()?;
-    let members = cluster.wait_healthy("after bootstrap")?;
-    cluster.start_writing();
+    let (mut cluster, members) = Setup::new("hand_over", 3).bootstrap()?;
+    cluster.start_writing()?;
     for _ in 0..3 {
         let leader = cluster.leader()?;
         cluster.e2d(leader)?.terminate()?;
@@ -50,7 +42,7 @@ fn stopping_leader_transfers_leadership() -> Result<()> {
         ensure!(cluster.log(leader)?.contains("\"leadership transferred\""), "n{leader} did not transfer leadership");
         cluster.wait_serving("without the former leader")?;
         cluster.start(leader)?;
-        ensure!(cluster.wait_healthy("after the machine restarted")? == members, "the members have changed");
+        cluster.wait_same_members(&members, "after the machine restarted")?;
     }
     cluster.assert_no_loss("after graceful stops")?;
     cluster.finish(&log_gate())
@@ -60,23 +52,21 @@ fn stopping_leader_transfers_leadership() -> Result<()> {
 /// disks, and serve as the same members. A single machine that restarts afterwards does so too.
 #[test]
 fn intact_disks_need_neither_store_nor_dns() -> Result<()> {
-    let mut cluster = Setup::new("no_store_no_dns", 3).with_hostnames().build()?;
-    cluster.start_all()?;
-    let members = cluster.wait_healthy("after bootstrap")?;
+    let (mut cluster, members) = Setup::new("no_store_no_dns", 3).with_hostnames().bootstrap()?;
     cluster.wait_for_snapshot()?;
-    cluster.start_writing();
+    cluster.start_writing()?;
     cluster.wait_serving("before the power cut")?;
     for n in cluster.all() {
         cluster.power_off(n)?;
         cluster.set_name_resolution(n, false)?;
     }
-    fs_err::rename(cluster.dir().join("store"), cluster.dir().join("away"))?;
+    fs_err::rename(cluster.dir().join("store"), cluster.dir().join("moved"))?;
     cluster.start_all()?;
-    ensure!(cluster.wait_healthy("with neither store nor DNS")? == members, "the members have changed");
+    cluster.wait_same_members(&members, "with neither store nor DNS")?;
     cluster.power_off(1)?;
     cluster.wait_serving("with one machine down")?;
     cluster.start(1)?;
-    ensure!(cluster.wait_healthy("after the machine restarted")? == members, "the members have changed");
+    cluster.wait_same_members(&members, "after the machine restarted")?;
     cluster.assert_no_loss("without store and DNS")?;
     cluster.finish(&log_gate())
 }
@@ -94,31 +84,17 @@ fn three_nodes_without_a_store() -> Result<()> {
     ensure!(cluster.logged_cluster_ids()?.is_empty(), "etcd was started with only two of three nodes");
     cluster.start(3)?;
     let initial = cluster.wait_healthy("after a bootstrap by vote")?;
-    ensure!(
-        cluster.logged_cluster_ids()?.len() == 1,
-        "expected one cluster ID in the etcd logs, found {:?}",
-        cluster.logged_cluster_ids()?
-    );
-    cluster.start_writing();
+    cluster.assert_single_cluster()?;
+    cluster.start_writing()?;
 
-    cluster.power_off(2)?;
-    cluster.wipe(2)?;
+    cluster.destroy(2)?;
     cluster.wait_serving("with one machine down and its disk wiped")?;
     cluster.start(2)?;
     let healed = cluster.wait_one_replaced(&initial, "after one disk was lost")?;
-    for n in cluster.all() {
-        cluster.power_off(n)?;
-    }
+    cluster.power_off_all()?;
     cluster.start_all()?;
-    ensure!(
-        cluster.wait_healthy("after all machines lost power")? == healed,
-        "a member with an intact disk changed its ID"
-    );
-    ensure!(
-        cluster.logged_cluster_ids()?.len() == 1,
-        "expected one cluster ID in the etcd logs, found {:?}",
-        cluster.logged_cluster_ids()?
-    );
+    cluster.wait_same_members(&healed, "after all machines lost power")?;
+    cluster.assert_single_cluster()?;
     cluster.assert_no_loss("without a store")?;
     cluster.finish(&log_gate())
 }

@@ -22,12 +22,10 @@ fn nospace_alarm_is_cleared_on_etcd_3_4() -> Result<()> {
 fn recover_from_nospace(version: EtcdVersion) -> Result<()> {
     const OUT_OF_SPACE: &str = "NoSpaceAlarm";
     let mut cluster = Setup::new("out_of_space", 3).version(version).snapshot_interval("1h").build()?;
-    for n in cluster.all() {
-        cluster.set_flags(n, &["--etcd-quota-bytes", "16MiB"]);
-    }
+    cluster.set_all_flags(&["--etcd-quota-bytes", "16MiB"]);
     cluster.start_all()?;
     let members = cluster.wait_healthy("after bootstrap")?;
-    cluster.start_writing();
+    cluster.start_writing()?;
     // Each write is retried until it succeeds, and the value that it overwrites remains as history.
     for _ in 0..20 {
         cluster.write_bulk(2)?;
@@ -41,7 +39,7 @@ fn recover_from_nospace(version: EtcdVersion) -> Result<()> {
         ensure!(alarms.trim().is_empty(), "{alarms}");
         Ok(())
     })?;
-    ensure!(cluster.wait_healthy("at the end of the test")? == members, "the members have changed");
+    cluster.wait_same_members(&members, "at the end of the test")?;
     assert_one_at_a_time(&cluster)?;
     cluster.assert_no_loss("during the NOSPACE alarm")?;
     cluster.wait_hashes_match()?;
@@ -62,12 +60,10 @@ fn members_are_defragmented_one_at_a_time_on_etcd_3_4() -> Result<()> {
 }
 
 fn defragment_after_compaction(version: EtcdVersion) -> Result<()> {
-    let setup = Setup::new("has_holes", 3).version(version).snapshot_interval("1h").health_check_timeout("5m");
+    let setup = Setup::new("fragmented", 3).version(version).snapshot_interval("1h").health_check_timeout("5m");
     // Use TLS in one variant, because e2d reaches the other members through their client URLs.
     let mut cluster = if version == EtcdVersion::V3_6 { setup.with_tls() } else { setup }.build()?;
-    for n in cluster.all() {
-        cluster.set_flags(n, &["--etcd-defrag", "8MiB"]);
-    }
+    cluster.set_all_flags(&["--etcd-defrag", "8MiB"]);
     cluster.start_all()?;
     let members = cluster.wait_healthy("after bootstrap")?;
     cluster.write_bulk(20)?;
@@ -97,7 +93,7 @@ fn defragment_after_compaction(version: EtcdVersion) -> Result<()> {
     // Check every node, because on a busy host the leader may have changed.
     let transferred = |n: u8| cluster.log(n).is_ok_and(|log| log.contains("\"leadership transferred\""));
     ensure!(cluster.all().any(transferred), "no leader transferred leadership before its defragmentation: {done:?}");
-    ensure!(cluster.wait_healthy("at the end of the test")? == members, "the members have changed");
+    cluster.wait_same_members(&members, "at the end of the test")?;
     cluster.assert_no_loss("during defragmentation")?;
     cluster.wait_hashes_match()?;
     cluster.finish(&log_gate())

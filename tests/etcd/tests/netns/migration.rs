@@ -3,8 +3,8 @@
 use crate::log_gate;
 use anyhow::{Context as _, Result, bail, ensure};
 use camino::Utf8Path;
-use e2d_testkit::{EtcdVersion, blocks, wait_for};
-use e2d_tests_etcd::{Cluster, Setup, Store, WAIT_TIMEOUT, set_mode};
+use e2d_testkit::{EtcdVersion, blocks, user_keys, wait_for, write_private};
+use e2d_tests_etcd::{Cluster, Setup, Store, WAIT_TIMEOUT};
 use serde_json::Value;
 
 const MIGRATION_GUIDE: &str = include_str!("../../../../docs/e2d/migration.md");
@@ -21,14 +21,6 @@ fn install_go_backup(cluster: &Cluster, point: impl Fn(&Utf8Path) -> std::io::Re
     let store = cluster.dir().join("store");
     fs_err::copy(go_fixture(BACKUP), store.join(BACKUP))?;
     Ok(point(&store.join("etcd.snapshot.LATEST"))?)
-}
-
-/// Parses `etcdctl`'s JSON output, and returns the keys outside `/_e2d/`.
-fn keys(printed: &str) -> Result<Vec<Value>> {
-    let printed: Value = serde_json::from_str(printed)?;
-    let kvs = printed["kvs"].as_array().context("no keys")?;
-    let is_user_key = |kv: &&Value| !kv["key"].as_str().unwrap_or_default().starts_with("L19lMmQv");
-    Ok(kvs.iter().filter(is_user_key).cloned().collect())
 }
 
 /// S1 S3 S6 S22: three members with Go e2d's member names, token, internal keys and backups are killed together, and
@@ -52,7 +44,7 @@ fn go_e2d_data_directories_are_adopted() -> Result<()> {
         etcd.kill()?;
     }
     cluster.start_all()?;
-    ensure!(cluster.wait_healthy("on the same disks")? == members, "the members have changed");
+    cluster.wait_same_members(&members, "on the same disks")?;
     ensure!(cluster.header()?.0 == id, "the cluster ID changed");
     cluster.assert_no_loss("during the migration")?;
     let names = cluster.etcdctl(&["member", "list"])?;
@@ -74,8 +66,8 @@ fn go_e2d_data_directories_are_adopted() -> Result<()> {
 /// Checks that every key of the Go e2d backup was imported unchanged, and that only the restore marker remains under
 /// `/_e2d`.
 fn assert_fully_imported(cluster: &Cluster) -> Result<()> {
-    let found = keys(&cluster.etcdctl(&["get", "", "--prefix", "-w", "json"])?)?;
-    let expected = keys(&fs_err::read_to_string(go_fixture("expected.json"))?)?;
+    let found = user_keys(&cluster.etcdctl(&["get", "", "--prefix", "-w", "json"])?)?;
+    let expected = user_keys(&fs_err::read_to_string(go_fixture("expected.json"))?)?;
     ensure!(expected.iter().all(|kv| found.contains(kv)), "{found:#?}");
     let e2d_keys = cluster.etcdctl(&["get", "/_e2d", "--prefix", "--keys-only"])?;
     ensure!(e2d_keys.trim() == "/_e2d/snapshot", "{e2d_keys}");
@@ -120,11 +112,10 @@ fn encrypted_go_e2d_backup_is_imported_from_s3() -> Result<()> {
 /// rollback.
 #[test]
 fn manual_migration_and_rollback_follow_the_guide() -> Result<()> {
-    let mut cluster = Setup::new("by_hand", 3).snapshot_interval("1h").build()?;
+    let mut cluster = Setup::new("manual_migration", 3).snapshot_interval("1h").build()?;
     install_go_backup(&cluster, |pointer| std::os::unix::fs::symlink(BACKUP, pointer))?;
     let (key, rollback_dir) = (cluster.dir().join("ca.key"), cluster.dir().join("before"));
-    fs_err::copy(go_fixture("ca.key"), &key)?;
-    set_mode(&key, 0o600)?;
+    write_private(&key, fs_err::read(go_fixture("ca.key"))?)?;
     fs_err::create_dir(&rollback_dir)?;
     cluster.start_all()?;
     cluster.wait_for_reason(2, "ImportRequired")?;

@@ -1,6 +1,5 @@
 //! The Prometheus configuration, alert rules and Grafana dashboard in `deploy/`.
 
-#[path = "monitoring/prometheus.rs"]
 mod prometheus;
 
 use anyhow::{Context as _, Result, ensure};

@@ -24,10 +24,8 @@ fn replace_all(cluster: &mut Cluster) -> Result<()> {
 /// they are wiped, from the store.
 #[test]
 fn pause_and_resume_lose_no_writes() -> Result<()> {
-    let mut cluster = Setup::new("paused", 3).snapshot_interval("1h").build()?;
-    cluster.start_all()?;
-    let initial = cluster.wait_healthy("after bootstrap")?;
-    cluster.start_writing();
+    let (mut cluster, initial) = Setup::new("paused", 3).snapshot_interval("1h").bootstrap()?;
+    cluster.start_writing()?;
     cluster.wait_for_delta()?;
     let commands = blocks(PAUSE);
     let [pause, resume] = commands[..] else { bail!("{commands:?}") };
@@ -35,7 +33,7 @@ fn pause_and_resume_lose_no_writes() -> Result<()> {
     ensure!(output.contains("epoch 1 is paused"), "{output}");
     ensure!(cluster.write().is_err(), "a paused cluster serves");
     cluster.run_runbook(3, resume, &[])?;
-    ensure!(cluster.wait_healthy("after resuming from the disks")? == initial, "the member IDs changed");
+    cluster.wait_same_members(&initial, "after resuming from the disks")?;
     cluster.assert_no_loss("after a pause and resume")?;
 
     cluster.sleep(Duration::from_secs(2));
@@ -54,11 +52,10 @@ fn pause_and_resume_lose_no_writes() -> Result<()> {
 fn lose_two_disks(cluster: &mut Cluster) -> Result<()> {
     cluster.start_all()?;
     cluster.wait_healthy("after bootstrap")?;
-    cluster.start_writing();
+    cluster.start_writing()?;
     cluster.sleep(Duration::from_secs(3));
     for n in [2, 3] {
-        cluster.power_off(n)?;
-        cluster.wipe(n)?;
+        cluster.destroy(n)?;
     }
     cluster.start(2)?;
     cluster.start(3)
@@ -69,9 +66,7 @@ fn lose_two_disks(cluster: &mut Cluster) -> Result<()> {
 #[test]
 fn automatic_quorum_recovery_loses_no_writes() -> Result<()> {
     let mut cluster = Setup::new("two_lost", 3).snapshot_interval("1h").build()?;
-    for n in cluster.all() {
-        cluster.set_flags(n, &["--quorum-loss-policy", "auto", "--delta-interval", "0"]);
-    }
+    cluster.set_all_flags(&["--quorum-loss-policy", "auto", "--delta-interval", "0"]);
     lose_two_disks(&mut cluster)?;
     cluster.wait_healthy("after two disks were lost")?;
     cluster.assert_no_loss("although the surviving disk had them")?;
@@ -125,9 +120,7 @@ fn quorum_loss_without_a_store_is_recovered_after_adding_one() -> Result<()> {
 /// backups first does not affect the cluster.
 #[test]
 fn point_in_time_restore_keeps_earlier_writes() -> Result<()> {
-    let mut cluster = Setup::new("goes_back", 3).snapshot_interval("1h").build()?;
-    cluster.start_all()?;
-    cluster.wait_healthy("after bootstrap")?;
+    let (mut cluster, _) = Setup::new("point_in_time", 3).snapshot_interval("1h").bootstrap()?;
     cluster.wait_serving("before the restore point")?;
     let kept = cluster.latest_revision();
     // Deltas are written once per second, so restore times have a resolution of one second.
@@ -139,7 +132,7 @@ fn point_in_time_restore_keeps_earlier_writes() -> Result<()> {
     }
     let before = cluster.latest_revision();
     cluster.wait_for_delta()?;
-    let dir = cluster.dir().join("looked");
+    let dir = cluster.dir().join("inspected");
     let given = [("TIME", instant.as_str()), ("DIR", dir.as_str())];
     let commands = blocks(POINT_IN_TIME_RESTORE);
     let [preview, restore_to_dir, restore] = commands[..] else { bail!("{commands:?}") };

@@ -97,7 +97,7 @@ fn a_fenced_cluster_keeps_its_writes_and_continues_as_status_advises() -> Result
     production.wait_status_contains("move `e2d` out of the data directory")?;
     production.stop_all(Duration::ZERO)?;
     for n in production.all() {
-        fs_err::rename(production.disk(n).join("e2d"), production.dir().join(format!("e2d{n}")))?;
+        fs_err::rename(production.data_dir(n).join("e2d"), production.dir().join(format!("e2d{n}")))?;
     }
     let store = production.dir().join("new-store");
     fs_err::create_dir(&store)?;
@@ -112,7 +112,7 @@ fn a_fenced_cluster_keeps_its_writes_and_continues_as_status_advises() -> Result
 
 #[test]
 fn fenced_node_discards_its_writes_with_the_printed_command() -> Result<()> {
-    let (mut production, mut rehearsal) = production_and_rehearsal("given_up", 1)?;
+    let (mut production, mut rehearsal) = production_and_rehearsal("discarded", 1)?;
     let restored = production.latest_revision();
     take_over(&mut production, &mut rehearsal)?;
     wait_for(WAIT_TIMEOUT, "a snapshot", || rehearsal.run_e2d(1, &["snapshot", "save"]))?;
@@ -131,18 +131,16 @@ fn fenced_node_discards_its_writes_with_the_printed_command() -> Result<()> {
 
 #[test]
 fn old_disk_image_warns_while_the_store_is_down_and_is_then_fenced() -> Result<()> {
-    let mut cluster = Setup::new("old_image", 1).build()?;
-    cluster.start(1)?;
-    cluster.wait_healthy("after bootstrap")?;
+    let (mut cluster, _) = Setup::new("old_image", 1).bootstrap()?;
     cluster.wait_for_snapshot()?;
     cluster.stop_all(Duration::ZERO)?;
-    let [image, store, moved] = ["image", "store", "away"].map(|name| cluster.dir().join(name));
-    fs_err::rename(cluster.disk(1), &image)?;
+    let [image, store, moved] = ["image", "store", "moved"].map(|name| cluster.dir().join(name));
+    fs_err::rename(cluster.data_dir(1), &image)?;
     cluster.start(1)?;
     cluster.wait_healthy("after a restore")?;
     cluster.stop_all(Duration::ZERO)?;
     cluster.wipe(1)?;
-    fs_err::rename(&image, cluster.disk(1))?;
+    fs_err::rename(&image, cluster.data_dir(1))?;
     fs_err::rename(&store, &moved)?;
     cluster.start(1)?;
     cluster.wait_for_reason(1, "EpochUnconfirmed")?;

@@ -2,7 +2,7 @@
 
 use crate::log_gate;
 use anyhow::{Context as _, Result, bail, ensure};
-use e2d_testkit::{blocks, wait_for};
+use e2d_testkit::{blocks, wait_for, wait_until};
 use e2d_tests_etcd::{Cluster, Setup, WAIT_TIMEOUT};
 use serde_json::Value;
 
@@ -13,7 +13,7 @@ fn start_single_member(name: &str, machines: u8) -> Result<Cluster> {
     let mut cluster =
         Setup::new(name, machines).size_flag(1).snapshot_interval("1h").health_check_timeout("1m").build()?;
     cluster.start(1)?;
-    cluster.start_writing();
+    cluster.start_writing()?;
     cluster.wait_serving("with a single member")?;
     cluster.wait_for_delta()?;
     Ok(cluster)
@@ -38,7 +38,7 @@ fn assert_refused(cluster: &Cluster, n: u8, command: &[&str], cause: &str) -> Re
 fn wait_for_voters(cluster: &mut Cluster, count: usize) -> Result<()> {
     wait_for(WAIT_TIMEOUT, &format!("{count} serving voters"), || -> Result<()> {
         let serving = cluster.all().filter_map(|n| cluster.status(n).ok());
-        let serving = serving.filter(|status| status["serves"] == true && status["etcd"] == "open").count();
+        let serving = serving.filter(e2d_testkit::is_serving).count();
         ensure!(serving == count && cluster.voters()?.len() == count, "{serving} nodes serve");
         Ok(())
     })?;
@@ -63,10 +63,7 @@ fn drain_replaces_the_only_member() -> Result<()> {
 }
 
 mod slow {
-    use super::{
-        Cluster, RUNBOOK, Result, WAIT_TIMEOUT, assert_refused, bail, blocks, ensure, log_gate, plan,
-        start_single_member, wait_for, wait_for_voters,
-    };
+    use super::*;
 
     fn find(cluster: &Cluster, role: &str) -> Result<u8> {
         wait_for(WAIT_TIMEOUT, &format!("a {role}"), || {
@@ -152,16 +149,11 @@ mod slow {
         ];
         for (command, victim, voters) in steps {
             let leader = cluster.leader()?;
-            wait_for(WAIT_TIMEOUT, "enough spares", || -> Result<()> {
-                ensure!(plan(&cluster, leader, command)?["voters"] == voters);
-                Ok(())
-            })?;
+            wait_until(WAIT_TIMEOUT, "enough spares", || Ok(plan(&cluster, leader, command)?["voters"] == voters))?;
             cluster.run_e2d(leader, &[command, &["--yes", "--no-wait"]].concat())?;
-            wait_for(WAIT_TIMEOUT, "an even number of voters", || -> Result<()> {
-                let members = cluster.status(leader)?["members"].take();
-                let voting = members.as_array().into_iter().flatten().filter(|member| member["learner"] == false);
-                ensure!(voting.count().is_multiple_of(2), "{members}");
-                Ok(())
+            cluster.wait_status(leader, "an even number of voters", |status| {
+                let members = status["members"].as_array().into_iter().flatten();
+                members.filter(|member| member["learner"] == false).count().is_multiple_of(2)
             })?;
             let killed = if victim == "leader" { leader } else { find(&cluster, victim)? };
             cluster.ensure_off(killed)?;

@@ -2,7 +2,7 @@
 
 use crate::log_gate;
 use anyhow::{Context as _, Result, ensure};
-use e2d_testkit::{ProxyAction, ProxyBarrier, wait_for};
+use e2d_testkit::{ProxyAction, ProxyBarrier, wait_for, wait_until};
 use e2d_tests_etcd::{Cluster, Setup, Store, WAIT_TIMEOUT};
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -67,10 +67,7 @@ fn write_deltas_from_two_leaders(cluster: &mut Cluster) -> Result<()> {
         }
         ProxyAction::Pass
     });
-    wait_for(WAIT_TIMEOUT, "a delta upload to reach the proxy", || {
-        ensure!(barrier.is_reached());
-        Ok(())
-    })?;
+    wait_until(WAIT_TIMEOUT, "a delta upload to reach the proxy", || Ok(barrier.is_reached()))?;
     cluster.freeze(leader)?;
     cluster.wait_serving("while the leader is frozen")?;
     wait_for_deltas(cluster, "from the new leader")?;
@@ -92,7 +89,8 @@ fn write_deltas_from_two_leaders(cluster: &mut Cluster) -> Result<()> {
 /// lost, only the last two seconds of writes may be missing.
 #[test]
 fn unreliable_s3_connection_loses_no_backed_up_writes() -> Result<()> {
-    let mut cluster = Setup::new("bad_line", 3).store(Store::Bucket).health_check_timeout("30s").spares(2).build()?;
+    let mut cluster =
+        Setup::new("unreliable_s3", 3).store(Store::Bucket).health_check_timeout("30s").spares(2).build()?;
     let empty = cluster.serve_bucket_copy(4)?;
     serve_stale_empty_bucket(&mut cluster, empty.address())?;
     cluster.enable_fake_clocks()?;
@@ -100,12 +98,8 @@ fn unreliable_s3_connection_loses_no_backed_up_writes() -> Result<()> {
     cluster.set_clock(2, -86_400)?;
     cluster.start_all()?;
     let initial = cluster.wait_healthy("after bootstrap")?;
-    ensure!(
-        cluster.logged_cluster_ids()?.len() == 1,
-        "expected one cluster ID in the etcd logs, found {:?}",
-        cluster.logged_cluster_ids()?
-    );
-    cluster.start_writing();
+    cluster.assert_single_cluster()?;
+    cluster.start_writing()?;
     wait_for_deltas(&cluster, "after bootstrap")?;
 
     let stale = cluster.serve_bucket_copy(5)?;
@@ -133,20 +127,13 @@ fn unreliable_s3_connection_loses_no_backed_up_writes() -> Result<()> {
         "the S3 faults changed the members or the epoch"
     );
 
-    let (safe, before) = (cluster.last_write(), cluster.latest_revision());
+    let before = cluster.latest_revision();
     cluster.sleep(Duration::from_secs(2));
-    for n in cluster.all() {
-        cluster.power_off(n)?;
-        cluster.wipe(n)?;
-    }
+    cluster.destroy_all()?;
     serve_stale_empty_bucket(&mut cluster, empty.address())?;
     cluster.start_all()?;
     cluster.wait_all_replaced(&initial, "after all machines were lost")?;
-    let lost = cluster.lost_writes()?;
-    ensure!(
-        lost.iter().all(|write| *write > safe),
-        "lost writes {lost:?}, although write {safe} was acknowledged two seconds before the power loss"
-    );
+    cluster.assert_no_loss_up_to(before, "that were acknowledged two seconds before the power loss")?;
     ensure!(cluster.header()?.1 > before, "the revision did not increase across the restore (S9)");
     cluster.finish(&log_gate().allow("SnapshotUnreadable", "some nodes poll the store while it serves stale data"))
 }

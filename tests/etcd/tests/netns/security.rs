@@ -13,9 +13,7 @@ const MAX_GROWTH_KB: u64 = 32 * 1024;
 /// CA's, sees no gossip peers, and no member sees it.
 #[test]
 fn untrusted_node_cannot_join_gossip_or_reach_etcd() -> Result<()> {
-    let mut cluster = Setup::new("stranger", 3).with_tls().spares(1).build()?;
-    cluster.start_all()?;
-    let members = cluster.wait_healthy("with TLS")?;
+    let (mut cluster, members) = Setup::new("untrusted", 3).with_tls().spares(1).bootstrap()?;
     let untrusted = 4;
     for with_other_keys in [false, true] {
         if with_other_keys {
@@ -43,7 +41,7 @@ fn untrusted_node_cannot_join_gossip_or_reach_etcd() -> Result<()> {
             "port {port} accepts a certificate from another CA"
         );
     }
-    ensure!(cluster.wait_healthy("after the untrusted node ran")? == members, "the untrusted node changed the members");
+    cluster.wait_same_members(&members, "after the untrusted node ran")?;
     cluster.finish(&log_gate())
 }
 
@@ -51,7 +49,7 @@ fn untrusted_node_cannot_join_gossip_or_reach_etcd() -> Result<()> {
 /// on restarted ones, so a powered-off node does not appear alive.
 #[test]
 fn replayed_gossip_has_no_effect() -> Result<()> {
-    let mut cluster = Setup::new("tape", 3).with_tls().health_check_timeout("5m").build()?;
+    let mut cluster = Setup::new("replay", 3).with_tls().health_check_timeout("5m").build()?;
     // Start capturing before the nodes start, to include their first handshakes.
     let recorder = cluster.capture_gossip();
     cluster.start_all()?;
@@ -93,7 +91,7 @@ fn replayed_gossip_has_no_effect() -> Result<()> {
         }
     }
     cluster.start(3)?;
-    ensure!(cluster.wait_healthy("after the replay")? == members, "the replay changed the members");
+    cluster.wait_same_members(&members, "after the replay")?;
     cluster.finish(&log_gate())
 }
 
@@ -103,7 +101,7 @@ fn replayed_gossip_has_no_effect() -> Result<()> {
 fn gossip_key_is_rotated_without_downtime() -> Result<()> {
     let mut cluster = Setup::new("new_key", 3).with_tls().spares(1).build()?;
     let untrusted = 4;
-    let files = |n: u8| ["seals", "opens"].map(|name| cluster.dir().join(format!("{name}-{n}")));
+    let files = |n: u8| ["primary", "secondary"].map(|name| cluster.dir().join(format!("{name}-{n}")));
     let all: Vec<_> = cluster.all().chain([untrusted]).map(files).collect();
     let write = |n: u8, keys: [u8; 2]| -> Result<()> {
         for (file, key) in all[usize::from(n) - 1].iter().zip(keys) {
@@ -142,12 +140,10 @@ fn gossip_key_is_rotated_without_downtime() -> Result<()> {
     cluster.sleep(Duration::from_secs(5));
     ensure!(alive_peers(&cluster, untrusted)? == 0, "a node with only the old key sees a peer");
     cluster.ensure_off(untrusted)?;
-    ensure!(cluster.wait_healthy("with the new key")? == members, "the members have changed");
-    for n in cluster.all() {
-        cluster.power_off(n)?;
-    }
+    cluster.wait_same_members(&members, "with the new key")?;
+    cluster.power_off_all()?;
     cluster.start_all()?;
-    ensure!(cluster.wait_healthy("after all machines lost power")? == members, "the members have changed");
+    cluster.wait_same_members(&members, "after all machines lost power")?;
     cluster.wait_for_snapshot()?;
     cluster.finish(&log_gate())
 }
@@ -156,9 +152,7 @@ fn gossip_key_is_rotated_without_downtime() -> Result<()> {
 /// healthy and e2d's memory bounded.
 #[test]
 fn garbage_on_the_gossip_port_uses_bounded_memory() -> Result<()> {
-    let mut cluster = Setup::new("garbage", 3).with_tls().build()?;
-    cluster.start_all()?;
-    let members = cluster.wait_healthy("with TLS")?;
+    let (mut cluster, members) = Setup::new("garbage", 3).with_tls().bootstrap()?;
     let before = cluster.all().map(|n| cluster.memory_kb(n)).collect::<Result<Vec<_>>>()?;
     let sent = cluster.send_garbage(Duration::from_secs(10))?;
     ensure!(sent > 1000, "only {sent} datagrams were sent");
@@ -167,7 +161,7 @@ fn garbage_on_the_gossip_port_uses_bounded_memory() -> Result<()> {
         ensure!(after <= before + MAX_GROWTH_KB, "n{n} has {after} kB after {sent} datagrams, and had {before} kB");
         ensure!(alive_peers(&cluster, n)? == 2, "n{n} lost a peer");
     }
-    ensure!(cluster.wait_healthy("after the garbage")? == members, "garbage has changed the members");
+    cluster.wait_same_members(&members, "after the garbage")?;
     cluster.finish(&log_gate())
 }
 

@@ -2,7 +2,7 @@
 
 mod slow {
     use anyhow::{Context as _, Result, ensure};
-    use e2d_testkit::{EtcdVersion, Parts, Process, wait_for};
+    use e2d_testkit::{EtcdVersion, Parts, Process, capture, wait_for};
     use e2d_tests_etcd::{Cluster, Setup, WAIT_TIMEOUT};
     use serde_json::Value;
     use std::process::Command;
@@ -61,19 +61,11 @@ mod slow {
     /// Builds an e2d command that runs on node 1.
     fn e2d(cluster: &Cluster, arguments: &[&str]) -> Result<Command> {
         let mut command = cluster.network().node(1).command(Parts::e2d()?);
-        command.args(arguments).args(["--data-dir", cluster.disk(1).as_str()]);
+        command.args(arguments).args(["--data-dir", cluster.data_dir(1).as_str()]);
         command.env("E2D_SNAPSHOT_URL", format!("file://{}/store/", cluster.dir()));
         command.env("E2D_SNAPSHOT_KEY_FILE", cluster.dir().join("backup.key"));
         command.env("AWS_SECRET_ACCESS_KEY", SECRET);
         Ok(command)
-    }
-
-    /// Returns the stdout and stderr of a command that must succeed.
-    fn run(mut command: Command) -> Result<(String, String)> {
-        let output = command.output()?;
-        let stderr = String::from_utf8_lossy(&output.stderr).into_owned();
-        ensure!(output.status.success(), "{}: {stderr}", output.status);
-        Ok((String::from_utf8(output.stdout)?, stderr))
     }
 
     /// Waits until the DOM has all `expected` strings. Chromium runs in node 1's namespace, which has no route out.
@@ -82,7 +74,7 @@ mod slow {
             let mut chromium = cluster.network().node(1).command("timeout");
             chromium.args(["60", "chromium", "--headless", "--no-sandbox", "--disable-gpu", "--no-proxy-server"]);
             chromium.args(["--enable-logging=stderr", "--dump-dom", url]).env("HOME", cluster.dir().join("browser"));
-            let (dom, console) = run(chromium)?;
+            let [dom, console] = capture(&mut chromium)?;
             ensure!(!console.contains("Content Security Policy"), "{console}");
             ensure!(!dom.contains("<script") && expected.iter().all(|text| dom.contains(text)), "{dom}");
             Ok(dom)
@@ -107,7 +99,7 @@ mod slow {
 
     fn why_reports(cluster: &Cluster, gap: &str) -> Result<()> {
         wait_for(WAIT_TIMEOUT, gap, || -> Result<()> {
-            let (table, notes) = run(e2d(cluster, &["why"])?)?;
+            let [table, notes] = capture(&mut e2d(cluster, &["why"])?)?;
             ensure!(table.lines().count() > 1 && notes.contains(gap), "{table}{notes}");
             Ok(())
         })
@@ -133,7 +125,7 @@ mod slow {
 
     fn report_has_no_secrets(cluster: &Cluster) -> Result<()> {
         let file = cluster.dir().join("report.html");
-        run(e2d(cluster, &["report", file.as_str()])?)?;
+        capture(&mut e2d(cluster, &["report", file.as_str()])?)?;
         let dom = wait_for_page(cluster, &format!("file://{file}"), &[ESCAPED_NAME, "rotating password=[redacted]"])?;
         ensure!(!dom.contains(SECRET) && !dom.contains("href=") && !dom.contains("src="), "{dom}");
         for key in ["backup.key", "pki/ca.key", "pki/n1/peer.key", "pki/n1/server.key"] {
@@ -141,7 +133,8 @@ mod slow {
             let text = String::from_utf8_lossy(&bytes);
             ensure!(!dom.contains(text.lines().max_by_key(|line| line.len()).context("empty key")?), "{key} leaked");
         }
-        let again = run(e2d(cluster, &["report", file.as_str()])?).err().context("the report was overwritten")?;
+        let again =
+            capture(&mut e2d(cluster, &["report", file.as_str()])?).err().context("the report was overwritten")?;
         ensure!(again.to_string().contains("DestinationExists"), "{again}");
         Ok(())
     }

@@ -8,9 +8,7 @@ use e2d_tests_etcd::{Cluster, Setup, WAIT_TIMEOUT};
 /// Starts a cluster in which each node has taken a snapshot, so that a new leader takes none. Returns the leader.
 fn start(name: &str) -> Result<(Cluster, u8)> {
     let mut cluster = Setup::new(name, 3).snapshot_interval("1h").health_check_timeout("5m").build()?;
-    for n in cluster.all() {
-        cluster.set_flags(n, &["--quorum-loss-policy", "auto"]);
-    }
+    cluster.set_all_flags(&["--quorum-loss-policy", "auto"]);
     cluster.start_all()?;
     cluster.wait_healthy("after bootstrap")?;
     for n in cluster.all() {
@@ -53,8 +51,7 @@ fn diverge(cluster: &mut Cluster, leader: u8) -> Result<Vec<std::path::PathBuf>>
 
 fn lose_the_others(cluster: &mut Cluster, survivor: u8) -> Result<()> {
     for n in cluster.all().filter(|n| *n != survivor) {
-        cluster.power_off(n)?;
-        cluster.wipe(n)?;
+        cluster.destroy(n)?;
     }
     Ok(cluster.network().heal_all()?)
 }

@@ -4,8 +4,8 @@ mod slow {
     use anyhow::{Context as _, Result, ensure};
     use camino::Utf8PathBuf;
     use e2d_testkit::EtcdVersion::{self, V3_4, V3_5, V3_6, V3_7};
-    use e2d_testkit::{LogGate, Parts, blocks, wait_for};
-    use e2d_tests_etcd::{Cluster, Setup, WAIT_TIMEOUT, set_mode};
+    use e2d_testkit::{LogGate, Parts, blocks, wait_for, write_executable};
+    use e2d_tests_etcd::{Cluster, Setup, WAIT_TIMEOUT};
     use serde_json::Value;
     use std::collections::BTreeSet;
 
@@ -59,8 +59,7 @@ mod slow {
         fs_err::create_dir(&broken)?;
         let script = "#!/bin/sh\n[ \"$1\" = --version ] && exec echo etcd Version: 3.7.99\n\
             echo 'panic: failed to open database' >&2\nexit 2\n";
-        fs_err::write(broken.join("etcd"), script)?;
-        set_mode(&broken.join("etcd"), 0o755)?;
+        write_executable(broken.join("etcd"), script)?;
         std::os::unix::fs::symlink(Parts::locate()?.etcd(V3_7)?.join("etcdutl"), broken.join("etcdutl"))?;
         wait_for(WAIT_TIMEOUT, "the upgrade's dry run to pass", || cluster.run_e2d(1, &["upgrade", "3.7.99"]))?;
         assert_fails(&cluster, &["upgrade", "3.7.99", "--yes", "--timeout", "90s"], "UpgradeHalted")?;
@@ -73,7 +72,7 @@ mod slow {
         let (command, _) = fix.split_once(" --data-dir").context("the fix names no data directory")?;
         ensure!(blocks(RUNBOOK)[1].starts_with(command), "the runbook differs from `{fix}`");
         cluster.run_runbook(1, &fix, &[])?;
-        ensure!(cluster.wait_healthy("after the abort")? == members, "the member was replaced");
+        cluster.wait_same_members(&members, "after the abort")?;
 
         assert_fails(&cluster, &["upgrade", "3.6", "--yes", "--timeout", "1s"], "RequestTimedOut")?;
         assert_fails(&cluster, &["resize", "3"], "UpgradeInProgress")?;
@@ -96,7 +95,7 @@ mod slow {
         }
         cluster.start_all()?;
         cluster.wait_healthy("on the released e2d")?;
-        cluster.start_writing();
+        cluster.start_writing()?;
         // A leader on the previous release admits a node on this one, and the reverse.
         let first = cluster.leader()? % 3 + 1;
         cluster.set_e2d_binary(first, None);
@@ -162,7 +161,7 @@ mod slow {
         }
         cluster.start_all()?;
         let members = cluster.wait_healthy("after bootstrap")?;
-        cluster.start_writing();
+        cluster.start_writing()?;
         wait_for(WAIT_TIMEOUT, "a stable cluster", || cluster.run_e2d(1, &["upgrade", &default.to_string()]))?;
         Ok((cluster, members))
     }
@@ -239,10 +238,7 @@ mod slow {
         cluster.e2d(n)?.kill()?;
         cluster.set_e2d_binary(n, None);
         cluster.start(n)?;
-        wait_for(WAIT_TIMEOUT, "the new e2d", || {
-            ensure!(cluster.status(n)?["serves"] == true, "n{n} is not serving");
-            Ok(())
-        })?;
+        cluster.wait_status(n, "the new e2d to serve", |status| status["serves"] == true)?;
         ensure!(cluster.etcd_pid(n)? == etcd, "etcd was restarted");
         cluster.assert_no_loss("after upgrading e2d")
     }

@@ -2,7 +2,7 @@
 
 use crate::machines::login;
 use anyhow::{Context, Result, ensure};
-use e2d_testkit::wait_for;
+use e2d_testkit::{wait_for, wait_for_text};
 use e2d_tests_kube::{Machine, print_measurement};
 use serde_json::{Value, json};
 use std::net::TcpListener;
@@ -99,11 +99,7 @@ fn stream(machine: &Machine, name: &str, arguments: &[&str]) -> Result<()> {
 }
 
 fn wait_for_output(machine: &Machine, name: &str, text: &str) -> Result<()> {
-    wait_for(TIMEOUT, &format!("{name} to print {text}"), || {
-        let output = fs_err::read_to_string(machine.file(&format!("/run/{name}")))?;
-        ensure!(output.contains(text), "the output is {output:?}");
-        Ok(())
-    })
+    wait_for_text(TIMEOUT, text, || Ok(fs_err::read_to_string(machine.file(&format!("/run/{name}")))?))
 }
 
 /// A watch survives an etcd restart although its resource last changed before the compaction.

@@ -2,8 +2,9 @@
 
 use anyhow::{Context, Result, ensure};
 use camino::Utf8Path;
-use e2d_testkit::{LogGate, Signal, blocks, wait_for};
-use e2d_tests_kube::{Laptop, Writer, print_measurement, run_command};
+use e2d_testkit::{LogGate, Signal, blocks, longest_gap, run_command, wait_for};
+use e2d_tests_kube::{Laptop, print_measurement};
+use std::cell::Cell;
 use std::io::{Read, Write};
 use std::process::Stdio;
 use std::time::{Duration, Instant};
@@ -87,7 +88,9 @@ fn objects_survive_controller_replacement_and_shutdown() -> Result<()> {
 fn the_api_survives_killed_frozen_and_partitioned_controllers() -> Result<()> {
     let laptop = Laptop::new("disturbed")?;
     laptop.up(3)?;
-    let writer = Writer::start(&laptop)?;
+    let writer = laptop.start_writing()?;
+    // Index of the last acknowledgement that a printed gap has covered.
+    let measured = Cell::new(0);
     let all_ready = || {
         let status = laptop.status()?;
         ensure!(status.is_ready(), "{status:?}");
@@ -96,12 +99,14 @@ fn the_api_survives_killed_frozen_and_partitioned_controllers() -> Result<()> {
     // Waits for a write that starts at least `after` from now, which gives the cluster time to detect the fault.
     let wait_for_write = |what: &str, after: Duration| {
         let moment = Instant::now() + after;
-        wait_for(TIMEOUT, what, || writer.has_written_since(moment))
+        wait_for(TIMEOUT, what, || writer.history().first_ack_since(moment))
     };
     let wait_for_recovery = |what: &str| {
         // Allow extra time for the restart delay of processes that exited during the outage.
         wait_for(2 * TIMEOUT, "all controllers to be ready again", all_ready)?;
-        print_measurement(&format!("longest gap between writes, {what}"), &writer.longest_gap());
+        let acks = writer.history().acks();
+        let gap = longest_gap(acks[measured.replace(acks.len() - 1)..].iter().map(|ack| ack.sent_at));
+        print_measurement(&format!("longest gap between writes, {what}"), &gap);
         Ok::<_, anyhow::Error>(())
     };
     wait_for_write("the first write", Duration::ZERO)?;

@@ -5,8 +5,8 @@ use anyhow::{Context, Result, bail, ensure};
 use e2d_pki::cluster::{ClusterCa, secrets};
 use e2d_pki::secret_store::DirectorySecretStore;
 use e2d_pki::{Ca, KeyType, Leaf, Name, Usage};
-use e2d_testkit::{Parts, blocks, wait_for};
-use e2d_tests_kube::{Machine, identities, only_child, run_command};
+use e2d_testkit::{Parts, Signal, blocks, run_command, send_signal, wait_for, wait_for_text};
+use e2d_tests_kube::{Machine, identities, only_child};
 use jiff::{SignedDuration, Timestamp};
 use std::io::{BufRead, BufReader};
 use std::net::TcpListener;
@@ -109,9 +109,7 @@ fn kill_after(machine: &Machine, step: &str) -> Result<()> {
             break;
         }
     }
-    let inside = i32::try_from(only_child(outside.id())?)?;
-    let inside = rustix::process::Pid::from_raw(inside).context("invalid PID")?;
-    rustix::process::kill_process(inside, rustix::process::Signal::KILL)?;
+    send_signal(only_child(outside.id())?, Signal::KILL)?;
     ensure!(!outside.wait()?.success());
     Ok(())
 }
@@ -159,11 +157,7 @@ fn boot_resumes_after_kills_and_yields_a_working_controller() -> Result<()> {
     })?;
     for name in ["fixed-n1", "free"] {
         let greeting = format!("hello from {}", name.trim_end_matches("-n1"));
-        wait_for(TIMEOUT, name, || {
-            let log = kubectl(&["logs", name])?;
-            ensure!(log.contains(&greeting), "{log}");
-            Ok(())
-        })?;
+        wait_for_text(TIMEOUT, &greeting, || kubectl(&["logs", name]))?;
     }
     let nodes = kubectl(&["get", "nodes", "--selector=node-role.kubernetes.io/control-plane", "--output=name"])?;
     ensure!(nodes == "node/n1\n", "{nodes}");
@@ -171,11 +165,7 @@ fn boot_resumes_after_kills_and_yields_a_working_controller() -> Result<()> {
     // The kubelet gets ECR credentials from the credential provider.
     let image = "--image=123456789012.dkr.ecr.us-east-1.amazonaws.com/app:1";
     kubectl(&["run", "private", image, &format!("--overrides={TOLERATION}")])?;
-    wait_for(TIMEOUT, "the kubelet to call the credential provider", || {
-        let requested = machine.run("cat", &["/run/asked"])?;
-        ensure!(requested.contains("123456789012.dkr.ecr.us-east-1.amazonaws.com/app"), "{requested}");
-        Ok(())
-    })?;
+    wait_for_text(TIMEOUT, "123456789012.dkr.ecr.us-east-1.amazonaws.com/app", || machine.run("cat", &["/run/asked"]))?;
 
     let mirror_requests = listen(&machine, 5000)?;
     kubectl(&["run", "absent", "--image=docker.io/library/absent:1", &format!("--overrides={TOLERATION}")])?;
@@ -339,8 +329,7 @@ fn a_failed_boot_reports_its_cause() -> Result<()> {
         Ok(())
     })?;
     // Once the port is free, the boot resumes automatically.
-    let inside = only_child(port_holder.id())?;
-    run_command(Command::new("kill").arg(inside.to_string()))?;
+    send_signal(only_child(port_holder.id())?, Signal::TERM)?;
     port_holder.wait()?;
     wait_for(2 * TIMEOUT, "boot to finish", || machine.run("systemctl", &["is-active", "control-plane-boot"]))?;
     let running = components::pid(&machine, "containerd")?;
@@ -361,13 +350,13 @@ fn a_failed_boot_reports_its_cause() -> Result<()> {
 
 /// Blocks the scheduler's start on a FIFO as standard input, runs `boot --plan` meanwhile, then unblocks it and prints
 /// the plan.
-const PLAN_DURING_SLOW_START: &str = "mkfifo /run/door; mkdir -p /run/systemd/system/kube-scheduler.service.d
-    printf '[Service]\nStandardInput=file:/run/door\n' > /run/systemd/system/kube-scheduler.service.d/door.conf
+const PLAN_DURING_SLOW_START: &str = "mkfifo /run/fifo; mkdir -p /run/systemd/system/kube-scheduler.service.d
+    printf '[Service]\nStandardInput=file:/run/fifo\n' > /run/systemd/system/kube-scheduler.service.d/fifo.conf
     systemctl daemon-reload; systemctl stop kube-scheduler; systemctl start kube-scheduler
     control-plane boot --secrets $VAULT --controllers $ADDRESS --plan > /run/plan & plan=$!
     until grep -q ^files /run/plan; do sleep 0.2; done
     sleep 5; kill -0 $plan
-    : > /run/door
+    : > /run/fifo
     wait $plan; cat /run/plan";
 
 /// S19: each certificate authenticates only to the server that it is meant for, and grants only its component's
@@ -448,16 +437,16 @@ fn each_certificate_grants_only_its_intended_access() -> Result<()> {
     let admin = login(&machine)?;
     machine.write("/root/aws-auth.json", AWS_AUTH)?;
     admin(&["apply", "--filename=/root/aws-auth.json"])?;
-    let iam_flags = ["--aws", "--server=https://127.0.0.1:6443", "--output=/root/everybody"];
+    let iam_flags = ["--aws", "--server=https://127.0.0.1:6443", "--output=/root/iam-kubeconfig"];
     machine.run(
         "control-plane",
         &[&["kubeconfig", "--secrets", SECRET_STORE, "--file", CLUSTER_FILE][..], &iam_flags].concat(),
     )?;
     // The mock STS does not verify the token's cluster ID, although AWS does, so check it in the kubeconfig.
-    let text = fs_err::read_to_string(machine.file("/root/everybody"))?;
+    let text = fs_err::read_to_string(machine.file("/root/iam-kubeconfig"))?;
     ensure!(text.contains(r#"["token", "-i", "real"]"#), "{text}");
     let whoami = |key: &str| {
-        let token = "kubectl --kubeconfig=/root/everybody auth whoami --output=jsonpath={.status.userInfo}";
+        let token = "kubectl --kubeconfig=/root/iam-kubeconfig auth whoami --output=jsonpath={.status.userInfo}";
         let credentials = [("AWS_ACCESS_KEY_ID", key), ("AWS_SECRET_ACCESS_KEY", "any"), ("AWS_REGION", "us-east-1")];
         machine.shell(token, &credentials)
     };

@@ -1,7 +1,7 @@
 //! The packages, installed on a clean systemd machine that cannot see the checkout.
 
 use anyhow::{Context, Result, ensure};
-use e2d_testkit::{Parts, blocks, wait_for};
+use e2d_testkit::{Parts, blocks, run_command, wait_for};
 use e2d_tests_kube::Machine;
 use std::time::Duration;
 
@@ -23,7 +23,7 @@ fn machine(test: &str) -> Result<Machine> {
 fn shell(machine: &Machine, script: &str) -> Result<String> {
     let mut shell = machine.command("timeout");
     shell.env_clear().env("PATH", "/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin");
-    let output = e2d_tests_kube::run_command(shell.args(["180", "sh", "-euxc", &format!("cd /root\n{script}")]))?;
+    let output = run_command(shell.args(["180", "sh", "-euxc", &format!("cd /root\n{script}")]))?;
     Ok(output.trim().to_owned())
 }
 
@@ -152,7 +152,7 @@ fn install_script_adds_a_signed_datadog_agent_and_survives_a_bad_signature() -> 
     let directory = tempfile::tempdir()?;
     let mut build = std::process::Command::new("sh");
     build.args(["-euc", DATADOG_REPOSITORY]).current_dir(&directory).env("ARCHIVE", machine.file("/root/datadog.tar"));
-    e2d_tests_kube::run_command(&mut build)?;
+    run_command(&mut build)?;
     let run = |script: &str| shell(&machine, script);
     run("mkdir /srv/datadog; tar --extract --file datadog.tar -C /srv/datadog")?;
     run(&MIRROR.replace("name: prod,", "name: prod, addons: {enabled: {datadog: true}},"))?;

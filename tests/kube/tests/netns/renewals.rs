@@ -203,29 +203,31 @@ fn raced_with_goaway(error: &anyhow::Error) -> bool {
         || h2_error.is_some_and(|h2_error| h2_error.is_go_away() && h2_error.reason() == Some(Reason::NO_ERROR))
 }
 
-fn certificate(path: &Utf8Path) -> Result<Certificate> {
+pub(crate) fn certificate(path: &Utf8Path) -> Result<Certificate> {
     Ok(Certificate::parse(CertificateDer::from_pem_file(path)?)?)
+}
+
+/// Runs issuance as of the time `at` for the certificate in `path`, if one of the cluster CAs in `dir` has signed it.
+/// `adjust` may change the request that is derived from the certificate.
+pub(crate) fn reissue(dir: &Utf8Path, path: &Utf8Path, at: Timestamp, adjust: fn(Leaf) -> Leaf) -> Result<()> {
+    let old = certificate(path)?;
+    let (parent, stem) = path.parent().zip(path.file_stem()).context("not the path of a file")?;
+    let leaves = [adjust(Leaf::from_certificate(stem, &old).context("cannot derive a request from the certificate")?)];
+    for trust in ClusterCa::ALL {
+        let ca = Ca::load(&trust.files(dir))?;
+        if ca.certificate().subject == old.issuer {
+            issue::run(parent, &leaves, &ca, None, at)?;
+        }
+    }
+    Ok(())
 }
 
 /// Renews every certificate of a controller, whether or not it is due.
 fn renew_all(dir: &Utf8Path) -> Result<()> {
-    let cas = ClusterCa::ALL.map(|trust| Ca::load(&trust.files(dir)));
-    let cas: Vec<Ca> = cas.into_iter().collect::<Result<_, _>>()?;
     for path in renew::find(&[dir.to_owned()]).leaves {
         let old = certificate(&path)?;
-        let issuer = cas.iter().find(|ca| ca.certificate().subject == old.issuer);
-        let issuer = issuer.with_context(|| format!("no cluster CA issued {path}"))?;
-        let leaf = Leaf::from_certificate(path.file_stem().context("the path has no file name")?, &old)
-            .context("cannot derive an issuance request from the certificate")?;
         // A renewal window of the whole lifetime makes the certificate due now.
-        let leaf = Leaf { renew_in_last: 1, ..leaf };
-        issue::run(
-            path.parent().context("the path has no parent directory")?,
-            &[leaf],
-            issuer,
-            None,
-            Timestamp::now(),
-        )?;
+        reissue(dir, &path, Timestamp::now(), |leaf| Leaf { renew_in_last: 1, ..leaf })?;
         ensure!(certificate(&path)?.der() != old.der(), "{path} was not renewed");
     }
     Ok(())

@@ -108,7 +108,7 @@ const LEASE: &str = "{apiVersion: coordination.k8s.io/v1, kind: Lease, metadata:
 #[test]
 fn a_bad_setting_stops_the_rollout_at_one_controller() -> Result<()> {
     const ARGUMENTS: &str = "/etc/kubernetes/boot.env";
-    let mut machines = Machine::start_all("nonsense", 4)?;
+    let mut machines = Machine::start_all("bad-setting", 4)?;
     let worker = machines.pop().context("no machine for the worker")?;
     configure(&machines, Timestamp::now())?;
     boot(&machines)?;

@@ -1,14 +1,12 @@
 //! Executes the certificate, CA and encryption key runbooks on a controller.
 
 use crate::machines::{SECRET_STORE, configured_machine, login};
+use crate::renewals::{certificate, reissue};
 use anyhow::{Context, Result, ensure};
 use camino::Utf8Path;
-use e2d_pki::cluster::ClusterCa;
-use e2d_pki::{Ca, Certificate, Leaf, issue, renew};
+use e2d_pki::renew;
 use e2d_testkit::{blocks, wait_for};
 use jiff::{SignedDuration, Timestamp};
-use rustls_pki_types::CertificateDer;
-use rustls_pki_types::pem::PemObject as _;
 use std::time::Duration;
 
 const TIMEOUT: Duration = Duration::from_mins(1);
@@ -18,24 +16,7 @@ const ROTATE_CA_RUNBOOK: &str = include_str!("../../../../docs/runbooks/rotate-c
 
 /// Reissues every leaf certificate in a directory as of the time `at`.
 fn issue_all(dir: &Utf8Path, at: Timestamp) -> Result<()> {
-    for path in renew::find(&[dir.to_owned()]).leaves {
-        let old = Certificate::parse(CertificateDer::from_pem_file(&path)?)?;
-        let leaf = Leaf::from_certificate(path.file_stem().context("the path has no file name")?, &old)
-            .context("cannot derive an issuance request from the certificate")?;
-        for trust in ClusterCa::ALL {
-            let ca = Ca::load(&trust.files(dir))?;
-            if ca.certificate().subject == old.issuer {
-                issue::run(
-                    path.parent().context("the path has no parent directory")?,
-                    std::slice::from_ref(&leaf),
-                    &ca,
-                    None,
-                    at,
-                )?;
-            }
-        }
-    }
-    Ok(())
+    renew::find(&[dir.to_owned()]).leaves.iter().try_for_each(|path| reissue(dir, path, at, |leaf| leaf))
 }
 
 /// S13: the runbook recovers a controller whose certificates have expired.
@@ -67,7 +48,7 @@ fn the_runbook_replaces_expired_certificates() -> Result<()> {
     issue_all(&dir, Timestamp::now() - days(300))?;
     machine.run("systemctl", &["start", "e2d-renew.service"])?;
     for path in renew::find(std::slice::from_ref(&dir)).leaves {
-        let not_after = Certificate::parse(CertificateDer::from_pem_file(&path)?)?.validity.not_after;
+        let not_after = certificate(&path)?.validity.not_after;
         ensure!(not_after > Timestamp::now() + days(364), "{path} expires at {not_after}");
     }
     let server = " --server https://127.0.0.1:6443";
@@ -79,8 +60,8 @@ fn the_runbook_replaces_expired_certificates() -> Result<()> {
 /// S13: the runbooks restore a lost CA key from its backup, and rotate the CAs if no copy is left.
 #[test]
 fn the_runbooks_restore_a_ca_key_and_rotate_the_cas() -> Result<()> {
-    let machine = configured_machine("authorities", Timestamp::now())?;
-    let [rotate, boot, reissue, find_old_ca, ..] = blocks(ROTATE_CA_RUNBOOK)[..] else {
+    let machine = configured_machine("cas", Timestamp::now())?;
+    let [rotate, boot, renew_kubelet, find_old_ca, ..] = blocks(ROTATE_CA_RUNBOOK)[..] else {
         anyhow::bail!("{ROTATE_CA_RUNBOOK}")
     };
     machine.shell(boot, &[])?;
@@ -122,7 +103,7 @@ fn the_runbooks_restore_a_ca_key_and_rotate_the_cas() -> Result<()> {
             login(&machine)?(&["get", "nodes"])?;
         }
         if step == "issue" {
-            machine.shell(reissue, &[])?;
+            machine.shell(renew_kubelet, &[])?;
             let through_kubelet = || kubectl(&["get", "--raw", "/api/v1/nodes/n1/proxy/healthz"]);
             wait_for(TIMEOUT, "the kubelet's new serving certificate", through_kubelet)?;
         }

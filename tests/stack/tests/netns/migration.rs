@@ -2,8 +2,7 @@
 
 mod slow {
     use anyhow::{Context, Result};
-    use e2d_testkit::{EtcdVersion, Parts, blocks};
-    use e2d_tests_kube::run_command;
+    use e2d_testkit::{EtcdVersion, Parts, blocks, run_command};
     use e2d_tests_stack::{Account, CLUSTER, Machines};
     use serde_json::{Value, json};
 

@@ -1,15 +1,14 @@
 //! Authentication on other etcd versions, and through membership changes, recovery and fallbacks.
 
 use super::{
-    LONG_TIMEOUTS, PASSWORD, assert_auth_enforced, kill_and_wipe, log_gate, override_refusal, set_password,
-    sibling_path, start_with_auth, wait_backed_up,
+    LONG_TIMEOUTS, PASSWORD, assert_auth_enforced, log_gate, override_refusal, set_password, start_with_auth,
+    wait_backed_up,
 };
-use crate::fixture::{Cluster, is_waiting};
-use crate::listeners::PkiDir;
+use crate::fixture::Cluster;
 use anyhow::{Context as _, Result, ensure};
 use e2d_backup::snapshot::SnapshotName;
 use e2d_core::base::id::Epoch;
-use e2d_testkit::EtcdVersion;
+use e2d_testkit::{EtcdVersion, PkiDir, is_waiting, run_command};
 
 #[test]
 fn drills_and_restores_work_on_other_versions() -> Result<()> {
@@ -23,7 +22,7 @@ fn drills_and_restores_work_on_other_versions() -> Result<()> {
         let drill = cluster
             .run_ok(0, &["snapshot", "verify", "--drill", "-ojson", "--etcd-bin-dir", bin_dir.as_str(), &flag])?;
         ensure!(drill.contains(r#""result": "equal""#) && drill.contains(r#""uncompared": null"#), "{drill}");
-        kill_and_wipe(&mut cluster, 0)?;
+        cluster.destroy(0)?;
         cluster.start_all()?;
         assert_auth_enforced(&cluster, 0)?;
         cluster.finish(&log_gate())?;
@@ -35,7 +34,7 @@ fn drills_and_restores_work_on_other_versions() -> Result<()> {
 fn replacement_pause_and_recovery_keep_authentication() -> Result<()> {
     let mut cluster = Cluster::new("auth-three", EtcdVersion::V3_6, 3)?;
     start_with_auth(&mut cluster)?;
-    kill_and_wipe(&mut cluster, 2)?;
+    cluster.destroy(2)?;
     cluster.start(2)?;
     cluster.wait_serving(2)?;
     assert_auth_enforced(&cluster, 2)?;
@@ -44,7 +43,7 @@ fn replacement_pause_and_recovery_keep_authentication() -> Result<()> {
     cluster.run_ok(0, &["resume"])?;
     (0..3).try_for_each(|n| cluster.wait_serving(n))?;
 
-    (0..2).try_for_each(|n| kill_and_wipe(&mut cluster, n))?;
+    (0..2).try_for_each(|n| cluster.destroy(n))?;
     (0..2).try_for_each(|n| cluster.start(n))?;
     cluster.wait_status(2, "the loss of quorum", |status| status["advice"].to_string().contains("e2d recover"))?;
     cluster.run_ok(2, &["recover", "--yes"])?;
@@ -57,8 +56,8 @@ fn replacement_pause_and_recovery_keep_authentication() -> Result<()> {
 fn damaged_snapshot_does_not_fall_back_to_one_without_auth() -> Result<()> {
     let mut cluster = Cluster::new("auth-fallback", EtcdVersion::V3_6, 1)?;
     start_with_auth(&mut cluster)?;
-    kill_and_wipe(&mut cluster, 0)?;
-    let files = sibling_path(&cluster, "store").join(SnapshotName::epoch_prefix(Epoch(1))).read_dir_utf8()?.flatten();
+    cluster.destroy(0)?;
+    let files = cluster.path("store").join(SnapshotName::epoch_prefix(Epoch(1))).read_dir_utf8()?.flatten();
     let snapshots = files.filter(|file| file.path().extension() == Some("zst"));
     let newest = snapshots.max_by_key(|file| file.metadata().and_then(|file| file.modified()).ok());
     let newest = newest.context("no snapshot")?.into_path();
@@ -75,7 +74,7 @@ fn damaged_snapshot_does_not_fall_back_to_one_without_auth() -> Result<()> {
 fn restore_waits_for_the_right_password() -> Result<()> {
     let mut cluster = Cluster::new("auth-password", EtcdVersion::V3_6, 1)?;
     start_with_auth(&mut cluster)?;
-    kill_and_wipe(&mut cluster, 0)?;
+    cluster.destroy(0)?;
     cluster.set_env("E2D_ETCD_PASSWORD_FILE", "");
     cluster.start(0)?;
     cluster.wait_status(0, "the request for credentials", |status| is_waiting(status, "AuthCredentialsMissing"))?;
@@ -93,7 +92,7 @@ fn restore_waits_for_the_right_password() -> Result<()> {
 #[test]
 fn peer_certificate_authenticates_to_etcd() -> Result<()> {
     let mut cluster = Cluster::new("auth-certificate", EtcdVersion::V3_6, 1)?;
-    let tree = PkiDir::new(&sibling_path(&cluster, "pki"))?;
+    let tree = PkiDir::new(&cluster.path("pki"))?;
     tree.issue_certs("n0", cluster.address(0), "none")?;
     let flags = tree.tls_flags("n0");
     let flags: Vec<&str> = flags.iter().map(String::as_str).chain(["--etcd-cert-auth"]).collect();
@@ -101,12 +100,9 @@ fn peer_certificate_authenticates_to_etcd() -> Result<()> {
     let etcdctl = |leaf: &str, args: &[&str]| {
         let [cert, key] = ["crt", "key"].map(|extension| tree.file(&format!("n0/{leaf}.{extension}")));
         let tls = ["--endpoints", &endpoint, "--cacert", &tree.file("ca.crt"), "--cert", &cert, "--key", &key];
-        let output = std::process::Command::new(&binary).args(LONG_TIMEOUTS).args(tls).args(args).output()?;
-        ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-        Ok(String::from_utf8(output.stdout)?)
+        run_command(std::process::Command::new(&binary).args(LONG_TIMEOUTS).args(tls).args(args))
     };
-    cluster.start_with(0, &flags)?;
-    cluster.wait_serving(0)?;
+    cluster.serve_with(&flags)?;
     wait_backed_up(&cluster, 1, 1)?;
     for user in ["root", "etcd peer"] {
         etcdctl("peer", &["user", "add", user, "--no-password"])?;
@@ -115,9 +111,8 @@ fn peer_certificate_authenticates_to_etcd() -> Result<()> {
     etcdctl("peer", &["auth", "enable"])?;
     etcdctl("peer", &["put", "late", "1"])?;
     wait_backed_up(&cluster, 2, 2)?;
-    kill_and_wipe(&mut cluster, 0)?;
-    cluster.start_with(0, &flags)?;
-    cluster.wait_serving(0)?;
+    cluster.destroy(0)?;
+    cluster.serve_with(&flags)?;
     assert_eq!(etcdctl("peer", &["get", "late", "--print-value-only"])?, "1\n");
     ensure!(etcdctl("client", &["get", "late"]).is_err_and(|error| error.to_string().contains("permission denied")));
     cluster.finish(&log_gate())

@@ -2,7 +2,7 @@
 
 use super::FIXTURES;
 use anyhow::{Context as _, Result, ensure};
-use e2d_testkit::Parts;
+use e2d_testkit::{Parts, capture};
 use serde_json::{Value, json};
 use std::process::Command;
 
@@ -23,10 +23,9 @@ const IDENTITIES: [(&str, &[&str]); 9] = [
 fn control_plane(arguments: &str) -> Result<String> {
     let mut command = Command::new(Parts::e2d()?.with_file_name("control-plane"));
     command.env_clear().current_dir(format!("{FIXTURES}/release-6294357"));
-    let output = command.args(arguments.split(' ')).output()?;
-    let stderr = String::from_utf8_lossy(&output.stderr);
-    ensure!(output.status.success() && !stderr.contains("SuspiciousValue"), "{arguments}: {stderr}");
-    Ok(String::from_utf8(output.stdout)?)
+    let [stdout, stderr] = capture(command.args(arguments.split(' ')))?;
+    ensure!(!stderr.contains("SuspiciousValue"), "{arguments}: {stderr}");
+    Ok(stdout)
 }
 
 /// Lists the protected resources and properties that an update from `old` to `new` would remove or replace.

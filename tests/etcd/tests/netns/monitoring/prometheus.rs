@@ -2,8 +2,8 @@
 
 use anyhow::{Context as _, Result, ensure};
 use camino::Utf8Path;
-use e2d_testkit::{NamespaceHandle, Network, Parts, Process, wait_for};
-use e2d_tests_etcd::{Cluster, WAIT_TIMEOUT, copy};
+use e2d_testkit::{NamespaceHandle, Network, Parts, Process, copy, run_command, wait_for};
+use e2d_tests_etcd::{Cluster, WAIT_TIMEOUT};
 use serde_json::{Value, json};
 use std::fmt::Write as _;
 use std::io::{Read as _, Write as _};
@@ -69,8 +69,5 @@ impl Prometheus {
 
 pub(super) fn promtool(arguments: &[&str]) -> Result<()> {
     let binary = Parts::locate()?.binary("prometheus")?.with_file_name("promtool");
-    let output = Command::new(binary).args(arguments).output()?;
-    let text = [output.stdout, output.stderr].concat();
-    ensure!(output.status.success(), "promtool {arguments:?}: {}", String::from_utf8_lossy(&text));
-    Ok(())
+    run_command(Command::new(binary).args(arguments)).map(drop)
 }

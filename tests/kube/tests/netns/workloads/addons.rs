@@ -2,7 +2,7 @@
 
 use super::cluster::{Cluster, PEER_ADDRESS, TIMEOUT, UPSTREAM_ADDRESS};
 use anyhow::{Result, ensure};
-use e2d_testkit::wait_for;
+use e2d_testkit::{wait_for, wait_for_text};
 use e2d_tests_kube::identities;
 use jiff::Timestamp;
 
@@ -27,8 +27,8 @@ fn check_traffic(cluster: &Cluster, namespace: &str) -> Result<()> {
     let kubectl = |arguments: &str| cluster.kubectl(&format!("--namespace {namespace} {arguments}"));
     let exec = |command: &str| kubectl(&format!("exec client -- /bin/busybox timeout 10 /bin/busybox {command}"));
     let greeting = format!("hello from {namespace}");
-    wait_for_output("kubectl logs", &greeting, || kubectl("logs deployment/web"))?;
-    wait_for_output("kubectl exec", "client", || exec("hostname"))?;
+    wait_for_text(TIMEOUT, &greeting, || kubectl("logs deployment/web"))?;
+    wait_for_text(TIMEOUT, "client", || exec("hostname"))?;
     let nodes = kubectl("get pods --output 'jsonpath={.items[*].spec.nodeName}'")?;
     ensure!(nodes == "w1 w1", "the Pods run on {nodes}");
 
@@ -40,13 +40,13 @@ fn check_traffic(cluster: &Cluster, namespace: &str) -> Result<()> {
         ("upstream.test", UPSTREAM_ADDRESS),
     ] {
         let lookup = format!("nslookup -type=a web.{namespace}.svc.{zone}");
-        wait_for_output(&lookup, &format!("Address: {address}\n"), || exec(&lookup))?;
+        wait_for_text(TIMEOUT, &format!("Address: {address}\n"), || exec(&lookup))?;
     }
-    wait_for_output("the ClusterIP", &greeting, || exec(&format!("wget -Y off -qO- http://{cluster_ip}")))?;
+    wait_for_text(TIMEOUT, &greeting, || exec(&format!("wget -Y off -qO- http://{cluster_ip}")))?;
 
     let worker = cluster.worker.address();
     let request = format!("curl --noproxy '*' --max-time 5 --header 'Host: {namespace}.test' http://{worker}:8080");
-    wait_for_output("the Ingress", &greeting, || cluster.controller.shell(&request, &[]))
+    wait_for_text(TIMEOUT, &greeting, || cluster.controller.shell(&request, &[]))
 }
 
 fn check_metrics(cluster: &Cluster, since: Timestamp) -> Result<()> {
@@ -69,17 +69,9 @@ fn check_iam(cluster: &Cluster, namespace: &str) -> Result<()> {
             [("AWS_ACCESS_KEY_ID", identities::KEY), ("AWS_SECRET_ACCESS_KEY", "any"), ("AWS_REGION", "us-east-1")];
         cluster.controller.shell(&format!("kubectl --kubeconfig /root/iam-kubeconfig {arguments}"), &credentials)
     };
-    wait_for_output("IAM authentication", "iam-web-ada", || kubectl("auth whoami"))?;
+    wait_for_text(TIMEOUT, "iam-web-ada", || kubectl("auth whoami"))?;
     kubectl(&format!("--namespace {namespace} create configmap by-ada"))?;
     let result = kubectl("--namespace kube-system get secrets");
     ensure!(result.as_ref().is_err_and(|error| error.to_string().contains("Forbidden")), "{result:?}");
     Ok(())
-}
-
-fn wait_for_output(what: &str, expected: &str, command: impl Fn() -> Result<String>) -> Result<()> {
-    wait_for(TIMEOUT, what, || {
-        let output = command()?;
-        ensure!(output.contains(expected), "no {expected:?} in: {output}");
-        Ok(())
-    })
 }

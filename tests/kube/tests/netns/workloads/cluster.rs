@@ -1,7 +1,7 @@
 //! The shared cluster: controller `n1` at 10.77.0.1 and worker `w1` at 10.77.0.2.
 
 use anyhow::{Result, anyhow, ensure};
-use e2d_testkit::{Parts, wait_for};
+use e2d_testkit::{Parts, run_command, wait_for};
 use e2d_tests_kube::{Machine, identities};
 use serde_json::json;
 use std::time::Duration;
@@ -115,10 +115,7 @@ fn configure_pod_network(machine: &Machine, number: u8, peer: u8) -> Result<()> 
 
 fn import_image(machine: &Machine, name: &str) -> Result<()> {
     let binary = std::fs::File::open(Parts::locate()?.binary(name)?)?;
-    let output =
-        machine.command("sh").args(["-c", include_str!("image.sh"), "image.sh", name]).stdin(binary).output()?;
-    ensure!(output.status.success(), "failed to import {name}: {}", String::from_utf8_lossy(&output.stderr));
-    Ok(())
+    run_command(machine.command("sh").args(["-c", include_str!("image.sh"), "image.sh", name]).stdin(binary)).map(drop)
 }
 
 fn serve_zone(machine: &Machine, zone: &str, answer: &str) -> Result<()> {

@@ -2,14 +2,13 @@
 //!
 //! A sleeping process stands in for the agent, so nothing is sent to Datadog.
 
-use super::cluster::{Cluster, TIMEOUT};
+use super::cluster::{Cluster, JOIN, TIMEOUT};
 use anyhow::{Context, Result, ensure};
 use e2d_testkit::wait_for;
 use e2d_tests_kube::Machine;
 use serde_json::Value;
 
 const BOOT: &str = "control-plane boot $(sed -n s/^ARGUMENTS=//p /etc/kubernetes/boot.env)";
-const JOIN: &str = "control-plane join --server https://10.77.0.1:6443 --ca-file /root/ca.crt --token-file /root/token";
 const CONFIGURE: &str = "systemctl stop configure-datadog.service
     timeout 50 systemctl start configure-datadog.service ||
         { journalctl --unit configure-datadog --output cat >&2; exit 1; }";

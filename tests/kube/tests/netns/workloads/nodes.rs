@@ -4,7 +4,7 @@
 
 use super::cluster::{BOOTSTRAP_ROLE, Cluster, TIMEOUT};
 use anyhow::{Result, bail, ensure};
-use e2d_testkit::wait_for;
+use e2d_testkit::{wait_for, wait_for_text};
 use e2d_tests_kube::identities;
 use serde_json::json;
 
@@ -57,10 +57,8 @@ fn wait_until_serving(cluster: &Cluster, name: &str) -> Result<()> {
 }
 
 fn expect_refusal(cluster: &Cluster, reason: &str, certificate: &str) -> Result<()> {
-    wait_for(TIMEOUT, reason, || {
-        let log = cluster.controller.shell("journalctl --unit kube-node-controller --output cat", &[])?;
-        ensure!(log.contains(reason), "{log}");
-        Ok(())
+    wait_for_text(TIMEOUT, reason, || {
+        cluster.controller.shell("journalctl --unit kube-node-controller --output cat", &[])
     })?;
     cluster.worker.shell(&format!("test ! -e /var/lib/kubelet/pki/kubelet-{certificate}-current.pem"), &[]).map(drop)
 }

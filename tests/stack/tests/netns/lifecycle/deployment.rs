@@ -29,16 +29,8 @@ spec:
         envFrom: [{secretRef: {name: greeting}}]
 ";
 
-fn kill_at_each(account: &Account, command: &[&str], actions: &[&str]) -> Result<()> {
-    for action in actions {
-        let run = account.kill_at(command, KillPoint::Request(action))?;
-        ensure!(run.code.is_none(), "{command:?} exited before {action}: {run}");
-    }
-    Ok(())
-}
-
 pub(super) fn up(account: &Account) -> Result<()> {
-    kill_at_each(account, UP, &["ssm:PutParameter", "autoscaling:SetDesiredCapacity"])?;
+    account.kill_at_each(UP, &["ssm:PutParameter", "autoscaling:SetDesiredCapacity"].map(KillPoint::Request))?;
     account.succeed(UP)?;
     ensure!(account.cloud.instances()?.len() == 3, "expected three launches");
     account.kubectl(&["get", "--namespace=kube-system", "deployment/coredns", "daemonset/kube-proxy"])?;
@@ -78,7 +70,7 @@ pub(super) fn down(account: &Account) -> Result<()> {
     // `down` keeps the `kubernetes_version` output, which the next `up` uses to check version skew against the backups.
     secrets.retain(|name| !name.contains("/outputs/") || name.ends_with("/kubernetes_version"));
     ensure!(secrets.iter().any(|name| name.ends_with("/pki/ca.key")), "{secrets:?}");
-    kill_at_each(account, DOWN, &["ec2:DeleteRoute", "cloudformation:DeleteStack"])?;
+    account.kill_at_each(DOWN, &["ec2:DeleteRoute", "cloudformation:DeleteStack"].map(KillPoint::Request))?;
     account.succeed(DOWN)?;
 
     ensure!(

@@ -1,9 +1,8 @@
 //! Checks what the user data sets up on the controllers.
 
 use anyhow::{Context as _, Result, ensure};
-use e2d_testkit::wait_for;
+use e2d_testkit::{run_command, wait_for, wait_until};
 use e2d_tests_cloud::Instance;
-use e2d_tests_kube::run_command;
 use e2d_tests_stack::Account;
 use serde_json::json;
 use std::process::Command;
@@ -27,9 +26,8 @@ pub(super) fn settings_take_effect(account: &Account) -> Result<()> {
         let prompt = shell(r#"bash -lc 'eval "$PROMPT_COMMAND"; echo "$PS1"'"#)?;
         ensure!(prompt.trim() == r"\[\e[1;31m\]\u@\h\[\e[0m\]:\w\$", "{prompt}");
     }
-    wait_for(TIMEOUT, "a backup to be encrypted with KMS", || {
-        ensure!(account.cloud.calls().iter().any(|call| call.instance.is_some() && call.action == "kms:Encrypt"));
-        Ok(())
+    wait_until(TIMEOUT, "a backup to be encrypted with KMS", || {
+        Ok(account.cloud.calls().iter().any(|call| call.instance.is_some() && call.action == "kms:Encrypt"))
     })
 }
 

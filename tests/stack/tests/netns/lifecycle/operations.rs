@@ -25,12 +25,12 @@ pub(super) fn roll(account: &Account) -> Result<()> {
     assert_eq!(instance_ids(account)?, original);
 
     block_drains(account)?;
-    kill(account, ROLL, &[KillPoint::Line("disruption budget")])?;
+    account.kill_at_each(ROLL, &[KillPoint::Line("disruption budget")])?;
     assert_eq!(instance_ids(account)?, original);
     account.kubectl(&["delete", "pdb", "pinned"])?;
 
     account.skip_user_data(true)?;
-    kill(account, ROLL, &[SET_CAPACITY])?;
+    account.kill_at_each(ROLL, &[SET_CAPACITY])?;
     let stopped = account.fail(&["roll", "--yes", "--timeout", "10s"])?;
     assert!(
         stopped.stderr.contains("error: ControllerUnhealthy") && stopped.stderr.contains("control-plane up"),
@@ -41,11 +41,11 @@ pub(super) fn roll(account: &Account) -> Result<()> {
 
     deploy(account, "t3.large")?;
     account.cloud.configure(|conditions| conditions.hook_timeout = Some(Duration::ZERO));
-    kill(account, ROLL, &[TERMINATE])?;
+    account.kill_at_each(ROLL, &[TERMINATE])?;
     assert_eq!(instance_ids(account)?.iter().filter(|id| original.contains(id)).count(), 2);
     account.cloud.configure(|conditions| conditions.hook_timeout = None);
     account.skip_user_data(false)?;
-    kill(account, ROLL, &[KillPoint::Line("RollSoaking"), TERMINATE])?;
+    account.kill_at_each(ROLL, &[KillPoint::Line("RollSoaking"), TERMINATE])?;
     account.succeed(ROLL)?;
     account.succeed(ROLL)?;
 
@@ -64,9 +64,9 @@ pub(super) fn pause_and_resume(account: &Account) -> Result<()> {
     let agent = create_agents(account)?;
     let size = status(account)?["agent_groups"][0]["size"].clone();
     create_protected_pod(account, &agent)?;
-    kill(account, PAUSE, &[RESIZE, RESIZE])?;
+    account.kill_at_each(PAUSE, &[RESIZE, RESIZE])?;
     assert_eq!(account.kubectl(&["get", "pod", "protected", "--ignore-not-found"])?.trim(), "");
-    kill(account, PAUSE, &[KillPoint::Line("pausing etcd"), SET_CAPACITY])?;
+    account.kill_at_each(PAUSE, &[KillPoint::Line("pausing etcd"), SET_CAPACITY])?;
     let paused = account.succeed(PAUSE)?;
     assert!(paused.stdout.contains("final snapshot"), "{paused}");
 
@@ -74,7 +74,7 @@ pub(super) fn pause_and_resume(account: &Account) -> Result<()> {
     assert_eq!(status(account)?["state"], "paused");
     assert!(account.cloud.running()?.is_empty());
 
-    kill(account, RESUME, &[SET_CAPACITY, RESIZE])?;
+    account.kill_at_each(RESUME, &[SET_CAPACITY, RESIZE])?;
     account.succeed(RESUME)?;
     assert_eq!(status(account)?["agent_groups"][0]["size"], size);
     assert_only_current_nodes(account)?;
@@ -95,14 +95,6 @@ pub(super) fn scale_manually(account: &Account) -> Result<()> {
     assert_eq!(status(account)?["state"], "paused");
     scale(1)?;
     wait_until_healthy(account)
-}
-
-fn kill(account: &Account, arguments: &[&str], points: &[KillPoint<'_>]) -> Result<()> {
-    for &point in points {
-        let run = account.kill_at(arguments, point)?;
-        ensure!(run.code.is_none(), "{arguments:?} exited before {point:?}: {run}");
-    }
-    Ok(())
 }
 
 /// Checks `status` while the EC2 API fails for one zone. Nothing else fails, so all three controllers stay healthy.

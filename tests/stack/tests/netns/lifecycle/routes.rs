@@ -2,7 +2,7 @@
 
 use super::first_boot;
 use anyhow::{Context as _, Result, ensure};
-use e2d_testkit::wait_for;
+use e2d_testkit::{wait_for, wait_until};
 use e2d_tests_cloud::Instance;
 use e2d_tests_stack::{Account, SERVICE_CIDR};
 use std::time::{Duration, Instant};
@@ -54,10 +54,7 @@ fn fail_leader(
     let held = |targets: &[String]| targets.iter().filter(|target| Some(target.as_str()) == leader.interface()).count();
     let (before, started) = (route_writes(account).len(), Instant::now());
     fault(&leader, &|| {
-        wait_for(TIMEOUT, "the routes to fail over", || {
-            ensure!(held(&targets(account)?) == 0);
-            Ok(())
-        })?;
+        wait_until(TIMEOUT, "the routes to fail over", || Ok(held(&targets(account)?) == 0))?;
         println!("routes left the {state} etcd leader after {:.1?} (target: 15s)", started.elapsed());
         Ok(())
     })?;

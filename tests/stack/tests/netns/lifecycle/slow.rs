@@ -13,7 +13,6 @@ const BASELINE: Duration = Duration::from_secs(20);
 
 struct Steps<'a> {
     account: &'a Account,
-    acknowledged: Vec<String>,
     failed: Vec<&'static str>,
 }
 
@@ -39,16 +38,12 @@ impl Steps<'_> {
 
     /// Runs a step under write load, then checks every write that has been acknowledged since `up`.
     fn run_under_load(&mut self, name: &'static str, step: fn(&Account) -> Result<()>) -> Result<()> {
-        let mut acknowledged = std::mem::take(&mut self.acknowledged);
         self.run(name, |account| {
             let writes = account.under_load(|| step(account))?;
-            println!("{name}: {} writes, longest write gap {:.2?}", writes.acknowledged.len(), writes.longest_gap);
-            acknowledged.extend(writes.acknowledged);
-            account.verify_writes(&acknowledged)?;
+            println!("{name}: {} writes, longest write gap {:.2?}", writes.acknowledged, writes.longest_gap);
+            account.verify_writes()?;
             deployment::verify_secret(account)
-        })?;
-        self.acknowledged = acknowledged;
-        Ok(())
+        })
     }
 }
 
@@ -56,7 +51,7 @@ impl Steps<'_> {
 fn no_acknowledged_write_is_lost_from_up_to_down() -> Result<()> {
     let account = Account::start("lifecycle", Machines::Real)?;
     println!("the account is in {}", account.path());
-    let mut steps = Steps { account: &account, acknowledged: Vec::new(), failed: Vec::new() };
+    let mut steps = Steps { account: &account, failed: Vec::new() };
     first_boot::configure(&account)?;
     steps.run("up", deployment::up)?;
     steps.run("first boot", first_boot::settings_take_effect)?;

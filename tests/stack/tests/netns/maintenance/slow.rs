@@ -1,10 +1,10 @@
 //! Maintenance commands in the test cloud that are too slow for the default tier.
 
 use super::{create_agents, create_group, failed_checks, status};
-use anyhow::{Result, ensure};
-use e2d_testkit::wait_for;
+use anyhow::Result;
+use e2d_testkit::{Signal, send_signal, wait_until};
 use e2d_tests_stack::{Account, KillPoint, Machines};
-use std::process::{Child, Command, Stdio};
+use std::process::{Child, Stdio};
 use std::time::Duration;
 
 /// Deploys a cluster whose controllers never answer.
@@ -26,16 +26,8 @@ struct LockHolder(Child);
 impl LockHolder {
     fn start(account: &Account) -> Result<Self> {
         let holder = Self(account.cli(&["resume", "--timeout", "5m"]).stderr(Stdio::piped()).spawn()?);
-        wait_for(Duration::from_mins(1), "the lock", || {
-            ensure!(status(account)?["locked_by"]["pid"] == holder.0.id(), "not locked");
-            Ok(())
-        })?;
+        wait_until(Duration::from_mins(1), "the lock", || Ok(status(account)?["locked_by"]["pid"] == holder.0.id()))?;
         Ok(holder)
-    }
-
-    fn signal(&self, signal: &str) -> Result<()> {
-        ensure!(Command::new("kill").args(["-s", signal, &self.0.id().to_string()]).status()?.success());
-        Ok(())
     }
 
     fn assert_stops_with(mut self, reason: &str) -> Result<()> {
@@ -58,13 +50,13 @@ fn one_command_runs_at_a_time_and_a_stalled_one_stops_after_a_takeover() -> Resu
     for command in [&["up", "--no-wait"][..], &["roll", "--force"], &["pause"], &["resume"], &["down"]] {
         assert_fails(&account, &[command, &["--yes"]].concat(), 75, "OperationInProgress")?;
     }
-    first.signal("STOP")?;
+    send_signal(first.0.id(), Signal::STOP)?;
     let second = LockHolder::start(&account)?;
-    first.signal("CONT")?;
+    send_signal(first.0.id(), Signal::CONT)?;
     first.assert_stops_with("OperationLockLost")?;
     assert_eq!(status(&account)?["locked_by"]["pid"], second.0.id());
 
-    second.signal("TERM")?;
+    send_signal(second.0.id(), Signal::TERM)?;
     second.assert_stops_with("OperationInterrupted")?;
     let next = account.succeed(&["up", "--yes", "--no-wait"])?;
     assert!(!next.stderr.contains("abandoned lock"), "{next}");
@@ -137,20 +129,16 @@ fn a_single_controller_keeps_its_writes_through_roll_down_and_up() -> Result<()>
         .cloud
         .configure(|conditions| (conditions.hook_timeout, conditions.skip_os_shutdown) = (Some(Duration::ZERO), true));
     let roll = ["roll", "--yes", "--force", "--soak", "1s"];
-    let writes = account.under_load(|| {
-        assert_eq!(account.kill_at(&roll, KillPoint::Line("pausing etcd"))?.code, None);
-        let terminate = KillPoint::Request("autoscaling:TerminateInstanceInAutoScalingGroup");
-        assert_eq!(account.kill_at(&roll, terminate)?.code, None);
-        Ok(())
-    })?;
+    let terminate = KillPoint::Request("autoscaling:TerminateInstanceInAutoScalingGroup");
+    account.under_load(|| account.kill_at_each(&roll, &[KillPoint::Line("pausing etcd"), terminate]))?;
     account.succeed(&roll)?;
-    account.verify_writes(&writes.acknowledged)?;
+    account.verify_writes()?;
     assert_eq!(account.cloud.instances()?.len(), 2);
 
     account.kubectl(&["create", "secret", "generic", "last", "--from-literal=key=abc"])?;
     account.succeed(&["down", "--yes"])?;
     account.succeed(&["up", "--yes", "--skip-addons"])?;
-    account.verify_writes(&writes.acknowledged)?;
+    account.verify_writes()?;
     assert_eq!(account.kubectl(&["get", "secret", "last", "--output=jsonpath={.data.key}"])?, "YWJj");
     assert_eq!(account.cloud.instances()?.len(), 3);
     account.finish()

@@ -5,7 +5,7 @@ use crate::provision::account::{
     parameters, statuses, versions, with_edit,
 };
 use anyhow::Result;
-use e2d_testkit::Parts;
+use e2d_testkit::{Parts, run_command};
 use e2d_tests_stack::{Account, CLUSTER, Machines};
 use serde_json::json;
 use std::os::unix::fs::PermissionsExt as _;
@@ -63,9 +63,7 @@ fn check_pool_key(account: &Account) -> Result<()> {
     fs_err::write(account.path().join("advertise.yaml"), config)?;
     let mut check = account.command(Parts::e2d()?.with_file_name("control-plane"));
     check.args(["advertise", "--check", "--config", "advertise.yaml"]);
-    let output = check.env("AWS_REGION", "us-east-1").output()?;
-    assert!(output.status.success(), "{output:?}");
-    Ok(())
+    run_command(check.env("AWS_REGION", "us-east-1")).map(drop)
 }
 
 fn check_refusals(account: &Account) -> Result<()> {

@@ -20,10 +20,7 @@ const PACKAGE: KillPoint<'_> = KillPoint::Write(10);
 
 /// Kills one run at each point in turn, then lets a run complete.
 fn interrupt(account: &Account, command: &[&str], points: &[KillPoint<'_>]) -> Result<()> {
-    for point in points {
-        let run = account.kill_at(command, *point)?;
-        assert_eq!(run.code, None, "{command:?} ended before {point:?}: {run}");
-    }
+    account.kill_at_each(command, points)?;
     account.succeed(command).map(drop)
 }
 

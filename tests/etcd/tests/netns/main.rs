@@ -1,49 +1,29 @@
 //! End-to-end tests on real etcd servers, with one network namespace per machine.
 
-#[path = "netns/backups.rs"]
 mod backups;
-#[path = "netns/bootstrap.rs"]
 mod bootstrap;
-#[path = "netns/bucket.rs"]
 mod bucket;
-#[path = "netns/cloud.rs"]
 mod cloud;
-#[path = "netns/data_directory.rs"]
 mod data_directory;
-#[path = "netns/diagnosis.rs"]
 mod diagnosis;
-#[path = "netns/faults.rs"]
 mod faults;
-#[path = "netns/host_faults.rs"]
 mod host_faults;
-#[path = "netns/lifecycle.rs"]
 mod lifecycle;
-#[path = "netns/maintenance.rs"]
 mod maintenance;
-#[path = "netns/migration.rs"]
 mod migration;
-#[path = "netns/monitoring.rs"]
 mod monitoring;
-#[path = "netns/operator_requests.rs"]
 mod operator_requests;
-#[path = "netns/rehearsal.rs"]
 mod rehearsal;
-#[path = "netns/resize.rs"]
 mod resize;
-#[path = "netns/s3_faults.rs"]
 mod s3_faults;
-#[path = "netns/security.rs"]
 mod security;
-#[path = "netns/status_page.rs"]
 mod status_page;
-#[path = "netns/survivor.rs"]
 mod survivor;
-#[path = "netns/upgrades.rs"]
 mod upgrades;
 
 use anyhow::{Context as _, Result, ensure};
-use e2d_testkit::{EtcdVersion, LogGate};
-use e2d_tests_etcd::{Cluster, Setup, copy};
+use e2d_testkit::{EtcdVersion, LogGate, copy};
+use e2d_tests_etcd::Setup;
 use std::time::Duration;
 
 fn log_gate() -> LogGate {
@@ -75,32 +55,20 @@ fn three_nodes_with_tls_form_heal_and_restore() -> Result<()> {
 }
 
 fn form_heal_and_restore(setup: Setup) -> Result<()> {
-    let mut cluster = setup.build()?;
-    for n in cluster.all() {
-        cluster.start(n)?;
-    }
-    let initial = cluster.wait_healthy("after bootstrap")?;
+    let (mut cluster, initial) = setup.bootstrap()?;
     let (id, _) = cluster.header()?;
     for n in cluster.all() {
         cluster.power_off(n)?;
         cluster.wait_serving("with one machine down")?;
         cluster.start(n)?;
-        ensure!(
-            cluster.wait_healthy("after the machine restarted")? == initial,
-            "a member with an intact disk changed its ID"
-        );
+        cluster.wait_same_members(&initial, "after the machine restarted")?;
     }
-    for n in cluster.all() {
-        cluster.power_off(n)?;
-    }
-    for n in cluster.all() {
-        cluster.start(n)?;
-    }
-    ensure!(cluster.wait_healthy("after all machines lost power")? == initial, "the member IDs changed");
+    cluster.power_off_all()?;
+    cluster.start_all()?;
+    cluster.wait_same_members(&initial, "after all machines lost power")?;
     cluster.assert_no_loss("with all disks intact")?;
 
-    cluster.power_off(3)?;
-    cluster.wipe(3)?;
+    cluster.destroy(3)?;
     cluster.start(3)?;
     let healed = cluster.wait_one_replaced(&initial, "after one disk was lost")?;
     ensure!(cluster.header()?.0 == id, "the cluster ID changed");
@@ -111,15 +79,8 @@ fn form_heal_and_restore(setup: Setup) -> Result<()> {
         cluster.wait_serving("after the last snapshot")?;
     }
     let (_, revision) = cluster.header()?;
-    for n in cluster.all() {
-        cluster.power_off(n)?;
-        cluster.wipe(n)?;
-    }
-    let (_, backed_up) = cluster.latest_snapshot()?;
-    cluster.allow_loss_above(backed_up);
-    for n in cluster.all() {
-        cluster.start(n)?;
-    }
+    cluster.destroy_all_allowing_loss()?;
+    cluster.start_all()?;
     let restored = cluster.wait_healthy("after every disk was lost")?;
     ensure!(restored.is_disjoint(&healed), "a member ID survived the restore");
     let (new_id, after) = cluster.header()?;
@@ -132,7 +93,7 @@ fn form_heal_and_restore(setup: Setup) -> Result<()> {
 /// S1 S2: two of three nodes do not bootstrap, and report what they wait for. The cluster forms when the third starts.
 #[test]
 fn two_of_three_wait_for_the_third() -> Result<()> {
-    let mut cluster = Cluster::new("two_of_three", EtcdVersion::DEFAULT, 3)?;
+    let mut cluster = Setup::new("two_of_three", 3).build()?;
     cluster.start(1)?;
     cluster.start(2)?;
     for n in [1, 2] {
@@ -148,16 +109,14 @@ fn two_of_three_wait_for_the_third() -> Result<()> {
 /// explains the wait. When one of the lost disks returns, no write is missing.
 #[test]
 fn backup_does_not_replace_a_lone_survivors_newer_data() -> Result<()> {
-    let mut cluster = Cluster::new("lone_survivor", EtcdVersion::DEFAULT, 3)?;
-    cluster.start_all()?;
-    cluster.wait_healthy("after bootstrap")?;
+    let (mut cluster, _) = Setup::new("lone_survivor", 3).bootstrap()?;
     cluster.wait_for_snapshot()?;
     let saved_disk = cluster.dir().join("found");
     cluster.wait_serving("after the last snapshot")?;
     for n in [1, 2] {
         cluster.power_off(n)?;
     }
-    copy(cluster.disk(1), &saved_disk)?;
+    copy(cluster.data_dir(1), &saved_disk)?;
     for n in [1, 2] {
         cluster.wipe(n)?;
         cluster.start(n)?;
@@ -179,15 +138,11 @@ fn backup_does_not_replace_a_lone_survivors_newer_data() -> Result<()> {
     }
     ensure!(cluster.write().is_err(), "the cluster accepted a write");
     ensure!(cluster.lineage()?["epoch"] == 1, "another epoch was claimed: {}", cluster.lineage()?);
-    ensure!(
-        cluster.logged_cluster_ids()?.len() == 1,
-        "expected one cluster ID in the etcd logs, found {:?}",
-        cluster.logged_cluster_ids()?
-    );
+    cluster.assert_single_cluster()?;
 
     cluster.ensure_off(1)?;
     cluster.wipe(1)?;
-    copy(&saved_disk, cluster.disk(1))?;
+    copy(&saved_disk, cluster.data_dir(1))?;
     cluster.start(1)?;
     cluster.wait_healthy("after a lost disk returned")?;
     cluster.assert_no_loss("with a majority of disks intact")?;

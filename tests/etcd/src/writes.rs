@@ -1,0 +1,98 @@
+//! Writes numbered keys, in the background or one at a time, and checks that the acknowledged ones survive.
+
+use crate::WAIT_TIMEOUT;
+use crate::cluster::Cluster;
+use anyhow::{Context as _, Result, ensure};
+use e2d_testkit::{Network, Pace, Writer, check_no_loss, wait_for, write_key};
+use etcd_client::{Client, ConnectOptions};
+use serde_json::Value;
+use std::cell::Cell;
+use std::time::{Duration, Instant};
+
+const KEY_PREFIX: &str = "write/";
+const CONNECT_TIMEOUT: Duration = Duration::from_millis(300);
+const WRITE_TIMEOUT: Duration = Duration::from_secs(1);
+/// The pause between writes. About 30 writes per second leave enough CPU for the servers.
+const WRITE_PAUSE: Duration = Duration::from_millis(25);
+
+impl Cluster {
+    /// Starts a client on the network hub that writes to each machine in turn during the rest of the test.
+    pub fn start_writing(&mut self) -> Result<()> {
+        ensure!(!self.setup.tls, "the background writer does not support TLS");
+        let endpoints = self.endpoints();
+        let connect = async move || {
+            let clients: Vec<Cell<Option<Client>>> = endpoints.iter().map(|_| Cell::new(None)).collect();
+            Ok(async move |number: u64| -> Result<i64> {
+                let turn = number as usize % endpoints.len();
+                // Only a successful write puts its client back, so the write after a failure reconnects.
+                let mut client = if let Some(client) = clients[turn].take() {
+                    client
+                } else {
+                    let options = ConnectOptions::new().with_connect_timeout(CONNECT_TIMEOUT);
+                    Client::connect([&endpoints[turn]], Some(options.with_timeout(WRITE_TIMEOUT))).await?
+                };
+                let response = client.put(write_key(KEY_PREFIX, number), "x", None).await?;
+                clients[turn].set(Some(client));
+                Ok(response.header().context("no response header")?.revision())
+            })
+        };
+        let pace = Pace::Sequential { pause: WRITE_PAUSE, timeout: CONNECT_TIMEOUT + WRITE_TIMEOUT };
+        self.writer = Some(Writer::start(Some(self.network.node(Network::HUB)), &self.history, pace, connect)?);
+        Ok(())
+    }
+
+    /// Writes one key, and records the acknowledgement unless the background writer is running.
+    pub fn write(&mut self) -> Result<()> {
+        let write = self.history.begin();
+        let answer = self.etcdctl(&["put", &write_key(KEY_PREFIX, write.number), "x", "-w", "json"])?;
+        let answer: Value = serde_json::from_str(&answer)?;
+        let revision = answer["header"]["revision"].as_i64().context("no revision in etcdctl's answer")?;
+        if self.writer.is_none() {
+            self.history.acknowledge(write, revision);
+        }
+        Ok(())
+    }
+
+    /// Waits until a write that started after this call is acknowledged.
+    pub fn wait_serving(&mut self, what: &str) -> Result<()> {
+        let (what, now) = (format!("the cluster to serve {what}"), Instant::now());
+        if self.writer.is_none() {
+            return wait_for(WAIT_TIMEOUT, &what, || self.write());
+        }
+        wait_for(WAIT_TIMEOUT, &what, || self.history.first_ack_since(now)).map(drop)
+    }
+
+    /// Returns how many writes were acknowledged.
+    #[must_use]
+    pub fn acknowledged(&self) -> usize {
+        self.history.acks().len()
+    }
+
+    /// Returns the highest revision that a client has seen.
+    #[must_use]
+    pub fn latest_revision(&self) -> i64 {
+        self.history.latest_revision()
+    }
+
+    /// Allows the loss of acknowledged writes above `revision`, because no backup or surviving disk has them.
+    pub fn allow_loss_above(&self, revision: i64) {
+        self.history.allow_loss_above(revision);
+    }
+
+    /// Checks that every acknowledged write exists, and that the revision never decreased.
+    pub fn assert_no_loss(&self, what: &str) -> Result<()> {
+        self.assert_no_loss_up_to(i64::MAX, what)
+    }
+
+    /// Like [`Self::assert_no_loss`], but the writes above `revision` may be missing.
+    pub fn assert_no_loss_up_to(&self, revision: i64, what: &str) -> Result<()> {
+        let mut acks = self.history.acks();
+        acks.retain(|ack| ack.revision <= revision);
+        let keys = wait_for(WAIT_TIMEOUT, "a read of the written keys to succeed", || {
+            self.etcdctl(&["get", KEY_PREFIX, "--prefix", "--keys-only", "--command-timeout", "10s"])
+        })?;
+        check_no_loss(&acks, KEY_PREFIX, keys.lines())
+            .and_then(|()| self.history.check_revisions())
+            .with_context(|| format!("checking the writes {what}"))
+    }
+}
