@@ -1,7 +1,12 @@
 //! Measures the cost of polling a directory of snapshots, with the daemon's cache and without it.
 //!
-//! `cargo run --release -p e2d-backup --example polling -- DIR SNAPSHOTS SECONDS` fills an empty directory and polls it
-//! for that long in each mode. Run it under `strace -fc` to count system calls.
+//! `cargo xtask bench backup-polling -- DIR SNAPSHOTS SECONDS` fills an empty directory and polls it for that long in
+//! each mode. Without arguments, it polls 1,000 snapshots in a temporary directory for 10 s. Run the binary under
+//! `strace -fc` to count system calls.
+
+#[path = "../../../tests/bench/src/usage.rs"]
+#[expect(dead_code, reason = "shared with the other benchmarks")]
+mod usage;
 
 use camino::Utf8Path;
 use e2d_backup::catalogue::{self, Reader};
@@ -25,11 +30,17 @@ type Outcome<T> = Result<T, Box<dyn Error>>;
 #[tokio::main]
 async fn main() -> Outcome<()> {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
-    let [dir, snapshots, seconds] = arguments.as_slice() else {
-        return Err("usage: polling DIR SNAPSHOTS SECONDS".into());
-    };
-    let (dir, duration) = (Utf8Path::new(dir), Duration::from_secs(seconds.parse()?));
-    for revision in 1..=snapshots.parse()? {
+    match arguments.as_slice() {
+        [] => run(<&Utf8Path>::try_from(tempfile::tempdir()?.path())?, 1000, Duration::from_secs(10)).await,
+        [dir, snapshots, seconds] => {
+            run(Utf8Path::new(dir), snapshots.parse()?, Duration::from_secs(seconds.parse()?)).await
+        }
+        _ => Err("usage: polling [DIR SNAPSHOTS SECONDS]".into()),
+    }
+}
+
+async fn run(dir: &Utf8Path, snapshots: i64, duration: Duration) -> Outcome<()> {
+    for revision in 1..=snapshots {
         write_snapshot(dir, revision)?;
     }
     let store: Arc<dyn Store> = Arc::new(DirectoryStore::new(dir, RootPolicy::MustExist));
@@ -57,25 +68,18 @@ struct Usage {
 
 impl Usage {
     fn now() -> Outcome<Self> {
-        let usage = std::fs::read_to_string("/proc/self/stat")?;
-        // `utime` and `stime`, in hundredths of a second: fields 14 and 15 of proc_pid_stat(5). The command name may
-        // contain spaces, so count from its end.
-        let fields = usage.rsplit(')').next().unwrap_or_default().split_ascii_whitespace().skip(11).take(2);
-        let ticks: f64 = fields.filter_map(|field| field.parse::<f64>().ok()).sum();
-        Ok(Self { at: Instant::now(), cpu_ms: ticks * 10.0 })
+        Ok(Self { at: Instant::now(), cpu_ms: usage::cpu_seconds(std::process::id())? * 1000.0 })
     }
 }
 
 fn report(mode: &str, polls: u32, start: &Usage) -> Outcome<()> {
     let (end, n) = (Usage::now()?, f64::from(polls));
-    let usage = std::fs::read_to_string("/proc/self/status")?;
-    let resident = usage.lines().find_map(|line| line.strip_prefix("VmRSS:")).unwrap_or_default();
+    let resident = usage::resident_mb(std::process::id())?;
     let wall = (end.at - start.at).as_secs_f64() * 1000.0 / n;
     let cpu = (end.cpu_ms - start.cpu_ms) / n;
     writeln!(
         io::stdout(),
-        "{mode}: {polls} polls, {wall:.1} ms each, {cpu:.1} ms of CPU each, resident {}",
-        resident.trim()
+        "{mode}: {polls} polls, {wall:.1} ms each, {cpu:.1} ms of CPU each, resident {resident:.1} MB"
     )?;
     Ok(())
 }

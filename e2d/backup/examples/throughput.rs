@@ -1,14 +1,19 @@
 //! Measures wall time, CPU time and peak memory of writing a snapshot to a directory and reading it back.
 //!
 //! ```sh
-//! cargo run --release -p e2d-backup --example throughput -- write   DIR SNAPSHOT
-//! cargo run --release -p e2d-backup --example throughput -- check   DIR
-//! cargo run --release -p e2d-backup --example throughput -- fetch   DIR FILE
-//! cargo run --release -p e2d-backup --example throughput -- stream  DIR MIB
+//! cargo xtask bench backup-throughput -- write   DIR SNAPSHOT
+//! cargo xtask bench backup-throughput -- check   DIR
+//! cargo xtask bench backup-throughput -- fetch   DIR FILE
+//! cargo xtask bench backup-throughput -- stream  DIR MIB
 //! ```
 //!
 //! `write` stores a snapshot file, and `stream` generates a snapshot of the given size on the fly. `check` and
-//! `fetch` read the result. Each step is a separate process, so it has its own peak memory.
+//! `fetch` read the result. Each step is a separate process, so it has its own peak memory. Without arguments, it
+//! runs `stream` with 1 GiB and then `fetch`, in a temporary directory.
+
+#[path = "../../../tests/bench/src/usage.rs"]
+#[expect(dead_code, reason = "shared with the other benchmarks")]
+mod usage;
 
 use camino::Utf8Path;
 use e2d_backup::catalogue;
@@ -20,6 +25,7 @@ use jiff::Timestamp;
 use std::error::Error;
 use std::io::{self, Write as _};
 use std::pin::Pin;
+use std::process::Command;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Instant;
@@ -30,6 +36,9 @@ type Outcome<T> = Result<T, Box<dyn Error>>;
 #[tokio::main]
 async fn main() -> Outcome<()> {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
+    if arguments.is_empty() {
+        return run_default_steps();
+    }
     let [step, dir, rest @ ..] = arguments.as_slice() else {
         return Err("usage: throughput write|check|fetch|stream DIR [ARGUMENT]".into());
     };
@@ -43,6 +52,19 @@ async fn main() -> Outcome<()> {
         _ => return Err("usage: throughput write|check|fetch|stream DIR [ARGUMENT]".into()),
     };
     report(step, bytes, start)
+}
+
+/// Leaves out `check`, which needs a real etcd database.
+fn run_default_steps() -> Outcome<()> {
+    let dir = tempfile::tempdir()?;
+    for (step, argument) in [("stream", "1024".into()), ("fetch", dir.path().join("fetched.db"))] {
+        let status =
+            Command::new(std::env::current_exe()?).arg(step).args([dir.path().join("store"), argument]).status()?;
+        if !status.success() {
+            return Err(format!("{step} failed: {status}").into());
+        }
+    }
+    Ok(())
 }
 
 async fn write(store: &dyn Store, source: &mut (dyn AsyncRead + Send + Unpin)) -> Outcome<u64> {
@@ -87,20 +109,12 @@ async fn fetch(store: &Arc<dyn Store>, file: &Utf8Path) -> Outcome<u64> {
 
 fn report(step: &str, bytes: u64, start: Instant) -> Outcome<()> {
     let wall = start.elapsed().as_secs_f64();
-    let usage = std::fs::read_to_string("/proc/self/stat")?;
-    // `utime` and `stime`, in hundredths of a second: fields 14 and 15 of proc_pid_stat(5). The command name may
-    // contain spaces, so count from its end.
-    let fields: Vec<&str> = usage.rsplit(')').next().unwrap_or_default().split_ascii_whitespace().collect();
-    let ticks: f64 = fields.iter().skip(11).take(2).filter_map(|field| field.parse::<f64>().ok()).sum();
-    let status = std::fs::read_to_string("/proc/self/status")?;
-    let peak = status.lines().find_map(|line| line.strip_prefix("VmHWM:")).unwrap_or_default();
+    let (cpu, peak) = (usage::cpu_seconds(std::process::id())?, usage::peak_mb(std::process::id())?);
     let mib = bytes as f64 / f64::from(1 << 20);
-    let cpu = ticks / 100.0;
     writeln!(
         io::stdout(),
-        "{step}: {mib:.0} MiB in {wall:.2} s, {:.0} MiB/s, {cpu:.2} s CPU, peak {}",
-        mib / wall,
-        peak.trim()
+        "{step}: {mib:.0} MiB in {wall:.2} s, {:.0} MiB/s, {cpu:.2} s CPU, peak {peak:.1} MB",
+        mib / wall
     )?;
     Ok(())
 }

@@ -1,5 +1,6 @@
 //! T1: time from starting three empty nodes to the first write.
 
+use crate::machines::MEMBERS;
 use crate::member;
 use crate::plain::Plain;
 use crate::record::{Record, Series, Verdict, format_number};
@@ -49,12 +50,11 @@ pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
             }
         }
         kinds.rotate_left(1);
-        let last = |series: &Series| series.samples.last().map_or(0.0, |sample| sample.value);
         run.log(&format!(
             "{turn}/{runs}: baseline {:.3} s, e2d {:.3} s, without a store {:.3} s",
-            last(&baseline),
-            last(&with_store),
-            last(&without_store)
+            baseline.latest(),
+            with_store.latest(),
+            without_store.latest()
         ));
     }
     for series in [&with_store, &without_store] {
@@ -92,8 +92,7 @@ async fn run_once(run: &Run, kind: Kind) -> Result<(f64, Vec<String>)> {
     match kind {
         Kind::Plain => {
             let mut plain = Plain::new(&run.network, &run.binaries)?;
-            let addresses: Vec<String> =
-                crate::machines::MEMBERS.into_iter().map(|n| plain.machines.address(n)).collect();
+            let addresses = plain.machines.addresses(&MEMBERS);
             start = Instant::now();
             plain.start_all()?;
             at = member::first_write(&addresses).await?;
@@ -103,12 +102,11 @@ async fn run_once(run: &Run, kind: Kind) -> Result<(f64, Vec<String>)> {
         }
         Kind::Supervised(store) => {
             let mut cluster = Supervised::new(&run.network, &run.binaries, store, &[])?;
-            let addresses: Vec<String> =
-                crate::machines::MEMBERS.into_iter().map(|n| cluster.machines.address(n)).collect();
+            let addresses = cluster.machines.addresses(&MEMBERS);
             start = Instant::now();
             cluster.start_all()?;
             at = member::first_write(&addresses).await?;
-            cluster.wait_healthy(&crate::machines::MEMBERS).await?;
+            cluster.wait_healthy(&MEMBERS).await?;
             check_first_write(&addresses).await?;
             log_lines = timeline::since(&cluster.machines, clock);
             cluster.machines.mark_passed();
@@ -123,7 +121,7 @@ async fn check_first_write(addresses: &[String]) -> Result<()> {
         let client = member::client(address).await?;
         until("the first write to be read", async || {
             let answer = client.raw().get("bench/first", None).await?;
-            ensure!(answer.kvs().len() == 1, "the first write is not there through {address}");
+            ensure!(answer.kvs().len() == 1, "the first write is missing on {address}");
             Ok(())
         })
         .await?;

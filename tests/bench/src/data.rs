@@ -60,7 +60,7 @@ impl Data {
             read??;
         }
         let present = count(&client, KEY_PREFIX).await?;
-        ensure!(present == self.objects, "{present} objects are there, and {} were written", self.objects);
+        ensure!(present == self.objects, "{present} objects are present, but {} were written", self.objects);
         Ok(())
     }
 }

@@ -72,11 +72,11 @@ async fn run_once(cluster: &mut Supervised<'_>, fault: Fault, victim: u8, before
             start
         }
     };
-    let ((), at) = until("both others to hold it dead", async || {
+    let ((), at) = until("both peers to report the node dead", async || {
         for socket in &mut sockets {
             let reply = status(socket).await?;
-            let peer = cluster.peer(&reply, victim).context("the dead node is not shown at all")?;
-            ensure!(!peer.alive, "{} still lives", peer.node);
+            let peer = cluster.peer(&reply, victim).context("the failed node is not listed")?;
+            ensure!(!peer.alive, "{} is still alive", peer.node);
         }
         Ok(())
     })
@@ -104,7 +104,7 @@ fn simulate(run: &Run, record: &mut Record) -> Result<()> {
         |before: &str| -> Option<f64> { counted.split_once(before)?.0.rsplit([' ', ',']).next()?.parse().ok() };
     let (suspicions, evictions) = (number(" false suspicions"), number(" live members removed"));
     let mut series = Series::new(&format!("false suspicions in {SIMULATED_HOURS} simulated hours"), "");
-    series.add(suspicions.context("the simulator does not say how many suspicions were false")?, counted.clone());
+    series.add(suspicions.context("the simulator printed no count of false suspicions")?, counted.clone());
     record.series.push(series);
     record.verdicts.push(Verdict::at_most("0 live members evicted in 24 simulated hours", evictions, 0.0, "evicted"));
     Ok(())

@@ -1,7 +1,9 @@
 //! Records the hardware and software versions of a measurement.
 
 use crate::machines::Binaries;
-use anyhow::{Context, Result};
+use crate::usage::memory_kb;
+use anyhow::Result;
+use e2d_testkit::{LogGate, Scratch, run_command};
 use serde::{Deserialize, Serialize};
 use std::io::Write;
 use std::process::Command;
@@ -34,7 +36,7 @@ impl Host {
         let model = cpus.lines().find_map(|line| line.strip_prefix("model name")).unwrap_or("unknown");
         let cores = std::thread::available_parallelism()?;
         let load = fs_err::read_to_string("/proc/loadavg")?;
-        let version = command_output(Command::new(binaries.e2d.as_str()).arg("version"))?;
+        let version = run_command(Command::new(binaries.e2d.as_str()).arg("version"))?;
         Ok(Self {
             processor: format!("{}, {cores} cores", model.trim_start_matches([' ', '\t', ':'])),
             memory_mb: memory_kb(&fs_err::read_to_string("/proc/meminfo")?, "MemTotal").unwrap_or(0) / 1024,
@@ -42,51 +44,26 @@ impl Host {
             sync_ms: sync_ms()?,
             load: load.split(' ').next().and_then(|load| load.parse().ok()).unwrap_or(0.0),
             e2d: first_line(&version).to_owned(),
-            etcd: first_line(&command_output(Command::new(binaries.etcd.join("etcd")).arg("--version"))?).to_owned(),
+            etcd: first_line(&run_command(Command::new(binaries.etcd.join("etcd")).arg("--version"))?).to_owned(),
         })
     }
 }
 
-/// Parses the field `name` of `/proc/meminfo` or `/proc/PID/status`, in KB.
-pub(crate) fn memory_kb(text: &str, name: &str) -> Option<u64> {
-    let line = text.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(':'))?;
-    line.split_whitespace().next()?.parse().ok()
-}
-
 fn sync_ms() -> Result<f64> {
-    let base = std::env::var_os("E2D_TEST_SCRATCH").map_or_else(std::env::temp_dir, Into::into);
-    let mut file = tempfile::NamedTempFile::new_in(base)?;
+    let scratch = Scratch::new("bench-sync")?;
+    let mut file = fs_err::File::create(scratch.path().join("probe"))?;
     let mut times = Vec::new();
     for _ in 0..SYNCS {
         file.write_all(&[7; 4096])?;
         let start = Instant::now();
-        rustix::fs::fdatasync(file.as_file())?;
+        rustix::fs::fdatasync(file.file())?;
         times.push(start.elapsed().as_secs_f64() * 1000.0);
     }
+    scratch.passed(&LogGate::new())?;
     times.sort_by(f64::total_cmp);
     Ok((times[SYNCS / 2] * 100.0).round() / 100.0)
 }
 
 fn first_line(text: &str) -> &str {
     text.lines().next().unwrap_or_default().trim()
-}
-
-/// Runs a command and returns its stdout.
-pub(crate) fn command_output(command: &mut Command) -> Result<String> {
-    let output = command.output().with_context(|| format!("cannot start {command:?}"))?;
-    let text = String::from_utf8_lossy(&output.stdout).into_owned();
-    anyhow::ensure!(output.status.success(), "{command:?}: {}", String::from_utf8_lossy(&output.stderr).trim());
-    Ok(text)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn memory_field_is_matched_by_its_full_name() {
-        let text = "VmHWM:\t   9 kB\nVmRSS:\t   1234 kB\nRssAnon:\t 7 kB\n";
-        assert_eq!(memory_kb(text, "VmRSS"), Some(1234));
-        assert_eq!(memory_kb(text, "Vm"), None);
-    }
 }

@@ -6,7 +6,7 @@ use crate::record::{Record, Series, Verdict};
 use crate::run::Run;
 use crate::supervised::{Store, Supervised};
 use crate::usage;
-use crate::wait::{sleep, until};
+use crate::wait::sleep;
 use anyhow::{Context, Result, ensure};
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -62,8 +62,8 @@ pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
     for (n, (after, before)) in MEMBERS.into_iter().zip(servers_after.iter().zip(&servers)) {
         server.add(percent(after - before, took), note(n));
     }
-    let after = until("the same leader", async || cluster.wait_healthy(&MEMBERS).await).await?.0;
-    ensure!(after.leader == before.leader, "the leader changed: the cluster was not at rest");
+    let after = cluster.wait_healthy(&MEMBERS).await?;
+    ensure!(after.leader == before.leader, "the leader changed: the cluster was not idle");
     cluster.machines.mark_passed();
     drop(cluster);
     run.log(&format!("e2d: {:?} %, {:?} MB; etcd under it: {:?} %", values(&core), values(&memory), values(&server)));
@@ -112,13 +112,13 @@ async fn measure_baseline(run: &Run) -> Result<Series> {
 fn etcd_pids(machines: &Machines<'_>) -> Result<BTreeMap<u8, u32>> {
     let mut found = BTreeMap::new();
     for n in MEMBERS {
-        let [pid] = machines.other_pids(n)?[..] else { anyhow::bail!("n{n} runs more or less than one etcd") };
-        found.insert(n, pid.unsigned_abs());
+        let [pid] = machines.other_pids(n)?[..] else { anyhow::bail!("n{n} does not run exactly one etcd") };
+        found.insert(n, pid);
     }
     Ok(found)
 }
 
 /// Returns the CPU time of each process, in seconds.
 fn cpu_times<'a>(pids: impl Iterator<Item = &'a u32>) -> Result<Vec<f64>> {
-    pids.map(|pid| usage::cpu_seconds(*pid)).collect()
+    pids.map(|pid| Ok(usage::cpu_seconds(*pid)?)).collect()
 }

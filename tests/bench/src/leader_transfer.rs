@@ -1,6 +1,5 @@
 //! T8: write pause during a graceful leadership transfer.
 
-use crate::data;
 use crate::machines::MEMBERS;
 use crate::member;
 use crate::plain::Plain;
@@ -8,9 +7,9 @@ use crate::record::{Record, Series, Verdict};
 use crate::run::{Run, SETTLE_TIME};
 use crate::supervised::{Store, Supervised};
 use crate::wait::{sleep, until};
-use crate::writer::{Writer, numbered};
 use anyhow::{Context, Result, ensure};
-use std::time::{Duration, Instant};
+use e2d_testkit::{Writer, check_no_loss, longest_gap};
+use std::time::Duration;
 
 /// Default number of runs per transfer method.
 const RUNS: usize = 15;
@@ -54,12 +53,12 @@ async fn measure_baseline(run: &Run, record: &mut Record, runs: usize) -> Result
         let transferee = member::client(&cluster.machines.address(transferee)).await?.status().await?.member;
         let leader = member::client(&cluster.machines.address(before.leader)).await?;
         let address = cluster.machines.address(follower);
-        let writer = Writer::start(&address, WRITE_INTERVAL, numbered(prefix(turn))).await?;
+        let writer = member::start_writer(&address, WRITE_INTERVAL, member::numbered(prefix(turn))).await?;
         sleep(WRITE_MARGIN).await?;
         leader.move_leader(transferee).await?;
         sleep(WRITE_MARGIN).await?;
         let gap = longest_gap_ms(writer, &address, turn).await?;
-        ensure!(cluster.wait_healthy().await?.leader != before.leader, "the same member leads");
+        ensure!(cluster.wait_healthy().await?.leader != before.leader, "the leader did not change");
         series.add(gap, "");
         run.log(&format!("{turn}/{runs}: {}: {gap:.1} ms", series.name));
     }
@@ -78,26 +77,26 @@ async fn measure_e2d(run: &Run, record: &mut Record, runs: usize, trigger: Trigg
         sleep(SETTLE_TIME).await?;
         let (follower, _) = followers(before.leader, turn);
         let address = cluster.machines.address(follower);
-        let writer = Writer::start(&address, WRITE_INTERVAL, numbered(prefix(turn))).await?;
+        let writer = member::start_writer(&address, WRITE_INTERVAL, member::numbered(prefix(turn))).await?;
         sleep(WRITE_MARGIN).await?;
         match trigger {
             Trigger::Sigterm => {
                 cluster.machines.process(before.leader).context("no process")?.terminate()?;
                 let leader = before.leader;
-                let (status, _) = until("e2d to end", async || {
-                    cluster.machines.process(leader).context("no process")?.exit_status()?.context("it runs")
+                let (status, _) = until("e2d to exit", async || {
+                    cluster.machines.process(leader).context("no process")?.exit_status()?.context("still running")
                 })
                 .await?;
-                ensure!(status.success(), "e2d ended with {status}");
+                ensure!(status.success(), "e2d exited with {status}");
             }
-            Trigger::StepDown => cluster.arguments(before.leader, &["step-down"]).await?,
+            Trigger::StepDown => cluster.run_e2d(before.leader, &["step-down"]).await?,
         }
         sleep(WRITE_MARGIN).await?;
         let gap = longest_gap_ms(writer, &address, turn).await?;
         if trigger == Trigger::Sigterm {
             cluster.start(before.leader)?;
         }
-        ensure!(cluster.wait_healthy(&MEMBERS).await?.leader != before.leader, "the same member leads");
+        ensure!(cluster.wait_healthy(&MEMBERS).await?.leader != before.leader, "the leader did not change");
         series.add(gap, "");
         run.log(&format!("{turn}/{runs}: {name}: {gap:.1} ms"));
     }
@@ -120,11 +119,8 @@ fn prefix(turn: usize) -> String {
 
 /// Stops the writer and returns the longest time between two acknowledgements, in milliseconds.
 async fn longest_gap_ms(writer: Writer, address: &str, turn: usize) -> Result<f64> {
-    let acks = writer.finish().await?;
-    let present = data::count(&member::client(address).await?, &prefix(turn)).await?;
-    ensure!(present >= acks.len() as u64, "{} writes were acknowledged and {present} are there", acks.len());
-    let mut times: Vec<Instant> = acks.iter().map(|ack| ack.at).collect();
-    times.sort_unstable();
-    let gaps = times.windows(2).map(|pair| pair[1] - pair[0]);
-    Ok(gaps.max().context("nothing was written")?.as_secs_f64() * 1000.0)
+    let acks = writer.finish()?;
+    check_no_loss(&acks, &prefix(turn), member::keys(address, &prefix(turn)).await?)?;
+    ensure!(acks.len() > 1, "only {} writes were acknowledged", acks.len());
+    Ok(longest_gap(acks.iter().map(|ack| ack.at)).as_secs_f64() * 1000.0)
 }

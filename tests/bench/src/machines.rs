@@ -6,8 +6,7 @@
 use crate::interrupt;
 use anyhow::{Result, ensure};
 use camino::{Utf8Path, Utf8PathBuf};
-use e2d_testkit::{Network, Process};
-use rustix::process::{Pid, Signal, kill_process};
+use e2d_testkit::{LogGate, Network, Process, Scratch, Signal, run_command, send_signal, wait_for};
 use std::collections::BTreeMap;
 use std::os::unix::process::CommandExt;
 use std::process::Command;
@@ -30,7 +29,8 @@ pub(crate) struct Binaries {
 /// The machines of one cluster, with its scratch directory and processes.
 pub(crate) struct Machines<'a> {
     network: &'a Network,
-    temp_dir: Option<tempfile::TempDir>,
+    /// `None` only during the drop.
+    scratch: Option<Scratch>,
     path: Utf8PathBuf,
     running: BTreeMap<u8, Process>,
     passed: bool,
@@ -39,10 +39,9 @@ pub(crate) struct Machines<'a> {
 impl<'a> Machines<'a> {
     /// Creates an empty scratch directory. Starts no process.
     pub(crate) fn new(network: &'a Network) -> Result<Self> {
-        let base = std::env::var_os("E2D_TEST_SCRATCH").map_or_else(std::env::temp_dir, Into::into);
-        let temp_dir = tempfile::Builder::new().prefix("e2d-bench-").tempdir_in(base)?;
-        let path = Utf8PathBuf::try_from(temp_dir.path().to_owned())?;
-        Ok(Self { network, temp_dir: Some(temp_dir), path, running: BTreeMap::new(), passed: false })
+        let scratch = Scratch::new("bench")?;
+        let path = scratch.path().to_owned();
+        Ok(Self { network, scratch: Some(scratch), path, running: BTreeMap::new(), passed: false })
     }
 
     /// Returns the cluster's scratch directory.
@@ -65,6 +64,10 @@ impl<'a> Machines<'a> {
 
     pub(crate) fn address(&self, n: u8) -> String {
         self.network.node(n).address().to_string()
+    }
+
+    pub(crate) fn addresses(&self, machines: &[u8]) -> Vec<String> {
+        machines.iter().map(|n| self.address(*n)).collect()
     }
 
     /// Builds a command that runs in the network namespace of machine `n`.
@@ -106,18 +109,14 @@ impl<'a> Machines<'a> {
         let killed = machines.iter().filter_map(|n| Some(self.running.get_mut(n)?.signal(Signal::KILL)));
         let killed: Vec<Result<()>> = killed.collect();
         kill(&children);
-        let deadline = Instant::now() + Duration::from_secs(10);
         for n in machines {
             drop(self.running.remove(n));
-            loop {
+            wait_for(Duration::from_secs(10), &format!("all processes on n{n} to exit"), || {
                 let left = self.other_pids(*n)?;
-                if left.is_empty() {
-                    break;
-                }
                 kill(&left);
-                ensure!(Instant::now() < deadline, "{left:?} on n{n} cannot be killed");
-                std::thread::sleep(Duration::from_millis(1));
-            }
+                ensure!(left.is_empty(), "{left:?} are still running");
+                Ok(())
+            })?;
         }
         // Fail if a process had already exited, because the run then tested a different scenario.
         killed.into_iter().collect::<Result<()>>()?;
@@ -130,15 +129,11 @@ impl<'a> Machines<'a> {
     }
 
     /// Returns the PIDs on machine `n`, except that of its main process.
-    pub(crate) fn other_pids(&self, n: u8) -> Result<Vec<i32>> {
-        let name = self.network.node(n).name();
-        let output = Command::new("ip").args(["netns", "pids", name]).output()?;
-        ensure!(output.status.success(), "ip netns pids {name}: {}", String::from_utf8_lossy(&output.stderr).trim());
+    pub(crate) fn other_pids(&self, n: u8) -> Result<Vec<u32>> {
+        let listed = run_command(Command::new("ip").args(["netns", "pids", self.network.node(n).name()]))?;
         let own = self.running.get(&n).map(Process::pid);
-        let pids =
-            String::from_utf8_lossy(&output.stdout).lines().filter_map(|line| line.trim().parse().ok()).collect();
-        let pids: Vec<i32> = pids;
-        Ok(pids.into_iter().filter(|pid| Some(pid.unsigned_abs()) != own).collect())
+        let pids = listed.lines().filter_map(|line| line.trim().parse::<u32>().ok());
+        Ok(pids.filter(|pid| Some(*pid) != own).collect())
     }
 
     /// Marks the run as passed, so that its logs and data are deleted on drop.
@@ -147,24 +142,26 @@ impl<'a> Machines<'a> {
     }
 }
 
-fn kill(pids: &[i32]) {
-    for pid in pids.iter().copied().filter_map(Pid::from_raw) {
+fn kill(pids: &[u32]) {
+    for pid in pids {
         // The process may already have exited with its parent.
-        let _ = kill_process(pid, Signal::KILL);
+        let _ = send_signal(*pid, Signal::KILL);
     }
 }
 
 impl Drop for Machines<'_> {
-    #[expect(clippy::print_stderr, reason = "the reader of a failed run is told where to look")]
     fn drop(&mut self) {
         for n in 1..=MACHINES {
             let _ = self.power_off(n);
         }
-        if !self.passed
-            && !interrupt::is_requested()
-            && let Some(dir) = self.temp_dir.take()
+        if (self.passed || interrupt::is_requested())
+            && let Some(scratch) = self.scratch.take()
         {
-            eprintln!("logs and data of the failed run are kept in {}", dir.keep().display());
+            // The faults that benchmarks inject cause warnings, so keep the logs from the log gate.
+            for n in 1..=MACHINES {
+                let _ = fs_err::remove_file(self.log(n));
+            }
+            let _ = scratch.passed(&LogGate::new());
         }
     }
 }

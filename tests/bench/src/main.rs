@@ -1,6 +1,7 @@
 //! Benchmarks of real clusters, started by `cargo xtask bench`.
 //!
-//! A missed goal is recorded, not an error. Only a failed safety check fails a run, and it invalidates the timings.
+//! A missed goal or a failed safety check is recorded, and makes the exit code 1. A failed safety check also
+//! invalidates the timings.
 
 mod bootstrap;
 mod data;
@@ -26,7 +27,6 @@ mod supervised;
 mod timeline;
 mod usage;
 mod wait;
-mod writer;
 
 use anyhow::Result;
 use camino::Utf8PathBuf;
@@ -40,13 +40,13 @@ use std::process::ExitCode;
 /// Benchmarks of real clusters; `cargo xtask bench` starts this.
 #[derive(Parser)]
 struct Arguments {
-    /// Which ones.
+    /// Benchmarks to run.
     #[arg(required = true)]
     names: Vec<Name>,
-    /// How often each is repeated.
+    /// Runs per case.
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..))]
     runs: Option<u16>,
-    /// The e2d that is measured.
+    /// The e2d binary to measure.
     #[arg(long)]
     e2d: Utf8PathBuf,
     /// The e2d of the previous release, for T13.
@@ -55,57 +55,29 @@ struct Arguments {
     /// The simulator, for the part of T3 that is simulated.
     #[arg(long)]
     simulator: Option<Utf8PathBuf>,
-    /// The folder that records are written to; the page is written beside it.
+    /// Directory for the results; the page is written beside it.
     #[arg(long)]
     record: Option<Utf8PathBuf>,
 }
 
 /// A benchmark, as numbered in `docs/reference/benchmarks.md`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+#[value(rename_all = "verbatim")]
 enum Name {
-    #[value(name = "T1")]
     T1,
-    #[value(name = "T2")]
     T2,
-    #[value(name = "T3")]
     T3,
-    #[value(name = "T4")]
     T4,
-    #[value(name = "T5")]
     T5,
-    #[value(name = "T6")]
     T6,
-    #[value(name = "T7")]
     T7,
-    #[value(name = "T8")]
     T8,
-    #[value(name = "T9")]
     T9,
-    #[value(name = "T12")]
     T12,
-    #[value(name = "T13")]
     T13,
 }
 
-impl Name {
-    fn as_str(self) -> &'static str {
-        match self {
-            Self::T1 => "T1",
-            Self::T2 => "T2",
-            Self::T3 => "T3",
-            Self::T4 => "T4",
-            Self::T5 => "T5",
-            Self::T6 => "T6",
-            Self::T7 => "T7",
-            Self::T8 => "T8",
-            Self::T9 => "T9",
-            Self::T12 => "T12",
-            Self::T13 => "T13",
-        }
-    }
-}
-
-#[expect(clippy::print_stderr, reason = "the person who waits is told why it ended")]
+#[expect(clippy::print_stderr, reason = "errors go to stderr")]
 fn main() -> ExitCode {
     match run(Arguments::parse()) {
         Ok(code) => code,
@@ -122,7 +94,7 @@ fn run(arguments: Arguments) -> Result<ExitCode> {
     let runs = arguments.runs.map(usize::from);
     let mut all_passed = true;
     for name in arguments.names {
-        let mut run = Run::new(name.as_str(), binaries.clone(), runs, arguments.simulator.clone())?;
+        let mut run = Run::new(format!("{name:?}"), binaries.clone(), runs, arguments.simulator.clone())?;
         run.previous = arguments.previous.clone().map(|e2d| Binaries { e2d, ..binaries.clone() });
         let record = run.execute(async |record| match name {
             Name::T1 => Box::pin(bootstrap::measure(&run, record)).await,
@@ -148,7 +120,7 @@ fn run(arguments: Arguments) -> Result<ExitCode> {
     Ok(if all_passed { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-#[expect(clippy::print_stdout, reason = "it is what was asked for")]
+#[expect(clippy::print_stdout, reason = "results go to stdout")]
 fn print_results(record: &Record) {
     for line in &record.timeline {
         println!("{line}");

@@ -2,9 +2,11 @@
 
 use crate::data::next_random;
 use crate::interrupt;
-use crate::wait::{POLL_INTERVAL, WAIT_TIMEOUT};
+use crate::wait::{POLL_INTERVAL, WAIT_TIMEOUT, until};
 use anyhow::{Context, Result, bail, ensure};
 use e2d_etcd::client::{Client, Consistency, Member, MemberAddress};
+use e2d_testkit::{Pace, WriteHistory, Writer, write_key};
+use etcd_client::GetOptions;
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
@@ -30,6 +32,39 @@ pub(crate) async fn put(client: &Client, key: String, value: Vec<u8>) -> Result<
     Ok(answer.header().context("an answer without a revision")?.revision())
 }
 
+/// Waits until the member accepts a write, and then starts an open-loop writer. `generate` maps a write's number to its
+/// key and value.
+pub(crate) async fn start_writer(
+    address: &str,
+    interval: Duration,
+    generate: impl Fn(u64) -> (String, String) + Send + 'static,
+) -> Result<Writer> {
+    let ready = client(address).await?;
+    until("a write", async || put(&ready, "bench/ready".into(), vec![1]).await).await?;
+    let address = address.to_owned();
+    let pace = Pace::Concurrent { interval, timeout: WAIT_TIMEOUT };
+    Writer::start(None, &WriteHistory::default(), pace, async move || {
+        let client = client(&address).await?;
+        Ok(async move |number: u64| {
+            let (key, value) = generate(number);
+            put(&client, key, value.into()).await
+        })
+    })
+}
+
+/// Returns a generator of small key-value pairs, whose keys are `prefix` followed by the write's number.
+pub(crate) fn numbered(prefix: String) -> impl Fn(u64) -> (String, String) {
+    move |number| (write_key(&prefix, number), "0123456789abcdef".to_owned())
+}
+
+/// Lists the keys with this prefix.
+pub(crate) async fn keys(address: &str, prefix: &str) -> Result<Vec<Vec<u8>>> {
+    let client = client(address).await?;
+    let options = GetOptions::new().with_prefix().with_keys_only();
+    let (answer, _) = until("the keys", async || Ok(client.raw().get(prefix, Some(options.clone())).await?)).await?;
+    Ok(answer.kvs().iter().map(|found| found.key().to_vec()).collect())
+}
+
 /// Retries a write on all members concurrently, and returns the time of the first acknowledgement.
 pub(crate) async fn first_write(addresses: &[String]) -> Result<Instant> {
     let mut tries = JoinSet::new();
@@ -42,7 +77,7 @@ pub(crate) async fn first_write(addresses: &[String]) -> Result<Instant> {
                 interrupt::check()?;
                 match put(&client, "bench/first".into(), b"1".to_vec()).await {
                     Ok(_) => return Ok(Instant::now()),
-                    Err(error) if Instant::now() >= deadline => return Err(error.context("nobody took a first write")),
+                    Err(error) if Instant::now() >= deadline => return Err(error.context("no member accepted a write")),
                     Err(_) => tokio::time::sleep(POLL_INTERVAL).await,
                 }
             }
@@ -107,7 +142,7 @@ pub(crate) async fn check_health(addresses: &[(u8, String)]) -> Result<HealthyCl
     }
     ensure!(clusters.len() == 1, "more than one cluster: {clusters:?}");
     ensure!(leaders.len() == 1 && all.len() == 1, "members do not agree yet");
-    let (Some(voters), Some(leader)) = (all.pop_first(), leaders.pop_first()) else { bail!("nobody answered") };
+    let (Some(voters), Some(leader)) = (all.pop_first(), leaders.pop_first()) else { bail!("no member answered") };
     ensure!(voters.len() == addresses.len(), "{} voters", voters.len());
     let leader = ids.iter().find(|(id, _)| *id == leader).context("the leader is on none of the asked machines")?.1;
     Ok(HealthyCluster { voters, leader, revision })

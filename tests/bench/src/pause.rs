@@ -6,8 +6,8 @@ use crate::record::{Record, Series, Verdict};
 use crate::run::{Run, SETTLE_TIME, seconds_between};
 use crate::supervised::{Store, Supervised};
 use crate::wait::{sleep, until};
-use crate::writer::{Writer, numbered};
 use anyhow::{Result, ensure};
+use e2d_testkit::check_no_loss;
 use std::time::{Duration, Instant};
 
 /// Default number of runs per case.
@@ -32,7 +32,7 @@ pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
     cluster.start_all()?;
     cluster.wait_healthy(&cluster.members()).await?;
     let data = Data::write(&cluster.machines.address(1), MEGABYTES).await?;
-    run.log(&format!("{MEGABYTES} MB are there"));
+    run.log(&format!("{MEGABYTES} MB written"));
     let mut pauses = Series::new("pause", "s");
     let runs = run.runs.unwrap_or(RUNS);
     for (name, wiped) in [("with their disks", false), ("without their disks", true)] {
@@ -68,25 +68,24 @@ struct Timings {
 
 async fn run_once(cluster: &mut Supervised<'_>, data: Data, prefix: &str, wiped: bool) -> Result<Timings> {
     let members = cluster.members();
-    let addresses: Vec<String> = members.iter().map(|n| cluster.machines.address(*n)).collect();
-    let writer = Writer::start(&addresses[0], WRITE_INTERVAL, numbered(prefix.to_owned())).await?;
+    let addresses = cluster.machines.addresses(&members);
+    let writer = member::start_writer(&addresses[0], WRITE_INTERVAL, member::numbered(prefix.to_owned())).await?;
     sleep(SETTLE_TIME / 3).await?;
     let start = Instant::now();
-    cluster.arguments(2, &["pause", "--yes"]).await?;
+    cluster.run_e2d(2, &["pause", "--yes"]).await?;
     let pause = seconds_between(start, Instant::now());
-    let acks = writer.finish().await?;
+    let acks = writer.finish()?;
     cluster.machines.power_off_all(&members)?;
     if wiped {
         members.iter().try_for_each(|n| cluster.machines.wipe(*n))?;
     }
     let start = Instant::now();
     cluster.start_all()?;
-    until("somebody to take the order", async || cluster.arguments(2, &["resume", "--no-wait"]).await).await?;
+    until("a node to accept the resume request", async || cluster.run_e2d(2, &["resume", "--no-wait"]).await).await?;
     let write = seconds_between(start, member::first_write(&addresses).await?);
     let after = cluster.wait_healthy(&members).await?;
     let voters = seconds_between(start, Instant::now());
-    let present = data::count(&member::client(&addresses[0]).await?, prefix).await?;
-    ensure!(present >= acks.len() as u64, "{} writes were acknowledged, and {present} are there", acks.len());
+    check_no_loss(&acks, prefix, member::keys(&addresses[0], prefix).await?)?;
     ensure!(acks.iter().all(|ack| ack.revision < after.revision), "the revision went back to {}", after.revision);
     data.check(&addresses[0]).await?;
     Ok(Timings { pause, write, voters })

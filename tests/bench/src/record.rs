@@ -72,6 +72,16 @@ impl Series {
         self.samples.last().is_some_and(|newest| self.samples.iter().all(|sample| sample.value <= newest.value))
     }
 
+    /// Returns the latest sample, or 0 if there is none.
+    pub(crate) fn latest(&self) -> f64 {
+        self.samples.last().map_or(0.0, |sample| sample.value)
+    }
+
+    /// Returns this median divided by that of `baseline`.
+    pub(crate) fn ratio_to(&self, baseline: &Self) -> Option<f64> {
+        Some(self.median()? / baseline.median()?)
+    }
+
     pub(crate) fn median(&self) -> Option<f64> {
         let sorted = self.sorted();
         let half = sorted.len() / 2;

@@ -62,7 +62,7 @@ pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
 /// Returns the seconds of each of [`STEPS`].
 async fn run_once<'a>(cluster: &mut Supervised<'a>, binaries: &'a Binaries, data: Data, key: &str) -> Result<[f64; 3]> {
     let members = cluster.members();
-    let addresses: Vec<String> = members.iter().map(|n| cluster.machines.address(*n)).collect();
+    let addresses = cluster.machines.addresses(&members);
     cluster.wait_backed_up(cluster.wait_healthy(&members).await?.revision).await?;
     cluster.machines.power_off_all(&members)?;
     cluster.binaries = binaries;
@@ -73,7 +73,7 @@ async fn run_once<'a>(cluster: &mut Supervised<'a>, binaries: &'a Binaries, data
     let snapshot = until("a snapshot", async || {
         let leader = cluster.wait_healthy(&members).await?.leader;
         let start = Instant::now();
-        cluster.arguments(leader, &["snapshot", "save"]).await?;
+        cluster.run_e2d(leader, &["snapshot", "save"]).await?;
         Ok(seconds_between(start, Instant::now()))
     });
     let (snapshot, _) = snapshot.await?;

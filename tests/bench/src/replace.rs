@@ -142,7 +142,7 @@ async fn measure_other_address(run: &Run, record: &mut Record, megabytes: u64) -
 
 /// Returns a member's machine other than `victim`.
 fn survivor(members: &[u8], victim: u8) -> Result<u8> {
-    members.iter().copied().find(|n| *n != victim).context("nobody survives")
+    members.iter().copied().find(|n| *n != victim).context("no surviving member")
 }
 
 /// Returns when the replacement at `address` first served a linearizable read as one of three voters.

@@ -1,13 +1,14 @@
 //! T6: time to restore a cluster from the backup store after losing all disks.
 
 use crate::data::{self, Data};
+use crate::machines::MEMBERS;
 use crate::member;
 use crate::plain::Plain;
 use crate::record::{Record, Series, Verdict};
 use crate::run::{Run, seconds_between};
 use crate::supervised::{Store, Supervised};
 use crate::timeline;
-use crate::wait::{settle, until};
+use crate::wait::{run_command, settle, until};
 use anyhow::{Context, Result, ensure};
 use camino::{Utf8Path, Utf8PathBuf};
 use std::process::Command;
@@ -63,19 +64,18 @@ async fn measure_size(run: &Run, record: &mut Record, megabytes: u64, runs: usiz
             }
         }
     }
-    let ratio = |one: &Series, other: &Series| Some(one.median()? / other.median()?);
     for (what, own, baseline) in
         [("first write", &own.write, &baseline.write), ("three voters", &own.voters, &baseline.voters)]
     {
         let goal = format!("{megabytes} MB, {what}: ≤ {GOAL} × by hand");
-        record.verdicts.push(Verdict::at_most(&goal, ratio(own, baseline), GOAL, "×"));
+        record.verdicts.push(Verdict::at_most(&goal, own.ratio_to(baseline), GOAL, "×"));
     }
     let plain = own.write.clone();
     record.series.extend(baseline.into_series().chain(own.into_series()));
     if megabytes == SIZES[0].0 {
         let [replayed, saved, baseline] = Box::pin(with_changes(run, &mut source)).await?;
         let goal = format!("a million changes in deltas: ≤ {GOAL_WITH_CHANGES} × without them");
-        record.verdicts.push(Verdict::at_most(&goal, ratio(&replayed.write, &plain), GOAL_WITH_CHANGES, "×"));
+        record.verdicts.push(Verdict::at_most(&goal, replayed.write.ratio_to(&plain), GOAL_WITH_CHANGES, "×"));
         record.series.extend([replayed, saved, baseline].into_iter().flat_map(Times::into_series));
     }
     source.cluster.mark_passed()
@@ -93,7 +93,7 @@ async fn with_changes(run: &Run, source: &mut SourceCluster<'_>) -> Result<[Time
     }
     source.cluster.start_all()?;
     source.cluster.wait_healthy(&[1]).await?;
-    until("a snapshot", async || source.cluster.arguments(1, &["snapshot", "save"]).await).await?;
+    until("a snapshot", async || source.cluster.run_e2d(1, &["snapshot", "save"]).await).await?;
     source.cluster.machines.power_off(1)?;
     source.snapshot = latest_snapshot(&source.store)?;
     for _ in 0..runs {
@@ -144,10 +144,10 @@ impl<'a> SourceCluster<'a> {
         cluster.start_all()?;
         cluster.wait_healthy(&[1]).await?;
         let data = Data::write(&cluster.machines.address(1), megabytes).await?;
-        cluster.arguments(1, &["snapshot", "save"]).await?;
+        cluster.run_e2d(1, &["snapshot", "save"]).await?;
         let snapshot = latest_snapshot(&cluster.store_dir())?;
         cluster.machines.power_off(1)?;
-        run.log(&format!("{megabytes} MB are in an archive of {} MB", fs_err::metadata(&snapshot)?.len() / 1_000_000));
+        run.log(&format!("{megabytes} MB written; snapshot: {} MB", fs_err::metadata(&snapshot)?.len() / 1_000_000));
         let store = cluster.store_dir();
         Ok(Self { cluster, data, store, snapshot })
     }
@@ -173,7 +173,7 @@ fn latest_snapshot(store: &Utf8Path) -> Result<Utf8PathBuf> {
         found.extend(epoch?.path().read_dir_utf8()?.flatten().map(camino::Utf8DirEntry::into_path));
     }
     // Snapshot names sort by revision.
-    found.into_iter().filter(|path| path.extension() == Some("zst")).max().context("no archive")
+    found.into_iter().filter(|path| path.extension() == Some("zst")).max().context("no snapshot")
 }
 
 /// Times an e2d restore onto three empty machines from a copy of the store. Returns the log timeline.
@@ -184,11 +184,11 @@ async fn restore_with_e2d(
     times: &mut Times,
 ) -> Result<Vec<String>> {
     let mut cluster = Supervised::new(&run.network, &run.binaries, Store::Directory, &[])?;
-    let copied =
-        Command::new("cp").args(["-r", &format!("{}/.", source.store), cluster.store_dir().as_str()]).status()?;
-    ensure!(copied.success(), "cp: {copied}");
+    let mut copy = Command::new("cp");
+    copy.args(["-r", &format!("{}/.", source.store), cluster.store_dir().as_str()]);
+    run_command(copy).await?;
     settle().await?;
-    let addresses: Vec<String> = cluster.members().into_iter().map(|n| cluster.machines.address(n)).collect();
+    let addresses = cluster.machines.addresses(&MEMBERS);
     let (start, clock) = (Instant::now(), jiff::Timestamp::now());
     cluster.start_all()?;
     let first = member::first_write(&addresses).await?;
@@ -201,7 +201,7 @@ async fn restore_with_e2d(
     times.add(run, restored, seconds_between(start, first), seconds_between(start, all));
     source.data.check(&addresses[0]).await?;
     let present = data::count(&member::client(&addresses[0]).await?, CHANGES_PREFIX).await?;
-    ensure!(present == changes, "{present} of {changes} changes are there");
+    ensure!(present == changes, "{present} of {changes} changes are present");
     cluster.mark_passed()?;
     Ok(log_lines)
 }
@@ -209,7 +209,7 @@ async fn restore_with_e2d(
 async fn restore_baseline(run: &Run, source: &SourceCluster<'_>, times: &mut Times) -> Result<()> {
     let mut cluster = Plain::new(&run.network, &run.binaries)?;
     settle().await?;
-    let addresses: Vec<String> = crate::machines::MEMBERS.into_iter().map(|n| cluster.machines.address(n)).collect();
+    let addresses = cluster.machines.addresses(&MEMBERS);
     let start = Instant::now();
     cluster.restore_all(&source.snapshot).await?;
     let restored = start.elapsed().as_secs_f64();

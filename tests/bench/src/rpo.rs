@@ -6,10 +6,8 @@ use crate::record::{Record, Series, Verdict};
 use crate::run::{Run, seconds_between};
 use crate::supervised::{Store, Supervised};
 use crate::wait::{sleep, until};
-use crate::writer::{Ack, Writer, numbered};
-use anyhow::{Result, bail, ensure};
-use etcd_client::GetOptions;
-use std::collections::BTreeSet;
+use anyhow::{Result, ensure};
+use e2d_testkit::{Ack, lost_writes};
 use std::time::{Duration, Instant};
 
 /// Default number of crashes with a directory store, and with an S3 store.
@@ -36,14 +34,16 @@ pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
         WRITE_INTERVAL.as_millis(),
         CRASH_WINDOW.as_secs()
     );
-    record.goal = "≤ 2 s of writes at p99 of 200 deaths; 0 after a pause".into();
+    record.goal = "≤ 2 s of writes at p99 of 200 crashes; 0 after a pause".into();
     record.data_set = "three nodes, initially empty".into();
     record.checked =
         "restored writes have no gaps, data from earlier runs is intact, and the revision never decreases".into();
     let crashes = run.runs.map_or(CRASHES, |runs| (runs, runs.div_ceil(4)));
-    let mut all = Series::new("lost, all deaths", "s");
-    for (store, count, name) in [(Store::Directory, crashes.0, "a folder"), (Store::Bucket, crashes.1, "a bucket")] {
-        let mut series = Series::new(&format!("lost, store in {name}"), "s");
+    let mut all = Series::new("lost, all crashes", "s");
+    for (store, count, name) in
+        [(Store::Directory, crashes.0, "directory store"), (Store::Bucket, crashes.1, "S3 store")]
+    {
+        let mut series = Series::new(&format!("lost, {name}"), "s");
         run_cycles(run, store, count, Shutdown::Crash, &mut series).await?;
         all.samples.extend(series.samples.iter().cloned());
         record.series.push(series);
@@ -51,7 +51,7 @@ pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
     let mut paused = Series::new("lost after a pause", "s");
     run_cycles(run, Store::Directory, run.runs.unwrap_or(PAUSES).min(PAUSES), Shutdown::Pause, &mut paused).await?;
     record.verdicts = vec![
-        Verdict::at_most(&format!("{} deaths: p99 ≤ 2 s", all.samples.len()), all.p99(), GOAL, "s"),
+        Verdict::at_most(&format!("{} crashes: p99 ≤ 2 s", all.samples.len()), all.p99(), GOAL, "s"),
         Verdict::at_most("after a pause: nothing", paused.worst(), 0.0, "s"),
     ];
     record.series.push(paused);
@@ -98,45 +98,42 @@ async fn run_cycle(
     let address = cluster.machines.address(members[turn % members.len()]);
     let prefix = format!("{KEY_PREFIX}{turn:04}/");
     let start_revision = member::client(&address).await?.status().await?.revision.0;
-    let writer = Writer::start(&address, WRITE_INTERVAL, numbered(prefix.clone())).await?;
+    let writer = member::start_writer(&address, WRITE_INTERVAL, member::numbered(prefix.clone())).await?;
     cluster.wait_backed_up(start_revision + 1).await?;
     sleep(moment).await?;
     if shutdown == Shutdown::Pause {
-        cluster.arguments(members[0], &["pause", "--yes"]).await?;
+        cluster.run_e2d(members[0], &["pause", "--yes"]).await?;
     }
     let crashed_at = cluster.machines.power_off_all(&members)?;
-    let acks = writer.finish().await?;
+    let acks = writer.finish()?;
     members.iter().try_for_each(|n| cluster.machines.wipe(*n))?;
     cluster.start_all()?;
     if shutdown == Shutdown::Pause {
-        until("somebody to take the order", async || cluster.arguments(members[0], &["resume", "--no-wait"]).await)
-            .await?;
+        until("a node to accept the resume request", async || {
+            cluster.run_e2d(members[0], &["resume", "--no-wait"]).await
+        })
+        .await?;
     }
     let after = cluster.wait_healthy(&members).await?;
     ensure!(acks.iter().all(|ack| ack.revision < after.revision), "the revision went back to {}", after.revision);
-    let client = member::client(&address).await?;
-    let keys = GetOptions::new().with_prefix().with_keys_only();
-    let restored = client.raw().get(prefix.clone(), Some(keys)).await?;
-    let number = |key: &[u8]| std::str::from_utf8(key).ok()?.strip_prefix(&prefix)?.parse().ok();
-    let restored: BTreeSet<u64> = restored.kvs().iter().filter_map(|found| number(found.key())).collect();
+    let restored = member::keys(&address, &prefix).await?;
     *kept += restored.len() as u64;
-    let all = data::count(&client, KEY_PREFIX).await?;
-    ensure!(all == *kept, "{all} writes of all lives are there, and {kept} were");
-    seconds_lost(&acks, &restored, crashed_at)
+    let all = data::count(&member::client(&address).await?, KEY_PREFIX).await?;
+    ensure!(all == *kept, "{all} writes of all cycles are present, expected {kept}");
+    seconds_lost(&acks, &lost_writes(&acks, &prefix, restored), crashed_at)
 }
 
-/// Returns the seconds of acknowledged writes that the restore lost. `acks` must be sorted by revision.
-fn seconds_lost(acks: &[Ack], restored: &BTreeSet<u64>, crashed_at: Instant) -> Result<f64> {
-    let Some(first) = acks.first() else { return Ok(0.0) };
+/// Returns the seconds of acknowledged writes that the restore lost. `acks` and its subset `lost` must be sorted by
+/// revision.
+fn seconds_lost(acks: &[Ack], lost: &[Ack], crashed_at: Instant) -> Result<f64> {
+    let Some(first_lost) = lost.first() else { return Ok(0.0) };
     // This is 0 if the crash came right after the epoch's first snapshot, which predates these writes.
-    let kept = acks.iter().rposition(|ack| restored.contains(&ack.number)).map_or(0, |newest| newest + 1);
-    if let Some(missing) = acks[..kept].iter().find(|ack| !restored.contains(&ack.number)) {
-        bail!("write {} is missing, and a later one is there", missing.number);
-    }
+    let kept = acks.len() - lost.len();
+    ensure!(*first_lost == acks[kept], "write {} is missing, but a later one is present", first_lost.number);
     // An acknowledgement in flight may arrive shortly after the crash.
-    let last = acks.iter().map(|ack| ack.at).max().unwrap_or(crashed_at).min(crashed_at);
-    let since = kept.checked_sub(1).map_or(first.sent_at, |newest| acks[newest].at);
-    Ok(if kept == acks.len() { 0.0 } else { seconds_between(since, last) })
+    let end = acks.iter().map(|ack| ack.at).max().unwrap_or(crashed_at).min(crashed_at);
+    let since = kept.checked_sub(1).map_or(first_lost.sent_at, |newest| acks[newest].at);
+    Ok(seconds_between(since, end))
 }
 
 #[cfg(test)]
@@ -149,8 +146,10 @@ mod tests {
         let at = |ms| begun + Duration::from_millis(ms);
         let ack = |number| Ack { number, revision: number.cast_signed(), sent_at: begun, at: at(number * 100) };
         let acks: Vec<Ack> = (1..=10).map(ack).collect();
-        let lost =
-            |restored: &[u64], crashed_at| seconds_lost(&acks, &restored.iter().copied().collect(), at(crashed_at));
+        let lost = |restored: &[u64], crashed_at| {
+            let keys = restored.iter().map(|number| e2d_testkit::write_key("", *number));
+            seconds_lost(&acks, &lost_writes(&acks, "", keys), at(crashed_at))
+        };
         assert_eq!(lost(&[1, 2, 3, 4, 5, 6, 7], 5000).unwrap().to_string(), "0.3");
         assert_eq!(lost(&[1, 2, 3, 4, 5, 6, 7], 900).unwrap().to_string(), "0.2");
         assert_eq!(lost(&(1..=10).collect::<Vec<_>>(), 5000).unwrap().to_string(), "0");

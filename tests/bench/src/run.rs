@@ -19,7 +19,7 @@ pub(crate) struct Run {
     pub(crate) runs: Option<usize>,
     /// Path of the simulator binary, which T3 uses.
     pub(crate) simulator: Option<camino::Utf8PathBuf>,
-    name: &'static str,
+    name: String,
     command: String,
     started: Instant,
 }
@@ -27,7 +27,7 @@ pub(crate) struct Run {
 impl Run {
     /// Creates the machines' network namespaces.
     pub(crate) fn new(
-        name: &'static str,
+        name: String,
         binaries: Binaries,
         runs: Option<usize>,
         simulator: Option<camino::Utf8PathBuf>,
@@ -49,7 +49,7 @@ impl Run {
     /// Runs a benchmark in the hub's network namespace, from which it can reach every machine.
     pub(crate) fn execute(&self, benchmark: impl AsyncFnOnce(&mut Record) -> Result<()> + Send) -> Result<Record> {
         let mut record = Record {
-            name: self.name.into(),
+            name: self.name.clone(),
             what: String::new(),
             goal: String::new(),
             command: self.command.clone(),
@@ -73,7 +73,7 @@ impl Run {
         }
         if !record.red.is_empty() {
             record.verdicts.push(Verdict {
-                goal: "every safety check is green".into(),
+                goal: "all safety checks pass".into(),
                 measured: record.red.join("; "),
                 met: false,
             });
@@ -83,7 +83,7 @@ impl Run {
     }
 
     /// Prints a progress line to stderr.
-    #[expect(clippy::print_stderr, reason = "progress is for the person who waits")]
+    #[expect(clippy::print_stderr, reason = "progress goes to stderr")]
     pub(crate) fn log(&self, message: &str) {
         eprintln!("{:>5.0} s  {}  {message}", self.started.elapsed().as_secs_f64(), self.name);
     }

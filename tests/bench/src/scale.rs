@@ -31,7 +31,7 @@ pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
     let large = Box::pin(measure_size(run, SIZES[1])).await?;
     for ((name, small), large) in ["snapshot", "restore"].into_iter().zip(small).zip(large) {
         let growth = SIZES[1] as f64 / SIZES[0] as f64;
-        let ratio = large.time.median().zip(small.time.median()).map(|(large, small)| large / small / growth);
+        let ratio = large.time.ratio_to(&small.time).map(|ratio| ratio / growth);
         record.verdicts.extend([
             Verdict::at_most(&format!("{name}: time per GB at 8 GB ≤ {GOAL_RATIO} × at 2 GB"), ratio, GOAL_RATIO, "×"),
             Verdict::at_most(&format!("{name} of 8 GB: memory ≤ 64 MB"), large.memory.worst(), GOAL_MEMORY_MB, "MB"),

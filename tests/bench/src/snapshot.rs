@@ -4,11 +4,10 @@ use crate::data::{self, Data};
 use crate::machines::Binaries;
 use crate::member;
 use crate::record::{Record, Series, Verdict, format_number};
-use crate::run::{Run, SETTLE_TIME};
+use crate::run::{Run, SETTLE_TIME, seconds_between};
 use crate::supervised::{Store, Supervised};
 use crate::usage;
 use crate::wait::{run_command, settle, sleep, until, with_timeout};
-use crate::writer::{Writer, numbered};
 use anyhow::{Context, Result, ensure};
 use camino::Utf8Path;
 use e2d::proto::{SaveSnapshotReply, SaveSnapshotRequest};
@@ -84,7 +83,7 @@ async fn measure_size(run: &Run, record: &mut Record, megabytes: u64) -> Result<
     cluster.start_all()?;
     let leader = cluster.wait_healthy(&cluster.members()).await?.leader;
     let data = Data::write(&cluster.machines.address(leader), megabytes).await?;
-    run.log(&format!("{megabytes} MB are there"));
+    run.log(&format!("{megabytes} MB written"));
     let mut baseline = Samples::new(&format!("by hand, {megabytes} MB (baseline)"));
     let mut own = Samples::new(&format!("e2d, {megabytes} MB"));
     let mut verified = Samples::new(&format!("e2d with read-back, {megabytes} MB"));
@@ -113,27 +112,25 @@ async fn measure_size(run: &Run, record: &mut Record, megabytes: u64) -> Result<
                 baseline.writes.add(writes, "");
             }
         }
-        let last = |series: &Series| series.samples.last().map_or(0.0, |sample| sample.value);
         run.log(&format!(
-            "{turn}/{runs}: {megabytes} MB: by hand {:.2} s, {:.2} s of the processor; e2d {:.2} s, {:.2} s; read back {:.2} s, \
+            "{turn}/{runs}: {megabytes} MB: by hand {:.2} s, {:.2} s CPU; e2d {:.2} s, {:.2} s; read back {:.2} s, \
              {:.2} s; {:.1} MB",
-            last(&baseline.wall),
-            last(&baseline.cpu),
-            last(&own.wall),
-            last(&own.cpu),
-            last(&verified.wall),
-            last(&verified.cpu),
-            last(&memory)
+            baseline.wall.latest(),
+            baseline.cpu.latest(),
+            own.wall.latest(),
+            own.cpu.latest(),
+            verified.wall.latest(),
+            verified.cpu.latest(),
+            memory.latest()
         ));
     }
-    let times = |one: &Series, other: &Series| Some(one.median()? / other.median()?);
     let mut verdict = |what: &str, measured, bound, unit| {
         record.verdicts.push(Verdict::at_most(&format!("{megabytes} MB: {what}"), measured, bound, unit));
     };
-    verdict("wall ≤ 1.1 × by hand", times(&own.wall, &baseline.wall), GOAL_COST, "×");
-    verdict("CPU ≤ 1.1 × by hand", times(&own.cpu, &baseline.cpu), GOAL_COST, "×");
+    verdict("wall ≤ 1.1 × by hand", own.wall.ratio_to(&baseline.wall), GOAL_COST, "×");
+    verdict("CPU ≤ 1.1 × by hand", own.cpu.ratio_to(&baseline.cpu), GOAL_COST, "×");
     verdict("memory ≤ 64 MB", memory.worst(), GOAL_MEMORY_MB, "MB");
-    verdict("put p99 ≤ 1.5 × without a backup", times(&own.writes, &quiet), GOAL_PUT_LATENCY, "×");
+    verdict("put p99 ≤ 1.5 × without a backup", own.writes.ratio_to(&quiet), GOAL_PUT_LATENCY, "×");
     record.series.extend([baseline.wall, own.wall, verified.wall, baseline.cpu, own.cpu, verified.cpu]);
     record.series.extend([memory, quiet, own.writes, baseline.writes]);
     if megabytes == SIZES[1] {
@@ -146,10 +143,10 @@ async fn measure_size(run: &Run, record: &mut Record, megabytes: u64) -> Result<
 
 /// Runs `work` under write load. Returns its result and the p99 put latency in milliseconds.
 async fn with_write_load<T>(address: &str, work: impl Future<Output = Result<T>>) -> Result<(T, f64)> {
-    let writer = Writer::start(address, WRITE_INTERVAL, numbered("bench/put/".into())).await?;
+    let writer = member::start_writer(address, WRITE_INTERVAL, member::numbered("bench/put/".into())).await?;
     let done = work.await?;
     let mut times = Series::new("", "ms");
-    writer.finish().await?.iter().for_each(|ack| times.add(ack.latency_ms(), ""));
+    writer.finish()?.iter().for_each(|ack| times.add(seconds_between(ack.sent_at, ack.at) * 1000.0, ""));
     Ok((done, times.p99().context("nothing was written meanwhile")?))
 }
 
@@ -176,16 +173,16 @@ pub(crate) async fn take_snapshot(cluster: &mut Supervised<'_>, n: u8, data: Dat
         Ok::<_, anyhow::Error>(Cost { wall: start.elapsed().as_secs_f64(), cpu: usage::cpu_seconds(pid)? - cpu_before })
     };
     let saving = tokio::spawn(async move { admin.save_snapshot(SaveSnapshotRequest {}).await });
-    let stored = until("the archive to be stored", async || {
+    let stored = until("the snapshot to be stored", async || {
         ensure!(saving.is_finished() || count_manifests(&snapshots)? > before, "not yet");
         Ok(())
     });
     stored.await?;
     let stored = cost()?;
-    let reply = with_timeout("the archive to be read back", async { Ok(saving.await??.into_inner()) }).await?;
+    let reply = with_timeout("the snapshot to be read back", async { Ok(saving.await??.into_inner()) }).await?;
     let verified = cost()?;
-    ensure!(reply.revision >= revision, "the archive has revision {}, and etcd had {revision}", reply.revision);
-    ensure!(reply.keys >= data.objects, "the archive has {} keys of {}", reply.keys, data.objects);
+    ensure!(reply.revision >= revision, "the snapshot has revision {}, and etcd had {revision}", reply.revision);
+    ensure!(reply.keys >= data.objects, "the snapshot has {} keys of {}", reply.keys, data.objects);
     Ok(SnapshotResult { stored, verified, before_mb, peak_mb: usage::peak_mb(pid)?, reply })
 }
 
@@ -225,9 +222,9 @@ async fn measure_hourly_upload(
     let deltas = cluster.store_dir().join("segments");
     let before = size_bytes(&deltas);
     let change = move |n: u64| (data::key(n % data.objects), data::value(data.objects + n));
-    let writer = Writer::start(&address, UPLOAD_WRITE_INTERVAL, change).await?;
+    let writer = member::start_writer(&address, UPLOAD_WRITE_INTERVAL, change).await?;
     sleep(span).await?;
-    let acks = writer.finish().await?;
+    let acks = writer.finish()?;
     cluster.wait_backed_up(acks.last().context("nothing was written")?.revision).await?;
     let delta_bytes = size_bytes(&deltas) - before;
     let written_bytes = acks.len() as u64 * data::value(0).len() as u64;
@@ -237,7 +234,7 @@ async fn measure_hourly_upload(
     series.add(
         megabytes(snapshot_bytes) + megabytes(delta_bytes) / hours,
         format!(
-            "an archive of {} MB, and {} MB recorded of {} MB that were written in {} s",
+            "a snapshot of {} MB, and {} MB recorded of {} MB that were written in {} s",
             format_number(megabytes(snapshot_bytes)),
             format_number(megabytes(delta_bytes)),
             format_number(megabytes(written_bytes)),

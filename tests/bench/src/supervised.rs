@@ -115,7 +115,7 @@ impl<'a> Supervised<'a> {
     }
 
     /// Runs an e2d command against the node on machine `n`.
-    pub(crate) async fn arguments(&self, n: u8, arguments: &[&str]) -> Result<()> {
+    pub(crate) async fn run_e2d(&self, n: u8, arguments: &[&str]) -> Result<()> {
         let mut command = Command::new(self.binaries.e2d.as_str());
         command.args(arguments).args(["--data-dir", self.machines.data_dir(n).as_str()]);
         run_command(command).await
@@ -159,7 +159,7 @@ impl<'a> Supervised<'a> {
         for n in observers.iter().copied().filter(|n| *n != other) {
             until(&format!("n{n} to see n{other}"), async || {
                 let reply = self.status(n).await?;
-                let peer = self.peer(&reply, other).context("not heard of")?;
+                let peer = self.peer(&reply, other).context("the peer is not listed")?;
                 ensure!(peer.alive && !peer.phase.is_empty(), "{peer:?}");
                 Ok(())
             })

@@ -1,7 +1,8 @@
 //! Reads the CPU and memory use of processes from `/proc`.
+//!
+//! The backup and DNS benchmarks include this file too, so it uses only the standard library.
 
-use crate::host::memory_kb;
-use anyhow::{Context, Result};
+use std::io::{Error, Result};
 
 /// The unit of CPU time in `/proc` (`USER_HZ`), which is the same on every Linux that e2d runs on.
 const TICKS_PER_SECOND: f64 = 100.0;
@@ -12,12 +13,12 @@ const CHILDREN: usize = 13;
 
 /// Returns the CPU time that a process has used, in seconds.
 pub(crate) fn cpu_seconds(pid: u32) -> Result<f64> {
-    read(&format!("/proc/{pid}/stat"), OWN)
+    read_seconds(&format!("/proc/{pid}/stat"), OWN)
 }
 
 /// Returns the CPU time of this process's exited children, in seconds.
 pub(crate) fn children_cpu_seconds() -> Result<f64> {
-    read("/proc/self/stat", CHILDREN)
+    read_seconds("/proc/self/stat", CHILDREN)
 }
 
 /// Returns the resident memory in MB (10^6 bytes).
@@ -32,17 +33,26 @@ pub(crate) fn peak_mb(pid: u32) -> Result<f64> {
 
 /// Resets the peak resident memory (`VmHWM`) of a process.
 pub(crate) fn reset_peak(pid: u32) -> Result<()> {
-    Ok(fs_err::write(format!("/proc/{pid}/clear_refs"), "5")?)
+    std::fs::write(format!("/proc/{pid}/clear_refs"), "5")
+}
+
+/// Parses the field `name` of `/proc/meminfo` or `/proc/PID/status`, in KB.
+pub(crate) fn memory_kb(text: &str, name: &str) -> Option<u64> {
+    let line = text.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(':'))?;
+    line.split_whitespace().next()?.parse().ok()
 }
 
 fn memory_mb(pid: u32, name: &str) -> Result<f64> {
-    let status = fs_err::read_to_string(format!("/proc/{pid}/status"))?;
-    Ok(memory_kb(&status, name).with_context(|| format!("no {name}"))? as f64 * 1024.0 / 1e6)
+    Ok(read(&format!("/proc/{pid}/status"), |status| memory_kb(status, name))? * 1024.0 / 1e6)
 }
 
-fn read(path: &str, field: usize) -> Result<f64> {
-    let ticks = ticks(&fs_err::read_to_string(path)?, field).with_context(|| format!("{path} tells no time"))?;
-    Ok(ticks as f64 / TICKS_PER_SECOND)
+fn read_seconds(path: &str, field: usize) -> Result<f64> {
+    Ok(read(path, |stat| ticks(stat, field))? / TICKS_PER_SECOND)
+}
+
+fn read(path: &str, parse: impl Fn(&str) -> Option<u64>) -> Result<f64> {
+    let text = std::fs::read_to_string(path).map_err(|error| Error::other(format!("cannot read {path}: {error}")))?;
+    Ok(parse(&text).ok_or_else(|| Error::other(format!("cannot parse {path}")))? as f64)
 }
 
 /// Returns the sum of user and system time in a `/proc/PID/stat` line. The process name may contain spaces and
@@ -57,6 +67,13 @@ fn ticks(stat: &str, field: usize) -> Option<u64> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn memory_field_is_matched_by_its_full_name() {
+        let text = "VmHWM:\t   9 kB\nVmRSS:\t   1234 kB\nRssAnon:\t 7 kB\n";
+        assert_eq!(memory_kb(text, "VmRSS"), Some(1234));
+        assert_eq!(memory_kb(text, "Vm"), None);
+    }
 
     #[test]
     fn cpu_time_is_parsed_despite_parentheses_in_the_name() {

@@ -1,4 +1,6 @@
 //! Polls at a short fixed interval, for timings accurate to a few milliseconds.
+//!
+//! The waits of the test kit back off to 200 ms and ignore Ctrl-C, so they cannot time an event.
 
 use crate::interrupt;
 use crate::run::SETTLE_TIME;

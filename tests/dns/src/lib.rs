@@ -5,12 +5,10 @@
 use anyhow::{Result, ensure};
 use camino::{Utf8Path, Utf8PathBuf};
 use control_plane_services::{PORT, PoolKey};
-use e2d_testkit::{LogGate, Network, Process, Scratch, wait_for};
+use e2d_testkit::{LogGate, Network, Process, Scratch, run_command, wait_for, write_private};
 use serde_json::{Value, json};
 use std::ffi::OsStr;
-use std::fs::Permissions;
 use std::net::Ipv4Addr;
-use std::os::unix::fs::PermissionsExt as _;
 use std::process::Command;
 use std::time::Duration;
 
@@ -42,8 +40,7 @@ impl Testbed {
 
     /// Writes a file with mode 0600, overwriting it in place.
     pub fn write(&self, file: &str, text: &str) -> Result<()> {
-        fs_err::write(self.path(file), text)?;
-        Ok(fs_err::set_permissions(self.path(file), Permissions::from_mode(0o600))?)
+        write_private(self.path(file), text)
     }
 
     /// Prepares a command with space-separated arguments in the working directory.
@@ -94,17 +91,10 @@ pub fn healthy(name: &str) -> Value {
     json!({"name": name, "port": 80, "check": {"command": ["true"], "timeout": "1m"}})
 }
 
-/// Returns the standard output of a command that must succeed.
-pub fn stdout(command: &mut Command) -> Result<String> {
-    let output = command.output()?;
-    ensure!(output.status.success(), "{command:?}: {output:?}");
-    Ok(String::from_utf8(output.stdout)?)
-}
-
 /// Returns the sorted answers of a server for a name relative to [`DOMAIN`].
 pub fn dig(server: u8, name: &str, record_type: &str) -> Result<Vec<String>> {
     let query = [&format!("@{}", ip(server)), &format!("{name}.{DOMAIN}"), record_type];
-    let output = stdout(Command::new("dig").args(["-r", "+short"]).args(query))?;
+    let output = run_command(Command::new("dig").args(["-r", "+short"]).args(query))?;
     let mut answers: Vec<_> = output.lines().map(String::from).collect();
     answers.sort();
     Ok(answers)

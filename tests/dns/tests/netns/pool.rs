@@ -3,8 +3,8 @@
 use anyhow::{Result, ensure};
 use camino::Utf8PathBuf;
 use control_plane_services::PoolKey;
-use e2d_testkit::{EtcdVersion, Parts, Process, wait_for};
-use e2d_tests_dns::{DOMAIN, KEY_FILE, TIMEOUT, Testbed, dig, healthy, ip, stdout, wait_for_instances};
+use e2d_testkit::{EtcdVersion, Parts, Process, run_command, wait_for, wait_for_text};
+use e2d_tests_dns::{DOMAIN, KEY_FILE, TIMEOUT, Testbed, dig, healthy, ip, wait_for_instances};
 use serde_json::json;
 use std::io::{self, Write as _};
 use std::net::{TcpListener, TcpStream};
@@ -14,10 +14,7 @@ fn binary() -> Result<Utf8PathBuf> {
 }
 
 fn wait_for_log(process: &Process, text: &str) -> Result<()> {
-    wait_for(TIMEOUT, text, || {
-        ensure!(process.log()?.contains(text), "{}", process.last_line());
-        Ok(())
-    })
+    wait_for_text(TIMEOUT, text, || process.log())
 }
 
 #[test]
@@ -54,10 +51,10 @@ fn dns_answers_follow_health_checks_crashes_and_stops() -> Result<()> {
 #[test]
 fn an_advertiser_exits_when_its_address_is_removed() -> Result<()> {
     Testbed::run("lost-address", &binary()?, |testbed| {
-        stdout(&mut testbed.command("ip", "address add 192.0.2.1/32 dev lo"))?;
+        run_command(&mut testbed.command("ip", "address add 192.0.2.1/32 dev lo"))?;
         let mut advertiser = testbed.advertiser(11, json!({"address": "192.0.2.1", "services": [healthy("db")]}))?;
         wait_for_log(&advertiser, "advertising services at 192.0.2.1")?;
-        stdout(&mut testbed.command("ip", "address delete 192.0.2.1/32 dev lo"))?;
+        run_command(&mut testbed.command("ip", "address delete 192.0.2.1/32 dev lo"))?;
         assert_eq!(advertiser.wait(TIMEOUT)?.code(), Some(75));
         wait_for_log(&advertiser, "no longer has address 192.0.2.1")
     })
@@ -78,7 +75,7 @@ fn an_advertiser_that_is_pointed_at_e2d_never_becomes_its_peer() -> Result<()> {
         testbed.write("e2d.key", &e2d_key)?;
         testbed.write(KEY_FILE, &PoolKey::derive(&e2d_key))?;
         for arguments in ["pki init --key-type ecdsa", "pki gencerts --key-type ecdsa --hosts 127.0.0.1"] {
-            stdout(&mut testbed.command(Parts::e2d()?, arguments))?;
+            run_command(&mut testbed.command(Parts::e2d()?, arguments))?;
         }
         let flags = "run --data-dir data --host 127.0.0.1 --required-cluster-size 3 --gossip-key-file e2d.key \
             --ca-cert ca.crt --server-cert server.crt --server-key server.key --peer-cert peer.crt --peer-key peer.key \
@@ -127,7 +124,7 @@ mod slow {
     fn isolated_server_returns_servfail_instead_of_nxdomain() -> Result<()> {
         Testbed::run("isolated-server", &binary()?, |testbed| {
             let has_status = |status: &str| {
-                let response = stdout(&mut testbed.command("dig", &format!("@127.0.0.1 db.service.{DOMAIN}")))?;
+                let response = run_command(&mut testbed.command("dig", &format!("@127.0.0.1 db.service.{DOMAIN}")))?;
                 ensure!(response.contains(&format!("status: {status}")), "{response}");
                 Ok(())
             };

@@ -1,9 +1,12 @@
-//! Benchmarks of node and service DNS. `docs/reference/benchmarks.md` describes the method.
+//! Benchmarks of node and service DNS, started by `cargo xtask bench`. `docs/reference/benchmarks.md` has the method.
 #![expect(clippy::print_stdout, reason = "the results go to standard output")]
 
 mod api_server;
 mod simulation;
 mod throughput;
+#[path = "../../../../bench/src/usage.rs"]
+#[expect(dead_code, reason = "shared with the other benchmarks")]
+mod usage;
 mod withdrawal;
 #[path = "../../../../../e2d/gossip/tests/sim/world.rs"]
 #[expect(dead_code, unreachable_pub, reason = "shared with the gossip crate's tests")]

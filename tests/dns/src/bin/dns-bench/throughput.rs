@@ -1,9 +1,10 @@
 //! Compares the query rate and peak memory of `control-plane dns` with `coredns` on the same records.
 
 use crate::api_server::{self, NODES};
+use crate::usage;
 use anyhow::{Context as _, Result, ensure};
-use e2d_testkit::{Parts, Process, wait_for};
-use e2d_tests_dns::{DOMAIN, TIMEOUT, Testbed, dig, healthy, ip, stdout, wait_for_instances};
+use e2d_testkit::{Parts, Process, run_command, wait_for};
+use e2d_tests_dns::{DOMAIN, TIMEOUT, Testbed, dig, healthy, ip, wait_for_instances};
 use serde_json::json;
 use std::fmt::Write as _;
 
@@ -33,8 +34,7 @@ pub(crate) fn run(testbed: &Testbed, runs: u32) -> Result<()> {
     compare_answers()?;
     for (((_, name), mut rates), process) in SERVERS.iter().zip(rates).zip(&processes) {
         rates.sort_by(f64::total_cmp);
-        let status = fs_err::read_to_string(format!("/proc/{}/status", process.pid()))?;
-        let (median, peak) = (rates[rates.len() / 2], number_after(&status, "VmHWM:")? * 1024.0 / 1e6);
+        let (median, peak) = (rates[rates.len() / 2], usage::peak_mb(process.pid())?);
         println!("  {name}: median {median:.0} queries/s, peak RSS {peak:.1} MB; samples {rates:.0?}");
     }
     Ok(())
@@ -78,7 +78,7 @@ fn compare_answers() -> Result<()> {
 }
 
 fn dnsperf(testbed: &Testbed, server: u8) -> Result<f64> {
-    let report = stdout(&mut testbed.command("dnsperf", &format!("-s {} -d queries -l 2 -c 4", ip(server))))?;
+    let report = run_command(&mut testbed.command("dnsperf", &format!("-s {} -d queries -l 2 -c 4", ip(server))))?;
     ensure!(number_after(&report, "NOERROR")? >= number_after(&report, "Queries sent:")?, "queries failed: {report}");
     number_after(&report, "Queries per second:")
 }
