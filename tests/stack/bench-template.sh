@@ -1,6 +1,6 @@
 #!/bin/bash
 # Measures `template` on a file of 20 clusters. The baseline is `config check`, which only parses and validates it.
-# Usage: bench-template.sh target/release/control-plane   (needs GNU time)
+# Run it with `cargo xtask bench template`, which installs GNU time and passes the control-plane binary.
 set -euo pipefail
 binary=${1:?pass the path of the control-plane binary}
 reference=$(dirname "$0")/../../docs/reference

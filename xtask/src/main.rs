@@ -21,7 +21,6 @@ mod up;
 mod workspace;
 
 use anyhow::Result;
-use bench::Benchmark;
 use camino::Utf8PathBuf;
 use clap::{Parser, Subcommand};
 use parts::{EtcdVersion, Part};
@@ -33,12 +32,12 @@ use workspace::Workspace;
 #[command(name = "cargo xtask", bin_name = "cargo xtask", arg_required_else_help = true)]
 struct Arguments {
     #[command(subcommand)]
-    verb: Task,
+    task: Task,
 }
 
 #[derive(Subcommand)]
 enum Task {
-    /// Installs what is missing, builds e2d and runs it: one node, or three with a live table.
+    /// Installs dependencies, builds e2d and runs it: one node, or three with a live table.
     Up {
         /// Number of nodes.
         #[arg(long, default_value = "1", value_parser = ["1", "3"])]
@@ -58,7 +57,7 @@ enum Task {
     },
     /// Installs build and test dependencies, and prints their paths.
     Parts {
-        /// Parts to install [default: all].
+        /// Parts to install [default: all but the older Kubernetes versions].
         names: Vec<Part>,
     },
     /// Builds tarballs and Debian packages in target/release/packages.
@@ -105,28 +104,15 @@ enum Task {
         #[arg(long)]
         all_minors: bool,
     },
-    /// Benchmarks real clusters against plain etcd; requires root.
-    Bench {
-        /// Benchmarks to run, as numbered in docs/reference/benchmarks.md [default: all].
-        #[arg(value_name = "NAME", default_value = "all", hide_default_value = true)]
-        names: Vec<Benchmark>,
-        /// Repetitions [default: depends on the benchmark].
-        #[arg(long, value_parser = clap::value_parser!(u16).range(1..))]
-        runs: Option<u16>,
-        /// The e2d binary of the previous release, which T13 compares this build with.
-        #[arg(long, value_name = "PATH")]
-        previous: Option<Utf8PathBuf>,
-        /// Writes docs/reference/benchmarks.md and the raw samples beside it.
-        #[arg(long)]
-        record: bool,
-    },
-    /// Runs what a change must pass: check, test, and 200 simulator seeds.
+    /// Runs benchmarks; most require root. `--help` lists them.
+    Bench(bench::Options),
+    /// Runs the CI steps: check, test, and 200 simulator seeds.
     Ci,
 }
 
 fn main() -> ExitCode {
     let arguments = Arguments::parse();
-    match run(arguments.verb) {
+    match run(arguments.task) {
         Ok(code) => code,
         Err(error) => {
             out::note(&format!("error: {error:#}"));
@@ -135,9 +121,9 @@ fn main() -> ExitCode {
     }
 }
 
-fn run(verb: Task) -> Result<ExitCode> {
+fn run(task: Task) -> Result<ExitCode> {
     let workspace = Workspace::find()?;
-    match verb {
+    match task {
         Task::Up { aws: true, .. } => up::aws::run(&workspace),
         Task::Up { control_plane: true, .. } => up::aws::run_control_plane(&workspace),
         Task::Up { nodes, etcd, keep, .. } => up::run(&workspace, nodes.parse()?, etcd, keep),
@@ -149,9 +135,7 @@ fn run(verb: Task) -> Result<ExitCode> {
         Task::Sim { arguments } => sim::run(&workspace, &arguments),
         Task::Fuzz { target, seconds } => fuzz::run(&workspace, &target, seconds),
         Task::E2e { suite, all_versions, all_minors } => e2e::run(&workspace, &suite, all_versions, all_minors),
-        Task::Bench { names, runs, previous, record } => {
-            bench::run(&workspace, &names, runs, previous.as_deref(), record)
-        }
+        Task::Bench(options) => bench::run(&workspace, &options),
         Task::Ci => Ok(ci::run(&workspace)),
     }
 }

@@ -41,6 +41,7 @@ pub(crate) enum Part {
     Gpg,
     Dig,
     Dnsperf,
+    Time,
     Shellcheck,
     #[value(name = "etcd-3.4")]
     Etcd34,
@@ -180,6 +181,10 @@ pub(crate) fn install(workspace: &Workspace, part: Part) -> Result<Installed> {
         Part::Dnsperf => {
             debian::install("dnsperf", || true, &["dnsperf"])?;
             on_path("dnsperf", &["-h"], "called by the DNS benchmark")
+        }
+        Part::Time => {
+            debian::install("time", || true, &["time"])?;
+            on_path("time", &["--version"], "called by benchmarks, to measure commands")
         }
         Part::Chromium => {
             debian::install("chromium", || true, &["chromium"])?;

@@ -1,6 +1,6 @@
 //! Measures failure detection time (performance goal T3) and the false suspicion rate, in virtual time.
 //!
-//! `cargo run --release -p e2d-gossip --example detection [SEEDS]`
+//! `cargo xtask bench gossip-detection [-- SEEDS]`
 #![expect(clippy::print_stdout, reason = "the example prints its results")]
 
 #[path = "../tests/sim/world.rs"]

@@ -1,6 +1,6 @@
 //! Measures propagation time and per-node traffic with 1,000 nodes, in virtual time.
 //!
-//! `cargo run --release -p e2d-gossip --example thousand [NODES] [LOSS]`
+//! `cargo xtask bench gossip-propagation [-- NODES [LOSS]]`
 #![expect(clippy::print_stdout, reason = "the example prints its results")]
 
 #[path = "../tests/sim/world.rs"]

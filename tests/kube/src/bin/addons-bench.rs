@@ -1,4 +1,4 @@
-//! Compares `control-plane addons apply` with `kubectl apply --server-side`. See `docs/reference/benchmarks.md` for the command.
+//! Compares `control-plane addons apply` with `kubectl apply --server-side`. Run it with `cargo xtask bench addons`.
 //!
 //! Each sample gets a new local control plane. It has no kubelet, so nothing waits for Pods.
 
