@@ -13,7 +13,7 @@ const FAULT_TESTS: &str = "/^faults::/";
 pub(crate) fn run(workspace: &Workspace, suite: &str, all_versions: bool, all_minors: bool) -> Result<ExitCode> {
     let package = format!("e2d-tests-{suite}");
     if workspace.package(&package).is_none() {
-        bail!("there is no suite {suite:?}; there are: {}", suites(workspace).join(", "));
+        bail!("unknown suite {suite:?}; expected one of: {}", suites(workspace).join(", "));
     }
     let versions =
         if all_versions { Versions::ALL } else { Versions { etcd: Versions::DEFAULT.etcd, ..Versions::ALL } };

@@ -30,11 +30,11 @@ const FLAGS: [&str; 8] = [
 
 /// Fuzzes one target for `seconds`. Fails if libFuzzer finds a crash.
 pub(crate) fn run(workspace: &Workspace, target: &str, seconds: u32) -> Result<ExitCode> {
-    let package = workspace.package(PACKAGE).with_context(|| format!("there is no package {PACKAGE}"))?;
+    let package = workspace.package(PACKAGE).with_context(|| format!("package {PACKAGE} not found"))?;
     let corpus = package.dir().join("corpora").join(target);
     if !corpus.is_dir() {
         let known: Vec<String> = package.dir().join("corpora").read_dir_utf8()?.filter_map(name).collect();
-        anyhow::bail!("no target is called {target}; there are {}", known.join(", "));
+        anyhow::bail!("unknown fuzz target {target:?}; expected one of: {}", known.join(", "));
     }
     parts::ensure(workspace, &[Part::Protoc])?;
     let built = workspace.target.join("fuzz");

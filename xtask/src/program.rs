@@ -36,7 +36,7 @@ pub(crate) fn read(command: &mut Command) -> Result<String> {
         let stderr = String::from_utf8_lossy(&output.stderr);
         bail!("`{}` failed: {}\n{}", command_line(command), output.status, stderr.trim());
     }
-    String::from_utf8(output.stdout).with_context(|| format!("`{}` did not print text", command_line(command)))
+    String::from_utf8(output.stdout).with_context(|| format!("`{}` printed invalid UTF-8", command_line(command)))
 }
 
 /// Prints a command line and runs it, both showing and capturing its output. Returns whether it succeeded, and its

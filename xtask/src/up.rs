@@ -89,7 +89,7 @@ async fn supervise(config: &Config) -> Result<ExitCode> {
         _ = interrupt.recv() => {}
         _ = terminate.recv() => {}
     }
-    out::note("\nstopping all nodes, the last one first; Ctrl-C again kills them");
+    out::note("\nstopping all nodes, in reverse order; Ctrl-C again kills them");
     let graceful_stop = async {
         for node in nodes.iter_mut().rev() {
             node.stop().await;

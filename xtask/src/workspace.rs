@@ -47,10 +47,10 @@ impl Workspace {
     /// Reads the workspace with `cargo metadata`. Fails unless xtask was started by cargo.
     pub(crate) fn find() -> Result<Self> {
         // Read the variable at run time, because checkouts that share a target directory may share one build of xtask.
-        let manifest_dir = std::env::var("CARGO_MANIFEST_DIR").context("start this as `cargo xtask`")?;
+        let manifest_dir = std::env::var("CARGO_MANIFEST_DIR").context("run this with `cargo xtask`")?;
         let text =
             program::read(cargo().args(["metadata", "--no-deps", "--format-version", "1"]).current_dir(manifest_dir))?;
-        let metadata: Metadata = serde_json::from_str(&text).context("cannot read what cargo metadata printed")?;
+        let metadata: Metadata = serde_json::from_str(&text).context("cannot parse the output of cargo metadata")?;
         Ok(Self {
             root: metadata.workspace_root,
             target: metadata.target_directory,

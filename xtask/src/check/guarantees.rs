@@ -15,7 +15,7 @@ const UNTESTED: &str = "untested";
 
 pub(super) fn check(tree: &Tree) -> Vec<Finding> {
     let Some(file) = tree.file(FILE) else {
-        return vec![Finding::new(FILE, "is missing: it lists the tests of each guarantee")];
+        return vec![Finding::new(FILE, "is missing; it must list the tests of each guarantee")];
     };
     let mut findings = Vec::new();
     let mut accounted = BTreeSet::new();

@@ -44,7 +44,7 @@ fn layer(dir: &str) -> Option<Layer> {
 
 /// Checks that the package in directory `from` may depend on the one in `to`. `dev` marks a dev-dependency.
 fn check_dependency(from: &str, to: &str, dev: bool) -> Result<(), String> {
-    let known = |dir| layer(dir).ok_or_else(|| format!("{dir} has no layer: give it one in xtask"));
+    let known = |dir| layer(dir).ok_or_else(|| format!("{dir} has no layer: add it to xtask/src/check/layers.rs"));
     let allowed = match (known(from)?, known(to)?) {
         (_, Layer::Xtask) | (Layer::Xtask, _) => false,
         (Layer::Test, _) | (Layer::Library | Layer::Binary, Layer::Core) | (Layer::Binary, Layer::Library) => true,
@@ -68,7 +68,7 @@ pub(super) fn check(workspace: &Workspace) -> Vec<Finding> {
     for package in &workspace.packages {
         let from = relative(package.dir());
         if layer(&from).is_none() {
-            findings.push(Finding::new(&from, "this package has no layer: give it one in xtask"));
+            findings.push(Finding::new(&from, "this package has no layer: add it to xtask/src/check/layers.rs"));
         }
         findings.extend(path_dependencies(package).filter_map(|(to, dev)| {
             let manifest = relative(&package.manifest_path);
@@ -80,8 +80,8 @@ pub(super) fn check(workspace: &Workspace) -> Vec<Finding> {
 
 /// Returns the directory of each path dependency of a package, and whether it is a dev-dependency.
 fn path_dependencies(package: &Package) -> impl Iterator<Item = (&Utf8Path, bool)> {
-    let ours = package.dependencies.iter().filter(|dependency| dependency.name != package.name);
-    ours.filter_map(|dependency| Some((dependency.path.as_deref()?, dependency.kind.as_deref() == Some("dev"))))
+    let others = package.dependencies.iter().filter(|dependency| dependency.name != package.name);
+    others.filter_map(|dependency| Some((dependency.path.as_deref()?, dependency.kind.as_deref() == Some("dev"))))
 }
 
 #[cfg(test)]

@@ -14,9 +14,9 @@ const FORBIDDEN: [(&str, &str); 10] = [
     ("XXX", "unfinished"),
     ("not yet implemented", "unfinished"),
     ("simplified for now", "unfinished"),
-    ("#[ignore", "a test that does not run shows nothing"),
-    ("/work/", "a path of somebody's own machine"),
-    ("../shared", "a path of somebody's own machine"),
+    ("#[ignore", "ignored test"),
+    ("/work/", "machine-specific path"),
+    ("../shared", "machine-specific path"),
 ];
 
 /// Allowed uses of a forbidden string: the file, the string and the reason.

@@ -8,10 +8,10 @@ pub(super) fn check(tree: &Tree) -> Vec<Finding> {
     for file in tree.rust_files() {
         if file.path.file_name() == Some("mod.rs") {
             let dir = file.path.parent().unwrap_or(&file.path);
-            findings.push(Finding::new(file.path.as_str(), format!("name it {dir}.rs")));
+            findings.push(Finding::new(file.path.as_str(), format!("rename it to {dir}.rs")));
         }
         if !file.text.starts_with("//! ") {
-            findings.push(Finding::new(file.path.as_str(), "does not open with `//!`: what is it for?"));
+            findings.push(Finding::new(file.path.as_str(), "has no module comment; start it with `//!`"));
         }
     }
     findings
@@ -32,7 +32,10 @@ mod tests {
         let findings: Vec<String> = check(&tree).iter().map(ToString::to_string).collect();
         assert_eq!(
             findings,
-            ["a/src/plan/mod.rs: name it a/src/plan.rs", "a/src/silent.rs: does not open with `//!`: what is it for?"]
+            [
+                "a/src/plan/mod.rs: rename it to a/src/plan.rs",
+                "a/src/silent.rs: has no module comment; start it with `//!`"
+            ]
         );
     }
 }

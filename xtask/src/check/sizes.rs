@@ -20,7 +20,7 @@ fn check_file(file: &SourceFile) -> Option<Finding> {
         return Some(Finding::new(file.path.as_str(), message));
     }
     (lines > WARN_LINES).then(|| {
-        let message = format!("{lines} lines without tests, over {WARN_LINES}: has it one reason to change?");
+        let message = format!("{lines} lines without tests, over {WARN_LINES}: consider splitting it");
         Finding::warning(file.path.as_str(), message)
     })
 }

@@ -23,7 +23,7 @@ pub(super) fn install(program: &str, works: impl Fn() -> bool, packages: &[&str]
     if run(&mut apt).is_ok() {
         return Ok(());
     }
-    out::note("apt's lists may be missing or old");
+    out::note("apt's package lists may be missing or outdated; updating them");
     update().with_context(install_hint)?;
     run(&mut apt).with_context(install_hint)
 }
@@ -36,7 +36,7 @@ pub(super) fn unpack(packages: &[&str], dir: &Utf8Path) -> Result<()> {
     let mut fetch = Command::new("apt-get");
     fetch.arg("download").args(packages).current_dir(dir);
     if run(&mut fetch).is_err() {
-        out::note("apt's lists may be missing or old");
+        out::note("apt's package lists may be missing or outdated; updating them");
         update().with_context(|| format!("cannot fetch {}; try: sudo apt-get update", packages.join(" and ")))?;
         run(&mut fetch)?;
     }
@@ -56,7 +56,7 @@ fn update() -> Result<()> {
 /// Returns a non-interactive `apt-get` command that runs as root, through `sudo` if necessary.
 fn apt_get_as_root() -> Result<Command> {
     if find("apt-get").is_none() {
-        bail!("this machine has no apt-get: use its own package manager");
+        bail!("this machine has no apt-get: use the system's package manager");
     }
     let mut apt = if rustix::process::geteuid().is_root() {
         Command::new("apt-get")

@@ -24,12 +24,12 @@ pub(super) fn install_packaged(workspace: &Workspace, version: EtcdVersion) -> R
     let _lock = Lock::acquire(&dir)?;
     build_if_stale(&dir, "Debian's etcd-server and etcd-client", || {
         let temporary = tempfile::tempdir_in(&dir)?;
-        let unpacked = Utf8Path::from_path(temporary.path()).context("the cache folder's path is not UTF-8")?;
+        let unpacked = Utf8Path::from_path(temporary.path()).context("the cache directory's path is not UTF-8")?;
         debian::unpack(&["etcd-server", "etcd-client"], unpacked)?;
         let found = parse_version(&read(Command::new(unpacked.join("usr/bin/etcd")).arg("--version"))?);
         if !found.starts_with("3.4.") {
             bail!(
-                "this system's packages hold etcd {found}; 3.4 comes with Debian 12, and newer ones are built by Go 1.21 or newer"
+                "this system packages etcd {found}; etcd 3.4 requires Debian 12, and newer versions require Go 1.21 or newer"
             );
         }
         for binary in ["etcd", "etcdctl"] {
@@ -48,7 +48,7 @@ pub(super) fn install_built(workspace: &Workspace, version: EtcdVersion) -> Resu
 fn describe(dir: &Utf8Path, version: EtcdVersion) -> Result<Installed> {
     let text = read(Command::new(dir.join("etcd")).arg("--version"))?;
     let usage = if version == EtcdVersion::V3_4 {
-        "e2d run --etcd-bin-dir PATH (a restore takes an etcdutl of 3.5.10 or newer)"
+        "e2d run --etcd-bin-dir PATH (a restore requires etcdutl 3.5.10 or newer)"
     } else {
         "e2d run --etcd-bin-dir PATH"
     };

@@ -18,7 +18,7 @@ impl Lock {
         match file.try_lock() {
             Ok(()) => {}
             Err(TryLockError::WouldBlock) => {
-                crate::out::note(&format!("another installation into {dir} is under way; waiting for it"));
+                crate::out::note(&format!("another installation into {dir} is in progress; waiting for it"));
                 file.lock().with_context(|| format!("cannot lock {path}"))?;
             }
             Err(TryLockError::Error(error)) => return Err(error).with_context(|| format!("cannot lock {path}")),
