@@ -216,7 +216,7 @@ fn apply_effect(sim: &mut Sim, running: &RunningAction) -> Outcome {
             }
             sim.hosts[h].volume.state = (**state).clone();
         }
-        Action::Recall(recall) => sim.hosts[h].volume.recall = (**recall).clone(),
+        Action::Recall(saved) => sim.hosts[h].volume.recall = (**saved).clone(),
         Action::Restore { source, launch } => return Effect::restore(sim, h, source, launch),
         Action::Start(launch) => {
             Effect::start(sim, h, launch);
@@ -311,7 +311,7 @@ fn finish(sim: &mut Sim, running: RunningAction, outcome: Outcome) {
             return;
         }
         (Action::Remember(state), _) => world.on_state_saved(*state),
-        (Action::Recall(recall), _) => world.on_cluster_state_saved(*recall),
+        (Action::Recall(saved), _) => world.on_cluster_state_saved(*saved),
         (Action::Interview { start }, _) => world.on_startup_check_sent(start),
         (Action::Start(launch), _) => {
             world.on_etcd_started(Process::Running { gate: gate.unwrap_or(launch.gate), since: now });
@@ -331,7 +331,7 @@ fn finish(sim: &mut Sim, running: RunningAction, outcome: Outcome) {
             if sim.setup.mutant == Some(Mutant::ListedBeforeWritten) {
                 crate::mutants::effects::complete_snapshot(sim, store, id);
             }
-            let revision = sim.stores[store].snapshot(id).map(|archive| archive.seen.revision);
+            let revision = sim.stores[store].snapshot(id).map(|snapshot| snapshot.seen.revision);
             if let Some(process) = &mut sim.hosts[h].process {
                 process.world.archived = revision.map(|value| Seen { value, at: now });
             }

@@ -157,12 +157,12 @@ pub fn inject(sim: &mut Sim, fault: Fault) {
         Fault::Lossy(h, lossy) => sim.hosts[h].lossy = lossy,
         Fault::Stale(h, stale) => sim.hosts[h].stale = stale,
         Fault::DeleteLineage => {
-            let is_of_an_epoch = |archive: &crate::store::SimSnapshot| archive.seen.epoch > Epoch(0);
+            let is_of_an_epoch = |snapshot: &crate::store::SimSnapshot| snapshot.seen.epoch > Epoch(0);
             let stores = sim.stores.iter_mut().filter(|store| store.snapshots.iter().any(is_of_an_epoch));
             stores.for_each(|store| store.delete_lineage(now));
         }
         Fault::CorruptSnapshots => {
-            sim.stores.iter_mut().flat_map(|store| &mut store.snapshots).for_each(|archive| archive.damaged = true);
+            sim.stores.iter_mut().flat_map(|store| &mut store.snapshots).for_each(|snapshot| snapshot.damaged = true);
         }
         Fault::Copy(h) => {
             sim.disk_images.insert(h, sim.hosts[h].volume.clone());
@@ -198,7 +198,7 @@ pub fn inject(sim: &mut Sim, fault: Fault) {
             sim.hosts[h].held = held;
             sim.sync_hold(h);
         }
-        Fault::Request(h, will, tries) => submit_request(sim, h, will, tries),
+        Fault::Request(h, kind, tries) => submit_request(sim, h, kind, tries),
         Fault::Resize(request, retries) => crate::resize::submit(sim, request, retries),
         Fault::RequestRestore(h) => request_restore(sim, h),
     }

@@ -247,23 +247,28 @@ impl Host {
     #[must_use]
     pub fn describe(&self, h: usize) -> String {
         let disk = self.volume.data.as_ref().map(|disk| {
-            let seat =
-                |(id, seat): (&MemberId, &raft::MemberSlot)| format!("{id}{}", if seat.voter { "" } else { "?" });
-            let members: Vec<String> = disk.applied.members.iter().map(seat).collect();
+            let slot =
+                |(id, slot): (&MemberId, &raft::MemberSlot)| format!("{id}{}", if slot.voter { "" } else { "?" });
+            let members: Vec<String> = disk.applied.members.iter().map(slot).collect();
             let (term, log) = (disk.term, disk.log.len());
             format!("member {} of {} term {term} log {log} of [{}]", disk.member, disk.cluster, members.join(" "))
         });
         let running = self.etcd.as_ref().map(|etcd| {
             let server = &etcd.server;
-            format!("{:?} leads {} leader {:?} quiet {}", etcd.gate, server.leads, server.leader, server.idle_ticks)
+            format!(
+                "{:?} leads {} leader {:?} idle ticks {}",
+                etcd.gate, server.leads, server.leader, server.idle_ticks
+            )
         });
         let world = self.process.as_ref().map(|process| {
             let world = &process.world;
             let line = |(id, peer): (&NodeId, &e2d_core::observe::Peer)| {
-                let known =
-                    |word: &e2d_core::state::node_state::NodeState| word.known.map(|known| (known.epoch, known.seq));
-                let told = peer.word.as_ref().map(|word| (word.phase, word.has_data, known(word)));
-                format!("{id} {} {told:?}", if peer.alive { "alive" } else { "dead" })
+                let known = |node_state: &e2d_core::state::node_state::NodeState| {
+                    node_state.known.map(|known| (known.epoch, known.seq))
+                };
+                let gossiped =
+                    peer.word.as_ref().map(|node_state| (node_state.phase, node_state.has_data, known(node_state)));
+                format!("{id} {} {gossiped:?}", if peer.alive { "alive" } else { "dead" })
             };
             let others: Vec<String> = world.peers.iter().map(line).collect();
             let (phase, start) = (world.state.phase, world.state.start);

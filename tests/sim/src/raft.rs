@@ -84,12 +84,12 @@ pub struct Applied {
 impl Applied {
     #[must_use]
     pub fn voters(&self) -> Vec<MemberId> {
-        self.members.iter().filter(|(_, seat)| seat.voter).map(|(id, _)| *id).collect()
+        self.members.iter().filter(|(_, slot)| slot.voter).map(|(id, _)| *id).collect()
     }
 
     #[must_use]
     pub fn is_voter(&self, id: MemberId) -> bool {
-        self.members.get(&id).is_some_and(|seat| seat.voter)
+        self.members.get(&id).is_some_and(|slot| slot.voter)
     }
 
     fn apply(&mut self, op: &Op) {
@@ -111,8 +111,8 @@ impl Applied {
                 self.members.entry(*id).or_insert(MemberSlot { name: String::new(), peer_url: url.clone(), voter });
             }
             Op::Promote(id) => {
-                if let Some(seat) = self.members.get_mut(id) {
-                    seat.voter = true;
+                if let Some(slot) = self.members.get_mut(id) {
+                    slot.voter = true;
                 }
             }
             Op::Remove(id) => {
@@ -120,8 +120,8 @@ impl Applied {
                 self.removed.insert(*id);
             }
             Op::Publish(id, name) => {
-                if let Some(seat) = self.members.get_mut(id) {
-                    seat.name.clone_from(name);
+                if let Some(slot) = self.members.get_mut(id) {
+                    slot.name.clone_from(name);
                 }
             }
         }
@@ -328,14 +328,14 @@ pub fn may_add(tick: u64, disk: &Disk, server: &Server, peer_url: &str) -> Resul
         let heard = server.heard.get(id);
         *id == disk.member || heard.is_some_and(|heard| tick.saturating_sub(*heard) < CONNECTED_TICKS)
     };
-    let seats = &disk.applied.members;
-    if !seats.iter().filter(|(_, seat)| seat.voter).all(|(id, _)| connected(id)) {
+    let slots = &disk.applied.members;
+    if !slots.iter().filter(|(_, slot)| slot.voter).all(|(id, _)| connected(id)) {
         return Err(Refusal::Unhealthy);
     }
-    if seats.values().any(|seat| seat.peer_url == peer_url) {
+    if slots.values().any(|slot| slot.peer_url == peer_url) {
         return Err(Refusal::UrlTaken);
     }
-    if seats.values().any(|seat| !seat.voter) { Err(Refusal::TooManyLearners) } else { Ok(()) }
+    if slots.values().any(|slot| !slot.voter) { Err(Refusal::TooManyLearners) } else { Ok(()) }
 }
 
 /// Applies etcd's check for a promotion: the member is a learner with at least 90 % of the leader's log.
@@ -388,8 +388,8 @@ fn update_contacts(tick: u64, pairs: &mut [Pair<'_>], connected: &dyn Fn(usize, 
             let id = pairs[from].0.member;
             removed |= pairs[from].0.applied.removed.contains(&own);
             // Followers exchange messages only with the leader.
-            let talks = pairs[to].1.leads || pairs[from].1.leads;
-            if talks && pairs[to].0.applied.members.contains_key(&id) {
+            let has_leader = pairs[to].1.leads || pairs[from].1.leads;
+            if has_leader && pairs[to].0.applied.members.contains_key(&id) {
                 pairs[to].1.heard.insert(id, tick);
             }
         }

@@ -68,7 +68,7 @@ pub(crate) fn update_answerable(sim: &mut Sim) {
         let is_member = |process: &crate::host::Process| {
             let (world, state) = (&process.world, &host.volume.state);
             let is_current = |lineage: &Lineage| {
-                is_challenged(lineage) && state.place.is_some_and(|place| place.claim == lineage.claim.nonce)
+                is_challenged(lineage) && state.place.is_some_and(|membership| membership.claim == lineage.claim.nonce)
             };
             !world.stopping && state.home.as_ref() == Some(&host.peer_url) && world.lineage().is_some_and(is_current)
         };

@@ -265,9 +265,9 @@ impl Sim {
             Event::Observe(..) => self.observe(h, boot),
             Event::WriteDelta(..) => self.write_delta(h, boot),
             Event::PollStore(_, _, count) => self.poll_store(h, boot, count),
-            Event::StorePolled(_, _, count, look) => self.finish_store_poll(h, boot, count, *look),
+            Event::StorePolled(_, _, count, poll) => self.finish_store_poll(h, boot, count, *poll),
             Event::Liveness(_, _, count, at) => crate::liveness::poll(self, h, boot, count, at),
-            Event::StartupReply(_, _, to, id, testimony) => self.send_startup_reply(h, to, id, &testimony),
+            Event::StartupReply(_, _, to, id, reply) => self.send_startup_reply(h, to, id, &reply),
             Event::Action(step) => crate::actions::advance(self, *step),
             _ => {}
         }

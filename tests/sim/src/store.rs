@@ -113,23 +113,23 @@ impl Store {
     /// number of seconds.
     pub fn prune(&mut self, lineage: &Lineage, moment: Moment, skew_secs: i64, rules: &Rules) {
         let seconds = |moment: Moment| i64::try_from(moment.0 / 1_000_000).unwrap_or(i64::MAX);
-        let existing = self.snapshots.iter().filter(|archive| archive.stored_at <= moment);
-        let kept = existing.filter(|archive| archive.seen.lineage == lineage.lineage).map(|archive| SnapshotEntry {
-            id: archive.seen.id,
-            epoch: archive.seen.epoch,
-            revision: archive.seen.revision,
-            taken_at: seconds(archive.stored_at),
-            verified: archive.seen.verified && archive.is_eligible(lineage),
-            unusable: archive.damaged || !archive.is_eligible(lineage),
+        let existing = self.snapshots.iter().filter(|snapshot| snapshot.stored_at <= moment);
+        let kept = existing.filter(|snapshot| snapshot.seen.lineage == lineage.lineage).map(|snapshot| SnapshotEntry {
+            id: snapshot.seen.id,
+            epoch: snapshot.seen.epoch,
+            revision: snapshot.seen.revision,
+            taken_at: seconds(snapshot.stored_at),
+            verified: snapshot.seen.verified && snapshot.is_eligible(lineage),
+            unusable: snapshot.damaged || !snapshot.is_eligible(lineage),
         });
         let kept: Vec<SnapshotEntry> = kept.collect();
         let now = seconds(moment).saturating_add(skew_secs);
         let expired = expired_snapshots(&kept, lineage, now, rules);
-        self.snapshots.retain(|archive| !expired.contains(&archive.seen.id));
+        self.snapshots.retain(|snapshot| !expired.contains(&snapshot.seen.id));
         let epoch = lineage.epoch;
-        self.deltas.entry(lineage.cluster_id()).or_default().retain(|segment| {
-            let SimDelta { follows, last, .. } = *segment;
-            let changes = DeltaEntry { epoch, follows, last, written_at: seconds(segment.stored_at) };
+        self.deltas.entry(lineage.cluster_id()).or_default().retain(|delta| {
+            let SimDelta { follows, last, .. } = *delta;
+            let changes = DeltaEntry { epoch, follows, last, written_at: seconds(delta.stored_at) };
             !is_delta_expired(&changes, &kept, lineage, now, rules)
         });
     }
@@ -144,13 +144,14 @@ impl Store {
         let count = self.versions.partition_point(|(at, _)| *at <= moment);
         let last = count.checked_sub(1).and_then(|last| self.versions[last].1.clone());
         let lineage = last.map(|lineage| (lineage, version(count)));
-        let kept = || self.snapshots.iter().filter(|archive| archive.stored_at <= moment);
+        let kept = || self.snapshots.iter().filter(|snapshot| snapshot.stored_at <= moment);
         let readable = kept()
-            .filter(|archive| !archive.damaged)
-            .map(|archive| SnapshotInfo { reaches: self.restorable_revision(archive, moment), ..archive.seen });
-        let of =
-            |archive: &SimSnapshot| if archive.seen.epoch > Epoch(0) { OtherBackups::Ours } else { OtherBackups::Old };
-        let damaged = kept().filter(|archive| archive.damaged).map(of).max().unwrap_or_default();
+            .filter(|snapshot| !snapshot.damaged)
+            .map(|snapshot| SnapshotInfo { reaches: self.restorable_revision(snapshot, moment), ..snapshot.seen });
+        let of = |snapshot: &SimSnapshot| {
+            if snapshot.seen.epoch > Epoch(0) { OtherBackups::Ours } else { OtherBackups::Old }
+        };
+        let damaged = kept().filter(|snapshot| snapshot.damaged).map(of).max().unwrap_or_default();
         let others = damaged.max(if self.go_backup.is_some() { OtherBackups::Old } else { OtherBackups::Nothing });
         Ok(StoreView { lineage, archives: readable.collect(), others, ..StoreView::default() })
     }
@@ -211,11 +212,10 @@ impl Store {
     fn delta_chain(&self, snapshot: &SimSnapshot, wanted: Revision, moment: Moment) -> impl Iterator<Item = &SimDelta> {
         let deltas = self.deltas.get(&snapshot.cluster).map(Vec::as_slice).unwrap_or_default();
         let mut at = snapshot.original.revision;
-        let first = deltas.partition_point(|segment| segment.last <= at);
-        deltas[first..].iter().filter(move |segment| {
-            let continues =
-                segment.follows <= at && segment.last > at && segment.last <= wanted && segment.stored_at <= moment;
-            at = if continues { segment.last } else { at };
+        let first = deltas.partition_point(|delta| delta.last <= at);
+        deltas[first..].iter().filter(move |delta| {
+            let continues = delta.follows <= at && delta.last > at && delta.last <= wanted && delta.stored_at <= moment;
+            at = if continues { delta.last } else { at };
             continues
         })
     }
@@ -235,7 +235,7 @@ impl Store {
         if self.snapshots.iter().rev().any(supersedes) {
             return own;
         }
-        self.delta_chain(snapshot, Revision(i64::MAX), moment).last().map_or(own, |segment| segment.last)
+        self.delta_chain(snapshot, Revision(i64::MAX), moment).last().map_or(own, |delta| delta.last)
     }
 
     /// Applies a snapshot's deltas to `keys`, up to revision `wanted`.
@@ -251,16 +251,17 @@ impl Store {
     /// Returns the keyspace that a correct restore of `expected_restore` produces.
     #[must_use]
     pub fn expected_restore(&self, pinned: &Source) -> Option<Keyspace> {
-        let archive = self.snapshot(pinned.archive)?;
-        Some(self.replay(archive, archive.original.clone(), pinned.revision, Moment(u64::MAX)))
+        let snapshot = self.snapshot(pinned.archive)?;
+        Some(self.replay(snapshot, snapshot.original.clone(), pinned.revision, Moment(u64::MAX)))
     }
 
     /// Returns whether a delta or a readable snapshot of a cluster's committed data has this write.
     #[must_use]
     pub fn holds(&self, cluster: ClusterId, write: Write) -> bool {
-        let is_usable = |archive: &&SimSnapshot| archive.cluster == cluster && !archive.damaged && !archive.seen.sealed;
+        let is_usable =
+            |snapshot: &&SimSnapshot| snapshot.cluster == cluster && !snapshot.damaged && !snapshot.seen.sealed;
         let deltas = self.deltas.get(&cluster).into_iter().flatten();
-        self.snapshots.iter().filter(is_usable).any(|archive| archive.original.writes.contains_key(&write))
+        self.snapshots.iter().filter(is_usable).any(|snapshot| snapshot.original.writes.contains_key(&write))
             || deltas.flat_map(|delta| &delta.writes).any(|(stored, _)| *stored == write)
     }
 
@@ -280,27 +281,27 @@ impl Store {
     /// Returns the latest keyspace of a cluster that verified snapshots and deltas could restore at `moment`.
     #[must_use]
     pub fn latest_restorable(&self, cluster: ClusterId, moment: Moment) -> Option<Keyspace> {
-        let counts = |archive: &&SimSnapshot| {
-            archive.seen.verified && !archive.damaged && !archive.seen.sealed && archive.stored_at <= moment
+        let counts = |snapshot: &&SimSnapshot| {
+            snapshot.seen.verified && !snapshot.damaged && !snapshot.seen.sealed && snapshot.stored_at <= moment
         };
-        let ours = self.snapshots.iter().filter(|archive| archive.cluster == cluster).filter(counts);
-        let newest = ours.max_by_key(|archive| archive.seen.revision)?;
+        let ours = self.snapshots.iter().filter(|snapshot| snapshot.cluster == cluster).filter(counts);
+        let newest = ours.max_by_key(|snapshot| snapshot.seen.revision)?;
         Some(self.replay(newest, newest.original.clone(), Revision(i64::MAX), moment))
     }
 
     #[must_use]
     pub fn snapshot(&self, id: SnapshotId) -> Option<&SimSnapshot> {
-        self.snapshots.iter().find(|archive| archive.seen.id == id)
+        self.snapshots.iter().find(|snapshot| snapshot.seen.id == id)
     }
 
     /// Marks a snapshot as verified after it was read back.
     pub fn mark_verified(&mut self, id: SnapshotId) {
-        let Some(archive) = self.snapshots.iter_mut().find(|archive| archive.seen.id == id) else { return };
-        archive.seen.verified = true;
-        if archive.seen.sealed {
+        let Some(snapshot) = self.snapshots.iter_mut().find(|snapshot| snapshot.seen.id == id) else { return };
+        snapshot.seen.verified = true;
+        if snapshot.seen.sealed {
             return;
         }
-        let (cluster, revision) = (archive.cluster, archive.seen.revision);
+        let (cluster, revision) = (snapshot.cluster, snapshot.seen.revision);
         let before = self.newest_verified.get(&cluster).and_then(|id| self.snapshot(*id));
         if before.is_none_or(|before| before.seen.revision <= revision) {
             self.newest_verified.insert(cluster, id);

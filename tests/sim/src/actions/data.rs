@@ -71,7 +71,7 @@ impl Effect {
         let unfenced = sim.setup.mutant == Some(Mutant::UnfencedWriter);
         let host = &sim.hosts[h];
         let (Some(process), Some(disk)) = (&host.process, &host.volume.data) else { return failed("no data") };
-        let (Some(place), Some(node)) = (process.world.state.place, process.world.node()) else {
+        let (Some(membership), Some(node)) = (process.world.state.place, process.world.node()) else {
             return failed("not a member");
         };
         if !host.access.is_available() {
@@ -84,8 +84,8 @@ impl Effect {
         let newest = sim.store(h).lineage().map(|lineage| lineage.epoch);
         let seen = SnapshotInfo {
             id: SnapshotId(Digest([0; 32])),
-            lineage: place.lineage,
-            epoch: newest.filter(|_| unfenced).unwrap_or(place.epoch),
+            lineage: membership.lineage,
+            epoch: newest.filter(|_| unfenced).unwrap_or(membership.epoch),
             revision: keys.revision,
             reaches: keys.revision,
             term: disk.term,
@@ -109,7 +109,8 @@ impl Effect {
     /// Stores the final snapshot of a sealed disk, including its uncommitted log entries.
     pub(super) fn take_final_snapshot(sim: &mut Sim, h: usize) -> Outcome {
         let host = &sim.hosts[h];
-        let (Some(disk), Some(place), Some(node)) = (&host.volume.data, host.volume.state.place, host.volume.node())
+        let (Some(disk), Some(membership), Some(node)) =
+            (&host.volume.data, host.volume.state.place, host.volume.node())
         else {
             return Outcome::Failed("no data".into());
         };
@@ -121,8 +122,8 @@ impl Effect {
             (if committed_only { disk.applied.keys.clone() } else { disk.keyspace_with_uncommitted() }, disk.last());
         let seen = SnapshotInfo {
             id: SnapshotId(Digest([0; 32])),
-            lineage: place.lineage,
-            epoch: place.epoch,
+            lineage: membership.lineage,
+            epoch: membership.epoch,
             revision: keys.revision,
             reaches: keys.revision,
             term,
@@ -140,7 +141,7 @@ impl Effect {
     /// Verifies a snapshot by reading it back from the store.
     pub(super) fn read_back(sim: &Sim, h: usize, id: SnapshotId) -> Outcome {
         match sim.store(h).snapshot(id) {
-            Some(archive) if sim.hosts[h].access.is_available() && !archive.damaged => Outcome::Snapshot(id),
+            Some(snapshot) if sim.hosts[h].access.is_available() && !snapshot.damaged => Outcome::Snapshot(id),
             _ => Outcome::Failed("store unreachable or snapshot damaged".into()),
         }
     }
@@ -149,7 +150,7 @@ impl Effect {
     pub(super) fn compare(sim: &Sim, h: usize, id: SnapshotId, after: Revision) -> Outcome {
         let store = sim.store(h);
         let Some(snapshot) =
-            store.snapshot(id).filter(|archive| sim.hosts[h].access.is_available() && !archive.damaged)
+            store.snapshot(id).filter(|snapshot| sim.hosts[h].access.is_available() && !snapshot.damaged)
         else {
             return Outcome::Failed("store unreachable or snapshot damaged".into());
         };
@@ -187,16 +188,16 @@ fn try_restore(sim: &mut Sim, h: usize, source: &Source, launch: &Launch) -> Out
     if !sim.hosts[h].access.is_available() {
         return failed("store unreachable");
     }
-    let newest = store.snapshots.iter().max_by_key(|archive| (archive.seen.epoch, archive.seen.revision));
+    let newest = store.snapshots.iter().max_by_key(|snapshot| (snapshot.seen.epoch, snapshot.seen.revision));
     let named =
         if mutant == Some(Mutant::EachRestoresLatestSnapshot) { newest } else { store.snapshot(source.archive) };
-    let Some(archive) = named else { return failed("no such snapshot") };
+    let Some(snapshot) = named else { return failed("no such snapshot") };
     let skips_checksum = matches!(mutant, Some(Mutant::NothingVerified | Mutant::ListedBeforeWritten));
-    if archive.damaged && !skips_checksum {
+    if snapshot.damaged && !skips_checksum {
         return failed("snapshot checksum mismatch");
     }
     let now = sim.queue.now();
-    let (id, mut keys) = (archive.seen.id, store.replay(archive, archive.keys.clone(), source.revision, now));
+    let (id, mut keys) = (snapshot.seen.id, store.replay(snapshot, snapshot.keys.clone(), source.revision, now));
     if mutant != Some(Mutant::NoBump) {
         keys.revision.0 = keys.revision.0.saturating_add_unsigned(source.bump);
     }
@@ -222,20 +223,20 @@ fn new_member_data(sim: &mut Sim, launch: &Launch, keys: Keyspace) -> Disk {
         Cluster::New => launch.members.iter().map(slot).collect(),
         Cluster::Existing => BTreeMap::new(),
     };
-    let place = &launch.place;
+    let membership = &launch.place;
     let wire_id = match launch.cluster {
         Cluster::New if sim.setup.mutant == Some(Mutant::ConstantToken) => {
             let ids: Vec<_> =
                 launch.members.iter().map(|(_, url)| raft_id::initial_member_id(&[url], "etcd-cluster")).collect();
             raft_id::cluster_id(&ids)
         }
-        Cluster::New => place.cluster,
+        Cluster::New => membership.cluster,
         // A joining member learns the cluster ID from the existing members.
         Cluster::Existing => {
             let mut disks = sim.hosts.iter().filter_map(|host| host.volume.data.as_ref());
-            disks.find(|disk| disk.cluster == place.cluster).map_or(place.cluster, |disk| disk.wire_id)
+            disks.find(|disk| disk.cluster == membership.cluster).map_or(membership.cluster, |disk| disk.wire_id)
         }
     };
-    let disk = Disk::new(place.cluster, place.member, slots, keys, sim.ledger.serials);
-    Disk { claim: place.claim, wire_id, ..disk }
+    let disk = Disk::new(membership.cluster, membership.member, slots, keys, sim.ledger.serials);
+    Disk { claim: membership.claim, wire_id, ..disk }
 }

@@ -84,7 +84,7 @@ fn removal_target(sim: &Sim, disk: &Disk, member: MemberId) -> MemberId {
         return member;
     }
     let url = sim.ledger.removal_urls.get(&member);
-    let at_url = disk.applied.members.iter().find(|(_, seat)| Some(&seat.peer_url) == url);
+    let at_url = disk.applied.members.iter().find(|(_, slot)| Some(&slot.peer_url) == url);
     at_url.map_or(member, |(id, _)| *id)
 }
 

@@ -17,12 +17,14 @@ fn rules() -> Rules {
 pub(super) fn prune(sim: &mut Sim, h: usize) -> Outcome {
     let failed = |why: &str| Outcome::Failed(why.into());
     let host = &sim.hosts[h];
-    let (true, Some(place)) = (host.access.is_available(), host.volume.state.place) else { return failed("no store") };
+    let (true, Some(membership)) = (host.access.is_available(), host.volume.state.place) else {
+        return failed("no store");
+    };
     let (s, now) = (host.store, sim.queue.now());
     // Pruning works from a listing that is up to 3 s old.
     let listed_at = now - sim.millis(0, 3_000);
     let Some(lineage) = sim.stores[s].lineage_at(listed_at).cloned() else { return failed("no lineage") };
-    if lineage.claim.nonce != place.claim {
+    if lineage.claim.nonce != membership.claim {
         return failed("another epoch has begun");
     }
     // In one of five runs, the clock is wrong by up to three years.

@@ -68,7 +68,7 @@ const RECOVER_AFTER: usize = 20;
 pub(crate) fn operate(sim: &mut Sim, step: usize) {
     let Some(lineage) = sim.stores[0].lineage() else { return };
     let is_stored = |source: &Source| sim.stores[0].snapshot(source.archive).is_some();
-    let needs_resume = match lineage.ending.as_ref().map(|ending| ending.next) {
+    let needs_resume = match lineage.ending.as_ref().map(|request| request.next) {
         None | Some(AfterPause::Rest) => true,
         Some(AfterPause::GoOn) => false,
         Some(AfterPause::Restore(source)) => !is_stored(&source),

@@ -23,7 +23,7 @@ pub fn is_old_image(sim: &Sim, h: usize) -> bool {
     let volume = &sim.hosts[h].volume;
     let is_alone = volume.rolled_back && volume.data.as_ref().is_some_and(|disk| disk.applied.voters().len() == 1);
     let is_superseded = |epoch| sim.ledger.live.keys().next_back().is_some_and(|newest| *newest > epoch);
-    is_alone && volume.state.place.is_some_and(|place| is_superseded(place.epoch))
+    is_alone && volume.state.place.is_some_and(|membership| is_superseded(membership.epoch))
 }
 
 /// Checks that no etcd of a superseded epoch keeps running while its e2d can read the newer one from the store.
@@ -31,12 +31,9 @@ pub fn check(sim: &mut Sim) {
     let now = sim.queue.now();
     for h in 0..sim.hosts.len() {
         let host = &sim.hosts[h];
-        let is_superseded = host
-            .volume
-            .state
-            .place
-            .zip(sim.store(h).lineage())
-            .is_some_and(|(place, stored)| stored.lineage == place.lineage && stored.epoch > place.epoch);
+        let is_superseded = host.volume.state.place.zip(sim.store(h).lineage()).is_some_and(|(membership, stored)| {
+            stored.lineage == membership.lineage && stored.epoch > membership.epoch
+        });
         let can_know = host.process.is_some() && host.access == Access::Open;
         let since =
             (host.running_member().is_some() && is_superseded && can_know).then(|| host.unfenced_since.unwrap_or(now));
@@ -56,10 +53,12 @@ pub fn on_action_start(sim: &mut Sim, h: usize, action: &Action) {
             sim.hosts[h].volume.fenced_with_quorum = true;
         }
         Action::Remember(state) if state.phase == Phase::Abandoned && is_member && volume.fenced_with_quorum => {
-            let (Some(disk), Some(place), Some(lineage)) = (&volume.data, state.place, &volume.recall.lineage) else {
+            let (Some(disk), Some(membership), Some(lineage)) = (&volume.data, state.place, &volume.recall.lineage)
+            else {
                 return;
             };
-            let restored = lineage.sources().find(|source| source.epoch == place.epoch).map(|source| source.revision);
+            let restored =
+                lineage.sources().find(|source| source.epoch == membership.epoch).map(|source| source.revision);
             let revision = disk.applied.keys.revision;
             if Some(revision) > restored && !is_requested(state) {
                 sim.breach("S16", &format!("host{h} had quorum, and discards revision {revision} of a fenced epoch"));

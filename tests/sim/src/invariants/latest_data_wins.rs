@@ -88,7 +88,8 @@ fn check_restore_has_no_gaps(sim: &mut Sim, lineage: &Lineage) {
     };
     let Some(restored) = sim.stores.iter().find_map(|store| store.expected_restore(&source)) else { return };
     let acked = sim.ledger.acked.get(cluster).into_iter().flatten();
-    let last = sim.stores.iter().find_map(|store| store.snapshot(source.archive)).filter(|archive| archive.seen.sealed);
+    let last =
+        sim.stores.iter().find_map(|store| store.snapshot(source.archive)).filter(|snapshot| snapshot.seen.sealed);
     let must_survive = |write: Write| last.is_none() || sim.stores.iter().any(|store| store.holds(*cluster, write));
     let mut missing =
         acked.filter(|(write, _)| !restored.writes.contains_key(*write)).filter(|(write, _)| must_survive(**write));
@@ -108,12 +109,12 @@ fn check_restore_is_latest(sim: &mut Sim, lineage: &Lineage) {
     let claimer = sim.hosts.iter().find(|host| host.volume.node() == Some(lineage.claim.by));
     let claimer = claimer.filter(|host| !host.stale && !sim.ledger.claims.contains(&lineage.claim.nonce));
     let view = claimer.and_then(|host| host.process.as_ref()?.world.store.as_ref());
-    let archives = view.into_iter().flat_map(|seen| &seen.value.archives);
-    let ours = archives.filter(|archive| (archive.lineage, archive.epoch) == (lineage.lineage, ended.epoch));
+    let snapshots = view.into_iter().flat_map(|seen| &seen.value.archives);
+    let ours = snapshots.filter(|snapshot| (snapshot.lineage, snapshot.epoch) == (lineage.lineage, ended.epoch));
     if sim.ledger.requested_snapshots.contains(&source.archive) {
         return;
     }
-    let latest = ours.filter(|archive| archive.verified && !archive.sealed).map(|archive| archive.reaches).max();
+    let latest = ours.filter(|snapshot| snapshot.verified && !snapshot.sealed).map(|snapshot| snapshot.reaches).max();
     if let Some(latest) = latest.filter(|latest| *latest > source.revision) {
         let wanted = source.revision;
         sim.breach("S3", &format!("revision {wanted} is restored, but the backups reach {latest}"));

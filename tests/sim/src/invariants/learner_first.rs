@@ -21,8 +21,8 @@ pub fn on_proposal(sim: &mut Sim, leader: usize, op: &Op) {
     // A learner's last known index counts for 5 s after it was last heard, because no node can know yet that it is
     // down.
     let presence = sim.ledger.presence.get(member);
-    let lately = presence.is_some_and(|presence| sim.queue.now().since(presence.heard).as_secs() < 5);
-    let last = sim.ledger.last_run.get(member).filter(|_| lately).map(|(_, applied)| *applied);
+    let recently = presence.is_some_and(|presence| sim.queue.now().since(presence.heard).as_secs() < 5);
+    let last = sim.ledger.last_run.get(member).filter(|_| recently).map(|(_, applied)| *applied);
     let learner = running.max(last);
     let leader_index = applied(leader);
     let near = (leader_index * 9 / 10).min(leader_index.saturating_sub(MIN_ALLOWED_LAG));
@@ -37,8 +37,8 @@ pub fn check(sim: &mut Sim) {
     let mut broken = None;
     for host in &sim.hosts {
         let Some(disk) = host.volume.data.as_ref().filter(|_| host.etcd.is_some()) else { continue };
-        let mut seats = disk.applied.members.iter();
-        let early = seats.find(|(id, seat)| seat.voter && seat.name.is_empty() && !disk.base.members.contains_key(id));
+        let mut slots = disk.applied.members.iter();
+        let early = slots.find(|(id, slot)| slot.voter && slot.name.is_empty() && !disk.base.members.contains_key(id));
         broken = broken.or(early.map(|(id, _)| *id));
     }
     if let Some(member) = broken {

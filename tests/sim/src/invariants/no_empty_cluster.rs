@@ -39,9 +39,9 @@ pub fn on_empty_start(sim: &mut Sim, h: usize, launch: &Launch) {
 /// one.
 fn has_earlier_data(sim: &Sim, except: ClusterId, claim: Nonce) -> bool {
     let mut earlier = sim.ledger.live.values().chain(&sim.ledger.served).chain(&sim.ledger.plain);
-    let mut archives = sim.stores.iter().flat_map(|store| &store.snapshots);
+    let mut snapshots = sim.stores.iter().flat_map(|store| &store.snapshots);
     let old = matches!(sim.setup.initial_data, InitialData::OldBackups | InitialData::Import);
-    let backups = old || archives.any(|archive| archive.claim != claim);
+    let backups = old || snapshots.any(|snapshot| snapshot.claim != claim);
     backups || earlier.any(|cluster| *cluster != except && !is_undetectable(sim, *cluster))
 }
 

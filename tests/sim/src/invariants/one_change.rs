@@ -13,7 +13,7 @@ use e2d_core::base::id::MemberId;
 pub fn on_proposal(sim: &mut Sim, leader: usize, op: &Op) {
     let Some(disk) = &sim.hosts[leader].volume.data else { return };
     let pending = disk.pending_changes().next().cloned();
-    let learner = disk.applied.members.iter().find(|(_, seat)| !seat.voter).map(|(id, _)| *id);
+    let learner = disk.applied.members.iter().find(|(_, slot)| !slot.voter).map(|(id, _)| *id);
     let subject = match op {
         Op::Promote(member) | Op::Remove(member) => Some(*member),
         _ => None,

@@ -48,7 +48,7 @@ pub fn on_state_write(sim: &mut Sim, h: usize, state: &State) {
     {
         return;
     }
-    let (Some(disk), Some(place)) = (&volume.data, volume.state.place) else { return };
+    let (Some(disk), Some(membership)) = (&volume.data, volume.state.place) else { return };
     let is_clone = |(other, host): (usize, &crate::host::Host)| {
         other != h && !host.gone && host.volume.data.as_ref().is_some_and(|is_clone| is_clone.member == disk.member)
     };
@@ -65,9 +65,9 @@ pub fn on_state_write(sim: &mut Sim, h: usize, state: &State) {
         // Unreadable data cannot be backed up anyway.
         lineage
             .pinned
-            .is_some_and(|pinned| is_stored(pinned.archive) && (pinned.epoch == place.epoch || volume.damaged))
+            .is_some_and(|pinned| is_stored(pinned.archive) && (pinned.epoch == membership.epoch || volume.damaged))
     });
-    let epoch_ended = is_backed_up || sim.ledger.live.keys().next_back().is_some_and(|epoch| *epoch > place.epoch);
+    let epoch_ended = is_backed_up || sim.ledger.live.keys().next_back().is_some_and(|epoch| *epoch > membership.epoch);
     // Only a disk that has since been damaged may have applied the removal.
     let disks = sim.hosts.iter().filter_map(|host| host.volume.data.as_deref());
     let furthest = disks.filter(|other| other.cluster == disk.cluster).max_by_key(|other| other.applied.index);
@@ -78,7 +78,7 @@ pub fn on_state_write(sim: &mut Sim, h: usize, state: &State) {
     let voters = newest.map(|newest| newest.applied.voters()).unwrap_or_default();
     let (others, voters) = (voters.iter().filter(stays).count(), voters.len());
     // A live epoch counts as having served, unless it has a single member, which knows whether it really has.
-    let live = sim.ledger.live.get(&place.epoch) == Some(&disk.cluster);
+    let live = sim.ledger.live.get(&membership.epoch) == Some(&disk.cluster);
     // The epoch can go live after the last store poll of a member whose restored data is unreadable.
     let stored = sim.store(h).lineage_at(sim.queue.now() - POLL_AGE);
     let raced = volume.damaged && stored.is_some_and(|lineage| lineage.state == LineageState::Forming);
@@ -95,11 +95,12 @@ pub fn on_state_write(sim: &mut Sim, h: usize, state: &State) {
 
 /// Checks that etcd is fenced only if a newer epoch has been claimed.
 pub fn on_etcd_stop(sim: &mut Sim, h: usize, why: &StopReason) {
-    let Some(place) = sim.hosts[h].volume.state.place.filter(|_| matches!(why, StopReason::Fenced { .. })) else {
+    let Some(membership) = sim.hosts[h].volume.state.place.filter(|_| matches!(why, StopReason::Fenced { .. })) else {
         return;
     };
     let newer = |lineage: &e2d_core::state::lineage::Lineage| {
-        lineage.epoch > place.epoch || (lineage.epoch == place.epoch && lineage.claim.nonce != place.claim)
+        lineage.epoch > membership.epoch
+            || (lineage.epoch == membership.epoch && lineage.claim.nonce != membership.claim)
     };
     let claimed = sim.stores.iter().filter_map(|store| store.lineage()).any(newer);
     let bootstraps_by_vote = !sim.setup.has_store;

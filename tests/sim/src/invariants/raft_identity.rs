@@ -39,8 +39,8 @@ pub fn on_etcd_start(sim: &mut Sim, h: usize) {
 pub fn on_start_decision(sim: &mut Sim, h: usize) {
     let (Some(process), Some(disk)) = (&sim.hosts[h].process, &sim.hosts[h].volume.data) else { return };
     let (member, length) = (disk.member, disk.log.len());
-    let answers = process.world.interview.iter().flat_map(|interview| interview.answers.values());
-    let reported = answers.filter_map(|testimony| testimony.heard).map(|heard| heard.index).max();
+    let answers = process.world.interview.iter().flat_map(|check| check.answers.values());
+    let reported = answers.filter_map(|reply| reply.heard).map(|heard| heard.index).max();
     if reported.is_some_and(|reported| reported > length as u64) {
         sim.breach("S11", &format!("member {member} on host{h} has {length} entries; peers saw {reported:?}"));
     }

@@ -47,7 +47,7 @@ pub fn may_remove(sim: &Sim, h: usize, leader: usize, member: MemberId) -> bool 
     let Some(size) = known.layout.size else { return false };
     let rest: Vec<MemberId> = disk.applied.voters().into_iter().filter(|id| *id != member).collect();
     let drains = sim.hosts.iter().any(|host| {
-        is_drained(&known.layout, host) && host.volume.state.place.is_some_and(|place| place.member == member)
+        is_drained(&known.layout, host) && host.volume.state.place.is_some_and(|membership| membership.member == member)
     });
     let floor = known.layout.pending.as_ref().filter(|_| drains).map_or(size, |pending| pending.voters);
     let is_safe = member != disk.member && !rest.iter().any(|id| is_absent(sim, *id));

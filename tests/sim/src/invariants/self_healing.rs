@@ -59,7 +59,7 @@ fn has_full_membership(sim: &Sim) -> bool {
     applied.is_some_and(|applied| {
         let is_running = |id| sim.hosts.iter().any(|host| host.running_member() == Some(id));
         let full = applied.voters().len() == size && applied.members.len() == size && super::resizing::is_settled(sim);
-        full && applied.members.iter().all(|(id, seat)| is_running(*id) && !seat.name.is_empty())
+        full && applied.members.iter().all(|(id, slot)| is_running(*id) && !slot.name.is_empty())
     })
 }
 
@@ -132,18 +132,18 @@ fn lineage_needs_operator(sim: &Sim, lineage: &Lineage) -> Option<String> {
     if lineage.state == LineageState::Pausing && has_unresolvable_conflict(sim, cluster) {
         return Some("the survivor contradicts the deltas, and their chain is broken".into());
     }
-    let mut archives = sim.stores.iter().flat_map(|store| &store.snapshots);
-    let readable = archives.any(|archive| !archive.damaged && archive.is_eligible(lineage));
+    let mut snapshots = sim.stores.iter().flat_map(|store| &store.snapshots);
+    let readable = snapshots.any(|snapshot| !snapshot.damaged && snapshot.is_eligible(lineage));
     let claimed = lineage.claim.source.filter(|_| lineage.state == LineageState::Forming);
-    let requested = lineage.ending.as_ref().and_then(|ending| match ending.next {
+    let requested = lineage.ending.as_ref().and_then(|request| match request.next {
         AfterPause::Restore(source) if is_ending => Some(source),
         _ => None,
     });
     let pinned = lineage.pinned.filter(|_| is_ending).map(|pinned| pinned.archive);
     let mut needed = claimed.into_iter().chain(requested).map(|source| source.archive).chain(pinned);
     let lost = needed.any(|id| {
-        let archive = sim.stores.iter().find_map(|store| store.snapshot(id));
-        archive.is_none_or(|archive| archive.damaged)
+        let snapshot = sim.stores.iter().find_map(|store| store.snapshot(id));
+        snapshot.is_none_or(|snapshot| snapshot.damaged)
     });
     let was_live = sim.setup.has_store && !sim.ledger.live.is_empty();
     ((was_live && !readable) || lost).then(|| "the snapshot to restore is missing or damaged".into())
@@ -153,7 +153,7 @@ fn lineage_needs_operator(sim: &Sim, lineage: &Lineage) -> Option<String> {
 fn has_unresolvable_conflict(sim: &Sim, cluster: ClusterId) -> bool {
     let store = &sim.stores[0];
     let restorable = store.latest_restorable(cluster, sim.queue.now()).map(|keys| keys.revision).unwrap_or_default();
-    store.snapshots.iter().filter(|archive| archive.cluster == cluster && archive.seen.sealed).any(|snapshot| {
+    store.snapshots.iter().filter(|snapshot| snapshot.cluster == cluster && snapshot.seen.sealed).any(|snapshot| {
         let (conflict, last_delta) = store.compare(snapshot, Revision(0));
         conflict.is_some() && last_delta > restorable
     })
@@ -167,7 +167,7 @@ fn disks_need_operator(sim: &Sim, cluster: ClusterId) -> Option<String> {
     let newest = ledger::latest_disk(sim, cluster)?;
     let intact = ledger::intact_members(sim, cluster, None);
     let is_e2d_name = |name: &str| name.rsplit_once('-').is_some_and(|(_, id)| id.len() == 16);
-    let unmanaged = newest.applied.members.iter().find(|(id, seat)| !intact.contains(id) && !is_e2d_name(&seat.name));
+    let unmanaged = newest.applied.members.iter().find(|(id, slot)| !intact.contains(id) && !is_e2d_name(&slot.name));
     unmanaged.map(|(id, _)| format!("member {id} is down and was never managed by e2d"))
 }
 
@@ -178,12 +178,12 @@ fn bootstrap_needs_operator(sim: &Sim) -> Option<String> {
             (!holds).then(|| "every disk of a cluster without a lineage is gone".into())
         });
     }
-    if sim.stores.iter().flat_map(|store| &store.snapshots).any(|archive| archive.seen.epoch > Epoch(0)) {
+    if sim.stores.iter().flat_map(|store| &store.snapshots).any(|snapshot| snapshot.seen.epoch > Epoch(0)) {
         return Some("the store has snapshots, but every copy of the lineage object is lost".into());
     }
     let exists = |node| sim.hosts.iter().any(|host| !host.gone && host.volume.node() == Some(node));
     let votes = sim.hosts.iter().filter(|host| !host.gone).flat_map(|host| &host.volume.state.vows);
-    let broken = votes.flat_map(|vow| &vow.founders).any(|node| !exists(*node));
+    let broken = votes.flat_map(|vote| &vote.founders).any(|node| !exists(*node));
     broken.then(|| "a bootstrap vote includes a lost node".into())
 }
 

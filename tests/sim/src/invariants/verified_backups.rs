@@ -8,10 +8,10 @@ use e2d_core::base::id::SnapshotId;
 
 /// Checks the snapshot that a host has just restored.
 pub fn on_restore(sim: &mut Sim, h: usize, id: SnapshotId) {
-    let sound = sim.store(h).snapshot(id).is_some_and(|archive| {
-        let intact = !archive.damaged && archive.keys == archive.original;
+    let sound = sim.store(h).snapshot(id).is_some_and(|snapshot| {
+        let intact = !snapshot.damaged && snapshot.keys == snapshot.original;
         let is_better = |other: &SimSnapshot| other.seen.verified && !other.damaged && !other.seen.sealed;
-        intact && (archive.seen.verified || !sim.store(h).snapshots.iter().any(is_better))
+        intact && (snapshot.seen.verified || !sim.store(h).snapshots.iter().any(is_better))
     });
     if !sound {
         sim.breach("S15", &format!("host{h} restored damaged or unverified snapshot {id}"));

@@ -20,7 +20,7 @@ impl Mutant {
         let Some(process) = &sim.hosts[h].process else { return lineage };
         if self == Self::AllVisibleNodesBootstrap && lineage.state == LineageState::Forming {
             for (node, state) in process.world.peer_states() {
-                let known = lineage.claim.founders.iter().any(|founder| founder.node == node);
+                let known = lineage.claim.founders.iter().any(|initial_member| initial_member.node == node);
                 if state.phase == Phase::Empty && !known {
                     let (name, peer_url) = (state.name.clone(), state.peer_url.clone());
                     lineage.claim.founders.push(InitialMember { node, name, peer_url });
@@ -45,16 +45,16 @@ pub fn record_removal_target(sim: &mut Sim, h: usize, action: &Action) {
 /// Lists a snapshot as verified while only half of it is written. It stays incomplete if its writer dies.
 pub fn write_partial_snapshot(sim: &mut Sim, store: usize, id: SnapshotId) {
     let half = |keys: &Keyspace| keys.writes.clone().into_iter().take(keys.writes.len() / 2).collect();
-    if let Some(archive) = sim.stores[store].snapshots.iter_mut().find(|archive| archive.seen.id == id) {
-        archive.seen.verified = true;
-        archive.keys.writes = half(&archive.original);
+    if let Some(snapshot) = sim.stores[store].snapshots.iter_mut().find(|snapshot| snapshot.seen.id == id) {
+        snapshot.seen.verified = true;
+        snapshot.keys.writes = half(&snapshot.original);
     }
 }
 
 /// Writes the rest of a partial snapshot.
 pub fn complete_snapshot(sim: &mut Sim, store: usize, id: SnapshotId) {
-    if let Some(archive) = sim.stores[store].snapshots.iter_mut().find(|archive| archive.seen.id == id) {
-        archive.keys = archive.original.clone();
+    if let Some(snapshot) = sim.stores[store].snapshots.iter_mut().find(|snapshot| snapshot.seen.id == id) {
+        snapshot.keys = snapshot.original.clone();
     }
 }
 
@@ -62,14 +62,14 @@ pub fn complete_snapshot(sim: &mut Sim, store: usize, id: SnapshotId) {
 #[must_use]
 pub fn hide_corruption(store: &Store) -> Store {
     let mut store = store.clone();
-    store.snapshots.iter_mut().for_each(|archive| archive.damaged = false);
+    store.snapshots.iter_mut().for_each(|snapshot| snapshot.damaged = false);
     store
 }
 
 /// Deletes a node's data when it starts a new epoch, before any replacement exists.
 pub fn delete_data_early(sim: &mut Sim, h: usize, state: &State) {
     let volume = &mut sim.hosts[h].volume;
-    let stays = |disk: &&Disk| state.place.is_some_and(|place| place.cluster == disk.cluster);
+    let stays = |disk: &&Disk| state.place.is_some_and(|membership| membership.cluster == disk.cluster);
     if state.phase == Phase::Founding && !volume.data.as_deref().is_some_and(|disk| stays(&disk)) {
         volume.data = None;
     }
@@ -77,7 +77,7 @@ pub fn delete_data_early(sim: &mut Sim, h: usize, state: &State) {
 
 /// Deletes all snapshots older than 20 s, even if none remains.
 pub fn prune_by_age(store: &mut Store, now: Moment) {
-    store.snapshots.retain(|archive| now.since(archive.stored_at).as_secs() < 20);
+    store.snapshots.retain(|snapshot| now.since(snapshot.stored_at).as_secs() < 20);
 }
 
 /// Simulates each member writing the restore marker locally, which gives each a different revision.
@@ -89,19 +89,19 @@ pub fn edit_in_place(sim: &mut Sim, keys: &mut Keyspace) {
 pub fn leave_partial_restore(sim: &mut Sim, h: usize) {
     let lineage = sim.store(h).lineage().cloned();
     let volume = &sim.hosts[h].volume;
-    let (Some(lineage), Some(place)) = (lineage, volume.state.place) else { return };
-    let archive = lineage.claim.source.and_then(|source| sim.store(h).snapshot(source.archive));
-    let Some(archive) = archive else { return };
-    let writes = archive.original.writes.clone().into_iter().take(archive.original.writes.len() / 2).collect();
-    let keys = Keyspace { writes, ..archive.original.clone() };
-    let slot = |founder: &InitialMember| {
-        let (name, peer_url) = (founder.name.clone(), founder.peer_url.clone());
-        (lineage.initial_member_id(founder), crate::raft::MemberSlot { name, peer_url, voter: true })
+    let (Some(lineage), Some(membership)) = (lineage, volume.state.place) else { return };
+    let snapshot = lineage.claim.source.and_then(|source| sim.store(h).snapshot(source.archive));
+    let Some(snapshot) = snapshot else { return };
+    let writes = snapshot.original.writes.clone().into_iter().take(snapshot.original.writes.len() / 2).collect();
+    let keys = Keyspace { writes, ..snapshot.original.clone() };
+    let slot = |initial_member: &InitialMember| {
+        let (name, peer_url) = (initial_member.name.clone(), initial_member.peer_url.clone());
+        (lineage.initial_member_id(initial_member), crate::raft::MemberSlot { name, peer_url, voter: true })
     };
-    let seats = lineage.claim.founders.iter().map(slot).collect();
+    let slots = lineage.claim.founders.iter().map(slot).collect();
     sim.ledger.serials += 1;
-    let disk = Disk::new(place.cluster, place.member, seats, keys, sim.ledger.serials);
-    sim.hosts[h].volume.data = Some(Box::new(Disk { claim: place.claim, ..disk }));
+    let disk = Disk::new(membership.cluster, membership.member, slots, keys, sim.ledger.serials);
+    sim.hosts[h].volume.data = Some(Box::new(Disk { claim: membership.claim, ..disk }));
 }
 
 /// Wipes etcd's log but keeps the node and member IDs, as if the address alone identified the member.
@@ -109,8 +109,8 @@ pub fn leave_partial_restore(sim: &mut Sim, h: usize) {
 pub fn wipe_keeping_identity(sim: &mut Sim, kept: Volume) -> Volume {
     let Some(data) = &kept.data else { return kept };
     sim.ledger.serials += 1;
-    let (seats, keys) = (data.base.members.clone(), data.base.keys.clone());
-    let empty = Disk::new(data.cluster, data.member, seats, keys, sim.ledger.serials);
+    let (slots, keys) = (data.base.members.clone(), data.base.keys.clone());
+    let empty = Disk::new(data.cluster, data.member, slots, keys, sim.ledger.serials);
     let empty = Disk { claim: data.claim, joins: data.joins, ..empty };
     Volume { data: Some(Box::new(empty)), quarantine: vec![], ..kept }
 }

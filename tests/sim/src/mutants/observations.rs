@@ -46,7 +46,11 @@ impl Mutant {
             }
             Self::EmptyOnStoreError if world.trouble.take().is_some() => {
                 world.policy.has_store = false;
-                world.peers.values_mut().filter_map(|peer| peer.word.as_mut()).for_each(|word| word.known = None);
+                world
+                    .peers
+                    .values_mut()
+                    .filter_map(|peer| peer.word.as_mut())
+                    .for_each(|node_state| node_state.known = None);
             }
             Self::TimeoutIsSuccess => assume_write_succeeded(&mut world, memo),
             Self::BootstrapVoteRoundIgnored => accept_earlier_round(&mut world),
@@ -58,13 +62,13 @@ impl Mutant {
             }
             Self::NothingVerified => {
                 if let Some(seen) = &mut world.store {
-                    seen.value.archives.iter_mut().for_each(|archive| archive.verified = true);
+                    seen.value.archives.iter_mut().for_each(|snapshot| snapshot.verified = true);
                 }
             }
             Self::UnfencedWriter => make_every_member_writer(&mut world),
             Self::StaleNodeState => {
                 for (node, peer) in &mut world.peers {
-                    let runs = peer.word.as_ref().is_some_and(|word| word.phase == Phase::Member);
+                    let runs = peer.word.as_ref().is_some_and(|node_state| node_state.phase == Phase::Member);
                     if let Some(first) = memo.first_states.get(node).filter(|_| runs) {
                         peer.word = Some(first.clone());
                     }
@@ -72,8 +76,8 @@ impl Mutant {
             }
             Self::LateEviction => pretend_to_lead(&mut world),
             Self::AddressIsIdentity => {
-                let answers = world.interview.iter_mut().flat_map(|interview| interview.answers.values_mut());
-                answers.for_each(|testimony| testimony.heard = None);
+                let answers = world.interview.iter_mut().flat_map(|check| check.answers.values_mut());
+                answers.for_each(|reply| reply.heard = None);
             }
             Self::EveryMemberNeeded => require_every_member(&mut world),
             Self::SuspectsForgotten => forget_suspects(&mut world, memo),
@@ -85,7 +89,11 @@ impl Mutant {
                 stored.chain(&mut world.recall.lineage).for_each(|lineage| lineage.layout.size = None);
             }
             Self::DrainedRejoins => {
-                world.peers.values_mut().filter_map(|peer| peer.word.as_mut()).for_each(|word| word.former.clear());
+                world
+                    .peers
+                    .values_mut()
+                    .filter_map(|peer| peer.word.as_mut())
+                    .for_each(|node_state| node_state.former.clear());
             }
             Self::UpgradeSkipsSnapshot => invent_upgrade_snapshot(&mut world),
             Self::AddressIsProof => forget_machines(&mut world),
@@ -99,9 +107,11 @@ impl Mutant {
                 if let Some(DataDir::Member(data)) = &mut world.data {
                     (data.voters, data.electors) = (vec![data.member], vec![data.member]);
                 }
-                let words = world.peers.values_mut().filter_map(|peer| peer.word.as_mut());
-                for (log, place) in words.filter_map(|word| Some((word.log.as_mut()?, word.place?))) {
-                    (log.voters, log.electors) = (vec![place.member], vec![place.member]);
+                let node_states = world.peers.values_mut().filter_map(|peer| peer.word.as_mut());
+                for (log, membership) in
+                    node_states.filter_map(|node_state| Some((node_state.log.as_mut()?, node_state.place?)))
+                {
+                    (log.voters, log.electors) = (vec![membership.member], vec![membership.member]);
                 }
             }
             Self::ManyChanges => {
@@ -147,7 +157,11 @@ fn forget_machines(world: &mut World) {
     let machine = "any".to_owned();
     let members = world.recall.lineage.iter_mut().flat_map(|lineage| &mut lineage.members);
     members.for_each(|member| member.machine = Some(machine.clone()));
-    world.peers.values_mut().filter_map(|peer| peer.word.as_mut()).for_each(|word| word.machine.clone_from(&machine));
+    world
+        .peers
+        .values_mut()
+        .filter_map(|peer| peer.word.as_mut())
+        .for_each(|node_state| node_state.machine.clone_from(&machine));
     world.me.machine = machine;
 }
 
@@ -177,30 +191,36 @@ fn assume_write_succeeded(world: &mut World, memo: &MutantState) {
 /// Makes the node accept a bootstrap proposal of an earlier round.
 fn accept_earlier_round(world: &mut World) {
     let (Some(me), Some(last)) = (world.node(), world.state.vows.last().cloned()) else { return };
-    let earlier = world.peer_states().find_map(|(node, word)| {
-        let vow = word.vow.clone().filter(|vow| vow.founders.first() == Some(&node) && vow.founders.contains(&me))?;
-        (vow.round < last.round).then_some(vow)
+    let earlier = world.peer_states().find_map(|(node, node_state)| {
+        let vote = node_state
+            .vow
+            .clone()
+            .filter(|vote| vote.founders.first() == Some(&node) && vote.founders.contains(&me))?;
+        (vote.round < last.round).then_some(vote)
     });
     let Some(earlier) = earlier else { return };
-    world.state.vows.iter_mut().for_each(|vow| vow.round = 0);
-    let words = world.peers.values_mut().filter_map(|peer| peer.word.as_mut());
-    words.for_each(|word| (word.vow, word.bound) = (word.vow.clone().filter(|vow| *vow == earlier), vec![]));
+    world.state.vows.iter_mut().for_each(|vote| vote.round = 0);
+    let node_states = world.peers.values_mut().filter_map(|peer| peer.word.as_mut());
+    node_states.for_each(|node_state| {
+        (node_state.vow, node_state.bound) = (node_state.vow.clone().filter(|vote| *vote == earlier), vec![]);
+    });
 }
 
 /// Rewrites the node's earlier bootstrap votes to name the same initial members as the next proposal.
 fn accept_disjoint_votes(world: &mut World) {
     let me = world.node();
-    let next = world.peer_states().filter_map(|(_, word)| word.vow.clone()).max_by_key(|vow| vow.round);
+    let next = world.peer_states().filter_map(|(_, node_state)| node_state.vow.clone()).max_by_key(|vote| vote.round);
     let all_nodes = world.live_peers().map(|(node, _)| node).chain(me).collect();
-    let founders = next.map_or(all_nodes, |vow| vow.founders);
-    for vow in &mut world.state.vows {
-        vow.founders.clone_from(&founders);
+    let initial_members = next.map_or(all_nodes, |vote| vote.founders);
+    for vote in &mut world.state.vows {
+        vote.founders.clone_from(&initial_members);
     }
 }
 
 /// Makes all disks appear empty when no member is running, which triggers a restore.
 fn restart_restores(world: &mut World) {
-    let any_serves = world.peer_states().any(|(_, word)| word.progress.is_some_and(|progress| progress.serves));
+    let any_serves =
+        world.peer_states().any(|(_, node_state)| node_state.progress.is_some_and(|progress| progress.serves));
     if any_serves || world.runs().is_some() || world.state.phase != Phase::Member {
         return;
     }
@@ -208,8 +228,8 @@ fn restart_restores(world: &mut World) {
     world.recall.members.clear();
     world.etcd = e2d_core::observe::Etcd::default();
     for peer in world.peers.values_mut() {
-        if let Some(word) = peer.word.as_mut().filter(|word| word.progress.is_none()) {
-            (word.phase, word.place, word.has_data) = (Phase::Empty, None, false);
+        if let Some(node_state) = peer.word.as_mut().filter(|node_state| node_state.progress.is_none()) {
+            (node_state.phase, node_state.place, node_state.has_data) = (Phase::Empty, None, false);
         }
     }
     if let Some(lineage) = world.recall.lineage.as_mut().filter(|lineage| lineage.state == LineageState::Live) {
@@ -220,13 +240,13 @@ fn restart_restores(world: &mut World) {
 /// Fakes a reply that the member was removed from a serving cluster, if its startup check takes 3 s or longer.
 fn fake_removal_on_slow_start(world: &mut World) {
     let waits = world.runs().is_none();
-    let Some(interview) = world.interview.as_mut().filter(|_| waits) else { return };
-    if world.now.since(interview.since).as_secs() >= 3 {
-        let (start, others) = (interview.start, NodeId(1));
+    let Some(check) = world.interview.as_mut().filter(|_| waits) else { return };
+    if world.now.since(check.since).as_secs() >= 3 {
+        let (start, others) = (check.start, NodeId(1));
         let reply =
             StartupReply { start, known: None, removed: true, serves: true, heard: None, away: false, index: 0 };
-        interview.answers.insert(others, reply);
-        interview.heard.insert(others, world.now);
+        check.answers.insert(others, reply);
+        check.heard.insert(others, world.now);
     }
 }
 
@@ -237,31 +257,31 @@ fn make_every_member_writer(world: &mut World) {
         world.etcd.members = None;
     }
     pretend_to_lead(world);
-    let place = world.state.place;
-    if let (Some(place), Some(seen)) = (place, &mut world.store)
+    let membership = world.state.place;
+    if let (Some(membership), Some(seen)) = (membership, &mut world.store)
         && let Some((lineage, _)) = &mut seen.value.lineage
     {
-        lineage.claim.nonce = place.claim;
-        lineage.epoch = place.epoch;
-        world.copies.retain(|_, copy| copy.epoch <= place.epoch);
+        lineage.claim.nonce = membership.claim;
+        lineage.epoch = membership.epoch;
+        world.copies.retain(|_, copy| copy.epoch <= membership.epoch);
     }
     world.etcd.read_at = world.etcd.status.as_ref().map(|seen| seen.at);
 }
 
 fn pretend_to_lead(world: &mut World) {
-    if let (Some(place), Some(status)) = (world.state.place, &mut world.etcd.status) {
-        status.value.leader = Some(place.member);
+    if let (Some(membership), Some(status)) = (world.state.place, &mut world.etcd.status) {
+        status.value.leader = Some(membership.member);
     }
 }
 
 /// Discards all replies to the startup check until every known member has replied.
 fn require_every_member(world: &mut World) {
-    let Some(interview) = &mut world.interview else { return };
+    let Some(check) = &mut world.interview else { return };
     let all = world.recall.members.iter().filter_map(|member| member.node);
     let me = world.identity.as_ref().map(|identity| identity.node);
-    let missing = all.filter(|node| Some(*node) != me).any(|node| !interview.answers.contains_key(&node));
+    let missing = all.filter(|node| Some(*node) != me).any(|node| !check.answers.contains_key(&node));
     if missing {
-        interview.answers.clear();
+        check.answers.clear();
     }
 }
 
@@ -306,7 +326,7 @@ fn copy_etcd_failures_to_gossip(world: &mut World) {
 
 fn blame_majority(world: &mut World) {
     let diverged = &world.etcd.accord.strays;
-    if world.state.place.is_some_and(|place| diverged.contains(&place.member)) {
+    if world.state.place.is_some_and(|membership| diverged.contains(&membership.member)) {
         let members = world.members().into_iter().flatten().map(|member| member.id);
         world.etcd.accord.strays = members.filter(|id| !diverged.contains(id)).collect();
     }

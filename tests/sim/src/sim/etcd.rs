@@ -14,7 +14,7 @@ impl Sim {
     pub fn serving(&self, h: usize) -> Option<&raft::Applied> {
         let host = &self.hosts[h];
         let (Some(_), Some(disk)) = (&host.etcd, &host.volume.data) else { return None };
-        if !host.runs() || disk.applied.members.get(&disk.member).is_some_and(|seat| !seat.voter) {
+        if !host.runs() || disk.applied.members.get(&disk.member).is_some_and(|slot| !slot.voter) {
             return None;
         }
         let leader = self.leader_for(h)?;

@@ -82,7 +82,7 @@ impl Sim {
                 term: disk.term,
                 index: disk.applied.index as u64,
                 revision: disk.applied.keys.revision,
-                learner: disk.applied.members.get(&disk.member).is_some_and(|seat| !seat.voter),
+                learner: disk.applied.members.get(&disk.member).is_some_and(|slot| !slot.voter),
             };
             let seen = &mut process.world.etcd;
             seen.status = Some(Seen { value: status, at: now });
@@ -92,13 +92,13 @@ impl Sim {
                 seen.heard.insert(*member, now - ago);
             }
             let gated = etcd.gate == Gate::Gated;
-            if let Some((seats, marked)) = serving {
-                let members = seats.into_iter().map(|(id, seat)| Member {
+            if let Some((slots, marked)) = serving {
+                let members = slots.into_iter().map(|(id, slot)| Member {
                     id,
-                    name: seat.name,
-                    peer_url: seat.peer_url,
+                    name: slot.name,
+                    peer_url: slot.peer_url,
                     more_urls: vec![],
-                    learner: !seat.voter,
+                    learner: !slot.voter,
                 });
                 let members = members.collect();
                 seen.marked = if gated { Some(marked) } else { seen.marked };
@@ -123,16 +123,16 @@ impl Sim {
         let now = self.queue.now();
         let Some(process) = &mut self.hosts[h].process else { return };
         let world = &process.world;
-        let (Some(interview), Some(place), Some(node)) = (&world.interview, world.state.place, world.node()) else {
+        let (Some(check), Some(place), Some(node)) = (&world.interview, world.state.place, world.node()) else {
             process.round = None;
             return;
         };
-        let start = interview.start;
+        let start = check.start;
         if process.round.as_ref().is_none_or(|round| round.start != start || now.since(round.began) >= ROUND_INTERVAL) {
             process.round = Some(StartupCheckRound { start, began: now, answered: BTreeSet::new() });
         }
-        let question = StartupRequest { node, boot: world.me.boot, place, start };
-        let body = bytes::Bytes::from(serde_json::to_vec(&question).unwrap_or_default());
+        let request = StartupRequest { node, boot: world.me.boot, place, start };
+        let body = bytes::Bytes::from(serde_json::to_vec(&request).unwrap_or_default());
         let known = startup_check::known_voters(world, &place).nodes.into_iter().filter_map(|node| {
             let remembered = world.recall.addresses.get(&node).and_then(|addr| addr.parse().ok());
             Some((node, world.peers.get(&node).map(|peer| peer.addr).or(remembered)?))

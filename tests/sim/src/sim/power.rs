@@ -93,8 +93,8 @@ impl Sim {
         };
         let now = self.queue.now() + ahead;
         let volume = &host.volume;
-        let (identity, state, recall) = (volume.identity.clone(), volume.state.clone(), volume.recall.clone());
-        let mut world = World::new(now, policy, me, identity, state, recall);
+        let (identity, state, saved) = (volume.identity.clone(), volume.state.clone(), volume.recall.clone());
+        let mut world = World::new(now, policy, me, identity, state, saved);
         if let Some(etcd) = &host.etcd {
             world.on_etcd_started(observe::Process::Running { gate: etcd.gate, since: now });
         }

@@ -115,12 +115,12 @@ impl Sim {
         match event {
             e2d_gossip::Event::Question { from, id, body } => self.handle_startup_check(h, from, id, &body),
             e2d_gossip::Event::Answer { from, body, .. } => {
-                let testimony = serde_json::from_slice::<StartupReply>(&body);
-                if let (Ok(testimony), Some(process)) = (testimony, &mut self.hosts[h].process) {
-                    if let Some(round) = process.round.as_mut().filter(|round| round.start == testimony.start) {
+                let reply = serde_json::from_slice::<StartupReply>(&body);
+                if let (Ok(reply), Some(process)) = (reply, &mut self.hosts[h].process) {
+                    if let Some(round) = process.round.as_mut().filter(|round| round.start == reply.start) {
                         round.answered.insert(from.node);
                     }
-                    process.world.observe_startup_reply(from.node, testimony);
+                    process.world.observe_startup_reply(from.node, reply);
                     self.plan_soon(h);
                 }
             }
@@ -141,15 +141,15 @@ impl Sim {
     /// Answers a peer's startup check, persisting the `seen` file before it replies. While an action may be writing
     /// that file, it does not reply, and the peer asks again.
     fn handle_startup_check(&mut self, h: usize, from: Peer, id: u64, body: &[u8]) {
-        let Ok(question) = serde_json::from_slice::<StartupRequest>(body) else { return };
+        let Ok(request) = serde_json::from_slice::<StartupRequest>(body) else { return };
         let Some(process) = &mut self.hosts[h].process else { return };
         if process.busy[0] {
             return;
         }
-        let (reply, recall) = startup_check::answer_request(&process.world, &question);
-        process.world.recall = recall.clone();
+        let (reply, saved) = startup_check::answer_request(&process.world, &request);
+        process.world.recall = saved.clone();
         let boot = process.boot;
-        self.hosts[h].volume.recall = recall;
+        self.hosts[h].volume.recall = saved;
         self.queue.after(Duration::from_millis(2), Event::StartupReply(h, boot, from, id, reply));
     }
 
@@ -213,6 +213,7 @@ fn decode_update<T>(gossip: &mut Gossip, peer: Peer, topic: u8, decode: impl Fn(
 
 /// Returns whether two node states are equal, apart from how far etcd has progressed.
 fn equal_except_progress(a: &NodeState, b: &NodeState) -> bool {
-    let role = |word: &NodeState| word.progress.map(|progress| (progress.leads, progress.serves, progress.term));
+    let role =
+        |node_state: &NodeState| node_state.progress.map(|progress| (progress.leads, progress.serves, progress.term));
     role(a) == role(b) && NodeState { progress: None, ..a.clone() } == NodeState { progress: None, ..b.clone() }
 }
