@@ -70,14 +70,14 @@ pub(crate) enum InspectError {
 pub(crate) async fn inspect(
     (store, keys): (&dyn Store, &Keys),
     contents: &Contents,
-    archive: &StoredSnapshot,
+    snapshot: &StoredSnapshot,
     scratch: &Utf8Path,
 ) -> Result<AuthView, InspectError> {
-    let record = e2d_backup::auth::read(store, archive.manifest.lineage).await?;
+    let record = e2d_backup::auth::read(store, snapshot.manifest.lineage).await?;
     let mut snapshots = e2d_backup::auth::states(contents);
-    if record.as_ref().is_some_and(|record| record.state.enabled) && !snapshots.contains_key(&archive.id) {
-        match snapshot::read_back(store, keys, archive, scratch).await? {
-            Outcome::Sound(found) => snapshots.insert(archive.id, found.auth.unwrap_or_default()),
+    if record.as_ref().is_some_and(|record| record.state.enabled) && !snapshots.contains_key(&snapshot.id) {
+        match snapshot::read_back(store, keys, snapshot, scratch).await? {
+            Outcome::Sound(found) => snapshots.insert(snapshot.id, found.auth.unwrap_or_default()),
             Outcome::Damaged { reason } => return Err(InspectError::Damaged(reason)),
         };
     }
@@ -86,9 +86,9 @@ pub(crate) async fn inspect(
 }
 
 /// Returns whether restoring a snapshot would undo an auth change.
-pub(crate) fn is_outdated(view: &AuthView, archive: &StoredSnapshot) -> bool {
-    let known = view.record.as_ref().zip(view.snapshots.get(&archive.id));
-    known.is_some_and(|(record, state)| record.is_ahead_of(archive.manifest.epoch, *state))
+pub(crate) fn is_outdated(view: &AuthView, snapshot: &StoredSnapshot) -> bool {
+    let known = view.record.as_ref().zip(view.snapshots.get(&snapshot.id));
+    known.is_some_and(|(record, state)| record.is_ahead_of(snapshot.manifest.epoch, *state))
 }
 
 #[cfg(test)]

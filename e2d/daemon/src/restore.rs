@@ -56,22 +56,22 @@ impl Backup<'_> {
     /// `read_bytes` counts the downloaded bytes.
     pub(crate) async fn restore(
         &self,
-        programs: &RestorePrograms,
+        binaries: &RestorePrograms,
         launch: &Launch,
         database: &Utf8Path,
         bump: u64,
         read_bytes: &AtomicU64,
     ) -> Result<DrillTimings, RestoreBackupError> {
-        let Self { store, keys, snapshot: archive, revision, is_verified } = *self;
-        let stream = Stream { epoch: archive.manifest.epoch, cluster: archive.manifest.cluster_id };
+        let Self { store, keys, snapshot, revision, is_verified } = *self;
+        let stream = Stream { epoch: snapshot.manifest.epoch, cluster: snapshot.manifest.cluster_id };
         let began = Instant::now();
         remove(database).await?;
-        fetch_for_restore(&**store, keys, archive, database, read_bytes).await?;
+        fetch_for_restore(&**store, keys, snapshot, database, read_bytes).await?;
         let restored = async {
             delta::replay(store, keys, stream, database, revision, read_bytes).await?;
             let fetched = began.elapsed();
             let extract = if is_verified { extract } else { verify_and_extract };
-            restore::restore_in_place(programs, launch, database, bump, Skeleton { extract, merge }).await?;
+            restore::restore_in_place(binaries, launch, database, bump, Skeleton { extract, merge }).await?;
             Ok::<_, RestoreBackupError>(fetched)
         };
         let restored = restored.await;

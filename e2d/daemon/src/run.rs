@@ -82,7 +82,7 @@ enum AfterLoop {
 /// Returns only if that fails.
 fn reexec(signals: &signals::Signals) -> Failure {
     use std::os::unix::process::CommandExt as _;
-    let program = match std::env::current_exe() {
+    let binary = match std::env::current_exe() {
         // The kernel adds this suffix if the binary was replaced while running.
         Ok(path) => match path.to_string_lossy().strip_suffix(" (deleted)") {
             Some(replaced) => std::path::PathBuf::from(replaced),
@@ -90,9 +90,9 @@ fn reexec(signals: &signals::Signals) -> Failure {
         },
         Err(error) => return Failure::failed_with_hint(error, "etcd is still running; start e2d again to adopt it"),
     };
-    tracing::info!(program = %program.display(), "re-executing e2d; etcd keeps running");
+    tracing::info!(program = %binary.display(), "re-executing e2d; etcd keeps running");
     signals.block_for_reexec();
-    let error = std::process::Command::new(program).args(std::env::args_os().skip(1)).exec();
+    let error = std::process::Command::new(binary).args(std::env::args_os().skip(1)).exec();
     Failure::failed_with_hint(error, "etcd is still running; start e2d again to adopt it")
 }
 

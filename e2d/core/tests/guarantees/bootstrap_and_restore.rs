@@ -83,10 +83,10 @@ proptest! {
             let Some(state) = &peer.word else { return Err(TestCaseError::fail(format!("{node} has not reported its state"))) };
             prop_assert!(!state.has_data && state.phase == Phase::Empty && state.place.is_none() && state.known.is_none());
         }
-        let initial_members: BTreeSet<NodeId> = claim.claim.founders.iter().map(|founder| founder.node).collect();
+        let initial_members: BTreeSet<NodeId> = claim.claim.founders.iter().map(|initial_member| initial_member.node).collect();
         prop_assert_eq!(initial_members.len(), world.policy.size);
         prop_assert!(initial_members.is_subset(&available_nodes(world)) && world.node().is_some_and(|me| initial_members.contains(&me)));
-        let urls: BTreeSet<&str> = claim.claim.founders.iter().map(|founder| founder.peer_url.as_str()).collect();
+        let urls: BTreeSet<&str> = claim.claim.founders.iter().map(|initial_member| initial_member.peer_url.as_str()).collect();
         prop_assert_eq!(urls.len(), world.policy.size, "two initial members share an address");
         let kind = if claim.claim.source.is_none() { ClaimKind::Birth } else { ClaimKind::Import };
         prop_assert_eq!((claim.epoch, claim.claim.kind, claim.members.len()), (Epoch(1), kind, 0));
@@ -116,7 +116,7 @@ proptest! {
         prop_assert_eq!(claim.epoch, old.epoch.next());
         // The members were accounted for when the epoch was paused.
         if old.state == LineageState::Paused {
-            prop_assert!(matches!(old.ending.as_ref().map(|ending| ending.next), Some(AfterPause::Restore(_))));
+            prop_assert!(matches!(old.ending.as_ref().map(|request| request.next), Some(AfterPause::Restore(_))));
             return Ok(());
         }
         let held = world.peer_states().find(|(_, state)| {
@@ -409,13 +409,13 @@ fn restore_waits_for_nodes_that_may_have_data() {
     );
 
     let (mut held, old) = all_gone();
-    let stranger = NodeState {
+    let unrelated = NodeState {
         name: format!("host-{}", node(9)),
         peer_url: worlds::url(9),
         progress: None,
         ..member_state(&old, 2)
     };
-    add_peer(&mut held, 9, stranger, Duration::from_secs(30));
+    add_peer(&mut held, 9, unrelated, Duration::from_secs(30));
     let report = plan::plan(&held).report.to_string();
     assert!(report.contains("(PeerHasData)"), "{report}");
 

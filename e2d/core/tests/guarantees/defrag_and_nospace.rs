@@ -121,7 +121,10 @@ fn members_are_defragmented_one_at_a_time_with_the_leader_last() {
     let mut followers = [member(&world, 2), member(&world, 3)];
     followers.sort_by_key(|id| world.members().unwrap().iter().position(|listed| listed.id == *id));
     assert_eq!(done[..2], followers.map(|id| (id, None)));
-    assert!(done[2].0 == member(&world, 1) && done[2].1.is_some_and(|heir| followers.contains(&heir)), "{done:?}");
+    assert!(
+        done[2].0 == member(&world, 1) && done[2].1.is_some_and(|successor| followers.contains(&successor)),
+        "{done:?}"
+    );
     assert_eq!((done.len(), step(&mut world)), (3, Verdict::Idle));
 }
 

@@ -25,8 +25,8 @@ pub(crate) fn lost_lineage(choices: &mut Choices<'_>, size: usize) -> World {
     worlds::see_store(&mut world, None, snapshots);
     world.on_deltas_compared(final_snapshot.id, None, Revision(50));
     for n in 2..=size {
-        let told = NodeState { store: StoreState::ArchivesOnly, ..empty_state(n, node(n)) };
-        add_peer(&mut world, n, told, Duration::from_secs(30));
+        let peer_state = NodeState { store: StoreState::ArchivesOnly, ..empty_state(n, node(n)) };
+        add_peer(&mut world, n, peer_state, Duration::from_secs(30));
     }
     world.policy.follows = Some(past.lineage).filter(|_| !choices.chance(10));
     let shown_for = if choices.chance(20) { choices.age() } else { MINUTE };

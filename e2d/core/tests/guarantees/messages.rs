@@ -162,7 +162,7 @@ fn reasons() -> Vec<(Reason, Vec<String>)> {
     let (member, epoch) = (MemberId(0xabc), Epoch(7));
     let a = node(1);
     let detail = || "so it says 42".to_owned();
-    let text = |things: &[&dyn ToString]| things.iter().map(|thing| thing.to_string()).collect::<Vec<_>>();
+    let text = |items: &[&dyn ToString]| items.iter().map(|item| item.to_string()).collect::<Vec<_>>();
     vec![
         (
             Reason::Upgrade(e2d_core::state::rollout::Condition {
@@ -342,7 +342,7 @@ fn actions() -> Vec<(Action, Vec<String>)> {
     let stop = |why: StopReason| Action::Stop { why };
     let refuse = |why: Refusal| Action::Refuse { why };
     let detail = || "so it says 42".to_owned();
-    let text = |things: &[&dyn ToString]| things.iter().map(|thing| thing.to_string()).collect::<Vec<_>>();
+    let text = |items: &[&dyn ToString]| items.iter().map(|item| item.to_string()).collect::<Vec<_>>();
     let names =
         |of: &e2d_core::state::lineage::Lineage| of.members.iter().map(|member| member.member.to_string()).collect();
     vec![

@@ -165,8 +165,8 @@ fn peer(choices: &mut Choices<'_>, world: &mut World) {
         5 => peer.addr = addr(99),
         6 => world.forget_peer(id),
         7 => {
-            let stranger = empty_state(7, node(7));
-            crate::worlds::add_peer(world, 7, stranger, age);
+            let unrelated = empty_state(7, node(7));
+            crate::worlds::add_peer(world, 7, unrelated, age);
         }
         8 => {
             let live = live_lineage(size);

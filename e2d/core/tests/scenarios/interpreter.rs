@@ -281,7 +281,7 @@ impl Scenario {
             .collect();
         for (action, text) in actions.into_iter().zip(messages) {
             // Saving the peers' progress is routine, and is not printed.
-            let routine = matches!(&action, Action::Recall(recall) if recall.lineage == self.hosts[&n].world.as_ref().unwrap().recall.lineage);
+            let routine = matches!(&action, Action::Recall(saved) if saved.lineage == self.hosts[&n].world.as_ref().unwrap().recall.lineage);
             if !routine {
                 self.print_timed(&format!("node {n}: {text}"));
             }

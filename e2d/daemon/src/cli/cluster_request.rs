@@ -41,23 +41,23 @@ pub(super) fn parse_timeout(text: &str) -> Result<Duration, String> {
 #[error("another operator request cancelled the pause: epoch {0} is live")]
 struct SupersededError(u64);
 
-/// Passes the current status to `preview`, submits the request, and follows it as `watching` specifies.
+/// Passes the current status to `preview`, submits the request, and follows it as `wait_args` specifies.
 pub(super) fn run(
     site: &SiteArgs,
     request: EndRequest,
-    watching: &WaitArgs,
+    wait_args: &WaitArgs,
     preview: fn(&StatusReply),
 ) -> Result<(), Failure> {
     let socket = rpc::socket(site)?;
     until_interrupted(async {
         preview(&rpc::status(&socket).await?);
-        let will = request.will();
+        let kind = request.will();
         let reply = submit(&socket, request).await?;
-        if reply.ordered && !watching.no_wait {
-            return follow(&socket, will, reply.seq, watching.output, watching.timeout).await;
+        if reply.ordered && !wait_args.no_wait {
+            return follow(&socket, kind, reply.seq, wait_args.output, wait_args.timeout).await;
         }
         let what = &reply.what;
-        print(&match (watching.output, reply.ordered) {
+        print(&match (wait_args.output, reply.ordered) {
             (Format::Json, _) => json(&reply)?,
             (Format::Table, true) => format!("requested: {what}\nNext: e2d status --watch\n"),
             (Format::Table, false) => format!("would {what}\ndry run: nothing was changed; add --yes to proceed\n"),
@@ -69,7 +69,7 @@ pub(super) fn run(
 pub(super) async fn submit(socket: &Utf8Path, request: EndRequest) -> Result<EndReply, Failure> {
     let step = match request.will() {
         Will::Recover => "confirming that quorum is lost".to_owned(),
-        will => format!("submitting the {} request", will.as_str_name().to_lowercase()),
+        kind => format!("submitting the {} request", kind.as_str_name().to_lowercase()),
     };
     let dry_run = request.dry_run;
     let call = Box::pin(rpc::request(socket, rpc::REQUEST_TIMEOUT, async |mut client| client.end(request).await));
@@ -79,12 +79,12 @@ pub(super) async fn submit(socket: &Utf8Path, request: EndRequest) -> Result<End
 /// Reports progress until the request stored under `seq` completes, then prints the result.
 pub(super) async fn follow(
     socket: &Utf8Path,
-    will: Will,
+    kind: Will,
     seq: u64,
     output: Format,
     timeout: Duration,
 ) -> Result<(), Failure> {
-    let pauses = will == Will::Pause;
+    let pauses = kind == Will::Pause;
     let mut progress = Progress::start();
     loop {
         let status = rpc::status(socket).await?;
@@ -116,7 +116,7 @@ pub(super) async fn follow(
 /// Whether the backup store is next to the socket in the data directory, and would be lost with the disk.
 fn is_store_local(status: &StatusReply, socket: &Utf8Path) -> bool {
     let (Some(store), Ok(socket)) = (&status.store, camino::absolute_utf8(socket)) else { return false };
-    socket.parent().is_some_and(|home| Utf8Path::new(store.url.trim_start_matches("file://")).starts_with(home))
+    socket.parent().is_some_and(|data_dir| Utf8Path::new(store.url.trim_start_matches("file://")).starts_with(data_dir))
 }
 
 fn outcome(status: &StatusReply, lineage: &Lineage, is_store_local: bool) -> String {

@@ -93,8 +93,8 @@ fn endpoints_from_daemon(reply: &StatusReply, access: &ClientAccess) -> Vec<Stri
     voters.filter_map(url).collect()
 }
 
-fn endpoints_from_disk(recall: &SavedClusterState, access: &ClientAccess) -> Vec<String> {
-    recall.last_members().iter().filter_map(|member| client_url(&member.peer_url, access)).collect()
+fn endpoints_from_disk(saved: &SavedClusterState, access: &ClientAccess) -> Vec<String> {
+    saved.last_members().iter().filter_map(|member| client_url(&member.peer_url, access)).collect()
 }
 
 /// Derives a client URL from a peer URL, assuming the same client port as on this node.
@@ -200,8 +200,8 @@ mod tests {
             learner: false,
             started: true,
         };
-        let recall = SavedClusterState { members: vec![member], ..SavedClusterState::default() };
-        assert_eq!(endpoints_from_disk(&recall, &plain_access()), ["https://10.0.0.1:2379"]);
+        let saved = SavedClusterState { members: vec![member], ..SavedClusterState::default() };
+        assert_eq!(endpoints_from_disk(&saved, &plain_access()), ["https://10.0.0.1:2379"]);
         assert_eq!(endpoints_from_disk(&SavedClusterState::default(), &plain_access()), Vec::<String>::new());
     }
 

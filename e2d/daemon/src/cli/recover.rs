@@ -36,8 +36,8 @@ impl RecoverArgs {
     /// Lists the surviving data, then recovers the cluster or does a dry run.
     pub fn execute(&self) -> Result<(), Failure> {
         let lost = self.lost.iter().map(ToString::to_string).collect();
-        let will = if self.quarantine { Will::Quarantine } else { Will::Recover };
-        let request = EndRequest { will: will.into(), lost, dry_run: !self.yes, ..EndRequest::default() };
+        let kind = if self.quarantine { Will::Quarantine } else { Will::Recover };
+        let request = EndRequest { will: kind.into(), lost, dry_run: !self.yes, ..EndRequest::default() };
         cluster_request::run(&self.site, request, &self.watching, |status| {
             for line in survivors(status) {
                 note(&line);

@@ -80,7 +80,7 @@ impl DrainArgs {
     }
 }
 
-fn run(site: &SiteArgs, change: &Change, yes: bool, watching: &WaitArgs) -> Result<(), Failure> {
+fn run(site: &SiteArgs, change: &Change, yes: bool, wait_args: &WaitArgs) -> Result<(), Failure> {
     let message = ResizeRequest { change: Some(change.clone()), dry_run: !yes };
     let request = match change {
         Change::Undrain(_) => tonic::Request::new(message),
@@ -90,11 +90,11 @@ fn run(site: &SiteArgs, change: &Change, yes: bool, watching: &WaitArgs) -> Resu
     if let Some(warning) = render::warning(&reply) {
         note(&warning);
     }
-    let waits = yes && !watching.no_wait;
+    let waits = yes && !wait_args.no_wait;
     if waits {
-        until_interrupted(follow::until_done(&rpc::socket(site)?, change, &reply, watching.timeout))?;
+        until_interrupted(follow::until_done(&rpc::socket(site)?, change, &reply, wait_args.timeout))?;
     }
-    print(&match watching.output {
+    print(&match wait_args.output {
         Format::Json => json(&reply)?,
         Format::Table if waits => render::outcome(change, &reply),
         Format::Table => render::plan(change, &reply),

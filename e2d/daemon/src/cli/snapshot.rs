@@ -309,7 +309,7 @@ pub(super) fn until_interrupted<T>(command: impl Future<Output = Result<T, Failu
 /// Returns the directory for temporary databases: the node's state directory if it exists, otherwise the system's
 /// temporary directory.
 pub(super) fn scratch_dir(site: &Site) -> Utf8PathBuf {
-    let home = e2d_etcd::datadir::state_dir(&site.data_dir);
+    let state_dir = e2d_etcd::datadir::state_dir(&site.data_dir);
     let temporary = || Utf8PathBuf::from_path_buf(std::env::temp_dir()).unwrap_or_else(|_| "/tmp".into());
-    if home.is_dir() { home } else { temporary() }
+    if state_dir.is_dir() { state_dir } else { temporary() }
 }

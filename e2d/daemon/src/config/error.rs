@@ -291,7 +291,7 @@ mod tests {
         let origin = || Origin::Flag("name".into());
         let long = ConfigError::of(&keys::NAME.decl, origin(), &"x".repeat(10_000), ValueError::new("bad")).to_string();
         assert!(long.len() < 400, "{long}");
-        let strange = ConfigError::of(&keys::NAME.decl, origin(), "a\n\u{1b}[31m", ValueError::new("bad")).to_string();
-        assert!(strange.contains(r#""a\n\u{1b}[31m""#), "{strange}");
+        let escaped = ConfigError::of(&keys::NAME.decl, origin(), "a\n\u{1b}[31m", ValueError::new("bad")).to_string();
+        assert!(escaped.contains(r#""a\n\u{1b}[31m""#), "{escaped}");
     }
 }

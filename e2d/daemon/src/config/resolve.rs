@@ -35,28 +35,28 @@ pub struct DraftConfig {
 }
 
 /// Parses and validates every key, without I/O.
-pub fn parse(given: &RawConfig) -> Result<DraftConfig, InvalidConfigError> {
-    let mut reader = Reader::new(given)?;
+pub fn parse(raw: &RawConfig) -> Result<DraftConfig, InvalidConfigError> {
+    let mut reader = Reader::new(raw)?;
     let draft = draft(&mut reader);
     for key in keys::UNSUPPORTED {
         // Only validate the key: any value that it accepts matches e2d's fixed behaviour.
         let _ = reader.optional(key);
     }
     let draft = reader.finish(draft)?;
-    Ok(DraftConfig { warnings: [given.unknown_variables(), given.suspicious_values()].concat(), ..draft })
+    Ok(DraftConfig { warnings: [raw.unknown_variables(), raw.suspicious_values()].concat(), ..draft })
 }
 
 /// Parses only the keys of `Site`, for client commands. The other keys' values are not validated.
-pub fn site(given: &RawConfig) -> Result<Site, InvalidConfigError> {
-    let mut reader = Reader::new(given)?;
+pub fn site(raw: &RawConfig) -> Result<Site, InvalidConfigError> {
+    let mut reader = Reader::new(raw)?;
     let site = reader.one(&keys::REQUIRED_CLUSTER_SIZE).and_then(|(size, _)| reader.site(size));
     reader.finish(site)
 }
 
 /// Parses only the keys that a client needs to connect to this node's etcd, and those of `Site`. The other keys' values
 /// are not validated.
-pub fn client_access(given: &RawConfig) -> Result<ClientAccess, InvalidConfigError> {
-    let mut reader = Reader::new(given)?;
+pub fn client_access(raw: &RawConfig) -> Result<ClientAccess, InvalidConfigError> {
+    let mut reader = Reader::new(raw)?;
     let site = reader.one(&keys::REQUIRED_CLUSTER_SIZE).and_then(|(size, _)| reader.site(size));
     let access = reader.client_access(site);
     reader.finish(access)

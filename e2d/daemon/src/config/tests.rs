@@ -9,23 +9,23 @@ use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::net::IpAddr;
 
-fn given(flags: &[(&str, &str)], variables: &[(&str, &str)], file: &str) -> RawConfig {
+fn raw_config(flags: &[(&str, &str)], variables: &[(&str, &str)], file: &str) -> RawConfig {
     let flags = flags.iter().map(|(name, value)| ((*name).to_owned(), OsString::from(value)));
     let variables = variables.iter().map(|(name, value)| (OsString::from(name), OsString::from(value)));
     RawConfig::new(flags, variables).with_file(ConfigFile::new("e2d.toml", file))
 }
 
 fn flags(flags: &[(&str, &str)]) -> RawConfig {
-    given(flags, &[], "")
+    raw_config(flags, &[], "")
 }
 
 fn no_route() -> Result<IpAddr, RouteError> {
     panic!("the default route was asked for")
 }
 
-fn resolve(given: &RawConfig) -> Result<Config, Vec<String>> {
+fn resolve(raw: &RawConfig) -> Result<Config, Vec<String>> {
     let messages = |refused: InvalidConfigError| refused.problems.iter().map(ToString::to_string).collect::<Vec<_>>();
-    parse(given).map_err(messages)?.resolve_host(no_route).map_err(messages)
+    parse(raw).map_err(messages)?.resolve_host(no_route).map_err(messages)
 }
 
 const KEYS: [(&str, &str); 6] = [
@@ -70,7 +70,7 @@ fn precedence_is_flag_variable_file_default() {
         let flags: Vec<_> = flag.map(|value| ("name", value)).into_iter().collect();
         let variables: Vec<_> = variable.map(|value| ("E2D_NAME", value)).into_iter().collect();
         let file = file.map(|value| format!("name = {value:?}")).unwrap_or_default();
-        resolve(&given(&flags, &variables, &file)).unwrap().label.map(|label| label.to_string())
+        resolve(&raw_config(&flags, &variables, &file)).unwrap().label.map(|label| label.to_string())
     };
     assert_eq!(name(Some("a"), Some("b"), Some("c")).as_deref(), Some("a"));
     assert_eq!(name(None, Some("b"), Some("c")).as_deref(), Some("b"));
@@ -81,7 +81,8 @@ fn precedence_is_flag_variable_file_default() {
 /// Go e2d stopped at the first empty variable, and ignored all later ones.
 #[test]
 fn empty_variable_counts_as_unset() {
-    let input = given(&[], &[("E2D_SNAPSHOT_INTERVAL", ""), ("E2D_SNAPSHOT_URL", ""), ("E2D_NAME", "b")], "name = 'c'");
+    let input =
+        raw_config(&[], &[("E2D_SNAPSHOT_INTERVAL", ""), ("E2D_SNAPSHOT_URL", ""), ("E2D_NAME", "b")], "name = 'c'");
     let config = resolve(&input).unwrap();
     assert_eq!(config.snapshots.interval, Duration::from_hours(1));
     assert_eq!(config.label.unwrap().as_str(), "b");
@@ -90,13 +91,13 @@ fn empty_variable_counts_as_unset() {
 
 #[test]
 fn snapshot_url_alias_is_accepted_unless_it_conflicts() {
-    let store = |given: &RawConfig| resolve(given).map(|config| config.site.store);
+    let store = |raw: &RawConfig| resolve(raw).map(|config| config.site.store);
     let dir = |path: &str| Ok(StoreUrl::Folder(path.into()));
     for flag in ["snapshot-url", "snapshot-backup-url"] {
         assert_eq!(store(&flags(&[(flag, "file://b/")])), dir("b"));
     }
     for variable in ["E2D_SNAPSHOT_URL", "E2D_SNAPSHOT_BACKUP_URL"] {
-        assert_eq!(store(&given(&[], &[(variable, "file://b/")], "")), dir("b"));
+        assert_eq!(store(&raw_config(&[], &[(variable, "file://b/")], "")), dir("b"));
     }
     let same = [("snapshot-url", "file://b/"), ("snapshot-backup-url", "file://b/")];
     assert_eq!(store(&flags(&same)), dir("b"));
@@ -105,9 +106,9 @@ fn snapshot_url_alias_is_accepted_unless_it_conflicts() {
         Err(vec!["snapshot-url has conflicting values from flag --snapshot-url and flag --snapshot-backup-url".into()])
     );
     let variables = [("E2D_SNAPSHOT_URL", "file://b/"), ("E2D_SNAPSHOT_BACKUP_URL", "file://c/")];
-    assert!(store(&given(&[], &variables, "")).is_err());
+    assert!(store(&raw_config(&[], &variables, "")).is_err());
     // Across different sources, precedence applies and there is no conflict.
-    assert_eq!(store(&given(&[("snapshot-backup-url", "file://d/")], &variables[..1], "")), dir("d"));
+    assert_eq!(store(&raw_config(&[("snapshot-backup-url", "file://d/")], &variables[..1], "")), dir("d"));
 }
 
 #[test]
@@ -140,7 +141,7 @@ fn non_loopback_address_requires_tls_or_insecure() {
         assert_eq!(config.network.security(), &Security::Insecure);
     }
     assert_eq!(
-        resolve(&given(&[], &[("E2D_HOST", "10.0.0.1")], "")).unwrap_err(),
+        resolve(&raw_config(&[], &[("E2D_HOST", "10.0.0.1")], "")).unwrap_err(),
         ["host = 10.0.0.1 (variable E2D_HOST) is not a loopback address, and TLS is not configured"]
     );
     for host in ["127.0.0.1", "127.8.8.8", "::1", "::ffff:127.0.0.1"] {
@@ -175,11 +176,11 @@ fn non_loopback_metrics_use_mutual_tls_unless_insecure() {
 
 #[test]
 fn tls_and_gossip_key_files_are_validated_together() {
-    for left_out in KEYS {
-        let rest: Vec<_> = KEYS.into_iter().filter(|pair| *pair != left_out).collect();
+    for omitted in KEYS {
+        let rest: Vec<_> = KEYS.into_iter().filter(|pair| *pair != omitted).collect();
         let problems = resolve(&flags(&rest)).unwrap_err();
         assert!(problems.len() == 1 && problems[0].contains("incomplete"), "{problems:?}");
-        assert!(problems[0].split("without").nth(1).unwrap().contains(left_out.0), "{problems:?}");
+        assert!(problems[0].split("without").nth(1).unwrap().contains(omitted.0), "{problems:?}");
         // Even `--insecure` does not allow an incomplete TLS configuration.
         assert!(resolve(&flags(&[&rest[..], &[("insecure", "true")]].concat())).is_err());
     }
@@ -226,27 +227,27 @@ fn election_timeout_is_at_least_five_heartbeats() {
 
 #[test]
 fn etcd_args_are_split_according_to_their_source() {
-    let extra = |given: &RawConfig| resolve(given).map(|config| config.etcd.extra);
+    let extra = |raw: &RawConfig| resolve(raw).map(|config| config.etcd.extra);
     let both = Extra::parse(["cors=a,b", "metrics=extensive"]).unwrap();
     assert_eq!(extra(&flags(&[("etcd-arg", "cors=a,b"), ("etcd-arg", "metrics=extensive")])), Ok(both.clone()));
-    assert_eq!(extra(&given(&[], &[("E2D_ETCD_ARG", "cors=a,b  metrics=extensive")], "")), Ok(both.clone()));
-    assert_eq!(extra(&given(&[], &[], "etcd-arg = ['cors=a,b', 'metrics=extensive']")), Ok(both));
+    assert_eq!(extra(&raw_config(&[], &[("E2D_ETCD_ARG", "cors=a,b  metrics=extensive")], "")), Ok(both.clone()));
+    assert_eq!(extra(&raw_config(&[], &[], "etcd-arg = ['cors=a,b', 'metrics=extensive']")), Ok(both));
     let twice = extra(&flags(&[("etcd-arg", "cors=a"), ("etcd-arg", "cors=b")]));
     assert_eq!(twice, Err(vec!["etcd-arg has conflicting values".to_owned()]));
 }
 
 #[test]
 fn verbose_means_debug() {
-    let level = |given: &RawConfig| resolve(given).map(|config| config.log.level);
+    let level = |raw: &RawConfig| resolve(raw).map(|config| config.log.level);
     assert_eq!(level(&flags(&[("verbose", "true")])), Ok(LogLevel::Debug));
-    assert_eq!(level(&given(&[("verbose", "true")], &[("E2D_LOG_LEVEL", "warn")], "")), Ok(LogLevel::Debug));
+    assert_eq!(level(&raw_config(&[("verbose", "true")], &[("E2D_LOG_LEVEL", "warn")], "")), Ok(LogLevel::Debug));
     assert_eq!(level(&flags(&[("verbose", "true"), ("log-level", "debug")])), Ok(LogLevel::Debug));
     assert!(level(&flags(&[("verbose", "true"), ("log-level", "info")])).is_err());
 }
 
 #[test]
 fn an_unknown_variable_is_a_warning() {
-    let draft = parse(&given(&[], &[("E2D_SNAPSHOT_URLL", "x"), ("E2D_ZZZ", "x"), ("OTHER", "x")], "")).unwrap();
+    let draft = parse(&raw_config(&[], &[("E2D_SNAPSHOT_URLL", "x"), ("E2D_ZZZ", "x"), ("OTHER", "x")], "")).unwrap();
     let messages: Vec<_> =
         draft.warnings().iter().map(|warning| format!("{}; {}", warning.message, warning.hint)).collect();
     assert_eq!(
@@ -260,8 +261,11 @@ fn an_unknown_variable_is_a_warning() {
 
 #[test]
 fn all_errors_are_reported_at_once() {
-    let input =
-        given(&[("host", "here")], &[("E2D_NAME", "a b"), ("E2D_DO_ACCESS_TOKEN", "t")], "hosts = 1\nlog-level = 'no'");
+    let input = raw_config(
+        &[("host", "here")],
+        &[("E2D_NAME", "a b"), ("E2D_DO_ACCESS_TOKEN", "t")],
+        "hosts = 1\nlog-level = 'no'",
+    );
     let problems = resolve(&input).unwrap_err();
     assert_eq!(problems.len(), 5, "{problems:#?}");
 }
@@ -271,9 +275,9 @@ fn all_errors_are_reported_at_once() {
 #[test]
 fn site_ignores_unrelated_settings() {
     let variables = [("E2D_DATA_DIR", "/d"), ("E2D_REQUIRED_CLUSTER_SIZE", "3"), ("E2D_HOST", "nonsense")];
-    let found = site(&given(&[], &variables, "")).unwrap();
+    let found = site(&raw_config(&[], &variables, "")).unwrap();
     assert_eq!((found.data_dir.as_str(), found.store), ("/d", StoreUrl::None));
-    assert!(site(&given(&[], &[("E2D_SNAPSHOT_URL", "s3://b/")], "")).is_err());
+    assert!(site(&raw_config(&[], &[("E2D_SNAPSHOT_URL", "s3://b/")], "")).is_err());
 }
 
 #[test]
@@ -331,7 +335,7 @@ fn go_e2d_image_environment_is_accepted() {
         ("E2D_SNAPSHOT_INTERVAL", "30m"),
         ("E2D_SNAPSHOT_RETENTION_TIME", "72h"),
     ];
-    let input = given(&[("ca-cert", "/ca.crt"), ("ca-key", "/ca.key"), ("host", "10.0.0.1")], &variables, "");
+    let input = raw_config(&[("ca-cert", "/ca.crt"), ("ca-key", "/ca.key"), ("host", "10.0.0.1")], &variables, "");
     let config = resolve(&input).unwrap();
     assert!(parse(&input).unwrap().warnings().is_empty());
     assert_eq!(config.snapshots.interval, Duration::from_mins(30));
@@ -373,8 +377,8 @@ fn defaults_and_examples_are_valid() {
             let file = key.file_line(text);
             for input in [
                 flags(&[&others[..], &[(key.name, text)]].concat()),
-                given(&others, &[(variable.as_str(), text)], ""),
-                given(&others, &[], &file),
+                raw_config(&others, &[(variable.as_str(), text)], ""),
+                raw_config(&others, &[], &file),
             ] {
                 let outcome = parse(&input).and_then(|draft| draft.resolve_host(route));
                 assert!(outcome.is_ok(), "{} = {text}: {:?}", key.name, outcome.unwrap_err().problems);
@@ -388,7 +392,7 @@ fn defaults_and_examples_are_valid() {
 fn sample_file_matches_the_defaults() {
     let file = reference::default_file();
     let plain = resolve(&flags(&[])).unwrap();
-    assert_eq!(resolve(&given(&[], &[], &file)).unwrap(), plain);
+    assert_eq!(resolve(&raw_config(&[], &[], &file)).unwrap(), plain);
     let lines: Vec<_> = file.lines().collect();
     let fixed = lines
         .windows(2)
@@ -396,7 +400,7 @@ fn sample_file_matches_the_defaults() {
         .filter_map(|pair| pair[1].strip_prefix('#').filter(|line| line.contains(" = ") && !line.starts_with(' ')));
     let uncommented: Vec<_> = fixed.collect();
     assert!(uncommented.len() >= 10, "{uncommented:?}");
-    assert_eq!(resolve(&given(&[], &[], &uncommented.join("\n"))).unwrap(), plain);
+    assert_eq!(resolve(&raw_config(&[], &[], &uncommented.join("\n"))).unwrap(), plain);
 }
 
 fn any_value() -> impl Strategy<Value = String> {
@@ -451,9 +455,9 @@ proptest! {
         if noise.len() % 4 == 0 {
             file.push_str(&noise);
         }
-        let given = RawConfig::new(flags, variables).with_file(ConfigFile::new("e2d.toml", file));
-        let _ = site(&given);
-        match parse(&given).and_then(|draft| draft.resolve_host(|| Ok("10.0.0.7".parse().unwrap()))) {
+        let raw = RawConfig::new(flags, variables).with_file(ConfigFile::new("e2d.toml", file));
+        let _ = site(&raw);
+        match parse(&raw).and_then(|draft| draft.resolve_host(|| Ok("10.0.0.7".parse().unwrap()))) {
             Ok(_) => {}
             Err(refused) => {
                 prop_assert!(!refused.problems.is_empty());
@@ -479,7 +483,7 @@ proptest! {
         let lines: Vec<_> = lines.iter().map(|(key, address)| format!("{key} = {address:?}\n")).collect();
         flags.extend(insecure.then_some(("insecure", "true")));
         flags.extend(keys.then_some(KEYS).into_iter().flatten());
-        let parsed = parse(&given(&flags, &variables, &lines.concat()));
+        let parsed = parse(&raw_config(&flags, &variables, &lines.concat()));
         if let Ok(config) = parsed.and_then(|draft| draft.resolve_host(|| Ok("10.0.0.7".parse().unwrap()))) {
             let network = &config.network;
             let protected = [network.client(), network.peer(), network.gossip(), network.admin()];
@@ -497,6 +501,6 @@ proptest! {
     /// S22: no file content makes the parser panic.
     #[test]
     fn arbitrary_file_does_not_panic(text in "(\\PC|\n){0,200}|([a-z-]{1,12} ?= ?[0-9\"'\\[\\]{}a-z,.-]{0,12}\n){0,5}") {
-        let _ = parse(&given(&[], &[], &text));
+        let _ = parse(&raw_config(&[], &[], &text));
     }
 }

@@ -46,26 +46,26 @@ impl FileError {
 
 /// Loads all state files. A new node has none. An identity without a state means that initialization was interrupted,
 /// which is harmless.
-pub(crate) fn load(home: &Utf8Path) -> Result<StateFiles, FileError> {
-    let identity: Option<Identity> = read(home, IDENTITY)?;
-    let state: Option<State> = read(home, STATE)?;
+pub(crate) fn load(state_dir: &Utf8Path) -> Result<StateFiles, FileError> {
+    let identity: Option<Identity> = read(state_dir, IDENTITY)?;
+    let state: Option<State> = read(state_dir, STATE)?;
     if identity.is_none() && state.as_ref().is_some_and(|state| *state != State::default()) {
-        return Err(FileError::Incomplete { path: home.join(STATE), missing: IDENTITY });
+        return Err(FileError::Incomplete { path: state_dir.join(STATE), missing: IDENTITY });
     }
-    let (recall, hold) = (read(home, SEEN)?.unwrap_or_default(), read_as(home, HOLD, HoldRequest::decode)?);
+    let (recall, hold) = (read(state_dir, SEEN)?.unwrap_or_default(), read_as(state_dir, HOLD, HoldRequest::decode)?);
     Ok(StateFiles { identity, state: state.unwrap_or_default(), recall, hold })
 }
 
-fn read<T: DeserializeOwned>(home: &Utf8Path, name: &str) -> Result<Option<T>, FileError> {
-    read_as(home, name, local_state::decode)
+fn read<T: DeserializeOwned>(state_dir: &Utf8Path, name: &str) -> Result<Option<T>, FileError> {
+    read_as(state_dir, name, local_state::decode)
 }
 
 fn read_as<T>(
-    home: &Utf8Path,
+    state_dir: &Utf8Path,
     name: &str,
     decode: impl FnOnce(&[u8]) -> Result<T, DecodeError>,
 ) -> Result<Option<T>, FileError> {
-    let path = home.join(name);
+    let path = state_dir.join(name);
     let bytes = match std::fs::read(&path) {
         Ok(bytes) => bytes,
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
@@ -74,31 +74,31 @@ fn read_as<T>(
     decode(&bytes).map(Some).map_err(|source| FileError::Decode { path, source })
 }
 
-fn write<T: Serialize>(home: &Utf8Path, name: &str, content: &T) -> io::Result<()> {
-    durable::private_dir(home)?;
-    durable::write(&home.join(name), &local_state::encode(content))
+fn write<T: Serialize>(state_dir: &Utf8Path, name: &str, content: &T) -> io::Result<()> {
+    durable::private_dir(state_dir)?;
+    durable::write(&state_dir.join(name), &local_state::encode(content))
 }
 
 /// Persists a new identity, then an empty state. A crash in between leaves the old state, whose data is already
 /// quarantined, so the node resets its identity again.
-pub(crate) fn write_identity(home: &Utf8Path, identity: &Identity) -> io::Result<()> {
-    write(home, IDENTITY, identity)?;
-    write(home, STATE, &State::default())
+pub(crate) fn write_identity(state_dir: &Utf8Path, identity: &Identity) -> io::Result<()> {
+    write(state_dir, IDENTITY, identity)?;
+    write(state_dir, STATE, &State::default())
 }
 
-pub(crate) fn write_state(home: &Utf8Path, state: &State) -> io::Result<()> {
-    write(home, STATE, state)
+pub(crate) fn write_state(state_dir: &Utf8Path, state: &State) -> io::Result<()> {
+    write(state_dir, STATE, state)
 }
 
 /// Persists what this node has recorded about its peers.
-pub(crate) fn write_recall(home: &Utf8Path, state: &SavedClusterState) -> io::Result<()> {
-    write(home, SEEN, state)
+pub(crate) fn write_cluster_state(state_dir: &Utf8Path, state: &SavedClusterState) -> io::Result<()> {
+    write(state_dir, SEEN, state)
 }
 
 /// Persists a hold or release.
-pub(crate) fn write_hold(home: &Utf8Path, order: &HoldRequest) -> io::Result<()> {
-    durable::private_dir(home)?;
-    durable::write(&home.join(HOLD), &order.encode())
+pub(crate) fn write_hold(state_dir: &Utf8Path, hold: &HoldRequest) -> io::Result<()> {
+    durable::private_dir(state_dir)?;
+    durable::write(&state_dir.join(HOLD), &hold.encode())
 }
 
 #[cfg(test)]
@@ -106,36 +106,36 @@ mod tests {
     use super::*;
     use e2d_core::base::id::NodeId;
 
-    fn home() -> (tempfile::TempDir, Utf8PathBuf) {
+    fn temporary_state_dir() -> (tempfile::TempDir, Utf8PathBuf) {
         let dir = tempfile::tempdir().unwrap();
-        let home = Utf8Path::from_path(dir.path()).unwrap().join("e2d");
-        (dir, home)
+        let state_dir = Utf8Path::from_path(dir.path()).unwrap().join("e2d");
+        (dir, state_dir)
     }
 
     /// S19: only the owner can read state files.
     #[test]
     fn state_files_round_trip_and_are_private() {
         use std::os::unix::fs::PermissionsExt as _;
-        let (_dir, home) = home();
-        assert!(load(&home).unwrap().identity.is_none());
+        let (_dir, state_dir) = temporary_state_dir();
+        assert!(load(&state_dir).unwrap().identity.is_none());
         let identity = Identity { node: NodeId(7), machine: "m".into(), mounted: false, former: vec![] };
-        write_identity(&home, &identity).unwrap();
+        write_identity(&state_dir, &identity).unwrap();
         let state = State { start: 3, ..State::default() };
-        write_state(&home, &state).unwrap();
-        write_recall(&home, &SavedClusterState::default()).unwrap();
-        let files = load(&home).unwrap();
+        write_state(&state_dir, &state).unwrap();
+        write_cluster_state(&state_dir, &SavedClusterState::default()).unwrap();
+        let files = load(&state_dir).unwrap();
         assert_eq!((files.identity, files.state), (Some(identity), state));
         let mode = |path: &Utf8Path| std::fs::metadata(path).unwrap().permissions().mode() & 0o777;
-        assert_eq!((mode(&home), mode(&home.join(STATE))), (0o700, 0o600));
+        assert_eq!((mode(&state_dir), mode(&state_dir.join(STATE))), (0o700, 0o600));
     }
 
     /// S22: a damaged or newer file is an error that names the file.
     #[test]
     fn unusable_file_is_named_in_the_error() {
-        let (_dir, home) = home();
-        write_state(&home, &State { start: 1, ..State::default() }).unwrap();
-        assert!(load(&home).unwrap_err().to_string().contains("identity file is missing"));
-        std::fs::write(home.join(IDENTITY), b"{\"format\":9}").unwrap();
-        assert_eq!(load(&home).unwrap_err().to_string(), format!("failed to decode {home}/identity"));
+        let (_dir, state_dir) = temporary_state_dir();
+        write_state(&state_dir, &State { start: 1, ..State::default() }).unwrap();
+        assert!(load(&state_dir).unwrap_err().to_string().contains("identity file is missing"));
+        std::fs::write(state_dir.join(IDENTITY), b"{\"format\":9}").unwrap();
+        assert_eq!(load(&state_dir).unwrap_err().to_string(), format!("failed to decode {state_dir}/identity"));
     }
 }

@@ -34,7 +34,7 @@ fn dump(path: &Utf8Path) -> BTreeMap<Vec<u8>, Records> {
 
 async fn assert_same_result(version: EtcdVersion, fixture: &str) {
     let path = Parts::locate().unwrap().etcd(version).unwrap();
-    let programs = e2d_etcd::programs::find(None, path.as_ref()).await.unwrap().restore.unwrap();
+    let binaries = e2d_etcd::programs::find(None, path.as_ref()).await.unwrap().restore.unwrap();
     for bump in [0, 1_000_000_000] {
         let temp = tempfile::tempdir().unwrap();
         let dir = Utf8Path::from_path(temp.path()).unwrap();
@@ -43,14 +43,14 @@ async fn assert_same_result(version: EtcdVersion, fixture: &str) {
         let inode = database.metadata().unwrap().ino();
         let whole = standalone_launch(&dir.join("whole")).unwrap();
         let in_place = Launch { data_dir: dir.join("in-place"), ..whole.clone() };
-        restore::restore(&programs, &whole, &database, bump).await.unwrap();
-        restore::restore_in_place(&programs, &in_place, &database, bump, Skeleton { extract, merge }).await.unwrap();
+        restore::restore(&binaries, &whole, &database, bump).await.unwrap();
+        restore::restore_in_place(&binaries, &in_place, &database, bump, Skeleton { extract, merge }).await.unwrap();
 
         let [expected, found] = [whole, in_place].map(|launch| launch.data_dir.join("member/snap/db"));
         assert!(dump(&found) == dump(&expected), "{version:?}, {fixture}, bump {bump}");
         assert_eq!(found.metadata().unwrap().ino(), inode, "the database was copied");
         // This command runs bbolt's consistency check.
-        let mut check = std::process::Command::new(&programs.etcdutl.path);
+        let mut check = std::process::Command::new(&binaries.etcdutl.path);
         let output = check.args(["snapshot", "status", found.as_str()]).output().unwrap();
         assert!(output.status.success(), "{output:?}");
     }

@@ -164,15 +164,15 @@ impl Executor {
         match action {
             Action::Identify(identity) => {
                 let identity = identity.clone();
-                self.write_state_file(move |home| files::write_identity(home, &identity)).await
+                self.write_state_file(move |state_dir| files::write_identity(state_dir, &identity)).await
             }
             Action::Remember(state) => {
                 let state = state.clone();
-                self.write_state_file(move |home| files::write_state(home, &state)).await
+                self.write_state_file(move |state_dir| files::write_state(state_dir, &state)).await
             }
-            Action::Recall(recall) => {
-                let recall = recall.clone();
-                self.write_state_file(move |home| files::write_recall(home, &recall)).await
+            Action::Recall(saved) => {
+                let saved = saved.clone();
+                self.write_state_file(move |state_dir| files::write_cluster_state(state_dir, &saved)).await
             }
             Action::Interview { .. } | Action::Refuse { .. } => Outcome::Done,
             Action::WriteLineage { replaces, lineage } => self.write_lineage(replaces.as_ref(), lineage).await,
@@ -210,8 +210,8 @@ impl Executor {
         &self,
         write: impl FnOnce(&camino::Utf8Path) -> std::io::Result<()> + Send + 'static,
     ) -> Outcome {
-        let home = self.context.state_dir.clone();
-        match tokio::task::spawn_blocking(move || write(&home)).await {
+        let state_dir = self.context.state_dir.clone();
+        match tokio::task::spawn_blocking(move || write(&state_dir)).await {
             Ok(Ok(())) => Outcome::Done,
             Ok(Err(error)) => Outcome::Failed(format!("{}: {error}", self.context.state_dir)),
             Err(error) => Outcome::Failed(error.to_string()),

@@ -24,10 +24,10 @@ pub(super) type Observed = (LineageId, Epoch, AuthState);
 ///
 /// An epoch that never opened to clients may still be abandoned, so it records nothing.
 pub(super) fn observed(world: &World, state: AuthState) -> Option<Observed> {
-    let place = world.state.place?;
+    let membership = world.state.place?;
     let stored = world.store.as_ref().and_then(|seen| seen.value.lineage.as_ref());
-    let is_ours = stored.is_some_and(|(stored, _)| stored.lineage == place.lineage);
-    (is_ours && world.state.opened).then_some((place.lineage, place.epoch, state))
+    let is_ours = stored.is_some_and(|(stored, _)| stored.lineage == membership.lineage);
+    (is_ours && world.state.opened).then_some((membership.lineage, membership.epoch, state))
 }
 
 /// Writes each new state, until the reconciler exits.

@@ -32,12 +32,12 @@ pub(crate) fn unreadable(contents: &Contents) -> Vec<UnreadableSnapshot> {
 
 /// Lists the damaged snapshots whose manifest is readable.
 pub(crate) fn damaged(contents: &Contents) -> Vec<DamagedSnapshot> {
-    let archives = contents.damaged.iter().filter_map(|damaged| damaged.archive.as_deref());
+    let snapshots = contents.damaged.iter().filter_map(|damaged| damaged.archive.as_deref());
     let convert = |StoredSnapshot { id, manifest, .. }: &StoredSnapshot| {
         let Manifest { lineage, epoch, revision, sealed, .. } = *manifest;
         DamagedSnapshot { id: *id, lineage, epoch, revision, sealed }
     };
-    archives.map(convert).collect()
+    snapshots.map(convert).collect()
 }
 
 /// Classifies the contents of the data directory.

@@ -174,8 +174,8 @@ impl Session {
         recording: DeltaStream,
         is_new_chain: bool,
     ) -> Result<Self, SessionEnd> {
-        let (keys, place) = (&context.backup_keys, recording.place);
-        let stream = Stream { epoch: place.epoch, cluster: place.cluster };
+        let (keys, membership) = (&context.backup_keys, recording.place);
+        let stream = Stream { epoch: membership.epoch, cluster: membership.cluster };
         // The previous writer may have uploaded more since this node last polled the store.
         let end = match delta::find_chain_end(&**store, keys, stream, recording.from).await {
             // A new chain does not depend on the undecryptable deltas.
@@ -324,8 +324,8 @@ impl Session {
         let leases = self.new_leases().await?;
         self.leases.extend(leases.iter().map(|lease| lease.id));
         let Batch { follows, joint, last_change_at: known_at, .. } = self.batch;
-        let segment = Delta { follows, joint, leases, records: std::mem::take(&mut self.batch.records) };
-        self.writer.pack(segment, known_at).await.map_err(|error| self.classify(&error))
+        let delta = Delta { follows, joint, leases, records: std::mem::take(&mut self.batch.records) };
+        self.writer.pack(delta, known_at).await.map_err(|error| self.classify(&error))
     }
 
     fn classify(&self, error: &WriteError) -> SessionEnd {

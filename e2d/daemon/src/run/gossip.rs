@@ -44,7 +44,7 @@ pub(super) struct GossipHandle {
     context: Arc<Context>,
     events: mpsc::Sender<Event>,
     tasks: TaskTracker,
-    desk: AdminService,
+    service: AdminService,
     session: Option<Session>,
     last_startup_check: Option<(u64, tokio::time::Instant)>,
 }
@@ -61,9 +61,9 @@ impl GossipHandle {
         context: Arc<Context>,
         events: mpsc::Sender<Event>,
         tasks: TaskTracker,
-        desk: AdminService,
+        service: AdminService,
     ) -> Self {
-        Self { context, events, tasks, desk, session: None, last_startup_check: None }
+        Self { context, events, tasks, service, session: None, last_startup_check: None }
     }
 
     /// Starts a session for the current node ID if there is none. Returns the boot ID of a new session.
@@ -79,8 +79,8 @@ impl GossipHandle {
         let settings = TransportSettings { engine, listen, epoch: self.context.epoch() };
         let (gossip, incoming) = Gossip::start(settings).await?;
         self.tasks.spawn(forward_views(gossip.view(), self.events.clone()));
-        self.desk.gossip.set(gossip.clone());
-        let responder = Responder::new(self.desk.clone(), boot);
+        self.service.gossip.set(gossip.clone());
+        let responder = Responder::new(self.service.clone(), boot);
         self.tasks.spawn(forward_queries(incoming, gossip.clone(), responder, self.events.clone()));
         let known = world.recall.addresses.values().filter_map(|addr| addr.parse().ok()).collect();
         self.tasks.spawn(update_seeds(self.context.clone(), gossip.clone(), known));
@@ -143,33 +143,33 @@ impl GossipHandle {
 
     /// Sends the pending startup check to every node that may be a member.
     pub(super) fn send_startup_check(&mut self, world: &World) {
-        let (Some(session), Some(interview), Some(place)) = (&self.session, &world.interview, world.state.place) else {
+        let (Some(session), Some(check), Some(place)) = (&self.session, &world.interview, world.state.place) else {
             self.last_startup_check = None;
             return;
         };
         let due = self
             .last_startup_check
-            .is_none_or(|(start, at)| start != interview.start || at.elapsed() >= STARTUP_CHECK_TIMEOUT);
+            .is_none_or(|(start, at)| start != check.start || at.elapsed() >= STARTUP_CHECK_TIMEOUT);
         if !due {
             return;
         }
-        self.last_startup_check = Some((interview.start, tokio::time::Instant::now()));
-        let question = StartupRequest { node: session.node, boot: world.me.boot, place, start: interview.start };
-        let Ok(body) = serde_json::to_vec(&question).map(Bytes::from) else { return };
+        self.last_startup_check = Some((check.start, tokio::time::Instant::now()));
+        let request = StartupRequest { node: session.node, boot: world.me.boot, place, start: check.start };
+        let Ok(body) = serde_json::to_vec(&request).map(Bytes::from) else { return };
         for to in check_targets(world) {
             let (gossip, events, body) = (session.gossip.clone(), self.events.clone(), body.clone());
             self.tasks.spawn(async move {
                 let Ok((from, body)) = gossip.ask(to, body, STARTUP_CHECK_TIMEOUT).await else { return };
-                if let Ok(testimony) = serde_json::from_slice::<StartupReply>(&body) {
-                    let _ = events.send(Event::StartupReply(from.node, testimony)).await;
+                if let Ok(reply) = serde_json::from_slice::<StartupReply>(&body) {
+                    let _ = events.send(Event::StartupReply(from.node, reply)).await;
                 }
             });
         }
     }
 
     /// Answers a peer's startup check. The caller must have persisted the check first.
-    pub(super) async fn answer(&self, incoming: &IncomingRequest, testimony: &StartupReply) {
-        let (Some(session), Ok(body)) = (&self.session, serde_json::to_vec(testimony)) else { return };
+    pub(super) async fn answer(&self, incoming: &IncomingRequest, reply: &StartupReply) {
+        let (Some(session), Ok(body)) = (&self.session, serde_json::to_vec(reply)) else { return };
         session.gossip.answer(incoming, body.into()).await;
     }
 }
@@ -182,8 +182,8 @@ fn member_addresses(lineage: &Lineage, gossip_port: u16) -> BTreeSet<SocketAddr>
 
 /// Returns the last known addresses of the other members, and those of all visible nodes.
 fn check_targets(world: &World) -> BTreeSet<SocketAddr> {
-    let Some(place) = world.state.place else { return BTreeSet::new() };
-    let nodes = startup_check::known_voters(world, &place).nodes;
+    let Some(membership) = world.state.place else { return BTreeSet::new() };
+    let nodes = startup_check::known_voters(world, &membership).nodes;
     let mut to: BTreeSet<SocketAddr> = world.live_peers().map(|(_, peer)| peer.addr).collect();
     to.extend(nodes.iter().filter_map(|node| world.recall.addresses.get(node)?.parse::<SocketAddr>().ok()));
     to
@@ -300,12 +300,12 @@ async fn update_seeds(context: Arc<Context>, gossip: Gossip, known: BTreeSet<Soc
     let mut discovered = context.discovered.subscribe();
     let mut recorded = context.stored_member_addresses.subscribe();
     let all = |names: &BTreeMap<String, BTreeSet<SocketAddr>>| -> Vec<SocketAddr> {
-        let given = context.config.cluster.seeds().iter().filter_map(|seed| match seed.host {
+        let configured = context.config.cluster.seeds().iter().filter_map(|seed| match seed.host {
             SeedHost::Ip(ip) => Some(SocketAddr::new(ip, seed.port)),
             SeedHost::Name(_) => None,
         });
         let mut seeds: BTreeSet<SocketAddr> =
-            known.iter().copied().chain(given).chain(names.values().flatten().copied()).collect();
+            known.iter().copied().chain(configured).chain(names.values().flatten().copied()).collect();
         seeds.extend(context.discovered.borrow().iter());
         seeds.extend(context.stored_member_addresses.borrow().iter());
         seeds.into_iter().filter(|seed| *seed != context.config.network.gossip()).collect()

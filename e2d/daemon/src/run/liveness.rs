@@ -66,12 +66,12 @@ async fn poll(store: &dyn Store, duty: &Duty) -> Result<LivenessRecord, StorePol
 
 /// Records that this member has stopped and stored its last delta, so that a restore need not challenge it.
 pub(super) async fn record_shutdown(context: &Context, world: &World) {
-    let (Some(store), Some(place)) = (&context.store, world.state.place) else { return };
-    if world.stored_lineage().is_none_or(|(stored, _)| stored.claim.nonce != place.claim) {
+    let (Some(store), Some(membership)) = (&context.store, world.state.place) else { return };
+    if world.stored_lineage().is_none_or(|(stored, _)| stored.claim.nonce != membership.claim) {
         return;
     }
     let Some(revision) = disk::read_revision(context).await else { return };
-    let stream = Stream { epoch: place.epoch, cluster: place.cluster };
+    let stream = Stream { epoch: membership.epoch, cluster: membership.cluster };
     let change = |stored: &LivenessRecord| liveness::with_shutdown(world, revision, stored);
     let written = e2d_backup::liveness::update(&**store, stream, change);
     let error = match tokio::time::timeout(SHUTDOWN_TIMEOUT, written).await {

@@ -124,7 +124,7 @@ impl Reconciler {
         executor: Arc<Executor>,
         observers: Observers,
         gossip: GossipHandle,
-        picture: watch::Sender<Arc<PublishedState>>,
+        published: watch::Sender<Arc<PublishedState>>,
     ) -> Self {
         let StateFiles { identity, state, recall, hold } = files;
         let mut world = World::new(context.now(), context.policy.clone(), context.me.clone(), identity, state, recall);
@@ -143,7 +143,7 @@ impl Reconciler {
             gossip_cache: gossip::PayloadCache::new(),
             service: Service::default(),
             log: DecisionLog::new(&context.state_dir),
-            metrics: Metrics::new(&context.policy, picture),
+            metrics: Metrics::new(&context.policy, published),
             holds: Holds::new(hold, context.now()),
             requests: Requests::default(),
             hashes: Hashes::default(),
@@ -305,8 +305,8 @@ impl Reconciler {
         self.follow_lifecycle();
         self.context.binaries.select(e2d_core::protocol::upgrade::select(&self.world));
         let plan = plan::plan(&self.world);
-        let (order, hash) = (self.holds.current(self.world.now), self.own_hash());
-        self.gossip.publish(&self.world, &plan, order.as_ref(), hash.as_ref()).await;
+        let (hold, hash) = (self.holds.current(self.world.now), self.own_hash());
+        self.gossip.publish(&self.world, &plan, hold.as_ref(), hash.as_ref()).await;
         self.gossip.send_startup_check(&self.world);
         self.count_verdicts(&plan.report);
         self.track_backup_lag(plan.recording);

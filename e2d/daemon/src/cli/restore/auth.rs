@@ -17,19 +17,19 @@ struct AuthRollbackError(String, AuthVeto);
 pub(super) async fn check(
     catalog: &Catalog,
     site: &Site,
-    archive: &StoredSnapshot,
+    snapshot: &StoredSnapshot,
     allow: bool,
 ) -> Result<bool, Failure> {
-    let view = auth::inspect((&*catalog.store, &catalog.keys), &catalog.contents, archive, &scratch_dir(site)).await;
+    let view = auth::inspect((&*catalog.store, &catalog.keys), &catalog.contents, snapshot, &scratch_dir(site)).await;
     let hint = "nothing was changed; check the snapshot with `e2d snapshot verify`, and retry";
     let view = view.map_err(|error| Failure::failed_with_hint(error, hint).reason(CoreCode::RestoreFailed))?;
-    let Some(veto) = view.veto(archive.id, archive.manifest.epoch) else {
-        if auth::is_outdated(&view, archive) {
+    let Some(veto) = view.veto(snapshot.id, snapshot.manifest.epoch) else {
+        if auth::is_outdated(&view, snapshot) {
             note(auth::OUTDATED_USERS_WARNING);
         }
         return Ok(false);
     };
-    let error = AuthRollbackError(short_id(archive), veto);
+    let error = AuthRollbackError(short_id(snapshot), veto);
     if !allow {
         let hint = "choose a later snapshot, or block client access and add --allow-auth-rollback";
         return Err(Failure::failed_with_hint(error, hint).reason(CoreCode::AuthRollback));
@@ -39,8 +39,8 @@ pub(super) async fn check(
 }
 
 /// Records `--allow-auth-rollback` for this snapshot in the backup store. The nodes do not restore it until then.
-pub(super) async fn allow(catalog: &Catalog, archive: &StoredSnapshot) -> Result<(), Failure> {
-    let allowed = e2d_backup::auth::allow(&*catalog.store, archive.manifest.lineage, archive.id).await;
+pub(super) async fn allow(catalog: &Catalog, snapshot: &StoredSnapshot) -> Result<(), Failure> {
+    let allowed = e2d_backup::auth::allow(&*catalog.store, snapshot.manifest.lineage, snapshot.id).await;
     let hint = "the restore waits for this override; repeat the command with write access to the backup store";
     allowed.map_err(|error| Failure::failed_with_hint(error, hint).reason(RunCode::AuthRecordFailed))
 }

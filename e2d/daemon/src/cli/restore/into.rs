@@ -71,10 +71,10 @@ pub(super) async fn restore(
     let source = args.source(catalog).await?;
     auth::check(catalog, site, &source.listed.archive, args.allow_auth_rollback).await?;
     let found = catalog.find_binaries(site).await;
-    let programs = found.and_then(|programs| programs.restore);
+    let binaries = found.and_then(|binaries| binaries.restore);
     let hint = "install etcd and etcdutl (3.5.10 or newer, even for an older etcd) in PATH or --etcd-bin-dir";
-    let programs =
-        programs.map_err(|error| bad(IntoError::Binaries(error), hint).reason(RunCode::RestoreToolUnavailable))?;
+    let binaries =
+        binaries.map_err(|error| bad(IntoError::Binaries(error), hint).reason(RunCode::RestoreToolUnavailable))?;
     let running = rpc::status(&args.store.site.socket(site)).await.ok();
 
     let bump = bump(catalog, source.listed)?;
@@ -91,7 +91,7 @@ pub(super) async fn restore(
             .to_owned(),
     ];
     if args.yes {
-        create_data_dir(catalog, &source, &programs, &directory, before, bump).await?;
+        create_data_dir(catalog, &source, &binaries, &directory, before, bump).await?;
         preview.done = true;
     }
     print(&preview.render(args.output)?)?;
@@ -166,16 +166,16 @@ impl Drop for Cleanup<'_> {
 async fn create_data_dir(
     catalog: &Catalog,
     source: &Source<'_>,
-    programs: &RestorePrograms,
+    binaries: &RestorePrograms,
     directory: &Utf8Path,
     before: InitialState,
     bump: u64,
 ) -> Result<(), Failure> {
-    let archive = &source.listed.archive;
+    let snapshot = &source.listed.archive;
     let launch = standalone_launch(directory).map_err(IntoError::Url).map_err(failure(CoreCode::RestoreFailed))?;
-    let home = datadir::state_dir(directory);
-    let cleanup = Cleanup { launch: &launch, database: home.join(RESTORED_DATABASE), before };
-    for directory in [directory, &home] {
+    let state_dir = datadir::state_dir(directory);
+    let cleanup = Cleanup { launch: &launch, database: state_dir.join(RESTORED_DATABASE), before };
+    for directory in [directory, &state_dir] {
         durable::private_dir(directory).map_err(|source| {
             let hint = "check the permissions of the parent directory";
             Failure::failed_with_hint(IntoError::Create { directory: directory.to_owned(), source }, hint)
@@ -183,14 +183,9 @@ async fn create_data_dir(
         })?;
     }
     let is_verified = source.listed.verified.is_some();
-    let backup = Backup {
-        store: &catalog.store,
-        keys: &catalog.keys,
-        snapshot: archive,
-        revision: source.revision,
-        is_verified,
-    };
-    let restored = backup.restore(programs, &launch, &cleanup.database, bump, &AtomicU64::new(0)).await;
+    let backup =
+        Backup { store: &catalog.store, keys: &catalog.keys, snapshot, revision: source.revision, is_verified };
+    let restored = backup.restore(binaries, &launch, &cleanup.database, bump, &AtomicU64::new(0)).await;
     restored.map(drop).map_err(|error| {
         let exit = match &error {
             RestoreBackupError::Fetch(FetchError::NoSpace { .. } | FetchError::File { .. })
@@ -209,6 +204,6 @@ async fn create_data_dir(
                 "partial files were removed; fix the cause and retry"
             }
         };
-        Failure::with_hint(exit, IntoError::Restore(short_id(archive), error), hint).reason(CoreCode::RestoreFailed)
+        Failure::with_hint(exit, IntoError::Restore(short_id(snapshot), error), hint).reason(CoreCode::RestoreFailed)
     })
 }

@@ -52,8 +52,8 @@ impl RestoreArgs {
                 Err(Failure::failed_with_hint(error, hint).reason(Code::RestorePointUnavailable))
             }
             (_, Some(at), _) => self.source_at(catalog, at).await,
-            (_, _, Some(archive @ SnapshotRef::Prefix(_))) => {
-                let listed = catalog.find_good(archive)?;
+            (_, _, Some(snapshot @ SnapshotRef::Prefix(_))) => {
+                let listed = catalog.find_good(snapshot)?;
                 Ok(Source { listed, revision: listed.revision() })
             }
             (_, _, None | Some(SnapshotRef::Newest)) => {

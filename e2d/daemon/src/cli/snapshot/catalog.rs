@@ -47,7 +47,7 @@ impl<'a> Item<'a> {
     pub(in crate::cli) fn snapshot(self) -> &'a StoredSnapshot {
         match self {
             Self::Good(listed) => &listed.archive,
-            Self::Damaged(archive, _) => archive,
+            Self::Damaged(snapshot, _) => snapshot,
         }
     }
 }
@@ -98,8 +98,8 @@ fn unreadable(error: StoreError) -> Failure {
 }
 
 /// Returns the abbreviated snapshot ID.
-pub(in crate::cli) fn short_id(archive: &StoredSnapshot) -> String {
-    archive.id.to_string().chars().take(SHOWN_DIGITS).collect()
+pub(in crate::cli) fn short_id(snapshot: &StoredSnapshot) -> String {
+    snapshot.id.to_string().chars().take(SHOWN_DIGITS).collect()
 }
 
 /// Opens the backup store and loads the master keys.
@@ -190,8 +190,8 @@ impl Catalog {
                 }
                 Ok(listed)
             }
-            Item::Damaged(archive, DamagedSnapshot { reason, .. }) => {
-                let error = CatalogError::Damaged { id: short_id(archive), reason: reason.clone() };
+            Item::Damaged(snapshot, DamagedSnapshot { reason, .. }) => {
+                let error = CatalogError::Damaged { id: short_id(snapshot), reason: reason.clone() };
                 let hint = "choose another from `e2d snapshot list`, or recheck it with `e2d snapshot verify ID`";
                 Err(Failure::failed_with_hint(error, hint).reason(CoreCode::SnapshotDamaged))
             }
@@ -242,7 +242,7 @@ impl Catalog {
     fn wanted(&self, contents: &Contents, trust: Trust) -> Result<Option<SelectionCriteria>, Failure> {
         if let Some(lineage) = self.lineage()? {
             // Use the verified revision, as `choose` does.
-            let bounds = lineage.bounds(|archive| self.contents.find(archive).map(ListedSnapshot::revision));
+            let bounds = lineage.bounds(|snapshot| self.contents.find(snapshot).map(ListedSnapshot::revision));
             let named = Some(lineage.referenced_snapshots().collect());
             return Ok(Some(SelectionCriteria {
                 lineage: lineage.lineage,
@@ -276,9 +276,9 @@ fn none_verified(store: String, hint: &str) -> Failure {
 /// Lists snapshots for a hint.
 fn candidates(items: &[Item<'_>], digits: usize) -> String {
     let one = |item: &Item<'_>| {
-        let archive = item.snapshot();
-        let id: String = archive.id.to_string().chars().take(digits).collect();
-        format!("{id} (epoch {}, revision {})", archive.manifest.epoch, archive.manifest.revision)
+        let snapshot = item.snapshot();
+        let id: String = snapshot.id.to_string().chars().take(digits).collect();
+        format!("{id} (epoch {}, revision {})", snapshot.manifest.epoch, snapshot.manifest.revision)
     };
     let named: Vec<String> = items.iter().take(MAX_CANDIDATES).map(one).collect();
     match items.len() {
@@ -314,10 +314,10 @@ mod tests {
     #[test]
     fn ambiguous_prefix_lists_every_match() {
         let manifest = include_str!("../../../../backup/tests/data/golden/manifest-v1.json");
-        let archive = |text: &str| e2d_backup::snapshot::Manifest::decode(text.as_bytes()).unwrap();
-        let all = [archive(manifest), archive(&format!("{manifest} ")), archive(&format!("{manifest}  "))];
-        let listed = |archive: &StoredSnapshot| ListedSnapshot {
-            archive: archive.clone(),
+        let decode = |text: &str| e2d_backup::snapshot::Manifest::decode(text.as_bytes()).unwrap();
+        let all = [decode(manifest), decode(&format!("{manifest} ")), decode(&format!("{manifest}  "))];
+        let listed = |snapshot: &StoredSnapshot| ListedSnapshot {
+            archive: snapshot.clone(),
             verified: None,
             drill: None,
             unread: None,
@@ -331,7 +331,7 @@ mod tests {
         };
         let [ErrorReport { error, hint }] = &complaints[..] else { panic!("{complaints:?}") };
         assert!(error.to_string().starts_with("SnapshotAmbiguous: 3 snapshot IDs in "), "{error}");
-        assert!(all.iter().all(|archive| hint.as_ref().unwrap().contains(&archive.id.to_string())), "{hint:?}");
+        assert!(all.iter().all(|snapshot| hint.as_ref().unwrap().contains(&snapshot.id.to_string())), "{hint:?}");
         let one = SnapshotRef::Prefix(all[1].id.to_string());
         assert_eq!(catalog.find(&one, Trust::Verified).ok().map(|item| item.snapshot().id), Some(all[1].id));
     }

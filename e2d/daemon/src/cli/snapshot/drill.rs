@@ -45,7 +45,7 @@ enum CommandError {
 /// Restores a snapshot and its deltas up to `revision` into a temporary etcd.
 pub(super) async fn restore(
     catalog: &Catalog,
-    archive: &StoredSnapshot,
+    snapshot: &StoredSnapshot,
     revision: Revision,
     site: &Site,
 ) -> Result<DrillReport, Failure> {
@@ -55,31 +55,31 @@ pub(super) async fn restore(
     };
     let found = catalog.find_binaries(site).await;
     let Programs { etcd, restore } = found.map_err(|error| bad(error.into()))?;
-    let programs = restore.map_err(|error| bad(error.into()))?;
+    let binaries = restore.map_err(|error| bad(error.into()))?;
 
     let state_dir = e2d_etcd::datadir::state_dir(&site.data_dir);
-    let expected = expected_hash(site, &state_dir, archive, revision).await;
+    let expected = expected_hash(site, &state_dir, snapshot, revision).await;
     let hint = "check free space and permissions in the node's data directory, or else in TMPDIR";
     let failed = |error: CommandError| Failure::failed_with_hint(error, hint).reason(Code::DrillAborted);
     // Removed when this function returns.
     let temporary =
         if state_dir.is_dir() { None } else { Some(tempfile::tempdir().map_err(|error| failed(error.into()))?) };
     let temporary = temporary.as_ref().and_then(|directory| Utf8Path::from_path(directory.path()));
-    let home = camino::absolute_utf8(temporary.unwrap_or(&state_dir)).map_err(|error| failed(error.into()))?;
-    let free_bytes = durable::free_bytes(&home).map_err(|error| failed(error.into()))?;
-    let needed_bytes = required_disk_bytes(archive.manifest.plain.size_bytes);
+    let work_dir = camino::absolute_utf8(temporary.unwrap_or(&state_dir)).map_err(|error| failed(error.into()))?;
+    let free_bytes = durable::free_bytes(&work_dir).map_err(|error| failed(error.into()))?;
+    let needed_bytes = required_disk_bytes(snapshot.manifest.plain.size_bytes);
     if free_bytes < needed_bytes {
-        let error = CommandError::NoSpace { directory: home, free_bytes, needed_bytes };
+        let error = CommandError::NoSpace { directory: work_dir, free_bytes, needed_bytes };
         return Err(Failure::failed_with_hint(error, hint).reason(CoreCode::InsufficientDiskSpace));
     }
     let stopped = |error| {
         let hint = "retry; this error does not mean that the backup is damaged";
-        Failure::with_hint(Exit::TryAgain, CommandError::Drill(short_id(archive), error), hint)
+        Failure::with_hint(Exit::TryAgain, CommandError::Drill(short_id(snapshot), error), hint)
             .reason(Code::DrillAborted)
     };
-    let directory = DrillDir::new(&home).map_err(stopped)?;
-    let backup = Backup { store: &catalog.store, keys: &catalog.keys, snapshot: archive, revision, is_verified: true };
-    let result = drill(backup, &etcd, &programs, expected.as_ref().ok(), &directory).await.map_err(stopped)?;
+    let directory = DrillDir::new(&work_dir).map_err(stopped)?;
+    let backup = Backup { store: &catalog.store, keys: &catalog.keys, snapshot, revision, is_verified: true };
+    let result = drill(backup, &etcd, &binaries, expected.as_ref().ok(), &directory).await.map_err(stopped)?;
     Ok(DrillReport { revision, result, uncompared: expected.err() })
 }
 
@@ -87,7 +87,7 @@ pub(super) async fn restore(
 async fn expected_hash(
     site: &Site,
     state_dir: &Utf8Path,
-    archive: &StoredSnapshot,
+    snapshot: &StoredSnapshot,
     revision: Revision,
 ) -> Result<ClusterHash, String> {
     let client = Client::new(MemberAddress::Unix(state_dir.join(socket::CLIENT)), None, None).await;
@@ -97,7 +97,7 @@ async fn expected_hash(
     match client.status().await {
         Err(error) if error.kind == Kind::AuthRequired => Err(format!("{error}; check --etcd-password-file")),
         Err(_) => Err("no local etcd is running".to_owned()),
-        Ok(status) if status.cluster != archive.manifest.cluster_id => {
+        Ok(status) if status.cluster != snapshot.manifest.cluster_id => {
             Err("the local etcd belongs to another cluster or epoch".to_owned())
         }
         Ok(_) => ClusterHash::fetch(&client, revision).await.map_err(|error| chain(&error)),

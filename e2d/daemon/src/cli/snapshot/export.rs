@@ -27,49 +27,49 @@ enum ExportError {
 /// Exports a snapshot to a new file, or to a URL in Go e2d's format.
 pub(super) async fn export(
     catalog: &Catalog,
-    archive: &SnapshotRef,
+    snapshot: &SnapshotRef,
     to: &Utf8Path,
     site: &Site,
     format: Format,
 ) -> Result<(), Failure> {
     if to.as_str().contains("://") {
-        return to_url(catalog, &catalog.find_good(archive)?.archive, to.as_str(), site, format).await;
+        return to_url(catalog, &catalog.find_good(snapshot)?.archive, to.as_str(), site, format).await;
     }
     if to.symlink_metadata().is_ok() {
         let hint = "choose another file with --to; e2d does not overwrite files";
         return Err(Failure::failed_with_hint(ExportError::Exists(to.to_owned()), hint).reason(Code::DestinationExists));
     }
-    to_file(catalog, &catalog.find_good(archive)?.archive, to, format).await
+    to_file(catalog, &catalog.find_good(snapshot)?.archive, to, format).await
 }
 
 async fn to_file(
     catalog: &Catalog,
-    archive: &snapshot::StoredSnapshot,
+    snapshot: &snapshot::StoredSnapshot,
     to: &Utf8Path,
     format: Format,
 ) -> Result<(), Failure> {
-    let done = snapshot::fetch(&*catalog.store, &catalog.keys, archive, SnapshotForm::WithDigest, to).await;
+    let done = snapshot::fetch(&*catalog.store, &catalog.keys, snapshot, SnapshotForm::WithDigest, to).await;
     done.map_err(|error| {
         let exit = match &error {
             FetchError::NoSpace { .. } | FetchError::File { .. } => Exit::Failed,
             other => exit_of(other.disposition()),
         };
         let hint = "no file was written; check that the directory of --to exists and has free space";
-        Failure::with_hint(exit, ExportError::Fetch(short_id(archive), error), hint).reason(Code::ExportFailed)
+        Failure::with_hint(exit, ExportError::Fetch(short_id(snapshot), error), hint).reason(Code::ExportFailed)
     })?;
     let size_bytes = std::fs::metadata(to).map_err(failure(Code::ExportFailed))?.len();
     print(&match format {
         Format::Json => json(&serde_json::json!({
-            "id": archive.id, "file": to, "size_bytes": size_bytes, "revision": archive.manifest.revision,
+            "id": snapshot.id, "file": to, "size_bytes": size_bytes, "revision": snapshot.manifest.revision,
         }))?,
-        Format::Table => format!("{}  written to {to}, {size_bytes} bytes\n", short_id(archive)),
+        Format::Table => format!("{}  written to {to}, {size_bytes} bytes\n", short_id(snapshot)),
     })
 }
 
 /// Writes a snapshot to a directory or bucket in Go e2d's format.
 async fn to_url(
     catalog: &Catalog,
-    archive: &snapshot::StoredSnapshot,
+    snapshot: &snapshot::StoredSnapshot,
     to: &str,
     site: &Site,
     format: Format,
@@ -79,11 +79,11 @@ async fn to_url(
     let url = store::parse(to).map_err(|fault| failed(ExportError::Destination(to.to_owned(), fault.reason)))?;
     let target = legacy_backup::open_store(&url, &site.aws)
         .map_err(|error| Failure::failed_with_hint(error, hint).reason(Code::ExportFailed))?;
-    let done = target.put((&*catalog.store, &catalog.keys), archive, &scratch_dir(site), Timestamp::now()).await;
-    let key = done.map_err(|error| failed(ExportError::Put(short_id(archive), error)))?;
+    let done = target.put((&*catalog.store, &catalog.keys), snapshot, &scratch_dir(site), Timestamp::now()).await;
+    let key = done.map_err(|error| failed(ExportError::Put(short_id(snapshot), error)))?;
     let name = target.describe(&key);
     print(&match format {
-        Format::Json => json(&serde_json::json!({ "id": archive.id, "object": name }))?,
-        Format::Table => format!("{}  written to {name} in Go e2d's format\n", short_id(archive)),
+        Format::Json => json(&serde_json::json!({ "id": snapshot.id, "object": name }))?,
+        Format::Table => format!("{}  written to {name} in Go e2d's format\n", short_id(snapshot)),
     })
 }

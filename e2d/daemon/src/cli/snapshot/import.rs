@@ -58,12 +58,12 @@ pub(super) async fn import(
     let found = found.map_err(failed)?;
     let (name, scratch) = (found.name.clone(), scratch_dir(site));
     let key = old_ca_key.or(site.ca_key.as_deref());
-    let archive = legacy_backup::import(found, key, &site.etcd_auth, (&*catalog.store, &catalog.keys), &scratch)
+    let snapshot = legacy_backup::import(found, key, &site.etcd_auth, (&*catalog.store, &catalog.keys), &scratch)
         .await
         .map_err(failed)?;
     let by = disk::identity(&site.data_dir)?.map_or(NodeId(0), |identity| identity.node);
     let (nonce, now) = (Nonce(rand::random()), Timestamp::now());
-    let check = snapshot::check(&*catalog.store, &catalog.keys, &archive, &scratch, by, nonce, now).await;
+    let check = snapshot::check(&*catalog.store, &catalog.keys, &snapshot, &scratch, by, nonce, now).await;
     let check = check.map_err(|error| {
         let exit = exit_of(error.disposition());
         Failure::with_hint(
@@ -84,11 +84,11 @@ pub(super) async fn import(
     };
     print(&match format {
         Format::Json => json(&serde_json::json!({
-            "id": archive.id, "from": name, "revision": found.revision, "keys": found.keys,
+            "id": snapshot.id, "from": name, "revision": found.revision, "keys": found.keys,
         }))?,
         Format::Table => format!(
             "{}  imported from {name}: {} keys at revision {}; empty nodes will bootstrap from it\n",
-            short_id(&archive),
+            short_id(&snapshot),
             found.keys,
             found.revision
         ),

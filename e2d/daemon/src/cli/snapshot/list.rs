@@ -38,7 +38,7 @@ impl Row {
     }
 
     fn of(item: Item<'_>) -> Self {
-        let archive = item.snapshot();
+        let snapshot = item.snapshot();
         let (state, reason, check) = match item {
             Item::Good(listed) => {
                 let state = if listed.verified.is_some() { "verified" } else { "not verified" };
@@ -48,9 +48,9 @@ impl Row {
             }
             Item::Damaged(_, bad) => ("damaged", Some(bad.reason.clone()), None),
         };
-        let manifest = Some(archive.manifest.clone());
-        let name = archive.name().to_string();
-        Self { id: Some(archive.id), name, state, reason, manifest, check, size_bytes: None }
+        let manifest = Some(snapshot.manifest.clone());
+        let name = snapshot.name().to_string();
+        Self { id: Some(snapshot.id), name, state, reason, manifest, check, size_bytes: None }
     }
 
     /// Returns the verified revision, or else the manifest's.
@@ -130,11 +130,11 @@ pub(super) fn list(catalog: &Catalog, format: Format) -> Result<String, Failure>
 pub(super) fn show(item: Item<'_>, format: Format) -> Result<String, Failure> {
     let row = Row::of(item);
     let Format::Table = format else { return json(&row) };
-    let archive = item.snapshot();
-    let manifest = &archive.manifest;
+    let snapshot = item.snapshot();
+    let manifest = &snapshot.manifest;
     let sized = |bytes: u64| format!("{} ({bytes} bytes)", BinaryBytes(bytes));
     let mut lines = vec![
-        ("id", archive.id.to_string()),
+        ("id", snapshot.id.to_string()),
         ("name", row.name.clone()),
         ("state", row.reason.as_ref().map_or(row.state.to_owned(), |reason| format!("{}: {reason}", row.state))),
         ("lineage", format!("{}, epoch {}", manifest.lineage, manifest.epoch)),

@@ -34,16 +34,16 @@ pub(super) async fn verify(
     reaches: Option<Revision>,
     format: Format,
 ) -> Result<(), Failure> {
-    let archive = item.snapshot();
+    let snapshot = item.snapshot();
     let scratch = scratch_dir(site);
     let failed = |error: CheckError| {
         let exit = exit_of(error.disposition());
         let hint = "verification needs free disk space for one copy of the database, in the node's data directory or \
             else in TMPDIR";
-        Failure::with_hint(exit, VerifyError::Check(short_id(archive), error), hint)
+        Failure::with_hint(exit, VerifyError::Check(short_id(snapshot), error), hint)
             .reason(CoreCode::SnapshotVerifyFailed)
     };
-    let outcome = snapshot::read_back(&*catalog.store, &catalog.keys, archive, &scratch).await.map_err(failed)?;
+    let outcome = snapshot::read_back(&*catalog.store, &catalog.keys, snapshot, &scratch).await.map_err(failed)?;
     let identity = disk::identity(&site.data_dir)?;
     let recorded = match &identity {
         None => {
@@ -54,16 +54,16 @@ pub(super) async fn verify(
             let nonce = Nonce(rand::random());
             let now = Timestamp::now();
             let done =
-                snapshot::record_check(&*catalog.store, archive, outcome.clone(), identity.node, nonce, now).await;
+                snapshot::record_check(&*catalog.store, snapshot, outcome.clone(), identity.node, nonce, now).await;
             done.map_err(|error| note(&format!("the result is not recorded in the backup store: {}", chain(&error))))
                 .is_ok()
         }
     };
     let report = match (&outcome, reaches) {
         (Outcome::Sound(found), Some(reaches)) => {
-            let report = drill::restore(catalog, archive, reaches.max(found.revision), site).await?;
+            let report = drill::restore(catalog, snapshot, reaches.max(found.revision), site).await?;
             if let Some(identity) = identity.filter(|_| recorded) {
-                record_drill(catalog, archive, &report, identity.node).await;
+                record_drill(catalog, snapshot, &report, identity.node).await;
             }
             Some(report)
         }
@@ -71,8 +71,8 @@ pub(super) async fn verify(
     };
     print(&render_result(item, &outcome, report.as_ref(), recorded, format)?)?;
     let (error, code) = match (outcome, report.map(|report| report.result)) {
-        (Outcome::Damaged { .. }, _) => (VerifyError::Damaged(short_id(archive)), CoreCode::SnapshotDamaged),
-        (_, Some(DrillResult::Failed { .. })) => (VerifyError::DrillFailed(short_id(archive)), CoreCode::DrillFailed),
+        (Outcome::Damaged { .. }, _) => (VerifyError::Damaged(short_id(snapshot)), CoreCode::SnapshotDamaged),
+        (_, Some(DrillResult::Failed { .. })) => (VerifyError::DrillFailed(short_id(snapshot)), CoreCode::DrillFailed),
         _ => return Ok(()),
     };
     let hint = "choose another snapshot from `e2d snapshot list`, or take a new one with `e2d snapshot save`";
@@ -81,13 +81,13 @@ pub(super) async fn verify(
 
 /// Records the drill in the backup store. A pass without a comparison to the cluster is not recorded, so that the
 /// scheduled drill still runs.
-async fn record_drill(catalog: &Catalog, archive: &snapshot::StoredSnapshot, report: &DrillReport, by: NodeId) {
+async fn record_drill(catalog: &Catalog, snapshot: &snapshot::StoredSnapshot, report: &DrillReport, by: NodeId) {
     let DrillReport { revision, result, uncompared } = report;
     if uncompared.is_some() && matches!(result, DrillResult::Equal(_)) {
         return;
     }
     let drill = Drill { ended_at: Timestamp::now(), by, revision: *revision, result: result.clone() };
-    if let Err(error) = snapshot::record_drill(&*catalog.store, archive, &drill, Nonce(rand::random())).await {
+    if let Err(error) = snapshot::record_drill(&*catalog.store, snapshot, &drill, Nonce(rand::random())).await {
         note(&format!("the drill result is not recorded in the backup store: {}", chain(&error)));
     }
 }

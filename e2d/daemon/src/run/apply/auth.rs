@@ -16,21 +16,21 @@ impl Executor {
         &self,
         store: &dyn Store,
         contents: &Contents,
-        archive: &StoredSnapshot,
+        snapshot: &StoredSnapshot,
         world: &World,
     ) -> Result<(), String> {
-        let view = auth::inspect((store, &self.context.backup_keys), contents, archive, &self.context.state_dir).await;
+        let view = auth::inspect((store, &self.context.backup_keys), contents, snapshot, &self.context.state_dir).await;
         if matches!(view, Err(InspectError::Damaged(_))) {
             // Record the damage in the backup store, so that the planner can fall back to another snapshot.
-            self.verify_stored(archive.id, world).await;
+            self.verify_stored(snapshot.id, world).await;
         }
         let view = view.map_err(|error| chain(&error))?;
-        let id = archive.id;
-        if let Some(veto) = view.veto(id, archive.manifest.epoch) {
+        let id = snapshot.id;
+        if let Some(veto) = view.veto(id, snapshot.manifest.epoch) {
             let next = "e2d restore --cluster --allow-auth-rollback";
             return Err(format!("snapshot {id} {veto}; to accept that: `{next}`"));
         }
-        if auth::is_outdated(&view, archive) {
+        if auth::is_outdated(&view, snapshot) {
             tracing::warn!(snapshot = %id, reason = %Code::AuthChangesLost, "{}", auth::OUTDATED_USERS_WARNING);
         }
         Ok(())

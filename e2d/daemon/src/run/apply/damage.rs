@@ -19,7 +19,7 @@ const CONTROL_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Returns whether the temporary etcd in `dir` exited because of its data: it was neither killed nor short of
 /// resources, and the same binary starts on an empty directory.
-pub(super) async fn is_caused_by_data(error: &ScratchError, program: &Program, dir: &Utf8Path) -> bool {
+pub(super) async fn is_caused_by_data(error: &ScratchError, binary: &Program, dir: &Utf8Path) -> bool {
     let has_exited = matches!(error, ScratchError::Ended { status, .. } if status.code().is_some());
     let Ok(log) = fs_err::read(dir.join(scratch::LOG)) else { return false };
     let log = String::from_utf8_lossy(&log);
@@ -27,8 +27,7 @@ pub(super) async fn is_caused_by_data(error: &ScratchError, program: &Program, d
     if !has_exited || RESOURCE_ERRORS.iter().any(|text| log.contains(text)) || fs_err::create_dir(&control).is_err() {
         return false;
     }
-    let Ok(Ok(server)) = tokio::time::timeout(CONTROL_TIMEOUT, Box::pin(Scratch::start(program, &control))).await
-    else {
+    let Ok(Ok(server)) = tokio::time::timeout(CONTROL_TIMEOUT, Box::pin(Scratch::start(binary, &control))).await else {
         return false;
     };
     server.kill().await;
@@ -39,8 +38,8 @@ impl Executor {
     /// Reports the local data as unreadable during a recovery or restore. Does nothing during a pause, which guarantees
     /// that no write is lost, or if a newly installed etcd version may be the cause.
     pub(super) async fn report_damage(&self, world: &World, error: String) {
-        let ending = world.lineage().and_then(|lineage| lineage.ending.as_ref());
-        if ending.is_some_and(|ending| ending.next != AfterPause::Rest) && !upgrade::is_unproven(world) {
+        let request = world.lineage().and_then(|lineage| lineage.ending.as_ref());
+        if request.is_some_and(|request| request.next != AfterPause::Rest) && !upgrade::is_unproven(world) {
             tracing::warn!(
                 error,
                 reason = %Code::DataCorrupt,

@@ -18,9 +18,9 @@ const TIMEOUT: Duration = Duration::from_hours(6);
 
 impl Executor {
     /// Runs a drill until it finishes or the node stops. The restored data is always deleted.
-    pub(super) async fn drill(&self, archive: SnapshotId, world: &World) -> Outcome {
+    pub(super) async fn drill(&self, snapshot: SnapshotId, world: &World) -> Outcome {
         tokio::select! {
-            done = tokio::time::timeout(TIMEOUT, self.try_drill(archive, world)) => match done {
+            done = tokio::time::timeout(TIMEOUT, self.try_drill(snapshot, world)) => match done {
                 Ok(Ok(outcome)) => outcome,
                 Ok(Err(error)) => Outcome::Failed(chain(&*error)),
                 Err(_) => Outcome::Failed(format!("timed out after {} hours", TIMEOUT.as_secs() / 3600)),
@@ -32,19 +32,19 @@ impl Executor {
     async fn try_drill(&self, id: SnapshotId, world: &World) -> Result<Outcome, Box<dyn Error + Send + Sync>> {
         let store = self.context.store.as_ref().ok_or("no backup store is configured")?;
         let by = world.node().ok_or("this node has no ID yet")?;
-        let (etcd, programs) = (self.context.binaries.etcd().await?, self.context.binaries.restore().await?);
+        let (etcd, binaries) = (self.context.binaries.etcd().await?, self.context.binaries.restore().await?);
         let keys = &self.context.backup_keys;
         let contents = catalogue::read(store, keys).await?;
         let listed = contents.find(id).ok_or("the snapshot is no longer in the backup store")?;
         // Use the latest backed-up revision, because the one at planning time may have been compacted since.
-        let (archive, revision) = (&listed.archive, contents.reachable_revision(listed));
+        let (snapshot, revision) = (&listed.archive, contents.reachable_revision(listed));
         let held = ClusterHash::fetch(&self.client().await?, revision).await?;
         let dir = DrillDir::new(&self.context.state_dir)?;
-        let backup = Backup { store, keys, snapshot: archive, revision, is_verified: listed.verified.is_some() };
-        let result = drill(backup, &etcd, &programs, Some(&held), &dir).await;
+        let backup = Backup { store, keys, snapshot, revision, is_verified: listed.verified.is_some() };
+        let result = drill(backup, &etcd, &binaries, Some(&held), &dir).await;
         dir.remove().await;
         let result = result?;
-        let name = archive.name();
+        let name = snapshot.name();
         let message = match &result {
             DrillResult::Equal(took) => {
                 tracing::info!(archive = %name, %revision, ms = took.total_ms(), "restore drill passed");
@@ -62,7 +62,7 @@ impl Executor {
             }
         };
         let drill = Drill { ended_at: jiff::Timestamp::now(), by, revision, result };
-        record_drill(&**store, archive, &drill, Nonce(rand::random())).await?;
+        record_drill(&**store, snapshot, &drill, Nonce(rand::random())).await?;
         Ok(Outcome::Drilled { message, passed: drill.failure_reason().is_none() })
     }
 }

@@ -97,13 +97,15 @@ impl Executor {
         Ok(())
     }
 
-    pub(super) async fn mark_restored(&self, archive: SnapshotId, world: &World) -> Outcome {
-        let Some(place) = world.state.place else { return Outcome::Failed("this node is not a cluster member".into()) };
+    pub(super) async fn mark_restored(&self, snapshot: SnapshotId, world: &World) -> Outcome {
+        let Some(membership) = world.state.place else {
+            return Outcome::Failed("this node is not a cluster member".into());
+        };
         let marker = serde_json::json!({
             "time": jiff::Timestamp::now(),
-            "archive": archive,
-            "epoch": place.epoch,
-            "claim": place.claim,
+            "archive": snapshot,
+            "epoch": membership.epoch,
+            "claim": membership.claim,
         });
         self.call(world.now, async |client| {
             // Alarms are restored with the snapshot, and would block writing the marker.

@@ -108,9 +108,8 @@ impl Flush {
             .await
             .map_err(classify(KeyError::disposition))?;
         let (mut through, mut next) = (reached, Some(first));
-        while let Some(segment) = next {
-            let packed =
-                writer.pack(segment, jiff::Timestamp::now()).await.map_err(classify(WriteError::disposition))?;
+        while let Some(delta) = next {
+            let packed = writer.pack(delta, jiff::Timestamp::now()).await.map_err(classify(WriteError::disposition))?;
             through = writer.put(&packed).await.map_err(classify(WriteError::disposition))?.last;
             next = self.read_delta(through).await?;
         }

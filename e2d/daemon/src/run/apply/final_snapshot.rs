@@ -35,21 +35,21 @@ impl Executor {
     /// Reuses a snapshot from an earlier attempt, so that retries do not fill the store.
     async fn try_final_snapshot(&self, world: &World) -> Result<Outcome, String> {
         let store = self.context.store.as_ref().ok_or("no backup store is configured")?;
-        let (place, node) = world.state.place.zip(world.node()).ok_or("this node is not a cluster member")?;
+        let (membership, node) = world.state.place.zip(world.node()).ok_or("this node is not a cluster member")?;
         let Some(DataDir::Member(data)) = &world.data else { return Err("the data directory has no etcd data".into()) };
         let unlimited_store = store.to_the_last_byte();
         let store = unlimited_store.as_ref().unwrap_or(store);
         let contents = catalogue::read(store, &self.context.backup_keys).await.map_err(|error| chain(&error))?;
         let is_stored = |listed: &&ListedSnapshot| {
             let Manifest { lineage, epoch, node_id, raft_term, raft_index, sealed, .. } = listed.archive.manifest;
-            let is_ours = (lineage, epoch, node_id, sealed) == (place.lineage, place.epoch, node, true);
+            let is_ours = (lineage, epoch, node_id, sealed) == (membership.lineage, membership.epoch, node, true);
             is_ours && (raft_term, raft_index) == (data.last_term, data.index) && listed.unread.is_none()
         };
-        let archive = match contents.archives.iter().find(is_stored) {
+        let snapshot = match contents.archives.iter().find(is_stored) {
             Some(stored) => stored.archive.clone(),
-            None => Box::pin(self.store_copy(&**store, place, node, data, world)).await?,
+            None => Box::pin(self.store_copy(&**store, membership, node, data, world)).await?,
         };
-        let verified = self.verify(&**store, &archive, node).await;
+        let verified = self.verify(&**store, &snapshot, node).await;
         // One damaged snapshot may be the store's fault, so the local data is blamed only after an earlier failure.
         if let Err(error @ VerifyError::Damaged { .. }) = &verified
             && world.failures.contains_key(&Kind::Conserve)
@@ -65,7 +65,7 @@ impl Executor {
     async fn store_copy(
         &self,
         store: &dyn Store,
-        place: Membership,
+        membership: Membership,
         node: NodeId,
         data: &DiskData,
         world: &World,
@@ -85,11 +85,11 @@ impl Executor {
         let server = server.map_err(|error| chain(&error))?;
         let status = server.client().status().await.map_err(|error| chain(&error))?;
         let statement = SnapshotMetadata {
-            lineage: place.lineage,
-            epoch: place.epoch,
+            lineage: membership.lineage,
+            epoch: membership.epoch,
             nonce: Nonce(rand::random()),
-            cluster_id: place.cluster,
-            member_id: place.member,
+            cluster_id: membership.cluster,
+            member_id: membership.member,
             node_id: node,
             etcd_version: status.version,
             revision: status.revision,
@@ -100,9 +100,9 @@ impl Executor {
             sealed: true,
             created_at: jiff::Timestamp::now(),
         };
-        let archive = write(store, &self.context.backup_keys, server.client(), &statement).await?;
+        let snapshot = write(store, &self.context.backup_keys, server.client(), &statement).await?;
         server.kill().await;
         durable::remove_tree(&scratch).map_err(|error| error.to_string())?;
-        Ok(archive)
+        Ok(snapshot)
     }
 }

@@ -30,9 +30,9 @@ impl Executor {
             &self.context.state_dir,
         )
         .await;
-        let archive = imported.map_err(|error| chain(&error))?;
-        self.verify(&**store, &archive, node).await.map_err(|error| error.to_string())?;
-        tracing::info!(backup, archive = %archive.id, "imported Go e2d backup");
+        let snapshot = imported.map_err(|error| chain(&error))?;
+        self.verify(&**store, &snapshot, node).await.map_err(|error| error.to_string())?;
+        tracing::info!(backup, archive = %snapshot.id, "imported Go e2d backup");
         Ok(())
     }
 }

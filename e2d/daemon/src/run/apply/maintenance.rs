@@ -53,7 +53,7 @@ impl Executor {
         successor: Option<MemberId>,
         world: &World,
     ) -> Outcome {
-        let is_own = world.state.place.is_some_and(|place| place.member == member);
+        let is_own = world.state.place.is_some_and(|membership| membership.member == member);
         // A running snapshot would block the defragmentation, which in turn blocks clients.
         let lock = if is_own { self.snapshot_lock.try_lock().map(Some) } else { Ok(None) };
         let Ok(_lock) = lock else { return Outcome::Failed("a snapshot of this member is in progress".into()) };

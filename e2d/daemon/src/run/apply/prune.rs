@@ -18,14 +18,14 @@ impl Executor {
 
     async fn try_prune(&self, world: &World) -> Result<(), Box<dyn Error + Send + Sync>> {
         let store = self.context.store.as_ref().ok_or("no backup store is configured")?;
-        let place = world.state.place.ok_or("this node is not a cluster member")?;
+        let membership = world.state.place.ok_or("this node is not a cluster member")?;
         let mut pruner = self.pruner.lock().await;
         let contents = pruner.snapshots(store, &self.context.backup_keys).await?;
         // Read the lineage object after the listing: an epoch claimed in the meantime may need backups that appear
         // expired.
         let object = lineage::read(&**store).await?.ok_or("the lineage object is missing")?;
         let (lineage, _) = Lineage::decode(&object.bytes)?;
-        if (lineage.lineage, lineage.claim.nonce) != (place.lineage, place.claim) {
+        if (lineage.lineage, lineage.claim.nonce) != (membership.lineage, membership.claim) {
             return Err("a new epoch has started".into());
         }
         let now = pruner.retention_time(&contents, &lineage, jiff::Timestamp::now(), world.policy.archive_interval);

@@ -31,7 +31,7 @@ impl Executor {
 
     async fn try_restore(&self, source: &Source, launch: &Launch, world: &World) -> Result<(), String> {
         let store: &Arc<dyn Store> = self.context.store.as_ref().ok_or("no backup store is configured")?;
-        let programs = self.context.binaries.restore().await.map_err(|error| chain(&error))?;
+        let binaries = self.context.binaries.restore().await.map_err(|error| chain(&error))?;
         let contents = catalogue::read(store, &self.context.backup_keys).await.map_err(|error| chain(&error))?;
         let listed = contents
             .find(source.archive)
@@ -39,20 +39,15 @@ impl Executor {
         self.check_auth(&**store, &contents, &listed.archive, world).await?;
         let launch = convert::launch(&self.context, launch).map_err(|error| chain(&error))?;
         let database = self.context.state_dir.join(RESTORED_DATABASE);
-        let (keys, archive) = (&self.context.backup_keys, &listed.archive);
-        let backup = Backup {
-            store,
-            keys,
-            snapshot: archive,
-            revision: source.revision,
-            is_verified: listed.verified.is_some(),
-        };
-        let restored = backup.restore(&programs, &launch, &database, source.bump, &self.fetched_bytes).await;
+        let (keys, snapshot) = (&self.context.backup_keys, &listed.archive);
+        let backup =
+            Backup { store, keys, snapshot, revision: source.revision, is_verified: listed.verified.is_some() };
+        let restored = backup.restore(&binaries, &launch, &database, source.bump, &self.fetched_bytes).await;
         match (&restored, world.node()) {
             (Err(RestoreBackupError::Fetch(error)), Some(node)) if error.is_damage() => {
                 let marked = snapshot::mark_damaged(
                     &**store,
-                    archive,
+                    snapshot,
                     error,
                     node,
                     Nonce(rand::random()),

@@ -41,11 +41,11 @@ impl Executor {
 
     async fn try_snapshot(&self, world: &World) -> Result<SnapshotReceipt, String> {
         let store = self.context.store.as_ref().ok_or("no backup store is configured")?;
-        let (place, node) = world.state.place.zip(world.node()).ok_or("this node is not a cluster member")?;
+        let (membership, node) = world.state.place.zip(world.node()).ok_or("this node is not a cluster member")?;
         let client = self.client().await.map_err(|error| chain(&error))?;
-        let (unverified, damaged) = find_unverified(&**store, &self.context.backup_keys, &place).await?;
+        let (unverified, damaged) = find_unverified(&**store, &self.context.backup_keys, &membership).await?;
         let verify_stored = match unverified {
-            Some(archive) => Some((archive.manifest.created_at, self.verify(&**store, &archive, node).await)),
+            Some(snapshot) => Some((snapshot.manifest.created_at, self.verify(&**store, &snapshot, node).await)),
             None => None,
         };
         let status = client.status().await.map_err(|error| chain(&error))?;
@@ -66,11 +66,11 @@ impl Executor {
             return Err(error);
         }
         let statement = SnapshotMetadata {
-            lineage: place.lineage,
-            epoch: place.epoch,
+            lineage: membership.lineage,
+            epoch: membership.epoch,
             nonce: Nonce(rand::random()),
-            cluster_id: place.cluster,
-            member_id: place.member,
+            cluster_id: membership.cluster,
+            member_id: membership.member,
             node_id: node,
             etcd_version: status.version.clone(),
             revision: status.revision,
@@ -79,23 +79,24 @@ impl Executor {
             sealed: false,
             created_at: jiff::Timestamp::now(),
         };
-        let archive = write(&**store, &self.context.backup_keys, &client, &statement).await?;
-        self.verify(&**store, &archive, node).await.map_err(|error| error.to_string())
+        let snapshot = write(&**store, &self.context.backup_keys, &client, &statement).await?;
+        self.verify(&**store, &snapshot, node).await.map_err(|error| error.to_string())
     }
 
     /// Verifies a stored snapshot that a restore would otherwise skip. Damage is recorded in the store.
-    pub(super) async fn verify_stored(&self, archive: SnapshotId, world: &World) -> Outcome {
-        match self.try_verify_stored(archive, world).await {
+    pub(super) async fn verify_stored(&self, snapshot: SnapshotId, world: &World) -> Outcome {
+        match self.try_verify_stored(snapshot, world).await {
             Ok(()) => Outcome::Done,
             Err(error) => Outcome::Failed(error),
         }
     }
 
-    async fn try_verify_stored(&self, archive: SnapshotId, world: &World) -> Result<(), String> {
+    async fn try_verify_stored(&self, snapshot: SnapshotId, world: &World) -> Result<(), String> {
         let store = self.context.store.as_ref().ok_or("no backup store is configured")?;
         let node = world.node().ok_or("this node has no ID yet")?;
         let contents = catalogue::read(store, &self.context.backup_keys).await.map_err(|error| chain(&error))?;
-        let listed = contents.find(archive).ok_or_else(|| format!("snapshot {archive} is not in the backup store"))?;
+        let listed =
+            contents.find(snapshot).ok_or_else(|| format!("snapshot {snapshot} is not in the backup store"))?;
         match self.verify(&**store, &listed.archive, node).await {
             Ok(_) => Ok(()),
             Err(error @ VerifyError::Damaged { .. }) => {
@@ -110,28 +111,28 @@ impl Executor {
     pub(super) async fn verify(
         &self,
         store: &dyn Store,
-        archive: &StoredSnapshot,
+        snapshot: &StoredSnapshot,
         node: NodeId,
     ) -> Result<SnapshotReceipt, VerifyError> {
         let nonce = Nonce(rand::random());
         let check = snapshot::check(
             store,
             &self.context.backup_keys,
-            archive,
+            snapshot,
             &self.context.state_dir,
             node,
             nonce,
             jiff::Timestamp::now(),
         );
         // Allow for the download, plus decompressing and reading at 1 MiB/s.
-        let Manifest { stored, plain, .. } = &archive.manifest;
+        let Manifest { stored, plain, .. } = &snapshot.manifest;
         let timeout = store.patience(stored.size_bytes) + Duration::from_secs(plain.size_bytes >> 20);
         let why = match tokio::time::timeout(timeout, check).await {
-            Ok(Ok(check)) => return to_receipt(archive, check.outcome),
+            Ok(Ok(check)) => return to_receipt(snapshot, check.outcome),
             Ok(Err(error)) => chain(&error),
             Err(_) => format!("verification timed out after {} s", timeout.as_secs()),
         };
-        Err(VerifyError::NotRead { name: archive.name(), why })
+        Err(VerifyError::NotRead { name: snapshot.name(), why })
     }
 }
 
@@ -147,13 +148,13 @@ pub(super) enum VerifyError {
 }
 
 /// Converts a verification result into a receipt or an error.
-fn to_receipt(archive: &StoredSnapshot, outcome: snapshot::Outcome) -> Result<SnapshotReceipt, VerifyError> {
-    let (name, manifest) = (archive.name(), &archive.manifest);
+fn to_receipt(snapshot: &StoredSnapshot, outcome: snapshot::Outcome) -> Result<SnapshotReceipt, VerifyError> {
+    let (name, manifest) = (snapshot.name(), &snapshot.manifest);
     match outcome {
         snapshot::Outcome::Sound(found) => {
             tracing::info!(archive = %name, revision = %found.revision, keys = found.keys, "snapshot verified");
             Ok(SnapshotReceipt {
-                id: archive.id,
+                id: snapshot.id,
                 name: name.to_string(),
                 epoch: manifest.epoch,
                 revision: found.revision,
@@ -171,22 +172,22 @@ fn to_receipt(archive: &StoredSnapshot, outcome: snapshot::Outcome) -> Result<Sn
 async fn find_unverified(
     store: &dyn Store,
     keys: &Keys,
-    place: &Membership,
+    membership: &Membership,
 ) -> Result<(Option<StoredSnapshot>, Vec<DamagedSnapshot>), String> {
-    let found = catalogue::newest(store, keys, place.lineage, place.epoch).await;
+    let found = catalogue::newest(store, keys, membership.lineage, membership.epoch).await;
     let (newest, damaged) = found.map_err(|error| chain(&error))?;
     // Verifying again cannot clear a failed drill, and a final snapshot is not a backup of the running cluster.
     let is_unverified =
         |listed: &ListedSnapshot| listed.verified.is_none() && listed.unread.is_none() && listed.drill.is_none();
     let unverified =
-        newest.filter(is_unverified).map(|listed| listed.archive).filter(|archive| !archive.manifest.sealed);
+        newest.filter(is_unverified).map(|listed| listed.archive).filter(|snapshot| !snapshot.manifest.sealed);
     Ok((unverified, damaged))
 }
 
 /// Returns why the next snapshot must wait, if the last two were damaged.
 fn damage_backoff(damaged: &[DamagedSnapshot], interval: Duration) -> Option<String> {
-    let [DamagedSnapshot { name, archive: Some(archive), reason }, _, ..] = damaged else { return None };
-    let is_recent = !interval.is_zero() && !has_elapsed(archive.manifest.created_at, interval);
+    let [DamagedSnapshot { name, archive: Some(snapshot), reason }, _, ..] = damaged else { return None };
+    let is_recent = !interval.is_zero() && !has_elapsed(snapshot.manifest.created_at, interval);
     let message =
         || format!("{name} is the second damaged snapshot in a row; retrying once per snapshot interval: {reason}");
     is_recent.then(message)
@@ -232,7 +233,7 @@ async fn write_from(
         _ => None,
     };
     match (written, why) {
-        (Some(Ok(archive)), _) => Ok(archive),
+        (Some(Ok(snapshot)), _) => Ok(snapshot),
         (Some(Err(error)), Some(why)) => Err(format!("{}: {why}", chain(&error))),
         (Some(Err(error)), None) => Err(chain(&error)),
         (None, why) => {
@@ -283,9 +284,9 @@ mod tests {
         let hour = Duration::from_hours(1);
         let damaged = |minutes: i64| {
             let manifest = include_bytes!("../../../../backup/tests/data/golden/manifest-v1.json");
-            let mut archive = Manifest::decode(manifest).unwrap();
-            archive.manifest.created_at = jiff::Timestamp::now() - jiff::SignedDuration::from_mins(minutes);
-            DamagedSnapshot { name: archive.name(), archive: Some(Box::new(archive)), reason: "spoilt".to_owned() }
+            let mut snapshot = Manifest::decode(manifest).unwrap();
+            snapshot.manifest.created_at = jiff::Timestamp::now() - jiff::SignedDuration::from_mins(minutes);
+            DamagedSnapshot { name: snapshot.name(), archive: Some(Box::new(snapshot)), reason: "spoilt".to_owned() }
         };
         assert_eq!(damage_backoff(&[damaged(5)], hour), None, "once may be the line's fault");
         assert!(damage_backoff(&[damaged(5), damaged(9)], hour).unwrap().ends_with("spoilt"));

@@ -166,10 +166,10 @@ async fn poll_once(poller: &mut Poller, keyring: &Keyring, ttl: Duration) -> Res
     let Listing { contents, auth: record, .. } = &*poller.listing.insert(listing);
     poller.warnings.log(&poller.reader.store().describe(), contents);
     let seen = snapshots(contents);
-    let counts = |archive: &&SnapshotInfo| {
-        archive.verified && lineage.as_ref().is_some_and(|(lineage, _)| archive.is_usable_for(lineage))
+    let counts = |snapshot: &&SnapshotInfo| {
+        snapshot.verified && lineage.as_ref().is_some_and(|(lineage, _)| snapshot.is_usable_for(lineage))
     };
-    let newest = seen.iter().filter(counts).max_by_key(|archive| (archive.epoch, archive.revision));
+    let newest = seen.iter().filter(counts).max_by_key(|snapshot| (snapshot.epoch, snapshot.revision));
     let newest = newest.and_then(|newest| contents.find(newest.id));
     let verified_at = newest.map(|listed| listed.archive.manifest.created_at);
     let restorable = restorable(contents, lineage.as_ref().map(|(lineage, _)| lineage));
@@ -193,8 +193,8 @@ async fn poll_once(poller: &mut Poller, keyring: &Keyring, ttl: Duration) -> Res
         },
         ..StoreView::default()
     };
-    let left_out = u32::try_from(contents.left_out).unwrap_or(u32::MAX);
-    Ok(StorePoll { view, verified_at, restorable, drilled, omitted_snapshots: left_out, owner_key: signed_with })
+    let omitted = u32::try_from(contents.left_out).unwrap_or(u32::MAX);
+    Ok(StorePoll { view, verified_at, restorable, drilled, omitted_snapshots: omitted, owner_key: signed_with })
 }
 
 /// Lists the backups, and reads the auth record of the stored lineage.

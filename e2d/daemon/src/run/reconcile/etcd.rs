@@ -61,7 +61,7 @@ impl Reconciler {
         if !matches!(self.world.etcd.process, Process::Running { since, .. } if since <= at) {
             return;
         }
-        let claim = self.world.state.place.map(|place| place.claim.to_string());
+        let claim = self.world.state.place.map(|membership| membership.claim.to_string());
         let withheld = poll.unpublished && republish::applies(&self.world);
         let etcd = &mut self.world.etcd;
         let has_data = withheld && poll.status.is_some_and(|status| status.index > 0);

@@ -23,8 +23,8 @@ impl Holds {
     /// Resumes the persisted hold.
     pub(super) fn new(persisted: Option<HoldRequest>, now: Moment) -> Self {
         let mut state = HoldState::default();
-        if let Some(order) = persisted.clone() {
-            state.merge(order, now);
+        if let Some(request) = persisted.clone() {
+            state.merge(request, now);
         }
         Self { state, persisted, failed_at: None }
     }
@@ -37,12 +37,12 @@ impl Holds {
 
 impl Reconciler {
     /// Applies a hold or release received from a peer.
-    pub(super) fn on_peer_hold(&mut self, order: HoldRequest) {
+    pub(super) fn on_peer_hold(&mut self, request: HoldRequest) {
         let now = self.world.now;
-        let seconds = order.millis / 1000;
-        let reason = order.reason.clone();
+        let seconds = request.millis / 1000;
+        let reason = request.reason.clone();
         let before = self.holds.state.hold(now);
-        if !self.holds.state.merge(order, now) {
+        if !self.holds.state.merge(request, now) {
             return;
         }
         if reason.is_empty() && before.is_some() {
@@ -50,8 +50,8 @@ impl Reconciler {
             self.record("operator", "release the hold (received from a peer)".to_owned(), "done".to_owned(), None);
         } else if !reason.is_empty() && seconds > 0 {
             tracing::info!(reason, seconds, "hold placed; automatic actions suspended");
-            let act = format!("hold automatic actions for {seconds} s (received from a peer): {reason}");
-            self.record("operator", act, "done".to_owned(), None);
+            let action = format!("hold automatic actions for {seconds} s (received from a peer): {reason}");
+            self.record("operator", action, "done".to_owned(), None);
         }
     }
 
@@ -90,12 +90,12 @@ impl Reconciler {
         }
     }
 
-    async fn write_hold(&mut self, order: Option<HoldRequest>) -> Result<(), String> {
-        let Some(order) = order else { return Ok(()) };
-        let (state_dir, content) = (self.context.state_dir.clone(), order.clone());
+    async fn write_hold(&mut self, request: Option<HoldRequest>) -> Result<(), String> {
+        let Some(request) = request else { return Ok(()) };
+        let (state_dir, content) = (self.context.state_dir.clone(), request.clone());
         let written = tokio::task::spawn_blocking(move || files::write_hold(&state_dir, &content)).await;
         written.map_err(|error| error.to_string())?.map_err(|error| format!("{}: {error}", self.context.state_dir))?;
-        self.holds.persisted = Some(order);
+        self.holds.persisted = Some(request);
         Ok(())
     }
 }

@@ -68,9 +68,9 @@ impl Reconciler {
         let newly_down = view.peers.iter().filter(|status| status.state == State::Down).filter(was_alive);
         let silences = newly_down.filter_map(|status| Some(now.since(status.last_heard?)));
         let detection = silences.filter(|silence| *silence > GRACEFUL_LEAVE).max();
-        let numbers = self.numbers_mut();
-        numbers.gossip = Some(view.counters.clone());
-        numbers.detection = detection.or(numbers.detection);
+        let stats = self.numbers_mut();
+        stats.gossip = Some(view.counters.clone());
+        stats.detection = detection.or(stats.detection);
     }
 
     /// Counts an action, and measures how long a member replacement took.

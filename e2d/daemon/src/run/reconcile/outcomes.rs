@@ -40,7 +40,7 @@ impl Reconciler {
             }
             (Action::Identify(identity), _) => self.world.on_identity_saved(identity.clone()),
             (Action::Remember(state), _) => self.world.on_state_saved((**state).clone()),
-            (Action::Recall(recall), _) => self.world.on_cluster_state_saved((**recall).clone()),
+            (Action::Recall(saved), _) => self.world.on_cluster_state_saved((**saved).clone()),
             (Action::Interview { start }, _) => self.world.on_startup_check_sent(*start),
             (Action::Start(_), Outcome::Started(gate)) => self.on_etcd_started(*gate),
             (Action::AddLearner { node, .. }, Outcome::Added(member)) => {
@@ -95,6 +95,6 @@ impl Reconciler {
 
     /// Returns whether this node is still in `epoch`. An action can outlast its epoch.
     fn is_current(&self, epoch: Epoch) -> bool {
-        self.world.state.place.is_some_and(|place| place.epoch == epoch)
+        self.world.state.place.is_some_and(|membership| membership.epoch == epoch)
     }
 }

@@ -83,8 +83,9 @@ impl Reconciler {
             self.store_polling.requested += 1;
         }
         let view = world.store_view();
-        let lacks_snapshot =
-            view.zip(world.state.place).is_some_and(|(view, place)| view.verified_snapshots(&place).next().is_none());
+        let lacks_snapshot = view
+            .zip(world.state.place)
+            .is_some_and(|(view, membership)| view.verified_snapshots(&membership).next().is_none());
         let is_current = world
             .stored_lineage()
             .is_some_and(|(stored, _)| Some(stored.nonce) == world.lineage().map(|known| known.nonce));

@@ -32,7 +32,7 @@ impl Reconciler {
     /// Records the database size, and updates the forecast.
     pub(super) fn on_database_size(&mut self, space: DatabaseSize, at: Moment) {
         self.world.etcd.space = Some(Seen { value: space, at });
-        let claim = self.world.state.place.map(|place| place.claim);
+        let claim = self.world.state.place.map(|membership| membership.claim);
         if self.forecast.claim != claim {
             self.forecast = Forecast { claim, ..Forecast::default() };
         }

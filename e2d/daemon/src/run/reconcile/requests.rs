@@ -62,8 +62,8 @@ struct PendingRequest {
     poll_requested_at: Moment,
 }
 
-fn track(order: &Operation) -> Track {
-    match order {
+fn track(operation: &Operation) -> Track {
+    match operation {
         Operation::Save => Track::Backup,
         Operation::Quarantine { .. } => Track::Node,
         _ => Track::Members,
@@ -71,9 +71,9 @@ fn track(order: &Operation) -> Track {
 }
 
 /// Returns whether a request is validated against a poll of the store that started after its arrival.
-fn needs_store(order: &Operation) -> bool {
+fn needs_store(operation: &Operation) -> bool {
     matches!(
-        order,
+        operation,
         Operation::End { .. }
             | Operation::Quarantine { .. }
             | Operation::Resize { .. }
@@ -82,15 +82,15 @@ fn needs_store(order: &Operation) -> bool {
     )
 }
 
-fn denial(refused: &RequestRefusedError) -> RequestError {
-    let denial = match refused {
+fn request_error(refused: &RequestRefusedError) -> RequestError {
+    let error = match refused {
         RequestRefusedError::NoMember(_) => RequestError::NotFound(refused.to_string()),
         RequestRefusedError::NotLeading { leader: None }
         | RequestRefusedError::HeirsAway
         | RequestRefusedError::NotLooked => RequestError::Later(refused.to_string()),
         _ => RequestError::Refused(refused.to_string()),
     };
-    denial.with_reason(refused.code())
+    error.with_reason(refused.code())
 }
 
 /// Describes a request for the decision log.
@@ -163,11 +163,11 @@ impl Reconciler {
                 let answer =
                     validated.map(|evidence| Reply::Removal { removed: false, because: evidence.because().to_owned() });
                 // Dry runs are not recorded in the decision log.
-                let _ = request.answer.send(answer.map_err(|refused| denial(&refused)));
+                let _ = request.answer.send(answer.map_err(|refused| request_error(&refused)));
             }
             _ if self.requests.waiting.len() >= MAX_WAITING => {
-                let denial = RequestError::Later(format!("{MAX_WAITING} requests are already queued; retry later"));
-                self.reply(request, Err(denial.with_reason(Code::TooManyRequests)));
+                let error = RequestError::Later(format!("{MAX_WAITING} requests are already queued; retry later"));
+                self.reply(request, Err(error.with_reason(Code::TooManyRequests)));
             }
             Operation::Remove { .. }
             | Operation::Defragment(_)
@@ -189,7 +189,7 @@ impl Reconciler {
                 return;
             }
             Err(refused) => {
-                self.reply(request, Err(denial(&refused)));
+                self.reply(request, Err(request_error(&refused)));
                 return;
             }
         };
@@ -201,10 +201,10 @@ impl Reconciler {
     }
 
     fn take_over(&mut self, request: Request) {
-        let own = self.world.state.place.filter(|_| self.world.serves()).map(|place| place.member);
+        let own = self.world.state.place.filter(|_| self.world.serves()).map(|membership| membership.member);
         let (Some(successor), Some((member, name))) = (own, operator::leader(&self.world)) else {
-            let denial = RequestError::Refused("this node is not a serving voter; run the command on one".to_owned());
-            return self.reply(request, Err(denial.with_reason(RequestRefusedError::NoHeir.code())));
+            let error = RequestError::Refused("this node is not a serving voter; run the command on one".to_owned());
+            return self.reply(request, Err(error.with_reason(RequestRefusedError::NoHeir.code())));
         };
         if member == successor {
             return self.reply(request, Ok(Reply::Leader { moved: false, member, name }));
@@ -341,7 +341,7 @@ impl Reconciler {
                 let what = format!("epoch {epoch} is live");
                 self.reply(waiting.request, Ok(Reply::Ended { ordered: true, what, seq }));
             }
-            Err(refused) => self.reply(waiting.request, Err(denial(&refused))),
+            Err(refused) => self.reply(waiting.request, Err(request_error(&refused))),
             Ok(action)
                 if matches!(
                     request.order,
@@ -390,7 +390,7 @@ impl Reconciler {
             Ok(Reply::Leader { moved: false, member, .. }) => format!("nothing to do: member {member} is the leader"),
             Ok(Reply::Leader { member, .. }) => format!("done: member {member} is the leader"),
             Ok(_) => "done".to_owned(),
-            Err(denial) => denial.to_string(),
+            Err(error) => error.to_string(),
         };
         let reason = answer.as_ref().err().and_then(RequestError::reason).map(str::to_owned);
         if let Some(reason) = &reason {

@@ -22,17 +22,17 @@ impl Reconciler {
         if check.node != incoming.from.node {
             return;
         }
-        let (reply, recall) = startup_check::answer_request(&self.world, &check);
+        let (reply, saved) = startup_check::answer_request(&self.world, &check);
         // A repeated check is already persisted, so it needs no write.
-        if recall == self.world.recall {
+        if saved == self.world.recall {
             self.gossip.answer(&incoming, &reply).await;
             return;
         }
-        let (state_dir, content) = (self.context.state_dir.clone(), recall.clone());
-        let written = tokio::task::spawn_blocking(move || files::write_recall(&state_dir, &content)).await;
+        let (state_dir, content) = (self.context.state_dir.clone(), saved.clone());
+        let written = tokio::task::spawn_blocking(move || files::write_cluster_state(&state_dir, &content)).await;
         match written {
             Ok(Ok(())) => {
-                self.world.recall = recall;
+                self.world.recall = saved;
                 self.gossip.answer(&incoming, &reply).await;
             }
             Ok(Err(error)) => tracing::warn!(

@@ -42,8 +42,8 @@ impl Reconciler {
                 if (self.metrics.numbers.verified_at, self.metrics.numbers.left_out)
                     != (poll.verified_at, poll.omitted_snapshots)
                 {
-                    let numbers = self.numbers_mut();
-                    (numbers.verified_at, numbers.left_out) = (poll.verified_at, poll.omitted_snapshots);
+                    let stats = self.numbers_mut();
+                    (stats.verified_at, stats.left_out) = (poll.verified_at, poll.omitted_snapshots);
                 }
                 self.numbers_mut().restorable = poll.restorable;
                 if self.metrics.numbers.drilled != poll.drilled {

@@ -1,6 +1,6 @@
 //! Handles requests to change the etcd version.
 
-use super::{POLL_TIMEOUT, PendingRequest, Reconciler, denial};
+use super::{POLL_TIMEOUT, PendingRequest, Reconciler, request_error};
 use crate::admin::request::Reply;
 use e2d_core::base::code::Code;
 use e2d_core::decision::action::Action;
@@ -29,7 +29,7 @@ impl Reconciler {
                 self.enqueue(waiting.request, waiting.since);
             }
             Err(refused) if waited < GRACE && may_clear(&refused) => self.requests.waiting.push_back(waiting),
-            Err(refused) => self.reply(waiting.request, Err(denial(&refused))),
+            Err(refused) => self.reply(waiting.request, Err(request_error(&refused))),
             Ok(action) => {
                 let planned = if let Action::WriteLineage { lineage, .. } = &action { Some(&**lineage) } else { None };
                 let answer = Reply::Upgrade(upgrade::overview(&self.world, planned));
