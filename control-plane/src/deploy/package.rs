@@ -5,14 +5,13 @@
 
 mod elf;
 mod files;
-mod tar;
 
 use crate::code::Code;
 use aws_lc_rs::digest::{Context, SHA256};
 use camino::{Utf8Path, Utf8PathBuf};
 use control_plane_stack::components::Architecture;
 use e2d_terminal::exit::{Exit, Failure};
-use std::io::{self, BufWriter, Read as _, Write};
+use std::io::{self, BufWriter, Read, Write};
 use std::path::PathBuf;
 
 /// The minor version of Debian 12's glibc.
@@ -105,16 +104,28 @@ fn refused(code: Code, message: String, hint: &str) -> Failure {
 
 /// Writes the archive, and returns its checksum and size.
 fn archive(binaries: &[Binary], inner: impl Write) -> io::Result<(String, u64)> {
-    let mut output = HashingWriter { inner, digest: Context::new(&SHA256), size: 0 };
+    let mut builder = tar::Builder::new(HashingWriter { inner, digest: Context::new(&SHA256), size: 0 });
+    let mut append = |path: &str, mode: u32, size: u64, data: &mut dyn Read| {
+        let mut header = tar::Header::new_ustar();
+        header.set_entry_type(tar::EntryType::Regular);
+        header.set_mode(mode);
+        header.set_size(size);
+        header.set_uid(0);
+        header.set_gid(0);
+        // GNU tar warns about a modification time of 0.
+        header.set_mtime(1);
+        builder.append_data(&mut header, path, Read::take(data, size))
+    };
     for Binary { name, path, .. } in binaries {
-        let file = fs_err::File::open(path)?;
-        tar::append(&mut output, &format!("usr/bin/{name}"), 0o755, file.metadata()?.len(), file)?;
+        let mut file = fs_err::File::open(path)?;
+        append(&format!("usr/bin/{name}"), 0o755, file.metadata()?.len(), &mut file)?;
     }
     for (path, text) in files::FILES {
         let mode = if text.starts_with("#!") { 0o755 } else { 0o644 };
-        tar::append(&mut output, path, mode, text.len() as u64, text.as_bytes())?;
+        append(path, mode, text.len() as u64, &mut text.as_bytes())?;
     }
-    tar::finish(&mut output)?;
+    let mut output = builder.into_inner()?;
+    output.flush()?;
     Ok((hex::encode(output.digest.finish()), output.size))
 }
 

@@ -53,6 +53,7 @@ fn check_dependency(from: &str, to: &str, dev: bool) -> Result<(), String> {
                 (from, to),
                 ("e2d/aws", "e2d/backup" | "e2d/aws-http")
                     | ("control-plane/aws", "pki" | "e2d/aws-http")
+                    | ("e2d/ec2", "e2d/aws-http")
                     | ("control-plane/services", "e2d/gossip")
             )
         }
