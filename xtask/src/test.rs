@@ -86,7 +86,7 @@ pub(crate) fn selected(workspace: &Workspace, mut selection: Selection, versions
             }
         }
     }
-    command.args(selection.run_arguments()).env("E2D_TEST_LONG_STORIES", versions.fault_tests.name());
+    command.args(selection.run_arguments()).env("E2D_TEST_LONG_SCENARIOS", versions.fault_tests.name());
     let tally = count(with_environment(workspace, &mut command))?;
     for tests in left_out {
         out::note(&format!("not run: {tests}"));

@@ -76,7 +76,7 @@ impl Laptop {
             setpriv.args(["--inh-caps=+dac_read_search", "--ambient-caps=+dac_read_search"]).arg(binary);
             setpriv
         };
-        local.arg("local").args(arguments).args(["--folder", self.state_dir().0.as_str()]);
+        local.arg("local").args(arguments).args(["--state-dir", self.state_dir().0.as_str()]);
         run_command(&mut local)
     }
 
@@ -91,7 +91,7 @@ impl Laptop {
     /// Starts a control plane and waits until it is ready.
     pub fn up(&self, controllers: u8) -> Result<String> {
         let controllers = controllers.to_string();
-        let bin_flags = self.bin_dirs.iter().flat_map(|dir| ["--programs", dir.as_str()]);
+        let bin_flags = self.bin_dirs.iter().flat_map(|dir| ["--bin-dir", dir.as_str()]);
         self.local(&["up", "--controllers", &controllers].into_iter().chain(bin_flags).collect::<Vec<_>>())
     }
 
@@ -143,7 +143,7 @@ impl Laptop {
 
     /// Sends SIGKILL to the supervisor process of `control-plane local`, and to no other process.
     pub fn kill_supervisor(&self) -> Result<()> {
-        let suffix = format!("local\0tend\0--folder\0{}\0", self.state_dir().0);
+        let suffix = format!("local\0supervise\0--state-dir\0{}\0", self.state_dir().0);
         let pids = find_processes(|line| line.ends_with(&suffix))?;
         send_signal(*pids.first().context("the supervisor is not running")?, Signal::KILL)
     }
@@ -231,7 +231,7 @@ impl Drop for ShutdownGuard {
         if is_running(&StateDir(self.state_dir.clone())).unwrap_or(false) {
             // The test has already failed, so ignore errors.
             let _ =
-                run_command(Command::new(&self.binary).args(["local", "down", "--folder", self.state_dir.as_str()]));
+                run_command(Command::new(&self.binary).args(["local", "down", "--state-dir", self.state_dir.as_str()]));
         }
     }
 }

@@ -15,7 +15,7 @@ const PARTS: &str = "E2D_TEST_PARTS";
 /// The variable that lists the etcd versions for multi-version tests, such as `3.4,3.6`.
 const VERSIONS: &str = "E2D_TEST_ETCD_VERSIONS";
 /// The variable that selects the etcd version for scenarios that take minutes.
-const LONG_SCENARIOS: &str = "E2D_TEST_LONG_STORIES";
+const LONG_SCENARIOS: &str = "E2D_TEST_LONG_SCENARIOS";
 /// The variable for the path of the e2d binary under test.
 const E2D: &str = "E2D_TEST_BIN";
 
@@ -43,7 +43,7 @@ impl EtcdVersion {
         }
     }
 
-    /// Returns the version for scenarios that take minutes: `E2D_TEST_LONG_STORIES`, or else the default.
+    /// Returns the version for scenarios that take minutes: `E2D_TEST_LONG_SCENARIOS`, or else the default.
     pub fn for_long_scenarios() -> Result<Self> {
         std::env::var(LONG_SCENARIOS).map_or(Ok(Self::DEFAULT), |text| text.parse().context(LONG_SCENARIOS))
     }

@@ -22,7 +22,7 @@ pub(crate) const MINORS: [(Part, &str); 3] = [
 
 /// The version to take from conda-forge.
 const PREBUILT: &str = "1.34.3";
-const USAGE: &str = "control-plane local up --programs PATH";
+const USAGE: &str = "control-plane local up --bin-dir PATH";
 
 /// Installs conda-forge's binaries, or else builds the newest minor.
 pub(super) fn install_prebuilt(workspace: &Workspace) -> Result<Installed> {

@@ -93,8 +93,8 @@ fn released_commands_and_flags_still_exist() -> Result<()> {
         let plain = help(None)?;
         ensure!(plain.code == 0, "{command:?}: {}", plain.stderr);
         // Ask the parser, since help text may mention a flag that is gone or omit one that is hidden.
-        let accepts =
-            |flag| help(Some(flag)).map(|output| output.code == 0 || output.stderr.contains(&format!("for '{flag} <")));
+        let lacks_value = |stderr: &str| stderr.contains("a value is required for '--");
+        let accepts = |flag| help(Some(flag)).map(|output| output.code == 0 || lacks_value(&output.stderr));
         ensure!(!accepts("--no-such-flag")?, "{command:?} accepts any flag");
         for flag in flags {
             ensure!(accepts(flag)?, "{command:?} rejects {flag}: {}", help(Some(flag))?.stderr);

@@ -220,7 +220,7 @@ fn a_crash_loop_is_reported_with_its_cause() -> Result<()> {
     let script = r#"cd "$XDG_STATE_HOME"; mkdir broken
         printf '#!/bin/sh\nexec %s --no-such-flag\n' "$(command -v kube-apiserver)" > broken/kube-apiserver
         chmod +x broken/kube-apiserver
-        if control-plane local up --programs broken; then exit 1; fi
+        if control-plane local up --bin-dir broken; then exit 1; fi
         control-plane local down --delete"#;
     let [_, errors] = laptop.shell(script)?;
     let error =

@@ -18,7 +18,7 @@ const TIMEOUT: Duration = Duration::from_mins(1);
 const RUNBOOK: &str = include_str!("../../../../docs/runbooks/controller-does-not-boot.md");
 const GUIDE: &str = include_str!("../../../../docs/kubernetes/controllers.md");
 const DROP_IN: &str = "/etc/containerd/conf.d/cri.toml";
-const STEPS: [&str; 6] = ["secrets", "certificates", "files", "programs", "rights", "node"];
+const STEPS: [&str; 6] = ["secrets", "certificates", "files", "components", "rbac", "node"];
 pub(crate) const CLUSTERS: &str = "clusters: [{name: real, service_cidr: 10.96.0.0/16, api_port: 6443, fail_cgroup_v1: false, key_type: ecdsa, \
                         docker_registry_cache: 'http://127.0.0.1:5000'}]";
 pub(crate) const CLUSTER_FILE: &str = "/etc/kubernetes/clusters.yaml";
@@ -305,7 +305,7 @@ fn a_failed_boot_reports_its_cause() -> Result<()> {
         1,
         &[
             "ComponentNotReady: waiting for e2d",
-            "ComponentCrashLooping: step programs failed",
+            "ComponentCrashLooping: step components failed",
             "--unit e2d",
             "/usr/bin/e2d",
         ],
@@ -319,7 +319,7 @@ fn a_failed_boot_reports_its_cause() -> Result<()> {
     wait_for(2 * TIMEOUT, "the runbook's commands to show the cause", || {
         let stderr = machine.shell(diagnose, &[])?;
         let reason = [
-            "ComponentCrashLooping: step programs failed",
+            "ComponentCrashLooping: step components failed",
             "--unit kube-apiserver",
             "address already in use",
             "status=1/FAILURE",
@@ -344,7 +344,7 @@ fn a_failed_boot_reports_its_cause() -> Result<()> {
     // Until systemd executes a unit's binary, the main process is a fork of systemd. `boot` must wait for it instead of
     // planning a restart.
     let stderr = machine.shell(PLAN_DURING_SLOW_START, &[("VAULT", SECRET_STORE), ("ADDRESS", &machine.address())])?;
-    ensure!(stderr.contains("rights        nothing") && !stderr.contains("restart "), "{stderr}");
+    ensure!(stderr.contains("rbac          nothing") && !stderr.contains("restart "), "{stderr}");
     machine.passed()
 }
 
