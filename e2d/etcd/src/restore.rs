@@ -43,7 +43,6 @@ pub enum RestoreError {
     /// The launch configuration does not bootstrap a new cluster, which a restore requires.
     #[error("restore requires an initial cluster and a cluster token")]
     NotFounding,
-    /// This member is not one of the initial members.
     #[error("member {name:?} and its peer URLs are not in the initial cluster")]
     NotAFounder { name: String },
     #[error("data directory {data_dir} is not empty; restore does not overwrite existing data")]

@@ -101,7 +101,7 @@ pub(crate) enum MergeResult {
     Duplicate,
     /// A newer item of the same process is already stored.
     Stale,
-    /// The item is from a superseded process, which would have to exceed this bump (generation number).
+    /// The item is from a process that a newer one of the same node has superseded. Holds the newer one's generation.
     Superseded(u32),
     /// A limit is reached, or the item's node has been down for too long.
     Rejected,

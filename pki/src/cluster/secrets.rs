@@ -53,7 +53,6 @@ pub struct ClusterIdentity<'a> {
 /// An error creating, checking or copying the cluster's secrets. Secrets that were already written remain.
 #[derive(Debug, thiserror::Error)]
 pub enum SecretsError {
-    /// The secret store failed.
     #[error(transparent)]
     Vault(#[from] SecretStoreError),
     #[error("secret {name} is not a usable key")]

@@ -317,8 +317,8 @@ struct Keyspace {
     reached: ReachedPages,
 }
 
-/// Scans the `key` bucket and counts the live keys. Prefers the tracker's count unless the tracker overflows, because
-/// that count does not depend on how etcd compacts.
+/// Scans the `key` bucket and counts the live keys. `tracker` counts them by remembering each one, which does not depend
+/// on how etcd compacts. If it exceeds its memory limit, the count comes from the records' version numbers instead.
 fn keyspace<R: Read + Seek>(
     database: &mut Database<R>,
     reached: ReachedPages,

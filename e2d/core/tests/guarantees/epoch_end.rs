@@ -77,7 +77,7 @@ fn late_initial_members(change: impl FnOnce(&mut NodeState)) -> (World, Lineage)
 
 /// Late initial members that never ran do not wait for each other, because they have no data that the snapshot lacks.
 #[test]
-fn late_initial_members_do_not_wait_for_each_other() {
+fn initial_members_that_missed_their_epoch_retire_without_waiting() {
     let (world, live) = late_initial_members(|_| {});
     assert!(retires_id(&world), "{}", plan::plan(&world).report);
     assert!(
