@@ -108,9 +108,7 @@ pub enum Fault {
 pub fn inject(sim: &mut Sim, fault: Fault) {
     sim.note(|| format!("-- {fault:?}"));
     let now = sim.queue.now();
-    if crate::termination::is_failure(sim, &fault) {
-        sim.ledger.last_failure = Some(now);
-    }
+    crate::termination::record_failure(sim, &fault);
     match fault {
         Fault::KillE2d(h) => sim.kill_e2d(h),
         Fault::StartE2d(h) => sim.start_e2d(h),

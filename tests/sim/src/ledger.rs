@@ -78,8 +78,8 @@ pub struct Ledger {
     pub restores: u64,
     /// How many members were removed.
     pub evictions: u64,
-    /// When a process, host or link last failed.
-    pub last_failure: Option<e2d_core::base::time::Moment>,
+    /// When the member on each host last failed. The key `None` stands for any link.
+    pub last_failures: BTreeMap<Option<usize>, Moment>,
     /// The requested sizes and drains.
     pub layouts: crate::invariants::resizing::Layouts,
 }

@@ -7,7 +7,7 @@ use crate::ledger;
 use crate::mutants::Mutant;
 use crate::sim::{Event, Sim};
 use e2d_core::base::quorum;
-use e2d_core::observe::{Gate, Seen};
+use e2d_core::observe::Seen;
 use e2d_core::protocol::lifecycle::{self, Delay};
 use e2d_core::state::lineage::LineageState;
 use rand::RngExt;
@@ -57,7 +57,10 @@ pub(crate) fn drained(sim: &mut Sim, h: usize) {
 /// after their faults end.
 fn check_quorum(sim: &mut Sim, h: usize) {
     let (now, own) = (sim.queue.now(), &sim.hosts[h]);
-    let Some(cluster) = own.volume.data.as_ref().map(|disk| disk.cluster) else { return };
+    // A member with unreadable data cannot vote again, so no quorum depends on it.
+    let Some(cluster) = own.volume.data.as_ref().filter(|_| !own.volume.damaged).map(|disk| disk.cluster) else {
+        return;
+    };
     let Some(voters) = ledger::latest_disk(sim, cluster).map(|disk| disk.applied.voters()) else { return };
     let is_voter = |other: &usize| {
         let disk = sim.hosts[*other].volume.data.as_ref().filter(|_| !sim.hosts[*other].gone);
@@ -66,11 +69,10 @@ fn check_quorum(sim: &mut Sim, h: usize) {
     let others: Vec<usize> = (0..sim.hosts.len()).filter(|other| *other != h).filter(is_voter).collect();
     let has_survivor = others.iter().any(|other| sim.hosts[*other].terminating.is_none());
     let is_early = own.terminating.is_some_and(|at| now.since(at) < WAITS_FOR);
-    let is_open = own.etcd.as_ref().is_some_and(|etcd| etcd.gate == Gate::Open);
     // An epoch that is being paused, recovered or restored has no quorum to keep.
     let lineage = own.process.as_ref().and_then(|process| process.world.lineage());
     let is_live = lineage.is_none_or(|lineage| lineage.state == LineageState::Live);
-    if !is_voter(&h) || !is_open || !is_live || !has_survivor || !is_early || has_recent_failure(sim) {
+    if !is_voter(&h) || !is_live || !has_survivor || !is_early || has_recent_failure(sim, h) {
         return;
     }
     let intact: Vec<usize> = others.into_iter().filter(|other| !has_left(&sim.hosts[*other])).collect();
@@ -86,26 +88,26 @@ fn has_left(host: &Host) -> bool {
     host.terminating.is_some() && host.process.as_ref().is_some_and(|process| process.world.stopping)
 }
 
-/// Returns whether the fault takes down a process, a host or a link that still worked.
-pub(crate) fn is_failure(sim: &Sim, fault: &Fault) -> bool {
+/// Records the time of a fault that takes down a running member, or a link between members.
+pub(crate) fn record_failure(sim: &mut Sim, fault: &Fault) {
     use Fault as F;
-    match *fault {
-        F::KillE2d(h) | F::StopE2d(h) | F::KillEtcd(h) | F::Damage(h) | F::Freeze(h) | F::PowerOff(h) => {
-            sim.hosts[h].up
+    let is_member = |h: usize| sim.hosts[h].volume.data.is_some() && !sim.hosts[h].is_terminated;
+    let failed = match *fault {
+        F::KillE2d(h) | F::StopE2d(h) | F::KillEtcd(h) | F::Damage(h) | F::Freeze(h) | F::PowerOff(h)
+            if is_member(h) && sim.hosts[h].up =>
+        {
+            Some(h)
         }
-        F::Wipe(h) | F::Replace(h) | F::Gone(h) | F::SetBack(h) | F::Clone(_, h) => !sim.hosts[h].is_terminated,
-        F::Cut(..)
-        | F::BlockGossip(_)
-        | F::BlockRaft(_)
-        | F::FreezeLeader(_)
-        | F::DeafLeader
-        | F::MuteLeader
-        | F::StrandLeader(_) => true,
-        _ => false,
-    }
+        F::Wipe(h) | F::Replace(h) | F::Gone(h) | F::SetBack(h) | F::Clone(_, h) if is_member(h) => Some(h),
+        F::Cut(from, to) if is_member(from) && is_member(to) => None,
+        F::BlockGossip(h) | F::BlockRaft(h) if is_member(h) => None,
+        F::FreezeLeader(_) | F::DeafLeader | F::MuteLeader | F::StrandLeader(_) => None,
+        _ => return,
+    };
+    sim.ledger.last_failures.insert(failed, sim.queue.now());
 }
 
-/// Returns whether S4's exception for unnoticed failures applies.
-fn has_recent_failure(sim: &Sim) -> bool {
-    sim.ledger.last_failure.is_some_and(|at| sim.queue.now().since(at) < UNNOTICED)
+/// Returns whether S4's exception applies: a member other than `h`, or a link, has just failed.
+fn has_recent_failure(sim: &Sim, h: usize) -> bool {
+    sim.ledger.last_failures.iter().any(|(failed, at)| *failed != Some(h) && sim.queue.now().since(*at) < UNNOTICED)
 }
