@@ -57,10 +57,9 @@ pub(crate) fn drained(sim: &mut Sim, h: usize) {
 /// after their faults end.
 fn check_quorum(sim: &mut Sim, h: usize) {
     let (now, own) = (sim.queue.now(), &sim.hosts[h]);
-    // A member with unreadable data cannot vote again, so no quorum depends on it.
-    let Some(cluster) = own.volume.data.as_ref().filter(|_| !own.volume.damaged).map(|disk| disk.cluster) else {
-        return;
-    };
+    // No quorum depends on a disk that is unreadable, or that is a rollback or copy on which etcd does not run.
+    let may_vote = !own.volume.damaged && (!own.volume.rolled_back || own.etcd.is_some());
+    let Some(cluster) = own.volume.data.as_ref().filter(|_| may_vote).map(|disk| disk.cluster) else { return };
     let Some(voters) = ledger::latest_disk(sim, cluster).map(|disk| disk.applied.voters()) else { return };
     let is_voter = |other: &usize| {
         let disk = sim.hosts[*other].volume.data.as_ref().filter(|_| !sim.hosts[*other].gone);

@@ -176,11 +176,12 @@ pub fn lacks_snapshot(world: &World) -> bool {
 }
 
 /// Lists what each other voter last announced. One that is down or unreachable may return, and so counts as staying
-/// unless it announced its termination (S20).
+/// unless it announced its termination (S20). A copy of the voter's disk gossips under the same node ID from another
+/// address, and does not speak for it.
 fn departures(world: &World) -> impl Iterator<Item = Departure> {
     health::voters(world).filter(|member| member.node != world.node()).map(|member| {
         let state = member.node.and_then(|node| world.peers.get(&node)?.word.as_ref());
-        state.map_or(Departure::Staying, |state| state.departure)
+        state.filter(|state| state.peer_url == member.peer_url).map_or(Departure::Staying, |state| state.departure)
     })
 }
 

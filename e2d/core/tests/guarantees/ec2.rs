@@ -118,6 +118,18 @@ fn bootstrap_waits_briefly_for_a_node_in_every_zone() {
 }
 
 #[test]
+fn a_terminating_copy_of_a_disk_does_not_speak_for_the_voter() {
+    let live = live();
+    let mut world = leader(&live);
+    world.terminating = Some(Seen { value: MINUTE, at: ago(5) });
+    see_store(&mut world, Some(&live), vec![snapshot(&live, 70, node(1), true)]);
+    let stopping = |n| NodeState { departure: Departure::Stopping, ..member_state(&live, n) };
+    add_peer(&mut world, 2, stopping(2), MINUTE);
+    add_peer(&mut world, 3, NodeState { peer_url: worlds::url(9), ..stopping(3) }, MINUTE);
+    assert_eq!(lifecycle::delay(&world), Some(Delay::Replacement));
+}
+
+#[test]
 fn a_terminating_voter_keeps_quorum_unless_the_group_scales_to_zero() {
     let live = live_lineage(3);
     let mut world = leader(&live);

@@ -84,7 +84,7 @@ proptest! {
             next.merge(published, at(now));
             if let Some(hold) = next.hold(at(now)) {
                 // Each hop can round the remaining time up by less than one `GRANULARITY`, and there are at most five hops.
-                prop_assert!(Duration::from_secs(now) + hold.remaining < span + GRANULARITY * 7);
+                prop_assert!(Duration::from_secs(now) + hold.remaining < span + GRANULARITY * 5);
             }
             state = next;
         }
