@@ -106,9 +106,10 @@ pub fn delay(world: &World) -> Option<Delay> {
     let notice = world.terminating.filter(|notice| world.now.since(notice.at) < notice.value)?;
     let is_voter = |node: NodeId| health::voters(world).any(|member| member.node == Some(node));
     let is_live = world.lineage().is_some_and(|lineage| lineage.state == LineageState::Live);
-    // Quorum can also depend on a voter whose etcd is restarting or cut off.
-    let may_serve_again = is_live && world.state.phase == Phase::Member && world.node().is_some_and(is_voter);
-    if !is_serving_voter(world) && !may_serve_again {
+    // Quorum can also depend on a voter whose etcd is starting, restarting or cut off.
+    let has_member = matches!(world.state.phase, Phase::Founding | Phase::Joining | Phase::Member);
+    let may_serve_later = is_live && has_member && world.node().is_some_and(is_voter);
+    if !is_serving_voter(world) && !may_serve_later {
         return None;
     }
     let elapsed = world.now.since(notice.at);

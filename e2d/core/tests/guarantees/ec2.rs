@@ -12,6 +12,7 @@ use e2d_core::plan::{self, Verdict, stored_members};
 use e2d_core::protocol::cloud::{self, InstanceState, Listing};
 use e2d_core::protocol::lifecycle::{self, Delay, Readiness};
 use e2d_core::state::lineage::LaunchInfo;
+use e2d_core::state::local_state::Phase;
 use e2d_core::state::node_state::{Departure, NodeState};
 use std::time::Duration;
 
@@ -178,6 +179,8 @@ fn a_terminating_voter_waits_for_a_voter_that_is_down() {
     assert_eq!(lifecycle::delay(&world), Some(Delay::Replacement));
     world.etcd.read_at = None;
     assert_eq!(lifecycle::delay(&world), Some(Delay::Replacement), "node 3 cannot regain quorum alone");
+    world.state.phase = Phase::Founding;
+    assert_eq!(lifecycle::delay(&world), Some(Delay::Replacement), "nor can it start the epoch alone");
     let overdue = World { terminating: Some(Seen { value: MINUTE * 10, at: ago(180) }), ..world.clone() };
     assert_eq!(lifecycle::delay(&overdue), None);
     add_peer(&mut world, 3, NodeState { departure: Departure::Stopping, ..member_state(&live, 3) }, MINUTE);
