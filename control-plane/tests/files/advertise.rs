@@ -1,29 +1,25 @@
 //! `control-plane advertise --check` on valid and invalid files.
 
+use crate::workspace::Workspace;
 use control_plane_services::{MAX_SERVICES, PoolKey};
-use std::fs::{self, Permissions};
-use std::os::unix::fs::PermissionsExt as _;
-use std::process::Command;
 
 const HEADER: &str = "seeds: [127.0.0.1]\nkey_file: services/gossip.key\n";
 
 /// Returns the exit code and all output. The file's directory is also a secret store that has only the pool key.
 fn check(config: &str) -> (Option<i32>, String) {
-    let directory = tempfile::tempdir().unwrap();
-    let (key, path) = (PoolKey::derive("test"), |name| directory.path().join(name));
-    fs::create_dir(path("services")).unwrap();
+    let (workspace, key) = (Workspace::new(), PoolKey::derive("test"));
+    fs_err::create_dir(workspace.path("services")).unwrap();
     for (name, text, mode) in [
         ("advertise.yaml", config, 0o644),
         ("services/gossip.key", &key, 0o640),
         ("public.key", &key, 0o644),
         ("password.key", "hunter2!", 0o600),
     ] {
-        fs::write(path(name), text).unwrap();
-        fs::set_permissions(path(name), Permissions::from_mode(mode)).unwrap();
+        e2d_testkit::set_mode(workspace.write(name, text).path(name), mode).unwrap();
     }
-    let mut command = Command::new(env!("CARGO_BIN_EXE_control-plane"));
-    let output = command.args(["advertise", "--check", "--config"]).arg(path("advertise.yaml")).output().unwrap();
-    (output.status.code(), String::from_utf8([output.stdout, output.stderr].concat()).unwrap())
+    // Paths in the file are relative to the file, not to the working directory.
+    let run = workspace.shell("cd /; control-plane advertise --check --config \"$HOME/advertise.yaml\"");
+    (run.code, run.stdout + &run.stderr)
 }
 
 #[track_caller]

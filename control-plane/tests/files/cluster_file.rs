@@ -1,5 +1,6 @@
 //! Parsing, validation and Pulumi conversion of the cluster file.
 
+use crate::workspace::Workspace;
 use camino::Utf8PathBuf;
 use control_plane::cluster::{self, ClusterFile};
 use e2d_pki::cluster::ClusterCa;
@@ -8,9 +9,8 @@ use std::collections::BTreeSet;
 use std::error::Error;
 
 fn read(text: &str) -> Result<ClusterFile, String> {
-    let dir = tempfile::tempdir().unwrap();
-    let path = Utf8PathBuf::try_from(dir.path().join("clusters.yaml")).unwrap();
-    std::fs::write(&path, text).unwrap();
+    let workspace = Workspace::new();
+    let path = Utf8PathBuf::try_from(workspace.write("clusters.yaml", text).path("clusters.yaml")).unwrap();
     cluster::read(&path).map_err(|error| {
         let source = error.source().map(|source| format!(": {source}")).unwrap_or_default();
         format!("{error}{source}").replace(path.as_str(), "clusters.yaml")
@@ -139,7 +139,7 @@ fn long_cluster_names_get_distinct_valid_ca_names() {
 /// S22: each error names the mistake and the valid values.
 #[test]
 fn errors_name_the_mistake_and_the_fix() {
-    let cluster = |lines: &str| format!("clusters:\n- name: prod\n  service_cidr: 10.96.0.0/16\n{lines}");
+    let cluster = |lines: &str| format!("{MINIMAL}{lines}");
     let cases = [
         (String::new(), "clusters"),
         ("clusters: []".into(), "`clusters` is empty"),

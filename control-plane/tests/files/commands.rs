@@ -1,61 +1,57 @@
 //! Whole-process tests of the commands that need no systemd or running cluster.
 
+use crate::workspace::{Run, Workspace};
 use anyhow::{Context, Result, ensure};
-use camino::Utf8Path;
-use e2d_testkit::{LogGate, S3Server, Scratch};
-use std::fs::Permissions;
-use std::os::unix::fs::PermissionsExt as _;
-use std::process::Command;
+use e2d_testkit::{LogGate, S3Server, Scratch, set_mode};
 
-/// Runs `control-plane`, and returns its exit code, standard output and standard error.
-fn control_plane(dir: &Utf8Path, arguments: &str, variables: &[(&str, &str)]) -> Result<(i32, String, String)> {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_control-plane"));
-    let command = command.args(arguments.split(' ')).current_dir(dir).env_clear().envs(variables.iter().copied());
-    let output = command.output()?;
-    let [stdout, stderr] = [output.stdout, output.stderr].map(|text| String::from_utf8_lossy(&text).into_owned());
-    Ok((output.status.code().context("it was killed")?, stdout, stderr))
+const CLUSTERS: &str = "clusters: [{name: prod, service_cidr: 10.96.0.0/16, key_type: ecdsa}]";
+const MACHINE: &str = "{node: n1, address: 10.1.2.3, zone: a, region: here}";
+const BOOT: &str = "boot --file clusters.yaml --machine machine.yaml --root disk";
+
+/// A workspace with the files that [`BOOT`] reads.
+fn controller() -> Workspace {
+    let workspace = Workspace::new();
+    workspace.write("clusters.yaml", CLUSTERS).write("machine.yaml", MACHINE);
+    workspace
 }
 
 /// S22: `config check` reports an invalid file through its exit code, and the output of `config show` is a valid
 /// cluster file.
 #[test]
 fn config_commands_check_and_print_the_cluster_file() -> Result<()> {
-    let scratch = Scratch::new("config")?;
-    let call = |arguments: &str| control_plane(scratch.path(), arguments, &[]);
-    let write = |text: &str| fs_err::write(scratch.path().join("clusters.yaml"), text);
-    write("clusters: [{name: prod, service_cidr: 10.96.0.0/16}]")?;
-    ensure!(call("config check")? == (0, "prod: valid\n".into(), String::new()));
-    let (code, shown, _) = call("config show")?;
-    ensure!(code == 0 && shown.contains("api_port: 443"), "{shown}");
-    write(&shown)?;
-    ensure!(call("config show")?.1 == shown);
-    let schema: serde_json::Value = serde_json::from_str(&call("config schema")?.1)?;
+    let workspace = Workspace::new();
+    workspace.write("clusters.yaml", "clusters: [{name: prod, service_cidr: 10.96.0.0/16}]");
+    let Run { stdout, stderr, .. } = workspace.run("config check", 0);
+    assert_eq!([stdout, stderr], ["prod: valid\n", ""]);
+    let shown = workspace.run("config show", 0).stdout;
+    ensure!(shown.contains("api_port: 443"), "{shown}");
+    ensure!(workspace.write("clusters.yaml", &shown).run("config show", 0).stdout == shown);
+    let schema: serde_json::Value = serde_json::from_str(&workspace.run("config schema", 0).stdout)?;
     ensure!(schema["properties"]["clusters"]["type"] == "array", "{schema}");
     for (command, committed) in [
         ("config schema", include_str!("../../../docs/reference/clusters.schema.json")),
         ("config reference", include_str!("../../../docs/reference/clusters.md")),
         ("generate cli", include_str!("../../../docs/reference/control-plane.md")),
     ] {
-        ensure!(call(command)?.1 == committed, "`{command}` prints something else now: cargo xtask fix");
+        ensure!(
+            workspace.run(command, 0).stdout == committed,
+            "`{command}` prints something else now: cargo xtask fix"
+        );
     }
 
-    write("clusters: [{name: prod, service_cdir: 10.96.0.0/16}]")?;
-    let (code, stdout, stderr) = call("config check")?;
-    ensure!(code == 78 && stdout.is_empty() && stderr.starts_with("error: InvalidClusterFile: "), "{stderr}");
+    workspace.write("clusters.yaml", "clusters: [{name: prod, service_cdir: 10.96.0.0/16}]");
+    let Run { stdout, stderr, .. } = workspace.run("config check", 78);
+    ensure!(stdout.is_empty() && stderr.starts_with("error: InvalidClusterFile: "), "{stderr}");
     ensure!(stderr.contains("did you mean `service_cidr`?"), "{stderr}");
-    scratch.passed(&LogGate::new())
+    Ok(())
 }
 
 /// S22: boot names the invalid setting before it writes anything.
 #[test]
 fn boot_refuses_an_invalid_controller_config() -> Result<()> {
-    const CLUSTERS: &str = "clusters: [{name: prod, service_cidr: 10.96.0.0/16, key_type: ecdsa}]";
-    const MACHINE: &str = "{node: n1, address: 10.1.2.3, zone: a, region: here}";
-    let scratch = Scratch::new("impossible")?;
-    let write = |name: &str, text: &str| fs_err::write(scratch.path().join(name), text);
-    write("clusters.yaml", CLUSTERS)?;
-    ensure!(control_plane(scratch.path(), "secrets vault", &[])?.0 == 0);
-    let keys = fs_err::read_to_string(scratch.path().join("vault/pki/encryption.keys"))?;
+    let workspace = controller();
+    workspace.run("secrets vault", 0);
+    let keys = workspace.read("vault/pki/encryption.keys");
     let good = (CLUSTERS, MACHINE, "10.1.2.3", keys.as_str());
     let invalid = |detail| ["InvalidControllerConfig", detail];
     let cases = [
@@ -79,107 +75,88 @@ fn boot_refuses_an_invalid_controller_config() -> Result<()> {
         (good, ["", ""]),
     ];
     for ((clusters, machine, controllers, keys), [reason, expected]) in cases {
-        write("clusters.yaml", clusters)?;
-        write("machine.yaml", machine)?;
-        write("vault/pki/encryption.keys", keys)?;
-        let boot = "boot --file clusters.yaml --machine machine.yaml --secrets vault --root disk --controllers";
-        let (code, _, stderr) = control_plane(scratch.path(), &format!("{boot} {controllers}"), &[])?;
+        workspace
+            .write("clusters.yaml", clusters)
+            .write("machine.yaml", machine)
+            .write("vault/pki/encryption.keys", keys);
+        let Run { code, stderr, .. } =
+            workspace.shell(&format!("exec control-plane {BOOT} --secrets vault --controllers {controllers}"));
+        let code = code.context("it was killed")?;
         let is_explained = stderr.contains(reason) && stderr.contains(expected);
-        let is_refused = code != 0 && is_explained && !scratch.path().join("disk").exists();
+        let is_refused = code != 0 && is_explained && !workspace.path("disk").exists();
         ensure!(if expected.is_empty() { code == 0 } else { is_refused }, "{expected}: {code}, {stderr}");
     }
-    scratch.passed(&LogGate::new())
+    Ok(())
 }
 
 /// S19: an admin key never ends up in the IAM kubeconfig, which is meant to be shared.
 #[test]
 fn an_iam_kubeconfig_never_contains_an_admin_key() -> Result<()> {
-    let scratch = Scratch::new("everybody")?;
-    let call = |arguments: &str| control_plane(scratch.path(), arguments, &[]);
-    fs_err::write(
-        scratch.path().join("clusters.yaml"),
+    let workspace = Workspace::new();
+    workspace.write(
+"clusters.yaml",
         "clusters: [{name: other, service_cidr: 10.97.0.0/16}, {name: prod, service_cidr: 10.96.0.0/16, key_type: ecdsa}]",
-    )?;
-    let (code, _, stderr) = call("secrets vault")?;
-    ensure!(code == 78 && stderr.contains("ClusterNotSelected") && stderr.contains("--cluster"), "{code}: {stderr}");
-    ensure!(call("secrets vault --cluster prod")?.0 == 0);
+    );
+    let stderr = workspace.run("secrets vault", 78).stderr;
+    ensure!(stderr.contains("ClusterNotSelected") && stderr.contains("--cluster"), "{stderr}");
+    workspace.run("secrets vault --cluster prod", 0);
     let kubeconfig = "kubeconfig --secrets vault --cluster prod --server https://10.1.2.3";
-    let file = scratch.path().join("kubeconfig");
     let key = || -> Result<String> {
-        ensure!(call(kubeconfig)?.0 == 0);
-        let config: serde_json::Value = serde_saphyr::from_str(&fs_err::read_to_string(&file)?)?;
+        workspace.run(kubeconfig, 0);
+        let config: serde_json::Value = serde_saphyr::from_str(&workspace.read("kubeconfig"))?;
         Ok(config["users"][0]["user"]["client-key-data"].as_str().context("there is no key")?.to_owned())
     };
     let first = key()?;
     ensure!(key()? == first, "it did not stay");
     // Any local user may have read the key, so it must be replaced.
-    fs_err::set_permissions(&file, Permissions::from_mode(0o644))?;
+    set_mode(workspace.path("kubeconfig"), 0o644)?;
     ensure!(key()? != first, "it stayed");
-    let (code, _, stderr) = call(&format!("{kubeconfig} --aws"))?;
-    ensure!(code == 1 && stderr.contains("KubeconfigExists"), "{code}: {stderr}");
+    let stderr = workspace.run(&format!("{kubeconfig} --aws"), 1).stderr;
+    ensure!(stderr.contains("KubeconfigExists"), "{stderr}");
     let role = "arn:aws:iam::123456789012:role/admins";
-    ensure!(call(&format!("{kubeconfig} --aws --role {role} --profile work --output new/everybody"))?.0 == 0);
-    let shared = fs_err::read_to_string(scratch.path().join("new/everybody"))?;
+    workspace.run(&format!("{kubeconfig} --aws --role {role} --profile work --output new/everybody"), 0);
+    let shared = workspace.read("new/everybody");
     let exec_args = format!(r#"["token", "-i", "prod", "-r", "{role}"]"#);
     ensure!(!shared.contains("client-key") && shared.contains(&exec_args), "{shared}");
     ensure!(shared.contains(r#"{name: AWS_PROFILE, value: "work"}"#), "{shared}");
-    scratch.passed(&LogGate::new())
+    Ok(())
 }
 
 /// Secrets in Parameter Store are created once, and boot installs them on a controller.
 #[test]
 fn boot_reads_secrets_from_parameter_store_on_moto() -> Result<()> {
-    let scratch = Scratch::new("ssm")?;
+    let (scratch, workspace) = (Scratch::new("ssm")?, controller());
     let moto = S3Server::moto(&scratch)?;
-    let endpoint = moto.endpoint();
-    let variables = [
-        ("AWS_ENDPOINT_URL", endpoint.as_str()),
-        ("AWS_ACCESS_KEY_ID", S3Server::KEY),
-        ("AWS_SECRET_ACCESS_KEY", S3Server::SECRET),
-        ("AWS_REGION", "us-west-2"),
-    ];
-    let call = |arguments: &str| control_plane(scratch.path(), arguments, &variables);
-    let write = |name: &str, text: &str| fs_err::write(scratch.path().join(name), text);
-    write("clusters.yaml", "clusters: [{name: prod, service_cidr: 10.96.0.0/16, key_type: ecdsa}]")?;
-    write("machine.yaml", "{node: n1, address: 10.1.2.3, zone: a, region: here}")?;
-    let boot = "boot --file clusters.yaml --machine machine.yaml --controllers 10.1.2.3 --root disk --secrets";
+    let keys = format!("AWS_ACCESS_KEY_ID={} AWS_SECRET_ACCESS_KEY={}", S3Server::KEY, S3Server::SECRET);
+    let aws = format!("AWS_ENDPOINT_URL={} AWS_REGION=us-west-2 {keys}", moto.endpoint());
+    let run = |arguments: &str, code| workspace.check(&format!("{aws} control-plane {arguments}"), code);
+    let boot = format!("{BOOT} --controllers 10.1.2.3 --secrets ssm:/prod");
 
-    let (code, _, stderr) = call(&format!("{boot} ssm:/prod"))?;
-    ensure!(code == 1 && stderr.contains("SecretNotFound"), "{code}: {stderr}");
-    let (code, stdout, stderr) = call("secrets ssm:/prod")?;
-    ensure!(code == 0 && stdout.contains("pki/ca.key") && stdout.contains("created"), "{code}: {stderr}");
-    ensure!(!call("secrets ssm:/prod")?.1.contains("pki/ca.key"));
-    let (code, _, stderr) = call(&format!("{boot} ssm:/prod"))?;
-    ensure!(code == 0, "{code}: {stderr}");
-    call("secrets copy --from ssm:/prod")?;
+    let stderr = run(&boot, 1).stderr;
+    ensure!(stderr.contains("SecretNotFound"), "{stderr}");
+    let stdout = run("secrets ssm:/prod", 0).stdout;
+    ensure!(stdout.contains("pki/ca.key") && stdout.contains("created"), "{stdout}");
+    ensure!(!run("secrets ssm:/prod", 0).stdout.contains("pki/ca.key"));
+    run(&boot, 0);
+    run("secrets copy --from ssm:/prod", 0);
     for name in ["pki/ca.key", "pki/service_account.key", "pki/encryption.keys"] {
-        let [kept, written] = ["copy", "disk/etc/kubernetes"].map(|dir| scratch.path().join(dir).join(name));
-        ensure!(fs_err::read(kept)? == fs_err::read(written)?, "{name}");
+        let [kept, written] = ["copy", "disk/etc/kubernetes"].map(|dir| workspace.read(&format!("{dir}/{name}")));
+        ensure!(kept == written, "{name}");
     }
     drop(moto);
     scratch.passed(&LogGate::new())
 }
 
 #[test]
-fn an_invalid_pool_key_stops_neither_boot_nor_kubeconfig() -> Result<()> {
-    let scratch = Scratch::new("pool-key")?;
-    let write = |name: &str, text: &str| fs_err::write(scratch.path().join(name), text);
-    let installed = || fs_err::read(scratch.path().join("disk/etc/kubernetes/services/gossip.key"));
-    let run = |arguments: &str| -> Result<String> {
-        let (code, _, errors) = control_plane(scratch.path(), arguments, &[])?;
-        ensure!(code == 0, "{arguments}: {errors}");
-        Ok(errors)
-    };
-    write("clusters.yaml", "clusters: [{name: prod, service_cidr: 10.96.0.0/16, key_type: ecdsa}]")?;
-    write("machine.yaml", "{node: n1, address: 10.1.2.3, zone: a, region: here}")?;
-    let boot = "boot --file clusters.yaml --machine machine.yaml --secrets vault --controllers 10.1.2.3 --root disk";
-    run("secrets vault")?;
-    run(boot)?;
-    let before = installed()?;
-    write("vault/services/gossip.key", "typo")?;
-    let warning = run(boot)?;
-    ensure!(warning.contains("InvalidPoolKey") && !warning.contains("typo"), "{warning}");
-    assert_eq!(installed()?, before);
-    run("kubeconfig --file clusters.yaml --secrets vault --server https://10.1.2.3 --output admin.yaml")?;
-    scratch.passed(&LogGate::new())
+fn an_invalid_pool_key_stops_neither_boot_nor_kubeconfig() {
+    let workspace = controller();
+    let installed = || workspace.read("disk/etc/kubernetes/services/gossip.key");
+    let boot = format!("{BOOT} --secrets vault --controllers 10.1.2.3");
+    workspace.run("secrets vault", 0);
+    workspace.run(&boot, 0);
+    let before = installed();
+    let warning = workspace.write("vault/services/gossip.key", "typo").run(&boot, 0).stderr;
+    assert!(warning.contains("InvalidPoolKey") && !warning.contains("typo"), "{warning}");
+    assert_eq!(installed(), before);
+    workspace.run("kubeconfig --file clusters.yaml --secrets vault --server https://10.1.2.3 --output admin.yaml", 0);
 }

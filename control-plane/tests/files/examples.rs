@@ -74,7 +74,7 @@ fn the_offline_plan_describes_the_file_from_init() {
     }
     assert_eq!(groups(&plan), "3");
 
-    let file = fs_err::read_to_string(workspace.path("clusters.yaml")).unwrap();
+    let file = workspace.read("clusters.yaml");
     workspace.write("clusters.yaml", file.replace("controller_count: 3", "controller_count: 5"));
     assert_eq!(groups(&workspace.run(preview, 0).stdout), "5");
     workspace.write("clusters.yaml", file.replace("subnet_ids: []", "subnet_ids: [subnet-0a]"));

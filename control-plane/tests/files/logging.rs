@@ -1,9 +1,9 @@
 //! The logs of daemons and commands.
 
 use crate::workspace::Workspace;
+use e2d_testkit::{Proxy, ProxyAction};
 use serde_json::{Value, json};
-use std::io::{BufRead as _, BufReader, Write as _};
-use std::net::TcpListener;
+use std::io::{BufRead as _, BufReader};
 use std::process::{Command, Stdio};
 
 /// Logs a warning of the `e2d-aws-http` crate, then exits because there is no kubeconfig.
@@ -28,18 +28,13 @@ fn a_daemon_logs_library_warnings_in_the_configured_format_and_level() {
 /// kube's own warning about a response that it cannot parse quotes the whole body.
 #[test]
 fn api_responses_and_tokens_are_not_logged() {
-    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let server = Proxy::mock().unwrap();
+    server.set_handler(|_| ProxyAction::Respond(200, &[], "hunter2"));
     let kubeconfig = json!({
         "current-context": "test",
         "contexts": [{"name": "test", "context": {"cluster": "test", "user": "test"}}],
-        "clusters": [{"name": "test", "cluster": {"server": format!("http://{}", listener.local_addr().unwrap())}}],
+        "clusters": [{"name": "test", "cluster": {"server": server.endpoint()}}],
         "users": [{"name": "test", "user": {"token": "hunter2"}}],
-    });
-    std::thread::spawn(move || {
-        for mut stream in listener.incoming().flatten() {
-            let _ = BufReader::new(&stream).lines().map_while(Result::ok).find(String::is_empty);
-            let _ = stream.write_all(b"HTTP/1.1 200 OK\r\nContent-Length: 7\r\n\r\nhunter2");
-        }
     });
     let workspace = Workspace::new();
     workspace.write("kubeconfig", kubeconfig.to_string());

@@ -28,6 +28,10 @@ impl Workspace {
         self
     }
 
+    pub(crate) fn read(&self, name: &str) -> String {
+        fs_err::read_to_string(self.path(name)).unwrap()
+    }
+
     /// Runs a shell script with `control-plane` in `PATH`. AWS calls go to a closed loopback port.
     pub(crate) fn shell(&self, script: &str) -> Run {
         let binary = PathBuf::from(env!("CARGO_BIN_EXE_control-plane"));
@@ -43,8 +47,14 @@ impl Workspace {
     /// Runs `control-plane` and checks its exit code.
     #[track_caller]
     pub(crate) fn run(&self, arguments: &str, code: i32) -> Run {
-        let run = self.shell(&format!("control-plane {arguments}"));
-        assert_eq!(run.code, Some(code), "{arguments}: {run:#?}");
+        self.check(&format!("control-plane {arguments}"), code)
+    }
+
+    /// Runs a shell script and checks its exit code.
+    #[track_caller]
+    pub(crate) fn check(&self, script: &str, code: i32) -> Run {
+        let run = self.shell(script);
+        assert_eq!(run.code, Some(code), "{script}: {run:#?}");
         run
     }
 }

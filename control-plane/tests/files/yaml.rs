@@ -57,9 +57,8 @@ fn indent(text: &str, spaces: usize) -> String {
 /// Runs a script whose output is a stream of Kubernetes objects in YAML, and returns kubectl's reading of them.
 fn through_kubectl(workspace: &Workspace, script: &str) -> Vec<Value> {
     let kubectl = Parts::locate().unwrap().kubernetes().unwrap().join("kubectl");
-    let run =
-        workspace.shell(&format!("({script}) > objects.yaml; {kubectl} annotate --local -f objects.yaml a=b -o json"));
-    assert_eq!(run.code, Some(0), "{}", run.stderr);
+    let run = workspace
+        .check(&format!("({script}) > objects.yaml; {kubectl} annotate --local -f objects.yaml a=b -o json"), 0);
     serde_json::Deserializer::from_str(&run.stdout).into_iter().map(Result::unwrap).collect()
 }
 

@@ -1,7 +1,7 @@
 //! Runs etcd, kube-apiserver and the role aggregation controller in the current network namespace.
 
 use crate::project::Project;
-use e2d_testkit::{EtcdVersion, Parts, Process, Scratch, wait_for};
+use e2d_testkit::{EtcdVersion, Parts, Process, Scratch, run_command, wait_for};
 use kube::config::{KubeConfigOptions, Kubeconfig};
 use kube::{Client, Config};
 use serde_json::{Value, json};
@@ -92,8 +92,6 @@ impl Server {
     /// Runs kubectl or helm and returns its standard output.
     #[track_caller]
     pub(super) fn run(&self, binary: &str, arguments: &str) -> String {
-        let output = self.project.tool(binary, arguments).output().unwrap();
-        assert!(output.status.success(), "{binary} {arguments}: {}", String::from_utf8_lossy(&output.stderr));
-        String::from_utf8(output.stdout).unwrap()
+        run_command(&mut self.project.tool(binary, arguments)).unwrap()
     }
 }

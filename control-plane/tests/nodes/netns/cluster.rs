@@ -1,8 +1,8 @@
 //! etcd and kube-apiserver with boot's RBAC, and the requests of a kubelet.
 
 use crate::ec2::instance_id;
-use anyhow::{Result, ensure};
-use e2d_testkit::{EtcdVersion, Parts, Process, Scratch, wait_for};
+use anyhow::Result;
+use e2d_testkit::{EtcdVersion, Parts, Process, Scratch, run_command, wait_for};
 use k8s_openapi::ByteString;
 use rcgen::{CertificateParams, DistinguishedName, DnType, KeyPair};
 use serde_json::{Value, json};
@@ -70,9 +70,7 @@ impl<'a> Cluster<'a> {
     }
 
     pub(super) fn run(&self, binary: impl AsRef<OsStr>, arguments: &str) -> Result<String> {
-        let output = self.command(binary, arguments).output()?;
-        ensure!(output.status.success(), "{arguments}: {}", String::from_utf8_lossy(&output.stderr));
-        Ok(String::from_utf8(output.stdout)?.trim().into())
+        Ok(run_command(&mut self.command(binary, arguments))?.trim().into())
     }
 
     pub(super) fn kubectl(&self, arguments: &str) -> Result<String> {

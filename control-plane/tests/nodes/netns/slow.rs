@@ -5,7 +5,7 @@ mod dns;
 use super::cluster::{Cluster, TIMEOUT, as_node};
 use crate::ec2::{Ec2, instance_id};
 use anyhow::{Result, ensure};
-use e2d_testkit::{LogGate, Network, Process, Scratch, wait_for};
+use e2d_testkit::{LogGate, Network, Process, Scratch, wait_for, wait_until};
 
 const HOLDER: &str = "--namespace kube-system get lease node-controller --output jsonpath={.spec.holderIdentity}";
 
@@ -103,10 +103,7 @@ fn only_terminated_instances_lose_their_nodes(cluster: &Cluster<'_>, ec2: &Ec2, 
     }
     wait_for_log(leader, "deleted Node terminated")?;
     let query = format!("-n kube-system get configmap node-controller --output jsonpath={{.data.{}}}", instance_id(21));
-    wait_for(TIMEOUT, "the instance history", || {
-        ensure!(cluster.kubectl(&query)? == "123456789012/us-west-2");
-        Ok(())
-    })?;
+    wait_until(TIMEOUT, "the instance history", || Ok(cluster.kubectl(&query)? == "123456789012/us-west-2"))?;
     let names = cluster.kubectl("get nodes --output jsonpath={.items[*].metadata.name}")?;
     assert_eq!(names, "c1 k8s-controllers-1 never-listed shutting-down stopped w1");
     Ok(())
@@ -125,8 +122,7 @@ fn the_standby_replaces_a_frozen_leader(
     wait_for_log(&leader, "lost Lease")?;
     // Only the holder releases the Lease when it stops.
     for (process, holder) in [(&mut leader, "c2"), (&mut standby, "")] {
-        process.terminate()?;
-        assert!(process.wait(TIMEOUT)?.success());
+        assert!(process.stop(TIMEOUT)?.success());
         assert_eq!(cluster.kubectl(HOLDER)?, holder);
     }
     Ok(())
