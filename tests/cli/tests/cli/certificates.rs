@@ -1,6 +1,7 @@
 //! `e2d pki`: CA creation, issuance, renewal, verification and secrets backups.
 
-use crate::scratch;
+use crate::{assert_error, scratch};
+use e2d_testkit::{set_mode, write_private};
 use e2d_tests_cli::{CommandOutput, Run};
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
@@ -10,6 +11,19 @@ fn pki(dir: &Path, arguments: &[&str]) -> CommandOutput {
     Run::new(dir, ["pki"].iter().chain(arguments)).output()
 }
 
+/// Returns a temporary directory that has a CA.
+fn with_ca() -> tempfile::TempDir {
+    let dir = scratch();
+    assert_eq!(pki(dir.path(), &["init", "--key-type", "ecdsa"]).code, 0);
+    dir
+}
+
+/// Checks that the command succeeded, and that `count` files have this result.
+#[track_caller]
+fn assert_results(output: &CommandOutput, result: &str, count: usize) {
+    assert_eq!((output.code, output.stdout.matches(result).count()), (0, count), "{output:#?}");
+}
+
 #[test]
 fn init_and_gencerts_create_a_ca_and_certificates() {
     let dir = scratch();
@@ -17,17 +31,8 @@ fn init_and_gencerts_create_a_ca_and_certificates() {
     let init = pki(path, &["init", "--key-type", "ecdsa"]);
     assert_eq!((init.code, init.stderr.as_str()), (0, ""));
     assert_eq!(init.stdout, "FILE    RESULT\nca.key  created\nca.crt  created\n");
-    let gencerts = [
-        "gencerts",
-        "--hosts",
-        "10.0.0.1,node.example.com",
-        "--output-dir",
-        "out",
-        "--key-type",
-        "ecdsa",
-        "--client-role",
-        "read",
-    ];
+    let line = "gencerts --hosts 10.0.0.1,node.example.com --output-dir out --key-type ecdsa --client-role read";
+    let gencerts: Vec<&str> = line.split(' ').collect();
     let made = pki(path, &gencerts);
     assert_eq!((made.code, made.stderr.as_str()), (0, ""));
     assert_eq!(made.stdout.matches("  issued  ").count(), 3, "{}", made.stdout);
@@ -37,8 +42,7 @@ fn init_and_gencerts_create_a_ca_and_certificates() {
         assert_eq!((permissions("key"), permissions("crt")), (0o600, 0o644), "{stem}");
     }
     // `gencerts` is idempotent.
-    let again = pki(path, &gencerts);
-    assert_eq!((again.code, again.stdout.matches(" kept ").count()), (0, 3), "{again:#?}");
+    assert_results(&pki(path, &gencerts), " kept ", 3);
 
     let inspected = pki(path, &["inspect", "--output", "json"]);
     assert_eq!((inspected.code, inspected.stderr.as_str()), (0, ""));
@@ -58,25 +62,17 @@ fn init_and_gencerts_create_a_ca_and_certificates() {
 /// Without the CA key, `renew` skips the certificates instead, because it could not issue any.
 #[test]
 fn renew_keeps_certificates_that_are_not_due() {
-    let dir = scratch();
+    let dir = with_ca();
     let path = dir.path();
-    assert_eq!(pki(path, &["init", "--key-type", "ecdsa"]).code, 0);
     assert_eq!(pki(path, &["gencerts", "--hosts", "10.0.0.1", "--key-type", "ecdsa"]).code, 0);
-    let kept = pki(path, &["renew"]);
-    assert_eq!((kept.code, kept.stdout.matches("  kept  ").count()), (0, 3), "{kept:#?}");
+    assert_results(&pki(path, &["renew"]), "  kept  ", 3);
     fs::remove_file(path.join("ca.key")).unwrap();
-    let without_ca_key = pki(path, &["renew"]);
-    assert_eq!(
-        (without_ca_key.code, without_ca_key.stdout.matches("  skipped  ").count()),
-        (0, 3),
-        "{without_ca_key:#?}"
-    );
+    assert_results(&pki(path, &["renew"]), "  skipped  ", 3);
 }
 
 #[test]
 fn init_never_overwrites_a_ca() {
-    let dir = scratch();
-    assert_eq!(pki(dir.path(), &["init", "--key-type", "ecdsa"]).code, 0);
+    let dir = with_ca();
     let before = fs::read(dir.path().join("ca.key")).unwrap();
     let again = pki(dir.path(), &["init", "--key-type", "ecdsa"]);
     assert_eq!((again.code, again.stdout.as_str()), (1, ""));
@@ -98,15 +94,13 @@ fn gencerts_requires_a_ca_and_valid_hosts() {
 /// another.
 #[test]
 fn issue_creates_custom_client_and_server_certificates() {
-    let dir = scratch();
+    let dir = with_ca();
     let path = dir.path();
-    assert_eq!(pki(path, &["init", "--key-type", "ecdsa"]).code, 0);
     let issue = |more: &[&str]| pki(path, &[&["issue", "--key-type", "ecdsa"], more].concat());
     let client = ["monitoring", "--common-name", "prometheus", "--organization", "operators"];
     let server = ["gateway", "--common-name", "gateway", "--hosts", "10.0.0.1", "--client"];
     for arguments in [&client[..], &server[..]] {
-        let made = issue(arguments);
-        assert_eq!((made.code, made.stdout.matches("  issued  ").count()), (0, 1), "{made:#?}");
+        assert_results(&issue(arguments), "  issued  ", 1);
         assert_eq!(issue(arguments).stdout.matches("  kept  ").count(), 1);
     }
     let inspected = pki(path, &["inspect"]).stdout;
@@ -123,9 +117,8 @@ fn issue_creates_custom_client_and_server_certificates() {
 /// S22: no certificate name makes `issue` overwrite an irreplaceable key.
 #[test]
 fn issue_never_overwrites_an_unrelated_key() {
-    let dir = scratch();
+    let dir = with_ca();
     let path = dir.path();
-    assert_eq!(pki(path, &["init", "--key-type", "ecdsa"]).code, 0);
     fs::write(path.join("backup.key"), "ABEiM0RVZneImaq7zN3u/wARIjNEVWZ3iJmqu8zd7v8=\n").unwrap();
     fs::create_dir(path.join("out")).unwrap();
     // A key of another algorithm, and a world-readable token signing key with no certificate.
@@ -133,7 +126,7 @@ fn issue_never_overwrites_an_unrelated_key() {
     assert_eq!(pki(path, &["issue", "signer", "--common-name", "x", "--key-type", "ecdsa"]).code, 0);
     fs::remove_file(path.join("signer.crt")).unwrap();
     for (name, mode) in [("other.key", 0o600), ("signer.key", 0o644)] {
-        fs::set_permissions(path.join(name), fs::Permissions::from_mode(mode)).unwrap();
+        set_mode(path.join(name), mode).unwrap();
     }
     let text = |name: &str| fs::read(path.join(name)).unwrap();
     let before = ["ca.key", "ca.crt", "backup.key", "other.key", "signer.key"].map(text);
@@ -156,12 +149,10 @@ const ED25519: &str = "-----BEGIN PRIVATE KEY-----\nMC4CAQAwBQYDK2VwBCIEINTuctv5
 /// An omitted `--client-role` keeps its earlier value, and a reissue reports what changed.
 #[test]
 fn gencerts_keeps_omitted_settings_and_reports_changes() {
-    let dir = scratch();
+    let dir = with_ca();
     let gencerts = |more: &[&str]| pki(dir.path(), &[&["gencerts", "--key-type", "ecdsa"], more].concat());
-    assert_eq!(pki(dir.path(), &["init", "--key-type", "ecdsa"]).code, 0);
     assert_eq!(gencerts(&["--hosts", "10.0.0.1", "--client-role", "operate"]).code, 0);
-    let again = gencerts(&["--hosts", "10.0.0.1"]);
-    assert_eq!((again.code, again.stdout.matches("  kept  ").count()), (0, 3), "{again:#?}");
+    assert_results(&gencerts(&["--hosts", "10.0.0.1"]), "  kept  ", 3);
     let moved = gencerts(&["--hosts", "10.0.0.2"]);
     assert_eq!((moved.code, moved.rows().matches("previous certificate: SANs changed").count()), (0, 2), "{moved:#?}");
 }
@@ -224,8 +215,7 @@ fn secrets_are_backed_up_encrypted_and_restored() {
     for (name, half) in
         [("backup.key", "00112233445566778899aabbccddeeff"), ("other.key", "0123456789abcdeffedcba9876543210")]
     {
-        fs::write(path.join(name), half.repeat(2)).unwrap();
-        fs::set_permissions(path.join(name), fs::Permissions::from_mode(0o600)).unwrap();
+        write_private(path.join(name), half.repeat(2)).unwrap();
     }
     let store = format!("file://{}/store/", path.to_str().unwrap());
     let secrets = |command: &str, dir: &str, more: &[&str]| {
@@ -240,13 +230,12 @@ fn secrets_are_backed_up_encrypted_and_restored() {
     assert!(secrets("backup", "here", &key).stdout.ends_with("is up to date\n"));
 
     let other = secrets("restore", "there", &["--snapshot-key-file", "other.key"]);
-    assert!(other.failed(1, "SecretsUnreadable") && other.stderr.contains("master key file-"), "{other:#?}");
+    assert_error(&other, 1, "SecretsUnreadable", "master key file-");
     let rewrapped =
         Run::new(path, ["snapshot", "rewrap", "--snapshot-url", &store, "--snapshot-key-file", "other.key,backup.key"])
             .output();
     assert!(rewrapped.code == 0 && rewrapped.stdout.starts_with("1 keys wrapped"), "{rewrapped:#?}");
-    let restored = secrets("restore", "there", &["--snapshot-key-file", "other.key"]);
-    assert_eq!((restored.code, restored.stdout.matches("  written").count()), (0, names.len()), "{restored:#?}");
+    assert_results(&secrets("restore", "there", &["--snapshot-key-file", "other.key"]), "  written", names.len());
     for name in names {
         let file = path.join("there").join(name);
         assert_eq!(fs::read_to_string(&file).unwrap(), text(name));
@@ -257,10 +246,7 @@ fn secrets_are_backed_up_encrypted_and_restored() {
             "{name}"
         );
     }
-    assert_eq!(
-        secrets("restore", "there", &["--snapshot-key-file", "other.key"]).stdout.matches("  kept").count(),
-        names.len()
-    );
+    assert_results(&secrets("restore", "there", &["--snapshot-key-file", "other.key"]), "  kept", names.len());
     // A certificate that differs from the backed-up one must not be paired with the backed-up key.
     let create_ca = |name: &str| {
         let files = ["crt", "key"].map(|extension| format!("{name}.{extension}"));
@@ -274,10 +260,7 @@ fn secrets_are_backed_up_encrypted_and_restored() {
     assert_eq!(secrets("backup", "here", &key).code, 0);
     fs::remove_file(path.join("there/pki/ca.key")).unwrap();
     let mismatch = secrets("restore", "there", &key);
-    assert!(
-        mismatch.failed(1, "SecretsMismatch") && mismatch.stderr.contains("pki/ca.key does not match pki/ca.crt"),
-        "{mismatch:#?}"
-    );
+    assert_error(&mismatch, 1, "SecretsMismatch", "pki/ca.key does not match pki/ca.crt");
     assert!(!path.join("there/pki/ca.key").exists());
     for entry in fs::read_dir(path.join("store/secrets")).unwrap() {
         let bytes = fs::read(entry.unwrap().path()).unwrap();

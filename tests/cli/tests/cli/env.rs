@@ -1,6 +1,6 @@
 //! `e2d env` without a daemon.
 
-use crate::scratch;
+use crate::{assert_error, scratch};
 use e2d_tests_cli::Run;
 use std::fs;
 
@@ -50,11 +50,11 @@ fn env_prints_nothing_to_stdout_on_error() {
     let dir = scratch();
     let output = Run::new(dir.path(), ["env"]).env("E2D_CA_CERT", "ca.crt").output();
     assert_eq!((output.code, output.stdout.as_str()), (78, ""));
-    assert!(output.failed(78, "ClientCertificateMissing"), "{output:#?}");
-    assert!(output.stderr.contains("server-cert") && output.stderr.contains("hint: "), "{output:#?}");
+    assert_error(&output, 78, "ClientCertificateMissing", "server-cert");
+    assert!(output.stderr.contains("hint: "), "{output:#?}");
     fs::create_dir_all(dir.path().join("data/e2d")).unwrap();
     fs::write(dir.path().join("data/e2d/seen"), "{\"format\":9}").unwrap();
     let output = Run::new(dir.path(), ["env"]).output();
     assert_eq!((output.code, output.stdout.as_str()), (78, ""));
-    assert!(output.failed(78, "StateFileUnreadable") && output.stderr.contains("data/e2d/seen"), "{output:#?}");
+    assert_error(&output, 78, "StateFileUnreadable", "data/e2d/seen");
 }

@@ -27,6 +27,12 @@ fn scratch() -> tempfile::TempDir {
     tempfile::tempdir().unwrap()
 }
 
+/// Checks the exit code and the reason code, and that stderr contains `expected`.
+#[track_caller]
+fn assert_error(output: &CommandOutput, code: i32, reason: &str, expected: &str) {
+    assert!(output.failed(code, reason) && output.stderr.contains(expected), "{output:#?}");
+}
+
 /// Returns every configuration key, as listed by `e2d generate keys`.
 fn keys() -> Vec<serde_json::Value> {
     let output = e2d(&["generate", "keys"]);

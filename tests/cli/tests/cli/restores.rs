@@ -1,8 +1,7 @@
 //! `e2d restore` without a daemon. The `netns` tests check that etcd serves the restored data.
 
-use crate::scratch;
+use crate::assert_error;
 use crate::store_fixture::{LINEAGE, StoreFixture, short_id};
-use camino::Utf8PathBuf;
 use e2d_core::base::id::{Digest, Epoch, LineageId, MemberId, NodeId, Nonce, Revision, SnapshotId};
 use e2d_core::state::layout::Layout;
 use e2d_core::state::lineage::{Claim, ClaimKind, FORMAT, InitialMember, Lineage, LineageState, Source, StoredMember};
@@ -11,15 +10,10 @@ use e2d_tests_cli::{CommandOutput, Run};
 use serde_json::Value;
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
-use std::path::Path;
 
-fn etcd_bin_dir() -> Utf8PathBuf {
-    Parts::locate().unwrap().etcd(EtcdVersion::DEFAULT).unwrap()
-}
-
-fn restore(base: &Path, store: &StoreFixture, arguments: &[&str]) -> CommandOutput {
-    let run = Run::new(base, ["restore"].iter().chain(arguments)).env("E2D_SNAPSHOT_URL", store.url());
-    run.env("E2D_ETCD_BIN_DIR", etcd_bin_dir()).output()
+fn restore(store: &StoreFixture, arguments: &[&str]) -> CommandOutput {
+    let run = Run::new(store.base(), ["restore"].iter().chain(arguments)).env("E2D_SNAPSHOT_URL", store.url());
+    run.env("E2D_ETCD_BIN_DIR", Parts::locate().unwrap().etcd(EtcdVersion::DEFAULT).unwrap()).output()
 }
 
 fn json(output: &CommandOutput) -> Value {
@@ -29,13 +23,12 @@ fn json(output: &CommandOutput) -> Value {
 /// The plan is printed with or without `--dry-run`.
 #[test]
 fn nothing_is_restored_without_yes() {
-    let dir = scratch();
-    let store = StoreFixture::new(dir.path());
+    let store = StoreFixture::new();
     let snapshot = store.write_verified(1, 1);
-    let into = dir.path().join("into");
-    let output = restore(dir.path(), &store, &["--into", "into"]);
+    let into = store.base().join("into");
+    let output = restore(&store, &["--into", "into"]);
     assert!(output.failed(1, "ConfirmationRequired"), "{output:#?}");
-    let dry = restore(dir.path(), &store, &["--into", "into", "--dry-run"]);
+    let dry = restore(&store, &["--into", "into", "--dry-run"]);
     assert_eq!((dry.code, dry.stderr.as_str(), &dry.stdout), (0, "", &output.stdout), "{dry:#?}");
     assert!(dry.stdout.contains(&snapshot.id.to_string()) && dry.stdout.contains("1000000014"), "{dry:#?}");
     assert!(dry.stdout.contains("does not exist"), "{dry:#?}");
@@ -45,30 +38,28 @@ fn nothing_is_restored_without_yes() {
 /// S6: a non-empty destination keeps its contents and its mode.
 #[test]
 fn restore_refuses_a_non_empty_directory() {
-    let dir = scratch();
-    let store = StoreFixture::new(dir.path());
+    let store = StoreFixture::new();
     store.write_verified(1, 1);
-    let into = dir.path().join("into");
+    let into = store.base().join("into");
     fs::create_dir(&into).unwrap();
     fs::set_permissions(&into, fs::Permissions::from_mode(0o755)).unwrap();
     fs::write(into.join("mine"), "mine").unwrap();
-    let output = restore(dir.path(), &store, &["--into", "into", "--yes"]);
-    assert!(output.failed(1, "DestinationExists") && output.stderr.contains("contains mine"), "{output:#?}");
+    let output = restore(&store, &["--into", "into", "--yes"]);
+    assert_error(&output, 1, "DestinationExists", "contains mine");
     assert_eq!(fs::read_dir(&into).unwrap().count(), 1);
     assert_eq!(fs::metadata(&into).unwrap().permissions().mode() & 0o777, 0o755, "the permissions were changed");
-    let output = restore(dir.path(), &store, &["--into", "into/mine", "--yes"]);
-    assert!(output.failed(1, "RestoreFailed") && output.stderr.contains("cannot read directory"), "{output:#?}");
+    let output = restore(&store, &["--into", "into/mine", "--yes"]);
+    assert_error(&output, 1, "RestoreFailed", "cannot read directory");
 }
 
 /// S9: a restore uses the requested snapshot, bumps its revision, and creates the directory with mode 0700.
 #[test]
 fn restore_into_a_directory_uses_the_requested_snapshot() {
-    let dir = scratch();
-    let store = StoreFixture::new(dir.path());
+    let store = StoreFixture::new();
     let older = store.write_verified(1, 1);
     let newer = store.write_verified(2, 2);
     let id = |arguments: &[&str]| {
-        let output = restore(dir.path(), &store, &[arguments, &["--dry-run", "--output", "json"]].concat());
+        let output = restore(&store, &[arguments, &["--dry-run", "--output", "json"]].concat());
         assert_eq!(output.code, 0, "{output:#?}");
         json(&output)
     };
@@ -79,10 +70,10 @@ fn restore_into_a_directory_uses_the_requested_snapshot() {
     assert_eq!(rollback["archive"], older.id.to_string());
     assert!(rollback["lost"].to_string().contains(&newer.id.to_string()), "what is newer is lost: {rollback:#}");
 
-    let output = restore(dir.path(), &store, &["--into", "deep/a", "--yes", "--output", "json"]);
+    let output = restore(&store, &["--into", "deep/a", "--yes", "--output", "json"]);
     assert_eq!((output.code, output.stderr.as_str()), (0, ""), "{output:#?}");
     assert_eq!(json(&output)["done"], true);
-    let into = dir.path().join("deep/a");
+    let into = store.base().join("deep/a");
     assert_eq!(fs::metadata(&into).unwrap().permissions().mode() & 0o777, 0o700);
     let names: Vec<_> = fs::read_dir(&into).unwrap().map(|entry| entry.unwrap().file_name()).collect();
     assert_eq!(names, ["member"], "a copy of the database, or a scratch directory, was left");
@@ -91,8 +82,7 @@ fn restore_into_a_directory_uses_the_requested_snapshot() {
 /// Each failure is reported with its reason, and leaves no destination directory.
 #[test]
 fn restore_fails_cleanly_without_a_usable_snapshot() {
-    let dir = scratch();
-    let store = StoreFixture::new(dir.path());
+    let store = StoreFixture::new();
     let snapshot = store.write_verified(1, 1);
     for (arguments, reason, expected) in [
         (&["--revision", "13"][..], "RestorePointUnavailable", "before revision 13"),
@@ -100,16 +90,16 @@ fn restore_fails_cleanly_without_a_usable_snapshot() {
         (&["--at", "2999-01-01T00:00:00Z"], "RestorePointUnavailable", "in the future"),
         (&["000000"], "SnapshotNotFound", "begins with 000000"),
     ] {
-        let output = restore(dir.path(), &store, &[arguments, &["--into", "a", "--yes"]].concat());
+        let output = restore(&store, &[arguments, &["--into", "a", "--yes"]].concat());
         assert!(output.failed(1, reason) && output.stdout.is_empty(), "{output:#?}");
         assert!(output.stderr.contains(expected) && output.stderr.contains("hint: "), "{output:#?}");
     }
     // Corruption after the verification is detected before etcd could start on the data.
     store.corrupt(&snapshot);
-    let output = restore(dir.path(), &store, &["--into", "a", "--yes"]);
-    assert!(output.failed(1, "RestoreFailed") && output.stderr.contains("failed to download"), "{output:#?}");
-    assert!(!dir.path().join("a").exists(), "something was left behind");
-    let none = Run::new(dir.path(), ["restore", "--into", "a", "--yes"]);
+    let output = restore(&store, &["--into", "a", "--yes"]);
+    assert_error(&output, 1, "RestoreFailed", "failed to download");
+    assert!(!store.base().join("a").exists(), "something was left behind");
+    let none = Run::new(store.base(), ["restore", "--into", "a", "--yes"]);
     let none = none.env("E2D_SNAPSHOT_URL", store.url()).env("PATH", "/nowhere").output();
     assert!(none.failed(78, "RestoreToolUnavailable"), "{none:#?}");
 }
@@ -157,19 +147,18 @@ pub(crate) fn lineage(state: LineageState) -> Lineage {
 /// S3: a point-in-time restore finds data that the cluster has since discarded by restoring to an earlier revision.
 #[test]
 fn point_in_time_restore_reaches_a_fenced_epoch() {
-    let dir = scratch();
-    let store = StoreFixture::new(dir.path());
+    let store = StoreFixture::new();
     let snapshot = store.write_verified(1, 1);
     let mut current = lineage(LineageState::Live);
     current.epoch = Epoch(2);
     let source_snapshot = SnapshotId(Digest([1; 32]));
     current.claim.source = Some(Source { archive: source_snapshot, epoch: Epoch(1), revision: Revision(13), bump: 1 });
     fs::write(store.dir.join("lineage"), current.encode("")).unwrap();
-    let output = restore(dir.path(), &store, &["--into", "a", "--dry-run"]);
-    assert!(output.failed(1, "NoVerifiedSnapshot") && output.stderr.contains("taken in a fenced epoch"), "{output:#?}");
+    let output = restore(&store, &["--into", "a", "--dry-run"]);
+    assert_error(&output, 1, "NoVerifiedSnapshot", "taken in a fenced epoch");
     for restore_point in [["--at", "2026-11-22T10:00:00Z"], ["--revision", "14"]] {
         let arguments = [&["--into", "a", "--dry-run", "--output", "json"][..], &restore_point].concat();
-        let output = restore(dir.path(), &store, &arguments);
+        let output = restore(&store, &arguments);
         assert_eq!(json(&output)["archive"], snapshot.id.to_string(), "{output:#?}");
     }
 }
@@ -177,22 +166,18 @@ fn point_in_time_restore_reaches_a_fenced_epoch() {
 /// Only the nodes restore a cluster. Without a daemon, the command does not write the lineage object.
 #[test]
 fn cluster_restore_requires_a_running_daemon() {
-    let dir = scratch();
-    let store = StoreFixture::new(dir.path());
+    let store = StoreFixture::new();
     store.write_verified(1, 1);
     let object = store.dir.join("lineage");
-    let cluster = || restore(dir.path(), &store, &["--cluster", "--yes"]);
+    let cluster = || restore(&store, &["--cluster", "--yes"]);
     let output = cluster();
     assert!(output.failed(1, "LineageMissing"), "{output:#?}");
     fs::write(&object, lineage(LineageState::Live).encode("")).unwrap();
     let before = fs::read(&object).unwrap();
     let output = cluster();
-    assert!(
-        output.failed(75, "DaemonDown") && output.stderr.contains("hint: check that e2d is running"),
-        "{output:#?}"
-    );
+    assert_error(&output, 75, "DaemonDown", "hint: check that e2d is running");
     assert!(fs::read(&object).unwrap() == before, "the lineage was written");
     fs::write(&object, "{\"format\": 2}").unwrap();
     let output = cluster();
-    assert!(output.failed(1, "StoreInvalid") && output.stderr.contains("format 2"), "{output:#?}");
+    assert_error(&output, 1, "StoreInvalid", "format 2");
 }

@@ -17,20 +17,28 @@ pub(crate) fn etcd_snapshot() -> Vec<u8> {
     std::fs::read(path).unwrap()
 }
 
-/// A backup store in the `store` subdirectory of a test's directory.
+/// A backup store in the `store` subdirectory of a temporary directory.
 pub(crate) struct StoreFixture {
     pub(crate) dir: Utf8PathBuf,
     store: DirectoryStore,
     keys: Keys,
     runtime: tokio::runtime::Runtime,
+    base: tempfile::TempDir,
 }
 
 impl StoreFixture {
-    pub(crate) fn new(base: &std::path::Path) -> Self {
-        let dir = Utf8Path::from_path(base).unwrap().join("store");
+    pub(crate) fn new() -> Self {
+        let base = crate::scratch();
+        let dir = Utf8Path::from_path(base.path()).unwrap().join("store");
         std::fs::create_dir(&dir).unwrap();
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-        Self { store: DirectoryStore::new(dir.clone(), RootPolicy::MustExist), keys: Keys::default(), dir, runtime }
+        let store = DirectoryStore::new(dir.clone(), RootPolicy::MustExist);
+        Self { dir, store, keys: Keys::default(), runtime, base }
+    }
+
+    /// Returns the temporary directory, in which commands run.
+    pub(crate) fn base(&self) -> &std::path::Path {
+        self.base.path()
     }
 
     /// Encrypts the snapshots written from now on with these keys.
@@ -59,15 +67,8 @@ impl StoreFixture {
             created_at: "2026-11-22T09:28:37Z".parse().unwrap(),
         };
         let bytes = etcd_snapshot();
-        let mut source = bytes.as_slice();
-        let written = snapshot::write(
-            &self.store,
-            &self.keys,
-            &statement,
-            SnapshotForm::WithDigest,
-            Compression::default(),
-            &mut source,
-        );
+        let (mut source, form) = (bytes.as_slice(), SnapshotForm::WithDigest);
+        let written = snapshot::write(&self.store, &self.keys, &statement, form, Compression::default(), &mut source);
         self.runtime.block_on(written).unwrap()
     }
 

@@ -1,7 +1,7 @@
 //! Warnings about comments, quotes and spaces inside configuration values.
 
-use crate::scratch;
 use crate::store_fixture::{LINEAGE, StoreFixture};
+use crate::{assert_error, scratch};
 use e2d_tests_cli::Run;
 
 #[test]
@@ -9,11 +9,10 @@ fn store_url_with_stray_text_opens_with_a_warning() {
     for (suffix, expected) in
         [(" # backups", "contains a comment"), (" ", "ends with whitespace"), ("?a=b", "has a query")]
     {
-        let directory = scratch();
-        let store = StoreFixture::new(directory.path());
+        let store = StoreFixture::new();
         store.write(LINEAGE, 1, 1);
         let list = |url: &str| {
-            Run::new(directory.path(), ["snapshot", "list", "--output=json"]).env("E2D_SNAPSHOT_URL", url).output()
+            Run::new(store.base(), ["snapshot", "list", "--output=json"]).env("E2D_SNAPSHOT_URL", url).output()
         };
         let clean = list(&store.url());
         assert!(clean.stdout.contains("\"revision\": 14") && !clean.stderr.contains("ConfigWarning"), "{clean:#?}");
@@ -58,10 +57,7 @@ fn the_hint_for_an_invalid_value_names_the_stray_text() {
         ("E2D_REQUIRED_CLUSTER_SIZE", "3\r", "starts or ends with whitespace"),
     ] {
         let output = Run::new(scratch().path(), ["run"]).env(name, value).output();
-        assert!(
-            output.failed(78, "ConfigInvalid") && output.stderr.contains(&format!("hint: the value {expected}")),
-            "{output:#?}"
-        );
+        assert_error(&output, 78, "ConfigInvalid", &format!("hint: the value {expected}"));
     }
 }
 

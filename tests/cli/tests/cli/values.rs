@@ -7,10 +7,9 @@ use std::fmt::Write as _;
 use std::fs;
 use std::path::Path;
 
-/// Invalid values for each key. Every key must be listed, or the test below fails. The empty string is also tried for
-/// every key, as a flag and in the file.
+/// Invalid values for each key. Every key must be here or in `ANY_TEXT`, or the test below fails. The empty string is
+/// also tried for every key, as a flag and in the file.
 const WRONG: &[(&str, &[&str])] = &[
-    ("data-dir", &[]),
     ("name", &["a b", "a,b", "a=b", "a/b"]),
     ("required-cluster-size", &["0", "2", "4", "7", "three"]),
     ("bootstrap-addrs", &["10.0.0.256", "10.0.0.1,a b", "10.0.0.1:0", ",", "http://a"]),
@@ -21,8 +20,6 @@ const WRONG: &[(&str, &[&str])] = &[
     ("health-check-interval", &["5", "5x", "-5s", "0s", "366d"]),
     ("health-check-timeout", &["5", "1h30", "0s", "53w"]),
     ("quorum-loss-policy", &["never"]),
-    ("drain-wait-file", &[]),
-    ("cloud-program", &[]),
     ("resume", &["yes", "2"]),
     ("import", &["yes", "2"]),
     ("lineage", &["mine", "58414a46"]),
@@ -33,19 +30,9 @@ const WRONG: &[(&str, &[&str])] = &[
     ("admin-addr", &["etcd", "10.0.0.1:"]),
     ("metrics-addr", &["etcd", "10.0.0.1:-1"]),
     ("insecure", &["yes", "2"]),
-    ("ca-cert", &[]),
-    ("ca-key", &[]),
-    ("peer-cert", &[]),
-    ("peer-key", &[]),
-    ("server-cert", &[]),
-    ("server-key", &[]),
-    ("etcd-user", &[]),
     ("etcd-password-file", &[","]),
     ("etcd-cert-auth", &["yes", "2"]),
     ("gossip-key-file", &["a,b,c", "a,a"]),
-    ("data-disk", &[]),
-    ("etcd-bin-dir", &[]),
-    ("etcd-versions-dir", &[]),
     ("etcd-quota-bytes", &["8G", "1.5GiB", "1MiB", "2TiB", "-1"]),
     ("etcd-heartbeat-ms", &["0", "10001", "100ms"]),
     ("etcd-election-ms", &["4", "50001", "1s"]),
@@ -61,8 +48,6 @@ const WRONG: &[(&str, &[&str])] = &[
     ("snapshot-retention-time", &["3", "-1h", "366d"]),
     ("snapshot-compression", &["false", "zstd"]),
     ("snapshot-encryption", &["aes"]),
-    ("snapshot-key-file", &[]),
-    ("snapshot-passphrase-file", &[]),
     ("snapshot-kms-key", &["1234abcd", "arn:aws:s3:::bucket", "arn:aws:kms:us-west-2:1:key/"]),
     ("drill-interval", &["1", "999ms", "366d"]),
     ("delta-interval", &["1", "99ms", "366d"]),
@@ -77,7 +62,7 @@ const WRONG: &[(&str, &[&str])] = &[
     ("do-spaces-secret", &["hunter2"]),
 ];
 
-/// Keys that accept any non-empty value.
+/// Keys that accept any non-empty value, and so have no row in `WRONG`.
 const ANY_TEXT: &[&str] = &[
     "data-dir",
     "data-disk",
@@ -99,16 +84,18 @@ const ANY_TEXT: &[&str] = &[
 /// Keys that are tested elsewhere: the file itself, and the switch that takes no value.
 const ELSEWHERE: &[&str] = &["config", "verbose"];
 
+fn invalid_values(name: &str) -> &'static [&'static str] {
+    WRONG.iter().find(|(key, _)| *key == name).map(|(_, values)| *values).unwrap_or_default()
+}
+
 #[test]
 fn every_key_lists_invalid_values() {
     let keys = keys();
     let names: Vec<&str> = keys.iter().map(|key| key["name"].as_str().unwrap()).collect();
     for name in names.iter().filter(|name| !ELSEWHERE.contains(name)) {
-        let wrong = WRONG.iter().find(|(key, _)| key == name).map(|(_, wrong)| *wrong);
-        let wrong = wrong.unwrap_or_else(|| panic!("add an invalid value of {name} to WRONG"));
-        assert!(!wrong.is_empty() || ANY_TEXT.contains(name), "add an invalid value of {name} to WRONG");
+        assert!(!invalid_values(name).is_empty() || ANY_TEXT.contains(name), "add an invalid value of {name} to WRONG");
     }
-    for (name, _) in WRONG {
+    for name in WRONG.iter().map(|(name, _)| name).chain(ANY_TEXT) {
         assert!(names.contains(name), "{name} is no key any more");
     }
 }
@@ -120,7 +107,7 @@ fn invalid_value_is_reported_with_its_source() {
     let dir = scratch();
     for key in keys().iter().filter(|key| !ELSEWHERE.contains(&key["name"].as_str().unwrap())) {
         let name = key["name"].as_str().unwrap();
-        let wrong = WRONG.iter().find(|(key, _)| *key == name).unwrap().1;
+        let wrong = invalid_values(name);
         for flag in strings(&key["flags"]) {
             for text in wrong.iter().chain(&[""]) {
                 let output = Run::new(dir.path(), ["run".to_owned(), format!("--{flag}={text}")]).output();

@@ -3,7 +3,7 @@
 
 mod stack;
 
-use crate::machine::{Machine, e2d_with_mounts, log_gate};
+use crate::machine::{Machine, log_gate};
 use anyhow::{Context as _, Result, ensure};
 use e2d_testkit::{EtcdVersion, Parts, is_serving, run_command};
 use e2d_tests_cli::CommandOutput;
@@ -30,11 +30,9 @@ fn serve_expected_keys(machine: &Machine) -> Result<u64> {
     // An overlay in the node's own mount namespace, because a container may have no /etc/machine-id to mount over.
     let setup =
         format!("mkdir etc; echo {MACHINE_ID} > etc/machine-id; mount -t overlay -o lowerdir=etc:/etc overlay /etc");
-    let mut run = e2d_with_mounts(machine, &setup, &["run", "--log-format", "json"])?;
-    run.arg("--data-dir").arg(&machine.data).arg("--etcd-bin-dir").arg(&machine.etcd);
-    run.arg(format!("--snapshot-url=file://{directory}/store/"))
-        .arg(format!("--snapshot-passphrase-file={directory}/passphrase"));
-    let node = machine.scratch.spawn("node", &mut run)?;
+    let store = format!("--snapshot-url=file://{directory}/store/");
+    let passphrase = format!("--snapshot-passphrase-file={directory}/passphrase");
+    let node = machine.run_with_mounts("node", &setup, &[&store, &passphrase])?;
     machine.wait_status("the node to serve", is_serving)?;
 
     let expected: Value = serde_json::from_slice(&fs_err::read(directory.join("expected.json"))?)?;

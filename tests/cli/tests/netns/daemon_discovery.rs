@@ -44,11 +44,8 @@ fn env_output_includes_the_client_certificate() -> Result<()> {
 #[test]
 fn commands_default_to_the_daemon_store() -> Result<()> {
     let machine = Machine::new("store", EtcdVersion::DEFAULT)?;
-    let (used, other) = (machine.dir().join("used"), machine.dir().join("other"));
-    for dir in [&used, &other] {
-        fs_err::create_dir(dir)?;
-    }
-    let node = machine.serve(&["--snapshot-url", &format!("file://{used}/")])?;
+    let ((_, used), (_, other)) = (machine.create_store("used")?, machine.create_store("other")?);
+    let node = machine.serve(&["--snapshot-url", &used])?;
     let saved = wait_for(WAIT_TIMEOUT, "a snapshot", || machine.json(&["snapshot", "save"]))?;
     let id = saved["id"].as_str().unwrap_or_default();
     for command in [
@@ -61,7 +58,6 @@ fn commands_default_to_the_daemon_store() -> Result<()> {
     machine.cli_ok(&["snapshot", "export", id, "--to", machine.dir().join("out.db").as_str()])?;
     machine.cli_ok(&["snapshot", "verify", id])?;
 
-    let other = format!("file://{other}/");
     let list = |more: &[&str]| machine.json(&[&["snapshot", "list"], more].concat());
     ensure!(list(&["--snapshot-url", &other])?.as_array().is_some_and(Vec::is_empty), "the flag was ignored");
     let config = machine.dir().join("e2d.toml");
@@ -85,9 +81,7 @@ fn commands_default_to_the_daemon_store() -> Result<()> {
 #[test]
 fn go_e2d_environment_variables_configure_a_node() -> Result<()> {
     let machine = Machine::new("former", EtcdVersion::V3_4)?;
-    let store = machine.dir().join("store");
-    fs_err::create_dir(&store)?;
-    let url = format!("file://{store}/");
+    let (store, url) = machine.create_store("store")?;
     let variables = [
         ("E2D_NAME", "former-name"),
         ("E2D_DATA_DIR", machine.data.as_str()),

@@ -1,6 +1,6 @@
 //! Snapshot verification when the data disk is full.
 
-use crate::machine::{Machine, WAIT_TIMEOUT, e2d_with_mounts, log_gate};
+use crate::machine::{Machine, WAIT_TIMEOUT, log_gate};
 use anyhow::{Context as _, Result, ensure};
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_testkit::{EtcdVersion, Process, wait_for};
@@ -19,14 +19,10 @@ struct SmallDiskNode {
 impl SmallDiskNode {
     fn start(scenario: &str) -> Result<Self> {
         let machine = Machine::new(scenario, EtcdVersion::DEFAULT)?;
-        let (backups, state_dir) = (machine.dir().join("store"), machine.data.join("e2d"));
-        fs_err::create_dir(&backups)?;
+        let ((_, url), state_dir) = (machine.create_store("store")?, machine.data.join("e2d"));
         fs_err::create_dir_all(&state_dir)?;
-        let url = format!("file://{backups}/");
         let setup = format!("mount -t tmpfs -o size=8m tmpfs {state_dir}");
-        let run = ["run", "--etcd-bin-dir", machine.etcd.as_str(), "--log-format", "json", "--snapshot-url", &url];
-        let arguments = [&run[..], &["--data-dir", machine.data.as_str()]].concat();
-        let node = machine.scratch.spawn("narrow", &mut e2d_with_mounts(&machine, &setup, &arguments)?)?;
+        let node = machine.run_with_mounts("narrow", &setup, &["--snapshot-url", &url])?;
         Ok(Self { machine, node, url })
     }
 

@@ -2,7 +2,7 @@
 
 use crate::machine::{Machine, WAIT_TIMEOUT, e2d_with_mounts, log_gate};
 use anyhow::{Result, ensure};
-use e2d_testkit::{EtcdVersion, LogGate, Parts, is_serving, set_mode, wait_for};
+use e2d_testkit::{EtcdVersion, LogGate, is_serving, set_mode, wait_for};
 use e2d_tests_cli::CommandOutput;
 
 fn machine(scenario: &str) -> Result<Machine> {
@@ -66,11 +66,7 @@ fn unusable_etcd_binary_exits_with_code_78() -> Result<()> {
     let machine = machine("programs")?;
     let empty = machine.dir().join("empty");
     fs_err::create_dir(&empty)?;
-    let with = |more: &[&str]| -> Result<CommandOutput> {
-        let output =
-            machine.command(Parts::e2d()?).args(["run", "--data-dir", machine.data.as_str()]).args(more).output()?;
-        Ok(output.into())
-    };
+    let run = ["run", "--data-dir", machine.data.as_str(), "--etcd-bin-dir", empty.as_str()];
     let etcd = empty.join("etcd");
     for (script, mode, expected) in [
         (None, 0, "etcd not found in "),
@@ -83,7 +79,7 @@ fn unusable_etcd_binary_exits_with_code_78() -> Result<()> {
             fs_err::write(&etcd, script)?;
             set_mode(&etcd, mode)?;
         }
-        let output = with(&["--etcd-bin-dir", empty.as_str()])?;
+        let output = machine.cli(&run)?;
         ensure!(output.code == 78 && output.stderr.contains(expected), "{expected}: {output:#?}");
         ensure!(output.stderr.contains("hint: ") && output.stdout.is_empty(), "{expected}: {output:#?}");
         ensure!(output.stderr.contains("error: EtcdBinaryUnusable: "), "{expected}: {output:#?}");
@@ -96,9 +92,7 @@ fn unusable_etcd_binary_exits_with_code_78() -> Result<()> {
 #[test]
 fn read_only_store_is_reported_and_the_node_keeps_serving() -> Result<()> {
     let machine = machine("read-only")?;
-    let store = machine.dir().join("store");
-    fs_err::create_dir(&store)?;
-    let url = format!("file://{store}/");
+    let (store, url) = machine.create_store("store")?;
     let node = machine.serve(&["--snapshot-url", &url])?;
     wait_for(WAIT_TIMEOUT, "a snapshot", || -> Result<()> {
         let listed = machine.json(&["snapshot", "list", "--snapshot-url", &url])?;
@@ -120,9 +114,8 @@ fn read_only_store_is_reported_and_the_node_keeps_serving() -> Result<()> {
     let exported = cli(&["snapshot", "export", "--to", out.as_str()])?;
     ensure!(exported.code == 0 && out.exists(), "{exported:#?}");
 
-    let run = ["run", "--etcd-bin-dir", machine.etcd.as_str(), "--log-format", "json", "--snapshot-interval", "1s"];
-    let mut command = e2d_with_mounts(&machine, &read_only, &[&run[..], &common[..]].concat())?;
-    let node = machine.scratch.spawn("read-only", &mut command)?;
+    let node =
+        machine.run_with_mounts("read-only", &read_only, &["--snapshot-url", &url, "--snapshot-interval", "1s"])?;
     // e2d takes a snapshot only if the data has changed.
     wait_for(WAIT_TIMEOUT, "a write", || machine.etcdctl(&[], "put a b"))?;
     wait_for_snapshot_failure(&machine)?;
@@ -135,13 +128,9 @@ fn read_only_store_is_reported_and_the_node_keeps_serving() -> Result<()> {
 #[test]
 fn full_store_is_reported_and_the_node_keeps_serving() -> Result<()> {
     let machine = machine("full")?;
-    let store = machine.dir().join("store");
-    fs_err::create_dir(&store)?;
-    let url = format!("file://{store}/");
+    let (store, url) = machine.create_store("store")?;
     let small = format!("mount -t tmpfs -o size=1m tmpfs {store}");
-    let run = ["run", "--etcd-bin-dir", machine.etcd.as_str(), "--log-format", "json", "--snapshot-interval", "1s"];
-    let arguments = [&run[..], &["--snapshot-url", &url, "--data-dir", machine.data.as_str()]].concat();
-    let node = machine.scratch.spawn("full", &mut e2d_with_mounts(&machine, &small, &arguments)?)?;
+    let node = machine.run_with_mounts("full", &small, &["--snapshot-url", &url, "--snapshot-interval", "1s"])?;
     machine.wait_status("the first snapshot", |status| status["store"]["verified"].as_u64() >= Some(1))?;
     // Write more incompressible data than the store can hold.
     for n in 0..12 {

@@ -58,17 +58,27 @@ impl Machine {
     pub(crate) fn create_pki(&self, name: &str) -> Result<Utf8PathBuf> {
         let (dir, config) = (self.dir().join(name), self.dir().join("e2d.toml"));
         PkiDir::new(&dir)?.issue_certs("", format!("{},127.0.0.1", self.address()), "none")?;
-        let file = |name: &str, file: &str| format!("{name} = {:?}\n", dir.join(file));
-        let keys = [
-            file("ca-cert", "ca.crt"),
-            file("ca-key", "ca.key"),
-            file("peer-cert", "peer.crt"),
-            file("peer-key", "peer.key"),
-            file("server-cert", "server.crt"),
-            file("server-key", "server.key"),
-        ];
+        let keys = ["ca", "peer", "server"].map(|stem| {
+            let [certificate, key] = ["crt", "key"].map(|extension| dir.join(format!("{stem}.{extension}")));
+            format!("{stem}-cert = {certificate:?}\n{stem}-key = {key:?}\n")
+        });
         fs_err::write(&config, keys.concat() + &format!("host = '{}'\n", self.address()))?;
         Ok(config)
+    }
+
+    /// Creates an empty backup store in the subdirectory `name`, and returns its path and URL.
+    pub(crate) fn create_store(&self, name: &str) -> Result<(Utf8PathBuf, String)> {
+        let store = self.dir().join(name);
+        fs_err::create_dir(&store)?;
+        let url = format!("file://{store}/");
+        Ok((store, url))
+    }
+
+    /// Starts the node in its own mount namespace, after the shell commands in `setup`. It logs to `<name>.log`.
+    pub(crate) fn run_with_mounts(&self, name: &str, setup: &str, more: &[&str]) -> Result<Process> {
+        let run =
+            ["run", "--etcd-bin-dir", self.etcd.as_str(), "--log-format", "json", "--data-dir", self.data.as_str()];
+        self.scratch.spawn(name, e2d_with_mounts(self, setup, &run)?.args(more))
     }
 
     /// Starts the node.
