@@ -77,10 +77,6 @@ impl Cluster {
         Ok(found)
     }
 
-    pub fn verified_snapshot_count(&self) -> Result<usize> {
-        Ok(self.verified_snapshots()?.len())
-    }
-
     /// Returns the epoch and revision of the latest verified snapshot.
     pub fn latest_snapshot(&self) -> Result<(u64, i64)> {
         self.verified_snapshots()?.last().copied().context("no verified snapshot")

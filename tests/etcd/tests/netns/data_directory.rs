@@ -1,7 +1,8 @@
 //! Data directories that are adopted, rolled back, too new, corrupt or cloned.
 
 use crate::log_gate;
-use anyhow::{Result, ensure};
+use crate::steps::start_expecting_exit;
+use anyhow::{Context as _, Result, ensure};
 use e2d_testkit::{EtcdVersion, copy, set_mode, wait_for};
 use e2d_tests_etcd::{ENFORCE_PERMISSIONS, Setup, WAIT_TIMEOUT, flip_a_byte, truncate};
 use std::time::Duration;
@@ -18,9 +19,7 @@ fn plain_etcd_is_adopted() -> Result<()> {
         cluster.start_writing()?;
         // Migrate one machine at a time. e2d refuses to start while the plain etcd is still running.
         for (n, etcd) in (1..).zip(&mut plain) {
-            cluster.start(n)?;
-            let status = cluster.wait_for_exit(n)?;
-            ensure!(status.code() == Some(75), "e2d exited with {status} while plain etcd was running");
+            start_expecting_exit(&mut cluster, n, 75)?;
             ensure!(etcd.exit_status()?.is_none(), "the plain etcd has exited");
             etcd.stop(WAIT_TIMEOUT)?;
             cluster.start(n)?;
@@ -51,10 +50,8 @@ fn data_of_a_newer_etcd_is_refused() -> Result<()> {
         cluster.wait_for_exit(1)?;
         for &older in older {
             cluster.install_etcd(1, older)?;
-            cluster.start(1)?;
-            let status = cluster.wait_for_exit(1)?;
-            ensure!(status.code() == Some(78), "with data of etcd {newer} on etcd {older}, e2d exited with {status}");
-            ensure!(cluster.log(1)?.contains("error: DataTooNew: "), "the log does not give the reason");
+            let log = start_expecting_exit(&mut cluster, 1, 78).with_context(|| format!("{newer} data on {older}"))?;
+            ensure!(log.contains("error: DataTooNew: "), "the log does not give the reason");
         }
         cluster.install_etcd(1, newer)?;
         cluster.start(1)?;
@@ -167,11 +164,8 @@ fn single_disk_older_than_its_backups_waits_for_an_operator() -> Result<()> {
     cluster.wait_for_reason_with(1, "DiskRolledBack", "older than snapshot")?;
     cluster.sleep(Duration::from_secs(5));
     ensure!(cluster.etcd_pid(1).is_err(), "the older disk serves");
-    ensure!(
-        cluster.latest_snapshot()?.1 >= newest,
-        "the latest snapshot has revision {}",
-        cluster.latest_snapshot()?.1
-    );
+    let (_, latest) = cluster.latest_snapshot()?;
+    ensure!(latest >= newest, "the latest snapshot has revision {latest}");
     cluster.ensure_off(1)?;
     fs_err::rename(cluster.data_dir(1), moved)?;
     cluster.start(1)?;

@@ -3,7 +3,7 @@
 use crate::log_gate;
 use anyhow::{Result, ensure};
 use e2d_testkit::{EtcdVersion, Parts, wait_for_text};
-use e2d_tests_etcd::{Cluster, Setup, WAIT_TIMEOUT};
+use e2d_tests_etcd::{CertificateFault, Cluster, Setup, WAIT_TIMEOUT};
 use serde_json::Value;
 
 /// Waits until a node's health has this reason code, and its message contains `detail`.
@@ -87,7 +87,7 @@ fn peer_certificate_from_another_ca_is_diagnosed_on_both_sides() -> Result<()> {
     cluster.start_all()?;
     cluster.wait_healthy("at bootstrap")?;
     // e2d keeps its previous certificate, but etcd reads the file, and needs it for its new connections.
-    cluster.set_certificate_fault("peer", e2d_tests_etcd::CertificateFault::OtherCa)?;
+    cluster.set_certificate_fault("peer", CertificateFault::OtherCa)?;
     cluster.kill_etcd(1)?;
     wait_for_health(&cluster, 1, "PeerCertificateRejected", "rejects this node's certificate")?;
     let status = wait_for_health(
@@ -97,7 +97,7 @@ fn peer_certificate_from_another_ca_is_diagnosed_on_both_sides() -> Result<()> {
         "member first is rejected: certificate signed by unknown",
     )?;
     assert_eq!(status["health"]["state"], "degraded");
-    cluster.set_certificate_fault("peer", e2d_tests_etcd::CertificateFault::Valid)?;
+    cluster.set_certificate_fault("peer", CertificateFault::Valid)?;
     cluster.wait_healthy("with a valid certificate")?;
     wait_for_health(&cluster, 2, "", "etcd is serving")?;
     let gate = log_gate()

@@ -1,6 +1,7 @@
 //! Invalid binaries and certificates, failing disks and wrong clocks.
 
 use crate::log_gate;
+use crate::steps::start_expecting_exit;
 use anyhow::{Result, ensure};
 use e2d_pki::leaf;
 use e2d_testkit::{LogGate, set_mode, wait_for, wait_for_text};
@@ -72,10 +73,8 @@ fn not_yet_valid_certificate_is_a_temporary_failure() -> Result<()> {
     let mut cluster = Setup::new("early", 1).with_tls().build()?;
     cluster.enable_fake_clocks()?;
     cluster.set_clock(1, -86_400)?;
-    cluster.start(1)?;
-    let status = cluster.wait_for_exit(1)?;
-    ensure!(status.code() == Some(75), "e2d exited with {status}");
-    ensure!(cluster.log(1)?.contains("is not valid before"), "the log does not give the reason");
+    let log = start_expecting_exit(&mut cluster, 1, 75)?;
+    ensure!(log.contains("is not valid before"), "the log does not give the reason");
     cluster.set_clock(1, 0)?;
     cluster.start(1)?;
     cluster.wait_healthy("with a correct clock")?;
@@ -139,11 +138,8 @@ fn expired_certificates_are_renewed_without_a_restart() -> Result<()> {
 
 /// Starts machine 1, and checks that e2d exits with 78 and logs this reason code and text.
 fn assert_start_refused(cluster: &mut Cluster, code: &str, why: &str) -> Result<()> {
-    cluster.start(1)?;
-    let status = cluster.wait_for_exit(1)?;
-    let log = cluster.log(1)?;
+    let log = start_expecting_exit(cluster, 1, 78)?;
     let last = log.lines().rev().take(4).collect::<Vec<_>>().join("\n");
-    ensure!(status.code() == Some(78), "e2d exited with {status}: {last}");
     ensure!(last.contains(&format!("error: {code}: ")), "expected {code}: {last}");
     ensure!(last.contains(why), "expected {why:?} in the log: {last}");
     Ok(())
@@ -166,15 +162,13 @@ fn full_or_read_only_store_does_not_stop_etcd() -> Result<()> {
     wait_for_backup(&cluster)?;
 
     let store = cluster.path_on_machine(1, "store")?;
-    for dir in [store.join("archives/00000000000000000001"), store.join(".e2d-store")] {
-        set_mode(&dir, 0o500)?;
-    }
+    let directories = ["archives/00000000000000000001", ".e2d-store"].map(|name| store.join(name));
+    let set_store_mode = |mode| directories.iter().try_for_each(|directory| set_mode(directory, mode));
+    set_store_mode(0o500)?;
     cluster.wait_status_contains("ermission denied")?;
     cluster.kill_etcd(1)?;
     cluster.wait_serving("while the store is read-only")?;
-    for dir in [store.join("archives/00000000000000000001"), store.join(".e2d-store")] {
-        set_mode(&dir, 0o700)?;
-    }
+    set_store_mode(0o700)?;
     wait_for_backup(&cluster)?;
     cluster.assert_no_loss("after store failures")?;
     cluster.finish(&log_gate())
@@ -240,10 +234,7 @@ fn read_only_data_directory_is_refused() -> Result<()> {
     let (mut cluster, members) = Setup::new("read_only", 3).bootstrap()?;
     cluster.power_off(3)?;
     cluster.mount_read_only(3)?;
-    cluster.start(3)?;
-    let status = cluster.wait_for_exit(3)?;
-    ensure!(status.code() == Some(75), "e2d exited with {status}");
-    let log = cluster.log(3)?;
+    let log = start_expecting_exit(&mut cluster, 3, 75)?;
     ensure!(log.contains("Read-only file system") && log.contains("n3"), "the log does not give the reason");
     cluster.wait_serving("while one disk is read-only")?;
     cluster.set_wrapper(3, &[]);

@@ -18,6 +18,7 @@ mod resize;
 mod s3_faults;
 mod security;
 mod status_page;
+mod steps;
 mod survivor;
 mod upgrades;
 

@@ -75,11 +75,8 @@ fn defragment_after_compaction(version: EtcdVersion) -> Result<()> {
     cluster.etcdctl(&["compact", "--physical", &revision.to_string(), "--command-timeout", "30s"])?;
     // Wait longer than the cluster must be stable before a defragmentation starts.
     cluster.sleep(Duration::from_secs(25));
-    ensure!(
-        cluster.defragmentations()?.is_empty(),
-        "defragmentations {:?} ran while n{down} was down",
-        cluster.defragmentations()?
-    );
+    let early = cluster.defragmentations()?;
+    ensure!(early.is_empty(), "defragmentations {early:?} ran while n{down} was down");
 
     cluster.start(down)?;
     wait_for(WAIT_TIMEOUT, "all members to be defragmented", || -> Result<()> {

@@ -1,7 +1,8 @@
 //! A restore rehearsal in a duplicate network, with production's addresses and backup store (S1, S16).
 
 use crate::log_gate;
-use anyhow::{Context as _, Result, ensure};
+use crate::steps::run_suggested_fix;
+use anyhow::{Result, ensure};
 use e2d_testkit::wait_for;
 use e2d_tests_etcd::{Cluster, Setup, WAIT_TIMEOUT};
 use std::time::Duration;
@@ -117,12 +118,7 @@ fn fenced_node_discards_its_writes_with_the_printed_command() -> Result<()> {
     take_over(&mut production, &mut rehearsal)?;
     wait_for(WAIT_TIMEOUT, "a snapshot", || rehearsal.run_e2d(1, &["snapshot", "save"]))?;
     rehearsal.finish(&log_gate().allow(ANSWERED.0, "fenced nodes challenge the newer epoch"))?;
-    let status = production.status(1)?;
-    production.run_runbook(
-        1,
-        status["fixes"][0]["command"].as_str().context("the status suggests no command")?,
-        &[],
-    )?;
+    run_suggested_fix(&production, 1, &production.status(1)?)?;
     production.allow_loss_above(restored);
     production.wait_healthy("after restoring the newer epoch")?;
     production.assert_no_loss("although they were backed up")?;

@@ -76,10 +76,7 @@ fn write_deltas_from_two_leaders(cluster: &mut Cluster) -> Result<()> {
     ensure!(!object.exists(), "the blocked delta is already in the store");
     cluster.thaw(leader)?;
     barrier.release();
-    wait_for(WAIT_TIMEOUT, "the old leader's delta to arrive", || {
-        ensure!(object.exists(), "{object} does not exist");
-        Ok(())
-    })?;
+    wait_until(WAIT_TIMEOUT, &format!("the old leader's delta {object} to arrive"), || Ok(object.exists()))?;
     cluster.wait_healthy("after the frozen machine resumed").map(drop)
 }
 

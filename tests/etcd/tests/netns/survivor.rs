@@ -1,6 +1,7 @@
 //! Recovery from one surviving disk keeps every acknowledged write that is on that disk or in a delta (S3).
 
 use crate::log_gate;
+use crate::steps::run_suggested_fix;
 use anyhow::{Context as _, Result, ensure};
 use e2d_testkit::wait_for;
 use e2d_tests_etcd::{Cluster, Setup, WAIT_TIMEOUT};
@@ -80,11 +81,7 @@ fn conflict_after_a_delta_gap_waits_for_an_operator() -> Result<()> {
     cluster.wait_for_reason(leader, "BackupsConflict")?;
     let status = cluster.status(leader)?;
     let restorable = status["recovery"]["revision"].as_i64().context("no revision to restore")?;
-    cluster.run_runbook(
-        leader,
-        status["fixes"][0]["command"].as_str().context("the status suggests no command")?,
-        &[],
-    )?;
+    run_suggested_fix(&cluster, leader, &status)?;
     cluster.allow_loss_above(restorable);
     cluster.wait_healthy("after the restore")?;
     cluster.assert_no_loss("before the gap")?;

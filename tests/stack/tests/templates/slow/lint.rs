@@ -1,7 +1,7 @@
 //! cfn-lint checks the templates against each region's resource schemas.
 
 use crate::project::Project;
-use e2d_testkit::Parts;
+use e2d_testkit::{Parts, run_command};
 use serde_json::json;
 use std::process::Command;
 
@@ -36,11 +36,6 @@ fn cfn_lint_reports_no_error_or_warning() {
         let mut command = Command::new(&cfn_lint);
         // I3510 matches IAM actions with the types of their resource ARNs.
         command.args(["--regions", region, "--include-checks", "I3510", "--"]).args(files);
-        let output = command.env("AWS_EC2_METADATA_DISABLED", "true").output().unwrap();
-        assert!(
-            output.status.success(),
-            "{region}: {}",
-            String::from_utf8_lossy(&[output.stdout, output.stderr].concat())
-        );
+        run_command(command.env("AWS_EC2_METADATA_DISABLED", "true")).unwrap();
     }
 }
