@@ -1,7 +1,7 @@
 //! S3, S16, S21: when disks of an older epoch block a stalled restore, their data is quarantined only on an operator's
 //! request, and only if the backup is restorable.
 
-use crate::worlds::{self, ago, healthy_leader, lineage, live_lineage, node};
+use crate::worlds::{self, ago, healthy_leader, know_lineage, lineage, live_lineage, node};
 use e2d_core::base::id::Revision;
 use e2d_core::decision::action::Action;
 use e2d_core::observe::{Process, SnapshotInfo, World};
@@ -24,8 +24,7 @@ fn blocked(request: Option<EpochEndRequest>, stored: Vec<SnapshotInfo>) -> World
     let mut world = healthy_leader(3);
     let mut forming = Lineage { seq: 9, ending: request, ..lineage(3, 2, LineageState::Forming, ClaimKind::Restore) };
     forming.claim.source = Some(source(&snapshot(7)));
-    world.recall.lineage = Some(forming.clone());
-    worlds::see_store(&mut world, Some(&forming), stored);
+    know_lineage(&mut world, &forming, stored);
     world.on_etcd_exited(Process::Absent);
     (world.lineage_since, world.progressed_at) = (ago(30), None);
     world.peers.values_mut().for_each(|peer| peer.steady_since = ago(30));

@@ -1,6 +1,6 @@
 //! S14, S15, S21: which node takes snapshots, when, and what is restored if none is verified.
 
-use crate::worlds::{self, ago, lineage, live_lineage, node, see_store, snapshot};
+use crate::worlds::{self, add_replacements, ago, lineage, live_lineage, node, replacement_node, see_store, snapshot};
 use e2d_core::base::id::{Epoch, LineageId, Revision};
 use e2d_core::decision::action::{Action, Kind, Refusal};
 use e2d_core::decision::reason::Reason;
@@ -213,18 +213,8 @@ fn foreign_lineage_object_is_not_overwritten() {
 fn restore_reports_unverified_snapshots() {
     let old = live_lineage(3);
     let decide = |snapshots, tries| {
-        let mut world = worlds::empty_node(3, true);
-        world.identity.as_mut().unwrap().node = node(41);
-        world.recall.lineage = Some(old.clone());
-        for n in [2, 3] {
-            let state = e2d_core::state::node_state::NodeState {
-                store: e2d_core::state::node_state::StoreState::Lineage(old.lineage),
-                known: Some(worlds::lineage_summary(&old)),
-                ..worlds::empty_state(n, node(n + 40))
-            };
-            worlds::add_peer(&mut world, n, state, Duration::from_secs(30));
-        }
-        see_store(&mut world, Some(&old), snapshots);
+        let mut world = replacement_node(&old, 1, snapshots);
+        add_replacements(&mut world, &old, [2, 3], Duration::from_secs(30));
         let failure = Failure { count: tries, at: ago(3_000), message: "no room".to_owned() };
         world.failures.insert(Kind::ReadBack, failure);
         plan::plan(&world).node

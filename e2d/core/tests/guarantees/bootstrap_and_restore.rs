@@ -1,11 +1,11 @@
 //! S1, S2: a bootstrap requires proof that no data exists. S3, S7, S15: a restore requires that no newer data survives.
 
 use crate::choices::{Scene, cases, scenes_of};
-use crate::planned::claim;
+use crate::planned::{assert_reports, claim};
 use crate::situations::EPOCH_STARTS;
 use crate::worlds::{
-    self, add_peer, ago, empty_state, lineage, lineage_summary, live_lineage, member_state, node, peer_state_mut,
-    snapshot,
+    self, add_peer, add_replacements, ago, empty_state, know_lineage, lineage, lineage_summary, live_lineage,
+    member_state, node, peer_state_mut, replacement, replacement_node, snapshot, store_view_mut,
 };
 use e2d_core::base::id::{Epoch, LineageId, NodeId, Nonce, Revision, SnapshotId};
 use e2d_core::decision::action::Action;
@@ -226,9 +226,8 @@ fn all_nodes_choose_the_same_initial_members() {
 #[test]
 fn initial_members_need_distinct_addresses() {
     let mut world = ready();
-    let duplicate = peer_state_mut(&mut world, 3);
-    duplicate.peer_url = worlds::url(2);
-    assert!(plan::plan(&world).report.to_string().contains("(NotEnoughNodes): 2 of 3"));
+    peer_state_mut(&mut world, 3).peer_url = worlds::url(2);
+    assert_reports(&world, "(NotEnoughNodes): 2 of 3");
 }
 
 /// S2: data of unknown origin must not be quarantined, so its node cannot be an initial member.
@@ -287,21 +286,16 @@ fn bootstrap_by_vote_waits_for_every_vote() {
 /// Returns a world in which all three members of an epoch are proved gone, and the store has two snapshots.
 fn all_gone() -> (World, Lineage) {
     let old = live_lineage(3);
-    let mut world = ready();
-    world.identity.as_mut().unwrap().node = node(41);
-    world.peers.clear();
-    world.recall.lineage = Some(old.clone());
-    for n in [2, 3] {
-        let state = NodeState {
-            store: StoreState::Lineage(old.lineage),
-            known: Some(lineage_summary(&old)),
-            ..empty_state(n, node(n + 40))
-        };
-        add_peer(&mut world, n, state, Duration::from_secs(30));
-    }
     let snapshots = vec![snapshot(&old, 20, node(1), true), snapshot(&old, 30, node(2), true)];
-    worlds::see_store(&mut world, Some(&old), snapshots);
+    let mut world = replacement_node(&old, 1, snapshots);
+    add_replacements(&mut world, &old, [2, 3], Duration::from_secs(30));
     (world, old)
+}
+
+/// Replaces the lineage object on the node and in the store, which keeps its snapshots.
+fn replace_lineage(world: &mut World, lineage: &Lineage) {
+    let snapshots = store_view_mut(world).archives.clone();
+    know_lineage(world, lineage, snapshots);
 }
 
 /// S7, S15, S9: all initial members restore the newest verified snapshot. The revision is bumped once for each epoch
@@ -313,9 +307,7 @@ fn restore_claim_names_the_newest_verified_snapshot() {
     assert_eq!((source.archive, source.bump), (snapshot(&old, 30, node(2), true).id, 1_000_000_000));
     // If the next epoch has no snapshot of its own, the bump covers both epochs.
     let later = Lineage { epoch: Epoch(2), ..old.clone() };
-    world.recall.lineage = Some(later.clone());
-    let snapshots = world.store.as_ref().unwrap().value.archives.clone();
-    worlds::see_store(&mut world, Some(&later), snapshots);
+    replace_lineage(&mut world, &later);
     assert_eq!(claim(&world).unwrap().claim.source.unwrap().bump, 2_000_000_000);
     // A higher revision from an older epoch is ignored once the newer epoch has its own snapshot.
     let own = snapshot(&later, 21, node(1), true);
@@ -327,7 +319,7 @@ fn restore_claim_names_the_newest_verified_snapshot() {
     world.store.as_mut().unwrap().value.archives.push(snapshot(&foreign, 99, node(1), true));
     assert_eq!(claim(&world).unwrap().claim.source.unwrap().archive, own.id);
     world.store.as_mut().unwrap().value.archives.clear();
-    assert!(plan::plan(&world).report.to_string().contains("(NoSnapshot)"));
+    assert_reports(&world, "(NoSnapshot)");
 }
 
 /// S2, S3, S15: a snapshot that this node cannot open may be the newest, and an operator or another node may have its
@@ -356,14 +348,19 @@ fn unreadable_newer_snapshot_blocks_the_restore() {
     }
     let view = &mut world.store.as_mut().unwrap().value;
     (view.archives, view.closed) = (vec![], vec![unreadable(ours, 1, 1)]);
-    assert!(plan::plan(&world).report.to_string().contains("(SnapshotUnreadable)"));
+    assert_reports(&world, "(SnapshotUnreadable)");
 }
 
 /// S16: an epoch that ends without a snapshot of its own falls back to its restore source or an older snapshot. It
 /// never uses one that a node of the previous epoch wrote or verified later.
 #[test]
 fn restore_ignores_snapshots_newer_than_the_previous_source() {
-    let (mut world, first) = all_gone();
+    let restores = |lineage: &Lineage, snapshots: Vec<SnapshotInfo>| {
+        let (mut world, _) = all_gone();
+        know_lineage(&mut world, lineage, snapshots);
+        claim(&world).map(|claimed| claimed.claim.source.unwrap().archive)
+    };
+    let first = live_lineage(3);
     let base = snapshot(&first, 30, node(2), true);
     let source = Source { archive: base.id, epoch: first.epoch, revision: base.revision, bump: 1 };
     let second = Lineage {
@@ -371,30 +368,19 @@ fn restore_ignores_snapshots_newer_than_the_previous_source() {
         claim: Claim { kind: ClaimKind::Restore, source: Some(source), ..first.claim.clone() },
         ..first.clone()
     };
-    world.recall.lineage = Some(second.clone());
     let (late, older) = (snapshot(&first, 31, node(3), true), snapshot(&first, 29, node(3), true));
-    let mut restores = |snapshots: Vec<SnapshotInfo>| {
-        worlds::see_store(&mut world, Some(&second), snapshots);
-        claim(&world).map(|claimed| claimed.claim.source.unwrap().archive)
-    };
-    assert_eq!(restores(vec![late, base, older]), Some(base.id));
-    assert_eq!(restores(vec![late, older]), Some(older.id));
-    assert_eq!(restores(vec![late]), None);
+    assert_eq!(restores(&second, vec![late, base, older]), Some(base.id));
+    assert_eq!(restores(&second, vec![late, older]), Some(older.id));
+    assert_eq!(restores(&second, vec![late]), None);
 
     // The limit still applies two epochs later.
     let taken = snapshot(&second, 50, node(2), true);
     let source = Source { archive: taken.id, epoch: second.epoch, revision: taken.revision, bump: 1 };
     let claim_of_third = Claim { kind: ClaimKind::Restore, source: Some(source), ..second.claim.clone() };
     let third = Lineage { state: LineageState::Live, ..second.next_epoch(Nonce(7), claim_of_third) };
-    let (mut world, _) = all_gone();
-    world.recall.lineage = Some(third.clone());
-    let mut restores = |snapshots: Vec<SnapshotInfo>| {
-        worlds::see_store(&mut world, Some(&third), snapshots);
-        claim(&world).map(|claimed| claimed.claim.source.unwrap().archive)
-    };
-    assert_eq!(restores(vec![taken, late, base, older]), Some(taken.id));
-    assert_eq!(restores(vec![late, base, older]), Some(base.id));
-    assert_eq!(restores(vec![late, older]), Some(older.id));
+    assert_eq!(restores(&third, vec![taken, late, base, older]), Some(taken.id));
+    assert_eq!(restores(&third, vec![late, base, older]), Some(base.id));
+    assert_eq!(restores(&third, vec![late, older]), Some(older.id));
 }
 
 /// S3: an unreachable member is not proved gone, and a reachable node with the epoch's data blocks a restore.
@@ -416,14 +402,11 @@ fn restore_waits_for_nodes_that_may_have_data() {
         ..member_state(&old, 2)
     };
     add_peer(&mut held, 9, unrelated, Duration::from_secs(30));
-    let report = plan::plan(&held).report.to_string();
-    assert!(report.contains("(PeerHasData)"), "{report}");
+    assert_reports(&held, "(PeerHasData)");
 
     let (mut no_members, mut old) = all_gone();
     old.members.clear();
-    no_members.recall.lineage = Some(old.clone());
-    let snapshots = no_members.store.as_ref().unwrap().value.archives.clone();
-    worlds::see_store(&mut no_members, Some(&old), snapshots);
+    replace_lineage(&mut no_members, &old);
     assert!(claim(&no_members).is_none(), "an empty member list proves nothing");
 }
 
@@ -436,19 +419,13 @@ fn member_that_never_started_does_not_block_a_restore() {
     let restores = |old: &Lineage, me: NodeId, listening_seconds: u64, third: NodeState| {
         let (mut world, _) = all_gone();
         (world.identity.as_mut().unwrap().node, world.listening_since) = (me, ago(listening_seconds));
-        world.recall.lineage = Some(old.clone());
-        let snapshots = world.store.as_ref().unwrap().value.archives.clone();
-        worlds::see_store(&mut world, Some(old), snapshots);
+        replace_lineage(&mut world, old);
         world.forget_peer(node(43));
         add_peer(&mut world, 3, third, Duration::from_secs(30));
         claim(&world).map(|claimed| claimed.claim.evidence.join("; "))
     };
-    let empty_peer = |n: usize| NodeState {
-        store: StoreState::Lineage(old.lineage),
-        known: Some(lineage_summary(&old)),
-        ..empty_state(3, node(n))
-    };
-    let (joining, another) = (empty_peer(53), empty_peer(43));
+    let another = replacement(&old, 3);
+    let joining = NodeState { name: worlds::name(node(53)), ..another.clone() };
     assert_eq!(
         restores(&old, node(41), 30, joining.clone()),
         None,
@@ -482,8 +459,7 @@ fn member_that_never_started_does_not_block_a_restore() {
 fn stuck() -> (World, Lineage) {
     let stuck = lineage(3, 2, LineageState::Forming, ClaimKind::Restore);
     let mut world = ready();
-    world.recall.lineage = Some(stuck.clone());
-    worlds::see_store(&mut world, Some(&stuck), vec![]);
+    know_lineage(&mut world, &stuck, vec![]);
     for peer in world.peers.values_mut() {
         peer.word.as_mut().unwrap().store = StoreState::Lineage(stuck.lineage);
         peer.steady_since = ago(60);

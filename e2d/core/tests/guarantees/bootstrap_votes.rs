@@ -1,5 +1,6 @@
 //! S1, S13: bootstrap votes without a store, and how conflicting votes are resolved.
 
+use crate::planned::{assert_reports, report};
 use crate::worlds::{self, add_peer, empty_state, live_lineage, node};
 use e2d_core::base::id::Epoch;
 use e2d_core::decision::action::Action;
@@ -72,8 +73,7 @@ fn later_vote_rules_out_an_earlier_proposal() {
     assert!(bootstraps(&with_votes(std::slice::from_ref(&first))), "the proposal is the node's last vote");
     let world = with_votes(&[first.clone(), second]);
     assert!(!bootstraps(&world));
-    let report = plan::plan(&world).report.to_string();
-    assert!(report.contains(&Reason::VowedToOthers.to_string()), "{report}");
+    assert_reports(&world, &Reason::VowedToOthers.to_string());
 }
 
 /// S1: a node that hears of two bootstraps adopts the one that matches its last vote.
@@ -103,8 +103,7 @@ fn existing_vote_is_supported_if_all_its_nodes_are_reachable() {
     let fifth = voter(5, &[], &rest);
     assert_eq!(saved_state(&fifth).map(|state| state.vows), Some(vec![early.clone()]));
     let third = voter(3, std::slice::from_ref(&early), &[(1, None), (2, None), (4, None), (5, None)]);
-    let report = plan::plan(&third).report.to_string();
-    assert!(report.contains(&Reason::FoundersMissing(vec![node(4), node(5)]).to_string()), "{report}");
+    assert_reports(&third, &Reason::FoundersMissing(vec![node(4), node(5)]).to_string());
 }
 
 /// S13: two votes that share only one node of three exclude each other. One of them is completed if possible; otherwise
@@ -113,7 +112,6 @@ fn existing_vote_is_supported_if_all_its_nodes_are_reachable() {
 fn conflicting_votes_are_resolved_by_an_overlapping_set() {
     let (low, high) = (vote(1, &[1, 2, 3]), vote(1, &[3, 4, 5]));
     let own = std::slice::from_ref(&low);
-    let report = |world: &World| plan::plan(world).report.to_string();
     // Nodes 1 and 2 wait for node 3, which may not switch to their proposal. Nodes 4 and 5 have not voted.
     let kept = voter(1, own, &[(2, Some(low.clone())), (3, Some(high.clone())), (4, None), (5, None)]);
     assert_eq!(report(&kept), format!("vows: waiting (WaitingForPeer): {}", Reason::AnothersTurn(node(3))));

@@ -1,7 +1,8 @@
 //! S1: a new disk at a member's address starts an epoch only if that member fails a challenge through the store.
 
 use crate::worlds::{
-    NOW, add_peer, empty_node, healthy_leader, live_lineage, member_state, node, replacement, see_store, snapshot,
+    NOW, add_peer, healthy_leader, know_lineage, live_lineage, member_state, node, operator_request, replacement,
+    replacement_node, snapshot,
 };
 use e2d_core::base::code::Code;
 use e2d_core::base::id::Revision;
@@ -11,7 +12,7 @@ use e2d_core::operator::{self, RequestKind};
 use e2d_core::plan::{self, Verdict};
 use e2d_core::protocol::cloud::{InstanceState, Listing};
 use e2d_core::protocol::liveness::{self, LivenessRecord, TIMEOUT};
-use e2d_core::state::epoch_end::{AfterPause, EpochEndRequest};
+use e2d_core::state::epoch_end::AfterPause;
 use e2d_core::state::lineage::{Lineage, LineageState, Pinned};
 use e2d_core::state::local_state::Phase;
 use e2d_core::state::node_state::NodeState;
@@ -30,10 +31,8 @@ struct Challenger {
 
 impl Challenger {
     fn new(lineage: &Lineage) -> Self {
-        let mut world = empty_node(3, true);
-        (world.identity.as_mut().unwrap().node, world.me.machine) = (node(41), "new1".to_owned());
-        world.recall.lineage = Some(lineage.clone());
-        see_store(&mut world, Some(lineage), vec![snapshot(lineage, 20, node(1), true)]);
+        let mut world = replacement_node(lineage, 1, vec![snapshot(lineage, 20, node(1), true)]);
+        "new1".clone_into(&mut world.me.machine);
         for n in 2..=3 {
             add_peer(&mut world, n, on_new_machine(lineage, n), SECOND * 30);
         }
@@ -70,8 +69,7 @@ impl Challenger {
     }
 
     fn store_shows(&mut self, lineage: &Lineage) {
-        see_store(&mut self.world, Some(lineage), vec![snapshot(lineage, 20, node(1), true)]);
-        self.world.recall.lineage = Some(lineage.clone());
+        know_lineage(&mut self.world, lineage, vec![snapshot(lineage, 20, node(1), true)]);
         self.run(1);
     }
 
@@ -153,12 +151,7 @@ fn an_answered_challenge_still_blocks_after_restart_shutdown_and_pause() {
     let paused = Lineage {
         state: LineageState::Paused,
         pinned: Some(Pinned { archive: snapshot.id, epoch: snapshot.epoch, revision: snapshot.revision }),
-        ending: Some(EpochEndRequest {
-            next: AfterPause::GoOn,
-            lost: vec![],
-            by: "an operator".to_owned(),
-            automatic: false,
-        }),
+        ending: Some(operator_request(AfterPause::GoOn)),
         ..live_lineage(3)
     };
     challenger.store_shows(&paused);
@@ -275,8 +268,7 @@ fn recovery_from_a_network_copy_must_declare_the_members_lost() {
 
 #[test]
 fn a_node_that_reaches_no_member_cannot_change_a_pause_in_progress() {
-    let ending =
-        Some(EpochEndRequest { next: AfterPause::Rest, lost: vec![], by: "an operator".to_owned(), automatic: false });
+    let ending = Some(operator_request(AfterPause::Rest));
     let mut challenger = Challenger::new(&Lineage { state: LineageState::Pausing, ending, ..live_lineage(3) });
     let refusal = |world: &World| {
         operator::request_epoch_end(world, RequestKind::Resume, &[], "").err().map(|refused| refused.code())

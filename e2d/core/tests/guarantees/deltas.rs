@@ -1,8 +1,7 @@
 //! T4, S3, S15, S16: which node writes deltas, how gaps are handled, and how far a restore reaches.
 
-use crate::worlds::{
-    self, add_peer, ago, empty_state, lineage, lineage_summary, live_lineage, node, see_store, snapshot, url,
-};
+use crate::planned::writes;
+use crate::worlds::{self, add_replacements, ago, lineage, live_lineage, node, replacement_node, see_store, snapshot};
 use e2d_core::base::id::{Epoch, Revision};
 use e2d_core::decision::action::Action;
 use e2d_core::observe::{Seen, SnapshotInfo, StorePollError, UnreadableSnapshot, World};
@@ -10,7 +9,7 @@ use e2d_core::operator::{self, RequestKind};
 use e2d_core::plan;
 use e2d_core::state::epoch_end::{AfterPause, EpochEndRequest};
 use e2d_core::state::lineage::{ClaimKind, Lineage, LineageState, PastEpoch, Pinned, Source};
-use e2d_core::state::node_state::{NodeState, StoreState};
+use e2d_core::state::node_state::StoreState;
 use std::time::Duration;
 
 fn with_deltas_to(reaches: i64, base: SnapshotInfo) -> SnapshotInfo {
@@ -83,29 +82,13 @@ fn gap_in_the_deltas_triggers_one_snapshot() {
 /// Returns an empty node at member 3's address. New nodes also occupy the other members' addresses, so all members of
 /// the epoch are gone.
 fn all_members_replaced(live: &Lineage, listed: Vec<SnapshotInfo>) -> World {
-    let mut world = worlds::empty_node(3, true);
-    world.identity.as_mut().unwrap().node = node(43);
-    world.me.peer_url = url(3);
-    world.recall.lineage = Some(live.clone());
-    see_store(&mut world, Some(live), listed);
-    for n in [1, 2] {
-        let state = NodeState {
-            known: Some(lineage_summary(live)),
-            store: StoreState::Lineage(live.lineage),
-            ..empty_state(n, node(n + 40))
-        };
-        add_peer(&mut world, n, state, Duration::from_hours(1));
-    }
+    let mut world = replacement_node(live, 3, listed);
+    add_replacements(&mut world, live, [1, 2], Duration::from_hours(1));
     crate::worlds::after_unanswered_challenge(&world)
 }
 
 fn restores(world: &World) -> Option<(Epoch, i64)> {
-    match plan::plan(world).node {
-        Some(Action::WriteLineage { lineage, .. }) => {
-            lineage.claim.source.map(|source| (source.epoch, source.revision.0))
-        }
-        _ => None,
-    }
+    writes(world)?.claim.source.map(|source| (source.epoch, source.revision.0))
 }
 
 /// S3: the restore uses the snapshot whose deltas reach the highest revision, and replays all of them.

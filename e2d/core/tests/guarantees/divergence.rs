@@ -1,5 +1,6 @@
 //! S3, S4, S6, S15: detecting and removing diverged members.
 
+use crate::planned::removal;
 use crate::worlds::{NOW, ago, follower, healthy_leader, initial_member, live_lineage, node, peer_state_mut};
 use e2d_core::base::id::{MemberId, Revision};
 use e2d_core::decision::action::{Action, StopReason};
@@ -27,13 +28,9 @@ fn member(n: usize) -> MemberId {
 fn member_that_diverges_from_the_majority_is_resynced() {
     let diverged = |n: usize| HashAgreement { strays: [member(n)].into(), ..HashAgreement::default() };
     let mut world = compared(diverged(3));
-    let removes = |world: &World| match plan::plan(world).members {
-        Some(Action::Remove(evidence)) => Some(evidence.subject().member),
-        _ => None,
-    };
-    assert_eq!(removes(&world), Some(member(3)), "{}", plan::plan(&world).report);
+    assert_eq!(removal(&world), Some(member(3)), "{}", plan::plan(&world).report);
     world.etcd.heard.insert(member(2), ago(9));
-    assert_eq!(removes(&world), None, "the removal would break quorum");
+    assert_eq!(removal(&world), None, "the removal would break quorum");
     let mut own = compared(diverged(1));
     assert_eq!(plan::plan(&own).node, Some(Action::Stop { why: StopReason::Differs }));
     own.etcd.heard.insert(member(2), ago(9));

@@ -1,6 +1,6 @@
 //! S15, S21: which node runs the restore drill, when, and what blocks it.
 
-use crate::worlds::{self, NOW, lineage, member_state, node, see_store, snapshot};
+use crate::worlds::{self, NOW, lineage, member_state, node, see_store, snapshot, store_view_mut};
 use e2d_core::base::id::{Epoch, Revision};
 use e2d_core::decision::action::Action;
 use e2d_core::observe::{DrillInfo, Process, SnapshotInfo, World};
@@ -19,9 +19,7 @@ fn live(size: usize) -> Lineage {
 fn with_backups(mut world: World, of: &Lineage, last: Option<DrillInfo>) -> World {
     let newest = SnapshotInfo { reaches: Revision(80), ..snapshot(of, 70, node(2), true) };
     see_store(&mut world, Some(of), vec![snapshot(of, 60, node(2), true), newest]);
-    if let Some(seen) = &mut world.store {
-        seen.value.drill = last;
-    }
+    store_view_mut(&mut world).drill = last;
     world
 }
 

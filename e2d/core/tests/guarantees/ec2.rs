@@ -83,12 +83,8 @@ fn unlisted_instance_proves_nothing_across_regions_or_without_launch_info() {
 fn launch_details_are_backfilled_and_stay_with_their_instance() {
     let mut world = healthy_leader(3);
     let mut recorded = |instance: &str, launch| {
-        add_peer(
-            &mut world,
-            2,
-            NodeState { instance: Some(instance.to_owned()), launch, ..member_state(&live_lineage(3), 2) },
-            MINUTE,
-        );
+        let state = NodeState { instance: Some(instance.to_owned()), launch, ..member_state(&live_lineage(3), 2) };
+        add_peer(&mut world, 2, state, MINUTE);
         world.recall.lineage.as_mut().unwrap().members = stored_members::build(&world, world.members().unwrap());
         world.lineage().unwrap().stored_member(node(2)).unwrap().launch.clone()
     };
@@ -118,9 +114,21 @@ fn bootstrap_waits_briefly_for_a_node_in_every_zone() {
     assert!(bootstraps(&world));
 }
 
+/// Returns the leader of three voters, whose store has a verified snapshot.
+fn backed_up_leader() -> World {
+    let live = live_lineage(3);
+    let mut world = leader(&live);
+    see_store(&mut world, Some(&live), vec![snapshot(&live, 70, node(1), true)]);
+    world
+}
+
+fn add_departing_peer(world: &mut World, n: usize, departure: Departure) {
+    add_peer(world, n, NodeState { departure, ..member_state(&live_lineage(3), n) }, MINUTE);
+}
+
 #[test]
 fn a_terminating_copy_of_a_disk_does_not_speak_for_the_voter() {
-    let live = live();
+    let live = live_lineage(3);
     let mut world = leader(&live);
     world.terminating = Some(Seen { value: MINUTE, at: ago(5) });
     see_store(&mut world, Some(&live), vec![snapshot(&live, 70, node(1), true)]);
@@ -137,15 +145,15 @@ fn a_terminating_voter_keeps_quorum_unless_the_group_scales_to_zero() {
     world.terminating = Some(Seen { value: MINUTE, at: ago(5) });
     assert_eq!(lifecycle::delay(&world), Some(Delay::FirstSnapshot));
     see_store(&mut world, Some(&live), vec![snapshot(&live, 70, node(1), true)]);
-    add_peer(&mut world, 2, NodeState { departure: Departure::Stopping, ..member_state(&live, 2) }, MINUTE);
+    add_departing_peer(&mut world, 2, Departure::Stopping);
     assert_eq!(lifecycle::delay(&world), Some(Delay::Replacement), "node 3 stays and needs a quorum");
-    add_peer(&mut world, 3, NodeState { departure: Departure::Queued, ..member_state(&live, 3) }, MINUTE);
+    add_departing_peer(&mut world, 3, Departure::Queued);
     assert_eq!(lifecycle::delay(&world), None, "scaling to zero waits for nobody");
     add_peer(&mut world, 4, empty_state(4, node(4)), MINUTE);
     assert_eq!(lifecycle::delay(&world), Some(Delay::Replacement));
     let overdue = World { terminating: Some(Seen { value: MINUTE, at: ago(60) }), ..world.clone() };
     assert_eq!(lifecycle::delay(&overdue), None);
-    add_peer(&mut world, 2, NodeState { departure: Departure::Queued, ..member_state(&live, 2) }, MINUTE);
+    add_departing_peer(&mut world, 2, Departure::Queued);
     assert_eq!(lifecycle::delay(&world), None, "the lowest node id leaves first");
     world.identity.as_mut().unwrap().node = node(9);
     assert_eq!(lifecycle::delay(&world), Some(Delay::Turn(node(2))));
@@ -153,15 +161,13 @@ fn a_terminating_voter_keeps_quorum_unless_the_group_scales_to_zero() {
 
 #[test]
 fn terminating_members_stop_one_at_a_time_if_a_voter_remains() {
-    let live = live_lineage(3);
-    let mut world = leader(&live);
-    see_store(&mut world, Some(&live), vec![snapshot(&live, 70, node(1), true)]);
+    let mut world = backed_up_leader();
     let after = |world: &World, seconds| {
         lifecycle::delay(&World { terminating: Some(Seen { value: MINUTE * 10, at: ago(seconds) }), ..world.clone() })
     };
     assert_eq!(after(&world, 0), Some(Delay::Announcing), "another notice may be on its way");
     assert_eq!(after(&world, 3), None);
-    add_peer(&mut world, 2, NodeState { departure: Departure::Queued, ..member_state(&live, 2) }, MINUTE);
+    add_departing_peer(&mut world, 2, Departure::Queued);
     assert_eq!(after(&world, 3), None, "the lowest node id leaves first");
     world.identity.as_mut().unwrap().node = node(9);
     assert_eq!(after(&world, 3), Some(Delay::Turn(node(2))));
@@ -170,11 +176,9 @@ fn terminating_members_stop_one_at_a_time_if_a_voter_remains() {
 
 #[test]
 fn a_terminating_voter_waits_for_a_voter_that_is_down() {
-    let live = live_lineage(3);
-    let mut world = leader(&live);
-    see_store(&mut world, Some(&live), vec![snapshot(&live, 70, node(1), true)]);
+    let mut world = backed_up_leader();
     world.terminating = Some(Seen { value: MINUTE * 10, at: ago(3) });
-    add_peer(&mut world, 2, NodeState { departure: Departure::Stopping, ..member_state(&live, 2) }, MINUTE);
+    add_departing_peer(&mut world, 2, Departure::Stopping);
     world.peers.get_mut(&node(3)).unwrap().alive = false;
     assert_eq!(lifecycle::delay(&world), Some(Delay::Replacement));
     world.etcd.read_at = None;
@@ -183,16 +187,14 @@ fn a_terminating_voter_waits_for_a_voter_that_is_down() {
     assert_eq!(lifecycle::delay(&world), Some(Delay::Replacement), "nor can it start the epoch alone");
     let overdue = World { terminating: Some(Seen { value: MINUTE * 10, at: ago(180) }), ..world.clone() };
     assert_eq!(lifecycle::delay(&overdue), None);
-    add_peer(&mut world, 3, NodeState { departure: Departure::Stopping, ..member_state(&live, 3) }, MINUTE);
+    add_departing_peer(&mut world, 3, Departure::Stopping);
     world.peers.get_mut(&node(3)).unwrap().alive = false;
     assert_eq!(lifecycle::delay(&world), None, "both have left permanently");
 }
 
 #[test]
 fn a_terminating_voter_waits_for_the_state_of_a_reconnected_voter() {
-    let live = live_lineage(3);
-    let mut world = leader(&live);
-    see_store(&mut world, Some(&live), vec![snapshot(&live, 70, node(1), true)]);
+    let mut world = backed_up_leader();
     world.terminating = Some(Seen { value: MINUTE * 10, at: ago(3) });
     world.peers.get_mut(&node(3)).unwrap().steady_since = ago(1);
     assert_eq!(lifecycle::delay(&world), Some(Delay::Announcing));
@@ -202,11 +204,10 @@ fn a_terminating_voter_waits_for_the_state_of_a_reconnected_voter() {
 
 #[test]
 fn a_voter_reports_failing_reads_sooner_while_a_peer_waits_to_terminate() {
-    let live = live_lineage(3);
-    let mut world = leader(&live);
+    let mut world = healthy_leader(3);
     world.etcd.read_at = Some(ago(5));
     assert!(plan::plan(&world).word.serves());
-    add_peer(&mut world, 2, NodeState { departure: Departure::Queued, ..member_state(&live, 2) }, MINUTE);
+    add_departing_peer(&mut world, 2, Departure::Queued);
     assert!(!plan::plan(&world).word.serves());
     world.etcd.read_at = Some(ago(3));
     assert!(plan::plan(&world).word.serves());
@@ -214,9 +215,7 @@ fn a_voter_reports_failing_reads_sooner_while_a_peer_waits_to_terminate() {
 
 #[test]
 fn a_terminating_voter_does_not_count_on_a_member_that_was_just_removed() {
-    let live = live_lineage(3);
-    let mut world = leader(&live);
-    see_store(&mut world, Some(&live), vec![snapshot(&live, 70, node(1), true)]);
+    let mut world = backed_up_leader();
     world.terminating = Some(Seen { value: MINUTE * 10, at: ago(3) });
     assert_eq!(lifecycle::delay(&world), None);
     world.etcd.members.as_mut().unwrap().value.pop();
@@ -236,7 +235,7 @@ fn a_spare_is_ready_only_while_all_voters_are_healthy() {
         add_peer(&mut world, n, member_state(&live, n), MINUTE);
     }
     assert_eq!(lifecycle::readiness(&world), Readiness::Ready);
-    add_peer(&mut world, 2, NodeState { departure: Departure::Queued, ..member_state(&live, 2) }, MINUTE);
+    add_departing_peer(&mut world, 2, Departure::Queued);
     assert_eq!(lifecycle::readiness(&world), Readiness::Starting);
 }
 

@@ -1,11 +1,11 @@
 //! S3, S13: a node retires its ID to make way for a new epoch only if its local state is obsolete.
 
-use crate::planned::{claims, retires_id};
+use crate::planned::{assert_reports, claims, retires_id};
 use crate::worlds::{
-    self, add_peer, ago, disk, lineage, lineage_summary, live_lineage, member_state, membership, node, replacement,
-    see_store, snapshot, url,
+    self, add_peer, add_replacements, ago, disk, lineage, lineage_summary, live_lineage, member_state, membership,
+    node, replacement, replacement_node, see_store, snapshot, url,
 };
-use e2d_core::base::id::MemberId;
+use e2d_core::base::id::{ClusterId, LineageId, MemberId, Nonce};
 use e2d_core::decision::action::Action;
 use e2d_core::observe::{DataDir, Gate, Process, World};
 use e2d_core::plan;
@@ -48,15 +48,18 @@ fn joining_member_without_a_log_retires_once_the_others_are_gone() {
         let (mut world, live) = joining_member(data.clone());
         add_peer(&mut world, 1, replacement(&live, 1), HOUR);
         assert!(!retires_id(&world), "member 2 may come back: {data:?}");
-        assert!(plan::plan(&world).report.to_string().contains("waiting ("), "{}", plan::plan(&world).report);
+        assert_reports(&world, "waiting (");
         add_peer(&mut world, 2, replacement(&live, 2), HOUR);
         assert!(retires_id(&world), "{data:?}: {}", plan::plan(&world).report);
     }
     let (mut world, live) = joining_member(DataDir::Unreadable("a torn record".to_owned()));
-    for n in [1, 2] {
-        add_peer(&mut world, n, replacement(&live, n), HOUR);
-    }
+    add_replacements(&mut world, &live, [1, 2], HOUR);
     assert!(!retires_id(&world), "unreadable data may be that of a member that ran");
+}
+
+/// Returns the gossiped state of initial member `n`, whose etcd is not running yet.
+fn late_state(lineage: &Lineage, n: usize) -> NodeState {
+    NodeState { phase: Phase::Founding, etcd: EtcdState::Stopped, progress: None, ..member_state(lineage, n) }
 }
 
 /// Returns one of five initial members. Three ran and are gone; this node and node 2 arrived too late to run with them.
@@ -65,13 +68,10 @@ fn late_initial_members(change: impl FnOnce(&mut NodeState)) -> (World, Lineage)
     (live.members[0].started, live.members[1].started) = (false, false);
     let mut world = worlds::node_with_data(&live, Phase::Founding);
     world.state.ran = false;
-    let mut late =
-        NodeState { phase: Phase::Founding, etcd: EtcdState::Stopped, progress: None, ..member_state(&live, 2) };
+    let mut late = late_state(&live, 2);
     change(&mut late);
     add_peer(&mut world, 2, late, HOUR);
-    for n in 3..=5 {
-        add_peer(&mut world, n, replacement(&live, n), HOUR);
-    }
+    add_replacements(&mut world, &live, 3..=5, HOUR);
     (world, live)
 }
 
@@ -90,24 +90,11 @@ fn initial_members_that_missed_their_epoch_retire_without_waiting() {
     );
     // A restore does not wait for them either.
     let restores = |past: RunHistory| {
-        let mut world = worlds::empty_node(5, true);
-        world.identity.as_mut().unwrap().node = node(43);
-        world.me.peer_url = url(3);
-        world.recall.lineage = Some(live.clone());
-        see_store(&mut world, Some(&live), vec![snapshot(&live, 70, node(1), true)]);
+        let mut world = replacement_node(&live, 3, vec![snapshot(&live, 70, node(1), true)]);
         for n in [1, 2] {
-            let late = NodeState {
-                phase: Phase::Founding,
-                etcd: EtcdState::Stopped,
-                progress: None,
-                past,
-                ..member_state(&live, n)
-            };
-            add_peer(&mut world, n, late, HOUR);
+            add_peer(&mut world, n, NodeState { past, ..late_state(&live, n) }, HOUR);
         }
-        for n in [4, 5] {
-            add_peer(&mut world, n, replacement(&live, n), HOUR);
-        }
+        add_replacements(&mut world, &live, [4, 5], HOUR);
         claims(&worlds::after_unanswered_challenge(&world))
     };
     assert!(restores(RunHistory::NeverRan) && !restores(RunHistory::Ran));
@@ -130,7 +117,7 @@ fn moved_initial_member_retires_once_others_serve() {
         world.state = State::default();
         world.data = Some(DataDir::Empty);
         world.recall.lineage.as_mut().unwrap().members[0].started = false;
-        assert!(plan::plan(&world).report.to_string().contains("(DiskMoved)"), "{}", plan::plan(&world).report);
+        assert_reports(&world, "(DiskMoved)");
         world.recall.lineage.as_mut().unwrap().members.remove(0);
         assert!(!plan::plan(&world).report.to_string().contains("(DiskMoved)"), "{}", plan::plan(&world).report);
     }
@@ -144,10 +131,7 @@ fn restore_waits_for_a_volume_that_may_be_reattached() {
     let mut live = live_lineage(3);
     live.members.iter_mut().for_each(|member| member.mounted = true);
     let restores = |minutes: u64, same_machine: bool, mounted: bool| {
-        let mut world = worlds::empty_node(3, true);
-        world.identity.as_mut().unwrap().node = node(41);
-        world.recall.lineage = Some(live.clone());
-        see_store(&mut world, Some(&live), vec![snapshot(&live, 70, node(1), true)]);
+        let mut world = replacement_node(&live, 1, vec![snapshot(&live, 70, node(1), true)]);
         let machine = |n: usize, own: &str| if same_machine { own.to_owned() } else { format!("new-{n}") };
         (world.me.machine, world.me.mounted) = (machine(1, &world.me.machine), mounted);
         world.listening_since = ago(minutes * 60);
@@ -193,13 +177,8 @@ fn restart_to_open_the_client_port_waits_for_a_loading_member() {
 #[test]
 fn restore_waits_for_a_newer_lineage_object_that_a_peer_reports() {
     let old = live_lineage(3);
-    let mut world = worlds::empty_node(3, true);
-    world.identity.as_mut().unwrap().node = node(41);
-    world.recall.lineage = Some(old.clone());
-    see_store(&mut world, Some(&old), vec![snapshot(&old, 70, node(1), true)]);
-    for n in [2, 3] {
-        add_peer(&mut world, n, replacement(&old, n), HOUR);
-    }
+    let mut world = replacement_node(&old, 1, vec![snapshot(&old, 70, node(1), true)]);
+    add_replacements(&mut world, &old, [2, 3], HOUR);
     assert!(claims(&world), "{}", plan::plan(&world).report);
     let newer = Lineage { seq: old.seq + 1, ..old.clone() };
     add_peer(&mut world, 3, NodeState { known: Some(lineage_summary(&newer)), ..replacement(&old, 3) }, HOUR);
@@ -251,18 +230,10 @@ fn leader_updates_the_gossiped_member_list_without_a_store() {
 fn node_follows_a_majority_that_bootstrapped_another_cluster() {
     let dead = live_lineage(3);
     let mut other = dead.clone();
-    (other.lineage, other.claim.nonce, other.nonce) =
-        (e2d_core::base::id::LineageId(0xb0b), e2d_core::base::id::Nonce(0xb), e2d_core::base::id::Nonce(0xb));
+    (other.lineage, other.claim.nonce, other.nonce) = (LineageId(0xb0b), Nonce(0xb), Nonce(0xb));
     let elsewhere = |world: &mut World, nodes: &[usize]| {
         for &n in nodes {
-            let at = Membership { lineage: other.lineage, claim: other.claim.nonce, ..membership(&other, n) };
-            let state = NodeState {
-                store: StoreState::None,
-                place: Some(at),
-                known: Some(lineage_summary(&other)),
-                ..member_state(&other, n)
-            };
-            add_peer(world, n, state, HOUR);
+            add_peer(world, n, NodeState { store: StoreState::None, ..member_state(&other, n) }, HOUR);
             world.observe_lineage_copy(node(n), other.clone());
         }
     };
@@ -293,26 +264,18 @@ fn node_follows_a_majority_that_bootstrapped_another_cluster() {
 #[test]
 fn other_lineage_id_for_the_same_cluster_is_not_a_departure() {
     let mut named = lineage(3, 1, LineageState::Live, ClaimKind::Adopt);
-    named.claim.adopted = Some(e2d_core::base::id::ClusterId(0xadd));
+    named.claim.adopted = Some(ClusterId(0xadd));
     let mut world = worlds::leader(&named);
     (world.policy.has_store, world.store) = (false, None);
     for n in [2, 3] {
-        let at = Membership {
-            lineage: e2d_core::base::id::LineageId(0xb0b),
-            claim: e2d_core::base::id::Nonce(0xb),
-            ..membership(&named, n)
-        };
-        add_peer(
-            &mut world,
-            n,
-            NodeState { store: StoreState::None, place: Some(at), ..member_state(&named, n) },
-            HOUR,
-        );
+        let at = Membership { lineage: LineageId(0xb0b), claim: Nonce(0xb), ..membership(&named, n) };
+        let state = NodeState { store: StoreState::None, place: Some(at), ..member_state(&named, n) };
+        add_peer(&mut world, n, state, HOUR);
     }
     assert!(!retires_id(&world), "{}", plan::plan(&world).report);
     for n in [2, 3] {
         let mut state = world.peers[&node(n)].word.clone().unwrap();
-        state.place.as_mut().unwrap().cluster = e2d_core::base::id::ClusterId(0xeee);
+        state.place.as_mut().unwrap().cluster = ClusterId(0xeee);
         add_peer(&mut world, n, state, HOUR);
     }
     assert!(retires_id(&world), "two members bootstrapped another cluster: {}", plan::plan(&world).report);

@@ -3,9 +3,12 @@
 //! Expectations are computed from the observations, independently of the planner.
 
 use crate::choices::{Scene, cases, scenes_of};
-use crate::planned::after_saving_state;
+use crate::planned::{after_saving_state, assert_reports, removal};
 use crate::situations::{MEMBERSHIP_CHANGES, QUARANTINES};
-use crate::worlds::{self, add_peer, addr, ago, empty_state, initial_member, live_lineage, node, peer_state_mut};
+use crate::worlds::{
+    self, add_peer, addr, ago, empty_state, healthy_leader, initial_member, know_lineage, live_lineage, node,
+    one_unreachable, peer_state_mut,
+};
 use e2d_core::base::id::{MemberId, NodeId};
 use e2d_core::decision::action::{Action, Kind};
 use e2d_core::decision::reason::Reason;
@@ -195,24 +198,9 @@ proptest! {
     }
 }
 
-/// Returns the leader of three members and the third member's ID. Gossip and etcd have not heard from that member for
-/// the given seconds.
-fn one_unreachable(gossip: u64, etcd: u64) -> (World, MemberId) {
-    let lineage = live_lineage(3);
-    let mut world = worlds::leader(&lineage);
-    let dead = lineage.initial_member_id(&initial_member(3));
-    world.etcd.heard.insert(dead, ago(etcd));
-    let peer = world.peers.get_mut(&node(3)).unwrap();
-    (peer.alive, peer.heard_at, peer.steady_since) = (false, Some(ago(gossip)), ago(gossip));
-    (world, dead)
-}
-
 /// Returns the member that the leader removes once it has saved its local state.
 fn removes(world: &World) -> Option<MemberId> {
-    match plan::plan(&after_saving_state(world)).members {
-        Some(Action::Remove(evidence)) => Some(evidence.subject().member),
-        _ => None,
-    }
+    removal(&after_saving_state(world))
 }
 
 /// S12: both gossip and etcd must have lost contact for the whole timeout.
@@ -255,8 +243,7 @@ fn stale_peer_traffic_counters_remove_no_member() {
     world.recall.members.retain(|member| member.member != gone);
     let mut stored = Lineage { members: world.recall.members.clone(), ..lineage };
     stored.seq += 1;
-    world.recall.lineage = Some(stored.clone());
-    worlds::see_store(&mut world, Some(&stored), vec![]);
+    know_lineage(&mut world, &stored, vec![]);
     world.forget_peer(node(2));
     world.recall.heard.remove(&node(2));
     world.recall.addresses.remove(&node(2));
@@ -394,12 +381,8 @@ fn caught_up() -> (World, MemberId) {
 /// S12: a new leader has not monitored the followers for long enough to consider any of them unreachable.
 #[test]
 fn new_leader_waits_a_full_timeout_before_removing_a_member() {
-    let lineage = live_lineage(3);
-    let mut world = worlds::leader(&lineage);
-    let unreachable = lineage.initial_member_id(&initial_member(3));
+    let (mut world, unreachable) = one_unreachable(3_000, 3_000);
     world.etcd.heard.remove(&unreachable);
-    let peer = world.peers.get_mut(&node(3)).unwrap();
-    (peer.alive, peer.heard_at, peer.steady_since) = (false, Some(ago(3_000)), ago(3_000));
     assert_eq!(removes(&world), Some(unreachable), "a long-standing leader has never heard from the member");
     for listening_since in [None, Some(ago(1)), Some(ago(200))] {
         let mut new = world.clone();
@@ -432,8 +415,7 @@ fn replacement_is_ignored_while_etcd_hears_the_old_member() {
 /// S13: a node that was invited and never joined does not block other nodes from joining.
 #[test]
 fn unused_member_slot_is_offered_to_another_node() {
-    let lineage = live_lineage(3);
-    let mut world = worlds::leader(&lineage);
+    let mut world = healthy_leader(3);
     world.policy.size = 5;
     let known = world.lineage().map(worlds::lineage_summary);
     for n in [4, 5] {
@@ -487,6 +469,5 @@ fn joining_learner_keeps_its_slot_under_a_new_leader() {
     let state = NodeState { phase: Phase::Joining, place: Some(membership), ..empty_state(3, node(3)) };
     (world.listening_since, world.lineage_since) = (ago(200), ago(200));
     add_peer(&mut world, 3, state, Duration::from_secs(1));
-    let report = plan::plan(&after_saving_state(&world)).report.to_string();
-    assert!(report.contains(&format!("on node {} has not started", node(3))), "{report}");
+    assert_reports(&after_saving_state(&world), &format!("on node {} has not started", node(3)));
 }

@@ -1,7 +1,7 @@
 //! S2, S7: another tool's backup is used only on request, and all nodes restore the same one.
 
 use crate::choices::Choices;
-use crate::planned::report;
+use crate::planned::{assert_reports, report};
 use crate::worlds::{self, add_peer, empty_state, live_lineage, node, peer_state_mut, snapshot, store_view_mut};
 use e2d_core::base::id::{Epoch, LineageId, Revision};
 use e2d_core::decision::action::Action;
@@ -18,6 +18,12 @@ fn imported(revision: i64, verified: bool) -> SnapshotInfo {
     SnapshotInfo { lineage, epoch: Epoch(0), ..snapshot(&any, revision, node(0), verified) }
 }
 
+/// Adds empty node `n`, which sees backups but no lineage object in the store.
+fn add_empty_peer(world: &mut World, n: usize) {
+    let state = NodeState { store: StoreState::ArchivesOnly, ..empty_state(n, node(n)) };
+    add_peer(world, n, state, Duration::from_secs(30));
+}
+
 /// Returns empty nodes whose store holds another tool's backups.
 pub(crate) fn old_backups(choices: &mut Choices<'_>, size: usize) -> World {
     let mut world = worlds::empty_node(size, true);
@@ -27,8 +33,7 @@ pub(crate) fn old_backups(choices: &mut Choices<'_>, size: usize) -> World {
     worlds::see_store(&mut world, None, snapshots);
     store_view_mut(&mut world).others = OtherBackups::Old;
     for n in 2..=size {
-        let state = NodeState { store: StoreState::ArchivesOnly, ..empty_state(n, node(n)) };
-        add_peer(&mut world, n, state, Duration::from_secs(30));
+        add_empty_peer(&mut world, n);
     }
     world
 }
@@ -55,16 +60,11 @@ fn one_node_imports_the_backup_for_all_nodes() {
     assert_eq!(plan::plan(&world).node, Some(Action::Import));
     let mut second = world.clone();
     (second.identity.as_mut().unwrap().node, second.me.peer_url) = (node(4), worlds::url(4));
-    add_peer(
-        &mut second,
-        1,
-        NodeState { store: StoreState::ArchivesOnly, ..empty_state(1, node(1)) },
-        Duration::from_secs(30),
-    );
+    add_empty_peer(&mut second, 1);
     second.peers.remove(&node(3));
-    assert!(report(&second).contains(&format!("(WaitingForPeer): node {}", node(1))), "{}", report(&second));
+    assert_reports(&second, &format!("(WaitingForPeer): node {}", node(1)));
     peer_state_mut(&mut world, 3).has_data = true;
-    assert!(report(&world).contains("(PeerHasData)"), "{}", report(&world));
+    assert_reports(&world, "(PeerHasData)");
 }
 
 /// S7, S9, S15: the empty nodes start epoch 1 of the imported lineage from its newest verified snapshot.
@@ -89,7 +89,7 @@ fn import_is_blocked_by_backups_that_may_be_newer() {
     assert!(report(&ready(vec![imported(50, true), of_an_epoch])).contains("(OrphanedBackups)"));
     let mut world = ready(vec![imported(50, true)]);
     store_view_mut(&mut world).others = OtherBackups::Ours;
-    assert!(report(&world).contains("(OrphanedBackups)"));
+    assert_reports(&world, "(OrphanedBackups)");
     let mut world = ready(vec![imported(50, true)]);
     let unreadable = |revision| UnreadableSnapshot {
         lineage: None,
@@ -98,7 +98,7 @@ fn import_is_blocked_by_backups_that_may_be_newer() {
         why: "its key is not given".to_owned(),
     };
     store_view_mut(&mut world).closed = vec![unreadable(50)];
-    assert!(report(&world).contains("begin import of epoch 1"), "{}", report(&world));
+    assert_reports(&world, "begin import of epoch 1");
     store_view_mut(&mut world).closed = vec![unreadable(51)];
-    assert!(report(&world).contains("its key is not given"), "{}", report(&world));
+    assert_reports(&world, "its key is not given");
 }

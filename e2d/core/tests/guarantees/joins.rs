@@ -1,7 +1,8 @@
 //! S10, S11: how an empty node accepts an invitation to join.
 
 use crate::worlds::{
-    self, LINEAGE, add_peer, ago, invitation_for, lineage_summary, live_lineage, member_state, membership, node, url,
+    LINEAGE, add_peer, ago, invitation_for, lineage_summary, live_lineage, member_state, membership, node,
+    replacement_node, serving_reply,
 };
 use e2d_core::base::id::{BootId, MemberId};
 use e2d_core::decision::action::{Action, Cluster};
@@ -18,11 +19,7 @@ const LEARNER: MemberId = MemberId(0x1ea2);
 /// lists member 3.
 fn invited() -> (World, Lineage) {
     let live = live_lineage(3);
-    let mut world = worlds::empty_node(3, true);
-    world.identity.as_mut().unwrap().node = node(43);
-    world.me.peer_url = url(3);
-    world.recall.lineage = Some(live.clone());
-    worlds::see_store(&mut world, Some(&live), vec![]);
+    let mut world = replacement_node(&live, 3, vec![]);
     let mut left = live.clone();
     left.members.pop();
     let invitation = e2d_core::state::node_state::Invitation { node: node(43), ..invitation_for(&left, 3, LEARNER) };
@@ -55,15 +52,7 @@ fn joining_member_runs_the_startup_check_before_its_first_start() {
         (Phase::Joining, 1, LINEAGE)
     );
     assert_eq!(plan::plan(&world).node, None, "no peer has answered yet");
-    let reply = StartupReply {
-        start: 1,
-        known: Some(lineage_summary(&live)),
-        removed: true,
-        serves: true,
-        heard: None,
-        away: false,
-        index: 0,
-    };
+    let reply = StartupReply { known: Some(lineage_summary(&live)), removed: true, ..serving_reply(1) };
     world.observe_startup_reply(node(1), reply);
     assert_eq!(plan::plan(&world).node, None, "the node waits briefly for the other voter's answer");
     let mut late = world.clone();
@@ -84,15 +73,7 @@ fn rolled_back_joining_member_retires_its_id() {
     let (mut world, live) = invited();
     prepare(&mut world);
     let heard = Some(PeerPosition { start: 1, boot: Some(BootId(77)), term: 0, index: 0 });
-    let reply = StartupReply {
-        start: 1,
-        known: Some(lineage_summary(&live)),
-        removed: false,
-        serves: true,
-        heard,
-        away: false,
-        index: 0,
-    };
+    let reply = StartupReply { known: Some(lineage_summary(&live)), heard, ..serving_reply(1) };
     world.observe_startup_reply(node(2), reply);
     match plan::plan(&world).node {
         Some(Action::Remember(state)) => assert_eq!(state.phase, Phase::Abandoned, "{:?}", state.because),

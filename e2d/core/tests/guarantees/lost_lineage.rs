@@ -1,7 +1,7 @@
 //! S2, S3: `--lineage` restores the latest backup after the lineage object and all disks are lost.
 
 use crate::choices::{Choices, Scene, cases, scenes_of};
-use crate::planned::report;
+use crate::planned::{assert_reports, report};
 use crate::situations::EPOCH_STARTS;
 use crate::worlds::{self, add_peer, empty_state, lineage, node, snapshot, store_view_mut};
 use e2d_core::base::id::{Digest, Epoch, LineageId, Revision, SnapshotId};
@@ -93,7 +93,7 @@ fn lost_lineage_is_restored_only_on_request() {
     assert_eq!(next.claim.source.map(|source| source.archive), Some(final_snapshot.id));
     assert!(Lineage::decode(&next.encode("")).is_ok());
     world.policy.follows = None;
-    assert!(report(&world).contains("(OrphanedBackups)"));
+    assert_reports(&world, "(OrphanedBackups)");
 }
 
 /// S3: if a pause was cancelled, the uncommitted writes in its final snapshot can differ from the writes that the
@@ -110,7 +110,7 @@ fn final_snapshot_that_contradicts_the_deltas_is_not_restored() {
 fn missing_requested_lineage_blocks_bootstrap() {
     let (mut world, _) = lost();
     store_view_mut(&mut world).archives.clear();
-    assert!(report(&world).contains("(LineageNotFound)"), "{}", report(&world));
+    assert_reports(&world, "(LineageNotFound)");
 }
 
 /// S3: a snapshot from a later term wins over a sealed disk's final snapshot. An unreadable snapshot that may be newer
@@ -132,7 +132,7 @@ fn lost_lineage_is_restored_from_the_newest_snapshot() {
     let why = "its key is lost".to_owned();
     store_view_mut(&mut world).closed =
         vec![UnreadableSnapshot { lineage: None, epoch: Epoch(5), revision: Revision(2), why }];
-    assert!(report(&world).contains("its key is lost"), "{}", report(&world));
+    assert_reports(&world, "its key is lost");
 }
 
 /// S13: nodes that still have a copy of the lineage object also restore the lineage, whatever the copy's state. The new

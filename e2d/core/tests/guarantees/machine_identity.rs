@@ -1,16 +1,17 @@
 //! S1, S3, S11, S13: which machine a recorded address identifies, and which node may report for it.
 
-use crate::planned::claims;
+use crate::planned::{claims, removal};
 use crate::worlds::{
-    self, add_peer, empty_state, leader, live_lineage, member_state, membership, node, see_store, snapshot, url,
+    self, add_peer, empty_state, know_lineage, leader, live_lineage, member_state, membership, node, replacement_node,
+    serving_reply, snapshot, url,
 };
 use e2d_core::decision::action::Action;
 use e2d_core::decision::safety;
 use e2d_core::observe::World;
 use e2d_core::plan::{self, stored_members};
-use e2d_core::protocol::startup_check::StartupReply;
 use e2d_core::state::lineage::Lineage;
 use e2d_core::state::local_state::Phase;
+use e2d_core::state::node_state::{EtcdState, NodeState};
 use std::time::Duration;
 
 const HOUR: Duration = Duration::from_hours(1);
@@ -20,11 +21,8 @@ const HOUR: Duration = Duration::from_hours(1);
 fn at_single_member_address(machine: &str, peer_url: &str, recorded: &str) -> World {
     let mut live = live_lineage(1);
     (live.members[0].peer_url, live.members[0].machine) = (peer_url.to_owned(), Some(recorded.to_owned()));
-    let mut world = worlds::empty_node(1, true);
-    world.identity.as_mut().unwrap().node = node(41);
+    let mut world = replacement_node(&live, 1, vec![snapshot(&live, 70, node(1), true)]);
     (world.me.peer_url, world.me.machine) = (peer_url.to_owned(), machine.to_owned());
-    world.recall.lineage = Some(live.clone());
-    see_store(&mut world, Some(&live), vec![snapshot(&live, 70, node(1), true)]);
     world
 }
 
@@ -32,22 +30,17 @@ fn at_single_member_address(machine: &str, peer_url: &str, recorded: &str) -> Wo
 /// machine.
 #[test]
 fn loopback_address_proves_replacement_only_on_the_same_machine() {
+    let claims_after_challenge = |world: &World| claims(&worlds::after_unanswered_challenge(world));
     for at in ["http://127.0.0.1:2380", "http://[::1]:2380", "http://localhost:2380"] {
         assert!(claims(&at_single_member_address("m1", at, "m1")), "{at}");
         assert!(
-            !claims(&worlds::after_unanswered_challenge(&at_single_member_address("m2", at, "m1"))),
+            !claims_after_challenge(&at_single_member_address("m2", at, "m1")),
             "{at}: the member may still be serving on its own machine"
         );
-        assert!(
-            !claims(&worlds::after_unanswered_challenge(&at_single_member_address("", at, ""))),
-            "{at}: the machine ID is unknown"
-        );
+        assert!(!claims_after_challenge(&at_single_member_address("", at, "")), "{at}: the machine ID is unknown");
     }
     let replaced = at_single_member_address("m2", &url(1), "m1");
-    assert!(
-        claims(&worlds::after_unanswered_challenge(&replaced)) && !claims(&replaced),
-        "a routable address needs a challenge"
-    );
+    assert!(claims_after_challenge(&replaced) && !claims(&replaced), "a routable address needs a challenge");
 }
 
 /// S13, S17: members that run without e2d cannot answer the startup check, and do not block the others from starting.
@@ -60,10 +53,8 @@ fn partly_adopted_cluster_restarts() {
         world.recall.members.clone_from(&live.members);
         (world.state.start, world.raised) = (4, Some(4));
         world.on_startup_check_sent(4);
-        let reply =
-            StartupReply { start: 4, known: None, removed: false, serves: true, heard: None, away: false, index: 0 };
         for n in (2..).take(answers) {
-            world.observe_startup_reply(node(n), reply);
+            world.observe_startup_reply(node(n), serving_reply(4));
         }
         world.now = world.now + Duration::from_secs(3);
         matches!(plan::plan(&world).node, Some(Action::Start(_)))
@@ -93,7 +84,7 @@ fn stored_member_follows_its_disk_to_another_machine() {
         "the new machine is written to the lineage object: {}",
         plan.report
     );
-    state.etcd = e2d_core::state::node_state::EtcdState::Stopped;
+    state.etcd = EtcdState::Stopped;
     add_peer(&mut world, 2, state, HOUR);
     assert_eq!(
         recorded(&world).machine.as_deref(),
@@ -117,27 +108,16 @@ fn member_listed_by_hostname_is_replaced() {
     live.members = stored_members::build(&world, world.members().unwrap());
     assert!(live.members.iter().all(|member| member.peer_url.contains("10.0.0.")), "{:?}", live.members);
     let replaced = membership(&live, 3).member;
-    world.recall.lineage = Some(live.clone());
-    see_store(&mut world, Some(&live), vec![]);
+    know_lineage(&mut world, &live, vec![]);
     world.forget_peer(node(3));
     world.etcd.heard.remove(&replaced);
     let known = Some(worlds::lineage_summary(&live));
-    add_peer(
-        &mut world,
-        3,
-        e2d_core::state::node_state::NodeState { known, ..empty_state(3, node(43)) },
-        Duration::from_secs(9),
-    );
-    let plan = plan::plan(&world);
-    let removes = |action: &Action| matches!(action, Action::Remove(evidence) if evidence.subject().member == replaced);
-    assert!(plan.members.as_ref().is_some_and(removes), "{}", plan.report);
+    add_peer(&mut world, 3, NodeState { known, ..empty_state(3, node(43)) }, Duration::from_secs(9));
+    assert_eq!(removal(&world), Some(replaced), "{}", plan::plan(&world).report);
     // If all members are lost, the stored member list is enough to prove their loss.
-    let mut empty = worlds::empty_node(3, true);
-    empty.identity.as_mut().unwrap().node = node(41);
-    empty.recall.lineage = Some(live.clone());
-    see_store(&mut empty, Some(&live), vec![snapshot(&live, 70, node(1), true)]);
+    let mut empty = replacement_node(&live, 1, vec![snapshot(&live, 70, node(1), true)]);
     for n in [2, 3] {
-        add_peer(&mut empty, n, e2d_core::state::node_state::NodeState { known, ..empty_state(n, node(n + 40)) }, HOUR);
+        add_peer(&mut empty, n, NodeState { known, ..empty_state(n, node(n + 40)) }, HOUR);
     }
     assert!(claims(&empty), "{}", plan::plan(&empty).report);
 }
@@ -180,7 +160,7 @@ fn terminated_instance_proves_an_unreachable_member_gone() {
         );
         let terminated_at = world.ended.values_mut().next().unwrap();
         *terminated_at = world.now - after;
-        matches!(plan::plan(&world).members, Some(Action::Remove(evidence)) if evidence.subject().member == member)
+        removal(&world) == Some(member)
     };
     assert!(removes(&live, false, Duration::ZERO));
     assert!(!removes(&live, true, Duration::ZERO));

@@ -2,7 +2,8 @@
 
 use crate::choices::Choices;
 use crate::worlds::{
-    LINEAGE, NOW, addr, empty_state, lineage, lineage_summary, live_lineage, member_state, node, snapshot, url,
+    LINEAGE, NOW, addr, empty_state, lineage, lineage_summary, live_lineage, member_state, node, operator_request,
+    snapshot, url,
 };
 use e2d_core::base::id::{BootId, LineageId, MemberId, NodeId, Nonce};
 use e2d_core::decision::action::Kind;
@@ -11,7 +12,7 @@ use e2d_core::observe::{
 };
 use e2d_core::protocol::startup_check::{StartupCheck, StartupReply};
 use e2d_core::state::bootstrap_vote::BootstrapVote;
-use e2d_core::state::epoch_end::{AfterPause, EpochEndRequest};
+use e2d_core::state::epoch_end::AfterPause;
 use e2d_core::state::lineage::{ClaimKind, LineageState};
 use e2d_core::state::local_state::Phase;
 use e2d_core::state::node_state::{EtcdState, StoreState};
@@ -72,12 +73,7 @@ fn own_lineage(choices: &mut Choices<'_>, world: &mut World) {
         10 | 11 => {
             let source = lineage(size, 2, LineageState::Live, ClaimKind::Restore).claim.source;
             let next = [Some(AfterPause::Rest), Some(AfterPause::GoOn), source.map(AfterPause::Restore)];
-            let request = choices.one_of(&next).map(|next| EpochEndRequest {
-                next,
-                lost: vec![],
-                by: "somebody".to_owned(),
-                automatic: false,
-            });
+            let request = choices.one_of(&next).map(operator_request);
             let state = choices.one_of(&[LineageState::Pausing, LineageState::Paused]);
             let phase = choices.chance(60).then_some(Phase::Sealed).filter(|_| world.state.phase == Phase::Member);
             world.state.phase = phase.unwrap_or(world.state.phase);

@@ -87,7 +87,6 @@ fn follower_refuses_requests_and_names_the_leader() {
 fn snapshot_request_requires_the_current_epoch() {
     let now = lineage(3, 2, LineageState::Live, ClaimKind::Birth);
     let mut world = worlds::leader(&now);
-    worlds::see_store(&mut world, Some(&now), vec![]);
     assert_eq!(operator::check_snapshot(&world), Ok(()));
     for other in [None, Some(lineage(3, 3, LineageState::Live, ClaimKind::Birth))] {
         worlds::see_store(&mut world, other.as_ref(), vec![]);

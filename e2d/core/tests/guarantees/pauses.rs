@@ -3,8 +3,8 @@
 
 use crate::planned::{retires_id, waits, writes};
 use crate::worlds::{
-    self, LINEAGE, add_peer, ago, empty_state, lineage, live_lineage, membership, node, peer_state_mut, see_store,
-    snapshot, url,
+    self, LINEAGE, add_peer, add_replacements, ago, empty_state, healthy_leader, know_lineage, lineage, live_lineage,
+    membership, node, operator_request, peer_state_mut, replacement_node, see_store, snapshot, url,
 };
 use e2d_core::base::id::{MemberId, Revision};
 use e2d_core::decision::action::Action;
@@ -15,7 +15,7 @@ use e2d_core::plan::{self, Verdict};
 use e2d_core::state::auth::{AuthState, AuthView};
 use e2d_core::state::epoch_end::{AfterPause, EpochEndRequest};
 use e2d_core::state::lineage::{ClaimKind, Lineage, LineageState, Pinned, Source};
-use e2d_core::state::local_state::{Phase, SavedClusterState};
+use e2d_core::state::local_state::Phase;
 use e2d_core::state::node_state::{LogTail, NodeState, StoreState};
 use std::time::Duration;
 
@@ -24,11 +24,15 @@ const MINUTE: Duration = Duration::from_mins(1);
 /// Returns the lineage object of a three-member epoch with a pause, restore or recovery request.
 pub(crate) fn with_request(state: LineageState, next: AfterPause) -> Lineage {
     let mut lineage = lineage(3, 1, state, ClaimKind::Birth);
-    lineage.ending = Some(EpochEndRequest { next, lost: vec![], by: "somebody".to_owned(), automatic: false });
+    lineage.ending = Some(operator_request(next));
     let final_snapshot = snapshot(&lineage, 80, node(2), true);
     let pinned = Pinned { archive: final_snapshot.id, epoch: final_snapshot.epoch, revision: final_snapshot.revision };
     lineage.pinned = (state == LineageState::Paused).then_some(pinned);
     lineage
+}
+
+fn request(world: &World, kind: RequestKind, lost: &[MemberId]) -> Result<Action, RequestRefusedError> {
+    operator::request_epoch_end(world, kind, lost, "me")
 }
 
 fn members(lineage: &Lineage) -> Vec<MemberId> {
@@ -58,6 +62,11 @@ fn add_sealed_peer(world: &mut World, lineage: &Lineage, n: usize, index: u64) {
         ..empty_state(n, node(n))
     };
     add_peer(world, n, state, MINUTE);
+}
+
+/// Adds an empty node that has replaced node `n`, and sees the lineage object in the store.
+fn add_empty_peer(world: &mut World, n: usize) {
+    add_peer(world, n, NodeState { store: StoreState::Lineage(LINEAGE), ..empty_state(n, node(n + 40)) }, MINUTE);
 }
 
 /// Once a majority is sealed, the node with the newest log entry takes the final snapshot. That snapshot is pinned only
@@ -119,12 +128,7 @@ fn a_restore_that_needs_missing_credentials_does_not_stop_the_cluster() {
     for has_credentials in [false, true] {
         let snapshots = [(snapshot.id, AuthState { revision: 4, enabled: true })].into();
         world.store.as_mut().unwrap().value.auth = AuthView { record: None, snapshots, has_credentials };
-        let result = operator::request_epoch_end(
-            &world,
-            RequestKind::Restore { archive: snapshot.id, revision: None },
-            &[],
-            "operator",
-        );
+        let result = request(&world, RequestKind::Restore { archive: snapshot.id, revision: None }, &[]);
         assert_eq!(result.is_ok(), has_credentials, "{result:?}");
     }
 }
@@ -146,12 +150,7 @@ fn paused_epoch_resumes_from_a_majority_of_its_disks() {
     let paused = with_request(LineageState::Paused, AfterPause::GoOn);
     let mut world = sealed(&paused, 900);
     for n in [2, 3] {
-        add_peer(
-            &mut world,
-            n,
-            NodeState { store: StoreState::Lineage(LINEAGE), ..empty_state(n, node(n + 40)) },
-            MINUTE,
-        );
+        add_empty_peer(&mut world, n);
     }
     let next = writes(&world).unwrap();
     assert_eq!((next.state, next.epoch), (LineageState::Paused, paused.epoch));
@@ -170,13 +169,8 @@ fn sealed_disk_is_kept_until_the_final_snapshot_is_listed() {
     let source = lineage(3, 2, LineageState::Live, ClaimKind::Restore).claim.source.unwrap();
     let mut paused = with_request(LineageState::Paused, AfterPause::Rest);
     let final_snapshot = snapshot(&paused, 80, node(2), true);
-    let source = e2d_core::state::lineage::Source { archive: final_snapshot.id, epoch: final_snapshot.epoch, ..source };
-    paused.ending = Some(EpochEndRequest {
-        next: AfterPause::Restore(source),
-        lost: vec![],
-        by: "somebody".to_owned(),
-        automatic: false,
-    });
+    let source = Source { archive: final_snapshot.id, epoch: final_snapshot.epoch, ..source };
+    paused.ending.as_mut().unwrap().next = AfterPause::Restore(source);
     let mut world = sealed(&paused, 900);
     assert!(retires_id(&world));
     see_store(&mut world, Some(&paused), vec![]);
@@ -204,8 +198,8 @@ fn majority_proved_lost_triggers_automatic_recovery() {
     for n in [2, 3] {
         add_peer(&mut world, n, empty_state(n, node(n + 40)), MINUTE);
     }
-    let request = writes(&world).unwrap();
-    assert_eq!((request.state, request.ending.unwrap().next), (LineageState::Pausing, AfterPause::GoOn));
+    let pausing = writes(&world).unwrap();
+    assert_eq!((pausing.state, pausing.ending.unwrap().next), (LineageState::Pausing, AfterPause::GoOn));
     world.peers.get_mut(&node(42)).unwrap().steady_since = ago(2);
     assert!(matches!(waits(&world), Some(Reason::MajorityLost { .. })));
     world.forget_peer(node(42));
@@ -219,7 +213,6 @@ fn majority_proved_lost_triggers_automatic_recovery() {
 fn unsafe_pause_resume_and_recover_requests_are_refused() {
     let live = live_lineage(3);
     let mut world = worlds::leader(&live);
-    let request = |world: &World, kind, lost: &[MemberId]| operator::request_epoch_end(world, kind, lost, "me");
     assert!(request(&world, RequestKind::Pause, &[]).is_ok());
     assert_eq!(request(&world, RequestKind::Recover, &[]), Err(RequestRefusedError::Serves));
     assert!(matches!(request(&world, RequestKind::Resume, &[]), Err(RequestRefusedError::Stands { .. })));
@@ -252,12 +245,7 @@ fn paused_epoch_is_restored_from_the_pinned_snapshot() {
     let pinned = paused.pinned.unwrap();
     let mut world = sealed(&paused, 900);
     for n in [2, 3] {
-        add_peer(
-            &mut world,
-            n,
-            NodeState { store: StoreState::Lineage(LINEAGE), ..empty_state(n, node(n + 40)) },
-            MINUTE,
-        );
+        add_empty_peer(&mut world, n);
     }
     let of_an_earlier_pause = SnapshotInfo { sealed: true, ..snapshot(&paused, 95, node(3), true) };
     let later = snapshot(&paused, 99, node(3), true);
@@ -301,15 +289,11 @@ fn pause_can_be_cancelled_before_the_final_snapshot() {
 #[test]
 fn resume_restores_the_snapshot_if_the_disks_moved() {
     let paused = with_request(LineageState::Paused, AfterPause::GoOn);
-    let moved = |world: &mut World| {
-        for n in [2, 3] {
-            add_sealed_peer(world, &paused, n, 900);
-            let state = peer_state_mut(world, n);
-            state.peer_url = url(n + 10);
-        }
-    };
     let mut world = sealed(&paused, 900);
-    moved(&mut world);
+    for n in [2, 3] {
+        add_sealed_peer(&mut world, &paused, n, 900);
+        peer_state_mut(&mut world, n).peer_url = url(n + 10);
+    }
     assert_eq!(writes(&world).unwrap().state, LineageState::Paused);
     add_sealed_peer(&mut world, &paused, 2, 900);
     assert_eq!(
@@ -327,7 +311,7 @@ fn resume_restores_the_snapshot_if_the_disks_were_rolled_back() {
     for (index, state) in [(900, LineageState::Live), (899, LineageState::Paused)] {
         let mut world = sealed(&paused, index);
         add_sealed_peer(&mut world, &paused, 2, 500);
-        add_peer(&mut world, 3, NodeState { store: StoreState::Lineage(LINEAGE), ..empty_state(3, node(43)) }, MINUTE);
+        add_empty_peer(&mut world, 3);
         see_store(&mut world, Some(&paused), vec![final_snapshot]);
         assert_eq!(writes(&world).unwrap().state, state, "{index}");
     }
@@ -349,12 +333,7 @@ fn backups_win_over_a_rolled_back_majority() {
         for lineage in [&pausing, &paused] {
             let mut world = sealed(lineage, 900);
             add_sealed_peer(&mut world, lineage, 2, 899);
-            add_peer(
-                &mut world,
-                3,
-                NodeState { store: StoreState::Lineage(LINEAGE), ..empty_state(3, node(43)) },
-                MINUTE,
-            );
+            add_empty_peer(&mut world, 3);
             see_store(&mut world, Some(lineage), vec![snapshot(lineage, 80, node(2), true), final_snapshot, ahead]);
             let next = writes(&world).unwrap();
             assert_eq!(next.state == LineageState::Live, resumes, "{next:?}");
@@ -385,7 +364,7 @@ fn final_snapshot_waits_until_sealed_disks_are_inspected() {
     let pausing = with_request(LineageState::Pausing, AfterPause::GoOn);
     let mut world = sealed(&pausing, 900);
     add_sealed_peer(&mut world, &pausing, 2, 950);
-    add_peer(&mut world, 3, NodeState { store: StoreState::Lineage(LINEAGE), ..empty_state(3, node(43)) }, MINUTE);
+    add_empty_peer(&mut world, 3);
     let set_log = |world: &mut World, log| peer_state_mut(world, 2).log = log;
     set_log(&mut world, None);
     assert_eq!(waits(&world), Some(Reason::WordsMissing(vec![node(2)])));
@@ -401,19 +380,8 @@ fn requested_snapshot_is_restored_despite_a_newer_unreadable_one() {
     let source = Source { archive: readable.id, epoch: readable.epoch, revision: readable.revision, bump: 1 };
     for (next, pinned) in [(AfterPause::GoOn, None), (AfterPause::Restore(source), Some(readable.id))] {
         let pausing = with_request(LineageState::Pausing, next);
-        let mut world = worlds::empty_node(3, true);
-        world.identity.as_mut().unwrap().node = node(41);
-        world.recall.lineage = Some(pausing.clone());
-        for n in [2, 3] {
-            let known = Some(worlds::lineage_summary(&pausing));
-            add_peer(
-                &mut world,
-                n,
-                NodeState { known, store: StoreState::Lineage(LINEAGE), ..empty_state(n, node(n + 40)) },
-                MINUTE,
-            );
-        }
-        see_store(&mut world, Some(&pausing), vec![readable]);
+        let mut world = replacement_node(&pausing, 1, vec![readable]);
+        add_replacements(&mut world, &pausing, [2, 3], MINUTE);
         let (epoch, revision, why) = (readable.epoch, Revision(99), "its key is lost".to_owned());
         world.store.as_mut().unwrap().value.closed = vec![UnreadableSnapshot { lineage: None, epoch, revision, why }];
         let chosen = writes(&world).and_then(|next| next.pinned).map(|pinned| pinned.archive);
@@ -477,16 +445,13 @@ fn snapshot_from_a_later_term_wins_over_a_sole_survivor() {
 fn sole_survivor_retries_a_stalled_recovery_alone() {
     let mut forming = lineage(1, 2, LineageState::Forming, ClaimKind::Restore);
     let lost = vec![MemberId(7), MemberId(8)];
-    forming.ending =
-        Some(EpochEndRequest { next: AfterPause::GoOn, lost, by: "somebody".to_owned(), automatic: false });
+    forming.ending = Some(EpochEndRequest { lost, ..operator_request(AfterPause::GoOn) });
     let mut world = worlds::node_with_data(&forming, Phase::Founding);
     (world.policy.size, world.data, world.state.ran) = (3, Some(DataDir::Empty), false);
     let next = writes(&world).unwrap();
     assert_eq!((next.state, next.epoch.0, next.claim.founders.len()), (LineageState::Forming, 3, 1));
     forming.ending = None;
-    let mut world =
-        World { recall: SavedClusterState { lineage: Some(forming.clone()), ..world.recall.clone() }, ..world };
-    see_store(&mut world, Some(&forming), vec![]);
+    know_lineage(&mut world, &forming, vec![]);
     assert_eq!(waits(&world), Some(Reason::NodesMissing { present: 1, needed: 2 }));
 }
 
@@ -518,26 +483,20 @@ fn resume_recreates_a_lost_lineage_object() {
         Lineage { state: LineageState::Live, seq: paused.seq - 1, ending: None, pinned: None, ..paused.clone() };
     for stored in [None, Some(&earlier)] {
         see_store(&mut world, stored, vec![snapshot(&paused, 80, node(2), true)]);
-        let result = operator::request_epoch_end(&world, RequestKind::Resume, &[], "me");
+        let result = request(&world, RequestKind::Resume, &[]);
         let Ok(Action::WriteLineage { lineage, replaces }) = result else { panic!("{result:?}") };
         assert_eq!(
             (lineage.state, lineage.seq, replaces.is_some()),
             (LineageState::Paused, paused.seq + 1, stored.is_some())
         );
-        assert!(operator::request_epoch_end(&world, RequestKind::Pause, &[], "me").is_err());
+        assert!(request(&world, RequestKind::Pause, &[]).is_err());
     }
     see_store(&mut world, None, vec![snapshot(&paused, 81, node(2), true)]);
-    assert!(
-        operator::request_epoch_end(&world, RequestKind::Resume, &[], "me").is_err(),
-        "the cluster continued without this node"
-    );
+    assert!(request(&world, RequestKind::Resume, &[]).is_err(), "the cluster continued without this node");
     let mut others = snapshot(&paused, 80, node(2), true);
     others.lineage = e2d_core::base::id::LineageId(7);
     see_store(&mut world, None, vec![others]);
-    assert!(
-        operator::request_epoch_end(&world, RequestKind::Resume, &[], "me").is_err(),
-        "the store holds another cluster's backups"
-    );
+    assert!(request(&world, RequestKind::Resume, &[]).is_err(), "the store holds another cluster's backups");
 }
 
 /// S1, S3: no node writes the lineage object of an epoch that has lost quorum, so a recovery request does. The object
@@ -548,7 +507,7 @@ fn recover_recreates_a_lost_lineage_object() {
     let mut world = worlds::node_with_data(&live, Phase::Member);
     see_store(&mut world, None, vec![]);
     let lost: Vec<MemberId> = [2, 3].map(|n| live.initial_member_id(&worlds::initial_member(n))).to_vec();
-    let refused = operator::request_epoch_end(&world, RequestKind::Recover, &lost, "me");
+    let refused = request(&world, RequestKind::Recover, &lost);
     assert!(
         matches!(refused, Err(RequestRefusedError::Unreached(missing)) if missing.len() == 2),
         "the other members may be running without this store"
@@ -556,7 +515,7 @@ fn recover_recreates_a_lost_lineage_object() {
     for n in [2, 3] {
         add_peer(&mut world, n, empty_state(n, node(n + 40)), MINUTE);
     }
-    let result = operator::request_epoch_end(&world, RequestKind::Recover, &[], "me");
+    let result = request(&world, RequestKind::Recover, &[]);
     let Ok(Action::WriteLineage { lineage, replaces: None }) = result else { panic!("{result:?}") };
     assert_eq!((lineage.state, lineage.seq, lineage.epoch), (LineageState::Pausing, live.seq + 1, live.epoch));
     let mut next = snapshot(&live, 1, node(2), false);
@@ -564,23 +523,16 @@ fn recover_recreates_a_lost_lineage_object() {
     let final_snapshot = SnapshotInfo { sealed: true, term: 9, ..snapshot(&live, 1, node(2), true) };
     for later in [next, final_snapshot] {
         see_store(&mut world, None, vec![later]);
-        assert!(
-            operator::request_epoch_end(&world, RequestKind::Recover, &[], "me").is_err(),
-            "the cluster continued without this node"
-        );
+        assert!(request(&world, RequestKind::Recover, &[]).is_err(), "the cluster continued without this node");
     }
 }
 
 /// S16: a request for one cluster never affects another cluster whose store this node was configured with.
 #[test]
 fn request_is_refused_if_the_store_holds_another_lineage() {
-    let live = live_lineage(3);
-    let mut world = worlds::leader(&live);
-    assert!(operator::request_epoch_end(&world, RequestKind::Pause, &[], "me").is_ok());
-    let others = Lineage { lineage: e2d_core::base::id::LineageId(7), ..live };
+    let mut world = healthy_leader(3);
+    assert!(request(&world, RequestKind::Pause, &[]).is_ok());
+    let others = Lineage { lineage: e2d_core::base::id::LineageId(7), ..live_lineage(3) };
     see_store(&mut world, Some(&others), vec![]);
-    assert_eq!(
-        operator::request_epoch_end(&world, RequestKind::Pause, &[], "me"),
-        Err(RequestRefusedError::NotCurrent)
-    );
+    assert_eq!(request(&world, RequestKind::Pause, &[]), Err(RequestRefusedError::NotCurrent));
 }

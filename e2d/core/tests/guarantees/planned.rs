@@ -1,5 +1,6 @@
 //! Queries on what the planner decides for a world.
 
+use e2d_core::base::id::MemberId;
 use e2d_core::decision::action::{Action, Launch};
 use e2d_core::decision::reason::Reason;
 use e2d_core::observe::World;
@@ -10,6 +11,12 @@ use e2d_core::state::local_state::Phase;
 /// Returns the planned action, or the reason for waiting.
 pub(crate) fn report(world: &World) -> String {
     plan(world).report.to_string()
+}
+
+#[track_caller]
+pub(crate) fn assert_reports(world: &World, expected: &str) {
+    let report = report(world);
+    assert!(report.contains(expected), "expected {expected:?} in: {report}");
 }
 
 /// Returns the first reason for waiting.
@@ -39,6 +46,14 @@ pub(crate) fn claims(world: &World) -> bool {
 pub(crate) fn launch(world: &World) -> Option<Launch> {
     match plan(world).node {
         Some(Action::Start(launch)) => Some(*launch),
+        _ => None,
+    }
+}
+
+/// Returns the member that the node plans to remove.
+pub(crate) fn removal(world: &World) -> Option<MemberId> {
+    match plan(world).members {
+        Some(Action::Remove(evidence)) => Some(evidence.subject().member),
         _ => None,
     }
 }

@@ -1,6 +1,6 @@
 //! S4, S5: resize and drain requests, the steps that follow, and the decisions that depend on the size.
 
-use crate::worlds::{self, ago, live_lineage, node, peer_state_mut};
+use crate::worlds::{self, ago, know_lineage, live_lineage, node, peer_state_mut};
 use e2d_core::base::code::Code;
 use e2d_core::decision::action::Action;
 use e2d_core::observe::{Hold, World};
@@ -18,30 +18,21 @@ fn cluster(size: usize, spares: usize) -> World {
     let mut world = worlds::leader(&live);
     for n in size + 1..=size + spares {
         let (known, store) = (Some(worlds::lineage_summary(&live)), StoreState::Lineage(live.lineage));
-        worlds::add_peer(
-            &mut world,
-            n,
-            NodeState { known, store, ..worlds::empty_state(n, node(n)) },
-            Duration::from_mins(1),
-        );
+        let spare = NodeState { known, store, ..worlds::empty_state(n, node(n)) };
+        worlds::add_peer(&mut world, n, spare, Duration::from_mins(1));
     }
     for n in 2..=size + spares {
         peer_state_mut(&mut world, n).versions = node_state::own_state(&world).versions;
     }
     let members = world.recall.members.clone();
-    store(&mut world, Lineage { members, ..live });
+    know_lineage(&mut world, &Lineage { members, ..live }, vec![]);
     world
-}
-
-fn store(world: &mut World, lineage: Lineage) {
-    worlds::see_store(world, Some(&lineage), vec![]);
-    world.recall.lineage = Some(lineage);
 }
 
 fn submit(world: &mut World, change: &Change) -> Preview {
     let (preview, action) = request(world, change, "test").unwrap();
     let Some(Action::WriteLineage { lineage, .. }) = action else { panic!("{action:?}") };
-    store(world, *lineage);
+    know_lineage(world, &lineage, vec![]);
     preview
 }
 
@@ -57,7 +48,7 @@ fn start_upgrade(world: &mut World) {
     let rollout = Rollout::default();
     let etcd = Some(Box::new(Target { version: rollout.from, snapshot: None, rollout: Some(rollout) }));
     let upgrading = Lineage { etcd, ..world.lineage().unwrap().clone() };
-    store(world, upgrading);
+    know_lineage(world, &upgrading, vec![]);
 }
 
 type Fault = fn(&mut World);
@@ -181,7 +172,7 @@ fn drained_leader_transfers_leadership_and_undo_needs_no_quorum() {
 fn disk_from_before_a_scale_up_must_query_the_new_members() {
     let mut world = cluster(1, 0);
     let grown = Lineage { members: cluster(3, 0).recall.members, ..world.lineage().unwrap().clone() };
-    store(&mut world, grown);
+    know_lineage(&mut world, &grown, vec![]);
     assert_eq!(e2d_core::protocol::startup_check::known_voters(&world, &world.state.place.unwrap()).needed, 2);
 }
 

@@ -1,7 +1,7 @@
 //! S4, S6, S12: a crash-looping member is resynced once, and only while all other voters are healthy.
 
 use crate::planned::retires_id;
-use crate::worlds::{NOW, ago, follower, live_lineage, node, peer_state_mut};
+use crate::worlds::{NOW, ago, follower, live_lineage, node, peer_state_mut, serving_reply};
 use e2d_core::decision::action::{Action, StopReason};
 use e2d_core::observe::{DataDir, ExitCause, Gate, Hold, Process, Seen, World};
 use e2d_core::plan::plan;
@@ -16,9 +16,7 @@ fn after_exits(count: u32, cause: fn(String) -> ExitCause) -> World {
     }
     world.on_startup_check_sent(1);
     for n in [2, 3] {
-        let answer =
-            StartupReply { start: 1, known: None, removed: false, serves: true, heard: None, away: false, index: 900 };
-        world.observe_startup_reply(node(n), answer);
+        world.observe_startup_reply(node(n), StartupReply { index: 900, ..serving_reply(1) });
     }
     world
 }

@@ -3,9 +3,9 @@
 use crate::choices::Choices;
 use crate::defrag_and_nospace::large_databases;
 use crate::worlds::{
-    LINEAGE, NOW, add_peer, addr, ago, disk, empty_node, empty_state, initial_member, invitation_for, leader, lineage,
-    lineage_summary, live_lineage, make_follower, member_state, membership, name, node, node_with_data, see_store,
-    snapshot, url,
+    LINEAGE, NOW, add_peer, addr, ago, disk, empty_node, empty_state, initial_member, invitation_for, know_lineage,
+    leader, lineage, lineage_summary, live_lineage, make_follower, member_state, membership, name, node,
+    node_with_data, see_store, snapshot, url,
 };
 use crate::{environment, noise};
 use e2d_core::base::id::{BootId, ClusterId, Epoch, LineageId, MemberId, Nonce, Revision};
@@ -318,8 +318,7 @@ fn leading_with_a_learner(choices: &mut Choices<'_>, size: usize) -> World {
     if choices.chance(85) {
         lineage.members = members;
     }
-    world.recall.lineage = Some(lineage.clone());
-    see_store(&mut world, Some(&lineage), vec![]);
+    know_lineage(&mut world, &lineage, vec![]);
     if progress > 1 {
         let heard = PeerPosition { start: 0, boot: None, term: 3, index: 900 };
         world.recall.heard.insert(joining_node, heard);
@@ -402,8 +401,7 @@ fn joining(choices: &mut Choices<'_>, size: usize) -> World {
     let mut world = empty_node(size, true);
     world.me.peer_url = url(9);
     world.identity = world.identity.map(|identity| Identity { node: node(9), ..identity });
-    world.recall.lineage = Some(lineage.clone());
-    see_store(&mut world, Some(&lineage), vec![]);
+    know_lineage(&mut world, &lineage, vec![]);
     let learner_membership = Membership { member: MemberId(0x1ea2), archive: None, ..membership(&lineage, 1) };
     for n in 1..=size {
         let mut state = member_state(&lineage, n);

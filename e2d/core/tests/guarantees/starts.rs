@@ -1,9 +1,11 @@
 //! S3, S7, S11, S16, S17: when etcd may start, and on which data.
 
 use crate::choices::{Scene, cases, scenes_of};
-use crate::planned::{launch, retires_id};
+use crate::planned::{assert_reports, launch, retires_id};
 use crate::situations::ETCD_STARTS;
-use crate::worlds::{self, ago, lineage, live_lineage, member_state, node};
+use crate::worlds::{
+    self, ago, healthy_leader, know_lineage, lineage, live_lineage, member_state, node, one_unreachable, serving_reply,
+};
 use e2d_core::base::id::{Epoch, LineageId, NodeId};
 use e2d_core::decision::action::{Action, Launch, Refusal, StopReason};
 use e2d_core::observe::{DataDir, ExitCause, Gate, Process, World};
@@ -131,8 +133,6 @@ fn late_initial_member_retires_once_the_others_are_gone() {
         let mut world = worlds::node_with_data(&lineage, Phase::Founding);
         world.state.ran = ran;
         world.data = Some(data);
-        worlds::see_store(&mut world, Some(&lineage), vec![]);
-        world.peers.clear();
         for &n in gone {
             worlds::add_peer(&mut world, n, worlds::empty_state(n, node(n + 40)), Duration::from_secs(9));
         }
@@ -247,12 +247,7 @@ fn spare_without_a_store_switches_to_the_succeeding_lineage() {
 /// S20: a node that is unsure of its own state makes no membership change.
 #[test]
 fn leader_that_cannot_read_its_disk_changes_no_member() {
-    let lineage = live_lineage(3);
-    let mut world = worlds::leader(&lineage);
-    let dead = lineage.initial_member_id(&worlds::initial_member(3));
-    world.etcd.heard.insert(dead, ago(4_000));
-    let peer = world.peers.get_mut(&node(3)).unwrap();
-    (peer.alive, peer.heard_at, peer.steady_since) = (false, Some(ago(4_000)), ago(4_000));
+    let (world, _) = one_unreachable(4_000, 4_000);
     assert!(plan::plan(&world).members.is_some());
     for data in [None, Some(DataDir::Unseen("/data: input/output error".to_owned()))] {
         let blind = World { data, ..world.clone() };
@@ -272,18 +267,14 @@ fn leader_that_cannot_read_its_disk_changes_no_member() {
 /// S16: a member of an older epoch stops etcd once it knows a newer one, and quarantines its data once that is live.
 #[test]
 fn a_newer_epoch_fences_an_older_disk() {
-    let old = live_lineage(3);
-    let mut world = worlds::leader(&old);
+    let mut world = healthy_leader(3);
     let next = |state| Lineage { seq: 9, ..lineage(3, 2, state, ClaimKind::Restore) };
-    world.recall.lineage = Some(next(LineageState::Forming));
-    worlds::see_store(&mut world, Some(&next(LineageState::Forming)), vec![]);
+    know_lineage(&mut world, &next(LineageState::Forming), vec![]);
     let plan = plan::plan(&world);
     assert!(matches!(plan.node, Some(Action::Stop { .. })) && plan.members.is_none(), "{}", plan.report);
     world.on_etcd_exited(e2d_core::observe::Process::Absent);
-    let report = plan::plan(&world).report.to_string();
-    assert!(report.contains("fence: waiting (EpochForming)"), "{report}");
-    world.recall.lineage = Some(next(LineageState::Live));
-    worlds::see_store(&mut world, Some(&next(LineageState::Live)), vec![]);
+    assert_reports(&world, "fence: waiting (EpochForming)");
+    know_lineage(&mut world, &next(LineageState::Live), vec![]);
     let Some(Action::Remember(state)) = plan::plan(&world).node else { panic!("expected the node ID to be retired") };
     assert_eq!(state.because.as_deref(), Some("local data is from epoch 1, but epoch 2 is live"));
     world.on_state_saved(*state);
@@ -375,22 +366,8 @@ fn removed_member_that_saw_its_clone_retires_its_id() {
     world.on_startup_check_sent(world.state.start);
     let alone = plan::plan(&world);
     assert_eq!(alone.node, None, "this disk may have the only remaining data: {}", alone.report);
-    let serves = StartupReply {
-        start: world.state.start,
-        known: None,
-        removed: false,
-        serves: true,
-        heard: None,
-        away: false,
-        index: 0,
-    };
-    world.observe_startup_reply(node(2), serves);
-    let retires = plan::plan(&world);
-    assert!(
-        matches!(&retires.node, Some(Action::Remember(state)) if state.phase == Phase::Abandoned),
-        "{}",
-        retires.report
-    );
+    world.observe_startup_reply(node(2), serving_reply(world.state.start));
+    assert!(retires_id(&world), "{}", plan::plan(&world).report);
 }
 
 /// T6: etcd's initial corruption check waits for each peer that it queries. It is enabled only if other members serve,
@@ -408,8 +385,7 @@ fn members_that_start_together_do_not_wait_for_each_other() {
             let state = member_state(&members, n);
             let progress = state.progress.filter(|_| serves);
             worlds::add_peer(&mut world, n, NodeState { etcd: others, progress, ..state }, Duration::from_secs(9));
-            let clear = StartupReply { start, known: None, removed: false, serves, heard: None, away: false, index: 0 };
-            world.observe_startup_reply(node(n), clear);
+            world.observe_startup_reply(node(n), StartupReply { serves, ..serving_reply(start) });
         }
         launch(&world).unwrap_or_else(|| panic!("{}", plan::plan(&world).report)).compares
     };

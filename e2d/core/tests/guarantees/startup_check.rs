@@ -1,7 +1,10 @@
 //! S4, S11, S13: which members the startup check queries, and the effect of their answers.
 
-use crate::planned::{launch, retires_id};
-use crate::worlds::{self, ago, lineage, lineage_summary, live_lineage, member_state, node, see_store, snapshot};
+use crate::planned::{assert_reports, launch, retires_id};
+use crate::worlds::{
+    self, ago, healthy_leader, lineage, lineage_summary, live_lineage, member_state, node, see_store, serving_reply,
+    snapshot,
+};
 use e2d_core::base::id::{BootId, Epoch, MemberId, NodeId};
 use e2d_core::base::time::Moment;
 use e2d_core::decision::action::Action;
@@ -15,6 +18,7 @@ use e2d_core::state::local_state::{Membership, PeerPosition, Phase, State};
 use e2d_core::state::node_state::LineageSummary;
 use std::collections::BTreeMap;
 use std::time::Duration;
+
 /// Returns a startup check for start 4 that began at `since`, whose replies were repeated a second ago.
 fn startup_check(since: Moment, answers: BTreeMap<NodeId, StartupReply>) -> StartupCheck {
     let heard = answers.keys().map(|node| (*node, ago(1))).collect();
@@ -23,15 +27,7 @@ fn startup_check(since: Moment, answers: BTreeMap<NodeId, StartupReply>) -> Star
 
 /// Returns the reply for start 4 from a peer that knows this lineage and has no quorum.
 fn base_reply(lineage: &Lineage, heard: Option<PeerPosition>) -> StartupReply {
-    StartupReply {
-        start: 4,
-        known: Some(lineage_summary(lineage)),
-        removed: false,
-        serves: false,
-        heard,
-        away: false,
-        index: 0,
-    }
+    StartupReply { known: Some(lineage_summary(lineage)), serves: false, heard, ..serving_reply(4) }
 }
 
 /// Returns one of three members, with its data. Both peers have answered its startup check without objection.
@@ -185,8 +181,7 @@ fn a_removed_member_keeps_its_data_until_others_serve() {
 /// S4: a peer whose etcd has only just started does not assume that members it has not heard from are reachable.
 #[test]
 fn reply_reports_quorum_only_if_members_were_heard_recently() {
-    let lineage = live_lineage(3);
-    let mut world = worlds::leader(&lineage);
+    let mut world = healthy_leader(3);
     let request = StartupRequest { node: node(2), ..startup_request(&world) };
     assert!(startup_check::answer_request(&world, &request).0.serves);
     for member in world.etcd.heard.values_mut() {
@@ -213,8 +208,7 @@ fn removal_takes_precedence_over_a_forming_epoch() {
     let answers = &mut world.interview.as_mut().unwrap().answers;
     answers.get_mut(&node(2)).unwrap().known = Some(newer(LineageState::Forming));
     answers.get_mut(&node(3)).unwrap().removed = true;
-    let report = plan::plan(&world).report.to_string();
-    assert!(report.contains("was removed"), "{report}");
+    assert_reports(&world, "was removed");
 }
 
 /// S11: a node that has lost its member list keeps querying until a peer supplies one.
@@ -248,7 +242,7 @@ fn initial_member_runs_the_startup_check_before_starting() {
         world.on_state_saved(*state);
         assert_eq!(plan::plan(&world).node, Some(Action::Interview { start: 2 }));
         world.on_startup_check_sent(2);
-        assert!(plan::plan(&world).report.to_string().contains("no answer from: "));
+        assert_reports(&world, "no answer from: ");
     }
     let mut world = worlds::node_with_data(&bootstrapped, Phase::Founding);
     (world.promised, world.state.opened) = (Some(bootstrapped.claim.nonce), true);
@@ -266,7 +260,6 @@ fn restored_member_polls_the_store_before_its_first_start() {
     let lineage = lineage(3, 2, LineageState::Forming, ClaimKind::Restore);
     let mut world = worlds::node_with_data(&lineage, Phase::Founding);
     (world.state.start, world.state.ran, world.raised, world.lineage_since) = (4, false, Some(4), ago(1));
-    worlds::see_store(&mut world, Some(&lineage), vec![]);
     let reply = base_reply(&lineage, None);
     let answers = [(node(2), reply), (node(3), reply)].into();
     world.interview = Some(startup_check(ago(60), answers));
@@ -289,7 +282,6 @@ fn reply_from_a_moved_disk_can_only_block_the_start() {
 
     let mut world = worlds::node_with_data(&lineage, Phase::Member);
     (world.state.start, world.raised) = (4, Some(4));
-    worlds::see_store(&mut world, Some(&lineage), vec![]);
     let mut finding = |away: bool, heard: Option<PeerPosition>| {
         let reply = StartupReply { away, ..base_reply(&lineage, heard) };
         world.interview = Some(startup_check(ago(60), [(node(2), reply)].into()));
@@ -310,7 +302,6 @@ fn rolled_back_initial_member_retires_while_the_epoch_is_forming() {
         let lineage = lineage(3, 2, state, ClaimKind::Restore);
         let mut world = worlds::node_with_data(&lineage, Phase::Founding);
         (world.state.start, world.raised, world.lineage_since) = (4, Some(4), ago(1));
-        worlds::see_store(&mut world, Some(&lineage), vec![]);
         let heard = PeerPosition { start: 6, boot: Some(BootId(9)), term: 3, index: 900 };
         let reply = base_reply(&lineage, Some(heard));
         let answers = [(node(2), reply), (node(3), reply)].into();
@@ -357,8 +348,7 @@ fn joining_member_that_lost_its_slot_retires_its_id() {
     assert_eq!(next(&world), Some(Action::Interview { start: 2 }));
     world.on_startup_check_sent(2);
     assert_eq!(next(&world), None, "no peer has answered yet");
-    let reply =
-        StartupReply { start: 2, known: None, removed: false, serves: true, heard: None, away: false, index: 0 };
+    let reply = serving_reply(2);
     world.observe_startup_reply(node(3), reply);
     assert_eq!(next(&world), None, "the node may be invited again");
     world.observe_startup_reply(node(2), StartupReply { removed: true, ..reply });

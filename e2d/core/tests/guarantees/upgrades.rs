@@ -1,6 +1,6 @@
 //! S4, S6: what `e2d upgrade` refuses, and the order of its steps.
 
-use crate::worlds::{healthy_leader, node, peer_state_mut, see_store, snapshot};
+use crate::worlds::{healthy_leader, know_lineage, node, peer_state_mut, snapshot};
 use e2d_core::base::code::Code;
 use e2d_core::base::version::{Release, Server, Versions};
 use e2d_core::decision::action::Action;
@@ -38,11 +38,10 @@ fn versions(world: &mut World, n: usize) -> &mut Versions {
 /// Applies a lineage write on all nodes, with a current snapshot in the store.
 fn store(world: &mut World, action: Option<Action>) -> Target {
     let Some(Action::WriteLineage { lineage, .. }) = action else { panic!("{action:?}") };
-    see_store(world, Some(&lineage), vec![SnapshotInfo { index: 900, ..snapshot(&lineage, 80, node(1), true) }]);
+    know_lineage(world, &lineage, vec![SnapshotInfo { index: 900, ..snapshot(&lineage, 80, node(1), true) }]);
     for n in [2, 3] {
         peer_state_mut(world, n).known = Some(crate::worlds::lineage_summary(&lineage));
     }
-    world.recall.lineage = Some((*lineage).clone());
     *lineage.etcd.unwrap()
 }
 

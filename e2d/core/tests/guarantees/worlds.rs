@@ -7,6 +7,8 @@ use e2d_core::observe::{
     World,
 };
 use e2d_core::protocol::liveness::{self, LivenessRecord};
+use e2d_core::protocol::startup_check::StartupReply;
+use e2d_core::state::epoch_end::{AfterPause, EpochEndRequest};
 use e2d_core::state::layout::Layout;
 use e2d_core::state::lineage::{Claim, ClaimKind, FORMAT, InitialMember, Lineage, LineageState, Source, StoredMember};
 use e2d_core::state::local_state::{Identity, Membership, PeerPosition, Phase, SavedClusterState, State};
@@ -101,6 +103,11 @@ pub(crate) fn lineage(size: usize, epoch: u64, state: LineageState, kind: ClaimK
 /// Returns the lineage object of a bootstrapped cluster in its first epoch.
 pub(crate) fn live_lineage(size: usize) -> Lineage {
     lineage(size, 1, LineageState::Live, ClaimKind::Birth)
+}
+
+/// Returns an operator's request to end the epoch, which declares no member lost.
+pub(crate) fn operator_request(next: AfterPause) -> EpochEndRequest {
+    EpochEndRequest { next, lost: vec![], by: "somebody".to_owned(), automatic: false }
 }
 
 fn stored_member(lineage: &Lineage, n: usize) -> StoredMember {
@@ -200,6 +207,18 @@ pub(crate) fn add_peer(world: &mut World, n: usize, state: NodeState, steady: Du
     world.peers.insert(node, peer);
 }
 
+/// Adds a [`replacement`] as a peer on each of `machines`.
+pub(crate) fn add_replacements(
+    world: &mut World,
+    lineage: &Lineage,
+    machines: impl IntoIterator<Item = usize>,
+    steady: Duration,
+) {
+    for n in machines {
+        add_peer(world, n, replacement(lineage, n), steady);
+    }
+}
+
 /// Returns the gossiped state of node `n`, which must be a peer.
 pub(crate) fn peer_state_mut(world: &mut World, n: usize) -> &mut NodeState {
     world.peers.get_mut(&node(n)).unwrap().word.as_mut().unwrap()
@@ -213,6 +232,12 @@ pub(crate) fn see_store(world: &mut World, lineage: Option<&Lineage>, snapshots:
     let lineage = lineage.map(|lineage| (lineage.clone(), Version(format!("v{}", lineage.seq))));
     let value = StoreView { lineage, archives: snapshots, ..StoreView::default() };
     world.store = Some(Seen { value, at: ago(1) });
+}
+
+/// Makes `lineage` both the node's saved lineage object and the one in the store.
+pub(crate) fn know_lineage(world: &mut World, lineage: &Lineage, snapshots: Vec<SnapshotInfo>) {
+    world.recall.lineage = Some(lineage.clone());
+    see_store(world, Some(lineage), snapshots);
 }
 
 /// Returns an empty node 1, which has been running for a while but has seen neither peers nor the store.
@@ -233,6 +258,14 @@ pub(crate) fn empty_node(size: usize, has_store: bool) -> World {
     }
     (world.listening_since, world.lineage_since) = (ago(5_000), ago(1_000));
     world.data = Some(DataDir::Empty);
+    world
+}
+
+/// Returns an empty node at member `n`'s peer URL, which knows the lineage and has no peers.
+pub(crate) fn replacement_node(lineage: &Lineage, n: usize, snapshots: Vec<SnapshotInfo>) -> World {
+    let mut world = empty_node(lineage.claim.founders.len(), true);
+    (world.identity.as_mut().unwrap().node, world.me.peer_url) = (node(n + 40), url(n));
+    know_lineage(&mut world, lineage, snapshots);
     world
 }
 
@@ -284,6 +317,18 @@ pub(crate) fn healthy_leader(size: usize) -> World {
     leader(&live_lineage(size))
 }
 
+/// Returns the leader of three members and the third member's ID. Gossip and etcd have not heard from that member for
+/// the given seconds.
+pub(crate) fn one_unreachable(gossip: u64, etcd: u64) -> (World, MemberId) {
+    let lineage = live_lineage(3);
+    let mut world = leader(&lineage);
+    let dead = lineage.initial_member_id(&initial_member(3));
+    world.etcd.heard.insert(dead, ago(etcd));
+    let peer = world.peers.get_mut(&node(3)).unwrap();
+    (peer.alive, peer.heard_at, peer.steady_since) = (false, Some(ago(gossip)), ago(gossip));
+    (world, dead)
+}
+
 /// Returns node 1 as a follower in a healthy cluster.
 pub(crate) fn follower(lineage: &Lineage) -> World {
     let mut world = leader(lineage);
@@ -301,6 +346,11 @@ pub(crate) fn make_follower(world: &mut World, lineage: &Lineage) {
     if let Some(progress) = world.peers.get_mut(&node(2)).and_then(|peer| peer.word.as_mut()?.progress.as_mut()) {
         progress.leads = true;
     }
+}
+
+/// Returns the reply to a startup check from a peer that has quorum and no objection.
+pub(crate) fn serving_reply(start: u64) -> StartupReply {
+    StartupReply { start, known: None, removed: false, serves: true, heard: None, away: false, index: 0 }
 }
 
 /// Returns the leader's invitation for node `n` to join as `member`.

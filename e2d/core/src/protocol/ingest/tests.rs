@@ -56,6 +56,10 @@ fn lineage(nonce: u128, state: LineageState) -> Lineage {
     }
 }
 
+fn saved_lineage(nonce: u128, state: LineageState) -> SavedClusterState {
+    SavedClusterState { lineage: Some(lineage(nonce, state)), ..SavedClusterState::default() }
+}
+
 fn initial_member_state(claim: u128, start: u64) -> State {
     let membership = Membership {
         lineage: LineageId(1),
@@ -178,10 +182,7 @@ fn incrementing_the_start_counter_needs_a_new_startup_check() {
 #[test]
 fn claim_commitment_skips_the_startup_check_only_in_its_own_process() {
     let mut forming = world();
-    forming.on_cluster_state_saved(SavedClusterState {
-        lineage: Some(lineage(7, LineageState::Forming)),
-        ..SavedClusterState::default()
-    });
+    forming.on_cluster_state_saved(saved_lineage(7, LineageState::Forming));
     forming.on_state_saved(initial_member_state(8, 0));
     assert_eq!(forming.promised, None, "the commitment is not to the forming claim");
     forming.on_state_saved(initial_member_state(7, 0));
@@ -193,10 +194,7 @@ fn claim_commitment_skips_the_startup_check_only_in_its_own_process() {
     forming.on_etcd_started(Process::Running { gate: Gate::Open, since: forming.now });
     assert_eq!(forming.promised, None, "starting etcd clears the commitment");
     let mut live = world();
-    live.on_cluster_state_saved(SavedClusterState {
-        lineage: Some(lineage(7, LineageState::Live)),
-        ..SavedClusterState::default()
-    });
+    live.on_cluster_state_saved(saved_lineage(7, LineageState::Live));
     live.on_state_saved(initial_member_state(7, 0));
     assert_eq!(live.promised, None, "in a live epoch, peers may already have seen this disk");
 }
@@ -226,16 +224,13 @@ fn launch_on_empty_directory_is_tracked_until_data_appears() {
 #[test]
 fn lineage_since_changes_only_with_the_lineage_version() {
     let mut world = world();
-    let saved = SavedClusterState { lineage: Some(lineage(7, LineageState::Forming)), ..SavedClusterState::default() };
+    let saved = saved_lineage(7, LineageState::Forming);
     world.on_cluster_state_saved(saved.clone());
     let since = world.lineage_since;
     world.now = world.now + Duration::from_secs(9);
     world.on_cluster_state_saved(SavedClusterState { addresses: [(A, "there".to_owned())].into(), ..saved });
     assert_eq!((world.lineage_since, world.recalled_at), (since, Some(world.now)));
-    world.on_cluster_state_saved(SavedClusterState {
-        lineage: Some(lineage(8, LineageState::Forming)),
-        ..SavedClusterState::default()
-    });
+    world.on_cluster_state_saved(saved_lineage(8, LineageState::Forming));
     assert_eq!(world.lineage_since, world.now);
 }
 
@@ -331,14 +326,7 @@ fn replies_to_an_earlier_startup_check_are_ignored() {
 fn shortened_delta_chain_is_recorded_as_a_gap() {
     let mut world = world();
     let lineage = lineage(1, LineageState::Live);
-    let membership = Membership {
-        lineage: lineage.lineage,
-        epoch: lineage.epoch,
-        claim: lineage.claim.nonce,
-        cluster: lineage.cluster_id(),
-        member: MemberId(1),
-        archive: None,
-    };
+    let membership = Membership { cluster: lineage.cluster_id(), ..initial_member_state(1, 0).place.unwrap() };
     world.state.place = Some(membership);
     let mut gap_after_poll = |reaches| {
         let snapshot = SnapshotInfo {
