@@ -211,8 +211,7 @@ async fn graceful_stop_backs_up_every_write() -> Result<()> {
     let bin_dir = Parts::locate()?.etcd(EtcdVersion::V3_6)?;
     let args =
         ["restore", "--snapshot-url", &store, "--into", dir.as_str(), "--etcd-bin-dir", bin_dir.as_str(), "--yes"];
-    let output = cluster.run_ok(0, &args)?;
-    ensure!(output.contains("plus deltas to revision 301"), "{output}");
+    cluster.assert_prints(0, &args, &["plus deltas to revision 301"])?;
     cluster.finish(&base_log_gate())
 }
 

@@ -15,8 +15,7 @@ fn data_of_a_newer_etcd_is_refused_and_untouched() -> Result<()> {
     cluster.etcdctl(0, &["put", "kept", "yes"])?;
     ensure!(cluster.stop(0)?.success());
     cluster.use_etcd_version(EtcdVersion::V3_4)?;
-    let (code, log) = cluster.run_until_exit(&[])?;
-    ensure!(code == Some(78) && log.contains("cluster version is 3.6, but etcd 3.4"), "{code:?}: {log}");
+    cluster.assert_exits(&[], 78, &["cluster version is 3.6, but etcd 3.4"])?;
     cluster.use_etcd_version(EtcdVersion::V3_6)?;
     cluster.start_all()?;
     ensure!(cluster.value(0, "kept")? == "yes");
@@ -51,8 +50,7 @@ fn another_clusters_store_is_refused_and_untouched() -> Result<()> {
     })?;
     cluster.wait_health(0, "degraded: LineageMismatch")?;
     ensure!(cluster.stop(0)?.success());
-    let (code, log) = cluster.run_until_exit(&[])?;
-    ensure!(code == Some(78) && log.contains("error: LineageMismatch: "), "{code:?}: {log}");
+    cluster.assert_exits(&[], 78, &["error: LineageMismatch: "])?;
     ensure!(fs_err::read(theirs.join("lineage"))? == object, "the store was written to");
     cluster.set_store_url(&url(&ours));
     cluster.start_all()?;

@@ -103,15 +103,10 @@ fn manual_drill_works_with_and_without_a_running_node() -> Result<()> {
     let store = format!("file://{}/", cluster.path("store"));
     let bin_dir = cluster.bin_dir().to_string();
     let args = ["snapshot", "verify", "--drill", "--snapshot-url", &store, "--etcd-bin-dir", &bin_dir];
-    let output = cluster.run_ok(0, &args)?;
-    ensure!(
-        output.contains("reached revision 2 in ") && output.contains("the restored data matches the cluster"),
-        "{output}"
-    );
+    cluster.assert_prints(0, &args, &["reached revision 2 in ", "the restored data matches the cluster"])?;
     let status = cluster.wait_status(0, "the daemon to report the drill's result", |status| drill_passed(status, 2))?;
     ensure!(cluster.stop(0)?.success());
-    let output = cluster.run_ok(0, &args)?;
-    ensure!(output.contains("not compared with a cluster: no local etcd is running"), "{output}");
+    cluster.assert_prints(0, &args, &["not compared with a cluster: no local etcd is running"])?;
     ensure!(!cluster.data_dir(0).join("e2d/drill").exists(), "a copy of the database is left");
     let config = cluster.data_dir(0).with_extension("toml");
     fs_err::write(&config, format!("snapshot-url = \"{store}\"\n"))?;

@@ -23,8 +23,7 @@ fn failed_version_check_exits_with_a_retryable_code() -> Result<()> {
     let mut cluster = Cluster::new("busy", EtcdVersion::V3_6, 1)?;
     let bin_dir = cluster.use_empty_bin_dir()?;
     write_self_killing_script(&bin_dir.join("etcd"))?;
-    let (code, log) = cluster.run_until_exit(&[])?;
-    ensure!(code == Some(75) && log.contains("EtcdBinaryUnusable: cannot check the version"), "{code:?}: {log}");
+    cluster.assert_exits(&[], 75, &["EtcdBinaryUnusable: cannot check the version"])?;
     ensure!(!cluster.data_dir(0).exists());
     cluster.finish(&base_log_gate())
 }
@@ -36,15 +35,8 @@ fn invalid_etcd_arg_is_reported_at_startup() -> Result<()> {
     for version in [EtcdVersion::V3_4, EtcdVersion::V3_6] {
         let mut cluster = Cluster::new("arguments", version, 1)?;
         for (argument, expected) in [("max-txn-opps=5", "max-txn-opps"), ("max-txn-ops=five", "\"five\"")] {
-            cluster.start_with(0, &["--etcd-arg", argument])?;
-            let (code, log) = (cluster.wait_exit(0)?, cluster.log(0)?);
-            ensure!(
-                code == Some(78)
-                    && log.contains(expected)
-                    && log.contains("EtcdArgRejected")
-                    && log.contains("etcd-arg"),
-                "{code:?}: {log}"
-            );
+            let flags = ["--etcd-arg", argument].map(str::to_owned);
+            cluster.assert_exits(&flags, 78, &[expected, "EtcdArgRejected", "etcd-arg"])?;
             ensure!(!cluster.data_dir(0).exists());
         }
         cluster.serve_with(&["--etcd-arg", "max-txn-ops=5", "--etcd-compaction", "1000"])?;

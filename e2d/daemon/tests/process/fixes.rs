@@ -136,11 +136,8 @@ mod slow {
 
         // This node still reports quorum when the command starts.
         cluster.kill(new)?;
-        let refused = cluster.run_err(follower, 1, &["recover"])?;
-        ensure!(
-            refused.contains("confirming that quorum is lost") && refused.contains("MemberLossUnconfirmed"),
-            "{refused}"
-        );
+        let expected = ["confirming that quorum is lost", "MemberLossUnconfirmed"];
+        cluster.assert_fails(follower, 1, &["recover"], &expected)?;
         cluster.finish(&log_gate())
     }
 
@@ -204,8 +201,7 @@ mod slow {
         ensure!(cluster.run_err(0, 1, &["recover", "--quarantine", "--yes"])?.contains("RecoveryNotNeeded"));
         cluster.wait_health(0, "unavailable: RestoreAbandoned")?;
         ensure!(cluster.run_err(0, 1, &["recover", "--yes"])?.contains("EpochForming"));
-        let dry_run = cluster.run_ok(0, &["recover", "--quarantine"])?;
-        ensure!(dry_run.contains("would quarantine this node's data of epoch 1"), "{dry_run}");
+        cluster.assert_prints(0, &["recover", "--quarantine"], &["would quarantine this node's data of epoch 1"])?;
         assert_eq!(cluster.status(0)?["phase"], "member");
 
         for n in 0..2 {
@@ -254,8 +250,8 @@ mod slow {
         tear_database(&mut cluster, 0)?;
         cluster.start(0)?;
         cluster.wait_health(0, "unavailable: Paused")?;
-        let error = cluster.run_err(0, 75, &["resume", "--timeout", "2s"])?;
-        ensure!(error.contains("RequestTimedOut: timed out after 2 s: epoch 1 is "), "{error}");
+        let expected = ["RequestTimedOut: timed out after 2 s: epoch 1 is "];
+        cluster.assert_fails(0, 75, &["resume", "--timeout", "2s"], &expected)?;
         cluster.run_fix(0, "e2d recover --yes")?;
         assert_serves(&cluster, 2)?;
         cluster.finish(&log_gate())

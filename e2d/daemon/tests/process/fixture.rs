@@ -219,6 +219,13 @@ impl Cluster {
         Ok((self.wait_exit(0)?, self.log(0)?))
     }
 
+    /// Starts the first node, and checks that it exits with `code` and that its log contains every part.
+    pub(crate) fn assert_exits(&mut self, more: &[String], code: i32, parts: &[&str]) -> Result<()> {
+        let (found, log) = self.run_until_exit(more)?;
+        ensure!(found == Some(code), "expected exit code {code}, got {found:?}: {log}");
+        ensure_contains(&log, parts)
+    }
+
     /// Starts all nodes, and waits until each serves and the leader is in contact with every member.
     pub(crate) fn start_all(&mut self) -> Result<()> {
         self.serve_with(&[] as &[&str])?;
@@ -329,6 +336,16 @@ impl Cluster {
         Ok(text)
     }
 
+    /// Runs an e2d command that must succeed, and checks that its stdout contains every part.
+    pub(crate) fn assert_prints(&self, n: usize, args: &[&str], parts: &[&str]) -> Result<()> {
+        ensure_contains(&self.run_ok(n, args)?, parts)
+    }
+
+    /// Runs an e2d command that must exit with `code`, and checks that its stderr contains every part.
+    pub(crate) fn assert_fails(&self, n: usize, code: i32, args: &[&str], parts: &[&str]) -> Result<()> {
+        ensure_contains(&self.run_err(n, code, args)?, parts)
+    }
+
     /// Runs an etcdctl command that must succeed against a node, and returns its stdout.
     pub(crate) fn etcdctl(&self, n: usize, args: &[&str]) -> Result<String> {
         let mut command = Command::new(self.bin_dir.join("etcdctl"));
@@ -429,6 +446,11 @@ impl Drop for Cluster {
             self.kill_etcd(n);
         }
     }
+}
+
+fn ensure_contains(text: &str, parts: &[&str]) -> Result<()> {
+    ensure!(parts.iter().all(|part| text.contains(part)), "expected {parts:?} in: {text}");
+    Ok(())
 }
 
 /// Returns a command for the e2d binary, without the `E2D_*` variables of the test's environment.

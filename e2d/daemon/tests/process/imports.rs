@@ -60,8 +60,7 @@ fn every_go_e2d_backup_format_is_imported() -> Result<()> {
         ensure!(output.contains(file) && output.contains("revision 50"), "{output}");
         cluster.wait_serving(0)?;
         assert_matches_fixture(&cluster, fixture)?;
-        let refused = cluster.run_err(0, 1, &args)?;
-        ensure!(refused.contains("StoreNotEmpty: ") && refused.contains("with lineage"), "{refused}");
+        cluster.assert_fails(0, 1, &args, &["StoreNotEmpty: ", "with lineage"])?;
         let lineage: Value = serde_json::from_slice(&fs_err::read(store.join("lineage"))?)?;
         ensure!(lineage["epoch"] == 1 && lineage["claim"]["kind"] == "import", "{lineage:#}");
         let answer: Value = serde_json::from_str(&cluster.etcdctl(0, &["get", "nothing", "-w", "json"])?)?;
@@ -82,8 +81,7 @@ fn etcdctl_snapshot_is_imported_and_exported_for_rollback() -> Result<()> {
         ["snapshot", "import", fixture_path("old-etcdctl/snap.db").as_str(), "--snapshot-url", &url].map(str::to_owned);
     let import: Vec<&str> = import.iter().map(String::as_str).collect();
     cluster.run_ok(0, &import)?;
-    let again = cluster.run_err(0, 1, &import)?;
-    ensure!(again.contains("StoreNotEmpty: ") && again.contains("contains e2d snapshots"), "{again}");
+    cluster.assert_fails(0, 1, &import, &["StoreNotEmpty: ", "contains e2d snapshots"])?;
     cluster.start_all()?;
     assert_matches_fixture(&cluster, "old-etcdctl")?;
     cluster.etcdctl(0, &["put", "later", "yes"])?;
@@ -91,8 +89,8 @@ fn etcdctl_snapshot_is_imported_and_exported_for_rollback() -> Result<()> {
 
     let export_dir = store.with_file_name("before");
     fs_err::create_dir(&export_dir)?;
-    let output = cluster.run_ok(0, &["snapshot", "export", "newest", "--to", &format!("file://{export_dir}/")])?;
-    ensure!(output.contains("in Go e2d's format"), "{output}");
+    let export_url = format!("file://{export_dir}/");
+    cluster.assert_prints(0, &["snapshot", "export", "newest", "--to", &export_url], &["in Go e2d's format"])?;
     ensure!(cluster.stop(0)?.success());
     let etcd = Parts::locate()?.etcd(EtcdVersion::V3_4)?;
     let data_dir = export_dir.join("data");

@@ -108,25 +108,17 @@ async fn admin_api_requires_mutual_tls_and_enforces_roles() -> Result<()> {
     theirs.issue_certs("operator", address, "operate")?;
     cluster.serve_with(&ours.tls_flags("operator"))?;
 
+    let connect = async |leaves: &str| admin_client(&ours, leaves, &ours, address).await;
     let status = async |mut client: AdminClient<Channel>| client.status(StatusRequest {}).await;
     let release = async |mut client: AdminClient<Channel>| client.release(ReleaseRequest {}).await;
-    ensure!(
-        release(admin_client(&ours, "operator", &ours, address).await?).await.is_ok(),
-        "the operate role was refused an action"
-    );
-    let shown = status(admin_client(&ours, "reader", &ours, address).await?).await?.into_inner();
+    ensure!(release(connect("operator").await?).await.is_ok(), "the operate role was refused an action");
+    let shown = status(connect("reader").await?).await?.into_inner();
     let kinds: Vec<&str> = shown.certificates.iter().map(|certificate| certificate.kind.as_str()).collect();
     ensure!(kinds == ["server", "peer", "authority"], "{kinds:?}");
-    let refused = release(admin_client(&ours, "reader", &ours, address).await?)
-        .await
-        .err()
-        .context("the read role was allowed an action")?;
+    let refused = release(connect("reader").await?).await.err().context("the read role was allowed an action")?;
     ensure!(refused.code() == Code::PermissionDenied && refused.message().contains("e2d:operate"), "{refused:?}");
     ensure!(refused.metadata().get("e2d-reason").is_some_and(|reason| reason == "PermissionDenied"), "{refused:?}");
-    let refused = status(admin_client(&ours, "plain", &ours, address).await?)
-        .await
-        .err()
-        .context("a certificate without a role was accepted")?;
+    let refused = status(connect("plain").await?).await.err().context("a certificate without a role was accepted")?;
     ensure!(refused.code() == Code::PermissionDenied, "{refused:?}");
     let foreign = admin_client(&theirs, "operator", &ours, address).await;
     let foreign = match foreign {
@@ -155,20 +147,14 @@ async fn admin_api_requires_mutual_tls_and_enforces_roles() -> Result<()> {
         ensure!(log.contains("CertificateInvalid") && log.contains("operator/server.crt"), "{log}");
         Ok(())
     })?;
-    ensure!(
-        status(admin_client(&ours, "reader", &ours, address).await?).await.is_ok(),
-        "the previous certificate is no longer served"
-    );
+    ensure!(status(connect("reader").await?).await.is_ok(), "the previous certificate is no longer served");
     // A renewed certificate is loaded.
     fs_err::write(&file, &previous)?;
     let before = shown.certificates[0].not_after_seconds;
     // Validity has a resolution of one second, so wait for the renewed certificate to get a later expiry.
     let second = || std::time::UNIX_EPOCH.elapsed().map(|since| since.as_secs()).unwrap_or_default();
     let now = second();
-    wait_for(WAIT_TIMEOUT, "the next second", || -> Result<()> {
-        ensure!(second() > now, "it is still {now}");
-        Ok(())
-    })?;
+    wait_until(WAIT_TIMEOUT, "the next second", || Ok(second() > now))?;
     ours.issue_certs("renewed", address, "operate")?;
     for name in ["server.key", "server.crt"] {
         fs_err::copy(ours.file(&format!("renewed/{name}")), ours.file(&format!("operator/{name}")))?;
@@ -177,10 +163,7 @@ async fn admin_api_requires_mutual_tls_and_enforces_roles() -> Result<()> {
     cluster.wait_status(0, "the renewed certificate to be used", |status| {
         status["certificates"][0]["not_after_seconds"].as_i64() > Some(before)
     })?;
-    ensure!(
-        status(admin_client(&ours, "reader", &ours, address).await?).await.is_ok(),
-        "a request failed with the renewed certificate"
-    );
+    ensure!(status(connect("reader").await?).await.is_ok(), "a request failed with the renewed certificate");
     // S19: no private key appears in the log, the status or the metrics.
     let key = fs_err::read_to_string(ours.file("operator/server.key"))?;
     let secret = key.lines().nth(1).context("no key")?;
@@ -293,12 +276,8 @@ fn invalid_certificate_is_reported_at_startup() -> Result<()> {
     pki.issue_certs("good", address, "none")?;
     pki.issue_certs("other", address, "none")?;
     fs_err::copy(pki.file("other/server.key"), pki.file("good/server.key"))?;
-    let (code, log) = cluster.run_until_exit(&pki.tls_flags("good"))?;
-    let expected = "CertificateInvalid: failed to load --server-key\n";
-    ensure!(
-        code == Some(78) && log.contains(expected) && log.contains("good/server.key does not match"),
-        "{code:?}: {log}"
-    );
+    let expected = ["CertificateInvalid: failed to load --server-key\n", "good/server.key does not match"];
+    cluster.assert_exits(&pki.tls_flags("good"), 78, &expected)?;
     for flag in ["--ca-cert", "--ca-key", "--server-cert", "--peer-cert", "--peer-key", "--gossip-key-file"] {
         let missing = pki.file(&format!("nowhere{flag}"));
         let mut arguments = pki.tls_flags("other");
@@ -306,17 +285,12 @@ fn invalid_certificate_is_reported_at_startup() -> Result<()> {
             Some(at) => arguments[at + 1].clone_from(&missing),
             None => arguments.extend([flag.to_owned(), missing.clone()]),
         }
-        let (code, log) = cluster.run_until_exit(&arguments)?;
-        let expected = [format!("failed to load {flag}\n"), format!("{missing} does not exist")];
-        ensure!(
-            code == Some(78) && expected.iter().all(|part| log.contains(part)),
-            "{code:?}: {expected:?} is not in {log}"
-        );
+        let (failed, cause) = (format!("failed to load {flag}\n"), format!("{missing} does not exist"));
+        cluster.assert_exits(&arguments, 78, &[&failed, &cause])?;
     }
     // An expired certificate whose CA is still valid.
     let expired = expired_tls_flags(&cluster, address)?;
-    let (code, log) = cluster.run_until_exit(&expired)?;
-    ensure!(code == Some(78) && log.contains("server.crt expired at 20"), "{code:?}: {log}");
+    cluster.assert_exits(&expired, 78, &["server.crt expired at 20"])?;
     ensure!(!cluster.data_dir(0).join("member").exists(), "etcd was started despite the invalid certificates");
     cluster.finish(&LogGate::new())
 }
@@ -329,11 +303,6 @@ fn path_of_the_wrong_type_is_reported_at_startup() -> Result<()> {
     let pki = PkiDir::new(&cluster.path("ours"))?;
     pki.issue_certs("node", cluster.address(0), "none")?;
     let good = pki.tls_flags("node");
-    let refused = |cluster: &mut Cluster, arguments: &[String], path: &str| -> Result<()> {
-        let (code, log) = cluster.run_until_exit(arguments)?;
-        ensure!(code == Some(78) && log.contains(path), "{path}: {code:?}: {log}");
-        Ok(())
-    };
     let with_key_file = [&good[..], &["--gossip-key-file".to_owned(), String::new()]].concat();
     for value in (1..with_key_file.len()).step_by(2) {
         let dir = pki.file(&format!("directory{}", with_key_file[value - 1]));
@@ -341,17 +310,17 @@ fn path_of_the_wrong_type_is_reported_at_startup() -> Result<()> {
         // The CA key is read only if there is no gossip key file, so omit that flag for the other cases.
         let mut wrong = if value < good.len() { good.clone() } else { with_key_file.clone() };
         wrong[value].clone_from(&dir);
-        refused(&mut cluster, &wrong, &dir)?;
+        cluster.assert_exits(&wrong, 78, &[&dir])?;
     }
     let data = cluster.data_dir(0);
     ensure!(!data.exists(), "the data directory was created");
     fs_err::write(&data, "")?;
-    refused(&mut cluster, &good, data.as_str())?;
+    cluster.assert_exits(&good, 78, &[data.as_str()])?;
     fs_err::remove_file(&data)?;
     let bin_dir = cluster.use_empty_bin_dir()?;
     fs_err::remove_dir(&bin_dir)?;
     fs_err::write(&bin_dir, "")?;
-    refused(&mut cluster, &good, &format!("in {bin_dir}"))?;
+    cluster.assert_exits(&good, 78, &[&format!("in {bin_dir}")])?;
     cluster.finish(&LogGate::new())
 }
 

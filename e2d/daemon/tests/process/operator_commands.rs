@@ -18,8 +18,7 @@ fn hold_suspends_automatic_actions_and_survives_restarts() -> Result<()> {
     let mut cluster = Cluster::new("hold", EtcdVersion::V3_6, 3)?;
     let flags = ["--health-check-timeout", "2s", "--snapshot-interval", "1s"];
     cluster.serve_with(&flags)?;
-    let output = cluster.run_ok(1, &["hold", "--reason", "network maintenance", "--for", "2h"])?;
-    ensure!(output.contains("network maintenance"), "{output}");
+    cluster.assert_prints(1, &["hold", "--reason", "network maintenance", "--for", "2h"], &["network maintenance"])?;
     ensure!(cluster.run_ok(1, &["plan"])?.contains("nothing to do"), "a healthy cluster has planned actions");
     let held = |status: &Value| status["hold"]["reason"] == "network maintenance";
     for n in 0..3 {
@@ -75,10 +74,8 @@ fn operator_can_remove_only_a_dead_member() -> Result<()> {
     let status = cluster.status(leader)?;
     let id = |n: usize| member_id(&status, &cluster.address(n).to_string()).map(str::to_owned);
     let (dead_id, live_id) = (id(dead)?, id(other)?);
-    let refused = cluster.run_err(leader, 1, &["members", "remove", &live_id, "--yes"])?;
-    ensure!(refused.contains("MemberAlive: "), "{refused}");
-    let refused = cluster.run_err(leader, 1, &["members", "remove", "77", "--yes"])?;
-    ensure!(refused.contains("error: MemberNotFound: "), "{refused}");
+    cluster.assert_fails(leader, 1, &["members", "remove", &live_id, "--yes"], &["MemberAlive: "])?;
+    cluster.assert_fails(leader, 1, &["members", "remove", "77", "--yes"], &["error: MemberNotFound: "])?;
     let refused = cluster.run_err(other, 1, &["members", "remove", &dead_id, "--yes"])?;
     let name = format!("member {dead_id}");
     ensure!(refused.contains("error: MemberAlive: ") && refused.contains(&name), "{refused}");
@@ -117,8 +114,7 @@ fn step_down_transfers_leadership() -> Result<()> {
     cluster.wait_status(leader, "the leader to become a follower", |status| status["role"] == "follower")?;
     let next = cluster.leader()?;
     ensure!(next != leader);
-    let output = cluster.run_ok(leader, &["step-down"])?;
-    ensure!(output.contains("nothing to do"), "{output}");
+    cluster.assert_prints(leader, &["step-down"], &["nothing to do"])?;
     ensure!(cluster.leader()? == next);
     ensure!(cluster.why(leader, &[])?.contains("transfer leadership"));
     cluster.finish(&base_log_gate())
@@ -140,8 +136,7 @@ fn defrag_covers_every_member_and_needs_all_members_up() -> Result<()> {
     let status = cluster.status(leader)?;
     let live_id = member_id(&status, &cluster.address((leader + 1) % 3).to_string())?;
     cluster.kill((leader + 2) % 3)?;
-    let refused = cluster.run_err(leader, 1, &["defrag", live_id])?;
-    ensure!(refused.contains("error: DefragBlocked: ") && refused.contains("is unreachable"), "{refused}");
+    cluster.assert_fails(leader, 1, &["defrag", live_id], &["error: DefragBlocked: ", "is unreachable"])?;
     cluster.finish(&base_log_gate())
 }
 
@@ -188,12 +183,9 @@ fn single_node_refuses_removal_and_step_down() -> Result<()> {
         cluster.leader()?;
         let status = cluster.status(0)?;
         let own = member_id(&status, &cluster.address(0).to_string())?;
-        let refused = cluster.run_err(0, 1, &["members", "remove", own, "--yes"])?;
-        ensure!(refused.contains("MemberAlive: "), "{refused}");
-        let refused = cluster.run_err(0, 1, &["step-down"])?;
-        ensure!(refused.contains("error: NoTransferTarget: "), "{refused}");
-        let refused = cluster.run_err(0, 2, &["hold", "--reason", "x", "--for", "5s"])?;
-        ensure!(refused.contains("1m"), "{refused}");
+        cluster.assert_fails(0, 1, &["members", "remove", own, "--yes"], &["MemberAlive: "])?;
+        cluster.assert_fails(0, 1, &["step-down"], &["error: NoTransferTarget: "])?;
+        cluster.assert_fails(0, 2, &["hold", "--reason", "x", "--for", "5s"], &["1m"])?;
         cluster.finish(&base_log_gate())?;
     }
     Ok(())

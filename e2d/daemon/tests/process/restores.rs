@@ -63,15 +63,13 @@ fn cluster_is_restored_to_an_earlier_revision_and_back() -> Result<()> {
     cluster.wait_status(0, "deltas with the writes", |status| status["store"]["reaches_revision"] == 4)?;
     for revision in ["3", "4"] {
         let args = ["restore", "--revision", revision, "--cluster"];
-        let shown = cluster.run_ok(0, &args)?;
-        ensure!(shown.contains(&format!("all writes after revision {revision}")), "{shown}");
+        cluster.assert_prints(0, &args, &[&format!("all writes after revision {revision}")])?;
         cluster.run_ok(0, &[&args[..], &["--yes"]].concat())?;
         cluster.wait_serving(0)?;
         let found = cluster.etcdctl(0, &["get", "revision", "--print-value-only"])?;
         ensure!(found.trim() == revision, "{found}");
     }
-    let refused = cluster.run_err(0, 1, &["restore", "--revision", "999999999999", "--cluster", "--yes"])?;
-    ensure!(refused.contains("999999999999"), "{refused}");
+    cluster.assert_fails(0, 1, &["restore", "--revision", "999999999999", "--cluster", "--yes"], &["999999999999"])?;
     let gate = base_log_gate().allow("quarantined etcd data", "a restore quarantines the previous data");
     cluster.finish(&gate)
 }

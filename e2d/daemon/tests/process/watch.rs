@@ -30,8 +30,7 @@ impl Drop for Watcher {
 #[test]
 fn watch_prints_each_change_and_exits_on_a_closed_pipe() -> Result<()> {
     let mut cluster = Cluster::bootstrap("watch", EtcdVersion::V3_6, 1)?;
-    let refused = cluster.run_err(0, 2, &["members", "--watch", "remove", "1"])?;
-    ensure!(refused.contains("'--watch' cannot be used with 'remove'"), "{refused}");
+    cluster.assert_fails(0, 2, &["members", "--watch", "remove", "1"], &["'--watch' cannot be used with 'remove'"])?;
     cluster.run_err(0, 2, &["status", "--watch", "--check"])?;
     let data_dir = cluster.data_dir(0);
     let watched = [&["members", "--watch"][..], &["members", "list", "--watch"], &["status", "--watch"]];
