@@ -1,10 +1,11 @@
 //! Runs the backup store conformance suite against S3.
 
+use crate::fixture::Fixture;
 use crate::store;
 use anyhow::{Context as _, Result};
 use e2d_backup::contract::{Handles, PROPERTIES};
 use e2d_backup::store::{Condition, Key};
-use e2d_testkit::{LogGate, S3Server, Scratch};
+use e2d_testkit::S3Server;
 
 /// Conformance properties that send over 2,000 requests, which takes moto more than a minute.
 const LONG_RACES: [&str; 4] = [
@@ -43,19 +44,15 @@ async fn check_conformance(server: &S3Server, skipped: &[&str]) -> Result<()> {
 /// S1, S2: the backup store's guarantees, including those for concurrent writers.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn versitygw_passes_the_conformance_suite() -> Result<()> {
-    let scratch = Scratch::new("versitygw")?;
-    let server = S3Server::versitygw(&scratch, &scratch.path().join("s3"), None)?;
-    check_conformance(&server, &[DELETE_RACE]).await?;
-    drop(server);
-    scratch.passed(&LogGate::new())
+    let bucket = Fixture::versitygw("versitygw")?;
+    check_conformance(&bucket.server, &[DELETE_RACE]).await?;
+    bucket.passed()
 }
 
 /// moto is a second S3 implementation, and also covers the delete race that versitygw fails.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn moto_passes_the_conformance_suite() -> Result<()> {
-    let scratch = Scratch::new("moto")?;
-    let server = S3Server::moto(&scratch)?;
-    check_conformance(&server, &LONG_RACES).await?;
-    drop(server);
-    scratch.passed(&LogGate::new())
+    let bucket = Fixture::moto("moto")?;
+    check_conformance(&bucket.server, &LONG_RACES).await?;
+    bucket.passed()
 }

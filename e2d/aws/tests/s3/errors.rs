@@ -1,11 +1,11 @@
 //! Tests error classification when the server denies a request, fails or is unreachable.
 
-use crate::lifecycle::client;
+use crate::fixture::Fixture;
 use crate::{store, test_options};
 use anyhow::{Result, bail, ensure};
 use e2d_aws::{AwsOptions, Bucket, S3Store};
 use e2d_backup::store::{Condition, Key, Prefix, Span, Store, StoreError};
-use e2d_testkit::{LogGate, Proxy, ProxyAction, S3Server, Scratch, wait_for_async};
+use e2d_testkit::{ProxyAction, S3Server, wait_for_async};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
@@ -30,9 +30,8 @@ async fn operation_errors(store: &dyn Store) -> Result<[Option<StoreError>; 4]> 
 /// S2: a bucket that is missing, denies access or is unreachable is never treated as an empty store.
 #[tokio::test]
 async fn unreadable_bucket_is_not_treated_as_empty() -> Result<()> {
-    let scratch = Scratch::new("refusals")?;
-    let mut server = S3Server::versitygw(&scratch, &scratch.path().join("s3"), None)?;
-    let good = test_options(server.endpoint());
+    let mut bucket = Fixture::versitygw("refusals")?;
+    let good = test_options(bucket.server.endpoint());
     let wrong = AwsOptions { key: Some((S3Server::KEY.to_owned(), "wrong".into())), ..good.clone() };
     let missing = S3Store::new(Bucket::new("missing/folder")?, good);
     let denied = S3Store::new(Bucket::new(S3Server::BUCKET)?, wrong);
@@ -43,32 +42,29 @@ async fn unreadable_bucket_is_not_treated_as_empty() -> Result<()> {
     for error in operation_errors(&denied).await? {
         ensure!(matches!(error, Some(StoreError::Denied { .. })), "{error:?}");
     }
-    let store = store(server.endpoint(), "down")?;
+    let store = store(bucket.server.endpoint(), "down")?;
     ensure!(store.get(&Key::new("lineage")?, 100).await?.is_none());
     // The frozen server accepts the connection and the request, but never responds.
-    server.process.freeze()?;
+    bucket.server.process.freeze()?;
     let timed_out = tokio::time::timeout(TIMEOUT, store.get(&Key::new("lineage")?, 100)).await;
     ensure!(matches!(timed_out, Ok(Err(StoreError::Unreachable { .. }))), "{timed_out:?}");
-    server.process.thaw()?;
-    server.process.kill()?;
+    bucket.server.process.thaw()?;
+    bucket.server.process.kill()?;
     let [reads @ .., write] = operation_errors(&*store).await?;
     for error in reads {
         ensure!(matches!(error, Some(StoreError::Unreachable { .. })), "{error:?}");
     }
     ensure!(matches!(write, Some(StoreError::Ambiguous { .. })), "{write:?}");
-    drop(server);
-    scratch.passed(&LogGate::new())
+    bucket.passed()
 }
 
 /// S1: a server that ignores conditional writes is rejected before any write depends on them.
 #[tokio::test]
 async fn server_that_ignores_conditions_is_rejected() -> Result<()> {
-    let scratch = Scratch::new("conditions")?;
     // moto does not verify signatures, so it does not notice that the proxy strips the condition headers.
-    let server = S3Server::moto(&scratch)?;
-    let proxy = Proxy::start(server.address(), None)?;
-    proxy.set_handler(|_| ProxyAction::StripConditions);
-    let store = store(proxy.endpoint(), "unfit")?;
+    let bucket = Fixture::moto("conditions")?;
+    bucket.proxy.set_handler(|_| ProxyAction::StripConditions);
+    let store = bucket.store("unfit")?;
     let key = Key::new("lineage")?;
     let large = vec![7; 9 * 1024 * 1024];
     for result in [
@@ -79,20 +75,17 @@ async fn server_that_ignores_conditions_is_rejected() -> Result<()> {
         ensure!(format!("{error:?}").contains("If-None-Match"), "{error:?}");
     }
     ensure!(store.get(&key, 100).await?.is_none(), "the object was written although the server ignores conditions");
-    drop(server);
-    scratch.passed(&LogGate::new())
+    bucket.passed()
 }
 
 /// S3, T4: failed upload parts are retried, a lost write response is reported as ambiguous, and a truncated download is
 /// an error.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn network_faults_lose_no_data() -> Result<()> {
-    let scratch = Scratch::new("bad_line")?;
-    let server = S3Server::versitygw(&scratch, &scratch.path().join("s3"), None)?;
+    let bucket = Fixture::versitygw("bad_line")?;
     let parts = Arc::new(AtomicUsize::new(0));
     let counted = parts.clone();
-    let proxy = Proxy::start(server.address(), None)?;
-    proxy.set_handler(move |request| {
+    bucket.proxy.set_handler(move |request| {
         let (path, query) = (request.uri().path(), request.uri().query().unwrap_or_default());
         match request.method().as_str() {
             // The first two part uploads fail: one is rejected, and the other's response is lost.
@@ -108,7 +101,7 @@ async fn network_faults_lose_no_data() -> Result<()> {
             _ => ProxyAction::Pass,
         }
     });
-    let store = store(proxy.endpoint(), "bad-line")?;
+    let store = bucket.store("bad-line")?;
     let large: Vec<u8> = (0..20 * 1024 * 1024_u32).map(|n| (n % 251) as u8).collect();
     let key = Key::new("large")?;
     let size_bytes = store.put_stream(&key, &mut large.as_slice()).await?;
@@ -129,7 +122,7 @@ async fn network_faults_lose_no_data() -> Result<()> {
         under_way = is_under_way => under_way?,
         put = store.put_stream(&cancelled, &mut sink) => bail!("the upload returned although its source is still open: {put:?}"),
     }
-    let client = client(&server.endpoint());
+    let client = bucket.client();
     wait_for_async(TIMEOUT, "the cancelled upload to be aborted", async || {
         let left = client.list_multipart_uploads().bucket(S3Server::BUCKET).send().await?;
         ensure!(left.uploads().is_empty(), "{left:?}");
@@ -154,8 +147,7 @@ async fn network_faults_lose_no_data() -> Result<()> {
         store.get(&lost, 10).await?.is_some_and(|found| found.bytes == b"x"),
         "the write whose response was lost did not take effect"
     );
-    drop(server);
-    scratch.passed(&LogGate::new())
+    bucket.passed()
 }
 
 /// Starts a server that answers each request with the next of these list pages, then exits. Returns its endpoint and a

@@ -1,5 +1,6 @@
 //! Tests snapshots encrypted with a KMS master key.
 
+use crate::fixture::Fixture;
 use crate::test_options;
 use anyhow::{Result, ensure};
 use e2d_aws::{KmsArn, KmsKey};
@@ -7,7 +8,7 @@ use e2d_backup::keys::{Keys, MasterKey as _, MasterKeyError, Rewrapped, Secret, 
 use e2d_backup::secrets::{self, Secrets};
 use e2d_backup::store::{MemoryStore, Prefix, Store as _};
 use e2d_core::base::id::Nonce;
-use e2d_testkit::{LogGate, Proxy, ProxyAction, S3Server, Scratch};
+use e2d_testkit::ProxyAction;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
@@ -15,8 +16,8 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 /// wrong key.
 #[tokio::test]
 async fn kms_key_wraps_and_unwraps_with_moto() -> Result<()> {
-    let scratch = Scratch::new("kms")?;
-    let mut server = S3Server::moto(&scratch)?;
+    let mut bucket = Fixture::moto("kms")?;
+    let server = &mut bucket.server;
     let key = || Ok::<_, anyhow::Error>(KmsKey::new(KmsArn::new(&server.kms_key()?)?, test_options(server.endpoint())));
     let (key, other) = (key()?, key()?);
     let secret = Secret::new([7; 32]);
@@ -32,23 +33,22 @@ async fn kms_key_wraps_and_unwraps_with_moto() -> Result<()> {
     for outcome in [key.wrap(&secret).await.map(drop), key.unwrap(&wrapping, &bytes).await.map(drop)] {
         ensure!(matches!(outcome, Err(MasterKeyError::Unreachable(_))), "{outcome:?}");
     }
-    drop(server);
-    scratch.passed(&LogGate::new())
+    bucket.passed()
 }
 
 #[tokio::test]
 async fn backups_decrypt_with_the_previous_key_after_an_alias_moves() -> Result<()> {
-    let scratch = Scratch::new("kms-alias")?;
-    let server = S3Server::moto(&scratch)?;
-    let (old, new) = (server.kms_key()?, server.kms_key()?);
+    let bucket = Fixture::moto("kms-alias")?;
+    let (old, new) = (bucket.server.kms_key()?, bucket.server.kms_key()?);
     let keys = |arns: &[&str]| {
-        let key = |arn: &&str| Arc::new(KmsKey::new(KmsArn::new(arn).unwrap(), test_options(server.endpoint()))) as _;
+        let key =
+            |arn: &&str| Arc::new(KmsKey::new(KmsArn::new(arn).unwrap(), test_options(bucket.server.endpoint()))) as _;
         Keys::new(arns.iter().map(key).collect())
     };
     for (name, is_resolved) in [("alias/resolved", true), ("alias/unresolved", false)] {
         let alias = format!("{}:{name}", old.rsplit_once(':').unwrap().0);
         let target = |key: &str| format!(r#"{{"AliasName":"{name}","TargetKeyId":"{key}"}}"#);
-        server.kms("CreateAlias", &target(&old))?;
+        bucket.server.kms("CreateAlias", &target(&old))?;
         let store = MemoryStore::new();
         secrets::save(&store, &keys(&[&alias]), &Secrets::default(), Nonce(1), jiff::Timestamp::UNIX_EPOCH).await?;
         let object = store.list(&Prefix::default(), None, 10).await?.entries.pop().unwrap().key;
@@ -61,7 +61,7 @@ async fn backups_decrypt_with_the_previous_key_after_an_alias_moves() -> Result<
         }
         ensure!(secrets::newest(&store, &keys(&[&alias])).await?.is_some());
 
-        server.kms("UpdateAlias", &target(&new))?;
+        bucket.server.kms("UpdateAlias", &target(&new))?;
         let error = format!("{:?}", secrets::newest(&store, &keys(&[&alias])).await.err());
         ensure!(error.contains(if is_resolved { &old } else { &alias }), "{error}");
         ensure!(secrets::newest(&store, &keys(&[&old])).await?.is_some());
@@ -69,18 +69,15 @@ async fn backups_decrypt_with_the_previous_key_after_an_alias_moves() -> Result<
         ensure!(keys(&[&alias, &old]).rewrap_data_key(&store, &location).await? == Rewrapped::Done);
         ensure!(secrets::newest(&store, &keys(&[&new])).await?.is_some());
     }
-    drop(server);
-    scratch.passed(&LogGate::new())
+    bucket.passed()
 }
 
 #[tokio::test]
 async fn throttling_is_retried_and_permanent_errors_name_the_fix() -> Result<()> {
-    let scratch = Scratch::new("kms-errors")?;
-    let server = S3Server::moto(&scratch)?;
-    let proxy = Proxy::start(server.address(), None)?;
-    let key = KmsKey::new(KmsArn::new(&server.kms_key()?)?, test_options(proxy.endpoint()));
+    let bucket = Fixture::moto("kms-errors")?;
+    let key = KmsKey::new(KmsArn::new(&bucket.server.kms_key()?)?, test_options(bucket.proxy.endpoint()));
     let requests = AtomicUsize::new(0);
-    proxy.set_handler(move |_| match requests.fetch_add(1, Ordering::Relaxed) % 3 {
+    bucket.proxy.set_handler(move |_| match requests.fetch_add(1, Ordering::Relaxed) % 3 {
         0 => ProxyAction::Respond(400, &[], r#"{"__type":"ThrottlingException"}"#),
         1 => ProxyAction::DropResponse,
         _ => ProxyAction::Pass,
@@ -93,10 +90,9 @@ async fn throttling_is_retried_and_permanent_errors_name_the_fix() -> Result<()>
         (r#"{"__type":"KMSInvalidStateException"}"#, "pending deletion"),
         (r#"{"__type":"AccessDeniedException"}"#, "allow kms:Decrypt"),
     ] {
-        proxy.set_handler(move |_| ProxyAction::Respond(400, &[], body));
+        bucket.proxy.set_handler(move |_| ProxyAction::Respond(400, &[], body));
         let error = key.unwrap(&wrapping, &bytes).await.err();
         ensure!(matches!(&error, Some(MasterKeyError::Refused(why)) if why.contains(fix)), "{error:?}");
     }
-    drop(server);
-    scratch.passed(&LogGate::new())
+    bucket.passed()
 }

@@ -1,25 +1,16 @@
 //! Tests bucket lifecycle rules.
 
+use crate::fixture::Fixture;
 use crate::{store, test_options};
 use anyhow::{Context as _, Result, ensure};
-use aws_sdk_s3::Client;
-use aws_sdk_s3::config::{BehaviorVersion, Builder, Credentials, Region};
 use aws_sdk_s3::types::{
     BucketLifecycleConfiguration, ExpirationStatus, LifecycleExpiration, LifecycleRule, LifecycleRuleFilter,
     NoncurrentVersionExpiration, Tag, Transition,
 };
 use e2d_aws::{Bucket, S3Store};
 use e2d_backup::store::{RuleMode, RuleReport, StoreError};
-use e2d_testkit::{LogGate, Proxy, ProxyAction, S3Server, Scratch};
+use e2d_testkit::{ProxyAction, S3Server};
 use std::sync::atomic::{AtomicBool, Ordering};
-
-pub(crate) fn client(endpoint: &str) -> Client {
-    let credentials = Credentials::new(S3Server::KEY, S3Server::SECRET, None, None, "test");
-    let http = e2d_aws_http::direct();
-    let config = Builder::new().behavior_version(BehaviorVersion::latest()).region(Region::new("us-east-1"));
-    let config = config.http_client(http);
-    Client::from_conf(config.credentials_provider(credentials).endpoint_url(endpoint).force_path_style(true).build())
-}
 
 fn expiring(id: &str, prefix: &str) -> Result<LifecycleRule> {
     let rule = LifecycleRule::builder().id(id).status(ExpirationStatus::Enabled);
@@ -31,74 +22,51 @@ fn expiring(id: &str, prefix: &str) -> Result<LifecycleRule> {
 /// which would delete the lineage object. Any other rule that would do so is reported.
 #[tokio::test]
 async fn lifecycle_update_preserves_unrelated_rules() -> Result<()> {
-    let scratch = Scratch::new("lifecycle")?;
-    let server = S3Server::moto(&scratch)?;
-    let client = client(&server.endpoint());
-    let set = async |rules: Vec<LifecycleRule>| -> Result<()> {
-        let rules = BucketLifecycleConfiguration::builder().set_rules(Some(rules)).build()?;
-        let put = client.put_bucket_lifecycle_configuration().bucket(S3Server::BUCKET).lifecycle_configuration(rules);
-        Ok(put.send().await.map(drop)?)
-    };
-    let names = async || -> Result<Vec<String>> {
-        let found = client.get_bucket_lifecycle_configuration().bucket(S3Server::BUCKET).send().await?;
-        Ok(found.rules().iter().filter_map(|rule| rule.id.clone()).collect())
-    };
-    let (one, other) = (store(server.endpoint(), "one")?, store(server.endpoint(), "other")?);
+    let bucket = Fixture::moto("lifecycle")?;
+    let names =
+        async || -> Result<Vec<String>> { Ok(bucket.rules().await?.into_iter().filter_map(|rule| rule.id).collect()) };
+    let (one, other) = (store(bucket.server.endpoint(), "one")?, store(bucket.server.endpoint(), "other")?);
     ensure!(one.tidy().await?.is_empty());
-    let found = client.get_bucket_lifecycle_configuration().bucket(S3Server::BUCKET).send().await?;
+    let found = bucket.rules().await?;
     let expires_delete_markers = |rule: &LifecycleRule| {
         rule.expiration
             .as_ref()
             .is_some_and(|what| what.expired_object_delete_marker == Some(true) && what.days.is_none())
     };
-    ensure!(found.rules().iter().all(expires_delete_markers), "{found:?}");
+    ensure!(found.iter().all(expires_delete_markers), "{found:?}");
     let aborts_incomplete_uploads = |rule: &LifecycleRule| {
         rule.abort_incomplete_multipart_upload.as_ref().is_some_and(|what| what.days_after_initiation > Some(0))
     };
-    ensure!(found.rules().iter().all(aborts_incomplete_uploads), "{found:?}");
+    ensure!(found.iter().all(aborts_incomplete_uploads), "{found:?}");
     ensure!(names().await? == ["e2d one/archives/", "e2d one/keys/", "e2d one/segments/"]);
-    set(vec![expiring("logs", "logs/")?, expiring("E2DLifecycle-one/", "one/")?]).await?;
+    bucket.set(vec![expiring("logs", "logs/")?, expiring("E2DLifecycle-one/", "one/")?]).await?;
     ensure!(one.tidy().await?.is_empty() && other.tidy().await?.is_empty());
     let all = ["one", "other"].map(|of| ["archives", "keys", "segments"].map(|dir| format!("e2d {of}/{dir}/")));
     ensure!(names().await? == [&["logs".to_owned()], all.as_flattened()].concat(), "{:?}", names().await?);
-    set(vec![expiring("everything", "")?]).await?;
+    bucket.set(vec![expiring("everything", "")?]).await?;
     let dangers = one.tidy().await?;
     ensure!(
         dangers.first().context("no dangerous rule was reported")?.contains("\"everything\" deletes objects"),
         "{dangers:?}"
     );
     ensure!(names().await?.len() == 4);
-    drop(server);
-    scratch.passed(&LogGate::new())
-}
-
-/// A moto bucket. The test reaches it directly, and e2d through a proxy.
-struct Fixture {
-    proxy: Proxy,
-    server: S3Server,
-    scratch: Scratch,
+    bucket.passed()
 }
 
 impl Fixture {
-    fn new(name: &str) -> Result<Self> {
-        let scratch = Scratch::new(name)?;
-        let server = S3Server::moto(&scratch)?;
-        Ok(Self { proxy: Proxy::start(server.address(), None)?, server, scratch })
-    }
-
     async fn set(&self, rules: Vec<LifecycleRule>) -> Result<()> {
         let rules = BucketLifecycleConfiguration::builder().set_rules(Some(rules)).build()?;
-        let put = client(&self.server.endpoint()).put_bucket_lifecycle_configuration().bucket(S3Server::BUCKET);
+        let put = self.client().put_bucket_lifecycle_configuration().bucket(S3Server::BUCKET);
         Ok(put.lifecycle_configuration(rules).send().await.map(drop)?)
     }
 
     async fn rules(&self) -> Result<Vec<LifecycleRule>> {
-        let get = client(&self.server.endpoint()).get_bucket_lifecycle_configuration().bucket(S3Server::BUCKET);
+        let get = self.client().get_bucket_lifecycle_configuration().bucket(S3Server::BUCKET);
         Ok(get.send().await?.rules.unwrap_or_default())
     }
 
     async fn report(&self, prefix: &str, mode: RuleMode) -> Result<RuleReport> {
-        Ok(store(self.proxy.endpoint(), prefix)?.lifecycle_rules(mode).await)
+        Ok(self.store(prefix)?.lifecycle_rules(mode).await)
     }
 
     async fn manage(&self, prefix: &str) -> Result<()> {
@@ -112,16 +80,11 @@ impl Fixture {
             |request| if request.method() == "GET" { ProxyAction::Pass } else { ProxyAction::Reject(403) },
         );
     }
-
-    fn passed(self) -> Result<()> {
-        drop(self.server);
-        self.scratch.passed(&LogGate::new())
-    }
 }
 
 #[tokio::test]
 async fn go_e2d_rule_is_reported_until_it_is_removed() -> Result<()> {
-    let bucket = Fixture::new("go-rule")?;
+    let bucket = Fixture::moto("go-rule")?;
     bucket.set(vec![expiring("E2DLifecycle-one/", "one/")?]).await?;
     let names_rule = |report: &RuleReport| matches!(&report.dangers[..], [only] if only.contains("E2DLifecycle-one/"));
     let before = bucket.rules().await?;
@@ -163,7 +126,7 @@ async fn go_e2d_rule_is_reported_until_it_is_removed() -> Result<()> {
 
 #[tokio::test]
 async fn only_rules_that_break_a_restore_are_reported() -> Result<()> {
-    let bucket = Fixture::new("dangers")?;
+    let bucket = Fixture::moto("dangers")?;
     let mut cases = vec![(expiring("logs", "one/logs/")?, false), (expiring("lineage", "one/lineage")?, true)];
     for (class, is_danger) in [("GLACIER", true), ("DEEP_ARCHIVE", true), ("GLACIER_IR", false)] {
         let mut rule = expiring(class, "")?;
@@ -185,7 +148,7 @@ async fn only_rules_that_break_a_restore_are_reported() -> Result<()> {
 
 #[tokio::test]
 async fn merging_keeps_the_bucket_owners_rules_and_converges() -> Result<()> {
-    let bucket = Fixture::new("merge")?;
+    let bucket = Fixture::moto("merge")?;
     let mut legacy = expiring("logs", "")?;
     #[expect(deprecated, reason = "the legacy format is under test")]
     let prefix = &mut legacy.prefix;
@@ -217,17 +180,15 @@ async fn merging_keeps_the_bucket_owners_rules_and_converges() -> Result<()> {
 
 #[tokio::test]
 async fn a_server_without_lifecycle_rules_gives_an_empty_report() -> Result<()> {
-    let scratch = Scratch::new("no-lifecycle")?;
-    let server = S3Server::versitygw(&scratch, &scratch.path().join("s3"), None)?;
-    let report = store(server.endpoint(), "one")?.lifecycle_rules(RuleMode::Manage).await;
+    let bucket = Fixture::versitygw("no-lifecycle")?;
+    let report = store(bucket.server.endpoint(), "one")?.lifecycle_rules(RuleMode::Manage).await;
     ensure!(report == RuleReport::default(), "{report:?}");
-    drop(server);
-    scratch.passed(&LogGate::new())
+    bucket.passed()
 }
 
 #[tokio::test]
 async fn checking_the_write_permission_changes_no_rule() -> Result<()> {
-    let bucket = Fixture::new("check-write")?;
+    let bucket = Fixture::moto("check-write")?;
     let store = S3Store::new(Bucket::new(S3Server::BUCKET)?, test_options(bucket.proxy.endpoint()));
     bucket.set(vec![expiring("logs", "logs/")?]).await?;
     let before = bucket.rules().await?;

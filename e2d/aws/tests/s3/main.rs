@@ -9,6 +9,8 @@ mod environment;
 #[cfg(test)]
 mod errors;
 #[cfg(test)]
+mod fixture;
+#[cfg(test)]
 mod kms;
 #[cfg(test)]
 mod lifecycle;

@@ -1,12 +1,12 @@
 //! Runs the conformance suite over a connection that fails every few requests, retrying as the store's errors direct.
 
-use crate::store;
+use crate::fixture::Fixture;
 use anyhow::{Context as _, Result, ensure};
 use e2d_backup::contract::{Handles, PROPERTIES};
 use e2d_backup::store::{
     BoxFuture, Condition, Disposition, Download, Entry, Key, Object, Page, Prefix, Span, Store, StoreError, Version,
 };
-use e2d_testkit::{LogGate, Proxy, ProxyAction, S3Server, Scratch};
+use e2d_testkit::ProxyAction;
 use std::io::Cursor;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
@@ -171,17 +171,15 @@ impl Store for RetryingStore {
 /// from another upload is not mistaken for this one's.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn lost_completion_does_not_repeat_the_upload() -> Result<()> {
-    let scratch = Scratch::new("uploads")?;
-    let server = S3Server::versitygw(&scratch, &scratch.path().join("s3"), None)?;
-    let proxy = Proxy::start(server.address(), None)?;
-    let store = store(proxy.endpoint(), "uploads")?;
+    let bucket = Fixture::versitygw("uploads")?;
+    let store = bucket.store("uploads")?;
     let bytes = vec![7_u8; 20 << 20];
     for (n, action) in
         [ProxyAction::DropResponse, ProxyAction::DropRequest, ProxyAction::Reject(503)].into_iter().enumerate()
     {
         let (uploads_started, completions) = (Arc::new(AtomicUsize::new(0)), AtomicUsize::new(0));
         let counted = uploads_started.clone();
-        proxy.set_handler(move |request| {
+        bucket.proxy.set_handler(move |request| {
             let (is_post, query) = (request.method() == "POST", request.uri().query().unwrap_or_default());
             let is_completion = is_post && query.contains("uploadId");
             counted.fetch_add(usize::from(is_post && !is_completion), Ordering::Relaxed);
@@ -198,8 +196,7 @@ async fn lost_completion_does_not_repeat_the_upload() -> Result<()> {
         let second_upload = store.put_stream(&key, &mut bytes.as_slice()).await;
         ensure!(matches!(second_upload, Err(StoreError::Conflict { .. })), "{second_upload:?}");
     }
-    drop(server);
-    scratch.passed(&LogGate::new())
+    bucket.passed()
 }
 
 /// S1, S2: a transient failure is never taken as a result. A third of the requests are dropped before, during or after
@@ -207,11 +204,9 @@ async fn lost_completion_does_not_repeat_the_upload() -> Result<()> {
 /// object or an empty listing.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn versitygw_passes_the_conformance_suite_with_network_faults() -> Result<()> {
-    let scratch = Scratch::new("weather")?;
-    let server = S3Server::versitygw(&scratch, &scratch.path().join("s3"), None)?;
-    let proxy = Proxy::start(server.address(), None)?;
+    let bucket = Fixture::versitygw("weather")?;
     let request_count = AtomicUsize::new(0);
-    proxy.set_handler(move |_| {
+    bucket.proxy.set_handler(move |_| {
         // Hash the counter so that the faults do not synchronize with the clients' request patterns.
         let request_count = request_count.fetch_add(1, Ordering::Relaxed).wrapping_mul(0x9e37_79b9) >> 8;
         let actions = [
@@ -232,11 +227,10 @@ async fn versitygw_passes_the_conformance_suite_with_network_faults() -> Result<
         }
     });
     for property in PROPERTIES.iter().filter(|property| !SKIPPED.contains(&property.name)) {
-        let handle = |_| Ok(Arc::new(RetryingStore(store(proxy.endpoint(), property.name)?)) as Arc<dyn Store>);
+        let handle = |_| Ok(Arc::new(RetryingStore(bucket.store(property.name)?)) as Arc<dyn Store>);
         let handles: Result<Handles> = (0..2).map(handle).collect();
         (property.check)(handles?).await.context(property.name)?;
     }
     ensure!(SKIPPED.iter().all(|name| PROPERTIES.iter().any(|property| property.name == *name)));
-    drop(server);
-    scratch.passed(&LogGate::new())
+    bucket.passed()
 }

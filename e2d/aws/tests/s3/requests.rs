@@ -1,11 +1,11 @@
 //! Retries, region redirects, batch deletes, encryption headers and permission errors.
 
-use crate::lifecycle::client;
-use crate::{store, test_options};
+use crate::fixture::Fixture;
+use crate::test_options;
 use anyhow::{Context as _, Result, ensure};
 use e2d_aws::{Bucket, S3Store, Sse};
 use e2d_backup::store::{Condition, Key, Prefix, Span, Store as _, StoreError};
-use e2d_testkit::{LogGate, Proxy, ProxyAction, S3Server, Scratch};
+use e2d_testkit::{Proxy, ProxyAction, S3Server};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
@@ -24,43 +24,38 @@ fn fail(proxy: &Proxy, action: &ProxyAction, times: usize) -> Arc<AtomicUsize> {
 
 #[tokio::test]
 async fn only_idempotent_requests_are_retried() -> Result<()> {
-    let scratch = Scratch::new("retries")?;
-    let server = S3Server::versitygw(&scratch, &scratch.path().join("s3"), None)?;
-    let proxy = Proxy::start(server.address(), None)?;
+    let bucket = Fixture::versitygw("retries")?;
     let (key, all) = (Key::new("object")?, Prefix::default());
     for action in [ProxyAction::Reject(503), ProxyAction::DropResponse, ProxyAction::TruncateResponse(3)] {
-        let store = store(proxy.endpoint(), "retries")?;
+        let store = bucket.store("retries")?;
         // These two failures hit the conditional write probe, which is retried.
-        fail(&proxy, &action, 2);
+        fail(&bucket.proxy, &action, 2);
         store.put(&key, b"content", Condition::Absent).await?;
-        fail(&proxy, &action, 2);
+        fail(&bucket.proxy, &action, 2);
         ensure!(store.get(&key, 99).await?.is_some_and(|found| found.bytes == b"content"));
-        fail(&proxy, &action, 2);
+        fail(&bucket.proxy, &action, 2);
         ensure!(store.list(&all, None, 9).await?.entries.len() == 1);
-        fail(&proxy, &action, 2);
+        fail(&bucket.proxy, &action, 2);
         ensure!(store.get_stream(&key, Span::ALL).await?.is_some());
-        fail(&proxy, &action, 2);
+        fail(&bucket.proxy, &action, 2);
         store.delete(&key).await?;
 
-        let requests = fail(&proxy, &ProxyAction::Reject(503), 1);
+        let requests = fail(&bucket.proxy, &ProxyAction::Reject(503), 1);
         ensure!(matches!(store.put(&key, b"", Condition::Absent).await, Err(StoreError::Ambiguous { .. })));
         ensure!(requests.load(Ordering::Relaxed) == 1);
     }
-    fail(&proxy, &ProxyAction::TruncateResponse(3), usize::MAX);
-    let cut = store(proxy.endpoint(), "retries")?.list(&all, None, 9).await;
+    fail(&bucket.proxy, &ProxyAction::TruncateResponse(3), usize::MAX);
+    let cut = bucket.store("retries")?.list(&all, None, 9).await;
     ensure!(matches!(cut, Err(StoreError::Unreachable { .. })), "{cut:?}");
-    drop(server);
-    scratch.passed(&LogGate::new())
+    bucket.passed()
 }
 
 #[tokio::test]
 async fn access_denied_names_the_iam_action() -> Result<()> {
-    let scratch = Scratch::new("denied")?;
-    let server = S3Server::versitygw(&scratch, &scratch.path().join("s3"), None)?;
-    let proxy = Proxy::start(server.address(), None)?;
+    let bucket = Fixture::versitygw("denied")?;
     let requests =
-        fail(&proxy, &ProxyAction::Respond(403, &[], "<Error><Code>AccessDenied</Code></Error>"), usize::MAX);
-    let (store, key) = (store(proxy.endpoint(), "denied")?, Key::new("object")?);
+        fail(&bucket.proxy, &ProxyAction::Respond(403, &[], "<Error><Code>AccessDenied</Code></Error>"), usize::MAX);
+    let (store, key) = (bucket.store("denied")?, Key::new("object")?);
     for (error, action) in [
         (store.get(&key, 9).await.err(), "s3:GetObject"),
         (store.list(&Prefix::default(), None, 9).await.err(), "s3:ListBucket"),
@@ -71,41 +66,35 @@ async fn access_denied_names_the_iam_action() -> Result<()> {
         ensure!(is_named, "{error:?}");
     }
     ensure!(requests.load(Ordering::Relaxed) == 4, "a denied request was retried");
-    drop(server);
-    scratch.passed(&LogGate::new())
+    bucket.passed()
 }
 
 #[tokio::test]
 async fn a_batch_of_objects_is_deleted_with_one_request() -> Result<()> {
-    let scratch = Scratch::new("batch")?;
-    let server = S3Server::versitygw(&scratch, &scratch.path().join("s3"), None)?;
-    let proxy = Proxy::start(server.address(), None)?;
-    let store = store(proxy.endpoint(), "batch")?;
+    let bucket = Fixture::versitygw("batch")?;
+    let store = bucket.store("batch")?;
     let keys = (0..=1000).map(|n| Key::new(n.to_string())).collect::<Result<Vec<_>, _>>()?;
     for key in keys.iter().step_by(100) {
         store.put(key, b"x", Condition::Absent).await?;
     }
     let partial = "<DeleteResult><Error><Key>batch/1</Key><Code>InternalError</Code></Error></DeleteResult>";
     for action in [ProxyAction::Reject(501), ProxyAction::Reject(400), ProxyAction::Respond(200, &[], partial)] {
-        fail(&proxy, &action, 1);
+        fail(&bucket.proxy, &action, 1);
         ensure!(!store.delete_batch(&keys[1..]).await?, "{action:?}");
     }
-    let requests = fail(&proxy, &ProxyAction::Pass, 0);
+    let requests = fail(&bucket.proxy, &ProxyAction::Pass, 0);
     ensure!(store.delete_batch(&keys[1..]).await? && requests.load(Ordering::Relaxed) == 1);
     ensure!(store.list(&Prefix::default(), None, 99).await?.entries.iter().map(|entry| &entry.key).eq(&keys[..1]));
-    drop(server);
-    scratch.passed(&LogGate::new())
+    bucket.passed()
 }
 
 #[tokio::test]
 async fn requests_follow_the_region_of_the_bucket() -> Result<()> {
-    let scratch = Scratch::new("region")?;
-    let server = S3Server::moto(&scratch)?;
-    let proxy = Proxy::start(server.address(), None)?;
+    let bucket = Fixture::moto("region")?;
     for status in [301, 307, 400] {
         let redirects = Arc::new(AtomicUsize::new(0));
         let counter = redirects.clone();
-        proxy.set_handler(move |request| {
+        bucket.proxy.set_handler(move |request| {
             if request.headers()["authorization"].to_str().unwrap().contains("/ap-northeast-3/s3/") {
                 return ProxyAction::Pass;
             }
@@ -113,21 +102,18 @@ async fn requests_follow_the_region_of_the_bucket() -> Result<()> {
             ProxyAction::Respond(status, &[("x-amz-bucket-region", "ap-northeast-3")], "")
         });
         let key = Key::new(status.to_string())?;
-        store(proxy.endpoint(), "region")?.put_stream(&key, &mut vec![7; MULTIPART_BYTES].as_slice()).await?;
-        ensure!(store(proxy.endpoint(), "region")?.get_stream(&key, Span::ALL).await?.is_some());
+        bucket.store("region")?.put_stream(&key, &mut vec![7; MULTIPART_BYTES].as_slice()).await?;
+        ensure!(bucket.store("region")?.get_stream(&key, Span::ALL).await?.is_some());
         ensure!(redirects.load(Ordering::Relaxed) == 2, "each store should be redirected only once");
     }
-    drop(server);
-    scratch.passed(&LogGate::new())
+    bucket.passed()
 }
 
 #[tokio::test]
 async fn every_upload_requests_server_side_encryption() -> Result<()> {
-    let scratch = Scratch::new("sse")?;
-    let server = S3Server::moto(&scratch)?;
-    let proxy = Proxy::start(server.address(), None)?;
+    let bucket = Fixture::moto("sse")?;
     // Like a bucket policy that requires the header. Parts inherit it from their upload.
-    proxy.set_handler(|request| {
+    bucket.proxy.set_handler(|request| {
         let creates = matches!(request.method().as_str(), "PUT" | "POST")
             && !request.uri().query().unwrap_or_default().contains("uploadId");
         if creates == request.headers().contains_key("x-amz-server-side-encryption") {
@@ -136,21 +122,19 @@ async fn every_upload_requests_server_side_encryption() -> Result<()> {
             ProxyAction::Reject(403)
         }
     });
-    let arn = server.kms_key()?;
+    let arn = bucket.server.kms_key()?;
     for (setting, algorithm, kms_key) in [("AES256", "AES256", None), (arn.as_str(), "aws:kms", Some(arn.as_str()))] {
-        let store = S3Store::new(Bucket::new(S3Server::BUCKET)?, test_options(proxy.endpoint()))
+        let store = S3Store::new(Bucket::new(S3Server::BUCKET)?, test_options(bucket.proxy.endpoint()))
             .with_sse(Some(setting.parse()?));
         for size in [1, MULTIPART_BYTES] {
             let key = Key::new(format!("{algorithm}-{size}"))?;
             store.put_stream(&key, &mut vec![7; size].as_slice()).await?;
-            let head =
-                client(&server.endpoint()).head_object().bucket(S3Server::BUCKET).key(key.as_str()).send().await?;
+            let head = bucket.client().head_object().bucket(S3Server::BUCKET).key(key.as_str()).send().await?;
             let found = head.server_side_encryption().context("not encrypted")?.as_str();
             ensure!((found, head.ssekms_key_id()) == (algorithm, kms_key), "{head:?}");
         }
     }
-    drop(server);
-    scratch.passed(&LogGate::new())
+    bucket.passed()
 }
 
 #[test]
@@ -165,10 +149,8 @@ fn sse_settings_are_validated() {
 
 #[tokio::test]
 async fn permission_checks_find_the_denied_action_and_clean_up() -> Result<()> {
-    let scratch = Scratch::new("permissions")?;
-    let server = S3Server::versitygw(&scratch, &scratch.path().join("s3"), None)?;
-    let proxy = Proxy::start(server.address(), None)?;
-    let store = S3Store::new(Bucket::new(S3Server::BUCKET)?, test_options(proxy.endpoint()));
+    let bucket = Fixture::versitygw("permissions")?;
+    let store = S3Store::new(Bucket::new(S3Server::BUCKET)?, test_options(bucket.proxy.endpoint()));
     let failed = async || -> Vec<&str> {
         store
             .check_permissions()
@@ -179,7 +161,7 @@ async fn permission_checks_find_the_denied_action_and_clean_up() -> Result<()> {
     };
     store.check_conditional_writes().await?;
     ensure!(failed().await.is_empty());
-    let s3 = client(&server.endpoint());
+    let s3 = bucket.client();
     ensure!(s3.list_objects_v2().bucket(S3Server::BUCKET).send().await?.contents().is_empty());
     ensure!(s3.list_multipart_uploads().bucket(S3Server::BUCKET).send().await?.uploads().is_empty());
     for (action, query) in [
@@ -189,11 +171,10 @@ async fn permission_checks_find_the_denied_action_and_clean_up() -> Result<()> {
         ("s3:DeleteObject", "DeleteObject"),
         ("s3:AbortMultipartUpload", "uploadId"),
     ] {
-        proxy.set_handler(move |request| {
+        bucket.proxy.set_handler(move |request| {
             if request.uri().to_string().contains(query) { ProxyAction::Reject(403) } else { ProxyAction::Pass }
         });
         ensure!(failed().await == [action], "{action}");
     }
-    drop(server);
-    scratch.passed(&LogGate::new())
+    bucket.passed()
 }
