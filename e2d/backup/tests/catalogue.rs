@@ -2,6 +2,10 @@
 
 #![expect(clippy::unwrap_used, reason = "a panic is how a test fails")]
 
+#[expect(dead_code, reason = "these tests use no quirk")]
+#[path = "common/spy_store.rs"]
+mod spy_store;
+
 use e2d_backup::catalogue::{self, Contents, Reader};
 use e2d_backup::choice::{SelectionCriteria, SkipReason, Trust, choose};
 use e2d_backup::delta::{DeltaName, Stream};
@@ -10,9 +14,7 @@ use e2d_backup::snapshot::{
     self, Check, Compression, DatabaseSummary, Drill, DrillResult, DrillTimings, Extent, FORMAT, Manifest, Outcome,
     Part, SnapshotName, StoredSnapshot,
 };
-use e2d_backup::store::{
-    BoxFuture, Condition, Download, Fault, Key, MemoryStore, Object, Page, Prefix, Span, Store, StoreError, Version,
-};
+use e2d_backup::store::{Fault, Key, MemoryStore, Store, StoreError};
 use e2d_backup::{lineage, retention};
 use e2d_core::base::id::{ClusterId, Digest, Epoch, LineageId, MemberId, NodeId, Nonce, Revision, SnapshotId};
 use e2d_core::observe::OtherBackups;
@@ -20,9 +22,9 @@ use e2d_core::protocol::retention::Rules;
 use e2d_core::state::layout::Layout;
 use e2d_core::state::lineage::{Claim, ClaimKind, Lineage, LineageState, PastEpoch};
 use jiff::Timestamp;
-use std::sync::{Arc, Mutex};
+use spy_store::SpyStore;
+use std::sync::Arc;
 use std::time::Duration;
-use tokio::io::AsyncRead;
 
 const LINEAGE: LineageId = LineageId(0xabc);
 const WANTED: SelectionCriteria =
@@ -165,69 +167,18 @@ async fn snapshot_with_an_unreadable_manifest_is_still_listed() {
     assert_eq!((all.archives.len(), all.others()), (0, OtherBackups::Ours), "{all:?}");
 }
 
-/// A store that records the keys that were read, and the start key of each listing.
-#[derive(Debug)]
-struct RecordingStore(MemoryStore, Arc<Mutex<Vec<Key>>>, Mutex<Vec<Option<Key>>>);
-
-impl Store for RecordingStore {
-    fn describe(&self) -> String {
-        self.0.describe()
-    }
-
-    fn get<'a>(&'a self, key: &'a Key, limit_bytes: usize) -> BoxFuture<'a, Result<Option<Object>, StoreError>> {
-        self.1.lock().unwrap().push(key.clone());
-        self.0.get(key, limit_bytes)
-    }
-
-    fn put<'a>(
-        &'a self,
-        key: &'a Key,
-        bytes: &'a [u8],
-        condition: Condition,
-    ) -> BoxFuture<'a, Result<Version, StoreError>> {
-        self.0.put(key, bytes, condition)
-    }
-
-    fn list<'a>(
-        &'a self,
-        prefix: &'a Prefix,
-        after: Option<&'a Key>,
-        limit: usize,
-    ) -> BoxFuture<'a, Result<Page, StoreError>> {
-        self.2.lock().unwrap().push(after.cloned());
-        self.0.list(prefix, after, limit)
-    }
-
-    fn put_stream<'a>(
-        &'a self,
-        key: &'a Key,
-        source: &'a mut (dyn AsyncRead + Send + Unpin),
-    ) -> BoxFuture<'a, Result<u64, StoreError>> {
-        self.0.put_stream(key, source)
-    }
-
-    fn get_stream<'a>(&'a self, key: &'a Key, span: Span) -> BoxFuture<'a, Result<Option<Download>, StoreError>> {
-        self.1.lock().unwrap().push(key.clone());
-        self.0.get_stream(key, span)
-    }
-
-    fn delete<'a>(&'a self, key: &'a Key) -> BoxFuture<'a, Result<(), StoreError>> {
-        self.0.delete(key)
-    }
-}
-
 /// A catalogue reader on a store that records its reads.
 struct Poller {
     memory: MemoryStore,
-    read: Arc<Mutex<Vec<Key>>>,
+    spy: Arc<SpyStore>,
     reader: Reader,
 }
 
 impl Poller {
     fn new(keep: usize) -> Self {
-        let (memory, read) = (MemoryStore::new(), Arc::default());
-        let store = Arc::new(RecordingStore(memory.clone(), Arc::clone(&read), Mutex::default()));
-        Self { memory, read, reader: Reader::new(store, Keys::default(), keep) }
+        let memory = MemoryStore::new();
+        let spy = SpyStore::new(memory.clone(), None);
+        Self { reader: Reader::new(spy.clone(), Keys::default(), keep), memory, spy }
     }
 
     /// Reads the catalogue, and returns it with the keys of the objects that were fetched.
@@ -237,7 +188,7 @@ impl Poller {
         if contents.left_out == 0 {
             assert_eq!(contents, self::contents(&self.memory).await);
         }
-        let mut read = std::mem::take(&mut *self.read.lock().unwrap());
+        let mut read = std::mem::take(&mut *self.spy.reads.lock().unwrap());
         read.sort();
         (contents, read)
     }
@@ -336,10 +287,10 @@ async fn reader_over_its_limit_keeps_the_newest_snapshots() {
 /// read other epochs.
 #[tokio::test]
 async fn newest_snapshot_of_an_epoch_needs_few_reads() {
-    let (memory, read) = (MemoryStore::new(), Arc::default());
-    let store = RecordingStore(memory.clone(), Arc::clone(&read), Mutex::default());
+    let memory = MemoryStore::new();
+    let store = SpyStore::new(memory.clone(), None);
     let newest = async |epoch| {
-        let (found, damaged) = catalogue::newest(&store, &Keys::default(), LINEAGE, Epoch(epoch)).await.unwrap();
+        let (found, damaged) = catalogue::newest(&*store, &Keys::default(), LINEAGE, Epoch(epoch)).await.unwrap();
         let revision = |snapshot: &StoredSnapshot| snapshot.manifest.revision.0;
         let damaged: Vec<i64> = damaged.iter().filter_map(|damaged| damaged.archive.as_deref().map(revision)).collect();
         (found.map(|listed| (revision(&listed.archive), listed.verified.is_some())), damaged)
@@ -349,7 +300,7 @@ async fn newest_snapshot_of_an_epoch_needs_few_reads() {
         insert_verified(&memory, revision);
     }
     assert_eq!((newest(1).await.0, newest(2).await.0), (Some((9, true)), None));
-    assert_eq!(read.lock().unwrap().len(), 2, "one manifest and one verification result");
+    assert_eq!(store.reads.lock().unwrap().len(), 2, "one manifest and one verification result");
     insert_snapshot(&memory, 10);
     assert_eq!(newest(1).await, (Some((10, false)), vec![]));
     // Add one damaged snapshot and one without a manifest.
@@ -358,7 +309,7 @@ async fn newest_snapshot_of_an_epoch_needs_few_reads() {
     memory.delete(&incomplete.name().key(Part::Manifest)).await.unwrap();
     assert_eq!(newest(1).await, (Some((10, false)), vec![11]));
     // Another lineage sees none of these snapshots.
-    let another = catalogue::newest(&store, &Keys::default(), LineageId(0xb0b), Epoch(1)).await.unwrap();
+    let another = catalogue::newest(&*store, &Keys::default(), LineageId(0xb0b), Epoch(1)).await.unwrap();
     assert_eq!(another, (None, vec![]));
 }
 
@@ -370,14 +321,16 @@ fn insert_delta(store: &MemoryStore, cluster: u64, (follows, last): (i64, i64)) 
     name.key()
 }
 
+/// Returns the reachable revision of each snapshot.
+fn reaches(contents: &Contents) -> Vec<i64> {
+    contents.archives.iter().map(|listed| contents.reachable_revision(listed).0).collect()
+}
+
 /// S3: each poll computes the reachable revision from delta names alone. Another cluster's deltas never fill a gap.
 #[tokio::test]
 async fn deltas_extend_the_newest_verified_snapshot() {
     let store = MemoryStore::new();
     let mut reader = Reader::new(Arc::new(store.clone()), Keys::default(), 100);
-    let reaches = |contents: &Contents| -> Vec<i64> {
-        contents.archives.iter().map(|listed| contents.reachable_revision(listed).0).collect()
-    };
     insert_delta(&store, 0xc, (3, 12));
     let before = reader.read().await.unwrap();
     assert_eq!(before.others(), OtherBackups::Ours, "deltas without a snapshot still count as existing backups");
@@ -405,16 +358,12 @@ async fn deleted_deltas_are_detected_by_a_rescan() {
     let mut reader = Reader::new(Arc::new(store.clone()), Keys::default(), 100);
     insert_verified(&store, 10);
     let (first, second) = (insert_delta(&store, 0xc, (10, 15)), insert_delta(&store, 0xc, (15, 20)));
-    let mut reaches = async || {
-        let contents = reader.read().await.unwrap();
-        contents.reachable_revision(&contents.archives[0]).0
-    };
-    assert_eq!(reaches().await, 20);
+    assert_eq!(reaches(&reader.read().await.unwrap())[0], 20);
     store.delete(&second).await.unwrap();
     store.delete(&first).await.unwrap();
     insert_delta(&store, 0xc, (20, 25));
     tokio::time::advance(Duration::from_secs(61)).await;
-    assert_eq!(reaches().await, 10);
+    assert_eq!(reaches(&reader.read().await.unwrap())[0], 10);
 }
 
 /// Inserts a verified snapshot that was taken `hours` ago.
@@ -523,10 +472,7 @@ async fn older_snapshots_use_the_deltas_once_newer_ones_are_damaged() {
     let expected: [&[i64]; 5] = [&[10, 20, 30, 40, 55], &[10, 55, 55, 55], &[10, 55, 55], &[10, 55], &[15]];
     for (newest, expected) in snapshots.iter().rev().zip(expected) {
         let contents = reader.read().await.unwrap();
-        assert_eq!(
-            contents.archives.iter().map(|listed| contents.reachable_revision(listed).0).collect::<Vec<_>>(),
-            expected
-        );
+        assert_eq!(reaches(&contents), expected);
         assert_eq!(contents.damaged.len(), snapshots.len() - expected.len());
         let error = std::io::Error::other("checksum mismatch");
         snapshot::mark_damaged(&store, newest, &error, NodeId(1), Nonce(2), Timestamp::UNIX_EPOCH).await.unwrap();
@@ -546,28 +492,25 @@ fn insert_delta_at(store: &MemoryStore, epoch: u64, second: i64) -> Key {
 /// requests.
 #[tokio::test(start_paused = true)]
 async fn polling_lists_only_new_deltas_between_rescans() {
-    let store = Arc::new(RecordingStore(MemoryStore::new(), Arc::default(), Mutex::default()));
+    let store = SpyStore::new(MemoryStore::new(), None);
     for epoch in 1..=3 {
-        insert_check(
-            &store.0,
-            &insert_with_manifest(&store.0, Manifest { epoch: Epoch(epoch), ..manifest(1) }),
-            sound(1),
-        );
+        let snapshot = insert_with_manifest(&store.memory, Manifest { epoch: Epoch(epoch), ..manifest(1) });
+        insert_check(&store.memory, &snapshot, sound(1));
     }
     let mut reader = Reader::new(store.clone(), Keys::default(), 100);
     reader.read().await.unwrap();
-    store.2.lock().unwrap().clear();
+    store.lists.lock().unwrap().clear();
     for second in 2..=3600 {
-        insert_delta_at(&store.0, 3, second);
+        insert_delta_at(&store.memory, 3, second);
         if second % 300 == 0 {
             tokio::time::advance(Duration::from_mins(5)).await;
             let contents = reader.read().await.unwrap();
             assert_eq!(contents.reachable_revision(&contents.archives[2]), Revision(second));
         }
     }
-    assert_eq!(store.2.lock().unwrap().len(), 28);
+    assert_eq!(store.lists.lock().unwrap().len(), 28);
 
-    store.delete(&insert_delta_at(&store.0, 3, 100)).await.unwrap();
+    store.delete(&insert_delta_at(&store.memory, 3, 100)).await.unwrap();
     tokio::time::advance(Duration::from_mins(30)).await;
     let contents = reader.read().await.unwrap();
     assert_eq!(contents.reachable_revision(&contents.archives[2]), Revision(99), "a rescan finds the gap");
@@ -577,27 +520,27 @@ async fn polling_lists_only_new_deltas_between_rescans() {
 /// deltas after them.
 #[tokio::test]
 async fn pruning_resumes_listing_after_the_deltas_it_deleted() {
-    let store = Arc::new(RecordingStore(MemoryStore::new(), Arc::default(), Mutex::default()));
+    let store = SpyStore::new(MemoryStore::new(), None);
     let shared: Arc<dyn Store> = store.clone();
-    store.0.insert(Key::new(lineage::KEY).unwrap(), lineage().encode(""));
-    let deltas: Vec<Key> = (1..=20_000).map(|second| insert_delta_at(&store.0, 1, second)).collect();
-    insert_verified(&store.0, 20_000);
+    store.memory.insert(Key::new(lineage::KEY).unwrap(), lineage().encode(""));
+    let deltas: Vec<Key> = (1..=20_000).map(|second| insert_delta_at(&store.memory, 1, second)).collect();
+    insert_verified(&store.memory, 20_000);
     let mut pruner = retention::Pruner::default();
     let mut prune = async |hours: i64| {
-        store.1.lock().unwrap().clear();
-        store.2.lock().unwrap().clear();
+        store.reads.lock().unwrap().clear();
+        store.lists.lock().unwrap().clear();
         let now = Timestamp::from_second(hours * 3600 + 1).unwrap();
         let contents = pruner.snapshots(&shared, &Keys::default()).await?;
         pruner.prune(&shared, &contents, &lineage(), now, &Rules::default()).await
     };
-    store.0.fail_on(deltas[5].as_str(), Fault::Down, 1);
+    store.memory.fail_on(deltas[5].as_str(), Fault::Down, 1);
     prune(25).await.unwrap_err();
     assert!(prune(25).await.unwrap().segments.iter().any(|name| name.key() == deltas[5]));
     assert_eq!(prune(26).await.unwrap().segments.len(), 3600);
-    let lists = store.2.lock().unwrap().clone();
+    let lists = store.lists.lock().unwrap().clone();
     assert_eq!(lists[..3], [None, None, Some(deltas[3599].clone())], "snapshots, keys, deltas");
     assert_eq!(lists.len(), 7);
-    assert!(store.1.lock().unwrap().iter().all(|key| key.as_str() == lineage::KEY), "manifests are cached");
-    let left = e2d_backup::delta::all_deltas(&store.0).await.unwrap();
+    assert!(store.reads.lock().unwrap().iter().all(|key| key.as_str() == lineage::KEY), "manifests are cached");
+    let left = e2d_backup::delta::all_deltas(&store.memory).await.unwrap();
     assert!(left.iter().map(|name| name.last.0).eq(7201..=20_000));
 }

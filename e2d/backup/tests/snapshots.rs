@@ -1,6 +1,6 @@
 //! Tests writing, fetching, verifying and listing snapshots, including failures.
 
-#![expect(clippy::unwrap_used, reason = "a panic is how a test fails")]
+#![expect(clippy::unwrap_used, clippy::panic, reason = "a panic is how a test fails")]
 
 #[path = "common/fixtures.rs"]
 mod fixtures;
@@ -8,6 +8,8 @@ mod fixtures;
 mod listing;
 #[path = "snapshots/reading.rs"]
 mod reading;
+#[path = "common/spy_store.rs"]
+mod spy_store;
 
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_backup::catalogue::{self, Contents};
@@ -32,13 +34,11 @@ use std::task::{Context, Poll};
 use tokio::io::{AsyncRead, ReadBuf};
 
 const FORM: SnapshotForm = SnapshotForm::WithDigest;
-
-fn data(path: &str) -> Vec<u8> {
-    std::fs::read(format!("{}/tests/data/{path}", env!("CARGO_MANIFEST_DIR"))).unwrap()
-}
+const WANTED: SelectionCriteria =
+    SelectionCriteria { lineage: LINEAGE, epoch: Epoch(1), bounds: vec![], named: None, trust: Trust::Verified };
 
 fn etcd_snapshot() -> Vec<u8> {
-    data("etcd-3.6/snap.db")
+    std::fs::read(format!("{}/tests/data/etcd-3.6/snap.db", env!("CARGO_MANIFEST_DIR"))).unwrap()
 }
 
 fn now() -> Timestamp {
@@ -55,7 +55,13 @@ async fn try_write(store: &MemoryStore, bytes: &[u8], nonce: u128) -> Result<Sto
 }
 
 async fn write(store: &MemoryStore) -> StoredSnapshot {
-    try_write(store, &etcd_snapshot(), 1).await.unwrap()
+    write_at(store, 1, 14).await
+}
+
+/// Writes the sample snapshot, with this epoch and revision in its manifest.
+async fn write_at(store: &MemoryStore, epoch: u64, revision: i64) -> StoredSnapshot {
+    let (metadata, bytes) = (metadata(epoch, revision, 1), etcd_snapshot());
+    snapshot::write(store, &Keys::default(), &metadata, FORM, Compression::default(), &mut &*bytes).await.unwrap()
 }
 
 async fn check(store: &MemoryStore, snapshot: &StoredSnapshot) -> Result<Outcome, CheckError> {
@@ -63,6 +69,13 @@ async fn check(store: &MemoryStore, snapshot: &StoredSnapshot) -> Result<Outcome
     let result = snapshot::check(store, &Keys::default(), snapshot, &dir.path, NodeId(0xe), Nonce(9), now()).await;
     assert_eq!(dir.names(), Vec::<String>::new(), "verification left a temporary file behind");
     result.map(|check| check.outcome)
+}
+
+/// Verifies a snapshot that must be damaged, and returns the reason.
+async fn damage(store: &MemoryStore, snapshot: &StoredSnapshot) -> String {
+    let outcome = check(store, snapshot).await.unwrap();
+    let Outcome::Damaged { reason } = outcome else { panic!("verification should have failed") };
+    reason
 }
 
 async fn keys(store: &dyn Store) -> Vec<String> {
@@ -119,16 +132,8 @@ async fn snapshot_round_trips_through_the_store() {
 #[tokio::test]
 async fn snapshot_objects_stay_under_their_epoch_prefix() {
     let store = MemoryStore::new();
-    let written = snapshot::write(
-        &store,
-        &Keys::default(),
-        &metadata(7, 14, 1),
-        FORM,
-        Compression::default(),
-        &mut &*etcd_snapshot(),
-    )
-    .await;
-    check(&store, &written.unwrap()).await.unwrap();
+    let written = write_at(&store, 7, 14).await;
+    check(&store, &written).await.unwrap();
     let stem = "archives/00000000000000000007/00000000000000000014-00000000000000000000000000000001";
     assert_eq!(keys(&store).await, [".check", ".db.zst", ".manifest"].map(|suffix| format!("{stem}{suffix}")));
 }
@@ -155,16 +160,7 @@ async fn manifest_matches_the_stored_data() {
 #[tokio::test]
 async fn verification_records_the_exact_revision_and_key_count() {
     let store = MemoryStore::new();
-    let written = snapshot::write(
-        &store,
-        &Keys::default(),
-        &metadata(1, 10, 1),
-        FORM,
-        Compression::default(),
-        &mut &*etcd_snapshot(),
-    )
-    .await;
-    let written = written.unwrap();
+    let written = write_at(&store, 1, 10).await;
     assert_eq!(contents(&store).await.archives[0].verified, None);
     let Outcome::Sound(found) = check(&store, &written).await.unwrap() else {
         panic!("verification should have passed")
@@ -181,18 +177,8 @@ async fn verification_records_the_exact_revision_and_key_count() {
 #[tokio::test]
 async fn database_below_the_manifest_revision_is_damaged() {
     let store = MemoryStore::new();
-    let written = snapshot::write(
-        &store,
-        &Keys::default(),
-        &metadata(1, 15, 1),
-        FORM,
-        Compression::default(),
-        &mut &*etcd_snapshot(),
-    )
-    .await;
-    let Outcome::Damaged { reason } = check(&store, &written.unwrap()).await.unwrap() else {
-        panic!("verification should have failed")
-    };
+    let written = write_at(&store, 1, 15).await;
+    let reason = damage(&store, &written).await;
     assert_eq!(reason, "revision mismatch: database has 14, manifest has 15");
     assert_eq!(contents(&store).await.damaged[0].reason, reason);
     assert!(contents(&store).await.archives.is_empty());
@@ -210,9 +196,7 @@ async fn verification_detects_corruption_that_predates_the_upload() {
     }
     bytes.extend(Digest::of(&bytes).0);
     let written = try_write(&store, &bytes, 1).await.unwrap();
-    let Outcome::Damaged { reason } = check(&store, &written).await.unwrap() else {
-        panic!("verification should have failed")
-    };
+    let reason = damage(&store, &written).await;
     assert!(reason.starts_with("cannot read the etcd database: page "), "{reason}");
 }
 
@@ -377,9 +361,7 @@ async fn snapshot_round_trips_through_a_directory_store() {
         snapshot::check(&*store, &Keys::default(), &written, &out.path, NodeId(0xe), Nonce(9), now()).await.unwrap();
     assert!(matches!(check.outcome, Outcome::Sound(_)));
     let listed = catalogue::read(&store, &Keys::default()).await.unwrap();
-    let wanted =
-        SelectionCriteria { lineage: LINEAGE, epoch: Epoch(1), bounds: vec![], named: None, trust: Trust::Verified };
-    let chosen = choose(&listed, &wanted).chosen.unwrap();
+    let chosen = choose(&listed, &WANTED).chosen.unwrap();
     snapshot::fetch(&*store, &Keys::default(), &chosen.archive, FORM, &out.path.join("snap.db")).await.unwrap();
     assert!(std::fs::read(out.path.join("snap.db")).unwrap() == etcd_snapshot());
 }

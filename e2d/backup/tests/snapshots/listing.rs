@@ -1,19 +1,15 @@
 //! Tests how the catalogue classifies snapshots, and how it handles a misbehaving store.
 
-use crate::fixtures::LINEAGE;
-use crate::{check, contents, etcd_snapshot, object, try_write, write};
+use crate::spy_store::{Quirk, SpyStore};
+use crate::{WANTED, check, contents, etcd_snapshot, object, try_write, write};
 use e2d_backup::catalogue::{self, Contents};
-use e2d_backup::choice::{SelectionCriteria, Trust, choose};
+use e2d_backup::choice::choose;
 use e2d_backup::keys::Keys;
 use e2d_backup::snapshot::{Part, SnapshotName};
-use e2d_backup::store::{
-    BoxFuture, Condition, Disposition, Download, Fault, Key, MemoryStore, Object, Page, Prefix, Span, Store,
-    StoreError, Version,
-};
+use e2d_backup::store::{Disposition, Fault, Key, MemoryStore, Store, StoreError};
 use e2d_core::base::id::{Digest, Epoch, Nonce, Revision};
 use e2d_core::observe::OtherBackups;
 use std::sync::Arc;
-use tokio::io::AsyncRead;
 
 /// S2: the catalogue distinguishes an empty store, Go e2d's backups, and damaged, unreadable and incomplete snapshots.
 #[tokio::test]
@@ -43,17 +39,9 @@ async fn catalogue_classifies_every_kind_of_object() {
     };
     insert(0x10, b"half a mani", true);
     insert(0x11, &manifest, true);
-    insert(
-        0x12,
-        text.replace("\"nonce\": \"00000000000000000000000000000001", "\"nonce\": \"00000000000000000000000000000012")
-            .as_bytes(),
-        true,
-    );
-    insert(
-        0x13,
-        text.replace("00000000000000000000000000000001", "00000000000000000000000000000013").as_bytes(),
-        false,
-    );
+    let with_nonce = |text: &str, nonce: u128| text.replace(&format!("{:032x}", 1), &format!("{nonce:032x}"));
+    insert(0x12, with_nonce(&text, 0x12).as_bytes(), true);
+    insert(0x13, with_nonce(&text, 0x13).as_bytes(), false);
     insert(0x14, &vec![b' '; 70_000], true);
     insert(0x15, text.replace("\"format\": 1", "\"format\": 2").as_bytes(), true);
     let encrypted = text.replace(
@@ -63,11 +51,7 @@ async fn catalogue_classifies_every_kind_of_object() {
             Digest([1; 32])
         ),
     );
-    insert(
-        0x16,
-        encrypted.replace("00000000000000000000000000000001", "00000000000000000000000000000016").as_bytes(),
-        true,
-    );
+    insert(0x16, with_nonce(&encrypted, 0x16).as_bytes(), true);
     store.insert(name(0x17).key(Part::Data), "half");
     store.insert(key("archives/notes.txt"), "what is this?");
 
@@ -91,9 +75,7 @@ async fn catalogue_classifies_every_kind_of_object() {
     assert_eq!((all.incomplete.as_slice(), all.foreign.len()), ([name(0x17)].as_slice(), 1));
     assert_eq!((all.others(), all.find(good.id).is_some()), (OtherBackups::Ours, true));
 
-    let wanted =
-        SelectionCriteria { lineage: LINEAGE, epoch: Epoch(1), bounds: vec![], named: None, trust: Trust::Verified };
-    let choice = choose(&all, &wanted);
+    let choice = choose(&all, &WANTED);
     assert_eq!(choice.chosen.unwrap().archive.id, good.id);
     assert_eq!(choice.passed_over.len(), 9);
 }
@@ -118,7 +100,7 @@ async fn store_failure_fails_the_catalogue_read() {
             assert_ne!(error.disposition(), Disposition::Fatal, "{suffix}: {error:?}");
         }
     }
-    let denying: Arc<dyn Store> = Arc::new(QuirkyStore(memory, Quirk::DeniesReads));
+    let denying: Arc<dyn Store> = SpyStore::new(memory, Some(Quirk::DeniesReads));
     let error = catalogue::read(&denying, &Keys::default()).await.unwrap_err();
     assert!(matches!(error, StoreError::Denied { .. }), "losing access to the whole store must fail the read: {error}");
     for suffix in ["archives/", "segments/", "etcd.snapshot"] {
@@ -129,84 +111,12 @@ async fn store_failure_fails_the_catalogue_read() {
     }
 }
 
-/// A way in which a store misbehaves.
-#[derive(Clone, Copy, Debug)]
-enum Quirk {
-    /// Listings omit data objects, as if those were written after the listing had passed their keys.
-    OmitsData,
-    /// Every listing restarts from the first key, and claims to have more pages.
-    Endless,
-    /// Listings succeed, but reads are denied.
-    DeniesReads,
-}
-
-#[derive(Debug)]
-struct QuirkyStore(MemoryStore, Quirk);
-
-impl Store for QuirkyStore {
-    fn describe(&self) -> String {
-        self.0.describe()
-    }
-
-    fn get<'a>(&'a self, key: &'a Key, limit_bytes: usize) -> BoxFuture<'a, Result<Option<Object>, StoreError>> {
-        if let Quirk::DeniesReads = self.1 {
-            let object = key.to_string();
-            return Box::pin(async { Err(StoreError::Denied { object, source: "the key has expired".into() }) });
-        }
-        self.0.get(key, limit_bytes)
-    }
-
-    fn put<'a>(
-        &'a self,
-        key: &'a Key,
-        bytes: &'a [u8],
-        condition: Condition,
-    ) -> BoxFuture<'a, Result<Version, StoreError>> {
-        self.0.put(key, bytes, condition)
-    }
-
-    fn list<'a>(
-        &'a self,
-        prefix: &'a Prefix,
-        after: Option<&'a Key>,
-        limit: usize,
-    ) -> BoxFuture<'a, Result<Page, StoreError>> {
-        Box::pin(async move {
-            match self.1 {
-                Quirk::OmitsData => {
-                    let mut page = self.0.list(prefix, after, limit).await?;
-                    page.entries.retain(|entry| !entry.key.as_str().contains(".db.zst"));
-                    Ok(page)
-                }
-                Quirk::DeniesReads => self.0.list(prefix, after, limit).await,
-                Quirk::Endless => Ok(Page { more: true, ..self.0.list(prefix, None, limit).await? }),
-            }
-        })
-    }
-
-    fn put_stream<'a>(
-        &'a self,
-        key: &'a Key,
-        source: &'a mut (dyn AsyncRead + Send + Unpin),
-    ) -> BoxFuture<'a, Result<u64, StoreError>> {
-        self.0.put_stream(key, source)
-    }
-
-    fn get_stream<'a>(&'a self, key: &'a Key, span: Span) -> BoxFuture<'a, Result<Option<Download>, StoreError>> {
-        self.0.get_stream(key, span)
-    }
-
-    fn delete<'a>(&'a self, key: &'a Key) -> BoxFuture<'a, Result<(), StoreError>> {
-        self.0.delete(key)
-    }
-}
-
 /// Listings are not atomic, so a data object written during one must not be reported as missing.
 #[tokio::test]
 async fn snapshot_written_during_a_listing_is_not_damaged() {
     let memory = MemoryStore::new();
     let written = write(&memory).await;
-    let store: Arc<dyn Store> = Arc::new(QuirkyStore(memory, Quirk::OmitsData));
+    let store: Arc<dyn Store> = SpyStore::new(memory, Some(Quirk::OmitsData));
     let listed = catalogue::read(&store, &Keys::default()).await.unwrap();
     assert!(listed.find(written.id).is_some(), "{:?}", listed.damaged);
 }
@@ -217,7 +127,7 @@ async fn endless_pagination_is_reported_as_malformed() {
     let (empty, full) = (MemoryStore::new(), MemoryStore::new());
     write(&full).await;
     for memory in [empty, full] {
-        let store: Arc<dyn Store> = Arc::new(QuirkyStore(memory, Quirk::Endless));
+        let store: Arc<dyn Store> = SpyStore::new(memory, Some(Quirk::Endless));
         let error = catalogue::read(&store, &Keys::default()).await.unwrap_err();
         assert!(matches!(error, StoreError::Malformed { .. }), "{error:?}");
     }

@@ -1,9 +1,9 @@
 //! Tests fetching and verifying a snapshot when the store fails or the data is corrupt.
 
-use crate::{FORM, ScratchDir, check, contents, etcd_snapshot, now, object, write};
+use crate::{FORM, ScratchDir, check, contents, damage, etcd_snapshot, now, object, write};
 use camino::Utf8Path;
 use e2d_backup::keys::Keys;
-use e2d_backup::snapshot::{self, CheckError, FetchError, Outcome, Part};
+use e2d_backup::snapshot::{self, CheckError, FetchError, Part};
 use e2d_backup::store::{Disposition, Fault, MemoryStore, Store};
 use e2d_core::base::id::{NodeId, Nonce};
 
@@ -87,9 +87,7 @@ async fn corrupt_data_fails_fetch_and_is_marked_damaged() {
             snapshot::fetch(&store, &Keys::default(), &written, FORM, &dir.path.join("snap.db")).await.unwrap_err();
         assert!(error.is_damage() && error.disposition() == Disposition::Fatal, "{error:?}");
         assert!(dir.names().is_empty());
-        let Outcome::Damaged { reason } = check(&store, &written).await.unwrap() else {
-            panic!("verification should have failed")
-        };
+        let reason = damage(&store, &written).await;
         assert!(reason.contains(what), "{reason}");
     }
     store.delete(&key).await.unwrap();

@@ -1,0 +1,95 @@
+//! A memory store that records reads and listings, and can misbehave.
+
+use e2d_backup::store::{
+    BoxFuture, Condition, Download, Key, MemoryStore, Object, Page, Prefix, Span, Store, StoreError, Version,
+};
+use std::sync::{Arc, Mutex};
+use tokio::io::AsyncRead;
+
+/// A way in which a store misbehaves.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Quirk {
+    /// Listings omit data objects, as if those were written after the listing had passed their keys.
+    OmitsData,
+    /// Every listing restarts from the first key, and claims to have more pages.
+    Endless,
+    /// Listings succeed, but reads are denied.
+    DeniesReads,
+}
+
+#[derive(Debug)]
+pub(crate) struct SpyStore {
+    pub(crate) memory: MemoryStore,
+    /// The keys that were read.
+    pub(crate) reads: Mutex<Vec<Key>>,
+    /// The start key of each listing.
+    pub(crate) lists: Mutex<Vec<Option<Key>>>,
+    quirk: Option<Quirk>,
+}
+
+impl SpyStore {
+    pub(crate) fn new(memory: MemoryStore, quirk: Option<Quirk>) -> Arc<Self> {
+        Arc::new(Self { memory, reads: Mutex::default(), lists: Mutex::default(), quirk })
+    }
+}
+
+impl Store for SpyStore {
+    fn describe(&self) -> String {
+        self.memory.describe()
+    }
+
+    fn get<'a>(&'a self, key: &'a Key, limit_bytes: usize) -> BoxFuture<'a, Result<Option<Object>, StoreError>> {
+        self.reads.lock().unwrap().push(key.clone());
+        if let Some(Quirk::DeniesReads) = self.quirk {
+            let object = key.to_string();
+            return Box::pin(async { Err(StoreError::Denied { object, source: "the key has expired".into() }) });
+        }
+        self.memory.get(key, limit_bytes)
+    }
+
+    fn put<'a>(
+        &'a self,
+        key: &'a Key,
+        bytes: &'a [u8],
+        condition: Condition,
+    ) -> BoxFuture<'a, Result<Version, StoreError>> {
+        self.memory.put(key, bytes, condition)
+    }
+
+    fn list<'a>(
+        &'a self,
+        prefix: &'a Prefix,
+        after: Option<&'a Key>,
+        limit: usize,
+    ) -> BoxFuture<'a, Result<Page, StoreError>> {
+        self.lists.lock().unwrap().push(after.cloned());
+        Box::pin(async move {
+            match self.quirk {
+                Some(Quirk::OmitsData) => {
+                    let mut page = self.memory.list(prefix, after, limit).await?;
+                    page.entries.retain(|entry| !entry.key.as_str().contains(".db.zst"));
+                    Ok(page)
+                }
+                Some(Quirk::DeniesReads) | None => self.memory.list(prefix, after, limit).await,
+                Some(Quirk::Endless) => Ok(Page { more: true, ..self.memory.list(prefix, None, limit).await? }),
+            }
+        })
+    }
+
+    fn put_stream<'a>(
+        &'a self,
+        key: &'a Key,
+        source: &'a mut (dyn AsyncRead + Send + Unpin),
+    ) -> BoxFuture<'a, Result<u64, StoreError>> {
+        self.memory.put_stream(key, source)
+    }
+
+    fn get_stream<'a>(&'a self, key: &'a Key, span: Span) -> BoxFuture<'a, Result<Option<Download>, StoreError>> {
+        self.reads.lock().unwrap().push(key.clone());
+        self.memory.get_stream(key, span)
+    }
+
+    fn delete<'a>(&'a self, key: &'a Key) -> BoxFuture<'a, Result<(), StoreError>> {
+        self.memory.delete(key)
+    }
+}
