@@ -1,6 +1,6 @@
 //! Tests that openssl accepts our CAs and that we can use CAs made by openssl.
 
-use crate::fixture::{Fixture, leaves, now};
+use crate::fixture::{Fixture, leaves, member_pki, now};
 use e2d_pki::{Ca, CaFiles, IfExists, InitOutcome, KeyType, Name, SaveError};
 use std::os::unix::fs::PermissionsExt;
 
@@ -89,9 +89,7 @@ fn ca_whose_subject_cannot_be_copied_as_issuer_is_rejected() {
 
 #[test]
 fn each_invalid_ca_has_a_specific_error() {
-    let fixture = Fixture::new();
-    let ca = fixture.create_ca(KeyType::EcdsaP256);
-    fixture.issue(&ca, &leaves(), now());
+    let fixture = member_pki();
     let load = |certificate: &str, key: &str| {
         let error = Ca::from_pem(fixture.read(certificate).as_bytes(), fixture.read(key).as_bytes()).unwrap_err();
         match std::error::Error::source(&error) {
@@ -138,9 +136,7 @@ fn each_invalid_ca_has_a_specific_error() {
 /// During a CA rotation, `ca.crt` contains both CAs.
 #[test]
 fn loading_a_bundle_selects_the_certificate_matching_the_key() {
-    let (old, new) = (Fixture::new(), Fixture::new());
-    old.create_ca(KeyType::EcdsaP256);
-    let ca = new.create_ca(KeyType::EcdsaP256);
+    let ((old, _), (new, ca)) = (Fixture::with_ca(), Fixture::with_ca());
     let bundle = old.read("ca.crt") + &new.read("ca.crt");
     let loaded = Ca::from_pem(bundle.as_bytes(), new.read("ca.key").as_bytes()).unwrap();
     assert_eq!(loaded.certificate().serial, ca.certificate().serial);
@@ -182,8 +178,7 @@ fn existing_ca_is_overwritten_only_on_request() {
 
 #[test]
 fn world_accessible_ca_key_is_rejected() {
-    let fixture = Fixture::new();
-    fixture.create_ca(KeyType::EcdsaP256);
+    let (fixture, _) = Fixture::with_ca();
     for (mode, accepted) in [(0o600, true), (0o640, true), (0o644, false)] {
         fixture.chmod("ca.key", mode);
         assert_eq!(Ca::load(&fixture.ca_files()).is_ok(), accepted, "{mode:o}");

@@ -5,7 +5,7 @@ use crate::fixture::Fixture;
 use anyhow::{Context, Result, bail};
 use camino::Utf8PathBuf;
 use e2d_pki::tls::{LiveIdentity, client_config};
-use e2d_pki::{Ca, Host, Identity, IdentityFiles, KeyType, Leaf, Role, Usage, leaf};
+use e2d_pki::{Ca, Host, Identity, KeyType, Leaf, Role, Usage, leaf};
 use e2d_testkit::{EtcdVersion, LogGate, Parts, Process, Scratch, wait_for};
 use jiff::{SignedDuration, Timestamp};
 use rustls::ClientConnection;
@@ -92,13 +92,16 @@ impl Members {
         Ok(String::from_utf8(output.stdout)?)
     }
 
+    /// Waits until the first member accepts a write of `k=v`.
+    fn wait_for_write(&self, fixture: &Fixture) -> Result<String> {
+        wait_for(TIMEOUT, "etcd to accept a write", || {
+            self.etcdctl(0, fixture, (fixture, "client"), &["put", "k", "v"])
+        })
+    }
+
     /// Writes a key through the first member's HTTP gateway with this crate's TLS client, and returns the status line.
     fn put_via_gateway(&self, fixture: &Fixture) -> Result<String> {
-        let files = IdentityFiles {
-            certificate: fixture.path("client.crt"),
-            key: fixture.path("client.key"),
-            authorities: vec![fixture.path("ca.crt")],
-        };
+        let files = fixture.identity_files("client");
         let live = LiveIdentity::new(Identity::load(&files, Timestamp::now())?);
         let config = client_config(&live, Arc::new(DefaultTimeProvider))?;
         let host = self.hosts[0].clone();
@@ -141,7 +144,7 @@ fn check_etcd_trusts_only_our_ca(version: EtcdVersion, salt: u8) -> Result<()> {
     let members = Members::start(&scratch, &ours, version, hosts)?;
     // Reading from one member what was written to the other proves that they accept each other's peer certificates.
     let client = (&ours, "client");
-    wait_for(TIMEOUT, "etcd to accept a write", || members.etcdctl(0, &ours, client, &["put", "k", "v"]))?;
+    members.wait_for_write(&ours)?;
     wait_for(TIMEOUT, "the second member to serve the written key", || {
         let read = members.etcdctl(1, &ours, client, &["get", "k", "--print-value-only"])?;
         if read.trim() == "v" { Ok(()) } else { bail!("the second member returned {read:?}") }
@@ -183,9 +186,7 @@ fn check_gateway_needs_client_auth(version: EtcdVersion, salt: u8) -> Result<()>
     })?;
     let scratch = Scratch::new("pki-gateway")?;
     let members = Members::start(&scratch, &fixture, version, hosts)?;
-    wait_for(TIMEOUT, "etcd to accept a write", || {
-        members.etcdctl(0, &fixture, (&fixture, "client"), &["put", "k", "v"])
-    })?;
+    members.wait_for_write(&fixture)?;
     let reply = members.put_via_gateway(&fixture)?;
     assert_ne!(reply, "HTTP/1.1 200 OK", "{version}: the gateway works without clientAuth");
     drop(members);
@@ -214,9 +215,7 @@ fn no_etcd_3_6_handshake_fails_during_renewal() -> Result<()> {
     let server = Leaf { renew_in_last: 1, ..server };
     let scratch = Scratch::new("pki-renewal")?;
     let members = Members::start(&scratch, &fixture, EtcdVersion::V3_6, hosts)?;
-    wait_for(TIMEOUT, "etcd to accept a write", || {
-        members.etcdctl(0, &fixture, (&fixture, "client"), &["put", "k", "v"])
-    })?;
+    members.wait_for_write(&fixture)?;
     let request_count = AtomicU32::new(0);
     let send_requests = || {
         let replies = std::iter::from_fn(|| {

@@ -29,6 +29,20 @@ impl Fixture {
         Self { _guard: guard, dir }
     }
 
+    /// Returns a directory with an ECDSA CA, and the CA.
+    pub(crate) fn with_ca() -> (Self, Ca) {
+        let fixture = Self::new();
+        let ca = fixture.create_ca(KeyType::EcdsaP256);
+        (fixture, ca)
+    }
+
+    /// Like [`Self::with_ca`], with an etcd member's certificates too.
+    pub(crate) fn with_leaves() -> (Self, Ca) {
+        let (fixture, ca) = Self::with_ca();
+        fixture.issue(&ca, &leaves(), now());
+        (fixture, ca)
+    }
+
     pub(crate) fn path(&self, name: &str) -> Utf8PathBuf {
         self.dir.join(name)
     }
@@ -124,8 +138,5 @@ pub(crate) fn leaves() -> Vec<Leaf> {
 
 /// Returns a directory with a CA and an etcd member's certificates.
 pub(crate) fn member_pki() -> Fixture {
-    let fixture = Fixture::new();
-    let ca = fixture.create_ca(KeyType::EcdsaP256);
-    fixture.issue(&ca, &leaves(), now());
-    fixture
+    Fixture::with_leaves().0
 }

@@ -49,33 +49,23 @@ fn each_invalid_file_has_a_specific_error() {
         change(&mut files);
         load_error(&fixture, &files)
     };
-    assert_eq!(with(&|f| f.key = fixture.path("no.key")), "no.key does not exist");
-    assert_eq!(with(&|f| f.certificate = fixture.path("no.crt")), "no.crt does not exist");
+    let with_key = |name: &str| with(&|f| f.key = fixture.path(name));
+    let with_certificate = |name: &str| with(&|f| f.certificate = fixture.path(name));
+    assert_eq!(with_key("no.key"), "no.key does not exist");
+    assert_eq!(with_certificate("no.crt"), "no.crt does not exist");
     assert_eq!(with(&|f| f.authorities[0] = fixture.path("no.crt")), "no.crt does not exist");
     assert_eq!(with(&|f| f.authorities.clear()), "no trusted CA is configured");
     fixture.write("text.crt", "hello");
-    assert_eq!(
-        with(&|f| f.certificate = fixture.path("text.crt")),
-        "cannot load text.crt: not PEM: no -----BEGIN line found"
-    );
-    assert_eq!(
-        with(&|f| f.certificate = fixture.path("server.key")),
-        "cannot load server.key: no CERTIFICATE block found"
-    );
+    assert_eq!(with_certificate("text.crt"), "cannot load text.crt: not PEM: no -----BEGIN line found");
+    assert_eq!(with_certificate("server.key"), "cannot load server.key: no CERTIFICATE block found");
     fixture.chmod("server.crt", 0o600);
     assert_eq!(
-        with(&|f| f.key = fixture.path("server.crt")),
+        with_key("server.crt"),
         "cannot load server.crt: no private key found (expected RSA PRIVATE KEY, EC PRIVATE KEY or PRIVATE KEY)"
     );
     fixture.write("damaged.crt", "-----BEGIN CERTIFICATE-----\nAAEC\n-----END CERTIFICATE-----\n");
-    assert_eq!(
-        with(&|f| f.certificate = fixture.path("damaged.crt")),
-        "cannot load damaged.crt: invalid X.509 certificate"
-    );
-    assert_eq!(
-        with(&|f| f.key = fixture.path("peer.key")),
-        "private key peer.key does not match certificate server.crt"
-    );
+    assert_eq!(with_certificate("damaged.crt"), "cannot load damaged.crt: invalid X.509 certificate");
+    assert_eq!(with_key("peer.key"), "private key peer.key does not match certificate server.crt");
     assert_eq!(
         with(&|f| f.authorities[0] = fixture.path("peer.crt")),
         "peer.crt is not a CA certificate (subject O=etcd, CN=etcd peer)"
@@ -84,30 +74,22 @@ fn each_invalid_file_has_a_specific_error() {
     let mut identity = good.clone();
     identity.authorities[0] = fixture.path("other.crt");
     let identity = Identity::load(&identity, now()).unwrap();
-    assert!(
-        identity
-            .verify_own_certificate(Usage::Server, LOCALHOST, now())
-            .unwrap_err()
-            .to_string()
-            .contains("BadSignature")
-    );
+    let error = identity.verify_own_certificate(Usage::Server, LOCALHOST, now()).unwrap_err();
+    assert!(error.to_string().contains("BadSignature"));
 
     fixture.openssl("pkcs8 -topk8 -in server.key -out locked.key -passout pass:x");
     fixture.chmod("locked.key", 0o600);
     assert_eq!(
-        with(&|f| f.key = fixture.path("locked.key")),
+        with_key("locked.key"),
         "cannot load locked.key: private key is encrypted; decrypt it with `openssl pkey -in FILE -out NEW-FILE`"
     );
     fixture.openssl("genpkey -algorithm x25519 -out agreement.key");
     fixture.chmod("agreement.key", 0o600);
-    assert_eq!(
-        with(&|f| f.key = fixture.path("agreement.key")),
-        "agreement.key contains an invalid or unsupported private key"
-    );
+    assert_eq!(with_key("agreement.key"), "agreement.key contains an invalid or unsupported private key");
     fixture.openssl("req -new -key server.key -subj /CN=one -out one.csr");
     fixture.openssl("x509 -req -in one.csr -CA ca.crt -CAkey ca.key -set_serial 7 -days 365 -out one.crt");
     assert_eq!(
-        with(&|f| f.certificate = fixture.path("one.crt")),
+        with_certificate("one.crt"),
         "one.crt is X.509 version 1, but version 3 is required; reissue the certificate"
     );
 }

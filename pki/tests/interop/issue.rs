@@ -1,6 +1,6 @@
 //! Tests issuing an etcd member's certificates: golden output, openssl verification, idempotence and crash safety.
 
-use crate::fixture::{Fixture, days, hosts, leaves, now};
+use crate::fixture::{Fixture, days, hosts, leaves, member_pki, now};
 use e2d_pki::issue::{self, Action, Verdict};
 use e2d_pki::{Ca, Host, IfExists, KeyType, Leaf, Role, leaf};
 use jiff::{SignedDuration, Timestamp};
@@ -72,8 +72,7 @@ fn openssl_accepts_each_leaf_for_its_uses_and_no_other() {
 
 #[test]
 fn issuing_is_idempotent_until_a_third_of_the_lifetime_remains() {
-    let fixture = Fixture::new();
-    let ca = fixture.create_ca(KeyType::EcdsaP256);
+    let (fixture, ca) = Fixture::with_ca();
     let first = fixture.issue(&ca, &leaves(), now());
     assert_eq!(first.done.len(), 3);
     let serials =
@@ -92,9 +91,7 @@ fn issuing_is_idempotent_until_a_third_of_the_lifetime_remains() {
 
 #[test]
 fn each_leaf_defect_is_detected_and_repaired() {
-    let other_pki = Fixture::new();
-    let other = other_pki.create_ca(KeyType::EcdsaP256);
-    other_pki.issue(&other, &leaves(), now());
+    let other_pki = member_pki();
     let one = |change: fn(Leaf) -> Leaf| leaves().into_iter().take(1).map(change).collect::<Vec<_>>();
     let same = one(|leaf| leaf);
     let no_damage: Damage = |_, _| {};
@@ -126,22 +123,11 @@ fn each_leaf_defect_is_detected_and_repaired() {
         ("SANs changed", one(|leaf| leaf.with_hosts(&BTreeSet::from([Host::Dns("new".into())]))), no_damage, days(0)),
         (
             "subject changed",
-            one(|mut leaf| {
-                leaf.subject = e2d_pki::Name::new("etcd server");
-                leaf
-            }),
+            one(|leaf| Leaf { subject: e2d_pki::Name::new("etcd server"), ..leaf }),
             no_damage,
             days(0),
         ),
-        (
-            "key usages changed",
-            one(|mut leaf| {
-                leaf.usage = e2d_pki::Usage::Server;
-                leaf
-            }),
-            no_damage,
-            days(0),
-        ),
+        ("key usages changed", one(|leaf| Leaf { usage: e2d_pki::Usage::Server, ..leaf }), no_damage, days(0)),
         ("private key was world-accessible", same.clone(), |b, _| b.chmod("server.key", 0o644), days(0)),
         ("not valid before 2026-11-22T11:00:00Z", same.clone(), no_damage, days(-2)),
         ("expired at 2027-11-22T12:00:00Z", same.clone(), no_damage, days(400)),
@@ -167,8 +153,7 @@ fn each_leaf_defect_is_detected_and_repaired() {
 /// The Pulumi module's scripts issued every client certificate as X.509 version 1.
 #[test]
 fn a_version_1_certificate_is_replaced() {
-    let fixture = Fixture::new();
-    let ca = fixture.create_ca(KeyType::EcdsaP256);
+    let (fixture, ca) = Fixture::with_ca();
     fixture
         .openssl("req -new -newkey rsa:2048 -nodes -keyout client.key -subj /O=e2d:operate/CN=client -out client.csr");
     fixture.openssl("x509 -req -in client.csr -CA ca.crt -CAkey ca.key -set_serial 7 -days 365 -out client.crt");
@@ -182,8 +167,7 @@ fn a_version_1_certificate_is_replaced() {
 
 #[test]
 fn unreadable_files_are_not_replaced() {
-    let fixture = Fixture::new();
-    let ca = fixture.create_ca(KeyType::EcdsaP256);
+    let (fixture, ca) = Fixture::with_ca();
     std::fs::create_dir(fixture.path("server.crt")).unwrap();
     fixture.write("server.key", "something that an operator put there");
     let outcome = fixture.issue(&ca, &leaves()[..1], now());
@@ -196,8 +180,7 @@ fn unreadable_files_are_not_replaced() {
 
 #[test]
 fn leaf_never_outlives_its_ca() {
-    let fixture = Fixture::new();
-    let ca = fixture.create_ca(KeyType::EcdsaP256);
+    let (fixture, ca) = Fixture::with_ca();
     let end = ca.certificate().validity.not_after;
     let late = end - days(100);
     let outcome = fixture.issue(&ca, &leaves(), late);

@@ -1,6 +1,6 @@
 //! Tests renewal of the certificates found in a directory.
 
-use crate::fixture::{Fixture, days, leaves, now};
+use crate::fixture::{Fixture, days, leaves, member_pki, now};
 use e2d_pki::renew::{self, Issuer, RenewalResult};
 use e2d_pki::{Ca, Certificate, IfExists, KeyType, Leaf};
 use jiff::{SignedDuration, Timestamp};
@@ -24,9 +24,7 @@ fn renewed(states: &[(String, RenewalResult)]) -> Vec<&str> {
 /// sees a mismatch. A world-readable key is replaced.
 #[test]
 fn renewal_preserves_certificate_fields_and_key() {
-    let fixture = Fixture::new();
-    let ca = fixture.create_ca(KeyType::EcdsaP256);
-    fixture.issue(&ca, &leaves(), now());
+    let (fixture, ca) = Fixture::with_leaves();
     // Some server certificate files include the chain to the root.
     fixture.write("server.crt", format!("{}{}", fixture.read("server.crt"), ca.certificate_pem()));
     fixture.chmod("peer.key", 0o640);
@@ -56,9 +54,7 @@ fn renewal_preserves_certificate_fields_and_key() {
 /// S13: on any day of the year, the clock can jump ahead by a month without a certificate expiring.
 #[test]
 fn certificates_always_have_a_month_of_validity_left() {
-    let fixture = Fixture::new();
-    let ca = fixture.create_ca(KeyType::EcdsaP256);
-    fixture.issue(&ca, &leaves(), now());
+    let fixture = member_pki();
     for today in (0..400).map(|day| now() + days(day)) {
         renew_all(&fixture, today);
         for path in renew::find(std::slice::from_ref(&fixture.dir)).leaves {
@@ -71,10 +67,7 @@ fn certificates_always_have_a_month_of_validity_left() {
 /// A certificate from another CA is skipped, even if that CA has the same name.
 #[test]
 fn certificates_from_other_cas_are_skipped() {
-    let (fixture, other_pki) = (Fixture::new(), Fixture::new());
-    fixture.create_ca(KeyType::EcdsaP256);
-    let other = other_pki.create_ca(KeyType::EcdsaP256);
-    other_pki.issue(&other, &leaves(), now());
+    let ((fixture, _), other_pki) = (Fixture::with_ca(), member_pki());
     for name in ["server.crt", "server.key"] {
         fixture.write(name, other_pki.read(name));
     }
@@ -104,9 +97,7 @@ fn certificates_from_other_cas_are_skipped() {
 /// A certificate with unsupported fields or an encrypted key is skipped, and is reported as due when it nears expiry.
 #[test]
 fn certificates_that_cannot_be_reissued_are_skipped() {
-    let fixture = Fixture::new();
-    let ca = fixture.create_ca(KeyType::EcdsaP256);
-    fixture.issue(&ca, &leaves(), now());
+    let fixture = member_pki();
     fixture.openssl("pkcs8 -topk8 -in peer.key -out locked -passout pass:x");
     fixture.write("peer.key", fixture.read("locked"));
     fixture.openssl("req -new -key server.key -subj /CN=mail -out request");
@@ -135,9 +126,7 @@ fn certificates_that_cannot_be_reissued_are_skipped() {
 /// During a rotation, the bundle has both CAs, and leaves are reissued by the one whose key is installed.
 #[test]
 fn leaves_are_reissued_by_the_new_ca_after_rotation() {
-    let fixture = Fixture::new();
-    let old_ca = fixture.create_ca(KeyType::EcdsaP256);
-    fixture.issue(&old_ca, &leaves(), now());
+    let (fixture, old_ca) = Fixture::with_leaves();
     let files = fixture.ca_files();
     let (next, _) = Ca::init(&files, &Ca::default_name(), KeyType::EcdsaP256, IfExists::Replace, None, now()).unwrap();
     fixture.write("ca.crt", format!("{}{}", next.certificate_pem(), old_ca.certificate_pem()));
@@ -151,8 +140,7 @@ fn leaves_are_reissued_by_the_new_ca_after_rotation() {
 /// Simulates certificates that were renewed while the clock was ahead.
 #[test]
 fn certificates_that_are_not_yet_valid_are_reissued() {
-    let fixture = Fixture::new();
-    let ca = fixture.create_ca(KeyType::EcdsaP256);
+    let (fixture, ca) = Fixture::with_ca();
     fixture.issue(&ca, &leaves(), now() + days(300));
     let without_ca = renew::run(&[fixture.path("server.crt")], &[], now());
     assert!(

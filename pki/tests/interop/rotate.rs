@@ -1,6 +1,6 @@
 //! Tests CA rotation, verified with openssl.
 
-use crate::fixture::{Fixture, leaves, now};
+use crate::fixture::{Fixture, member_pki, now};
 use e2d_pki::rotate::{RotateError, Step, step};
 use e2d_pki::{Ca, KeyType, Name, renew};
 use std::collections::BTreeMap;
@@ -24,9 +24,7 @@ fn is_trusted(fixture: &Fixture, cas: &str, leaf: &str) -> bool {
 /// Each step can be repeated, but is rejected if it is premature.
 #[test]
 fn ca_rotation_keeps_certificates_trusted_at_every_step() {
-    let fixture = Fixture::new();
-    let old_ca = fixture.create_ca(KeyType::EcdsaP256);
-    fixture.issue(&old_ca, &leaves(), now());
+    let (fixture, old_ca) = Fixture::with_leaves();
     assert!(matches!(run_step(&fixture, Step::Issue), Err(RotateError::OutOfOrder(_))));
     // Before a rotation starts, `Drop` counts as already applied. It is premature only after `Trust`.
     assert!(!run_step(&fixture, Step::Drop).unwrap());
@@ -60,8 +58,7 @@ fn ca_rotation_keeps_certificates_trusted_at_every_step() {
 #[test]
 fn rotation_resumes_without_the_staged_files() {
     for last in [Step::Trust, Step::Issue] {
-        let fixture = Fixture::new();
-        let old_ca = fixture.create_ca(KeyType::EcdsaP256);
+        let (fixture, old_ca) = Fixture::with_ca();
         run_step(&fixture, Step::Trust).unwrap();
         if last == Step::Issue {
             run_step(&fixture, Step::Issue).unwrap();
@@ -85,9 +82,7 @@ fn rotation_resumes_without_the_staged_files() {
 
 #[test]
 fn ca_with_a_lost_key_can_be_rotated() {
-    let fixture = Fixture::new();
-    let old_ca = fixture.create_ca(KeyType::EcdsaP256);
-    fixture.issue(&old_ca, &leaves(), now());
+    let fixture = member_pki();
     std::fs::remove_file(fixture.path("ca.key")).unwrap();
     for next in [Step::Trust, Step::Issue] {
         assert!(run_step(&fixture, next).unwrap());
@@ -101,8 +96,7 @@ fn ca_with_a_lost_key_can_be_rotated() {
 /// Covers a crash between each pair of writes in a rotation step.
 #[test]
 fn repeating_an_interrupted_rotation_step_completes_it() {
-    let fixture = Fixture::new();
-    fixture.create_ca(KeyType::EcdsaP256);
+    let (fixture, _) = Fixture::with_ca();
     let files = ["ca.crt", "ca.key", "ca-next.crt", "ca-next.key"];
     let read_files = || -> BTreeMap<&str, Option<String>> {
         files.into_iter().map(|name| (name, std::fs::read_to_string(fixture.path(name)).ok())).collect()

@@ -71,11 +71,7 @@ fn secrets_never_appear_in_output_or_errors() {
             detector.debug(&PrivateKey::from_pem(fixture.read(name).as_bytes()).unwrap());
         }
 
-        let files = IdentityFiles {
-            certificate: fixture.path("server.crt"),
-            key: fixture.path("server.key"),
-            authorities: vec![fixture.path("ca.crt")],
-        };
+        let files = fixture.identity_files("server");
         let live = LiveIdentity::new(Identity::load(&files, now()).unwrap());
         let clock = || Arc::new(rustls::time_provider::DefaultTimeProvider);
         detector.debug(&live);

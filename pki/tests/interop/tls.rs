@@ -5,7 +5,7 @@ use e2d_pki::tls::{LiveIdentity, client_config, server_config};
 use e2d_pki::{Identity, IdentityFiles, KeyType, Leaf, Name, Role, Usage, leaf};
 use jiff::Timestamp;
 use rustls::time_provider::TimeProvider;
-use rustls::{ClientConfig, ClientConnection, ServerConfig, ServerConnection};
+use rustls::{ClientConfig, ClientConnection, ConnectionCommon, ServerConfig, ServerConnection};
 use rustls_pki_types::{ServerName, UnixTime};
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -26,8 +26,7 @@ fn clock(at: Timestamp) -> Arc<Clock> {
 
 /// Creates a CA, the etcd certificates, a client with the read role, and a server-only certificate.
 fn test_pki() -> Fixture {
-    let fixture = Fixture::new();
-    let ca = fixture.create_ca(KeyType::EcdsaP256);
+    let (fixture, ca) = Fixture::with_ca();
     let mut desired = leaves();
     let reader = leaf::etcd(&BTreeSet::new(), KeyType::EcdsaP256, Role::Read).remove(2);
     desired.push(Leaf { stem: "reader".into(), ..reader });
@@ -39,6 +38,20 @@ fn test_pki() -> Fixture {
 
 fn live(fixture: &Fixture, stem: &str) -> Arc<LiveIdentity> {
     LiveIdentity::new(Identity::load(&fixture.identity_files(stem), now()).unwrap())
+}
+
+/// Delivers everything that one end has to send, and returns the receiver's error, if any.
+fn transfer<A, B>(from: &mut ConnectionCommon<A>, to: &mut ConnectionCommon<B>) -> Result<(), rustls::Error> {
+    let mut wire = Vec::new();
+    while from.wants_write() {
+        from.write_tls(&mut wire).unwrap();
+    }
+    let mut wire = &wire[..];
+    while !wire.is_empty() {
+        to.read_tls(&mut wire).unwrap();
+        to.process_new_packets()?;
+    }
+    Ok(())
 }
 
 /// The client and server ends of an in-memory TLS connection.
@@ -60,24 +73,8 @@ impl Connection {
     /// Transfers bytes until neither end has more to send. An error names the end that failed first.
     fn exchange(&mut self) -> Result<(), String> {
         while self.client.wants_write() || self.server.wants_write() {
-            let mut wire = Vec::new();
-            while self.client.wants_write() {
-                self.client.write_tls(&mut wire).unwrap();
-            }
-            let mut wire = &wire[..];
-            while !wire.is_empty() {
-                self.server.read_tls(&mut wire).unwrap();
-                self.server.process_new_packets().map_err(|error| format!("server: {error}"))?;
-            }
-            let mut wire = Vec::new();
-            while self.server.wants_write() {
-                self.server.write_tls(&mut wire).unwrap();
-            }
-            let mut wire = &wire[..];
-            while !wire.is_empty() {
-                self.client.read_tls(&mut wire).unwrap();
-                self.client.process_new_packets().map_err(|error| format!("client: {error}"))?;
-            }
+            transfer(&mut self.client, &mut self.server).map_err(|error| format!("server: {error}"))?;
+            transfer(&mut self.server, &mut self.client).map_err(|error| format!("client: {error}"))?;
         }
         Ok(())
     }
@@ -108,6 +105,10 @@ fn handshake(client: &Arc<LiveIdentity>, server: &Arc<LiveIdentity>, at: Timesta
 #[test]
 fn handshake_enforces_usages_and_assigns_roles() {
     let fixture = test_pki();
+    let wrong_usage = |end: &str, usage: &str| {
+        let reason = format!("certificate does not allow extended key usage for {usage} authentication");
+        Err(format!("{end}: invalid peer certificate: {reason}"))
+    };
     for (client, server, expected) in [
         ("client", "server", Ok(Role::Operate)),
         ("reader", "server", Ok(Role::Read)),
@@ -115,25 +116,13 @@ fn handshake_enforces_usages_and_assigns_roles() {
         ("server", "peer", Ok(Role::None)),
         ("client", "web", Ok(Role::Operate)),
         // A client certificate used as a server certificate, and vice versa.
-        (
-            "client",
-            "client",
-            Err(
-                "client: invalid peer certificate: certificate does not allow extended key usage for server authentication",
-            ),
-        ),
-        (
-            "web",
-            "server",
-            Err(
-                "server: invalid peer certificate: certificate does not allow extended key usage for client authentication",
-            ),
-        ),
+        ("client", "client", wrong_usage("client", "server")),
+        ("web", "server", wrong_usage("server", "client")),
     ] {
         let result = handshake(&live(&fixture, client), &live(&fixture, server), now());
         match (result, expected) {
             (Ok(result), Ok(role)) => assert_eq!(Role::of_peer(&result.server), role, "{client} to {server}"),
-            (Err(error), Err(expected)) => assert!(error.starts_with(expected), "{client} to {server}: {error}"),
+            (Err(error), Err(expected)) => assert!(error.starts_with(&expected), "{client} to {server}: {error}"),
             (result, _) => panic!("{client} to {server}: {result:?}"),
         }
     }
@@ -233,15 +222,7 @@ fn peer_has_no_role_until_the_handshake_completes() {
                 exposed_early += usize::from(connection.server.peer_certificates().is_some());
             }
         }
-        let mut wire = Vec::new();
-        while connection.server.wants_write() {
-            connection.server.write_tls(&mut wire).unwrap();
-        }
-        let mut wire = &wire[..];
-        while !wire.is_empty() {
-            connection.client.read_tls(&mut wire).unwrap();
-            connection.client.process_new_packets().unwrap();
-        }
+        transfer(&mut connection.server, &mut connection.client).unwrap();
     }
     assert!(exposed_early > 0, "rustls never exposed the certificate early, so the test proves nothing");
     assert_eq!(Role::of_peer(&connection.server), Role::Operate);
@@ -338,21 +319,19 @@ fn removed_ca_is_rejected_on_the_next_connection() {
 
 #[test]
 fn throwaway_certificate_works_as_client_and_server() {
-    let fixture = Fixture::new();
-    let throwaway = e2d_pki::Throwaway::generate(now()).unwrap();
-    fixture.write("ca.crt", &throwaway.authority);
-    fixture.write("gated.crt", &throwaway.certificate);
-    fixture.write("gated.key", throwaway.key.as_bytes());
+    let throwaway_pki = || {
+        let (fixture, throwaway) = (Fixture::new(), e2d_pki::Throwaway::generate(now()).unwrap());
+        fixture.write("ca.crt", &throwaway.authority);
+        fixture.write("gated.crt", &throwaway.certificate);
+        fixture.write("gated.key", throwaway.key.as_bytes());
+        fixture
+    };
+    let fixture = throwaway_pki();
     let gated = live(&fixture, "gated");
     let connection = handshake(&gated, &gated, now() + days(6)).unwrap();
     assert_eq!(Role::of_peer(&connection.server), Role::None);
     handshake(&gated, &gated, now() + days(8)).unwrap_err();
     fixture.openssl(&format!("verify -x509_strict -attime {} -CAfile ca.crt gated.crt", now().as_second()));
     // A certificate from another throwaway CA is rejected.
-    let other = Fixture::new();
-    let unrelated = e2d_pki::Throwaway::generate(now()).unwrap();
-    other.write("ca.crt", &unrelated.authority);
-    other.write("gated.crt", &unrelated.certificate);
-    other.write("gated.key", unrelated.key.as_bytes());
-    handshake(&live(&other, "gated"), &gated, now()).unwrap_err();
+    handshake(&live(&throwaway_pki(), "gated"), &gated, now()).unwrap_err();
 }
