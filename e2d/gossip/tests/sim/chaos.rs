@@ -1,12 +1,9 @@
 //! Tests that membership and items converge after random faults stop.
 
-use crate::world::{World, millis, ring};
+use crate::world::{SECOND, World, millis, ring};
 use e2d_core::base::id::{BootId, NodeId};
 use e2d_gossip::{Event, Rejection};
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
-
-const SECOND: Duration = Duration::from_secs(1);
 
 /// A simulated cluster under random faults, with the last item that each machine published.
 struct Chaos {

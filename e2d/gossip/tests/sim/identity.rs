@@ -1,12 +1,10 @@
 //! Tests restarts, replacements, address changes and clones: a new process supersedes the old one immediately and
 //! permanently.
 
-use crate::world::{World, addr, millis, ring};
+use crate::world::{SECOND, World, addr, millis, ring};
 use bytes::Bytes;
 use e2d_gossip::{Event, Input, Peer, Rejection, State};
-use std::time::Duration;
 
-const SECOND: Duration = Duration::from_secs(1);
 const ALL: [u32; 3] = [0, 1, 2];
 
 fn replaced(world: &World, viewer: u32, old: Peer, new: Peer) -> usize {
@@ -26,11 +24,7 @@ fn restarted_process_supersedes_the_old_one_immediately() {
             let renewals = world.engine(2).counters().renewals;
             assert!(renewals <= 1, "the new process raises its bump in one step, not {renewals}");
         }
-        assert_eq!(
-            world.times(0, |event| matches!(event, Event::Down(_))),
-            [],
-            "the old process is replaced without first being marked down"
-        );
+        assert_eq!(world.down_times(0), [], "the old process is replaced without first being marked down");
     }
 }
 

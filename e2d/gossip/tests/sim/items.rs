@@ -1,12 +1,10 @@
 //! Tests that items propagate quickly and reliably, and that stale updates never win.
 
-use crate::world::{World, millis, ring};
+use crate::world::{SECOND, World, millis, ring};
 use bytes::Bytes;
 use e2d_core::base::id::NodeId;
 use e2d_gossip::{Event, Input, MAX_ITEM_BYTES, Refusal};
 use std::time::Duration;
-
-const SECOND: Duration = Duration::from_secs(1);
 
 #[test]
 fn item_reaches_five_nodes_in_one_hop() {

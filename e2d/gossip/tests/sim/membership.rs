@@ -1,10 +1,8 @@
 //! Tests membership under joins, crashes, freezes, link failures and partitions.
 
-use crate::world::{World, addr, millis, quantile};
+use crate::world::{SECOND, World, addr, millis, quantile};
 use e2d_gossip::{Event, Input, State};
 use std::time::Duration;
-
-const SECOND: Duration = Duration::from_secs(1);
 
 #[test]
 fn three_nodes_converge_within_300_ms_of_the_last_start() {
@@ -28,14 +26,11 @@ fn three_nodes_converge_within_300_ms_of_the_last_start() {
 fn failure_is_detected_by_all_within_three_seconds_at_p95() {
     let samples: Vec<Duration> = (0..100)
         .map(|seed| {
-            let mut world = World::new(seed);
-            world.start_cluster(3);
+            let mut world = World::with_cluster(seed, 3);
             let phase = millis(world.random(4_000));
             world.run(phase);
             world.kill(0);
-            world.until("the killed node to be marked down", SECOND * 10, |w| {
-                (1..3).all(|n| w.state(n, 0) == Some(State::Down))
-            })
+            world.until("the killed node to be marked down", SECOND * 10, |w| w.is_down(&[1, 2], 0))
         })
         .collect();
     assert!(quantile(&samples, 0.95) <= SECOND * 3, "p95 is {:?}", quantile(&samples, 0.95));
@@ -44,14 +39,10 @@ fn failure_is_detected_by_all_within_three_seconds_at_p95() {
 #[test]
 fn failure_detected_by_one_node_reaches_all_immediately() {
     for seed in 0..10 {
-        let mut world = World::new(seed);
-        world.start_cluster(5);
+        let mut world = World::with_cluster(seed, 5);
         world.kill(0);
-        world.until("the killed node to be marked down", SECOND * 10, |w| {
-            (1..5).all(|n| w.state(n, 0) == Some(State::Down))
-        });
-        let down_times = (1..5).flat_map(|n| world.times(n, |event| matches!(event, Event::Down(_))));
-        let down_times: Vec<Duration> = down_times.collect();
+        world.until("the killed node to be marked down", SECOND * 10, |w| w.is_down(&[1, 2, 3, 4], 0));
+        let down_times: Vec<Duration> = (1..5).flat_map(|n| world.down_times(n)).collect();
         let spread = down_times.iter().max().unwrap().abs_diff(*down_times.iter().min().unwrap());
         assert!(down_times.len() == 4 && spread < millis(10), "seed {seed}: {down_times:?}");
     }
@@ -66,7 +57,7 @@ fn live_nodes_are_not_marked_down_at_ten_percent_loss() {
         world.loss = 0.1;
         world.run(SECOND * 120);
         for n in all {
-            assert_eq!(world.times(n, |event| matches!(event, Event::Down(_))), [], "seed {seed}");
+            assert_eq!(world.down_times(n), [], "seed {seed}");
             suspected += world.engine(n).counters().false_suspicions;
         }
     }
@@ -76,18 +67,17 @@ fn live_nodes_are_not_marked_down_at_ten_percent_loss() {
 #[test]
 fn frozen_node_rejoins_automatically_and_marks_no_peer_down() {
     for seed in 0..10 {
-        let mut world = World::new(seed);
-        world.start_cluster(3);
+        let mut world = World::with_cluster(seed, 3);
         world.run(SECOND * 3);
         world.freeze(1);
         let frozen = world.engine(1).me();
         world.run(SECOND * 5);
-        assert!([0, 2].iter().all(|n| world.state(*n, 1) == Some(State::Down)), "the node is marked down while frozen");
+        assert!(world.is_down(&[0, 2], 1), "the node is marked down while frozen");
         world.thaw(1);
         world.until("the peers to see the thawed node", SECOND, |w| [0, 2].iter().all(|n| w.sees(*n, frozen)));
         world.run(SECOND * 5);
         assert!(world.is_converged());
-        assert_eq!(world.times(1, |event| matches!(event, Event::Down(_))), [], "the frozen node marks no peer down");
+        assert_eq!(world.down_times(1), [], "the frozen node marks no peer down");
         assert_eq!(world.engine(0).counters().false_deaths, 1);
         assert_eq!(world.engine(1).counters().freezes, 1);
         assert_eq!(
@@ -102,8 +92,7 @@ fn frozen_node_rejoins_automatically_and_marks_no_peer_down() {
 #[test]
 fn suspicion_timeout_excludes_the_time_spent_frozen() {
     for seed in 0..10 {
-        let mut world = World::new(seed);
-        world.start_cluster(3);
+        let mut world = World::with_cluster(seed, 3);
         world.run(SECOND * 3);
         for other in [0, 2] {
             world.cut(other, 1);
@@ -116,7 +105,7 @@ fn suspicion_timeout_excludes_the_time_spent_frozen() {
         world.thaw(1);
         world.run(SECOND * 10);
         assert!(world.is_converged());
-        assert_eq!(world.times(1, |event| matches!(event, Event::Down(_))), [], "seed {seed}");
+        assert_eq!(world.down_times(1), [], "seed {seed}");
     }
 }
 
@@ -124,8 +113,7 @@ fn suspicion_timeout_excludes_the_time_spent_frozen() {
 #[test]
 fn frozen_node_is_marked_alive_soon_after_it_thaws() {
     for seed in 0..3 {
-        let mut world = World::new(seed);
-        world.start_cluster(3);
+        let mut world = World::with_cluster(seed, 3);
         world.loss = 0.1;
         for _ in 0..30 {
             let n = world.random(3) as u32;
@@ -165,8 +153,7 @@ fn healed_partition_merges_within_seconds_with_or_without_seeds() {
 
 #[test]
 fn fully_partitioned_cluster_merges_after_healing() {
-    let mut world = World::new(1);
-    world.start_cluster(3);
+    let mut world = World::with_cluster(1, 3);
     world.partition(&[0], &[1, 2]);
     world.partition(&[1], &[2]);
     world.run(SECOND * 60);
@@ -183,7 +170,7 @@ fn one_way_link_failure_marks_no_node_down() {
         world.cut(0, 1);
         world.run(SECOND * 60);
         for n in all {
-            assert_eq!(world.times(n, |event| matches!(event, Event::Down(_))), [], "seed {seed}");
+            assert_eq!(world.down_times(n), [], "seed {seed}");
         }
     }
 }
@@ -191,8 +178,7 @@ fn one_way_link_failure_marks_no_node_down() {
 /// After an identity change, foca stops its timers until it receives a packet.
 #[test]
 fn node_partitioned_right_after_an_identity_change_still_detects_failures() {
-    let mut world = World::new(3);
-    world.start_cluster(3);
+    let mut world = World::with_cluster(3, 3);
     world.freeze(1);
     world.run(SECOND * 5);
     world.thaw(1);
@@ -205,17 +191,14 @@ fn node_partitioned_right_after_an_identity_change_still_detects_failures() {
 
 #[test]
 fn leaving_node_is_marked_down_immediately() {
-    let mut world = World::new(5);
-    world.start_cluster(5);
+    let mut world = World::with_cluster(5, 5);
     world.send_input(2, Input::Leave);
-    world.until("the peers to mark the leaving node down", millis(10), |w| {
-        [0, 1, 3, 4].iter().all(|n| w.state(*n, 2) == Some(State::Down))
-    });
+    world.until("the peers to mark the leaving node down", millis(10), |w| w.is_down(&[0, 1, 3, 4], 2));
     world.run(SECOND * 30);
     let sent = world.engine(2).counters().packets_out;
     world.run(SECOND * 30);
     assert_eq!(world.engine(2).counters().packets_out, sent, "a node that left sends no packets");
-    assert!([0, 1, 3, 4].iter().all(|n| world.state(*n, 2) == Some(State::Down)));
+    assert!(world.is_down(&[0, 1, 3, 4], 2));
 }
 
 #[test]

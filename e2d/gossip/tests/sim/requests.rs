@@ -1,11 +1,8 @@
 //! Tests requests and responses, to members and non-members.
 
-use crate::world::{World, addr, millis, ring};
+use crate::world::{SECOND, World, addr, millis, ring};
 use bytes::Bytes;
 use e2d_gossip::{Event, Input, Peer};
-use std::time::Duration;
-
-const SECOND: Duration = Duration::from_secs(1);
 
 fn ask(world: &mut World, from: u32, to: u32, id: u64, body: &[u8]) {
     world.send_input(from, Input::Ask { to: addr(to), id, body: Bytes::copy_from_slice(body) });

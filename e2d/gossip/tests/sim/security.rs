@@ -1,12 +1,11 @@
 //! Tests replays, unauthenticated senders, forgeries and key rotation (S18, S22).
 
-use crate::world::{Packet, World, addr, millis, ring};
+use crate::world::{Packet, SECOND, World, addr, millis, ring};
 use bytes::Bytes;
 use e2d_core::base::id::NodeId;
 use e2d_gossip::{Event, Input, Item, PeerStatus, Rejection, Via};
 use std::time::Duration;
 
-const SECOND: Duration = Duration::from_secs(1);
 const ALL: [u32; 3] = [0, 1, 2];
 
 /// Returns all of an engine's public state except its counters.
@@ -103,10 +102,7 @@ fn redirected_handshake_does_not_divert_requests() {
         world.run(SECOND * 30);
         world.send_input(0, Input::Ask { to: addr(1), id: 7, body: "who".into() });
         world.run(SECOND);
-        let asked = |n: u32| {
-            let is_asked = |event: &Event| matches!(event, Event::Question { id: 7, .. });
-            world.seen.iter().filter(|seen| seen.by == addr(n) && is_asked(&seen.event)).count()
-        };
+        let asked = |n: u32| world.times(n, |event| matches!(event, Event::Question { id: 7, .. })).len();
         assert_eq!((asked(1), asked(2)), (1, 0), "seed {seed}");
     }
 }

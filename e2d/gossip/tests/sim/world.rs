@@ -15,6 +15,8 @@ use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::net::SocketAddr;
 use std::time::Duration;
 
+pub const SECOND: Duration = Duration::from_secs(1);
+
 /// Returns the address of machine `n`.
 pub fn addr(n: u32) -> SocketAddr {
     let [_, a, b, c] = n.to_be_bytes();
@@ -325,6 +327,11 @@ impl World {
         self.engine(viewer).peers().find(|status| status.peer.addr == addr(n)).map(|status| status.state)
     }
 
+    /// Returns whether all `viewers` have marked machine `n` down.
+    pub fn is_down(&self, viewers: &[u32], n: u32) -> bool {
+        viewers.iter().all(|viewer| self.state(*viewer, n) == Some(State::Down))
+    }
+
     /// Returns whether `viewer` considers exactly this process alive.
     pub fn sees(&self, viewer: u32, peer: Peer) -> bool {
         let mut peers = self.engine(viewer).peers();
@@ -359,6 +366,11 @@ impl World {
     /// Returns the times at which `viewer` reported a matching event.
     pub fn times(&self, viewer: u32, predicate: impl Fn(&Event) -> bool) -> Vec<Duration> {
         self.seen.iter().filter(|seen| seen.by == addr(viewer) && predicate(&seen.event)).map(|seen| seen.at).collect()
+    }
+
+    /// Returns the times at which `viewer` marked any peer down.
+    pub fn down_times(&self, viewer: u32) -> Vec<Duration> {
+        self.times(viewer, |event| matches!(event, Event::Down(_)))
     }
 
     /// Returns the longest time that any node marked a peer down that then came back as the same process.
