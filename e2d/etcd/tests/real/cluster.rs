@@ -134,17 +134,12 @@ async fn member_without_quorum_serves_only_local_reads(binaries: Binaries) {
 
 /// Removes a member, retrying while etcd reports an unhealthy cluster. etcd ignores peer connections younger than 5 s.
 async fn remove(client: &Client, member: MemberId) -> Vec<Member> {
-    let mut remaining = Vec::new();
     until("the member to be removed", async || match client.remove(member).await {
-        Ok(members) => {
-            remaining = members;
-            Ok(())
-        }
+        Ok(members) => Ok(members),
         Err(error) if error.kind == Kind::Unhealthy => Err(error.to_string()),
         Err(error) => panic!("{error}"),
     })
-    .await;
-    remaining
+    .await
 }
 
 async fn removed_member_exits_as_removed_from_cluster(binaries: Binaries) {

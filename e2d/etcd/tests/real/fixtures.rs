@@ -285,12 +285,12 @@ impl DerefMut for Cluster {
     }
 }
 
-/// Polls until the condition returns `Ok`. On timeout, panics with `what` and the condition's last error.
-pub(crate) async fn until(what: &str, mut condition: impl AsyncFnMut() -> Result<(), String>) {
+/// Polls until the condition returns `Ok`, and returns its value. On timeout, panics with `what` and the last error.
+pub(crate) async fn until<T>(what: &str, mut condition: impl AsyncFnMut() -> Result<T, String>) -> T {
     let begun = Instant::now();
     loop {
         match condition().await {
-            Ok(()) => return,
+            Ok(value) => return value,
             Err(state) if begun.elapsed() > WAIT_TIMEOUT => panic!("timed out waiting for {what}: {state}"),
             Err(_) => tokio::time::sleep(Duration::from_millis(20)).await,
         }
