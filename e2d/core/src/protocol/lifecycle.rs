@@ -6,8 +6,8 @@
 use crate::base::code::Code;
 use crate::base::id::NodeId;
 use crate::base::quorum;
-use crate::observe::{Gate, World};
-use crate::protocol::query::{deltas, health, roster};
+use crate::observe::{DataDir, Gate, World};
+use crate::protocol::query::{deltas, health, membership, roster};
 use crate::state::epoch_end::AfterPause;
 use crate::state::lineage::{LineageState, StoredMember};
 use crate::state::local_state::Phase;
@@ -104,6 +104,10 @@ pub fn unhealthy_instances(world: &World) -> Vec<&str> {
 #[must_use]
 pub fn delay(world: &World) -> Option<Delay> {
     let notice = world.terminating.filter(|notice| world.now.since(notice.at) < notice.value)?;
+    let elapsed = world.now.since(notice.at);
+    if world.lineage().is_none() && !world.serves() {
+        return delay_during_adoption(world, elapsed);
+    }
     let is_voter = |node: NodeId| health::voters(world).any(|member| member.node == Some(node));
     let is_live = world.lineage().is_some_and(|lineage| lineage.state == LineageState::Live);
     // Quorum can also depend on a voter whose etcd is starting, restarting or cut off.
@@ -112,7 +116,6 @@ pub fn delay(world: &World) -> Option<Delay> {
     if !is_serving_voter(world) && !may_serve_later {
         return None;
     }
-    let elapsed = world.now.since(notice.at);
     if lacks_snapshot(world) && elapsed < FIRST_SNAPSHOT_TIMEOUT {
         return Some(Delay::FirstSnapshot);
     }
@@ -158,6 +161,19 @@ pub fn delay(world: &World) -> Option<Delay> {
     let expected = health::expected_voters(world);
     let may_stop = if has_successor { remaining + 1 >= expected } else { quorum::reached(remaining, expected) };
     (!may_stop).then_some(Delay::Replacement)
+}
+
+/// An adopted cluster has no stored member list until it has quorum. Its members cannot tell which voters stay, so they
+/// assume that one does.
+fn delay_during_adoption(world: &World, elapsed: Duration) -> Option<Delay> {
+    let is_adopted = world.state.place.as_ref().is_none_or(membership::lacks_lineage);
+    match &world.data {
+        None if elapsed < ANNOUNCE_DELAY => Some(Delay::Announcing),
+        Some(DataDir::Member(data)) if is_adopted && data.voters.len() > 1 && elapsed < REPLACEMENT_TIMEOUT => {
+            Some(Delay::Replacement)
+        }
+        _ => None,
+    }
 }
 
 /// Returns whether this node or another voter has a termination notice. Such a voter stops as soon as it sees that the

@@ -7,7 +7,7 @@ use e2d_core::base::code::Code;
 use e2d_core::decision::action::Action;
 use e2d_core::decision::reason::Reason;
 use e2d_core::decision::safety;
-use e2d_core::observe::{Seen, World};
+use e2d_core::observe::{DataDir, Seen, World};
 use e2d_core::plan::{self, Verdict, stored_members};
 use e2d_core::protocol::cloud::{self, InstanceState, Listing};
 use e2d_core::protocol::lifecycle::{self, Delay, Readiness};
@@ -124,6 +124,24 @@ fn backed_up_leader() -> World {
 
 fn add_departing_peer(world: &mut World, n: usize, departure: Departure) {
     add_peer(world, n, NodeState { departure, ..member_state(&live_lineage(3), n) }, MINUTE);
+}
+
+#[test]
+fn a_terminating_member_waits_until_its_adopted_cluster_has_quorum() {
+    let after = |data, seconds| {
+        let terminating = Some(Seen { value: MINUTE * 10, at: ago(seconds) });
+        lifecycle::delay(&World { terminating, data, ..worlds::empty_node(3, true) })
+    };
+    let live = live_lineage(3);
+    let mut data = Some(worlds::disk(&worlds::membership(&live, 1)));
+    assert_eq!(after(data.clone(), 3), None, "no other voter needs this one");
+    if let Some(DataDir::Member(disk)) = &mut data {
+        disk.voters = live.members.iter().map(|member| member.member).collect();
+    }
+    assert_eq!(after(None, 0), Some(Delay::Announcing), "the disk has not been read yet");
+    assert_eq!(after(Some(DataDir::Empty), 0), None);
+    assert_eq!(after(data.clone(), 3), Some(Delay::Replacement));
+    assert_eq!(after(data, 180), None);
 }
 
 #[test]
