@@ -37,8 +37,8 @@ impl Account {
         wait_for(e2d_tests_cloud::TIMEOUT, "an acknowledged write", || self.history.first_ack_since(start))?;
         operation()?;
         let end = Instant::now();
-        drop(writer);
-        let times: Vec<_> = self.history.acks().iter().filter(|ack| ack.sent_at >= start).map(|ack| ack.at).collect();
+        let acks = writer.finish()?;
+        let times: Vec<_> = acks.iter().filter(|ack| ack.sent_at >= start && ack.at <= end).map(|ack| ack.at).collect();
         Ok(Writes { acknowledged: times.len(), longest_gap: longest_gap(times.into_iter().chain([end])) })
     }
 

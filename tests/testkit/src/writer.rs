@@ -200,7 +200,7 @@ impl Drop for Writer {
     fn drop(&mut self) {
         if let Some((stop, thread)) = self.running.take() {
             drop(stop);
-            // A failed writer acknowledges nothing more, which fails the test. Its panic has already been printed.
+            // Only `finish` reports a failed writer. A panic has already been printed.
             let _ = thread.join();
         }
     }
