@@ -66,7 +66,7 @@ pub(super) fn of(observed: &Observed) -> View<'_> {
         at: at.strftime("%F %T UTC").to_string(),
         name: nodes.first().map_or("", |local| &local.name),
         status,
-        advice: render::advice(status, &[health.next.as_str()]),
+        advice: render::advice(status, &[]),
         health,
         problems,
         waits,

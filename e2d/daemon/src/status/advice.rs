@@ -92,6 +92,8 @@ fn remedies(world: &World, reason: &Reason) -> Vec<String> {
             let disk = format!("to keep the surviving disk: `e2d restore {snapshot} --cluster --yes`");
             backups.into_iter().chain([disk]).collect()
         }
+        // Its message has the next step. The advice of its code, to start the other members, would not help.
+        Reason::ArchiveIsAhead { .. } => Vec::new(),
         _ => remedy::of(&reason.code().to_string()).filter(|row| row.advice).map(Row::step).into_iter().collect(),
     }
 }
