@@ -112,7 +112,8 @@ pub fn delay(world: &World) -> Option<Delay> {
     let is_live = world.lineage().is_some_and(|lineage| lineage.state == LineageState::Live);
     // Quorum can also depend on a voter whose etcd is starting, restarting or cut off.
     let has_member = matches!(world.state.phase, Phase::Founding | Phase::Joining | Phase::Member);
-    let may_serve_later = is_live && has_member && world.node().is_some_and(is_voter);
+    let is_needed = is_needed_for_quorum(world);
+    let may_serve_later = is_live && has_member && (is_needed || world.node().is_some_and(is_voter));
     if !is_serving_voter(world) && !may_serve_later {
         return None;
     }
@@ -126,14 +127,9 @@ pub fn delay(world: &World) -> Option<Delay> {
     });
     // When the group scales to zero, no voter stays and there is no quorum to keep.
     let has_survivor = departures(world).any(|departure| departure == Departure::Staying);
-    let waits_for_survivor = has_survivor && elapsed < REPLACEMENT_TIMEOUT;
-    let has_reason_to_wait = if world.serves() {
-        has_successor || waits_for_survivor
-    } else {
-        // A voter that is restarting or partitioned needs this one to regain quorum.
-        let others = departures(world).filter(|departure| *departure != Departure::Stopping).count();
-        waits_for_survivor && quorum::reached(others + 1, health::voters(world).count())
-    };
+    let may_wait = elapsed < REPLACEMENT_TIMEOUT;
+    let has_reason_to_wait =
+        if world.serves() { has_successor || (has_survivor && may_wait) } else { is_needed && may_wait };
     if !has_reason_to_wait || health::expected_voters(world) == 1 {
         return None;
     }
@@ -161,6 +157,23 @@ pub fn delay(world: &World) -> Option<Delay> {
     let expected = health::expected_voters(world);
     let may_stop = if has_successor { remaining + 1 >= expected } else { quorum::reached(remaining, expected) };
     (!may_stop).then_some(Delay::Replacement)
+}
+
+/// Returns whether a voter that stays could regain quorum with this node, while this node's etcd does not serve.
+///
+/// Either the stored member list or the last one that etcd reported may be outdated, so both are checked.
+fn is_needed_for_quorum(world: &World) -> bool {
+    let stored = world.lineage().map(|lineage| lineage.members.as_slice()).unwrap_or_default();
+    let is_needed = |members: &[StoredMember]| {
+        let (own, others): (Vec<_>, Vec<_>) =
+            members.iter().filter(|member| !member.learner).partition(|member| member.node == world.node());
+        let departures = || others.iter().map(|member| departure(world, member));
+        let remaining = departures().filter(|departure| *departure != Departure::Stopping).count();
+        !own.is_empty()
+            && departures().any(|departure| departure == Departure::Staying)
+            && quorum::reached(remaining + 1, others.len() + 1)
+    };
+    !world.serves() && (is_needed(stored) || is_needed(world.recall.last_members()))
 }
 
 /// An adopted cluster has no stored member list until it has quorum. Its members cannot tell which voters stay, so they
@@ -192,14 +205,16 @@ pub fn lacks_snapshot(world: &World) -> bool {
         && deltas::stream_to_flush(world).is_none()
 }
 
-/// Lists what each other voter last announced. One that is down or unreachable may return, and so counts as staying
-/// unless it announced its termination (S20). A copy of the voter's disk gossips under the same node ID from another
-/// address, and does not speak for it.
 fn departures(world: &World) -> impl Iterator<Item = Departure> {
-    health::voters(world).filter(|member| member.node != world.node()).map(|member| {
-        let state = member.node.and_then(|node| world.peers.get(&node)?.word.as_ref());
-        state.filter(|state| state.peer_url == member.peer_url).map_or(Departure::Staying, |state| state.departure)
-    })
+    health::voters(world).filter(|member| member.node != world.node()).map(|member| departure(world, member))
+}
+
+/// Returns what a member last announced. One that is down or unreachable may return, and so counts as staying unless it
+/// announced its termination (S20). A copy of its disk gossips under the same node ID from another address, and does
+/// not speak for it.
+fn departure(world: &World, member: &StoredMember) -> Departure {
+    let state = member.node.and_then(|node| world.peers.get(&node)?.word.as_ref());
+    state.filter(|state| state.peer_url == member.peer_url).map_or(Departure::Staying, |state| state.departure)
 }
 
 fn is_serving_voter(world: &World) -> bool {

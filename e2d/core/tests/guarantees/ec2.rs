@@ -145,6 +145,18 @@ fn a_terminating_member_waits_until_its_adopted_cluster_has_quorum() {
 }
 
 #[test]
+fn a_terminating_voter_waits_although_the_stored_member_list_lacks_it() {
+    let live = live_lineage(3);
+    let mut world = worlds::node_with_data(&live, Phase::Member);
+    world.terminating = Some(Seen { value: MINUTE * 10, at: ago(3) });
+    world.recall.members = live.members[..2].to_vec();
+    world.recall.lineage.as_mut().unwrap().members[0].node = Some(node(9));
+    assert_eq!(lifecycle::delay(&world), Some(Delay::Replacement));
+    world.recall.members.clear();
+    assert_eq!(lifecycle::delay(&world), None, "neither list has this node");
+}
+
+#[test]
 fn a_terminating_copy_of_a_disk_does_not_speak_for_the_voter() {
     let live = live_lineage(3);
     let mut world = leader(&live);
