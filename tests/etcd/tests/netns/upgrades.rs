@@ -125,7 +125,7 @@ mod slow {
         assert_runs_version(&mut cluster, V3_6)?;
         // The raft log still has entries written by etcd 3.5.
         cluster.install_etcd(1, V3_7)?;
-        replace(&mut cluster, 1)?;
+        replace_after_a_raft_snapshot(&mut cluster, 1)?;
         cluster.assert_no_loss("with a 3.7 member")?;
         cluster.wait_hashes_match()?;
         let gate = gate()
@@ -230,6 +230,25 @@ mod slow {
         cluster.ensure_off(n)?;
         cluster.wipe(n)?;
         cluster.start(n)?;
+        cluster.wait_healthy(&format!("after replacing n{n}")).map(drop)
+    }
+
+    /// Replaces a node by one that may only join after a raft snapshot. The leader forces it with up to four batches of
+    /// no-op entries. They are CPU-bound, so the timeout applies to each batch.
+    fn replace_after_a_raft_snapshot(cluster: &mut Cluster, n: u8) -> Result<()> {
+        let batches = |cluster: &Cluster| -> Result<usize> {
+            cluster.all().map(|n| Ok(cluster.log(n)?.matches("no-op entries").count())).sum()
+        };
+        let (before, old) = (batches(cluster)?, cluster.voters()?);
+        cluster.ensure_off(n)?;
+        cluster.wipe(n)?;
+        cluster.start(n)?;
+        for batch in 1..=4 {
+            wait_for(WAIT_TIMEOUT, "the next batch of no-op entries", || {
+                ensure!(batches(cluster)? >= before + batch || !cluster.voters()?.is_subset(&old), "no progress");
+                Ok(())
+            })?;
+        }
         cluster.wait_healthy(&format!("after replacing n{n}")).map(drop)
     }
 
