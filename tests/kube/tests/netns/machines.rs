@@ -324,7 +324,7 @@ fn a_failed_boot_reports_its_cause() -> Result<()> {
             "address already in use",
             "status=1/FAILURE",
         ];
-        let is_planned = stderr.lines().any(|line| line.starts_with("programs ") && line.contains("kube-apiserver"));
+        let is_planned = stderr.lines().any(|line| line.starts_with("components ") && line.contains("kube-apiserver"));
         ensure!(reason.iter().all(|text| stderr.contains(text)) && is_planned, "{stderr}");
         Ok(())
     })?;
