@@ -3,7 +3,7 @@
 //! To add one, create `manifests/NAME/` with `addon.yaml` and `manifest.yaml`, and add a line to `SOURCES`.
 
 use crate::error::Result;
-use crate::{Error, Input, Settings, syntax};
+use crate::{Error, Settings, Spec, syntax};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -93,18 +93,18 @@ pub fn catalog(settings: &Settings) -> Result<Vec<Addon>> {
     Ok(addons)
 }
 
-impl Input {
+impl Spec {
     /// Checks that each add-on that calls AWS gets credentials by web identity or from kube2iam, or was enabled
     /// explicitly.
     ///
     /// Pods cannot fall back to the instance role: the IMDS hop limit is 1, and controllers can read the CA keys.
     pub fn check_credentials(&self) -> Result<()> {
-        let addons = catalog(&self.settings)?;
-        if self.facts.web_identity { Ok(()) } else { check_credentials(&addons, &self.settings) }
+        let addons = catalog(&self.input.settings)?;
+        if self.features.web_identity { Ok(()) } else { check_credentials(&addons, &self.input.settings) }
     }
 }
 
-/// Like [`Input::check_credentials`], for a cluster without web identity.
+/// Like [`Spec::check_credentials`], for a cluster without web identity.
 pub fn check_credentials(addons: &[Addon], settings: &Settings) -> Result<()> {
     let enabled = || addons.iter().filter(|addon| addon.enabled);
     let needs_role = enabled().filter(|addon| addon.manifest.contains("${pod_role.")).map(|addon| addon.name);

@@ -9,6 +9,34 @@ use std::net::IpAddr;
 /// The Kubernetes version to render for when there is no API server to ask.
 pub const KUBERNETES_VERSION: &str = "1.37.1";
 
+/// The full description of one cluster's add-ons. Converting an [`Input`] selects the default features.
+#[derive(Clone)]
+pub struct Spec {
+    pub input: Input,
+    pub features: Features,
+}
+
+impl From<Input> for Spec {
+    fn from(input: Input) -> Self {
+        Self { input, features: Features::default() }
+    }
+}
+
+/// Optional behaviour, all off by default.
+///
+/// Add new fields here: callers build [`Input`], [`Settings`] and [`Facts`] with struct literals, which a new field breaks.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Features {
+    /// Whether all controllers sign with the public issuer. If so, add-ons assume their roles with their own tokens
+    /// instead of through kube2iam.
+    pub web_identity: bool,
+    /// Whether the Pod subnets route to an internet gateway, so that Pods need their node's public address for egress.
+    pub public_pod_subnets: bool,
+    /// Namespaces whose Ingresses Traefik serves. If empty, it serves all.
+    pub ingress_namespaces: Vec<String>,
+}
+
 /// The configuration of one cluster.
 #[derive(Clone, Default)]
 pub struct Input {
@@ -79,8 +107,6 @@ pub struct Facts {
     pub controller_addresses: BTreeSet<IpAddr>,
     /// Pod subnet ID by availability zone.
     pub pod_subnets: BTreeMap<String, String>,
-    /// Whether the Pod subnets route to an internet gateway, so that Pods need their node's public address for egress.
-    pub public_pod_subnets: bool,
     /// Security group IDs for Pod ENIs.
     pub pod_security_groups: Vec<String>,
     /// Networks whose `X-Forwarded-*` headers Traefik trusts. Optional.
@@ -93,9 +119,6 @@ pub struct Facts {
     pub sso_admin_role_arn: Option<String>,
     /// Roles that add-ons assume, by add-on name.
     pub addon_role_arns: BTreeMap<String, String>,
-    /// Whether all controllers sign with the public issuer. If so, add-ons assume their roles with their own tokens
-    /// instead of through kube2iam.
-    pub web_identity: bool,
     /// SQS queue that receives termination events.
     pub termination_queue_url: Option<String>,
     /// ECR registry of the VPC CNI images. Required in opt-in regions.

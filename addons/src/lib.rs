@@ -2,11 +2,13 @@
 //!
 //! | step | result | IO |
 //! |---|---|---|
-//! | [`render()`] | the desired objects and Helm releases | none |
-//! | [`observe()`] | live objects, server-side dry runs and the inventory | read-only |
+//! | [`Spec::render`] | the desired objects and Helm releases | none |
+//! | [`Spec::observe`] | live objects, server-side dry runs and the inventory | read-only |
 //! | [`plan()`] | an ordered list of typed changes | none |
 //! | [`apply()`] | executes a plan; safe to interrupt | writes |
-//! | [`status()`], [`wait`] | readiness | read-only |
+//! | [`Spec::status`], [`wait`] | readiness | read-only |
+//!
+//! [`render()`], [`observe()`] and [`status()`] take an [`Input`] alone, and use the default [`Features`].
 //!
 //! Plans and errors never print Secret data or Helm values.
 
@@ -43,7 +45,7 @@ pub use code::Code;
 pub use diff::FieldChange;
 pub use error::Error;
 pub use helm::Helm;
-pub use input::{Facts, Input, KUBERNETES_VERSION, Peer, Secret};
+pub use input::{Facts, Features, Input, KUBERNETES_VERSION, Peer, Secret, Spec};
 pub use object::{ADDON_LABEL, Id, Object};
 pub use observe::{Conflicts, Observed, observe};
 pub use plan::{Action, Change, Plan, Retention, Scope, plan};

@@ -9,7 +9,7 @@ use crate::inventory::{self, Inventory, PART_OF};
 use crate::object::{ADDON_LABEL, text};
 use crate::release::{self, Release};
 use crate::render::render_with;
-use crate::{Api, Code, Error, Helm, Id, Input, Object, Rendered, Scope, chart, render};
+use crate::{Api, Code, Error, Helm, Id, Input, Object, Rendered, Scope, Spec, chart};
 use jiff::Timestamp;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -51,38 +51,48 @@ impl Observed {
     }
 }
 
-/// Renders `input` and reads the corresponding state of the cluster.
-pub async fn observe(api: &Api, helm: &Helm, input: &Input, scope: Scope, conflicts: Conflicts) -> Result<Observed> {
-    let at = Timestamp::now();
-    // The offline render validates the input and determines which objects to read.
-    let mut objects = render(input)?.objects;
-    let (secrets, parent) = (certificate::ADDONS.map(Certificate::secret), Inventory::default().parent());
-    objects.extend(secrets.iter().chain([&parent]).cloned());
-    let live = by_id(concurrently(objects.iter().map(|object| api.get(object))).await?);
-    let inventory = Inventory::parse(live.get(&parent.id), &input.cluster)?;
+impl Spec {
+    /// Renders the add-ons and reads the corresponding state of the cluster.
+    pub async fn observe(&self, api: &Api, helm: &Helm, scope: Scope, conflicts: Conflicts) -> Result<Observed> {
+        let at = Timestamp::now();
+        // The offline render validates the input and determines which objects to read.
+        let mut objects = self.render()?.objects;
+        let (secrets, parent) = (certificate::ADDONS.map(Certificate::secret), Inventory::default().parent());
+        objects.extend(secrets.iter().chain([&parent]).cloned());
+        let live = by_id(concurrently(objects.iter().map(|object| api.get(object))).await?);
+        let inventory = Inventory::parse(live.get(&parent.id), &self.input.cluster)?;
 
-    let mut input = Input { kubernetes_version: api.version().await?, ..input.clone() };
-    if input.facts.controller_addresses.is_empty() {
-        input.facts.controller_addresses = api.controller_addresses().await?;
-        // Unlike those in the facts, these addresses can change, so kube-proxy has to resolve the endpoint's name.
-        input.settings.api_host = input.settings.api_host.take().or_else(|| input.api_host.clone());
-    }
-    let mut desired = render_with(&input, &certificates(&secrets, &live, at)?)?;
-    for object in &mut desired.objects {
-        object.body["metadata"]["labels"][PART_OF] = inventory::id().into();
-    }
-
-    let dry_runs = if scope.applies() { dry_run(api, &desired.objects, conflicts).await? } else { BTreeMap::new() };
-    let members = members(api, &inventory).await?;
-    let releases = release::list(api).await?;
-    let mut stateless_releases = BTreeSet::new();
-    for (id, release) in &releases {
-        let is_candidate = scope.prunes() && release.is_ours() && desired.charts.iter().all(|chart| chart.id() != *id);
-        if is_candidate && !helm.may_hold_data(id).await.map_err(|error| error.at(chart::ADDON, id))? {
-            stateless_releases.insert(id.clone());
+        let mut spec = self.clone();
+        let input = &mut spec.input;
+        input.kubernetes_version = api.version().await?;
+        if input.facts.controller_addresses.is_empty() {
+            input.facts.controller_addresses = api.controller_addresses().await?;
+            // Unlike those in the facts, these addresses can change, so kube-proxy has to resolve the endpoint's name.
+            input.settings.api_host = input.settings.api_host.take().or_else(|| input.api_host.clone());
         }
+        let mut desired = render_with(&spec, &certificates(&secrets, &live, at)?)?;
+        for object in &mut desired.objects {
+            object.body["metadata"]["labels"][PART_OF] = inventory::id().into();
+        }
+
+        let dry_runs = if scope.applies() { dry_run(api, &desired.objects, conflicts).await? } else { BTreeMap::new() };
+        let members = members(api, &inventory).await?;
+        let releases = release::list(api).await?;
+        let mut stateless_releases = BTreeSet::new();
+        for (id, release) in &releases {
+            let is_candidate =
+                scope.prunes() && release.is_ours() && desired.charts.iter().all(|chart| chart.id() != *id);
+            if is_candidate && !helm.may_hold_data(id).await.map_err(|error| error.at(chart::ADDON, id))? {
+                stateless_releases.insert(id.clone());
+            }
+        }
+        Ok(Observed { at, scope, conflicts, desired, inventory, live, dry_runs, members, releases, stateless_releases })
     }
-    Ok(Observed { at, scope, conflicts, desired, inventory, live, dry_runs, members, releases, stateless_releases })
+}
+
+/// Like [`Spec::observe`], with the default features.
+pub async fn observe(api: &Api, helm: &Helm, input: &Input, scope: Scope, conflicts: Conflicts) -> Result<Observed> {
+    Spec::from(input.clone()).observe(api, helm, scope, conflicts).await
 }
 
 /// Reuses the certificate in each live Secret, or generates one.

@@ -5,7 +5,7 @@ use crate::error::Result;
 use crate::inventory::Inventory;
 use crate::object::{CRD, items, text};
 use crate::text::join;
-use crate::{Api, Code, Error, Id, Input, Object, chart, release, render};
+use crate::{Api, Code, Error, Id, Input, Object, Spec, chart, release};
 use serde::Serialize;
 use serde_json::Value;
 use std::fmt;
@@ -31,18 +31,25 @@ impl fmt::Display for Readiness {
     }
 }
 
-/// Returns the readiness of every configured object and release.
-pub async fn status(api: &Api, input: &Input) -> Result<Vec<Readiness>> {
-    let desired = render(input)?;
-    let mut states = concurrently(desired.objects.iter().map(|object| check(api, object))).await?;
-    Inventory::parse(api.get(&Inventory::default().parent()).await?.as_ref(), &input.cluster)?;
-    let releases = release::list(api).await?;
-    for chart in &desired.charts {
-        let state = releases.get(&chart.id()).map_or("not installed", release::Release::status);
-        let waiting = (state != "deployed").then(|| state.into());
-        states.push(Readiness { addon: chart::ADDON.into(), object: chart.id(), waiting });
+impl Spec {
+    /// Returns the readiness of every configured object and release.
+    pub async fn status(&self, api: &Api) -> Result<Vec<Readiness>> {
+        let desired = self.render()?;
+        let mut states = concurrently(desired.objects.iter().map(|object| check(api, object))).await?;
+        Inventory::parse(api.get(&Inventory::default().parent()).await?.as_ref(), &self.input.cluster)?;
+        let releases = release::list(api).await?;
+        for chart in &desired.charts {
+            let state = releases.get(&chart.id()).map_or("not installed", release::Release::status);
+            let waiting = (state != "deployed").then(|| state.into());
+            states.push(Readiness { addon: chart::ADDON.into(), object: chart.id(), waiting });
+        }
+        Ok(states)
     }
-    Ok(states)
+}
+
+/// Like [`Spec::status`], with the default features.
+pub async fn status(api: &Api, input: &Input) -> Result<Vec<Readiness>> {
+    Spec::from(input.clone()).status(api).await
 }
 
 /// Waits until all objects are ready. Reports those that are not, and each later change of their state.

@@ -4,7 +4,7 @@ use crate::certificate::Certificates;
 use crate::error::Result;
 use crate::object::ADDON_LABEL;
 use crate::values::Values;
-use crate::{Addon, Chart, Error, Id, Input, Object, catalog, chart, patch, syntax, template};
+use crate::{Addon, Chart, Error, Id, Input, Object, Spec, catalog, chart, patch, syntax, template};
 use serde_json::Value;
 use std::collections::BTreeSet;
 
@@ -34,17 +34,24 @@ impl Rendered {
     }
 }
 
-/// Renders all enabled add-ons offline.
-pub fn render(input: &Input) -> Result<Rendered> {
-    render_with(input, &Certificates::new())
+impl Spec {
+    /// Renders all enabled add-ons offline.
+    pub fn render(&self) -> Result<Rendered> {
+        render_with(self, &Certificates::new())
+    }
 }
 
-pub(crate) fn render_with(input: &Input, certificates: &Certificates) -> Result<Rendered> {
+/// Like [`Spec::render`], with the default features.
+pub fn render(input: &Input) -> Result<Rendered> {
+    Spec::from(input.clone()).render()
+}
+
+pub(crate) fn render_with(Spec { input, features }: &Spec, certificates: &Certificates) -> Result<Rendered> {
     if let Some(other) = input.facts.cluster.as_ref().filter(|name| **name != input.cluster) {
         return Err(Error::invalid(format!("the facts describe cluster {other:?}, not {:?}", input.cluster)));
     }
     let addons = catalog(&input.settings)?;
-    let values = Values { input, addons: &addons, certificate: None };
+    let values = Values { input, features, addons: &addons, certificate: None };
     let mut objects = Vec::new();
     for addon in addons.iter().filter(|addon| addon.enabled) {
         let values = Values { certificate: certificates.get(addon.name), ..values };

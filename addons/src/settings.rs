@@ -25,10 +25,6 @@ pub struct Settings {
     pub api_host: Option<String>,
     /// Upstream DNS servers. Defaults to the VPC resolver on AWS, and to the node's resolvers elsewhere.
     pub dns_upstreams: Vec<IpAddr>,
-    /// Namespaces whose Ingresses Traefik serves, and whose Secrets it can therefore read. They must exist, and
-    /// `kube-system` is not allowed. Defaults to all namespaces.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub ingress_namespaces: Vec<String>,
     /// Additional IAM roles that may authenticate to the cluster.
     pub iam_roles: Vec<IamRole>,
     /// IAM roles that Pods may assume through kube2iam: a list of ARNs or globs per namespace. Missing namespaces are created.
@@ -51,7 +47,6 @@ impl Default for Settings {
             patches: Vec::new(),
             api_host: None,
             dns_upstreams: Vec::new(),
-            ingress_namespaces: Vec::new(),
             iam_roles: Vec::new(),
             pod_iam_roles: BTreeMap::new(),
             cross_cluster_role: "view".into(),

@@ -14,12 +14,13 @@ use crate::certificate::Certificate;
 use crate::error::Result;
 use crate::object::is_system_namespace;
 use crate::text::{base64, checksum, join};
-use crate::{Addon, Input, Secret, syntax, template};
+use crate::{Addon, Features, Input, Secret, syntax, template};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
 pub(crate) struct Values<'a> {
     pub(crate) input: &'a Input,
+    pub(crate) features: &'a Features,
     pub(crate) addons: &'a [Addon],
     /// The serving certificate of the add-on that is being rendered.
     pub(crate) certificate: Option<&'a Certificate>,
@@ -27,7 +28,7 @@ pub(crate) struct Values<'a> {
 
 impl Values<'_> {
     pub(crate) fn get(&self, name: &str) -> Result<Value> {
-        let (input, settings) = (self.input, &self.input.settings);
+        let (input, settings, features) = (self.input, &self.input.settings, self.features);
         Ok(match name.split_once('.').unwrap_or((name, "")) {
             ("cluster", "") => syntax::label("name", &input.cluster)?.into(),
             ("tag_namespace", "") => syntax::domain("tag_namespace", &input.tag_namespace)?.into(),
@@ -42,12 +43,12 @@ impl Values<'_> {
                 })?
             }
             ("facts", key) => aws::fact(input, key)?,
-            ("pod_role", addon) if self.is_enabled("kube2iam") && !input.facts.web_identity => {
+            ("pod_role", addon) if self.is_enabled("kube2iam") && !features.web_identity => {
                 iam::pod_role(input, addon)?.into()
             }
             ("pod_role", _) => Value::Null,
             ("role_arn", addon) => iam::pod_role(input, addon)?.into(),
-            ("web_identity", "") => input.facts.web_identity.into(),
+            ("web_identity", "") => features.web_identity.into(),
             ("web_identity", "file") => iam::token_file().into(),
             ("web_identity", "mount") => iam::token_mount(),
             ("web_identity", "volume") => iam::token_volume(),
@@ -59,7 +60,7 @@ impl Values<'_> {
             ("autoscaler", "version") => versions::autoscaler(input)?.into(),
             ("aws", "partition") => aws::partition(input)?.into(),
             ("aws", "region") => aws::region(input)?.into(),
-            ("cni", "external_snat") => (!input.facts.public_pod_subnets).to_string().into(),
+            ("cni", "external_snat") => (!features.public_pod_subnets).to_string().into(),
             ("cni", "registry") => aws::cni_registry(input)?.into(),
             ("cni", "tags") => aws::eni_tags(input)?.into(),
             ("cni", "zones") => aws::zones(input)?,
@@ -76,10 +77,12 @@ impl Values<'_> {
             ("ebs", "tags") => aws::volume_tags(input)?.into(),
             ("iam", "bindings") => iam::bindings(input),
             ("iam", "map_roles") => iam::map_roles(input)?.into(),
-            ("iam", "system_roles") => iam::system_roles(input, |addon| self.is_enabled(addon)).into(),
-            ("ingress", "all_namespaces") => settings.ingress_namespaces.is_empty().into(),
-            ("ingress", "namespace_list") => join(&ingress::namespaces(input)?, ",").into(),
-            ("ingress", "namespaces") => json!(ingress::namespaces(input)?),
+            ("iam", "system_roles") => {
+                iam::system_roles(input, |addon| !features.web_identity && self.is_enabled(addon)).into()
+            }
+            ("ingress", "all_namespaces") => features.ingress_namespaces.is_empty().into(),
+            ("ingress", "namespace_list") => join(&ingress::namespaces(features)?, ",").into(),
+            ("ingress", "namespaces") => json!(ingress::namespaces(features)?),
             ("ingress", "ping_namespace") => ingress::PING_NAMESPACE.into(),
             ("ingress", "trusted_cidrs") => join(&input.facts.trusted_cidrs, ",").into(),
             ("kubernetes", "version") => versions::kubernetes(input)?.into(),

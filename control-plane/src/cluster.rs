@@ -21,6 +21,7 @@ mod suspicious;
 pub(crate) mod versions;
 mod workers;
 
+pub(crate) use self::addons::AddonFacts;
 pub use check::Problem;
 pub(crate) use check::is_domain;
 pub use components::{Components, OidcProvider, PodSecurity};
@@ -260,6 +261,10 @@ pub struct Cluster {
     /// Load balancer that forwards HTTP requests to the cluster's Ingresses. Requires `node_groups`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub load_balancer: Option<LoadBalancer>,
+    /// Namespaces whose Ingresses Traefik serves, and whose Secrets it can therefore read. They must exist, and
+    /// `kube-system` is not allowed. Defaults to all namespaces.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub ingress_namespaces: Vec<String>,
     /// Whether service accounts can assume IAM roles through a public OIDC issuer (IRSA).
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub workload_identity: bool,

@@ -81,8 +81,8 @@ pub(super) fn token_volume() -> Value {
 }
 
 /// The roles that Pods in `kube-system` may assume through kube2iam, as a JSON list.
-pub(super) fn system_roles(input: &Input, is_enabled: impl Fn(&str) -> bool) -> String {
-    let addons = input.facts.addon_role_arns.iter().filter(|(addon, _)| !input.facts.web_identity && is_enabled(addon));
+pub(super) fn system_roles(input: &Input, uses_kube2iam: impl Fn(&str) -> bool) -> String {
+    let addons = input.facts.addon_role_arns.iter().filter(|(addon, _)| uses_kube2iam(addon));
     let extra = input.settings.pod_iam_roles.get("kube-system").into_iter().flatten();
     json!(addons.map(|(_, arn)| arn).chain(extra).collect::<BTreeSet<_>>()).to_string()
 }

@@ -1,6 +1,7 @@
 //! Reads the facts file of `template` and `addons`.
 
 use super::config::warn;
+use crate::cluster::AddonFacts;
 use crate::support::input::{self, json};
 use camino::Utf8Path;
 use e2d_terminal::spelling::nearest;
@@ -14,14 +15,23 @@ struct StackFields {
     stack: control_plane_stack::Facts,
 }
 
-pub(super) fn for_addons(path: &Utf8Path) -> Result<addons::Facts, String> {
-    read(path).and_then(json::convert).map_err(|problem| describe(path, &problem))
+pub(super) fn for_addons(path: &Utf8Path) -> Result<AddonFacts, String> {
+    read(path).and_then(addon_facts).map_err(|problem| describe(path, &problem))
 }
 
 pub(super) fn for_stack(path: &Utf8Path) -> Result<control_plane_stack::Facts, String> {
     let StackFields { account_id, stack } =
-        read(path).and_then(json::convert).map_err(|problem| describe(path, &problem))?;
+        read(path).map(Value::Object).and_then(json::convert).map_err(|problem| describe(path, &problem))?;
     Ok(control_plane_stack::Facts { account_id, ..stack })
+}
+
+/// Deserializing through `#[serde(flatten)]` would drop the path of an invalid value from the error.
+fn addon_facts(mut fields: Map<String, Value>) -> Result<AddonFacts, String> {
+    let mut take_flag = |name: &str| {
+        fields.remove(name).map_or(Ok(false), json::convert).map_err(|problem| format!("{name}: {problem}"))
+    };
+    let (public_pod_subnets, web_identity) = (take_flag("public_pod_subnets")?, take_flag("web_identity")?);
+    Ok(AddonFacts { resources: json::convert(fields.into())?, public_pod_subnets, web_identity })
 }
 
 fn describe(path: &Utf8Path, problem: &str) -> String {
@@ -29,11 +39,11 @@ fn describe(path: &Utf8Path, problem: &str) -> String {
 }
 
 /// Refuses a misspelled top-level key, and drops any other unknown one, such as `_comment`, with a warning.
-fn read(path: &Utf8Path) -> Result<Value, String> {
+fn read(path: &Utf8Path) -> Result<Map<String, Value>, String> {
     let Value::Object(mut fields) = json::parse(&input::load(path).map_err(|error| error.to_string())?)? else {
         return Err("expected a JSON object".into());
     };
-    let defaults = json!(addons::Facts::default());
+    let defaults = json!(AddonFacts::default());
     let names = defaults.as_object().into_iter().flat_map(Map::keys);
     let known: Vec<&str> = names.map(String::as_str).chain(["stack"]).collect();
     for key in fields.keys().filter(|key| !known.contains(&key.as_str())) {
@@ -43,5 +53,5 @@ fn read(path: &Utf8Path) -> Result<Value, String> {
         warn(path, &[format!("unknown field `{key}` is ignored")]);
     }
     fields.retain(|key, _| known.contains(&key.as_str()));
-    Ok(fields.into())
+    Ok(fields)
 }

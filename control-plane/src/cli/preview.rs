@@ -89,11 +89,11 @@ pub(super) fn render_stacks(file: &ClusterFile, cluster: &Cluster) -> Result<(Co
 /// Renders the add-ons, with placeholder IDs if the file names an AWS environment.
 pub(super) fn render_addons(file: &ClusterFile, cluster: &Cluster) -> Result<addons::Rendered, addons::Error> {
     let facts = file.names(cluster).map(|names| file.placeholder_addon_facts(cluster, &names, None));
-    let mut input = file.addons(cluster, facts.unwrap_or_default());
+    let mut spec = file.addon_spec(cluster, facts.unwrap_or_default());
     // These are named after the real zones.
-    input.settings.patches.retain(|patch| !patch.object.starts_with("ENIConfig "));
-    input.check_credentials()?;
-    addons::render(&input)
+    spec.input.settings.patches.retain(|patch| !patch.object.starts_with("ENIConfig "));
+    spec.check_credentials()?;
+    spec.render()
 }
 
 fn count_resources(template: &Template) -> BTreeMap<String, usize> {

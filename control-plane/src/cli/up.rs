@@ -144,11 +144,11 @@ impl UpArgs {
         }
         progress::line("==> apply the add-ons");
         let target = &deployed.target;
-        let input = target.file.addons(&target.cluster, discovery::addon_facts(deployed).await?);
-        up::check_addon_credentials(&input)?;
+        let spec = target.file.addon_spec(&target.cluster, discovery::addon_facts(deployed).await?);
+        up::check_addon_credentials(&spec)?;
         let connection = addons::Connection { kubeconfig: Some(kubeconfig), context: Some(target.name.clone()) };
         if !self.confirm.yes {
-            let deletions = Box::pin(up::addon_deletions(&input, connection.clone(), self.plan.timeout)).await?;
+            let deletions = Box::pin(up::addon_deletions(&spec, connection.clone(), self.plan.timeout)).await?;
             if !deletions.is_empty() {
                 progress::line(&deletions.join("\n"));
                 // This thread has to keep renewing the lock.
@@ -157,7 +157,7 @@ impl UpArgs {
             }
         }
         let timeout = (!self.no_wait_addons).then_some(self.plan.timeout);
-        let changes = install(&input, connection, timeout).await.map_err(Reported)?;
+        let changes = install(&spec, connection, timeout).await.map_err(Reported)?;
         // Workers authenticate through one add-on, and become ready through another.
         if let Some(timeout) = timeout {
             Box::pin(up::wait_for_workers(deployed, admin, timeout)).await?;

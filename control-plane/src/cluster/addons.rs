@@ -1,16 +1,37 @@
 //! Maps a cluster file to the input of the `addons` crate.
 
 use super::{Cluster, ClusterFile, HelmChart, PeerDomain, Secret};
-use addons::{Chart, Facts, Input, Peer, Settings};
+use addons::{Chart, Facts, Input, Peer, Settings, Spec};
+use serde::Serialize;
 
 const DEFAULT_NAMESPACES: [&str; 2] = ["frontend", "backend"];
 
+/// What the add-ons need to know about AWS, in the format of the facts file. The flags set [`addons::Features`].
+#[derive(Default, Serialize)]
+pub(crate) struct AddonFacts {
+    #[serde(flatten)]
+    pub(crate) resources: Facts,
+    pub(crate) public_pod_subnets: bool,
+    pub(crate) web_identity: bool,
+}
+
 impl ClusterFile {
-    /// The add-on configuration of one of the clusters.
-    #[must_use]
-    pub fn addons(&self, cluster: &Cluster, mut facts: Facts) -> Input {
+    /// The add-on configuration of one of the clusters, with its features.
+    pub(crate) fn addon_spec(&self, cluster: &Cluster, facts: AddonFacts) -> Spec {
         // Without facts about the roles, as in `addons list`, assume the state that the file asks for.
-        facts.web_identity |= cluster.workload_identity && facts.addon_role_arns.is_empty();
+        let assumes_web_identity = cluster.workload_identity && facts.resources.addon_role_arns.is_empty();
+        let mut spec = Spec::from(self.addons(cluster, facts.resources));
+        spec.features.web_identity = facts.web_identity || assumes_web_identity;
+        spec.features.public_pod_subnets = facts.public_pod_subnets;
+        spec.features.ingress_namespaces.clone_from(&cluster.ingress_namespaces);
+        spec
+    }
+
+    /// The add-on configuration of one of the clusters, without its [`addons::Features`].
+    ///
+    /// To apply [`Cluster::ingress_namespaces`] or web identity, convert the result to a [`Spec`] and set them there.
+    #[must_use]
+    pub fn addons(&self, cluster: &Cluster, facts: Facts) -> Input {
         let name = self.name(cluster).unwrap_or_default();
         let domain = |custom: &Option<String>, name: &str| {
             custom.clone().unwrap_or_else(|| format!("{name}.{}", self.tag_namespace))

@@ -1,6 +1,6 @@
 //! Stand-ins for the IDs that come from AWS, so that a cluster can be rendered and validated offline.
 
-use super::{Cluster, ClusterFile};
+use super::{AddonFacts, Cluster, ClusterFile};
 use control_plane_stack::components::Download;
 use control_plane_stack::{Config, Error, Facts, Features, Image, Issuer, IssuerPhase, Names, Subnet};
 use ipnet::{IpNet, Ipv4Net};
@@ -52,11 +52,11 @@ impl ClusterFile {
         cluster: &Cluster,
         names: &Names,
         account: Option<&str>,
-    ) -> addons::Facts {
+    ) -> AddonFacts {
         let account = account.unwrap_or(ACCOUNT);
         let role = |name: &str| format!("arn:{}:iam::{account}:role/placeholder-{name}", names.partition());
         let roles = ["cluster-autoscaler", "ebs-csi", "node-termination-handler"];
-        addons::Facts {
+        let resources = addons::Facts {
             account_id: Some(account.into()),
             pod_subnets: subnets(&[], 3).map(|(zone, id)| (format!("{}{zone}", names.region), id)).collect(),
             pod_security_groups: vec!["sg-placeholder".into()],
@@ -65,10 +65,10 @@ impl ClusterFile {
             sso_admin_role_arn: self.sso_admin_role_arn.clone(),
             addon_role_arns: roles.map(|name| (name.to_owned(), role(name))).into(),
             termination_queue_url: Some("https://placeholder.invalid".into()),
-            web_identity: cluster.workload_identity,
             cni_registry: self.cni_registry.clone(),
             ..addons::Facts::default()
-        }
+        };
+        AddonFacts { resources, public_pod_subnets: false, web_identity: cluster.workload_identity }
     }
 }
 

@@ -14,7 +14,7 @@ pub(crate) use current::Current;
 pub(crate) use image::{architecture, ec2_name, find as image};
 pub(crate) use network::Network;
 
-use crate::cluster::Cluster;
+use crate::cluster::{AddonFacts, Cluster};
 use crate::code::Code;
 use crate::deploy::deployed::{Deployed, Target};
 use anyhow::Result;
@@ -69,25 +69,24 @@ pub(crate) async fn hosted_zone(target: &Target, vpc: &str, current: Option<&Out
 }
 
 /// Returns the cloud facts that the add-ons of a deployed cluster need.
-pub(crate) async fn addon_facts(Deployed { target, outputs, features, .. }: &Deployed) -> Result<addons::Facts> {
+pub(crate) async fn addon_facts(Deployed { target, outputs, features, .. }: &Deployed) -> Result<AddonFacts> {
     let network = Network::find(target, Some(outputs)).await?;
     let is_public = |zone: &str| network.placement.pod_subnet(zone).is_some_and(|subnet| subnet.public);
     let public_pod_subnets = outputs.controllers.iter().all(|controller| is_public(&controller.zone));
-    Ok(addons::Facts {
+    let resources = addons::Facts {
         cluster: Some(target.name.clone()),
         account_id: Some(target.account.clone()),
         controller_addresses: outputs.controllers.iter().map(|controller| controller.address).collect(),
         pod_subnets: network.placement.pod_subnets,
-        public_pod_subnets,
         pod_security_groups: [vec![outputs.pod_security_group.clone()], network.default_security_groups].concat(),
         trusted_cidrs: [network.vpc_cidrs, network.prefix_list_cidrs].concat(),
         bootstrap_role_arn: Some(outputs.bootstrap_role_arn.clone()),
         admin_role_arn: Some(outputs.admin_role_arn.clone()),
         sso_admin_role_arn: target.file.sso_admin_role_arn.clone(),
         addon_role_arns: outputs.addon_role_arns.clone(),
-        web_identity: features.issuer_phase == Some(IssuerPhase::Active),
         termination_queue_url: Some(outputs.termination_queue_url.clone()),
         cni_registry: target.file.cni_registry.clone(),
         ..addons::Facts::default()
-    })
+    };
+    Ok(AddonFacts { resources, public_pod_subnets, web_identity: features.issuer_phase == Some(IssuerPhase::Active) })
 }

@@ -44,7 +44,7 @@ fn traefik_can_be_limited_to_namespaces_and_still_sees_its_health_route() {
     let project = Project::new().only("traefik");
     assert!(!traefik_flags(&project.render("")).concat().contains("namespaces"));
 
-    let objects = project.with("addons.ingress_namespaces", json!(["shop", "default", "shop"])).render("");
+    let objects = project.with("ingress_namespaces", json!(["shop", "default", "shop"])).render("");
     assert_eq!(find(&objects, "IngressRoute", "traefik-ping")["metadata"]["namespace"], "kube-public");
     for provider in ["kubernetesingress", "kubernetescrd"] {
         let flag = format!("--providers.{provider}.namespaces=default,kube-public,shop");

@@ -205,7 +205,7 @@ fn a_bad_value_names_the_addon_and_object() {
     let patch = |merge| json!([{"object": "IngressClass traefik", "merge": merge}]);
     let (corefile, auth) =
         ("coredns: ConfigMap kube-system/coredns", "iam-authenticator: ConfigMap kube-system/aws-auth");
-    let ingress = "traefik: RoleBinding: addons.ingress_namespaces";
+    let ingress = "traefik: RoleBinding: ingress_namespaces";
     for (path, value, location) in [
         ("coredns_domains", json!([{"sysenv": AWKWARD, "resolver": "10.1.0.10"}]), corefile),
         ("coredns_domains", json!([{"sysenv": "tools", "resolver": "10.1.0.10"}]), corefile),
@@ -216,8 +216,8 @@ fn a_bad_value_names_the_addon_and_object() {
         ("addons.iam_roles.0.name", json!("web"), auth),
         ("addons.iam_roles.0.arn", json!("readers"), auth),
         ("addons.api_host", json!(AWKWARD), "kube-proxy: DaemonSet kube-system/kube-proxy"),
-        ("addons.ingress_namespaces", json!(["kube-system"]), ingress),
-        ("addons.ingress_namespaces", json!(["a,kube-system"]), ingress),
+        ("ingress_namespaces", json!(["kube-system"]), ingress),
+        ("ingress_namespaces", json!(["a,kube-system"]), ingress),
         ("addons.patches", patch(json!({"metadata": 1})), "traefik: IngressClass traefik"),
         ("addons.patches", patch(json!({"metadata": {"labels": []}})), "traefik: IngressClass traefik"),
         ("extra_namespaces", json!(["a/b"]), "namespaces: Namespace a/b"),
@@ -239,6 +239,10 @@ fn a_bad_value_names_the_addon_and_object() {
     project.with("addons.enabled.treafik", false).check("list", 78, &["InvalidClusterFile", "treafik"]);
     project.with("addons.images.traefik", "traefik").check("list", 78, &["InvalidClusterFile", "add-on traefik"]);
     project.with("facts.cluster", "other").check("render", 78, &["AddonConfigInvalid", "other"]);
+    for fact in ["public_pod_subnets", "web_identity", "pod_subnets"] {
+        project.with(&format!("facts.{fact}"), "yes").check("render", 78, &[&format!("facts.json: {fact}: ")]);
+    }
+    project.with("facts.web_identty", true).check("render", 78, &["web_identty", "web_identity"]);
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use super::failure::failure;
 use super::tally::{Pending, Tally};
 use crate::support::progress::{self, Mode, Progress};
-use addons::{Api, Change, Conflicts, Connection, Helm, Input, Observed, Plan, Readiness, Scope};
+use addons::{Api, Change, Conflicts, Connection, Helm, Observed, Plan, Readiness, Scope, Spec};
 use e2d_terminal::exit::Failure;
 use std::cell::RefCell;
 use std::time::Duration;
@@ -19,14 +19,10 @@ pub(super) enum Detail {
 }
 
 /// Applies and prunes, and waits for readiness if there is a `timeout`. Returns the number of changes.
-pub(crate) async fn install(
-    input: &Input,
-    connection: Connection,
-    timeout: Option<Duration>,
-) -> Result<usize, Failure> {
+pub(crate) async fn install(spec: &Spec, connection: Connection, timeout: Option<Duration>) -> Result<usize, Failure> {
     let api = Api::new(connection).await.map_err(failure)?;
     let helm = Helm::new("helm".into(), &api, timeout.unwrap_or(HELM_TIMEOUT));
-    let (observed, plan) = prepare(&api, &helm, input, (Scope::ApplyAndPrune, Conflicts::Fail)).await?;
+    let (observed, plan) = prepare(&api, &helm, spec, (Scope::ApplyAndPrune, Conflicts::Fail)).await?;
     let detail = if progress::mode() == Mode::Verbose { Detail::Objects } else { Detail::Addons };
     execute(&api, &helm, &plan, detail).await?;
     if let Some(timeout) = timeout {
@@ -38,12 +34,12 @@ pub(crate) async fn install(
 pub(super) async fn prepare(
     api: &Api,
     helm: &Helm,
-    input: &Input,
+    spec: &Spec,
     (scope, conflicts): (Scope, Conflicts),
 ) -> Result<(Observed, Plan), Failure> {
     let status = Progress::start();
     status.show("comparing the add-ons with the cluster", &[]);
-    let observed = addons::observe(api, helm, input, scope, conflicts).await.map_err(failure)?;
+    let observed = spec.observe(api, helm, scope, conflicts).await.map_err(failure)?;
     let plan = addons::plan(&observed).map_err(failure)?;
     Ok((observed, plan))
 }

@@ -1,17 +1,17 @@
 //! Reads the cloud facts from a file or from the deployed stack.
 
-use crate::cluster::{Cluster, ClusterFile};
+use crate::cluster::{AddonFacts, Cluster, ClusterFile};
 use crate::deploy::deployed::{Deployed, Target};
 use crate::deploy::discovery;
-use addons::{Code, Error, Facts};
+use addons::{Code, Error};
 use anyhow::Context as _;
 use camino::Utf8Path;
 
-pub(super) fn from_file(path: &Utf8Path) -> Result<Facts, Error> {
+pub(super) fn from_file(path: &Utf8Path) -> Result<AddonFacts, Error> {
     crate::cli::facts::for_addons(path).map_err(|problem| Error::new(Code::AddonConfigInvalid, problem))
 }
 
-pub(super) async fn from_stack(file: &ClusterFile, cluster: &Cluster) -> anyhow::Result<Facts> {
+pub(super) async fn from_stack(file: &ClusterFile, cluster: &Cluster) -> anyhow::Result<AddonFacts> {
     let read = async {
         let target = Target::connect(file.clone(), cluster.clone()).await?;
         discovery::addon_facts(&Deployed::load(&target).await?).await

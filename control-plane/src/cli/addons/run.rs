@@ -7,9 +7,9 @@ use super::{AddonsArgs, Changes, Command, facts, print};
 use crate::cli::boot::select_cluster;
 use crate::cli::config::read_cluster_file;
 use crate::cli::failed;
-use crate::cluster::{Cluster, ClusterFile};
+use crate::cluster::{AddonFacts, Cluster, ClusterFile};
 use crate::support::progress::{self, Mode};
-use addons::{Api, Code, Conflicts, Connection, Error, Facts, Helm, Input, Scope};
+use addons::{Api, Code, Conflicts, Connection, Error, Helm, Scope, Spec};
 use camino::Utf8Path;
 use e2d_terminal::exit::Failure;
 use e2d_terminal::output::note;
@@ -46,9 +46,9 @@ impl AddonsArgs {
             None if matches!(self.command, Command::Render { placeholders: true, .. }) && cluster.addons.aws => {
                 file.placeholder_addon_facts(cluster, &file.names(cluster).map_err(|error| failed(error.into()))?, None)
             }
-            None => Facts::default(),
+            None => AddonFacts::default(),
         };
-        runtime.block_on(run(self.command, file.addons(cluster, facts), connection))
+        runtime.block_on(run(self.command, file.addon_spec(cluster, facts), connection))
     }
 
     /// Reads the selected cluster, or else the one that `local` runs.
@@ -67,9 +67,9 @@ impl AddonsArgs {
     }
 }
 
-async fn run(command: Command, input: Input, connection: Connection) -> Result<(), Failure> {
-    let catalog = addons::catalog(&input.settings).map_err(failure)?;
-    if let Err(problem) = input.check_credentials() {
+async fn run(command: Command, mut spec: Spec, connection: Connection) -> Result<(), Failure> {
+    let catalog = addons::catalog(&spec.input.settings).map_err(failure)?;
+    if let Err(problem) = spec.check_credentials() {
         note(&problem.to_string());
     }
     // Lazy: the offline commands never await it.
@@ -78,18 +78,20 @@ async fn run(command: Command, input: Input, connection: Connection) -> Result<(
     match command {
         Command::List(output) => print::list(&catalog, output.format),
         Command::Render { kubernetes_version, show_secrets, .. } => {
-            let kubernetes_version = kubernetes_version.unwrap_or(input.kubernetes_version);
-            print::manifests(addons::render(&Input { kubernetes_version, ..input }).map_err(failure)?, show_secrets)
+            if let Some(version) = kubernetes_version {
+                spec.input.kubernetes_version = version;
+            }
+            print::manifests(spec.render().map_err(failure)?, show_secrets)
         }
         Command::Plan { changes, output } => {
             let api = connect.await?;
             let helm = Helm::new(changes.helm.clone(), &api, HELM_TIMEOUT);
-            print::plan(&prepare(&api, &helm, &input, changes.mode()).await?.1, output.format)
+            print::plan(&prepare(&api, &helm, &spec, changes.mode()).await?.1, output.format)
         }
         Command::Apply { changes, no_wait, timeout } => {
             let api = connect.await?;
             let helm = Helm::new(changes.helm.clone(), &api, timeout);
-            let (observed, plan) = prepare(&api, &helm, &input, changes.mode()).await?;
+            let (observed, plan) = prepare(&api, &helm, &spec, changes.mode()).await?;
             execute(&api, &helm, &plan, detail).await?;
             print::summary(&plan, "changed")?;
             if !no_wait {
@@ -101,7 +103,7 @@ async fn run(command: Command, input: Input, connection: Connection) -> Result<(
             let api = connect.await?;
             let helm = Helm::new(helm, &api, HELM_TIMEOUT);
             let scope = if delete_data { Scope::PruneData } else { Scope::Prune };
-            let (_, plan) = prepare(&api, &helm, &input, (scope, Conflicts::Fail)).await?;
+            let (_, plan) = prepare(&api, &helm, &spec, (scope, Conflicts::Fail)).await?;
             if !yes && plan.writes() > 0 {
                 print::changes(&plan)?;
                 return Err(failure(Error::new(Code::AddonPruneUnconfirmed, "nothing was deleted")));
@@ -110,7 +112,7 @@ async fn run(command: Command, input: Input, connection: Connection) -> Result<(
             print::summary(&plan, "changed")
         }
         Command::Status(output) => {
-            let states = addons::status(&connect.await?, &input).await.map_err(failure)?;
+            let states = spec.status(&connect.await?).await.map_err(failure)?;
             print::status(&states, output.format)?;
             match states.iter().filter(|state| state.waiting.is_some()).count() {
                 0 => Ok(()),

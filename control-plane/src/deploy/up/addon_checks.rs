@@ -2,7 +2,7 @@
 
 use crate::deploy::deployed::Target;
 use crate::error::Reported;
-use addons::{Action, Api, Conflicts, Connection, Helm, Input, Scope};
+use addons::{Action, Api, Conflicts, Connection, Helm, Scope, Spec};
 use anyhow::Result;
 use e2d_terminal::exit::{Exit, Failure};
 use std::time::Duration;
@@ -10,28 +10,28 @@ use std::time::Duration;
 /// Renders the add-ons with placeholder IDs, so that a bad value is reported before any resource exists.
 pub(crate) fn validate_addons(target: &Target) -> Result<()> {
     let Target { file, cluster, names, account, .. } = target;
-    let mut input = file.addons(cluster, file.placeholder_addon_facts(cluster, names, Some(account)));
+    let mut spec = file.addon_spec(cluster, file.placeholder_addon_facts(cluster, names, Some(account)));
     // A patch may select an object that depends on the real facts, such as one zone's `ENIConfig`.
-    input.settings.patches.clear();
+    spec.input.settings.patches.clear();
     let hint = "set or fix the value in the cluster file; nothing was changed";
     let invalid = |error| report(error, Exit::BadConfiguration, hint);
     // Without credentials, `up` would wait for Pods that never become ready.
-    input.check_credentials().map_err(invalid)?;
-    addons::render(&input).map(drop).map_err(invalid)
+    spec.check_credentials().map_err(invalid)?;
+    spec.render().map(drop).map_err(invalid)
 }
 
 /// Refuses add-ons that would have no AWS credentials in the cluster as it is now, such as before web identity is active.
-pub(crate) fn check_addon_credentials(input: &Input) -> Result<()> {
+pub(crate) fn check_addon_credentials(spec: &Spec) -> Result<()> {
     let hint = "fix `addons.enabled` in the cluster file and run `up` again; no add-on was changed";
-    input.check_credentials().map_err(|error| report(error, Exit::BadConfiguration, hint))
+    spec.check_credentials().map_err(|error| report(error, Exit::BadConfiguration, hint))
 }
 
 /// Describes the objects and Helm releases that applying the add-ons would delete.
-pub(crate) async fn addon_deletions(input: &Input, connection: Connection, timeout: Duration) -> Result<Vec<String>> {
+pub(crate) async fn addon_deletions(spec: &Spec, connection: Connection, timeout: Duration) -> Result<Vec<String>> {
     let failed = |error| report(error, Exit::Failed, "run `control-plane addons plan` for the next step");
     let api = Api::new(connection).await.map_err(failed)?;
     let helm = Helm::new("helm".into(), &api, timeout);
-    let observed = addons::observe(&api, &helm, input, Scope::ApplyAndPrune, Conflicts::Fail).await.map_err(failed)?;
+    let observed = spec.observe(&api, &helm, Scope::ApplyAndPrune, Conflicts::Fail).await.map_err(failed)?;
     let changes = addons::plan(&observed).map_err(failed)?.changes;
     let deletions = changes.iter().filter(|change| matches!(change.action, Action::Delete(_) | Action::Uninstall));
     Ok(deletions.map(ToString::to_string).collect())

@@ -67,7 +67,7 @@ pub(super) fn accounts_have_least_privilege(_: &Project, server: &Server) {
 }
 
 pub(super) fn traefik_reads_only_the_listed_namespaces(project: &Project, server: &Server) {
-    let limited = project.with("addons.ingress_namespaces", json!(["frontend"]));
+    let limited = project.with("ingress_namespaces", json!(["frontend"]));
     let check = |requests: &[&str], expected: bool| {
         for request in requests {
             // The authorizer reads from a cache.

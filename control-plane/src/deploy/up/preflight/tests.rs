@@ -248,7 +248,7 @@ fn the_pod_counts_match_the_default_addons() {
     let cluster = &file.clusters[0];
     let facts = file.placeholder_addon_facts(cluster, &file.names(cluster).unwrap(), None);
     let (mut on_worker, mut on_controller) = (0, 0);
-    for object in addons::render(&file.addons(cluster, facts)).unwrap().objects {
+    for object in file.addon_spec(cluster, facts).render().unwrap().objects {
         let (spec, is_daemon) = (&object.body["spec"], object.id.kind == "DaemonSet");
         if is_daemon || object.id.kind == "Deployment" {
             on_worker += u64::from(is_daemon);
