@@ -14,7 +14,7 @@ use serde_json::json;
 use std::io::ErrorKind;
 use std::net::Ipv4Addr;
 
-/// With `--allow`: the smallest type whose ENIs have addresses for all add-on Pods. A new account has few vCPUs.
+/// The smallest type whose ENIs have addresses for all add-on Pods. Larger ones strain a new account's vCPU quota.
 const INSTANCE_TYPE: &str = "t3.large";
 
 const DEFAULT_VPC: &str = "\
@@ -133,7 +133,7 @@ impl InitArgs {
     }
 }
 
-/// Parses an `--allow` value. A bare address is a network of its own.
+/// Parses an `--allow` value. An address without a prefix length becomes a /32.
 fn network(text: &str) -> Result<Ipv4Net, String> {
     let cidr = text.parse::<Ipv4Addr>().map(Ipv4Net::from).or_else(|_| text.parse::<Ipv4Net>());
     match cidr {

@@ -98,7 +98,7 @@ impl KubeconfigArgs {
             (Some(deployed), secrets)
         } else {
             let secrets = self.secrets.read().await?;
-            // The controllers may not be from `up`, and the caller may have no access to the stack.
+            // The stack is optional: `up` may not have deployed the controllers, or the caller may lack access to it.
             let has_outside_clients = self.server.is_none() && !cluster.api_access_cidrs.is_empty();
             (if has_outside_clients { load(file, cluster).await.ok() } else { None }, secrets)
         };

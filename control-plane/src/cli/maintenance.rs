@@ -116,12 +116,12 @@ impl RollArgs {
         if !controllers.is_empty() && world.controllers.len() == 1 {
             output::note("the API will be unavailable until the only controller has been replaced");
         }
-        // A node group without workers may still have to be released.
+        // Even a node group without workers may have to be moved to its new launch template version.
         let is_held = world.node_groups.iter().any(|node_group| node_group.is_held && scope.has(node_group));
         if has_instances || is_held || record.roll.is_some() || blocker.is_some() {
             if self.dry_run {
                 if !has_instances {
-                    print("no instance is left to replace, but `control-plane roll` has steps to finish\n")?;
+                    print("no instances need replacing, but the roll is not complete; run `control-plane roll`\n")?;
                 }
                 return blocker.map_or(Ok(()), |problem| Err(problem.into()));
             }

@@ -88,7 +88,8 @@ async fn read_record(target: &Target, version: &str, architecture: Architecture)
     let name = parameter(target, version, architecture);
     let Some(text) = target.aws.parameter(&name).await? else { return Ok(Downloads::new()) };
     serde_json::from_str(&text).with_context(|| {
-        let error = Code::ReleaseNotFound.error(format!("parameter {name} is not a record of downloads"));
+        let error =
+            Code::ReleaseNotFound.error(format!("parameter {name} does not hold valid download URLs and checksums"));
         error.hint(format!("delete it with `aws ssm delete-parameter --name {name}`, then run the command again"))
     })
 }
@@ -126,7 +127,8 @@ async fn checksum(aws: &Aws, version: &str, url: &str) -> Result<String> {
         Code::ReleaseNotFound.error(format!("cannot read {url}")).hint(hint).exit(Exit::TryAgain)
     })?;
     let text = text.with_context(|| {
-        let error = Code::ReleaseNotFound.error(format!("kubernetes_version {version} is not published: no {url}"));
+        let error =
+            Code::ReleaseNotFound.error(format!("kubernetes_version {version} is not published: {url} not found"));
         error.hint("choose a version from https://kubernetes.io/releases/").exit(Exit::BadConfiguration)
     })?;
     // A mirror may append the file's name, as `sha256sum` does.
@@ -134,7 +136,7 @@ async fn checksum(aws: &Aws, version: &str, url: &str) -> Result<String> {
     let sum = sum.filter(|sum| sum.len() == 64 && sum.bytes().all(|byte| byte.is_ascii_hexdigit()));
     sum.map(str::to_ascii_lowercase).with_context(|| {
         let error = Code::ReleaseNotFound.error(format!("{url} does not hold a SHA-256 checksum"));
-        error.hint(format!("check {MIRROR_VARIABLE}, and whether a proxy answers in the server's place"))
+        error.hint(format!("check {MIRROR_VARIABLE}, and whether a proxy intercepts the request"))
     })
 }
 

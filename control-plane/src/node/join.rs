@@ -37,7 +37,7 @@ impl Join<'_> {
     pub(crate) async fn run(&self, changes: &mut Vec<Change>) -> Result<()> {
         self.check_machine()?;
         let is_live = self.root == "/" && !self.is_dry_run;
-        // First, so that a worker that cannot join offers a shell.
+        // The SSM agent comes first, so that an operator can log in to a worker that fails to join.
         if self.root == "/" && self.worker.cluster.session_manager {
             self.apply(session_manager::changes().await, changes).await.map_err(failure)?;
         }

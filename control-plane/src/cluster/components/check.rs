@@ -53,7 +53,7 @@ impl Problems {
     fn flags(&mut self, field: &str, map: &FlagMap, check: impl Fn(&str, &[String]) -> Option<String>) {
         for (index, (key, value)) in map.iter().enumerate() {
             let name = flags::name(key);
-            // Kubernetes also accepts `_` for `-`, which would get past the owned names.
+            // Kubernetes also accepts `_` for `-`, which would bypass the check for managed flags.
             let is_name = is_word(name, |c| c.is_ascii_lowercase(), "-") && name == name.to_ascii_lowercase();
             let problem = match flags::items(value) {
                 _ if !is_name => {
@@ -130,7 +130,7 @@ pub(super) fn has_private_key(text: &str) -> bool {
 fn etcd_flag(name: &str, items: &[String]) -> Option<String> {
     let value = items.join(",");
     if value.contains(char::is_whitespace) {
-        return Some("must not contain whitespace, at which e2d splits etcd's flags".into());
+        return Some("must not contain whitespace, which e2d uses to separate etcd flags".into());
     }
     owned::refusal(owned::ETCD_FLAGS, name).or_else(|| {
         let error = e2d_etcd::launch::Extra::parse([format!("{name}={value}")]).err()?;

@@ -22,7 +22,7 @@ pub enum PodSecurity {
 /// Returns the `PodSecurityConfiguration`, which applies wherever a namespace has no Pod Security label.
 pub(crate) fn configuration(cluster: &Cluster) -> Value {
     let enforce = cluster.pod_security.unwrap_or(PodSecurity::Privileged);
-    // Only Pods are refused. The warning tells the author of a Deployment why it will have none.
+    // Enforcement applies only to Pods. The warning tells the author of a Deployment why its Pods will be refused.
     let report = cluster.pod_security.unwrap_or(PodSecurity::Baseline);
     let custom = cluster.pod_security_exempt_namespaces.iter().map(String::as_str);
     // An exemption also overrides a namespace's own labels, so the add-ons get one only where a default needs it.

@@ -197,7 +197,7 @@ impl E2dCli {
         let output = self.run(&["snapshot", "list"], Code::SnapshotFailed, "list the snapshots").await?;
         let entries: Vec<Entry> = parse(&output)?;
         for reason in entries.iter().filter(|entry| entry.manifest.is_none()).flat_map(|entry| &entry.reason) {
-            output::note(&format!("not listed: {reason}"));
+            output::note(&format!("skipping an unreadable snapshot: {reason}"));
         }
         Ok(entries.into_iter().filter_map(Entry::into_snapshot).collect())
     }

@@ -1,6 +1,6 @@
 //! Decides whether `restore` starts a restore or finishes an earlier one. Pure.
 //!
-//! A relative time means another point on every run. A restore is therefore recorded before it is requested, and the
+//! A relative time is a different point on every run. A restore is therefore recorded before it is requested, and the
 //! lineage object shows how far it got.
 
 #[cfg(test)]
@@ -118,7 +118,7 @@ pub(super) fn plan(
         return Err(Refusal::Paused);
     }
     let start = || selector.map(|new| Plan::Start { selector: new.clone(), resolved: None }).ok_or(Refusal::NoPoint);
-    // Other arguments replace an unfinished restore, because its backup may be unusable.
+    // A different restore point replaces an unfinished restore, which may be stuck on an unusable backup.
     let Some(record) = record.filter(|record| selector.is_none_or(|selector| *selector == record.selector)) else {
         return start();
     };

@@ -153,7 +153,8 @@ impl<'a, S: Site> Restore<'a, S> {
             format!("the restore to revision {} was cancelled, or a later epoch has started", record.point.revision);
         Err(refused(
             message,
-            "check the cluster's data first: it may have been restored, and another restore discards all writes since",
+            "check the cluster's data before you retry: the restore may have completed, and repeating it would discard \
+             all later writes",
         ))
     }
 

@@ -38,15 +38,15 @@ pub(crate) struct Admin {
 
 /// Why no probed API server is ready.
 pub(crate) struct NotReady {
-    /// The most that any address did.
+    /// The furthest that the probe of any address got.
     contact: Contact,
     /// Each address with its failure, on one line.
     pub(crate) reason: String,
 }
 
 impl NotReady {
-    /// Returns whether no packet came back: the instance is not up yet, or this machine cannot reach it.
-    pub(crate) fn is_silent(&self) -> bool {
+    /// Returns whether no address was reachable: the instance is not up yet, or the network blocks this machine.
+    pub(crate) fn is_unreachable(&self) -> bool {
         self.contact == Contact::None
     }
 

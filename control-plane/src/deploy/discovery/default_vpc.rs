@@ -36,7 +36,8 @@ pub(super) async fn subnets(
     Ok(ids)
 }
 
-/// Leaves out the zones that lack an instance type, as long as enough remain. If not, the preflight checks name the type.
+/// Leaves out the zones that do not offer a required instance type. If too few zones would remain, keeps them, and the
+/// preflight checks report the type.
 fn choose(subnets: &[Subnet], offerings: &BTreeMap<String, BTreeSet<String>>, cluster: &Cluster) -> Vec<String> {
     let offers = |subnet: &Subnet, name: &String| offerings.get(name).is_some_and(|zones| zones.contains(&subnet.zone));
     let in_all_zones = cluster.node_groups.iter().filter(|group| group.zones.is_empty());

@@ -9,7 +9,7 @@ use control_plane_stack::{LoadBalancer, Scheme, Subnet};
 use e2d_terminal::exit::Exit;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// An Application Load Balancer cannot be created in fewer.
+/// An Application Load Balancer requires subnets in at least this many zones.
 const MIN_ZONES: usize = 2;
 
 /// Returns one subnet per zone, sorted by zone. A load balancer sends no requests to workers in other zones.
@@ -78,9 +78,10 @@ fn listed<'a>(ids: &[String], placement: &'a Placement) -> Result<Vec<&'a Subnet
 
 fn unusable(problem: &str, is_public: bool) -> Coded {
     let hint = if is_public {
-        "provide a public subnet in each of the workers' zones, and in at least two, or set `load_balancer.scheme: internal`"
+        "provide public subnets in at least two zones, including every zone that has workers, or set \
+         `load_balancer.scheme: internal`"
     } else {
-        "list one subnet in each of the workers' zones, and in at least two"
+        "list one subnet per zone for at least two zones, including every zone that has workers"
     };
     Code::SubnetUnusable.error(format!("load_balancer.subnet_ids: {problem}")).hint(hint).exit(Exit::BadConfiguration)
 }

@@ -18,7 +18,7 @@ pub(super) async fn node_groups(target: &Target, world: &World, record: &Record)
     let message = format!("`node_groups` has {in_file:?} in the cluster file, but {deployed:?} in AWS");
     require(in_file == deployed, message, "review `control-plane plan`, then run `control-plane up`")?;
     ensure!(!deployed.is_empty(), NO_NODE_GROUPS);
-    // Both commands change the limits while they run.
+    // `pause` and `roll` change the size limits while they run.
     let has_own_limits = record.pause.is_none() && record.roll.is_none();
     for wanted in &target.cluster.node_groups {
         let Some(node_group) = world.node_groups.iter().find(|one| one.name == wanted.name) else { continue };
@@ -34,7 +34,7 @@ pub(super) async fn node_groups(target: &Target, world: &World, record: &Record)
         require(has_hook, format!("group {name} lacks the lifecycle hook {WORKER_TERMINATION_HOOK}"), REVERT)?;
     }
     let outdated: Vec<String> = world.workers().filter(|one| one.is_outdated).map(|one| one.to_string()).collect();
-    let message = format!("workers from an earlier launch template version: {}", summarize(&outdated));
+    let message = format!("these workers run an outdated launch template version: {}", summarize(&outdated));
     require(outdated.is_empty(), message, "run `control-plane roll`")
 }
 

@@ -100,10 +100,10 @@ pub(crate) fn quorum(world: &World) -> Result<(), Problem> {
     let wait = if NO_QUORUM.contains(&reason.as_str()) {
         "is waiting for the missing members to return, or for EC2 to report their instances as terminated".to_owned()
     } else {
-        format!("is at {reason}: {message}")
+        format!("reports {reason}: {message}")
     };
     let hint = "terminate any controller that will not return, and e2d recovers automatically; for details, run \
-                `e2d status` on the survivor";
+                `e2d status` on that surviving controller";
     Err(Problem::new(Code::QuorumLost, format!("etcd has lost quorum; the recovery on {survivor} {wait}"), hint))
 }
 

@@ -1,4 +1,7 @@
 //! Reads the node groups that a cluster's stack declares, and releases them after an upgrade of the controllers.
+//!
+//! During a minor version upgrade, `up` holds each group on its old launch template version, so that no kubelet is
+//! newer than an API server. Releasing a group moves it to the new version.
 
 use super::world::NodeGroup;
 use crate::deploy::cloudformation::{GROUP, Layer, StackClient};

@@ -140,7 +140,7 @@ impl Problem {
         Self { code, message: message.into(), hint: hint.into(), failure: code, machines: Vec::new() }
     }
 
-    /// Fails if any machine has a problem. The result is the first that is not just a boot, and lists all.
+    /// Fails with the first problem, preferring any other to `ControllerBooting`. `machines` lists all, if several.
     pub(super) fn of_machines(problems: impl IntoIterator<Item = Self>) -> Result<(), Self> {
         let problems: Vec<Self> = problems.into_iter().collect();
         let machines = problems.iter().filter(|_| problems.len() > 1).map(|one| one.message.clone()).collect();

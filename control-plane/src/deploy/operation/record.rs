@@ -117,7 +117,7 @@ impl Record {
         self.roll.as_ref()?.current.as_ref()
     }
 
-    /// Forgets a deleted stack. Other agent groups than its own outlive it, so their sizes are kept for `resume`.
+    /// Forgets a deleted stack. Agent groups outside the stack outlive it, so their sizes are kept for `resume`.
     pub(crate) fn reset(&mut self) {
         let Pause { mut agents, node_groups, .. } = self.pause.take().unwrap_or_default();
         agents.retain(|group, _| !node_groups.contains(group));

@@ -44,7 +44,7 @@ struct IssuerStatus {
     phase: IssuerPhase,
 }
 
-/// Lists the problems of the workers. A booting worker is none, or the cluster would be degraded whenever it scales.
+/// Lists the problems of the workers. Booting workers are ignored, or every scale-out would degrade the cluster.
 pub(super) fn problems(world: &World) -> Vec<Problem> {
     let unreadable = health::targets(world).err();
     let check = |worker: Worker<'_>| {

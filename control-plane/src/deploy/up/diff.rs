@@ -18,7 +18,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use template::{SECURITY_GROUP_RULE, Template};
 
-/// The most added, and the most removed, lines of a change in the text form. Security group rules are all shown.
+/// Limits the added lines, and the removed lines, that are printed for one change. Security group rules are exempt.
 const MAX_LINES: usize = 12;
 
 /// A changed setting. It holds no secret. This is part of the JSON form of `plan`.
@@ -39,7 +39,7 @@ pub(super) struct Roll {
     pub(super) node_groups: BTreeSet<String>,
 }
 
-/// A change before those of different resources are merged.
+/// A change to one resource, before it is merged with equal changes to other resources.
 struct Found {
     change: Change,
     is_named: bool,
@@ -51,7 +51,7 @@ struct Found {
 pub(super) fn changes(old: &Template, new: &Template, scripts: &BTreeMap<String, String>) -> Vec<Change> {
     let mut found = compare([old, new], [&settings::read(old, scripts), &settings::read(new, scripts)]);
     found.extend(unexplained(old, new, &found));
-    // Followers come last, so that they find the change that they follow.
+    // Derived settings come last, so that each can be merged into the change that it is derived from.
     found.sort_by_key(|one| one.follows.is_some());
     let mut merged: Vec<Found> = Vec::new();
     for one in found {

@@ -116,7 +116,7 @@ impl Interfaces<'_> {
         };
         let sources: Vec<&String> = self.rules.iter().filter(admits).map(|rule| &rule.source).collect();
         let cidrs = IpNet::aggregate(&sources.iter().filter_map(|source| source.parse().ok()).collect());
-        // The template does not say whom these admit.
+        // The template does not show which addresses a prefix list or an external security group admits.
         let mut others: Vec<String> = sources.into_iter().filter(|source| source.starts_with("pl-")).cloned().collect();
         others.dedup();
         others.extend(

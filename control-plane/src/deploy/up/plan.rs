@@ -128,8 +128,8 @@ pub(super) fn plan(observed: &Observed) -> Result<Vec<Action>, Coded> {
     Ok(actions)
 }
 
-/// Returns the changes that can be made now, and whether they are all. Those after the issuer's creation need its DNS
-/// name, and so a new survey.
+/// Returns the actions that can be applied now, and whether they complete the plan. The actions after the issuer's
+/// creation need its DNS name, so they are planned again from a new survey.
 pub(super) fn ready(observed: &Observed) -> Result<(Vec<Action>, bool), Coded> {
     let mut actions = plan(observed)?;
     let is_named = observed.issuer.as_ref().is_none_or(|issuer| issuer.host.is_some());

@@ -20,15 +20,15 @@ use std::time::{Duration, Instant};
 
 /// An instance accepts or refuses connections within this many seconds of its launch, unless it is bare metal.
 const NETWORK_UP_SECONDS: i64 = 300;
-/// How long all controllers must have been silent before this machine counts as cut off.
-const MIN_SILENCE: Duration = Duration::from_secs(30);
+/// How long all controllers must have been unreachable before `up` blames this machine's network access.
+const MIN_UNREACHABLE_TIME: Duration = Duration::from_secs(30);
 
 /// The state of a controller whose API server is not ready.
 #[derive(Debug, PartialEq, Eq)]
 enum State {
     /// The group has no instance. Holds the error of the last launch.
     Missing(Option<String>),
-    Silent,
+    Unreachable,
     Booting,
     /// Something responds, but not with success.
     Unready,
@@ -49,7 +49,7 @@ struct Diagnosis<'a> {
 pub(crate) async fn wait_for_api(deployed: &Deployed, admin: &Admin, timeout: Duration) -> Result<IpAddr> {
     let mut poll = Poll::new(Code::ControllerBooting, timeout).at_least(Duration::from_secs(1));
     let (controllers, access) = (&deployed.outputs.controllers, &deployed.target.cluster.api_access_cidrs);
-    let mut silent_since = Some(Instant::now());
+    let mut unreachable_since = Some(Instant::now());
     loop {
         let groups = deployed.groups().await?;
         let diagnoses = controllers.iter().map(|controller| {
@@ -63,11 +63,13 @@ pub(crate) async fn wait_for_api(deployed: &Deployed, admin: &Admin, timeout: Du
             return Ok(address);
         }
         if ready.is_some() || waiting.iter().any(|one| matches!(one.state, State::Booting | State::Unready)) {
-            silent_since = None;
+            unreachable_since = None;
         }
         let hint = waiting.iter().min_by_key(|one| one.is_outdated).map(|one| one.hint(access)).unwrap_or_default();
         let unreachable = |message: String| Code::ApiUnreachable.error(message).hint(&hint).exit(Exit::TryAgain);
-        if silent_since.is_some_and(|since| since.elapsed() >= MIN_SILENCE) && should_answer(deployed, &waiting).await {
+        if unreachable_since.is_some_and(|since| since.elapsed() >= MIN_UNREACHABLE_TIME)
+            && should_answer(deployed, &waiting).await
+        {
             let reasons: Vec<&str> = waiting.iter().map(|one| one.reason.as_str()).collect();
             return Err(unreachable(format!("this machine cannot reach any controller: {}", reasons.join("; "))).into());
         }
@@ -88,7 +90,7 @@ pub(crate) async fn has_mixed_versions(deployed: &Deployed, admin: &Admin) -> Re
 
 /// Returns whether every controller has an instance that is old enough to have its network up.
 async fn should_answer(deployed: &Deployed, waiting: &[Diagnosis<'_>]) -> bool {
-    if waiting.iter().any(|one| one.state != State::Silent) {
+    if waiting.iter().any(|one| one.state != State::Unreachable) {
         return false;
     }
     let ids: Vec<String> = waiting.iter().map(|one| one.instance.clone()).collect();
@@ -108,7 +110,7 @@ async fn diagnose<'a>(
         None => (State::Missing(aws.launch_failure(&controller.group).await?), String::new(), String::new()),
         Some(instance) => match admin.check(controller.address).await {
             Ok(()) => return Ok(None),
-            Err(failure) if failure.is_silent() => (State::Silent, instance.id.clone(), failure.reason),
+            Err(failure) if failure.is_unreachable() => (State::Unreachable, instance.id.clone(), failure.reason),
             Err(failure) if failure.is_refused() => (State::Booting, instance.id.clone(), failure.reason),
             Err(failure) => (State::Unready, instance.id.clone(), failure.reason),
         },
@@ -122,7 +124,7 @@ impl Diagnosis<'_> {
         match &self.state {
             State::Missing(None) => format!("no instance in {zone} yet"),
             State::Missing(Some(cause)) => format!("no instance in {zone} ({cause})"),
-            State::Silent => format!("{instance} in {zone} does not answer yet"),
+            State::Unreachable => format!("{instance} in {zone} does not answer yet"),
             State::Booting => format!("{instance} in {zone} is booting"),
             State::Unready => format!("{instance} in {zone} is not ready ({reason})"),
         }
@@ -133,15 +135,15 @@ impl Diagnosis<'_> {
         let Self { controller, instance, reason, .. } = self;
         let step = match (&self.state, controller.public_address) {
             (State::Missing(_), _) => return scaling_activities(&controller.group),
-            (State::Silent, None) => {
-                "the controllers have only private addresses, so work inside the VPC, or through a VPN whose range is \
-                 in `api_access_cidrs`"
+            (State::Unreachable, None) => {
+                "the controllers have only private addresses, so run `control-plane` inside the VPC, or through a \
+                 VPN whose range is in `api_access_cidrs`"
             }
-            (State::Silent, Some(_)) if access.is_empty() => {
+            (State::Unreachable, Some(_)) if access.is_empty() => {
                 "`api_access_cidrs` is empty, so only the VPC can connect; add the address that \
                  `curl https://checkip.amazonaws.com` prints, and run `up` again"
             }
-            (State::Silent, Some(_)) => {
+            (State::Unreachable, Some(_)) => {
                 "check that `api_access_cidrs` has the address that `curl https://checkip.amazonaws.com` prints, and \
                  run `up` again"
             }
@@ -190,11 +192,11 @@ mod tests {
     }
 
     #[test]
-    fn the_hint_for_a_silent_controller_depends_on_how_it_can_be_reached() {
+    fn the_hint_for_an_unreachable_controller_depends_on_how_it_can_be_reached() {
         let some = &["203.0.113.7/32".parse().unwrap()][..];
         for (is_public, access, expected) in [(false, some, "VPN"), (true, &[], "is empty"), (true, some, "check that")]
         {
-            let (_, hint) = describe(State::Silent, is_public, true, access);
+            let (_, hint) = describe(State::Unreachable, is_public, true, access);
             assert!(hint.contains("api_access_cidrs") && hint.contains(expected), "{hint}");
         }
     }

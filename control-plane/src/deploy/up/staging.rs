@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 pub(super) enum Controllers {
     /// The stack does not exist yet.
     Absent,
-    /// None runs or is about to launch.
+    /// No controller is running or about to launch.
     Stopped,
     Current,
     Outdated,

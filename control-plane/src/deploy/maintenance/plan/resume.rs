@@ -1,4 +1,5 @@
-//! Plans a resume: controllers first, then the agents, of which it awaits those in the stack. Also cancels an unfinished pause.
+//! Plans a resume: starts the controllers, restores the agent groups' sizes, and waits for the workers of the node
+//! groups. Also cancels an unfinished pause.
 
 use super::{agents, capacity, etcd};
 use crate::code::Code;

@@ -4,8 +4,9 @@
 //! The cluster autoscaler, Spot interruptions and `up` change the group at any time. Therefore no step waits for a
 //! particular new instance, and the worker to terminate is chosen again from every observation.
 //!
-//! Auto Scaling launches in the zone with the fewest instances, but a volume needs a worker in its own zone. Until one
-//! is launched there, each surge starts another. They end in reverse order, and each takes one worker out again.
+//! Auto Scaling launches in the zone with the fewest instances, but a volume needs a worker in its own zone. If the new
+//! worker is in another zone, a nested surge adds one more, until a worker is launched in the volume's zone. The surges
+//! end in reverse order, and each terminates one worker.
 
 use super::capacity;
 use crate::code::Code;
@@ -53,7 +54,7 @@ impl Replacing<'_> {
             if !surge.is_terminated && self.applied.contains(&Action::Terminate(id.clone())) {
                 return Ok(Next::Save(Surge { is_terminated: true, ..surge.clone() }));
             }
-            // If the worker has left and the group has not shrunk, as after a Spot interruption, another has to go.
+            // If the worker is gone but the group has not shrunk, as after a Spot interruption, choose another.
             let has_left = self.instance(id).is_none_or(GroupInstance::is_terminating);
             if surge.is_terminated || (has_left && desired <= surge.desired) {
                 return self.clean_up(surge, id);
@@ -139,7 +140,8 @@ impl Replacing<'_> {
     }
 
     /// Chooses the worker whose loss costs least: a failed one, then a cordoned one, then one in the zone with the most
-    /// workers, so that Auto Scaling need not rebalance. If none is left to replace, the group still has one too many.
+    /// workers, so that Auto Scaling need not rebalance. If none is outdated, chooses an up-to-date one, because the
+    /// group must still shrink.
     fn choose<'a>(&self, surge: &Surge, workers: &'a [Worker<'a>]) -> Option<&'a Worker<'a>> {
         workers.iter().filter(|worker| !(surge.is_abandoned && is_due(worker, self.forced))).min_by_key(|worker| {
             (
@@ -185,7 +187,7 @@ impl Replacing<'_> {
         }
     }
 
-    /// Undoes the raised maximum, and the cordon of a worker that stays after all. Then returns to the outer surge.
+    /// Restores the maximum size, uncordons drained workers that are staying, and resumes the outer surge.
     fn end(&self, surge: &Surge) -> Next {
         let workers = self.world.workers_of(self.node_group);
         let staying = workers.iter().filter(|worker| !is_due(worker, self.forced)).filter_map(|worker| worker.node);
@@ -231,7 +233,7 @@ fn is_last_for_volumes(worker: &Worker<'_>, surge: &Surge, workers: &[Worker<'_>
 fn stranded(worker: &Worker<'_>) -> Problem {
     let zone = worker.zone().map_or("its zone", String::as_str);
     let message =
-        format!("cannot replace {worker}: it has volumes in {zone}, where the group launches no other worker");
+        format!("cannot replace {worker}: its volumes are in {zone}, and Auto Scaling launched no replacement there");
     let hint = format!(
         "check that the node group's `zones` include {zone} and that EC2 has capacity there, then run `control-plane \
          roll` again; to stop those Pods instead, `kubectl drain` the Node first"

@@ -29,7 +29,7 @@ pub(super) fn next(
     for node_group in selected() {
         let launches = world.group_of(node_group)?.template_version.as_ref();
         if applied.contains(&Action::ReleaseNodeGroups) && launches != Some(&node_group.template_version) {
-            let message = format!("waiting for Auto Scaling to list the new version of group {}", node_group.group);
+            let message = format!("waiting for group {} to use its new launch template version", node_group.group);
             return Err(Problem::new(Code::StackInProgress, message, "run `control-plane roll` again"));
         }
     }

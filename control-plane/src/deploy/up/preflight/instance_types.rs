@@ -14,7 +14,7 @@ const CONTROLLER_TIGHT_MIB: u32 = 3584;
 /// The default add-ons' Pods that need an address and may all be scheduled on the first Ready controller.
 pub(super) const CONTROLLER_PODS: u32 = 15;
 
-/// The operating system, the kubelet's reservation and the add-ons' requests leave almost nothing of this.
+/// The operating system, the kubelet's reservation and the add-ons' requests take almost this much memory.
 const WORKER_TOO_SMALL_MIB: u32 = 1024;
 /// The Pods of the default add-ons that run on every worker.
 pub(super) const WORKER_PODS: u32 = 6;
@@ -49,12 +49,13 @@ fn controller_size(name: &str, size: &InstanceType, is_new: bool) -> Option<Find
     let is_too_small = vcpus < CONTROLLER_MIN_VCPUS || memory < CONTROLLER_MIN_MIB;
     let problem = if is_too_small {
         format!(
-            "has {vcpus} vCPUs and {memory} MiB, and a controller needs {CONTROLLER_MIN_VCPUS} and {CONTROLLER_MIN_MIB} MiB"
+            "has {vcpus} vCPUs and {memory} MiB, but a controller needs at least {CONTROLLER_MIN_VCPUS} vCPUs and \
+             {CONTROLLER_MIN_MIB} MiB"
         )
     } else if memory < CONTROLLER_TIGHT_MIB {
         format!("has {memory} MiB, of which 1024 are reserved for the control plane, so the add-ons may not fit")
     } else if addresses < CONTROLLER_PODS {
-        format!("has addresses for {addresses} Pods, and the add-ons may put {CONTROLLER_PODS} on one controller")
+        format!("has IP addresses for {addresses} Pods, but the add-ons may run {CONTROLLER_PODS} on one controller")
     } else {
         return None;
     };
@@ -83,11 +84,12 @@ fn worker_type(world: &World, group: &Fleet, name: &str) -> Option<Finding> {
     }
     let (pods, hint) = (pod_addresses(size) + HOST_NETWORK_PODS, "use t3.medium or larger");
     if size.memory_mib <= WORKER_TOO_SMALL_MIB {
-        let problem = format!("has {} MiB, which the system and the add-ons use up", size.memory_mib);
+        let problem = format!("has {} MiB of memory, too little to run workloads besides the add-ons", size.memory_mib);
         return Some(finding(Code::InstanceTypeTooSmall, problem, hint));
     }
     (pods < WORKER_TIGHT_PODS).then(|| {
-        let problem = format!("has ENIs for {pods} Pods, and the add-ons run {WORKER_PODS} on every worker");
+        let problem =
+            format!("is limited to {pods} Pods by its ENIs, and the add-ons alone run {WORKER_PODS} on every worker");
         finding(Code::InstanceTypeTooSmall, problem, hint).fatal_if(is_new && pods <= WORKER_PODS)
     })
 }

@@ -45,7 +45,8 @@ fn dns_servers(world: &World) -> Option<Finding> {
             "hosted_zone_id: workers find the API through a private zone, but the VPC's DHCP options name DNS server {}",
             others.join(", ")
         );
-        let hint = "forward the API's name from there to the VPC's resolver, or set a public zone";
+        let hint = "configure that server to forward queries for the API's name to the VPC resolver, or set \
+                    `hosted_zone_id` to a public zone";
         Finding::warning(Code::HostedZoneUnusable, message, hint)
     })
 }
@@ -86,7 +87,7 @@ fn api_access(world: &World) -> Option<Finding> {
 struct Demand {
     field: &'static str,
     min: u32,
-    /// With the one full ENI that the VPC CNI keeps on each node.
+    /// The typical demand, which includes the warm ENI that the VPC CNI keeps on each node.
     usual: u32,
 }
 

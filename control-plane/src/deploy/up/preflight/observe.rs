@@ -70,7 +70,7 @@ pub(super) async fn observe(
         has_peers: !config.peered_cidrs.is_empty() || !facts.prefix_lists.is_empty(),
         usage: BTreeMap::new(),
     };
-    // Otherwise the cluster cannot come to need more than it has.
+    // Only a new controller type or a node group can increase the cluster's use of a quota.
     if world.has_new_controller_type() || !world.node_groups.is_empty() {
         world.usage = Box::pin(usage(target, &world, &groups)).await;
     }

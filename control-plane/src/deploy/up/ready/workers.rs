@@ -82,7 +82,8 @@ async fn describe_waits(
                 Wait::Launch(count) => {
                     let cause = deployed.target.aws.launch_failure(&group.name).await?;
                     let cause = cause.map(|cause| format!(" ({cause})")).unwrap_or_default();
-                    (format!("node group {name} is {count} below its minimum{cause}"), scaling_activities(&group.name))
+                    let status = format!("node group {name} needs {count} more instances to reach `min_size`{cause}");
+                    (status, scaling_activities(&group.name))
                 }
                 Wait::Join(id) => (
                     format!("{id} of node group {name} is booting"),
