@@ -75,7 +75,7 @@ pub(super) fn resources(controller: &Controller, root: &Utf8Path, step: Step) ->
             if root == "/" {
                 resources.push(Resource::Hostname);
                 resources.extend(RESOLVERS.map(Resource::Resolver));
-                // The SSM agent precedes the components, so that an operator can log in to a controller that is stuck booting.
+                // Before the components, so that an operator can log in to a controller that is stuck booting.
                 resources.extend(controller.cluster.session_manager.then_some(Resource::SessionManager));
             }
         }
