@@ -159,8 +159,22 @@ fn merge(existing: &str, new: &str) -> Result<Zeroizing<String>> {
 }
 
 #[cfg(test)]
-mod tests {
+pub(super) mod tests {
     use super::*;
+    use control_plane_stack::Controller;
+
+    /// Returns a controller in zone `a` at 10.0.0.1. A public one also has the Elastic IP 203.0.113.1.
+    pub(in crate::deploy) fn controller(is_public: bool) -> Controller {
+        Controller {
+            zone: "a".into(),
+            subnet_id: String::new(),
+            group: String::new(),
+            network_interface_id: String::new(),
+            launch_template_id: String::new(),
+            address: [10, 0, 0, 1].into(),
+            public_address: is_public.then(|| [203, 0, 113, 1].into()),
+        }
+    }
 
     fn kubeconfig(cluster: &str, token: &str) -> String {
         format!(
@@ -184,15 +198,6 @@ mod tests {
         let mut file = ClusterFile::local(443);
         file.clusters[0].api_access_cidrs = vec!["192.0.2.0/24".parse().unwrap()];
         let (private, public) = ("10.0.0.1:443", "203.0.113.1:443");
-        let controller = control_plane_stack::Controller {
-            zone: "a".into(),
-            subnet_id: String::new(),
-            group: String::new(),
-            network_interface_id: String::new(),
-            launch_template_id: String::new(),
-            address: [10, 0, 0, 1].into(),
-            public_address: Some([203, 0, 113, 1].into()),
-        };
         // An address resolves to itself and an empty name to nothing, both without a DNS query.
         for (name, reached, is_replaced) in [
             ("10.0.0.1", Some(private), false),
@@ -200,7 +205,7 @@ mod tests {
             ("10.0.0.1", Some(public), true),
             ("", None, true),
         ] {
-            let controllers = vec![controller.clone()];
+            let controllers = vec![controller(true)];
             let outputs = Outputs { endpoint: name.into(), api_port: 443, controllers, ..Outputs::default() };
             let (file, cluster) = (&file, &file.clusters[0]);
             let mut endpoint = Endpoint { file, cluster, name: "a", server: "name".into(), tls_server_name: None };

@@ -176,7 +176,7 @@ pub(crate) fn booted_workers(world: &World) -> impl Iterator<Item = Worker<'_>> 
     world.workers().filter(|worker| world.nodes.is_ok() && !world.booting_workers.contains(&worker.instance.id))
 }
 
-pub(super) fn activities(group: &str) -> String {
+pub(crate) fn activities(group: &str) -> String {
     Code::ControllerMissing.step().replace("GROUP", group)
 }
 

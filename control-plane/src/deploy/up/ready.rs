@@ -6,6 +6,7 @@ pub(crate) use workers::wait_for_workers;
 
 use crate::code::Code;
 use crate::deploy::deployed::{Admin, Deployed};
+use crate::deploy::maintenance::health;
 use crate::deploy::poll::Poll;
 use anyhow::Result;
 use control_plane_aws::{Aws, Group};
@@ -134,7 +135,7 @@ impl Diagnosis<'_> {
     fn hint(&self, access: &[IpNet]) -> String {
         let Self { controller, instance, reason, .. } = self;
         let step = match (&self.state, controller.public_address) {
-            (State::Missing(_), _) => return scaling_activities(&controller.group),
+            (State::Missing(_), _) => return health::activities(&controller.group),
             (State::Unreachable, None) => {
                 "the controllers have only private addresses, so run `control-plane` inside the VPC, or through a \
                  VPN whose range is in `api_access_cidrs`"
@@ -160,25 +161,14 @@ impl Diagnosis<'_> {
     }
 }
 
-fn scaling_activities(group: &str) -> String {
-    format!("see `aws autoscaling describe-scaling-activities --auto-scaling-group-name {group}`")
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::deploy::kubeconfig::tests::controller;
 
     /// Returns the status and the hint.
     fn describe(state: State, is_public: bool, is_outdated: bool, access: &[IpNet]) -> (String, String) {
-        let controller = &Controller {
-            zone: "a".into(),
-            subnet_id: String::new(),
-            group: String::new(),
-            network_interface_id: String::new(),
-            launch_template_id: String::new(),
-            address: [10, 0, 0, 1].into(),
-            public_address: is_public.then(|| [203, 0, 113, 1].into()),
-        };
+        let controller = &controller(is_public);
         let diagnosis = Diagnosis { controller, state, instance: "i-1".into(), reason: "os error".into(), is_outdated };
         (diagnosis.status(), diagnosis.hint(access))
     }

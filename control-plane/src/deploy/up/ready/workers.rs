@@ -1,8 +1,8 @@
 //! Waits until the node groups' instances are Ready Nodes, and the load balancer has a healthy target.
 
-use super::scaling_activities;
 use crate::code::Code;
 use crate::deploy::deployed::{Admin, Deployed, Target};
+use crate::deploy::maintenance::health::activities;
 use crate::deploy::poll::Poll;
 use anyhow::Result;
 use control_plane_aws::{Group, GroupInstance};
@@ -74,7 +74,7 @@ async fn describe_waits(
     let mut pending = Vec::new();
     for (name, outputs) in &deployed.features.node_groups {
         let Some(group) = groups.iter().find(|group| group.name == outputs.group) else {
-            pending.push((format!("Auto Scaling does not list node group {name}"), scaling_activities(&outputs.group)));
+            pending.push((format!("Auto Scaling does not list node group {name}"), activities(&outputs.group)));
             continue;
         };
         for wait in waits(group, outputs, nodes) {
@@ -83,7 +83,7 @@ async fn describe_waits(
                     let cause = deployed.target.aws.launch_failure(&group.name).await?;
                     let cause = cause.map(|cause| format!(" ({cause})")).unwrap_or_default();
                     let status = format!("node group {name} needs {count} more instances to reach `min_size`{cause}");
-                    (status, scaling_activities(&group.name))
+                    (status, activities(&group.name))
                 }
                 Wait::Join(id) => (
                     format!("{id} of node group {name} is booting"),
