@@ -1,4 +1,8 @@
 //! The public Rust API of release 6294357. This list was generated from that commit and never changes.
+//!
+//! If callers could build a struct with a literal, its pattern has no `..`, so adding a field fails to compile.
+//! Three such types keep the `..`, because they have gained fields and come from a constructor or a parser:
+//! `control_plane::cluster::Cluster`, `e2d_core::observe::World` and `e2d_etcd::child::Exit`.
 
 /// Modules, types, functions, constants and enum variants.
 #[rustfmt::skip]
@@ -585,16 +589,16 @@ pub fn members() {
     }
     {
         use addons::Change as T;
-        _ = |T { addon, object, action, .. }| ();
+        _ = |T { addon, object, action }| ();
     }
     {
         use addons::Chart as T;
         _ = T::id;
-        _ = |T { name, namespace, repo, version, values, skip_crds, .. }| ();
+        _ = |T { name, namespace, repo, version, values, skip_crds }| ();
     }
     {
         use addons::Connection as T;
-        _ = |T { kubeconfig, context, .. }| ();
+        _ = |T { kubeconfig, context }| ();
     }
     {
         use addons::Error as T;
@@ -604,11 +608,11 @@ pub fn members() {
         use addons::Facts as T;
         _ = |T { cluster, account_id, controller_addresses, pod_subnets, pod_security_groups, trusted_cidrs,
             bootstrap_role_arn, admin_role_arn, sso_admin_role_arn, addon_role_arns, termination_queue_url,
-            cni_registry, stack, .. }| ();
+            cni_registry, stack }| ();
     }
     {
         use addons::FieldChange as T;
-        _ = |T { path, before, after, .. }| ();
+        _ = |T { path, before, after }| ();
     }
     {
         use addons::Helm as T;
@@ -616,22 +620,22 @@ pub fn members() {
     }
     {
         use addons::IamRole as T;
-        _ = |T { name, arn, cluster_role, namespaces, .. }| ();
+        _ = |T { name, arn, cluster_role, namespaces }| ();
     }
     {
         use addons::Id as T;
-        _ = |T { group, kind, namespace, name, .. }| ();
+        _ = |T { group, kind, namespace, name }| ();
     }
     {
         use addons::Input as T;
         _ = |T { cluster, kubernetes_version, domain, dns_address, peers, api_host, api_port, region,
             tag_namespace, tag_separator, tags, namespaces, secrets, charts, termination_webhook_url,
-            termination_webhook_template, settings, facts, .. }| ();
+            termination_webhook_template, settings, facts }| ();
     }
     {
         use addons::Object as T;
         _ = T::is_sensitive;
-        _ = |T { addon, id, body, .. }| ();
+        _ = |T { addon, id, body }| ();
     }
     {
         use addons::Observed as T;
@@ -639,11 +643,11 @@ pub fn members() {
     }
     {
         use addons::Patch as T;
-        _ = |T { object, merge, .. }| ();
+        _ = |T { object, merge }| ();
     }
     {
         use addons::Peer as T;
-        _ = |T { zone, resolver, .. }| ();
+        _ = |T { zone, resolver }| ();
     }
     {
         use addons::Plan as T;
@@ -652,31 +656,31 @@ pub fn members() {
     }
     {
         use addons::Readiness as T;
-        _ = |T { addon, object, waiting, .. }| ();
+        _ = |T { addon, object, waiting }| ();
     }
     {
         use addons::Rendered as T;
         _ = T::to_yaml;
-        _ = |T { objects, charts, .. }| ();
+        _ = |T { objects, charts }| ();
     }
     {
         use addons::Secret as T;
-        _ = |T { name, namespace, data, labels, annotations, .. }| ();
+        _ = |T { name, namespace, data, labels, annotations }| ();
     }
     {
         use addons::Settings as T;
         _ = T::is_default;
         _ = |T { enabled, aws, images, image_registry, patches, api_host, dns_upstreams, iam_roles, pod_iam_roles,
-            cross_cluster_role, ebs_snapshots, datadog_site, .. }| ();
+            cross_cluster_role, ebs_snapshots, datadog_site }| ();
     }
     {
         use control_plane::boot::Boot as T;
         _ = (T::plan, T::apply, T::preview, T::run);
-        _ = |T { controller, root, owners, .. }| ();
+        _ = |T { controller, root, owners }| ();
     }
     {
         use control_plane::boot::BootError as T;
-        _ = |T { step, source, .. }| ();
+        _ = |T { step, source }| ();
     }
     {
         use control_plane::boot::Cause as T;
@@ -689,7 +693,7 @@ pub fn members() {
     {
         use control_plane::cli::Cli as T;
         _ = T::carry_out;
-        _ = |T { verb, .. }| ();
+        _ = |T { verb }| ();
     }
     {
         use control_plane::cluster::Cluster as T;
@@ -709,27 +713,27 @@ pub fn members() {
         _ = |T { clusters, namespace, purpose, phase, region, sysenv, public_base_domain, tag_namespace,
             tag_separator, team, vpc_id, subnet_ids, pod_subnet_ids, peered_cidrs, hosted_zone_id,
             sso_admin_role_arn, cni_registry, key_pair, ssh_users, prompt_color, ami_owner, ami_id,
-            ami_name_prefix, backups_bucket, e2d_snapshot_retention_time, .. }| ();
+            ami_name_prefix, backups_bucket, e2d_snapshot_retention_time }| ();
     }
     {
         use control_plane::cluster::HelmChart as T;
-        _ = |T { chart, namespace, repo, version, values, skip_crd_rendering, .. }| ();
+        _ = |T { chart, namespace, repo, version, values, skip_crd_rendering }| ();
     }
     {
         use control_plane::cluster::PeerDomain as T;
-        _ = |T { sysenv, resolver, domain, .. }| ();
+        _ = |T { sysenv, resolver, domain }| ();
     }
     {
         use control_plane::cluster::Problem as T;
-        _ = |T { cluster, what, .. }| ();
+        _ = |T { cluster, what }| ();
     }
     {
         use control_plane::cluster::Secret as T;
-        _ = |T { name, namespace, string_data, labels, annotations, .. }| ();
+        _ = |T { name, namespace, string_data, labels, annotations }| ();
     }
     {
         use control_plane::cluster::SshUser as T;
-        _ = |T { name, groups, ssh_authorized_keys, .. }| ();
+        _ = |T { name, groups, ssh_authorized_keys }| ();
     }
     {
         use control_plane::code::Code as T;
@@ -737,13 +741,13 @@ pub fn members() {
     }
     {
         use control_plane::controller::AwsResources as T;
-        _ = |T { backup_kms_key, auto_scaling_groups, route_targets, .. }| ();
+        _ = |T { backup_kms_key, auto_scaling_groups, route_targets }| ();
     }
     {
         use control_plane::controller::Controller as T;
         _ = (T::leaves, T::services, T::files, T::own_api, T::secret_files, T::resolver_files, T::problems);
         _ = |T { name, cluster, domain, tag_namespace, endpoint, machine, controllers, secrets, backups,
-            retention_days, aws, root, .. }| ();
+            retention_days, aws, root }| ();
     }
     {
         use control_plane::controller::MissingSecret as T;
@@ -755,12 +759,12 @@ pub fn members() {
     }
     {
         use control_plane::machine::Instance as T;
-        _ = |T { id, kind, .. }| ();
+        _ = |T { id, kind }| ();
     }
     {
         use control_plane::machine::Machine as T;
         _ = T::of;
-        _ = |T { node, address, zone, region, instance, labels, .. }| ();
+        _ = |T { node, address, zone, region, instance, labels }| ();
     }
     {
         use control_plane::registration::Registrar as T;
@@ -777,7 +781,7 @@ pub fn members() {
     {
         use control_plane::service::Service as T;
         _ = (T::variables, T::told, T::arguments_file);
-        _ = |T { name, binary, program, arguments, environment, configuration, ready, .. }| ();
+        _ = |T { name, binary, program, arguments, environment, configuration, ready }| ();
     }
     {
         use control_plane::systemd::UnitError as T;
@@ -785,16 +789,16 @@ pub fn members() {
     }
     {
         use control_plane::tree::File as T;
-        _ = |T { path, text, private, .. }| ();
+        _ = |T { path, text, private }| ();
     }
     {
         use control_plane::local::place::ControllerPicture as T;
-        _ = |T { number, address, trouble, has_rights, programs, .. }| ();
+        _ = |T { number, address, trouble, has_rights, programs }| ();
     }
     {
         use control_plane::local::place::Picture as T;
         _ = (T::programs, T::is_ready);
-        _ = |T { controllers, .. }| ();
+        _ = |T { controllers }| ();
     }
     {
         use control_plane::local::place::Place as T;
@@ -803,11 +807,11 @@ pub fn members() {
     }
     {
         use control_plane::local::place::ProgramPicture as T;
-        _ = |T { name, pid, is_ready, restarts, .. }| ();
+        _ = |T { name, pid, is_ready, restarts }| ();
     }
     {
         use control_plane::local::place::Setting as T;
-        _ = |T { controllers, port, programs, file, .. }| ();
+        _ = |T { controllers, port, programs, file }| ();
     }
     {
         use control_plane_aws::Aws as T;
@@ -826,41 +830,41 @@ pub fn members() {
     {
         use control_plane_aws::AwsError as T;
         _ = (T::is, T::is_transient);
-        _ = |T { kind, action, code, message, .. }| ();
+        _ = |T { kind, action, code, message }| ();
     }
     {
         use control_plane_aws::Caller as T;
-        _ = |T { account, arn, .. }| ();
+        _ = |T { account, arn }| ();
     }
     {
         use control_plane_aws::Group as T;
         _ = (T::active, T::is_outdated);
-        _ = |T { name, size, template_version, suspended, instances, .. }| ();
+        _ = |T { name, size, template_version, suspended, instances }| ();
     }
     {
         use control_plane_aws::GroupInstance as T;
-        _ = |T { id, lifecycle, template_version, protected, .. }| ();
+        _ = |T { id, lifecycle, template_version, protected }| ();
     }
     {
         use control_plane_aws::GroupMember as T;
-        _ = |T { id, description, instance, is_available, .. }| ();
+        _ = |T { id, description, instance, is_available }| ();
     }
     {
         use control_plane_aws::Identity as T;
         _ = T::ask;
-        _ = |T { instance_id, instance_type, availability_zone, region, private_ip, tags, .. }| ();
+        _ = |T { instance_id, instance_type, availability_zone, region, private_ip, tags }| ();
     }
     {
         use control_plane_aws::Image as T;
-        _ = |T { id, name, created, root_device, .. }| ();
+        _ = |T { id, name, created, root_device }| ();
     }
     {
         use control_plane_aws::Interface as T;
-        _ = |T { id, available, instance, source_dest_check, .. }| ();
+        _ = |T { id, available, instance, source_dest_check }| ();
     }
     {
         use control_plane_aws::Launch as T;
-        _ = |T { instance, time, instance_type, requires_imds_v2, .. }| ();
+        _ = |T { instance, time, instance_type, requires_imds_v2 }| ();
     }
     {
         use control_plane_aws::Metadata as T;
@@ -872,37 +876,37 @@ pub fn members() {
     }
     {
         use control_plane_aws::ResourceChange as T;
-        _ = |T { action, logical_id, kind, properties, .. }| ();
+        _ = |T { action, logical_id, kind, properties }| ();
     }
     {
         use control_plane_aws::Route as T;
-        _ = |T { interface, is_blackhole, .. }| ();
+        _ = |T { interface, is_blackhole }| ();
     }
     {
         use control_plane_aws::Size as T;
         _ = T::ZERO;
-        _ = |T { min, max, desired, .. }| ();
+        _ = |T { min, max, desired }| ();
     }
     {
         use control_plane_aws::Stack as T;
-        _ = |T { id, name, status, reason, outputs, is_protected, .. }| ();
+        _ = |T { id, name, status, reason, outputs, is_protected }| ();
     }
     {
         use control_plane_aws::StackEvent as T;
         _ = T::is_of_stack;
-        _ = |T { id, resource, reason, .. }| ();
+        _ = |T { id, resource, reason }| ();
     }
     {
         use control_plane_aws::StackResource as T;
-        _ = |T { logical_id, physical_id, kind, status, .. }| ();
+        _ = |T { logical_id, physical_id, kind, status }| ();
     }
     {
         use control_plane_aws::Subnet as T;
-        _ = |T { id, vpc_id, zone, tags, .. }| ();
+        _ = |T { id, vpc_id, zone, tags }| ();
     }
     {
         use control_plane_aws::SubnetRouting as T;
-        _ = |T { id, subnets, is_main, has_default_route, is_public, .. }| ();
+        _ = |T { id, subnets, is_main, has_default_route, is_public }| ();
     }
     {
         use control_plane_aws::TemplateSource as T;
@@ -910,7 +914,7 @@ pub fn members() {
     }
     {
         use control_plane_aws::Vpc as T;
-        _ = |T { id, cidrs, .. }| ();
+        _ = |T { id, cidrs }| ();
     }
     {
         use control_plane_dns::Listener as T;
@@ -935,7 +939,7 @@ pub fn members() {
     }
     {
         use control_plane_services::Instance as T;
-        _ = |T { name, port, is_healthy, .. }| ();
+        _ = |T { name, port, is_healthy }| ();
     }
     {
         use control_plane_services::Pool as T;
@@ -951,7 +955,7 @@ pub fn members() {
     }
     {
         use control_plane_services::Service as T;
-        _ = |T { name, port, check, .. }| ();
+        _ = |T { name, port, check }| ();
     }
     {
         use control_plane_services::Services as T;
@@ -963,11 +967,11 @@ pub fn members() {
         _ = |T { names, cluster_file, kubernetes_version, downloads, endpoint, api_port, service_cidr, dns_address,
             cluster_domain, clusterip_routes, controller_count, instance_type, root_volume_gib, key_pair,
             ssh_users, prompt_color, peered_cidrs, api_access_cidrs, ssh_access_cidrs, agent_name_prefixes,
-            datadog_path, .. }| ();
+            datadog_path }| ();
     }
     {
         use control_plane_stack::Controller as T;
-        _ = |T { zone, subnet_id, group, network_interface_id, launch_template_id, address, public_address, .. }| ();
+        _ = |T { zone, subnet_id, group, network_interface_id, launch_template_id, address, public_address }| ();
     }
     {
         use control_plane_stack::Error as T;
@@ -977,18 +981,18 @@ pub fn members() {
         use control_plane_stack::Facts as T;
         _ = T::check;
         _ = |T { account_id, vpc_id, vpc_cidrs, subnets, current_subnets, default_security_groups, prefix_lists,
-            prefix_list_cidrs, hosted_zone_id, image, package, route_tables, .. }| ();
+            prefix_list_cidrs, hosted_zone_id, image, package, route_tables }| ();
     }
     {
         use control_plane_stack::Image as T;
-        _ = |T { id, root_device, architecture, .. }| ();
+        _ = |T { id, root_device, architecture }| ();
     }
     {
         use control_plane_stack::Names as T;
         _ = (T::stack, T::key_stack, T::backups_stack, T::group, T::partition, T::secrets_path, T::key_alias,
             T::key_alias_arn, T::bucket, T::backup_prefix, T::backup_url, T::artifact_prefix, T::tag, T::tags,
             T::controller_tags, T::agent_tags);
-        _ = |T { environment, cluster, region, tag_prefix, team, purpose, phase, custom_bucket, .. }| ();
+        _ = |T { environment, cluster, region, tag_prefix, team, purpose, phase, custom_bucket }| ();
     }
     {
         use control_plane_stack::Outputs as T;
@@ -997,11 +1001,11 @@ pub fn members() {
             admin_role_arn, controller_role_arn, worker_role_arn, worker_instance_profile_arn,
             controller_security_group, worker_security_group, pod_security_group, advertiser_instance_profile_arn,
             advertiser_security_group, termination_queue_url, backup_url, vpc_id, hosted_zone_id, owns_hosted_zone,
-            image_id, kubernetes_version, api_port, addon_role_arns, controllers, .. }| ();
+            image_id, kubernetes_version, api_port, addon_role_arns, controllers }| ();
     }
     {
         use control_plane_stack::Subnet as T;
-        _ = |T { id, zone, public, .. }| ();
+        _ = |T { id, zone, public }| ();
     }
     {
         use control_plane_stack::Template as T;
@@ -1009,46 +1013,46 @@ pub fn members() {
     }
     {
         use control_plane_stack::components::Download as T;
-        _ = |T { url, sha256, .. }| ();
+        _ = |T { url, sha256 }| ();
     }
     {
         use control_plane_stack::user_data::Host as T;
-        _ = |T { cluster_file, components, ssh_users, prompt_color, .. }| ();
+        _ = |T { cluster_file, components, ssh_users, prompt_color }| ();
     }
     {
         use control_plane_stack::user_data::Peer as T;
-        _ = |T { address, interface, group, route_tables, .. }| ();
+        _ = |T { address, interface, group, route_tables }| ();
     }
     {
         use control_plane_stack::user_data::Resources as T;
-        _ = |T { region, package, secrets_path, backups_url, kms_key_arn, controllers, .. }| ();
+        _ = |T { region, package, secrets_path, backups_url, kms_key_arn, controllers }| ();
     }
     {
         use control_plane_stack::user_data::SshUser as T;
-        _ = |T { name, groups, ssh_authorized_keys, .. }| ();
+        _ = |T { name, groups, ssh_authorized_keys }| ();
     }
     {
         use e2d::admin::Desk as T;
-        _ = |T { picture, orders, home, gossip, revision, .. }| ();
+        _ = |T { picture, orders, home, gossip, revision }| ();
     }
     {
         use e2d::cli::Cli as T;
-        _ = |T { verbose, command, .. }| ();
+        _ = |T { verbose, command }| ();
     }
     {
         use e2d::cli::CompletionsArgs as T;
         _ = T::carry_out;
-        _ = |T { shell, .. }| ();
+        _ = |T { shell }| ();
     }
     {
         use e2d::cli::DefragArgs as T;
         _ = T::carry_out;
-        _ = |T { site, member, .. }| ();
+        _ = |T { site, member }| ();
     }
     {
         use e2d::cli::DoctorArgs as T;
         _ = T::carry_out;
-        _ = |T { output, run, .. }| ();
+        _ = |T { output, run }| ();
     }
     {
         use e2d::cli::DrainArgs as T;
@@ -1057,71 +1061,71 @@ pub fn members() {
     {
         use e2d::cli::EnvArgs as T;
         _ = T::carry_out;
-        _ = |T { site, output, .. }| ();
+        _ = |T { site, output }| ();
     }
     {
         use e2d::cli::GencertsArgs as T;
-        _ = |T { issuer, hosts, client_role, .. }| ();
+        _ = |T { issuer, hosts, client_role }| ();
     }
     {
         use e2d::cli::GenerateArgs as T;
         _ = T::carry_out;
-        _ = |T { verb, .. }| ();
+        _ = |T { verb }| ();
     }
     {
         use e2d::cli::HoldArgs as T;
         _ = T::carry_out;
-        _ = |T { site, reason, span, .. }| ();
+        _ = |T { site, reason, span }| ();
     }
     {
         use e2d::cli::InitArgs as T;
-        _ = |T { ca_cert, ca_key, key_type, .. }| ();
+        _ = |T { ca_cert, ca_key, key_type }| ();
     }
     {
         use e2d::cli::InspectArgs as T;
-        _ = |T { paths, output, .. }| ();
+        _ = |T { paths, output }| ();
     }
     {
         use e2d::cli::IssueArgs as T;
-        _ = |T { name, common_name, organization, hosts, client, issuer, .. }| ();
+        _ = |T { name, common_name, organization, hosts, client, issuer }| ();
     }
     {
         use e2d::cli::IssuerArgs as T;
-        _ = |T { ca_cert, ca_key, output_dir, key_type, .. }| ();
+        _ = |T { ca_cert, ca_key, output_dir, key_type }| ();
     }
     {
         use e2d::cli::MembersArgs as T;
         _ = T::carry_out;
-        _ = |T { site, watch, output, verb, .. }| ();
+        _ = |T { site, watch, output, verb }| ();
     }
     {
         use e2d::cli::PauseArgs as T;
         _ = T::carry_out;
-        _ = |T { site, yes, force, watching, .. }| ();
+        _ = |T { site, yes, force, watching }| ();
     }
     {
         use e2d::cli::PkiArgs as T;
         _ = T::carry_out;
-        _ = |T { verb, .. }| ();
+        _ = |T { verb }| ();
     }
     {
         use e2d::cli::PlanArgs as T;
         _ = T::carry_out;
-        _ = |T { site, output, .. }| ();
+        _ = |T { site, output }| ();
     }
     {
         use e2d::cli::RecoverArgs as T;
         _ = T::carry_out;
-        _ = |T { site, lost, quarantine, yes, watching, .. }| ();
+        _ = |T { site, lost, quarantine, yes, watching }| ();
     }
     {
         use e2d::cli::ReleaseArgs as T;
         _ = T::carry_out;
-        _ = |T { site, .. }| ();
+        _ = |T { site }| ();
     }
     {
         use e2d::cli::RenewArgs as T;
-        _ = |T { paths, .. }| ();
+        _ = |T { paths }| ();
     }
     {
         use e2d::cli::ReportArgs as T;
@@ -1134,24 +1138,24 @@ pub fn members() {
     {
         use e2d::cli::RestoreArgs as T;
         _ = T::carry_out;
-        _ = |T { store, archive, revision, at, target, lost, allow_auth_rollback, dry_run, yes, timeout, output, .. }| ();
+        _ = |T { store, archive, revision, at, target, lost, allow_auth_rollback, dry_run, yes, timeout, output }| ();
     }
     {
         use e2d::cli::RestoreTarget as T;
-        _ = |T { into, cluster, .. }| ();
+        _ = |T { into, cluster }| ();
     }
     {
         use e2d::cli::ResumeArgs as T;
         _ = T::carry_out;
-        _ = |T { site, watching, .. }| ();
+        _ = |T { site, watching }| ();
     }
     {
         use e2d::cli::RotateArgs as T;
-        _ = |T { step, ca_cert, ca_key, key_type, .. }| ();
+        _ = |T { step, ca_cert, ca_key, key_type }| ();
     }
     {
         use e2d::cli::SecretsArgs as T;
-        _ = |T { folder, store, .. }| ();
+        _ = |T { folder, store }| ();
     }
     {
         use e2d::cli::SiteArgs as T;
@@ -1160,17 +1164,17 @@ pub fn members() {
     {
         use e2d::cli::SnapshotArgs as T;
         _ = T::carry_out;
-        _ = |T { store, output, save_file, verb, .. }| ();
+        _ = |T { store, output, save_file, verb }| ();
     }
     {
         use e2d::cli::StatusArgs as T;
         _ = T::carry_out;
-        _ = |T { site, watch, check, output, .. }| ();
+        _ = |T { site, watch, check, output }| ();
     }
     {
         use e2d::cli::StepDownArgs as T;
         _ = T::carry_out;
-        _ = |T { site, .. }| ();
+        _ = |T { site }| ();
     }
     {
         use e2d::cli::StoreArgs as T;
@@ -1179,7 +1183,7 @@ pub fn members() {
     {
         use e2d::cli::TakeOverArgs as T;
         _ = T::carry_out;
-        _ = |T { site, .. }| ();
+        _ = |T { site }| ();
     }
     {
         use e2d::cli::UiArgs as T;
@@ -1191,25 +1195,25 @@ pub fn members() {
     }
     {
         use e2d::cli::VerifyArgs as T;
-        _ = |T { paths, hosts, output, .. }| ();
+        _ = |T { paths, hosts, output }| ();
     }
     {
         use e2d::cli::VersionArgs as T;
         _ = T::carry_out;
-        _ = |T { output, .. }| ();
+        _ = |T { output }| ();
     }
     {
         use e2d::cli::Watching as T;
-        _ = |T { no_wait, timeout, output, .. }| ();
+        _ = |T { no_wait, timeout, output }| ();
     }
     {
         use e2d::cli::WhyArgs as T;
         _ = T::carry_out;
-        _ = |T { site, member, last, cluster, local, output, .. }| ();
+        _ = |T { site, member, last, cluster, local, output }| ();
     }
     {
         use e2d::config::ArchiveKeys as T;
-        _ = |T { files, passphrases, kms, by, encrypts, .. }| ();
+        _ = |T { files, passphrases, kms, by, encrypts }| ();
     }
     {
         use e2d::config::Cluster as T;
@@ -1217,7 +1221,7 @@ pub fn members() {
     }
     {
         use e2d::config::Config as T;
-        _ = |T { site, label, cluster, network, health, etcd, snapshots, log, .. }| ();
+        _ = |T { site, label, cluster, network, health, etcd, snapshots, log }| ();
     }
     {
         use e2d::config::ConfigFile as T;
@@ -1229,16 +1233,16 @@ pub fn members() {
     }
     {
         use e2d::config::Etcd as T;
-        _ = |T { quota_bytes, heartbeat, election, compaction, defrag_gain_bytes, extra, .. }| ();
+        _ = |T { quota_bytes, heartbeat, election, compaction, defrag_gain_bytes, extra }| ();
     }
     {
         use e2d::config::EtcdAuth as T;
         _ = T::is_configured;
-        _ = |T { user, password_files, certificate, .. }| ();
+        _ = |T { user, password_files, certificate }| ();
     }
     {
         use e2d::config::Fault as T;
-        _ = |T { reason, hint, unsupported, .. }| ();
+        _ = |T { reason, hint, unsupported }| ();
     }
     {
         use e2d::config::Given as T;
@@ -1246,24 +1250,24 @@ pub fn members() {
     }
     {
         use e2d::config::GossipKeys as T;
-        _ = |T { seal, open, .. }| ();
+        _ = |T { seal, open }| ();
     }
     {
         use e2d::config::Health as T;
         _ = |T { check_interval, replace_after, recovers, cloud_program, hooks, drain_wait_file, resumes, imports,
-            follows, .. }| ();
+            follows }| ();
     }
     {
         use e2d::config::KeyPair as T;
-        _ = |T { cert, key, .. }| ();
+        _ = |T { cert, key }| ();
     }
     {
         use e2d::config::Keys as T;
-        _ = |T { ca_cert, ca_key, server, peer, gossip, .. }| ();
+        _ = |T { ca_cert, ca_key, server, peer, gossip }| ();
     }
     {
         use e2d::config::Log as T;
-        _ = |T { format, level, .. }| ();
+        _ = |T { format, level }| ();
     }
     {
         use e2d::config::Network as T;
@@ -1276,12 +1280,12 @@ pub fn members() {
     }
     {
         use e2d::config::Reach as T;
-        _ = |T { site, host, client_port, authority, server, .. }| ();
+        _ = |T { site, host, client_port, authority, server }| ();
     }
     {
         use e2d::config::Refused as T;
         _ = T::may_pass;
-        _ = |T { problems, .. }| ();
+        _ = |T { problems }| ();
     }
     {
         use e2d::config::Security as T;
@@ -1291,53 +1295,53 @@ pub fn members() {
         use e2d::config::Site as T;
         _ = T::socket;
         _ = |T { data_dir, data_disk, store, aws, sse, archive_keys, ca_key, keep, etcd_bin_dir, etcd_auth,
-            etcd_versions_dir, .. }| ();
+            etcd_versions_dir }| ();
     }
     {
         use e2d::config::Snapshots as T;
-        _ = |T { interval, drill_interval, delta_interval, delta_bytes, lifecycle, .. }| ();
+        _ = |T { interval, drill_interval, delta_interval, delta_bytes, lifecycle }| ();
     }
     {
         use e2d::config::Warning as T;
-        _ = |T { message, hint, .. }| ();
+        _ = |T { message, hint }| ();
     }
     {
         use e2d::http::ListenError as T;
-        _ = |T { address, source, .. }| ();
+        _ = |T { address, source }| ();
     }
     {
         use e2d::metrics::Covered as T;
-        _ = |T { through, complete_at, .. }| ();
+        _ = |T { through, complete_at }| ();
     }
     {
         use e2d::metrics::Drilled as T;
-        _ = |T { archive, epoch, drill, .. }| ();
+        _ = |T { archive, epoch, drill }| ();
     }
     {
         use e2d::metrics::Metric as T;
-        _ = |T { name, kind, labels, help, .. }| ();
+        _ = |T { name, kind, labels, help }| ();
     }
     {
         use e2d::metrics::Numbers as T;
         _ = |T { started, wanted, acts, verdicts, store_errors, etcd_exits, detection, replacement, verified_at,
             restorable, records_changes, changes, drilled, left_out, sums_equal, sums_different, in_doubt, full_in,
-            defragmentation, not_recorded, gossip, .. }| ();
+            defragmentation, not_recorded, gossip }| ();
     }
     {
         use e2d::metrics::Picture as T;
-        _ = |T { at, status, numbers, verdicts, .. }| ();
+        _ = |T { at, status, numbers, verdicts }| ();
     }
     {
         use e2d::admin::order::Receipt as T;
-        _ = |T { id, name, epoch, revision, keys, plain_bytes, stored_bytes, .. }| ();
+        _ = |T { id, name, epoch, revision, keys, plain_bytes, stored_bytes }| ();
     }
     {
         use e2d::admin::order::Request as T;
-        _ = |T { order, by, answer, .. }| ();
+        _ = |T { order, by, answer }| ();
     }
     {
         use e2d::cli::exit::Complaint as T;
-        _ = |T { error, hint, .. }| ();
+        _ = |T { error, hint }| ();
     }
     {
         use e2d::cli::exit::Exit as T;
@@ -1354,11 +1358,11 @@ pub fn members() {
     {
         use e2d::config::address::Listen as T;
         _ = T::on;
-        _ = |T { ip, port, .. }| ();
+        _ = |T { ip, port }| ();
     }
     {
         use e2d::config::address::Seed as T;
-        _ = |T { host, port, .. }| ();
+        _ = |T { host, port }| ();
     }
     {
         use e2d::config::discovery::Hooks as T;
@@ -1370,7 +1374,7 @@ pub fn members() {
             T::allowed, T::effect, T::secret, T::flags, T::variables, T::is_switch, T::is_list, T::file_line,
             T::long_help);
         _ = |T { name, short, old_names, value_name, shape, places, default, old_default, section, help, detail,
-            allowed, example, effect, secret, .. }| ();
+            allowed, example, effect, secret }| ();
     }
     {
         use e2d::config::key::Default as T;
@@ -1402,7 +1406,7 @@ pub fn members() {
     }
     {
         use e2d_aws::Login as T;
-        _ = |T { endpoint, key, session, .. }| ();
+        _ = |T { endpoint, key, session }| ();
     }
     {
         use e2d_aws::S3Store as T;
@@ -1415,16 +1419,16 @@ pub fn members() {
     {
         use e2d_backup::archive::Archive as T;
         _ = T::name;
-        _ = |T { id, manifest, .. }| ();
+        _ = |T { id, manifest }| ();
     }
     {
         use e2d_backup::archive::ArchiveName as T;
         _ = (T::key, T::folder, T::parse);
-        _ = |T { epoch, revision, nonce, .. }| ();
+        _ = |T { epoch, revision, nonce }| ();
     }
     {
         use e2d_backup::archive::Check as T;
-        _ = |T { format, archive, epoch, nonce, checked_at, by, outcome, drill, .. }| ();
+        _ = |T { format, archive, epoch, nonce, checked_at, by, outcome, drill }| ();
     }
     {
         use e2d_backup::archive::CheckError as T;
@@ -1432,7 +1436,7 @@ pub fn members() {
     }
     {
         use e2d_backup::archive::Compression as T;
-        _ = |T { codec, level, window_log, .. }| ();
+        _ = |T { codec, level, window_log }| ();
     }
     {
         use e2d_backup::archive::DecodeError as T;
@@ -1441,20 +1445,20 @@ pub fn members() {
     {
         use e2d_backup::archive::Drill as T;
         _ = T::fault;
-        _ = |T { ended_at, by, revision, result, .. }| ();
+        _ = |T { ended_at, by, revision, result }| ();
     }
     {
         use e2d_backup::archive::Encoded as T;
-        _ = |T { plain, stored, .. }| ();
+        _ = |T { plain, stored }| ();
     }
     {
         use e2d_backup::archive::Encryption as T;
         _ = T::is_known;
-        _ = |T { scheme, frame_bytes, data_key_id, .. }| ();
+        _ = |T { scheme, frame_bytes, data_key_id }| ();
     }
     {
         use e2d_backup::archive::Extent as T;
-        _ = |T { size_bytes, sha256, .. }| ();
+        _ = |T { size_bytes, sha256 }| ();
     }
     {
         use e2d_backup::archive::FetchError as T;
@@ -1462,27 +1466,27 @@ pub fn members() {
     }
     {
         use e2d_backup::archive::Found as T;
-        _ = |T { revision, compact_revision, keys, raft_index, raft_term, in_use_bytes, auth, .. }| ();
+        _ = |T { revision, compact_revision, keys, raft_index, raft_term, in_use_bytes, auth }| ();
     }
     {
         use e2d_backup::archive::Manifest as T;
         _ = (T::name, T::encode, T::decode);
         _ = |T { format, lineage, epoch, nonce, cluster_id, member_id, node_id, etcd_version, revision, raft_term,
-            raft_index, sealed, created_at, plain, stored, compression, encryption, parent, .. }| ();
+            raft_index, sealed, created_at, plain, stored, compression, encryption, parent }| ();
     }
     {
         use e2d_backup::archive::Statement as T;
         _ = |T { lineage, epoch, nonce, cluster_id, member_id, node_id, etcd_version, revision, raft_term,
-            raft_index, sealed, created_at, .. }| ();
+            raft_index, sealed, created_at }| ();
     }
     {
         use e2d_backup::archive::Took as T;
         _ = T::total_ms;
-        _ = |T { fetch_ms, restore_ms, start_ms, .. }| ();
+        _ = |T { fetch_ms, restore_ms, start_ms }| ();
     }
     {
         use e2d_backup::archive::WrappedKey as T;
-        _ = |T { format, epoch, nonce, data_key_id, master_key_id, resolved_key_id, wrapping, wrapped, .. }| ();
+        _ = |T { format, epoch, nonce, data_key_id, master_key_id, resolved_key_id, wrapping, wrapped }| ();
     }
     {
         use e2d_backup::archive::WriteError as T;
@@ -1494,7 +1498,7 @@ pub fn members() {
     }
     {
         use e2d_backup::bolt::Meta as T;
-        _ = |T { page_size_bytes, pages, transaction, root, freelist, .. }| ();
+        _ = |T { page_size_bytes, pages, transaction, root, freelist }| ();
     }
     {
         use e2d_backup::bolt::Reached as T;
@@ -1503,16 +1507,16 @@ pub fn members() {
     {
         use e2d_backup::catalogue::Contents as T;
         _ = (T::others, T::reaches, T::find);
-        _ = |T { archives, damaged, unreadable, incomplete, left_out, old, foreign, ways, has_only_segments, .. }| ();
+        _ = |T { archives, damaged, unreadable, incomplete, left_out, old, foreign, ways, has_only_segments }| ();
     }
     {
         use e2d_backup::catalogue::Damaged as T;
-        _ = |T { name, archive, reason, .. }| ();
+        _ = |T { name, archive, reason }| ();
     }
     {
         use e2d_backup::catalogue::Listed as T;
         _ = (T::revision, T::stream);
-        _ = |T { archive, verified, drill, unread, .. }| ();
+        _ = |T { archive, verified, drill, unread }| ();
     }
     {
         use e2d_backup::catalogue::Reader as T;
@@ -1520,59 +1524,59 @@ pub fn members() {
     }
     {
         use e2d_backup::catalogue::Unreadable as T;
-        _ = |T { name, lineage, reason, .. }| ();
+        _ = |T { name, lineage, reason }| ();
     }
     {
         use e2d_backup::catalogue::Way as T;
-        _ = |T { from, reaches, written_at, .. }| ();
+        _ = |T { from, reaches, written_at }| ();
     }
     {
         use e2d_backup::choice::Choice as T;
-        _ = |T { chosen, passed_over, .. }| ();
+        _ = |T { chosen, passed_over }| ();
     }
     {
         use e2d_backup::choice::PassedOver as T;
-        _ = |T { name, id, why, .. }| ();
+        _ = |T { name, id, why }| ();
     }
     {
         use e2d_backup::choice::Wanted as T;
-        _ = |T { lineage, epoch, bounds, named, trust, .. }| ();
+        _ = |T { lineage, epoch, bounds, named, trust }| ();
     }
     {
         use e2d_backup::contract::Property as T;
-        _ = |T { name, check, .. }| ();
+        _ = |T { name, check }| ();
     }
     {
         use e2d_backup::database::Alarm as T;
-        _ = |T { member, kind, .. }| ();
+        _ = |T { member, kind }| ();
     }
     {
         use e2d_backup::database::Facts as T;
         _ = |T { revision, compact_revision, keys, changes, raft_index, raft_term, voters, learners,
             storage_version, cluster_version, members, alarms, leases, auth_enabled, auth_revision, size_bytes,
-            in_use_bytes, .. }| ();
+            in_use_bytes }| ();
     }
     {
         use e2d_backup::database::KeyValue as T;
-        _ = |T { key, create_revision, mod_revision, version, value, lease, .. }| ();
+        _ = |T { key, create_revision, mod_revision, version, value, lease }| ();
     }
     {
         use e2d_backup::database::Lease as T;
-        _ = |T { id, ttl_seconds, .. }| ();
+        _ = |T { id, ttl_seconds }| ();
     }
     {
         use e2d_backup::database::Member as T;
-        _ = |T { id, name, peer_urls, client_urls, is_learner, .. }| ();
+        _ = |T { id, name, peer_urls, client_urls, is_learner }| ();
     }
     {
         use e2d_backup::database::Position as T;
         _ = T::is_next_to;
-        _ = |T { revision, change, .. }| ();
+        _ = |T { revision, change }| ();
     }
     {
         use e2d_backup::database::Record as T;
         _ = (T::key, T::lease);
-        _ = |T { position, deletion, value, .. }| ();
+        _ = |T { position, deletion, value }| ();
     }
     {
         use e2d_backup::keys::FileKey as T;
@@ -1592,7 +1596,7 @@ pub fn members() {
     }
     {
         use e2d_backup::keys::Wrapped as T;
-        _ = |T { wrapping, bytes, resolved_key_id, .. }| ();
+        _ = |T { wrapping, bytes, resolved_key_id }| ();
     }
     {
         use e2d_backup::old::OldBackup as T;
@@ -1618,7 +1622,7 @@ pub fn members() {
     }
     {
         use e2d_backup::secrets::Kept as T;
-        _ = |T { secrets, passed_over, .. }| ();
+        _ = |T { secrets, passed_over }| ();
     }
     {
         use e2d_backup::secrets::SecretsError as T;
@@ -1627,11 +1631,11 @@ pub fn members() {
     {
         use e2d_backup::segment::Chain as T;
         _ = T::find;
-        _ = |T { segments, reaches, .. }| ();
+        _ = |T { segments, reaches }| ();
     }
     {
         use e2d_backup::segment::End as T;
-        _ = |T { revision, joint, .. }| ();
+        _ = |T { revision, joint }| ();
     }
     {
         use e2d_backup::segment::Joint as T;
@@ -1644,7 +1648,7 @@ pub fn members() {
     {
         use e2d_backup::segment::Segment as T;
         _ = T::last;
-        _ = |T { follows, joint, leases, records, .. }| ();
+        _ = |T { follows, joint, leases, records }| ();
     }
     {
         use e2d_backup::segment::SegmentError as T;
@@ -1653,11 +1657,11 @@ pub fn members() {
     {
         use e2d_backup::segment::SegmentName as T;
         _ = (T::key, T::parse, T::instant);
-        _ = |T { stream, last, follows, written_at, writer, encrypted, .. }| ();
+        _ = |T { stream, last, follows, written_at, writer, encrypted }| ();
     }
     {
         use e2d_backup::segment::Stream as T;
-        _ = |T { epoch, cluster, .. }| ();
+        _ = |T { epoch, cluster }| ();
     }
     {
         use e2d_backup::segment::WriteError as T;
@@ -1669,15 +1673,15 @@ pub fn members() {
     }
     {
         use e2d_backup::store::Download as T;
-        _ = |T { size_bytes, body, .. }| ();
+        _ = |T { size_bytes, body }| ();
     }
     {
         use e2d_backup::store::Entry as T;
-        _ = |T { key, size_bytes, stamp, .. }| ();
+        _ = |T { key, size_bytes, stamp }| ();
     }
     {
         use e2d_backup::store::InvalidKey as T;
-        _ = |T { text, rule, .. }| ();
+        _ = |T { text, rule }| ();
     }
     {
         use e2d_backup::store::Key as T;
@@ -1689,11 +1693,11 @@ pub fn members() {
     }
     {
         use e2d_backup::store::Object as T;
-        _ = |T { bytes, version, .. }| ();
+        _ = |T { bytes, version }| ();
     }
     {
         use e2d_backup::store::Page as T;
-        _ = |T { entries, more, .. }| ();
+        _ = |T { entries, more }| ();
     }
     {
         use e2d_backup::store::Prefix as T;
@@ -1701,12 +1705,12 @@ pub fn members() {
     }
     {
         use e2d_backup::store::RuleReport as T;
-        _ = |T { dangers, unreadable, unwritable, .. }| ();
+        _ = |T { dangers, unreadable, unwritable }| ();
     }
     {
         use e2d_backup::store::Span as T;
         _ = (T::ALL, T::from);
-        _ = |T { start_bytes, length_bytes, .. }| ();
+        _ = |T { start_bytes, length_bytes }| ();
     }
     {
         use e2d_backup::store::Stamp as T;
@@ -1726,7 +1730,7 @@ pub fn members() {
     }
     {
         use e2d_core::action::Launch as T;
-        _ = |T { name, place, cluster, members, token, gate, compares, .. }| ();
+        _ = |T { name, place, cluster, members, token, gate, compares }| ();
     }
     {
         use e2d_core::action::Refusal as T;
@@ -1735,16 +1739,16 @@ pub fn members() {
     {
         use e2d_core::auth::AuthRecord as T;
         _ = (T::advance, T::is_ahead_of);
-        _ = |T { epoch, state, allowed, .. }| ();
+        _ = |T { epoch, state, allowed }| ();
     }
     {
         use e2d_core::auth::AuthState as T;
-        _ = |T { revision, enabled, .. }| ();
+        _ = |T { revision, enabled }| ();
     }
     {
         use e2d_core::auth::AuthView as T;
         _ = T::veto;
-        _ = |T { record, snapshots, has_credentials, .. }| ();
+        _ = |T { record, snapshots, has_credentials }| ();
     }
     {
         use e2d_core::cloud::Cloud as T;
@@ -1752,7 +1756,7 @@ pub fn members() {
     }
     {
         use e2d_core::cloud::Listing as T;
-        _ = |T { asked, states, .. }| ();
+        _ = |T { asked, states }| ();
     }
     {
         use e2d_core::divergence::Detector as T;
@@ -1761,19 +1765,19 @@ pub fn members() {
     {
         use e2d_core::divergence::HashReport as T;
         _ = (T::encode, T::decode);
-        _ = |T { claim, round, etcd, revision, compacted, hash, .. }| ();
+        _ = |T { claim, round, etcd, revision, compacted, hash }| ();
     }
     {
         use e2d_core::divergence::HashRequest as T;
-        _ = |T { claim, round, revision, .. }| ();
+        _ = |T { claim, round, revision }| ();
     }
     {
         use e2d_core::divergence::Poll as T;
-        _ = |T { request, matched, mismatched, .. }| ();
+        _ = |T { request, matched, mismatched }| ();
     }
     {
         use e2d_core::ending::Ending as T;
-        _ = |T { next, lost, by, automatic, .. }| ();
+        _ = |T { next, lost, by, automatic }| ();
     }
     {
         use e2d_core::growth::Growth as T;
@@ -1782,7 +1786,7 @@ pub fn members() {
     {
         use e2d_core::hold::Order as T;
         _ = (T::encode, T::decode);
-        _ = |T { issue, nonce, reason, millis, .. }| ();
+        _ = |T { issue, nonce, reason, millis }| ();
     }
     {
         use e2d_core::hold::Standing as T;
@@ -1798,32 +1802,32 @@ pub fn members() {
     }
     {
         use e2d_core::id::ParseIdError as T;
-        _ = |T { kind, text, expected, .. }| ();
+        _ = |T { kind, text, expected }| ();
     }
     {
         use e2d_core::interview::Fellows as T;
-        _ = |T { nodes, voters, needed, .. }| ();
+        _ = |T { nodes, voters, needed }| ();
     }
     {
         use e2d_core::interview::Interview as T;
-        _ = |T { start, since, grown, answers, heard, .. }| ();
+        _ = |T { start, since, grown, answers, heard }| ();
     }
     {
         use e2d_core::interview::Question as T;
-        _ = |T { node, boot, place, start, .. }| ();
+        _ = |T { node, boot, place, start }| ();
     }
     {
         use e2d_core::interview::Testimony as T;
-        _ = |T { start, known, removed, serves, heard, away, index, .. }| ();
+        _ = |T { start, known, removed, serves, heard, away, index }| ();
     }
     {
         use e2d_core::layout::Layout as T;
         _ = (T::is_unset, T::drained_as);
-        _ = |T { size, drained, pending, .. }| ();
+        _ = |T { size, drained, pending }| ();
     }
     {
         use e2d_core::layout::Pending as T;
-        _ = |T { by, from, voters, leaving, .. }| ();
+        _ = |T { by, from, voters, leaving }| ();
     }
     {
         use e2d_core::lifecycle::Delay as T;
@@ -1831,22 +1835,21 @@ pub fn members() {
     }
     {
         use e2d_core::lineage::Claim as T;
-        _ = |T { nonce, by, kind, founders, source, evidence, adopted, .. }| ();
+        _ = |T { nonce, by, kind, founders, source, evidence, adopted }| ();
     }
     {
         use e2d_core::lineage::Founder as T;
-        _ = |T { node, name, peer_url, .. }| ();
+        _ = |T { node, name, peer_url }| ();
     }
     {
         use e2d_core::lineage::LaunchInfo as T;
-        _ = |T { account, region, time, .. }| ();
+        _ = |T { account, region, time }| ();
     }
     {
         use e2d_core::lineage::Lineage as T;
         _ = (T::token, T::founder_member, T::cluster_id, T::founder, T::recorded, T::initial_cluster, T::next,
             T::succeed, T::sources, T::named, T::version, T::is_newer_than, T::encode, T::decode);
-        _ = |T { format, lineage, seq, nonce, epoch, state, claim, members, ending, pinned, history, layout, etcd,
-            .. }| ();
+        _ = |T { format, lineage, seq, nonce, epoch, state, claim, members, ending, pinned, history, layout, etcd }| ();
     }
     {
         use e2d_core::lineage::LineageState as T;
@@ -1854,116 +1857,116 @@ pub fn members() {
     }
     {
         use e2d_core::lineage::Past as T;
-        _ = |T { epoch, kind, cluster_id, source, .. }| ();
+        _ = |T { epoch, kind, cluster_id, source }| ();
     }
     {
         use e2d_core::lineage::Pinned as T;
-        _ = |T { archive, epoch, revision, .. }| ();
+        _ = |T { archive, epoch, revision }| ();
     }
     {
         use e2d_core::lineage::Recorded as T;
-        _ = |T { node, member, peer_url, instance, launch, machine, mounted, learner, started, .. }| ();
+        _ = |T { node, member, peer_url, instance, launch, machine, mounted, learner, started }| ();
     }
     {
         use e2d_core::lineage::Source as T;
-        _ = |T { archive, epoch, revision, bump, .. }| ();
+        _ = |T { archive, epoch, revision, bump }| ();
     }
     {
         use e2d_core::memory::Heard as T;
-        _ = |T { start, boot, term, index, .. }| ();
+        _ = |T { start, boot, term, index }| ();
     }
     {
         use e2d_core::memory::Identity as T;
-        _ = |T { node, machine, mounted, former, .. }| ();
+        _ = |T { node, machine, mounted, former }| ();
     }
     {
         use e2d_core::memory::Place as T;
-        _ = |T { lineage, epoch, claim, cluster, member, archive, .. }| ();
+        _ = |T { lineage, epoch, claim, cluster, member, archive }| ();
     }
     {
         use e2d_core::memory::Recall as T;
         _ = (T::last_members, T::hear);
-        _ = |T { lineage, members, listed, addresses, heard, resync, etcd, .. }| ();
+        _ = |T { lineage, members, listed, addresses, heard, resync, etcd }| ();
     }
     {
         use e2d_core::memory::State as T;
-        _ = |T { phase, place, start, ran, opened, seal, vows, home, because, .. }| ();
+        _ = |T { phase, place, start, ran, opened, seal, vows, home, because }| ();
     }
     {
         use e2d_core::observe::Accord as T;
-        _ = |T { revision, strays, is_split, is_whole, alarm, .. }| ();
+        _ = |T { revision, strays, is_split, is_whole, alarm }| ();
     }
     {
         use e2d_core::observe::ArchiveSeen as T;
         _ = (T::counts_for, T::is_of);
         _ = |T { id, lineage, epoch, revision, reaches, term, index, node, verified, etcd_minor, size_bytes,
-            sealed, .. }| ();
+            sealed }| ();
     }
     {
         use e2d_core::observe::ClosedArchive as T;
-        _ = |T { lineage, epoch, revision, why, .. }| ();
+        _ = |T { lineage, epoch, revision, why }| ();
     }
     {
         use e2d_core::observe::Crashes as T;
         _ = T::is_looping;
-        _ = |T { exits, hangs, last, on_probation, .. }| ();
+        _ = |T { exits, hangs, last, on_probation }| ();
     }
     {
         use e2d_core::observe::DamagedArchive as T;
-        _ = |T { id, lineage, epoch, revision, sealed, .. }| ();
+        _ = |T { id, lineage, epoch, revision, sealed }| ();
     }
     {
         use e2d_core::observe::Defragmented as T;
-        _ = |T { took, left, .. }| ();
+        _ = |T { took, left }| ();
     }
     {
         use e2d_core::observe::DiskData as T;
-        _ = |T { cluster, member, term, index, last_term, voters, electors, .. }| ();
+        _ = |T { cluster, member, term, index, last_term, voters, electors }| ();
     }
     {
         use e2d_core::observe::DrillSeen as T;
-        _ = |T { epoch, ago, passed, .. }| ();
+        _ = |T { epoch, ago, passed }| ();
     }
     {
         use e2d_core::observe::Etcd as T;
         _ = |T { process, status, read_at, written_at, space, full, locked, auth, members, members_changed,
-            listening_since, heard, accord, hash, marked, stalled, unpublished, server, .. }| ();
+            listening_since, heard, accord, hash, marked, stalled, unpublished, server }| ();
     }
     {
         use e2d_core::observe::Failure as T;
-        _ = |T { count, at, message, .. }| ();
+        _ = |T { count, at, message }| ();
     }
     {
         use e2d_core::observe::Hold as T;
-        _ = |T { reason, remaining, .. }| ();
+        _ = |T { reason, remaining }| ();
     }
     {
         use e2d_core::observe::Me as T;
-        _ = |T { label, boot, peer_url, client_url, machine, mounted, instance, zone, launch, .. }| ();
+        _ = |T { label, boot, peer_url, client_url, machine, mounted, instance, zone, launch }| ();
     }
     {
         use e2d_core::observe::Member as T;
         _ = (T::node, T::has_started);
-        _ = |T { id, name, peer_url, more_urls, learner, .. }| ();
+        _ = |T { id, name, peer_url, more_urls, learner }| ();
     }
     {
         use e2d_core::observe::Peer as T;
-        _ = |T { boot, addr, alive, heard_at, word, steady_since, store_since, .. }| ();
+        _ = |T { boot, addr, alive, heard_at, word, steady_since, store_since }| ();
     }
     {
         use e2d_core::observe::Policy as T;
         _ = |T { size, has_store, replace_after, observation_ttl, store_ttl, claim_patience, restore_patience,
             learner_patience, look_patience, archive_interval, prune_interval, drill_interval, records_changes,
-            defrag_gain_bytes, resumes, imports, follows, recovers, discovers, bump, .. }| ();
+            defrag_gain_bytes, resumes, imports, follows, recovers, discovers, bump }| ();
     }
     {
         use e2d_core::observe::Status as T;
-        _ = |T { leader, term, index, revision, learner, .. }| ();
+        _ = |T { leader, term, index, revision, learner }| ();
     }
     {
         use e2d_core::observe::StoreView as T;
         _ = (T::taken_of, T::foreign_archive);
-        _ = |T { lineage, former_mark, archives, closed, damaged, drill, others, auth, .. }| ();
+        _ = |T { lineage, former_mark, archives, closed, damaged, drill, others, auth }| ();
     }
     {
         use e2d_core::observe::Trouble as T;
@@ -1971,7 +1974,7 @@ pub fn members() {
     }
     {
         use e2d_core::observe::Upkeep as T;
-        _ = |T { defragmented, compacted, lifted_at, recorded, replay_bytes, archives, .. }| ();
+        _ = |T { defragmented, compacted, lifted_at, recorded, replay_bytes, archives }| ();
     }
     {
         use e2d_core::observe::World as T;
@@ -1994,7 +1997,7 @@ pub fn members() {
     {
         use e2d_core::plan::Plan as T;
         _ = T::acts;
-        _ = |T { node, members, backup, drill, recording, word, look_every, report, .. }| ();
+        _ = |T { node, members, backup, drill, recording, word, look_every, report }| ();
     }
     {
         use e2d_core::reason::Reason as T;
@@ -2002,19 +2005,19 @@ pub fn members() {
     }
     {
         use e2d_core::recovery::Recovery as T;
-        _ = |T { lost, revision, .. }| ();
+        _ = |T { lost, revision }| ();
     }
     {
         use e2d_core::report::Line as T;
-        _ = |T { decision, verdict, .. }| ();
+        _ = |T { decision, verdict }| ();
     }
     {
         use e2d_core::report::Report as T;
-        _ = |T { lines, .. }| ();
+        _ = |T { lines }| ();
     }
     {
         use e2d_core::resize::Preview as T;
-        _ = |T { voters, spares, leaving, drained, .. }| ();
+        _ = |T { voters, spares, leaving, drained }| ();
     }
     {
         use e2d_core::resize::Refusal as T;
@@ -2022,41 +2025,41 @@ pub fn members() {
     }
     {
         use e2d_core::retention::Kept as T;
-        _ = |T { id, epoch, revision, taken_at, verified, unusable, .. }| ();
+        _ = |T { id, epoch, revision, taken_at, verified, unusable }| ();
     }
     {
         use e2d_core::retention::Recorded as T;
-        _ = |T { epoch, follows, last, written_at, .. }| ();
+        _ = |T { epoch, follows, last, written_at }| ();
     }
     {
         use e2d_core::retention::Rules as T;
         _ = (T::capped, T::everything);
-        _ = |T { steps, .. }| ();
+        _ = |T { steps }| ();
     }
     {
         use e2d_core::retention::Step as T;
-        _ = |T { age, every, .. }| ();
+        _ = |T { age, every }| ();
     }
     {
         use e2d_core::rollout::Condition as T;
-        _ = |T { code, message, .. }| ();
+        _ = |T { code, message }| ();
     }
     {
         use e2d_core::rollout::Rollout as T;
-        _ = |T { from, start_index, end_index, switched, turn, committed, reverting, halted, .. }| ();
+        _ = |T { from, start_index, end_index, switched, turn, committed, reverting, halted }| ();
     }
     {
         use e2d_core::rollout::Target as T;
         _ = T::for_restore;
-        _ = |T { version, snapshot, rollout, .. }| ();
+        _ = |T { version, snapshot, rollout }| ();
     }
     {
         use e2d_core::safety::Death as T;
-        _ = |T { member, .. }| ();
+        _ = |T { member }| ();
     }
     {
         use e2d_core::safety::Obsolete as T;
-        _ = |T { node, .. }| ();
+        _ = |T { node }| ();
     }
     {
         use e2d_core::time::Moment as T;
@@ -2064,12 +2067,12 @@ pub fn members() {
     }
     {
         use e2d_core::version::Binaries as T;
-        _ = |T { installed, usable, on_disk, launched, .. }| ();
+        _ = |T { installed, usable, on_disk, launched }| ();
     }
     {
         use e2d_core::version::Release as T;
         _ = T::check_step;
-        _ = |T { minor, patch, .. }| ();
+        _ = |T { minor, patch }| ();
     }
     {
         use e2d_core::version::Requested as T;
@@ -2077,48 +2080,48 @@ pub fn members() {
     }
     {
         use e2d_core::version::Server as T;
-        _ = |T { release, cluster, storage, downgrading, legacy_auth, .. }| ();
+        _ = |T { release, cluster, storage, downgrading, legacy_auth }| ();
     }
     {
         use e2d_core::version::Versions as T;
-        _ = |T { installed, usable, selected, server, failure, .. }| ();
+        _ = |T { installed, usable, selected, server, failure }| ();
     }
     {
         use e2d_core::vow::Vow as T;
         _ = (T::may_follow, T::founds);
-        _ = |T { round, founders, .. }| ();
+        _ = |T { round, founders }| ();
     }
     {
         use e2d_core::word::Invitation as T;
-        _ = |T { node, epoch, claim, cluster, member, members, .. }| ();
+        _ = |T { node, epoch, claim, cluster, member, members }| ();
     }
     {
         use e2d_core::word::Known as T;
-        _ = |T { lineage, epoch, seq, state, .. }| ();
+        _ = |T { lineage, epoch, seq, state }| ();
     }
     {
         use e2d_core::word::KvHash as T;
-        _ = |T { revision, compacted, hash, .. }| ();
+        _ = |T { revision, compacted, hash }| ();
     }
     {
         use e2d_core::word::Log as T;
-        _ = |T { term, index, voters, electors, .. }| ();
+        _ = |T { term, index, voters, electors }| ();
     }
     {
         use e2d_core::word::Progress as T;
-        _ = |T { term, index, revision, leads, serves, .. }| ();
+        _ = |T { term, index, revision, leads, serves }| ();
     }
     {
         use e2d_core::word::Space as T;
         _ = (T::gain_bytes, T::is_tight);
-        _ = |T { file_bytes, used_bytes, quota_bytes, .. }| ();
+        _ = |T { file_bytes, used_bytes, quota_bytes }| ();
     }
     {
         use e2d_core::word::Word as T;
         _ = (T::encode, T::decode, T::is_free, T::holds_nothing, T::holds, T::serves, T::serves_clients, T::founds);
         _ = |T { name, peer_url, client_url, machine, mounted, instance, zone, former, phase, place, start, seal,
             has_data, vow, bound, known, store, etcd, progress, hash, restored_bytes, failed, invitation, past,
-            log, space, archives, launch, departure, crashing, data_fault, versions, .. }| ();
+            log, space, archives, launch, departure, crashing, data_fault, versions }| ();
     }
     {
         use e2d_core::operator::abandoned::Abandoned as T;
@@ -2126,11 +2129,11 @@ pub fn members() {
     }
     {
         use e2d_core::operator::upgrade::Overview as T;
-        _ = |T { seq, target, condition, nodes, .. }| ();
+        _ = |T { seq, target, condition, nodes }| ();
     }
     {
         use e2d_core::plan::changes::Recording as T;
-        _ = |T { place, from, .. }| ();
+        _ = |T { place, from }| ();
     }
     {
         use e2d_ec2::Client as T;
@@ -2138,11 +2141,11 @@ pub fn members() {
     }
     {
         use e2d_ec2::Hook as T;
-        _ = |T { name, transition, .. }| ();
+        _ = |T { name, transition }| ();
     }
     {
         use e2d_ec2::Identity as T;
-        _ = |T { instance_id, account_id, region, availability_zone, .. }| ();
+        _ = |T { instance_id, account_id, region, availability_zone }| ();
     }
     {
         use e2d_ec2::Imds as T;
@@ -2150,11 +2153,11 @@ pub fn members() {
     }
     {
         use e2d_ec2::Instance as T;
-        _ = |T { id, state, addresses, zone, launch, .. }| ();
+        _ = |T { id, state, addresses, zone, launch }| ();
     }
     {
         use e2d_ec2::Membership as T;
-        _ = |T { instance, group, state, .. }| ();
+        _ = |T { instance, group, state }| ();
     }
     {
         use e2d_etcd::child::Child as T;
@@ -2171,15 +2174,15 @@ pub fn members() {
     }
     {
         use e2d_etcd::client::Alarm as T;
-        _ = |T { member, kind, .. }| ();
+        _ = |T { member, kind }| ();
     }
     {
         use e2d_etcd::client::CallError as T;
-        _ = |T { call, place, kind, effect, detail, .. }| ();
+        _ = |T { call, place, kind, effect, detail }| ();
     }
     {
         use e2d_etcd::client::Change as T;
-        _ = |T { revision, deletion, lease, record, .. }| ();
+        _ = |T { revision, deletion, lease, record }| ();
     }
     {
         use e2d_etcd::client::Changes as T;
@@ -2187,7 +2190,7 @@ pub fn members() {
     }
     {
         use e2d_etcd::client::Chunk as T;
-        _ = |T { bytes, remaining, .. }| ();
+        _ = |T { bytes, remaining }| ();
     }
     {
         use e2d_etcd::client::Client as T;
@@ -2198,15 +2201,15 @@ pub fn members() {
     }
     {
         use e2d_etcd::client::Credentials as T;
-        _ = |T { user, password, .. }| ();
+        _ = |T { user, password }| ();
     }
     {
         use e2d_etcd::client::KvHash as T;
-        _ = |T { hash, compacted, hashed, revision, .. }| ();
+        _ = |T { hash, compacted, hashed, revision }| ();
     }
     {
         use e2d_etcd::client::Member as T;
-        _ = |T { id, name, peer_urls, client_urls, learner, .. }| ();
+        _ = |T { id, name, peer_urls, client_urls, learner }| ();
     }
     {
         use e2d_etcd::client::Session as T;
@@ -2220,38 +2223,38 @@ pub fn members() {
         use e2d_etcd::client::Status as T;
         _ = T::alarms;
         _ = |T { cluster, member, version, leader, term, committed, applied, revision, learner, database_bytes,
-            used_bytes, errors, .. }| ();
+            used_bytes, errors }| ();
     }
     {
         use e2d_etcd::client::TlsSettings as T;
-        _ = |T { name, config, .. }| ();
+        _ = |T { name, config }| ();
     }
     {
         use e2d_etcd::datadir::Damage as T;
-        _ = |T { file, offset, what, ids, .. }| ();
+        _ = |T { file, offset, what, ids }| ();
     }
     {
         use e2d_etcd::datadir::HardState as T;
-        _ = |T { term, vote, commit, .. }| ();
+        _ = |T { term, vote, commit }| ();
     }
     {
         use e2d_etcd::datadir::InspectError as T;
         _ = T::is_of_the_disk;
-        _ = |T { path, source, .. }| ();
+        _ = |T { path, source }| ();
     }
     {
         use e2d_etcd::datadir::MemberData as T;
         _ = T::is_newer_than;
         _ = |T { cluster, member, last, hard_state, snapshot, voters, electors, cluster_version, database_bytes,
-            torn, .. }| ();
+            torn }| ();
     }
     {
         use e2d_etcd::datadir::Position as T;
-        _ = |T { term, index, .. }| ();
+        _ = |T { term, index }| ();
     }
     {
         use e2d_etcd::datadir::Torn as T;
-        _ = |T { file, offset, lost_bytes, .. }| ();
+        _ = |T { file, offset, lost_bytes }| ();
     }
     {
         use e2d_etcd::launch::Extra as T;
@@ -2261,15 +2264,15 @@ pub fn members() {
         use e2d_etcd::launch::Launch as T;
         _ = T::args;
         _ = |T { name, data_dir, wal_dir, peer, client, gate, compares, start, client_tls, tls_socket, peer_tls,
-            metrics, tuning, extra, .. }| ();
+            metrics, tuning, extra }| ();
     }
     {
         use e2d_etcd::launch::Tls as T;
-        _ = |T { certificate, key, authority, .. }| ();
+        _ = |T { certificate, key, authority }| ();
     }
     {
         use e2d_etcd::launch::Tuning as T;
-        _ = |T { quota_bytes, heartbeat, election, compaction, snapshot_entries, skip_fsync, .. }| ();
+        _ = |T { quota_bytes, heartbeat, election, compaction, snapshot_entries, skip_fsync }| ();
     }
     {
         use e2d_etcd::launch::Url as T;
@@ -2277,15 +2280,15 @@ pub fn members() {
     }
     {
         use e2d_etcd::launch::UrlError as T;
-        _ = |T { text, .. }| ();
+        _ = |T { text }| ();
     }
     {
         use e2d_etcd::launch::Urls as T;
-        _ = |T { listen, advertise, .. }| ();
+        _ = |T { listen, advertise }| ();
     }
     {
         use e2d_etcd::observe::Ask as T;
-        _ = |T { members, metrics, .. }| ();
+        _ = |T { members, metrics }| ();
     }
     {
         use e2d_etcd::observe::Hearing as T;
@@ -2293,7 +2296,7 @@ pub fn members() {
     }
     {
         use e2d_etcd::observe::Observation as T;
-        _ = |T { at, process, status, members, metrics, listening_since, heard, .. }| ();
+        _ = |T { at, process, status, members, metrics, listening_since, heard }| ();
     }
     {
         use e2d_etcd::observe::Observer as T;
@@ -2314,33 +2317,33 @@ pub fn members() {
     {
         use e2d_etcd::programs::Program as T;
         _ = T::takes;
-        _ = |T { path, version, .. }| ();
+        _ = |T { path, version }| ();
     }
     {
         use e2d_etcd::programs::Programs as T;
-        _ = |T { etcd, restore, .. }| ();
+        _ = |T { etcd, restore }| ();
     }
     {
         use e2d_etcd::programs::RestorePrograms as T;
-        _ = |T { etcdutl, etcdctl, .. }| ();
+        _ = |T { etcdutl, etcdctl }| ();
     }
     {
         use e2d_etcd::restore::Restored as T;
-        _ = |T { cluster, member, .. }| ();
+        _ = |T { cluster, member }| ();
     }
     {
         use e2d_etcd::restore::Skeleton as T;
-        _ = |T { extract, merge, .. }| ();
+        _ = |T { extract, merge }| ();
     }
     {
         use e2d_etcd::scrape::Latency as T;
         _ = T::mean_since;
-        _ = |T { count, sum_seconds, .. }| ();
+        _ = |T { count, sum_seconds }| ();
     }
     {
         use e2d_etcd::scrape::Metrics as T;
         _ = |T { has_leader, is_leader, is_learner, applied, committed, revision, auth_revision, leader_changes,
-            received_bytes, database_bytes, used_bytes, quota_bytes, log_sync, .. }| ();
+            received_bytes, database_bytes, used_bytes, quota_bytes, log_sync }| ();
     }
     {
         use e2d_etcd::scratch::Scratch as T;
@@ -2354,7 +2357,7 @@ pub fn members() {
         use e2d_etcd::version::EtcdVersion as T;
         _ = (T::new, T::from_banner, T::prefixes_experimental, T::checks_compact_hashes, T::can_skip_fsync,
             T::serves_readyz, T::bumps_revisions);
-        _ = |T { minor, patch, .. }| ();
+        _ = |T { minor, patch }| ();
     }
     {
         use e2d_etcd::datadir::disk::Disk as T;
@@ -2362,11 +2365,11 @@ pub fn members() {
     }
     {
         use e2d_etcd::datadir::quarantine::Aside as T;
-        _ = |T { number, reason, path, wal_path, .. }| ();
+        _ = |T { number, reason, path, wal_path }| ();
     }
     {
         use e2d_etcd::datadir::quarantine::Keep as T;
-        _ = |T { count, age, .. }| ();
+        _ = |T { count, age }| ();
     }
     {
         use e2d_gossip::Counters as T;
@@ -2384,11 +2387,11 @@ pub fn members() {
     }
     {
         use e2d_gossip::Incoming as T;
-        _ = |T { from, id, body, .. }| ();
+        _ = |T { from, id, body }| ();
     }
     {
         use e2d_gossip::Item as T;
-        _ = |T { origin, boot, topic, counter, body, direct, .. }| ();
+        _ = |T { origin, boot, topic, counter, body, direct }| ();
     }
     {
         use e2d_gossip::Keyring as T;
@@ -2400,15 +2403,15 @@ pub fn members() {
     }
     {
         use e2d_gossip::Output as T;
-        _ = |T { sends, events, wake_at, .. }| ();
+        _ = |T { sends, events, wake_at }| ();
     }
     {
         use e2d_gossip::Peer as T;
-        _ = |T { node, boot, addr, .. }| ();
+        _ = |T { node, boot, addr }| ();
     }
     {
         use e2d_gossip::PeerStatus as T;
-        _ = |T { peer, state, since, last_heard, .. }| ();
+        _ = |T { peer, state, since, last_heard }| ();
     }
     {
         use e2d_gossip::Places as T;
@@ -2420,27 +2423,27 @@ pub fn members() {
     }
     {
         use e2d_gossip::Send as T;
-        _ = |T { to, bytes, via, .. }| ();
+        _ = |T { to, bytes, via }| ();
     }
     {
         use e2d_gossip::Settings as T;
-        _ = |T { node, boot, addr, keys, timing, .. }| ();
+        _ = |T { node, boot, addr, keys, timing }| ();
     }
     {
         use e2d_gossip::ShellCounters as T;
-        _ = |T { unsent_datagrams, unsent_frames, untaken_questions, .. }| ();
+        _ = |T { unsent_datagrams, unsent_frames, untaken_questions }| ();
     }
     {
         use e2d_gossip::ShellSettings as T;
-        _ = |T { engine, listen, epoch, .. }| ();
+        _ = |T { engine, listen, epoch }| ();
     }
     {
         use e2d_gossip::Timing as T;
-        _ = |T { probe_period, probe_rtt, suspicion, .. }| ();
+        _ = |T { probe_period, probe_rtt, suspicion }| ();
     }
     {
         use e2d_gossip::View as T;
-        _ = |T { at, me, peers, items, replaced, cloned, counters, shell, .. }| ();
+        _ = |T { at, me, peers, items, replaced, cloned, counters, shell }| ();
     }
     {
         use e2d_netns::Door as T;
@@ -2462,7 +2465,7 @@ pub fn members() {
     }
     {
         use e2d_pki::AuthorityFiles as T;
-        _ = |T { certificate, key, .. }| ();
+        _ = |T { certificate, key }| ();
     }
     {
         use e2d_pki::Certificate as T;
@@ -2481,7 +2484,7 @@ pub fn members() {
     {
         use e2d_pki::GossipSecrets as T;
         _ = T::load;
-        _ = |T { current, former, .. }| ();
+        _ = |T { current, former }| ();
     }
     {
         use e2d_pki::Host as T;
@@ -2497,12 +2500,12 @@ pub fn members() {
     }
     {
         use e2d_pki::IdentityFiles as T;
-        _ = |T { certificate, key, authorities, .. }| ();
+        _ = |T { certificate, key, authorities }| ();
     }
     {
         use e2d_pki::Leaf as T;
         _ = (T::new, T::serving, T::like, T::with_key);
-        _ = |T { stem, subject, usage, hosts, key_type, life, renew_in_last, keeps_key, .. }| ();
+        _ = |T { stem, subject, usage, hosts, key_type, life, renew_in_last, keeps_key }| ();
     }
     {
         use e2d_pki::Name as T;
@@ -2510,7 +2513,7 @@ pub fn members() {
     }
     {
         use e2d_pki::Owner as T;
-        _ = |T { uid, gid, .. }| ();
+        _ = |T { uid, gid }| ();
     }
     {
         use e2d_pki::PrivateKey as T;
@@ -2531,7 +2534,7 @@ pub fn members() {
     {
         use e2d_pki::Throwaway as T;
         _ = T::make;
-        _ = |T { authority, certificate, key, .. }| ();
+        _ = |T { authority, certificate, key }| ();
     }
     {
         use e2d_pki::Usage as T;
@@ -2540,12 +2543,12 @@ pub fn members() {
     {
         use e2d_pki::Validity as T;
         _ = (T::from, T::holds_at, T::life);
-        _ = |T { not_before, not_after, .. }| ();
+        _ = |T { not_before, not_after }| ();
     }
     {
         use e2d_pki::cluster::Controller as T;
         _ = T::leaves;
-        _ = |T { node, zone, hosts, endpoints, service_address, cluster_domain, key_type, .. }| ();
+        _ = |T { node, zone, hosts, endpoints, service_address, cluster_domain, key_type }| ();
     }
     {
         use e2d_pki::cluster::Program as T;
@@ -2557,44 +2560,44 @@ pub fn members() {
     }
     {
         use e2d_pki::cluster::Wanted as T;
-        _ = |T { issuer, program, leaf, .. }| ();
+        _ = |T { issuer, program, leaf }| ();
     }
     {
         use e2d_pki::inspect::CertificateReport as T;
-        _ = |T { certificate, private_key, verdict, .. }| ();
+        _ = |T { certificate, private_key, verdict }| ();
     }
     {
         use e2d_pki::inspect::FileReport as T;
-        _ = |T { path, mode, content, exposure, .. }| ();
+        _ = |T { path, mode, content, exposure }| ();
     }
     {
         use e2d_pki::inspect::Inspection as T;
-        _ = |T { files, .. }| ();
+        _ = |T { files }| ();
     }
     {
         use e2d_pki::inspect::Problem as T;
-        _ = |T { path, what, .. }| ();
+        _ = |T { path, what }| ();
     }
     {
         use e2d_pki::issue::FoundPair as T;
-        _ = |T { certificate, is_ours, exposure, .. }| ();
+        _ = |T { certificate, is_ours, exposure }| ();
     }
     {
         use e2d_pki::issue::Outcome as T;
-        _ = |T { done, plan, .. }| ();
+        _ = |T { done, plan }| ();
     }
     {
         use e2d_pki::issue::Plan as T;
-        _ = |T { actions, wake_at, report, .. }| ();
+        _ = |T { actions, wake_at, report }| ();
     }
     {
         use e2d_pki::kubeconfig::Kubeconfig as T;
         _ = T::to_yaml;
-        _ = |T { cluster, server, authority, user, credential, .. }| ();
+        _ = |T { cluster, server, authority, user, credential }| ();
     }
     {
         use e2d_pki::renew::Found as T;
-        _ = |T { issuers, leaves, unusable, unseen, .. }| ();
+        _ = |T { issuers, leaves, unusable, unseen }| ();
     }
     {
         use e2d_pki::renew::Issuer as T;
@@ -2606,16 +2609,39 @@ pub fn members() {
     }
     {
         use e2d_pki::vault::VaultError as T;
-        _ = |T { name, writing, source, .. }| ();
+        _ = |T { name, writing, source }| ();
     }
     {
         use e2d_pki::cluster::secrets::Owner as T;
-        _ = |T { cluster, environment, key_type, .. }| ();
+        _ = |T { cluster, environment, key_type }| ();
     }
     {
         use e2d_support::mounts::Mount as T;
-        _ = |T { id, device, point, source, .. }| ();
+        _ = |T { id, device, point, source }| ();
     }
+}
+
+/// The fields of tuple structs and generic structs.
+pub fn tuple_and_generic_fields() {
+    _ = |control_plane::local::place::Place(_)| ();
+    _ = |control_plane_services::Announcement(_)| ();
+    _ = |e2d::cli::SaveFile(_)| ();
+    _ = |e2d_backup::store::Version(_)| ();
+    _ = |e2d_core::id::ArchiveId(_)| ();
+    _ = |e2d_core::id::BootId(_)| ();
+    _ = |e2d_core::id::ClusterId(_)| ();
+    _ = |e2d_core::id::Digest(_)| ();
+    _ = |e2d_core::id::Epoch(_)| ();
+    _ = |e2d_core::id::LineageId(_)| ();
+    _ = |e2d_core::id::MemberId(_)| ();
+    _ = |e2d_core::id::NodeId(_)| ();
+    _ = |e2d_core::id::Nonce(_)| ();
+    _ = |e2d_core::id::Revision(_)| ();
+    _ = |e2d_core::observe::Version(_)| ();
+    _ = |e2d_core::time::Moment(_)| ();
+    _ = |e2d_pki::vault::Folder(_)| ();
+    _ = |e2d::config::key::Key::<()> { decl, parse }| ();
+    _ = |e2d_core::observe::Seen::<()> { value, at }| ();
 }
 
 /// Generic members and trait methods cannot be named without their type arguments, so rustdoc checks these links.
