@@ -103,6 +103,16 @@ pub(super) const BENCHMARKS: &[Benchmark] = &[
         "write gaps during a roll and a route failover",
         "no_acknowledged_write_is_lost_from_up_to_down",
     ),
+    tests(
+        "upgrade",
+        "write gaps and HTTP requests during a Kubernetes upgrade",
+        "a_new_account_serves_traffic_through_an_upgrade",
+    ),
+    tests(
+        "second-up",
+        "an `up` without changes, with ten node groups",
+        "up_keeps_the_autoscalers_sizes_in_ten_node_groups",
+    ),
     Benchmark {
         name: "addons",
         about: "`control-plane addons apply` against kubectl",
