@@ -21,7 +21,7 @@ const PACKAGE: &str = "package.tar";
 /// Arguments of `installer`.
 #[derive(Debug, Args)]
 #[command(
-    after_help = "Copy the directory to a Debian 12 machine and run its install.sh as root. It holds no secrets.\n\n\
+    after_help = "Copy the directory to a Debian 12 or 13 machine and run its install.sh as root. It holds no secrets.\n\n\
     Examples:\n  control-plane installer ./image\n  control-plane installer ./worker --worker"
 )]
 pub struct InstallerArgs {

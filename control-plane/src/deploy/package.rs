@@ -14,8 +14,13 @@ use e2d_terminal::exit::{Exit, Failure};
 use std::io::{self, BufWriter, Read, Write};
 use std::path::PathBuf;
 
-/// The minor version of Debian 12's glibc.
-const STOCK_GLIBC: u32 = 36;
+/// A Debian release.
+#[derive(Clone, Copy)]
+pub(crate) struct Debian {
+    pub(crate) version: u8,
+    /// The minor version of its glibc.
+    pub(crate) glibc: u32,
+}
 
 /// A tar archive whose size and checksum are known, but that has not been written yet.
 #[derive(Clone, Debug)]
@@ -42,12 +47,12 @@ impl Package {
     }
 
     /// Checks that the binaries can start on the stock Debian image.
-    pub(crate) fn check_stock_image(&self) -> Result<(), Failure> {
-        match self.binaries.iter().find(|binary| binary.glibc > STOCK_GLIBC) {
+    pub(crate) fn check_stock_image(&self, Debian { version, glibc: available }: Debian) -> Result<(), Failure> {
+        match self.binaries.iter().find(|binary| binary.glibc > available) {
             None => Ok(()),
             Some(Binary { path, glibc, .. }) => Err(refused(
                 Code::PackageIncompatible,
-                format!("{path} requires glibc 2.{glibc}, but Debian 12 has 2.{STOCK_GLIBC}"),
+                format!("{path} requires glibc 2.{glibc}, but Debian {version} has 2.{available}"),
                 "build the binaries on Debian 12 and pass their directory as --package, or set `ami_id` to a newer image",
             )),
         }

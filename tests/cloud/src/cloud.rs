@@ -4,7 +4,7 @@ use crate::api::Api;
 use crate::autoscaling::{self, GROUP_NAME, LAUNCHING, TERMINATING};
 use crate::gateway::{Endpoint, Gateway};
 use crate::host::{self, AWS_ADDRESS, DNS_ADDRESS, IMDS_ADDRESS, MIRROR_ADDRESS};
-use crate::moto::{AMI, Moto};
+use crate::moto::{AMI, DEBIAN_12_AMIS, Moto};
 use crate::query::Query;
 use crate::{Call, Conditions, Element, Host, Image, Instance, InstanceState, Requests, Resource, TIMEOUT};
 use crate::{cloudfront, dns, lock};
@@ -37,8 +37,10 @@ pub struct Cloud {
 }
 
 impl Cloud {
-    /// Id of the only image, which is listed under the owner and name of a stock Debian image.
+    /// ID of the image that new clusters use. It has the owner and name of a stock Debian 13 image.
     pub const AMI: &str = AMI;
+    /// Stock images of the previous Debian release, oldest first.
+    pub const DEBIAN_12_AMIS: [&str; 2] = DEBIAN_12_AMIS;
     /// Address of the VPC's DNS resolver.
     pub const RESOLVER: Ipv4Addr = *DNS_ADDRESS.ip();
 

@@ -12,6 +12,7 @@ use std::net::{SocketAddr, TcpStream};
 
 /// The only image in the region.
 pub(crate) const AMI: &str = "ami-12c6146b";
+pub(crate) const DEBIAN_12_AMIS: [&str; 2] = ["ami-0000c001", "ami-0000c002"];
 
 pub(crate) struct Moto {
     pub(crate) address: SocketAddr,
@@ -19,14 +20,15 @@ pub(crate) struct Moto {
 }
 
 impl Moto {
-    /// Starts a server with one bucket, and one image that is listed like Debian's.
+    /// Starts a server with one bucket, and three images that are listed like Debian's.
     pub(crate) fn start(scratch: &Scratch) -> Result<(Self, Process)> {
-        let image = json!({
-            "ami_id": AMI, "name": "debian-12-amd64-test", "owner_id": "136693071363", "public": true, "state": "available",
+        let listed = [(AMI, "13-amd64-1"), (DEBIAN_12_AMIS[0], "12-amd64-1"), (DEBIAN_12_AMIS[1], "12-amd64-2")];
+        let listed = listed.map(|(id, name)| json!({
+            "ami_id": id, "name": format!("debian-{name}"), "owner_id": "136693071363", "public": true, "state": "available",
             "architecture": "x86_64", "virtualization_type": "hvm", "root_device_type": "ebs", "root_device_name": "/dev/xvda",
-        });
+        }));
         let images = scratch.path().join("images.json");
-        fs_err::write(&images, json!([image]).to_string())?;
+        fs_err::write(&images, json!(listed).to_string())?;
         let server = S3Server::moto_with(scratch, &[("MOTO_AMIS_PATH", images.as_str())])?;
         Ok((Self { address: server.address(), cache: BTreeMap::new() }, server.process))
     }

@@ -1,4 +1,4 @@
-//! A test machine: a minimal Debian under `systemd-nspawn`, with this repository's units and the binaries under test.
+//! A test machine: a minimal Debian 12 under `systemd-nspawn`, with this repository's units and the binaries under test.
 
 use anyhow::{Context, Result, ensure};
 use camino::{Utf8Path, Utf8PathBuf};
@@ -60,19 +60,19 @@ impl Machine {
         Ok(machine)
     }
 
-    /// The command line that runs a machine with read-only bind mounts (`SOURCE:TARGET`). Its files are in
-    /// `directory/upper`. Further arguments go to `systemd-nspawn`.
-    pub fn command_line(directory: &Utf8Path, mounts: &[String]) -> Result<Vec<String>> {
+    /// The command line that runs a machine of a Debian release with read-only bind mounts (`SOURCE:TARGET`). Its files
+    /// are in `directory/upper`. Further arguments go to `systemd-nspawn`.
+    pub fn command_line(release: &str, directory: &Utf8Path, mounts: &[String]) -> Result<Vec<String>> {
         let unshare =
             ["unshare", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc", "--propagation=private"];
-        let image = Parts::locate()?.machine()?;
+        let image = Parts::locate()?.machine(release)?;
         let arguments = unshare.into_iter().chain(["sh", SCRIPT, image.as_str(), directory.as_str()]).map(String::from);
         Ok(arguments.chain(mounts.iter().map(|mount| format!("--bind-ro={mount}"))).collect())
     }
 
     /// Boots a machine, and waits until systemd has started all units.
     fn boot(scratch: Scratch, network: &Arc<Network>, number: u8, mounts: &[String]) -> Result<Self> {
-        let arguments = Self::command_line(scratch.path(), mounts)?;
+        let arguments = Self::command_line("bookworm", scratch.path(), mounts)?;
         let mut machine = network.node(number).command(&arguments[0]);
         machine.args(&arguments[1..]);
         let process = scratch.spawn("machine", &mut machine)?;

@@ -1,4 +1,4 @@
-//! The machine image: a minimal Debian with systemd that runs an instance's user data.
+//! The machine image: a minimal Debian 13 with systemd that runs an instance's user data.
 //!
 //! Like a baked AMI, it has the large binaries installed. The user data downloads and verifies the package, etcd and
 //! the ECR credential provider.
@@ -50,7 +50,7 @@ pub(crate) fn systemd(directory: &Utf8Path) -> Result<Image> {
         }
         let mut command = host.command("sh");
         command.args(["-c", include_str!("image/power.sh"), "power.sh", "pid"]);
-        command.args(Machine::command_line(&host.disk, &mounts)?);
+        command.args(Machine::command_line("trixie", &host.disk, &mounts)?);
         command.args(["--link-journal=no", &format!("--bind={journal}:/var/log/journal")]);
         // The default signal halts the machine without logind, and so without the kubelet's shutdown delay.
         command.arg("--kill-signal=SIGPWR");

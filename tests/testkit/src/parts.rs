@@ -112,10 +112,10 @@ impl Parts {
         Ok(dir)
     }
 
-    /// Returns the root file system of a test machine with systemd and containerd. Tests must not modify it. If it is
-    /// missing, the error gives the build command.
-    pub fn machine(&self) -> Result<Utf8PathBuf> {
-        let disk = self.dir.join("machine/root");
+    /// Returns the root file system of a test machine with systemd and containerd, for the Debian release `bookworm`
+    /// or `trixie`. Tests must not modify it. If it is missing, the error gives the build command.
+    pub fn machine(&self, release: &str) -> Result<Utf8PathBuf> {
+        let disk = self.dir.join("machine").join(release);
         if !disk.join("usr/share/busybox.tar").is_file() {
             bail!("no test machine image in {disk}; build it: cargo xtask parts machine");
         }

@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 #[serde(rename_all = "lowercase")]
 #[non_exhaustive]
 pub enum PodSecurity {
-    /// No restrictions. Whoever can create a Pod can take over the cluster.
+    /// No restrictions. Any user who can create a Pod can take over the cluster.
     Privileged,
     /// Refuses privileged Pods, host namespaces, host ports and `hostPath` volumes.
     Baseline,

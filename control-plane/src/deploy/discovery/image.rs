@@ -2,6 +2,7 @@
 
 use crate::code::Code;
 use crate::deploy::deployed::Target;
+use crate::deploy::package::Debian;
 use anyhow::Result;
 use control_plane_aws::Image;
 use control_plane_stack::components::Architecture;
@@ -9,13 +10,15 @@ use e2d_terminal::exit::Exit;
 
 /// The account of Debian's official images in the commercial partition.
 const DEBIAN_OWNER: &str = "136693071363";
-const DEBIAN_PREFIX: &str = "debian-12-";
+/// The Debian releases that machines can run. New clusters get the first.
+const RELEASES: [Debian; 2] = [Debian { version: 13, glibc: 41 }, Debian { version: 12, glibc: 36 }];
 /// The defaults of `ami_owner` and `ami_name_prefix`. Any other values must match an image.
 const DEFAULT_SEARCH: (&str, &str) = ("self", "ivy-kubernetes");
 
 pub(crate) struct Choice {
     pub(crate) image: Image,
-    pub(crate) is_stock: bool,
+    /// The release, if this is a stock Debian image.
+    pub(crate) stock: Option<Debian>,
 }
 
 /// Returns the CPU architecture of the controllers' instance type.
@@ -30,10 +33,21 @@ pub(crate) async fn architecture(target: &Target) -> Result<Architecture> {
     })
 }
 
-/// Finds the image. `current` is kept for as long as it is one of the candidates.
-pub(crate) async fn find(target: &Target, architecture: Architecture, current: Option<&str>) -> Result<Choice> {
+/// Finds the image. Unless `update` is set, `current` is kept for as long as it is one of the candidates. Even then, a
+/// cluster on stock Debian stays on its release.
+pub(crate) async fn find(
+    target: &Target,
+    architecture: Architecture,
+    current: Option<&str>,
+    update: bool,
+) -> Result<Choice> {
     let Target { aws, file, names, .. } = target;
-    let (baked, stock) = (format!("{}*", file.ami_name_prefix), format!("{DEBIAN_PREFIX}{architecture}-*"));
+    let deployed = match current {
+        Some(id) => aws.images(None, &[("image-id", id)]).await?,
+        None => Vec::new(),
+    };
+    let Debian { version, .. } = deployed.first().and_then(release).unwrap_or(RELEASES[0]);
+    let (baked, stock) = (format!("{}*", file.ami_name_prefix), format!("debian-{version}-{architecture}-*"));
     let mut searches = match &file.ami_id {
         Some(id) => vec![(None, "image-id", id)],
         None => vec![(Some(file.ami_owner.as_str()), "name", &baked)],
@@ -46,13 +60,18 @@ pub(crate) async fn find(target: &Target, architecture: Architecture, current: O
     for &(owner, key, value) in &searches {
         results.push(aws.images(owner, &[(key, value), ("architecture", ec2_name(architecture))]).await?);
     }
-    let Some(image) = choose(&results, current) else {
+    let Some(image) = choose(&results, current.filter(|_| !update)) else {
         let wanted: Vec<&str> = searches.iter().map(|(.., value)| value.as_str()).collect();
         let message = format!("no available {architecture} AMI in {} matches {}", names.region, wanted.join(" or "));
         let hint = "set `ami_id` to a Debian image for `instance_type`, or fix `ami_owner` and `ami_name_prefix`";
         return Err(Code::ImageNotFound.error(message).hint(hint).exit(Exit::BadConfiguration).into());
     };
-    Ok(Choice { is_stock: image.name.starts_with(DEBIAN_PREFIX), image: image.clone() })
+    Ok(Choice { stock: release(image), image: image.clone() })
+}
+
+/// Returns the release of a stock Debian image.
+fn release(image: &Image) -> Option<Debian> {
+    RELEASES.into_iter().find(|Debian { version, .. }| image.name.starts_with(&format!("debian-{version}-")))
 }
 
 /// Returns the current image, or else the newest one of the first search with results.

@@ -100,10 +100,10 @@ impl Request {
         }
         let config = &config;
         let network = Network::find(target, current).await?;
-        let current_image = current.filter(|_| !options.update_image).map(|outputs| outputs.image_id.as_str());
-        let choice = discovery::image(target, *architecture, current_image).await?;
-        if choice.is_stock {
-            package.check_stock_image().map_err(Reported)?;
+        let current_image = current.map(|outputs| outputs.image_id.as_str());
+        let choice = discovery::image(target, *architecture, current_image, options.update_image).await?;
+        if let Some(release) = choice.stock {
+            package.check_stock_image(release).map_err(Reported)?;
         }
         let url = format!("s3://{}/{}", target.bucket(), self.package_key());
         let facts = Facts {

@@ -55,6 +55,26 @@ fn tagged_resources_are_found_and_the_choice_is_stable() -> Result<()> {
     finish(account)
 }
 
+#[test]
+fn a_cluster_on_debian_12_stays_on_it_until_its_file_changes() -> Result<()> {
+    let account = Account::start("provision-debian-12", Machines::Idle)?;
+    let [deployed, newer] = e2d_tests_cloud::Cloud::DEBIAN_12_AMIS;
+    account.edit_file(|file| file["ami_id"] = deployed.into())?;
+    account.succeed(UP)?;
+    account.edit_file(|file| file["ami_id"] = Value::Null)?;
+    assert_up_to_date(&account)?;
+    let plan = account.succeed(&["plan", "--update-image"])?.stdout;
+    assert!(plan.contains(newer) && !plan.contains(&account.ami), "{plan}");
+
+    account.edit_file(|file| {
+        file["ami_owner"] = "136693071363".into();
+        file["ami_name_prefix"] = "debian-13-amd64-".into();
+    })?;
+    account.succeed(UP)?;
+    assert_eq!(outputs(&account)?["image_id"], account.ami);
+    finish(account)
+}
+
 const ON_DEMAND_VCPUS: &str = "L-1216C47A";
 const ELASTIC_IPS: &str = "L-0263D0A3";
 const WORKER_TYPES: &str = "/clusters/0/node_groups/0/instance_types";
