@@ -118,13 +118,17 @@ impl<'a, S: Site> Restore<'a, S> {
         }
         self.site.write_record(&serde_json::to_value(&record)?).await?;
         progress::line(&format!("restoring revision {}; {}", point.revision, undo_hint::<S>(&record)));
-        if let Err(error) = e2d.request_restore(&point.selector()).await
-            && record.stage(&read_lineage(self.site).await?) == Stage::NotRequested
-        {
-            return Err(error);
+        let sent_at = Timestamp::now();
+        let outcome = e2d.request_restore(&point.selector()).await;
+        let returned_at = Timestamp::now();
+        let current = read_lineage(self.site).await?;
+        if record.stage(&current) == Stage::NotRequested {
+            outcome?;
         }
-        // The API has accepted writes since the snapshot. A time also replays the deltas that hold them.
-        let record = Record { undo: Selector::At(format!("{:.3}", Timestamp::now())), ..record };
+        // The API has accepted writes since the snapshot. A time also replays the deltas that hold them, but a time
+        // in the new epoch would select the restored data.
+        let undo_at = if current.epoch == epoch { returned_at } else { sent_at };
+        let record = Record { undo: Selector::At(format!("{undo_at:.3}")), ..record };
         self.site.write_record(&serde_json::to_value(&record)?).await?;
         Ok(record)
     }
