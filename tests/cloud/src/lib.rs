@@ -41,6 +41,7 @@ pub use host::{Host, Image};
 pub use instance::{HookResult, Instance, InstanceState, Lifecycle};
 pub use resource::Resource;
 pub use state::{Conditions, OperatorFaults, Requests};
+pub use vpc::sts::decode_jwt;
 pub use xml::Element;
 
 use std::sync::{Mutex, MutexGuard, PoisonError};

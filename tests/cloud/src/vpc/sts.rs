@@ -5,10 +5,11 @@ use crate::api::Api;
 use crate::query::{ApiError, Query};
 use crate::resource::{OIDC_PROVIDER, Resource, entries, scalar};
 use crate::state::ACCOUNT;
-use crate::{Element, cloudfront, iam, lock};
+use crate::{Cloud, Element, cloudfront, iam, lock};
 use anyhow::{Context as _, Result, bail, ensure};
 use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine as _};
 use e2d_testkit::{Parts, run_command};
+use hyper::Request;
 use hyper::http::request::Parts as Head;
 use jiff::Timestamp;
 use serde_json::{Value, json};
@@ -17,6 +18,25 @@ use std::time::Duration;
 
 /// The access key ID of a session is this prefix and the session's index.
 const KEY_PREFIX: &str = "ASIA";
+
+impl Cloud {
+    /// Exchanges a token for a session of `role`, and returns the session's ARN. Does not need an enforced VPC.
+    pub fn assume_role_with_web_identity(&self, role: &str, token: &str) -> Result<String> {
+        let params = [("RoleArn", role), ("RoleSessionName", "test"), ("WebIdentityToken", token)];
+        let (head, ()) = Request::new(()).into_parts();
+        let response = call(&self.api, &Query::new("sts:AssumeRoleWithWebIdentity", &params), &head)?;
+        Ok(Element::parse(&response)?.text("AssumeRoleWithWebIdentityResult/AssumedRoleUser/Arn").into())
+    }
+}
+
+/// Returns the header and the claims of a JWT, without verifying it.
+pub fn decode_jwt(token: &str) -> Result<(Value, Value)> {
+    let decode = |index: usize| -> Result<Value> {
+        let part = token.split('.').nth(index).context("not a JWT")?;
+        Ok(serde_json::from_slice(&BASE64_URL_SAFE_NO_PAD.decode(part)?)?)
+    };
+    Ok((decode(0)?, decode(1)?))
+}
 
 /// Returns the response's body. An error that is not an [`ApiError`] is a denial.
 pub(super) fn call(api: &Api, query: &Query, head: &Head) -> Result<String> {
@@ -68,8 +88,8 @@ fn caller_identity(api: &Api, query: &Query, head: &Head) -> String {
 /// Returns the OIDC provider of the token's issuer, and the claims once `joserfc` has verified them with the keys that
 /// the issuer publishes.
 fn verify(api: &Api, token: &str) -> Result<(Resource, Value)> {
-    let payload = BASE64_URL_SAFE_NO_PAD.decode(token.split('.').nth(1).context("not a JWT")?)?;
-    let issuer = scalar(&serde_json::from_slice::<Value>(&payload)?["iss"]);
+    let (_, unverified) = decode_jwt(token)?;
+    let issuer = scalar(&unverified["iss"]);
     let is_provider = |one: &&Resource| one.kind == OIDC_PROVIDER && one.text("Url") == issuer;
     let provider = lock(&api.state).resources.iter().find(is_provider).cloned();
     let provider = provider.with_context(|| format!("No OpenIDConnect provider found in your account for {issuer}"))?;

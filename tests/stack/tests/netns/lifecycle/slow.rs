@@ -1,5 +1,6 @@
 //! The lifecycle test, which runs the steps in order on one cluster.
 
+mod procedures;
 mod serving;
 
 use super::{deployment, first_boot, operations, routes, shutdown};
