@@ -8,6 +8,7 @@ use crate::deploy::maintenance::{
     Clients, Controller, RollOptions, Scope, Task, Worker, World, roll_order, workers_to_replace,
 };
 use crate::deploy::operation::{Lock, Record};
+use crate::deploy::signing_key;
 use crate::error::Reported;
 use anyhow::Result;
 use clap::Args;
@@ -109,6 +110,9 @@ impl RollArgs {
         let blocker = task.preflight(&world, &record)?;
         let (controllers, workers) =
             (roll_order(&world, &record, options), workers_to_replace(&world, &record, options));
+        if !controllers.is_empty() {
+            signing_key::check(target).await?;
+        }
         let has_instances = !controllers.is_empty() || !workers.is_empty();
         if has_instances {
             print(&roll_plan(&world, &record, &controllers, &workers))?;

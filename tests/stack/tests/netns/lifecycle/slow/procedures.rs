@@ -223,7 +223,14 @@ fn rotate_signing_key(account: &Account, original: &Token) -> Result<()> {
     ensure_sts_accepts(&new)?;
     ensure_sts_accepts(&old)?;
     Token::create(account, &[])?.ensure_valid(account)?;
-    original.ensure_valid(account)
+    original.ensure_valid(account)?;
+
+    // Step 5, with the wrong key removed.
+    let request = json!({"Name": public, "Type": "String", "Value": stored["Parameter"]["Value"], "Overwrite": true});
+    cloud.call_json("ssm:PutParameter", &request)?;
+    let refusal = account.run(FORCED_ROLL)?;
+    ensure!(refusal.stderr.contains("InvalidSecret") && refusal.stderr.contains("lacks the public key"), "{refusal}");
+    Ok(())
 }
 
 fn key_ids(jwks: &str) -> Result<BTreeSet<String>> {
