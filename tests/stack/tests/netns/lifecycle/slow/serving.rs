@@ -1,6 +1,6 @@
 //! Takes the cluster that `init` describes from a new account to HTTP traffic, through an upgrade, and down again.
 
-use super::Steps;
+use super::{BASELINE, Steps};
 use anyhow::{Context as _, Result, ensure};
 use e2d_testkit::{run_command, wait_for, wait_for_text};
 use e2d_tests_cloud::{Cloud, InstanceState, TIMEOUT};
@@ -152,6 +152,11 @@ fn an_editor_cannot_reach_the_host(account: &Account) -> Result<()> {
 }
 
 fn upgrade(account: &Account) -> Result<()> {
+    let baseline = account.under_load(|| {
+        std::thread::sleep(BASELINE);
+        Ok(())
+    })?;
+    println!("baseline: {} writes, longest write gap {:.2?}", baseline.acknowledged, baseline.longest_gap);
     let (url, version, is_done) = (url(account)?, account.upgrade_kubernetes()?, AtomicBool::new(false));
     let (writes, responses) = std::thread::scope(|scope| {
         let client = scope.spawn(|| {

@@ -29,7 +29,9 @@ fn up_keeps_the_autoscalers_sizes_in_ten_node_groups() -> Result<()> {
     account.init()?;
     let group = |n: u8| json!({"name": format!("pool-{n}"), "min_size": n % 2, "max_size": 3, "spot": n > 5});
     edit_cluster(&account, "node_groups", (0..10).map(group).collect())?;
+    let started = Instant::now();
     account.succeed(UP)?;
+    println!("the first up with ten node groups took {:.1?}", started.elapsed());
     assert_eq!((ids(&account, "::AutoScalingGroup").len(), account.workers()?.len()), (13, 5));
 
     let peer = account.workers()?.remove(0);
