@@ -79,7 +79,7 @@ pub struct ClusterFile {
     /// for this environment.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub vpc_id: Option<String>,
-    /// Subnets for the controllers, which use one per availability zone. Defaults to the private subnets tagged for
+    /// Subnets for the controllers and node groups, one per availability zone. Defaults to the private subnets tagged for
     /// this environment, or to all subnets of the default VPC.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub subnet_ids: Vec<String>,
@@ -104,10 +104,10 @@ pub struct ClusterFile {
     /// EC2 key pair for the AMI's default user.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub key_pair: Option<String>,
-    /// SSH users on the controllers, with passwordless sudo.
+    /// SSH users on the controllers and the node groups' workers, with passwordless sudo.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub ssh_users: Vec<SshUser>,
-    /// Shell prompt color on the controllers.
+    /// Shell prompt color on the controllers and the node groups' workers.
     #[serde(default = "defaults::prompt_color")]
     pub prompt_color: String,
     /// AMI owner: an AWS account ID or `self`.
@@ -128,7 +128,7 @@ pub struct ClusterFile {
     pub e2d_snapshot_retention_time: Option<u32>,
 }
 
-/// An SSH user on the controllers.
+/// An SSH user on the controllers and the node groups' workers.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SshUser {
@@ -196,7 +196,7 @@ pub struct Cluster {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(with = "Vec<String>")]
     pub api_access_cidrs: Vec<IpNet>,
-    /// Networks that may reach SSH on the controllers. Defaults to the VPC if `ssh_users` or `key_pair` is set.
+    /// Networks that may reach SSH on the controllers and workers. Defaults to the VPC if `ssh_users` or `key_pair` is set.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(with = "Vec<String>")]
     pub ssh_access_cidrs: Vec<IpNet>,
@@ -275,7 +275,7 @@ pub struct Cluster {
     /// cause warnings and audit entries.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pod_security: Option<PodSecurity>,
-    /// Namespaces that `pod_security` does not apply to, in addition to those of the add-ons that need host access.
+    /// Namespaces that `pod_security` does not apply to, in addition to `kube-system`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub pod_security_exempt_namespaces: Vec<String>,
     /// OIDC providers whose users may authenticate.

@@ -27,13 +27,11 @@ pub struct SnapshotArgs {
 
 /// Arguments of `restore`.
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Rolls back every Kubernetes object, after saving a snapshot that undoes the restore. The API is \
+#[command(after_help = "Rolls back every Kubernetes object, and prints a command that undoes the restore. The API is \
     unavailable meanwhile. Rerun the command to finish an interrupted restore. For a control plane on this machine, \
     use `control-plane local restore`.\n\n\
     Examples:\n  control-plane restore --at '10 minutes ago' --dry-run\n  \
-    control-plane restore --at 2026-11-22T03:00:00Z\n  control-plane restore 4f2a91 --yes"
-)]
+    control-plane restore --at 2026-11-22T03:00:00Z\n  control-plane restore 4f2a91 --yes")]
 pub struct RestoreArgs {
     #[command(flatten)]
     target: TargetArgs,

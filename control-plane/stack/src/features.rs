@@ -107,7 +107,7 @@ pub struct LoadBalancer {
     /// and an ACM certificate.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub domains: Vec<String>,
-    /// ACM certificate to use instead. With any certificate, HTTP redirects to HTTPS.
+    /// ACM certificate to use instead of one issued for `domains`. With any certificate, HTTP redirects to HTTPS.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub certificate_arn: Option<String>,
     /// Networks that may connect. Use `0.0.0.0/0` for a public site. Defaults to those that may reach the API.

@@ -25,7 +25,7 @@ pub struct OidcProvider {
     /// Claim that holds the username. Defaults to `sub`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub username_claim: Option<String>,
-    /// Prefix added to usernames. Defaults to `oidc:`, which only one provider may use by default.
+    /// Prefix added to usernames. Defaults to `oidc:`. Each further provider must set its own.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub username_prefix: Option<String>,
     /// Claim that holds the user's groups. Without it, users get no groups from the provider.

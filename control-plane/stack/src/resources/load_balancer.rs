@@ -78,7 +78,7 @@ fn certificate(stack: &mut Builder<'_>, settings: &LoadBalancer) -> Result<Optio
     Ok(Some(stack.template.add("Certificate", "AWS::CertificateManager::Certificate", properties).reference()))
 }
 
-/// Traefik fails its health check as soon as it is told to stop, and may then serve for only 10 seconds.
+/// Traefik fails its health check as soon as it is told to stop, and then accepts requests for only 30 seconds.
 fn add_target_group(stack: &mut Builder<'_>, scheme: Scheme) -> Resource {
     let properties = json!({
         "VpcId": stack.facts.vpc_id,
