@@ -13,10 +13,20 @@ from werkzeug.wsgi import get_input_stream
 lock = threading.Lock()
 
 
+def copy_checksum_to_header(environ: dict[str, object], trailer: str, body: bytes) -> None:
+    """Without the header, moto takes the first text in the body that resembles a checksum, such as one in our binaries."""
+    _, found, value = body.rpartition(f"\r\n{trailer}:".encode())
+    if found:
+        environ["HTTP_" + trailer.upper().replace("-", "_")] = value.split(b"\r\n")[0].decode()
+
+
 class Serialized(server.DomainDispatcherApplication):
     def __call__(self, environ, start_response):
         # Read the body first, so that a stalled client does not block the others.
-        environ["wsgi.input"] = io.BytesIO(get_input_stream(environ).read())
+        body = get_input_stream(environ).read()
+        environ["wsgi.input"] = io.BytesIO(body)
+        if trailer := environ.get("HTTP_X_AMZ_TRAILER"):
+            copy_checksum_to_header(environ, trailer, body)
         with lock:
             return super().__call__(environ, start_response)
 
