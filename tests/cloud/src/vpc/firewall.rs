@@ -10,13 +10,16 @@ use crate::query::Query;
 use crate::resource::{LOAD_BALANCER, items, scalar};
 use crate::state::State;
 use crate::{Cloud, Element, Instance, InstanceState, lock};
-use anyhow::Result;
-use e2d_testkit::{Namespace, Network, run_command};
+use anyhow::{Result, ensure};
+use e2d_testkit::{Namespace, Network};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
+use std::os::unix::process::ExitStatusExt as _;
+use std::process::Output;
 use std::time::Duration;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
+const SIGKILL: i32 = 9;
 const ESTABLISHED: &str = "ct state established,related accept";
 
 /// Addresses, as nftables writes them, and the JSON array of their security groups.
@@ -29,8 +32,12 @@ pub(super) fn run(Fabric { gateway, network, directory }: &Fabric) -> Result<()>
         if applied.get(owner) != Some(&chains) {
             let path = directory.join(format!("{owner}.nft"));
             fs_err::write(&path, format!("table ip vpc\ndelete table ip vpc\ntable ip vpc {{\n{chains}}}\n"))?;
-            run_command(namespace.command("nft").arg("--file").arg(path))?;
-            applied.insert(owner.to_owned(), chains);
+            let Output { status, stderr, .. } = namespace.command("nft").arg("--file").arg(&path).output()?;
+            // Terminating an instance kills every process in its namespace. If it still exists, the next poll retries.
+            if status.signal() != Some(SIGKILL) {
+                ensure!(status.success(), "nft rejects {path}: {status}: {}", String::from_utf8_lossy(&stderr));
+                applied.insert(owner.to_owned(), chains);
+            }
         }
         Ok(())
     };
