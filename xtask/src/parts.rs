@@ -8,6 +8,7 @@ mod conda;
 mod debian;
 mod etcd;
 mod golang;
+mod images;
 mod kubernetes;
 mod lock;
 mod machine;
@@ -40,6 +41,7 @@ pub(crate) enum Part {
     Zstd,
     Gpg,
     Dig,
+    Dnsmasq,
     Dnsperf,
     Time,
     Shellcheck,
@@ -61,7 +63,9 @@ pub(crate) enum Part {
     Kubernetes135,
     #[value(name = "kubernetes-1.34")]
     Kubernetes134,
+    Conformance,
     Machine,
+    Images,
     AwsIamAuthenticator,
     Helm,
     KubeProxy,
@@ -148,55 +152,32 @@ pub(crate) fn install(workspace: &Workspace, part: Part) -> Result<Installed> {
             usage,
         })
     };
+    let packaged = |binary: &str, package: &str, version_flag: &str, usage: &'static str| {
+        debian::install(binary, || true, &[package])?;
+        on_path(binary, &[version_flag], usage)
+    };
     match part {
         Part::Protoc => {
             debian::install("protoc", has_well_known_types, &["protobuf-compiler", "libprotobuf-dev"])?;
             on_path("protoc", &["--version"], "called by the build of the etcd client")
         }
-        Part::Iproute2 => {
-            debian::install("ip", || true, &["iproute2"])?;
-            on_path("ip", &["-V"], "called by tests, to create network namespaces")
-        }
-        Part::Nftables => {
-            debian::install("nft", || true, &["nftables"])?;
-            on_path("nft", &["--version"], "called by tests, to partition networks")
-        }
-        Part::Openssl => {
-            debian::install("openssl", || true, &["openssl"])?;
-            on_path("openssl", &["version"], "called by tests, to cross-check certificates")
-        }
+        Part::Iproute2 => packaged("ip", "iproute2", "-V", "called by tests, to create network namespaces"),
+        Part::Nftables => packaged("nft", "nftables", "--version", "called by tests, to partition networks"),
+        Part::Openssl => packaged("openssl", "openssl", "version", "called by tests, to cross-check certificates"),
         Part::Systemd => {
-            debian::install("systemd-analyze", || true, &["systemd"])?;
-            on_path("systemd-analyze", &["--version"], "called by cargo xtask check, on the unit")
+            packaged("systemd-analyze", "systemd", "--version", "called by cargo xtask check, on the unit")
         }
         Part::Gpg => {
             debian::install("gpg-agent", || true, &["gpg", "gpg-agent"])?;
             on_path("gpg", &["--version"], "called by tests, to sign an APT repository")
         }
-        Part::Zstd => {
-            debian::install("zstd", || true, &["zstd"])?;
-            on_path("zstd", &["--version"], "called by benchmarks, for the manual baseline")
-        }
-        Part::Dig => {
-            debian::install("dig", || true, &["bind9-dnsutils"])?;
-            on_path("dig", &["-v"], "called by DNS tests and benchmarks")
-        }
-        Part::Dnsperf => {
-            debian::install("dnsperf", || true, &["dnsperf"])?;
-            on_path("dnsperf", &["-h"], "called by the DNS benchmark")
-        }
-        Part::Time => {
-            debian::install("time", || true, &["time"])?;
-            on_path("time", &["--version"], "called by benchmarks, to measure commands")
-        }
-        Part::Chromium => {
-            debian::install("chromium", || true, &["chromium"])?;
-            on_path("chromium", &["--version"], "called by tests, on the status page")
-        }
-        Part::Shellcheck => {
-            debian::install("shellcheck", || true, &["shellcheck"])?;
-            on_path("shellcheck", &["--version"], "cargo xtask check")
-        }
+        Part::Zstd => packaged("zstd", "zstd", "--version", "called by benchmarks, for the manual baseline"),
+        Part::Dig => packaged("dig", "bind9-dnsutils", "-v", "called by DNS tests and benchmarks"),
+        Part::Dnsmasq => packaged("dnsmasq", "dnsmasq-base", "--version", "called by tests, as the VPC's DHCP server"),
+        Part::Dnsperf => packaged("dnsperf", "dnsperf", "-h", "called by the DNS benchmark"),
+        Part::Time => packaged("time", "time", "--version", "called by benchmarks, to measure commands"),
+        Part::Chromium => packaged("chromium", "chromium", "--version", "called by tests, on the status page"),
+        Part::Shellcheck => packaged("shellcheck", "shellcheck", "--version", "cargo xtask check"),
         Part::Etcd34 => etcd::install_packaged(workspace, EtcdVersion::V3_4),
         Part::Etcd35 => etcd::install_built(workspace, EtcdVersion::V3_5),
         Part::Etcd36 => etcd::install_built(workspace, EtcdVersion::V3_6),
@@ -217,7 +198,9 @@ pub(crate) fn install(workspace: &Workspace, part: Part) -> Result<Installed> {
             built("metrics-server", "sigs.k8s.io/metrics-server/cmd/metrics-server", "called by tests, in a Pod")
         }
         Part::ReleasedE2d => install(workspace, Part::Protoc).and_then(|_| released::install(workspace)),
+        Part::Conformance => kubernetes::install_conformance(workspace),
         Part::Machine => machine::install(workspace),
+        Part::Images => images::install(workspace),
         Part::Prometheus => prometheus::install(workspace),
         Part::AwsIamAuthenticator => {
             let package = "sigs.k8s.io/aws-iam-authenticator/cmd/aws-iam-authenticator";

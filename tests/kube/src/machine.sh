@@ -17,6 +17,14 @@ for all in /sys/fs/cgroup/*/; do
 done
 # /sys and /proc/sys may be written to, and keys be made, as on any machine.
 export SYSTEMD_NSPAWN_API_VFS_WRITABLE=1
-# With tmpfs, the kubelet's eviction thresholds do not depend on the host's free disk space.
+# On their own file system, the kubelet's eviction thresholds do not depend on the host's free disk space.
+if [ -e "$own/var.img" ]; then
+    mkdir -p "$own/var"
+    mount -o loop,nobarrier,noinit_itable "$own/var.img" "$own/var"
+    mkdir -p "$own/var/containerd" "$own/var/kubelet"
+    set -- --bind="$own/var/containerd:/var/lib/containerd" --bind="$own/var/kubelet:/var/lib/kubelet" "$@"
+else
+    set -- --tmpfs=/var/lib/containerd --tmpfs=/var/lib/kubelet "$@"
+fi
 exec systemd-nspawn --directory="$own/root" --boot --register=no --keep-unit --console=pipe --capability=all \
-    --system-call-filter='@keyring bpf' --bind=/dev/kmsg --tmpfs=/var/lib/containerd --tmpfs=/var/lib/kubelet "$@"
+    --system-call-filter='@keyring bpf' --bind=/dev/kmsg "$@"

@@ -112,14 +112,23 @@ impl Parts {
         Ok(dir)
     }
 
-    /// Returns the root file system of a test machine with systemd and containerd, for the Debian release `bookworm`
-    /// or `trixie`. Tests must not modify it. If it is missing, the error gives the build command.
+    /// Returns the root file system of a test machine: `bookworm` or `trixie` with containerd, or `stock` with
+    /// cloud-init. Tests must not modify it. If it is missing, the error gives the build command.
     pub fn machine(&self, release: &str) -> Result<Utf8PathBuf> {
         let disk = self.dir.join("machine").join(release);
-        if !disk.join("usr/share/busybox.tar").is_file() {
+        if !disk.join("usr/bin/systemctl").is_file() {
             bail!("no test machine image in {disk}; build it: cargo xtask parts machine");
         }
         Ok(disk)
+    }
+
+    /// Returns the directory of the container images. If they are missing, the error gives the build command.
+    pub fn images(&self) -> Result<Utf8PathBuf> {
+        let dir = self.dir.join("images");
+        if !dir.join("tags").is_dir() {
+            bail!("no container images in {dir}; build them: cargo xtask parts images");
+        }
+        Ok(dir)
     }
 
     /// Returns the path of a binary that is installed as its own part, such as `versitygw`. If it is missing, the error

@@ -25,7 +25,20 @@ pub(crate) fn has_go() -> bool {
     find("go").is_some()
 }
 
+/// A directory of `tests/parts`, and the binaries to build from it.
+pub(super) type Module<'a> = (&'a str, &'a [(&'a str, &'a str)]);
+
+/// Builds several modules, and returns all their build inputs.
+pub(super) fn build_all(workspace: &Workspace, modules: &[Module<'_>]) -> Result<String> {
+    let inputs = |(name, binaries): &Module<'_>| -> Result<String> {
+        Ok(fs_err::read_to_string(build(workspace, name, binaries)?.join(STAMP))?)
+    };
+    modules.iter().map(inputs).collect()
+}
+
 /// Builds each binary from its Go package, unless the build is up to date. Returns their directory.
+///
+/// Build flags may precede a package. A binary named `NAME.test` is built from the package's tests.
 pub(super) fn build(workspace: &Workspace, name: &str, binaries: &[(&str, &str)]) -> Result<Utf8PathBuf> {
     build_with_ldflags(workspace, name, binaries, "")
 }
@@ -48,12 +61,10 @@ pub(super) fn build_with_ldflags(
         out::note(&format!("building {name} (the first build takes a minute or two)"));
         for (binary, package) in binaries {
             let temporary = dir.join(format!(".{binary}.new"));
+            let is_test = Utf8Path::new(binary).extension() == Some("test");
             let mut build = Command::new("go");
-            run(build
-                .arg("build")
-                .args(FLAGS)
-                .args([ldflags, "-o", temporary.as_str(), package])
-                .current_dir(&source))?;
+            build.args(if is_test { &["test", "-c", "-vet=off"][..] } else { &["build"] }).args(FLAGS);
+            run(build.args([ldflags, "-o", temporary.as_str()]).args(package.split(' ')).current_dir(&source))?;
             fs_err::rename(temporary, dir.join(binary))?;
         }
         Ok(())

@@ -13,6 +13,15 @@ const BINARIES: [(&str, &str); 5] = [
     ("kubectl", "k8s.io/kubernetes/cmd/kubectl"),
 ];
 
+/// The conformance suite, and the binaries of the same release that it and its images need.
+const CONFORMANCE: [(&str, &str); 5] = [
+    ("e2e.test", "k8s.io/kubernetes/test/e2e"),
+    ("agnhost", "k8s.io/kubernetes/test/images/agnhost"),
+    ("sample-apiserver", "k8s.io/sample-apiserver"),
+    ("kubectl", "k8s.io/kubernetes/cmd/kubectl"),
+    ("kube-proxy", "k8s.io/kubernetes/cmd/kube-proxy"),
+];
+
 /// The pinned minor versions, newest first. `cargo xtask test --all` uses the newest.
 pub(crate) const MINORS: [(Part, &str); 3] = [
     (Part::Kubernetes, "kubernetes"),
@@ -37,11 +46,19 @@ pub(super) fn install_prebuilt(workspace: &Workspace) -> Result<Installed> {
 
 /// Builds the version that is pinned in `tests/parts/NAME`.
 pub(super) fn install(workspace: &Workspace, name: &str) -> Result<Installed> {
+    build(workspace, name, &BINARIES, USAGE)
+}
+
+pub(super) fn install_conformance(workspace: &Workspace) -> Result<Installed> {
+    build(workspace, "conformance", &CONFORMANCE, "cargo xtask conformance")
+}
+
+fn build(workspace: &Workspace, name: &str, binaries: &[(&str, &str)], usage: &'static str) -> Result<Installed> {
     let modules = fs_err::read_to_string(workspace.root.join("tests/parts").join(name).join("go.mod"))?;
     let version =
         version(&modules).with_context(|| format!("tests/parts/{name}/go.mod does not name k8s.io/kubernetes"))?;
-    let path = golang::build_with_ldflags(workspace, name, &BINARIES, &version_ldflags(version))?;
-    Ok(Installed { name: name.into(), version: version.into(), path: path.into(), usage: USAGE })
+    let path = golang::build_with_ldflags(workspace, name, binaries, &version_ldflags(version))?;
+    Ok(Installed { name: name.into(), version: version.into(), path: path.into(), usage })
 }
 
 /// Extracts `1.36.3` from the line `k8s.io/kubernetes v1.36.3` of a `go.mod`.

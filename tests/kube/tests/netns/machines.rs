@@ -334,7 +334,10 @@ fn a_failed_boot_reports_its_cause() -> Result<()> {
     wait_for(2 * TIMEOUT, "boot to finish", || machine.run("systemctl", &["is-active", "control-plane-boot"]))?;
     let running = components::pid(&machine, "containerd")?;
     machine.write(DROP_IN, "version = 2\n[plugins.'io.containerd.grpc.v1.cri']\nmax_concurrent_downloads = 5\n")?;
+    // Unlike containerd 2, version 1 lets this drop-in erase the other settings.
+    machine.run("ln", &["--symbolic", "/opt/containerd-1/usr/bin/containerd", "/usr/local/bin/"])?;
     expect(1, &["InvalidContainerdConfig", "SystemdCgroup = true", "config_path"])?;
+    machine.run("rm", &["/usr/local/bin/containerd"])?;
     machine.write(DROP_IN, "[unfinished")?;
     expect(1, &["InvalidContainerdConfig", DROP_IN])?;
     ensure!(components::pid(&machine, "containerd")? == running);

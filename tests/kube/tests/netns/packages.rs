@@ -96,11 +96,11 @@ const MIRROR: &str = r#"tar --extract --file e2d-*.tar.gz --strip-components 1
     tar --extract --file control-plane-*.tar.gz --strip-components 1
     mkdir mirror
     tar --create --file mirror/containerd -C /usr bin/containerd bin/containerd-shim-runc-v2 bin/ctr
-    tar --create --gzip --file mirror/cni-plugins -C /usr/lib/cni ./loopback
-    cp /usr/sbin/runc mirror
+    tar --create --gzip --file mirror/cni-plugins -C /opt/cni/bin ./loopback
+    cp /usr/bin/runc mirror
     for name in kubelet aws-iam-authenticator ecr-credential-provider; do cp /bin/true mirror/$name; done
     systemctl stop containerd
-    rm /opt/cni/bin /usr/bin/containerd /usr/lib/systemd/system/containerd.service
+    rm -r /opt/cni/bin /usr/bin/containerd /usr/lib/systemd/system/containerd.service
     downloads=$(cd mirror; sha256sum * | sed 's|\(.*\)  \(.*\)|\2: {sha256: "\1", url: "file:///root/mirror/\2"},|' | tr '\n' ' ')
     echo "clusters: [{name: prod, service_cidr: 10.96.0.0/16, downloads: {$downloads}}]" >clusters.yaml
     bin/control-plane installer worker --worker"#;
