@@ -3,13 +3,26 @@
 use crate::api::Api;
 use crate::autoscaling::GROUP_NAME;
 use crate::iam::Access;
-use crate::lock;
 use crate::query::Query;
 use crate::resource::{Resource, items, scalar};
 use crate::state::Scope;
+use crate::{Element, lock};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use serde_json::Value;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// For each kind of EC2 resource: the prefix of its ID, its name in an ARN, and the call, filter and list that yield its VPC.
+const EC2_RESOURCES: [(&str, &str, Option<[&str; 3]>); 5] = [
+    ("i-", "instance", None),
+    ("vol-", "volume", None),
+    (
+        "eni-",
+        "network-interface",
+        Some(["ec2:DescribeNetworkInterfaces", "network-interface-id", "networkInterfaceSet"]),
+    ),
+    ("sg-", "security-group", Some(["ec2:DescribeSecurityGroups", "group-id", "securityGroupInfo"])),
+    ("subnet-", "subnet", Some(["ec2:DescribeSubnets", "subnet-id", "subnetSet"])),
+];
 
 /// Returns the IAM access that a request needs. `name` is the operation, and `body` is the request body if the service
 /// uses a JSON protocol.
@@ -39,6 +52,7 @@ pub(crate) fn for_request(
             }
             arn(format!("route-table/{table}"))
         }
+        "sqs" => arn(scalar(&body["QueueUrl"]).rsplit('/').next().unwrap_or_default().into()),
         "ssm" => {
             let name = [&body["Name"], &body["Path"], &body["Names"][0]].into_iter().find_map(Value::as_str);
             name.map_or_else(|| "*".into(), |name| arn(format!("parameter{name}")))
@@ -54,6 +68,52 @@ pub(crate) fn for_request(
     };
     let action = format!("{service}:{name}");
     Access { operation: action.clone(), action, resource, context }
+}
+
+/// Returns one access for each resource that an EC2 request changes, uses or creates, because IAM authorizes each
+/// separately. Returns none for the requests that [`for_request`] covers.
+pub(crate) fn for_ec2(api: &Api, Scope { account, region }: &Scope, query: &Query) -> Vec<Access> {
+    let name = query.get("Action");
+    if query.service != "ec2" || name.starts_with("Describe") || name.ends_with("Route") {
+        return Vec::new();
+    }
+    let arn = |kind: &str, id: &str| format!("arn:aws:ec2:{region}:{account}:{kind}/{id}");
+    let access = |action: &str, resource, context| {
+        let action = format!("ec2:{action}");
+        Access { operation: action.clone(), action, resource, context }
+    };
+    let mut ids = BTreeSet::new();
+    for (_, value) in query.params.iter().filter(|(name, _)| name.contains("Id")) {
+        let attached = lock(&api.state).enis.values().find(|eni| eni.attachment_id() == *value).cloned();
+        match attached {
+            Some(eni) => ids.extend(eni.instance.into_iter().chain([eni.interface.id])),
+            None => ids.extend([value.clone()]),
+        }
+    }
+    let mut all = Vec::new();
+    for id in ids {
+        let Some((_, kind, vpc)) = EC2_RESOURCES.iter().find(|(prefix, ..)| id.starts_with(prefix)) else { continue };
+        let describe = |operation: &str, filter: &str| {
+            api.send(&Query::new(operation, &[("Filter.1.Name", filter), ("Filter.1.Value.1", &id)]))
+                .unwrap_or_default()
+        };
+        let tag = |tag: &Element| (format!("aws:ResourceTag/{}", tag.text("key")), tag.text("value").to_owned());
+        let mut context: BTreeMap<_, _> =
+            describe("ec2:DescribeTags", "resource-id").list("tagSet").iter().map(tag).collect();
+        context.extend(vpc.map(|[operation, filter, list]| {
+            ("ec2:Vpc".into(), arn("vpc", describe(operation, filter).text(&format!("{list}/item/vpcId"))))
+        }));
+        all.push(access(name, arn(kind, &id), context));
+    }
+    if let Some(kind) = query.params.get("TagSpecification.1.ResourceType") {
+        let field = |n: usize, field: &str| query.params.get(&format!("TagSpecification.1.Tag.{n}.{field}")).cloned();
+        let tags = (1..=query.params.len()).map_while(|n| field(n, "Key").zip(field(n, "Value")));
+        let mut context: BTreeMap<_, _> = tags.map(|(key, value)| (format!("aws:RequestTag/{key}"), value)).collect();
+        all.push(access(name, arn(kind, "new"), context.clone()));
+        context.insert("ec2:CreateAction".into(), name.into());
+        all.push(access("CreateTags", arn(kind, "new"), context));
+    }
+    all
 }
 
 /// Returns the alias of the key that a KMS request uses.

@@ -5,7 +5,9 @@ use crate::launch::Launch;
 use crate::moto::Moto;
 use crate::query::{ApiError, Query};
 use crate::state::{REGION, Scope, State};
-use crate::{Cloud, Element, Instance, InstanceState, Lifecycle, autoscaling, ec2, elb, lock, network, refresh};
+use crate::{
+    Cloud, Element, Instance, InstanceState, Lifecycle, autoscaling, ec2, elb, eni, events, lock, network, refresh,
+};
 use anyhow::{Context as _, Result};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use std::sync::{Mutex, Weak};
@@ -58,11 +60,25 @@ impl Api {
                 let response = moto.call(query)?;
                 Ok(ec2::describe_route_tables(&lock(&self.state), response))
             }
+            "CreateNetworkInterface" if query.params.contains_key(eni::ADDRESS_COUNT) => {
+                eni::create(moto, &self.state, query)
+            }
+            "AttachNetworkInterface"
+            | "DetachNetworkInterface"
+            | "AssignPrivateIpAddresses"
+            | "UnassignPrivateIpAddresses" => eni::change(&mut lock(&self.state), query),
+            "ModifyNetworkInterfaceAttribute" if query.params.contains_key("Attachment.AttachmentId") => {
+                eni::change(&mut lock(&self.state), query)
+            }
             "DescribeVolumes" => moto.call(query).map(ec2::describe_volumes),
             "DescribeScalingActivities" => Ok(autoscaling::describe_activities(&lock(&self.state), query)),
             "DeleteNetworkInterface" if lock(&self.state).is_in_use(query.get("NetworkInterfaceId")) => {
                 Err(ApiError::new("ec2", 400, "InvalidNetworkInterface.InUse", "The interface is currently in use.")
                     .into())
+            }
+            "DeleteNetworkInterface" => {
+                lock(&self.state).enis.remove(query.get("NetworkInterfaceId"));
+                moto.call(query)
             }
             "TerminateInstanceInAutoScalingGroup"
                 if !lock(&self.state).instance(query.get("InstanceId")).is_ok_and(|instance| instance.is_active()) =>
@@ -102,7 +118,10 @@ impl Api {
         let interfaces = std::mem::take(&mut state.transient_interfaces).into_iter();
         let (attached, detached): (Vec<_>, Vec<_>) = interfaces.partition(|id| state.holder(id).is_some());
         state.transient_interfaces = attached;
+        state.enis.retain(|id, _| !detached.contains(id));
+        let events = events::take_new(&mut state);
         drop(state);
+        events.iter().try_for_each(|event| moto.call_json("events:PutEvents", event).map(drop))?;
         detached.iter().try_for_each(|id| network::delete_interface(moto, id))?;
         if is_unblocked {
             self.mirror(moto)?;

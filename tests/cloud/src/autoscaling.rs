@@ -33,6 +33,7 @@ pub(crate) fn actions(moto: &mut Moto, group: &str, transition: &str) -> Result<
             timeout: Duration::from_secs(hook.text("HeartbeatTimeout").parse()?),
             heartbeat: Instant::now(),
             abandons_on_timeout: hook.text("DefaultResult") == "ABANDON",
+            is_published: false,
         })
     };
     hooks.filter(|hook| hook.text("LifecycleTransition") == transition).map(action).collect()

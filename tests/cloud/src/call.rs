@@ -7,6 +7,8 @@ use std::collections::BTreeMap;
 pub struct Call {
     /// Id of the calling instance; `None` for the operator.
     pub instance: Option<String>,
+    /// Name of the IAM role of the caller's session or instance profile.
+    pub role: Option<String>,
     pub action: String,
     /// ARN, or `*`.
     pub resource: String,

@@ -1,9 +1,9 @@
-//! The VPC's resolver. It serves the stacks' A records, load balancers and distributions, and STS. It answers NXDOMAIN
-//! for every other name.
+//! The VPC's resolver. It serves the stacks' A records, load balancers and distributions, STS, the image registries
+//! and the instances' private names. It answers NXDOMAIN for every other name.
 
 use crate::api::Api;
 use crate::resource::{DISTRIBUTION, LOAD_BALANCER, RECORD, Resource, items};
-use crate::vpc::STS_HOSTS;
+use crate::vpc::{STS_HOSTS, registry};
 use crate::{Cloud, lock};
 use anyhow::Result;
 use std::net::Ipv4Addr;
@@ -31,7 +31,10 @@ pub(crate) async fn serve(api: &Api, socket: std::net::UdpSocket) -> Result<()> 
 pub(crate) fn resolve(resources: &[Resource], name: &str) -> Option<Vec<Ipv4Addr>> {
     let name = name.trim_end_matches('.');
     let is_distribution = |one: &Resource| one.kind == DISTRIBUTION && one.attribute("DomainName") == name;
-    if STS_HOSTS.contains(&name) || resources.iter().any(is_distribution) {
+    if let Some(address) = name.strip_prefix("ip-").and_then(|name| name.strip_suffix(".ec2.internal")) {
+        return Some(vec![address.replace('-', ".").parse().ok()?]);
+    }
+    if STS_HOSTS.contains(&name) || registry::HOSTS.contains(&name) || resources.iter().any(is_distribution) {
         return Some(vec![Cloud::RESOLVER]);
     }
     let is_balancer =

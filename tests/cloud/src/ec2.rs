@@ -82,7 +82,7 @@ pub(crate) fn describe_instances(
             if states.as_ref().is_none_or(|states| states.contains(&instance.state.name())) {
                 let fields = [("reservationId", reservation.text("reservationId")), ("ownerId", &instance.account)];
                 let mut single = Element::new("item", &fields);
-                single.entry("instancesSet").children.push(patch(item.clone(), instance));
+                single.entry("instancesSet").children.push(patch(item.clone(), state, instance));
                 reservations.push(single);
             }
         }
@@ -94,7 +94,7 @@ pub(crate) fn describe_instances(
     Ok(response)
 }
 
-fn patch(mut item: Element, instance: &Instance) -> Element {
+fn patch(mut item: Element, state: &State, instance: &Instance) -> Element {
     // moto's random addresses must not reach a client.
     item.remove(&["networkInterfaceSet", "privateIpAddress", "privateDnsName", "ipAddress", "dnsName"]);
     item.set("instanceState/code", &(instance.state as u8).to_string());
@@ -113,8 +113,8 @@ fn patch(mut item: Element, instance: &Instance) -> Element {
             }
             item.set("instanceType", &instance.kind);
             item.set("subnetId", &primary.subnet);
-            item.set("networkInterfaceSet/item/networkInterfaceId", &primary.id);
-            item.set("networkInterfaceSet/item/privateIpAddress", &primary.address.to_string());
+            let enis = state.enis_of(instance).into_iter();
+            item.entry("networkInterfaceSet").children.extend(enis.map(|eni| eni.describe(Element::new("item", &[]))));
             item.set(
                 "metadataOptions/httpTokens",
                 launch.data["MetadataOptions"]["HttpTokens"].as_str().unwrap_or("optional"),
@@ -132,7 +132,10 @@ pub(crate) fn describe_interfaces(state: &State, query: &Query, mut response: El
             interface.set("status", "in-use");
         }
         if let Some(instance) = state.holder(interface.text("networkInterfaceId")) {
-            interface.set("attachment/instanceId", &instance.id);
+            let id = interface.text("networkInterfaceId");
+            if let Some(eni) = state.enis_of(instance).iter().find(|eni| eni.interface.id == id) {
+                *interface = eni.describe(interface.clone());
+            }
         }
     }
     if query.params.values().any(|value| value == "available") {

@@ -5,7 +5,8 @@ use crate::cloudformation::CloudFormation;
 use crate::iam::{self, Access};
 use crate::query::{ApiError, Query};
 use crate::state::{OperatorFaults, Scope};
-use crate::{Call, Element, Hold, Instance, access, imds, lag, lock, quotas, s3};
+use crate::vpc::sts;
+use crate::{Call, Element, Hold, Instance, access, events, imds, lag, lock, quotas, s3};
 use anyhow::{Context as _, Result, bail};
 use camino::Utf8PathBuf;
 use e2d_testkit::S3Server;
@@ -44,6 +45,11 @@ impl Gateway {
         let listener = TcpListener::from_std(listener)?;
         loop {
             let (stream, peer) = listener.accept().await?;
+            if endpoint == Endpoint::Imds {
+                // As on EC2, the response then cannot cross the instance to a Pod.
+                let caller = lock(&self.api.state).caller(peer.ip());
+                caller.as_ref().and_then(imds::hop_limit).map_or(Ok(()), |limit| stream.set_ttl(limit))?;
+            }
             let gateway = self.clone();
             tokio::spawn(async move {
                 let service = service_fn(|request| gateway.respond(endpoint, peer.ip(), request));
@@ -60,7 +66,7 @@ impl Gateway {
     ) -> Result<Response<Full<Bytes>>> {
         let (head, body) = request.into_parts();
         let body = body.collect().await?.to_bytes();
-        let caller = lock(&self.api.state).instances.iter().rfind(|instance| instance.address == peer).cloned();
+        let caller = lock(&self.api.state).caller(peer);
         let response = match endpoint {
             Endpoint::Aws => self.route(caller.as_ref(), head, body).await,
             Endpoint::Mirror => {
@@ -68,7 +74,8 @@ impl Gateway {
                 Ok(Response::new(fs_err::tokio::read(file).await?.into()))
             }
             Endpoint::Imds => {
-                self.outage("imds").await.and_then(|()| imds::respond(&caller.context("not an instance")?, &head))
+                let respond = |()| imds::respond(&lock(&self.api.state), &caller.context("not an instance")?, &head);
+                self.outage("imds").await.and_then(respond)
             }
         };
         let response = response.or_else(|error| {
@@ -79,6 +86,11 @@ impl Gateway {
     }
 
     async fn route(&self, caller: Option<&Instance>, head: Parts, body: Bytes) -> Result<Response<Bytes>> {
+        let unsigned = (!head.headers.contains_key("authorization")).then(|| Query::parse("sts", &body));
+        if let Some(query) = unsigned.filter(|query| query.get("Action") == "AssumeRoleWithWebIdentity") {
+            let response = tokio::task::block_in_place(|| sts::call(&self.api, &query, &head));
+            return Ok(Response::new(response.map_err(sts::to_api_error)?.into()));
+        }
         let mut credential = header(&head, "authorization").split('/').skip(2);
         let (region, service) = credential.next().zip(credential.next()).context("the request is not signed")?;
         let account =
@@ -95,11 +107,15 @@ impl Gateway {
         };
         let call = Call {
             instance: caller.map(|caller| caller.id.clone()),
+            role: sts::role(&lock(&self.api.state), caller, &head),
             action: access.action.clone(),
             resource: access.resource.clone(),
             context: access.context.clone(),
         };
-        lock(&self.api.state).log.push(call.clone());
+        let resources = caller.map(|_| tokio::task::block_in_place(|| access::for_ec2(&self.api, &scope, &query)));
+        let split = |Access { action, resource, context, .. }| Call { action, resource, context, ..call.clone() };
+        let calls: Vec<_> = resources.into_iter().flatten().map(split).collect();
+        lock(&self.api.state).log.extend(if calls.is_empty() { vec![call.clone()] } else { calls });
         if let Some(caller) = caller {
             self.outage(service).await?;
             self.admit(caller, &query, &access)?;
@@ -130,6 +146,10 @@ impl Gateway {
             "servicequotas" => {
                 let quota = quotas::get(&lock(&self.api.state).conditions, &serde_json::from_slice(&body)?);
                 return Ok(Response::new(quota.to_string().into()));
+            }
+            "sqs" => {
+                let response = events::call_queue(&self.api, &access.action, serde_json::from_slice(&body)?).await?;
+                return Ok(Response::new(response.to_string().into()));
             }
             "cloudformation" => tokio::task::block_in_place(|| lock(&self.stacks).call(&self.api, query))?,
             // versitygw verifies signatures, but has no lifecycle rules.
@@ -213,7 +233,7 @@ impl Gateway {
     }
 }
 
-fn header<'a>(head: &'a Parts, name: &str) -> &'a str {
+pub(crate) fn header<'a>(head: &'a Parts, name: &str) -> &'a str {
     head.headers.get(name).and_then(|value| value.to_str().ok()).unwrap_or_default()
 }
 

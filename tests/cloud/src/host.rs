@@ -2,6 +2,7 @@
 
 use crate::api::Api;
 use crate::cloudformation::CloudFormation;
+use crate::network::mac;
 use crate::{InstanceState, TIMEOUT, lock};
 use anyhow::{Result, ensure};
 use camino::{Utf8Path, Utf8PathBuf};
@@ -17,6 +18,8 @@ pub(crate) const AWS_ADDRESS: SocketAddrV4 = SocketAddrV4::new(HUB, 4566);
 pub(crate) const IMDS_ADDRESS: SocketAddrV4 = SocketAddrV4::new(HUB, 1338);
 pub(crate) const MIRROR_ADDRESS: SocketAddrV4 = SocketAddrV4::new(HUB, 8080);
 pub(crate) const DNS_ADDRESS: SocketAddrV4 = SocketAddrV4::new(HUB, 53);
+/// The MTU of a VPC.
+pub(crate) const MTU: &str = "9001";
 
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// Time from SIGTERM to power-off.
@@ -38,6 +41,9 @@ pub struct Host {
 }
 
 impl Host {
+    /// The directory in [`Host::disk`] with a link to each attached volume, as in `/dev/disk/by-id`.
+    pub const VOLUMES: &str = "by-id";
+
     /// Variables that point AWS clients on an instance at the emulator.
     #[must_use]
     pub fn environment() -> [(&'static str, String); 2] {
@@ -59,6 +65,8 @@ impl Host {
 
     fn power_on(&self) -> Result<()> {
         self.namespace.ip(&["link", "set", "eth0", "up"])?;
+        // A DHCP client removes the address when it stops.
+        self.namespace.ip(&["address", "replace", &format!("{}/24", self.namespace.address()), "dev", "eth0"])?;
         Ok(self.namespace.ip(&["route", "replace", "default", "via", &HUB.to_string()])?)
     }
 
@@ -102,7 +110,8 @@ fn run(api: &Api, network: &Network, directory: &Utf8Path, image: &Image, index:
     // The namespace of the previous instance at this address may still exist.
     let namespace = wait_for(TIMEOUT, "the instance's address", || network.attach(number))?;
     // A network interface keeps its MAC address from one instance to the next.
-    namespace.ip(&["link", "set", "eth0", "address", &format!("02:00:00:00:01:{number:02x}")])?;
+    namespace.ip(&["link", "set", "eth0", "address", &mac(instance.address), "mtu", MTU])?;
+    network.node(Network::HUB).ip(&["link", "set", &format!("n{number}"), "mtu", MTU])?;
     let host = Arc::new(Host {
         namespace,
         disk: directory.join(&instance.id),

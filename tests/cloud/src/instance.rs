@@ -98,6 +98,8 @@ pub(crate) struct Action {
     pub(crate) timeout: Duration,
     pub(crate) heartbeat: Instant,
     pub(crate) abandons_on_timeout: bool,
+    /// Whether the action has been sent to `EventBridge`.
+    pub(crate) is_published: bool,
 }
 
 /// An EC2 instance.

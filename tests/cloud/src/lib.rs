@@ -15,6 +15,8 @@ mod cluster;
 mod dns;
 mod ec2;
 mod elb;
+mod eni;
+mod events;
 mod gateway;
 mod host;
 mod iam;

@@ -49,11 +49,16 @@ impl Moto {
         Ok(response)
     }
 
-    /// Calls `kms:Action` or `ssm:Action`.
+    /// Calls `service:Action` of KMS, SSM, SQS or `EventBridge`.
     pub(crate) fn call_json(&self, operation: &str, body: &Value) -> Result<Value> {
         let (service, action) = operation.split_once(':').unwrap_or_default();
-        let target = if service == "kms" { "TrentService" } else { "AmazonSSM" };
-        let headers = format!("Content-Type: application/x-amz-json-1.1\r\nX-Amz-Target: {target}.{action}");
+        let (target, version) = match service {
+            "kms" => ("TrentService", "1.1"),
+            "sqs" => ("AmazonSQS", "1.0"),
+            "events" => ("AWSEvents", "1.1"),
+            _ => ("AmazonSSM", "1.1"),
+        };
+        let headers = format!("Content-Type: application/x-amz-json-{version}\r\nX-Amz-Target: {target}.{action}");
         let response = self.exchange(service, "POST /", &headers, &body.to_string())?;
         Ok(if response.is_empty() { Value::Null } else { serde_json::from_str(&response)? })
     }

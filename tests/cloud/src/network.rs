@@ -2,9 +2,9 @@
 //!
 //! Public addresses come from the ranges that RFC 5737 reserves for documentation.
 
-use crate::Element;
 use crate::moto::Moto;
 use crate::query::Query;
+use crate::{Cloud, Element};
 use anyhow::{Context as _, Result};
 use serde_json::{Value, json};
 use std::net::Ipv4Addr;
@@ -18,6 +18,7 @@ pub(crate) struct Interface {
     pub(crate) id: String,
     pub(crate) vpc: String,
     pub(crate) subnet: String,
+    pub(crate) subnet_cidr: String,
     pub(crate) zone: String,
     pub(crate) address: Ipv4Addr,
     pub(crate) public_address: Option<Ipv4Addr>,
@@ -28,8 +29,7 @@ impl Interface {
     /// including reserved and used ones.
     pub(crate) fn create(moto: &mut Moto, mut params: Value, offsets: impl Iterator<Item = u32>) -> Result<Self> {
         let subnet = subnets(moto, &json!([params["SubnetId"]]))?.pop().context("no such subnet")?;
-        let (network, _) = subnet.text("cidrBlock").split_once('/').context("the subnet has no CIDR")?;
-        let network = network.parse::<Ipv4Addr>()?.to_bits();
+        let network = first_address(subnet.text("cidrBlock"))?;
         let filter = json!({"Filters": [{"Name": "subnet-id", "Values": [subnet.text("subnetId")]}]});
         let used = moto.call(&Query::from_json("ec2:DescribeNetworkInterfaces", &filter))?;
         let used: Vec<_> = used.list("networkInterfaceSet").iter().map(|one| one.text("privateIpAddress")).collect();
@@ -41,16 +41,33 @@ impl Interface {
             id: created.text("networkInterface/networkInterfaceId").into(),
             vpc: subnet.text("vpcId").into(),
             subnet: subnet.text("subnetId").into(),
+            subnet_cidr: subnet.text("cidrBlock").into(),
             zone: subnet.text("availabilityZone").into(),
             address,
             public_address: None,
         })
     }
 
+    /// Returns the address at `offset` into the interface's subnet.
+    pub(crate) fn subnet_address(&self, offset: u32) -> Result<Ipv4Addr> {
+        Ok(Ipv4Addr::from(first_address(&self.subnet_cidr)? + offset))
+    }
+
     /// Adds a public address that is not an Elastic IP, if `is_public`.
     pub(crate) fn with_public_address(self, is_public: bool) -> Self {
         Self { public_address: is_public.then(|| Ipv4Addr::new(203, 0, 113, self.address.octets()[3])), ..self }
     }
+}
+
+fn first_address(cidr: &str) -> Result<u32> {
+    let (network, _) = cidr.split_once('/').context("the subnet has no CIDR")?;
+    Ok(network.parse::<Ipv4Addr>()?.to_bits())
+}
+
+/// Returns the MAC address of the interface with this primary address.
+pub(crate) fn mac(address: Ipv4Addr) -> String {
+    let [_, _, subnet, host] = address.octets();
+    format!("02:00:00:00:{:02x}:{host:02x}", subnet + 1)
 }
 
 pub(crate) fn delete_interface(moto: &mut Moto, id: &str) -> Result<()> {
@@ -71,7 +88,7 @@ pub(crate) fn free_elastic_address(moto: &mut Moto) -> Result<String> {
 }
 
 /// Handles `DescribeVpcs` and `DescribeSubnets` as if `vpc` were the default VPC. moto's own has addresses outside the
-/// emulated network, and cannot be changed.
+/// emulated network, and cannot be changed. Subnets in [`Cloud::POD_CIDR`] are not default subnets.
 pub(crate) fn describe_with_default(moto: &mut Moto, vpc: &str, query: &Query) -> Result<Element> {
     let mut rewritten = query.clone();
     let filters = query.params.iter().filter(|(_, value)| DEFAULT_FILTERS.contains(&value.as_str()));
@@ -83,8 +100,9 @@ pub(crate) fn describe_with_default(moto: &mut Moto, vpc: &str, query: &Query) -
     let (list, flag) =
         if query.get("Action") == "DescribeVpcs" { ("vpcSet", "isDefault") } else { ("subnetSet", "defaultForAz") };
     let items = &mut response.entry(list).children;
-    items.retain(|item| item.text(flag) != "true");
-    for item in items.iter_mut().filter(|item| item.text("vpcId") == vpc) {
+    let is_for_pods = |item: &Element| item.text("cidrBlock").starts_with(Cloud::POD_CIDR.trim_end_matches("0.0/16"));
+    items.retain(|item| item.text(flag) != "true" && (rewritten == *query || !is_for_pods(item)));
+    for item in items.iter_mut().filter(|item| item.text("vpcId") == vpc && !is_for_pods(item)) {
         item.set(flag, "true");
     }
     Ok(response)

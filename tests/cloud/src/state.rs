@@ -1,5 +1,6 @@
 //! The state that the emulator keeps beside moto's.
 
+use crate::eni::Eni;
 use crate::network::Interface;
 use crate::refresh::Refresh;
 use crate::resource::{ADDRESS, ASSOCIATION};
@@ -123,6 +124,8 @@ pub(crate) struct State {
     pub(crate) groups: BTreeMap<String, Value>,
     /// IDs of the interfaces that are deleted with their instance.
     pub(crate) transient_interfaces: Vec<String>,
+    /// The interfaces that instances have created, by ID.
+    pub(crate) enis: BTreeMap<String, Eni>,
     serial: u64,
     pub(crate) is_vpc_enforced: bool,
     /// ARNs of the STS sessions.
@@ -142,7 +145,8 @@ impl State {
     /// Returns the instance to which an interface is attached. A primary interface is released only by termination.
     pub(crate) fn holder(&self, interface: &str) -> Option<&Instance> {
         let mut live = self.instances.iter().filter(|instance| instance.state != InstanceState::Terminated);
-        live.find(|instance| instance.primary.as_ref().is_some_and(|primary| primary.id == interface))
+        let attached_to = self.enis.get(interface).and_then(|eni| eni.instance.as_ref());
+        live.find(|one| attached_to == Some(&one.id) || one.primary.as_ref().is_some_and(|eni| eni.id == interface))
     }
 
     /// Returns whether an interface is attached to an instance or belongs to a load balancer.

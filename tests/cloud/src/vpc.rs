@@ -4,11 +4,16 @@
 //! network, and each machine gets a routed `/24` for its Pods. Everything stays inside the cloud's own namespaces.
 
 mod balancer;
+mod dhcp;
 mod firewall;
+mod links;
+pub(crate) mod registry;
 pub(crate) mod sts;
 mod tls;
+mod volumes;
 
 use crate::gateway::Gateway;
+use crate::host::MTU;
 use crate::{Cloud, lock};
 use anyhow::Result;
 use camino::{Utf8Path, Utf8PathBuf};
@@ -16,17 +21,25 @@ use e2d_testkit::{Namespace, Network, run_command};
 use std::net::{Ipv4Addr, TcpListener};
 use std::sync::Arc;
 use std::thread::JoinHandle;
+use std::time::Duration;
 
 /// The hub's address on the public networks.
 const ROUTER: &str = "192.0.2.1";
 /// The names at which the hub serves STS over HTTPS.
 pub(crate) const STS_HOSTS: [&str; 2] = ["sts.amazonaws.com", "sts.us-east-1.amazonaws.com"];
 
+/// How often the background tasks apply changes.
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+/// The same for ENIs, routes and volumes, which take seconds on AWS too. Each poll costs requests to moto.
+const SLOW_POLL_INTERVAL: Duration = Duration::from_millis(500);
+
 impl Cloud {
     /// The operator's public address, once the VPC is enforced.
     pub const OPERATOR: &str = "192.0.2.10";
     /// A second address of the operator's machine, in an unrelated public network.
     pub const STRANGER: &str = "198.18.0.10";
+    /// The block with the addresses of the instances.
+    pub const VPC_CIDR: &str = "10.77.0.0/24";
     /// The block with every machine's Pod addresses. Add it to the VPC, because the VPC CNI would use addresses of the VPC.
     pub const POD_CIDR: &str = "10.88.0.0/16";
     /// The file in the scratch directory with the CA of STS and `CloudFront`.
@@ -46,9 +59,14 @@ impl Cloud {
         let listener = hub.inside(|| TcpListener::bind((Self::RESOLVER, 443)))??;
         self.runtime.spawn(async move { gateway.api.report(tls::serve(&gateway, listener, acceptor).await) });
         lock(&self.api.state).is_vpc_enforced = true;
-        let threads = [self.spawn(directory, firewall::run), self.spawn(directory, balancer::run)];
+        let threads = [firewall::run, balancer::run, links::run, volumes::run].map(|task| self.spawn(directory, task));
         self.threads.extend(threads);
         Ok(())
+    }
+
+    /// Connects a machine that is not an instance at `10.77.0.number`. It has no security group.
+    pub fn attach(&self, number: u8) -> Result<Namespace> {
+        Ok(self.network.attach(number)?)
     }
 
     /// Whether [`Cloud::enforce_vpc`] was called.
@@ -79,9 +97,14 @@ fn route(hub: &Namespace, operator: &Namespace, directory: &Utf8Path) -> Result<
         "net.ipv4.ip_forward=1",
         "net.ipv4.conf.all.send_redirects=0",
         "net.ipv4.conf.wire.send_redirects=0",
+        // Reverse path filtering on each new link is the source check of a secondary ENI.
+        "net.ipv4.conf.all.rp_filter=0",
+        "net.ipv4.conf.default.rp_filter=1",
+        "net.ipv4.conf.wire.rp_filter=0",
         "net.bridge.bridge-nf-call-iptables=0",
     ];
     run_command(hub.command("sysctl").args(["--ignore", "--write"]).args(settings))?;
+    hub.ip(&["link", "set", "wire", "mtu", MTU])?;
     operator.ip(&["address", "flush", "dev", "eth0"])?;
     operator.ip(&["address", "add", &format!("{}/24", Cloud::OPERATOR), "dev", "eth0"])?;
     operator.ip(&["address", "add", &format!("{}/32", Cloud::STRANGER), "dev", "eth0"])?;

@@ -23,8 +23,10 @@ pub(crate) const FILE: &str = "clusters.yaml";
 pub enum Machines {
     /// Nothing. Termination hooks time out at once.
     Idle,
-    /// systemd, which runs the user data.
+    /// systemd, which runs the user data. The large binaries are preinstalled, as in a baked AMI.
     Real,
+    /// systemd and cloud-init, with nothing preinstalled; see [`Account::start_stock`].
+    Stock,
 }
 
 /// An emulated AWS account. Dropping it kills every instance, and keeps the logs.
@@ -76,11 +78,7 @@ impl Account {
     pub fn use_local_parts(&self) -> Result<()> {
         let mut settings = json!({"key_type": "ecdsa", "fail_cgroup_v1": false, "addons": image::pods::addons()});
         image::configure(&self.cloud, self.path(), &mut settings)?;
-        self.edit_file(|file| {
-            for (name, value) in settings.as_object().into_iter().flatten() {
-                file["clusters"][0][name] = value.clone();
-            }
-        })
+        self.set_cluster_fields(&settings)
     }
 
     /// Sets the cluster file to the next minor version of Kubernetes, and returns that version.
@@ -92,13 +90,17 @@ impl Account {
 
     fn with_subnets(test: &str, machines: Machines) -> Result<Self> {
         let scratch = Scratch::new(test)?;
-        let is_real = machines == Machines::Real;
-        let cloud = Cloud::start(&scratch, if is_real { image::systemd(scratch.path())? } else { idle_image() })?;
-        cloud.configure(|conditions| conditions.hook_timeout = (!is_real).then_some(Duration::ZERO));
+        let image = match machines {
+            Machines::Idle => idle_image(),
+            Machines::Real => image::baked(scratch.path())?,
+            Machines::Stock => image::stock::image(scratch.path())?,
+        };
+        let cloud = Cloud::start(&scratch, image)?;
+        cloud.configure(|conditions| conditions.hook_timeout = (machines == Machines::Idle).then_some(Duration::ZERO));
         image::publish_checksums(&cloud, scratch.path())?;
         script::write_entry_points(&cloud, scratch.path())?;
         let mut account = Self {
-            vpc: cloud.call("ec2:CreateVpc", &[("CidrBlock", "10.77.0.0/24")])?.text("vpc/vpcId").into(),
+            vpc: cloud.call("ec2:CreateVpc", &[("CidrBlock", Cloud::VPC_CIDR)])?.text("vpc/vpcId").into(),
             subnets: Vec::new(),
             route_tables: Vec::new(),
             ami: Cloud::AMI.into(),
@@ -163,7 +165,7 @@ impl Account {
         let package = self.path().join("package");
         fs_err::create_dir(&package)?;
         for name in ["e2d", "control-plane"] {
-            let source = if machines == Machines::Real { self.binary.with_file_name(name) } else { "/bin/true".into() };
+            let source = if machines == Machines::Idle { "/bin/true".into() } else { self.binary.with_file_name(name) };
             run_command(Command::new("strip").arg(source).arg("-o").arg(package.join(name)))?;
         }
         Ok(())
@@ -218,7 +220,9 @@ impl Account {
         run_command(self.command("kubectl").arg("--kubeconfig").arg(self.kubeconfig()).args(arguments))
     }
 
-    pub(crate) fn kubeconfig(&self) -> camino::Utf8PathBuf {
+    /// The path of the admin kubeconfig that `up` writes.
+    #[must_use]
+    pub fn kubeconfig(&self) -> camino::Utf8PathBuf {
         self.path().join(format!("{CLUSTER}-admin.kubeconfig"))
     }
 

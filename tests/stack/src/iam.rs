@@ -70,20 +70,21 @@ pub fn simulate(requests: &[Request]) -> Result<Vec<bool>> {
     results.lines().zip(requests).map(parse).collect()
 }
 
-/// Returns the instances' calls that the controller role does not allow.
+/// Returns the instances' calls that the role of their profile or session does not allow.
 pub fn denied_calls(resources: &[Resource], calls: &[Call]) -> Result<Vec<String>> {
-    let find = |id| resources.iter().find(|resource| resource.logical_id == id).with_context(|| format!("no {id}"));
-    let (role, key) = (find("ControllerRole")?, find("Key")?);
     // GetCallerIdentity needs no permission.
     let calls = calls.iter().filter(|call| call.instance.is_some() && call.action != "sts:GetCallerIdentity");
-    let distinct: BTreeSet<_> = calls.map(|call| (&call.action, &call.resource, &call.context)).collect();
+    let distinct: BTreeSet<_> = calls.map(|call| (&call.role, &call.action, &call.resource, &call.context)).collect();
     ensure!(!distinct.is_empty(), "no calls by instances were recorded");
-    let requests = distinct.into_iter().map(|(action, resource, context)| {
+    let key = resources.iter().find(|resource| resource.logical_id == "Key").context("the stack has no key")?;
+    let requests = distinct.into_iter().map(|(role, action, resource, context)| {
+        let role = resources.iter().find(|one| one.kind == "AWS::IAM::Role" && Some(&one.id) == role.as_ref());
+        let role = role.with_context(|| format!("{action} was called without a role"))?;
         let request = Request::new(&role.arn, &role.properties, action, resource);
         let request = context.iter().fold(request, |request, (key, value)| request.with(key, value));
-        if action.starts_with("kms:") { request.resource_policy(&key.properties["KeyPolicy"]) } else { request }
+        Ok(if action.starts_with("kms:") { request.resource_policy(&key.properties["KeyPolicy"]) } else { request })
     });
-    let requests: Vec<_> = requests.collect();
+    let requests = requests.collect::<Result<Vec<_>>>()?;
     let results = requests.iter().zip(simulate(&requests)?);
     Ok(results.filter(|(_, is_allowed)| !is_allowed).map(|(request, _)| request.describe()).collect())
 }

@@ -6,8 +6,10 @@ pub mod iam;
 mod image;
 mod roles;
 mod script;
+mod stock;
 mod writer;
 
 pub use account::{Account, CLUSTER, Machines, OPERATOR_CIDR, SERVICE_CIDR};
 pub use cli::{KillPoint, Run};
+pub use image::sha256;
 pub use writer::Writes;

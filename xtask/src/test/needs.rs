@@ -26,6 +26,7 @@ const LIFECYCLE: Tests = ("e2d-tests-stack::netns", "lifecycle::|migration::|a_s
 const UPGRADES: Tests = ("e2d-tests-etcd::netns", "upgrades::");
 const IN_PLACE: Tests = ("e2d", "in_place_restore_matches_etcdutl");
 const SERVING: Tests = ("e2d-tests-stack::netns", "serving::");
+const STOCK: Tests = ("e2d-tests-stack::netns", "stock::");
 const WORKLOADS: Tests = ("e2d-tests-kube::", "workloads::");
 
 const NEEDS: &[(Need, &[Tests])] = &[
@@ -130,7 +131,9 @@ const NEEDS: &[(Need, &[Tests])] = &[
             ("e2d-tests-kube::", "machines::|rollouts::|runbooks::|workloads::|packages::|components::host::"),
         ],
     ),
-    (Need::Part(Part::Kubernetes137), &[SERVING]),
+    (Need::Part(Part::Kubernetes137), &[SERVING, STOCK]),
+    (Need::Part(Part::Images), &[STOCK]),
+    (Need::Part(Part::Dnsmasq), &[STOCK]),
     (Need::Part(Part::PodIdentityWebhook), &[SERVING]),
     (Need::Part(Part::KubeProxy), &[WORKLOADS, SERVING]),
     (Need::Part(Part::Coredns), &[NODES, WORKLOADS, SERVING]),
@@ -145,7 +148,7 @@ const NEEDS: &[(Need, &[Tests])] = &[
     (Need::Part(Part::Prometheus), &[("e2d-tests-etcd::netns", "monitoring::slow::")]),
     (Need::Part(Part::Moto), &[("e2d-tests-stack::templates", "slow::lint::")]),
     (Need::Part(Part::IamSimulate), &[LIFECYCLE, ("e2d-tests-stack::templates", "slow::permissions::")]),
-    (Need::Packages, &[("e2d-tests-kube::", "packages::")]),
+    (Need::Packages, &[("e2d-tests-kube::", "packages::"), ("e2d-tests-stack::netns", "etcd_template::")]),
 ];
 
 /// Returns the prerequisites of these tests (binary ID and name), each with a nextest filter for the tests that need

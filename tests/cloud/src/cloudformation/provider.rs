@@ -8,7 +8,7 @@ use crate::query::Query;
 use crate::resource::{ADDRESS, ASSOCIATION, DISTRIBUTION, GROUP, INTERFACE, LAUNCH_TEMPLATE, LISTENER};
 use crate::resource::{LOAD_BALANCER, OIDC_PROVIDER, RECORD, Resource, TARGET_GROUP, scalar};
 use crate::state::{ACCOUNT, REGION, arn};
-use crate::{Element, cloudfront, lock};
+use crate::{Element, cloudfront, events, lock};
 use anyhow::{Context as _, Result, bail, ensure};
 use serde_json::{Value, json};
 
@@ -112,9 +112,13 @@ fn create(api: &Api, resource: &mut Resource) -> Result<(String, String)> {
         "AWS::IAM::InstanceProfile" => iam("instance-profile", name("InstanceProfileName")),
         "AWS::SQS::Queue" => {
             let name = name("QueueName");
+            events::create_queue(api, &name)?;
             (format!("https://sqs.{REGION}.amazonaws.com/{ACCOUNT}/{name}"), arn("sqs", &name))
         }
-        "AWS::Events::Rule" => (name("Name"), arn("events", &format!("rule/{}", name("Name")))),
+        "AWS::Events::Rule" => {
+            events::create_rule(api, &name("Name"), properties)?;
+            (name("Name"), arn("events", &format!("rule/{}", name("Name"))))
+        }
         "AWS::EC2::SecurityGroupIngress"
         | "AWS::EC2::SecurityGroupEgress"
         | "AWS::S3::BucketPolicy"

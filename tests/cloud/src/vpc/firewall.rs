@@ -3,7 +3,9 @@
 //! Only ingress rules with a CIDR or a security group as their source are supported. As with the VPC CNI, Pods are in
 //! the stack's `PodSecurityGroup`, and reach the internet only if their machine does.
 
-use super::Fabric;
+use super::links::table_of;
+use super::{Fabric, POLL_INTERVAL};
+use crate::eni::Eni;
 use crate::host::{AWS_ADDRESS, MIRROR_ADDRESS};
 use crate::network::Interface;
 use crate::query::Query;
@@ -16,9 +18,7 @@ use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::os::unix::process::ExitStatusExt as _;
 use std::process::Output;
-use std::time::Duration;
 
-const POLL_INTERVAL: Duration = Duration::from_millis(100);
 const SIGKILL: i32 = 9;
 const ESTABLISHED: &str = "ct state established,related accept";
 
@@ -68,21 +68,15 @@ fn balancer_nodes(state: &State) -> impl Iterator<Item = (&Interface, &Value)> {
     balancers.flat_map(|one| one.interfaces.iter().map(|node| (node, &one.properties["SecurityGroups"])))
 }
 
-fn groups_of(state: &State, instance: &Instance) -> Value {
-    match (instance.interface().and_then(|id| state.resource(id)), &instance.launch) {
-        (Some(interface), _) => interface.properties["GroupSet"].clone(),
-        (None, Some(launch)) => launch.security_groups().clone(),
-        (None, None) => Value::Null,
-    }
-}
-
 fn pod_groups(state: &State) -> Value {
     let groups = state.resources.iter().filter(|resource| resource.logical_id == "PodSecurityGroup");
     groups.map(|group| json!(group.id)).collect()
 }
 
 fn members(state: &State) -> Vec<Member> {
-    let instances = live(state).map(|(instance, _)| (instance.address.to_string(), groups_of(state, instance)));
+    let addresses = |eni: &Eni| eni.addresses().map(|address| address.to_string()).collect::<Vec<_>>().join(", ");
+    let enis = live(state).flat_map(|(instance, _)| state.enis_of(instance));
+    let instances = enis.map(|eni| (format!("{{ {} }}", addresses(&eni)), eni.groups));
     let nodes = balancer_nodes(state).map(|(node, groups)| (node.address.to_string(), groups.clone()));
     instances.chain(nodes).chain([(Cloud::POD_CIDR.into(), pod_groups(state))]).collect()
 }
@@ -119,9 +113,16 @@ fn chain(name: &str, hook: &str, rules: &[String]) -> String {
 
 /// Filters after connection tracking, and before kube-proxy translates addresses.
 fn machine_chains(state: &State, members: &[Member], instance: &Instance) -> String {
-    let mut rules = vec!["iifname != eth0 accept".into(), ESTABLISHED.into()];
-    rules.extend(admit(state, members, &Cloud::pod_cidr(instance.address), &pod_groups(state)));
-    rules.extend(admit(state, members, "0.0.0.0/0", &groups_of(state, instance)));
+    let mut rules = vec![ESTABLISHED.into(), "udp sport 67 udp dport 68 accept".into()];
+    rules.extend(
+        admit(state, members, &Cloud::pod_cidr(instance.address), &pod_groups(state))
+            .iter()
+            .map(|rule| format!("iifname eth0 {rule}")),
+    );
+    for eni in state.enis_of(instance) {
+        let on_link = |rule| format!("iifname eth{} {rule}", eni.device_index);
+        rules.extend(admit(state, members, "0.0.0.0/0", &eni.groups).into_iter().map(on_link));
+    }
     chain("security_groups", "filter hook prerouting priority -150", &rules)
 }
 
@@ -159,12 +160,7 @@ fn is_internet_gateway(route: &Element) -> bool {
     route.text("gatewayId").starts_with("igw-")
 }
 
-/// Returns the default route of an interface's subnet, from its own route table or else its VPC's main one.
 fn default_route<'a>(tables: &'a [Element], interface: &Interface) -> Option<&'a Element> {
-    let find = |field: &str, value: &str| {
-        let mut tables = tables.iter().filter(|table| table.text("vpcId") == interface.vpc);
-        tables.find(|table| table.list("associationSet").iter().any(|association| association.text(field) == value))
-    };
-    let table = find("subnetId", &interface.subnet).or_else(|| find("main", "true"))?;
+    let table = table_of(tables, &interface.vpc, &interface.subnet)?;
     table.list("routeSet").iter().find(|route| route.text("destinationCidrBlock") == "0.0.0.0/0")
 }

@@ -2,10 +2,11 @@
 //! caller, and no request's signature is checked.
 
 use crate::api::Api;
+use crate::gateway::header;
 use crate::query::{ApiError, Query};
 use crate::resource::{OIDC_PROVIDER, Resource, entries, scalar};
-use crate::state::ACCOUNT;
-use crate::{Cloud, Element, cloudfront, iam, lock};
+use crate::state::{ACCOUNT, State};
+use crate::{Cloud, Element, Instance, cloudfront, iam, lock};
 use anyhow::{Context as _, Result, bail, ensure};
 use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine as _};
 use e2d_testkit::{Parts, run_command};
@@ -39,7 +40,7 @@ pub fn decode_jwt(token: &str) -> Result<(Value, Value)> {
 }
 
 /// Returns the response's body. An error that is not an [`ApiError`] is a denial.
-pub(super) fn call(api: &Api, query: &Query, head: &Head) -> Result<String> {
+pub(crate) fn call(api: &Api, query: &Query, head: &Head) -> Result<String> {
     let action = query.get("Action");
     if action == "GetCallerIdentity" {
         return Ok(caller_identity(api, query, head));
@@ -68,17 +69,37 @@ pub(super) fn call(api: &Api, query: &Query, head: &Head) -> Result<String> {
     Ok(response.to_string())
 }
 
+/// Converts an error of [`call`] to its response.
+pub(crate) fn to_api_error(error: anyhow::Error) -> ApiError {
+    error.downcast().unwrap_or_else(|error| ApiError::new("sts", 403, "AccessDenied", &format!("{error:#}")))
+}
+
+/// Returns the name of the role that signed a request: that of its session, or else that of the instance's profile.
+pub(crate) fn role(state: &State, instance: Option<&Instance>, head: &Head) -> Option<String> {
+    if let Some(arn) = credential(head).and_then(|credential| session(state, credential)) {
+        return arn.split('/').nth(1).map(String::from);
+    }
+    let arn = instance?.launch.as_ref()?.data["IamInstanceProfile"]["Arn"].as_str()?;
+    Some(scalar(&state.resources.iter().find(|profile| profile.arn == arn)?.properties["Roles"][0]))
+}
+
+fn credential(head: &Head) -> Option<&str> {
+    Some(header(head, "authorization").split_once("Credential=")?.1)
+}
+
+/// Returns the ARN of the session whose access key ID starts `credential`.
+fn session(state: &State, credential: &str) -> Option<String> {
+    let index: usize = credential.split('/').next()?.strip_prefix(KEY_PREFIX)?.parse().ok()?;
+    state.sessions.get(index).cloned()
+}
+
 /// A key that is not a session's belongs to the account's root user.
 fn caller_identity(api: &Api, query: &Query, head: &Head) -> String {
-    let header = |name: &str| head.headers.get(name).and_then(|value| value.to_str().ok()).unwrap_or_default();
-    let signed = header("authorization").split_once("Credential=").map(|(_, credential)| credential);
-    let key = signed.unwrap_or(query.get("X-Amz-Credential")).split('/').next().unwrap_or_default();
-    let index = key.strip_prefix(KEY_PREFIX).and_then(|index| index.parse::<usize>().ok());
-    let session = index.and_then(|index| lock(&api.state).sessions.get(index).cloned());
+    let session = session(&lock(&api.state), credential(head).unwrap_or(query.get("X-Amz-Credential")));
     let arn = session.unwrap_or_else(|| format!("arn:aws:iam::{ACCOUNT}:root"));
     let user = arn.rsplit_once('/').map_or_else(|| ACCOUNT.into(), |(_, session)| format!("AROAEXAMPLE:{session}"));
     let result = json!({"GetCallerIdentityResult": {"Account": ACCOUNT, "Arn": arn, "UserId": user}});
-    if header("accept") == "application/json" {
+    if header(head, "accept") == "application/json" {
         json!({"GetCallerIdentityResponse": result}).to_string()
     } else {
         Element::from_json("GetCallerIdentityResponse", &result).to_string()

@@ -1,6 +1,6 @@
-//! The hub's HTTPS listener, for the clients that accept only AWS's real host names: STS and `CloudFront`.
+//! The hub's HTTPS listener, for the clients that accept only real host names: STS, `CloudFront` and image registries.
 
-use super::{STS_HOSTS, sts};
+use super::{STS_HOSTS, registry, sts};
 use crate::cloudfront;
 use crate::gateway::Gateway;
 use crate::query::{ApiError, Query};
@@ -25,7 +25,12 @@ pub(super) fn acceptor(ca_file: &Utf8Path) -> Result<TlsAcceptor> {
     let now = Timestamp::now();
     let ca = Ca::create(&Name::new("Test cloud"), KeyType::EcdsaP256, now)?;
     fs_err::write(ca_file, ca.certificate_pem())?;
-    let hosts = STS_HOSTS.into_iter().chain(["*.cloudfront.net"]).map(|host| Host::Dns(host.into())).collect();
+    let hosts = STS_HOSTS
+        .into_iter()
+        .chain(registry::HOSTS)
+        .chain(["*.cloudfront.net"])
+        .map(|host| Host::Dns(host.into()))
+        .collect();
     let leaf = Leaf::new("aws", Name::new(STS_HOSTS[0]), Usage::Server).with_hosts(&hosts);
     let (certificate, key) = ca.issue_in_memory(&leaf, now)?;
     let chain = vec![CertificateDer::from_pem_slice(certificate.as_bytes())?];
@@ -51,6 +56,9 @@ async fn respond(gateway: &Gateway, request: Request<Incoming>) -> Result<Respon
     let (head, body) = request.into_parts();
     let (api, body) = (&gateway.api, body.collect().await?.to_bytes());
     let host = head.headers.get("host").context("no host")?.to_str()?;
+    if registry::HOSTS.contains(&host) {
+        return Ok(registry::get(&gateway.mirror.join("images"), head.uri.path()).await?.map(Full::new));
+    }
     let text = tokio::task::block_in_place(|| {
         if STS_HOSTS.contains(&host) {
             let query = Query::parse("sts", head.uri.query().map_or(&body[..], str::as_bytes));
@@ -59,8 +67,7 @@ async fn respond(gateway: &Gateway, request: Request<Incoming>) -> Result<Respon
             cloudfront::get(api, host, head.uri.path())
         }
     });
-    let denied = |error: anyhow::Error| ApiError::new("sts", 403, "AccessDenied", &format!("{error:#}"));
-    let (status, text) = match text.map_err(|error| error.downcast().unwrap_or_else(denied)) {
+    let (status, text) = match text.map_err(sts::to_api_error) {
         Ok(text) => (200, text),
         Err(ApiError { status, body }) => (status, body),
     };

@@ -21,8 +21,6 @@ const DISABLED: [&str; 9] = [
     "node-feature-discovery",
     "node-termination-handler",
 ];
-/// The authenticator accepts only tokens for AWS's own host names.
-pub(super) const STS_ENDPOINT: &str = "AWS_ENDPOINT_URL_STS=https://sts.us-east-1.amazonaws.com";
 
 fn images(host: &Host) -> &'static [&'static str] {
     if String::from_utf8_lossy(&host.user_data).contains("control-plane-join") {

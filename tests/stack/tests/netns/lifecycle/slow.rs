@@ -2,6 +2,7 @@
 
 mod procedures;
 mod serving;
+mod stock;
 
 use super::{deployment, first_boot, operations, routes, shutdown};
 use anyhow::{Context as _, Result, anyhow, ensure};

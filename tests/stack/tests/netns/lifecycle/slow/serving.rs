@@ -55,11 +55,6 @@ fn up(account: &Account) -> Result<()> {
     Ok(())
 }
 
-fn kubectl_apply(account: &Account, manifest: &str) -> Result<String> {
-    fs_err::write(account.path().join("manifest.yaml"), manifest)?;
-    account.kubectl(&["apply", "--filename=manifest.yaml"])
-}
-
 fn url(account: &Account) -> Result<String> {
     Ok(account.outputs()?["load_balancer"]["url"].as_str().context("no load balancer")?.into())
 }
@@ -74,7 +69,7 @@ fn wait_until_served(account: &Account) -> Result<()> {
 }
 
 fn apply(account: &Account) -> Result<()> {
-    kubectl_apply(account, &README_MANIFEST.replace("image: traefik/whoami", LOCAL_SERVER))?;
+    account.apply(&README_MANIFEST.replace("image: traefik/whoami", LOCAL_SERVER))?;
     account.kubectl(&["rollout", "status", "deployment/hello", "--timeout=5m"])?;
     wait_until_served(account)?;
     let response = get(account, &["--interface", Cloud::STRANGER, &url(account)?]);
@@ -88,10 +83,7 @@ fn only_the_trusted_service_account_gets_credentials(account: &Account) -> Resul
     account.kubectl(&["create", "configmap", "aws-ca", &format!("--from-file={}", Cloud::CA_FILE)])?;
     let run = |name: &str, phase: &str| {
         let metadata = json!({"name": name, "annotations": {"eks.amazonaws.com/role-arn": role}});
-        kubectl_apply(
-            account,
-            &json!({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": metadata}).to_string(),
-        )?;
+        account.apply(&json!({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": metadata}).to_string())?;
         let container = json!({
             "name": "sdk", "image": "localhost/aws-iam-authenticator:test", "args": ["token", "--token-only", "-i", CLUSTER],
             "env": [
@@ -102,10 +94,8 @@ fn only_the_trusted_service_account_gets_credentials(account: &Account) -> Resul
         });
         let volumes = json!([{"name": "ca", "configMap": {"name": "aws-ca"}}]);
         let spec = json!({"serviceAccountName": name, "restartPolicy": "Never", "containers": [container], "volumes": volumes});
-        kubectl_apply(
-            account,
-            &json!({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name}, "spec": spec}).to_string(),
-        )?;
+        account
+            .apply(&json!({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name}, "spec": spec}).to_string())?;
         wait_for_text(TIMEOUT, phase, || account.kubectl(&["get", "pod", name, "--output=jsonpath={.status.phase}"]))?;
         let log = account.kubectl(&["logs", name]);
         account.kubectl(&["delete", "pod", name]).and(log)
