@@ -7,6 +7,7 @@ mod bench;
 mod build;
 mod check;
 mod ci;
+mod conformance;
 mod e2e;
 mod fix;
 mod fuzz;
@@ -107,6 +108,8 @@ enum Task {
         #[arg(long)]
         all_minors: bool,
     },
+    /// Runs Kubernetes' conformance suite, in the test cloud or on your cluster.
+    Conformance(conformance::Options),
     /// Runs benchmarks; most require root. `--help` lists them.
     Bench(bench::Options),
     /// Runs the CI steps: check, test, and 200 simulator seeds.
@@ -139,6 +142,7 @@ fn run(task: Task) -> Result<ExitCode> {
         Task::Sim { arguments } => sim::run(&workspace, &arguments),
         Task::Fuzz { target, seconds } => fuzz::run(&workspace, &target, seconds),
         Task::E2e { suite, all_versions, all_minors } => e2e::run(&workspace, &suite, all_versions, all_minors),
+        Task::Conformance(options) => conformance::run(&workspace, &options),
         Task::Bench(options) => bench::run(&workspace, &options),
         Task::Ci => Ok(ci::run(&workspace)),
     }
