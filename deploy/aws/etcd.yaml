@@ -17,7 +17,7 @@ Parameters:
     Description: SHA-256 of an etcd release tarball, which instances download from artifacts/SHA256 in the bucket
   ImageId:
     Type: AWS::SSM::Parameter::Value<AWS::EC2::Image::Id>
-    Default: /aws/service/debian/release/12/latest/amd64
+    Default: /aws/service/debian/release/13/latest/amd64
     Description: SSM parameter that names a Debian AMI of the packages' architecture
   InstanceType:
     Type: String
