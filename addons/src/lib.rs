@@ -52,3 +52,7 @@ pub use plan::{Action, Change, Plan, Retention, Scope, plan};
 pub use readiness::{Readiness, status, wait, waiting_for};
 pub use render::{Rendered, render};
 pub use settings::{IamRole, Patch, Settings};
+
+/// Keeps the workers' Pods off a new controller until `boot` has set its role label. The kubelet sets this one when it
+/// registers. A worker could set it too, so it must never admit a Pod to a Node.
+pub const EARLY_CONTROLLER_LABEL: &str = "node.kubernetes.io/controller";

@@ -134,8 +134,9 @@ impl Values<'_> {
 
 /// For a workload that tolerates every taint, but must not run on controllers.
 fn worker_affinity() -> Value {
-    let is_worker = json!({"key": "node-role.kubernetes.io/control-plane", "operator": "DoesNotExist"});
-    let selector = json!({"nodeSelectorTerms": [{"matchExpressions": [is_worker]}]});
+    let labels = ["node-role.kubernetes.io/control-plane", crate::EARLY_CONTROLLER_LABEL];
+    let is_worker = labels.map(|key| json!({"key": key, "operator": "DoesNotExist"}));
+    let selector = json!({"nodeSelectorTerms": [{"matchExpressions": is_worker}]});
     json!({"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": selector}})
 }
 

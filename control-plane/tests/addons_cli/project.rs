@@ -136,7 +136,8 @@ pub(crate) fn variable<'a>(pod: &'a Value, name: &str) -> Option<&'a str> {
 
 /// Whether a Pod's affinity keeps it off the controllers.
 pub(crate) fn avoids_controllers(pod: &Value) -> bool {
-    let is_worker = json!({"key": "node-role.kubernetes.io/control-plane", "operator": "DoesNotExist"});
+    let labels = ["node-role.kubernetes.io/control-plane", "node.kubernetes.io/controller"];
+    let is_worker = labels.map(|key| json!({"key": key, "operator": "DoesNotExist"}));
     let required = &pod["affinity"]["nodeAffinity"]["requiredDuringSchedulingIgnoredDuringExecution"];
-    required["nodeSelectorTerms"] == json!([{"matchExpressions": [is_worker]}])
+    required["nodeSelectorTerms"] == json!([{"matchExpressions": is_worker}])
 }

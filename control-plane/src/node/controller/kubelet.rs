@@ -120,7 +120,8 @@ impl Kubelet<'_> {
     }
 
     fn flags(&self) -> Flags {
-        let labels: Vec<String> = labels(self.machine).map(|(name, value)| format!("{name}={value}")).collect();
+        let mut labels: Vec<String> = labels(self.machine).map(|(name, value)| format!("{name}={value}")).collect();
+        labels.extend(matches!(self.role, Role::Controller).then(|| format!("{}=", addons::EARLY_CONTROLLER_LABEL)));
         let flags = match &self.role {
             Role::Worker { issued_kubeconfig: Some(issued), .. } => {
                 Flags::default().set("bootstrap-kubeconfig", self.path(KUBECONFIG)).set("kubeconfig", issued)
