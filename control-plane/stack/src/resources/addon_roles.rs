@@ -129,6 +129,9 @@ fn ebs_csi(stack: &Builder<'_>) -> Vec<Statement> {
         ])
         .on("*"),
         new(&["ec2:CopyVolumes", "ec2:CreateVolume"]).on(volumes),
+        // The driver learns a zone's IOPS limit from a dry run with only this tag. If that is denied, it caps IOPS at
+        // its built-in limits.
+        allow(&["ec2:CreateVolume"]).setting_tag("CSIVolumeName", "IopsLimitDryRun").on(volumes),
         new(&["ec2:CreateSnapshot"]).on(snapshots),
         allow(&["ec2:CreateTags"]).on(volumes).on(snapshots).when("StringEquals", "ec2:CreateAction", creations),
     ];

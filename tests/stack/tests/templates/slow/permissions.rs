@@ -347,6 +347,10 @@ fn the_ebs_driver_uses_only_its_own_and_imported_volumes() {
         allowed
             .extend([create, stacks.ec2("EbsCsiRole", "CreateTags", resource, &[]).with("ec2:CreateAction", action)]);
     }
+    let named =
+        |name| stacks.ec2("EbsCsiRole", "CreateVolume", "volume/*", &[]).with("aws:RequestTag/CSIVolumeName", name);
+    allowed.push(named("IopsLimitDryRun"));
+    denied.push(named("pvc-1"));
     let retag = |action, tags| stacks.ec2("EbsCsiRole", action, volume, tags);
     allowed.push(retag("CreateTags", OWN_VOLUME).with("aws:TagKeys", "team"));
     denied.extend([
