@@ -162,6 +162,9 @@ pub struct Cluster {
     /// API server port.
     #[serde(default = "defaults::api_port")]
     pub api_port: u16,
+    /// Additional DNS names and IP addresses in the API servers' certificates, such as those of your own load balancer.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub api_sans: Vec<String>,
     /// Cgroup driver of the kubelet and containerd.
     #[serde(default)]
     pub cgroup_driver: CgroupDriver,

@@ -10,6 +10,8 @@ use tokio::sync::OnceCell;
 
 /// Lists the tag names; each value is at a subpath. Exists only if tags in instance metadata are enabled.
 const TAGS_PATH: &str = "/latest/meta-data/tags/instance";
+/// Exists only if the instance has a public address.
+const PUBLIC_ADDRESS_PATH: &str = "/latest/meta-data/public-ipv4";
 
 /// An EC2 instance's identity document and tags.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
@@ -56,6 +58,12 @@ impl Metadata {
     async fn client(&self) -> Result<&Client, IdentityError> {
         let connect = || async { Settings::load().await.imds_client(Settings::IMDS_DEFAULT_ATTEMPTS) };
         self.0.get_or_init(connect).await.as_ref().ok_or(IdentityError::Disabled)
+    }
+
+    /// Returns the instance's public IPv4 address, if it has one.
+    pub async fn public_address(&self) -> Result<Option<IpAddr>, IdentityError> {
+        let address = imds::get(self.client().await?, PUBLIC_ADDRESS_PATH).await.map_err(IdentityError::Ask)?;
+        Ok(address.and_then(|address| address.parse().ok()))
     }
 
     /// Returns whether Auto Scaling is terminating this instance.

@@ -13,7 +13,7 @@ use crate::node::tree::Owners;
 use crate::support::input::{self, yaml};
 use camino::{Utf8Path, Utf8PathBuf};
 use clap::Args;
-use control_plane_aws::Identity;
+use control_plane_aws::{Identity, IdentityError, Metadata};
 use e2d_pki::Owner;
 use e2d_pki::cluster::Component;
 use e2d_terminal::exit::{Exit, Failure};
@@ -92,13 +92,19 @@ impl BootArgs {
         }
         let runtime = super::runtime()?;
         let machine = runtime.block_on(machine(self.machine.as_deref(), &file))?;
+        let mut cluster = cluster.clone();
+        if machine_file(self.machine.as_deref()).is_none() {
+            // Clients outside the VPC connect to the Elastic IP.
+            let public = runtime.block_on(Metadata::default().public_address()).map_err(metadata_failure)?;
+            cluster.api_sans.extend(public.map(|address| address.to_string()));
+        }
         let secrets = runtime.block_on(self.secrets.read_for_boot(&self.root))?;
         let controller = Controller {
             domain: cluster.cluster_domain.clone().unwrap_or_else(|| format!("{name}.{}", file.tag_namespace)),
             tag_namespace: file.tag_namespace.clone(),
-            endpoint: file.endpoint(cluster),
+            endpoint: file.endpoint(&cluster),
             name,
-            cluster: cluster.clone(),
+            cluster,
             machine,
             controllers: self.controllers.iter().copied().collect(),
             secrets,
@@ -152,19 +158,24 @@ impl BootArgs {
     }
 }
 
+/// Returns the given machine file, or the default one if it exists.
+fn machine_file(given: Option<&Utf8Path>) -> Option<&Utf8Path> {
+    given.or_else(|| Some(Utf8Path::new(DEFAULT_MACHINE_FILE)).filter(|path| path.exists()))
+}
+
+fn metadata_failure(error: IdentityError) -> Failure {
+    let hint = format!("outside EC2, create {DEFAULT_MACHINE_FILE} with node, address, zone and region");
+    Failure::failed_with_hint(error, hint).reason(Code::InstanceIdentityUnavailable)
+}
+
 /// Reads the machine file, or EC2 instance metadata if there is none.
 pub(super) async fn machine(given: Option<&Utf8Path>, file: &ClusterFile) -> Result<Machine, Failure> {
-    let path = given.unwrap_or(DEFAULT_MACHINE_FILE.into()).to_owned();
-    if given.is_none() && !path.exists() {
-        let identity = Identity::fetch().await;
-        let identity = identity.map_err(|error| {
-            let hint = format!("outside EC2, create {DEFAULT_MACHINE_FILE} with node, address, zone and region");
-            Failure::failed_with_hint(error, hint).reason(Code::InstanceIdentityUnavailable)
-        })?;
+    let Some(path) = machine_file(given) else {
+        let identity = Identity::fetch().await.map_err(metadata_failure)?;
         return Ok(Machine::from_ec2(identity, &file.tag_namespace, &file.tag_separator));
-    }
-    let invalid = |source| PreflightError::InvalidMachineFile { path: path.clone(), source };
-    let text = input::load(&path).map_err(|error| invalid(error.into()));
+    };
+    let invalid = |source| PreflightError::InvalidMachineFile { path: path.into(), source };
+    let text = input::load(path).map_err(|error| invalid(error.into()));
     let machine = text.and_then(|text| yaml::parse(&text).map_err(|error| invalid(error.into())));
     machine.map_err(|error| {
         let hint = "the file must set node, address, zone and region";

@@ -115,7 +115,7 @@ async fn load(file: &ClusterFile, cluster: &Cluster) -> anyhow::Result<Deployed>
     Box::pin(Deployed::load(&target)).await
 }
 
-/// Returns whether a URL has an address that may be an Elastic IP, which no API server's certificate covers.
+/// Returns whether a URL has an address that may be an Elastic IP, which an older controller's certificate lacks.
 fn is_public_address(url: &str) -> bool {
     let address = url.parse::<http::Uri>().ok().and_then(|url| url.host()?.parse::<Ipv4Addr>().ok());
     address.is_some_and(|address| !address.is_private() && !address.is_loopback())

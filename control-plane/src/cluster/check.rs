@@ -133,6 +133,8 @@ fn controller_problems(cluster: &Cluster) -> Vec<String> {
     if ![1, 3, 5].contains(&count) {
         messages.push(format!("controller_count {count} must be 1, 3 or 5"));
     }
+    let invalid_sans = cluster.api_sans.iter().filter_map(|name| name.parse::<e2d_pki::Host>().err());
+    messages.extend(invalid_sans.map(|error| format!("api_sans: {error}")));
     messages.extend(versions::problem(cluster.kubernetes_version()));
     messages
 }

@@ -26,6 +26,7 @@ const NODE_FIELDS: &[&str] = &[
 ];
 /// The fields of a cluster that only `boot` reads.
 const CONTROLLER_FIELDS: &[&str] = &[
+    "api_sans",
     "audit_rules",
     "key_type",
     "legacy_master_taint",

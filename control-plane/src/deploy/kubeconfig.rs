@@ -23,7 +23,7 @@ use zeroize::Zeroizing;
 
 /// The name of the Kubernetes CA bundle in the secret store. It has two certificates during a CA rotation.
 pub(crate) const CA_BUNDLE: &str = "pki/ca.crt";
-/// A name in every API server's certificate, which lacks the Elastic IP.
+/// A name in every API server's certificate. Controllers that run an older release lack their Elastic IP there.
 pub(crate) const SERVER_NAME: &str = "kubernetes";
 const DNS_TIMEOUT: Duration = Duration::from_secs(5);
 

@@ -49,6 +49,9 @@ const CIPHER_SUITES: [&str; 6] = [
     "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256",
 ];
 
+/// The API server's serving certificate and key, without their extensions.
+const API_SERVER_STEM: &str = "pki/apiserver";
+
 /// One controller of one cluster.
 #[derive(Clone, Debug)]
 pub struct Controller {
@@ -83,7 +86,7 @@ impl Controller {
     #[must_use]
     pub fn leaves(&self) -> Vec<DesiredCertificate> {
         let endpoint = self.endpoint.iter().flat_map(|name| [name.clone(), format!("{}.{name}", self.machine.zone)]);
-        certificates::Controller {
+        let mut leaves = certificates::Controller {
             node: self.machine.node.clone(),
             zone: self.machine.zone.clone(),
             hosts: BTreeSet::from([Host::Ip(self.machine.address)]),
@@ -92,7 +95,11 @@ impl Controller {
             cluster_domain: self.domain.clone(),
             key_type: self.cluster.key_type.into(),
         }
-        .leaves()
+        .leaves();
+        for desired in leaves.iter_mut().filter(|desired| desired.leaf.stem == API_SERVER_STEM) {
+            desired.leaf.hosts.extend(self.cluster.api_sans.iter().filter_map(|name| name.parse().ok()));
+        }
+        leaves
     }
 
     /// Returns the controller's components in start order.

@@ -96,6 +96,23 @@ impl Fixture {
     }
 }
 
+#[tokio::test]
+async fn additional_sans_reissue_only_the_api_server_certificate() {
+    let mut fixture = Fixture::new().await;
+    fixture.boot().await;
+    let before = files(&fixture.root());
+    fixture.controller.cluster.api_sans = vec!["API.example.com".into(), "203.0.113.1".into()];
+    fixture.boot().await;
+    let mut changed = files(&fixture.root());
+    changed.retain(|path, contents| path.extension() == Some("crt") && before.get(path) != Some(contents));
+    assert_eq!(changed.keys().map(|path| path.file_name().unwrap()).collect::<Vec<_>>(), ["apiserver.crt"]);
+    let leaves = fixture.controller.leaves();
+    let hosts = &leaves.iter().find(|desired| desired.leaf.stem == "pki/apiserver").unwrap().leaf.hosts;
+    for name in ["api.example.com", "203.0.113.1", "10.77.0.1", "kubernetes"] {
+        assert!(hosts.contains(&name.parse().unwrap()), "{name} is not in {hosts:?}");
+    }
+}
+
 /// Reads all files under a directory, recursively.
 fn files(dir: &Utf8Path) -> BTreeMap<Utf8PathBuf, Vec<u8>> {
     let mut found = BTreeMap::new();

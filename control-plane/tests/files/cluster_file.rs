@@ -158,6 +158,7 @@ fn errors_name_the_mistake_and_the_fix() {
         (cluster("  coredns_clusterip_index: 1\n"), "coredns_clusterip_index 1 must be at least 2"),
         (cluster("  coredns_clusterip_index: 70000\n"), "within 10.96.0.0/16"),
         (MINIMAL.replace("prod", "Prod"), "name \"Prod\" must be a DNS label"),
+        (cluster("  api_sans: [api.example.com:443]\n"), "api_sans: "),
         (cluster("  cluster_domain: prod thunder\n"), "cluster_domain \"prod thunder\" must be a DNS name"),
         (format!("{MINIMAL}tag_namespace: a_b\n"), "tag_namespace \"a_b\" must be a DNS name"),
         (format!("{MINIMAL}public_base_domain: example..com\nsysenv: prod\n"), "API endpoint"),
