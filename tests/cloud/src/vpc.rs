@@ -111,6 +111,8 @@ fn route(hub: &Namespace, operator: &Namespace, directory: &Utf8Path) -> Result<
     operator.ip(&["route", "replace", "default", "via", ROUTER])?;
     hub.ip(&["address", "add", &format!("{ROUTER}/24"), "dev", "wire"])?;
     hub.ip(&["route", "add", Cloud::STRANGER, "via", Cloud::OPERATOR])?;
+    // A VPC sends no ICMP error for a cluster IP. The VPC CNI, which can start before kube-proxy, retries only timeouts.
+    hub.ip(&["route", "add", "blackhole", "10.0.0.0/8"])?;
 
     let machines = (2..Network::HUB).map(|number| Ipv4Addr::new(10, 77, 0, number));
     let routes: Vec<_> = machines.map(|one| format!("route add {} via {one}\n", Cloud::pod_cidr(one))).collect();

@@ -14,7 +14,7 @@ mkdir blobs tags layer
 # Every AWS client in a Pod talks to the test cloud.
 aws=http://10.77.0.254:4566 imds=http://10.77.0.254:1338
 environment="\"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin\",
-    \"AWS_ENDPOINT_URL=$aws\", \"AWS_ENDPOINT=$aws\",
+    \"AWS_ENDPOINT_URL=$aws\", \"AWS_ENDPOINT_URL_STS=$aws\", \"AWS_ENDPOINT=$aws\",
     \"AWS_EC2_METADATA_SERVICE_ENDPOINT=$imds\", \"INSTANCE_METADATA_URL=$imds\""
 
 # Arguments: a directory of tests/parts, and a Go module that it requires.
@@ -70,7 +70,7 @@ binary_image() {
 }
 
 # BusyBox supplies the commands that Debian lacks, and the shell, as in the Alpine images of the conformance suite.
-packages=busybox,bind9-dnsutils,ca-certificates,conntrack,curl,e2fsprogs,iproute2,iptables,netbase,netcat-openbsd,nginx,socat
+packages=bash-static,busybox,bind9-dnsutils,ca-certificates,conntrack,curl,e2fsprogs,iproute2,iptables,netbase,netcat-openbsd,nginx,socat
 # shellcheck disable=SC2016
 debian=$(mmdebstrap --quiet --variant=minbase --include="$packages" --format=tar --skip=output/mknod \
     --dpkgopt='path-exclude=/usr/share/'{doc,locale,man}'/*' --customize-hook='chroot "$1" sh -ec "
@@ -86,6 +86,9 @@ image pause '"Entrypoint": ["/pause"], "User": "65535:65535"' "$(layer)"
 
 add "$parts/machine/stock/usr/bin/busybox" /bin/busybox
 for name in $(layer/bin/busybox --list | grep -vx busybox); do ln -s busybox "layer/bin/$name"; done
+# Unlike upstream's, Debian's BusyBox shell drops environment variables with names such as `data-1`.
+rm layer/bin/sh
+tar --extract --file "blobs/$debian" --to-stdout ./usr/bin/bash-static | install /dev/stdin layer/bin/sh
 install -d -m 1777 layer/tmp
 install -d layer/{etc,root,home,var}
 cp "$parts"/machine/stock/etc/{passwd,group} layer/etc/
@@ -94,6 +97,10 @@ image busybox '"Cmd": ["sh"]' "$(layer)"
 add "$parts/conformance/agnhost" /agnhost
 ln -s agnhost layer/agnhost-2
 mkdir layer/uploads
+# The test cloud serves the token issuer under this CA, which stands for a public one.
+openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -days 3650 -subj '/CN=Test cloud' \
+    -keyout aws-ca.key -out aws-ca.pem
+add aws-ca.pem /etc/ssl/certs/test-cloud.pem
 cp "$kubernetes"/test/images/agnhost/porter/localhost.{crt,key} layer/
 agnhost=$(layer)
 # Rolling update specs need two different images.

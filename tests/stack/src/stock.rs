@@ -2,6 +2,9 @@
 
 use crate::{Account, Machines, image};
 use anyhow::Result;
+use camino::Utf8Path;
+use e2d_testkit::Parts;
+use e2d_tests_cloud::Cloud;
 use serde_json::{Value, json};
 
 impl Account {
@@ -11,8 +14,13 @@ impl Account {
     /// the default subnets have only 32 addresses.
     pub fn start_stock(test: &str) -> Result<Self> {
         let mut account = Self::start_new(test, Machines::Stock)?;
-        account.enforce_vpc()?;
         let directory = account.path().to_owned();
+        // The images trust this CA.
+        for extension in ["pem", "key"] {
+            let name = Utf8Path::new(Cloud::CA_FILE).with_extension(extension);
+            fs_err::copy(Parts::locate()?.images()?.join(&name), directory.join(name))?;
+        }
+        account.enforce_vpc()?;
         account.cloud.serve_dhcp(&directory);
         let mut subnets = Vec::new();
         for (block, zone) in (1..).zip('a'..='e') {

@@ -20,10 +20,13 @@ use std::sync::Arc;
 use tokio::net::TcpListener;
 use tokio_rustls::TlsAcceptor;
 
-/// Creates a CA and a server certificate, and writes the CA's certificate to `ca_file`.
+/// Issues a server certificate. Creates the CA in `ca_file`, unless that exists with its key in a `.key` file.
 pub(super) fn acceptor(ca_file: &Utf8Path) -> Result<TlsAcceptor> {
     let now = Timestamp::now();
-    let ca = Ca::create(&Name::new("Test cloud"), KeyType::EcdsaP256, now)?;
+    let ca = match fs_err::read(ca_file.with_extension("key")) {
+        Ok(key) => Ca::from_pem(&fs_err::read(ca_file)?, &key)?,
+        Err(_) => Ca::create(&Name::new("Test cloud"), KeyType::EcdsaP256, now)?,
+    };
     fs_err::write(ca_file, ca.certificate_pem())?;
     let hosts = STS_HOSTS
         .into_iter()

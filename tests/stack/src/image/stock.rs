@@ -90,6 +90,7 @@ pub(crate) fn publish(cloud: &Cloud, directory: &Utf8Path) -> Result<Value> {
         "fail_cgroup_v1": false,
         "addons": {
             "enabled": UNAVAILABLE.into_iter().map(|name| (name, false)).collect::<Value>(),
+            "dns_upstreams": [Cloud::RESOLVER],
             "patches": [
                 {"object": "Deployment kube-system/coredns-autoscaler", "merge": {"spec": {"replicas": 0}}},
                 {"object": "DaemonSet kube-system/kube-proxy", "merge": {"spec": {"template": {"spec": {"containers": [proxy]}}}}},

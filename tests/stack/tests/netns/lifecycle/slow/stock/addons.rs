@@ -26,6 +26,7 @@ fn the_addons_work_with_their_roles_and_survive_a_reboot() -> Result<()> {
     steps.run("up", up)?;
     steps.run("Pod network", |account| start_servers(account).and_then(|()| pods_reach_each_other(account)))?;
     steps.run("controller ports", only_the_documented_ports_are_open)?;
+    steps.run("host DNS", a_worker_resolves_cluster_names)?;
     steps.run("metrics and labels", metrics_and_labels_are_published)?;
     steps.run("sealed secret", a_sealed_secret_is_decrypted)?;
     steps.run("volume", a_volume_keeps_its_data_and_is_deleted)?;
@@ -66,6 +67,14 @@ fn up(account: &Account) -> Result<()> {
         let version = runtime.trim_start_matches("containerd://").trim_end_matches("+unknown");
         ensure!(PINS.contains(&format!("/containerd-{version}-")), "{runtime} is not the pinned version");
     }
+    let controller = account.controllers()?.remove(0);
+    let hotplug = account.shell(&controller, "cloud-init devel hotplug-hook --subsystem net query")?;
+    ensure!(hotplug.trim() == "disabled", "cloud-init would configure the ENIs of the VPC CNI: {hotplug}");
+    // With `--server`, kubectl ignores the kubeconfig's `tls-server-name`.
+    let server = format!("--server=https://{}", controller.public_address().context("no Elastic IP")?);
+    let events = account.kubectl(&[&server, "get", "events", "--namespace=kube-system"])?;
+    let is_misplaced = |event: &str| event.contains("assigned kube-system/traefik") && event.contains(&controller.id);
+    ensure!(!events.lines().any(is_misplaced), "Traefik was scheduled on the controller");
     wait_for(TIMEOUT, "doctor to pass", || account.succeed(&["doctor"])).map(drop)
 }
 
@@ -112,6 +121,12 @@ fn only_the_documented_ports_are_open(account: &Account) -> Result<()> {
     let from_host = words(run_command(host.command("sh").args(["-c", &probe]))?);
     ensure!(from_host == expected(""), "a host reaches {from_host:?}");
     Ok(())
+}
+
+fn a_worker_resolves_cluster_names(account: &Account) -> Result<()> {
+    let (worker, other) = (worker_in(account, "a")?, worker_in(account, "b")?);
+    let lookup = format!("getent hosts {}.node.cluster.local", get(account, "pod/b", ".spec.nodeName")?);
+    wait_for_text(TIMEOUT, &format!("{} ", other.address), || account.shell(&worker, &lookup))
 }
 
 fn metrics_and_labels_are_published(account: &Account) -> Result<()> {
@@ -176,6 +191,7 @@ fn reboot(account: &Account) -> Result<()> {
     account.kubectl(&["delete", "pod/a", "--ignore-not-found"])?;
     start_servers(account)?;
     pods_reach_each_other(account)?;
+    a_worker_resolves_cluster_names(account)?;
     only_the_documented_ports_are_open(account)
 }
 
