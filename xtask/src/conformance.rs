@@ -20,6 +20,11 @@ use std::time::Instant;
 
 /// The groups of specs that `--after-pause` runs.
 const AFTER_PAUSE: [&str; 2] = ["[sig-api-machinery]", "[sig-network]"];
+/// The specs that cannot pass in the test cloud, with the reason. They run anyway, and never count as passed.
+const EXCEPTIONS: [(&str, &str); 1] = [(
+    "ImageVolume should succeed with pod and pull policy of Always",
+    "it expects Alpine Linux in an image, and the local images are built from Debian",
+)];
 
 #[derive(clap::Args)]
 pub(crate) struct Options {
@@ -58,6 +63,12 @@ impl Options {
             && (!self.after_pause || (is_quick && AFTER_PAUSE.into_iter().any(has)))
     }
 
+    /// Returns why the spec cannot pass on the cluster under test.
+    fn exception(&self, spec: &Spec) -> Option<&'static str> {
+        let found = EXCEPTIONS.iter().find(|(name, _)| self.kubeconfig.is_none() && spec.name.contains(name));
+        found.map(|(_, reason)| *reason)
+    }
+
     /// Describes the cluster under test. Only results for the same one can be resumed.
     fn target(&self) -> Result<String> {
         Ok(match &self.kubeconfig {
@@ -70,7 +81,10 @@ impl Options {
 
 pub(crate) fn run(workspace: &Workspace, options: &Options) -> Result<ExitCode> {
     let target = options.target()?;
-    let suite = parts::install(workspace, Part::Conformance)?;
+    let suite = match &options.kubeconfig {
+        Some(file) => parts::install_conformance_for(workspace, &cluster::version_of(file)?)?,
+        None => parts::install(workspace, Part::Conformance)?,
+    };
     let binaries = Utf8Path::new(&suite.path);
     let all = spec::list(binaries)?;
     let selected: Vec<&Spec> = all.iter().filter(|spec| options.selects(spec)).collect();
@@ -87,21 +101,22 @@ pub(crate) fn run(workspace: &Workspace, options: &Options) -> Result<ExitCode> 
     let pending: Vec<&Spec> = selected.iter().copied().filter(|spec| !report.has_passed(spec)).collect();
     if !pending.is_empty() {
         let cluster = match &options.kubeconfig {
-            Some(file) => Cluster::connect(file, binaries, &suite.version)?,
+            Some(file) => Cluster::existing(file, binaries),
             None => Cluster::start(workspace, binaries, options.after_pause)?,
         };
         run_specs(&cluster, &pending, options.parallel, &mut report)?;
-        cluster.stop(pending.iter().all(|spec| report.has_passed(spec)))?;
+        cluster.stop(pending.iter().all(|spec| report.has_passed(spec) || options.exception(spec).is_some()))?;
     }
 
     let failed: Vec<_> = selected.iter().filter(|spec| !report.has_passed(spec)).collect();
     for spec in &failed {
-        out::data(&format!("not passed: {}\n    {}", spec.name, report.log(spec)));
+        let reason = options.exception(spec).map(|reason| format!("\n    expected: {reason}")).unwrap_or_default();
+        out::data(&format!("not passed: {}\n    {}{reason}", spec.name, report.log(spec)));
     }
     let (passed, count) = (selected.len() - failed.len(), selected.len());
     out::data(&format!("{}: passes {passed} of {count} selected specs; the suite has {}", report.title(), all.len()));
     out::note(&format!("JUnit report: {}", report.junit_file()));
-    Ok(if failed.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+    Ok(if failed.iter().all(|spec| options.exception(spec).is_some()) { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
 fn run_specs(cluster: &Cluster, specs: &[&Spec], parallel: u8, report: &mut Report) -> Result<()> {
@@ -146,6 +161,14 @@ mod tests {
         let names = ["[sig-apps] a", "[sig-network] b", "[sig-network] [Serial] c", "[sig-api-machinery] [Slow] d"];
         let specs = names.map(|name| Spec { name: name.into(), number: 0 });
         specs.iter().filter(|spec| options.selects(spec)).filter_map(|spec| spec.name.chars().last()).collect()
+    }
+
+    #[test]
+    fn a_real_cluster_has_no_exceptions() {
+        let spec = Spec { name: EXCEPTIONS[0].0.into(), number: 0 };
+        let exception = |arguments: &[&str]| Arguments::parse_from(arguments).options.exception(&spec);
+        assert!(exception(&["conformance"]).is_some());
+        assert_eq!(exception(&["conformance", "--kubeconfig=file"]), None);
     }
 
     #[test]

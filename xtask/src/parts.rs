@@ -27,7 +27,7 @@ use clap::ValueEnum;
 use std::process::{Command, ExitCode};
 
 pub(crate) use golang::has_go;
-pub(crate) use kubernetes::MINORS;
+pub(crate) use kubernetes::{MINORS, install_conformance_for};
 pub(crate) use tools::{deb, deny, nextest};
 
 /// A program, or a few that belong together.

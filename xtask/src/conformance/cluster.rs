@@ -24,16 +24,26 @@ pub(super) fn describe(kubeconfig: &Utf8Path) -> Result<String> {
     Ok(fs_err::canonicalize(kubeconfig).context("cannot read --kubeconfig")?.display().to_string())
 }
 
+/// Returns the Kubernetes release of an existing cluster, without a distribution's suffix.
+pub(super) fn version_of(kubeconfig: &Utf8Path) -> Result<String> {
+    let version = server_version(Command::new("kubectl").arg(format!("--kubeconfig={kubeconfig}")))?;
+    let release = version.trim_start_matches('v').split(['-', '+']).next().unwrap_or_default();
+    ensure!(
+        release.split('.').map(|number| number.parse::<u16>().is_ok()).eq([true; 3]),
+        "unknown version {version:?}"
+    );
+    Ok(release.into())
+}
+
+fn server_version(kubectl: &mut Command) -> Result<String> {
+    let text = read(kubectl.args(["get", "--raw=/version", "--request-timeout=30s"]));
+    let version: Value = serde_json::from_str(&text.context("cannot reach the cluster")?)?;
+    Ok(version["gitVersion"].as_str().context("the API server reports no version")?.into())
+}
+
 impl Cluster {
-    /// Connects to an existing cluster, which must run the suite's minor version.
-    pub(super) fn connect(kubeconfig: &Utf8Path, binaries: &Utf8Path, suite_version: &str) -> Result<Self> {
-        let cluster = Self { kubeconfig: kubeconfig.into(), binaries: binaries.into(), cloud: None };
-        let version = cluster.server_version()?;
-        ensure!(
-            version.trim_start_matches('v').split('.').take(2).eq(suite_version.split('.').take(2)),
-            "the cluster runs Kubernetes {version}, but this suite tests {suite_version}; use a cluster of that minor version"
-        );
-        Ok(cluster)
+    pub(super) fn existing(kubeconfig: &Utf8Path, binaries: &Utf8Path) -> Self {
+        Self { kubeconfig: kubeconfig.into(), binaries: binaries.into(), cloud: None }
     }
 
     /// Creates a cluster with one controller and two workers in the test cloud.
@@ -69,15 +79,11 @@ impl Cluster {
         command
     }
 
-    fn server_version(&self) -> Result<String> {
-        let text = read(self.command("kubectl").args(["get", "--raw=/version", "--request-timeout=30s"]));
-        let version: Value = serde_json::from_str(&text.context("cannot reach the cluster")?)?;
-        Ok(version["gitVersion"].as_str().context("the API server reports no version")?.into())
-    }
-
     /// Fails if the API server is gone, so that the remaining specs do not each wait for their timeout.
     pub(super) fn check_reachable(&self) -> Result<()> {
-        self.server_version().map(drop).context("the run is incomplete; continue it with --resume")
+        server_version(&mut self.command("kubectl"))
+            .map(drop)
+            .context("the run is incomplete; continue it with --resume")
     }
 
     /// Deletes the test cloud. Its logs are kept unless every spec passed.

@@ -39,7 +39,13 @@ impl Spec {
         suite.arg(format!("--ginkgo.focus={}$", escape(&self.name)));
         let status = suite.stdin(Stdio::null()).stdout(file.try_clone()?).stderr(file).status();
         let status = status.with_context(|| format!("cannot start `{}`", command_line(&suite)))?;
-        Ok(outcome(status.success(), &String::from_utf8_lossy(&fs_err::read(log)?)))
+        let output = String::from_utf8_lossy(&fs_err::read(log)?).into_owned();
+        // Every other spec would fail in the same way, each after a timeout.
+        ensure!(
+            !output.contains("A BeforeSuite node failed"),
+            "the cluster is not ready for the suite; see {log}, then continue with --resume"
+        );
+        Ok(outcome(status.success(), &output))
     }
 }
 

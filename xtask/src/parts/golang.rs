@@ -40,31 +40,28 @@ pub(super) fn build_all(workspace: &Workspace, modules: &[Module<'_>]) -> Result
 ///
 /// Build flags may precede a package. A binary named `NAME.test` is built from the package's tests.
 pub(super) fn build(workspace: &Workspace, name: &str, binaries: &[(&str, &str)]) -> Result<Utf8PathBuf> {
-    build_with_ldflags(workspace, name, binaries, "")
+    build_from(&workspace.root.join("tests/parts").join(name), workspace.parts().join(name), binaries, "")
 }
 
-/// Like `build`, with extra linker flags. The Kubernetes binaries get their version this way.
-pub(super) fn build_with_ldflags(
-    workspace: &Workspace,
-    name: &str,
+/// Like `build`, for the module in `source`, with extra linker flags. The Kubernetes binaries get their version this way.
+pub(super) fn build_from(
+    source: &Utf8Path,
+    dir: Utf8PathBuf,
     binaries: &[(&str, &str)],
     ldflags: &str,
 ) -> Result<Utf8PathBuf> {
     let ldflags = format!("{LINKER_FLAGS} {ldflags}");
     let ldflags = ldflags.trim();
-    let dir = workspace.parts().join(name);
-    let source = workspace.root.join("tests/parts").join(name);
-    let go = go_version(&source)?;
-    let inputs = build_inputs(&go, ldflags, &source)?;
+    let inputs = build_inputs(&go_version(source)?, ldflags, source)?;
     let _lock = Lock::acquire(&dir)?;
     build_if_stale(&dir, &inputs, || {
-        out::note(&format!("building {name} (the first build takes a minute or two)"));
+        out::note(&format!("building {} (the first build takes minutes)", dir.file_name().unwrap_or_default()));
         for (binary, package) in binaries {
             let temporary = dir.join(format!(".{binary}.new"));
             let is_test = Utf8Path::new(binary).extension() == Some("test");
             let mut build = Command::new("go");
             build.args(if is_test { &["test", "-c", "-vet=off"][..] } else { &["build"] }).args(FLAGS);
-            run(build.args([ldflags, "-o", temporary.as_str()]).args(package.split(' ')).current_dir(&source))?;
+            run(build.args([ldflags, "-o", temporary.as_str()]).args(package.split(' ')).current_dir(source))?;
             fs_err::rename(temporary, dir.join(binary))?;
         }
         Ok(())

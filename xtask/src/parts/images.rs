@@ -9,8 +9,9 @@ use crate::workspace::Workspace;
 use anyhow::Result;
 use std::process::Command;
 
-/// The other parts that the images contain.
-const PARTS: [Part; 8] = [
+/// The other parts that the script needs.
+const PARTS: [Part; 9] = [
+    Part::Openssl,
     Part::Machine,
     Part::Conformance,
     Part::Etcd36,

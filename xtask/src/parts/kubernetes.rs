@@ -1,8 +1,10 @@
 //! Installs Kubernetes binaries. The three newest minor versions are pinned under `tests/parts`.
 
 use super::{Installed, Part, conda, golang};
+use crate::program::read;
 use crate::workspace::Workspace;
 use anyhow::{Context, Result};
+use std::process::Command;
 
 /// Each binary and its Go package.
 const BINARIES: [(&str, &str); 5] = [
@@ -13,14 +15,15 @@ const BINARIES: [(&str, &str); 5] = [
     ("kubectl", "k8s.io/kubernetes/cmd/kubectl"),
 ];
 
-/// The conformance suite, and the binaries of the same release that it and its images need.
+/// The conformance suite and its kubectl, then the binaries of the same release that the test cloud's images need.
 const CONFORMANCE: [(&str, &str); 5] = [
     ("e2e.test", "k8s.io/kubernetes/test/e2e"),
+    ("kubectl", "k8s.io/kubernetes/cmd/kubectl"),
     ("agnhost", "k8s.io/kubernetes/test/images/agnhost"),
     ("sample-apiserver", "k8s.io/sample-apiserver"),
-    ("kubectl", "k8s.io/kubernetes/cmd/kubectl"),
     ("kube-proxy", "k8s.io/kubernetes/cmd/kube-proxy"),
 ];
+const CONFORMANCE_USAGE: &str = "cargo xtask conformance";
 
 /// The pinned minor versions, newest first. `cargo xtask test --all` uses the newest.
 pub(crate) const MINORS: [(Part, &str); 3] = [
@@ -50,15 +53,51 @@ pub(super) fn install(workspace: &Workspace, name: &str) -> Result<Installed> {
 }
 
 pub(super) fn install_conformance(workspace: &Workspace) -> Result<Installed> {
-    build(workspace, "conformance", &CONFORMANCE, "cargo xtask conformance")
+    build(workspace, "conformance", &CONFORMANCE, CONFORMANCE_USAGE)
+}
+
+/// Builds the conformance suite and kubectl for a cluster's version. The pinned suite serves its whole minor version.
+pub(crate) fn install_conformance_for(workspace: &Workspace, version: &str) -> Result<Installed> {
+    let pinned = pinned_version(workspace, "conformance")?;
+    if pinned.split('.').take(2).eq(version.split('.').take(2)) {
+        return install_conformance(workspace);
+    }
+    let name = format!("conformance-{version}");
+    let (dir, binaries) = (workspace.parts().join(&name), &CONFORMANCE[..2]);
+    let source = dir.join("module");
+    fs_err::create_dir_all(&source)?;
+    golang::build_if_stale(&source, version, || {
+        let mut go = Command::new("go");
+        go.args(["list", "-m", "-f", "{{.GoMod}}", &format!("k8s.io/kubernetes@v{version}")]);
+        let upstream = read(go.current_dir("/")).with_context(|| format!("cannot download Kubernetes {version}"))?;
+        fs_err::write(source.join("go.mod"), module_for(version, &fs_err::read_to_string(upstream.trim())?))?;
+        let packages = binaries.iter().map(|(_, package)| package);
+        read(Command::new("go").args(["list", "-mod=mod", "-deps", "-test"]).args(packages).current_dir(&source))
+            .map(drop)
+    })?;
+    let path = golang::build_from(&source, dir, binaries, &version_ldflags(version))?;
+    Ok(Installed { name, version: version.into(), path: path.into(), usage: CONFORMANCE_USAGE })
+}
+
+/// Returns a `go.mod` that requires a Kubernetes release. `upstream` is the release's own, which refers to its staging
+/// modules by path.
+fn module_for(version: &str, upstream: &str) -> String {
+    let staging = upstream.lines().filter_map(|line| line.trim().split_once(" => ./staging/"));
+    let replace =
+        |(module, _): (&str, &str)| format!("replace {module} => {module} {}\n", version.replacen('1', "v0", 1));
+    let replacements: Vec<_> = staging.map(replace).collect();
+    format!("module conformance\n\nrequire k8s.io/kubernetes v{version}\n\n{}", replacements.concat())
 }
 
 fn build(workspace: &Workspace, name: &str, binaries: &[(&str, &str)], usage: &'static str) -> Result<Installed> {
+    let (source, version) = (workspace.root.join("tests/parts").join(name), pinned_version(workspace, name)?);
+    let path = golang::build_from(&source, workspace.parts().join(name), binaries, &version_ldflags(&version))?;
+    Ok(Installed { name: name.into(), version, path: path.into(), usage })
+}
+
+fn pinned_version(workspace: &Workspace, name: &str) -> Result<String> {
     let modules = fs_err::read_to_string(workspace.root.join("tests/parts").join(name).join("go.mod"))?;
-    let version =
-        version(&modules).with_context(|| format!("tests/parts/{name}/go.mod does not name k8s.io/kubernetes"))?;
-    let path = golang::build_with_ldflags(workspace, name, binaries, &version_ldflags(version))?;
-    Ok(Installed { name: name.into(), version: version.into(), path: path.into(), usage })
+    Ok(version(&modules).with_context(|| format!("tests/parts/{name}/go.mod does not name k8s.io/kubernetes"))?.into())
 }
 
 /// Extracts `1.36.3` from the line `k8s.io/kubernetes v1.36.3` of a `go.mod`.
@@ -81,6 +120,16 @@ fn version_ldflags(version: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_staging_modules_of_a_release_come_from_their_own_tags() {
+        let module =
+            module_for("1.36.1", "require k8s.io/api v0.0.0\nreplace (\n\tk8s.io/api => ./staging/src/k8s.io/api\n)\n");
+        assert!(
+            module.ends_with("k8s.io/kubernetes v1.36.1\n\nreplace k8s.io/api => k8s.io/api v0.36.1\n"),
+            "{module}"
+        );
+    }
 
     #[test]
     fn the_version_is_read_from_go_mod() {
