@@ -111,6 +111,9 @@ for name in kitten nautilus; do
     cp "$kubernetes/test/images/$name"/html/* layer/
     image $name '"Entrypoint": ["/agnhost"], "Cmd": ["test-webserver"]' "$debian" "$agnhost" "$(layer)"
 done
+go -C "$modules/conformance" build -trimpath -o "$PWD/layer/usr/local/bin/nnp" k8s.io/kubernetes/test/images/nonewprivs
+chmod +s layer/usr/local/bin/nnp
+image nonewprivs '"Cmd": ["nnp"]' "$debian" "$(layer)"
 image glibc-dns-testing '"Cmd": ["bash"]' "$debian"
 image nginx '"Cmd": ["nginx", "-g", "daemon off;"]' "$debian"
 binary_image sample-apiserver conformance/sample-apiserver /sample-apiserver
