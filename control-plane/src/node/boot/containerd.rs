@@ -29,7 +29,12 @@ async fn dump(root: &Utf8Path) -> Result<Value, String> {
     command.args(["--config", root.join(CONFIG).as_str(), "config", "dump"]);
     let output = process::output(&mut command, DUMP_TIMEOUT).await.map_err(|error| error.to_string())?;
     if !output.status.success() {
-        return Err(child_log::failure(&output));
+        // containerd 2 names an invalid file only in the log record before its error.
+        let (cause, log) = (child_log::failure(&output), String::from_utf8_lossy(&output.stderr));
+        let file = log.lines().find_map(|line| {
+            line.split_once(" file=")?.1.rsplit_once(" row=").filter(|_| line.contains("level=error"))
+        });
+        return Err(file.map_or_else(|| cause.clone(), |(file, _)| format!("{file}: {cause}")));
     }
     // The full error quotes its input, which can hold registry credentials.
     toml::from_str(&String::from_utf8_lossy(&output.stdout)).map_err(|error| error.message().to_owned())
