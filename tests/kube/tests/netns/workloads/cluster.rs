@@ -104,11 +104,11 @@ impl Cluster {
     }
 }
 
-/// Configures one bridge and subnet per machine, and a static route to the other machine's Pods.
+/// Configures one subnet per machine, and a static route to the other machine's Pods.
 fn configure_pod_network(machine: &Machine, number: u8, peer: u8) -> Result<()> {
-    let ipam = json!({"type": "host-local", "subnet": format!("10.88.{number}.0/24")});
-    let bridge = json!({"type": "bridge", "isDefaultGateway": true, "hairpinMode": true, "ipam": ipam});
-    let network = json!({"cniVersion": "0.4.0", "name": "pods", "plugins": [bridge]});
+    let ipam =
+        json!({"type": "host-local", "subnet": format!("10.88.{number}.0/24"), "routes": [{"dst": "0.0.0.0/0"}]});
+    let network = json!({"cniVersion": "0.4.0", "name": "pods", "plugins": [{"type": "ptp", "ipam": ipam}]});
     machine.write("/etc/cni/net.d/10-pods.conflist", &network.to_string())?;
     machine.shell(&format!("ip route add 10.88.{peer}.0/24 via 10.77.0.{peer}"), &[]).map(drop)
 }
