@@ -20,9 +20,11 @@ use std::time::Instant;
 
 /// The groups of specs that `--after-pause` runs.
 const AFTER_PAUSE: [&str; 2] = ["[sig-api-machinery]", "[sig-network]"];
-/// The specs that cannot pass in the test cloud, with the reason. They run anyway, and never count as passed.
-const EXCEPTIONS: [(&str, &str); 1] = [(
+/// The specs that cannot pass in the test cloud, with the text that their log must have and the reason. They run
+/// anyway, and never count as passed.
+const EXCEPTIONS: [(&str, &str, &str); 1] = [(
     "ImageVolume should succeed with pod and pull policy of Always",
+    "Debian GNU/Linux",
     "it expects Alpine Linux in an image, and the local images are built from Debian",
 )];
 
@@ -46,7 +48,7 @@ pub(crate) struct Options {
     /// Number of specs to run at once. Serial specs always run alone.
     #[arg(long, default_value_t = 4, value_parser = clap::value_parser!(u8).range(1..))]
     parallel: u8,
-    /// Directory for junit.xml and each spec's log [default: target/conformance].
+    /// Directory for junit.xml and each spec's log [default: target/conformance, or conformance-after-pause].
     #[arg(long, value_name = "DIR")]
     output: Option<Utf8PathBuf>,
     /// Prints the selected specs instead of running them.
@@ -64,9 +66,11 @@ impl Options {
     }
 
     /// Returns why the spec cannot pass on the cluster under test.
-    fn exception(&self, spec: &Spec) -> Option<&'static str> {
-        let found = EXCEPTIONS.iter().find(|(name, _)| self.kubeconfig.is_none() && spec.name.contains(name));
-        found.map(|(_, reason)| *reason)
+    fn exception(&self, spec: &Spec, log: &str) -> Option<&'static str> {
+        let found = EXCEPTIONS.iter().find(|(name, evidence, _)| {
+            self.kubeconfig.is_none() && spec.name.contains(name) && log.contains(evidence)
+        });
+        found.map(|(.., reason)| *reason)
     }
 
     /// Describes the cluster under test. Only results for the same one can be resumed.
@@ -96,7 +100,11 @@ pub(crate) fn run(workspace: &Workspace, options: &Options) -> Result<ExitCode> 
         return Ok(ExitCode::SUCCESS);
     }
 
-    let directory = options.output.clone().unwrap_or_else(|| workspace.target.join("conformance"));
+    let exception = |report: &Report, spec: &Spec| {
+        options.exception(spec, &String::from_utf8_lossy(&fs_err::read(report.log(spec)).unwrap_or_default()))
+    };
+    let default = if options.after_pause { "conformance-after-pause" } else { "conformance" };
+    let directory = options.output.clone().unwrap_or_else(|| workspace.target.join(default));
     let mut report = Report::open(&directory, &format!("Kubernetes {} on {target}", suite.version), options.resume)?;
     let pending: Vec<&Spec> = selected.iter().copied().filter(|spec| !report.has_passed(spec)).collect();
     if !pending.is_empty() {
@@ -105,18 +113,18 @@ pub(crate) fn run(workspace: &Workspace, options: &Options) -> Result<ExitCode> 
             None => Cluster::start(workspace, binaries, options.after_pause)?,
         };
         run_specs(&cluster, &pending, options.parallel, &mut report)?;
-        cluster.stop(pending.iter().all(|spec| report.has_passed(spec) || options.exception(spec).is_some()))?;
+        cluster.stop(pending.iter().all(|spec| report.has_passed(spec) || exception(&report, spec).is_some()))?;
     }
 
     let failed: Vec<_> = selected.iter().filter(|spec| !report.has_passed(spec)).collect();
     for spec in &failed {
-        let reason = options.exception(spec).map(|reason| format!("\n    expected: {reason}")).unwrap_or_default();
+        let reason = exception(&report, spec).map(|reason| format!("\n    expected: {reason}")).unwrap_or_default();
         out::data(&format!("not passed: {}\n    {}{reason}", spec.name, report.log(spec)));
     }
     let (passed, count) = (selected.len() - failed.len(), selected.len());
     out::data(&format!("{}: passes {passed} of {count} selected specs; the suite has {}", report.title(), all.len()));
     out::note(&format!("JUnit report: {}", report.junit_file()));
-    Ok(if failed.iter().all(|spec| options.exception(spec).is_some()) { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+    Ok(if failed.iter().all(|spec| exception(&report, spec).is_some()) { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
 fn run_specs(cluster: &Cluster, specs: &[&Spec], parallel: u8, report: &mut Report) -> Result<()> {
@@ -164,11 +172,12 @@ mod tests {
     }
 
     #[test]
-    fn a_real_cluster_has_no_exceptions() {
+    fn an_exception_needs_the_test_cloud_and_its_evidence() {
         let spec = Spec { name: EXCEPTIONS[0].0.into(), number: 0 };
-        let exception = |arguments: &[&str]| Arguments::parse_from(arguments).options.exception(&spec);
-        assert!(exception(&["conformance"]).is_some());
-        assert_eq!(exception(&["conformance", "--kubeconfig=file"]), None);
+        let exception = |arguments: &[&str], log| Arguments::parse_from(arguments).options.exception(&spec, log);
+        assert!(exception(&["conformance"], EXCEPTIONS[0].1).is_some());
+        assert_eq!(exception(&["conformance"], "the mount failed"), None);
+        assert_eq!(exception(&["conformance", "--kubeconfig=file"], EXCEPTIONS[0].1), None);
     }
 
     #[test]
