@@ -15,7 +15,7 @@ mod skeleton;
 
 pub use facts::{Alarm, AlarmKind, Facts, Lease, Member};
 pub use latest::Latest;
-pub use record::{KeyValue, Position, Record};
+pub use record::{Change, KeyValue, Position, Record};
 pub use since::Since;
 
 use crate::bolt::{Bolt, BoltError, Bucket, ReachedPages};
@@ -85,7 +85,15 @@ impl<R: Read + Seek> Database<R> {
 
     /// Iterates over the records at or after a revision. Records removed by compaction are missing.
     pub fn since(&mut self, from: Revision) -> Result<Since<'_, R>, DatabaseError> {
-        since::open(self, from)
+        since::open(self, &from.0.to_be_bytes())
+    }
+
+    /// Reads the value that a put in this database wrote.
+    pub fn value(&mut self, change: &Change) -> Result<Vec<u8>, DatabaseError> {
+        let position = Position { revision: Revision(change.revision), change: change.sub_revision };
+        let key = Record { position, deletion: false, value: Vec::new() }.key();
+        let record = since::open(self, &key)?.next().transpose()?.filter(|record| record.position == position);
+        Ok(record.ok_or(DatabaseError::Record { position, what: "the record is missing" })?.key_value()?.value)
     }
 
     /// Iterates over the live keys at a revision, or at the latest one, in no particular order.

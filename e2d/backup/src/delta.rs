@@ -6,6 +6,7 @@
 //! and each delta identifies the history it continues by a digest.
 //!
 //! * [`Writer`] writes deltas and [`read`] reads one.
+//! * [`DeltaReader`] and [`SummaryReader`] read many, from a [`Pack`] where possible.
 //! * [`Chain`] computes how far they reach.
 //! * [`replay()`] applies them to a snapshot's database.
 //! * [`compare()`] checks that a database has the same history.
@@ -14,6 +15,8 @@ mod chain;
 mod compare;
 mod content;
 mod name;
+mod pack;
+mod reader;
 mod replay;
 mod revision_digest;
 mod write;
@@ -21,8 +24,11 @@ mod write;
 pub use chain::Chain;
 pub use compare::{Compared, compare};
 pub use content::{DeltaError, read};
-pub use name::{DeltaName, Stream, all_deltas, key_locations, list, list_usable};
-pub use replay::{ReplayError, replay};
+pub use name::{DeltaName, Stream, all_deltas, key_locations, list, list_between, list_usable};
+pub(crate) use pack::list_packs;
+pub use pack::{Pack, Packs, Summary};
+pub use reader::{DeltaReader, SummaryReader};
+pub use replay::{ReplayError, replay, replay_into};
 pub use revision_digest::{ChainEnd, RevisionDigest, find_chain_end};
 pub use write::{EncodedDelta, WriteError, Writer};
 

@@ -11,7 +11,7 @@ mod scan;
 pub use pruner::Pruner;
 
 use crate::catalogue::{Contents, ListedSnapshot};
-use crate::delta::{DeltaName, Stream, key_locations};
+use crate::delta::{DeltaName, Stream, key_locations, list_packs};
 use crate::lineage;
 use crate::snapshot::{Part, SnapshotName, StoredSnapshot};
 use crate::store::{Key, LIST_LIMIT, Store, StoreError};
@@ -42,7 +42,7 @@ pub struct PrunableBackups {
     pub remains: Vec<SnapshotName>,
     /// Deltas, oldest first.
     pub segments: Vec<DeltaName>,
-    /// Data keys that no remaining delta uses.
+    /// Data keys and packs that no remaining delta uses.
     keys: Vec<Key>,
 }
 
@@ -99,7 +99,7 @@ async fn find_from(
     };
     let locations = key_locations(store).await?;
     cursors.retain(|stream, _| ours.contains(stream));
-    for stream in ours {
+    for stream in ours.iter().copied() {
         let cursor = cursors.entry(stream).or_default();
         // A data key is deleted only after a fresh listing of its stream.
         if stream == current || !cursor.is_empty || locations.iter().any(|(owner, _)| *owner == stream) {
@@ -110,6 +110,10 @@ async fn find_from(
     let is_unused = |stream: &Stream| *stream != current && cursors.get(stream).is_some_and(|cursor| cursor.is_empty);
     found.keys =
         locations.into_iter().filter(|(stream, _)| is_unused(stream)).map(|(_, location)| location.object()).collect();
+    let packs = list_packs(store, None).await?.into_iter().map(|(pack, _)| pack);
+    found.keys.extend(
+        packs.filter(|pack| ours.contains(&pack.range.stream) && is_expired(&pack.range)).map(|pack| pack.key()),
+    );
     found.remains = abandoned_uploads(contents, &snapshots, lineage);
     Ok(found)
 }

@@ -33,7 +33,7 @@ pub use manifest::{
 };
 pub use name::{PREFIX, Part, SnapshotName};
 pub(crate) use read::fetch_to_temp;
-pub use read::{FetchError, fetch, fetch_for_restore};
+pub use read::{FetchError, fetch, fetch_for_restore, fetch_unnamed};
 pub(crate) use temp_file::TempFile;
 pub use temp_file::remove_stale_temp_files;
 pub use write::{SnapshotMetadata, WriteError, write};

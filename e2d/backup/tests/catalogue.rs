@@ -524,6 +524,10 @@ async fn pruning_resumes_listing_after_the_deltas_it_deleted() {
     let shared: Arc<dyn Store> = store.clone();
     store.memory.insert(Key::new(lineage::KEY).unwrap(), lineage().encode(""));
     let deltas: Vec<Key> = (1..=20_000).map(|second| insert_delta_at(&store.memory, 1, second)).collect();
+    let pack = |delta: &Key| Key::new(format!("{delta}.pack").replace("segments/", "segments/packs/")).unwrap();
+    let (expired_pack, kept_pack) = (pack(&deltas[7199]), pack(&deltas[7200]));
+    store.memory.insert(expired_pack.clone(), Vec::new());
+    store.memory.insert(kept_pack.clone(), Vec::new());
     insert_verified(&store.memory, 20_000);
     let mut pruner = retention::Pruner::default();
     let mut prune = async |hours: i64| {
@@ -539,8 +543,9 @@ async fn pruning_resumes_listing_after_the_deltas_it_deleted() {
     assert_eq!(prune(26).await.unwrap().segments.len(), 3600);
     let lists = store.lists.lock().unwrap().clone();
     assert_eq!(lists[..3], [None, None, Some(deltas[3599].clone())], "snapshots, keys, deltas");
-    assert_eq!(lists.len(), 7);
+    assert_eq!(lists.len(), 8, "five pages of deltas, and one of packs");
     assert!(store.reads.lock().unwrap().iter().all(|key| key.as_str() == lineage::KEY), "manifests are cached");
     let left = e2d_backup::delta::all_deltas(&store.memory).await.unwrap();
     assert!(left.iter().map(|name| name.last.0).eq(7201..=20_000));
+    assert!(store.get(&expired_pack, 0).await.unwrap().is_none() && store.get(&kept_pack, 0).await.unwrap().is_some());
 }

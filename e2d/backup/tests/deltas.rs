@@ -2,6 +2,12 @@
 
 #![expect(clippy::unwrap_used, reason = "a panic is how a test fails")]
 
+#[path = "deltas/packs.rs"]
+mod packs;
+#[path = "common/spy_store.rs"]
+#[expect(dead_code, reason = "these tests need no quirk")]
+mod spy_store;
+
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_backup::database::{Database, KeyValue, Lease, Position, Record};
 use e2d_backup::delta::{self, Delta, DeltaError, DeltaName, ReplayError, RevisionDigest, Stream, Writer, replay};

@@ -66,6 +66,49 @@ impl Record {
     pub fn lease(&self) -> Result<i64, DatabaseError> {
         Ok(head(self.position, self.deletion, &self.value)?.map_or(0, |head| head.lease))
     }
+
+    pub fn key_value(&self) -> Result<KeyValue, DatabaseError> {
+        KeyValue::decode(&self.value[..])
+            .map_err(|_| DatabaseError::Record { position: self.position, what: "invalid KeyValue message" })
+    }
+
+    /// Describes the record. Returns `None` for the marker of a revision bump, which changes no key.
+    pub fn change(&self) -> Result<Option<Change>, DatabaseError> {
+        let KeyValue { key, create_revision, version, value, lease, .. } = self.key_value()?;
+        Ok((!key.is_empty()).then_some(Change {
+            key,
+            revision: self.position.revision.0,
+            sub_revision: self.position.change,
+            is_delete: self.deletion,
+            create_revision,
+            version,
+            lease,
+            value_bytes: value.len() as u64,
+        }))
+    }
+}
+
+/// A put or delete without its value. Changes sort by key, then in the order in which they were made.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, prost::Message)]
+#[non_exhaustive]
+pub struct Change {
+    #[prost(bytes = "vec", tag = "1")]
+    pub key: Vec<u8>,
+    #[prost(int64, tag = "2")]
+    pub revision: i64,
+    #[prost(int64, tag = "3")]
+    pub sub_revision: i64,
+    /// If set, the following fields are 0.
+    #[prost(bool, tag = "4")]
+    pub is_delete: bool,
+    #[prost(int64, tag = "5")]
+    pub create_revision: i64,
+    #[prost(int64, tag = "6")]
+    pub version: i64,
+    #[prost(int64, tag = "7")]
+    pub lease: i64,
+    #[prost(uint64, tag = "8")]
+    pub value_bytes: u64,
 }
 
 /// A key and its value at some revision, as etcd's API shows them.

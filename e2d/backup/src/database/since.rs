@@ -3,7 +3,6 @@
 use super::record::{Position, Record};
 use super::{Database, DatabaseError, MAX_VALUE_BYTES};
 use crate::bolt::{Cursor, ReachedPages};
-use e2d_core::base::id::Revision;
 use std::io::{Read, Seek};
 
 /// An iterator over the records from one revision on, in order. See [`Database::since`]. It ends after the first error.
@@ -14,10 +13,12 @@ pub struct Since<'a, R> {
     cursor: Option<Cursor>,
 }
 
-pub(super) fn open<R: Read + Seek>(database: &mut Database<R>, from: Revision) -> Result<Since<'_, R>, DatabaseError> {
+pub(super) fn open<'a, R: Read + Seek>(
+    database: &'a mut Database<R>,
+    first: &[u8],
+) -> Result<Since<'a, R>, DatabaseError> {
     let mut reached = database.reached.clone();
-    let first = from.0.to_be_bytes();
-    let cursor = Cursor::seek(&mut database.bolt, database.keyspace.clone(), &mut reached, &first)?;
+    let cursor = Cursor::seek(&mut database.bolt, database.keyspace.clone(), &mut reached, first)?;
     Ok(Since { database, reached, cursor: Some(cursor) })
 }
 

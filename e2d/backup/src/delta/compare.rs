@@ -3,7 +3,8 @@
 //! Unlike a [`RevisionDigest`](super::RevisionDigest), this covers every record, deletes included, and deltas after a
 //! gap in the chain.
 
-use super::replay::{CONCURRENCY, DecodedDelta, fetch, in_thread};
+use super::reader::CONCURRENCY;
+use super::replay::{DecodedDelta, fetch, in_thread};
 use super::{Delta, DeltaError, ReplayError, Stream, list_usable};
 use crate::bolt::BoltError;
 use crate::database::{Database, DatabaseError, Record};
@@ -45,7 +46,8 @@ pub async fn compare(
         let deltas = pending.iter().map(|(name, size)| (*name, *size)).collect();
         let (sender, receiver) = mpsc::channel(CONCURRENCY);
         let comparing = in_thread(move || history.compare_all(receiver));
-        let (fetched, compared) = tokio::join!(fetch(store, keys, deltas, sender, &read_bytes), comparing);
+        let (fetched, compared) =
+            tokio::join!(fetch(store, keys, deltas, super::Packs::Ignore, sender, &read_bytes), comparing);
         let conflict;
         (history, conflict) = compared.map_err(failed)?;
         let Some(error) = fetched.err().filter(|_| conflict.is_none()) else {

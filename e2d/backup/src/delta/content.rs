@@ -80,7 +80,8 @@ impl DeltaError {
 
     /// Returns whether this error shows that `name` is unusable: it is the delta that failed, or shares the data key
     /// that failed. An unreachable store or denied access rules out no delta.
-    pub(super) fn rules_out(&self, name: &DeltaName) -> bool {
+    #[must_use]
+    pub fn rules_out(&self, name: &DeltaName) -> bool {
         let is_specific =
             |source: &StoreError| source.is_object_specific() && !matches!(source, StoreError::Denied { .. });
         match self {
@@ -140,14 +141,17 @@ fn pack(delta: &Delta, name: &DeltaName, key: Option<&DataKey>) -> io::Result<Ve
     let extent = Extent { size_bytes: records.len() as u64, sha256: Digest::of(&records) };
     let (name_text, leases) = (name.key().to_string(), delta.leases.clone());
     let header = Header { format: FORMAT, name: name_text, joint: delta.joint, leases, records: extent };
+    compress_and_encrypt(&[&serde_json::to_vec(&header)?, b"\n", &records], key, &key_label(name))
+}
+
+/// Encodes the concatenation of `parts`. No other content may ever be encrypted with the same key and label.
+pub(super) fn compress_and_encrypt(parts: &[&[u8]], key: Option<&DataKey>, label: &[u8]) -> io::Result<Vec<u8>> {
     let mut packed = zstd::Encoder::new(Vec::new(), LEVEL)?;
     packed.include_checksum(true)?;
-    serde_json::to_writer(&mut packed, &header)?;
-    packed.write_all(b"\n")?;
-    packed.write_all(&records)?;
+    parts.iter().try_for_each(|part| packed.write_all(part))?;
     let packed = packed.finish()?;
     let Some(key) = key else { return Ok(packed) };
-    let frames = key.frame_key_for(&key_label(name)).ok_or(io::ErrorKind::Other)?;
+    let frames = key.frame_key_for(label).ok_or(io::ErrorKind::Other)?;
     let mut encryptor = Encryptor::new(frames, Vec::with_capacity(packed.len() + packed.len() / 1024 + 64));
     encryptor.write_all(&packed)?;
     encryptor.finish()
@@ -155,15 +159,9 @@ fn pack(delta: &Delta, name: &DeltaName, key: Option<&DataKey>) -> io::Result<Ve
 
 /// Decodes and validates a stored delta. The error describes the corruption.
 pub(super) fn decode(stored: &[u8], name: &DeltaName, key: Option<&DataKey>) -> Result<Delta, String> {
-    let text = |error: io::Error| error.to_string();
-    let plain = match key {
-        None => unpack(stored).map_err(text)?,
-        Some(key) => unpack(Decryptor::new(
-            key.frame_key_for(&key_label(name)).ok_or("cannot derive the decryption key")?,
-            stored,
-        ))
-        .map_err(text)?,
-    };
+    // Allow for a large header, which lists the leases.
+    let plain =
+        decrypt_and_decompress(stored, key, &key_label(name), 2 * MAX_BYTES).map_err(|error| error.to_string())?;
     let end = plain.iter().position(|byte| *byte == b'\n').ok_or("header is missing")?;
     let (line, records) = (&plain[..end], &plain[end + 1..]);
     let header: Header = serde_json::from_slice(line).map_err(|error| error.to_string())?;
@@ -184,10 +182,19 @@ pub(super) fn decode(stored: &[u8], name: &DeltaName, key: Option<&DataKey>) -> 
     is_complete(&delta, name).then_some(delta).ok_or_else(|| "records are incomplete".to_owned())
 }
 
-fn unpack(stored: impl Read) -> io::Result<Vec<u8>> {
+pub(super) fn decrypt_and_decompress(
+    stored: &[u8],
+    key: Option<&DataKey>,
+    label: &[u8],
+    limit_bytes: usize,
+) -> io::Result<Vec<u8>> {
+    let Some(key) = key else { return unpack(stored, limit_bytes as u64) };
+    let frames = key.frame_key_for(label).ok_or_else(|| io::Error::other("cannot derive the decryption key"))?;
+    unpack(Decryptor::new(frames, stored), limit_bytes as u64)
+}
+
+fn unpack(stored: impl Read, limit: u64) -> io::Result<Vec<u8>> {
     let mut plain = Vec::new();
-    // Allow for a large header, which lists the leases.
-    let limit = 2 * MAX_BYTES as u64;
     let mut packed = zstd::Decoder::new(stored)?;
     packed.window_log_max(MAX_WINDOW_LOG)?;
     packed.take(limit + 1).read_to_end(&mut plain)?;
@@ -263,7 +270,7 @@ mod tests {
             packed.window_log(window_log).unwrap();
             packed.write_all(b"a few bytes").unwrap();
             packed.flush().unwrap();
-            assert_eq!(unpack(&*packed.finish().unwrap()).is_ok(), is_read, "{window_log}");
+            assert_eq!(unpack(&*packed.finish().unwrap(), MAX_BYTES as u64).is_ok(), is_read, "{window_log}");
         }
     }
 

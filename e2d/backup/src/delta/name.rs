@@ -5,7 +5,7 @@
 
 use super::PREFIX;
 use crate::keys::{KeyLocation, Keys};
-use crate::store::{Entry, Key, Store, StoreError, for_each_entry};
+use crate::store::{Key, Prefix, Store, StoreError, for_each_entry, next_page};
 use e2d_core::base::id::{ClusterId, Epoch, Nonce, Revision};
 use jiff::Timestamp;
 use std::collections::BTreeMap;
@@ -44,6 +44,12 @@ pub struct DeltaName {
 impl Stream {
     pub(crate) fn prefix(self, root: &str) -> String {
         format!("{root}{:0DIGITS$}/{}/", self.epoch.0, self.cluster)
+    }
+
+    /// Returns the key after which a listing starts with the names that extend past a revision.
+    pub(super) fn key_after(self, root: &str, revision: Revision) -> Key {
+        // `~` sorts after every key that starts with this revision.
+        Key::trusted(format!("{}{:0DIGITS$}~", self.prefix(root), revision.0))
     }
 
     pub(super) fn key_location(self, writer: Nonce) -> KeyLocation {
@@ -104,21 +110,7 @@ impl fmt::Display for DeltaName {
 
 /// Lists a stream's deltas that extend past a revision, sorted by last revision.
 pub async fn list(store: &dyn Store, stream: Stream, beyond: Revision) -> Result<Vec<DeltaName>, StoreError> {
-    Ok(list_with_sizes(store, stream, beyond).await?.into_iter().map(|(name, _)| name).collect())
-}
-
-async fn list_with_sizes(
-    store: &dyn Store,
-    stream: Stream,
-    beyond: Revision,
-) -> Result<Vec<(DeltaName, u64)>, StoreError> {
-    let prefix = stream.prefix(PREFIX);
-    // `~` sorts after every key that starts with this revision.
-    let after = Key::trusted(format!("{prefix}{:0DIGITS$}~", beyond.0));
-    let mut found = Vec::new();
-    let with_size = |entry: Entry| Some((DeltaName::parse(&entry.key)?, entry.size_bytes));
-    for_each_entry(store, &prefix, Some(after), |entry| found.extend(with_size(entry))).await?;
-    Ok(found)
+    Ok(list_usable(store, &Keys::new(Vec::new()), stream, beyond).await?.into_keys().collect())
 }
 
 /// Lists a stream's usable deltas that extend past a revision, with their object sizes.
@@ -131,8 +123,27 @@ pub async fn list_usable(
     stream: Stream,
     beyond: Revision,
 ) -> Result<BTreeMap<DeltaName, u64>, StoreError> {
-    let found = list_with_sizes(store, stream, beyond).await?.into_iter();
-    Ok(found.filter(|(name, _)| name.encrypted || !keys.encrypts()).collect())
+    list_between(store, keys, stream, beyond, Revision(i64::MAX)).await
+}
+
+/// Like [`list_usable`], but stops after the first page that goes beyond `wanted`.
+pub async fn list_between(
+    store: &dyn Store,
+    keys: &Keys,
+    stream: Stream,
+    beyond: Revision,
+    wanted: Revision,
+) -> Result<BTreeMap<DeltaName, u64>, StoreError> {
+    let (prefix, mut after) = (Prefix::trusted(stream.prefix(PREFIX)), Some(stream.key_after(PREFIX, beyond)));
+    let mut found = BTreeMap::new();
+    loop {
+        let page = next_page(store, &prefix, &mut after).await?;
+        let names = page.entries.iter().filter_map(|entry| Some((DeltaName::parse(&entry.key)?, entry.size_bytes)));
+        found.extend(names.filter(|(name, _)| name.encrypted || !keys.encrypts()));
+        if !page.more || found.last_key_value().is_some_and(|(name, _)| name.last > wanted) {
+            return Ok(found);
+        }
+    }
 }
 
 /// Lists the deltas of all streams.

@@ -3,27 +3,21 @@
 //! Records are written where etcd would write them, preserving revisions, versions and leases at any target revision.
 //! The raft position and later compactions are not replayed; clients do not depend on them.
 
-use super::content::{decode, download};
-use super::{Chain, Delta, DeltaError, DeltaName, RevisionDigest, Stream, list_usable};
+use super::reader::{CONCURRENCY, DeltaReader, MAX_BUFFERED_BYTES};
+use super::{Chain, Delta, DeltaError, DeltaName, Packs, RevisionDigest, Stream, list_between, list_usable};
 use crate::bolt::{BoltError, Extension, Tail};
 use crate::database::{Database, DatabaseError, Lease, Record};
-use crate::keys::{DataKey, KeyError, Keys};
-use crate::store::{Disposition, Store, StoreError, with_retries};
+use crate::keys::Keys;
+use crate::store::{Disposition, Store};
 use camino::{Utf8Path, Utf8PathBuf};
-use e2d_core::base::id::{Nonce, Revision};
+use e2d_core::base::id::Revision;
 use e2d_support::code::Code;
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 use std::fs::File;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
-use tokio::task::JoinSet;
 
-/// Maximum number of concurrent delta downloads.
-pub(super) const CONCURRENCY: usize = 16;
-/// Maximum total stored size of concurrent downloads. The same limit applies to decoded deltas that wait to be applied
-/// while the next is decoded. In both cases, a larger delta is handled alone.
-const MAX_BUFFERED_BYTES: u32 = 32 * 1024 * 1024;
 const KEYSPACE: &[u8] = b"key";
 const LEASES: &[u8] = b"lease";
 
@@ -82,25 +76,48 @@ pub async fn replay(
     wanted: Revision,
     added_bytes: &AtomicU64,
 ) -> Result<Revision, ReplayError> {
-    let failed = |source| ReplayError::Database { path: database.to_owned(), source };
-    let path = database.to_owned();
-    let mut replay = in_thread(move || Replay::open(&path, wanted)).await.map_err(failed)?;
+    let file = tokio::fs::File::options().read(true).write(true).open(database).await;
+    let file =
+        file.map_err(|error| ReplayError::Database { path: database.to_owned(), source: BoltError::Io(error).into() })?;
+    replay_into(store, keys, stream, (file.into_std().await, database), wanted, Packs::Use, added_bytes).await
+}
+
+/// Like [`replay`], for an open file. `path` is used only in errors.
+pub async fn replay_into(
+    store: &Arc<dyn Store>,
+    keys: &Keys,
+    stream: Stream,
+    (file, path): (File, &Utf8Path),
+    wanted: Revision,
+    packs: Packs,
+    added_bytes: &AtomicU64,
+) -> Result<Revision, ReplayError> {
+    let failed = |source| ReplayError::Database { path: path.to_owned(), source };
+    let mut replay = in_thread(move || Replay::open(file, wanted)).await.map_err(failed)?;
     let from = replay.head.revision();
     if from >= wanted {
         return Ok(from);
     }
-    let mut sizes = list_usable(&**store, keys, stream, from).await.map_err(DeltaError::List)?;
-    let mut last_error = None;
+    let mut sizes = list_between(&**store, keys, stream, from, wanted).await.map_err(DeltaError::List)?;
+    let (mut last_error, mut is_fully_listed) = (None, sizes.keys().all(|name| name.last <= wanted));
+    let mut ruled_out = Vec::new();
     loop {
         let Chain { segments: deltas, reaches } =
             Chain::find(sizes.keys().copied().collect(), replay.head.revision(), wanted);
+        if reaches < wanted && !std::mem::replace(&mut is_fully_listed, true) {
+            // A delta that closes the gap may end far beyond `wanted`.
+            sizes = list_usable(&**store, keys, stream, from).await.map_err(DeltaError::List)?;
+            sizes
+                .retain(|name, _| !ruled_out.iter().chain(&last_error).any(|error: &DeltaError| error.rules_out(name)));
+            continue;
+        }
         if reaches < wanted {
             return Err(ReplayError::Gap { from, reaches, wanted, source: last_error });
         }
         let deltas = deltas.into_iter().map(|name| (name, sizes[&name])).collect();
         let (sender, receiver) = mpsc::channel(CONCURRENCY);
         let adding = in_thread(move || replay.add_all(receiver));
-        let (fetched, added) = tokio::join!(fetch(store, keys, deltas, sender, added_bytes), adding);
+        let (fetched, added) = tokio::join!(fetch(store, keys, deltas, packs, sender, added_bytes), adding);
         let diverged;
         (replay, diverged) = added.map_err(failed)?;
         let Some(error) = diverged.or(fetched.err()) else { break };
@@ -110,7 +127,7 @@ pub async fn replay(
             return Err(error.into());
         }
         tracing::warn!(reason = %Code::DeltaSkipped, %error, "skipping unusable delta; trying another delta chain");
-        last_error = Some(error);
+        ruled_out.extend(last_error.replace(error));
     }
     in_thread(move || replay.finish()).await.map_err(failed)?;
     Ok(wanted)
@@ -131,71 +148,20 @@ pub(super) struct DecodedDelta {
     permit: OwnedSemaphorePermit,
 }
 
-/// Returns the exclusive end of the range of deltas to prefetch while waiting for the one at index `next`.
-fn prefetch_end(deltas: &[(DeltaName, u64)], next: usize) -> usize {
-    let mut bytes = 0_u64;
-    let fits = |(_, size_bytes): &&(DeltaName, u64)| {
-        bytes = bytes.saturating_add(*size_bytes);
-        bytes <= MAX_BUFFERED_BYTES.into()
-    };
-    next + deltas[next..].iter().take(CONCURRENCY).take_while(fits).count().max(1)
-}
-
-/// Decides whether to retry a download. An error specific to the object, such as a disk read error, is not retried,
-/// because another chain may bypass that delta.
-fn download_disposition(error: &DeltaError) -> Disposition {
-    match error {
-        DeltaError::Store { source, .. } if source.is_object_specific() => Disposition::Fatal,
-        error => error.disposition(),
-    }
-}
-
 /// Downloads deltas concurrently, and sends them decoded and in order until one fails. Returns `Ok` early if the
 /// receiver is dropped.
 pub(super) async fn fetch(
     store: &Arc<dyn Store>,
     keys: &Keys,
     deltas: Vec<(DeltaName, u64)>,
+    packs: Packs,
     sender: mpsc::Sender<DecodedDelta>,
     added_bytes: &AtomicU64,
 ) -> Result<(), DeltaError> {
-    let mut data_keys: HashMap<Nonce, Arc<DataKey>> = HashMap::new();
+    // Decoded deltas that wait to be applied have the same memory limit as downloads.
     let memory = Arc::new(Semaphore::new(MAX_BUFFERED_BYTES as usize));
-    let mut readers = JoinSet::new();
-    let (mut started, mut downloaded) = (0, BTreeMap::new());
-    for (next, (name, _)) in deltas.iter().copied().enumerate() {
-        while started < prefetch_end(&deltas, next) {
-            let (at, (name, _), store) = (started, deltas[started], store.clone());
-            readers.spawn(async move { (at, with_retries(download_disposition, || download(&*store, name)).await) });
-            started += 1;
-        }
-        let task_failed = |why: String| {
-            let source = StoreError::Unreachable { object: store.describe(), source: why.into() };
-            DeltaError::Store { segment: name, source }
-        };
-        let stored = loop {
-            if let Some(stored) = downloaded.remove(&next) {
-                break stored?;
-            }
-            match readers.join_next().await {
-                Some(Ok((at, stored))) => downloaded.insert(at, stored),
-                ended => return Err(task_failed(format!("download task exited unexpectedly: {ended:?}"))),
-            };
-        };
-        let key = match data_keys.get(&name.writer) {
-            _ if !name.encrypted => None,
-            Some(key) => Some(key.clone()),
-            None => {
-                let location = name.stream.key_location(name.writer);
-                let found = with_retries(KeyError::disposition, || keys.load_data_key(&**store, &location)).await;
-                let key = Arc::new(found.map_err(|source| DeltaError::Key { segment: name, source })?);
-                data_keys.insert(name.writer, key.clone());
-                Some(key)
-            }
-        };
-        let opened = tokio::task::spawn_blocking(move || decode(&stored, &name, key.as_deref())).await;
-        let delta = opened.map_err(|error| task_failed(error.to_string()))?;
-        let delta = delta.map_err(|what| DeltaError::Damaged { segment: name, what })?;
+    let mut reader = DeltaReader::new(store, keys, &deltas, packs).await;
+    while let Some((name, delta)) = reader.next().await? {
         let bytes: usize = delta.records.iter().map(|record| size_of::<Record>() + record.value.len()).sum();
         let taken = u32::try_from(bytes).unwrap_or(u32::MAX).min(MAX_BUFFERED_BYTES);
         let Ok(permit) = memory.clone().acquire_many_owned(taken).await else { return Ok(()) };
@@ -218,8 +184,7 @@ struct Replay {
 }
 
 impl Replay {
-    fn open(path: &Utf8Path, until: Revision) -> Result<Self, DatabaseError> {
-        let file = File::options().read(true).write(true).open(path).map_err(BoltError::Io)?;
+    fn open(file: File, until: Revision) -> Result<Self, DatabaseError> {
         let mut database = Database::open(file)?;
         let (_, last) = database.revisions()?;
         let mut head = RevisionDigest::at(last);
@@ -276,42 +241,5 @@ impl Replay {
         // A lease that no longer has keys simply expires after the restore.
         self.leases.extend(delta.leases.iter().map(Lease::entry));
         Ok(())
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use e2d_core::base::id::{ClusterId, Epoch};
-    use proptest::prelude::*;
-
-    fn sized(sizes: Vec<u64>) -> Vec<(DeltaName, u64)> {
-        let stream = Stream { epoch: Epoch(1), cluster: ClusterId(1) };
-        let (last, follows) = (Revision(2), Revision(1));
-        let name = DeltaName { stream, last, follows, written_at: 0, writer: Nonce(1), encrypted: false };
-        sizes.into_iter().map(|size_bytes| (name, size_bytes)).collect()
-    }
-
-    proptest! {
-        /// Prefetched deltas stay within the byte limit, unless there is only one.
-        #[test]
-        fn prefetch_is_bounded_in_bytes(
-            sizes in prop::collection::vec(prop_oneof![0..2_u64 << 20, 0..200_u64 << 20, Just(u64::MAX)], 1..60),
-        ) {
-            let deltas = sized(sizes);
-            let mut before = 0;
-            for next in 0..deltas.len() {
-                let until = prefetch_end(&deltas, next);
-                prop_assert!(until > next && until <= deltas.len() && until >= before);
-                let bytes = deltas[next..until].iter().fold(0, |sum: u64, (_, size)| sum.saturating_add(*size));
-                prop_assert!(bytes <= MAX_BUFFERED_BYTES.into() || until == next + 1);
-                before = until;
-            }
-        }
-    }
-
-    #[test]
-    fn default_size_deltas_are_fetched_at_full_concurrency() {
-        assert_eq!(prefetch_end(&sized(vec![1 << 20; 40]), 3), 3 + CONCURRENCY);
     }
 }

@@ -1,11 +1,12 @@
 //! Uploads deltas.
 
 use super::content::encode;
-use super::{Delta, DeltaName, Stream};
+use super::{Delta, DeltaName, Pack, Stream, Summary};
 use crate::keys::{DataKey, KeyError, Keys};
 use crate::store::{Disposition, Store, StoreError, put_once};
 use e2d_core::base::id::Nonce;
 use jiff::Timestamp;
+use prost::Message as _;
 use std::sync::Arc;
 
 /// Uploads the deltas of one stream, for one uninterrupted sequence of revisions.
@@ -14,6 +15,8 @@ pub struct Writer {
     stream: Stream,
     nonce: Nonce,
     key: Option<Arc<DataKey>>,
+    /// The pack that is being filled.
+    pack: Option<Pack>,
 }
 
 /// An encoded delta, ready for upload.
@@ -23,6 +26,8 @@ pub struct Writer {
 pub struct EncodedDelta {
     name: DeltaName,
     bytes: Vec<u8>,
+    /// The encoded [`Summary`]; `None` if a record is invalid.
+    summary: Option<Vec<u8>>,
 }
 
 /// A delta upload failed. The object may exist anyway, and is then complete.
@@ -49,7 +54,7 @@ impl Writer {
     /// Creates a writer, with its own data key if encryption is on. `nonce` must be fresh.
     pub async fn new(store: Arc<dyn Store>, keys: &Keys, stream: Stream, nonce: Nonce) -> Result<Self, KeyError> {
         let key = keys.create_data_key(&*store, stream.key_location(nonce)).await?.map(Arc::new);
-        Ok(Self { store, stream, nonce, key })
+        Ok(Self { store, stream, nonce, key, pack: None })
     }
 
     /// Encodes a delta for upload. `known_at` is when its last change was seen.
@@ -66,14 +71,25 @@ impl Writer {
             return Err(WriteError::Unfit(name));
         }
         let key = self.key.clone();
-        let packed = tokio::task::spawn_blocking(move || encode(&delta, &name, key.as_deref())).await;
-        let Ok(Ok(bytes)) = packed else { return Err(WriteError::Unfit(name)) };
-        Ok(EncodedDelta { name, bytes })
+        let packed = tokio::task::spawn_blocking(move || {
+            (encode(&delta, &name, key.as_deref()), Summary::of(&delta).ok().map(|summary| summary.encode_to_vec()))
+        })
+        .await;
+        let Ok((Ok(bytes), summary)) = packed else { return Err(WriteError::Unfit(name)) };
+        Ok(EncodedDelta { name, bytes, summary })
     }
 
     /// Uploads a delta. Also succeeds if an earlier attempt already stored it.
-    pub async fn put(&self, EncodedDelta { name, bytes }: &EncodedDelta) -> Result<DeltaName, WriteError> {
+    pub async fn put(&self, EncodedDelta { name, bytes, .. }: &EncodedDelta) -> Result<DeltaName, WriteError> {
         let put = put_once(&*self.store, &name.key(), bytes).await;
         put.map_err(|source| WriteError::Store { segment: *name, source }).map(|()| *name)
+    }
+
+    /// Adds an uploaded delta to the current pack, and returns the pack once it is complete.
+    pub fn add_to_pack(&mut self, EncodedDelta { name, bytes, summary }: EncodedDelta) -> Option<Pack> {
+        self.pack.take_if(|pack| pack.is_too_old_for(&name));
+        let pack = self.pack.get_or_insert_with(|| Pack::starting_at(name, self.store.clone(), self.key.clone()));
+        pack.add(name, bytes, summary);
+        self.pack.take_if(|pack| pack.is_complete())
     }
 }

@@ -116,6 +116,21 @@ pub async fn fetch_for_restore(
     fetch_to_file(store, keys, snapshot, (SnapshotForm::Bare, Durability::Unsynced), path, read_bytes).await
 }
 
+/// Downloads a snapshot's bare database into a file in `dir` that has no name, so that it cannot outlive the process.
+/// Leaves the disk reserve free, because etcd may be running on the same disk.
+pub async fn fetch_unnamed(
+    store: &dyn Store,
+    keys: &Keys,
+    snapshot: &StoredSnapshot,
+    dir: &Utf8Path,
+) -> Result<File, FetchError> {
+    let keep_open = |mut temp_file: TempFile| temp_file.file().try_clone();
+    let file =
+        fetch_to_temp_with(store, keys, snapshot, dir, (Checksums::StoredOnly, true), &AtomicU64::new(0), keep_open)
+            .await?;
+    file.map_err(|source| FetchError::File { path: dir.to_owned(), source })
+}
+
 async fn fetch_to_file(
     store: &dyn Store,
     keys: &Keys,

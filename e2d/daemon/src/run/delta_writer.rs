@@ -26,6 +26,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
+use tokio_util::task::AbortOnDropHandle;
 
 /// The shortest delay before a failed session restarts, and the longest between upload attempts.
 const RETRY_DELAY: Duration = Duration::from_secs(2);
@@ -142,6 +143,7 @@ struct Session {
     batch: Batch,
     /// The encoded batch, frozen until its upload succeeds.
     packed: Option<EncodedDelta>,
+    pack_upload: Option<AbortOnDropHandle<()>>,
     /// The latest revision received, and a digest of its changes, which links the next delta to this one.
     joint: RevisionDigest,
 }
@@ -201,6 +203,7 @@ impl Session {
             leases: HashSet::new(),
             batch: Batch::after(&joint),
             packed: None,
+            pack_upload: None,
             joint,
         })
     }
@@ -316,7 +319,15 @@ impl Session {
         if let Some(packed) = &self.packed {
             self.writer.put(packed).await.map_err(|error| self.classify(&error))?;
         }
-        (self.packed, self.batch) = (None, Batch::after(&self.joint));
+        if let Some(pack) = self.packed.take().and_then(|uploaded| self.writer.add_to_pack(uploaded)) {
+            // A pack must not delay the next delta. Replacing the task cancels an upload that has stalled.
+            self.pack_upload = Some(AbortOnDropHandle::new(tokio::spawn(async {
+                if let Err(error) = pack.upload().await {
+                    tracing::debug!(error = chain(&error), "failed to upload a pack; readers will use its deltas");
+                }
+            })));
+        }
+        self.batch = Batch::after(&self.joint);
         Ok(())
     }
 

@@ -84,11 +84,15 @@ impl Walk<'_> {
         start: &str,
         done: Option<&str>,
     ) -> Result<(BTreeMap<String, Kind>, bool), DirectoryError> {
-        let (mut names, mut all) = (BTreeMap::new(), true);
+        let (mut names, mut all) = (BTreeMap::<String, Kind>::new(), true);
+        let after_name = self.after.strip_prefix(path).unwrap_or_default();
         for entry in Dir::read_from(dir)? {
             let entry = entry?;
             let Ok(name) = entry.file_name().to_str() else { continue };
-            if !name.starts_with(start) || Key::new(format!("{path}{name}")).is_err() {
+            // Each page rereads the directory, which can hold a day of deltas, so reject most names cheaply.
+            let is_before = entry.file_type() == FileType::RegularFile && name <= after_name;
+            let is_beyond = !all && names.last_key_value().is_some_and(|(last, _)| name > last.as_str());
+            if is_before || is_beyond || !name.starts_with(start) || Key::new(format!("{path}{name}")).is_err() {
                 continue;
             }
             if path.is_empty() && name == LOST_AND_FOUND {
