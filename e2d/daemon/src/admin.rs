@@ -4,6 +4,7 @@
 
 mod client;
 mod decisions;
+mod keys;
 mod relay;
 pub mod request;
 mod revision;
@@ -13,6 +14,7 @@ mod session;
 pub(crate) mod tcp;
 mod upgrade;
 
+pub(crate) use client::connect_keys;
 pub use client::{AdminCallError, connect, connect_without_call_timeout};
 pub(crate) use relay::Responder;
 pub use relay::Target;

@@ -11,6 +11,7 @@ mod doctor;
 mod env;
 mod generate;
 mod hold;
+mod keys;
 pub mod logging;
 mod members;
 mod pause;
@@ -29,6 +30,7 @@ mod snapshot;
 mod status;
 mod step_down;
 mod take_over;
+mod time;
 mod ui;
 mod upgrade;
 mod version;
@@ -41,6 +43,7 @@ pub use doctor::DoctorArgs;
 pub use env::EnvArgs;
 pub use generate::GenerateArgs;
 pub use hold::{HoldArgs, ReleaseArgs};
+pub use keys::KeysArgs;
 pub use members::{MembersArgs, MembersVerb};
 pub use pause::PauseArgs;
 pub use pki::{
@@ -66,7 +69,8 @@ pub use why::WhyArgs;
 
 pub use e2d_terminal::{exit, output};
 
-use crate::config::{DraftConfig, InvalidConfigError, RawConfig, Warning, keys};
+use crate::config::keys::VERBOSE;
+use crate::config::{DraftConfig, InvalidConfigError, RawConfig, Warning};
 use clap::{Parser, Subcommand};
 use exit::{ErrorReport, Exit, Failure};
 use std::ffi::OsString;
@@ -79,7 +83,7 @@ pub use crate::compat::cli::*;
 #[derive(Debug, Parser)]
 #[command(name = "e2d", version = e2d_terminal::version::text(), propagate_version = false, max_term_width = 100)]
 pub struct Cli {
-    #[arg(short = keys::VERBOSE.decl.short, long = keys::VERBOSE.decl.name, global = true, help = keys::VERBOSE.decl.help)]
+    #[arg(short = VERBOSE.decl.short, long = VERBOSE.decl.name, global = true, help = VERBOSE.decl.help)]
     pub verbose: bool,
     /// The command to run.
     #[command(subcommand)]
@@ -116,6 +120,8 @@ pub enum Command {
     Snapshot(SnapshotArgs),
     /// Restore a snapshot, revision or point in time to a directory or the cluster
     Restore(RestoreArgs),
+    /// Show past keys and their changes, and restore keys into the running cluster
+    Keys(KeysArgs),
     /// Stop the cluster gracefully and save a final snapshot
     Pause(PauseArgs),
     /// Resume a paused cluster

@@ -54,6 +54,9 @@ pub(crate) enum Code {
     NoSpaceAlarm,
     BackupUnrestorable,
     ChallengeAnswered,
+    HistoryUnavailable,
+    HistoryUnreadable,
+    KeyRequestFailed,
 }
 
 impl fmt::Display for Code {

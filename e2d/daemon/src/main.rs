@@ -42,6 +42,7 @@ fn dispatch(cli: cli::Cli) -> Result<(), Failure> {
         Command::Env(args) => args.execute(),
         Command::Snapshot(args) => args.execute(),
         Command::Restore(args) => args.execute(),
+        Command::Keys(args) => args.execute(),
         Command::Pause(args) => args.execute(),
         Command::Resume(args) => args.execute(),
         Command::Recover(args) => args.execute(),

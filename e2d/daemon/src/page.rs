@@ -1,8 +1,9 @@
 //! The status page of `e2d ui` and `e2d report`: one HTML document without scripts or external assets.
 //!
 //! `observe` collects the status and the decision logs, and never reads keys or etcd's data into the page (S19). `view`
-//! and `backups` select what to show, and `render` redacts and escapes it.
+//! and `backups` select what to show, and `render` redacts and escapes it. `activity` adds counts of puts and deletes.
 
+mod activity;
 mod backups;
 mod observe;
 pub(crate) mod redact;
@@ -12,6 +13,7 @@ mod server;
 mod tests;
 mod view;
 
+pub(crate) use activity::Activity;
 pub(crate) use observe::observe;
 pub(crate) use render::{Mode, render};
 pub(crate) use server::serve;

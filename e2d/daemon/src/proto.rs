@@ -1,4 +1,4 @@
-//! The admin API's messages, client and server, generated from `proto/admin.proto`.
+//! The admin API's messages, client and server, generated from the files in `proto/`.
 
 #![expect(clippy::pedantic, reason = "generated from proto/admin.proto, documented there")]
 

@@ -3,7 +3,7 @@
 use camino::Utf8Path;
 use e2d_backup::bolt::BoltError;
 use e2d_backup::database::{Database, DatabaseError};
-use e2d_backup::delta::{self, ReplayError, Stream};
+use e2d_backup::delta::{self, Packs, ReplayError, Stream};
 use e2d_backup::keys::Keys;
 use e2d_backup::snapshot::{DrillTimings, FetchError, StoredSnapshot, fetch_for_restore};
 use e2d_backup::store::Store;
@@ -32,6 +32,7 @@ pub(crate) struct Backup<'a> {
     pub(crate) revision: Revision,
     /// Whether the snapshot has passed verification. If not, the restore checks every page.
     pub(crate) is_verified: bool,
+    pub(crate) packs: Packs,
 }
 
 /// Why a restore created no data directory. Existing data is unchanged.
@@ -62,13 +63,18 @@ impl Backup<'_> {
         bump: u64,
         read_bytes: &AtomicU64,
     ) -> Result<DrillTimings, RestoreBackupError> {
-        let Self { store, keys, snapshot, revision, is_verified } = *self;
+        let Self { store, keys, snapshot, revision, is_verified, packs } = *self;
         let stream = Stream { epoch: snapshot.manifest.epoch, cluster: snapshot.manifest.cluster_id };
         let began = Instant::now();
         remove(database).await?;
         fetch_for_restore(&**store, keys, snapshot, database, read_bytes).await?;
         let restored = async {
-            delta::replay(store, keys, stream, database, revision, read_bytes).await?;
+            let file = File::options()
+                .read(true)
+                .write(true)
+                .open(database)
+                .map_err(|source| FetchError::File { path: database.into(), source })?;
+            delta::replay_into(store, keys, stream, (file, database), revision, packs, read_bytes).await?;
             let fetched = began.elapsed();
             let extract = if is_verified { extract } else { verify_and_extract };
             restore::restore_in_place(binaries, launch, database, bump, Skeleton { extract, merge }).await?;

@@ -1,12 +1,13 @@
 //! The supervisor's etcd client. Every call has a timeout and a classified error.
 //!
 //! Calls are not retried; [`CallError::effect`] tells the caller whether a change may have been applied. Responses
-//! reflect the contacted member unless documented as linearizable. The client writes only the restore marker and the
-//! volatile prefix (S8).
+//! reflect the contacted member unless documented as linearizable. Except in `keys`, the client writes only the
+//! restore marker and the volatile prefix (S8).
 
 mod changes;
 mod channel;
 mod error;
+mod keys;
 mod session;
 mod snapshot;
 mod upgrade;

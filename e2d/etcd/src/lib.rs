@@ -21,6 +21,6 @@ pub mod stall;
 mod tool;
 pub mod version;
 
-pub use tool::in_background;
+pub use tool::{in_background, kill_on_parent_exit};
 
 mod compat;

@@ -36,7 +36,7 @@ fn deprioritize() {
 /// `spawn_blocking` threads do not, and must not spawn such a command. The binary must have been run before, for
 /// example for its version, because this way of spawning passes a file that the kernel cannot execute to a shell.
 #[expect(unsafe_code, reason = "PR_SET_PDEATHSIG must be set between fork and exec")]
-pub(crate) fn kill_on_parent_exit(command: &mut Command) {
+pub fn kill_on_parent_exit(command: &mut Command) {
     let parent = Pid::from_raw(std::process::id().cast_signed());
     let is_background = BACKGROUND.try_with(|()| ()).is_ok();
     let setup = move || {

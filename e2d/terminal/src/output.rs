@@ -49,9 +49,14 @@ pub fn print(text: &str) -> Result<(), Failure> {
 
 /// Writes to stdout. Returns `false` if the reader has closed the pipe.
 pub fn try_print(text: &str) -> Result<bool, Failure> {
+    print_bytes(text.as_bytes())
+}
+
+/// Like [`try_print`], for data that need not be text.
+pub fn print_bytes(bytes: &[u8]) -> Result<bool, Failure> {
     run_hook();
     let mut stdout = io::stdout().lock();
-    match stdout.write_all(text.as_bytes()).and_then(|()| stdout.flush()) {
+    match stdout.write_all(bytes).and_then(|()| stdout.flush()) {
         Ok(()) => Ok(true),
         Err(error) if error.kind() == ErrorKind::BrokenPipe => Ok(false),
         Err(error) => Err(Failure::failed(OutputError(error)).reason(Code::OutputFailed)),

@@ -1,6 +1,7 @@
 //! The client for the admin socket.
 
 use crate::proto::admin_client::AdminClient;
+use crate::proto::keys_client::KeysClient;
 use camino::{Utf8Path, Utf8PathBuf};
 use std::io;
 use std::time::Duration;
@@ -26,15 +27,24 @@ pub enum AdminCallError {
 
 /// Connects to the admin socket, with a timeout on each call.
 pub async fn connect(socket: &Utf8Path) -> Result<AdminClient<Channel>, AdminCallError> {
-    connect_endpoint(socket, Endpoint::from(Uri::from_static("http://e2d")).timeout(CALL_TIMEOUT)).await
+    connect_endpoint(socket, Endpoint::from(Uri::from_static("http://e2d")).timeout(CALL_TIMEOUT))
+        .await
+        .map(AdminClient::new)
 }
 
 /// Connects to the admin socket without a call timeout, for long-running requests.
 pub async fn connect_without_call_timeout(socket: &Utf8Path) -> Result<AdminClient<Channel>, AdminCallError> {
-    connect_endpoint(socket, Endpoint::from(Uri::from_static("http://e2d"))).await
+    connect_endpoint(socket, Endpoint::from(Uri::from_static("http://e2d"))).await.map(AdminClient::new)
 }
 
-async fn connect_endpoint(socket: &Utf8Path, endpoint: Endpoint) -> Result<AdminClient<Channel>, AdminCallError> {
+/// Connects to the `Keys` service on the admin socket.
+pub(crate) async fn connect_keys(socket: &Utf8Path) -> Result<KeysClient<Channel>, AdminCallError> {
+    let endpoint = Endpoint::from(Uri::from_static("http://e2d")).timeout(Duration::from_mins(2));
+    Ok(KeysClient::new(connect_endpoint(socket, endpoint).await?)
+        .max_decoding_message_size(super::keys::MAX_MESSAGE_BYTES))
+}
+
+async fn connect_endpoint(socket: &Utf8Path, endpoint: Endpoint) -> Result<Channel, AdminCallError> {
     let path = socket.to_owned();
     // Probe first to get the OS error, which tonic would wrap.
     drop(
@@ -46,10 +56,9 @@ async fn connect_endpoint(socket: &Utf8Path, endpoint: Endpoint) -> Result<Admin
         let path = path.clone();
         async move { e2d_etcd::socket::connect(&path).await.map(hyper_util::rt::TokioIo::new) }
     });
-    let channel = endpoint
+    endpoint
         .connect_timeout(CALL_TIMEOUT)
         .connect_with_connector(connector)
         .await
-        .map_err(|source| AdminCallError::Broken { socket: socket.to_owned(), source })?;
-    Ok(AdminClient::new(channel))
+        .map_err(|source| AdminCallError::Broken { socket: socket.to_owned(), source })
 }

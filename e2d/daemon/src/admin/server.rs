@@ -34,7 +34,9 @@ pub async fn serve(
     e2d_etcd::durable::remove(path).map_err(failed)?;
     let listener = bind(path).map_err(failed)?;
     std::fs::set_permissions(path, std::fs::Permissions::from_mode(0o600)).map_err(failed)?;
-    let server = tonic::transport::Server::builder().add_service(Router(service));
+    let server = tonic::transport::Server::builder()
+        .add_service(super::keys::server(service.clone()))
+        .add_service(Router(service));
     Ok(async move {
         if let Err(error) = server.serve_with_incoming(UnixListenerStream::new(listener)).await {
             tracing::error!(%error, reason = %Code::AdminApiFailed, "admin socket server failed");

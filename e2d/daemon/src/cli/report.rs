@@ -9,7 +9,10 @@ use crate::page::{self, Mode};
 use camino::{Utf8Path, Utf8PathBuf};
 use clap::Args;
 use std::io;
+use std::time::Duration;
 
+/// How long the report waits for the chart of puts and deletes.
+const CHART_TIMEOUT: Duration = Duration::from_secs(20);
 const HELP: &str = "\
 The report has the same content as `e2d ui`, and also works without quorum or a daemon. It contains names, addresses \
 and paths, but no keys or etcd data. Common forms of credentials in messages are masked.
@@ -45,7 +48,8 @@ impl ReportArgs {
         let site = self.site.site(std::env::vars_os())?;
         let observed = rpc::block_on(async {
             let status = status::fetch(&self.site, &site).await?.reply;
-            Ok(page::observe(status, &site.data_dir, &self.site.socket(&site), self.last).await)
+            let chart = page::Activity::default().chart(&site, &status, CHART_TIMEOUT).await;
+            Ok(page::observe(status, chart, &site.data_dir, &self.site.socket(&site), self.last).await)
         })?;
         let html = page::render(&observed, Mode::Report)?.html;
         let default = || observed.at.strftime("e2d-report-%Y%m%dT%H%M%SZ.html").to_string().into();

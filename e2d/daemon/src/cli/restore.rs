@@ -4,11 +4,9 @@
 
 mod auth;
 mod cluster;
-mod history;
 mod into;
 mod preview;
 mod source;
-mod time;
 
 use super::exit::Failure;
 use super::output::Format;
@@ -96,5 +94,5 @@ fn revision(text: &str) -> Result<Revision, String> {
 }
 
 fn point_in_time(text: &str) -> Result<Timestamp, String> {
-    time::parse(text, Timestamp::now())
+    super::time::parse(text, Timestamp::now())
 }

@@ -44,9 +44,7 @@ impl SiteArgs {
     /// Appends these flags to a shell command, so that it selects the same node.
     pub(super) fn append_to(&self, command: &str) -> String {
         let socket = self.socket.as_ref().map(|socket| ("socket".to_owned(), socket.as_os_str().to_owned()));
-        self.flags().into_iter().chain(socket).fold(command.to_owned(), |command, (name, value)| {
-            format!("{command} --{name}={}", shlex::try_quote(&value.to_string_lossy()).unwrap_or_default())
-        })
+        append_flags(command, self.flags().into_iter().chain(socket))
     }
 
     pub(super) fn flags(&self) -> Vec<(String, OsString)> {
@@ -74,4 +72,10 @@ pub(super) fn given_flags<'a>(
     flags: impl IntoIterator<Item = (&'static str, &'a Option<OsString>)>,
 ) -> impl Iterator<Item = (String, OsString)> {
     flags.into_iter().filter_map(|(name, value)| value.clone().map(|value| (name.to_owned(), value)))
+}
+
+pub(super) fn append_flags(command: &str, flags: impl Iterator<Item = (String, OsString)>) -> String {
+    flags.fold(command.to_owned(), |command, (name, value)| {
+        format!("{command} --{name}={}", shlex::try_quote(&value.to_string_lossy()).unwrap_or_default())
+    })
 }

@@ -20,7 +20,7 @@ use super::code::{Code, RunCode};
 use super::exit::Failure;
 use super::output::{Format, print};
 use super::rpc;
-use super::site::{SiteArgs, given_flags, is_store_named};
+use super::site::{SiteArgs, append_flags, given_flags, is_store_named};
 use crate::config::store::{self, StoreUrl};
 use crate::config::{self, InvalidConfigError, RawConfig, Site};
 use crate::proto::StatusReply;
@@ -70,7 +70,7 @@ pub struct StoreArgs {
     /// etcd user for --etcd-password-file [env: `E2D_ETCD_USER`, default: root]
     #[arg(long, value_name = "NAME", global = true, help_heading = "Backup options")]
     etcd_user: Option<OsString>,
-    /// etcd password files, for imports and drills with authentication [env: `E2D_ETCD_PASSWORD_FILE`]
+    /// etcd password files, for imports, drills and key restores [env: `E2D_ETCD_PASSWORD_FILE`]
     #[arg(long, value_name = "FILE,...", global = true, help_heading = "Backup options")]
     etcd_password_file: Option<OsString>,
 }
@@ -87,9 +87,12 @@ impl StoreArgs {
         self.snapshot_url.is_some()
     }
 
-    /// Resolves the node's configuration. If no backup store is specified, uses that of the running daemon.
-    pub(super) async fn site(&self) -> Result<Site, Failure> {
-        let environment: Vec<_> = std::env::vars_os().collect();
+    /// Appends these flags to a shell command, so that it selects the same node and backups.
+    pub(super) fn append_to(&self, command: &str) -> String {
+        append_flags(&self.site.append_to(command), self.flags())
+    }
+
+    fn flags(&self) -> impl Iterator<Item = (String, OsString)> {
         let flags = [
             ("snapshot-url", &self.snapshot_url),
             ("snapshot-key-file", &self.snapshot_key_file),
@@ -102,7 +105,13 @@ impl StoreArgs {
             ("etcd-user", &self.etcd_user),
             ("etcd-password-file", &self.etcd_password_file),
         ];
-        let flags: Vec<_> = self.site.flags().into_iter().chain(given_flags(flags)).collect();
+        given_flags(flags)
+    }
+
+    /// Resolves the node's configuration. If no backup store is specified, uses that of the running daemon.
+    pub(super) async fn site(&self) -> Result<Site, Failure> {
+        let environment: Vec<_> = std::env::vars_os().collect();
+        let flags: Vec<_> = self.site.flags().into_iter().chain(self.flags()).collect();
         let is_named = is_store_named(&flags, &environment)?;
         let given = RawConfig::new(flags, environment).read_file().map_err(InvalidConfigError::from)?;
         let site = config::site(&given)?;

@@ -8,7 +8,12 @@ use crate::code::Code;
 use crate::page;
 use clap::Args;
 use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::Mutex;
 
+/// How long a request waits for a newer chart of puts and deletes.
+const CHART_TIMEOUT: Duration = Duration::from_secs(1);
 const HELP: &str = "\
 The page shows health, members, backups and all nodes' decisions, also without quorum. If the daemon is down, it shows \
 what the data directory and the backup store contain. It has no authentication: every user of this machine can read it.
@@ -42,11 +47,13 @@ impl UiArgs {
             let address = listener.local_addr().map_err(listen_failed)?;
             print(&format!("Serving the status page at http://{address}/ (Ctrl-C to stop)\n"))?;
             let (args, last) = (self.site.clone(), self.last);
+            let activity = Arc::new(Mutex::new(page::Activity::default()));
             let observe = move || {
-                let (args, site) = (args.clone(), site.clone());
+                let (args, site, activity) = (args.clone(), site.clone(), activity.clone());
                 async move {
                     let status = status::fetch(&args, &site).await?.reply;
-                    Ok(page::observe(status, &site.data_dir, &args.socket(&site), last).await)
+                    let chart = activity.lock().await.chart(&site, &status, CHART_TIMEOUT).await;
+                    Ok(page::observe(status, chart, &site.data_dir, &args.socket(&site), last).await)
                 }
             };
             page::serve(listener, observe).await.map_err(listen_failed)

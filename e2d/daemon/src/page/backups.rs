@@ -1,5 +1,6 @@
 //! Summarizes the backups for the status page. Does no I/O.
 
+use super::activity::Chart;
 use super::observe::Observed;
 use crate::proto::{Drill, Store};
 use crate::status::text::duration;
@@ -32,13 +33,14 @@ pub(super) struct Backups<'a> {
     store: Option<&'a Store>,
     figures: [Figure; 2],
     range: Option<[Point; 2]>,
+    chart: Option<&'a Chart>,
 }
 
 pub(super) fn summarize(observed: &Observed) -> Backups<'_> {
     // The leader writes the backups, so its view is the most recent.
     let store = observed.leader.as_ref().unwrap_or(&observed.status).store.as_ref();
     let figures = [lag(store), drill(store.and_then(|store| store.drill.as_ref()))];
-    Backups { store, figures, range: store.and_then(|store| range(store, observed.at)) }
+    Backups { store, figures, chart: observed.chart.as_ref(), range: store.and_then(|store| range(store, observed.at)) }
 }
 
 fn lag(store: Option<&Store>) -> Figure {

@@ -1,5 +1,6 @@
 //! Completes the local status with what only other nodes know: their decisions and the backup lag.
 
+use super::activity::Chart;
 use crate::admin::{self, Target};
 use crate::code::Code;
 use crate::journal::Journal;
@@ -23,10 +24,17 @@ pub(crate) struct Observed {
     pub(super) leader: Option<StatusReply>,
     pub(super) nodes: Vec<Node>,
     pub(super) timeline: Timeline,
+    pub(super) chart: Option<Chart>,
 }
 
 /// Collects the `last` decisions and the leader's status. The page reports whatever is unavailable.
-pub(crate) async fn observe(status: StatusReply, data_dir: &Utf8Path, socket: &Utf8Path, last: u32) -> Observed {
+pub(crate) async fn observe(
+    status: StatusReply,
+    chart: Option<Chart>,
+    data_dir: &Utf8Path,
+    socket: &Utf8Path,
+    last: u32,
+) -> Observed {
     let at = Timestamp::now();
     let daemon = if status.down { None } else { admin::connect(socket).await.ok() };
     let nodes = timeline::nodes(&status, disk::recall(data_dir).unwrap_or_default().last_members());
@@ -35,7 +43,7 @@ pub(crate) async fn observe(status: StatusReply, data_dir: &Utf8Path, socket: &U
     let request = DecisionsRequest { containing: None, last };
     let (leader, timeline) =
         tokio::join!(leader(daemon.clone(), &status), timeline::collect(daemon, &nodes, &request, on_disk));
-    Observed { at, status, leader, nodes, timeline }
+    Observed { at, status, leader, nodes, timeline, chart }
 }
 
 async fn leader(daemon: Option<AdminClient<Channel>>, status: &StatusReply) -> Option<StatusReply> {

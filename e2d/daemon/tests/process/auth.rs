@@ -129,3 +129,27 @@ fn pre_auth_snapshot_needs_the_override_without_credentials() -> Result<()> {
     assert_eq!(cluster.etcdctl(0, &["get", "early", "--print-value-only"])?, "1\n");
     cluster.finish(&log_gate())
 }
+
+/// S8 S18: a key restore has the permissions of the caller's etcd user, and never those of the daemon.
+#[test]
+fn key_restore_respects_etcd_permissions() -> Result<()> {
+    let mut cluster = Cluster::new("auth-keys", EtcdVersion::V3_6, 1)?;
+    let password = set_password(&mut cluster, PASSWORD)?;
+    cluster.start_all()?;
+    cluster.wait_first_snapshot(0)?;
+    let setup = "put /app/a 1;put /other/a 2;del / --prefix;role add app;user grant-role app app;\
+                 role grant-permission app --prefix readwrite /app/;role grant-permission app --prefix read /other/";
+    cluster.etcdctl(0, &[&LONG_TIMEOUTS[..], &["user", "add", &format!("app:{PASSWORD}")]].concat())?;
+    for command in setup.split(';') {
+        cluster.etcdctl(0, &command.split(' ').collect::<Vec<_>>())?;
+    }
+    enable_auth(&cluster)?;
+    wait_backed_up(&cluster, 2, 4)?;
+    let restore = |key| ["keys", "restore", key, "--revision=3", "--yes", "--etcd-user=app", &password];
+    cluster.assert_fails(0, 1, &restore("/app/a")[..5], &["KeyRequestFailed", "--etcd-password-file"])?;
+    cluster.assert_fails(0, 1, &restore("/other/a"), &["KeyRequestFailed", "permission denied"])?;
+    cluster.run_ok(0, &restore("/app/a"))?;
+    ensure!(as_root(&cluster, 0, &["get", "/", "--prefix"])? == "/app/a\n1\n");
+    ensure!(!cluster.log(0)?.contains(PASSWORD));
+    cluster.finish(&log_gate())
+}

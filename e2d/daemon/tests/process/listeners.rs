@@ -73,6 +73,10 @@ fn health_readiness_and_metrics_reflect_the_node_state() -> Result<()> {
 
 /// Connects to the admin API with the client certificate in `leaves` of `pki`, and trusts the CA of `trusted`.
 async fn admin_client(pki: &PkiDir, leaves: &str, trusted: &PkiDir, to: Ipv4Addr) -> Result<AdminClient<Channel>> {
+    admin_channel(pki, leaves, trusted, to).await.map(AdminClient::new)
+}
+
+pub(crate) async fn admin_channel(pki: &PkiDir, leaves: &str, trusted: &PkiDir, to: Ipv4Addr) -> Result<Channel> {
     let files = IdentityFiles {
         certificate: pki.file(&format!("{leaves}/client.crt")).into(),
         key: pki.file(&format!("{leaves}/client.key")).into(),
@@ -91,7 +95,7 @@ async fn admin_client(pki: &PkiDir, leaves: &str, trusted: &PkiDir, to: Ipv4Addr
         }
     });
     let endpoint = Endpoint::from(Uri::from_static("http://e2d")).timeout(WAIT_TIMEOUT);
-    Ok(AdminClient::new(endpoint.connect_with_connector(connect).await?))
+    Ok(endpoint.connect_with_connector(connect).await?)
 }
 
 /// S18: the admin API requires a client certificate from the cluster's CA, whose organization determines the role.

@@ -16,6 +16,8 @@ mod examples;
 mod fixes;
 mod fixture;
 mod imports;
+mod key_history;
+mod key_restores;
 mod keys;
 mod listeners;
 mod operator_commands;

@@ -35,7 +35,7 @@ impl Target {
         request
     }
 
-    pub(super) fn of(headers: &HeaderMap) -> Option<Self> {
+    pub(in crate::admin) fn of(headers: &HeaderMap) -> Option<Self> {
         let name = String::from_utf8_lossy(headers.get(KEY)?.as_bytes());
         Some(if name == LEADER { Self::Leader } else { Self::Node(name.into_owned()) })
     }

@@ -18,6 +18,7 @@ use crate::disk::RESTORED_DATABASE;
 use crate::restore::{Backup, RestoreBackupError, standalone_launch};
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_backup::catalogue::ListedSnapshot;
+use e2d_backup::delta::Packs;
 use e2d_backup::snapshot::FetchError;
 use e2d_core::observe::Policy;
 use e2d_etcd::launch::{Launch, UrlError};
@@ -183,8 +184,14 @@ async fn create_data_dir(
         })?;
     }
     let is_verified = source.listed.verified.is_some();
-    let backup =
-        Backup { store: &catalog.store, keys: &catalog.keys, snapshot, revision: source.revision, is_verified };
+    let backup = Backup {
+        store: &catalog.store,
+        keys: &catalog.keys,
+        snapshot,
+        revision: source.revision,
+        is_verified,
+        packs: Packs::Use,
+    };
     let restored = backup.restore(binaries, &launch, &cleanup.database, bump, &AtomicU64::new(0)).await;
     restored.map(drop).map_err(|error| {
         let exit = match &error {

@@ -1,11 +1,12 @@
 //! Selects the snapshot and the target revision of a restore.
 
 use super::RestoreArgs;
-use super::history::{self, Ambiguity, Backup, ClockStep};
 use crate::cli::code::Code;
 use crate::cli::exit::Failure;
 use crate::cli::output::note;
 use crate::cli::snapshot::{Catalog, SnapshotRef, short_id, store_failure};
+use crate::history::clock::{self, Ambiguity, Backup, ClockStep};
+use crate::history::restorable_snapshots;
 use e2d_backup::catalogue::{Contents, ListedSnapshot};
 use e2d_backup::delta::{self, Chain, DeltaName, Stream};
 use e2d_backup::store::StoreError;
@@ -79,7 +80,7 @@ impl RestoreArgs {
             (None, _) => self.newest(catalog, is_early)?.archive.manifest.lineage,
         };
         let (backups, names) = backups(catalog, lineage, at).await?;
-        let written = history::until(&backups, at, now).map_err(|ambiguity| clock_failure(at, &ambiguity))?;
+        let written = clock::until(&backups, at, now).map_err(|ambiguity| clock_failure(at, &ambiguity))?;
         let ids = |backups: &[Backup]| -> BTreeSet<SnapshotId> {
             backups.iter().filter_map(|backup| Some(backup.snapshot?.0)).collect()
         };
@@ -128,21 +129,14 @@ async fn backups(
     lineage: LineageId,
     at: Timestamp,
 ) -> Result<(Vec<Backup>, Vec<DeltaName>), Failure> {
-    let referenced: Option<Vec<SnapshotId>> =
-        catalog.lineage()?.map(|lineage| lineage.referenced_snapshots().collect());
-    let is_restorable = |listed: &&ListedSnapshot| {
-        let manifest = &listed.archive.manifest;
-        let is_outdated = manifest.sealed && referenced.as_ref().is_some_and(|ids| !ids.contains(&listed.archive.id));
-        listed.verified.is_some() && manifest.lineage == lineage && !is_outdated
-    };
-    let snapshots: Vec<&ListedSnapshot> = catalog.contents.archives.iter().filter(is_restorable).collect();
+    let snapshots = restorable_snapshots(&catalog.contents, lineage, catalog.lineage()?);
     let of_snapshot = |listed: &&ListedSnapshot| {
         let manifest = &listed.archive.manifest;
         let snapshot = Some((listed.archive.id, manifest.raft_index));
         Backup { epoch: manifest.epoch, revision: listed.revision(), snapshot, time: manifest.created_at }
     };
     let mut backups: Vec<Backup> = snapshots.iter().map(of_snapshot).collect();
-    history::sort(&mut backups);
+    clock::sort(&mut backups);
     // A day has up to 86,400 deltas, so list only those since the second-to-last snapshot before `at`. The extra
     // snapshot reveals a clock step shortly before the last one.
     let early = backups.iter().take_while(|backup| backup.time <= at).count();
@@ -152,25 +146,18 @@ async fn backups(
     for stream in streams.into_iter().filter(|stream| stream.epoch >= epoch) {
         names.extend(deltas(catalog, stream, if stream.epoch == epoch { revision } else { Revision(0) }).await?);
     }
-    let of_delta = |name: &DeltaName| Backup {
-        epoch: name.stream.epoch,
-        revision: name.last,
-        snapshot: None,
-        time: name.timestamp(),
-    };
-    backups.extend(names.iter().map(of_delta));
-    history::sort(&mut backups);
+    backups.extend(names.iter().map(Backup::from));
+    clock::sort(&mut backups);
     Ok((backups, names))
 }
 
-fn clock_failure(at: Timestamp, Ambiguity { step, range: (oldest, newest), likely }: &Ambiguity) -> Failure {
-    let likely: Vec<String> = likely.iter().map(ToString::to_string).collect();
-    let likely = if likely.is_empty() { String::new() } else { format!(", probably {}", likely.join(" or ")) };
+fn clock_failure(at: Timestamp, ambiguity: &Ambiguity) -> Failure {
     let hint = format!(
-        "the cluster was at a revision from {oldest} to {newest}{likely}; inspect one with `e2d restore --revision N \
-         --into DIR --yes`, and use --revision instead of --at"
+        "{}; inspect one with `e2d restore --revision N --into DIR --yes`, and use --revision instead of --at",
+        ambiguity.candidates()
     );
-    Failure::failed_with_hint(SourceError::Clock { at, step: Box::new(*step) }, hint).reason(Code::RestoreTimeAmbiguous)
+    Failure::failed_with_hint(SourceError::Clock { at, step: Box::new(ambiguity.step) }, hint)
+        .reason(Code::RestoreTimeAmbiguous)
 }
 
 /// Lists the deltas of a stream that extend past a revision.

@@ -9,6 +9,7 @@ use crate::config::Site;
 use crate::drill::{ClusterHash, DrillDir, DrillError, drill};
 use crate::restore::Backup;
 use camino::{Utf8Path, Utf8PathBuf};
+use e2d_backup::delta::Packs;
 use e2d_backup::snapshot::{DrillResult, StoredSnapshot};
 use e2d_core::base::id::Revision;
 use e2d_core::plan::drill::required_disk_bytes;
@@ -78,7 +79,14 @@ pub(super) async fn restore(
             .reason(Code::DrillAborted)
     };
     let directory = DrillDir::new(&work_dir).map_err(stopped)?;
-    let backup = Backup { store: &catalog.store, keys: &catalog.keys, snapshot, revision, is_verified: true };
+    let backup = Backup {
+        store: &catalog.store,
+        keys: &catalog.keys,
+        snapshot,
+        revision,
+        is_verified: true,
+        packs: Packs::Ignore,
+    };
     let result = drill(backup, &etcd, &binaries, expected.as_ref().ok(), &directory).await.map_err(stopped)?;
     Ok(DrillReport { revision, result, uncompared: expected.err() })
 }

@@ -6,6 +6,7 @@ use crate::drill::{ClusterHash, DrillDir, drill};
 use crate::restore::Backup;
 use crate::run::event::Outcome;
 use e2d_backup::catalogue;
+use e2d_backup::delta::Packs;
 use e2d_backup::snapshot::{Drill, DrillResult, record_drill};
 use e2d_core::base::id::{Nonce, SnapshotId};
 use e2d_core::observe::World;
@@ -40,7 +41,8 @@ impl Executor {
         let (snapshot, revision) = (&listed.archive, contents.reachable_revision(listed));
         let held = ClusterHash::fetch(&self.client().await?, revision).await?;
         let dir = DrillDir::new(&self.context.state_dir)?;
-        let backup = Backup { store, keys, snapshot, revision, is_verified: listed.verified.is_some() };
+        let backup =
+            Backup { store, keys, snapshot, revision, is_verified: listed.verified.is_some(), packs: Packs::Ignore };
         let result = drill(backup, &etcd, &binaries, Some(&held), &dir).await;
         dir.remove().await;
         let result = result?;

@@ -5,7 +5,7 @@ use crate::disk::RESTORED_DATABASE;
 use crate::restore::{Backup, RestoreBackupError};
 use crate::run::convert;
 use crate::run::event::{Event, Outcome};
-use e2d_backup::delta::ReplayError;
+use e2d_backup::delta::{Packs, ReplayError};
 use e2d_backup::store::Store;
 use e2d_backup::{catalogue, snapshot};
 use e2d_core::base::code::Code as CoreCode;
@@ -40,8 +40,14 @@ impl Executor {
         let launch = convert::launch(&self.context, launch).map_err(|error| chain(&error))?;
         let database = self.context.state_dir.join(RESTORED_DATABASE);
         let (keys, snapshot) = (&self.context.backup_keys, &listed.archive);
-        let backup =
-            Backup { store, keys, snapshot, revision: source.revision, is_verified: listed.verified.is_some() };
+        let backup = Backup {
+            store,
+            keys,
+            snapshot,
+            revision: source.revision,
+            is_verified: listed.verified.is_some(),
+            packs: Packs::Use,
+        };
         let restored = backup.restore(&binaries, &launch, &database, source.bump, &self.fetched_bytes).await;
         match (&restored, world.node()) {
             (Err(RestoreBackupError::Fetch(error)), Some(node)) if error.is_damage() => {

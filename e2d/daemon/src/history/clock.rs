@@ -8,6 +8,7 @@
 //! Limitation: a clock that was only ever set forward looks like a period without writes.
 
 use crate::status::text::duration;
+use e2d_backup::delta::DeltaName;
 use e2d_core::base::id::{Epoch, Revision, SnapshotId};
 use jiff::{SignedDuration, Timestamp};
 use std::fmt;
@@ -20,24 +21,30 @@ const DRIFT: SignedDuration = SignedDuration::from_mins(1);
 
 /// A snapshot, or the end of a delta.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Backup {
-    pub(super) epoch: Epoch,
-    pub(super) revision: Revision,
+pub(crate) struct Backup {
+    pub(crate) epoch: Epoch,
+    pub(crate) revision: Revision,
     /// The ID and Raft index of a snapshot; `None` for a delta.
-    pub(super) snapshot: Option<(SnapshotId, u64)>,
+    pub(crate) snapshot: Option<(SnapshotId, u64)>,
     /// The time by the writer's clock.
-    pub(super) time: Timestamp,
+    pub(crate) time: Timestamp,
 }
 
 impl Backup {
-    pub(super) fn position(&self) -> (Epoch, Revision) {
+    pub(crate) fn position(&self) -> (Epoch, Revision) {
         (self.epoch, self.revision)
+    }
+}
+
+impl From<&DeltaName> for Backup {
+    fn from(name: &DeltaName) -> Self {
+        Self { epoch: name.stream.epoch, revision: name.last, snapshot: None, time: name.timestamp() }
     }
 }
 
 /// A backward clock step: a backup whose timestamp is later than the next backup's, or than the current time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct ClockStep {
+pub(crate) struct ClockStep {
     before: Backup,
     /// `None` if no backup follows.
     next: Option<Backup>,
@@ -65,12 +72,22 @@ impl fmt::Display for ClockStep {
 
 /// Why a time does not identify one revision.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Ambiguity {
-    pub(super) step: ClockStep,
+pub(crate) struct Ambiguity {
+    pub(crate) step: ClockStep,
     /// The oldest and the newest revision that the cluster may have been at.
-    pub(super) range: (Revision, Revision),
+    pub(crate) range: (Revision, Revision),
     /// The most likely revisions, judging by the unreliable timestamps.
-    pub(super) likely: Vec<Revision>,
+    pub(crate) likely: Vec<Revision>,
+}
+
+impl Ambiguity {
+    /// Describes the possible revisions, for a hint.
+    pub(crate) fn candidates(&self) -> String {
+        let (oldest, newest) = self.range;
+        let likely: Vec<String> = self.likely.iter().map(ToString::to_string).collect();
+        let likely = if likely.is_empty() { String::new() } else { format!(", probably {}", likely.join(" or ")) };
+        format!("the cluster was at a revision from {oldest} to {newest}{likely}")
+    }
 }
 
 /// A backup's estimated true time, and whether a clock step makes it unreliable.
@@ -82,12 +99,12 @@ struct Reading {
 }
 
 /// Sorts backups into the order in which they were written.
-pub(super) fn sort(backups: &mut [Backup]) {
+pub(crate) fn sort(backups: &mut [Backup]) {
     backups.sort_by_key(|backup| (backup.position(), backup.snapshot.map(|(_, index)| index), backup.time));
 }
 
 /// Returns the prefix of the sorted `backups` that was written up to `at`.
-pub(super) fn until(backups: &[Backup], at: Timestamp, now: Timestamp) -> Result<&[Backup], Box<Ambiguity>> {
+pub(crate) fn until(backups: &[Backup], at: Timestamp, now: Timestamp) -> Result<&[Backup], Box<Ambiguity>> {
     let readings = readings(backups, now);
     let is_reliable = |reading: &Reading| reading.suspect_step.is_none();
     let count =

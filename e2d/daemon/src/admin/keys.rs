@@ -1,0 +1,189 @@
+//! Implements the `Keys` service, through which an operator restores keys (S8).
+//!
+//! It is separate from `Admin`, so the gossip relay cannot reach it. It connects to etcd with the caller's credentials.
+
+use super::Target;
+use super::service::{AdminService, Caller, invalid, with_reason};
+use crate::code::Code;
+use crate::proto::key_write::Operation;
+use crate::proto::keys_server::{Keys, KeysServer};
+use crate::proto::{
+    CheckLeaseReply, CheckLeaseRequest, KeyAccess, KeyWrite, ReadKeysReply, ReadKeysRequest, StoredKey, WriteKeysReply,
+    WriteKeysRequest,
+};
+use e2d_core::base::id::Digest;
+use e2d_etcd::client::{CallError, Client, Credentials, Kind, MemberAddress, VOLATILE_PREFIX};
+use e2d_pki::Role;
+use etcd_client::{Compare, CompareOp, GetOptions, KeyValue, PutOptions, ResponseHeader, Txn, TxnOp, TxnOpResponse};
+use prost::Message as _;
+use std::time::{Duration, Instant};
+use tokio::sync::Mutex;
+use tonic::service::interceptor::InterceptedService;
+use tonic::{Request, Response, Status};
+
+pub(crate) const MAX_MESSAGE_BYTES: usize = 16 << 20;
+const MAX_PAGE_KEYS: u32 = 4096;
+const MAX_PASSWORDS: usize = 8;
+const ETCD_TIMEOUT: Duration = Duration::from_secs(30);
+/// How long a login is reused. Each one costs etcd a bcrypt hash.
+const LOGIN_LIFETIME: Duration = Duration::from_secs(10);
+
+type Check = fn(Request<()>) -> Result<Request<()>, Status>;
+
+pub(super) struct KeysService {
+    admin: AdminService,
+    /// The last login: a digest of its [`KeyAccess`], its time and its connection.
+    login: Mutex<Option<(Digest, Instant, Client)>>,
+}
+
+/// Returns the service. It checks the caller before it reads a request's body.
+pub(super) fn server(admin: AdminService) -> InterceptedService<KeysServer<KeysService>, Check> {
+    let server = KeysServer::new(KeysService { admin, login: Mutex::default() });
+    InterceptedService::new(server.max_decoding_message_size(MAX_MESSAGE_BYTES), |call| {
+        Caller::authorize(&call, Role::Operate).map_err(|refused| *refused)?;
+        if Target::of(call.metadata().as_ref()).is_some() {
+            return Err(invalid("keys are never relayed to another node; call that node directly"));
+        }
+        Ok(call)
+    })
+}
+
+impl KeysService {
+    async fn connect(&self, access: Option<KeyAccess>) -> Result<Client, Status> {
+        let access = access.filter(|access| access.passwords.len() <= MAX_PASSWORDS);
+        let access =
+            access.ok_or_else(|| invalid(format!("access: required, with at most {MAX_PASSWORDS} passwords")))?;
+        let published = self.admin.picture.borrow().clone();
+        // etcd's socket also works while its client port is closed, when a write could still be discarded.
+        let lineage = published.status.lineage.as_ref();
+        let Some(lineage) = lineage.filter(|lineage| lineage.state == "live" && published.status.etcd == "open") else {
+            return Err(with_reason(
+                Status::unavailable("this node's etcd is not open to clients"),
+                Code::KeyRequestFailed,
+            ));
+        };
+        if lineage.cluster != access.cluster {
+            let message = "the cluster was restored since this command began; run the command again";
+            return Err(with_reason(Status::failed_precondition(message), Code::KeyRequestFailed));
+        }
+        let (digest, mut login) = (Digest::of(&access.encode_to_vec()), self.login.lock().await);
+        if let Some((.., client)) = login.as_ref().filter(|(of, at, _)| *of == digest && at.elapsed() < LOGIN_LIFETIME)
+        {
+            return Ok(client.clone());
+        }
+        let client = Box::pin(self.log_in(access)).await.map_err(|error| to_status(&error))?.with_timeout(ETCD_TIMEOUT);
+        *login = Some((digest, Instant::now(), client.clone()));
+        Ok(client)
+    }
+
+    async fn log_in(&self, KeyAccess { user, passwords, .. }: KeyAccess) -> Result<Client, CallError> {
+        let address = MemberAddress::Unix(self.admin.home.join(e2d_etcd::socket::CLIENT));
+        let anonymous = Client::new(address.clone(), None, None).await?;
+        if !anonymous.is_auth_enabled().await? {
+            return Ok(anonymous);
+        }
+        let mut client = Ok(anonymous);
+        for password in passwords {
+            client = Client::new(
+                address.clone(),
+                None,
+                Some(&Credentials { user: user.clone(), password: password.into() }),
+            )
+            .await;
+            if !client.as_ref().is_err_and(|error| error.kind == Kind::AuthRequired) {
+                break;
+            }
+        }
+        client
+    }
+}
+
+#[tonic::async_trait]
+impl Keys for KeysService {
+    async fn read(&self, call: Request<ReadKeysRequest>) -> Result<Response<ReadKeysReply>, Status> {
+        let ReadKeysRequest { access, key, range_end, revision, limit } = call.into_inner();
+        let client = self.connect(access).await?;
+        let mut limit = limit.clamp(1, MAX_PAGE_KEYS);
+        while limit > 0 {
+            let options =
+                GetOptions::new().with_range(range_end.clone()).with_revision(revision).with_limit(limit.into());
+            if let Some(mut page) =
+                client.range(&key, options, MAX_MESSAGE_BYTES).await.map_err(|error| to_status(&error))?
+            {
+                let stored = |found: KeyValue| {
+                    let (mod_revision, lease) = (found.mod_revision(), found.lease());
+                    let (key, value) = found.into_key_value();
+                    StoredKey { key, value, mod_revision, lease }
+                };
+                let (more, revision) = (page.more(), page.header().map_or(0, ResponseHeader::revision));
+                return Ok(Response::new(ReadKeysReply {
+                    keys: page.take_kvs().into_iter().map(stored).collect(),
+                    more,
+                    revision,
+                }));
+            }
+            limit = if limit == 1 { 0 } else { limit.div_ceil(8) };
+        }
+        Err(with_reason(Status::resource_exhausted("a value exceeds the limit of 16 MiB"), Code::KeyRequestFailed))
+    }
+
+    async fn write(&self, call: Request<WriteKeysRequest>) -> Result<Response<WriteKeysReply>, Status> {
+        let by = Caller::authorize(&call, Role::Operate).map_err(|refused| *refused)?.name;
+        let WriteKeysRequest { access, writes } = call.into_inner();
+        if writes.iter().any(|write| write.key.starts_with(VOLATILE_PREFIX.as_bytes())) {
+            return Err(invalid(format!("the keys under {VOLATILE_PREFIX} belong to e2d")));
+        }
+        let client = self.connect(access).await?;
+        let response = client.transaction(transaction(&writes)).await.map_err(|error| to_status(&error))?;
+        let mut reply =
+            WriteKeysReply { conflicts: Vec::new(), revision: response.header().map_or(0, ResponseHeader::revision) };
+        if response.succeeded() {
+            let keys = writes.iter().filter(|write| write.operation() != Operation::Check).count();
+            tracing::info!(by, keys, revision = reply.revision, "wrote keys for an operator");
+        }
+        for (index, (write, response)) in (0..).zip(writes.iter().zip(response.op_responses())) {
+            if let TxnOpResponse::Get(found) = response
+                && found.kvs().first().map_or(0, KeyValue::mod_revision) != write.expected_revision
+            {
+                reply.conflicts.push(index);
+            }
+        }
+        Ok(Response::new(reply))
+    }
+
+    async fn check_lease(&self, call: Request<CheckLeaseRequest>) -> Result<Response<CheckLeaseReply>, Status> {
+        let CheckLeaseRequest { access, lease } = call.into_inner();
+        let ttl = self.connect(access).await?.lease_ttl(lease).await.map_err(|error| to_status(&error))?;
+        Ok(Response::new(CheckLeaseReply { alive: ttl.is_some() }))
+    }
+}
+
+/// Builds a transaction that applies the writes, or else reads each key's revision.
+fn transaction(writes: &[KeyWrite]) -> Txn {
+    let (mut conditions, mut changes, mut reads) = (Vec::new(), Vec::new(), Vec::new());
+    for write in writes {
+        let key = write.key.as_slice();
+        conditions.push(Compare::mod_revision(key, CompareOp::Equal, write.expected_revision));
+        changes.extend(match write.operation() {
+            Operation::Check => None,
+            Operation::Put => {
+                Some(TxnOp::put(key, write.value.as_slice(), Some(PutOptions::new().with_lease(write.lease))))
+            }
+            Operation::Delete => Some(TxnOp::delete(key, None)),
+        });
+        reads.push(TxnOp::get(key, Some(GetOptions::new().with_keys_only())));
+    }
+    Txn::new().when(conditions).and_then(changes).or_else(reads)
+}
+
+fn to_status(error: &CallError) -> Status {
+    let code = match error.kind {
+        Kind::AuthRequired => tonic::Code::Unauthenticated,
+        Kind::Compacted | Kind::FutureRevision => tonic::Code::OutOfRange,
+        Kind::NoSpace | Kind::Corrupt | Kind::NotForLearners => tonic::Code::FailedPrecondition,
+        // Such as an expired lease, or a transaction above etcd's limits.
+        Kind::Other => tonic::Code::Aborted,
+        _ => tonic::Code::Unavailable,
+    };
+    with_reason(Status::new(code, error.to_string()), Code::KeyRequestFailed)
+}

@@ -1,0 +1,99 @@
+//! `e2d keys`: shows past keys and their changes from the backup store, and restores keys into the running cluster.
+
+mod diff;
+mod live;
+mod log;
+mod output;
+mod read;
+mod restore;
+mod select;
+mod usage;
+
+use super::exit::Failure;
+use super::output::{Format, note};
+use super::rpc;
+use super::snapshot::{Catalog, StoreArgs, scratch_dir};
+use crate::config::Site;
+use crate::history::History;
+use clap::{Args, Subcommand};
+
+const HELP: &str = "\
+TIME is a timestamp such as 2026-11-22T03:00:00Z, a relative time such as '10m ago' or, with --revision, an etcd \
+revision. All commands but `restore` read only the backup store, so they work without a cluster and bypass etcd \
+authentication.
+
+Examples:
+  e2d keys log /app/ --prefix --deleted --since '1h ago'
+  e2d keys get /app/config --at '10m ago'
+  e2d keys diff /app/ --from 1200 --to 1300 --revision
+  e2d keys restore /app/ --prefix --at '10m ago'";
+
+/// Arguments of `e2d keys`.
+#[derive(Debug, Args)]
+#[command(after_help = HELP)]
+pub struct KeysArgs {
+    #[command(flatten)]
+    store: StoreArgs,
+    /// Read \xNN in KEY or PREFIX as one byte, as these commands print it
+    #[arg(long, global = true)]
+    escaped: bool,
+    /// Output format
+    #[arg(long, short, global = true, value_name = "FORMAT", value_enum, default_value_t)]
+    output: Format,
+    #[command(subcommand)]
+    command: Command,
+}
+
+#[derive(Debug, Subcommand)]
+enum Command {
+    /// List the keys at a point in time
+    List(read::ListArgs),
+    /// Print a key's value at a point in time
+    Get(read::GetArgs),
+    /// Show each put and delete, with its time and revision
+    Log(log::LogArgs),
+    /// Show the keys that were added, changed and deleted between two points in time
+    Diff(diff::DiffArgs),
+    /// Show the size, key count and write rate by prefix
+    Usage(usage::UsageArgs),
+    /// Print the revision at a point in time
+    Revision(select::At),
+    /// Write past keys back into the running cluster
+    Restore(restore::RestoreArgs),
+}
+
+impl KeysArgs {
+    /// Runs the command. Its temporary files have no names, so it needs no cleanup when it is interrupted.
+    pub fn execute(&self) -> Result<(), Failure> {
+        rpc::block_on(Box::pin(async {
+            let site = self.store.site().await?;
+            let history = &mut open(&site).await?;
+            match &self.command {
+                Command::List(args) => args.run(self, history).await,
+                Command::Get(args) => args.run(self, history).await,
+                Command::Log(args) => args.run(self, history).await,
+                Command::Diff(args) => args.run(self, history).await,
+                Command::Usage(args) => args.run(self, history).await,
+                Command::Revision(at) => read::print_revision(at, self.output, history).await,
+                Command::Restore(args) => Box::pin(args.run(self, &site, history)).await,
+            }
+        }))
+    }
+}
+
+async fn open(site: &Site) -> Result<History, Failure> {
+    let catalog = Catalog::open(site).await?;
+    let scratch = std::env::var("TMPDIR").ok().filter(|path| !path.is_empty());
+    let scratch = scratch.map_or_else(|| scratch_dir(site), Into::into);
+    let history = History::new(
+        (catalog.store.clone(), catalog.keys.clone()),
+        &catalog.contents,
+        catalog.lineage()?,
+        &site.keep,
+        scratch,
+    )?;
+    if let Some(newest) = catalog.contents.unreadable.last() {
+        note(&format!("ignoring unreadable snapshots ({}): {}", catalog.contents.unreadable.len(), newest.reason));
+    }
+    Ok(history)
+}

@@ -1,0 +1,62 @@
+//! `e2d keys diff`. It compares two states, so it also works across a restore or a gap in the deltas.
+
+use super::KeysArgs;
+use super::output::{Rows, put_json, with_key};
+use super::select::{RevisionFlag, Time};
+use crate::cli::exit::Failure;
+use crate::cli::output::note;
+use crate::history::History;
+use crate::history::key::escape;
+use clap::Args;
+use serde_json::json;
+use std::ffi::OsString;
+
+#[derive(Debug, Args)]
+#[command(after_help = "A key has changed if its value or its lease differs.")]
+pub(super) struct DiffArgs {
+    /// Compare only the keys with this prefix
+    #[arg(default_value = "", hide_default_value = true)]
+    prefix: OsString,
+    /// Earlier point in time
+    #[arg(long, value_name = "TIME", required_unless_present = "revision")]
+    from: Option<Time>,
+    /// Later point in time [default: the latest backup]
+    #[arg(long, value_name = "TIME")]
+    to: Option<Time>,
+    #[command(flatten)]
+    revision: RevisionFlag,
+}
+
+impl DiffArgs {
+    pub(super) async fn run(&self, args: &KeysArgs, history: &mut History) -> Result<(), Failure> {
+        let range = args.range(&self.prefix, true)?;
+        let from = self.revision.resolve(history, self.revision.or(self.from)?).await?;
+        let to = self.revision.resolve(history, self.to).await?;
+        history.check_revision(to).await?;
+        let (mut old, mut new) = (history.state(from, &range).await?, history.state(to, &range).await?);
+        let mut rows = Rows::new(args.output, "keys", "CHANGE   KEY");
+        let (mut added, mut changed, mut deleted) = (0_u64, 0_u64, 0_u64);
+        while let Some(key) = old.peek().into_iter().chain(new.peek()).map(|put| &put.key).min().cloned() {
+            let puts = [old.take(&key)?, new.take(&key)?];
+            let (change, count) = match &puts {
+                [None, _] => ("added", &mut added),
+                [_, None] => ("deleted", &mut deleted),
+                [Some(before), Some(after)] => {
+                    if before == after || (before.lease == after.lease && old.value(before)? == new.value(after)?) {
+                        continue;
+                    }
+                    ("changed", &mut changed)
+                }
+            };
+            *count += 1;
+            let object = || {
+                let [before, after] = puts.map(|put| put.map(|put| put_json(&put, None)));
+                with_key(json!({"change": change, "before": before, "after": after}), &key)
+            };
+            rows.push(|| format!("{change:7}  {}", escape(&key)), object);
+        }
+        rows.finish(&json!({"from_revision": from, "to_revision": to}))?;
+        note(&format!("from revision {from} to {to}: {added} added, {changed} changed, {deleted} deleted"));
+        Ok(())
+    }
+}

@@ -1,0 +1,84 @@
+//! `e2d keys log`.
+
+use super::KeysArgs;
+use super::output::{Rows, key_and_value, put_json, with_key};
+use super::select::{RevisionFlag, Time};
+use crate::cli::exit::Failure;
+use crate::cli::output::note;
+use crate::history::{Detail, Event, History};
+use clap::Args;
+use jiff::Timestamp;
+use serde_json::{Value, json};
+use std::ffi::OsString;
+
+#[derive(Debug, Args)]
+#[command(after_help = "The time of a change is that of its backup, usually less than two seconds later. To see the \
+    state just before a change, subtract 1 from its revision.")]
+pub(super) struct LogArgs {
+    /// Key, or prefix with --prefix
+    key: OsString,
+    /// Select all keys that start with KEY
+    #[arg(long)]
+    prefix: bool,
+    /// Show the changes after this time [default: as far back as the backups have no gap]
+    #[arg(long, value_name = "TIME")]
+    since: Option<Time>,
+    #[command(flatten)]
+    revision: RevisionFlag,
+    /// Omit puts
+    #[arg(long)]
+    deleted: bool,
+    /// Also print the values
+    #[arg(long, conflicts_with = "deleted")]
+    values: bool,
+}
+
+impl LogArgs {
+    pub(super) async fn run(&self, args: &KeysArgs, history: &mut History) -> Result<(), Failure> {
+        let range = args.range(&self.key, self.prefix)?;
+        let since = self.revision.or(self.since)?;
+        let after = match since {
+            None => history.log_start().await?,
+            Some(Time::Timestamp(time)) => history.log_start_at(time).await?,
+            since => self.revision.resolve(history, since).await?,
+        };
+        let mut rows = Rows::new(args.output, "events", "TIME                     REVISION  EVENT       BYTES  KEY");
+        let print = |time, event: Event| {
+            if !(self.deleted && matches!(&event, Event::Change(change, _) if !change.is_delete)) {
+                rows.push(|| line(time, &event), || object(time, &event));
+            }
+        };
+        let until = history.log(after, &range, if self.values { Detail::Values } else { Detail::Changes }, print).await;
+        let until = until.inspect_err(|_| rows.flush())?;
+        rows.finish(&json!({"from_revision": after, "to_revision": until}))?;
+        let limit =
+            if since.is_none() && after.0 > 1 { "; the deltas just before that are expired or missing" } else { "" };
+        note(&format!("searched the changes up to revision {until} and after revision {after}{limit}"));
+        Ok(())
+    }
+}
+
+fn line(time: Timestamp, event: &Event) -> String {
+    let (revision, kind, bytes, text) = match event {
+        Event::Restore { revision, restored } => {
+            (revision.0, "restore", "-".into(), format!("(the cluster started from the backup of revision {restored})"))
+        }
+        Event::Change(change, _) if change.is_delete => {
+            (change.revision, "delete", "-".into(), key_and_value(&change.key, None))
+        }
+        Event::Change(put, value) => {
+            (put.revision, "put", put.value_bytes.to_string(), key_and_value(&put.key, value.as_deref()))
+        }
+    };
+    format!("{time:.0}  {revision:11}  {kind:7}  {bytes:>8}  {text}")
+}
+
+fn object(time: Timestamp, event: &Event) -> Value {
+    let (revision, kind, mut object) = match event {
+        Event::Restore { revision, restored } => (revision.0, "restore", json!({"restored_revision": restored})),
+        Event::Change(change, _) if change.is_delete => (change.revision, "delete", with_key(json!({}), &change.key)),
+        Event::Change(put, value) => (put.revision, "put", with_key(put_json(put, value.as_deref()), &put.key)),
+    };
+    (object["time"], object["revision"], object["event"]) = (json!(time), json!(revision), json!(kind));
+    object
+}

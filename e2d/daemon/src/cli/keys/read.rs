@@ -1,0 +1,92 @@
+//! `e2d keys list`, `get` and `revision`.
+
+use super::KeysArgs;
+use super::output::{Rows, key_and_value, lease, put_json, with_key};
+use super::select::At;
+use crate::cli::code::Code;
+use crate::cli::exit::Failure;
+use crate::cli::output::{Format, json, note, print, print_bytes};
+use crate::history::History;
+use crate::history::key::escape;
+use clap::Args;
+use e2d_core::base::id::Revision;
+use serde_json::json;
+use std::ffi::OsString;
+use std::io::IsTerminal as _;
+
+#[derive(Debug, Args)]
+pub(super) struct ListArgs {
+    /// List only the keys with this prefix
+    #[arg(default_value = "", hide_default_value = true)]
+    prefix: OsString,
+    #[command(flatten)]
+    at: At,
+    /// Also print the values
+    #[arg(long)]
+    values: bool,
+}
+
+impl ListArgs {
+    pub(super) async fn run(&self, args: &KeysArgs, history: &mut History) -> Result<(), Failure> {
+        let range = args.range(&self.prefix, true)?;
+        let revision = self.at.resolve(history).await?;
+        let mut state = history.state(revision, &range).await?;
+        if state.peek().is_none() {
+            note(&format!("no key has this prefix at revision {revision}"));
+        }
+        let mut rows = Rows::new(args.output, "keys", "   REVISION     BYTES  LEASE             KEY");
+        while let Some(put) = state.next()? {
+            let value = self.values.then(|| state.value(&put)).transpose()?;
+            let line = || {
+                let (lease, key) = (lease(put.lease).unwrap_or("-".into()), key_and_value(&put.key, value.as_deref()));
+                format!("{:11}  {:8}  {lease:16}  {key}", put.revision, put.value_bytes)
+            };
+            rows.push(line, || with_key(put_json(&put, value.as_deref()), &put.key));
+        }
+        rows.finish(&json!({"revision": revision}))
+    }
+}
+
+#[derive(Debug, Args)]
+#[command(after_help = "Writes the exact bytes to a pipe or a file. On a terminal, unprintable bytes are escaped.")]
+pub(super) struct GetArgs {
+    /// Key to read
+    key: OsString,
+    #[command(flatten)]
+    at: At,
+}
+
+#[derive(Debug, thiserror::Error)]
+#[error("key {0} did not exist at revision {1}")]
+struct NotFoundError(String, Revision);
+
+impl GetArgs {
+    pub(super) async fn run(&self, args: &KeysArgs, history: &mut History) -> Result<(), Failure> {
+        let range = args.range(&self.key, false)?;
+        let revision = self.at.resolve(history).await?;
+        let mut state = history.state(revision, &range).await?;
+        let Some(put) = state.next()? else {
+            let error = NotFoundError(escape(&range.start), revision);
+            return Err(
+                Failure::failed_with_hint(error, "`e2d keys log KEY` shows when it existed").reason(Code::KeyNotFound)
+            );
+        };
+        let value = state.value(&put)?;
+        if args.output == Format::Json {
+            let mut object = with_key(put_json(&put, Some(&value)), &put.key);
+            object["revision"] = json!(revision);
+            print(&json(&object)?)
+        } else if std::io::stdout().is_terminal() {
+            let lines = value.strip_suffix(b"\n").unwrap_or(&value).split(|byte| *byte == b'\n');
+            print(&lines.map(|line| escape(line) + "\n").collect::<String>())
+        } else {
+            print_bytes(&value).map(drop)
+        }
+    }
+}
+
+pub(super) async fn print_revision(at: &At, format: Format, history: &mut History) -> Result<(), Failure> {
+    let revision = at.resolve(history).await?;
+    history.check_revision(revision).await?;
+    print(&if format == Format::Json { json(&json!({"revision": revision}))? } else { format!("{revision}\n") })
+}

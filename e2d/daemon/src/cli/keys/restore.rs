@@ -1,0 +1,285 @@
+//! `e2d keys restore`: compares past keys with the running cluster at one revision, and writes the differences on the
+//! condition that each key is still as it was at that revision.
+
+mod apply;
+mod plan;
+
+use super::KeysArgs;
+use super::live::Live;
+use super::output::{Rows, lease, with_key};
+use super::select::{RevisionFlag, Time};
+use crate::cli::code::Code;
+use crate::cli::exit::{Exit, Failure};
+use crate::cli::output::{Format, note, print};
+use crate::cli::progress::Progress;
+use crate::cli::rpc;
+use crate::config::Site;
+use crate::history::key::{KeyRange, escape};
+use crate::history::sort::{Sorted, Sorter};
+use crate::history::{History, HistoryError, State};
+use crate::proto::StoredKey;
+use clap::Args;
+use e2d_backup::database::Change;
+use e2d_core::base::id::Revision;
+use e2d_etcd::client::VOLATILE_PREFIX;
+use plan::{Action, Difference, Policy, Step};
+use serde_json::json;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsString;
+use std::time::Duration;
+
+const KUBERNETES_PREFIX: &[u8] = b"/registry/";
+/// How long to wait for the backup of the values that are about to be overwritten or deleted.
+const BACKUP_TIMEOUT: Duration = Duration::from_secs(15);
+
+#[derive(Debug, Args)]
+#[command(
+    after_help = "Previews the restore, and prints the command that applies it. That command reports a key that \
+    has changed since the preview, and never overwrites it. With only --yes added, the keys are compared again, and \
+    --overwrite and --prune also apply to such a key."
+)]
+pub(super) struct RestoreArgs {
+    /// Key, or prefix with --prefix
+    key: OsString,
+    /// Select all keys that start with KEY
+    #[arg(long)]
+    prefix: bool,
+    /// Point in time to restore, such as '10m ago' or 2026-11-22T03:00:00Z
+    #[arg(long, value_name = "TIME", required_unless_present = "revision")]
+    at: Option<Time>,
+    #[command(flatten)]
+    revision: RevisionFlag,
+    #[command(flatten)]
+    policy: Policy,
+    /// Apply the preview that was made at this revision of the cluster
+    #[arg(long, value_name = "NUMBER", value_parser = clap::value_parser!(i64).range(1..))]
+    preview_revision: Option<i64>,
+    /// Select only the keys that are now as they were at this revision; the undo command uses it
+    #[arg(long, value_name = "NUMBER", value_parser = clap::value_parser!(i64).range(1..))]
+    matching_revision: Option<i64>,
+    /// Allow keys under Kubernetes' /registry/, for which `control-plane undo` is safer
+    #[arg(long)]
+    force: bool,
+    /// Write the keys
+    #[arg(long)]
+    yes: bool,
+}
+
+struct Plan {
+    steps: Sorted<Step>,
+    actions: BTreeSet<Action>,
+    /// The revision at which the running cluster was read.
+    revision: i64,
+}
+
+impl RestoreArgs {
+    pub(super) async fn run(&self, args: &KeysArgs, site: &Site, history: &mut History) -> Result<(), Failure> {
+        let range = args.range(&self.key, self.prefix)?;
+        self.check_not_kubernetes(&range.start)?;
+        let mut live = connect(args, site, history).await?;
+        // Fail before the download if etcd refuses the caller.
+        live.scan(&range, self.preview_revision).await?;
+        let revision = self.revision.resolve(history, self.revision.or(self.at)?).await?;
+        let mut past = history.state(revision, &range).await?;
+        let mut plan = self.plan(history, &mut live, &mut past, &range).await?;
+
+        let has_writes = plan.actions.iter().any(|action| action.is_write());
+        let command = |revision, policy, matching| self.command(args, &range, revision, policy, matching);
+        let reverse = Policy::undoing(|action| plan.actions.contains(&action));
+        let undo = (has_writes && self.yes).then(|| command(plan.revision, reverse, Some(revision.0)));
+        let next = (has_writes && !self.yes).then(|| {
+            format!(
+                "{} --preview-revision {} --yes",
+                command(revision.0, self.policy, self.matching_revision),
+                plan.revision
+            )
+        });
+        if let Some(undo) = &undo {
+            if plan.actions.contains(&Action::Overwrite) || plan.actions.contains(&Action::Delete) {
+                wait_for_backup(site, plan.revision).await?;
+            }
+            let again = command(revision.0, self.policy, self.matching_revision);
+            note(&format!("writing keys; if this is interrupted, continue with `{again}`, or undo it with `{undo}`"));
+        }
+
+        let (mut rows, mut counts) = (Rows::new(args.output, "keys", "ACTION         KEY"), BTreeMap::new());
+        while let batch @ [_, ..] = &mut apply::next_batch(&mut plan.steps)?[..] {
+            if self.yes {
+                apply::apply(&live, &mut past, batch).await?;
+            }
+            for step in batch {
+                *counts.entry(step.action()).or_insert(0_u64) += 1;
+                report(&mut rows, step);
+            }
+            rows.flush();
+        }
+        rows.finish(&json!({
+            "revision": revision, "preview_revision": plan.revision, "applied": self.yes, "next": next, "undo": undo,
+        }))?;
+        if args.output == Format::Table {
+            let last = next
+                .map(|next| format!("Nothing was written.\nNext: {next}\n"))
+                .or(undo.map(|undo| format!("Undo: {undo}\n")));
+            print(&format!("{}{}", self.summary(revision, &counts), last.unwrap_or_default()))?;
+        }
+        counts.get(&Action::Conflict).map_or(Ok(()), |count| {
+            let message = format!("{count} of the keys changed after the preview; only the others were restored");
+            let hint = "preview again, without --yes and --preview-revision";
+            Err(Failure::boxed(Exit::Failed, message.into(), Some(hint.into())).reason(Code::KeyConflict))
+        })
+    }
+
+    async fn plan(
+        &self,
+        history: &mut History,
+        live: &mut Live,
+        past: &mut State,
+        range: &KeyRange,
+    ) -> Result<Plan, Failure> {
+        let mut required = match self.matching_revision {
+            Some(revision) => Some(history.state(Revision(revision), range).await?),
+            None => None,
+        };
+        let mut scan = live.scan(range, self.preview_revision).await?;
+        let (mut steps, mut actions) = (Sorter::new(&history.scratch), BTreeSet::new());
+        while let Some(key) =
+            past.peek().map(|put| &put.key).into_iter().chain(scan.peek().map(|now| &now.key)).min().cloned()
+        {
+            let (put, current) = (past.take(&key)?, scan.take(live, &key).await?);
+            if key.starts_with(VOLATILE_PREFIX.as_bytes()) {
+                continue;
+            }
+            let Some(difference) = compare(live, past, put.as_ref(), current.as_ref()).await? else { continue };
+            if let Some(required) = &mut required {
+                let put = required.take(&key)?;
+                if compare(live, required, put.as_ref(), current.as_ref()).await?.is_some() {
+                    continue;
+                }
+            }
+            let is_lease_expired = !live.is_alive(put.as_ref().map_or(0, |put| put.lease)).await?;
+            let Some(action) = self.policy.action(difference, is_lease_expired) else { continue };
+            if action.is_write() {
+                self.check_not_kubernetes(&key)?;
+            }
+            actions.insert(action);
+            let expected_revision = current.map_or(0, |current| current.mod_revision);
+            let step = Step { key, action: action.into(), past: put, expected_revision, is_lease_expired };
+            steps.push(step).map_err(HistoryError::File)?;
+        }
+        Ok(Plan { steps: steps.finish().map_err(HistoryError::File)?, actions, revision: scan.revision() })
+    }
+
+    fn check_not_kubernetes(&self, key: &[u8]) -> Result<(), Failure> {
+        if self.force || !key.starts_with(KUBERNETES_PREFIX) {
+            return Ok(());
+        }
+        let message = format!("{} belongs to Kubernetes, and a raw write can break the API server", escape(key));
+        Err(refused(message, "use `control-plane undo`, or add --force"))
+    }
+
+    /// Returns a shell command that previews a restore of the same keys.
+    fn command(
+        &self,
+        args: &KeysArgs,
+        range: &KeyRange,
+        revision: i64,
+        policy: Policy,
+        matching: Option<i64>,
+    ) -> String {
+        let key = escape(&range.start);
+        // A leading dash would be read as a flag.
+        let key = key.strip_prefix('-').map_or_else(|| key.clone(), |rest| format!(r"\x2d{rest}"));
+        let mut words = vec![format!("e2d keys restore {}", shlex::try_quote(&key).unwrap_or_default())];
+        let flags = [(key.contains('\\'), "--escaped"), (range.is_prefix, "--prefix"), (self.force, "--force")];
+        words
+            .extend(flags.into_iter().chain(policy.flags()).filter(|(is_set, _)| *is_set).map(|(_, flag)| flag.into()));
+        words.push(format!("--revision {revision}"));
+        words.extend(matching.map(|revision| format!("--matching-revision {revision}")));
+        args.store.append_to(&words.join(" "))
+    }
+
+    fn summary(&self, revision: Revision, counts: &BTreeMap<Action, u64>) -> String {
+        if counts.is_empty() {
+            let hint = if self.prefix { "" } else { " To select all keys with this prefix, add --prefix." };
+            return format!("There is nothing to restore from revision {revision}.{hint}\n");
+        }
+        let part = |(action, count): (&Action, &u64)| {
+            let text = match (action, self.yes) {
+                (Action::Create, false) => "to create",
+                (Action::Create, true) => "created",
+                (Action::Overwrite, false) => "to overwrite",
+                (Action::Overwrite, true) => "overwritten",
+                (Action::Delete, false) => "to delete",
+                (Action::Delete, true) => "deleted",
+                (Action::KeepChanged, _) => "changed and kept (see --overwrite)",
+                (Action::KeepAdded, _) => "added and kept (see --prune)",
+                (Action::LeaseExpired, _) => "skipped for an expired lease (see --drop-expired-leases)",
+                (Action::Conflict, _) => "in conflict",
+            };
+            format!("{count} {text}")
+        };
+        format!("Keys from revision {revision}: {}.\n", counts.iter().map(part).collect::<Vec<_>>().join(", "))
+    }
+}
+
+async fn connect(args: &KeysArgs, site: &Site, history: &History) -> Result<Live, Failure> {
+    let socket = args.store.site.socket(site);
+    let lineage = rpc::status(&socket).await?.lineage.unwrap_or_default();
+    if lineage.id != history.lineage.to_string() {
+        let message = format!("the backups belong to lineage {}, and this node does not", history.lineage);
+        return Err(refused(message, "check --snapshot-url, --data-dir and `e2d status`"));
+    }
+    Live::connect(&socket, site, lineage.cluster).await
+}
+
+/// Compares a key in `state` with its current version. Having no lease counts as equal to an expired one.
+async fn compare(
+    live: &mut Live,
+    state: &mut State,
+    put: Option<&Change>,
+    current: Option<&StoredKey>,
+) -> Result<Option<Difference>, Failure> {
+    Ok(match (put, current) {
+        (None, None) => None,
+        (None, Some(_)) => Some(Difference::Added),
+        (Some(_), None) => Some(Difference::Deleted),
+        (Some(put), Some(current)) if put.revision == current.mod_revision => None,
+        (Some(put), Some(current)) => {
+            let has_same_lease =
+                put.lease == current.lease || (current.lease == 0 && !live.is_alive(put.lease).await?);
+            (!has_same_lease || state.value(put)? != current.value).then_some(Difference::Changed)
+        }
+    })
+}
+
+async fn wait_for_backup(site: &Site, revision: i64) -> Result<(), Failure> {
+    let mut progress = Progress::start();
+    loop {
+        match super::open(site).await?.check_revision(Revision(revision)).await {
+            Err(HistoryError::NotCovered { .. }) => {}
+            result => return Ok(result?),
+        }
+        if !progress.wait_to_poll("backup", "waiting for a backup of the current values", BACKUP_TIMEOUT).await {
+            let message = format!("revision {revision} is not backed up, so this restore could not be undone");
+            return Err(refused(
+                message,
+                &format!("run `e2d snapshot save`, and retry with --preview-revision {revision}"),
+            ));
+        }
+    }
+}
+
+fn report(rows: &mut Rows, step: &Step) {
+    let (action, lease) = (step.action().name(), step.past.as_ref().and_then(|put| lease(put.lease)));
+    let state = if step.is_lease_expired { "has expired" } else { "is alive" };
+    let remark = lease.as_ref().map(|id| format!("  (lease {id} {state})")).unwrap_or_default();
+    rows.push(
+        || format!("{action:13}  {}{remark}", escape(&step.key)),
+        || with_key(json!({"action": action, "lease": lease, "lease_expired": step.is_lease_expired}), &step.key),
+    );
+}
+
+fn refused(message: String, hint: &str) -> Failure {
+    Failure::boxed(Exit::Failed, message.into(), Some(format!("nothing was written; {hint}")))
+        .reason(Code::KeyRestoreRefused)
+}

@@ -1,0 +1,80 @@
+//! Writes a restore's keys in conditional transactions.
+
+use super::plan::{Action, Step};
+use crate::cli::exit::Failure;
+use crate::cli::keys::live::{Live, failure};
+use crate::history::sort::Sorted;
+use crate::history::{HistoryError, State};
+use crate::proto::KeyWrite;
+use crate::proto::key_write::Operation;
+
+/// etcd's default limits are 128 operations and 1.5 MiB.
+const BATCH_KEYS: usize = 128;
+const BATCH_BYTES: u64 = 512 << 10;
+
+/// Takes the steps for one transaction. Returns none at the end of the plan.
+pub(super) fn next_batch(plan: &mut Sorted<Step>) -> Result<Vec<Step>, HistoryError> {
+    let (mut batch, mut bytes) = (Vec::new(), 0);
+    while let Some(step) = plan.peek() {
+        bytes += step.key.len() as u64 + step.past.as_ref().map_or(0, |put| put.value_bytes);
+        if batch.len() == BATCH_KEYS || (bytes > BATCH_BYTES && !batch.is_empty()) {
+            break;
+        }
+        batch.extend(plan.next()?);
+    }
+    Ok(batch)
+}
+
+/// Applies the steps that write, and changes the action of each one that could not be applied.
+pub(super) async fn apply(live: &Live, past: &mut State, batch: &mut [Step]) -> Result<(), Failure> {
+    let mut pending: Vec<Vec<&mut Step>> = vec![batch.iter_mut().filter(|step| step.action().is_write()).collect()];
+    while let Some(mut steps) = pending.pop() {
+        if steps.is_empty() {
+            continue;
+        }
+        let writes = steps.iter().map(|step| to_write(step, past)).collect::<Result<Vec<_>, _>>()?;
+        match live.write(&writes).await {
+            Ok(conflicts) if conflicts.is_empty() => {}
+            Ok(conflicts) => {
+                let mut remaining = Vec::new();
+                for (index, (step, write)) in (0..).zip(steps.into_iter().zip(writes)) {
+                    if !conflicts.contains(&index) {
+                        remaining.push(step);
+                    } else if !is_applied(live, write).await? {
+                        step.set_action(Action::Conflict);
+                    }
+                }
+                pending.push(remaining);
+            }
+            Err(status) if status.code() != tonic::Code::Aborted => return Err(failure(status)),
+            // A lease has just expired, or this etcd has lower limits.
+            Err(_) if steps.len() > 1 => pending.extend([steps.split_off(steps.len() / 2), steps]),
+            Err(status) if live.is_alive_now(writes[0].lease).await? => return Err(failure(status)),
+            Err(_) => {
+                steps[0].set_action(Action::LeaseExpired);
+                steps[0].is_lease_expired = true;
+            }
+        }
+    }
+    Ok(())
+}
+
+fn to_write(step: &Step, past: &mut State) -> Result<KeyWrite, HistoryError> {
+    let (operation, value, lease) = match &step.past {
+        Some(put) => (Operation::Put, past.value(put)?, if step.is_lease_expired { 0 } else { put.lease }),
+        None => (Operation::Delete, Vec::new(), 0),
+    };
+    Ok(KeyWrite {
+        operation: operation.into(),
+        key: step.key.clone(),
+        expected_revision: step.expected_revision,
+        value,
+        lease,
+    })
+}
+
+/// Returns whether a key is already as the write would leave it, as after an interrupted run.
+async fn is_applied(live: &Live, write: KeyWrite) -> Result<bool, Failure> {
+    let current = live.get(&write.key).await?.map(|current| (current.value, current.lease));
+    Ok(current == (write.operation() == Operation::Put).then_some((write.value, write.lease)))
+}

@@ -1,0 +1,147 @@
+//! `e2d keys usage`: what fills the database.
+
+use super::KeysArgs;
+use super::output::Rows;
+use crate::cli::exit::Failure;
+use crate::cli::output::note;
+use crate::history::key::{KeyRange, escape};
+use crate::history::sort::{Sorted, Sorter};
+use crate::history::{Detail, Event, History, HistoryError, Point};
+use crate::status::text::duration;
+use clap::Args;
+use e2d_backup::database::Change;
+use indicatif::BinaryBytes;
+use jiff::SignedDuration;
+use serde_json::json;
+use std::ffi::OsString;
+
+/// The period before the latest backup over which writes are counted.
+const WINDOW: SignedDuration = SignedDuration::from_hours(1);
+
+#[derive(Debug, Args)]
+#[command(after_help = "SIZE counts the keys and values in the latest backup. The rates cover the hour before it. \
+    Every write also occupies the database until the next compaction.")]
+pub(super) struct UsageArgs {
+    /// Count only the keys with this prefix
+    #[arg(default_value = "", hide_default_value = true)]
+    prefix: OsString,
+    /// Number of path components after PREFIX to group by
+    #[arg(long, value_name = "N", default_value_t = 2)]
+    depth: usize,
+}
+
+/// The totals of one prefix.
+#[derive(PartialEq, Eq, PartialOrd, Ord, prost::Message)]
+struct Usage {
+    /// The first sort key: 0 while the totals are added up, and then lower for larger ones.
+    #[prost(uint64, tag = "1")]
+    rank: u64,
+    #[prost(bytes = "vec", tag = "2")]
+    prefix: Vec<u8>,
+    #[prost(uint64, tag = "3")]
+    keys: u64,
+    #[prost(uint64, tag = "4")]
+    bytes: u64,
+    #[prost(uint64, tag = "5")]
+    writes: u64,
+    #[prost(uint64, tag = "6")]
+    written_bytes: u64,
+}
+
+impl UsageArgs {
+    pub(super) async fn run(&self, args: &KeysArgs, history: &mut History) -> Result<(), Failure> {
+        let range = args.range(&self.prefix, true)?;
+        let latest = history.point_at(None).await?;
+        let (mut totals, seconds) = self.count(history, &range, latest).await?;
+        let mut rows = Rows::new(args.output, "prefixes", "       SIZE       KEYS  WRITES/S    WRITTEN/S  PREFIX");
+        while let Some(Usage { prefix, keys, bytes, writes, written_bytes, .. }) =
+            totals.next().map_err(HistoryError::File)?
+        {
+            let (prefix, rate) = (escape(&prefix), writes as f64 / seconds as f64);
+            let [size, written] = [bytes, written_bytes / seconds].map(|bytes| BinaryBytes(bytes).to_string());
+            let name = if prefix.is_empty() { "(no prefix)" } else { &prefix };
+            rows.push(
+                || format!("{size:>11}  {keys:9}  {rate:8.2}  {written:>11}  {name}"),
+                || json!({"prefix": prefix, "keys": keys, "bytes": bytes, "writes": writes, "written_bytes": written_bytes}),
+            );
+        }
+        rows.finish(&json!({"revision": latest.revision, "window_seconds": seconds}))?;
+        note(&format!("sizes are from {:.0}, and rates from the {} before", latest.time, duration(seconds)));
+        Ok(())
+    }
+
+    /// Returns the totals, largest first, and the number of seconds over which writes were counted.
+    async fn count(
+        &self,
+        history: &mut History,
+        range: &KeyRange,
+        latest: Point,
+    ) -> Result<(Sorted<Usage>, u64), HistoryError> {
+        let size = |change: &Change| change.key.len() as u64 + change.value_bytes;
+        let empty = |change: &Change| Usage {
+            prefix: group(&change.key, range.start.len(), self.depth).into(),
+            ..Usage::default()
+        };
+        let mut parts = Sorter::new(&history.scratch);
+        let mut state = history.state(latest.revision, range).await?;
+        while let Some(put) = state.next()? {
+            parts.push(Usage { keys: 1, bytes: size(&put), ..empty(&put) })?;
+        }
+
+        let (after, mut start) = match history.point_at(Some(latest.time - WINDOW)).await {
+            Ok(point) => (point.revision, Some(latest.time - WINDOW)),
+            Err(HistoryError::NotCovered { .. } | HistoryError::Clock { .. }) => (history.log_start().await?, None),
+            Err(error) => return Err(error),
+        };
+        let mut pushed = Ok(());
+        let count_write = |time, event| {
+            start.get_or_insert(time);
+            if let Event::Change(change, _) = event
+                && range.contains(&change.key)
+                && pushed.is_ok()
+            {
+                pushed = parts.push(Usage { writes: 1, written_bytes: size(&change), ..empty(&change) });
+            }
+        };
+        history.log(after, &KeyRange::ALL, Detail::Overview, count_write).await?;
+        pushed?;
+
+        let (mut parts, mut totals) = (parts.finish()?, Sorter::new(&history.scratch));
+        while let Some(mut total) = parts.next()? {
+            while let Some(part) = parts.peek().filter(|part| part.prefix == total.prefix) {
+                total.keys += part.keys;
+                total.bytes += part.bytes;
+                total.writes += part.writes;
+                total.written_bytes += part.written_bytes;
+                parts.next()?;
+            }
+            totals.push(Usage { rank: u64::MAX - total.bytes, ..total })?;
+        }
+        Ok((totals.finish()?, start.map_or(0, |start| latest.time.duration_since(start).as_secs()).max(1) as u64))
+    }
+}
+
+/// Returns the first `skip` bytes of a key and up to `depth` further path components, without the last component.
+fn group(key: &[u8], skip: usize, depth: usize) -> &[u8] {
+    let start = skip + usize::from(key.get(skip) == Some(&b'/'));
+    let slashes = (start..key.len()).filter(|index| key[*index] == b'/');
+    &key[..slashes.take(depth).last().map_or(start, |slash| slash + 1)]
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn keys_are_grouped_by_the_components_after_the_prefix() {
+        for (key, prefix, expected) in [
+            ("/a/b/c/d", "", "/a/b/"),
+            ("/a/b/c/d/e", "/a", "/a/b/c/"),
+            ("/a/b", "", "/a/"),
+            ("a/b/c", "", "a/b/"),
+            ("a", "", ""),
+        ] {
+            assert_eq!(group(key.as_bytes(), prefix.len(), 2), expected.as_bytes(), "{key}");
+        }
+    }
+}

@@ -1,0 +1,181 @@
+//! Reads past keys and their changes from the backup store alone.
+//!
+//! `inventory` decides which backups answer a question, `state` reads the keys at a revision, and `log` reads the changes
+//! after one. Revisions increase across restores (S9), so a revision identifies a point in any epoch.
+
+pub(crate) mod clock;
+mod error;
+mod inventory;
+pub(crate) mod key;
+mod log;
+pub(crate) mod sort;
+mod state;
+
+pub(crate) use error::HistoryError;
+pub(crate) use inventory::Point;
+pub(crate) use log::{Detail, Event};
+pub(crate) use state::State;
+
+use camino::Utf8PathBuf;
+use e2d_backup::catalogue::{Contents, ListedSnapshot};
+use e2d_backup::delta::{self, Stream};
+use e2d_backup::keys::Keys;
+use e2d_backup::snapshot::{Outcome, StoredSnapshot};
+use e2d_backup::store::{Store, StoreError, with_retries};
+use e2d_core::base::id::{LineageId, Revision};
+use e2d_core::protocol::retention::Rules;
+use e2d_core::state::lineage::Lineage;
+use futures_util::{StreamExt as _, TryStreamExt as _, stream};
+use inventory::{Inventory, Snapshot};
+use jiff::Timestamp;
+use std::sync::Arc;
+
+const CONCURRENT_LISTINGS: usize = 8;
+const END: Revision = Revision(i64::MAX);
+
+/// The backups of one lineage.
+pub(crate) struct History {
+    store: Arc<dyn Store>,
+    keys: Keys,
+    pub(crate) lineage: LineageId,
+    /// The directory for temporary files, which have no names.
+    pub(crate) scratch: Utf8PathBuf,
+    /// In the order of the inventory's snapshots.
+    snapshots: Vec<StoredSnapshot>,
+    inventory: Inventory,
+    /// The inventory has all deltas that extend past this revision.
+    listed_after: Revision,
+}
+
+impl History {
+    pub(crate) fn new(
+        (store, keys): (Arc<dyn Store>, Keys),
+        contents: &Contents,
+        object: Option<&Lineage>,
+        retention: &Rules,
+        scratch: Utf8PathBuf,
+    ) -> Result<Self, HistoryError> {
+        let mut lineages = contents.archives.iter().map(|listed| listed.archive.manifest.lineage);
+        let only = lineages.next().filter(|first| lineages.all(|other| other == *first));
+        let lineage = object.map(|object| object.lineage).or(only);
+        let mut usable = lineage.map(|lineage| restorable_snapshots(contents, lineage, object)).unwrap_or_default();
+        usable.sort_by_key(|listed| (listed.stream(), listed.revision(), listed.archive.manifest.raft_index));
+        let Some(lineage) = lineage.filter(|_| !usable.is_empty()) else {
+            let cause = contents.unreadable.last().map(|snapshot| snapshot.reason.clone());
+            return Err(HistoryError::NoSnapshot { store: store.describe(), cause });
+        };
+        let past = object.iter().flat_map(|object| &object.history).map(|past| (past.epoch, past.source));
+        let sources = past.chain(object.map(|object| (object.epoch, object.claim.source)));
+        let unreadable = contents.unreadable.iter().filter(|other| other.lineage.is_none_or(|id| id == lineage));
+        let unreadable = unreadable.map(|snapshot| (snapshot.name.epoch, snapshot.name.revision));
+        let inventory = Inventory {
+            snapshots: usable.iter().copied().map(describe).collect(),
+            sources: sources.filter_map(|(epoch, source)| Some((epoch, source?))).collect(),
+            known_position: unreadable.chain(object.map(|object| (object.epoch, Revision(0)))).max(),
+            retained_since: Timestamp::now().checked_sub(retention.keep_all_age()).unwrap_or(Timestamp::MIN),
+            ..Inventory::default()
+        };
+        let snapshots = usable.iter().map(|listed| listed.archive.clone()).collect();
+        Ok(Self { store, keys, lineage, scratch, snapshots, inventory, listed_after: END })
+    }
+
+    /// Returns the last point that was backed up by `time`, or the latest one.
+    pub(crate) async fn point_at(&mut self, time: Option<Timestamp>) -> Result<Point, HistoryError> {
+        let snapshots = &self.inventory.snapshots;
+        let early = snapshots.iter().take_while(|snapshot| time.is_none_or(|time| snapshot.time <= time)).count();
+        // For a time, one more snapshot reveals a clock step shortly before the last one.
+        let first = early.checked_sub(if time.is_some() { 2 } else { 1 });
+        self.list_after(first.map_or(Revision(0), |first| snapshots[first].revision)).await?;
+        time.map_or_else(|| self.inventory.latest(), |time| self.inventory.point_at(time, Timestamp::now()))
+    }
+
+    /// Checks from the listing alone that the backups have the keys at a revision.
+    pub(crate) async fn check_revision(&mut self, revision: Revision) -> Result<(), HistoryError> {
+        let base = self.inventory.snapshots.iter().rfind(|snapshot| snapshot.revision <= revision).copied();
+        if let Some(base) = base.filter(|base| base.revision < revision.min(self.listed_after)) {
+            self.list(vec![(base.stream, base.revision, revision)]).await?;
+            if self.inventory.bases(revision).is_err() {
+                self.list_after(base.revision).await?;
+            }
+        }
+        self.inventory.bases(revision).map(drop)
+    }
+
+    /// Completes the inventory with all deltas that extend past a revision. A day of them fills 87 pages, so the ranges
+    /// between snapshots are listed concurrently.
+    async fn list_after(&mut self, after: Revision) -> Result<(), HistoryError> {
+        let until = self.listed_after;
+        if after >= until {
+            return Ok(());
+        }
+        let mut streams = self.inventory.streams();
+        let base = self.inventory.snapshots.iter().rfind(|snapshot| snapshot.revision <= after);
+        streams.retain(|stream| base.is_none_or(|base| *stream >= base.stream));
+        // Each stream's first page skips the snapshots whose deltas have expired.
+        let first_pages = self.list(streams.into_iter().map(|stream| (stream, after, after)).collect()).await?;
+        let mut ranges = Vec::new();
+        for (stream, last) in first_pages {
+            // Another writer's delta with the same last revision may be on the next page.
+            let mut from = Revision(last.0 - 1);
+            let snapshots = self.inventory.snapshots.iter().filter(|snapshot| snapshot.stream == stream);
+            for to in snapshots.map(|snapshot| snapshot.revision.min(until)).chain([until]) {
+                if to > from {
+                    ranges.push((stream, std::mem::replace(&mut from, to), to));
+                }
+            }
+        }
+        self.list(ranges).await?;
+        self.listed_after = after;
+        Ok(())
+    }
+
+    /// Adds ranges of deltas to the inventory. Returns the last listed revision of each range that is not empty.
+    async fn list(&mut self, ranges: Vec<(Stream, Revision, Revision)>) -> Result<Vec<(Stream, Revision)>, StoreError> {
+        let (store, keys) = (self.store.clone(), self.keys.clone());
+        let list = move |(stream, from, to)| {
+            let (store, keys) = (store.clone(), keys.clone());
+            async move {
+                with_retries(StoreError::disposition, || delta::list_between(&*store, &keys, stream, from, to)).await
+            }
+        };
+        let mut listings = stream::iter(ranges).map(list).buffer_unordered(CONCURRENT_LISTINGS);
+        let mut ends = Vec::new();
+        while let Some(deltas) = listings.try_next().await? {
+            ends.extend(deltas.last_key_value().map(|(name, _)| (name.stream, name.last)));
+            self.inventory.deltas.extend(deltas);
+        }
+        Ok(ends)
+    }
+}
+
+/// Returns a lineage's verified snapshots, except those of a pause that has since ended.
+pub(crate) fn restorable_snapshots<'a>(
+    contents: &'a Contents,
+    lineage: LineageId,
+    object: Option<&Lineage>,
+) -> Vec<&'a ListedSnapshot> {
+    let is_restorable = |listed: &&ListedSnapshot| {
+        let StoredSnapshot { id, manifest } = &listed.archive;
+        let is_referenced = object.is_none_or(|object| object.referenced_snapshots().any(|other| other == *id));
+        listed.verified.is_some() && manifest.lineage == lineage && (is_referenced || !manifest.sealed)
+    };
+    contents.archives.iter().filter(is_restorable).collect()
+}
+
+fn describe(listed: &ListedSnapshot) -> Snapshot {
+    let StoredSnapshot { id, manifest } = &listed.archive;
+    let compacted = match listed.verified.as_ref().map(|check| &check.outcome) {
+        Some(Outcome::Sound(database)) => database.compact_revision,
+        _ => listed.revision(),
+    };
+    let (stream, revision) = (listed.stream(), listed.revision());
+    Snapshot {
+        id: *id,
+        stream,
+        revision,
+        compacted,
+        raft_index: manifest.raft_index,
+        is_final: manifest.sealed,
+        time: manifest.created_at,
+    }
+}

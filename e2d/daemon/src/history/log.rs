@@ -1,0 +1,180 @@
+//! Reads the changes after a revision, in order and across restores.
+
+use super::inventory::{Origin, Step};
+use super::key::KeyRange;
+use super::{History, HistoryError};
+use e2d_backup::database::{Change, Database, Record};
+use e2d_backup::delta::{DeltaError, DeltaName, DeltaReader, Packs, SummaryReader};
+use e2d_core::base::id::Revision;
+use e2d_etcd::client::VOLATILE_PREFIX;
+use jiff::Timestamp;
+
+/// How much the log downloads.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Detail {
+    /// Only the changes that are in deltas. Gaps are skipped.
+    Overview,
+    Changes,
+    Values,
+}
+
+pub(crate) enum Event {
+    /// A put or delete. A put has its value with [`Detail::Values`].
+    Change(Change, Option<Vec<u8>>),
+    /// The whole cluster returned to the keys of `restored`, and continued at `revision`.
+    Restore { revision: Revision, restored: Revision },
+}
+
+/// One pass over the log.
+struct Reader<'a, F> {
+    range: &'a KeyRange,
+    detail: Detail,
+    /// Every event up to this revision has been emitted.
+    done: Revision,
+    emit: F,
+}
+
+impl History {
+    /// Returns the earliest revision after which the log has no gap.
+    pub(crate) async fn log_start(&mut self) -> Result<Revision, HistoryError> {
+        self.list_after(Revision(0)).await?;
+        Ok(self.inventory.log_start())
+    }
+
+    /// Returns the revision after which the changes since a time begin.
+    pub(crate) async fn log_start_at(&mut self, time: Timestamp) -> Result<Revision, HistoryError> {
+        match self.point_at(Some(time)).await {
+            Err(HistoryError::NotCovered { .. }) if time < self.inventory.latest()?.time => {
+                match self.log_start().await? {
+                    // The cluster is younger than that, and the log has all its changes.
+                    start @ Revision(1) if time < self.inventory.snapshots[0].time => Ok(start),
+                    start => Err(HistoryError::BeforeLog { time, start }),
+                }
+            }
+            point => Ok(point?.revision),
+        }
+    }
+
+    /// Calls `emit` with each event after a revision and the time of its backup. Returns the last revision.
+    pub(crate) async fn log(
+        &mut self,
+        after: Revision,
+        range: &KeyRange,
+        detail: Detail,
+        emit: impl FnMut(Timestamp, Event),
+    ) -> Result<Revision, HistoryError> {
+        self.list_after(Revision(after.0 - 1)).await?;
+        let (mut reader, mut source) = (Reader { range, detail, done: after, emit }, None);
+        loop {
+            let steps = self.inventory.steps(reader.done);
+            if let Some(gap) = steps.iter().rfind(|step| step.origin == Origin::Gap && detail != Detail::Overview) {
+                return Err(HistoryError::LogGap { after: gap.after, until: gap.until, source });
+            }
+            let Some(end) = steps.last().map(|step| step.until) else {
+                // Either nothing has changed, or the revision is in the future.
+                self.check_revision(reader.done).await?;
+                return self.inventory.latest().map(|_| reader.done);
+            };
+            let error = match reader.read(self, steps).await {
+                Err(HistoryError::Delta(error)) => error,
+                Ok(()) if detail == Detail::Overview => return Ok(end),
+                result => return result.and_then(|()| self.inventory.latest()).map(|_| end),
+            };
+            // Another writer's deltas or a snapshot may have the same changes.
+            let known = self.inventory.deltas.len();
+            self.inventory.deltas.retain(|name, _| !error.rules_out(name));
+            if self.inventory.deltas.len() == known {
+                return Err(HistoryError::Delta(error));
+            }
+            let remaining = self.inventory.steps(reader.done);
+            if remaining.first().is_none_or(|step| matches!(step.origin, Origin::Restore { .. }))
+                || remaining.last().is_none_or(|step| step.until < end)
+            {
+                let until = remaining
+                    .first()
+                    .filter(|step| matches!(step.origin, Origin::Restore { .. }))
+                    .map_or(end, |step| step.until);
+                return Err(HistoryError::LogGap { after: reader.done, until, source: Some(error) });
+            }
+            source = Some(error);
+        }
+    }
+}
+
+impl<F: FnMut(Timestamp, Event)> Reader<'_, F> {
+    async fn read(&mut self, history: &History, steps: Vec<Step>) -> Result<(), HistoryError> {
+        // The revision of the restore marker, if it cannot concern the selected keys.
+        let mut marker = None;
+        for Step { until, origin, .. } in steps {
+            match origin {
+                Origin::Deltas(deltas) => self.read_deltas(history, &deltas).await?,
+                Origin::Snapshot(index) if self.detail != Detail::Overview && marker != Some(until) => {
+                    self.read_snapshot(history, index, until).await?;
+                }
+                Origin::Restore { restored, time } => {
+                    (self.emit)(time, Event::Restore { revision: until, restored });
+                    marker = Some(Revision(until.0 + 1)).filter(|_| !self.range.overlaps(VOLATILE_PREFIX));
+                }
+                Origin::Snapshot(_) | Origin::Gap => {}
+            }
+            self.done = until;
+        }
+        Ok(())
+    }
+
+    async fn read_deltas(&mut self, history: &History, deltas: &[(DeltaName, u64)]) -> Result<(), HistoryError> {
+        let failed = |error: DeltaError| HistoryError::Delta(error.into());
+        let mut summaries = SummaryReader::new(&history.store, &history.keys, deltas).await;
+        let (mut reached, mut digest, mut relevant) = (self.done, None, Vec::new());
+        let outcome = loop {
+            let (name, summary) = match summaries.next().await {
+                Ok(Some(next)) => next,
+                end => break end.map(drop),
+            };
+            if name.follows == reached && digest.is_some_and(|digest| digest != summary.previous_digest) {
+                break Err(DeltaError::Parted { segment: name, at: reached });
+            }
+            let range = self.range;
+            let mut changes =
+                summary.changes.into_iter().filter(|change| change.revision > reached.0 && range.contains(&change.key));
+            if self.detail != Detail::Values {
+                changes.for_each(|change| (self.emit)(name.timestamp(), Event::Change(change, None)));
+            } else if changes.next().is_some() {
+                relevant.push((name, history.inventory.deltas[&name]));
+            }
+            (reached, digest) = (name.last, Some(summary.last_digest));
+        };
+        // Only the deltas that change a selected key are downloaded for their values.
+        let mut deltas = DeltaReader::new(&history.store, &history.keys, &relevant, Packs::Use).await;
+        for (name, _) in relevant {
+            self.done = self.done.max(name.follows);
+            let Some((_, delta)) = deltas.next().await.map_err(failed)? else { break };
+            delta.records.iter().try_for_each(|record| self.emit_record(name.timestamp(), record))?;
+            self.done = name.last;
+        }
+        self.done = reached;
+        outcome.map_err(failed)
+    }
+
+    async fn read_snapshot(&mut self, history: &History, index: usize, until: Revision) -> Result<(), HistoryError> {
+        let mut database = Database::open(history.download(index).await?)?;
+        for record in database.since(self.done)? {
+            let record = record?;
+            if record.position.revision > until {
+                break;
+            }
+            self.emit_record(history.inventory.snapshots[index].time, &record)?;
+        }
+        Ok(())
+    }
+
+    fn emit_record(&mut self, time: Timestamp, record: &Record) -> Result<(), HistoryError> {
+        let is_wanted = |change: &Change| change.revision > self.done.0 && self.range.contains(&change.key);
+        if let Some(change) = record.change()?.filter(is_wanted) {
+            let value =
+                if self.detail == Detail::Values && !change.is_delete { Some(record.key_value()?.value) } else { None };
+            (self.emit)(time, Event::Change(change, value));
+        }
+        Ok(())
+    }
+}

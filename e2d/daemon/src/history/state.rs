@@ -1,0 +1,90 @@
+//! Reads the keys at one revision, from a temporary database that holds a snapshot and its deltas.
+
+use super::key::KeyRange;
+use super::sort::{Sorted, Sorter};
+use super::{History, HistoryError};
+use e2d_backup::database::{Change, Database};
+use e2d_backup::{delta, snapshot};
+use e2d_core::base::id::Revision;
+use std::fs::File;
+use std::sync::atomic::AtomicU64;
+
+/// A cursor over the keys that existed at a revision, in key order. Each key is represented by its last put.
+pub(crate) struct State {
+    database: Database<File>,
+    changes: Sorted<Change>,
+    current: Option<Change>,
+}
+
+impl State {
+    pub(crate) fn peek(&self) -> Option<&Change> {
+        self.current.as_ref()
+    }
+
+    pub(crate) fn next(&mut self) -> Result<Option<Change>, HistoryError> {
+        while let Some(change) = self.changes.next()? {
+            if !change.is_delete && self.changes.peek().is_none_or(|later| later.key != change.key) {
+                return Ok(self.current.replace(change));
+            }
+        }
+        Ok(self.current.take())
+    }
+
+    /// Advances past `key`, and returns it if it existed.
+    pub(crate) fn take(&mut self, key: &[u8]) -> Result<Option<Change>, HistoryError> {
+        while self.peek().is_some_and(|put| put.key.as_slice() < key) {
+            self.next()?;
+        }
+        if self.peek().is_some_and(|put| put.key == key) { self.next() } else { Ok(None) }
+    }
+
+    pub(crate) fn value(&mut self, put: &Change) -> Result<Vec<u8>, HistoryError> {
+        Ok(self.database.value(put)?)
+    }
+}
+
+impl History {
+    pub(crate) async fn state(&mut self, revision: Revision, range: &KeyRange) -> Result<State, HistoryError> {
+        self.check_revision(revision).await?;
+        let bases = self.inventory.bases(revision)?;
+        let mut database = match (self.database(bases[0], revision).await, bases.get(1)) {
+            (Err(error), Some(fallback)) => self.database(*fallback, revision).await.or(Err(error))?,
+            (database, _) => database?,
+        };
+        let mut changes = Sorter::new(&self.scratch);
+        for record in database.since(Revision(0))? {
+            let record = record?;
+            if record.position.revision > revision {
+                break;
+            }
+            if let Some(change) = record.change()?.filter(|change| range.contains(&change.key)) {
+                changes.push(change)?;
+            }
+        }
+        let mut state = State { database, changes: changes.finish()?, current: None };
+        state.next()?;
+        Ok(state)
+    }
+
+    async fn database(&self, snapshot: usize, revision: Revision) -> Result<Database<File>, HistoryError> {
+        let (file, stream) = (self.download(snapshot).await?, self.inventory.snapshots[snapshot].stream);
+        let target = (file.try_clone()?, self.scratch.as_path());
+        Box::pin(delta::replay_into(
+            &self.store,
+            &self.keys,
+            stream,
+            target,
+            revision,
+            delta::Packs::Use,
+            &AtomicU64::new(0),
+        ))
+        .await?;
+        Ok(Database::open(file)?)
+    }
+
+    pub(super) async fn download(&self, index: usize) -> Result<File, HistoryError> {
+        let file =
+            Box::pin(snapshot::fetch_unnamed(&*self.store, &self.keys, &self.snapshots[index], &self.scratch)).await;
+        file.map_err(|error| HistoryError::Snapshot(error.into()))
+    }
+}
