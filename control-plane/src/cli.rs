@@ -11,6 +11,7 @@ mod doctor;
 mod down;
 mod facts;
 mod generate;
+mod history;
 mod host_dns;
 mod init;
 mod installer;
@@ -38,6 +39,7 @@ use clap::{Parser, Subcommand};
 use e2d_terminal::exit::Failure;
 use e2d_terminal::output::Format;
 use e2d_terminal::version;
+use history::SiteCommand as _;
 use std::ffi::OsString;
 
 /// Set up and run a Kubernetes control plane on e2d.
@@ -78,6 +80,12 @@ pub enum Verb {
     Snapshot(backups::SnapshotArgs),
     /// Restore a cluster on AWS to an earlier time
     Restore(backups::RestoreArgs),
+    /// Show when Kubernetes objects were created, changed and deleted
+    History(history::HistoryArgs),
+    /// Serve a past state of the cluster to kubectl, read-only
+    Browse(history::BrowseArgs),
+    /// Restore deleted objects with their UIDs, while the cluster runs
+    Undo(history::UndoArgs),
     /// Validate, print or convert a cluster file
     Config(config::ConfigArgs),
     /// Generate or copy a cluster's CAs and shared keys
@@ -163,6 +171,9 @@ impl Cli {
             Verb::Resume(args) => args.run(),
             Verb::Snapshot(args) => args.run(),
             Verb::Restore(args) => args.run(),
+            Verb::History(args) => args.run(),
+            Verb::Browse(args) => args.run(),
+            Verb::Undo(args) => args.run(),
             Verb::Plan(args) => args.run(),
             Verb::Up(args) => args.run(),
             Verb::Outputs(args) => args.run(),

@@ -166,6 +166,12 @@ pub enum Code {
     TargetUnhealthy,
     SnapshotFailed,
     RestoreRefused,
+    HistoryUnavailable,
+    BrowseStarting,
+    BrowseFailed,
+    UndoRefused,
+    UndoIncomplete,
+    GarbageCollectorPending,
     RestorePending,
 }
 

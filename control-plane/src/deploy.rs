@@ -6,6 +6,7 @@ pub(crate) mod deployed;
 pub(crate) mod discovery;
 pub(crate) mod doctor;
 pub(crate) mod down;
+pub(crate) mod history;
 pub(crate) mod kubeconfig;
 pub(crate) mod maintenance;
 pub(crate) mod operation;

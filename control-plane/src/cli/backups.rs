@@ -188,6 +188,6 @@ fn table(snapshots: &[Snapshot]) -> String {
     table.wrapped()
 }
 
-fn print(text: &str) -> Result<()> {
+pub(super) fn print(text: &str) -> Result<()> {
     Ok(output::print(text).map_err(Reported)?)
 }

@@ -11,14 +11,15 @@ mod plan;
 mod restore;
 
 pub(crate) use aws::AwsSite;
-pub(crate) use e2d::{Selector, Snapshot};
+pub(crate) use e2d::{E2dCli, Selector, Snapshot, repeat_notes};
 pub(crate) use local::LocalSite;
 pub(crate) use restore::Restore;
 
 use crate::code::Code;
 use crate::deploy::operation::Lock;
+use crate::node::controller::SharedSecrets;
 use anyhow::{Context as _, Result};
-use e2d::E2dCli;
+use camino::Utf8PathBuf;
 use e2d_core::base::id::SnapshotId;
 
 /// The name of the lineage object in a backup store.
@@ -39,6 +40,17 @@ pub(crate) trait Site {
 
     /// Returns an `e2d` that can also call a controller's admin API.
     async fn connect(&self) -> Result<E2dCli>;
+
+    /// Returns a cluster-admin client of the Kubernetes API.
+    async fn api(&self) -> Result<kube::Client>;
+
+    async fn secrets(&self) -> Result<SharedSecrets>;
+
+    /// Returns the directories on this machine that have the cluster's binaries.
+    fn bin_dirs(&self) -> Result<Vec<Utf8PathBuf>>;
+
+    /// Returns whether an EBS volume exists and is not being deleted, or `None` if the cluster is not on AWS.
+    async fn has_ebs_volume(&self, id: &str) -> Result<Option<bool>>;
 
     async fn read_lineage(&self) -> Result<Option<Vec<u8>>>;
 

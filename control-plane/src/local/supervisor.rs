@@ -174,7 +174,7 @@ fn find_binaries(directories: &[Utf8PathBuf]) -> Result<Vec<(&'static str, Utf8P
 }
 
 /// Locates a binary in `directories`, then in `PATH`.
-pub(super) fn find_binary(directories: &[Utf8PathBuf], name: &str) -> Result<Utf8PathBuf> {
+pub(crate) fn find_binary(directories: &[Utf8PathBuf], name: &str) -> Result<Utf8PathBuf> {
     let path = std::env::var("PATH").unwrap_or_default();
     let search_path = directories.iter().map(Utf8PathBuf::as_path).chain(path.split(':').map(Utf8Path::new));
     let found = search_path.map(|directory| directory.join(name)).find(|program| program.is_file());

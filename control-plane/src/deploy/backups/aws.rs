@@ -8,6 +8,7 @@ use crate::code::Code;
 use crate::deploy::deployed::{Deployed, Target};
 use crate::deploy::maintenance::{Clients, Controller, EtcdState};
 use crate::deploy::operation::{self, Activity, Lock};
+use crate::node::controller::SharedSecrets;
 use anyhow::{Context as _, Result, anyhow, bail};
 use camino::Utf8PathBuf;
 use control_plane_aws::Group;
@@ -72,6 +73,28 @@ impl Site for AwsSite {
             bail!(error.hint(hint).exit(Exit::TryAgain));
         };
         self.e2d()?.with_forwarded_socket(|listener| self.clients.forward_to_e2d(listener, controller.address))
+    }
+
+    async fn api(&self) -> Result<kube::Client> {
+        self.clients.admin.client().await
+    }
+
+    async fn secrets(&self) -> Result<SharedSecrets> {
+        self.target().secrets().await
+    }
+
+    fn bin_dirs(&self) -> Result<Vec<Utf8PathBuf>> {
+        Ok(Vec::new())
+    }
+
+    async fn has_ebs_volume(&self, id: &str) -> Result<Option<bool>> {
+        // In this order, a volume that is detached between the two requests is still found.
+        for status in ["in-use", "available"] {
+            if !Box::pin(self.target().aws.volume_ids(&[("volume-id", id), ("status", status)])).await?.is_empty() {
+                return Ok(Some(true));
+            }
+        }
+        Ok(Some(false))
     }
 
     async fn read_lineage(&self) -> Result<Option<Vec<u8>>> {

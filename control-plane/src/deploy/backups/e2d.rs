@@ -1,4 +1,4 @@
-//! Runs `e2d snapshot` and `e2d restore --cluster`, and reads their JSON output.
+//! Runs `e2d snapshot`, `e2d restore` and `e2d keys`, and reads their JSON output.
 
 use crate::code::Code;
 use crate::error::Coded;
@@ -19,8 +19,9 @@ use std::pin::pin;
 use std::process::{Output, Stdio};
 use std::time::Duration;
 use tempfile::TempDir;
+use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::net::UnixListener;
-use tokio::process::Command;
+use tokio::process::{Child, Command};
 use tokio::task::JoinSet;
 
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
@@ -36,7 +37,7 @@ pub(crate) enum Selector {
 }
 
 impl Selector {
-    fn argument(&self) -> String {
+    pub(crate) fn argument(&self) -> String {
         match self {
             Self::At(time) => format!("--at={time}"),
             Self::Revision(revision) => format!("--revision={revision}"),
@@ -136,6 +137,7 @@ pub(crate) struct E2dCli {
     binary: Utf8PathBuf,
     flags: Vec<String>,
     region: Option<String>,
+    socket: Option<Utf8PathBuf>,
     /// Replaces `e2d` in the commands that e2d's errors suggest.
     command: &'static str,
     /// The task and the directory of a forwarded admin socket. Dropping them removes the socket.
@@ -144,7 +146,14 @@ pub(crate) struct E2dCli {
 
 impl E2dCli {
     pub(super) fn new(binary: Utf8PathBuf, store_url: &str, command: &'static str) -> Self {
-        Self { binary, flags: vec![format!("--snapshot-url={store_url}")], region: None, command, forwarding: None }
+        Self {
+            binary,
+            flags: vec![format!("--snapshot-url={store_url}")],
+            region: None,
+            socket: None,
+            command,
+            forwarding: None,
+        }
     }
 
     pub(super) fn with_kms_key(mut self, arn: &str, region: &str) -> Self {
@@ -156,6 +165,7 @@ impl E2dCli {
     /// Selects the daemon on this machine that uses `data_dir`.
     pub(super) fn with_data_dir(mut self, data_dir: &Utf8Path) -> Self {
         self.flags.push(format!("--data-dir={data_dir}"));
+        self.socket = Some(e2d_etcd::datadir::state_dir(data_dir).join("e2d.sock"));
         self
     }
 
@@ -172,6 +182,7 @@ impl E2dCli {
         let mut task = JoinSet::new();
         task.spawn(forward(listener));
         self.flags.push(format!("--socket={socket}"));
+        self.socket = Some(socket);
         self.forwarding = Some((task, directory));
         Ok(self)
     }
@@ -206,9 +217,7 @@ impl E2dCli {
     pub(super) async fn preview(&self, selector: &Selector) -> Result<Preview> {
         let arguments = ["restore", "--cluster", "--dry-run", &selector.argument()];
         let output = self.run(&arguments, Code::RestoreRefused, "restore that point").await?;
-        let stderr = String::from_utf8_lossy(&output.stderr);
-        let notes = stderr.lines().filter_map(|line| line.strip_prefix("note: "));
-        notes.filter(|note| !note.contains("--yes")).for_each(output::note);
+        repeat_notes(&output);
         parse(&output)
     }
 
@@ -219,8 +228,58 @@ impl E2dCli {
         self.run(&arguments, Code::RestoreRefused, "request the restore").await.map(drop)
     }
 
+    /// Returns the admin socket of the selected daemon.
+    pub(crate) fn socket(&self) -> Result<Utf8PathBuf> {
+        self.socket.clone().context("no controller is selected")
+    }
+
+    /// Returns the revision at a point that the backups cover.
+    pub(crate) async fn revision(&self, point: &Selector) -> Result<i64> {
+        #[derive(Deserialize)]
+        struct Found {
+            revision: i64,
+        }
+        let output =
+            self.run(&["keys", "revision", &point.argument()], Code::HistoryUnavailable, "find that point").await?;
+        repeat_notes(&output);
+        Ok(parse::<Found>(&output)?.revision)
+    }
+
+    /// Creates an etcd data directory with a past state.
+    pub(crate) async fn restore_into(&self, revision: i64, directory: &Utf8Path, etcd_dir: &Utf8Path) -> Result<()> {
+        let revision = Selector::Revision(revision).argument();
+        let arguments =
+            ["restore", "--yes", &revision, "--into", directory.as_str(), "--etcd-bin-dir", etcd_dir.as_str()];
+        self.run(&arguments, Code::HistoryUnavailable, "restore a private copy").await.map(drop)
+    }
+
+    /// Runs an `e2d keys` command, and calls `each` with its rows as they arrive.
+    pub(crate) async fn keys<T: DeserializeOwned>(
+        &self,
+        arguments: &[&str],
+        mut each: impl FnMut(T) -> Result<()>,
+    ) -> Result<Output> {
+        let mut child = self.spawn(&[&["keys"], arguments].concat())?;
+        let mut lines = BufReader::new(child.stdout.take().context("e2d has no output")?).lines();
+        let read = async {
+            while let Some(line) = lines.next_line().await? {
+                // Each line but the first and the last is one element of a JSON array.
+                if !line.ends_with('[') && !line.starts_with(']') {
+                    each(parse_bytes(line.trim_end_matches(',').as_bytes())?)?;
+                }
+            }
+            Ok(())
+        };
+        tokio::try_join!(read, self.wait(child, Code::HistoryUnavailable, "read the backups"))
+            .map(|((), output)| output)
+    }
+
     /// Runs a command that does `action`, and fails with `code` unless it succeeds. e2d has its own timeouts.
     async fn run(&self, arguments: &[&str], code: Code, action: &str) -> Result<Output> {
+        self.wait(self.spawn(arguments)?, code, action).await
+    }
+
+    fn spawn(&self, arguments: &[&str]) -> Result<Child> {
         let mut command = Command::new(&self.binary);
         command.args(arguments).args(&self.flags).arg("--output=json").stdin(Stdio::null()).kill_on_drop(true);
         // The operator's settings may be for another cluster.
@@ -228,23 +287,37 @@ impl E2dCli {
             command.env_remove(name);
         }
         command.envs(self.region.iter().map(|region| ("AWS_REGION", region)));
-        let (mut running, progress) = (pin!(command.output()), Progress::start());
+        command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().with_context(|| {
+            let error = Code::PackageNotFound.error(format!("cannot run {}", self.binary));
+            error.hint("install e2d for this machine next to control-plane or in PATH").exit(Exit::BadConfiguration)
+        })
+    }
+
+    async fn wait(&self, child: Child, code: Code, action: &str) -> Result<Output> {
+        let (mut running, progress) = (pin!(child.wait_with_output()), Progress::start());
         let output = loop {
             match tokio::time::timeout(PROGRESS_INTERVAL, &mut running).await {
-                Ok(output) => break output,
+                Ok(output) => break output?,
                 Err(_) => progress.show(&format!("waiting for e2d to {action}"), &[]),
             }
         };
-        let output = output.with_context(|| {
-            let error = Code::PackageNotFound.error(format!("cannot run {}", self.binary));
-            error.hint("install e2d for this machine next to control-plane or in PATH").exit(Exit::BadConfiguration)
-        })?;
         if output.status.success() { Ok(output) } else { Err(failure(&output, code, action, self.command).into()) }
     }
 }
 
+/// Prints e2d's notes, which say which backups it used.
+pub(crate) fn repeat_notes(output: &Output) {
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    let notes = stderr.lines().filter_map(|line| line.strip_prefix("note: "));
+    notes.filter(|note| !note.contains("--yes")).for_each(output::note);
+}
+
 fn parse<T: DeserializeOwned>(output: &Output) -> Result<T> {
-    serde_json::from_slice(&output.stdout).with_context(|| {
+    parse_bytes(&output.stdout)
+}
+
+fn parse_bytes<T: DeserializeOwned>(json: &[u8]) -> Result<T> {
+    serde_json::from_slice(json).with_context(|| {
         let error = Code::E2dCommandFailed.error("cannot parse the output of e2d");
         error.hint("install the same version of e2d as of control-plane")
     })

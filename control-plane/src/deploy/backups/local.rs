@@ -5,9 +5,11 @@ use super::{LINEAGE_OBJECT, RECORD, Site};
 use crate::deploy::operation::Lock;
 use crate::local::commands;
 use crate::local::state_dir::{ClusterStatus, ControllerStatus, STATUS_FILE, StateDir};
+use crate::node::controller::SharedSecrets;
 use crate::support::kube_client;
 use anyhow::{Result, anyhow, ensure};
-use camino::Utf8Path;
+use camino::{Utf8Path, Utf8PathBuf};
+use e2d_pki::secret_store::DirectorySecretStore;
 use k8s_openapi::api::core::v1::Namespace;
 use kube::api::{Api, ListParams};
 use std::io::ErrorKind;
@@ -41,6 +43,22 @@ impl Site for LocalSite<'_> {
         Ok(self.e2d()?.with_data_dir(&self.0.etcd_data(number)))
     }
 
+    async fn api(&self) -> Result<kube::Client> {
+        kube_client::connect(&self.0.kubeconfig()).await
+    }
+
+    async fn secrets(&self) -> Result<SharedSecrets> {
+        Ok(SharedSecrets::read(&DirectorySecretStore(self.0.secret_store())).await?)
+    }
+
+    fn bin_dirs(&self) -> Result<Vec<Utf8PathBuf>> {
+        Ok(self.0.options()?.programs)
+    }
+
+    async fn has_ebs_volume(&self, _: &str) -> Result<Option<bool>> {
+        Ok(None)
+    }
+
     async fn read_lineage(&self) -> Result<Option<Vec<u8>>> {
         read(&self.0.backups().join(LINEAGE_OBJECT))
     }
@@ -68,7 +86,7 @@ impl Site for LocalSite<'_> {
         let status = self.status()?;
         ensure!(status.is_ready(), "waiting for {}", commands::pending(&status));
         // The supervisor's last probes may be from before the restore.
-        let namespaces = Api::<Namespace>::all(kube_client::connect(&self.0.kubeconfig()).await?);
+        let namespaces = Api::<Namespace>::all(self.api().await?);
         let listed = namespaces.list_metadata(&ListParams::default().limit(1)).await;
         listed.map(drop).map_err(|error| anyhow!("the API is not ready: {}", kube_client::describe(&error)))
     }

@@ -5,6 +5,7 @@ use super::world::{Etcd, EtcdState};
 use crate::code::Code;
 use crate::deploy::operation::Snapshot;
 use crate::node::controller::SharedSecrets;
+use crate::support::e2d_api as v1;
 use anyhow::{Context as _, Result, anyhow};
 use control_plane_stack::Outputs;
 use e2d_pki::cluster::ClusterCa;
@@ -28,11 +29,6 @@ use tonic::transport::{Channel, Endpoint};
 use v1::admin_client::AdminClient;
 use v1::end_request::Will;
 use v1::{EndRequest, StatusReply, StatusRequest};
-
-#[expect(clippy::pedantic, unreachable_pub, reason = "generated from admin.proto")]
-mod v1 {
-    tonic::include_proto!("e2d.admin.v1");
-}
 
 const PORT: u16 = 7981;
 const CERTIFICATE_LIFETIME: SignedDuration = SignedDuration::from_hours(24);

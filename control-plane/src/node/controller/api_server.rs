@@ -36,7 +36,7 @@ impl Controller {
         // No automatic reload: new keys take effect by a rolling restart, so a bad key stops at one API server.
         configuration.push(File {
             path: format!("{CONFIG_DIR}/{ENCRYPTION}").into(),
-            text: encryption(&self.secrets.get(ENCRYPTION_KEYS)),
+            text: encryption_configuration(&self.secrets.get(ENCRYPTION_KEYS)),
             private: Private::To(Component::ApiServer),
         });
         configuration.extend(extras.to_files(Private::To(Component::ApiServer)));
@@ -176,7 +176,7 @@ fn built_in_audit_rules() -> Value {
 
 /// Returns the encryption configuration. Secrets are encrypted with the first key and decrypted with any key. Secrets
 /// stored unencrypted remain readable.
-fn encryption(keys: &str) -> Zeroizing<String> {
+pub(crate) fn encryption_configuration(keys: &str) -> Zeroizing<String> {
     let mut text = Zeroizing::new(String::with_capacity(keys.len() * 2 + 1024));
     text.push_str("apiVersion: apiserver.config.k8s.io/v1\nkind: EncryptionConfiguration\nresources:\n");
     text.push_str("- resources: [secrets]\n  providers:\n  - secretbox:\n      keys:\n");

@@ -1,0 +1,172 @@
+//! Maps etcd keys to objects, and matches them against `KIND/NAME` without an API server, which may be down or may no
+//! longer know the kind.
+
+use serde::Serialize;
+use std::fmt;
+use std::str::FromStr;
+
+pub(super) const PREFIX: &str = "/registry/";
+pub(super) const CRDS: &str = "customresourcedefinitions.apiextensions.k8s.io";
+pub(super) const API_SERVICES: &str = "apiservices.apiregistration.k8s.io";
+
+/// The resources that are stored under another name (`SpecialDefaultResourcePrefixes` in kube-apiserver).
+const STORED_AS: [(&str, &str); 5] = [
+    ("endpoints", "services/endpoints"),
+    ("ingresses", "ingress"),
+    ("nodes", "minions"),
+    ("replicationcontrollers", "controllers"),
+    ("services", "services/specs"),
+];
+/// The API server's own bookkeeping.
+const INTERNAL: [&str; 3] = ["masterleases", "peerserverleases", "ranges"];
+/// kubectl's short names for the built-in resources.
+const SHORT_NAMES: &str = "cj=cronjobs cm=configmaps crd=customresourcedefinitions crds=customresourcedefinitions \
+    csr=certificatesigningrequests deploy=deployments ds=daemonsets ep=endpoints ev=events \
+    hpa=horizontalpodautoscalers ing=ingresses limits=limitranges netpol=networkpolicies no=nodes ns=namespaces \
+    pc=priorityclasses pdb=poddisruptionbudgets po=pods pv=persistentvolumes pvc=persistentvolumeclaims \
+    quota=resourcequotas rc=replicationcontrollers rs=replicasets sa=serviceaccounts sc=storageclasses \
+    sts=statefulsets svc=services";
+
+/// Identifies an object.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[expect(clippy::struct_field_names, reason = "these are Kubernetes' terms")]
+pub(crate) struct Name {
+    /// The plural name, followed by the API group if the key has one: `pods`, `widgets.example.com`.
+    pub(crate) resource: String,
+    pub(crate) namespace: Option<String>,
+    pub(crate) name: String,
+}
+
+impl Name {
+    pub(super) fn global(resource: &str, name: &str) -> Self {
+        Self { resource: resource.into(), namespace: None, name: name.into() }
+    }
+
+    pub(super) fn parse(key: &str) -> Option<Self> {
+        let path = key.strip_prefix(PREFIX)?;
+        let renamed =
+            |(resource, stored): (&str, &str)| Some((resource.into(), path.strip_prefix(stored)?.strip_prefix('/')?));
+        let (resource, rest) = match (STORED_AS.into_iter().find_map(renamed), path.split_once('/')?) {
+            (Some(found), _) => found,
+            (_, (group, rest)) if group.contains('.') => {
+                rest.split_once('/').map(|(plural, rest)| (format!("{plural}.{group}"), rest))?
+            }
+            (_, (resource, _)) if INTERNAL.contains(&resource) => return None,
+            (_, (resource, rest)) => (resource.into(), rest),
+        };
+        let (namespace, name) =
+            rest.split_once('/').map_or((None, rest), |(namespace, name)| (Some(namespace.into()), name));
+        Some(Self { resource, namespace, name: name.into() })
+    }
+
+    pub(super) fn key(&self) -> String {
+        self.key_prefix() + &self.name
+    }
+
+    /// Returns the prefix of all objects with the same resource and namespace.
+    pub(super) fn key_prefix(&self) -> String {
+        let stored = STORED_AS.iter().find(|(resource, _)| *resource == self.resource);
+        let path = match self.resource.split_once('.') {
+            Some((plural, group)) => format!("{group}/{plural}"),
+            None => stored.map_or(self.resource.as_str(), |(_, stored)| stored).into(),
+        };
+        format!(
+            "{PREFIX}{path}/{}",
+            self.namespace.as_ref().map(|namespace| format!("{namespace}/")).unwrap_or_default()
+        )
+    }
+
+    /// Returns the CRD of a custom resource.
+    pub(super) fn crd(&self) -> Option<Self> {
+        let resource = self.resource.as_str();
+        (resource.contains('.') && ![CRDS, API_SERVICES].contains(&resource)).then(|| Self::global(CRDS, resource))
+    }
+
+    /// Returns the Namespace and the CRD without which the object cannot exist.
+    pub(super) fn containers(&self) -> impl Iterator<Item = Self> {
+        self.namespace.iter().map(|namespace| Self::global("namespaces", namespace)).chain(self.crd())
+    }
+}
+
+/// Formats the name as arguments of kubectl. Some names, such as those of roles, can hold control characters.
+impl fmt::Display for Name {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}/{}", self.resource.escape_debug(), self.name.escape_debug())?;
+        self.namespace.iter().try_for_each(|namespace| write!(f, " -n {}", namespace.escape_debug()))
+    }
+}
+
+/// `KIND[.GROUP][/NAME]`.
+#[derive(Clone, Debug)]
+pub(crate) struct Pattern {
+    kind: String,
+    group: Option<String>,
+    pub(crate) name: Option<String>,
+}
+
+impl FromStr for Pattern {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        let (kind, name) = text.split_once('/').map_or((text, None), |(kind, name)| (kind, Some(name)));
+        if kind.is_empty() || name.is_some_and(|name| name.is_empty() || name.contains('/')) {
+            return Err("expected KIND/NAME, such as deployment/web; pass the namespace with -n");
+        }
+        let kind = kind.to_lowercase();
+        let (kind, group) =
+            kind.split_once('.').map_or((kind.as_str(), None), |(kind, group)| (kind, Some(group.into())));
+        let long = SHORT_NAMES.split(' ').find_map(|pair| pair.strip_prefix(kind)?.strip_prefix('='));
+        Ok(Self { kind: long.unwrap_or(kind).into(), group, name: name.map(Into::into) })
+    }
+}
+
+impl Pattern {
+    /// Ignores the namespace.
+    pub(crate) fn matches(&self, object: &Name) -> bool {
+        let (plural, group) = object.resource.split_once('.').unwrap_or((&object.resource, ""));
+        let is_kind = matches!(plural.strip_prefix(&self.kind), Some("" | "s" | "es"))
+            || self.kind.strip_suffix('y').is_some_and(|stem| plural.strip_prefix(stem) == Some("ies"));
+        // The key of a built-in resource does not name its group.
+        let is_group = |wanted: &String| {
+            wanted == group || (group.is_empty() && (!wanted.contains('.') || wanted.ends_with(".k8s.io")))
+        };
+        is_kind
+            && self.group.as_ref().is_none_or(is_group)
+            && self.name.as_ref().is_none_or(|name| *name == object.name)
+    }
+}
+
+impl fmt::Display for Pattern {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.kind)?;
+        self.group.iter().try_for_each(|group| write!(f, ".{group}"))?;
+        self.name.iter().try_for_each(|name| write!(f, "/{name}"))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn keys_match_the_names_that_kubectl_accepts() {
+        for (key, shown, matching, other) in [
+            ("services/specs/shop/web", "services/web -n shop", "svc/web", "services.serving.knative.dev/web"),
+            ("deployments/shop/web", "deployments/web -n shop", "Deployment.apps", "deployment/we"),
+            ("minions/a.b", "nodes/a.b", "node/a.b", "minions"),
+            ("ingressclasses/a", "ingressclasses/a", "ingressclass", "ingress"),
+            ("example.com/policies/a", "policies.example.com/a", "policy/a", "policy.example.org"),
+            ("clusterroles/\x1b[2J", r"clusterroles/\u{1b}[2J", "clusterrole", "role"),
+        ] {
+            let key = format!("{PREFIX}{key}");
+            let name = Name::parse(&key).unwrap();
+            assert_eq!((name.key(), name.to_string()), (key, shown.into()));
+            assert_eq!(
+                [matching, other].map(|text| text.parse::<Pattern>().unwrap().matches(&name)),
+                [true, false],
+                "{shown}"
+            );
+        }
+        assert_eq!(Name::parse("/registry/ranges/servicenodeports"), None);
+    }
+}

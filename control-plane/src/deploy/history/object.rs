@@ -1,0 +1,157 @@
+//! Extracts what an undo must know from a stored object. Field numbers are those of Kubernetes' `generated.proto`.
+
+use super::name::{CRDS, Name};
+use super::protobuf::{MAGIC, Message};
+use super::secretbox::Keyring;
+use anyhow::{Context as _, Result, ensure};
+use serde_json::Value;
+use std::collections::BTreeSet;
+use std::net::IpAddr;
+
+pub(super) const EBS_DRIVER: &str = "ebs.csi.aws.com";
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Object {
+    /// The key's `mod_revision`.
+    pub(super) revision: i64,
+    pub(super) api_version: String,
+    pub(super) kind: String,
+    pub(super) uid: String,
+    /// The UIDs of its owners.
+    pub(super) owners: Vec<String>,
+    pub(super) is_terminating: bool,
+    pub(super) details: Details,
+    /// Why the object cannot be decrypted or decoded.
+    pub(super) problem: Option<String>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) enum Details {
+    #[default]
+    None,
+    UnfinishedJob,
+    Service {
+        addresses: BTreeSet<IpAddr>,
+        node_ports: BTreeSet<u64>,
+        has_selector: bool,
+    },
+    BoundClaim {
+        volume: Name,
+    },
+    Volume {
+        /// The claim and its UID.
+        claim: Option<(Name, String)>,
+        is_retained: bool,
+        /// The CSI driver and its volume handle.
+        disk: Option<(String, String)>,
+    },
+    Crd {
+        kind: String,
+        stored_versions: Vec<String>,
+    },
+}
+
+impl Object {
+    pub(super) fn decode(name: &Name, revision: i64, stored: &[u8], keyring: &Keyring) -> Self {
+        let decoded = keyring.decrypt(stored).and_then(|plain| {
+            let object = match plain.strip_prefix(MAGIC) {
+                Some(envelope) => from_protobuf(name, Message(envelope)),
+                None => from_json(name, &plain)?,
+            };
+            ensure!(!object.uid.is_empty(), "it has no UID");
+            Ok(object)
+        });
+        Self {
+            revision,
+            ..decoded.unwrap_or_else(|error| Self { problem: Some(error.to_string()), ..Self::default() })
+        }
+    }
+}
+
+fn from_protobuf(name: &Name, envelope: Message<'_>) -> Object {
+    let (type_meta, body) = (envelope.get(1), envelope.get(2));
+    let (metadata, spec) = (body.get(1), body.get(2));
+    let details = match name.resource.as_str() {
+        "services" => service(spec),
+        "persistentvolumes" => volume(spec),
+        "persistentvolumeclaims" if !spec.get(3).0.is_empty() => {
+            Details::BoundClaim { volume: Name::global("persistentvolumes", &spec.get(3).text()) }
+        }
+        "jobs" => {
+            let is_final = |condition: Message<'_>| {
+                matches!((condition.get(1).0, condition.get(2).0), (b"Complete" | b"Failed", b"True"))
+            };
+            if body.get(3).all(1).any(is_final) { Details::None } else { Details::UnfinishedJob }
+        }
+        CRDS => {
+            let (names, status) = (spec.get(3), body.get(3));
+            Details::Crd { kind: names.get(4).text(), stored_versions: status.all(3).map(Message::text).collect() }
+        }
+        _ => Details::None,
+    };
+    Object {
+        api_version: type_meta.get(1).text(),
+        kind: type_meta.get(2).text(),
+        uid: metadata.get(5).text(),
+        owners: metadata.all(13).map(|owner| owner.get(4).text()).collect(),
+        is_terminating: metadata.has(9),
+        details,
+        ..Object::default()
+    }
+}
+
+fn service(spec: Message<'_>) -> Details {
+    let (ports, cluster_ip, health_check_port, cluster_ips) = (spec.all(1), spec.all(3), spec.all(12), spec.all(18));
+    let node_ports = ports.map(|port| port.get(5)).chain(health_check_port).map(Message::integer);
+    Details::Service {
+        addresses: cluster_ip.chain(cluster_ips).filter_map(|address| address.text().parse().ok()).collect(),
+        node_ports: node_ports.filter(|port| *port != 0).collect(),
+        has_selector: spec.has(2),
+    }
+}
+
+fn volume(spec: Message<'_>) -> Details {
+    let (source, claim_ref, reclaim_policy) = (spec.get(2), spec.all(4).next(), spec.get(5));
+    let csi = source.all(22).map(|csi| (csi.get(1).text(), csi.get(2).text()));
+    // The in-tree source has the form aws://ZONE/ID, or only the ID.
+    let ebs = source.all(2).filter_map(|ebs| Some((EBS_DRIVER.into(), ebs.get(1).text().rsplit('/').next()?.into())));
+    let claim = claim_ref.map(|claim| {
+        let (namespace, name, uid) = (Some(claim.get(2).text()), claim.get(3).text(), claim.get(4).text());
+        (Name { resource: "persistentvolumeclaims".into(), namespace, name }, uid)
+    });
+    Details::Volume { claim, is_retained: reclaim_policy.0 == b"Retain", disk: csi.chain(ebs).next() }
+}
+
+fn from_json(name: &Name, plain: &[u8]) -> Result<Object> {
+    // The parser's error could quote a Secret.
+    let json: Value = serde_json::from_slice(plain).ok().context("it is stored neither as protobuf nor as JSON")?;
+    let needs_details = ["services", "persistentvolumes", "persistentvolumeclaims"].contains(&name.resource.as_str());
+    ensure!(!needs_details, "it is not stored as protobuf");
+    let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
+    let items = |path: &str| json.pointer(path).and_then(Value::as_array).into_iter().flatten();
+    let crd = || Details::Crd {
+        kind: text(&json["spec"]["names"]["kind"]),
+        stored_versions: items("/status/storedVersions").map(text).collect(),
+    };
+    Ok(Object {
+        api_version: text(&json["apiVersion"]),
+        kind: text(&json["kind"]),
+        uid: text(&json["metadata"]["uid"]),
+        owners: items("/metadata/ownerReferences").map(|owner| text(&owner["uid"])).collect(),
+        is_terminating: !json["metadata"]["deletionTimestamp"].is_null(),
+        details: if name.resource == CRDS { crd() } else { Details::None },
+        ..Object::default()
+    })
+}
+
+/// Removes a stored claim's volume name, binding annotations and status, so that it gets a new volume.
+pub(super) fn unbind_claim(stored: &[u8]) -> Result<Vec<u8>> {
+    const ANNOTATIONS: u32 = 12;
+    const VOLUME_NAME: u32 = 3;
+    let envelope = Message(stored.strip_prefix(MAGIC).context("the claim is not stored as protobuf")?);
+    let is_binding = |key: &[u8]| key.starts_with(b"pv.kubernetes.io/") || key == b"volume.kubernetes.io/selected-node";
+    let metadata = envelope.get(2).get(1).retain(|number, entry| number != ANNOTATIONS || !is_binding(entry.get(1).0));
+    let spec = envelope.get(2).get(2).retain(|number, _| number != VOLUME_NAME);
+    let body = Message(&Message::default().with(1, &metadata)).with(2, &spec);
+    Ok([MAGIC, &envelope.with(2, &body)].concat())
+}

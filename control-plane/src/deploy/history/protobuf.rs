@@ -1,0 +1,67 @@
+//! Reads and edits protobuf messages by field number. Unlike generated types, this preserves unknown fields.
+
+use prost::encoding::{WireType, decode_key, decode_varint, encode_key, encode_varint};
+
+/// Starts each object that the API server stores as protobuf. A `runtime.Unknown` message follows.
+pub(super) const MAGIC: &[u8] = b"k8s\0";
+
+/// A message, or the content of one field. Reading ends at the first malformed field.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Message<'a>(pub(super) &'a [u8]);
+
+impl<'a> Message<'a> {
+    pub(super) fn all(self, number: u32) -> impl Iterator<Item = Self> {
+        self.fields().filter(move |(found, ..)| *found == number).map(|(_, content, _)| content)
+    }
+
+    /// Returns a field, which is empty if it is absent.
+    pub(super) fn get(self, number: u32) -> Self {
+        self.all(number).last().unwrap_or_default()
+    }
+
+    pub(super) fn has(self, number: u32) -> bool {
+        self.all(number).next().is_some()
+    }
+
+    pub(super) fn text(self) -> String {
+        String::from_utf8_lossy(self.0).into_owned()
+    }
+
+    pub(super) fn integer(mut self) -> u64 {
+        decode_varint(&mut self.0).unwrap_or_default()
+    }
+
+    /// Returns the message with only the fields for which `keep` holds.
+    pub(super) fn retain(self, keep: impl Fn(u32, Self) -> bool) -> Vec<u8> {
+        self.fields()
+            .filter(|(number, content, _)| keep(*number, *content))
+            .flat_map(|(.., encoded)| encoded)
+            .copied()
+            .collect()
+    }
+
+    /// Returns the message with new content in a length-delimited field.
+    pub(super) fn with(self, number: u32, content: &[u8]) -> Vec<u8> {
+        let mut message = self.retain(|other, _| other < number);
+        encode_key(number, WireType::LengthDelimited, &mut message);
+        encode_varint(content.len() as u64, &mut message);
+        [&message, content, &self.retain(|other, _| other > number)].concat()
+    }
+
+    /// Yields each field's number, content and whole encoding.
+    fn fields(mut self) -> impl Iterator<Item = (u32, Self, &'a [u8])> {
+        std::iter::from_fn(move || {
+            let start = self.0;
+            let (number, wire_type) = decode_key(&mut self.0).ok()?;
+            let length = match wire_type {
+                WireType::Varint => self.0.iter().position(|byte| *byte < 0x80)? + 1,
+                WireType::LengthDelimited => decode_varint(&mut self.0).ok()?.try_into().ok()?,
+                WireType::SixtyFourBit => 8,
+                WireType::ThirtyTwoBit => 4,
+                WireType::StartGroup | WireType::EndGroup => return None,
+            };
+            let content = self.0.split_off(..length)?;
+            Some((number, Self(content), &start[..start.len() - self.0.len()]))
+        })
+    }
+}

@@ -1,0 +1,110 @@
+//! Puts deleted objects back into etcd, with their UIDs, while the cluster runs.
+//!
+//! `past` selects the objects from the backups, `observe` reads what the cluster has today, `plan` decides which objects
+//! are safe to restore and in which order, and `apply` writes them.
+
+mod allocators;
+mod api;
+mod apply;
+mod observe;
+mod past;
+mod plan;
+
+pub(crate) use plan::Verdict;
+
+use super::etcd::Etcd;
+use super::object::Object;
+use super::secretbox::Keyring;
+use super::{Name, Pattern};
+use crate::code::Code;
+use crate::deploy::backups::{E2dCli, Selector, Site};
+use anyhow::Result;
+use past::Values;
+use plan::{Plan, World};
+use std::collections::BTreeMap;
+
+pub(crate) struct Request {
+    pub(crate) target: Pattern,
+    /// Ignored for a cluster-scoped object.
+    pub(crate) namespace: String,
+    /// `None` selects the revision before the target's last deletion began.
+    pub(crate) point: Option<Selector>,
+    pub(crate) skip_refused: bool,
+    pub(crate) empty_volumes: bool,
+    /// The volumes whose disks the operator has confirmed to exist.
+    pub(crate) existing_disks: Vec<String>,
+}
+
+/// The connections to the running cluster.
+struct Cluster {
+    /// Also keeps the forwarded socket of `etcd` open.
+    e2d: E2dCli,
+    etcd: Etcd,
+    api: kube::Client,
+    keyring: Keyring,
+}
+
+impl Cluster {
+    async fn get(&self, name: &Name) -> Result<Option<Object>> {
+        let stored = self.etcd.get(&name.key()).await?;
+        Ok(stored.map(|stored| Object::decode(name, stored.mod_revision, &stored.value, &self.keyring)))
+    }
+}
+
+pub(crate) struct Undo {
+    /// The revision that the objects come from.
+    pub(crate) revision: i64,
+    request: Request,
+    cluster: Cluster,
+    values: Values,
+    world: World,
+    plan: Plan,
+}
+
+impl Undo {
+    /// Plans the undo. Changes nothing.
+    pub(crate) async fn prepare(site: &impl Site, request: Request) -> Result<Self> {
+        // During a roll, the API servers may differ in what they can decrypt and decode.
+        site.check_running().await?;
+        let e2d = site.connect().await?;
+        let etcd = Etcd::connect(e2d.socket()?).await?;
+        let cluster = Cluster { e2d, etcd, api: site.api().await?, keyring: Keyring::new(&site.secrets().await?) };
+        let revision = Box::pin(past::revision(&cluster, &request)).await?;
+        let (mut world, values) = Box::pin(past::read(&cluster, &request, revision)).await?;
+        api::check_decoding(&cluster, &values, &mut world.past).await?;
+        Box::pin(observe::refresh(site, &cluster, &request, &mut world)).await?;
+        let plan = plan::plan(&world, request.empty_volumes);
+        Ok(Self { revision, request, cluster, values, world, plan })
+    }
+
+    /// Returns the plan for each object.
+    pub(crate) fn verdicts(&self) -> &BTreeMap<Name, Verdict> {
+        &self.plan.verdicts
+    }
+
+    /// Fails if an object is refused, unless the operator has accepted that.
+    pub(crate) fn check(&self) -> Result<()> {
+        let count = self.verdicts().values().filter(|verdict| matches!(verdict, Verdict::Refuse(_))).count();
+        if count == 0 || self.request.skip_refused {
+            return Ok(());
+        }
+        let message = format!("{count} of the objects cannot be restored safely, so nothing was restored");
+        Err(refused(message, "resolve the listed causes, or add --skip-refused to restore the other objects"))
+    }
+
+    pub(crate) async fn run(&mut self, site: &impl Site) -> Result<()> {
+        self.check()?;
+        if self.plan.resets_garbage_collector {
+            api::evict_absent_owners(&self.cluster).await?;
+            // The garbage collector has also finished any cascading deletion by now.
+            Box::pin(observe::refresh(site, &self.cluster, &self.request, &mut self.world)).await?;
+            self.plan = plan::plan(&self.world, self.request.empty_volumes);
+            self.check()?;
+        }
+        Box::pin(apply::apply(&self.cluster, &self.values, &self.world, &self.plan)).await
+    }
+}
+
+fn refused(message: String, hint: &str) -> anyhow::Error {
+    Code::UndoRefused.error(message).hint(hint).into()
+}

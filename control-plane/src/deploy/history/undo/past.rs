@@ -1,0 +1,161 @@
+//! Finds the moment before a deletion in the backups, and reads the objects that it took.
+
+use super::plan::World;
+use super::{Cluster, Request, refused};
+use crate::deploy::backups::Selector;
+use crate::deploy::history::name::{CRDS, PREFIX};
+use crate::deploy::history::object::{Details, Object};
+use crate::deploy::history::{self, Change, Name, Row};
+use anyhow::{Context as _, Result};
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::File;
+use std::os::unix::fs::FileExt as _;
+use std::time::{Duration, Instant};
+
+/// How long to wait for the backups to include a deletion that has just happened.
+const BACKUP_TIMEOUT: Duration = Duration::from_secs(15);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+
+/// The stored values of past objects, in a temporary file that has no name.
+pub(super) struct Values {
+    file: File,
+    end: u64,
+    /// Each value's offset and length.
+    spans: BTreeMap<Name, (u64, usize)>,
+}
+
+impl Values {
+    fn insert(&mut self, name: &Name, value: &[u8]) -> Result<()> {
+        self.file.write_all_at(value, self.end).context("cannot write a temporary file; check TMPDIR")?;
+        self.spans.insert(name.clone(), (self.end, value.len()));
+        self.end += value.len() as u64;
+        Ok(())
+    }
+
+    pub(super) fn size(&self, name: &Name) -> usize {
+        self.spans[name].1
+    }
+
+    pub(super) fn get(&self, name: &Name) -> Result<Vec<u8>> {
+        let mut value = vec![0; self.size(name)];
+        self.file.read_exact_at(&mut value, self.spans[name].0)?;
+        Ok(value)
+    }
+}
+
+impl Request {
+    /// Returns the target among `names`. As in kubectl, a built-in resource takes precedence over a custom one.
+    fn find<'a>(&self, names: impl Iterator<Item = &'a Name>, missing: &str) -> Result<Name> {
+        let (mut found, elsewhere): (Vec<&Name>, Vec<&Name>) = names
+            .filter(|name| self.target.matches(name))
+            .partition(|name| name.namespace.as_ref().is_none_or(|namespace| *namespace == self.namespace));
+        if found.iter().any(|name| name.crd().is_none()) {
+            found.retain(|name| name.crd().is_none());
+        }
+        let (problem, hint) = match (&found[..], elsewhere.first()) {
+            ([only], _) => return Ok((*only).clone()),
+            ([one, other, ..], _) => ("is ambiguous".into(), format!("name its API group, as in `{one}` or `{other}`")),
+            ([], Some(other)) => {
+                (format!("in namespace {} {missing}", self.namespace), format!("did you mean `{other}`?"))
+            }
+            ([], None) => (
+                missing.into(),
+                "if it is still terminating, wait; otherwise see `control-plane history --deleted`, and pass a time at \
+                 which it existed with --at".into(),
+            ),
+        };
+        Err(refused(format!("{} {problem}", self.target), &hint))
+    }
+}
+
+/// Returns the requested revision, or else the last one before the target's latest deletion began.
+pub(super) async fn revision(cluster: &Cluster, request: &Request) -> Result<i64> {
+    for resource in ["namespaces", CRDS] {
+        let name = Name::global(resource, request.target.name.as_deref().unwrap_or_default());
+        if request.target.matches(&name) && cluster.get(&name).await?.is_some_and(|object| object.is_terminating) {
+            let hint = format!("wait until it is gone; `kubectl describe {name}` shows what blocks that");
+            return Err(refused(format!("{name} is still terminating"), &hint));
+        }
+    }
+    if let Some(point) = &request.point {
+        return cluster.e2d.revision(point).await;
+    }
+    let (current, started) = (Selector::Revision(cluster.etcd.revision().await?), Instant::now());
+    while let Err(error) = cluster.e2d.revision(&current).await {
+        if started.elapsed() > BACKUP_TIMEOUT {
+            return Err(error.context("the backups are not current, so the time of the deletion is unknown"));
+        }
+        tokio::time::sleep(POLL_INTERVAL).await;
+    }
+
+    let mut deleted = BTreeSet::new();
+    let collect = |change: Change| {
+        deleted.extend(change.name.filter(|name| request.target.matches(name)));
+        Ok(())
+    };
+    history::changes(&cluster.e2d, None, true, collect).await?;
+    let name = request.find(deleted.iter(), "has no completed deletion in the searched backups")?;
+
+    // A graceful deletion begins with the put that sets `deletionTimestamp`.
+    let (mut terminating_since, mut began) = (None, None);
+    let follow = |row: Row| {
+        match row.event.as_str() {
+            "delete" => began = terminating_since.take().or(Some(row.revision)),
+            "put" if Object::decode(&name, 0, &row.value()?, &cluster.keyring).is_terminating => {
+                terminating_since.get_or_insert(row.revision);
+            }
+            "put" => terminating_since = None,
+            _ => terminating_since = terminating_since.filter(|since| Some(*since) <= row.restored_revision),
+        }
+        Ok(())
+    };
+    cluster.e2d.keys(&["log", &name.key(), "--values"], follow).await?;
+    Ok(began.context("the deletion is no longer in the backups")? - 1)
+}
+
+/// Reads the target at a revision, with everything that its deletion removes and the volumes of its claims.
+pub(super) async fn read(cluster: &Cluster, request: &Request, revision: i64) -> Result<(World, Values)> {
+    let file = tempfile::tempfile().context("cannot create a temporary file; check TMPDIR")?;
+    let (mut all, mut values) = (BTreeMap::new(), Values { file, end: 0, spans: BTreeMap::new() });
+    let collect = |row: Row| {
+        // Events expire with their etcd lease, and are never restored.
+        if let Some(name) = row.name().filter(|name| name.resource != "events") {
+            let value = row.value()?;
+            values.insert(&name, &value)?;
+            all.insert(name.clone(), Object::decode(&name, row.mod_revision, &value, &cluster.keyring));
+        }
+        Ok(())
+    };
+    cluster.e2d.keys(&["list", PREFIX, "--values", &format!("--revision={revision}")], collect).await?;
+    let target = request.find(all.keys(), &format!("did not exist at revision {revision}"))?;
+    let is_unreadable =
+        |(name, object): &(&Name, &Object)| name.namespace == target.namespace && object.problem.is_some();
+    for (name, _) in all.iter().filter(is_unreadable).filter(|(name, _)| **name != target) {
+        e2d_terminal::output::note(&format!(
+            "cannot read the past {name}, so it is left out even if {target} owned it"
+        ));
+    }
+    Ok((select(all, target), values))
+}
+
+pub(super) fn select(mut all: BTreeMap<Name, Object>, target: Name) -> World {
+    let by_uid: BTreeMap<&String, &Name> = all.iter().map(|(name, object)| (&object.uid, name)).collect();
+    let (mut owners, mut children) = (BTreeMap::new(), BTreeMap::<Name, Vec<&Name>>::new());
+    for (name, object) in &all {
+        let known = object.owners.iter().filter_map(|uid| Some((uid.clone(), (*by_uid.get(uid)?).clone())));
+        owners.extend(known.clone());
+        for parent in known.map(|(_, owner)| owner).chain(name.containers()) {
+            children.entry(parent).or_default().push(name);
+        }
+        if let Details::BoundClaim { volume } = &object.details {
+            children.entry(name.clone()).or_default().push(volume);
+        }
+    }
+    let (mut selected, mut pending) = (BTreeSet::new(), vec![&target]);
+    while let Some(name) = pending.pop() {
+        selected.insert(name.clone());
+        pending.extend(children.remove(name).unwrap_or_default());
+    }
+    all.retain(|name, _| selected.contains(name));
+    World { target, past: all, owners, ..World::default() }
+}

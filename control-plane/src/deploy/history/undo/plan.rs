@@ -1,0 +1,260 @@
+//! Decides which past objects are safe to restore, and in which order. Does no I/O.
+
+mod order;
+#[cfg(test)]
+mod tests;
+
+use super::allocators::{NodePorts, ip_name};
+use crate::deploy::history::Name;
+use crate::deploy::history::object::{Details, Object};
+use ipnet::IpNet;
+use std::collections::BTreeMap;
+
+#[derive(Debug, Default)]
+pub(super) struct World {
+    pub(super) target: Name,
+    /// The target and what its deletion removes, as they were.
+    pub(super) past: BTreeMap<Name, Object>,
+    /// The names of past owners, by UID.
+    pub(super) owners: BTreeMap<String, Name>,
+    /// Today's objects that have a past object's name, or that a past object refers to.
+    pub(super) live: BTreeMap<Name, Object>,
+    pub(super) node_ports: NodePorts,
+    pub(super) service_cidrs: Vec<IpNet>,
+    /// Whether the disk of a deleted volume exists, if that is known.
+    pub(super) disks: BTreeMap<Name, bool>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Verdict {
+    Restore,
+    /// Restores a claim without its volume.
+    RestoreUnbound,
+    /// The cluster has the object, with the same UID.
+    Exists,
+    Skip(String),
+    Refuse(String),
+}
+
+impl Verdict {
+    pub(crate) fn is_write(&self) -> bool {
+        matches!(self, Self::Restore | Self::RestoreUnbound)
+    }
+}
+
+type Verdicts = BTreeMap<Name, Verdict>;
+
+#[derive(Debug)]
+pub(super) struct Plan {
+    pub(super) verdicts: Verdicts,
+    /// The objects to write, in order. Each group belongs in one transaction, if it fits.
+    pub(super) groups: Vec<Vec<Name>>,
+    /// Whether the garbage collector must first forget that the owners were deleted.
+    pub(super) resets_garbage_collector: bool,
+}
+
+pub(super) fn plan(world: &World, empty_volumes: bool) -> Plan {
+    let decide = |name: &Name, verdict| match verdict {
+        Verdict::Skip(reason) if *name == world.target => (name.clone(), Verdict::Refuse(reason)),
+        verdict => (name.clone(), verdict),
+    };
+    let mut verdicts: Verdicts =
+        world.past.iter().map(|(name, object)| decide(name, world.judge(name, object, empty_volumes))).collect();
+    // An object that is not restored also blocks the objects that need it.
+    loop {
+        let written = verdicts.iter().filter(|(_, verdict)| verdict.is_write());
+        let blocked: Vec<_> =
+            written.filter_map(|(name, _)| Some(decide(name, world.blocker(name, &verdicts)?))).collect();
+        if blocked.is_empty() {
+            break;
+        }
+        verdicts.extend(blocked);
+    }
+    let is_written = |name: &Name| verdicts.get(name).is_some_and(Verdict::is_write);
+    let resets_garbage_collector = world.past.iter().any(|(name, object)| {
+        // The garbage collector checks an object's owners if it sees one of its dependents first. These kinds get
+        // dependents only from controllers that share its cache, so that cannot happen to them.
+        let is_safe =
+            ["replicasets", "controllerrevisions"].contains(&name.resource.as_str()) && object.owners.len() == 1;
+        let is_at_risk = verdicts[name] == Verdict::Exists || (is_written(name) && !is_safe);
+        is_at_risk && world.owners_of(object).any(is_written)
+    });
+    Plan { groups: order::groups(world, &verdicts), verdicts, resets_garbage_collector }
+}
+
+/// Returns whether a controller creates this object in every new namespace.
+fn is_namespace_default(name: &Name) -> bool {
+    matches!(
+        (name.resource.as_str(), name.name.as_str()),
+        ("serviceaccounts", "default") | ("configmaps", "kube-root-ca.crt")
+    )
+}
+
+/// Returns whether a claim has the name `TEMPLATE-SET-ORDINAL` that a `StatefulSet` gives its claims.
+fn is_claim_of(claim: &Name, set: &Name) -> bool {
+    claim.resource == "persistentvolumeclaims"
+        && claim.namespace == set.namespace
+        && claim.name.trim_end_matches(char::is_numeric).ends_with(&format!("-{}-", set.name))
+}
+
+impl World {
+    fn owners_of<'a>(&'a self, object: &'a Object) -> impl Iterator<Item = &'a Name> {
+        object.owners.iter().filter_map(|uid| self.owners.get(uid))
+    }
+
+    /// Judges an object without regard to the others that are being restored.
+    fn judge(&self, name: &Name, object: &Object, empty_volumes: bool) -> Verdict {
+        let (skip, refuse) = (|why: &str| Verdict::Skip(why.into()), |why: &str| Verdict::Refuse(why.into()));
+        match (self.live.get(name), &object.problem) {
+            _ if name.resource == "pods" && object.owners.is_empty() => {
+                skip("Pods are not restored, and no controller recreates this one")
+            }
+            _ if self.is_generated(name, object) => skip("its controller recreates it"),
+            _ if object.is_terminating => skip("its deletion began before that revision"),
+            (Some(live), _) if live.is_terminating => refuse("it is still terminating"),
+            (Some(live), _) if live.uid == object.uid => Verdict::Exists,
+            (Some(_), _) if is_namespace_default(name) => skip("its controller has recreated it"),
+            (Some(_), Some(_)) => skip("an object with its name exists"),
+            (Some(_), None) => refuse("a newer object has its name"),
+            (None, Some(problem)) => refuse(problem),
+            (None, None) => match &object.details {
+                Details::UnfinishedJob if *name != self.target => {
+                    skip("it had not finished, and would run again; to allow that, undo this Job by name")
+                }
+                Details::Volume { .. } if empty_volumes && self.lacks_disk(name) => {
+                    skip("its disk is gone or unconfirmed")
+                }
+                Details::BoundClaim { volume } if empty_volumes && self.lacks_disk(volume) => Verdict::RestoreUnbound,
+                details => self.unavailable_resource(name, details).map_or(Verdict::Restore, Verdict::Refuse),
+            },
+        }
+    }
+
+    fn is_generated(&self, name: &Name, object: &Object) -> bool {
+        match name.resource.as_str() {
+            "pods" | "ipaddresses" | "volumeattachments" => true,
+            // Those of a Service without a selector are maintained by its user.
+            "endpointslices" => !object.owners.is_empty(),
+            "endpoints" => {
+                let service = self.past.get(&Name { resource: "services".into(), ..name.clone() });
+                service.is_some_and(|service| matches!(service.details, Details::Service { has_selector: true, .. }))
+            }
+            _ => false,
+        }
+    }
+
+    fn lacks_disk(&self, volume: &Name) -> bool {
+        !self.live.contains_key(volume) && self.disks.get(volume) != Some(&true)
+    }
+
+    /// Returns why an address, port or disk of the object cannot be used.
+    fn unavailable_resource(&self, name: &Name, details: &Details) -> Option<String> {
+        match details {
+            Details::Service { addresses, node_ports, .. } => {
+                for address in addresses {
+                    if self.live.contains_key(&ip_name(*address)) {
+                        return Some(format!("another Service has its cluster IP {address}"));
+                    }
+                    if !self.service_cidrs.iter().any(|cidr| cidr.contains(address)) {
+                        return Some(format!("its cluster IP {address} is in no Service CIDR"));
+                    }
+                }
+                let port = node_ports.iter().find(|port| !self.node_ports.is_free(**port))?;
+                let cause = if self.node_ports.range.contains(port) { "taken" } else { "outside the allowed range" };
+                Some(format!("its node port {port} is {cause}"))
+            }
+            Details::Volume { disk, .. } => match self.disks.get(name) {
+                None => Some(format!("its disk may be gone; if it exists, pass --disk-exists {}", name.name)),
+                Some(false) => Some("its disk is gone".into()),
+                Some(true) => self.live.iter().find_map(|(other, object)| {
+                    let is_same =
+                        matches!(&object.details, Details::Volume { disk: used @ Some(_), .. } if used == disk);
+                    is_same.then(|| format!("{other} now uses its disk"))
+                }),
+            },
+            _ => None,
+        }
+    }
+
+    /// Returns the object with this name as it is after the undo, unless it is missing or terminating.
+    pub(super) fn outcome(&self, name: &Name, verdicts: &Verdicts) -> Option<&Object> {
+        if verdicts.get(name).is_some_and(Verdict::is_write) {
+            return self.past.get(name);
+        }
+        self.live.get(name).filter(|live| !live.is_terminating)
+    }
+
+    /// Returns a new verdict if something that the object needs will be missing.
+    fn blocker(&self, name: &Name, verdicts: &Verdicts) -> Option<Verdict> {
+        let object = &self.past[name];
+        let missing = |needed: &Name| match (verdicts.get(needed), self.live.get(needed)) {
+            (Some(Verdict::Skip(_)), _) => Verdict::Skip(format!("it belongs to {needed}, which is skipped")),
+            (_, Some(live)) if live.is_terminating => Verdict::Refuse(format!("{needed} is still terminating")),
+            (Some(_), _) => Verdict::Refuse(format!("it needs {needed}, which is refused")),
+            (None, _) => Verdict::Refuse(format!("{needed} was deleted too; undo that first")),
+        };
+        let is_skipped = |owner: &Name| matches!(verdicts.get(owner), Some(Verdict::Skip(_)));
+        if !object.owners.is_empty() && self.owners_of(object).all(is_skipped) {
+            return Some(
+                self.owners_of(object).next().map_or(Verdict::Skip("its owner was already deleted".into()), missing),
+            );
+        }
+        for container in name.containers() {
+            let Some(found) = self.outcome(&container, verdicts) else { return Some(missing(&container)) };
+            let version = object.api_version.rsplit('/').next().unwrap_or_default();
+            if let Details::Crd { kind, stored_versions } = &found.details
+                && (*kind != object.kind || !stored_versions.iter().any(|stored| stored == version))
+            {
+                return Some(Verdict::Refuse(format!(
+                    "its CRD no longer stores {:?} in version {version:?}",
+                    object.kind
+                )));
+            }
+        }
+        let will_exist =
+            |name: &Name, uid: &String| self.outcome(name, verdicts).is_some_and(|found| found.uid == *uid);
+        let has_owner =
+            object.owners.iter().any(|uid| self.owners.get(uid).is_some_and(|owner| will_exist(owner, uid)));
+        if !object.owners.is_empty() && !has_owner {
+            return self.owners_of(object).find(|owner| !is_skipped(owner)).map(missing);
+        }
+        match &object.details {
+            // Without a claim that names it, the volume would be released, and its disk deleted.
+            Details::Volume { claim: Some((claim, uid)), is_retained: false, .. } => {
+                match self.outcome(claim, verdicts).filter(|found| found.uid == *uid) {
+                    None => Some(missing(claim)),
+                    Some(found) if found.details == (Details::BoundClaim { volume: name.clone() }) => None,
+                    Some(_) => Some(Verdict::Skip(format!("{claim} no longer uses it"))),
+                }
+            }
+            // Its controller would replace a missing claim with an empty one.
+            _ if name.resource == "statefulsets" => {
+                let mut refused = verdicts.iter().filter(|(_, verdict)| matches!(verdict, Verdict::Refuse(_)));
+                refused.find(|(claim, _)| is_claim_of(claim, name)).map(|(claim, _)| missing(claim))
+            }
+            Details::BoundClaim { volume } if verdicts[name] == Verdict::Restore => {
+                self.binding_problem(&object.uid, volume, verdicts).map(Verdict::Refuse)
+            }
+            _ => None,
+        }
+    }
+
+    fn binding_problem(&self, claim_uid: &str, volume: &Name, verdicts: &Verdicts) -> Option<String> {
+        if self.lacks_disk(volume) {
+            return Some(format!("{volume} was deleted; --empty-volumes gives the claim a new, empty volume"));
+        }
+        match (verdicts.get(volume), self.live.get(volume).map(|live| &live.details)) {
+            (_, Some(Details::Volume { claim: Some((other, uid)), .. })) if uid.is_empty() => {
+                Some(format!("{volume} is reserved for a new {other}; remove its claimRef"))
+            }
+            (_, Some(Details::Volume { claim: Some((other, uid)), .. })) if uid != claim_uid => {
+                Some(format!("{volume} now belongs to {other}"))
+            }
+            (_, Some(Details::Volume { claim: Some(_), is_retained: false, .. })) => {
+                Some(format!("the disk of {volume} is being deleted, because its reclaim policy is not Retain"))
+            }
+            (Some(Verdict::Restore | Verdict::Exists), _) => None,
+            _ => Some(format!("it needs {volume}, which cannot be restored")),
+        }
+    }
+}

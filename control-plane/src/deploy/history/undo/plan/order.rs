@@ -1,0 +1,77 @@
+//! Orders an undo's writes, so that no controller sees an object before what it needs.
+//!
+//! An object is grouped with those that a controller would otherwise recreate with new UIDs: its dependents, or a
+//! namespace's default objects.
+
+use super::{Verdict, Verdicts, World, is_namespace_default};
+use crate::deploy::history::Name;
+use crate::deploy::history::name::CRDS;
+use crate::deploy::history::object::Details;
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Lower ranks are written first, so that configuration, claims and policies exist before any Pod starts.
+fn rank(name: &Name) -> u8 {
+    match name.resource.as_str() {
+        CRDS => 0,
+        "namespaces" => 1,
+        // A token Secret without its service account is deleted.
+        "serviceaccounts" => 2,
+        "cronjobs"
+        | "daemonsets"
+        | "deployments"
+        | "jobs"
+        | "replicasets"
+        | "replicationcontrollers"
+        | "statefulsets" => 5,
+        _ if name.crd().is_some() => 4,
+        _ => 3,
+    }
+}
+
+pub(super) fn groups(world: &World, verdicts: &Verdicts) -> Vec<Vec<Name>> {
+    let written =
+        |name: &Name| verdicts.get_key_value(name).filter(|(_, verdict)| verdict.is_write()).map(|(name, _)| name);
+    // The objects that must be written before each one, and whether it joins their group.
+    let mut needs: BTreeMap<&Name, BTreeMap<&Name, bool>> = BTreeMap::new();
+    let mut needed_by: BTreeMap<&Name, Vec<&Name>> = BTreeMap::new();
+    for name in verdicts.keys().filter_map(written) {
+        let object = &world.past[name];
+        let claim = match &object.details {
+            Details::Volume { claim: Some((claim, _)), .. } if verdicts.get(claim) == Some(&Verdict::Restore) => {
+                Some(claim)
+            }
+            _ => None,
+        };
+        let containers = name.containers().filter_map(|one| written(&one)).map(|one| (one, is_namespace_default(name)));
+        let owners = world.owners_of(object).chain(claim).filter_map(written).map(|owner| (owner, rank(owner) > 1));
+        needs.insert(name, owners.chain(containers).collect());
+        for needed in needs[name].keys() {
+            needed_by.entry(needed).or_default().push(name);
+        }
+    }
+    let mut ready: BTreeSet<(u8, &Name)> =
+        needs.iter().filter(|(_, all)| all.is_empty()).map(|(name, _)| (rank(name), *name)).collect();
+    let mut groups = Vec::new();
+    // If nothing is ready, the remaining objects own each other in a cycle.
+    while let Some((_, first)) = ready.pop_first().or_else(|| needs.keys().map(|name| (rank(name), *name)).min()) {
+        let (mut group, mut pending) = (Vec::new(), vec![first]);
+        while let Some(name) = pending.pop() {
+            needs.remove(name);
+            group.push(name.clone());
+            let mut followers = needed_by.remove(name).unwrap_or_default();
+            // If the group has to be split, the most recently changed dependents stay with their owner.
+            followers.sort_by_key(|follower| (Reverse(rank(follower)), world.past[*follower].revision));
+            for follower in followers {
+                let Some(remaining) = needs.get_mut(follower) else { continue };
+                match (remaining.remove(name), remaining.is_empty()) {
+                    (Some(true), true) => pending.push(follower),
+                    (_, true) => drop(ready.insert((rank(follower), follower))),
+                    (_, false) => {}
+                }
+            }
+        }
+        groups.push(group);
+    }
+    groups
+}

@@ -1,0 +1,129 @@
+//! Tests of the cases that are hard to set up on a real control plane. Each object's UID is its key.
+
+use super::*;
+use crate::deploy::history::undo::past::select;
+
+const CLAIM: &str = "persistentvolumeclaims/shop/data-db-0";
+const VOLUME: &str = "persistentvolumes/disk";
+const CRD: &str = "apiextensions.k8s.io/customresourcedefinitions/apps.example.com";
+
+fn name(key: &str) -> Name {
+    Name::parse(&format!("/registry/{key}")).unwrap()
+}
+
+fn object(key: &str, owners: &[&str]) -> (Name, Object) {
+    let details = match key {
+        CLAIM => Details::BoundClaim { volume: name(VOLUME) },
+        VOLUME => volume(CLAIM, false),
+        CRD => Details::Crd { kind: String::new(), stored_versions: vec!["v1".into()] },
+        _ => Details::None,
+    };
+    let owners = owners.iter().map(ToString::to_string).collect();
+    (name(key), Object { uid: key.into(), api_version: "example.com/v1".into(), owners, details, ..Object::default() })
+}
+
+fn volume(claim: &str, is_retained: bool) -> Details {
+    Details::Volume { claim: Some((name(claim), claim.into())), is_retained, disk: Some(("csi".into(), "1".into())) }
+}
+
+/// Returns a world in which everything but the CRD has been deleted, and the volume's disk exists.
+fn shop(target: &str) -> World {
+    let all = [
+        object(CRD, &[]),
+        object("namespaces/shop", &[]),
+        object("serviceaccounts/shop/default", &[]),
+        object("example.com/apps/shop/web", &[]),
+        object("deployments/shop/web", &["example.com/apps/shop/web"]),
+        object("replicasets/shop/web", &["deployments/shop/web"]),
+        object("pods/shop/web", &["replicasets/shop/web"]),
+        object("configmaps/shop/of-pod", &["pods/shop/web"]),
+        object("configmaps/other/unrelated", &[]),
+        object(CLAIM, &[]),
+        object(VOLUME, &[]),
+    ];
+    World { live: [object(CRD, &[])].into(), disks: [(name(VOLUME), true)].into(), ..select(all.into(), name(target)) }
+}
+
+fn refused(world: &World) -> Vec<String> {
+    let verdicts = plan(world, false).verdicts.into_iter();
+    verdicts.filter(|(_, verdict)| matches!(verdict, Verdict::Refuse(_))).map(|(name, _)| name.resource).collect()
+}
+
+#[test]
+fn dependents_are_written_with_their_owner_and_after_their_configuration() {
+    let plan = plan(&shop("namespaces/shop"), false);
+    let groups: Vec<Vec<&str>> =
+        plan.groups.iter().map(|group| group.iter().map(|name| name.resource.as_str()).collect()).collect();
+    let expected = [
+        vec!["namespaces", "serviceaccounts"],
+        vec!["persistentvolumeclaims", "persistentvolumes"],
+        vec!["apps.example.com", "deployments", "replicasets"],
+    ];
+    assert_eq!(groups, expected);
+    assert!(plan.resets_garbage_collector);
+}
+
+#[test]
+fn objects_that_own_each_other_are_written_together() {
+    let all = [object("clusterroles/a", &["clusterroles/b"]), object("clusterroles/b", &["clusterroles/a"])];
+    assert_eq!(
+        plan(&select(all.into(), name("clusterroles/b")), false).groups,
+        [["clusterroles/a", "clusterroles/b"].map(name)]
+    );
+}
+
+#[test]
+fn an_object_needs_its_namespace_and_an_owner() {
+    let mut world = shop("deployments/shop/web");
+    for needed in ["namespaces/shop", "example.com/apps/shop/web"] {
+        assert_eq!(refused(&world), ["deployments", "replicasets"]);
+        world.live.extend([object(needed, &[])]);
+    }
+    assert!(refused(&world).is_empty() && !plan(&world, false).resets_garbage_collector);
+}
+
+#[test]
+fn a_version_that_the_crd_dropped_is_refused_with_its_dependents() {
+    let mut world = shop("namespaces/shop");
+    world.live.get_mut(&name(CRD)).unwrap().details =
+        Details::Crd { kind: String::new(), stored_versions: vec!["v2".into()] };
+    assert_eq!(refused(&world), ["apps.example.com", "deployments", "replicasets"]);
+}
+
+#[test]
+fn a_claim_is_rebound_only_to_its_own_retained_volume() {
+    let other = "persistentvolumeclaims/shop/other";
+    for (details, refusals) in [(volume(CLAIM, true), 0), (volume(CLAIM, false), 1), (volume(other, true), 1)] {
+        let mut world = shop("namespaces/shop");
+        world.live.insert(name(VOLUME), Object { details, ..object(VOLUME, &[]).1 });
+        assert_eq!(refused(&world), ["persistentvolumeclaims"][..refusals]);
+    }
+}
+
+#[test]
+fn a_volume_needs_a_disk_that_exists_and_is_unused() {
+    let mut reused = shop("namespaces/shop");
+    reused.live.insert(name("persistentvolumes/imported"), object(VOLUME, &[]).1);
+    let gone = World { disks: [(name(VOLUME), false)].into(), ..shop("namespaces/shop") };
+    assert_eq!(plan(&gone, true).verdicts[&name(CLAIM)], Verdict::RestoreUnbound);
+    for world in [reused, gone] {
+        assert_eq!(refused(&world), ["persistentvolumeclaims", "persistentvolumes"]);
+        assert!(!plan(&world, true).verdicts[&name(VOLUME)].is_write());
+    }
+}
+
+#[test]
+fn a_volume_is_not_restored_if_that_would_delete_its_disk() {
+    assert_eq!(refused(&shop(VOLUME)), ["persistentvolumes"]);
+    let mut rebound = shop("namespaces/shop");
+    let details = Details::BoundClaim { volume: name("persistentvolumes/empty") };
+    rebound.live.insert(name(CLAIM), Object { details, ..object(CLAIM, &[]).1 });
+    assert!(!plan(&rebound, false).verdicts[&name(VOLUME)].is_write());
+}
+
+#[test]
+fn a_stateful_set_does_not_start_without_its_claim() {
+    let mut world = World { disks: BTreeMap::new(), ..shop("namespaces/shop") };
+    world.past.extend([object("statefulsets/shop/db", &[]), object("statefulsets/shop/b", &[])]);
+    assert_eq!(refused(&world), ["persistentvolumeclaims", "persistentvolumes", "statefulsets"]);
+}
