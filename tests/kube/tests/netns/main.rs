@@ -11,4 +11,5 @@ mod renewals;
 mod restores;
 mod rollouts;
 mod runbooks;
+mod undo;
 mod workloads;

@@ -3,6 +3,7 @@
 mod addons;
 mod etcd_template;
 mod flat_network;
+mod undo;
 
 use anyhow::{Result, ensure};
 use e2d_tests_cloud::Instance;

@@ -30,6 +30,7 @@ fn the_addons_work_with_their_roles_and_survive_a_reboot() -> Result<()> {
     steps.run("metrics and labels", metrics_and_labels_are_published)?;
     steps.run("sealed secret", a_sealed_secret_is_decrypted)?;
     steps.run("volume", a_volume_keeps_its_data_and_is_deleted)?;
+    steps.run("undo", super::undo::a_deleted_namespace_runs_again)?;
     steps.run("reboot", reboot)?;
     steps.run("termination", a_terminated_worker_is_drained)?;
     let resources = account.cloud.resources();
@@ -190,7 +191,8 @@ fn reboot(account: &Account) -> Result<()> {
     // A graceful shutdown ends the worker's Pods.
     account.kubectl(&["delete", "pod/a", "--ignore-not-found"])?;
     start_servers(account)?;
-    pods_reach_each_other(account)?;
+    // `doctor` can pass on a workload status from before the reboot.
+    wait_for(TIMEOUT, "the Pod network to recover", || pods_reach_each_other(account))?;
     a_worker_resolves_cluster_names(account)?;
     only_the_documented_ports_are_open(account)
 }
