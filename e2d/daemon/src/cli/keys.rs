@@ -20,13 +20,7 @@ use clap::{Args, Subcommand};
 const HELP: &str = "\
 TIME is a timestamp such as 2026-11-22T03:00:00Z, a relative time such as '10m ago' or, with --revision, an etcd \
 revision. All commands but `restore` read only the backup store, so they work without a cluster and bypass etcd \
-authentication.
-
-Examples:
-  e2d keys log /app/ --prefix --deleted --since '1h ago'
-  e2d keys get /app/config --at '10m ago'
-  e2d keys diff /app/ --from 1200 --to 1300 --revision
-  e2d keys restore /app/ --prefix --at '10m ago'";
+authentication.";
 
 /// Arguments of `e2d keys`.
 #[derive(Debug, Args)]
@@ -57,6 +51,7 @@ enum Command {
     /// Show the size, key count and write rate by prefix
     Usage(usage::UsageArgs),
     /// Print the revision at a point in time
+    #[command(after_help = "Example:\n  e2d keys revision --at '10m ago'")]
     Revision(select::At),
     /// Write past keys back into the running cluster
     Restore(restore::RestoreArgs),

@@ -49,6 +49,8 @@ fn help_examples_work_as_printed() -> Result<()> {
     clock.set(-3 * 3600)?;
     cluster.start_all()?;
     cluster.wait_backed_up(0, 1)?;
+    cluster.etcdctl(0, &["put", "/app/config", "1"])?;
+    cluster.wait_backed_up(0, 2)?;
     clock.set(0)?;
     cluster.sh(
         0,
@@ -64,6 +66,8 @@ fn help_examples_work_as_printed() -> Result<()> {
             "e2d-pki-gencerts" | "e2d-pki-issue" => "cp ../root/etc/kubernetes/etcd/pki/ca.* .",
             "e2d-pki-rotate" => "cp -r ../root/etc/kubernetes/etcd/pki .",
             "e2d-snapshot-import" => "e2d snapshot save snapshot.db",
+            // The epoch that the restore examples started needs a snapshot.
+            "e2d-keys" => "e2d snapshot save",
             _ => "true",
         };
         cluster.sh(0, &format!("cd {name} && {setup}"))?;

@@ -12,7 +12,8 @@ use serde_json::json;
 use std::ffi::OsString;
 
 #[derive(Debug, Args)]
-#[command(after_help = "A key has changed if its value or its lease differs.")]
+#[command(after_help = "A key has changed if its value or its lease differs.\n\n\
+    Examples:\n  e2d keys diff /app/ --from '10m ago'\n  e2d keys diff --from 1 --to 2 --revision")]
 pub(super) struct DiffArgs {
     /// Compare only the keys with this prefix
     #[arg(default_value = "", hide_default_value = true)]

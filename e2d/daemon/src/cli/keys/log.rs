@@ -13,7 +13,8 @@ use std::ffi::OsString;
 
 #[derive(Debug, Args)]
 #[command(after_help = "The time of a change is that of its backup, usually less than two seconds later. To see the \
-    state just before a change, subtract 1 from its revision.")]
+    state just before a change, subtract 1 from its revision.\n\n\
+    Example:\n  e2d keys log /app/ --prefix --deleted --since '1h ago'")]
 pub(super) struct LogArgs {
     /// Key, or prefix with --prefix
     key: OsString,
@@ -50,10 +51,17 @@ impl LogArgs {
         };
         let until = history.log(after, &range, if self.values { Detail::Values } else { Detail::Changes }, print).await;
         let until = until.inspect_err(|_| rows.flush())?;
+        if rows.is_empty() {
+            note(if self.prefix {
+                "no change matches"
+            } else {
+                "no change matches; to select all keys with this prefix, add --prefix"
+            });
+        }
         rows.finish(&json!({"from_revision": after, "to_revision": until}))?;
         let limit =
-            if since.is_none() && after.0 > 1 { "; the deltas just before that are expired or missing" } else { "" };
-        note(&format!("searched the changes up to revision {until} and after revision {after}{limit}"));
+            if since.is_none() && after.0 > 1 { "; the deltas just before these are expired or missing" } else { "" };
+        note(&format!("searched the changes from revision {after} to {until}{limit}"));
         Ok(())
     }
 }

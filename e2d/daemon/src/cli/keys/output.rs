@@ -37,6 +37,10 @@ impl Rows {
         }
     }
 
+    pub(super) fn is_empty(&self) -> bool {
+        self.is_empty
+    }
+
     /// Prints the rows so far. [`Self::finish`] reports a failure.
     pub(super) fn flush(&mut self) {
         if !self.is_empty {

@@ -15,6 +15,7 @@ use std::ffi::OsString;
 use std::io::IsTerminal as _;
 
 #[derive(Debug, Args)]
+#[command(after_help = "Example:\n  e2d keys list /app/ --at '10m ago'")]
 pub(super) struct ListArgs {
     /// List only the keys with this prefix
     #[arg(default_value = "", hide_default_value = true)]
@@ -48,7 +49,8 @@ impl ListArgs {
 }
 
 #[derive(Debug, Args)]
-#[command(after_help = "Writes the exact bytes to a pipe or a file. On a terminal, unprintable bytes are escaped.")]
+#[command(after_help = "Writes the exact bytes to a pipe or a file. On a terminal, unprintable bytes are escaped.\n\n\
+    Example:\n  e2d keys get /app/config --at '10m ago' > config")]
 pub(super) struct GetArgs {
     /// Key to read
     key: OsString,

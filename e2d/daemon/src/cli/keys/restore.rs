@@ -36,7 +36,8 @@ const BACKUP_TIMEOUT: Duration = Duration::from_secs(15);
 #[command(
     after_help = "Previews the restore, and prints the command that applies it. That command reports a key that \
     has changed since the preview, and never overwrites it. With only --yes added, the keys are compared again, and \
-    --overwrite and --prune also apply to such a key."
+    --overwrite and --prune also apply to such a key.\n\n\
+    Example:\n  e2d keys restore /app/ --prefix --at '10m ago'"
 )]
 pub(super) struct RestoreArgs {
     /// Key, or prefix with --prefix

@@ -20,7 +20,8 @@ const WINDOW: SignedDuration = SignedDuration::from_hours(1);
 
 #[derive(Debug, Args)]
 #[command(after_help = "SIZE counts the keys and values in the latest backup. The rates cover the hour before it. \
-    Every write also occupies the database until the next compaction.")]
+    Every write also occupies the database until the next compaction.\n\n\
+    Example:\n  e2d keys usage /registry/ --depth 1")]
 pub(super) struct UsageArgs {
     /// Count only the keys with this prefix
     #[arg(default_value = "", hide_default_value = true)]
