@@ -140,7 +140,7 @@ impl SiteCommand for HistoryArgs {
             return print(if is_empty { "[]\n" } else { "\n]\n" });
         }
         if is_empty {
-            output::note("the backups have no matching change");
+            output::note("no object in the searched backups matches");
         }
         Ok(())
     }

@@ -116,7 +116,7 @@ const NEEDS: &[(Need, &[Tests])] = &[
             ADDONS,
             NODES,
             ("control-plane::files", "yaml::kubectl_"),
-            ("e2d-tests-kube::", "components::settings::"),
+            ("e2d-tests-kube::", "components::settings::|undo::"),
             ("e2d-tests-kube::", "controllers::|renewals::|restores::|machines::|rollouts::|runbooks::|workloads::"),
         ],
     ),

@@ -25,12 +25,12 @@ impl Shop {
         Ok(shop)
     }
 
-    /// Runs a script in a directory where `etcdctl` reaches the controller's etcd.
+    /// Runs a script in a directory where `etcdctl` reaches the controller's etcd, if the controller has a disk.
     fn sh(&self, script: &str) -> Result<String> {
         let directory = self.0.state_dir();
         let (kubeconfig, sockets) = (directory.kubeconfig(), directory.disk(1).join("var/lib/etcd/data/e2d"));
         let setup = format!(
-            "export KUBECONFIG={kubeconfig} ETCDCTL_ENDPOINTS=unix://{}; cd {sockets}",
+            "export KUBECONFIG={kubeconfig} ETCDCTL_ENDPOINTS=unix://{}; cd {sockets} || true",
             e2d_etcd::socket::CLIENT
         );
         let [stdout, _] = self.0.shell(&format!("{setup}; {script}"))?;
