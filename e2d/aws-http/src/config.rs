@@ -42,13 +42,18 @@ impl Settings {
             .timeout_config(overrides.timeouts)
             .retry_config(retries)
             .no_credentials();
-        if let Some(url) = overrides.endpoint {
+        if let Some(url) = &overrides.endpoint {
             loader = loader.endpoint_url(url);
         }
         if std::io::stdin().is_terminal() {
             loader = loader.identity_cache(IdentityCache::lazy().load_timeout(INTERACTIVE_TIMEOUT).build());
         }
-        let config = Box::pin(loader.load()).await.into_builder().service_config(self.clone()).build();
+        let mut config = Box::pin(loader.load()).await.into_builder().service_config(self.clone());
+        if self.is_isolated {
+            // The loader has read `AWS_ENDPOINT_URL`. The profile's own endpoint comes from the service configuration.
+            config.set_endpoint_url(overrides.endpoint);
+        }
+        let config = config.build();
         let provider = Box::pin(credentials::provider(self, &config)).await;
         config.into_builder().credentials_provider(provider).build()
     }

@@ -37,6 +37,10 @@ pub(crate) async fn provider(settings: &Settings, config: &SdkConfig) -> SharedC
         let profiles = Profiles { files, providers: &providers, imds: imds.as_ref(), sts: for_service(config, "STS") };
         profiles.resolve(files.get_profile(&settings.profile)?, 0)
     });
+    if settings.is_isolated {
+        let plain = ProfileFileCredentialsProvider::builder().configure(&providers).profile_name(&settings.profile);
+        return extended.unwrap_or_else(|| SharedCredentialsProvider::new(plain.build()));
+    }
     if let Some(profile) = extended {
         let chain = CredentialsProviderChain::first_try("Environment", EnvironmentVariableCredentialsProvider::new());
         return SharedCredentialsProvider::new(chain.or_else("Profile", profile));

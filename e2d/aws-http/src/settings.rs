@@ -44,6 +44,8 @@ pub struct Settings {
     pub(crate) profile: String,
     /// `None` if the files cannot be parsed, which the SDK's credential provider reports.
     pub(crate) files: Option<Arc<ProfileSet>>,
+    /// Whether the profile alone determines the credentials and endpoints.
+    pub(crate) is_isolated: bool,
 }
 
 /// Prints only the profile name, because the files hold secret keys.
@@ -60,10 +62,19 @@ impl Settings {
     /// Reads the configuration files. Sends no request.
     pub async fn load() -> Self {
         let profile = variable("AWS_PROFILE").or_else(|| variable("AWS_DEFAULT_PROFILE"));
-        let profile = profile.unwrap_or_else(|| "default".into());
+        Self::read(profile.unwrap_or_else(|| "default".into()), false).await
+    }
+
+    /// Reads a profile for a second account or server. Credentials and endpoints in the environment do not apply to
+    /// it, and its region takes precedence.
+    pub async fn load_profile(name: &str) -> Self {
+        Self::read(name.to_owned(), true).await
+    }
+
+    async fn read(profile: String, is_isolated: bool) -> Self {
         let (fs, env, paths) = (Fs::real(), Env::real(), EnvConfigFiles::default());
         let files = aws_config::profile::load(&fs, &env, &paths, Some(profile.clone().into())).await;
-        Self { profile, files: files.ok().map(Arc::new) }
+        Self { profile, files: files.ok().map(Arc::new), is_isolated }
     }
 
     /// Describes each setting that is ignored because of its value.
@@ -81,7 +92,9 @@ impl Settings {
 
     /// Returns the region from the environment, else the profile, else IMDS if `use_imds` is set.
     pub async fn region(&self, use_imds: bool) -> Option<Region> {
-        let mut chain = RegionProviderChain::first_try(EnvironmentVariableRegionProvider::new())
+        let preferred = self.in_profile("region").filter(|_| self.is_isolated).map(Region::new);
+        let mut chain = RegionProviderChain::first_try(preferred)
+            .or_else(EnvironmentVariableRegionProvider::new())
             .or_else(ProfileFileRegionProvider::builder().profile_name(&self.profile).build());
         if use_imds && let Some(client) = self.imds_client(Self::IMDS_DEFAULT_ATTEMPTS) {
             chain = chain.or_else(ImdsRegionProvider::builder().imds_client(client).build());
@@ -183,6 +196,7 @@ impl LoadServiceConfig for Settings {
             return None;
         }
         service_variable(key.env(), key.service_id())
+            .filter(|_| !self.is_isolated || key.env() != ENDPOINT_URL.0)
             .or_else(|| self.in_services_section(key.service_id(), key.profile()))
             .or_else(|| self.in_profile(key.profile()))
     }

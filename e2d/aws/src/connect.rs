@@ -44,13 +44,15 @@ type Build<C> = Arc<dyn Fn(&ResolvedConfig) -> C + Send + Sync>;
 /// A lazily created client for one AWS service.
 pub(super) struct Connection<C> {
     options: AwsOptions,
+    /// A profile that replaces the credentials and endpoints of the environment.
+    pub(super) profile: Option<String>,
     build: Build<C>,
     state: Mutex<Option<PendingClient<C>>>,
 }
 
 impl<C: Clone + Send + Sync + 'static> Connection<C> {
     pub(super) fn new(options: AwsOptions, build: Build<C>) -> Self {
-        Self { options, build, state: Mutex::new(None) }
+        Self { options, profile: None, build, state: Mutex::new(None) }
     }
 
     /// Returns the client. It is created in a separate task so that the work survives a timeout of the first caller:
@@ -90,9 +92,9 @@ impl<C: Clone + Send + Sync + 'static> Connection<C> {
 
     fn spawn_init(&self) -> PendingClient<C> {
         let (sender, receiver) = watch::channel(None);
-        let (options, build) = (self.options.clone(), self.build.clone());
+        let (options, profile, build) = (self.options.clone(), self.profile.clone(), self.build.clone());
         tokio::spawn(async move {
-            let resolved = resolve_config(&options).await;
+            let resolved = resolve_config(&options, profile.as_deref()).await;
             let max_attempts = http::max_attempts(&resolved.config);
             sender.send_replace(Some(ClientState {
                 client: build(&resolved),
@@ -104,8 +106,11 @@ impl<C: Clone + Send + Sync + 'static> Connection<C> {
     }
 }
 
-async fn resolve_config(options: &AwsOptions) -> ResolvedConfig {
-    let settings = Settings::load().await;
+async fn resolve_config(options: &AwsOptions, profile: Option<&str>) -> ResolvedConfig {
+    let settings = match profile {
+        Some(name) => Settings::load_profile(name).await,
+        None => Settings::load().await,
+    };
     // With another S3 server, this is probably not an EC2 instance, and the lookup in IMDS would take seconds.
     let has_custom_endpoint = options.endpoint.is_some() || settings.has_endpoint_variable("S3");
     let region = settings.region(!has_custom_endpoint).await;

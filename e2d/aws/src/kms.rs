@@ -81,6 +81,13 @@ impl KmsKey {
         Self { arn, connection: Connection::new(options, Arc::new(build)) }
     }
 
+    /// Takes the credentials and the endpoint from this AWS profile instead of the environment.
+    #[must_use]
+    pub fn with_profile(mut self, profile: Option<String>) -> Self {
+        self.connection.profile = profile;
+        self
+    }
+
     /// Classifies the failure of a request that needs the IAM action `action`.
     fn classify<E>(&self, action: &str, error: SdkError<E>) -> MasterKeyError
     where

@@ -83,6 +83,13 @@ impl S3Store {
         Self { sse, ..self }
     }
 
+    /// Takes the credentials and the endpoint from this AWS profile instead of the environment.
+    #[must_use]
+    pub fn with_profile(mut self, profile: Option<String>) -> Self {
+        self.connection.profile = profile;
+        self
+    }
+
     /// Returns an object's `s3://` URL, for messages.
     fn url(&self, key: &str) -> String {
         format!("{}{key}", self.bucket)

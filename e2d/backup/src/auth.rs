@@ -46,6 +46,15 @@ pub async fn allow(store: &dyn Store, lineage: LineageId, snapshot: SnapshotId) 
     update(store, lineage, |stored| stored.and_then(allowed)).await.map(drop)
 }
 
+/// Copies the lineage's auth record to a replica, unless the replica has a later one.
+pub(crate) async fn copy(source: &dyn Store, replica: &dyn Store, lineage: LineageId) -> Result<(), StoreError> {
+    let Some(record) = read(source, lineage).await? else { return Ok(()) };
+    let order = |record: &AuthRecord| (record.epoch, record.state, record.allowed.len());
+    let is_outdated =
+        |stored: AuthRecord| stored != record && (stored.epoch == UNKNOWN || order(&stored) < order(&record));
+    update(replica, lineage, |stored| stored.is_none_or(is_outdated).then(|| record.clone())).await.map(drop)
+}
+
 async fn update(
     store: &dyn Store,
     lineage: LineageId,

@@ -9,7 +9,7 @@
 use crate::catalogue::{Contents, ListedSnapshot};
 use crate::snapshot::SnapshotName;
 use e2d_core::base::id::{Epoch, LineageId, Revision, SnapshotId};
-use e2d_core::state::lineage::is_fenced;
+use e2d_core::state::lineage::{Lineage, is_fenced};
 use std::fmt;
 
 #[doc(hidden)]
@@ -112,6 +112,15 @@ impl ListedSnapshot {
 }
 
 impl SelectionCriteria {
+    /// Selects the snapshots that are part of the history of a lineage's current epoch.
+    #[must_use]
+    pub fn of(lineage: &Lineage, contents: &Contents, trust: Trust) -> Self {
+        // Use the verified revision, as `choose` does.
+        let bounds = lineage.bounds(|snapshot| contents.find(snapshot).map(ListedSnapshot::revision));
+        let named = Some(lineage.referenced_snapshots().collect());
+        Self { lineage: lineage.lineage, epoch: lineage.epoch, bounds, named, trust }
+    }
+
     /// Returns the reason if a snapshot is not part of this cluster's history.
     fn exclusion_reason(&self, listed: &ListedSnapshot) -> Option<SkipReason> {
         let manifest = &listed.archive.manifest;

@@ -17,6 +17,7 @@ mod content;
 mod name;
 mod pack;
 mod reader;
+mod recent;
 mod replay;
 mod revision_digest;
 mod write;
@@ -28,6 +29,7 @@ pub use name::{DeltaName, Stream, all_deltas, key_locations, list, list_between,
 pub(crate) use pack::list_packs;
 pub use pack::{Pack, Packs, Summary};
 pub use reader::{DeltaReader, SummaryReader};
+pub use recent::RecentDeltas;
 pub use replay::{ReplayError, replay, replay_into};
 pub use revision_digest::{ChainEnd, RevisionDigest, find_chain_end};
 pub use write::{EncodedDelta, WriteError, Writer};

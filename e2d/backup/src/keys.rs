@@ -208,6 +208,26 @@ impl Keys {
         Ok(self.unwrap(store, location, None).await?.0)
     }
 
+    /// Copies a data key from another store into `store`, wrapped by the first of these master keys. Replaces the key
+    /// of an interrupted copy, whose master key may since have been retired.
+    pub(crate) async fn import_data_key(
+        &self,
+        store: &dyn Store,
+        (source, source_keys): (&dyn Store, &Self),
+        location: &KeyLocation,
+    ) -> Result<(), KeyError> {
+        let failed = |source| KeyError::Store { place: location.clone(), source };
+        let master = self.masters.first().ok_or_else(|| KeyError::Missing { place: location.clone() })?;
+        let bytes = encode_key_object(&**master, location, &source_keys.load_data_key(source, location).await?).await?;
+        let stored = store.get(&location.object, MAX_MANIFEST_BYTES).await.map_err(failed)?;
+        let condition = stored.map_or(Condition::Absent, |object| Condition::Matches(object.version));
+        match store.put(&location.object, &bytes, condition).await {
+            // After a conflict, another node has copied the same key.
+            Ok(_) | Err(StoreError::Conflict { .. }) => Ok(()),
+            Err(error) => Err(failed(error)),
+        }
+    }
+
     /// Rewraps a snapshot's data key with the first master key, unless it already uses that key.
     ///
     /// The snapshot's data and manifest do not change. Fails if no master key can unwrap the data key, or if the store

@@ -24,7 +24,7 @@ use crate::pipe::{self, PumpError};
 use crate::snapshot::{self, Compression, SnapshotForm, SnapshotMetadata, StoredSnapshot, TempFile, WriteError};
 use crate::store::Store;
 use camino::{Utf8Path, Utf8PathBuf};
-use e2d_core::base::id::{ClusterId, Epoch, LineageId, MemberId, NodeId, Nonce};
+use e2d_core::base::id::{LineageId, Nonce};
 use jiff::Timestamp;
 use std::io::{self, Seek as _};
 use tokio::io::AsyncRead;
@@ -102,22 +102,7 @@ impl ExtractedBackup {
         nonce: Nonce,
         now: Timestamp,
     ) -> Result<StoredSnapshot, WriteError> {
-        let Facts { revision, raft_index, raft_term, cluster_version, .. } = &self.facts;
-        let metadata = SnapshotMetadata {
-            lineage,
-            epoch: Epoch(0),
-            nonce,
-            // The backup does not record where it was taken.
-            cluster_id: ClusterId(0),
-            member_id: MemberId(0),
-            node_id: NodeId(0),
-            etcd_version: cluster_version.clone().unwrap_or_else(|| "unknown".to_owned()),
-            revision: *revision,
-            raft_term: raft_term.unwrap_or_default(),
-            raft_index: *raft_index,
-            sealed: false,
-            created_at: now,
-        };
+        let metadata = SnapshotMetadata::of_import(&self.facts, lineage, nonce, now);
         let file = self.temp_file.file();
         let rewound = file.rewind().and_then(|()| file.try_clone());
         let mut source = tokio::fs::File::from_std(rewound.map_err(snapshot::EncodeError::Source)?);

@@ -18,6 +18,7 @@ mod page_cache;
 mod pipe;
 mod priority;
 mod rename;
+pub mod replica;
 pub mod retention;
 pub mod secrets;
 pub mod snapshot;

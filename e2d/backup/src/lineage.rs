@@ -6,11 +6,26 @@
 use crate::store::{Condition, Key, Object, Store, StoreError, Version};
 
 pub const KEY: &str = "lineage";
+/// Where a [replica](crate::replica) keeps its copy of the lineage object. No cluster can run on that copy.
+pub const REPLICA_KEY: &str = "replica";
 pub const MAX_BYTES: usize = 256 * 1024;
 
 /// Reads the lineage object. `None` means that the store was reached and has none.
 pub async fn read(store: &dyn Store) -> Result<Option<Object>, StoreError> {
     store.get(&Key::trusted(KEY), MAX_BYTES).await
+}
+
+/// Reads a replica's copy of the lineage object. `None` means that the store is not a replica.
+pub async fn read_copy(store: &dyn Store) -> Result<Option<Object>, StoreError> {
+    store.get(&Key::trusted(REPLICA_KEY), MAX_BYTES).await
+}
+
+/// Reads the lineage object of a primary store, or else a replica's copy of it.
+pub async fn read_original_or_copy(store: &dyn Store) -> Result<Option<Object>, StoreError> {
+    match read(store).await? {
+        None => read_copy(store).await,
+        original => Ok(original),
+    }
 }
 
 /// Writes the lineage object if the condition holds.

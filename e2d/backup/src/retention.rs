@@ -118,7 +118,7 @@ async fn find_from(
     Ok(found)
 }
 
-fn retention_candidates(contents: &Contents, lineage: &Lineage) -> Vec<SnapshotEntry> {
+pub(crate) fn retention_candidates(contents: &Contents, lineage: &Lineage) -> Vec<SnapshotEntry> {
     let good =
         contents.archives.iter().map(|listed| (&listed.archive, listed.revision(), listed.verified.is_some(), false));
     let damaged = contents.damaged.iter().filter_map(|damaged| damaged.archive.as_deref());
@@ -177,7 +177,7 @@ pub async fn delete(store: &Arc<dyn Store>, found: &PrunableBackups, lineage: &L
 
 /// Fails with a conflict if the lineage object has changed since it was read.
 async fn ensure_lineage_unchanged(store: &dyn Store, lineage: &Lineage) -> Result<(), StoreError> {
-    let object = lineage::read(store).await?;
+    let object = lineage::read_original_or_copy(store).await?;
     let stored = object.and_then(|object| Lineage::decode(&object.bytes).ok());
     match stored {
         Some((stored, _)) if stored.nonce == lineage.nonce => Ok(()),

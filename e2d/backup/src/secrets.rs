@@ -87,11 +87,7 @@ pub struct SecretsBackup {
 ///
 /// Returns `None` if there is no backup. Fails if backups exist but all use other master keys.
 pub async fn newest(store: &dyn Store, keys: &Keys) -> Result<Option<SecretsBackup>, SecretsError> {
-    let mut objects = Vec::new();
-    for_each_entry(store, PREFIX, None, |entry| {
-        objects.extend(Some(entry.key).filter(|key| key.as_str().ends_with(OBJECT_SUFFIX)));
-    })
-    .await?;
+    let objects = list(store).await?;
     let (mut passed_over, mut key_error) = (Vec::new(), None);
     // Keys sort by time, so this goes from newest to oldest.
     for object in objects.into_iter().rev() {
@@ -111,6 +107,34 @@ pub async fn newest(store: &dyn Store, keys: &Keys) -> Result<Option<SecretsBack
         return Ok(Some(SecretsBackup { secrets, passed_over }));
     }
     key_error.map_or(Ok(None), |error| Err(error.into()))
+}
+
+/// Copies the newest backup to a replica, under the replica's master key.
+pub(crate) async fn copy_newest(
+    source: (&dyn Store, &Keys),
+    replica: &dyn Store,
+    keys: &Keys,
+) -> Result<(), SecretsError> {
+    let Some(object) = list(source.0).await?.pop() else { return Ok(()) };
+    if replica.get(&object, MAX_BYTES).await?.is_some() {
+        return Ok(());
+    }
+    let Some(found) = source.0.get(&object, MAX_BYTES).await? else { return Ok(()) };
+    let location = key_location(object.as_str().trim_end_matches(OBJECT_SUFFIX));
+    keys.import_data_key(replica, source, &location).await?;
+    decrypt(&keys.load_data_key(replica, &location).await?, &object, &found.bytes)
+        .map_err(|source| SecretsError::Damaged { object: object.to_string(), source })?;
+    Ok(put_once(replica, &object, &found.bytes).await?)
+}
+
+/// Lists the backups, oldest first.
+async fn list(store: &dyn Store) -> Result<Vec<Key>, StoreError> {
+    let mut objects = Vec::new();
+    for_each_entry(store, PREFIX, None, |entry| {
+        objects.extend(Some(entry.key).filter(|key| key.as_str().ends_with(OBJECT_SUFFIX)));
+    })
+    .await?;
+    Ok(objects)
 }
 
 /// Lists the data keys of all secrets backups.

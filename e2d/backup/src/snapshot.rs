@@ -21,8 +21,8 @@ mod temp_file;
 mod write;
 
 pub use check::{
-    Check, CheckError, DatabaseSummary, Drill, DrillResult, DrillTimings, Outcome, check, mark_damaged, read_back,
-    record_check, record_drill,
+    Check, CheckError, DatabaseSummary, Drill, DrillResult, DrillTimings, Outcome, check, check_written, mark_damaged,
+    read_back, record_check, record_drill,
 };
 pub(crate) use check::{MAX_CHECK_BYTES, truncate_reason};
 pub use decode::{DecodeError, decode};
@@ -33,7 +33,7 @@ pub use manifest::{
 };
 pub use name::{PREFIX, Part, SnapshotName};
 pub(crate) use read::fetch_to_temp;
-pub use read::{FetchError, fetch, fetch_for_restore, fetch_unnamed};
+pub use read::{FetchError, Prefetched, fetch, fetch_for_restore, fetch_unnamed};
 pub(crate) use temp_file::TempFile;
 pub use temp_file::remove_stale_temp_files;
 pub use write::{SnapshotMetadata, WriteError, write};

@@ -2,8 +2,12 @@
 
 #![expect(clippy::unwrap_used, reason = "a panic is how a test fails")]
 
+#[path = "common/fixtures.rs"]
+mod fixtures;
 #[path = "deltas/packs.rs"]
 mod packs;
+#[path = "deltas/replicas.rs"]
+mod replicas;
 #[path = "common/spy_store.rs"]
 #[expect(dead_code, reason = "these tests need no quirk")]
 mod spy_store;

@@ -20,7 +20,7 @@ pub use disk::{DataDir, DiskData};
 pub use epoch_end::{Challenge, EpochEnd, LivenessRecord};
 pub(crate) use epoch_end::{Comparison, LivenessSeen};
 pub(crate) use etcd::parse_node_suffix;
-pub use etcd::{Etcd, ExitCause, Gate, HashAgreement, Member, Process, Status};
+pub use etcd::{Etcd, ExitCause, Gate, HashAgreement, Member, PortGate, Process, Status};
 pub use maintenance::{Defragmented, MaintenanceState};
 pub use peer::Peer;
 pub use policy::{LocalNode, Policy};
@@ -125,6 +125,7 @@ pub struct World {
     /// The claim that this process committed to while the epoch was still forming. No member can have started before
     /// that commitment, so a bootstrap can skip the startup check.
     pub promised: Option<Nonce>,
+    pub port_gate: PortGate,
     /// The claim under which this process started etcd on an empty directory. It is cleared once data appears, so if it
     /// is set after an exit, etcd wrote nothing.
     pub launched: Option<Nonce>,
@@ -198,6 +199,7 @@ impl World {
             interview: None,
             raised: None,
             promised: None,
+            port_gate: PortGate::Absent,
             launched: None,
             recalled_at: None,
             sponsored: BTreeMap::new(),

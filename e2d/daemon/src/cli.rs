@@ -58,7 +58,7 @@ pub use restore::{RestoreArgs, RestoreTarget};
 pub use resume::ResumeArgs;
 pub use run::RunArgs;
 pub use site::SiteArgs;
-pub use snapshot::{SaveFile, SnapshotArgs, SnapshotRef, SnapshotVerb, StoreArgs};
+pub use snapshot::{CopyArgs, SaveFile, SnapshotArgs, SnapshotRef, SnapshotVerb, StoreArgs};
 pub use status::StatusArgs;
 pub use step_down::StepDownArgs;
 pub use take_over::TakeOverArgs;

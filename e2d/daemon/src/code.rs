@@ -57,6 +57,9 @@ pub(crate) enum Code {
     HistoryUnavailable,
     HistoryUnreadable,
     KeyRequestFailed,
+    ReplicaRefused,
+    ReplicaFailed,
+    ReplicaLagging,
 }
 
 impl fmt::Display for Code {

@@ -20,6 +20,7 @@ mod raw;
 pub mod reference;
 mod resolve;
 mod route;
+mod secondary;
 pub mod store;
 mod suspicious;
 pub mod value;
@@ -28,8 +29,10 @@ pub use error::{ConfigError, InvalidConfigError, Origin, ValueError, Warning};
 pub use file::{ConfigFile, MAX_SIZE_BYTES};
 pub use network::{GossipKeys, KeyPair, Keys, MetricsTransport, Network, Security};
 pub use raw::RawConfig;
+pub(crate) use resolve::replica;
 pub use resolve::{DraftConfig, client_access, parse, site};
 pub use route::{RouteError, default_route_address};
+pub(crate) use secondary::{Replica, RestoreFrom, RestorePoint, StoreAccess};
 
 use address::Seed;
 use camino::Utf8PathBuf;
@@ -96,6 +99,11 @@ pub struct Site {
 }
 
 impl Site {
+    pub(crate) fn store_access(&self) -> StoreAccess {
+        let Self { store: url, archive_keys: keys, aws, sse, .. } = self.clone();
+        StoreAccess { url, keys, aws, profile: None, sse }
+    }
+
     /// Returns the path of the daemon's admin socket.
     #[must_use]
     pub fn socket(&self) -> Utf8PathBuf {
@@ -182,19 +190,28 @@ pub struct ClientAccess {
     pub server: Option<KeyPair>,
 }
 
-/// The number of voters, and how to find the other nodes. A size above one requires a seed or EC2 discovery.
+/// The number of voters, how to find the other nodes, and the stores that the cluster is restored from and replicated
+/// to. A size above one requires a seed or EC2 discovery.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Cluster {
     size: Size,
     seeds: Vec<Seed>,
     discovery: Option<Discovery>,
+    pub(crate) replica: Option<Replica>,
+    pub(crate) restore_from: Option<RestoreFrom>,
 }
 
 impl Cluster {
     /// Returns `None` if the size is above one and there are no seeds.
     #[must_use]
     pub fn new(size: Size, seeds: Vec<Seed>) -> Option<Self> {
-        (size == Size::One || !seeds.is_empty()).then_some(Self { size, seeds, discovery: None })
+        (size == Size::One || !seeds.is_empty()).then_some(Self {
+            size,
+            seeds,
+            discovery: None,
+            replica: None,
+            restore_from: None,
+        })
     }
 
     /// Returns how peers are discovered in EC2, in addition to the seeds.

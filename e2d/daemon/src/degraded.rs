@@ -8,7 +8,7 @@ use std::fmt::Display;
 use std::sync::{Mutex, PoisonError};
 
 /// Returns the reason codes of all conditions, which are the labels of `e2d_degraded`.
-pub(crate) fn reasons() -> [String; 8] {
+pub(crate) fn reasons() -> [String; 11] {
     [
         Code::EtcdCrashLoop.to_string(),
         Code::PeerCertificateRejected.to_string(),
@@ -18,6 +18,9 @@ pub(crate) fn reasons() -> [String; 8] {
         Code::DiscoveryFailed.to_string(),
         Code::LifecycleHookFailed.to_string(),
         CoreCode::EtcdAuthEnabled.to_string(),
+        Code::ReplicaRefused.to_string(),
+        Code::ReplicaFailed.to_string(),
+        Code::ReplicaLagging.to_string(),
     ]
 }
 

@@ -4,6 +4,7 @@ mod cluster;
 #[cfg(feature = "ec2")]
 mod ec2;
 mod host;
+mod secondary;
 mod store;
 
 use crate::admin::AdminCallError;
@@ -78,6 +79,7 @@ pub(crate) async fn run(config: &Config, status: &Result<StatusReply, AdminCallE
     let certificates = host::keys(&mut checks, config);
     host::fsync(&mut checks, &config.site.data_dir);
     Box::pin(store::run(&mut checks, config)).await;
+    Box::pin(secondary::run(&mut checks, config)).await;
     #[cfg(feature = "ec2")]
     let discovered = Box::pin(ec2::run(&mut checks, config)).await;
     #[cfg(not(feature = "ec2"))]

@@ -5,7 +5,7 @@ use e2d_backup::bolt::BoltError;
 use e2d_backup::database::{Database, DatabaseError};
 use e2d_backup::delta::{self, Packs, ReplayError, Stream};
 use e2d_backup::keys::Keys;
-use e2d_backup::snapshot::{DrillTimings, FetchError, StoredSnapshot, fetch_for_restore};
+use e2d_backup::snapshot::{DrillTimings, FetchError, Prefetched, StoredSnapshot, fetch_for_restore};
 use e2d_backup::store::Store;
 use e2d_core::base::id::{Nonce, Revision};
 use e2d_etcd::durable;
@@ -63,11 +63,27 @@ impl Backup<'_> {
         bump: u64,
         read_bytes: &AtomicU64,
     ) -> Result<DrillTimings, RestoreBackupError> {
+        self.restore_with(None, binaries, launch, database, bump, read_bytes).await
+    }
+
+    /// Like [`Self::restore`], if the snapshot may have been downloaded already.
+    pub(crate) async fn restore_with(
+        &self,
+        prefetched: Option<Prefetched>,
+        binaries: &RestorePrograms,
+        launch: &Launch,
+        database: &Utf8Path,
+        bump: u64,
+        read_bytes: &AtomicU64,
+    ) -> Result<DrillTimings, RestoreBackupError> {
         let Self { store, keys, snapshot, revision, is_verified, packs } = *self;
         let stream = Stream { epoch: snapshot.manifest.epoch, cluster: snapshot.manifest.cluster_id };
         let began = Instant::now();
         remove(database).await?;
-        fetch_for_restore(&**store, keys, snapshot, database, read_bytes).await?;
+        match prefetched {
+            Some(file) => file.publish(database)?,
+            None => fetch_for_restore(&**store, keys, snapshot, database, read_bytes).await?,
+        }
         let restored = async {
             let file = File::options()
                 .read(true)

@@ -18,6 +18,7 @@ mod name;
 mod observe;
 mod reconcile;
 mod renewal;
+mod replica;
 mod signals;
 
 use crate::admin;
@@ -121,6 +122,9 @@ async fn serve(config: Config, signals: signals::Signals) -> Result<AfterLoop, F
     let (requests, incoming) = mpsc::channel(REQUEST_QUEUE);
     tasks.spawn(forward(context.clone(), incoming, events.clone()));
     tasks.spawn(bucket_rules::watch(context.clone()));
+    if let Some(replica) = &context.replica {
+        replica.start(context.config.snapshots.interval, &tasks);
+    }
     let service = admin::AdminService {
         picture: published,
         orders: requests,

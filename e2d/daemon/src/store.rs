@@ -1,10 +1,11 @@
 //! Opens the configured backup store and its encryption keys, and converts its results for the core.
 
 use crate::config::store::StoreUrl;
-use crate::config::{KeyKind, Site};
-use e2d_aws::{Bucket, KmsKey, S3Store};
+use crate::config::{KeyKind, Site, StoreAccess};
+use e2d_aws::{Bucket, KmsArn, KmsKey, S3Store};
 use e2d_backup::catalogue::{Contents, ListedSnapshot};
 use e2d_backup::keys::{FileKey, Keys, MasterKey, MasterKeyError, Passphrase};
+use e2d_backup::replica::KeyedStore;
 use e2d_backup::store::{DirectoryStore, RootPolicy, Store, StoreError};
 use e2d_core::observe::{SnapshotInfo, StorePollError};
 use e2d_pki::gossip::{SecretError, load_key_material, load_passphrase};
@@ -16,32 +17,53 @@ use std::sync::Arc;
 ///
 /// Fails if the path is relative and the working directory no longer exists.
 pub(crate) fn open(site: &Site) -> io::Result<Option<Arc<dyn Store>>> {
-    Ok(match &site.store {
+    connect(&site.store_access())
+}
+
+/// Opens a replica or the source of a restore, and loads its master keys.
+pub(crate) fn open_secondary(access: &StoreAccess) -> Result<KeyedStore, KeysError> {
+    let store =
+        connect(access).and_then(|store| store.ok_or(io::ErrorKind::NotFound.into())).map_err(KeysError::Path)?;
+    Ok(KeyedStore { store, keys: master_keys(access)? })
+}
+
+fn connect(access: &StoreAccess) -> io::Result<Option<Arc<dyn Store>>> {
+    Ok(match &access.url {
         StoreUrl::None => None,
         StoreUrl::Folder(dir) => {
             Some(Arc::new(DirectoryStore::new(camino::absolute_utf8(dir)?, RootPolicy::MustExist)))
         }
-        StoreUrl::Bucket(name) => Some(Arc::new(bucket(site, name))),
+        StoreUrl::Bucket(name) => Some(Arc::new(bucket(access, name))),
     })
 }
 
-/// Opens a bucket with the site's credentials and server-side encryption.
-pub(crate) fn bucket(site: &Site, name: &Bucket) -> S3Store {
-    S3Store::new(name.clone(), site.aws.clone()).with_sse(site.sse.clone())
+/// Opens a bucket with its credentials and server-side encryption.
+pub(crate) fn bucket(access: &StoreAccess, name: &Bucket) -> S3Store {
+    S3Store::new(name.clone(), access.aws.clone()).with_sse(access.sse.clone()).with_profile(access.profile.clone())
 }
 
-/// Why a backup encryption key cannot be loaded.
+pub(crate) fn kms_key(access: &StoreAccess, arn: &KmsArn) -> KmsKey {
+    KmsKey::new(arn.clone(), access.aws.clone()).with_profile(access.profile.clone())
+}
+
+/// Why a store cannot be opened with its master keys.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum KeysError {
     #[error(transparent)]
     File(#[from] SecretError),
     #[error("invalid backup passphrase")]
     Passphrase(#[from] MasterKeyError),
+    #[error("cannot resolve the store's relative path")]
+    Path(#[source] io::Error),
 }
 
 /// Loads the master keys for backup encryption.
 pub(crate) fn keys(site: &Site) -> Result<Keys, KeysError> {
-    let config = &site.archive_keys;
+    master_keys(&site.store_access())
+}
+
+pub(crate) fn master_keys(access: &StoreAccess) -> Result<Keys, KeysError> {
+    let config = &access.keys;
     let mut masters: Vec<(KeyKind, Arc<dyn MasterKey>)> = Vec::new();
     for path in &config.files {
         masters.push((KeyKind::File, Arc::new(FileKey::new(&load_key_material(path)?))));
@@ -50,7 +72,7 @@ pub(crate) fn keys(site: &Site) -> Result<Keys, KeysError> {
         masters.push((KeyKind::Passphrase, Arc::new(Passphrase::new(load_passphrase(path)?)?)));
     }
     for arn in &config.kms {
-        masters.push((KeyKind::Kms, Arc::new(KmsKey::new(arn.clone(), site.aws.clone()))));
+        masters.push((KeyKind::Kms, Arc::new(kms_key(access, arn))));
     }
     // The first key encrypts. The sort is stable, so the other keys keep their order.
     masters.sort_by_key(|(kind, _)| config.by.is_some() && config.by != Some(*kind));

@@ -11,10 +11,12 @@
 mod exit;
 mod flags;
 mod log;
+mod port_gate;
 mod process;
 mod record;
 
 pub use exit::{Cause, Exit, MAX_LINE_CHARS, MAX_LINES};
+pub use port_gate::PortGate;
 pub use record::{ProcessRecord, RunId};
 
 use crate::datadir;
@@ -31,6 +33,7 @@ use std::io;
 use std::os::fd::OwnedFd;
 use std::os::unix::process::{CommandExt, ExitStatusExt};
 use std::process::{Command, ExitStatus, Stdio};
+use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 use tokio::io::Interest;
@@ -57,6 +60,9 @@ pub struct Child {
     home: Utf8PathBuf,
     exit: OnceCell<Exit>,
     signaled: AtomicBool,
+    /// Set only in the process that started etcd, until the gate is opened or etcd exits.
+    port_gate: Mutex<Option<PortGate>>,
+    was_opened: AtomicBool,
 }
 
 /// The state of the etcd process that was last started on a data directory.
@@ -152,7 +158,23 @@ fn process_of(record: &ProcessRecord) -> io::Result<Option<(Identity, OwnedFd)>>
 ///
 /// Creates `<data-dir>/e2d/` if necessary. Requires a tokio runtime.
 pub fn spawn(program: &Program, launch: &Launch) -> Result<Child, SpawnError> {
-    let args = launch.args(program.version)?;
+    spawn_with(program, launch, &launch.args(program.version)?, None)
+}
+
+/// Starts etcd 3.5 or later with the flags of an open member, behind a gate that [`Child::open_gate`] opens.
+pub fn spawn_behind(program: &Program, launch: &Launch, gate: PortGate) -> Result<Child, SpawnError> {
+    let mut args = Launch { gate: Gate::Open, ..launch.clone() }.args(program.version)?;
+    args.push(format!("--{}=true", port_gate::FLAG));
+    let child = spawn_with(program, &Launch { gate: Gate::Gated, ..launch.clone() }, &args, Some(&gate))?;
+    Ok(Child { port_gate: Mutex::new(Some(gate)), ..child })
+}
+
+fn spawn_with(
+    program: &Program,
+    launch: &Launch,
+    args: &[String],
+    gate: Option<&PortGate>,
+) -> Result<Child, SpawnError> {
     let data_dir = &launch.data_dir;
     let home = datadir::state_dir(data_dir);
     let prepare = |source| SpawnError::Prepare { home: home.clone(), source };
@@ -169,7 +191,7 @@ pub fn spawn(program: &Program, launch: &Launch) -> Result<Child, SpawnError> {
     let record = ProcessRecord {
         run: RunId::random().map_err(prepare)?,
         identity: None,
-        args: process::digest(&args),
+        args: process::digest(args),
         program: program.path.clone(),
         version: program.version,
         gate: launch.gate,
@@ -178,9 +200,12 @@ pub fn spawn(program: &Program, launch: &Launch) -> Result<Child, SpawnError> {
     record.save(&home).map_err(prepare)?;
     let errors = log.try_clone().map_err(prepare)?;
     let mut command = Command::new(&program.path);
-    command.args(&args).current_dir(&home).process_group(0).stdin(Stdio::null()).stdout(log).stderr(errors);
+    command.args(args).current_dir(&home).process_group(0).stdin(Stdio::null()).stdout(log).stderr(errors);
     command.env_clear().env(RUN_VARIABLE, record.run.to_string());
     command.envs(INHERITED_VARIABLES.iter().filter_map(|name| std::env::var_os(name).map(|value| (*name, value))));
+    if let Some(gate) = gate {
+        gate.pass_to(&mut command);
+    }
     // If the start fails, remove the state file so that it does not describe a nonexistent process.
     let remove_record = || ProcessRecord::remove(&home);
     let mut started = command.spawn().map_err(|source| {
@@ -261,7 +286,8 @@ impl Child {
             reason = "the replacement is unsafe, to allow for types whose descriptor can change; an OwnedFd's cannot"
         )]
         let pidfd = AsyncFd::with_interest(pidfd, Interest::READABLE)?;
-        Ok(Self { pidfd, identity, record, home, exit: OnceCell::new(), signaled: AtomicBool::new(false) })
+        let (exit, signaled, port_gate, was_opened) = Default::default();
+        Ok(Self { pidfd, identity, record, home, exit, signaled, port_gate, was_opened })
     }
 
     #[must_use]
@@ -278,7 +304,7 @@ impl Child {
     /// Returns whether etcd's client port is open.
     #[must_use]
     pub fn gate(&self) -> Gate {
-        self.record.gate
+        if self.was_opened.load(Ordering::Relaxed) { Gate::Open } else { self.record.gate }
     }
 
     /// Returns whether etcd was started with the initial corruption check, which compares its data with its peers'.
@@ -331,6 +357,8 @@ impl Child {
                         Err(_) => std::future::pending().await,
                     }
                 }
+                // Free the ports for the next etcd.
+                let _ = self.take_port_gate().map(PortGate::open);
                 let status = process::reap(self.pidfd.get_ref());
                 let exit =
                     explain_exit(&self.home, self.record.run, status).unwrap_or_else(|_| exit::classify(status, ""));

@@ -16,7 +16,7 @@ use data::Effect;
 use e2d_core::base::id::{BootId, MemberId, Revision, SnapshotId};
 use e2d_core::base::time::Moment;
 use e2d_core::decision::action::{Action, Kind};
-use e2d_core::observe::{ExitCause, Process, Seen};
+use e2d_core::observe::{ExitCause, Gate, PortGate, Process, Seen};
 use e2d_core::plan::Track;
 use e2d_core::state::lineage::{Lineage, LineageState};
 use members::Proposal;
@@ -223,6 +223,7 @@ fn apply_effect(sim: &mut Sim, running: &RunningAction) -> Outcome {
             crate::upgrade::started(sim, h);
         }
         Action::Upgrade(step) => crate::upgrade::apply(sim, h, *step),
+        Action::OpenGate => sim.hosts[h].etcd.iter_mut().for_each(|etcd| etcd.gate = Gate::Open),
         Action::Stop { why } => {
             invariants::quorum_preserved::on_etcd_stop(sim, h, why);
             sim.terminate_etcd(h, ExitCause::Stopped);
@@ -315,7 +316,12 @@ fn finish(sim: &mut Sim, running: RunningAction, outcome: Outcome) {
         (Action::Interview { start }, _) => world.on_startup_check_sent(start),
         (Action::Start(launch), _) => {
             world.on_etcd_started(Process::Running { gate: gate.unwrap_or(launch.gate), since: now });
+            // One start in four has no port gate, and restarts to open.
+            if gate == Some(Gate::Gated) && !fresh.0.is_multiple_of(4) {
+                world.port_gate = PortGate::Shut;
+            }
         }
+        (Action::OpenGate, _) => world.on_gate_opened(gate == Some(Gate::Open)),
         (Action::Stop { .. }, _) => world.on_etcd_exited(Process::Exited { cause: ExitCause::Stopped, at: now }),
         (Action::AddLearner { node, .. }, Outcome::Added(member)) => {
             world.on_learner_added(*member, node);

@@ -62,6 +62,18 @@ impl S3Server {
         Ok(server)
     }
 
+    /// Creates a bucket with Object Lock, which keeps every version for a day. Works only on a moto server.
+    pub fn create_locked_bucket(&self, name: &str) -> Result<()> {
+        let rule = "<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled><Rule><DefaultRetention>\
+            <Mode>COMPLIANCE</Mode><Days>1</Days></DefaultRetention></Rule></ObjectLockConfiguration>";
+        for (query, body) in [("", ""), ("?object-lock", rule)] {
+            let head = format!("PUT /{name}{query} HTTP/1.1\r\nx-amz-bucket-object-lock-enabled: true");
+            let response = send_raw(self.address, &head, body)?;
+            ensure!(response.starts_with("HTTP/1.1 200"), "moto failed to create the bucket: {response}");
+        }
+        Ok(())
+    }
+
     /// Creates a key in moto's KMS and returns its ARN. Works only on a moto server.
     pub fn kms_key(&self) -> Result<String> {
         let response = self.kms("CreateKey", "{}")?;

@@ -4,8 +4,9 @@
 //! that `etcdutl snapshot restore` uses (etcd `etcdutl/snapshot/v3_snapshot.go`). Merging the restored skeleton back
 //! gives the same records as restoring the whole file.
 
-use super::{Database, DatabaseError};
+use super::{Database, DatabaseError, Position, Record};
 use crate::bolt::{Cursor, Extension};
+use e2d_core::base::id::Revision;
 use std::io::{Read, Seek, Write};
 
 const KEYSPACE: &[u8] = b"key";
@@ -21,6 +22,17 @@ impl<R: Read + Seek> Database<R> {
 }
 
 impl<F: Read + Write + Seek> Database<F> {
+    /// Raises the revision by appending the marker that `etcdutl --bump-revision` writes. No key changes.
+    pub fn bump_revision(mut self, by: u64) -> Result<F, DatabaseError> {
+        let (_, last) = self.revisions()?;
+        let position = Position { revision: Revision(last.0.saturating_add_unsigned(by.max(1))), change: 0 };
+        let mut file = Extension::new(self.bolt)?;
+        let mut keyspace = file.begin_append(KEYSPACE)?;
+        file.push(&mut keyspace, &Record { position, deletion: false, value: Vec::new() }.key(), &[])?;
+        file.attach(KEYSPACE, keyspace)?;
+        Ok(file.finish()?)
+    }
+
     /// Applies the changes made to this database's skeleton. The returned file is not fsynced.
     pub fn merge_skeleton<R: Read + Seek>(self, skeleton: &mut Database<R>) -> Result<F, DatabaseError> {
         let mut merged = Extension::new(self.bolt)?;

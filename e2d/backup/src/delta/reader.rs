@@ -2,7 +2,7 @@
 
 use super::content::{decode, download};
 use super::pack::{MAX_PACK_BYTES, PackName, Packs, Part, Summary, list_packs};
-use super::{Delta, DeltaError, DeltaName};
+use super::{Delta, DeltaError, DeltaName, RecentDeltas};
 use crate::keys::{DataKey, KeyError, Keys};
 use crate::store::{Disposition, Store, StoreError, with_retries};
 use bytes::Bytes;
@@ -30,6 +30,18 @@ impl DeltaReader {
     /// `deltas` belong to one stream, and come with their stored sizes.
     pub async fn new(store: &Arc<dyn Store>, keys: &Keys, deltas: &[Listed], packs: Packs) -> Self {
         Self(Downloads::plan(store, keys, deltas, (packs == Packs::Use).then_some(Part::Copies)).await)
+    }
+
+    /// Takes deltas from `recent` instead of downloading them. Call it before the first read.
+    pub(crate) fn use_cache(&mut self, recent: &RecentDeltas) {
+        let Downloads { requests, deltas, entries, data_keys, .. } = &mut self.0;
+        requests.retain(|request| {
+            let (name, _) = deltas[request.first];
+            let Some((stored, key)) = recent.take(&name).filter(|_| request.pack.is_none()) else { return true };
+            entries.insert(request.first, stored);
+            data_keys.extend(key.map(|key| (name.writer, key)));
+            false
+        });
     }
 
     pub async fn next(&mut self) -> Result<Option<(DeltaName, Delta)>, DeltaError> {

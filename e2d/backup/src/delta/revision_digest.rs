@@ -2,11 +2,11 @@
 
 use super::{Chain, DeltaError, DeltaName, Stream, list_usable, read};
 use crate::database::Record;
-use crate::hashed::Hashed;
+use crate::hashed;
 use crate::keys::Keys;
 use crate::store::Store;
+use aws_lc_rs::digest::{Context, SHA256};
 use e2d_core::base::id::{Digest, Revision};
-use std::io::{self, Write as _};
 
 /// A digest of the puts of the latest revision added to it.
 ///
@@ -15,14 +15,14 @@ use std::io::{self, Write as _};
 /// and keeps the puts (etcd `mvcc/key_index.go`, `compact`).
 pub struct RevisionDigest {
     revision: Revision,
-    sum: Hashed<io::Sink>,
+    sum: Context,
 }
 
 impl RevisionDigest {
     /// Starts the digest of a revision, with no puts yet.
     #[must_use]
     pub fn at(revision: Revision) -> Self {
-        Self { revision, sum: Hashed::new(io::sink()) }
+        Self { revision, sum: Context::new(&SHA256) }
     }
 
     #[must_use]
@@ -37,15 +37,14 @@ impl RevisionDigest {
         }
         // Skip a revision bump marker, which changes no key and never appears in a watch.
         if !record.deletion && !record.value.is_empty() {
-            // Writing to a sink cannot fail.
-            let _ = self.sum.write_all(&(record.value.len() as u64).to_be_bytes());
-            let _ = self.sum.write_all(&record.value);
+            self.sum.update(&(record.value.len() as u64).to_be_bytes());
+            self.sum.update(&record.value);
         }
     }
 
     #[must_use]
     pub fn digest(&self) -> Digest {
-        self.sum.extent().sha256
+        hashed::digest(self.sum.clone())
     }
 }
 

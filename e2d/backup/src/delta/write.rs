@@ -1,7 +1,7 @@
 //! Uploads deltas.
 
-use super::content::encode;
-use super::{Delta, DeltaName, Pack, Stream, Summary};
+use super::content::{download, encode};
+use super::{Delta, DeltaError, DeltaName, Pack, RecentDeltas, Stream, Summary};
 use crate::keys::{DataKey, KeyError, Keys};
 use crate::store::{Disposition, Store, StoreError, put_once};
 use e2d_core::base::id::Nonce;
@@ -83,6 +83,27 @@ impl Writer {
     pub async fn put(&self, EncodedDelta { name, bytes, .. }: &EncodedDelta) -> Result<DeltaName, WriteError> {
         let put = put_once(&*self.store, &name.key(), bytes).await;
         put.map_err(|source| WriteError::Store { segment: *name, source }).map(|()| *name)
+    }
+
+    /// Checks that the store returns an uploaded delta unchanged.
+    pub(crate) async fn read_back(&self, EncodedDelta { name, bytes, .. }: &EncodedDelta) -> Result<(), DeltaError> {
+        if download(&*self.store, *name).await? == *bytes {
+            return Ok(());
+        }
+        Err(DeltaError::Damaged { segment: *name, what: "the store returned other bytes than were uploaded".into() })
+    }
+
+    /// Checks that the store has this writer's data key, and that `keys` can decrypt it.
+    pub(crate) async fn check_key(&self, keys: &Keys) -> Result<(), KeyError> {
+        match self.key {
+            Some(_) => keys.load_data_key(&*self.store, &self.stream.key_location(self.nonce)).await.map(drop),
+            None => Ok(()),
+        }
+    }
+
+    /// Adds an uploaded delta to a cache.
+    pub fn cache(&self, uploaded: &EncodedDelta, recent: &RecentDeltas) {
+        recent.insert(uploaded.name, &uploaded.bytes, self.key.clone());
     }
 
     /// Adds an uploaded delta to the current pack, and returns the pack once it is complete.

@@ -65,7 +65,7 @@ fn strip_trailer(file: &mut File) -> io::Result<bool> {
     let mut digest = [0; DIGEST_BYTES as usize];
     file.read_exact(&mut digest)?;
     file.set_len(database_bytes)?;
-    Ok(hashed.extent().sha256.0 == digest)
+    Ok(hashed.finish().0.sha256.0 == digest)
 }
 
 /// A search through the layers of a backup for its one database.

@@ -1,10 +1,11 @@
 //! Verifies a snapshot by downloading it and opening it as a database.
 //!
-//! The result is stored next to the manifest and replaced by each later check. `sound` means that both checksums
+//! The result is stored next to the manifest and replaced by each later check. `sound` means that the checksums
 //! matched the stored bytes and every page and record was read (S15). An unreachable store or a full disk says
 //! nothing about the snapshot, so it returns an error and stores no result.
 
-use super::read::{FetchError, fetch_to_temp};
+use super::decode::Checksums;
+use super::read::{FetchError, fetch_to_temp_with};
 use super::temp_file::TempFile;
 use super::{Part, SnapshotName, StoredSnapshot};
 use crate::database::{Database, DatabaseError, Facts};
@@ -166,6 +167,23 @@ pub async fn check(
     record_check(store, snapshot, outcome, by, nonce, checked_at).await
 }
 
+/// Like [`check`], for a snapshot that the caller has just written, or copied from a verified one.
+///
+/// It skips the second SHA-256 of the database. The first was computed from the compressor's input, and the stored
+/// data's SHA-256 and zstd's checksum of that same input show that the input is what comes back.
+pub async fn check_written(
+    store: &dyn Store,
+    keys: &Keys,
+    snapshot: &StoredSnapshot,
+    scratch: &Utf8Path,
+    by: NodeId,
+    nonce: Nonce,
+    checked_at: Timestamp,
+) -> Result<Check, CheckError> {
+    let outcome = read_back_with(store, keys, snapshot, scratch, Checksums::StoredOnly).await?;
+    record_check(store, snapshot, outcome, by, nonce, checked_at).await
+}
+
 /// Verifies a snapshot without storing the result, for callers with read-only access.
 pub async fn read_back(
     store: &dyn Store,
@@ -173,12 +191,19 @@ pub async fn read_back(
     snapshot: &StoredSnapshot,
     scratch: &Utf8Path,
 ) -> Result<Outcome, CheckError> {
+    read_back_with(store, keys, snapshot, scratch, Checksums::Both).await
+}
+
+async fn read_back_with(
+    store: &dyn Store,
+    keys: &Keys,
+    snapshot: &StoredSnapshot,
+    scratch: &Utf8Path,
+    checksums: Checksums,
+) -> Result<Outcome, CheckError> {
     let claimed = snapshot.manifest.revision;
-    match fetch_to_temp(store, keys, snapshot, scratch, &AtomicU64::new(0), move |temp_file| {
-        verify_database(temp_file, claimed)
-    })
-    .await
-    {
+    let verify = move |temp_file| verify_database(temp_file, claimed);
+    match fetch_to_temp_with(store, keys, snapshot, scratch, (checksums, true), &AtomicU64::new(0), verify).await {
         Ok(examined) => examined.map_err(CheckError::Scratch),
         Err(error) if error.is_damage() => Ok(damaged(&error)),
         Err(error) => Err(CheckError::Fetch(error)),

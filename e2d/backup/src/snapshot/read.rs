@@ -116,6 +116,28 @@ pub async fn fetch_for_restore(
     fetch_to_file(store, keys, snapshot, (SnapshotForm::Bare, Durability::Unsynced), path, read_bytes).await
 }
 
+/// The result of [`fetch_for_restore`] in a temporary file, which is deleted on drop.
+#[derive(Debug)]
+pub struct Prefetched(TempFile);
+
+impl Prefetched {
+    pub async fn fetch(
+        store: &dyn Store,
+        keys: &Keys,
+        snapshot: &StoredSnapshot,
+        dir: &Utf8Path,
+        read_bytes: &AtomicU64,
+    ) -> Result<Self, FetchError> {
+        fetch_to_temp_with(store, keys, snapshot, dir, (Checksums::StoredOnly, false), read_bytes, Self).await
+    }
+
+    /// Gives the file a name. `path` must be in the directory of the download.
+    pub fn publish(self, path: &Utf8Path) -> Result<(), FetchError> {
+        let published = self.0.publish(path.file_name().unwrap_or_default(), Durability::Unsynced);
+        published.map_err(|source| FetchError::File { path: path.to_owned(), source })
+    }
+}
+
 /// Downloads a snapshot's bare database into a file in `dir` that has no name, so that it cannot outlive the process.
 /// Leaves the disk reserve free, because etcd may be running on the same disk.
 pub async fn fetch_unnamed(
@@ -167,7 +189,7 @@ pub(crate) async fn fetch_to_temp<T: Send + 'static>(
     fetch_to_temp_with(store, keys, snapshot, dir, (Checksums::Both, true), read_bytes, then).await
 }
 
-async fn fetch_to_temp_with<T: Send + 'static>(
+pub(super) async fn fetch_to_temp_with<T: Send + 'static>(
     store: &dyn Store,
     keys: &Keys,
     snapshot: &StoredSnapshot,

@@ -5,6 +5,7 @@
 
 use super::encode::{EncodeError, Encoded, encode};
 use super::{Compression, Encryption, FORMAT, Manifest, Part, SnapshotForm, StoredSnapshot};
+use crate::database::Facts;
 use crate::keys::{DataKey, KeyError, Keys};
 use crate::pipe::{self, PumpError};
 use crate::priority::at_low_priority;
@@ -104,6 +105,27 @@ pub async fn write(
 }
 
 impl SnapshotMetadata {
+    /// Describes an imported database as epoch 0 of a new lineage. `lineage` and `nonce` must be fresh.
+    #[must_use]
+    pub fn of_import(facts: &Facts, lineage: LineageId, nonce: Nonce, now: Timestamp) -> Self {
+        let Facts { revision, raft_index, raft_term, cluster_version, .. } = facts;
+        Self {
+            lineage,
+            epoch: Epoch(0),
+            nonce,
+            // The backup does not record where it was taken.
+            cluster_id: ClusterId(0),
+            member_id: MemberId(0),
+            node_id: NodeId(0),
+            etcd_version: cluster_version.clone().unwrap_or_else(|| "unknown".to_owned()),
+            revision: *revision,
+            raft_term: raft_term.unwrap_or_default(),
+            raft_index: *raft_index,
+            sealed: false,
+            created_at: now,
+        }
+    }
+
     fn manifest(&self, encoded: Encoded, compression: Compression) -> Manifest {
         Manifest {
             format: FORMAT,

@@ -31,6 +31,7 @@ pub enum Kind {
     Upgrade,
     TransferLeadership,
     CompareDeltas,
+    OpenGate,
 }
 
 impl Kind {
@@ -41,7 +42,7 @@ impl Kind {
             Self::Interview => Code::StartupCheckFailed,
             Self::WriteLineage => Code::LineageWriteFailed,
             Self::Restore | Self::MarkRestored => Code::RestoreFailed,
-            Self::Start => Code::EtcdStartFailed,
+            Self::Start | Self::OpenGate => Code::EtcdStartFailed,
             Self::Stop => Code::EtcdStopFailed,
             Self::Quarantine => Code::QuarantineFailed,
             Self::AddLearner => Code::MemberAddFailed,

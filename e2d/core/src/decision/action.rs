@@ -92,7 +92,7 @@ pub enum Action {
     Remove(Evidence<Removable>),
     /// Disarm the CORRUPT alarm.
     Disarm,
-    /// Import and verify the latest Go e2d backup in the store.
+    /// Import and verify the latest Go e2d backup in the store, or a backup from the store of `--restore-from`.
     Import,
     /// Compact history to free space.
     Compact {
@@ -142,6 +142,8 @@ pub enum Action {
         /// deleted since.
         listed: Revision,
     },
+    /// Open a gated etcd to clients without a restart.
+    OpenGate,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -224,6 +226,7 @@ impl Action {
             Self::WriteLineage { .. } => Kind::WriteLineage,
             Self::Restore { .. } => Kind::Restore,
             Self::Start(_) => Kind::Start,
+            Self::OpenGate => Kind::OpenGate,
             Self::Stop { .. } => Kind::Stop,
             Self::Quarantine(_) => Kind::Quarantine,
             Self::MarkRestored { .. } => Kind::MarkRestored,

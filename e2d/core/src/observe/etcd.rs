@@ -159,3 +159,15 @@ pub struct Etcd {
     /// The versions that etcd last reported.
     pub server: Option<Server>,
 }
+
+/// The state of the socket that holds the client port of a restored etcd shut.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum PortGate {
+    /// This process holds no such socket, so only a restart opens a gated etcd.
+    Absent,
+    Shut,
+    /// A majority has reported this member's keyspace hash, so the port may open once the epoch is live. The hash stays
+    /// published afterwards, for the members that have not compared theirs yet.
+    Confirmed(KvHash),
+}

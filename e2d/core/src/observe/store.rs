@@ -91,8 +91,8 @@ pub struct DamagedSnapshot {
 pub enum OtherBackups {
     #[default]
     Nothing,
-    /// Backups of Go e2d or another tool, or the remnants of an import. A cluster starts from them only at an
-    /// operator's request.
+    /// Backups of Go e2d or another tool, those in the store of `--restore-from`, or the remnants of an import. A
+    /// cluster starts from them only at an operator's request.
     Old,
     /// Possible remnants of an epoch written by this e2d.
     Ours,
@@ -105,7 +105,7 @@ pub enum StorePollError {
     Denied(String),
     /// The store's contents are invalid, such as a file in place of a directory, or an unreadable object.
     Malformed(String),
-    /// The store belongs to a cluster with a different gossip key.
+    /// The store belongs to a cluster with a different gossip key, or is a replica.
     ForeignOwner(String),
 }
 

@@ -2,10 +2,9 @@
 //!
 //! Bootstrap: all initial members commit durably, the epoch goes live, and only then does etcd start. Restore: each
 //! restores the same snapshot and starts gated, that is, closed to clients. The epoch goes live once a majority has
-//! matching keyspace hashes. Each member then restarts for clients, followers first.
-//!
-//! Limitation: those two starts and the hash between them are why goal T6 is missed. Hashing and writing the restore
-//! marker offline would save one start, but the epoch would go live before etcd is known to run on the data.
+//! matching keyspace hashes. Each member then opens its client port.
+
+mod open;
 
 use crate::base::id::{NodeId, Nonce};
 use crate::base::quorum;
@@ -19,14 +18,11 @@ use crate::protocol::step::{retire, stagger, startup};
 use crate::state::bootstrap_vote::BootstrapVote;
 use crate::state::lineage::{ClaimKind, InitialMember, Lineage, LineageState, StoredMember};
 use crate::state::local_state::{Membership, Phase, State};
-use crate::state::node_state::{EtcdState, NodeState};
+use crate::state::node_state::EtcdState;
 use std::time::Duration;
 
 /// How long to wait for slower initial members once a majority is ready.
 const STRAGGLER_TIMEOUT: Duration = Duration::from_secs(5);
-
-/// How long a newly started member takes to report that it serves, unless it is still loading its database.
-const REPORT_DELAY: Duration = Duration::from_secs(2);
 
 /// The maximum age of a backup store poll that may prove that an epoch is still forming.
 const MAX_READ_AGE: Duration = Duration::from_secs(2);
@@ -59,7 +55,7 @@ pub fn consider(world: &World) -> Verdict {
             commit_to_claim(world, lineage, initial_member)
         }
         (Phase::Founding, _) if committed => advance(world, lineage, initial_member),
-        (Phase::Member, LineageState::Live) if committed => reopen(world, lineage),
+        (Phase::Member, LineageState::Live) if committed => open::consider(world, lineage),
         _ => Verdict::Idle,
     }
 }
@@ -133,7 +129,7 @@ fn advance(world: &World, lineage: &Lineage, initial_member: &InitialMember) -> 
     }
     match world.runs() {
         Some(Gate::Open) => became_member(world),
-        Some(Gate::Gated) if live => reopen(world, lineage),
+        Some(Gate::Gated) if live => open::consider(world, lineage),
         Some(Gate::Gated) => go_live_if_hashes_match(world, lineage),
         None if is_bootstrap && !live => go_live_if_all_committed(world, lineage),
         None if !is_bootstrap && !has_data => Verdict::Act(Action::Restore {
@@ -366,58 +362,4 @@ fn initial_member_list(world: &World, lineage: &Lineage) -> Vec<StoredMember> {
         }
     };
     lineage.claim.founders.iter().map(of).collect()
-}
-
-/// Restarts a gated member to open its client port: at once if no member serves clients yet, otherwise as a rolling
-/// restart with the leader last (S4).
-fn reopen(world: &World, lineage: &Lineage) -> Verdict {
-    if world.runs() != Some(Gate::Gated) {
-        return Verdict::Idle;
-    }
-    if !world.state.opened || world.state.phase != Phase::Member {
-        let home = Some(world.me.peer_url.clone());
-        let state = State { opened: true, phase: Phase::Member, home, ..world.state.clone() };
-        return Verdict::Act(Action::Remember(Box::new(state)));
-    }
-    let leads = |peer_state: &NodeState| peer_state.progress.is_some_and(|progress| progress.leads);
-    let earlier =
-        |node: NodeId, peer_state: &NodeState| world.leads() || (Some(node) < world.node() && !leads(peer_state));
-    let reopens = |node: NodeId, peer_state: &NodeState| {
-        let is_initial_member =
-            lineage.initial_member(node).is_some() && peer_state.is_committed_to(lineage.claim.nonce);
-        is_initial_member
-            && (peer_state.etcd == EtcdState::Gated || peer_state.phase == Phase::Member)
-            && !peer_state.serves_clients()
-    };
-    let initial_members = u32::try_from(lineage.claim.founders.len()).unwrap_or(1);
-    // Loading time grows with the data, so it gets a long timeout. A member that responds without serving may be stuck,
-    // so it gets a short one.
-    let is_within_timeout = |node: NodeId, peer_state: &NodeState| {
-        let timeout =
-            if peer_state.progress.is_none() { health::SLOW_STEP_TIMEOUT } else { STRAGGLER_TIMEOUT * initial_members };
-        let since = world.peers.get(&node).map_or(world.lineage_since, |peer| peer.steady_since);
-        world.now.since(since.max(world.lineage_since)) < timeout
-    };
-    let is_waited_for = |node: NodeId, peer_state: &NodeState| {
-        reopens(node, peer_state) && earlier(node, peer_state) && is_within_timeout(node, peer_state)
-    };
-    let may_serve =
-        |initial_member: &InitialMember| match world.peer_states().find(|(node, _)| *node == initial_member.node) {
-            Some((node, reported)) => {
-                let since = world.peers.get(&node).map_or(world.now, |peer| peer.steady_since);
-                let may_yet_report = reported.progress.is_none() && world.now.since(since) < REPORT_DELAY;
-                reported.is_committed_to(lineage.claim.nonce)
-                    && reported.etcd == EtcdState::Open
-                    && (reported.serves() || may_yet_report)
-            }
-            None => {
-                Some(initial_member.node) != world.node()
-                    && lineage.stored_member(initial_member.node).is_none_or(|member| member.started)
-            }
-        };
-    let is_served = lineage.claim.founders.iter().any(may_serve);
-    if is_served && world.peer_states().any(|(node, peer_state)| is_waited_for(node, peer_state)) {
-        return Verdict::Wait(Reason::OthersReopen);
-    }
-    Verdict::Act(Action::Stop { why: StopReason::Reopen })
 }

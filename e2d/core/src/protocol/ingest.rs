@@ -304,6 +304,7 @@ impl World {
         let empty = self.data == Some(DataDir::Empty);
         self.launched = self.state.place.map(|membership| membership.claim).filter(|_| empty);
         self.promised = None;
+        self.port_gate = crate::observe::PortGate::Absent;
         self.etcd = crate::observe::Etcd { process, ..crate::observe::Etcd::default() };
         self.interview = None;
         self.raised = None;

@@ -33,6 +33,7 @@ mod operator_requests;
 mod pauses;
 mod planned;
 mod planner;
+mod port_gate;
 mod recoveries;
 mod resizes;
 mod resyncs;

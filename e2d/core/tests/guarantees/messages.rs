@@ -372,6 +372,7 @@ fn actions() -> Vec<(Action, Vec<String>)> {
         (stop(StopReason::Abandoned), vec![]),
         (stop(StopReason::Differs), vec![]),
         (Action::Disarm, vec![]),
+        (Action::OpenGate, vec![]),
         (stop(StopReason::Reopen), vec![]),
         (stop(StopReason::Shutdown), vec![]),
         (stop(StopReason::Cloned(addr(9))), text(&[&addr(9)])),

@@ -3,8 +3,9 @@
 //! The local daemon writes the request to the backup store, and every node executes it. The progress shown is the local
 //! node's view.
 
+use super::code::RunCode;
 use super::exit::Failure;
-use super::output::{Format, json, print};
+use super::output::{Format, json, note, print};
 use super::progress::Progress;
 use super::rpc;
 use super::site::SiteArgs;
@@ -16,7 +17,11 @@ use crate::status::code::Code;
 use crate::status::render;
 use camino::Utf8Path;
 use clap::Args;
-use std::time::Duration;
+use std::time::{Duration, Instant};
+
+/// How long a pause waits for the replica, and for one that this node cannot copy to.
+const REPLICA_TIMEOUT: Duration = Duration::from_mins(10);
+const FAILING_REPLICA_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Flags that control how a request is followed.
 #[derive(Debug, Clone, Args)]
@@ -93,6 +98,9 @@ pub(super) async fn follow(
         let is_open = status.serves && status.etcd == "open";
         let is_done = if pauses { state == "paused" } else { state == "live" && is_open };
         if lineage.seq >= seq && is_done {
+            if pauses {
+                wait_for_replica(socket, status.clone(), &mut progress, timeout).await;
+            }
             return print(&match output {
                 Format::Json => json(&lineage)?,
                 Format::Table => outcome(&status, &lineage, is_store_local(&status, socket)),
@@ -109,6 +117,25 @@ pub(super) async fn follow(
         let message = format!("epoch {epoch} is {state}{}", detail.unwrap_or_default());
         if !progress.wait_to_poll(&format!("{epoch} {state} {step:?}"), &message, timeout).await {
             return Err(rpc::timed_out(timeout, &message));
+        }
+    }
+}
+
+/// Waits until the replica has the paused cluster's snapshot. The pause has succeeded either way, so it only warns.
+async fn wait_for_replica(socket: &Utf8Path, mut status: StatusReply, progress: &mut Progress, timeout: Duration) {
+    let (seq, started_at) = (status.lineage.as_ref().map_or(0, |lineage| lineage.seq), Instant::now());
+    while let Some(replica) = status.store.as_ref().and_then(|store| store.replica.as_ref()) {
+        if replica.lineage_seq >= seq {
+            return;
+        }
+        let codes = [RunCode::ReplicaFailed, RunCode::ReplicaRefused].map(|code| code.to_string());
+        let is_failing = status.degraded.iter().any(|condition| codes.contains(&condition.reason));
+        let limit = if is_failing || replica.lag_seconds.is_none() { FAILING_REPLICA_TIMEOUT } else { REPLICA_TIMEOUT };
+        let step = "copying the final snapshot to the replica";
+        let keeps_waiting = started_at.elapsed() < limit && progress.wait_to_poll(step, step, timeout).await;
+        match rpc::status(socket).await {
+            Ok(next) if keeps_waiting => status = next,
+            _ => return note(&format!("warning: {} lacks the final snapshot; run `e2d snapshot copy`", replica.url)),
         }
     }
 }

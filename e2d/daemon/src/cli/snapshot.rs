@@ -1,6 +1,7 @@
 //! `e2d snapshot`: arguments and dispatch of the backup commands.
 
 mod catalog;
+mod copy;
 mod drill;
 mod export;
 mod import;
@@ -13,6 +14,7 @@ mod save_file;
 mod verify;
 
 pub(super) use catalog::{Catalog, exit_of, open, short_id, store_failure};
+pub use copy::CopyArgs;
 pub(super) use list::summary;
 pub use save_file::SaveFile;
 
@@ -251,6 +253,12 @@ pub enum SnapshotVerb {
     /// master keys are no longer needed.
     #[command(after_help = "Example:\n  e2d snapshot rewrap --snapshot-key-file new.key,old.key")]
     Rewrap,
+    /// Copy the backups to a replica once
+    ///
+    /// Copies and verifies the snapshots and deltas that the replica lacks, and deletes nothing. An interrupted copy
+    /// resumes when you repeat the command. `e2d run --snapshot-replica-url` does the same continuously.
+    #[command(after_help = "Example:\n  e2d snapshot copy --to s3://backups/replica/")]
+    Copy(Box<CopyArgs>),
 }
 
 impl SnapshotArgs {
@@ -265,6 +273,7 @@ impl SnapshotArgs {
                 return save_file::save(&site, file, self.output).await;
             }
             match &self.verb {
+                SnapshotVerb::Copy(args) => return Box::pin(args.copy(&self.store.site, &site, self.output)).await,
                 SnapshotVerb::Rewrap => return rewrap::rewrap_all(site, self.output).await,
                 SnapshotVerb::Prune { yes, dry_run } => return prune::prune(&site, *yes, *dry_run, self.output).await,
                 SnapshotVerb::Import { source, old_ca_key } => {
@@ -290,6 +299,7 @@ impl SnapshotArgs {
                 SnapshotVerb::List
                 | SnapshotVerb::Save
                 | SnapshotVerb::Rewrap
+                | SnapshotVerb::Copy(_)
                 | SnapshotVerb::Prune { .. }
                 | SnapshotVerb::Import { .. } => print(&list::list(&catalog, self.output)?),
             }

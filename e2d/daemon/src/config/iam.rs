@@ -1,8 +1,8 @@
 //! Generates the least-privilege IAM policy for a configuration.
 
-use super::DraftConfig;
 use super::discovery::{Discovery, Hooks};
 use super::store::StoreUrl;
+use super::{DraftConfig, StoreAccess};
 use e2d_backup::store::RuleMode;
 use serde_json::{Value, json};
 
@@ -16,26 +16,43 @@ pub fn policy(config: &DraftConfig, partition: &str, groups: &[String]) -> Optio
 }
 
 fn backups(config: &DraftConfig, partition: &str) -> Vec<Value> {
+    let mut statements = store("Backup", &config.site.store_access(), Some(config.snapshots.lifecycle), partition);
+    let replica = config.cluster.replica.as_ref().map(|replica| ("Replica", &replica.access, Some(RuleMode::Check)));
+    let source = config.cluster.restore_from.as_ref().map(|source| ("RestoreSource", &source.access, None));
+    // A store with its own profile is accessed by another identity.
+    for (name, access, mode) in replica.into_iter().chain(source).filter(|(_, access, _)| access.profile.is_none()) {
+        statements.extend(store(name, access, mode, partition));
+    }
+    statements
+}
+
+/// Returns the statements for one store. Without a `mode` for its lifecycle rules, the store is only read.
+fn store(name: &str, access: &StoreAccess, mode: Option<RuleMode>, partition: &str) -> Vec<Value> {
     let mut statements = Vec::new();
-    if let StoreUrl::Bucket(bucket) = &config.site.store {
+    if let StoreUrl::Bucket(bucket) = &access.url {
         let arn = format!("arn:{partition}:s3:::{}", bucket.name());
-        let actions = ["s3:GetObject", "s3:PutObject", "s3:DeleteObject", "s3:AbortMultipartUpload"];
-        statements.push(allow("BackupObjects", &actions, &[format!("{arn}/{}*", literal(bucket.prefix()))]));
         // No s3:prefix condition: S3 reports a missing object as 403 unless the caller may list the bucket.
-        let mut actions = vec!["s3:ListBucket", "s3:GetLifecycleConfiguration"];
-        if config.snapshots.lifecycle == RuleMode::Manage {
-            actions.push("s3:PutLifecycleConfiguration");
+        let (mut on_objects, mut on_bucket) = (vec!["s3:GetObject"], vec!["s3:ListBucket"]);
+        if mode.is_some() {
+            on_objects.extend(["s3:PutObject", "s3:DeleteObject", "s3:AbortMultipartUpload"]);
+            on_bucket.push("s3:GetLifecycleConfiguration");
         }
-        statements.push(allow("BackupBucket", &actions, &[arn]));
-        if let Some(key) = config.site.sse.as_ref().and_then(e2d_aws::Sse::kms_key) {
-            statements.push(kms("ServerSideEncryption", &["kms:GenerateDataKey", "kms:Decrypt"], key));
+        on_bucket.extend((mode == Some(RuleMode::Manage)).then_some("s3:PutLifecycleConfiguration"));
+        statements.push(allow(
+            &format!("{name}Objects"),
+            &on_objects,
+            &[format!("{arn}/{}*", literal(bucket.prefix()))],
+        ));
+        statements.push(allow(&format!("{name}Bucket"), &on_bucket, &[arn]));
+        if let Some(key) = access.sse.as_ref().and_then(e2d_aws::Sse::kms_key) {
+            let sid = format!("{}ServerSideEncryption", name.trim_start_matches("Backup"));
+            statements.push(kms(&sid, &["kms:GenerateDataKey", "kms:Decrypt"], key));
         }
     }
-    let keys = &config.site.archive_keys;
-    for (index, key) in keys.kms.iter().enumerate() {
-        let encrypts = index == 0 && keys.encrypts_with_kms();
+    for (index, key) in access.keys.kms.iter().enumerate() {
+        let encrypts = index == 0 && mode.is_some() && access.keys.encrypts_with_kms();
         let actions: &[&str] = if encrypts { &["kms:Encrypt", "kms:Decrypt"] } else { &["kms:Decrypt"] };
-        statements.push(kms(&format!("BackupKey{}", index + 1), actions, &key.to_string()));
+        statements.push(kms(&format!("{name}Key{}", index + 1), actions, &key.to_string()));
     }
     statements
 }

@@ -9,6 +9,7 @@ mod log;
 mod network;
 mod node;
 mod removed;
+mod secondary;
 mod security;
 mod snapshots;
 
@@ -18,6 +19,7 @@ pub use log::*;
 pub use network::*;
 pub use node::*;
 pub use removed::*;
+pub use secondary::*;
 pub use security::*;
 pub use snapshots::*;
 
@@ -43,6 +45,7 @@ pub fn all() -> impl Iterator<Item = &'static Decl> {
         security::TABLE,
         etcd::TABLE,
         snapshots::TABLE,
+        secondary::TABLE,
         log::TABLE,
         removed::TABLE,
     ]

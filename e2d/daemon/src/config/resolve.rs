@@ -3,6 +3,7 @@
 //! [`parse`] is pure. [`DraftConfig::resolve_host`] adds the host's own address. Each reports all errors that it finds together.
 
 mod reader;
+mod secondary;
 mod sections;
 
 use super::address::Listen;
@@ -13,7 +14,7 @@ use super::raw::RawConfig;
 use super::route::RouteError;
 use super::store::StoreUrl;
 use super::value::{Label, Size};
-use super::{ClientAccess, Cluster, Config, Etcd, Health, Log, Site, Snapshots};
+use super::{ClientAccess, Cluster, Config, Etcd, Health, Log, Replica, Site, Snapshots};
 use reader::{Read, Reader, Reported};
 use std::net::{IpAddr, Ipv4Addr};
 
@@ -53,6 +54,13 @@ pub fn site(raw: &RawConfig) -> Result<Site, InvalidConfigError> {
     reader.finish(site)
 }
 
+/// Parses only the keys of the replica of `site`'s backup store.
+pub(crate) fn replica(raw: &RawConfig, site: &Site) -> Result<Option<Replica>, InvalidConfigError> {
+    let mut reader = Reader::new(raw)?;
+    let replica = reader.replica(site);
+    reader.finish(replica)
+}
+
 /// Parses only the keys that a client needs to connect to this node's etcd, and those of `Site`. The other keys' values
 /// are not validated.
 pub fn client_access(raw: &RawConfig) -> Result<ClientAccess, InvalidConfigError> {
@@ -76,6 +84,9 @@ fn draft(reader: &mut Reader<'_>) -> Read<DraftConfig> {
     let etcd = reader.etcd();
     let snapshots = reader.snapshots();
     let log = reader.log();
+    let site = site?;
+    let replica = reader.replica(&site);
+    let restore_from = reader.restore_from(&site, replica.as_ref().ok().and_then(Option::as_ref));
     let [Ok(client), Ok(peer), Ok(gossip), Ok(admin), Ok(metrics)] = listen else {
         return Err(Reported);
     };
@@ -84,9 +95,9 @@ fn draft(reader: &mut Reader<'_>) -> Read<DraftConfig> {
         listen: [client, peer, gossip, admin, metrics],
         keys: keys?,
         insecure: insecure?.0,
-        site: site?,
+        site,
         label: label?.map(|(label, _)| label),
-        cluster: cluster?,
+        cluster: Cluster { replica: replica?, restore_from: restore_from?, ..cluster? },
         health: health?,
         etcd: etcd?,
         snapshots: snapshots?,

@@ -368,6 +368,12 @@ fn defaults_and_examples_are_valid() {
             let companions: &[(&str, &str)] = match key.section {
                 Section::Security if key.name != "insecure" => &KEYS,
                 _ if key.name == "snapshot-encryption" => &[("snapshot-key-file", "k")],
+                _ if key.name.starts_with("restore-") => &[("restore-from", "s3://source/")],
+                _ if key.name.starts_with("snapshot-replica-") => &[
+                    ("snapshot-replica-url", "s3://replica/"),
+                    ("snapshot-key-file", "k"),
+                    ("snapshot-replica-key-file", "r"),
+                ],
                 _ if key.name.starts_with("aws-") => &[("aws-access-key", "A"), ("aws-secret-key", "S")],
                 _ => &[("insecure", "true"), ("bootstrap-addrs", "b")],
             };

@@ -2,13 +2,13 @@
 
 use super::{Checks, grant};
 use crate::config::store::StoreUrl;
-use crate::config::{Config, Site};
+use crate::config::{Config, Site, StoreAccess};
 use crate::store;
 use camino::Utf8Path;
-use e2d_aws::{KmsKey, S3Store};
-use e2d_backup::catalogue;
+use e2d_aws::S3Store;
 use e2d_backup::keys::{Keys, MasterKey as _, Secret};
 use e2d_backup::store::{RuleMode, Store as _, StoreError};
+use e2d_backup::{catalogue, lineage};
 use e2d_support::error::chain;
 
 const NAME: &str = "backup store";
@@ -17,15 +17,21 @@ const KEY_FIX: &str = "check --snapshot-key-file, --snapshot-passphrase-file and
 
 pub(super) async fn run(checks: &mut Checks, config: &Config) {
     let site = &config.site;
-    let keys = backup_keys(checks, site).await;
+    let keys = backup_keys(checks, &site.store_access(), KEY_FIX).await;
     let is_readable = match &site.store {
         StoreUrl::None => {
             return checks.warn(NAME, "not configured, so backups are disabled", "set --snapshot-url");
         }
         StoreUrl::Folder(path) => directory(checks, site, path),
-        StoreUrl::Bucket(name) => bucket(checks, &store::bucket(site, name), config.snapshots.lifecycle).await,
+        StoreUrl::Bucket(name) => {
+            bucket(checks, &store::bucket(&site.store_access(), name), config.snapshots.lifecycle).await
+        }
     };
     let (true, Some(keys), Ok(Some(store))) = (is_readable, keys, store::open(site)) else { return };
+    if lineage::read_copy(&*store).await.is_ok_and(|copy| copy.is_some()) {
+        let fix = "pass it as --restore-from, and set --snapshot-url to an empty store";
+        return checks.fail(NAME, format!("{} is a backup replica", store.describe()), fix);
+    }
     let contents = match catalogue::read(&store, &keys).await {
         Ok(contents) => contents,
         Err(error) => return checks.fail("snapshots", chain(&error), CONNECTIVITY_FIX),
@@ -39,12 +45,12 @@ pub(super) async fn run(checks: &mut Checks, config: &Config) {
     }
 }
 
-async fn backup_keys(checks: &mut Checks, site: &Site) -> Option<Keys> {
-    let keys = store::keys(site);
+pub(super) async fn backup_keys(checks: &mut Checks, access: &StoreAccess, fix: &str) -> Option<Keys> {
+    let keys = store::master_keys(access);
     let detail = keys.as_ref().map(|keys| if keys.encrypts() { "loaded" } else { "client-side encryption is off" });
-    checks.result("backup keys", detail, KEY_FIX);
-    if let Some(arn) = site.archive_keys.kms.first().filter(|_| site.archive_keys.encrypts_with_kms()) {
-        let key = KmsKey::new(arn.clone(), site.aws.clone());
+    checks.result("backup keys", detail, fix);
+    if let Some(arn) = access.keys.kms.first().filter(|_| access.keys.encrypts_with_kms()) {
+        let key = store::kms_key(access, arn);
         let fix = |action| format!("check that the key is enabled, and {}", grant(action));
         let wrapped = key.wrap(&Secret::new(rand::random())).await;
         checks.result("kms:Encrypt", wrapped.as_ref().map(|_| "allowed"), &fix("kms:Encrypt"));
@@ -56,7 +62,7 @@ async fn backup_keys(checks: &mut Checks, site: &Site) -> Option<Keys> {
     keys.ok()
 }
 
-fn directory(checks: &mut Checks, site: &Site, path: &Utf8Path) -> bool {
+pub(super) fn directory(checks: &mut Checks, site: &Site, path: &Utf8Path) -> bool {
     if path.starts_with(&site.data_dir) {
         checks.warn(
             NAME,
@@ -76,7 +82,7 @@ fn directory(checks: &mut Checks, site: &Site, path: &Utf8Path) -> bool {
 }
 
 /// Returns whether all object permissions are granted.
-async fn bucket(checks: &mut Checks, store: &S3Store, mode: RuleMode) -> bool {
+pub(super) async fn bucket(checks: &mut Checks, store: &S3Store, mode: RuleMode) -> bool {
     let permissions = store.check_permissions().await;
     let is_allowed = permissions.iter().all(|(_, result)| result.is_ok());
     for (action, result) in permissions {

@@ -175,6 +175,10 @@ fn plan(samples: &mut Samples, published: &PublishedState) {
 fn backups(samples: &mut Samples, published: &PublishedState, now: Timestamp) {
     samples.put("e2d_store_errors_total", published.numbers.store_errors);
     let Some(store) = &published.status.store else { return };
+    if let Some(replica) = &store.replica {
+        samples.put_optional("e2d_replica_lag_seconds", replica.lag_seconds);
+        samples.put_optional("e2d_replica_revision", Some(replica.revision).filter(|revision| *revision > 0));
+    }
     samples.put("e2d_store_usable", u64::from(store.trouble.is_empty()));
     for (verified, count) in [("yes", store.verified), ("no", store.archives.saturating_sub(store.verified))] {
         samples.labelled("e2d_backup_archives", vec![("verified", verified.to_owned())], u64::from(count));

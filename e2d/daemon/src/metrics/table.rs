@@ -139,6 +139,12 @@ pub const ALL: &[Metric] = &[
         &[],
         "Number of revisions not yet backed up; reported by the same nodes as `e2d_backup_lag_seconds`",
     ),
+    gauge(
+        "e2d_replica_lag_seconds",
+        &[],
+        "Time since the replica last had everything in the primary store, or since this node began to copy; reported by the node that copies",
+    ),
+    gauge("e2d_replica_revision", &[], "Latest revision restorable from the replica; reported by the node that copies"),
     gauge("e2d_drill_age_seconds", &[], "Time since the last restore drill on any node; absent before the first"),
     gauge(
         "e2d_drill_passed",

@@ -20,6 +20,7 @@ fn full_state() -> PublishedState {
         database: Some(Database { bytes: 900, full_in_seconds: Some(86_400), ..Database::default() }),
         hold: Some(Hold { reason: "maintenance".into(), seconds: 60 }),
         store: Some(Store {
+            replica: Some(crate::proto::Replica { lag_seconds: Some(12.0), revision: 90, ..Default::default() }),
             verified: 2,
             archives: 3,
             newest_epoch: 2,

@@ -14,6 +14,7 @@ mod final_snapshot;
 mod import;
 mod lineage;
 mod maintenance;
+mod prefetch;
 mod prune;
 mod restore;
 mod snapshot;
@@ -60,6 +61,7 @@ pub(super) struct Executor {
     snapshot_lock: tokio::sync::Mutex<()>,
     /// Bytes downloaded by the current restore.
     fetched_bytes: AtomicU64,
+    prefetch: Mutex<Option<prefetch::Prefetch>>,
     /// Keeps the listing cursors between prunes.
     pruner: tokio::sync::Mutex<Pruner>,
 }
@@ -80,6 +82,7 @@ impl Executor {
             watch_permit: Semaphore::new(1),
             snapshot_lock: tokio::sync::Mutex::new(()),
             fetched_bytes: AtomicU64::new(0),
+            prefetch: Mutex::default(),
             pruner: tokio::sync::Mutex::default(),
         });
         match child::find(&executor.context.data_dir)? {
@@ -189,6 +192,7 @@ impl Executor {
             Action::Prune => self.prune(world).await,
             Action::Drill { archive } => Box::pin(self.drill(*archive, world)).await,
             Action::Start(launch) => self.start(launch).await,
+            Action::OpenGate => self.open_gate(),
             Action::Stop { why } => self.stop(why, world).await,
             Action::Quarantine(evidence) => self.quarantine(evidence.because()).await,
             Action::MarkRestored { archive } => self.mark_restored(*archive, world).await,

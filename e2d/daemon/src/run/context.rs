@@ -1,6 +1,7 @@
 //! Startup checks, and the state that all tasks share: paths, etcd binaries, the backup store and keys.
 
 use super::name;
+use super::replica::Replicator;
 use crate::code::Code;
 use crate::config::value::Size;
 use crate::config::{Config, Keys, Security, Site};
@@ -10,6 +11,7 @@ use crate::drill;
 use crate::key_files::{self, Certificates};
 use crate::store;
 use camino::{Utf8Path, Utf8PathBuf};
+use e2d_backup::replica::{KeyedStore, Route};
 use e2d_backup::store::{DirectoryStore, RootPolicy, Store};
 use e2d_core::base::code::Code as CoreCode;
 use e2d_core::base::id::BootId;
@@ -47,6 +49,7 @@ pub(crate) struct Context {
     pub(crate) store: Option<Arc<dyn Store>>,
     /// The backup encryption keys.
     pub(crate) backup_keys: e2d_backup::keys::Keys,
+    pub(super) replica: Option<Arc<Replicator>>,
     /// This node's name and URLs.
     pub(crate) me: LocalNode,
     /// The part of the configuration that the core uses.
@@ -108,6 +111,7 @@ impl Context {
         let backup_keys = store::keys(&config.site).map_err(|error| {
             key_failure(Code::BackupKeyInvalid, error.into(), "check the backup encryption keys; nothing was changed")
         })?;
+        let replica = replicator(&config, store.as_ref(), &backup_keys, &data_dir)?;
         let etcd_session = etcd_session(&config, certificates.as_ref(), &data_dir).map_err(|error| {
             permanent_failure(Code::AuthCredentialsInvalid, error, "fix the etcd credentials; nothing was changed")
         })?;
@@ -122,6 +126,7 @@ impl Context {
             restore_unavailable,
             store,
             backup_keys,
+            replica,
             me,
             policy,
             certificates,
@@ -179,6 +184,22 @@ impl Context {
     pub(crate) fn epoch(&self) -> Instant {
         self.epoch
     }
+}
+
+/// Loads the replica's master keys. Sends no request.
+fn replicator(
+    config: &Config,
+    store: Option<&Arc<dyn Store>>,
+    keys: &e2d_backup::keys::Keys,
+    data_dir: &Utf8Path,
+) -> Result<Option<Arc<Replicator>>, Failure> {
+    let (Some(settings), Some(store)) = (&config.cluster.replica, store) else { return Ok(None) };
+    let replica = store::open_secondary(&settings.access).map_err(|error| {
+        key_failure(Code::BackupKeyInvalid, error.into(), "check the replica's master keys; nothing was changed")
+    })?;
+    let source = KeyedStore { store: store.clone(), keys: keys.clone() };
+    let route = Route::new(source, replica, settings.keep.clone(), datadir::state_dir(data_dir));
+    Ok(Some(Replicator::new(route, settings.interval)))
 }
 
 /// Loads the certificates, after reissuing any that are not yet valid.
@@ -335,7 +356,7 @@ fn policy(config: &Config, has_store: bool) -> Policy {
         recovers: config.health.recovers,
         discovers: config.cluster.discovery().is_some(),
         resumes: config.health.resumes,
-        imports: config.health.imports,
+        imports: config.health.imports || config.cluster.restore_from.is_some(),
         follows: config.health.follows,
         archive_interval: config.snapshots.interval,
         // Only a new snapshot can change what retention keeps.

@@ -14,6 +14,7 @@ use super::event::{DeltaProgress, Event};
 use crate::code::Code;
 use e2d_backup::database::{Lease, Position, Record};
 use e2d_backup::delta::{self, Delta, EncodedDelta, RevisionDigest, Stream, WriteError, Writer};
+use e2d_backup::replica::Route;
 use e2d_backup::store::{Disposition, Store};
 use e2d_core::base::id::{Digest, Nonce, Revision};
 use e2d_core::plan::deltas::DeltaStream;
@@ -134,6 +135,7 @@ struct Session {
     client: Client,
     changes: Changes,
     writer: Writer,
+    replica: Option<Arc<Route>>,
     recording: DeltaStream,
     /// The stored digest of the revision at which this session resumes.
     stored: Option<Digest>,
@@ -193,6 +195,7 @@ impl Session {
         let joint = RevisionDigest::at(end.revision);
         let snapshots = &context.config.snapshots;
         Ok(Self {
+            replica: context.replica.as_ref().map(|replica| replica.route.clone()),
             client,
             changes,
             writer,
@@ -318,6 +321,9 @@ impl Session {
         }
         if let Some(packed) = &self.packed {
             self.writer.put(packed).await.map_err(|error| self.classify(&error))?;
+            if let Some(replica) = &self.replica {
+                self.writer.cache(packed, &replica.recent);
+            }
         }
         if let Some(pack) = self.packed.take().and_then(|uploaded| self.writer.add_to_pack(uploaded)) {
             // A pack must not delay the next delta. Replacing the task cancels an upload that has stalled.

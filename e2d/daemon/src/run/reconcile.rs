@@ -70,7 +70,10 @@ pub(super) struct RefusedRunError(pub(super) Refusal);
 impl RefusedRunError {
     /// Returns the next step for the operator.
     pub(super) fn hint(&self) -> &'static str {
-        match self.0 {
+        match &self.0 {
+            Refusal::ForeignStore(what) if what.contains(observe::store::IS_REPLICA) => {
+                "nothing was changed; pass the replica as --restore-from, and set --snapshot-url to an empty store"
+            }
             Refusal::ForeignStore(_) => {
                 "nothing was changed; give this cluster its own --snapshot-url, or pass --lineage to take over the lineage of a cluster whose machines and keys are all lost"
             }
@@ -303,13 +306,18 @@ impl Reconciler {
     async fn reconcile(&mut self) -> Option<Refusal> {
         self.world.entropy = rand::random();
         self.follow_lifecycle();
+        self.world.confirm_restored_hash();
         self.context.binaries.select(e2d_core::protocol::upgrade::select(&self.world));
         let plan = plan::plan(&self.world);
         let (hold, hash) = (self.holds.current(self.world.now), self.own_hash());
         self.gossip.publish(&self.world, &plan, hold.as_ref(), hash.as_ref()).await;
         self.gossip.send_startup_check(&self.world);
+        self.executor.prefetch(&self.world);
         self.count_verdicts(&plan.report);
         self.track_backup_lag(plan.recording);
+        if let Some(replica) = &self.context.replica {
+            replica.assign(e2d_core::protocol::replica::duty(&self.world), &self.context.degraded);
+        }
         self.update_degraded(&plan.report);
         self.publish(&plan.report);
         let actions: Vec<(Track, Action)> = plan.actions().map(|(track, action)| (track, action.clone())).collect();

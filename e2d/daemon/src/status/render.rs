@@ -3,7 +3,7 @@
 use super::code::Code;
 use super::text::{self, duration};
 use super::{certificates, health, members};
-use crate::proto::{Condition, Database, Drill, Health, Lineage, StatusReply, Store};
+use crate::proto::{Condition, Database, Drill, Health, Lineage, Replica, StatusReply, Store};
 use indicatif::BinaryBytes;
 use jiff::Timestamp;
 use std::collections::BTreeSet;
@@ -222,6 +222,15 @@ impl Lines {
         }
         if let Some(Lineage { id, epoch, state, .. }) = &store.lineage {
             detail(format!("lineage {id} epoch {epoch} {state}"));
+        }
+        if let Some(Replica { url, lag_seconds, epoch, revision, .. }) = &store.replica {
+            self.add("replica", url);
+            let detail = match lag_seconds {
+                None => "the leader's node copies to it, and shows its lag".to_owned(),
+                Some(_) if *revision == 0 => "no verified copy is known yet".to_owned(),
+                Some(lag) => format!("up to revision {revision} of epoch {epoch}, lag: {lag:.0} s"),
+            };
+            self.add("", &detail);
         }
         if let Some(drill) = &store.drill {
             self.drill(drill);

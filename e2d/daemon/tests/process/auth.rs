@@ -19,7 +19,7 @@ fn log_gate() -> LogGate {
 }
 
 /// Writes the password file, and configures it for later starts.
-fn set_password(cluster: &mut Cluster, password: &str) -> Result<String> {
+pub(crate) fn set_password(cluster: &mut Cluster, password: &str) -> Result<String> {
     let path = cluster.path("password");
     write_private(&path, format!("{password}\n"))?;
     cluster.set_env("E2D_ETCD_PASSWORD_FILE", path.as_str());
@@ -47,7 +47,7 @@ fn wait_backed_up(cluster: &Cluster, snapshots: u64, revision: i64) -> Result<()
     cluster.wait_status(cluster.leader()?, "the backup", is_complete).map(drop)
 }
 
-fn wait_auth_record(cluster: &Cluster, enabled: bool) -> Result<()> {
+pub(crate) fn wait_auth_record(cluster: &Cluster, enabled: bool) -> Result<()> {
     wait_for(WAIT_TIMEOUT, "the auth record", || -> Result<()> {
         let file = cluster.path("store/auth").read_dir_utf8()?.next().context("no record")??;
         let record: Value = serde_json::from_slice(&fs_err::read(file.path())?)?;

@@ -54,7 +54,7 @@ fn help_examples_work_as_printed() -> Result<()> {
     clock.set(0)?;
     cluster.sh(
         0,
-        r#"mkdir -p root/tmp root/etc/e2d root/etc/bash_completion.d root/etc/kubernetes/etcd/pki backups/go-e2d backups/new &&
+        r#"mkdir -p root/tmp root/etc/e2d root/etc/bash_completion.d root/etc/kubernetes/etcd/pki backups/go-e2d backups/new backups/replica &&
         echo "snapshot-url = 's3://backups/prod/'" > root/etc/e2d/e2d.toml &&
         cd root/etc/kubernetes/etcd/pki && e2d pki init --key-type ecdsa && e2d pki gencerts --key-type ecdsa --hosts 10.0.0.1"#,
     )?;

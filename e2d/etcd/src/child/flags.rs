@@ -22,6 +22,8 @@ pub(super) fn differences(running: &[String], wanted: &[String]) -> Vec<String> 
     names.sort_unstable();
     names.dedup();
     let differs = |name: &&str| !BOOTSTRAP_FLAGS.contains(name) && running.get(name) != wanted.get(name);
+    // A port gate adds its flag for one start.
+    names.retain(|name| *name != super::port_gate::FLAG || wanted.contains_key(name));
     names.into_iter().filter(differs).map(str::to_owned).collect()
 }
 

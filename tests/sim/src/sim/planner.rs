@@ -31,6 +31,7 @@ impl Sim {
         let Some(process) = &mut self.hosts[h].process else { return };
         process.plan_queued = false;
         process.world.entropy = entropy;
+        process.world.confirm_restored_hash();
         if process.world.stopping && process.world.runs().is_none() {
             self.note(|| format!("host{h} e2d exits"));
             self.kill_e2d(h);

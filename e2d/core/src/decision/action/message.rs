@@ -34,6 +34,7 @@ impl fmt::Display for Action {
                 }
                 write!(f, ", {}", launch.gate)
             }
+            Self::OpenGate => f.write_str("open etcd to clients: the restore is complete"),
             Self::Stop { why } => write!(f, "stop etcd: {why}"),
             Self::Quarantine(evidence) => write!(f, "quarantine local data: {evidence}"),
             Self::MarkRestored { archive } => {
@@ -45,7 +46,7 @@ impl fmt::Display for Action {
             Self::Upgrade(step) => write!(f, "{step}"),
             Self::TransferLeadership { to } => write!(f, "transfer leadership to member {to}"),
             Self::Disarm => f.write_str("disarm the CORRUPT alarm: all keyspace hashes match"),
-            Self::Import => f.write_str("import and verify the latest Go e2d backup"),
+            Self::Import => f.write_str("import and verify the backup to bootstrap from"),
             Self::Compact { to } => {
                 write!(f, "compact history to revision {to} to recover from NOSPACE")
             }

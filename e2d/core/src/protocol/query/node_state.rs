@@ -53,7 +53,7 @@ pub fn own_state(world: &World) -> NodeState {
             leads: world.leads(),
             serves: reports_serving(world),
         }),
-        hash: world.etcd.hash,
+        hash: world.published_hash(),
         restored_bytes: world.restored_bytes,
         failed: failed_claim(world),
         invitation: membership::invitation(world),

@@ -124,7 +124,7 @@ impl Catalog {
     pub(in crate::cli) async fn open(site: &Site) -> Result<Self, Failure> {
         let (store, keys) = open(site)?;
         let contents = catalogue::read(&store, &keys).await.map_err(unreadable)?;
-        let lineage = match object::read(&*store).await.map_err(unreadable)? {
+        let lineage = match object::read_original_or_copy(&*store).await.map_err(unreadable)? {
             Some(found) => Lineage::decode(&found.bytes).map(|(lineage, _)| Some(lineage)),
             None => Ok(None),
         };
@@ -241,16 +241,7 @@ impl Catalog {
     /// Returns the lineage and epoch to choose from; `None` if the store has neither a lineage nor snapshots.
     fn wanted(&self, contents: &Contents, trust: Trust) -> Result<Option<SelectionCriteria>, Failure> {
         if let Some(lineage) = self.lineage()? {
-            // Use the verified revision, as `choose` does.
-            let bounds = lineage.bounds(|snapshot| self.contents.find(snapshot).map(ListedSnapshot::revision));
-            let named = Some(lineage.referenced_snapshots().collect());
-            return Ok(Some(SelectionCriteria {
-                lineage: lineage.lineage,
-                epoch: lineage.epoch,
-                bounds,
-                named,
-                trust,
-            }));
+            return Ok(Some(SelectionCriteria::of(lineage, &self.contents, trust)));
         }
         let all = || contents.archives.iter().map(|listed| &listed.archive.manifest);
         let lineages: BTreeSet<LineageId> = all().map(|manifest| manifest.lineage).collect();

@@ -15,7 +15,7 @@ use e2d_core::protocol::retention::{Rules, Tier};
 use secrecy::SecretString;
 use std::time::Duration;
 
-fn sse(text: &str) -> Result<Sse, ValueError> {
+pub(super) fn sse(text: &str) -> Result<Sse, ValueError> {
     text.parse::<Sse>().map_err(|error| ValueError::new(error.to_string()))
 }
 
@@ -27,7 +27,7 @@ fn rule_mode(text: &str) -> Result<RuleMode, ValueError> {
     }
 }
 
-fn printable_ascii(text: &str) -> Result<String, ValueError> {
+pub(super) fn printable_ascii(text: &str) -> Result<String, ValueError> {
     let is_printable = !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_graphic());
     if is_printable { Ok(text.to_owned()) } else { Err(ValueError::new("expected printable ASCII without spaces")) }
 }
@@ -36,7 +36,7 @@ fn secret(text: &str) -> Result<SecretString, ValueError> {
     printable_ascii(text).map(SecretString::from)
 }
 
-fn kms(text: &str) -> Result<KmsArn, ValueError> {
+pub(super) fn kms(text: &str) -> Result<KmsArn, ValueError> {
     KmsArn::new(text).map_err(|error| ValueError::new(error.to_string()))
 }
 
@@ -53,7 +53,7 @@ fn encryption(text: &str) -> Result<Encryption, ValueError> {
     }
 }
 
-fn interval(text: &str) -> Result<Duration, ValueError> {
+pub(super) fn interval(text: &str) -> Result<Duration, ValueError> {
     duration::at_least(Duration::from_secs(1), text)
 }
 
@@ -76,7 +76,7 @@ fn age(text: &str) -> Result<Duration, ValueError> {
 }
 
 /// Parses a retention policy. `24h,7d/1h` keeps every snapshot for a day, then one per hour for a week.
-fn retention_policy(text: &str) -> Result<Rules, ValueError> {
+pub(super) fn retention_policy(text: &str) -> Result<Rules, ValueError> {
     let step = |text: &str| {
         let (age, every) = text.trim().split_once('/').unwrap_or((text.trim(), "0"));
         Ok(Tier { age: duration::at_least(Duration::from_mins(1), age)?, every: self::age(every)? })

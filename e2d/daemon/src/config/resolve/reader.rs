@@ -2,7 +2,7 @@
 //!
 //! A method that fails has recorded at least one error. Callers continue, so that all errors are reported at once.
 
-use crate::config::error::{ConfigError, InvalidConfigError, Origin};
+use crate::config::error::{ConfigError, InvalidConfigError, Origin, ValueError};
 use crate::config::file::Entry;
 use crate::config::key::{Decl, Default, Key};
 use crate::config::raw::{RawConfig, RawValues};
@@ -61,6 +61,14 @@ impl<'a> Reader<'a> {
 
     pub(super) fn path(&mut self, key: &'static Key<Utf8PathBuf>) -> Read<Option<Utf8PathBuf>> {
         self.optional(key).map(|value| value.map(|(path, _)| path))
+    }
+
+    /// Fails if the key is set, because it contradicts another one.
+    pub(super) fn reject(&mut self, key: &'static Decl, reason: &str, hint: &str) -> Read<()> {
+        match self.raw_values(key)?.into_iter().flatten().next() {
+            Some((text, origin)) => self.fail(ConfigError::of(key, origin, &text, ValueError::with_hint(reason, hint))),
+            None => Ok(()),
+        }
     }
 
     fn raw_values(&mut self, key: &'static Decl) -> Read<Option<RawValues>> {

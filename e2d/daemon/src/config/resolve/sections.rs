@@ -122,7 +122,7 @@ impl Reader<'_> {
         let (size, origin) = size?;
         let seeds = seeds?.into_iter().map(|(seed, _)| seed).collect();
         if let Some((discovery, _)) = discovery? {
-            return Ok(Cluster { size, seeds, discovery: Some(discovery) });
+            return Ok(Cluster { size, seeds, discovery: Some(discovery), replica: None, restore_from: None });
         }
         match Cluster::new(size, seeds) {
             Some(cluster) => Ok(cluster),
@@ -286,6 +286,6 @@ impl Reader<'_> {
     }
 }
 
-fn values<T>(pairs: Vec<(T, Origin)>) -> Vec<T> {
+pub(super) fn values<T>(pairs: Vec<(T, Origin)>) -> Vec<T> {
     pairs.into_iter().map(|(value, _)| value).collect()
 }

@@ -7,7 +7,7 @@ use super::Executor;
 use crate::code::Code;
 use crate::run::convert;
 use e2d_etcd::child::Child;
-use e2d_etcd::launch::Start;
+use e2d_etcd::launch::{Gate, Start};
 use e2d_support::error::chain;
 
 impl Executor {
@@ -32,8 +32,10 @@ impl Executor {
         // The label may have changed, but the node ID suffix has not.
         let name = child.flag("name")?;
         let name = name.rsplit_once('-').map_or_else(|| label.clone(), |(_, node)| format!("{label}-{node}"));
-        let wanted =
-            convert::configured(&self.context, name, child.gate(), child.ran_initial_corrupt_check(), Start::Resume);
+        // Behind a port gate, etcd has the flags of an open member.
+        let listens = child.flag("listen-client-urls")?.contains("http");
+        let gate = if listens { Gate::Open } else { Gate::Gated };
+        let wanted = convert::configured(&self.context, name, gate, child.ran_initial_corrupt_check(), Start::Resume);
         let wanted = wanted.map_err(|error| chain(&error));
         let flags = match wanted.and_then(|launch| launch.args(runs).map_err(|error| chain(&error))) {
             Ok(wanted) => child.changed_flags(&wanted),

@@ -8,12 +8,14 @@ use crate::run::liveness;
 use e2d_core::base::id::{MemberId, SnapshotId};
 use e2d_core::base::time::Moment;
 use e2d_core::decision::action::{Launch, StopReason};
-use e2d_core::observe::World;
+use e2d_core::observe::{Gate, World};
 use e2d_core::operator;
 use e2d_core::plan::deltas;
-use e2d_etcd::child;
+use e2d_etcd::child::{self, PortGate};
 use e2d_etcd::client::{AlarmKind, CallError};
+use e2d_etcd::version::{EtcdVersion, Minor};
 use e2d_support::error::chain;
+use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -37,7 +39,15 @@ impl Executor {
             Ok(flags) => flags,
             Err(error) => return Outcome::Failed(chain(&error)),
         };
-        match child::spawn(&etcd, &flags) {
+        let gate = if launch.gate == Gate::Gated { Some(self.shut_client_ports(etcd.version).await) } else { None };
+        if let Some(Err(why)) = &gate {
+            tracing::info!(%why, "etcd will restart to open its client port");
+        }
+        let spawned = match gate {
+            Some(Ok(gate)) => child::spawn_behind(&etcd, &flags, gate),
+            _ => child::spawn(&etcd, &flags),
+        };
+        match spawned {
             Ok(child) => {
                 let gate = convert::gate(child.gate());
                 self.set_child(child);
@@ -45,6 +55,24 @@ impl Executor {
             }
             Err(error) => Outcome::Failed(chain(&error)),
         }
+    }
+
+    async fn shut_client_ports(&self, version: EtcdVersion) -> io::Result<PortGate> {
+        let config = &self.context.config;
+        if version.minor == Minor::V3_4 {
+            return Err(io::Error::other("etcd 3.4 lacks --socket-reuse-port"));
+        }
+        // An etcd that is not restarted has its quota from the start, which must not block the restore marker.
+        let size_bytes = self.context.data_dir.join("member/snap/db").metadata()?.len();
+        if size_bytes > config.etcd.quota_bytes / 10 * 9 {
+            return Err(io::Error::other("the database is above 90% of its quota"));
+        }
+        PortGate::shut(&config.network.client_listen(), config.network.peer()).await
+    }
+
+    pub(super) fn open_gate(&self) -> Outcome {
+        let Some(child) = self.child() else { return Outcome::Failed("etcd has exited".into()) };
+        child.open_gate().map_or_else(|error| Outcome::Failed(chain(&error)), |()| Outcome::Done)
     }
 
     /// Stops etcd gracefully. A leader first transfers leadership to a reachable voter, to avoid an election timeout.

@@ -1,8 +1,9 @@
-//! Imports the latest Go e2d backup as a snapshot.
+//! Imports the latest Go e2d backup, or one from the store of `--restore-from`, as a snapshot.
 
 use super::Executor;
-use crate::legacy_backup;
+use crate::code::Code;
 use crate::run::event::Outcome;
+use crate::{auth, legacy_backup, restore_from};
 use e2d_core::observe::World;
 use e2d_support::error::chain;
 
@@ -10,7 +11,7 @@ impl Executor {
     /// Runs the import until it finishes or the node stops.
     pub(super) async fn import(&self, world: &World) -> Outcome {
         let imported = tokio::select! {
-            imported = self.try_import(world) => imported,
+            imported = Box::pin(self.try_import(world)) => imported,
             () = self.cancel.cancelled() => Err("this node is stopping".to_owned()),
         };
         imported.map_or_else(Outcome::Failed, |()| Outcome::Done)
@@ -20,6 +21,18 @@ impl Executor {
         let (site, keys) = (&self.context.config.site, &self.context.backup_keys);
         let store = self.context.store.as_ref().ok_or("no backup store is configured")?;
         let node = world.node().ok_or("this node has no ID yet")?;
+        if let Some(settings) = &self.context.config.cluster.restore_from {
+            let (scratch, failed) = (&self.context.state_dir, |error| format!("--restore-from: {}", chain(&error)));
+            let selected = restore_from::select(settings, site, scratch).await.map_err(failed)?;
+            let snapshot = selected.import((&**store, keys), scratch).await.map_err(failed)?;
+            self.verify(&**store, &snapshot, node).await.map_err(|error| error.to_string())?;
+            if selected.has_outdated_users {
+                tracing::warn!(reason = %Code::AuthChangesLost, "{}", auth::OUTDATED_USERS_WARNING);
+            }
+            let (from, revision) = (selected.source.store.describe(), selected.revision);
+            tracing::info!(from, %revision, archive = %snapshot.id, "imported another cluster's backup");
+            return Ok(());
+        }
         let found = legacy_backup::open_newest(&site.store, &site.aws).await.map_err(|error| chain(&error))?;
         let backup = found.name.clone();
         let imported = legacy_backup::import(

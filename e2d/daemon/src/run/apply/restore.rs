@@ -48,7 +48,9 @@ impl Executor {
             is_verified: listed.verified.is_some(),
             packs: Packs::Use,
         };
-        let restored = backup.restore(&binaries, &launch, &database, source.bump, &self.fetched_bytes).await;
+        let prefetched = self.take_prefetched(snapshot.id).await;
+        let restored =
+            backup.restore_with(prefetched, &binaries, &launch, &database, source.bump, &self.fetched_bytes).await;
         match (&restored, world.node()) {
             (Err(RestoreBackupError::Fetch(error)), Some(node)) if error.is_damage() => {
                 let marked = snapshot::mark_damaged(

@@ -80,7 +80,9 @@ impl Executor {
             created_at: jiff::Timestamp::now(),
         };
         let snapshot = write(&**store, &self.context.backup_keys, &client, &statement).await?;
-        self.verify(&**store, &snapshot, node).await.map_err(|error| error.to_string())
+        let (keys, scratch, nonce) = (&self.context.backup_keys, &self.context.state_dir, Nonce(rand::random()));
+        let check = snapshot::check_written(&**store, keys, &snapshot, scratch, node, nonce, jiff::Timestamp::now());
+        await_check(&**store, &snapshot, Box::pin(check)).await.map_err(|error| error.to_string())
     }
 
     /// Verifies a stored snapshot that a restore would otherwise skip. Damage is recorded in the store.
@@ -124,16 +126,24 @@ impl Executor {
             nonce,
             jiff::Timestamp::now(),
         );
-        // Allow for the download, plus decompressing and reading at 1 MiB/s.
-        let Manifest { stored, plain, .. } = &snapshot.manifest;
-        let timeout = store.patience(stored.size_bytes) + Duration::from_secs(plain.size_bytes >> 20);
-        let why = match tokio::time::timeout(timeout, check).await {
-            Ok(Ok(check)) => return to_receipt(snapshot, check.outcome),
-            Ok(Err(error)) => chain(&error),
-            Err(_) => format!("verification timed out after {} s", timeout.as_secs()),
-        };
-        Err(VerifyError::NotRead { name: snapshot.name(), why })
+        await_check(store, snapshot, Box::pin(check)).await
     }
+}
+
+async fn await_check(
+    store: &dyn Store,
+    snapshot: &StoredSnapshot,
+    check: impl Future<Output = Result<snapshot::Check, snapshot::CheckError>>,
+) -> Result<SnapshotReceipt, VerifyError> {
+    // Allow for the download, plus decompressing and reading at 1 MiB/s.
+    let Manifest { stored, plain, .. } = &snapshot.manifest;
+    let timeout = store.patience(stored.size_bytes) + Duration::from_secs(plain.size_bytes >> 20);
+    let why = match tokio::time::timeout(timeout, check).await {
+        Ok(Ok(check)) => return to_receipt(snapshot, check.outcome),
+        Ok(Err(error)) => chain(&error),
+        Err(_) => format!("verification timed out after {} s", timeout.as_secs()),
+    };
+    Err(VerifyError::NotRead { name: snapshot.name(), why })
 }
 
 /// Why a snapshot is not verified.

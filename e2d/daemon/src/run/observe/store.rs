@@ -17,7 +17,7 @@ use e2d_backup::store::StoreError;
 use e2d_backup::{auth, lineage};
 use e2d_core::base::code::Code as CoreCode;
 use e2d_core::base::id::{Digest, LineageId};
-use e2d_core::observe::{DrillInfo, SnapshotInfo, StorePollError, StoreView, Version};
+use e2d_core::observe::{DrillInfo, OtherBackups, SnapshotInfo, StorePollError, StoreView, Version};
 use e2d_core::state::auth::{AuthRecord, AuthView};
 use e2d_core::state::lineage::Lineage;
 use e2d_gossip::{KeyMatch, Keyring};
@@ -33,6 +33,8 @@ use tokio::time::Instant;
 const STORE_TIMEOUT: Duration = Duration::from_secs(10);
 /// The listing limit: seven months of hourly snapshots, or a few megabytes of manifests.
 const MAX_SNAPSHOTS: usize = 5000;
+/// Identifies the error for a replica that is configured as the primary store.
+pub(in crate::run) const IS_REPLICA: &str = "is a backup replica";
 
 pub(in crate::run) async fn run(
     context: Arc<Context>,
@@ -42,7 +44,8 @@ pub(in crate::run) async fn run(
     let Some(store) = context.store.clone() else { return };
     let reader = Reader::new(store, context.backup_keys.clone(), MAX_SNAPSHOTS);
     let has_credentials = context.config.site.etcd_auth.is_configured();
-    let poller = Arc::new(Mutex::new(Poller { reader, warnings: Warnings::default(), listing: None, has_credentials }));
+    let (warnings, has_restore_source) = (Warnings::default(), context.config.cluster.restore_from.is_some());
+    let poller = Arc::new(Mutex::new(Poller { reader, warnings, listing: None, has_credentials, has_restore_source }));
     let is_metered = matches!(context.config.site.store, StoreUrl::Bucket(_));
     let (mut previous, mut changed_at) = (None, Instant::now());
     loop {
@@ -94,6 +97,7 @@ struct Poller {
     warnings: Warnings,
     listing: Option<Listing>,
     has_credentials: bool,
+    has_restore_source: bool,
 }
 
 /// The last listing of the backups.
@@ -103,6 +107,7 @@ struct Listing {
     version: Option<e2d_backup::store::Version>,
     contents: Contents,
     auth: Option<AuthRecord>,
+    is_replica: bool,
 }
 
 /// The non-fatal problems already logged, so that each poll does not repeat them.
@@ -163,7 +168,14 @@ async fn poll_once(poller: &mut Poller, keyring: &Keyring, ttl: Duration) -> Res
         Some(cached) => cached,
         None => list(&mut poller.reader, version, lineage_id).await.map_err(|error| classify_error(&error))?,
     };
-    let Listing { contents, auth: record, .. } = &*poller.listing.insert(listing);
+    let Listing { contents, auth: record, is_replica, .. } = &*poller.listing.insert(listing);
+    if *is_replica {
+        let store = poller.reader.store().describe();
+        return Err(StorePollError::ForeignOwner(format!("{store} {IS_REPLICA}, which cannot be a primary store")));
+    }
+    // The backups of `--restore-from` rule out an empty bootstrap, even while their store is unreachable (S2).
+    let elsewhere =
+        if poller.has_restore_source && lineage.is_none() { OtherBackups::Old } else { OtherBackups::Nothing };
     poller.warnings.log(&poller.reader.store().describe(), contents);
     let seen = snapshots(contents);
     let counts = |snapshot: &&SnapshotInfo| {
@@ -185,7 +197,7 @@ async fn poll_once(poller: &mut Poller, keyring: &Keyring, ttl: Duration) -> Res
         archives: seen,
         closed: unreadable(contents),
         damaged: damaged(contents),
-        others: contents.others(),
+        others: contents.others().max(elsewhere),
         auth: AuthView {
             record: record.clone(),
             snapshots: auth::states(contents),
@@ -209,7 +221,8 @@ async fn list(
         Some(lineage) => auth::read(&**reader.store(), lineage).await?,
         None => None,
     };
-    Ok(Listing { at, version, contents, auth })
+    let is_replica = lineage.is_none() && lineage::read_copy(&**reader.store()).await?.is_some();
+    Ok(Listing { at, version, contents, auth, is_replica })
 }
 
 /// Returns the owner MAC: a MAC of the lineage ID under the gossip key.

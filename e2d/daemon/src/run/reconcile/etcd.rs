@@ -5,13 +5,16 @@ use crate::code::Code;
 use crate::run::auth_recorder;
 use crate::run::event::{EtcdPoll, VersionEvent};
 use e2d_core::decision::action::Kind;
-use e2d_core::observe::{ExitCause, Gate, Process, Seen};
+use e2d_core::observe::{ExitCause, Gate, PortGate, Process, Seen};
 use e2d_core::plan::republish;
 
 impl Reconciler {
     /// Records a start, and only then watches for the exit, so that the two cannot be reordered.
     pub(super) fn on_etcd_started(&mut self, gate: Gate) {
         self.world.on_etcd_started(Process::Running { gate, since: self.world.now });
+        if self.executor.child().is_some_and(|child| child.has_port_gate()) {
+            self.world.port_gate = PortGate::Shut;
+        }
         self.executor.watch();
     }
 

@@ -174,6 +174,7 @@ impl Reconciler {
             config: &context.config,
             etcd_version: context.binaries.last_checked().version.to_string(),
             store_url: context.store.as_ref().map(|store| store.describe()),
+            replica: context.replica.as_ref().map(|replica| replica.status()),
             degraded: context.degraded.conditions(),
             certificates: context.certificates.as_ref().map(Certificates::expiries).unwrap_or_default(),
             advice,

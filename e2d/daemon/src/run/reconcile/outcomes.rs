@@ -22,6 +22,9 @@ impl Reconciler {
         if kind == Kind::Restore {
             self.world.on_restore_progress(None);
         }
+        if kind == Kind::OpenGate {
+            self.world.on_gate_opened(failed.is_none());
+        }
         // Even a failed attempt may have changed the disk.
         if matches!(action, Action::Restore { .. } | Action::Quarantine(_)) {
             self.world.data = None;

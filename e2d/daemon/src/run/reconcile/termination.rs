@@ -8,6 +8,7 @@ use e2d_core::decision::report::Report;
 use e2d_core::observe::{ExitCause, Process, Seen};
 use e2d_core::plan::deltas;
 use e2d_core::protocol::lifecycle::{self, Delay};
+use e2d_core::protocol::replica;
 use e2d_core::state::local_state::Phase;
 use std::time::Duration;
 use tokio::sync::mpsc;
@@ -95,6 +96,7 @@ impl Reconciler {
             self.publish(&Report { lines: vec![] });
             if *self.observers.lifecycle.borrow() != Lifecycle::Drained {
                 if self.flush().await {
+                    self.flush_replica().await;
                     // Scaling to zero leaves only the backups, as a pause does, so check that no lifecycle rule deletes
                     // them.
                     bucket_rules::check(&self.context).await;
@@ -115,6 +117,17 @@ impl Reconciler {
                 self.on_event(event.unwrap_or(Event::Stop)).await;
             }
         }
+        if *self.observers.lifecycle.borrow() != Lifecycle::Drained {
+            self.flush_replica().await;
+        }
         LoopExit::Stopped
+    }
+
+    async fn flush_replica(&mut self) {
+        if let (Some(replica), Some(duty)) = (self.context.replica.clone(), replica::final_duty(&self.world)) {
+            self.world.now = self.context.now();
+            self.ping_watchdog();
+            replica.flush(duty).await;
+        }
     }
 }

@@ -1,0 +1,192 @@
+//! Copies one lineage's backups to a second store, under that store's own master key and retention.
+//!
+//! A replica has the format of a primary store, except that its lineage object has [another key](lineage::REPLICA_KEY).
+//! Every step is idempotent, so a copy can be interrupted, and several nodes can copy at once. See
+//! `docs/design/adr/0028-replica.md`.
+//!
+//! [`Copier::plan`] compares the stores. The [`Copier`] then copies snapshots, and a [`DeltaCopier`] deltas, so that a
+//! large snapshot does not delay them.
+
+mod coverage;
+mod deltas;
+mod error;
+mod plan;
+mod snapshots;
+
+pub use deltas::{DeltaCopier, Reach};
+pub use error::ReplicaError;
+pub use plan::Plan;
+
+use crate::catalogue::{MAX_SNAPSHOTS, Reader};
+use crate::delta::RecentDeltas;
+use crate::keys::Keys;
+use crate::retention::{PrunableBackups, Pruner};
+use crate::store::{Condition, Key, Object, Store, StoreError};
+use crate::{lineage, secrets};
+use camino::Utf8PathBuf;
+use e2d_core::base::id::{LineageId, NodeId, Nonce};
+use e2d_core::observe::OtherBackups;
+use e2d_core::protocol::retention::Rules;
+use e2d_core::state::lineage::Lineage;
+use jiff::Timestamp;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// A backup store and its master keys.
+#[derive(Clone, Debug)]
+pub struct KeyedStore {
+    pub store: Arc<dyn Store>,
+    pub keys: Keys,
+}
+
+/// Where backups are copied from and to.
+#[non_exhaustive]
+pub struct Route {
+    pub source: KeyedStore,
+    pub replica: KeyedStore,
+    /// The replica's retention policy.
+    pub keep: Rules,
+    /// The directory in which snapshots are verified.
+    pub scratch: Utf8PathBuf,
+    /// Deltas that need not be downloaded from the source.
+    pub recent: RecentDeltas,
+}
+
+impl Route {
+    #[must_use]
+    pub fn new(source: KeyedStore, replica: KeyedStore, keep: Rules, scratch: Utf8PathBuf) -> Arc<Self> {
+        Arc::new(Self { source, replica, keep, scratch, recent: RecentDeltas::default() })
+    }
+}
+
+/// Compares the two stores, and copies everything but deltas.
+pub struct Copier {
+    route: Arc<Route>,
+    /// The node that verification results name.
+    node: NodeId,
+    source: Reader,
+    /// Also caches the replica's catalogue.
+    pruner: Pruner,
+}
+
+impl Copier {
+    #[must_use]
+    pub fn new(route: Arc<Route>, node: NodeId) -> Self {
+        let source = Reader::new(route.source.store.clone(), route.source.keys.clone(), MAX_SNAPSHOTS);
+        Self { route, node, source, pruner: Pruner::default() }
+    }
+
+    /// Checks that the replica can take this source's backups, and finds those that it lacks. Writes nothing.
+    pub async fn plan(&mut self, now: Timestamp) -> Result<Plan, ReplicaError> {
+        let Route { source, replica, keep, .. } = &*self.route;
+        let url = replica.store.describe();
+        if url == source.store.describe() {
+            return Err(ReplicaError::SameStore(url));
+        }
+        match (source.keys.encrypts(), replica.keys.encrypts()) {
+            (true, false) => return Err(ReplicaError::NoKey(url)),
+            (false, true) => return Err(ReplicaError::UnencryptedSource(source.store.describe())),
+            _ => {}
+        }
+        // Read the lineage object before the listing, which then has every snapshot that the object references.
+        let object = lineage::read_original_or_copy(&*source.store).await?;
+        let object = object.ok_or_else(|| ReplicaError::NoLineage(source.store.describe()))?;
+        let lineage = decode(source, &object)?;
+        if let Some(primary) = lineage::read(&*replica.store).await? {
+            return Err(match decode(replica, &primary)?.lineage {
+                id if id == lineage.lineage => ReplicaError::SameStore(url),
+                id => ReplicaError::OtherPrimary(url, id),
+            });
+        }
+        let copied = self.pruner.snapshots(&replica.store, &replica.keys).await?;
+        let is_foreign = copied.archives.iter().any(|listed| listed.archive.manifest.lineage != lineage.lineage)
+            || (copied.archives.is_empty() && copied.others() != OtherBackups::Nothing);
+        if self.stored_lineage(lineage.lineage).await?.is_none() && is_foreign {
+            return Err(ReplicaError::NotEmpty(url));
+        }
+        let contents = self.source.snapshots().await?;
+        for (side, contents) in [(source, &contents), (replica, &copied)] {
+            if let Some(reason) = plan::newest_unreadable(contents) {
+                return Err(ReplicaError::Unreadable { store: side.store.describe(), reason: reason.to_owned() });
+            }
+        }
+        Ok(Plan::new((lineage, object.bytes), &contents, &copied, (keep, now), replica.keys.encrypts()))
+    }
+
+    /// Marks an empty store as this lineage's replica, which must precede any copy. Later it updates the replica's
+    /// lineage object, but only once the replica has the snapshot that a restore by that object needs.
+    pub async fn copy_lineage(&self, plan: &Plan) -> Result<(), ReplicaError> {
+        let condition = match self.stored_lineage(plan.lineage.lineage).await? {
+            None => Condition::Absent,
+            Some((stored, object)) if plan.has_latest_snapshot() && plan.lineage.is_newer_than(&stored) => {
+                Condition::Matches(object.version)
+            }
+            Some(_) => return Ok(()),
+        };
+        match self.route.replica.store.put(&Key::trusted(lineage::REPLICA_KEY), &plan.lineage_bytes, condition).await {
+            Ok(_) => Ok(()),
+            Err(error @ StoreError::Conflict { .. }) => match self.stored_lineage(plan.lineage.lineage).await? {
+                Some((stored, _)) if !plan.lineage.is_newer_than(&stored) => Ok(()),
+                _ => Err(error.into()),
+            },
+            Err(error) => Err(error.into()),
+        }
+    }
+
+    /// Copies and verifies the plan's next snapshot, and updates the plan. Returns `false` if none is left.
+    pub async fn copy_snapshot(&self, plan: &mut Plan) -> Result<bool, ReplicaError> {
+        let Some(listed) = plan.missing.pop() else { return Ok(false) };
+        Box::pin(snapshots::copy(&self.route, &listed.archive, self.node)).await?;
+        if plan.mark_copied(&listed) {
+            self.copy_lineage(plan).await?;
+        }
+        Ok(true)
+    }
+
+    /// Copies the latest backup of `e2d pki backup`.
+    pub async fn copy_secrets(&self) -> Result<(), ReplicaError> {
+        let Route { source, replica, .. } = &*self.route;
+        if replica.keys.encrypts() {
+            secrets::copy_newest((&*source.store, &source.keys), &*replica.store, &replica.keys).await?;
+        }
+        Ok(())
+    }
+
+    /// Applies the replica's retention policy, regardless of what the source still has. `interval` is the snapshot
+    /// interval.
+    pub async fn prune(
+        &mut self,
+        plan: &Plan,
+        now: Timestamp,
+        interval: Duration,
+    ) -> Result<PrunableBackups, ReplicaError> {
+        let Route { replica, keep, .. } = &*self.route;
+        let contents = self.pruner.snapshots(&replica.store, &replica.keys).await?;
+        let Some((lineage, _)) = self.stored_lineage(plan.lineage.lineage).await? else {
+            return Ok(PrunableBackups::default());
+        };
+        let now = self.pruner.retention_time(&contents, &lineage, now, interval);
+        Ok(self.pruner.prune(&replica.store, &contents, &lineage, now, keep).await?)
+    }
+
+    /// Reads the replica's lineage object, and fails if it is another lineage's.
+    async fn stored_lineage(&self, expected: LineageId) -> Result<Option<(Lineage, Object)>, ReplicaError> {
+        let replica = &self.route.replica;
+        let Some(object) = lineage::read_copy(&*replica.store).await? else { return Ok(None) };
+        match decode(replica, &object)? {
+            stored if stored.lineage == expected => Ok(Some((stored, object))),
+            stored => {
+                Err(ReplicaError::OtherLineage { store: replica.store.describe(), found: stored.lineage, expected })
+            }
+        }
+    }
+}
+
+fn decode(side: &KeyedStore, object: &Object) -> Result<Lineage, ReplicaError> {
+    let decoded = Lineage::decode(&object.bytes).map(|(lineage, _)| lineage);
+    decoded.map_err(|error| ReplicaError::Unreadable { store: side.store.describe(), reason: error.to_string() })
+}
+
+fn nonce() -> Nonce {
+    Nonce(rand::random())
+}

@@ -1,0 +1,221 @@
+//! Copies deltas, merging consecutive ones to save requests.
+
+use super::coverage::Coverage;
+use super::{Plan, ReplicaError, Route, nonce};
+use crate::auth;
+use crate::delta::{self, Delta, DeltaError, DeltaName, DeltaReader, Packs, RevisionDigest, Stream, Writer};
+use e2d_core::base::id::{Epoch, Revision};
+use jiff::SignedDuration;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+/// The longest time that a merged delta spans, which limits the precision of a point-in-time restore.
+const MAX_SPAN_SECONDS: i64 = 60;
+/// Deltas are merged up to this uncompressed size.
+const MAX_MERGED_BYTES: usize = 4 << 20;
+/// Fewer deltas than this rarely include a whole pack, so the packs are not listed.
+const MIN_DELTAS_FOR_PACKS: usize = 512;
+
+/// What a restore from the replica would get.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Reach {
+    pub epoch: Epoch,
+    pub revision: Revision,
+    /// Whether a restore from the source would have got no more when the copy began.
+    pub is_current: bool,
+}
+
+/// Copies the deltas that a replica lacks.
+pub struct DeltaCopier {
+    route: Arc<Route>,
+    /// The stream that the other fields belong to.
+    stream: Option<Stream>,
+    writer: Option<Writer>,
+    /// What the replica has after the revision `listed_after`.
+    copied: Coverage,
+    listed_after: Option<Revision>,
+    uploaded: usize,
+}
+
+impl DeltaCopier {
+    #[must_use]
+    pub fn new(route: Arc<Route>) -> Self {
+        Self { route, stream: None, writer: None, copied: Coverage::default(), listed_after: None, uploaded: 0 }
+    }
+
+    /// Returns the number of merged deltas that this copier has uploaded.
+    #[must_use]
+    pub fn uploaded(&self) -> usize {
+        self.uploaded
+    }
+
+    /// Makes the next copy list the replica again, to notice deleted objects.
+    pub fn forget_listing(&mut self) {
+        self.listed_after = None;
+    }
+
+    /// Copies the deltas that a restore of the latest revision needs. Returns `None` until the replica has a snapshot.
+    pub async fn copy_latest(&mut self, plan: &Plan) -> Result<Option<Reach>, ReplicaError> {
+        let Some(latest) = plan.source_base else { return Ok(None) };
+        let base = plan.replica_base.filter(|base| base.stream == latest.stream);
+        let start = base.unwrap_or(latest).revision;
+        self.list_replica(latest.stream, start).await?;
+        let names = self.list_source(latest.stream, self.copied.reach(start)).await?;
+        let mut offered = self.copied.clone();
+        names.keys().for_each(|name| offered.add(name));
+        let unusable = self.copy(plan, names).await?;
+        if let Some(error) = unusable.filter(|_| self.copied.reach(latest.revision) < offered.reach(latest.revision)) {
+            return Err(error.into());
+        }
+        Ok(plan.replica_base.map(|replica| {
+            let revision = base.map_or(replica.revision, |base| self.copied.reach(base.revision));
+            let is_current = base.is_some() && revision >= offered.reach(latest.revision);
+            Reach { epoch: replica.stream.epoch, revision, is_current }
+        }))
+    }
+
+    /// Copies the deltas before the latest snapshot, for point-in-time restores. Skips those that are unusable.
+    pub async fn copy_history(&mut self, plan: &Plan) -> Result<(), ReplicaError> {
+        let Some(latest) = plan.source_base else { return Ok(()) };
+        for stream in plan.streams.iter().rev().copied() {
+            let mut names = self.list_source(stream, Revision(0)).await?;
+            names.retain(|name, _| (stream, name.last) <= (latest.stream, latest.revision));
+            let Some(first) = names.keys().map(|name| name.follows).min() else { continue };
+            self.list_replica(stream, first).await?;
+            names.retain(|name, _| !self.copied.contains(name) && plan.keeps(name, &self.route.keep));
+            self.copy(plan, names).await?;
+        }
+        Ok(())
+    }
+
+    async fn list_source(&self, stream: Stream, after: Revision) -> Result<BTreeMap<DeltaName, u64>, ReplicaError> {
+        Ok(delta::list_usable(&*self.route.source.store, &self.route.source.keys, stream, after).await?)
+    }
+
+    /// Switches to a stream, and lists the replica's deltas unless they are known.
+    async fn list_replica(&mut self, stream: Stream, after: Revision) -> Result<(), ReplicaError> {
+        if self.stream.replace(stream) != Some(stream) {
+            (self.writer, self.listed_after) = (None, None);
+        }
+        if self.listed_after.is_some_and(|listed| listed <= after) {
+            return Ok(());
+        }
+        let replica = &self.route.replica;
+        let names = delta::list_usable(&*replica.store, &replica.keys, stream, after).await?;
+        let mut listed = Coverage::default();
+        names.keys().for_each(|name| listed.add(name));
+        // Deleted deltas are uploaded again by a new writer, since a name must not be encrypted twice with one key.
+        if let Some(writer) = self.writer.take().filter(|_| listed.reach(after) >= self.copied.reach(after)) {
+            writer.check_key(&replica.keys).await?;
+            self.writer = Some(writer);
+        }
+        (self.copied, self.listed_after) = (listed, Some(after));
+        Ok(())
+    }
+
+    /// Copies those of the deltas that add a revision. Returns the error of the last one that is unusable.
+    async fn copy(
+        &mut self,
+        plan: &Plan,
+        mut names: BTreeMap<DeltaName, u64>,
+    ) -> Result<Option<DeltaError>, ReplicaError> {
+        // The auth record is read after the listing and written first, so that no restore serves a protected write
+        // without authentication.
+        auth::copy(&*self.route.source.store, &*self.route.replica.store, plan.lineage.lineage).await?;
+        let mut unusable = None;
+        loop {
+            let mut planned = self.copied.clone();
+            let mut wanted = Vec::new();
+            for (name, size_bytes) in &names {
+                if !planned.contains(name) {
+                    planned.add(name);
+                    wanted.push((*name, *size_bytes));
+                }
+            }
+            let Some(error) = self.copy_in_order(&wanted).await? else { return Ok(unusable) };
+            // Another writer may have stored the same revisions.
+            let count = names.len();
+            names.retain(|name, _| !error.rules_out(name));
+            if names.len() == count {
+                return Err(error.into());
+            }
+            unusable = Some(error);
+        }
+    }
+
+    /// Copies deltas up to the first that cannot be read, and returns its error.
+    async fn copy_in_order(&mut self, names: &[(DeltaName, u64)]) -> Result<Option<DeltaError>, ReplicaError> {
+        let packs = if names.len() < MIN_DELTAS_FOR_PACKS { Packs::Ignore } else { Packs::Use };
+        let mut reader = DeltaReader::new(&self.route.source.store, &self.route.source.keys, names, packs).await;
+        reader.use_cache(&self.route.recent);
+        let mut pending: Option<Batch> = None;
+        let end = loop {
+            let next = match reader.next().await {
+                Ok(Some((name, delta))) => Batch::of(name, delta),
+                end => break end.err(),
+            };
+            if let Some(batch) = pending.as_mut().filter(|batch| batch.accepts(&next)) {
+                batch.append(next);
+            } else if let Some(batch) = pending.replace(next) {
+                self.upload(batch).await?;
+            }
+        };
+        if let Some(batch) = pending {
+            self.upload(batch).await?;
+        }
+        Ok(end)
+    }
+
+    async fn upload(&mut self, Batch { last, delta, .. }: Batch) -> Result<(), ReplicaError> {
+        let replica = &self.route.replica;
+        // A failed or cancelled upload discards the writer: a retry may merge other deltas under the same name, which
+        // must not reuse the encryption key.
+        let writer = if let Some(writer) = self.writer.take() {
+            writer
+        } else {
+            let writer = Writer::new(replica.store.clone(), &replica.keys, last.stream, nonce()).await?;
+            writer.check_key(&replica.keys).await?;
+            writer
+        };
+        // The writer rounds the time up, which has already happened once.
+        let encoded = writer.pack(delta, last.timestamp() - SignedDuration::from_secs(1)).await?;
+        let name = writer.put(&encoded).await?;
+        writer.read_back(&encoded).await?;
+        self.copied.add(&name);
+        (self.writer, self.uploaded) = (Some(writer), self.uploaded + 1);
+        Ok(())
+    }
+}
+
+/// Consecutive deltas of the source, merged into one.
+struct Batch {
+    /// The time of the first delta, in Unix seconds.
+    started_at: i64,
+    last: DeltaName,
+    delta: Delta,
+    size_bytes: usize,
+}
+
+impl Batch {
+    fn of(name: DeltaName, delta: Delta) -> Self {
+        let size_bytes = delta.records.iter().map(|record| size_of_val(record) + record.value.len()).sum();
+        Self { started_at: name.written_at, last: name, delta, size_bytes }
+    }
+
+    /// A delta of a diverged history or from after a clock step stays separate, so that a restore still detects those.
+    fn accepts(&self, next: &Self) -> bool {
+        let (records, mut digest) = (&self.delta.records, RevisionDigest::at(self.delta.last()));
+        let start = records.partition_point(|record| record.position.revision < digest.revision());
+        records[start..].iter().for_each(|record| digest.add(record));
+        (next.delta.follows, next.delta.joint) == (digest.revision(), digest.digest())
+            && (self.last.written_at..=self.started_at + MAX_SPAN_SECONDS).contains(&next.started_at)
+            && self.size_bytes + next.size_bytes <= MAX_MERGED_BYTES
+    }
+
+    fn append(&mut self, next: Self) {
+        self.delta.records.extend(next.delta.records);
+        self.delta.leases.extend(next.delta.leases);
+        (self.last, self.size_bytes) = (next.last, self.size_bytes + next.size_bytes);
+    }
+}

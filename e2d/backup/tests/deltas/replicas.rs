@@ -1,0 +1,224 @@
+//! Tests that a replica restores the same records as its source, with only its own key.
+
+use super::fixtures::{LINEAGE, metadata};
+use super::spy_store::SpyStore;
+use super::*;
+use e2d_backup::replica::{Copier, DeltaCopier, KeyedStore, Reach, ReplicaError, Route};
+use e2d_backup::snapshot::{self, Compression, Part, SnapshotForm, StoredSnapshot};
+use e2d_backup::store::{Condition, DirectoryStore, RootPolicy};
+use e2d_backup::{catalogue, lineage, secrets};
+use e2d_core::base::id::NodeId;
+use e2d_core::protocol::retention::Rules;
+use std::time::Duration;
+
+const NOW: Timestamp = Timestamp::UNIX_EPOCH;
+
+struct Stores {
+    base: Base,
+    records: Vec<Record>,
+    route: Arc<Route>,
+    /// The replica's store.
+    spy: Arc<SpyStore>,
+}
+
+impl Stores {
+    /// Creates a source with a lineage object, and an empty replica with another key.
+    async fn new() -> Self {
+        let (base, spy) = (base(), SpyStore::new(MemoryStore::new(), None));
+        let store = Arc::new(DirectoryStore::new(base.path.with_file_name("source"), RootPolicy::Create));
+        let claim = serde_json::json!({
+            "nonce": Nonce(1), "by": NodeId(1), "kind": "adopt", "founders": [], "evidence": [], "adopted": STREAM.cluster,
+        });
+        let object = serde_json::json!({
+            "format": 1, "lineage": LINEAGE, "seq": 1, "nonce": Nonce(1), "epoch": STREAM.epoch, "state": "live",
+            "claim": claim, "members": [], "history": [], "owner": "", "cluster_id": STREAM.cluster,
+        });
+        lineage::write(&*store, object.to_string().as_bytes(), Condition::Absent).await.unwrap();
+        let (source, replica) = (KeyedStore { store, keys: keys(1) }, KeyedStore { store: spy.clone(), keys: keys(2) });
+        let route = Route::new(source, replica, Rules::default(), base.path.parent().unwrap().into());
+        Self { records: history(base.last, 30), base, route, spy }
+    }
+
+    fn at(&self, offset: i64) -> Revision {
+        Revision(self.base.last.0 + offset)
+    }
+
+    /// Takes a verified snapshot, at a revision that the source's deltas reach.
+    async fn snapshot(&self, offset: i64) -> StoredSnapshot {
+        let (KeyedStore { store, keys }, database) = (&self.route.source, base());
+        replay_to(store, keys, &database, self.at(offset).0).await.unwrap();
+        let (bytes, metadata) = (std::fs::read(&database.path).unwrap(), metadata(3, self.at(offset).0, rand()));
+        let mut bytes = bytes.as_slice();
+        let written =
+            snapshot::write(&**store, keys, &metadata, SnapshotForm::Bare, Compression::default(), &mut bytes);
+        let written = written.await.unwrap();
+        snapshot::check(&**store, keys, &written, &self.route.scratch, NodeId(1), Nonce(1), NOW).await.unwrap();
+        written
+    }
+
+    fn delta(&self, follows: i64, last: i64) -> Arc<Delta> {
+        make_delta(&self.base, &self.records, (self.at(follows), self.at(last)))
+    }
+
+    /// Uploads the deltas between consecutive `cuts`, as one writer.
+    async fn deltas(&self, cuts: &[i64]) -> Vec<DeltaName> {
+        let deltas: Vec<_> = cuts.windows(2).map(|pair| self.delta(pair[0], pair[1])).collect();
+        write(&self.route.source.store, &self.route.source.keys, &deltas).await
+    }
+
+    /// Copies as a new process would.
+    async fn copy(&self, now: Timestamp) -> Result<Reach, ReplicaError> {
+        let (mut copier, mut deltas) =
+            (Copier::new(self.route.clone(), NodeId(2)), DeltaCopier::new(self.route.clone()));
+        let mut plan = copier.plan(now).await?;
+        copier.copy_lineage(&plan).await?;
+        while copier.copy_snapshot(&mut plan).await? {}
+        plan.check_damage()?;
+        copier.copy_secrets().await?;
+        deltas.copy_history(&plan).await?;
+        Ok(deltas.copy_latest(&plan).await?.unwrap())
+    }
+
+    async fn assert_replays_to(&self, offset: i64) {
+        let (KeyedStore { store, keys }, database) = (&self.route.replica, base());
+        replay_to(store, keys, &database, self.at(offset).0).await.unwrap();
+        let found: Vec<Record> = open(&database.path).since(self.at(1)).unwrap().map(Result::unwrap).collect();
+        assert!(found == self.delta(0, offset).records);
+        assert!(open(&database.path).facts().unwrap().leases >= 4);
+    }
+
+    /// Returns the offsets of the replica's verified snapshots.
+    async fn copied_snapshots(&self) -> Vec<i64> {
+        let contents = catalogue::read(&self.route.replica.store, &self.route.replica.keys).await.unwrap();
+        let verified = contents.archives.iter().filter(|listed| listed.verified.is_some());
+        verified.map(|listed| listed.revision().0 - self.base.last.0).collect()
+    }
+
+    fn corrupt(&self, key: &Key) {
+        let path = self.base.path.with_file_name("source").join(key.as_str());
+        let mut bytes = std::fs::read(&path).unwrap();
+        bytes[40] ^= 1;
+        std::fs::write(path, bytes).unwrap();
+    }
+}
+
+#[tokio::test]
+async fn consecutive_deltas_are_merged_and_copied_once() {
+    let stores = Stores::new().await;
+    stores.snapshot(0).await;
+    stores.deltas(&[0, 1, 4, 9, 12]).await;
+    stores.deltas(&[10, 15, 20]).await;
+    for _ in 0..2 {
+        let reach = stores.copy(NOW).await.unwrap();
+        assert_eq!((reach.revision, reach.is_current), (stores.at(20), true));
+        let names = delta::all_deltas(&*stores.spy).await.unwrap();
+        assert_eq!(
+            names.iter().map(|name| (name.last, name.written_at)).collect::<Vec<_>>(),
+            [(stores.at(12), 1), (stores.at(20), 1)]
+        );
+    }
+    for offset in [1, 11, 20] {
+        stores.assert_replays_to(offset).await;
+    }
+}
+
+#[tokio::test]
+async fn a_copy_that_fails_at_any_write_resumes() {
+    for suffix in ["replica", ".key", ".db.zst.enc", ".manifest", ".check", ".enc"] {
+        for fault in [Fault::Full, Fault::LostReply { written: true }, Fault::LostReply { written: false }] {
+            let stores = Stores::new().await;
+            stores.snapshot(0).await;
+            stores.deltas(&[0, 5, 10]).await;
+            stores.spy.memory.fail_on(suffix, fault, 100);
+            assert!(stores.copy(NOW).await.is_err() || matches!(fault, Fault::LostReply { written: true }));
+            stores.spy.memory.heal();
+            assert_eq!(stores.copy(NOW).await.unwrap().revision, stores.at(10));
+            assert_eq!(stores.copied_snapshots().await, [0]);
+            stores.assert_replays_to(10).await;
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_corrupt_backup_is_reported_until_another_replaces_it() {
+    let stores = Stores::new().await;
+    stores.snapshot(0).await;
+    stores.corrupt(&stores.deltas(&[0, 5, 10, 15]).await[1].key());
+    assert!(matches!(stores.copy(NOW).await, Err(ReplicaError::ReadDelta(_))));
+    stores.deltas(&[4, 11]).await;
+    assert_eq!(stores.copy(NOW).await.unwrap().revision, stores.at(15));
+    stores.assert_replays_to(15).await;
+
+    stores.corrupt(&stores.snapshot(12).await.name().key(Part::EncryptedData));
+    for _ in 0..2 {
+        assert!(matches!(stores.copy(NOW).await, Err(ReplicaError::Damaged(..))));
+    }
+    stores.snapshot(15).await;
+    stores.copy(NOW).await.unwrap();
+    assert_eq!(stores.copied_snapshots().await, [0, 15]);
+}
+
+#[tokio::test]
+async fn merging_does_not_hide_a_diverged_history() {
+    let stores = Stores::new().await;
+    stores.snapshot(0).await;
+    let diverged = Arc::new(Delta { joint: Digest::of(b"another history"), ..Delta::clone(&stores.delta(5, 10)) });
+    write(&stores.route.source.store, &keys(1), &[stores.delta(0, 5), diverged]).await;
+    stores.copy(NOW).await.unwrap();
+    let error = replay_to(&stores.route.replica.store, &keys(2), &base(), stores.at(10).0).await.unwrap_err();
+    assert!(matches!(error, ReplayError::Gap { source: Some(DeltaError::Parted { .. }), .. }), "{error}");
+}
+
+#[tokio::test]
+async fn only_the_retention_of_the_replica_deletes_from_it() {
+    let stores = Stores::new().await;
+    let (first, deltas) = (stores.snapshot(0).await, stores.deltas(&[0, 5, 10, 15, 20]).await);
+    for offset in [5, 10, 15, 20] {
+        stores.snapshot(offset).await;
+    }
+    stores.copy(NOW).await.unwrap();
+    for key in [first.name().key(Part::Manifest), deltas[0].key()] {
+        stores.route.source.store.delete(&key).await.unwrap();
+    }
+    let prune = async |now| {
+        let mut copier = Copier::new(stores.route.clone(), NodeId(2));
+        let plan = copier.plan(now).await.unwrap();
+        copier.prune(&plan, now, Duration::from_hours(10_000)).await.unwrap();
+        stores.copy(now).await.unwrap();
+        stores.copied_snapshots().await
+    };
+    assert_eq!(prune(NOW).await, [0, 5, 10, 15, 20]);
+    stores.assert_replays_to(20).await;
+    assert_eq!(prune(NOW + Duration::from_hours(10_000)).await, [10, 15, 20], "expired backups are not copied again");
+}
+
+#[tokio::test]
+async fn new_deltas_need_no_download_and_no_listing_of_the_replica() {
+    let stores = Stores::new().await;
+    stores.snapshot(0).await;
+    stores.copy(NOW).await.unwrap();
+    let plan = Copier::new(stores.route.clone(), NodeId(2)).plan(NOW).await.unwrap();
+    let writer = Writer::new(stores.route.source.store.clone(), &keys(1), STREAM, Nonce(7)).await.unwrap();
+    let mut copier = DeltaCopier::new(stores.route.clone());
+    stores.spy.lists.lock().unwrap().clear();
+    for offset in 1..=5 {
+        let encoded = writer.pack(Delta::clone(&stores.delta(offset - 1, offset)), NOW).await.unwrap();
+        stores.corrupt(&writer.put(&encoded).await.unwrap().key());
+        writer.cache(&encoded, &stores.route.recent);
+        assert_eq!(copier.copy_latest(&plan).await.unwrap().unwrap().revision, stores.at(offset));
+    }
+    assert_eq!(stores.spy.lists.lock().unwrap().len(), 1);
+    stores.assert_replays_to(5).await;
+}
+
+#[tokio::test]
+async fn the_latest_secrets_are_copied_under_the_key_of_the_replica() {
+    let stores = Stores::new().await;
+    stores.snapshot(0).await;
+    for (nonce, text) in [(1, "first"), (2, "rotated")] {
+        let saved = secrets::Secrets::from([("pki/ca.key".into(), text.to_owned().into())]);
+        secrets::save(&*stores.route.source.store, &keys(1), &saved, Nonce(nonce), NOW).await.unwrap();
+        stores.copy(NOW).await.unwrap();
+        assert_eq!(secrets::newest(&*stores.spy, &keys(2)).await.unwrap().unwrap().secrets, saved);
+    }
+}

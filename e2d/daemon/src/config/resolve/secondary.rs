@@ -1,0 +1,114 @@
+//! Builds the settings of the replica and of `--restore-from`, and checks them against the primary store.
+
+use super::reader::{Read, Reader};
+use super::sections::values;
+use crate::config::key::{Decl, Key};
+use crate::config::store::StoreUrl;
+use crate::config::{BackupKeys, Replica, RestoreFrom, RestorePoint, Site, StoreAccess, keys};
+use camino::Utf8PathBuf;
+use e2d_aws::{AwsOptions, KmsArn};
+
+/// The keys that describe one store.
+struct StoreKeys {
+    url: &'static Key<StoreUrl>,
+    files: &'static Key<Utf8PathBuf>,
+    passphrases: &'static Key<Utf8PathBuf>,
+    kms: &'static Key<KmsArn>,
+    profile: &'static Key<String>,
+    /// Further keys that have no effect without the URL.
+    dependents: [&'static Decl; 2],
+}
+
+static REPLICA: StoreKeys = StoreKeys {
+    url: &keys::SNAPSHOT_REPLICA_URL,
+    files: &keys::SNAPSHOT_REPLICA_KEY_FILE,
+    passphrases: &keys::SNAPSHOT_REPLICA_PASSPHRASE_FILE,
+    kms: &keys::SNAPSHOT_REPLICA_KMS_KEY,
+    profile: &keys::SNAPSHOT_REPLICA_PROFILE,
+    dependents: [&keys::SNAPSHOT_REPLICA_SSE.decl, &keys::SNAPSHOT_REPLICA_KEEP.decl],
+};
+
+static SOURCE: StoreKeys = StoreKeys {
+    url: &keys::RESTORE_FROM,
+    files: &keys::RESTORE_FROM_KEY_FILE,
+    passphrases: &keys::RESTORE_FROM_PASSPHRASE_FILE,
+    kms: &keys::RESTORE_FROM_KMS_KEY,
+    profile: &keys::RESTORE_FROM_PROFILE,
+    dependents: [&keys::RESTORE_AT.decl, &keys::RESTORE_REVISION.decl],
+};
+
+impl Reader<'_> {
+    pub(super) fn replica(&mut self, site: &Site) -> Read<Option<Replica>> {
+        let (sse, keep) = (self.optional(&keys::SNAPSHOT_REPLICA_SSE), self.optional(&keys::SNAPSHOT_REPLICA_KEEP));
+        let interval = self.one(&keys::SNAPSHOT_REPLICA_INTERVAL);
+        let (sse, keep, (interval, _)) = (sse?.map(|(sse, _)| sse), keep?, interval?);
+        let Some(access) = self.store_access(&REPLICA, site)? else { return Ok(None) };
+        match (site.archive_keys.encrypts, access.keys.encrypts) {
+            (true, false) => self.reject(
+                &REPLICA.url.decl,
+                "the backups are encrypted, but the replica has no master key",
+                "set --snapshot-replica-kms-key, --snapshot-replica-key-file or --snapshot-replica-passphrase-file",
+            )?,
+            (false, true) => self.reject(
+                &REPLICA.url.decl,
+                "the replica has a master key, but the primary store has none",
+                "snapshots are copied as they are stored; set --snapshot-kms-key or --snapshot-key-file too",
+            )?,
+            _ => {}
+        }
+        let keep = keep.map_or_else(|| site.keep.clone(), |(keep, _)| keep);
+        Ok(Some(Replica { access: StoreAccess { sse, ..access }, keep, interval }))
+    }
+
+    pub(super) fn restore_from(&mut self, site: &Site, replica: Option<&Replica>) -> Read<Option<RestoreFrom>> {
+        let (at, revision) = (self.optional(&keys::RESTORE_AT), self.optional(&keys::RESTORE_REVISION));
+        let (allows_auth_rollback, _) = self.one(&keys::RESTORE_ALLOW_AUTH_ROLLBACK)?;
+        let point = match (at?, revision?) {
+            (Some((at, _)), _) => {
+                self.reject(&keys::RESTORE_REVISION.decl, "--restore-at is set too", "remove one of the two")?;
+                RestorePoint::At(at)
+            }
+            (None, Some((revision, _))) => RestorePoint::Revision(revision),
+            (None, None) => RestorePoint::Latest,
+        };
+        let Some(access) = self.store_access(&SOURCE, site)? else { return Ok(None) };
+        if replica.is_some_and(|replica| replica.access.url == access.url) {
+            let hint = "the new cluster has a new lineage, so set --snapshot-replica-url to an empty store, or to none";
+            self.reject(&SOURCE.url.decl, "it is also this cluster's replica", hint)?;
+        }
+        if self.one(&keys::IMPORT)?.0 {
+            self.reject(&SOURCE.url.decl, "--import is set too", "remove one of the two")?;
+        }
+        Ok(Some(RestoreFrom { access, point, allows_auth_rollback }))
+    }
+
+    fn store_access(&mut self, of: &'static StoreKeys, site: &Site) -> Read<Option<StoreAccess>> {
+        let (files, passphrases, kms) = (self.many(of.files), self.many(of.passphrases), self.many(of.kms));
+        let (url, profile) = (self.optional(of.url), self.optional(of.profile));
+        let (files, passphrases, kms) = (values(files?), values(passphrases?), values(kms?));
+        let profile = profile?.map(|(name, _)| name);
+        let url = match url? {
+            Some((StoreUrl::None, _)) => return Ok(None),
+            Some((url, _)) => url,
+            None => {
+                let (reason, own) =
+                    (format!("--{} is not set", of.url.decl.name), [&of.files.decl, &of.passphrases.decl]);
+                for key in own.into_iter().chain([&of.kms.decl, &of.profile.decl]).chain(of.dependents) {
+                    self.reject(key, &reason, "set that URL, or remove this setting")?;
+                }
+                return Ok(None);
+            }
+        };
+        if site.store == StoreUrl::None {
+            self.reject(&of.url.decl, "this cluster has no backup store of its own", "set --snapshot-url")?;
+        }
+        if site.store == url {
+            let hint = "use a different bucket, prefix or directory than --snapshot-url";
+            self.reject(&of.url.decl, "it is the primary backup store itself", hint)?;
+        }
+        let encrypts = files.len() + passphrases.len() + kms.len() > 0;
+        let aws = if profile.is_some() { AwsOptions::default() } else { site.aws.clone() };
+        let keys = BackupKeys { files, passphrases, kms, by: None, encrypts };
+        Ok(Some(StoreAccess { url, keys, aws, profile, sse: None }))
+    }
+}

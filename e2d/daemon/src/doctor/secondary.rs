@@ -1,0 +1,76 @@
+//! Checks of the backup replica, and of the store of `--restore-from`.
+
+use super::store::{backup_keys, bucket, directory};
+use super::{Check, Checks, Status};
+use crate::config::store::StoreUrl;
+use crate::config::{Config, Replica, Site};
+use crate::{restore_from, store};
+use e2d_backup::lineage;
+use e2d_backup::replica::{Copier, KeyedStore, ReplicaError, Route};
+use e2d_backup::store::RuleMode;
+use e2d_core::base::id::NodeId;
+use e2d_support::error::chain;
+use jiff::Timestamp;
+
+const REPLICA_FIX: &str = "check --snapshot-replica-url, and the replica's master key and credentials";
+
+pub(super) async fn run(checks: &mut Checks, config: &Config) {
+    let site = &config.site;
+    // The checks of the primary store report why it cannot be opened.
+    let Ok(primary) = store::open_secondary(&site.store_access()) else { return };
+    if let Some(settings) = &config.cluster.restore_from {
+        if lineage::read(&*primary.store).await.is_ok_and(|object| object.is_some()) {
+            checks.ok("restore source", "ignored, because the backup store has a lineage");
+        } else {
+            let selected = Box::pin(restore_from::select(settings, site, &site.data_dir)).await;
+            let detail =
+                selected.map(|found| format!("revision {} of {}", found.revision, found.source.store.describe()));
+            checks.result(
+                "restore source",
+                detail,
+                "check --restore-from, and that store's master key and credentials",
+            );
+        }
+    }
+    if let Some(replica) = &config.cluster.replica {
+        checks.0.extend(access(site, replica).await.0.into_iter().map(for_replica));
+        contents(checks, site, primary, replica).await;
+    }
+}
+
+/// Runs the primary store's checks on the replica.
+async fn access(site: &Site, Replica { access, .. }: &Replica) -> Checks {
+    let mut checks = Checks::default();
+    backup_keys(&mut checks, access, REPLICA_FIX).await;
+    match &access.url {
+        StoreUrl::Folder(path) => directory(&mut checks, site, path),
+        StoreUrl::Bucket(name) => bucket(&mut checks, &store::bucket(access, name), RuleMode::Check).await,
+        StoreUrl::None => false,
+    };
+    checks
+}
+
+fn for_replica(check: Check) -> Check {
+    let name = format!("replica {}", check.name.trim_start_matches("backup "));
+    if check.name == "s3:DeleteObject" && check.status == Status::Fail {
+        return Check {
+            name,
+            status: Status::Ok,
+            detail: "denied, so e2d does not prune the replica".into(),
+            fix: None,
+        };
+    }
+    Check { name, fix: check.fix.map(|fix| fix.replace("--snapshot-url", "--snapshot-replica-url")), ..check }
+}
+
+async fn contents(checks: &mut Checks, site: &Site, primary: KeyedStore, settings: &Replica) {
+    let Ok(replica) = store::open_secondary(&settings.access) else { return };
+    let route = Route::new(primary, replica, settings.keep.clone(), site.data_dir.clone());
+    let plan = Copier::new(route, NodeId(0)).plan(Timestamp::now()).await;
+    match plan.and_then(|plan| plan.check_damage().map(|()| plan)) {
+        Ok(plan) if plan.has_latest_snapshot() => checks.ok("replica", "has the latest snapshot"),
+        Ok(_) => checks.warn("replica", "lacks the latest snapshot", "wait for the daemon, or run `e2d snapshot copy`"),
+        Err(ReplicaError::NoLineage(_)) => checks.ok("replica", "there are no backups to copy yet"),
+        Err(error) => checks.fail("replica", chain(&error), REPLICA_FIX),
+    }
+}

@@ -1,0 +1,179 @@
+//! `--restore-from`: imports one revision of another cluster's backups as epoch 0 of a new lineage.
+//!
+//! The source store is only read. A damaged snapshot is not even marked there.
+
+use crate::auth::{self, InspectError};
+use crate::config::{RestoreFrom, RestorePoint, Site};
+use crate::history::{History, HistoryError, restorable_snapshots};
+use crate::store::{self, KeysError};
+use camino::Utf8Path;
+use e2d_backup::catalogue::{self, Contents, ListedSnapshot};
+use e2d_backup::choice::{SelectionCriteria, SkipReason, Trust, choose};
+use e2d_backup::database::{Database, DatabaseError};
+use e2d_backup::delta::{self, Chain, Packs, ReplayError};
+use e2d_backup::keys::Keys;
+use e2d_backup::lineage;
+use e2d_backup::replica::KeyedStore;
+use e2d_backup::snapshot::{self, Compression, FetchError, SnapshotForm, SnapshotMetadata, StoredSnapshot, WriteError};
+use e2d_backup::store::{Store, StoreError};
+use e2d_core::base::id::{LineageId, Nonce, Revision};
+use e2d_core::observe::Policy;
+use e2d_core::state::auth::{AuthVeto, AuthView};
+use e2d_core::state::lineage::{DecodeError, Lineage};
+use jiff::Timestamp;
+use std::io::{self, Seek as _};
+use std::sync::atomic::AtomicU64;
+
+const KEY_FLAGS: &str = "--restore-from-kms-key, --restore-from-key-file or --restore-from-passphrase-file";
+
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum RestoreFromError {
+    #[error("{0} has no lineage object, so it is neither a cluster's backup store nor a replica")]
+    NoLineage(String),
+    #[error("{0} has no verified snapshot at or before the requested point")]
+    NoSnapshot(String),
+    #[error("cannot read the latest snapshot in {0}: {1}; set that store's key with {KEY_FLAGS}")]
+    Unreadable(String, String),
+    #[error(
+        "the backups reach only revision {reaches}, not {wanted}; to accept that, set --restore-revision {reaches}"
+    )]
+    Gap { reaches: Revision, wanted: Revision },
+    #[error("the snapshot {0}; set {flag}", flag = match .0 {
+        AuthVeto::Rollback => "--restore-allow-auth-rollback to accept that",
+        AuthVeto::NoCredentials => "--etcd-password-file",
+    })]
+    Auth(AuthVeto),
+    #[error(transparent)]
+    Keys(#[from] KeysError),
+    #[error(transparent)]
+    Store(#[from] StoreError),
+    #[error(transparent)]
+    Lineage(#[from] DecodeError),
+    #[error(transparent)]
+    Time(#[from] HistoryError),
+    #[error(transparent)]
+    Inspect(#[from] InspectError),
+    #[error(transparent)]
+    Fetch(#[from] FetchError),
+    #[error(transparent)]
+    Replay(#[from] ReplayError),
+    #[error(transparent)]
+    Database(#[from] DatabaseError),
+    #[error(transparent)]
+    Write(#[from] WriteError),
+    #[error("cannot use the temporary database")]
+    Scratch(#[from] io::Error),
+}
+
+/// The backup to import.
+pub(crate) struct Selected {
+    pub(crate) source: KeyedStore,
+    listed: ListedSnapshot,
+    pub(crate) revision: Revision,
+    /// Added to the bump of the restore, to pass the revisions that the source has served since (S9).
+    extra_bump: u64,
+    /// Whether etcd's users or roles changed after the snapshot.
+    pub(crate) has_outdated_users: bool,
+}
+
+/// Selects a snapshot and a revision, and checks them against the auth rules. Downloads no database.
+pub(crate) async fn select(
+    settings: &RestoreFrom,
+    site: &Site,
+    scratch: &Utf8Path,
+) -> Result<Selected, RestoreFromError> {
+    let source = store::open_secondary(&settings.access)?;
+    let (KeyedStore { store, keys }, url) = (&source, source.store.describe());
+    let object =
+        lineage::read_original_or_copy(&**store).await?.ok_or_else(|| RestoreFromError::NoLineage(url.clone()))?;
+    let (lineage, _) = Lineage::decode(&object.bytes)?;
+    let contents = catalogue::read(store, keys).await?;
+    let usable = restorable_snapshots(&contents, lineage.lineage, Some(&lineage));
+    if let Some(unreadable) = contents.unreadable.last().filter(|_| usable.is_empty()) {
+        return Err(RestoreFromError::Unreadable(url, unreadable.reason.clone()));
+    }
+    let wanted = match settings.point {
+        RestorePoint::Latest => latest(&contents, &lineage, &url)?,
+        RestorePoint::Revision(revision) => revision,
+        RestorePoint::At(time) => {
+            let backups = (store.clone(), keys.clone());
+            let mut history = History::new(backups, &contents, Some(&lineage), &site.keep, scratch.to_owned())?;
+            Box::pin(history.point_at(Some(time))).await?.revision
+        }
+    };
+    // Revisions increase across epochs, so the revision alone selects the snapshot.
+    let earlier = usable.iter().filter(|listed| listed.revision() <= wanted);
+    let listed = earlier.max_by_key(|listed| (listed.revision(), listed.archive.manifest.raft_index));
+    let listed = (*listed.ok_or(RestoreFromError::NoSnapshot(url))?).clone();
+    let names = delta::list_usable(&**store, keys, listed.stream(), listed.revision()).await?;
+    let Chain { reaches, .. } = Chain::find(names.into_keys().collect(), listed.revision(), wanted);
+    if reaches < wanted {
+        return Err(RestoreFromError::Gap { reaches, wanted });
+    }
+
+    let view = auth::inspect((&**store, keys), &contents, &listed.archive, scratch).await?;
+    let view = AuthView { has_credentials: site.etcd_auth.is_configured(), ..view };
+    let veto = view.veto(listed.archive.id, listed.stream().epoch);
+    if let Some(veto) = veto.filter(|veto| *veto != AuthVeto::Rollback || !settings.allows_auth_rollback) {
+        return Err(RestoreFromError::Auth(veto));
+    }
+    let newest = usable.iter().map(|listed| contents.reachable_revision(listed)).max().unwrap_or(wanted);
+    let later_epochs = lineage.epoch.0.saturating_sub(listed.stream().epoch.0);
+    let undone = newest.0.saturating_sub(wanted.0).max(0).unsigned_abs();
+    let extra_bump = Policy::default().bump.saturating_mul(later_epochs).saturating_add(undone);
+    let has_outdated_users = auth::is_outdated(&view, &listed.archive);
+    Ok(Selected { source, listed, revision: wanted, extra_bump, has_outdated_users })
+}
+
+/// Returns the latest restorable revision. Fails if a damaged or unreadable snapshot has a later one (S3).
+fn latest(contents: &Contents, lineage: &Lineage, url: &str) -> Result<Revision, RestoreFromError> {
+    let criteria = SelectionCriteria::of(lineage, contents, Trust::Verified);
+    let choice = choose(contents, &criteria);
+    let listed = choice.chosen.ok_or_else(|| RestoreFromError::NoSnapshot(url.to_owned()))?;
+    let bound = criteria.bounds.iter().find(|(epoch, _)| *epoch == listed.stream().epoch);
+    let reaches = contents.reachable_revision(listed).min(bound.map_or(Revision(i64::MAX), |(_, last)| *last));
+    for skipped in choice.passed_over.into_iter().filter(|skipped| skipped.name.revision > reaches) {
+        match skipped.why {
+            SkipReason::Unreadable(reason) => return Err(RestoreFromError::Unreadable(url.to_owned(), reason)),
+            SkipReason::Damaged(_) | SkipReason::Failed(_) | SkipReason::Unread(_) => {
+                return Err(RestoreFromError::Gap { reaches, wanted: skipped.name.revision });
+            }
+            _ => {}
+        }
+    }
+    Ok(reaches)
+}
+
+impl Selected {
+    /// Uploads the selected revision as a snapshot, which is not verified yet. The database is staged in an unnamed file
+    /// in `scratch`.
+    pub(crate) async fn import(
+        &self,
+        (store, keys): (&dyn Store, &Keys),
+        scratch: &Utf8Path,
+    ) -> Result<StoredSnapshot, RestoreFromError> {
+        let (Self { source, listed, revision, .. }, extra_bump) = (self, self.extra_bump);
+        let mut file =
+            Box::pin(snapshot::fetch_unnamed(&*source.store, &source.keys, &listed.archive, scratch)).await?;
+        let (target, progress) = ((file.try_clone()?, scratch), AtomicU64::new(0));
+        let replay =
+            delta::replay_into(&source.store, &source.keys, listed.stream(), target, *revision, Packs::Use, &progress);
+        Box::pin(replay).await.map_err(|error| match error {
+            ReplayError::Gap { reaches, wanted, .. } => RestoreFromError::Gap { reaches, wanted },
+            error => error.into(),
+        })?;
+        let mut database = file.try_clone()?;
+        let inspect = move || {
+            if extra_bump > 0 {
+                database = Database::open(database)?.bump_revision(extra_bump)?;
+            }
+            Database::open(database)?.facts()
+        };
+        let facts = tokio::task::spawn_blocking(inspect).await.map_err(io::Error::from)??;
+        file.rewind()?;
+        let (lineage, nonce) = (LineageId(rand::random::<u128>().max(1)), Nonce(rand::random()));
+        let metadata = SnapshotMetadata::of_import(&facts, lineage, nonce, Timestamp::now());
+        let mut file = tokio::fs::File::from_std(file);
+        Ok(snapshot::write(store, keys, &metadata, SnapshotForm::Bare, Compression::default(), &mut file).await?)
+    }
+}

@@ -1,0 +1,102 @@
+//! `e2d run --restore-from`: rehearsals, clones and recoveries from another store.
+
+use crate::auth::{as_root, enable_auth, set_password, wait_auth_record};
+use crate::fixture::{Cluster, base_log_gate};
+use crate::replicas::{put, runbook_block, set_key, set_profile};
+use anyhow::{Result, ensure};
+use e2d_testkit::{EtcdVersion, Proxy, ProxyAction};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+/// Starts a node, and checks that its import fails with `message` and that it bootstraps nothing.
+fn assert_waits(cluster: &mut Cluster, arguments: &[&str], message: &str) -> Result<()> {
+    cluster.start_with(0, arguments)?;
+    let status = cluster.wait_status(0, message, |status| status["failures"].to_string().contains(message))?;
+    ensure!(status["etcd"] == "stopped" && !cluster.path("store/lineage").exists(), "{status}");
+    cluster.stop(0).map(drop)
+}
+
+#[test]
+fn a_rehearsal_only_reads_the_store_of_a_running_cluster() -> Result<()> {
+    let mut production = Cluster::new("rehearsal-source", EtcdVersion::V3_6, 1)?;
+    let server = production.use_s3_store()?;
+    set_key(&mut production, "E2D_SNAPSHOT_KEY_FILE", "production")?;
+    production.serve_with(&["--delta-interval=100ms", "--drill-interval=0"])?;
+    production.wait_first_snapshot(0)?;
+    let (early, late) = (put(&production, "k", "early")?, put(&production, "k", "late")?);
+    production.wait_backed_up(0, late)?;
+    production.sh(0, "cp -r store before")?;
+
+    let read_only = Proxy::start(server.endpoint().trim_start_matches("http://").parse()?, None)?;
+    let writes = Arc::new(AtomicUsize::new(0));
+    let count = writes.clone();
+    read_only.set_handler(move |request| {
+        if request.method().is_safe() {
+            return ProxyAction::Pass;
+        }
+        count.fetch_add(1, Ordering::Relaxed);
+        ProxyAction::Reject(403)
+    });
+    let mut copy = Cluster::new("rehearsal", EtcdVersion::V3_6, 1)?;
+    set_profile(&mut copy, &read_only.endpoint())?;
+    copy.set_env("E2D_RESTORE_FROM", "s3://store/");
+    copy.set_env("E2D_RESTORE_FROM_PROFILE", "other");
+    assert_waits(&mut copy, &[], "--restore-from-key-file")?;
+    set_key(&mut copy, "E2D_RESTORE_FROM_KEY_FILE", "production")?;
+    assert_waits(&mut copy, &["--restore-from=s3://store/typo/"], "has no lineage object")?;
+    assert_waits(&mut copy, &["--restore-revision=99"], &format!("--restore-revision {late}"))?;
+
+    copy.serve_with(&[format!("--restore-revision={early}")])?;
+    assert_eq!(copy.value(0, "k")?, "early");
+    assert!(put(&copy, "k", "rehearsed")? > late + 1_000_000_001);
+    assert_ne!(copy.status(0)?["lineage"]["id"], production.status(0)?["lineage"]["id"]);
+
+    // The copy now has its own lineage, and restores its own backups.
+    copy.run_ok(0, &["pause", "--yes"])?;
+    copy.destroy(0)?;
+    copy.serve_with(&["--resume"])?;
+    assert_eq!(copy.value(0, "k")?, "rehearsed");
+    assert_eq!(writes.load(Ordering::Relaxed), 0);
+    production.sh(0, "diff -r before store")?;
+
+    put(&production, "only-in-the-old-cluster", "v")?;
+    production.sh(0, runbook_block("e2d pause")?)?;
+    ensure!(production.status(0)?["etcd"] == "stopped");
+    let lost = production.sh(0, &format!("REVISION={late}\n{}", runbook_block("keys diff")?))?;
+    ensure!(lost.contains("only-in-the-old-cluster"), "{lost}");
+    copy.finish(&base_log_gate())?;
+    production.finish(&base_log_gate())
+}
+
+#[test]
+fn a_restore_from_a_replica_keeps_authentication_on() -> Result<()> {
+    let mut source = Cluster::new("clone-auth-source", EtcdVersion::V3_6, 1)?;
+    set_password(&mut source, "made-up password")?;
+    let clock = source.clock()?;
+    clock.set(-3600)?;
+    source.start_all()?;
+    source.wait_first_snapshot(0)?;
+    source.wait_backed_up(0, put(&source, "k", "public")?)?;
+    clock.set(0)?;
+    // The snapshot that follows `auth enable` must not also have the earlier revision.
+    put(&source, "k", "protected")?;
+    enable_auth(&source)?;
+    wait_auth_record(&source, true)?;
+    source.sh(0, "e2d snapshot save && mkdir replica && e2d snapshot copy --to file://replica")?;
+
+    let mut copy = Cluster::new("clone-auth", EtcdVersion::V3_6, 1)?;
+    copy.set_env("E2D_RESTORE_FROM", &format!("file://{}", source.path("replica")));
+    assert_waits(&mut copy, &[], "--etcd-password-file")?;
+    set_password(&mut copy, "made-up password")?;
+    let earlier = format!("--restore-at={}", jiff::Timestamp::now() - jiff::SignedDuration::from_mins(30));
+    assert_waits(&mut copy, &[&earlier], "--restore-allow-auth-rollback")?;
+    copy.start_all()?;
+    ensure!(copy.value(0, "k").is_err() && as_root(&copy, 0, &["get", "k"])?.contains("protected"));
+
+    copy.destroy(0)?;
+    copy.sh(0, "rm -r store && mkdir store")?;
+    copy.serve_with(&[&earlier, "--restore-allow-auth-rollback"])?;
+    assert_eq!(copy.value(0, "k")?, "public");
+    copy.finish(&base_log_gate().allow("AuthChangesLost", "an older snapshot is restored on purpose"))?;
+    source.finish(&base_log_gate())
+}
