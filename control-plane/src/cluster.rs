@@ -25,7 +25,7 @@ pub(crate) use self::addons::AddonFacts;
 pub use check::Problem;
 pub(crate) use check::is_domain;
 pub use components::{Components, OidcProvider, PodSecurity};
-pub use control_plane_stack::{LoadBalancer, NodeGroup};
+pub use control_plane_stack::{BackupReplica, LoadBalancer, NodeGroup};
 pub use extras::{HelmChart, PeerDomain, Secret};
 pub(crate) use placeholders::ISSUER_HOST as PLACEHOLDER_ISSUER;
 pub use read::{FileError, read};
@@ -271,6 +271,9 @@ pub struct Cluster {
     /// Whether service accounts can assume IAM roles through a public OIDC issuer (IRSA).
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub workload_identity: bool,
+    /// Keeps a copy of the backups and secrets in a second region, for `control-plane up --restore-from`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub backup_replica: Option<BackupReplica>,
     /// Whether machines run the SSM agent, for shell access without SSH.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub session_manager: bool,

@@ -104,6 +104,8 @@ pub enum Code {
     StackDeleteFailed,
     StackRolledBack,
     ChangeRefused,
+    ReplicaUnusable,
+    RestoreSourceRefused,
     ChangeSetFailed,
     StackInProgress,
     StackOutputInvalid,

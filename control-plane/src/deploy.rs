@@ -14,6 +14,7 @@ pub(crate) mod outputs;
 pub(crate) mod package;
 pub(crate) mod poll;
 pub(crate) mod releases;
+pub(crate) mod replica;
 pub(crate) mod signing_key;
 pub(crate) mod status;
 pub(crate) mod up;

@@ -22,6 +22,9 @@ pub struct DownArgs {
     /// Also permanently delete the cluster's backups, secrets, KMS key and service account issuer
     #[arg(long)]
     delete_backups: bool,
+    /// Permanently delete the backups, secrets and KMS key of `backup_replica`, and nothing else
+    #[arg(long, conflicts_with_all = ["delete_backups", "skip_final_snapshot"])]
+    replica_only: bool,
     /// Time limit for each wait: the final snapshot, instance termination, a stack operation
     #[arg(long, value_name = "DURATION", default_value = "20m", value_parser = timeout)]
     timeout: Duration,
@@ -37,6 +40,10 @@ impl DownArgs {
             (false, false) => Mode::Snapshot,
         };
         let confirm = |question: &str| self.confirm.ask(question);
+        if self.replica_only {
+            let delete = async |target| Box::pin(down::delete_replica(&target, self.timeout, confirm)).await;
+            return output::print(&self.target.run(delete)?);
+        }
         output::print(&self.target.run(async |target| Box::pin(down::run(&target, mode, self.timeout, confirm)).await)?)
     }
 }

@@ -8,7 +8,7 @@ use crate::deploy::maintenance::{
     Clients, Controller, RollOptions, Scope, Task, Worker, World, roll_order, workers_to_replace,
 };
 use crate::deploy::operation::{Lock, Record};
-use crate::deploy::signing_key;
+use crate::deploy::{replica, signing_key};
 use crate::error::Reported;
 use anyhow::Result;
 use clap::Args;
@@ -112,6 +112,14 @@ impl RollArgs {
             (roll_order(&world, &record, options), workers_to_replace(&world, &record, options));
         if !controllers.is_empty() {
             signing_key::check(target).await?;
+            // New controllers may encrypt Secrets with a rotated key, without which the replica is unreadable.
+            if !self.dry_run
+                && let Err(error) =
+                    Box::pin(replica::sync_secrets(&target.aws, &target.names.secrets_path(), &target.secret_store()))
+                        .await
+            {
+                output::note(&replica::sync_warning(&error));
+            }
         }
         let has_instances = !controllers.is_empty() || !workers.is_empty();
         if has_instances {

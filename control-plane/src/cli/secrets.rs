@@ -4,11 +4,12 @@ use super::boot::select_cluster;
 use super::config::read_cluster_file;
 use super::secret_store::SecretStoreLocation;
 use crate::code::Code;
+use crate::deploy::replica;
 use crate::support::pool_key;
 use camino::Utf8PathBuf;
 use clap::Args;
 use clap::error::ErrorKind;
-use control_plane_aws::Parameters;
+use control_plane_aws::{Aws, Parameters};
 use e2d_pki::cluster::secrets::{self, ClusterIdentity, SecretsError};
 use e2d_pki::secret_store::SecretStore;
 use e2d_terminal::exit::Failure;
@@ -47,10 +48,22 @@ pub struct SecretsArgs {
 impl SecretsArgs {
     pub(super) fn execute(self) -> Result<(), Failure> {
         let mut table = Table::new(&["SECRET", "RESULT"]);
-        for (name, result) in super::runtime()?.block_on(self.update())? {
+        for (name, result) in super::runtime()?.block_on(Box::pin(self.update_and_replicate()))? {
             table.row([name, result.into()]);
         }
         output::print(&table.text())
+    }
+
+    async fn update_and_replicate(&self) -> Result<Vec<(String, &'static str)>, Failure> {
+        let mut results = self.update().await?;
+        if let (SecretStoreLocation::Parameters(path), Some(from)) = (&self.vault, &self.from) {
+            // Copy from the source, because Parameter Store may still return the replaced values.
+            match replica::sync_secrets(&Aws::connect(None).await, path, &*from.open().await).await {
+                Ok(names) => results.extend(names.into_iter().map(|name| (name, "replicated"))),
+                Err(error) => output::note(&replica::sync_warning(&error)),
+            }
+        }
+        Ok(results)
     }
 
     async fn update(&self) -> Result<Vec<(String, &'static str)>, Failure> {

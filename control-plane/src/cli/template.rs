@@ -59,6 +59,7 @@ impl TemplateArgs {
             None => file.placeholder_stack_facts(&config),
         };
         facts.check(&config).map_err(failure)?;
+        config.cluster_file = file.for_boot_in(&facts.account_id, cluster, &features, &[]);
         if self.placeholders {
             releases::add_placeholders(&mut config);
         } else if matches!(self.stack, Stack::Cluster) {

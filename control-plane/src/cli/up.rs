@@ -1,18 +1,21 @@
 //! `control-plane plan` and `control-plane up`.
 
 use super::addons::install;
+use super::boot::select_cluster;
+use super::config::read_cluster_file;
 use super::target::{Confirm, TargetArgs, timeout};
-use crate::deploy::deployed::{Admin, Deployed};
+use crate::code::Code;
+use crate::deploy::deployed::{Admin, Deployed, Target};
 use crate::deploy::discovery;
 use crate::deploy::operation::{Activity, Lock};
 use crate::deploy::up::{self, Options, Request};
 use crate::error::Reported;
 use crate::support::progress;
 use anyhow::Result;
-use camino::Utf8PathBuf;
+use camino::{Utf8Path, Utf8PathBuf};
 use clap::Args;
-use control_plane_stack::IssuerPhase;
-use e2d_terminal::exit::Failure;
+use control_plane_stack::{IssuerPhase, Names};
+use e2d_terminal::exit::{Exit, Failure};
 use e2d_terminal::output::{self, Format};
 use std::time::Duration;
 
@@ -39,6 +42,9 @@ pub(super) struct PlanArgs {
     /// Leave the controllers of a new cluster stopped, for example to import a snapshot first
     #[arg(long)]
     no_start: bool,
+    /// Build a new cluster from the `backup_replica` of the cluster in this other cluster file
+    #[arg(long, value_name = "FILE")]
+    restore_from: Option<Utf8PathBuf>,
     /// Time limit for each wait: a stack operation, the API servers, the add-ons, the workers
     #[arg(long, value_name = "DURATION", default_value = "20m", value_parser = timeout)]
     timeout: Duration,
@@ -73,15 +79,16 @@ pub struct UpArgs {
 impl PlanArgs {
     pub(super) fn run(self, format: Format) -> Result<(), Failure> {
         let preview = self.target.run(async |target| {
-            let request = Request::new(target, self.options()).await?;
+            let options = self.options(&target)?;
+            let request = Request::new(target, options).await?;
             up::validate_addons(&request.target)?;
             up::preview(&request, format).await
         })?;
         output::print(&preview)
     }
 
-    fn options(&self) -> Options {
-        Options {
+    fn options(&self, target: &Target) -> Result<Options> {
+        Ok(Options {
             package: self.package.clone(),
             update_image: self.update_image,
             check_version: !self.skip_version_check,
@@ -89,14 +96,26 @@ impl PlanArgs {
             start: !self.no_start,
             applies_addons: true,
             timeout: self.timeout,
-        }
+            restore_from: self.restore_from.as_deref().map(|path| replica_names(path, &target.name)).transpose()?,
+        })
     }
+}
+
+/// Returns the names of the replica of a file's only cluster, or else of its cluster `name`.
+fn replica_names(path: &Utf8Path, name: &str) -> Result<Names> {
+    let file = read_cluster_file(path).map_err(Reported)?;
+    let (name, cluster) = select_cluster(path, &file, (file.clusters.len() > 1).then_some(name)).map_err(Reported)?;
+    let replica = cluster.backup_replica.as_ref().ok_or_else(|| {
+        let error = Code::RestoreSourceRefused.error(format!("cluster {name} in {path} has no `backup_replica`"));
+        error.hint("pass the unchanged cluster file of the lost cluster").exit(Exit::BadConfiguration)
+    })?;
+    Ok(file.names(cluster)?.replica(&replica.region))
 }
 
 impl UpArgs {
     pub(super) fn run(self) -> Result<(), Failure> {
         let report = self.plan.target.run(async |target| {
-            let options = Options { applies_addons: !self.skip_addons && !self.no_wait, ..self.plan.options() };
+            let options = Options { applies_addons: !self.skip_addons && !self.no_wait, ..self.plan.options(&target)? };
             let request = Request::new(target, options).await?;
             if !self.skip_addons {
                 up::validate_addons(&request.target)?;
@@ -118,6 +137,7 @@ impl UpArgs {
         let mut reached = None;
         if !self.no_wait && record.activity(&groups) == Activity::Running {
             reached = Some(admin.socket(up::wait_for_api(&deployed, &admin, self.plan.timeout).await?));
+            changes += Box::pin(up::delete_source_nodes(request, &admin)).await?;
         }
         let default = |user| format!("{}-{user}.kubeconfig", target.name).into();
         let admin_path = self.kubeconfig.clone().unwrap_or_else(|| default("admin"));

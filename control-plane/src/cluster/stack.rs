@@ -1,6 +1,6 @@
 //! Maps a cluster file to the input of the `control-plane-stack` crate.
 
-use super::components::built_in_issuer;
+use super::components::{built_in_issuer, flags};
 use super::{Cluster, ClusterFile, SshUser};
 use control_plane_stack::{Config, Error, Features, Issuer, IssuerPhase, Names, user_data};
 use serde_json::json;
@@ -102,6 +102,7 @@ impl ClusterFile {
         features.node_groups.clone_from(&cluster.node_groups);
         features.load_balancer.clone_from(&cluster.load_balancer);
         features.session_manager = cluster.session_manager;
+        features.replica = cluster.backup_replica.as_ref().map(|replica| config.names.replica(&replica.region));
         features.worker_cluster_file = self.for_join(cluster);
         features.check(config)?;
         Ok(features)
@@ -110,6 +111,41 @@ impl ClusterFile {
     /// The cluster file for user data. Other fields may hold secrets, and changing them must not require a roll.
     pub(crate) fn for_boot(&self, cluster: &Cluster) -> String {
         self.for_node(cluster, BOOT_FIELDS, &[NODE_FIELDS, CONTROLLER_FIELDS].concat())
+    }
+
+    /// Like [`Self::for_boot`], with the settings that follow from `features`. The API servers also accept tokens of
+    /// the `inherited` issuers, but never sign as one of them.
+    pub(crate) fn for_boot_in(
+        &self,
+        account: &str,
+        cluster: &Cluster,
+        features: &Features,
+        inherited: &[String],
+    ) -> String {
+        let mut cluster = cluster.clone();
+        for (names, url, key) in [
+            (&features.replica, "snapshot-replica-url", "snapshot-replica-kms-key"),
+            (&features.restore_source, "restore-from", "restore-from-kms-key"),
+        ] {
+            let settings =
+                names.iter().flat_map(|names| [(url, names.backup_url(account)), (key, names.key_alias_arn(account))]);
+            cluster.components.e2d.extend(settings.map(|(name, value)| (name.into(), value.into())));
+        }
+        if !inherited.is_empty() {
+            cluster.service_account_issuers = self.token_issuers(&cluster, inherited);
+        }
+        features.issuer.as_ref().map_or_else(|| self.for_boot(&cluster), |issuer| self.for_boot_with(&cluster, issuer))
+    }
+
+    /// Returns a cluster's configured and built-in service account issuers, followed by `others`.
+    pub(crate) fn token_issuers(&self, cluster: &Cluster, others: &[String]) -> Vec<String> {
+        let mut issuers = cluster.service_account_issuers.clone();
+        for issuer in self.endpoint(cluster).as_deref().map(built_in_issuer).iter().chain(others) {
+            if !issuers.contains(issuer) {
+                issuers.push(issuer.clone());
+            }
+        }
+        issuers
     }
 
     /// Like [`Self::for_boot`], with the public issuer among the service account issuers.
@@ -155,9 +191,24 @@ impl ClusterFile {
     }
 }
 
+impl Cluster {
+    /// Returns whether `components.e2d` has a setting whose name starts with `prefix`.
+    pub(crate) fn has_e2d_setting(&self, prefix: &str) -> bool {
+        flags::entries(&self.components.e2d).any(|(name, _)| name.starts_with(prefix))
+    }
+}
+
 fn refuse_unsupported(cluster: &Cluster) -> Result<(), Error> {
+    let has_setting = |prefix: &str| cluster.has_e2d_setting(prefix);
     let problem = if cluster.dd_forward_audit_logs && !cluster.has_datadog() {
         "`dd_forward_audit_logs` needs the Datadog agent; set `addons.enabled.datadog: true`, or remove it"
+    } else if cluster.backup_replica.is_some() && has_setting("snapshot-replica-url") {
+        "`backup_replica` and `components.e2d.snapshot-replica-url` both name a replica; remove one"
+    } else if cluster.backup_replica.is_none()
+        && has_setting("snapshot-replica-")
+        && !has_setting("snapshot-replica-url")
+    {
+        "`components.e2d` has settings for a replica, but `backup_replica` is not set"
     } else if cluster.mirror().is_some_and(|url| url.contains(['@', '?'])) {
         "`docker_registry_cache` must not contain credentials or a query, because user data is not secret"
     } else {

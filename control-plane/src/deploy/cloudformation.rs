@@ -56,6 +56,17 @@ impl<'a> StackClient<'a> {
         }
     }
 
+    /// Creates or updates the stack, from whichever state an earlier run left it in.
+    pub(crate) async fn deploy(&self, template: &str) -> Result<()> {
+        let state = StackState::of(self.wait_until_settled().await?.as_ref());
+        match state {
+            StackState::Broken => self.delete().await?,
+            StackState::RollbackFailed => self.continue_rollback().await?,
+            _ => {}
+        }
+        if state.is_deployed() { Box::pin(self.update(template)).await } else { Box::pin(self.create(template)).await }
+    }
+
     pub(crate) async fn delete(&self) -> Result<()> {
         self.run(|| self.target.aws.delete_stack(&self.name), "DELETE_COMPLETE").await
     }

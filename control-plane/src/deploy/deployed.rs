@@ -36,6 +36,16 @@ impl Target {
         Ok(Self { aws, file, cluster, name, names, account: caller.account, caller_arn: caller.arn })
     }
 
+    /// Returns the target for the resources with other names in the same account, such as those of a replica.
+    pub(crate) async fn at(&self, names: Names) -> Self {
+        Self { aws: Aws::connect(Some(&names.region)).await, name: names.cluster.clone(), names, ..self.clone() }
+    }
+
+    /// Returns the target of the cluster file's `backup_replica`.
+    pub(crate) async fn replica(&self) -> Option<Self> {
+        Some(self.at(self.names.replica(&self.cluster.backup_replica.as_ref()?.region)).await)
+    }
+
     /// Returns the cluster's secret store, which encrypts new secrets with the cluster's key.
     pub(crate) fn secret_store(&self) -> Parameters {
         self.aws.secret_store(&self.names.secrets_path()).with_key(self.names.key_alias())

@@ -7,6 +7,7 @@ mod report;
 
 pub(crate) use plan::Mode;
 
+use crate::code::Code;
 use crate::deploy::deployed::Target;
 use crate::deploy::operation::Lock;
 use crate::support::progress;
@@ -39,6 +40,24 @@ pub(crate) async fn run(
     }
     Teardown { target, observed: &observed, timeout, lock: None }.apply_all(&actions).await?;
     Ok(format!("Deleted {}.\n{}", target.describe(), report::remaining(target).await?))
+}
+
+/// Deletes the cluster's replica, which is an environment without controllers.
+pub(crate) async fn delete_replica(
+    target: &Target,
+    timeout: Duration,
+    confirm: impl FnOnce(&str) -> Result<()>,
+) -> Result<String> {
+    let mut replica = target.replica().await.ok_or_else(|| {
+        Code::ReplicaUnusable
+            .error("the cluster file has no `backup_replica`")
+            .hint("add it again to select the region")
+    })?;
+    replica.cluster.backup_replica = None;
+    let name = format!("the replica in {} of {}", replica.names.region, target.describe());
+    let confirm = |_: &str| confirm(&format!("Permanently delete {name}?"));
+    let report = Box::pin(run(&replica, Mode::DeleteBackups, timeout, confirm)).await?;
+    Ok(report.replace(&replica.describe(), &name))
 }
 
 /// Plans again and applies the result, except for the returned actions, which delete the lock itself.

@@ -12,15 +12,18 @@ mod diff;
 mod exposure;
 mod issuer;
 mod observe;
+mod origin;
 mod plan;
 mod preflight;
 mod preview;
 mod ready;
+mod replica;
 mod staging;
 
 pub(crate) use access::write_kubeconfigs;
 pub(crate) use addon_checks::{addon_deletions, check_addon_credentials, validate_addons};
 pub(crate) use desired::{Options, Request};
+pub(crate) use origin::delete_source_nodes;
 pub(crate) use preview::{detailed as preview, next_steps, worker_steps};
 pub(crate) use ready::{has_mixed_versions, wait_for_api, wait_for_workers};
 

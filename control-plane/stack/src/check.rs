@@ -27,7 +27,7 @@ const MAX_COMMON_NAME: usize = 64;
 impl Config {
     /// Checks everything that does not depend on facts.
     pub fn check(&self) -> Result<(), Error> {
-        region(&self.names.region)?;
+        region("region", &self.names.region)?;
         tags(&self.names)?;
         // All account IDs have the same length.
         bucket(&self.names.bucket("000000000000"))?;
@@ -69,6 +69,12 @@ impl Features {
         }
         self.load_balancer.iter().try_for_each(|settings| load_balancer(settings, &config.names))?;
         ids("load_balancer subnet", "subnet-", self.load_balancer_subnets.iter().map(|subnet| &subnet.id))?;
+        if let Some(replica) = &self.replica {
+            let (field, names) = ("backup_replica.region", &config.names);
+            region(field, &replica.region)?;
+            let is_valid = replica.region != names.region && replica.partition() == names.partition();
+            require(is_valid, field, &replica.region, &format!("another region in the partition of {}", names.region))?;
+        }
         ids("hosted zone", "", self.domain_zones.values())?;
         self.issuer
             .iter()
@@ -211,13 +217,13 @@ fn ipv4(field: &str, cidrs: &[IpNet]) -> Result<(), Error> {
     })
 }
 
-fn region(name: &str) -> Result<(), Error> {
+fn region(field: &str, name: &str) -> Result<(), Error> {
     let is_valid = match name.split('-').collect::<Vec<_>>()[..] {
         [area, _, number] | [area @ "us", "gov", _, number] => area.len() == 2 && number.parse::<u8>().is_ok(),
         _ => false,
     };
     let expected = "a commercial, GovCloud or China region, such as us-east-1";
-    require(is_valid && is_lowercase_word(name, "-"), "region", name, expected)
+    require(is_valid && is_lowercase_word(name, "-"), field, name, expected)
 }
 
 fn tags(names: &Names) -> Result<(), Error> {

@@ -32,6 +32,19 @@ pub struct Features {
     pub uploads_settings: bool,
     /// The public service account issuer, once its stack exists.
     pub issuer: Option<Issuer>,
+    /// The [replica](Names::replica) that the controllers copy the backups to.
+    pub replica: Option<Names>,
+    /// The replica of another cluster that this one was restored from. The controllers may only read it.
+    pub restore_source: Option<Names>,
+}
+
+/// A copy of the backups and secrets in a second region.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct BackupReplica {
+    /// AWS region of the second bucket and KMS key.
+    pub region: String,
 }
 
 /// An Auto Scaling group of workers.

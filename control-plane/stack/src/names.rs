@@ -39,6 +39,13 @@ pub struct Names {
 }
 
 impl Names {
+    /// The names of the cluster's backup replica. It is an environment of its own, with only a bucket, a key and secrets.
+    #[must_use]
+    pub fn replica(&self, region: &str) -> Self {
+        let environment = format!("{}-replica-of-{}", self.environment, self.region);
+        Self { environment, region: region.into(), custom_bucket: None, ..self.clone() }
+    }
+
     /// The stack with the controllers.
     #[must_use]
     pub fn stack(&self) -> String {

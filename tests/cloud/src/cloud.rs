@@ -116,6 +116,15 @@ impl Cloud {
         change(&mut lock(&self.api.state).conditions);
     }
 
+    /// Makes `region` the one with instances. The current one must have none left, and fails every request from now on.
+    pub fn fail_over(&self, region: &'static str) {
+        let moto = &mut *lock(&self.api.moto);
+        *moto = moto.in_region(region);
+        self.configure(|conditions| {
+            (conditions.lost_region, conditions.region) = (Some(conditions.scope().region), Some(region))
+        });
+    }
+
     /// Returns the injected faults.
     #[must_use]
     pub fn conditions(&self) -> Conditions {
@@ -229,7 +238,8 @@ impl Cloud {
 
     fn send(&self, query: &Query) -> Result<Element> {
         let response = if query.service == "cloudformation" {
-            lock(&self.gateway.stacks).call(&self.api, query)
+            let region = lock(&self.api.state).conditions.scope().region;
+            lock(&self.gateway.stacks).call(&self.api, &region, query)
         } else {
             self.api.send(query)
         };

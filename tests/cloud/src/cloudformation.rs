@@ -36,8 +36,10 @@ impl CloudFormation {
         self.stacks.iter_mut().for_each(|stack| stack.step(api));
     }
 
-    pub(crate) fn call(&mut self, api: &Api, query: &Query) -> Result<Element> {
+    pub(crate) fn call(&mut self, api: &Api, region: &str, query: &Query) -> Result<Element> {
+        let count = self.stacks.len();
         let result = self.dispatch(api, query);
+        self.stacks[count..].iter_mut().for_each(|new| new.region = region.into());
         let invalid = |error: anyhow::Error| ApiError::validation(&format!("{error:#}"));
         let mut response = query.response(&[]);
         response.children[0].children = result.map_err(|error| error.downcast().unwrap_or_else(invalid))?.children;

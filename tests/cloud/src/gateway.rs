@@ -95,6 +95,9 @@ impl Gateway {
         let (region, service) = credential.next().zip(credential.next()).context("the request is not signed")?;
         let account =
             caller.map_or_else(|| lock(&self.api.state).conditions.scope().account, |caller| caller.account.clone());
+        if lock(&self.api.state).conditions.lost_region.as_deref() == Some(region) {
+            bail!(ApiError::new(service, 503, "ServiceUnavailable", "The region is unavailable"));
+        }
         let scope = Scope { account, region: region.into() };
         let query = Query::parse(service, if service == "s3" { &[] } else { &body });
         let access = if service == "s3" {
@@ -151,7 +154,9 @@ impl Gateway {
                 let response = events::call_queue(&self.api, &access.action, serde_json::from_slice(&body)?).await?;
                 return Ok(Response::new(response.to_string().into()));
             }
-            "cloudformation" => tokio::task::block_in_place(|| lock(&self.stacks).call(&self.api, query))?,
+            "cloudformation" => {
+                tokio::task::block_in_place(|| lock(&self.stacks).call(&self.api, &scope.region, query))?
+            }
             // versitygw verifies signatures, but has no lifecycle rules.
             "s3" if bucket == S3Server::BUCKET && !access.operation.contains("Lifecycle") => {
                 return forward(self.s3, head, body).await;

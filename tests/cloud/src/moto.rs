@@ -16,6 +16,8 @@ pub(crate) const DEBIAN_12_AMIS: [&str; 2] = ["ami-0000c001", "ami-0000c002"];
 
 pub(crate) struct Moto {
     pub(crate) address: SocketAddr,
+    /// The region of all calls but those to S3, whose bucket names are global.
+    region: String,
     cache: BTreeMap<Query, Element>,
 }
 
@@ -30,7 +32,12 @@ impl Moto {
         let images = scratch.path().join("images.json");
         fs_err::write(&images, json!(listed).to_string())?;
         let server = S3Server::moto_with(scratch, &[("MOTO_AMIS_PATH", images.as_str())])?;
-        Ok((Self { address: server.address(), cache: BTreeMap::new() }, server.process))
+        Ok((Self { address: server.address(), region: REGION.into(), cache: BTreeMap::new() }, server.process))
+    }
+
+    /// Returns a client for another region.
+    pub(crate) fn in_region(&self, region: &str) -> Self {
+        Self { address: self.address, region: region.into(), cache: BTreeMap::new() }
     }
 
     pub(crate) fn call(&mut self, query: &Query) -> Result<Element> {
@@ -71,10 +78,11 @@ impl Moto {
     fn exchange(&self, service: &str, request: &str, headers: &str, body: &str) -> Result<String> {
         let mut stream = TcpStream::connect(self.address).context("cannot connect to moto")?;
         stream.set_read_timeout(Some(TIMEOUT))?;
+        let region = if service == "s3" { REGION } else { &self.region };
         // moto routes by the credential scope and ignores the signature.
         let request = format!(
             "{request} HTTP/1.0\r\nHost: {}\r\n{headers}\r\nContent-Length: {}\r\n\
-             Authorization: AWS4-HMAC-SHA256 Credential=e2d/20260101/{REGION}/{service}/aws4_request, \
+             Authorization: AWS4-HMAC-SHA256 Credential=e2d/20260101/{region}/{service}/aws4_request, \
              SignedHeaders=host, Signature=0\r\n\r\n{body}",
             self.address,
             body.len(),

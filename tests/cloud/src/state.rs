@@ -62,6 +62,8 @@ pub struct Conditions {
     pub account: Option<&'static str>,
     /// Region of new instances, if not the default.
     pub region: Option<&'static str>,
+    /// Region that fails every caller's requests.
+    pub lost_region: Option<String>,
     /// Heartbeat timeout of terminations that start from now on, instead of the hook's own. It also limits their
     /// deregistration delay.
     pub hook_timeout: Option<Duration>,

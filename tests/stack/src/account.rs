@@ -88,6 +88,15 @@ impl Account {
         Ok(version)
     }
 
+    /// Loses the account's region, and creates a VPC in another one. The cluster file is unchanged.
+    pub fn fail_over(&mut self, region: &'static str) -> Result<()> {
+        self.cloud.fail_over(region);
+        self.vpc = self.cloud.call("ec2:CreateVpc", &[("CidrBlock", Cloud::VPC_CIDR)])?.text("vpc/vpcId").into();
+        (self.subnets, self.route_tables) = (Vec::new(), Vec::new());
+        self.create_subnets()?;
+        self.route_privately()
+    }
+
     fn with_subnets(test: &str, machines: Machines) -> Result<Self> {
         let scratch = Scratch::new(test)?;
         let image = match machines {
@@ -118,8 +127,9 @@ impl Account {
     fn create_subnets(&mut self) -> Result<()> {
         let (cloud, vpc) = (&self.cloud, ("VpcId", self.vpc.as_str()));
         cloud.call("ec2:ModifyVpcAttribute", &[vpc, ("EnableDnsHostnames.Value", "true")])?;
+        let region = cloud.conditions().region.unwrap_or("us-east-1");
         for (block, zone) in (2..).zip('a'..='e') {
-            let (cidr, zone) = (format!("10.77.0.{}/27", block * 32), format!("us-east-1{zone}"));
+            let (cidr, zone) = (format!("10.77.0.{}/27", block * 32), format!("{region}{zone}"));
             let subnet = cloud.call("ec2:CreateSubnet", &[vpc, ("CidrBlock", &cidr), ("AvailabilityZone", &zone)])?;
             self.subnets.push(subnet.text("subnet/subnetId").into());
         }

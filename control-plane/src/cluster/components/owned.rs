@@ -103,7 +103,7 @@ pub(super) const E2D_SETTINGS: Table = &[
 ];
 
 /// The e2d settings that a cluster file may change. They are listed because e2d only warns about an unknown variable.
-pub(super) const TUNABLE_E2D_SETTINGS: [&str; 15] = [
+pub(super) const TUNABLE_E2D_SETTINGS: [&str; 24] = [
     "delta-interval",
     "delta-size",
     "drill-interval",
@@ -116,8 +116,17 @@ pub(super) const TUNABLE_E2D_SETTINGS: [&str; 15] = [
     "health-check-timeout",
     "log-format",
     "log-level",
+    "restore-at",
+    "restore-from",
+    "restore-from-kms-key",
+    "restore-revision",
     "snapshot-interval",
     "snapshot-keep",
+    "snapshot-replica-interval",
+    "snapshot-replica-keep",
+    "snapshot-replica-kms-key",
+    "snapshot-replica-sse",
+    "snapshot-replica-url",
     "snapshot-sse",
 ];
 

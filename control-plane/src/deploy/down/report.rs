@@ -43,6 +43,10 @@ pub(super) async fn remaining(target: &Target) -> Result<String> {
     } else if aws.stack(&names.backups_stack()).await?.is_some() {
         lines.push(format!("Kept shared bucket: {}", target.bucket()));
     }
+    if let Some(replica) = &target.cluster.backup_replica {
+        let url = names.replica(&replica.region).backup_url(account);
+        lines.push(format!("Not deleted: replica {url}; `control-plane down --replica-only` deletes it."));
+    }
     for group in aws.groups_tagged(&names.agent_tags()).await? {
         lines.push(format!("Not deleted: agent group {} (instances: {})", group.name, group.instances.len()));
     }

@@ -1,9 +1,9 @@
 //! Performs the actions of `up`.
 
 use super::desired::{Desired, Request, object_key};
-use super::issuer;
 use super::plan::Action;
 use super::preview::describe;
+use super::{issuer, origin, replica};
 use crate::code::Code;
 use crate::deploy::cloudformation::Layer;
 use crate::deploy::deployed::{Deployed, Target};
@@ -44,6 +44,13 @@ pub(super) async fn apply(request: &Request, desired: &Desired, lock: Option<&Lo
         Action::ReencryptSecrets => Ok(target.secret_store().reencrypt().await.map(drop)?),
         Action::CreateSecrets(_) => create_secrets(target).await,
         Action::CreatePoolKey => Ok(pool_key::create(&target.secret_store()).await.map(drop)?),
+        Action::ImportSecrets => Box::pin(origin::import_secrets(request)).await,
+        Action::DeployReplica(layer) => {
+            let replica = Box::pin(replica::deploy(request, layer)).await?;
+            Box::pin(wait_until_visible(replica, layer)).await
+        }
+        Action::UpdateReplica => Box::pin(replica::update(request, &desired.features)).await,
+        Action::DetachReplica => replica::detach(target).await,
         Action::DeployIssuer => {
             Box::pin(issuer::deploy(request)).await?;
             Box::pin(wait_until_visible(target, Layer::Issuer)).await

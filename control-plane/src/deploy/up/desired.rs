@@ -1,5 +1,6 @@
 //! The inputs of `plan` and `up`, and the templates rendered from them.
 
+use super::origin::{self, Origin};
 use crate::cluster::versions;
 use crate::code::Code;
 use crate::deploy::cloudformation::{Layer, StackClient};
@@ -13,8 +14,8 @@ use anyhow::Result;
 use camino::Utf8PathBuf;
 use control_plane_stack::components::{Architecture, Download};
 use control_plane_stack::{
-    Config, Facts, Features, Image, Outputs, Subnet, backups_template, cluster_template_with, controller_subnets,
-    key_template, worker_subnets,
+    Config, Facts, Features, Image, Names, Outputs, Subnet, backups_template, cluster_template_with,
+    controller_subnets, key_template, worker_subnets,
 };
 use e2d_terminal::exit::Exit;
 use std::collections::{BTreeMap, BTreeSet};
@@ -30,6 +31,8 @@ pub(crate) struct Options {
     pub(crate) start: bool,
     pub(crate) applies_addons: bool,
     pub(crate) timeout: Duration,
+    /// The names of the replica that `--restore-from` selects.
+    pub(crate) restore_from: Option<Names>,
 }
 
 /// The inputs that stay the same during a run.
@@ -39,6 +42,8 @@ pub(crate) struct Request {
     pub(super) config: Config,
     pub(super) package: Package,
     pub(super) architecture: Architecture,
+    pub(super) replica: Option<Target>,
+    pub(super) origin: Option<Origin>,
 }
 
 /// The templates, and what they were rendered from.
@@ -59,12 +64,18 @@ pub(super) struct Desired {
 
 impl Request {
     pub(crate) async fn new(mut target: Target, options: Options) -> Result<Self> {
+        let origin = Box::pin(origin::find(&target, options.restore_from.as_ref())).await?;
         let deployed = deployed_version(&target).await?;
+        // Until the first deployment, the source's settings are those of the data.
+        let source = origin.as_ref().map(|origin| &origin.source).filter(|_| deployed.is_none());
+        let deployed = deployed.or_else(|| source.map(|source| source.kubernetes_version.clone()));
         target
             .cluster
             .kubernetes_version
             .get_or_insert_with(|| deployed.as_deref().unwrap_or(addons::KUBERNETES_VERSION).into());
         let config = target.file.stack(&target.cluster)?;
+        let signer = target.cluster.service_account_issuers.first().filter(|_| !target.cluster.workload_identity);
+        source.map_or(Ok(()), |source| origin::check_settings(source, &config, signer))?;
         let version = &config.kubernetes_version;
         let is_new_minor = deployed.is_none_or(|deployed| versions::minor(&deployed) != versions::minor(version));
         if versions::is_untested(version) && is_new_minor && !options.allow_untested_version {
@@ -77,7 +88,13 @@ impl Request {
         }
         let architecture = discovery::architecture(&target).await?;
         let package = Package::assemble(options.package.as_deref(), architecture).map_err(Reported)?;
-        Ok(Self { target, options, config, package, architecture })
+        let replica = Box::pin(target.replica()).await;
+        Ok(Self { target, options, config, package, architecture, replica, origin })
+    }
+
+    /// Returns the service account issuers of the cluster that this one was restored from.
+    pub(super) fn inherited_issuers(&self) -> &[String] {
+        self.origin.as_ref().map_or(&[], |origin| &origin.source.issuers)
     }
 
     pub(super) fn stack(&self, layer: Layer) -> StackClient<'_> {
@@ -95,9 +112,9 @@ impl Request {
         let release = Box::pin(releases::downloads(target, &self.config.kubernetes_version, *architecture)).await?;
         let mut config = self.config.clone();
         config.downloads.extend(release.downloads.clone());
-        if let Some(issuer) = &features.issuer {
-            config.cluster_file = target.file.for_boot_with(&target.cluster, issuer);
-        }
+        features.restore_source = self.origin.as_ref().map(|origin| origin.source.replica_names());
+        config.cluster_file =
+            target.file.for_boot_in(&target.account, &target.cluster, &features, self.inherited_issuers());
         let config = &config;
         let network = Network::find(target, current).await?;
         let current_image = current.map(|outputs| outputs.image_id.as_str());

@@ -49,17 +49,9 @@ pub(super) async fn observe(request: &Request) -> Result<Observed> {
     Ok(Observed { host: Some(host), is_current, is_published })
 }
 
-/// Creates or updates the stack, from whichever state an earlier run left it in.
 pub(super) async fn deploy(request: &Request) -> Result<()> {
     let Target { names, account, .. } = &request.target;
-    let (stack, template) = (request.stack(Layer::Issuer), issuer_template(names, account).to_json());
-    let state = StackState::of(stack.wait_until_settled().await?.as_ref());
-    match state {
-        StackState::Broken => stack.delete().await?,
-        StackState::RollbackFailed => stack.continue_rollback().await?,
-        _ => {}
-    }
-    if state.is_deployed() { Box::pin(stack.update(&template)).await } else { Box::pin(stack.create(&template)).await }
+    request.stack(Layer::Issuer).deploy(&issuer_template(names, account).to_json()).await
 }
 
 pub(super) async fn publish(target: &Target, host: &str) -> Result<()> {

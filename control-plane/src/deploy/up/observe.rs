@@ -3,7 +3,7 @@
 use super::desired::{Desired, Request, object_key};
 use super::plan::Observed;
 use super::staging::{self, Controllers, Upgrade};
-use super::{compatibility, issuer, preflight};
+use super::{compatibility, issuer, origin, preflight, replica};
 use crate::cluster::{PLACEHOLDER_ISSUER, versions};
 use crate::deploy::cloudformation::{GROUP, Layer, StackState, physical_ids};
 use crate::deploy::deployed::{Deployed, Target};
@@ -59,6 +59,12 @@ impl Survey {
         observed.lacks_settings = desired.settings.iter().any(|(url, script)| settings.get(url) != Some(script));
         settings.extend(desired.settings.clone());
         Box::pin(secret_store(target, &mut observed)).await?;
+        observed.replica = Box::pin(replica::observe(request, &desired.features)).await?;
+        observed.imports_secrets = request.origin.as_ref().is_some_and(|origin| {
+            !origin.is_recorded
+                || !observed.missing_secrets.is_empty()
+                || (!observed.has_pool_key && deployed.is_none())
+        });
         if let Some(deployed) = &deployed {
             observed.is_published = outputs::unpublished(target, &deployed.outputs).await?.is_empty();
             observed.has_unwanted_routes = !config.clusterip_routes && has_routes(deployed, &desired).await?;
@@ -74,6 +80,8 @@ impl Survey {
         let mut warnings = Box::pin(preflight::check(target, config, facts, features, *architecture, deployed)).await?;
         warnings.extend(versions::warning(&config.kubernetes_version));
         warnings.extend(certificate_warning(features));
+        let origin = request.origin.iter().filter(|_| !survey.observed.has_backups);
+        warnings.extend(origin.flat_map(|origin| origin::warnings(&origin.source, config)));
         Ok(Self { warnings, ..survey })
     }
 }

@@ -1,6 +1,6 @@
 //! Decides what `up` changes. Pure.
 
-use super::issuer;
+use super::{issuer, replica};
 use crate::code::Code;
 use crate::deploy::cloudformation::{Layer, StackState};
 use crate::deploy::operation::{Activity, Record};
@@ -25,6 +25,9 @@ pub(super) struct Observed {
     pub(super) lacks_release: bool,
     /// The public issuer, if the cluster file asks for one.
     pub(super) issuer: Option<issuer::Observed>,
+    pub(super) replica: replica::Observed,
+    /// Whether the secrets still have to be copied from the source of `--restore-from`.
+    pub(super) imports_secrets: bool,
     /// Why the deployed key cannot be used.
     pub(super) key_problem: Option<String>,
     pub(super) missing_secrets: Vec<String>,
@@ -53,6 +56,10 @@ pub(super) enum Action {
     ReencryptSecrets,
     CreateSecrets(Vec<String>),
     CreatePoolKey,
+    ImportSecrets,
+    DeployReplica(Layer),
+    UpdateReplica,
+    DetachReplica,
     DeployIssuer,
     PublishIssuerKeys,
     RecordRelease,
@@ -101,12 +108,25 @@ pub(super) fn plan(observed: &Observed) -> Result<Vec<Action>, Coded> {
 
     let mut actions = [backups, key].concat();
     actions.extend(observed.has_foreign_key.then_some(Action::ReencryptSecrets));
-    actions.extend((!missing_secrets.is_empty()).then(|| Action::CreateSecrets(missing_secrets.clone())));
-    actions.extend((!observed.has_pool_key).then_some(Action::CreatePoolKey));
+    if observed.imports_secrets {
+        actions.push(Action::ImportSecrets);
+    } else {
+        actions.extend((!missing_secrets.is_empty()).then(|| Action::CreateSecrets(missing_secrets.clone())));
+        actions.extend((!observed.has_pool_key).then_some(Action::CreatePoolKey));
+    }
     // IAM reads the issuer's documents when the cluster's stack creates the OIDC provider.
     if let Some(issuer) = &observed.issuer {
         actions.extend((!issuer.is_current).then_some(Action::DeployIssuer));
         actions.extend((!issuer.is_published).then_some(Action::PublishIssuerKeys));
+    }
+    match &observed.replica {
+        replica::Observed::Off => {}
+        replica::Observed::Removed => actions.push(Action::DetachReplica),
+        replica::Observed::On { outdated_stacks, is_current } => {
+            actions.extend(outdated_stacks.iter().copied().map(Action::DeployReplica));
+            let has_new_secrets = !missing_secrets.is_empty() || !observed.has_pool_key;
+            actions.extend((!is_current || has_new_secrets).then_some(Action::UpdateReplica));
+        }
     }
     actions.extend(observed.lacks_release.then_some(Action::RecordRelease));
     actions.extend((!observed.has_package).then_some(Action::UploadPackage));

@@ -37,6 +37,8 @@ pub(crate) async fn detailed(request: &Request, format: Format) -> Result<String
         report.next.extend(worker_steps(&observed.record, &observed.groups, &observed.node_groups));
     } else if report.roll.is_needed() && observed.groups.iter().any(|group| group.active().is_some()) {
         report.next.push(format!("Next: `control-plane up`, then `control-plane roll` to replace {}", report.roll));
+    } else if request.origin.as_ref().is_some_and(|origin| !origin.is_recorded) {
+        report.next.push("Next: `control-plane up`, with the same --restore-from".into());
     } else {
         report.next.push("Next: `control-plane up`".into());
     }
@@ -126,6 +128,11 @@ fn heading(request: &Request, desired: &Desired) -> Vec<String> {
     ];
     rows.extend(features.node_groups.iter().map(|group| ("Node group", describe_node_group(group))));
     rows.extend(features.load_balancer.iter().map(|settings| ("Load balancer", describe_load_balancer(settings))));
+    for (label, names) in [("Replica", &features.replica), ("Restored from", &features.restore_source)] {
+        rows.extend(
+            names.iter().map(|names| (label, format!("{} ({})", names.backup_url(&facts.account_id), names.region))),
+        );
+    }
     rows.extend([("Image", format!("{} ({image_name})", facts.image.id)), ("VPC", facts.vpc_id.clone())]);
     for subnet in subnets {
         let remark = match (subnet.public, isolated.contains(&subnet.id)) {
@@ -163,6 +170,10 @@ fn name(action: &Action) -> &'static str {
         Action::ReencryptSecrets => "reencrypt_secrets",
         Action::CreateSecrets(_) => "create_secrets",
         Action::CreatePoolKey => "create_pool_key",
+        Action::ImportSecrets => "import_secrets",
+        Action::DeployReplica(_) => "deploy_replica",
+        Action::UpdateReplica => "update_replica",
+        Action::DetachReplica => "detach_replica",
         Action::UploadPackage => "upload_package",
         Action::UploadSettings => "upload_settings",
         Action::RecordRelease => "record_release",
@@ -176,7 +187,12 @@ fn name(action: &Action) -> &'static str {
 
 pub(super) fn describe(request: &Request, action: &Action) -> String {
     let names = &request.target.names;
+    let replica = request.replica.as_ref().map_or(names, |replica| &replica.names);
     match action {
+        Action::ImportSecrets => format!("copy the source cluster's secrets to {}", names.secrets_path()),
+        Action::DeployReplica(layer) => format!("deploy stack {} in {}", layer.stack(replica), replica.region),
+        Action::UpdateReplica => format!("copy the secrets and token issuers to the replica in {}", replica.region),
+        Action::DetachReplica => "stop copying the secrets to the replica, which is kept".into(),
         Action::DeleteFailedStack(layer) => format!("delete failed stack {}", layer.stack(names)),
         Action::ContinueRollback(layer) => format!("resume the rollback of stack {}", layer.stack(names)),
         Action::CreateStack(layer) => format!("create stack {}", layer.stack(names)),

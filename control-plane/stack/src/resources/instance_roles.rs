@@ -4,7 +4,7 @@ use super::builder::Builder;
 use crate::names::{CREATED_BY, SERVICE};
 use crate::policy::{Statement, allow, allow_on_instances, deny};
 use crate::template::Resource;
-use crate::{Error, Subnet};
+use crate::{Error, Names, Subnet};
 use serde_json::json;
 use std::collections::BTreeMap;
 
@@ -33,8 +33,8 @@ const SESSION_MANAGER: &[&str] = &[
 pub(super) fn add_controller(stack: &mut Builder<'_>, subnets: &[Subnet]) -> Result<(Resource, Resource), Error> {
     let datadog = datadog(stack, &["DD_API_KEY", "DD_APP_KEY"]);
     let cni = vpc_cni(stack, stack.names.controller_tags());
-    let permissions =
-        [node(stack), cni, secrets(stack), backups(stack), lifecycle(stack, subnets), routes(stack), datadog];
+    let stores = [backups(stack.names, &stack.facts.account_id), other_stores(stack)].concat();
+    let permissions = [node(stack), cni, secrets(stack), stores, lifecycle(stack, subnets), routes(stack), datadog];
     add_profile(stack, "Controller", &permissions.concat())
 }
 
@@ -150,13 +150,34 @@ fn datadog(stack: &Builder<'_>, keys: &[&str]) -> Vec<Statement> {
     vec![arns.fold(allow(&["ssm:GetParameter"]), Statement::on)]
 }
 
-fn backups(stack: &Builder<'_>) -> Vec<Statement> {
-    let bucket = stack.names.bucket_arn(&stack.facts.account_id);
+/// Allows writing to the replica, and reading the source of a restore. Their secrets stay out of reach.
+fn other_stores(stack: &Builder<'_>) -> Vec<Statement> {
+    let account = &stack.facts.account_id;
+    let key = |names: &Names, actions: &[&'static str]| {
+        let keys = allow(actions).on(names.arn("kms", account, "key/*"));
+        keys.when("ForAnyValue:StringEquals", "kms:ResourceAliases", names.key_alias())
+    };
+    let mut permissions = Vec::new();
+    if let Some(replica) = &stack.features.replica {
+        permissions.extend(backups(replica, account));
+        permissions.push(key(replica, &["kms:Decrypt", "kms:Encrypt"]));
+    }
+    if let Some(source) = &stack.features.restore_source {
+        let bucket = source.bucket_arn(account);
+        let objects = format!("{bucket}/{}*", source.backup_prefix());
+        permissions
+            .extend([allow(&["s3:GetObject", "s3:ListBucket"]).on(objects).on(bucket), key(source, &["kms:Decrypt"])]);
+    }
+    permissions
+}
+
+fn backups(names: &Names, account: &str) -> Vec<Statement> {
+    let bucket = names.bucket_arn(account);
     vec![
         // Without unconditional ListBucket, S3 can report a missing object as access denied.
         allow(&["s3:GetLifecycleConfiguration", "s3:ListBucket"]).on(bucket.as_str()),
         allow(&["s3:AbortMultipartUpload", "s3:DeleteObject", "s3:GetObject", "s3:PutObject"])
-            .on(format!("{bucket}/{}*", stack.names.backup_prefix())),
+            .on(format!("{bucket}/{}*", names.backup_prefix())),
         // Explicit, so that a policy attached later cannot make deletions permanent.
         deny(&["s3:DeleteObjectVersion"]).on(format!("{bucket}/*")),
         deny(&[

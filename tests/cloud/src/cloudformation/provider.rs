@@ -13,7 +13,7 @@ use anyhow::{Context as _, Result, bail, ensure};
 use serde_json::{Value, json};
 
 /// Creates the resource if it has no id yet, and updates it otherwise.
-pub(super) fn apply(api: &Api, resource: &mut Resource) -> Result<()> {
+pub(super) fn apply(api: &Api, region: &str, resource: &mut Resource) -> Result<()> {
     check_unique(api, resource)?;
     match resource.kind.as_str() {
         GROUP => group::apply(api, resource),
@@ -27,7 +27,7 @@ pub(super) fn apply(api: &Api, resource: &mut Resource) -> Result<()> {
             bucket::apply(&lock(&api.moto), resource, &generated)
         }
         _ if resource.id.is_empty() => {
-            (resource.id, resource.arn) = create(api, resource)?;
+            (resource.id, resource.arn) = create(api, region, resource)?;
             Ok(())
         }
         _ => Ok(()),
@@ -62,7 +62,7 @@ pub(super) fn generated_name(api: &Api, resource: &Resource) -> String {
 }
 
 /// Creates a resource, and returns its physical ID and ARN.
-fn create(api: &Api, resource: &mut Resource) -> Result<(String, String)> {
+fn create(api: &Api, region: &str, resource: &mut Resource) -> Result<(String, String)> {
     let (properties, generated) = (&resource.properties, generated_name(api, resource));
     let name = |property: &str| properties[property].as_str().unwrap_or(&generated).to_owned();
     let iam = |kind: &str, name: String| {
@@ -76,12 +76,14 @@ fn create(api: &Api, resource: &mut Resource) -> Result<(String, String)> {
             (call(api, "ec2:CreateSecurityGroup", &params)?.text("groupId").into(), String::new())
         }
         "AWS::KMS::Key" => {
-            let key = &lock(&api.moto).call_json("kms:CreateKey", &json!({"Description": name("Description")}))?["KeyMetadata"];
+            let key = &lock(&api.moto)
+                .in_region(region)
+                .call_json("kms:CreateKey", &json!({"Description": name("Description")}))?["KeyMetadata"];
             (scalar(&key["KeyId"]), scalar(&key["Arn"]))
         }
         "AWS::KMS::Alias" => {
-            lock(&api.moto).call_json("kms:CreateAlias", properties)?;
-            (name("AliasName"), arn("kms", &name("AliasName")))
+            lock(&api.moto).in_region(region).call_json("kms:CreateAlias", properties)?;
+            (name("AliasName"), format!("arn:aws:kms:{region}:{ACCOUNT}:{}", name("AliasName")))
         }
         "AWS::Route53::HostedZone" => (create_private_zone(api, resource, &generated)?, String::new()),
         RECORD => (name("Name"), String::new()),
@@ -168,7 +170,7 @@ fn apply_interface(api: &Api, interface: &mut Resource) -> Result<()> {
 }
 
 /// Returns false while the resource is still being deleted.
-pub(super) fn delete(api: &Api, resource: &Resource) -> Result<bool> {
+pub(super) fn delete(api: &Api, region: &str, resource: &Resource) -> Result<bool> {
     let id = &resource.id;
     match resource.kind.as_str() {
         GROUP => return group::delete(api, id),
@@ -187,9 +189,13 @@ pub(super) fn delete(api: &Api, resource: &Resource) -> Result<bool> {
             call(api, "ec2:DeleteSecurityGroup", &json!({"GroupId": id}))?;
         }
         "AWS::KMS::Key" => {
-            lock(&api.moto).call_json("kms:ScheduleKeyDeletion", &json!({"KeyId": id, "PendingWindowInDays": 30}))?;
+            lock(&api.moto)
+                .in_region(region)
+                .call_json("kms:ScheduleKeyDeletion", &json!({"KeyId": id, "PendingWindowInDays": 30}))?;
         }
-        "AWS::KMS::Alias" => drop(lock(&api.moto).call_json("kms:DeleteAlias", &json!({"AliasName": id}))?),
+        "AWS::KMS::Alias" => {
+            drop(lock(&api.moto).in_region(region).call_json("kms:DeleteAlias", &json!({"AliasName": id}))?)
+        }
         "AWS::Route53::HostedZone" => {
             drop(lock(&api.moto).send("route53", &format!("DELETE /2013-04-01/hostedzone/{id}"), "")?);
         }

@@ -22,6 +22,8 @@ pub(super) struct Revision {
 pub(super) struct Stack {
     pub(super) id: String,
     pub(super) name: String,
+    /// Only KMS resources are created in this region. Stack names are global.
+    pub(super) region: String,
     pub(super) status: &'static str,
     pub(super) revision: Revision,
     pub(super) resources: Vec<Resource>,
@@ -111,7 +113,7 @@ impl Stack {
             let mut new =
                 Resource { stack, logical_id, kind, properties, definition, ..kept.clone().unwrap_or_default() };
             self.record(&new, &format!("{verb}_IN_PROGRESS"), "");
-            let result = self.inject_failure(api, &new).and_then(|()| provider::apply(api, &mut new));
+            let result = self.inject_failure(api, &new).and_then(|()| provider::apply(api, &self.region, &mut new));
             self.record_outcome(&new, verb, result)?;
             self.replace(api, kept.as_ref(), &new);
             return Ok(false);
@@ -144,7 +146,8 @@ impl Stack {
             if policy == "Retain" || (policy == "RetainExceptOnCreate" && !self.status.contains("ROLLBACK")) {
                 self.record(resource, "DELETE_SKIPPED", "");
             } else {
-                let result = self.inject_failure(api, resource).and_then(|()| provider::delete(api, resource));
+                let result =
+                    self.inject_failure(api, resource).and_then(|()| provider::delete(api, &self.region, resource));
                 if matches!(result, Ok(false)) {
                     continue;
                 }

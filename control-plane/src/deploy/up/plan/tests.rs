@@ -76,6 +76,24 @@ fn run(start: &Observed) -> (Observed, Vec<Observed>) {
                 assert!(world.missing_secrets.is_empty() && start.issuer.as_ref().unwrap().host.is_some());
                 world.issuer.as_mut().unwrap().is_published = true;
             }
+            Action::ImportSecrets => {
+                assert_eq!(world.state(Layer::Key), Ready);
+                while world.missing_secrets.pop().is_some() {
+                    stops.push(world.clone());
+                }
+                (world.has_pool_key, world.imports_secrets) = (true, false);
+            }
+            Action::DeployReplica(layer) => {
+                let replica::Observed::On { outdated_stacks, .. } = &mut world.replica else { panic!("{world:?}") };
+                assert_eq!(outdated_stacks.remove(0), layer);
+            }
+            Action::UpdateReplica => {
+                let replica::Observed::On { outdated_stacks, is_current } = &mut world.replica else {
+                    panic!("{world:?}")
+                };
+                *is_current = outdated_stacks.is_empty() && world.missing_secrets.is_empty() && world.has_pool_key;
+            }
+            Action::DetachReplica => world.replica = replica::Observed::Off,
             Action::RecordRelease => world.lacks_release = false,
             Action::UploadSettings => world.lacks_settings = false,
             Action::UploadPackage => world.has_package = true,
@@ -136,6 +154,19 @@ fn the_cluster_stack_waits_for_the_issuer_and_its_keys() {
         assert!(world.issuer.as_ref().unwrap().is_published && !world.lacks_release, "{world:?}");
     }
     assert_converges(start, [1; 3]);
+}
+
+#[test]
+fn the_replica_has_every_secret_before_the_cluster_exists() {
+    let replica = replica::Observed::On { outdated_stacks: vec![Layer::Backups, Layer::Key], is_current: false };
+    for imports_secrets in [false, true] {
+        let start = Observed { replica: replica.clone(), imports_secrets, ..empty() };
+        for world in run(&start).1.iter().filter(|world| world.state(Layer::Controllers) != Absent) {
+            assert!(matches!(world.replica, replica::Observed::On { is_current: true, .. }), "{world:?}");
+        }
+        assert_converges(start, [1; 3]);
+    }
+    assert_converges(Observed { replica: replica::Observed::Removed, ..running() }, [1; 3]);
 }
 
 #[test]
