@@ -186,6 +186,33 @@ tests:
           - {labels: '{alertname="E2dLifecycleRuleDangerous",cluster="paused"}', value: 1}
           - {labels: '{alertname="E2dDegraded",cluster="damaged"}', value: 1}
 
+  - name: a replica raises one alert per cluster
+    interval: 1m
+    input_series:
+      - {series: 'e2d_degraded{cluster="ok",instance="a",reason="ReplicaLagging"}', values: 0+0x30}
+      - {series: 'e2d_degraded{cluster="retried",instance="a",reason="ReplicaFailed"}', values: 1 1 0+0x30}
+      - {series: 'e2d_degraded{cluster="slow",instance="a",reason="ReplicaLagging"}', values: 1+0x30}
+      - {series: 'e2d_degraded{cluster="failing",instance="a",reason="ReplicaFailed"}', values: 1+0x30}
+      - {series: 'e2d_degraded{cluster="failing",instance="a",reason="ReplicaLagging"}', values: 0+0x4 1+0x25}
+      - {series: 'e2d_degraded{cluster="new-leader",instance="a",reason="ReplicaRefused"}', values: 1+0x2 0+0x27}
+      - {series: 'e2d_degraded{cluster="new-leader",instance="b",reason="ReplicaRefused"}', values: 0+0x2 1+0x27}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 4m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="E2dReplicaLag",cluster="slow"}', value: 1}
+          - {labels: '{alertname="E2dReplicaLag",cluster="failing"}', value: 1}
+          - {labels: '{alertname="E2dReplicaLag",cluster="new-leader"}', value: 1}
+      - expr: *firing
+        eval_time: 25m
+        exp_samples:
+          - {labels: '{alertname="E2dReplicaLag",cluster="slow"}', value: 1}
+          - {labels: '{alertname="E2dReplicaLag",cluster="failing"}', value: 1}
+          - {labels: '{alertname="E2dReplicaLag",cluster="new-leader"}', value: 1}
+
   - name: crash loops
     interval: 1m
     input_series:

@@ -118,6 +118,15 @@ groups:
           summary: "{{ $labels.instance }} cannot use the backup store."
           runbook_url: docs/runbooks/backup-store-unavailable.md
 
+      # e2d scales the lag limit with the replica interval. Also fires during a pause, whose snapshot must be copied too.
+      - alert: E2dReplicaLag
+        expr: max by (cluster) (e2d_degraded{reason=~"ReplicaLagging|ReplicaFailed|ReplicaRefused"}) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The backup replica of {{ $labels.cluster }} is behind, or cannot be updated."
+          runbook_url: docs/runbooks/backups-at-risk.md#the-replica-is-behind
+
       - alert: E2dDrillFailed
         expr: |
           min by (cluster) (e2d_drill_passed) == 0
@@ -170,7 +179,7 @@ groups:
           runbook_url: docs/runbooks/expired-certificates.md
 
       - alert: E2dDegraded
-        expr: e2d_degraded{reason!~"EtcdCrashLoop|LifecycleRuleDangerous"} == 1
+        expr: e2d_degraded{reason!~"EtcdCrashLoop|LifecycleRuleDangerous|ReplicaLagging|ReplicaFailed|ReplicaRefused"} == 1
         for: 15m
         labels: {severity: warning}
         annotations:
