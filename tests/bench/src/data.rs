@@ -33,6 +33,11 @@ pub(crate) struct Data {
 impl Data {
     /// Writes objects until the database reaches the given size.
     pub(crate) async fn write(address: &str, megabytes: u64) -> Result<Self> {
+        Self::write_values(address, megabytes, value).await
+    }
+
+    /// Like `write`, with other values, which [`Self::check`] does not accept.
+    pub(crate) async fn write_values(address: &str, megabytes: u64, value: fn(u64) -> String) -> Result<Self> {
         let client = member::client(address).await?;
         let mut objects = 0;
         while client.status().await?.database_bytes < megabytes * 1_000_000 {
@@ -125,6 +130,11 @@ pub(crate) fn value(n: u64) -> String {
         };
     }
     object
+}
+
+/// Returns 5 kB of random hex digits, which compress 2:1.
+pub(crate) fn hex_value(mut n: u64) -> String {
+    (0..320).fold(String::new(), |text, _| text + &format!("{:016x}", next_random(&mut n)))
 }
 
 /// Returns the next pseudorandom number (splitmix64).

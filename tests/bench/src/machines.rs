@@ -26,6 +26,20 @@ pub(crate) struct Binaries {
     pub(crate) etcd: Utf8PathBuf,
 }
 
+/// The CPU features that programs may use. Masking works only on x86-64.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Cpu {
+    Native,
+    WithoutSha,
+}
+
+impl Cpu {
+    /// Returns the suffix for the name of a series.
+    pub(crate) fn label(self) -> &'static str {
+        if self == Self::Native { "" } else { ", no SHA extensions" }
+    }
+}
+
 /// The machines of one cluster, with its scratch directory and processes.
 pub(crate) struct Machines<'a> {
     network: &'a Network,
@@ -34,6 +48,8 @@ pub(crate) struct Machines<'a> {
     path: Utf8PathBuf,
     running: BTreeMap<u8, Process>,
     passed: bool,
+    /// Variables for every command that starts from now on.
+    pub(crate) environment: Vec<(&'static str, String)>,
 }
 
 impl<'a> Machines<'a> {
@@ -41,7 +57,21 @@ impl<'a> Machines<'a> {
     pub(crate) fn new(network: &'a Network) -> Result<Self> {
         let scratch = Scratch::new("bench")?;
         let path = scratch.path().to_owned();
-        Ok(Self { network, scratch: Some(scratch), path, running: BTreeMap::new(), passed: false })
+        Ok(Self {
+            network,
+            scratch: Some(scratch),
+            path,
+            running: BTreeMap::new(),
+            passed: false,
+            environment: Vec::new(),
+        })
+    }
+
+    pub(crate) fn set_cpu(&mut self, cpu: Cpu) {
+        if cpu == Cpu::WithoutSha {
+            // For AWS-LC in e2d, and for Go. The mask clears bit 29 of CPUID leaf 7.
+            self.environment.extend([("OPENSSL_ia32cap", "~0:~0x20000000".into()), ("GODEBUG", "cpu.sha=off".into())]);
+        }
     }
 
     /// Returns the cluster's scratch directory.
@@ -78,7 +108,7 @@ impl<'a> Machines<'a> {
         for (name, _) in std::env::vars().filter(|(name, _)| ours(name)) {
             command.env_remove(name);
         }
-        command.process_group(0);
+        command.envs(self.environment.iter().cloned()).process_group(0);
         command
     }
 

@@ -6,6 +6,7 @@
 mod bootstrap;
 mod data;
 mod failure_detection;
+mod history;
 mod host;
 mod idle;
 mod interrupt;
@@ -18,6 +19,7 @@ mod plain;
 mod record;
 mod regression;
 mod replace;
+mod replica;
 mod restore;
 mod rpo;
 mod run;
@@ -75,6 +77,8 @@ enum Name {
     T9,
     T12,
     T13,
+    T14,
+    T15,
 }
 
 #[expect(clippy::print_stderr, reason = "errors go to stderr")]
@@ -108,6 +112,8 @@ fn run(arguments: Arguments) -> Result<ExitCode> {
             Name::T9 => Box::pin(idle::measure(&run, record)).await,
             Name::T12 => Box::pin(scale::measure(&run, record)).await,
             Name::T13 => Box::pin(regression::measure(&run, record)).await,
+            Name::T14 => Box::pin(history::measure(&run, record)).await,
+            Name::T15 => Box::pin(replica::measure(&run, record)).await,
         })?;
         print_results(&record);
         all_passed &= record.passed();

@@ -8,7 +8,7 @@ use crate::run::{Run, SETTLE_TIME, seconds_between};
 use crate::supervised::{Store, Supervised};
 use crate::wait::{sleep, until};
 use anyhow::{Context, Result, ensure};
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 const RUNS: usize = 7;
 const MEGABYTES: u64 = 256;
@@ -82,13 +82,7 @@ async fn run_once<'a>(cluster: &mut Supervised<'a>, binaries: &'a Binaries, data
     drop(client);
 
     let start = Instant::now();
-    for n in &members {
-        cluster.machines.process(*n).context("not running")?.terminate()?;
-    }
-    for n in &members {
-        let status = cluster.machines.process(*n).context("not running")?.wait(Duration::from_mins(1))?;
-        ensure!(status.success(), "n{n} exited with {status}");
-    }
+    cluster.stop_all()?;
     let shutdown = seconds_between(start, Instant::now());
 
     members.iter().try_for_each(|n| cluster.machines.wipe(*n))?;

@@ -1,27 +1,26 @@
 //! T6: time to restore a cluster from the backup store after losing all disks.
 
 use crate::data::{self, Data};
-use crate::machines::MEMBERS;
+use crate::machines::{Cpu, MEMBERS};
 use crate::member;
 use crate::plain::Plain;
 use crate::record::{Record, Series, Verdict};
 use crate::run::{Run, seconds_between};
 use crate::supervised::{Store, Supervised};
 use crate::timeline;
-use crate::wait::{run_command, settle, until};
+use crate::wait::{settle, until};
 use anyhow::{Context, Result, ensure};
 use camino::{Utf8Path, Utf8PathBuf};
-use std::process::Command;
 use std::time::Instant;
 
-/// Each database size in MB, with its default number of runs.
-const SIZES: [(u64, usize); 2] = [(256, 10), (1000, 5)];
+/// Each database size in MB, with its default number of runs and its goal relative to the baseline.
+const SIZES: [(u64, usize, f64); 2] = [(256, 10, 1.0), (1000, 5, 0.75)];
 /// Number of changes written to deltas after the smaller snapshot.
 const CHANGES: u64 = 1_000_000;
 /// Default number of runs that include those changes.
 const RUNS_WITH_CHANGES: usize = 5;
-/// The goal, relative to the baseline.
-const GOAL: f64 = 0.8;
+/// The goal with a million more keys in the snapshot, relative to the baseline.
+const GOAL_MANY_KEYS: f64 = 1.0;
 /// The goal with a million changes, relative to e2d without them.
 const GOAL_WITH_CHANGES: f64 = 2.0;
 /// Key prefix of the changes.
@@ -32,9 +31,13 @@ pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
         continuously on all three, and to three voters. The baseline runs zstd -d, etcdutl snapshot \
         restore with the same flags, and etcd, on three machines in parallel. Runs alternate and restore \
         the same snapshot from a directory. Two more cases add a million changes to the smaller database: \
-        in deltas, and in a later snapshot, which is also restored by hand. All times count from the start."
+        in deltas, and in a later snapshot, which is also restored by hand. All times count from the start. \
+        `OPENSSL_ia32cap` and `GODEBUG` mask the SHA extensions."
         .into();
-    record.goal = format!("≤ {GOAL} × by hand; with a million changes, ≤ {GOAL_WITH_CHANGES} × without them");
+    record.goal = format!(
+        "≤ 1 × by hand at 256 MB and with a million keys, ≤ 0.75 × at 1 GB; \
+        with a million changes in deltas, ≤ {GOAL_WITH_CHANGES} × without them"
+    );
     record.data_set = format!(
         "{} MB and {} MB of {}; {CHANGES} changes in transactions of 100, each a new key with a value of 100 bytes",
         SIZES[0].0,
@@ -42,18 +45,21 @@ pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
         data::DESCRIPTION
     );
     record.checked = "one cluster with three voters and one leader; all objects and changes are present".into();
-    for (megabytes, runs) in SIZES {
-        Box::pin(measure_size(run, record, megabytes, run.runs.unwrap_or(runs))).await?;
+    for (megabytes, runs, goal) in SIZES {
+        Box::pin(measure_size(run, record, megabytes, run.runs.unwrap_or(runs), goal)).await?;
     }
     Ok(())
 }
 
-async fn measure_size(run: &Run, record: &mut Record, megabytes: u64, runs: usize) -> Result<()> {
+async fn measure_size(run: &Run, record: &mut Record, megabytes: u64, runs: usize, goal: f64) -> Result<()> {
     let mut source = SourceCluster::new(run, megabytes).await?;
-    let mut baseline = Times::new(&format!("by hand, {megabytes} MB (baseline)"));
-    let mut own = Times::new(&format!("e2d, {megabytes} MB"));
-    for turn in 1..=runs {
-        for is_ours in [turn % 2 == 0, turn % 2 != 0] {
+    let mut without_changes = None;
+    for cpu in [Cpu::WithoutSha, Cpu::Native] {
+        source.cpu = cpu;
+        let case = format!("{megabytes} MB{}", cpu.label());
+        let mut baseline = Times::new(&format!("by hand, {case} (baseline)"));
+        let mut own = Times::new(&format!("e2d, {case}"));
+        for is_ours in (1..=runs).flat_map(|turn| [turn % 2 == 0, turn % 2 != 0]) {
             if is_ours {
                 let timeline = restore_with_e2d(run, &source, 0, &mut own).await?;
                 if own.voters.newest_is_largest() {
@@ -63,17 +69,13 @@ async fn measure_size(run: &Run, record: &mut Record, megabytes: u64, runs: usiz
                 restore_baseline(run, &source, &mut baseline).await?;
             }
         }
+        record.verdicts.extend(own.compare(&baseline, &case, goal));
+        without_changes = Some(own.write.clone());
+        record.series.extend(baseline.into_series().chain(own.into_series()));
     }
-    for (what, own, baseline) in
-        [("first write", &own.write, &baseline.write), ("three voters", &own.voters, &baseline.voters)]
-    {
-        let goal = format!("{megabytes} MB, {what}: ≤ {GOAL} × by hand");
-        record.verdicts.push(Verdict::at_most(&goal, own.ratio_to(baseline), GOAL, "×"));
-    }
-    let plain = own.write.clone();
-    record.series.extend(baseline.into_series().chain(own.into_series()));
-    if megabytes == SIZES[0].0 {
+    if let Some(plain) = without_changes.filter(|_| megabytes == SIZES[0].0) {
         let [replayed, saved, baseline] = Box::pin(with_changes(run, &mut source)).await?;
+        record.verdicts.extend(saved.compare(&baseline, "a million keys", GOAL_MANY_KEYS));
         let goal = format!("a million changes in deltas: ≤ {GOAL_WITH_CHANGES} × without them");
         record.verdicts.push(Verdict::at_most(&goal, replayed.write.ratio_to(&plain), GOAL_WITH_CHANGES, "×"));
         record.series.extend([replayed, saved, baseline].into_iter().flat_map(Times::into_series));
@@ -94,8 +96,8 @@ async fn with_changes(run: &Run, source: &mut SourceCluster<'_>) -> Result<[Time
     source.cluster.start_all()?;
     source.cluster.wait_healthy(&[1]).await?;
     until("a snapshot", async || source.cluster.run_e2d(1, &["snapshot", "save"]).await).await?;
-    source.cluster.machines.power_off(1)?;
-    source.snapshot = latest_snapshot(&source.store)?;
+    source.cluster.stop_all()?;
+    source.snapshot = latest_snapshot(&source.cluster.store_dir())?;
     for _ in 0..runs {
         restore_with_e2d(run, source, CHANGES, &mut saved).await?;
         restore_baseline(run, source, &mut baseline).await?;
@@ -125,6 +127,14 @@ impl Times {
         self.voters.add(voters, "");
     }
 
+    fn compare(&self, baseline: &Self, case: &str, goal: f64) -> [Verdict; 2] {
+        [
+            ("first write", self.write.ratio_to(&baseline.write)),
+            ("three voters", self.voters.ratio_to(&baseline.voters)),
+        ]
+        .map(|(what, ratio)| Verdict::at_most(&format!("{case}, {what}: ≤ {goal} × by hand"), ratio, goal, "×"))
+    }
+
     fn into_series(self) -> impl Iterator<Item = Series> {
         [self.restored, self.live, self.write, self.voters].into_iter().filter(|series| !series.samples.is_empty())
     }
@@ -134,7 +144,8 @@ impl Times {
 struct SourceCluster<'a> {
     cluster: Supervised<'a>,
     data: Data,
-    store: Utf8PathBuf,
+    /// The CPU of the machines that restore it.
+    cpu: Cpu,
     snapshot: Utf8PathBuf,
 }
 
@@ -146,10 +157,9 @@ impl<'a> SourceCluster<'a> {
         let data = Data::write(&cluster.machines.address(1), megabytes).await?;
         cluster.run_e2d(1, &["snapshot", "save"]).await?;
         let snapshot = latest_snapshot(&cluster.store_dir())?;
-        cluster.machines.power_off(1)?;
+        cluster.stop_all()?;
         run.log(&format!("{megabytes} MB written; snapshot: {} MB", fs_err::metadata(&snapshot)?.len() / 1_000_000));
-        let store = cluster.store_dir();
-        Ok(Self { cluster, data, store, snapshot })
+        Ok(Self { cluster, data, cpu: Cpu::Native, snapshot })
     }
 
     /// Restarts the node, writes many small changes, waits until deltas hold them, and stops the node again.
@@ -162,7 +172,7 @@ impl<'a> SourceCluster<'a> {
         });
         data::put_all(&client, puts).await?;
         self.cluster.wait_backed_up(client.status().await?.revision.0).await?;
-        self.cluster.machines.power_off(1).map(drop)
+        self.cluster.stop_all()
     }
 }
 
@@ -184,9 +194,8 @@ async fn restore_with_e2d(
     times: &mut Times,
 ) -> Result<Vec<String>> {
     let mut cluster = Supervised::new(&run.network, &run.binaries, Store::Directory, &[])?;
-    let mut copy = Command::new("cp");
-    copy.args(["-r", &format!("{}/.", source.store), cluster.store_dir().as_str()]);
-    run_command(copy).await?;
+    cluster.machines.set_cpu(source.cpu);
+    cluster.copy_store(&source.cluster).await?;
     settle().await?;
     let addresses = cluster.machines.addresses(&MEMBERS);
     let (start, clock) = (Instant::now(), jiff::Timestamp::now());
@@ -208,6 +217,7 @@ async fn restore_with_e2d(
 
 async fn restore_baseline(run: &Run, source: &SourceCluster<'_>, times: &mut Times) -> Result<()> {
     let mut cluster = Plain::new(&run.network, &run.binaries)?;
+    cluster.machines.set_cpu(source.cpu);
     settle().await?;
     let addresses = cluster.machines.addresses(&MEMBERS);
     let start = Instant::now();

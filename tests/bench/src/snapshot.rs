@@ -1,7 +1,7 @@
 //! T5: the cost of a snapshot, and its effect on client latency.
 
 use crate::data::{self, Data};
-use crate::machines::Binaries;
+use crate::machines::{Binaries, Cpu};
 use crate::member;
 use crate::record::{Record, Series, Verdict, format_number};
 use crate::run::{Run, SETTLE_TIME, seconds_between};
@@ -20,6 +20,8 @@ const RUNS: usize = 7;
 const SIZES: [u64; 2] = [256, 1000];
 /// Maximum ratio of e2d's wall and CPU time to the baseline's.
 const GOAL_COST: f64 = 1.1;
+/// Maximum ratio of a verified snapshot's wall time to the baseline's, for values that compress 2:1.
+const GOALS_VERIFIED: [(Cpu, f64); 2] = [(Cpu::Native, 0.75), (Cpu::WithoutSha, 1.0)];
 /// Maximum resident memory of e2d, in MB (10^6 bytes).
 const GOAL_MEMORY_MB: f64 = 64.0;
 /// Maximum ratio of put p99 during a snapshot to put p99 without one.
@@ -37,18 +39,51 @@ pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
         between etcdctl snapshot save followed by zstd -1, and `e2d snapshot save` until the upload \
         completes. Read-back verification, which only e2d does, is listed separately. CPU time excludes \
         etcd. Put p99 covers the snapshot, or the {} s before it. The hourly upload is one snapshot plus \
-        the deltas of 100 writes of 5 kB a second, extrapolated from {} s.",
+        the deltas of 100 writes of 5 kB a second, extrapolated from {} s. The 2:1 cases use one idle node and random hex \
+        values. `OPENSSL_ia32cap` and `GODEBUG` mask the SHA extensions.",
         1000 / WRITE_INTERVAL.as_millis(),
         SETTLE_TIME.as_secs(),
         UPLOAD_SAMPLE_TIME.as_secs()
     );
-    record.goal = "≤ 1.1 × by hand in wall and CPU time; ≤ 64 MB at any size; put p99 during a snapshot ≤ 1.5 ×".into();
+    record.goal = "≤ 1.1 × by hand in wall and CPU time; ≤ 64 MB at any size; put p99 during a snapshot ≤ 1.5 ×; \
+        verified at 2:1 ≤ 0.75 × by hand, or 1 × without SHA extensions"
+        .into();
     record.data_set = format!("{} MB and {} MB of {}", SIZES[0], SIZES[1], data::DESCRIPTION);
     record.checked = "the snapshot is read back and contains all earlier keys and revisions".into();
     for megabytes in SIZES {
         Box::pin(measure_size(run, record, megabytes)).await?;
     }
+    for (cpu, goal) in GOALS_VERIFIED {
+        Box::pin(measure_hashing(run, record, cpu, goal)).await?;
+    }
     Ok(())
+}
+
+/// Times verified snapshots of values that compress poorly, and so leave more bytes to hash.
+async fn measure_hashing(run: &Run, record: &mut Record, cpu: Cpu, goal: f64) -> Result<()> {
+    let mut cluster = Supervised::with_size(1, &run.network, &run.binaries, Store::Directory, &["--drill-interval=0"])?;
+    cluster.machines.set_cpu(cpu);
+    cluster.start_all()?;
+    cluster.wait_healthy(&[1]).await?;
+    let data = Data::write_values(&cluster.machines.address(1), SIZES[0], data::hex_value).await?;
+    cluster.wait_backed_up(cluster.wait_healthy(&[1]).await?.revision).await?;
+    cluster.run_e2d(1, &["snapshot", "save"]).await?;
+    let case = format!("{} MB at 2:1{}", SIZES[0], cpu.label());
+    let [mut baseline, mut own, mut verified] =
+        [format!("by hand, {case} (baseline)"), format!("e2d, {case}"), format!("e2d with read-back, {case}")]
+            .map(|name| Samples::new(&name));
+    for _ in 0..run.runs.unwrap_or(RUNS) {
+        settle().await?;
+        baseline.add(take_baseline_snapshot(&cluster, 1, &run.binaries).await?);
+        settle().await?;
+        let taken = Box::pin(take_snapshot(&mut cluster, 1, data)).await?;
+        own.add(taken.stored);
+        verified.add(taken.verified);
+    }
+    let ratio = verified.wall.ratio_to(&baseline.wall);
+    record.verdicts.push(Verdict::at_most(&format!("{case}: verified ≤ {goal} × by hand"), ratio, goal, "×"));
+    record.series.extend([baseline.wall, own.wall, verified.wall, baseline.cpu, verified.cpu]);
+    cluster.mark_passed()
 }
 
 /// Samples for one method of taking a snapshot.

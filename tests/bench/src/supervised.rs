@@ -7,9 +7,10 @@ use anyhow::{Context, Result, ensure};
 use camino::Utf8PathBuf;
 use e2d::proto::admin_client::AdminClient;
 use e2d::proto::{Peer, StatusReply, StatusRequest};
-use e2d_testkit::{LogGate, Network, S3Server, Scratch};
+use e2d_testkit::{LogGate, Network, Proxy, S3Server, Scratch};
 use std::net::SocketAddr;
 use std::process::Command;
+use std::time::Duration;
 use tonic::transport::Channel;
 
 /// The kind of backup store.
@@ -70,6 +71,34 @@ impl<'a> Supervised<'a> {
         self.machines.dir().join("store")
     }
 
+    /// Sends the S3 requests of all later commands through a new proxy.
+    pub(crate) fn proxy_s3(&mut self) -> Result<Proxy> {
+        let (server, _) = self.s3.as_ref().context("the store is not a bucket")?;
+        let proxy = Proxy::start(server.address(), Some(self.machines.network().node(Network::HUB)))?;
+        let redirect = |(name, value)| (name, if value == server.endpoint() { proxy.endpoint() } else { value });
+        self.machines.environment.extend(server.environment().map(redirect));
+        Ok(proxy)
+    }
+
+    /// Copies another cluster's store, with the extended attributes in which the S3 server keeps its metadata.
+    pub(crate) async fn copy_store(&self, source: &Supervised<'_>) -> Result<()> {
+        let mut copy = Command::new("cp");
+        copy.args(["-a", &format!("{}/.", source.store_dir()), self.store_dir().as_str()]);
+        run_command(copy).await
+    }
+
+    /// Stops all members gracefully, so that a restore on other machines need not challenge them.
+    pub(crate) fn stop_all(&mut self) -> Result<()> {
+        for n in self.members() {
+            self.machines.process(n).context("not running")?.terminate()?;
+        }
+        for n in self.members() {
+            let status = self.machines.process(n).context("not running")?.wait(Duration::from_mins(1))?;
+            ensure!(status.success(), "n{n} exited with {status}");
+        }
+        Ok(())
+    }
+
     /// Gives every machine a new `/etc/machine-id` from its next start. By default, all share the host's.
     pub(crate) fn replace_machines(&self) -> Result<()> {
         for n in self.members() {
@@ -103,6 +132,7 @@ impl<'a> Supervised<'a> {
             (Store::Directory, _) => drop(run.args(["--snapshot-url", &format!("file://{}/", self.store_dir())])),
             (_, Some((server, _))) => {
                 run.args(["--snapshot-url", &format!("s3://{}/", S3Server::BUCKET)]).envs(server.environment());
+                run.envs(self.machines.environment.iter().cloned());
             }
             (_, None) => {}
         }

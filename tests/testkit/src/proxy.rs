@@ -162,6 +162,8 @@ impl Drop for Proxy {
 
 async fn serve(listener: TcpListener, server: SocketAddr, handler: Arc<Mutex<Handler>>) {
     while let Ok((stream, _)) = listener.accept().await {
+        // Nagle's algorithm would add 40 ms to a response that is forwarded in pieces.
+        let _ = stream.set_nodelay(true);
         let handler = handler.clone();
         tokio::spawn(async move {
             let service = service_fn(|request| {

@@ -69,6 +69,11 @@ pub(super) const BENCHMARKS: &[Benchmark] = &[
     goal("idle", "T9", "CPU and memory of an idle e2d"),
     goal("scale", "T12", "snapshot and restore at 8 GB; needs 16 GB of memory and 30 GB of disk space"),
     goal("regression", "T13", "snapshot and restore against the previous release; needs --previous"),
+    Benchmark { parts: &[Iproute2, Nftables, Etcd36, Versitygw, Time], ..goal("history", "T14", "reading past keys") },
+    Benchmark {
+        parts: &[Iproute2, Nftables, Etcd36, Versitygw],
+        ..goal("replica", "T15", "lag and cost of a replica")
+    },
     example("backup-throughput", "e2d-backup", "throughput", "writing and reading a snapshot, without etcd"),
     example("backup-polling", "e2d-backup", "polling", "polling a backup store, with and without the cache"),
     example("gossip-detection", "e2d-gossip", "detection", "failure detection in virtual time"),
