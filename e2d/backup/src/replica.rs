@@ -80,9 +80,6 @@ impl Copier {
     pub async fn plan(&mut self, now: Timestamp) -> Result<Plan, ReplicaError> {
         let Route { source, replica, keep, .. } = &*self.route;
         let url = replica.store.describe();
-        if url == source.store.describe() {
-            return Err(ReplicaError::SameStore(url));
-        }
         match (source.keys.encrypts(), replica.keys.encrypts()) {
             (true, false) => return Err(ReplicaError::NoKey(url)),
             (false, true) => return Err(ReplicaError::UnencryptedSource(source.store.describe())),
@@ -101,8 +98,12 @@ impl Copier {
         let copied = self.pruner.snapshots(&replica.store, &replica.keys).await?;
         let is_foreign = copied.archives.iter().any(|listed| listed.archive.manifest.lineage != lineage.lineage)
             || (copied.archives.is_empty() && copied.others() != OtherBackups::Nothing);
-        if self.stored_lineage(lineage.lineage).await?.is_none() && is_foreign {
-            return Err(ReplicaError::NotEmpty(url));
+        match self.stored_lineage(lineage.lineage).await? {
+            None if is_foreign => return Err(ReplicaError::NotEmpty(url)),
+            Some((stored, _)) if stored.epoch > lineage.epoch => {
+                return Err(ReplicaError::LaterEpoch { store: url, found: stored.epoch, expected: lineage.epoch });
+            }
+            _ => {}
         }
         let contents = self.source.snapshots().await?;
         for (side, contents) in [(source, &contents), (replica, &copied)] {

@@ -19,6 +19,7 @@ use e2d_backup::store::{Store, StoreError};
 use e2d_core::base::id::{LineageId, Nonce, Revision};
 use e2d_core::observe::Policy;
 use e2d_core::state::auth::{AuthVeto, AuthView};
+use e2d_core::state::epoch_end::AfterPause;
 use e2d_core::state::lineage::{DecodeError, Lineage};
 use jiff::Timestamp;
 use std::io::{self, Seek as _};
@@ -49,8 +50,10 @@ pub(crate) enum RestoreFromError {
     Store(#[from] StoreError),
     #[error(transparent)]
     Lineage(#[from] DecodeError),
+    #[error("the backups do not cover {wanted}; the nearest available point is {nearest}")]
+    NotCovered { wanted: String, nearest: String },
     #[error(transparent)]
-    Time(#[from] HistoryError),
+    Time(HistoryError),
     #[error(transparent)]
     Inspect(#[from] InspectError),
     #[error(transparent)]
@@ -63,6 +66,14 @@ pub(crate) enum RestoreFromError {
     Write(#[from] WriteError),
     #[error("cannot use the temporary database")]
     Scratch(#[from] io::Error),
+}
+
+impl From<HistoryError> for RestoreFromError {
+    fn from(error: HistoryError) -> Self {
+        let HistoryError::NotCovered { wanted, nearest } = error else { return Self::Time(error) };
+        let points = nearest.iter().map(|point| format!("--restore-revision {} ({:.0})", point.revision, point.time));
+        Self::NotCovered { wanted, nearest: points.collect::<Vec<_>>().join(" or ") }
+    }
 }
 
 /// The backup to import.
@@ -127,11 +138,15 @@ pub(crate) async fn select(
 
 /// Returns the latest restorable revision. Fails if a damaged or unreadable snapshot has a later one (S3).
 fn latest(contents: &Contents, lineage: &Lineage, url: &str) -> Result<Revision, RestoreFromError> {
+    if let Some(AfterPause::Restore(source)) = lineage.ending.as_ref().map(|request| request.next) {
+        return Ok(source.revision);
+    }
     let criteria = SelectionCriteria::of(lineage, contents, Trust::Verified);
     let choice = choose(contents, &criteria);
     let listed = choice.chosen.ok_or_else(|| RestoreFromError::NoSnapshot(url.to_owned()))?;
+    // An epoch that has no snapshot yet is restored from the revision that it started with.
     let bound = criteria.bounds.iter().find(|(epoch, _)| *epoch == listed.stream().epoch);
-    let reaches = contents.reachable_revision(listed).min(bound.map_or(Revision(i64::MAX), |(_, last)| *last));
+    let reaches = bound.map_or_else(|| contents.reachable_revision(listed), |(_, last)| *last);
     for skipped in choice.passed_over.into_iter().filter(|skipped| skipped.name.revision > reaches) {
         match skipped.why {
             SkipReason::Unreadable(reason) => return Err(RestoreFromError::Unreadable(url.to_owned(), reason)),

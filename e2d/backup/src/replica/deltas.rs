@@ -35,13 +35,23 @@ pub struct DeltaCopier {
     /// What the replica has after the revision `listed_after`.
     copied: Coverage,
     listed_after: Option<Revision>,
+    /// The end of the last complete copy. The next one continues there, even if the replica has a later snapshot.
+    resume_after: Option<Revision>,
     uploaded: usize,
 }
 
 impl DeltaCopier {
     #[must_use]
     pub fn new(route: Arc<Route>) -> Self {
-        Self { route, stream: None, writer: None, copied: Coverage::default(), listed_after: None, uploaded: 0 }
+        Self {
+            route,
+            stream: None,
+            writer: None,
+            copied: Coverage::default(),
+            listed_after: None,
+            resume_after: None,
+            uploaded: 0,
+        }
     }
 
     /// Returns the number of merged deltas that this copier has uploaded.
@@ -60,11 +70,16 @@ impl DeltaCopier {
         let Some(latest) = plan.source_base else { return Ok(None) };
         let base = plan.replica_base.filter(|base| base.stream == latest.stream);
         let start = base.unwrap_or(latest).revision;
-        self.list_replica(latest.stream, start).await?;
-        let names = self.list_source(latest.stream, self.copied.reach(start)).await?;
+        let resumed = self.resume_after.filter(|_| self.stream == Some(latest.stream));
+        let after = resumed.map_or(start, |resumed| resumed.min(start));
+        self.list_replica(latest.stream, after).await?;
+        let after = *self.resume_after.insert(self.copied.reach(after));
+        let names = self.list_source(latest.stream, after).await?;
+        let end = names.last_key_value().map_or(after, |(name, _)| name.last);
         let mut offered = self.copied.clone();
         names.keys().for_each(|name| offered.add(name));
         let unusable = self.copy(plan, names).await?;
+        self.resume_after = Some(end);
         if let Some(error) = unusable.filter(|_| self.copied.reach(latest.revision) < offered.reach(latest.revision)) {
             return Err(error.into());
         }
@@ -96,7 +111,7 @@ impl DeltaCopier {
     /// Switches to a stream, and lists the replica's deltas unless they are known.
     async fn list_replica(&mut self, stream: Stream, after: Revision) -> Result<(), ReplicaError> {
         if self.stream.replace(stream) != Some(stream) {
-            (self.writer, self.listed_after) = (None, None);
+            (self.writer, self.listed_after, self.resume_after) = (None, None, None);
         }
         if self.listed_after.is_some_and(|listed| listed <= after) {
             return Ok(());

@@ -5,7 +5,7 @@ use crate::keys::KeyError;
 use crate::secrets::SecretsError;
 use crate::snapshot::{CheckError, SnapshotName};
 use crate::store::{Disposition, StoreError};
-use e2d_core::base::id::LineageId;
+use e2d_core::base::id::{Epoch, LineageId};
 
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
@@ -16,6 +16,8 @@ pub enum ReplicaError {
     OtherPrimary(String, LineageId),
     #[error("{store} is a replica of lineage {found}, but this cluster has lineage {expected}")]
     OtherLineage { store: String, found: LineageId, expected: LineageId },
+    #[error("{store} has epoch {found}, but the primary has epoch {expected}; a copy of this cluster may write to it")]
+    LaterEpoch { store: String, found: Epoch, expected: Epoch },
     #[error("{0} is not a replica, and already contains backups")]
     NotEmpty(String),
     #[error("the backups are encrypted, but the replica {0} has no master key")]
@@ -55,6 +57,7 @@ impl ReplicaError {
             Self::SameStore(_)
                 | Self::OtherPrimary(..)
                 | Self::OtherLineage { .. }
+                | Self::LaterEpoch { .. }
                 | Self::NotEmpty(_)
                 | Self::NoKey(_)
                 | Self::UnencryptedSource(_)

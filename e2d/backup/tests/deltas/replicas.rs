@@ -123,6 +123,34 @@ async fn consecutive_deltas_are_merged_and_copied_once() {
 }
 
 #[tokio::test]
+async fn a_snapshot_that_overtakes_the_deltas_leaves_no_gap() {
+    let stores = Stores::new().await;
+    let (mut copier, mut deltas) =
+        (Copier::new(stores.route.clone(), NodeId(2)), DeltaCopier::new(stores.route.clone()));
+    for (cuts, snapshot) in [([0, 2, 5], 0), ([5, 10, 15], 10)] {
+        stores.deltas(&cuts).await;
+        stores.snapshot(snapshot).await;
+        let mut plan = copier.plan(NOW).await.unwrap();
+        copier.copy_lineage(&plan).await.unwrap();
+        assert!(copier.copy_snapshot(&mut plan).await.unwrap());
+        deltas.forget_listing();
+        deltas.copy_latest(&plan).await.unwrap();
+    }
+    stores.assert_replays_to(15).await;
+}
+
+#[tokio::test]
+async fn a_replica_that_is_ahead_of_its_source_is_refused() {
+    let stores = Stores::new().await;
+    let object = lineage::read(&*stores.route.source.store).await.unwrap().unwrap();
+    let mut later: serde_json::Value = serde_json::from_slice(&object.bytes).unwrap();
+    later["epoch"] = STREAM.epoch.next().0.into();
+    let key = Key::new(lineage::REPLICA_KEY).unwrap();
+    stores.spy.put(&key, later.to_string().as_bytes(), Condition::Absent).await.unwrap();
+    assert!(matches!(stores.copy(NOW).await, Err(ReplicaError::LaterEpoch { .. })));
+}
+
+#[tokio::test]
 async fn a_copy_that_fails_at_any_write_resumes() {
     for suffix in ["replica", ".key", ".db.zst.enc", ".manifest", ".check", ".enc"] {
         for fault in [Fault::Full, Fault::LostReply { written: true }, Fault::LostReply { written: false }] {

@@ -147,19 +147,23 @@ impl Replicator {
         }
         plan.check_damage()?;
         let secrets = copier.copy_secrets().await;
-        loop {
-            if !duty.maintains || *self.duty.borrow() != Some(duty) {
-                return secrets;
-            }
-            if !copier.copy_snapshot(&mut plan).await? {
-                break;
-            }
-        }
-        if session.history_epoch != Some(plan.lineage().epoch) {
-            DeltaCopier::new(self.route.clone()).copy_history(&plan).await?;
-            session.history_epoch = Some(plan.lineage().epoch);
+        // Older backups must not delay a new snapshot or epoch.
+        let mut duties = self.duty.subscribe();
+        tokio::select! {
+            biased;
+            _ = duties.wait_for(|current| !duty.maintains || *current != Some(duty)) => return secrets,
+            copied = Box::pin(self.backfill(session, &mut plan)) => copied?,
         }
         session.prune_if_due(&plan).await.and(secrets)
+    }
+
+    async fn backfill(&self, session: &mut Session, plan: &mut Plan) -> Result<(), ReplicaError> {
+        while session.copier.copy_snapshot(plan).await? {}
+        if session.history_epoch != Some(plan.lineage().epoch) {
+            DeltaCopier::new(self.route.clone()).copy_history(plan).await?;
+            session.history_epoch = Some(plan.lineage().epoch);
+        }
+        Ok(())
     }
 
     fn publish(&self, plan: &Plan) {

@@ -168,7 +168,8 @@ fn a_wrong_replica_is_refused_by_name() -> Result<()> {
     refused(&cluster, "--to file://store", "the primary backup store of another cluster")?;
     cluster.stop(0)?;
     cluster.sh(0, "diff -r before replica")?;
-    cluster.finish(&base_log_gate().allow("replica", "the replicas are wrong on purpose"))
+    let allow = |gate: LogGate, code| gate.allow(code, "the replicas are wrong on purpose");
+    cluster.finish(&["StoreOwnerMismatch", "ReplicaRefused", "ReplicaFailed"].into_iter().fold(base_log_gate(), allow))
 }
 
 mod slow {
@@ -197,7 +198,7 @@ mod slow {
 
         // The data object is complete, and its upload still blocks, so the copy must not send it again.
         test.cluster.sh(0, "e2d snapshot copy")?;
-        assert_eq!(test.snapshots()?[0]["revision"], saved["revision"]);
+        assert_eq!(test.snapshots()?[0]["manifest"]["revision"], saved["revision"]);
         test.read("snapshot verify")?;
         test.finish(&base_log_gate())
     }

@@ -78,8 +78,8 @@ fn a_restore_from_a_replica_keeps_authentication_on() -> Result<()> {
     source.wait_first_snapshot(0)?;
     source.wait_backed_up(0, put(&source, "k", "public")?)?;
     clock.set(0)?;
-    // The snapshot that follows `auth enable` must not also have the earlier revision.
-    put(&source, "k", "protected")?;
+    // This delta shows that nothing changed during the hour.
+    source.wait_backed_up(0, put(&source, "k", "protected")?)?;
     enable_auth(&source)?;
     wait_auth_record(&source, true)?;
     source.sh(0, "e2d snapshot save && mkdir replica && e2d snapshot copy --to file://replica")?;
@@ -89,6 +89,7 @@ fn a_restore_from_a_replica_keeps_authentication_on() -> Result<()> {
     assert_waits(&mut copy, &[], "--etcd-password-file")?;
     set_password(&mut copy, "made-up password")?;
     let earlier = format!("--restore-at={}", jiff::Timestamp::now() - jiff::SignedDuration::from_mins(30));
+    assert_waits(&mut copy, &["--restore-at=2020-01-01T00:00:00Z"], "nearest available point is --restore-revision")?;
     assert_waits(&mut copy, &[&earlier], "--restore-allow-auth-rollback")?;
     copy.start_all()?;
     ensure!(copy.value(0, "k").is_err() && as_root(&copy, 0, &["get", "k"])?.contains("protected"));
@@ -99,4 +100,22 @@ fn a_restore_from_a_replica_keeps_authentication_on() -> Result<()> {
     assert_eq!(copy.value(0, "k")?, "public");
     copy.finish(&base_log_gate().allow("AuthChangesLost", "an older snapshot is restored on purpose"))?;
     source.finish(&base_log_gate())
+}
+
+#[test]
+fn a_rollback_without_a_later_snapshot_is_restored_to_its_revision() -> Result<()> {
+    let mut source = Cluster::new("clone-rollback-source", EtcdVersion::V3_6, 1)?;
+    source.serve_with(&["--delta-interval=100ms", "--drill-interval=0"])?;
+    source.wait_first_snapshot(0)?;
+    let wanted = put(&source, "k", "wanted")?;
+    source.wait_backed_up(0, put(&source, "k", "mistake")?)?;
+    source.sh(0, &format!("e2d snapshot save && e2d restore --cluster --revision {wanted} --yes"))?;
+    source.stop(0)?;
+    source.sh(0, "rm -rf store/archives/*2")?;
+
+    let mut copy = Cluster::new("clone-rollback", EtcdVersion::V3_6, 1)?;
+    copy.serve_with(&[format!("--restore-from=file://{}", source.path("store"))])?;
+    assert_eq!(copy.value(0, "k")?, "wanted");
+    copy.finish(&base_log_gate())?;
+    source.finish(&base_log_gate().allow("quarantined etcd data", "the cluster is rolled back"))
 }

@@ -72,7 +72,7 @@ impl Reader<'_> {
             (None, None) => RestorePoint::Latest,
         };
         let Some(access) = self.store_access(&SOURCE, site)? else { return Ok(None) };
-        if replica.is_some_and(|replica| replica.access.url == access.url) {
+        if replica.is_some_and(|replica| replica.access.url == access.url && replica.access.profile == access.profile) {
             let hint = "the new cluster has a new lineage, so set --snapshot-replica-url to an empty store, or to none";
             self.reject(&SOURCE.url.decl, "it is also this cluster's replica", hint)?;
         }
@@ -102,7 +102,8 @@ impl Reader<'_> {
         if site.store == StoreUrl::None {
             self.reject(&of.url.decl, "this cluster has no backup store of its own", "set --snapshot-url")?;
         }
-        if site.store == url {
+        // A profile may select another S3 server, with a bucket of the same name.
+        if site.store == url && profile.is_none() {
             let hint = "use a different bucket, prefix or directory than --snapshot-url";
             self.reject(&of.url.decl, "it is the primary backup store itself", hint)?;
         }
