@@ -152,6 +152,9 @@ impl UpArgs {
         lines.extend(deployed.features.load_balancer.iter().map(|one| format!("Ingresses are served at {}", one.url)));
         lines.extend(up::next_steps(&record, &groups));
         lines.extend(up::worker_steps(&record, &groups, &deployed.node_groups().await?));
+        if reached.is_none() && request.options.restore_from.is_some() {
+            lines.push("Run `control-plane up` again to finish the restore; it deletes the source's Nodes.".into());
+        }
         lines.extend(issuer_step(&deployed));
         Ok(lines.join("\n") + "\n")
     }

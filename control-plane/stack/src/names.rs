@@ -43,7 +43,14 @@ impl Names {
     #[must_use]
     pub fn replica(&self, region: &str) -> Self {
         let environment = format!("{}-replica-of-{}", self.environment, self.region);
-        Self { environment, region: region.into(), custom_bucket: None, ..self.clone() }
+        // Bucket names are global, and the one from a purpose and a phase would be the same in every region.
+        let unique = hash(&format!("{environment}/{region}"), 5);
+        let custom_bucket = self
+            .purpose
+            .as_ref()
+            .zip(self.phase.as_ref())
+            .map(|(purpose, phase)| format!("{purpose}-{phase}-{unique}-{SERVICE}-replica"));
+        Self { environment, region: region.into(), custom_bucket, ..self.clone() }
     }
 
     /// The stack with the controllers.

@@ -2,6 +2,7 @@
 
 use super::apply::apply;
 use super::observe::Clients;
+use super::plan::etcd;
 use super::step::{Action, Plan, Step};
 use super::world::{Problem, World};
 use crate::code::Code;
@@ -10,6 +11,7 @@ use crate::support::progress::{self, Progress};
 use anyhow::{Error, Result};
 use control_plane_aws::{AwsError, ErrorKind};
 use jiff::Timestamp;
+use std::net::IpAddr;
 use std::time::{Duration, Instant};
 
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
@@ -25,6 +27,8 @@ pub(super) struct Driver<'a> {
     soak: Duration,
     applied: Vec<Action>,
     healthy_since: Option<Instant>,
+    /// The controller that accepted a pause, until the backup replica has been waited for.
+    paused_through: Option<IpAddr>,
 }
 
 enum Outcome {
@@ -36,7 +40,7 @@ enum Outcome {
 
 impl<'a> Driver<'a> {
     pub(super) fn new(clients: &'a Clients, lock: &'a Lock, timeout: Duration, soak: Duration) -> Self {
-        Self { clients, lock, timeout, soak, applied: Vec::new(), healthy_since: None }
+        Self { clients, lock, timeout, soak, applied: Vec::new(), healthy_since: None, paused_through: None }
     }
 
     pub(super) async fn run(mut self, plan: impl Fn(&World, &Record, &[Action]) -> Plan) -> Result<()> {
@@ -70,7 +74,14 @@ impl<'a> Driver<'a> {
 
     async fn step(&mut self, plan: &impl Fn(&World, &Record, &[Action]) -> Plan) -> Result<Outcome> {
         let (healthy_since, observed) = (self.healthy_since.take(), Timestamp::now());
-        let (record, outcome) = match plan(&self.clients.observe().await?, &self.lock.record(), &self.applied) {
+        let world = self.clients.observe().await?;
+        if let Some(controller) = self.paused_through.take_if(|_| etcd::snapshot(&world).is_some()) {
+            if let Err(error) = self.clients.e2d.wait_for_replica(controller).await {
+                progress::line(&format!("warning: a backup replica may lack the final snapshot: {error:#}"));
+            }
+            return Ok(Outcome::Advanced);
+        }
+        let (record, outcome) = match plan(&world, &self.lock.record(), &self.applied) {
             Err(problem) => return Ok(Outcome::Blocked(problem)),
             Ok(Step::Refuse(problem)) => return Err(problem.into()),
             Ok(Step::Abort(record, problem)) => {
@@ -98,6 +109,9 @@ impl<'a> Driver<'a> {
         let is_repeat = self.applied.contains(&action);
         if !is_repeat {
             progress::line(&action.to_string());
+        }
+        if let Action::PauseEtcd { through, dry_run: false, .. } = action {
+            self.paused_through = Some(through);
         }
         apply(self.clients, &action, self.timeout).await?;
         if is_repeat {

@@ -19,7 +19,7 @@ use std::collections::BTreeMap;
 use std::io;
 use std::net::IpAddr;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use tokio::net::{TcpStream, UnixListener};
 use tokio::task::JoinSet;
 use tokio_rustls::TlsConnector;
@@ -35,6 +35,8 @@ const CERTIFICATE_LIFETIME: SignedDuration = SignedDuration::from_hours(24);
 const STATUS_TIMEOUT: Duration = Duration::from_secs(3);
 /// e2d reads and writes the backup store before it replies to a pause or resume.
 const REQUEST_TIMEOUT: Duration = Duration::from_mins(1);
+const REPLICA_TIMEOUT: Duration = Duration::from_mins(10);
+const FAILING_REPLICA_TIMEOUT: Duration = Duration::from_secs(10);
 const MAX_BACKUP_LAG_SECONDS: f64 = 60.0;
 
 #[derive(Clone)]
@@ -63,6 +65,26 @@ impl E2d {
 
     pub(super) async fn resume(&self, controller: IpAddr) -> Result<()> {
         self.submit(controller, EndRequest { will: Will::Resume.into(), ..EndRequest::default() }).await
+    }
+
+    /// Waits until a paused cluster's backup replica, if it has one, has verified the final snapshot.
+    pub(super) async fn wait_for_replica(&self, controller: IpAddr) -> Result<()> {
+        let (started_at, mut is_announced) = (Instant::now(), false);
+        loop {
+            let reply = self.connect(controller, REQUEST_TIMEOUT).await?.status(StatusRequest {}).await?.into_inner();
+            let lineage = reply.lineage.unwrap_or_default();
+            let is_behind = |replica: &v1::Replica| lineage.state != "paused" || replica.lineage_seq < lineage.seq;
+            let Some(replica) = reply.store.and_then(|store| store.replica).filter(is_behind) else { return Ok(()) };
+            if !std::mem::replace(&mut is_announced, true) {
+                crate::support::progress::line(&format!("copying the final snapshot to {}", replica.url));
+            }
+            let is_failing =
+                reply.degraded.iter().any(|condition| matches!(&*condition.reason, "ReplicaFailed" | "ReplicaRefused"));
+            if started_at.elapsed() > if is_failing { FAILING_REPLICA_TIMEOUT } else { REPLICA_TIMEOUT } {
+                return Err(anyhow!("{} is failing or too slow", replica.url));
+            }
+            tokio::time::sleep(Duration::from_secs(1)).await;
+        }
     }
 
     async fn submit(&self, controller: IpAddr, request: EndRequest) -> Result<()> {

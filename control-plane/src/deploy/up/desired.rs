@@ -38,7 +38,7 @@ pub(crate) struct Options {
 /// The inputs that stay the same during a run.
 pub(crate) struct Request {
     pub(crate) target: Target,
-    pub(super) options: Options,
+    pub(crate) options: Options,
     pub(super) config: Config,
     pub(super) package: Package,
     pub(super) architecture: Architecture,
@@ -112,7 +112,10 @@ impl Request {
         let release = Box::pin(releases::downloads(target, &self.config.kubernetes_version, *architecture)).await?;
         let mut config = self.config.clone();
         config.downloads.extend(release.downloads.clone());
-        features.restore_source = self.origin.as_ref().map(|origin| origin.source.replica_names());
+        // The source's replica may have been deleted since, and its name reused for this cluster's own.
+        let own = features.replica.as_ref().map(|names| names.backup_url(&target.account));
+        let source = self.origin.as_ref().map(|origin| origin.source.replica_names());
+        features.restore_source = source.filter(|names| Some(names.backup_url(&target.account)) != own);
         config.cluster_file =
             target.file.for_boot_in(&target.account, &target.cluster, &features, self.inherited_issuers());
         let config = &config;

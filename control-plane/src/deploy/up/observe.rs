@@ -60,7 +60,7 @@ impl Survey {
         settings.extend(desired.settings.clone());
         Box::pin(secret_store(target, &mut observed)).await?;
         observed.replica = Box::pin(replica::observe(request, &desired.features)).await?;
-        observed.imports_secrets = request.origin.as_ref().is_some_and(|origin| {
+        observed.imports_secrets = request.origin.as_ref().filter(|_| !observed.has_backups).is_some_and(|origin| {
             !origin.is_recorded
                 || !observed.missing_secrets.is_empty()
                 || (!observed.has_pool_key && deployed.is_none())
@@ -80,9 +80,26 @@ impl Survey {
         let mut warnings = Box::pin(preflight::check(target, config, facts, features, *architecture, deployed)).await?;
         warnings.extend(versions::warning(&config.kubernetes_version));
         warnings.extend(certificate_warning(features));
-        let origin = request.origin.iter().filter(|_| !survey.observed.has_backups);
-        warnings.extend(origin.flat_map(|origin| origin::warnings(&origin.source, config)));
+        warnings.extend(survey.replica_warnings(request));
         Ok(Self { warnings, ..survey })
+    }
+
+    fn replica_warnings(&self, Request { target, config, origin, .. }: &Request) -> Vec<String> {
+        let mut warnings = Vec::new();
+        if let Some(origin) = origin.as_ref().filter(|_| !self.observed.has_backups) {
+            warnings = origin::warnings(&origin.source, config);
+            let host = target.cluster.addons.api_host.iter();
+            warnings.extend(host.map(|host| format!("`addons.api_host` is {host}, which must not lead to the source")));
+        }
+        if let replica::Observed::Unreachable(cause) = &self.observed.replica {
+            warnings.push(format!("the replica is unreachable and is not updated; run `up` again later: {cause}"));
+        }
+        let Desired { features, subnets, isolated, .. } = &self.desired;
+        if features.replica.is_some() && subnets.iter().any(|subnet| isolated.contains(&subnet.id)) {
+            warnings
+                .push("a controller's subnet has no default route, so it may not reach the replica's region".into());
+        }
+        warnings
     }
 }
 

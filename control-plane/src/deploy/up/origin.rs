@@ -92,6 +92,8 @@ pub(super) fn check_settings(source: &Description, config: &Config, signer: Opti
         return Err(refusal(message, "remove it from `service_account_issuers`; its tokens are still accepted"));
     }
     let settings = [
+        // The restored add-on inventory has the cluster's name.
+        ("name", &source.cluster, config.names.cluster == source.cluster),
         ("service_cidr", &source.service_cidr, config.service_cidr.to_string() == source.service_cidr),
         (
             "DNS address (coredns_clusterip_index)",
@@ -110,11 +112,19 @@ pub(super) fn warnings(source: &Description, config: &Config) -> Vec<String> {
     let Description { region, cluster_domain, .. } = source;
     let mut warnings = vec![
         "the source is not stopped or fenced, and its DNS records are not moved".to_owned(),
-        "your own IAM roles do not trust the new cluster, but workloads with credentials in Secrets can use them"
+        "restored workloads keep the credentials in their Secrets, and can assume your IAM roles under /services/ that \
+        trust the whole account"
             .to_owned(),
     ];
     warnings.extend((config.names.region != *region).then(|| {
         format!("EBS volumes stay behind in {region}: Pods that mount one stay Pending until you replace their claims")
+    }));
+    let environment = &config.names.environment;
+    warnings.extend((config.names.region == *region && *environment != source.environment).then(|| {
+        format!("the source's EBS volumes cannot be attached until you change their sysenv tag to {environment}")
+    }));
+    warnings.extend((region == "us-east-1").then(|| {
+        "changes to IAM, Route 53 and CloudFront go through us-east-1, and can fail while it is down".to_owned()
     }));
     warnings.extend(
         (config.cluster_domain != *cluster_domain)

@@ -120,7 +120,7 @@ pub(super) fn plan(observed: &Observed) -> Result<Vec<Action>, Coded> {
         actions.extend((!issuer.is_published).then_some(Action::PublishIssuerKeys));
     }
     match &observed.replica {
-        replica::Observed::Off => {}
+        replica::Observed::Off | replica::Observed::Unreachable(_) => {}
         replica::Observed::Removed => actions.push(Action::DetachReplica),
         replica::Observed::On { outdated_stacks, is_current } => {
             actions.extend(outdated_stacks.iter().copied().map(Action::DeployReplica));

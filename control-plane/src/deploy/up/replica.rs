@@ -7,6 +7,7 @@ use crate::deploy::deployed::Target;
 use crate::deploy::replica::{self, DESCRIPTION, Description};
 use crate::support::pool_key;
 use anyhow::{Context as _, Result};
+use control_plane_aws::AwsError;
 use control_plane_stack::{Config, Features, Issuer, backups_template, key_template};
 use e2d_terminal::exit::Exit;
 use serde_json::Value;
@@ -18,6 +19,8 @@ pub(super) enum Observed {
     Off,
     /// The cluster file no longer has `backup_replica`, but secrets are still copied.
     Removed,
+    /// An outage of the replica's region must not block changes to the cluster.
+    Unreachable(String),
     On {
         outdated_stacks: Vec<Layer>,
         /// Whether it has the current secrets and description.
@@ -29,6 +32,21 @@ pub(super) async fn observe(request: &Request, features: &Features) -> Result<Ob
     let target = &request.target;
     let recorded = Description::read(&target.aws, &target.names.secrets_path(), DESCRIPTION).await?;
     let Some(replica) = &request.replica else { return Ok(recorded.map_or(Observed::Off, |_| Observed::Removed)) };
+    let exists = recorded.as_ref().is_some_and(|recorded| recorded.replica_bucket == replica.bucket());
+    let is_outage = |error: &anyhow::Error| error.downcast_ref::<AwsError>().is_some_and(AwsError::is_transient);
+    match Box::pin(compare(request, replica, features, recorded)).await {
+        Err(error) if exists && is_outage(&error) => Ok(Observed::Unreachable(format!("{error:#}"))),
+        observed => observed,
+    }
+}
+
+async fn compare(
+    request: &Request,
+    replica: &Target,
+    features: &Features,
+    recorded: Option<Description>,
+) -> Result<Observed> {
+    let target = &request.target;
     check_owner(target, replica).await?;
     let mut outdated_stacks = Vec::new();
     for layer in [Layer::Backups, Layer::Key] {
@@ -54,8 +72,8 @@ async fn check_owner(target: &Target, replica: &Target) -> Result<()> {
     let [from, to] = [target, replica].map(|one| one.names.backup_url(&one.account));
     let error =
         Code::ReplicaUnusable.error(format!("the replica {to} has backups of lineage {copied}, which {from} lacks"));
-    let hint = "restore them with `control-plane up --restore-from` and a new cluster file, or delete them with \
-        `control-plane down --replica-only`";
+    let hint = "restore them with `control-plane up --restore-from` and a cluster file without this `backup_replica`, \
+        or delete them with `control-plane down --replica-only`";
     Err(error.hint(hint).exit(Exit::BadConfiguration).into())
 }
 

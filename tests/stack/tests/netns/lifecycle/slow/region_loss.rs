@@ -70,6 +70,9 @@ fn create_source(account: &Account) -> Result<String> {
         Ok(())
     })?;
     assert_no_denied_calls(account, 0)?;
+    account.cloud.configure(|conditions| conditions.lost_region = Some(REPLICA_REGION.into()));
+    ensure!(account.succeed(&["plan"])?.to_string().contains("the replica is unreachable"));
+    account.cloud.configure(|conditions| conditions.lost_region = None);
     sh(account, &format!("cp clusters.yaml lost.yaml; cp {} lost.kubeconfig", account.kubeconfig()))?;
     account.kubectl(&["create", "token", "robot", "--duration=2h"])
 }
@@ -113,6 +116,7 @@ fn a_cluster_is_rebuilt_in_the_region_of_its_replica() -> Result<()> {
     sh(&account, "cp clusters.yaml new.yaml")?;
     let issuer = format!("https://controller.{CLUSTER}.acme-aws-us-east-1-shop-dev.example.com:443");
     for (field, value, message) in [
+        ("name", json!("renamed"), "the source's name"),
         ("service_cidr", json!("10.97.0.0/16"), "the source's service_cidr"),
         ("service_account_issuers", json!([issuer]), "would sign tokens as"),
     ] {
