@@ -97,6 +97,8 @@ pub(crate) fn describe_instances(
 fn patch(mut item: Element, state: &State, instance: &Instance) -> Element {
     // moto's random addresses must not reach a client.
     item.remove(&["networkInterfaceSet", "privateIpAddress", "privateDnsName", "ipAddress", "dnsName"]);
+    // EC2 returns an empty name for a terminated instance. The termination handler crashes if the element is missing.
+    item.set("privateDnsName", "");
     item.set("instanceState/code", &(instance.state as u8).to_string());
     item.set("instanceState/name", instance.state.name());
     item.set("launchTime", &format!("{:.0}", instance.launch_time));
