@@ -22,11 +22,18 @@ use std::time::Instant;
 const AFTER_PAUSE: [&str; 2] = ["[sig-api-machinery]", "[sig-network]"];
 /// The specs that cannot pass in the test cloud, with the text that their log must have and the reason. They run
 /// anyway, and never count as passed.
-const EXCEPTIONS: [(&str, &str, &str); 1] = [(
-    "ImageVolume should succeed with pod and pull policy of Always",
-    "Debian GNU/Linux",
-    "it expects Alpine Linux in an image, and the local images are built from Debian",
-)];
+const EXCEPTIONS: [(&str, &str, &str); 2] = [
+    (
+        "ImageVolume should succeed with pod and pull policy of Always",
+        "Debian GNU/Linux",
+        "it expects Alpine Linux in an image, and the local images are built from Debian",
+    ),
+    (
+        "read only busybox container should not write to root filesystem",
+        "line 1: /file: Read-only file system",
+        "it expects the exact error message of BusyBox's shell, and the local image has Bash",
+    ),
+];
 
 #[derive(clap::Args)]
 pub(crate) struct Options {
