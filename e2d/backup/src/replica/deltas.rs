@@ -77,7 +77,9 @@ impl DeltaCopier {
         let names = self.list_source(latest.stream, after).await?;
         let end = names.last_key_value().map_or(after, |(name, _)| name.last);
         let mut offered = self.copied.clone();
-        names.keys().for_each(|name| offered.add(name));
+        for name in names.keys() {
+            offered.add(name);
+        }
         let unusable = self.copy(plan, names).await?;
         self.resume_after = Some(end);
         if let Some(error) = unusable.filter(|_| self.copied.reach(latest.revision) < offered.reach(latest.revision)) {
@@ -119,7 +121,9 @@ impl DeltaCopier {
         let replica = &self.route.replica;
         let names = delta::list_usable(&*replica.store, &replica.keys, stream, after).await?;
         let mut listed = Coverage::default();
-        names.keys().for_each(|name| listed.add(name));
+        for name in names.keys() {
+            listed.add(name);
+        }
         // Deleted deltas are uploaded again by a new writer, since a name must not be encrypted twice with one key.
         if let Some(writer) = self.writer.take().filter(|_| listed.reach(after) >= self.copied.reach(after)) {
             writer.check_key(&replica.keys).await?;
