@@ -1,12 +1,11 @@
 //! etcd binaries that are missing, slow, failing or upgraded while e2d runs.
 
 use crate::fixture::{Cluster, WAIT_TIMEOUT, base_log_gate};
+use crate::port_gate::answered;
 use anyhow::{Result, bail, ensure};
 use camino::Utf8Path;
 use e2d_testkit::{EtcdVersion, wait_for, wait_until, write_executable};
 use serde_json::Value;
-use std::io::ErrorKind;
-use std::net::TcpStream;
 use std::os::unix::net::UnixDatagram;
 
 /// The reason code that is logged when an adopted etcd runs with an outdated binary or flags.
@@ -115,8 +114,7 @@ fn stop_cancels_a_running_restore() -> Result<()> {
     cluster.wait_status(0, "the restored etcd to answer e2d", |status| {
         status["etcd"] == "gated" && status["members"][0]["remembered"] == false
     })?;
-    let refused = TcpStream::connect((cluster.address(0), 2379)).err().map(|error| error.kind());
-    ensure!(refused == Some(ErrorKind::ConnectionRefused), "the gated etcd's client port is not closed: {refused:?}");
+    ensure!(answered(&cluster, WAIT_TIMEOUT) == 0, "the gated etcd answered a client");
     cluster.wait_health(0, "unavailable")?;
     cluster.wait_status(0, "the store error", |status| status["store"]["reason"] == "StoreUnreachable")?;
     fs_err::rename(&real, bin_dir.join("etcd"))?;

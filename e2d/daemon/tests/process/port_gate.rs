@@ -30,7 +30,7 @@ fn restore_until_gated(test: &str, version: EtcdVersion) -> Result<(Cluster, Pro
 }
 
 /// Returns how many of 20 concurrent connections etcd answers within `timeout`.
-fn answered(cluster: &Cluster, timeout: Duration) -> usize {
+pub(crate) fn answered(cluster: &Cluster, timeout: Duration) -> usize {
     let address = (cluster.address(0), 2379);
     let request = move || -> std::io::Result<()> {
         let mut stream = TcpStream::connect(address)?;
