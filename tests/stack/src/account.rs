@@ -127,8 +127,8 @@ impl Account {
     fn create_subnets(&mut self) -> Result<()> {
         let (cloud, vpc) = (&self.cloud, ("VpcId", self.vpc.as_str()));
         cloud.call("ec2:ModifyVpcAttribute", &[vpc, ("EnableDnsHostnames.Value", "true")])?;
-        let region = cloud.conditions().region.unwrap_or("us-east-1");
-        for (block, zone) in (2..).zip('a'..='e') {
+        let (region, last_zone) = cloud.conditions().region.map_or(("us-east-1", 'e'), |other| (other, 'c'));
+        for (block, zone) in (2..).zip('a'..=last_zone) {
             let (cidr, zone) = (format!("10.77.0.{}/27", block * 32), format!("{region}{zone}"));
             let subnet = cloud.call("ec2:CreateSubnet", &[vpc, ("CidrBlock", &cidr), ("AvailabilityZone", &zone)])?;
             self.subnets.push(subnet.text("subnet/subnetId").into());

@@ -115,7 +115,8 @@ fn create(api: &Api, region: &str, resource: &mut Resource) -> Result<(String, S
         "AWS::SQS::Queue" => {
             let name = name("QueueName");
             events::create_queue(api, &name)?;
-            (format!("https://sqs.{REGION}.amazonaws.com/{ACCOUNT}/{name}"), arn("sqs", &name))
+            let region = lock(&api.state).conditions.scope().region;
+            (format!("https://sqs.{region}.amazonaws.com/{ACCOUNT}/{name}"), arn("sqs", &name))
         }
         "AWS::Events::Rule" => {
             events::create_rule(api, &name("Name"), properties)?;

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 const RUNBOOK: &str = include_str!("../../../../../../docs/runbooks/region-loss.md");
 const REPLICA_REGION: &str = "us-west-2";
-const UP: [&str; 3] = ["up", "--yes", "--skip-addons"];
+const UP: [&str; 3] = ["up", "--yes", "--no-wait-addons"];
 
 fn sh(account: &Account, script: &str) -> Result<String> {
     let mut shell = account.command("sh");
@@ -20,7 +20,7 @@ fn run_block(account: &Account, marker: &str) -> Result<String> {
     let block = blocks(RUNBOOK).into_iter().find(|block| block.contains(marker)).context("no such block")?;
     sh(
         account,
-        &block.replace("--restore-from", "--package package --restore-from").replace(" up ", " up --skip-addons "),
+        &block.replace("--restore-from", "--package package --restore-from").replace(" up ", " up --no-wait-addons "),
     )
 }
 
@@ -131,6 +131,9 @@ fn a_cluster_is_rebuilt_in_the_region_of_its_replica() -> Result<()> {
     assert_eq!(password.trim(), "made-up");
     check_credentials(&account, &token)?;
     ensure!(!account.kubectl(&["get", "nodes", "--show-labels"])?.contains("us-east-1"));
+    let addons = account.kubectl(&["get", "deployments,daemonsets,serviceaccounts,configmaps", "-A", "-o", "yaml"])?;
+    let outdated: Vec<_> = addons.lines().filter(|line| line.contains("us-east-1")).collect();
+    ensure!(addons.contains(REPLICA_REGION) && outdated.is_empty(), "add-ons refer to the lost region: {outdated:#?}");
     ensure!(account.succeed(&UP)?.stdout.contains("No changes."));
     assert_no_denied_calls(&account, first_call)?;
 
