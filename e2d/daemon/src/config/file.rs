@@ -128,6 +128,7 @@ fn scalar(value: &Spanned<DeValue<'_>>) -> Result<String, (String, &'static str)
         DeValue::Integer(number) => Ok(number.to_string()),
         DeValue::Boolean(truth) => Ok(truth.to_string()),
         DeValue::Float(number) => wrong(number.as_str(), "unexpected float, use a quoted string"),
+        DeValue::Datetime(time) if time.offset.is_some() => Ok(time.to_string()),
         DeValue::Datetime(time) => wrong(&time.to_string(), "unexpected date"),
         DeValue::Array(_) => wrong("[...]", "expected a single value, found an array"),
         DeValue::Table(_) => wrong("{...}", "expected a single value, found a table"),

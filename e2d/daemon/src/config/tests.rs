@@ -41,6 +41,13 @@ fn with_tls(more: &[(&str, &str)]) -> RawConfig {
     flags(&[&KEYS[..], more].concat())
 }
 
+#[test]
+fn restore_at_accepts_an_unquoted_toml_time() {
+    let file = "restore-from = 'file:///source/'\nrestore-at = 2026-11-22 04:00:00+01:00";
+    let source = resolve(&raw_config(&[], &[], file)).unwrap().cluster.restore_from.unwrap();
+    assert_eq!(source.point, secondary::RestorePoint::At("2026-11-22T03:00:00Z".parse().unwrap()));
+}
+
 /// By default, a single node serves on loopback and keeps its backups in the data directory.
 #[test]
 fn default_is_one_node_on_loopback() {
