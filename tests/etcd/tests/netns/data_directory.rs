@@ -101,12 +101,15 @@ fn permission_error_is_not_treated_as_corruption() -> Result<()> {
         cluster.start(3)?;
         cluster.wait_status_contains("ermission denied")?;
         ensure!(cluster.status(3)?.to_string().contains(file), "{file} is not named: {}", cluster.status(3)?);
+        if file == "/db" {
+            cluster.wait_status_contains("EtcdCrashLoop")?;
+        }
         cluster.sleep(duration);
         ensure!(cluster.quarantined(3)?.is_empty(), "data was quarantined because of a permission error");
         files.iter().try_for_each(|file| set_mode(file, 0o600))?;
         cluster.wait_same_members(&members, "once the files are readable")?;
     }
-    cluster.finish(&log_gate())
+    cluster.finish(&log_gate().allow("EtcdCrashLoop", "every start fails while the database is unreadable"))
 }
 
 /// S6 S21: if the only copy of the data is corrupt, e2d leaves it in place and reports `DataCorrupt`.
