@@ -57,10 +57,8 @@ fn source_address_missing_from_the_sans_is_diagnosed() -> Result<()> {
             let status = wait_for_health(&cluster, n, "PeerCertificateRejected", source)?;
             assert_eq!(status["health"]["state"], "unavailable");
         }
-        cluster.wait_status_contains(&format!(
-            "a peer connects from {}, but its certificate has SANs only for",
-            sources[0]
-        ))?;
+        let rejected = format!("a peer connects from {}, but its certificate has SANs only for", sources[0]);
+        cluster.wait_status(2, "the rejection of node 1", |status| status.to_string().contains(&rejected))?;
         let (code, report) = doctor(&cluster, 2)?;
         ensure!(code == Some(1) && report.contains("FAIL  certificates: a peer connects from"), "{report}");
         ensure!(report.contains("FAIL  cluster: unavailable: PeerCertificateRejected"), "{report}");
