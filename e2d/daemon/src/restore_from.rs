@@ -137,6 +137,7 @@ pub(crate) async fn select(
 }
 
 /// Returns the latest restorable revision. Fails if a damaged or unreadable snapshot has a later one (S3).
+#[expect(clippy::result_large_err, reason = "called once for each import")]
 fn latest(contents: &Contents, lineage: &Lineage, url: &str) -> Result<Revision, RestoreFromError> {
     if let Some(AfterPause::Restore(source)) = lineage.ending.as_ref().map(|request| request.next) {
         return Ok(source.revision);

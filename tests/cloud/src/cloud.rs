@@ -121,7 +121,7 @@ impl Cloud {
         let moto = &mut *lock(&self.api.moto);
         *moto = moto.in_region(region);
         self.configure(|conditions| {
-            (conditions.lost_region, conditions.region) = (Some(conditions.scope().region), Some(region))
+            (conditions.lost_region, conditions.region) = (Some(conditions.scope().region), Some(region));
         });
     }
 

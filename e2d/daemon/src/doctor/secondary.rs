@@ -66,8 +66,8 @@ fn for_replica(check: Check) -> Check {
 async fn contents(checks: &mut Checks, site: &Site, primary: KeyedStore, settings: &Replica) {
     let Ok(replica) = store::open_secondary(&settings.access) else { return };
     let route = Route::new(primary, replica, settings.keep.clone(), site.data_dir.clone());
-    let plan = Copier::new(route, NodeId(0)).plan(Timestamp::now()).await;
-    match plan.and_then(|plan| plan.check_damage().map(|()| plan)) {
+    match Copier::new(route, NodeId(0)).plan(Timestamp::now()).await {
+        Ok(plan) if let Err(error) = plan.check_damage() => checks.fail("replica", chain(&error), REPLICA_FIX),
         Ok(plan) if plan.has_latest_snapshot() => checks.ok("replica", "has the latest snapshot"),
         Ok(_) => checks.warn("replica", "lacks the latest snapshot", "wait for the daemon, or run `e2d snapshot copy`"),
         Err(ReplicaError::NoLineage(_)) => checks.ok("replica", "there are no backups to copy yet"),

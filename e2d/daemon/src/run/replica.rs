@@ -152,7 +152,7 @@ impl Replicator {
         tokio::select! {
             biased;
             _ = duties.wait_for(|current| !duty.maintains || *current != Some(duty)) => return secrets,
-            copied = Box::pin(self.backfill(session, &mut plan)) => copied?,
+            result = Box::pin(self.backfill(session, &mut plan)) => result?,
         }
         session.prune_if_due(&plan).await.and(secrets)
     }

@@ -195,7 +195,7 @@ pub(super) fn delete(api: &Api, region: &str, resource: &Resource) -> Result<boo
                 .call_json("kms:ScheduleKeyDeletion", &json!({"KeyId": id, "PendingWindowInDays": 30}))?;
         }
         "AWS::KMS::Alias" => {
-            drop(lock(&api.moto).in_region(region).call_json("kms:DeleteAlias", &json!({"AliasName": id}))?)
+            drop(lock(&api.moto).in_region(region).call_json("kms:DeleteAlias", &json!({"AliasName": id}))?);
         }
         "AWS::Route53::HostedZone" => {
             drop(lock(&api.moto).send("route53", &format!("DELETE /2013-04-01/hostedzone/{id}"), "")?);
