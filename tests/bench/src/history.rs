@@ -37,7 +37,7 @@ pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
     record.data_set = format!("{MEGABYTES} MB of {}; small keys are added for ten times the keys", data::DESCRIPTION);
     record.checked = "`get` returns the written value; `list`, `log` and each restore have the written counts".into();
     let runs = run.runs.unwrap_or(RUNS);
-    let mut source = single_node(run)?;
+    let mut source = single_node(run, Store::Bucket)?;
     source.start_all()?;
     source.wait_healthy(&[1]).await?;
     let data = Data::write(&source.machines.address(1), MEGABYTES).await?;
@@ -100,8 +100,8 @@ pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
     commands.cluster.mark_passed()
 }
 
-fn single_node(run: &Run) -> Result<Supervised<'_>> {
-    Supervised::with_size(1, &run.network, &run.binaries, Store::Bucket, &["--drill-interval=0"])
+fn single_node(run: &Run, store: Store) -> Result<Supervised<'_>> {
+    Supervised::with_size(1, &run.network, &run.binaries, store, &["--drill-interval=0"])
 }
 
 fn add_latency(cluster: &mut Supervised<'_>) -> Result<Proxy> {
@@ -123,7 +123,7 @@ fn check_count(output: &str, text: &str, expected: u64) -> Result<()> {
 async fn restores(run: &Run, source: &Supervised<'_>, name: &str, changed_keys: u64) -> Result<Series> {
     let mut series = Series::new(name, "s");
     for _ in 0..run.runs.unwrap_or(RUNS) {
-        let mut cluster = single_node(run)?;
+        let mut cluster = single_node(run, Store::SecondBucket)?;
         let (_proxy, addresses) = (add_latency(&mut cluster)?, cluster.machines.addresses(&[1]));
         cluster.copy_store(source).await?;
         settle().await?;

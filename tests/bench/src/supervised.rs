@@ -20,6 +20,8 @@ pub(crate) enum Store {
     Directory,
     /// A bucket on an S3 server in the hub namespace.
     Bucket,
+    /// A bucket on an S3 server on machine 3, for use while another cluster's server runs in the hub.
+    SecondBucket,
     /// No store. The cluster bootstraps by vote.
     Disabled,
 }
@@ -52,10 +54,11 @@ impl<'a> Supervised<'a> {
         fs_err::create_dir(machines.dir().join("store"))?;
         let options = options.iter().map(ToString::to_string).collect();
         let mut cluster = Self { machines, binaries, store, s3: None, size, options };
-        if store == Store::Bucket {
+        if matches!(store, Store::Bucket | Store::SecondBucket) {
+            let host = network.node(if store == Store::Bucket { Network::HUB } else { 3 });
             let scratch = Scratch::new("bench-s3")?;
             // The bucket's objects are in the same directory that a directory store would use.
-            let server = S3Server::versitygw(&scratch, cluster.machines.dir(), Some(network.node(Network::HUB)))?;
+            let server = S3Server::versitygw(&scratch, cluster.machines.dir(), Some(host))?;
             cluster.s3 = Some((server, scratch));
         }
         Ok(cluster)
