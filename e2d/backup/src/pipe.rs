@@ -38,6 +38,27 @@ pub(crate) fn into_thread() -> (TaskWriter, ThreadReader) {
     (TaskWriter { sender }, ThreadReader { receiver, chunk: Bytes::new(), ended: false })
 }
 
+/// Runs `produce`, and writes its output to `sink` on a second thread, which inherits the caller's priority.
+///
+/// An error of the sink takes precedence, because `produce` then sees only a closed pipe.
+pub(crate) fn write_in_thread<T>(
+    mut sink: impl Write + Send,
+    produce: impl FnOnce(&mut ThreadWriter) -> T,
+) -> io::Result<T> {
+    std::thread::scope(|scope| {
+        let (mut writer, TaskReader { mut receiver, .. }) = out_of_thread();
+        let thread = std::thread::Builder::new().spawn_scoped(scope, move || {
+            while let Some(Message::Chunk(chunk)) = receiver.blocking_recv() {
+                sink.write_all(&chunk)?;
+            }
+            sink.flush()
+        })?;
+        let produced = produce(&mut writer);
+        let finished = writer.finish();
+        thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)).and(finished).map(|()| produced)
+    })
+}
+
 /// The writing end in a blocking thread. Must not be used in asynchronous code.
 pub(crate) struct ThreadWriter {
     sender: mpsc::Sender<Message>,
@@ -162,6 +183,18 @@ pub(crate) mod tests {
 
     pub(crate) fn pattern(length: usize) -> Vec<u8> {
         (0..length).map(|n| (n % 251) as u8).collect()
+    }
+
+    #[test]
+    fn a_writer_thread_writes_everything_or_returns_its_error() {
+        let bytes = pattern(9 * CHUNK_BYTES + 17);
+        let write = |sink: &mut [u8]| write_in_thread(sink, |writer| writer.write_all(&bytes));
+        let mut sink = vec![0; bytes.len()];
+        write(&mut sink).unwrap().unwrap();
+        assert!(sink == bytes);
+        for capacity in [0, bytes.len() - 1] {
+            assert_eq!(write(&mut sink[..capacity]).unwrap_err().kind(), io::ErrorKind::WriteZero);
+        }
     }
 
     #[tokio::test]

@@ -65,8 +65,8 @@ impl Page {
         }
         let size_bytes = length * one;
         if overflow > 0 {
-            let rest = size_bytes.min(HEAD_BYTES.max(one)) - one;
-            file.by_ref().take(rest).read_to_end(&mut head)?;
+            head.resize(size_bytes.min(HEAD_BYTES.max(one)) as usize, 0);
+            file.read_exact(&mut head[one as usize..])?;
         }
         Self { id, kind, count, length, start, size_bytes, head }.checked()
     }

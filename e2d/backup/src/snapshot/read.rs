@@ -16,7 +16,7 @@ use bytes::BytesMut;
 use camino::{Utf8Path, Utf8PathBuf};
 use rustix::fs::Advice;
 use std::fs::File;
-use std::io::{self, BufWriter, Seek as _, Write as _};
+use std::io::{self, Seek as _, Write as _};
 use std::num::NonZeroU64;
 use std::ops::Range;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -245,12 +245,9 @@ fn unpack(
     // A small copy for verification is deleted before it reaches the disk. The kernel would write a large one in
     // bursts that delay etcd's fsyncs.
     let unflushed = (!protects_etcd || !page_cache::can_hold(manifest.plain.size_bytes)).then_some(0..0);
-    let mut file =
-        BufWriter::with_capacity(CHUNK_BYTES, ReserveWriter { file: temp_file.file(), reserved_bytes, unflushed });
-    let decoded = decode_with(stored, manifest, key, checksums, &mut file)
-        .and_then(|()| file.flush().map_err(DecodeError::Plain));
-    drop(file);
-    if let Err(source) = decoded {
+    let file = ReserveWriter { file: temp_file.file(), reserved_bytes, unflushed };
+    let decoded = pipe::write_in_thread(file, |plain| decode_with(stored, manifest, key, checksums, plain));
+    if let Err(source) = decoded.map_err(DecodeError::Plain).flatten() {
         // Measure again, because other processes also write to this disk.
         let available_bytes = temp_file.space().map_or(0, |space| space.available_bytes);
         return Err(classify_decode_error(manifest, dir, available_bytes, source));
