@@ -11,7 +11,9 @@ use crate::wait::{run_command, settle};
 use anyhow::{Result, ensure};
 use deltas::Generator;
 use e2d_testkit::{Proxy, ProxyAction, S3Server};
+use std::collections::HashMap;
 use std::ops::Range;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 const RUNS: usize = 3;
@@ -30,6 +32,8 @@ pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
         After its snapshot, e2d's delta writer stores generated deltas of five 5 kB writes each: 3,600 for an hour and \
         86,400 for a day. `get`, `list` and their baseline read the end of the hour. The baseline runs \
         `restore --into`, starts etcd and queries it. The day has no snapshots, so its deltas are listed sequentially. \
+        versitygw reads the whole directory for each page of a listing, which takes far longer than 30 ms. So the proxy \
+        caches the day's listings during a first run, which has its own row. \
         A restore is timed to the first write on one node. Memory is the peak RSS."
             .into();
     record.goal =
@@ -45,7 +49,7 @@ pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
     let client = member::client(&source.machines.address(1)).await?;
     source.wait_backed_up(member::put(&client, "last".into(), Vec::new()).await?).await?;
     source.stop_all()?;
-    let _proxy = add_latency(&mut source)?;
+    let proxy = add_latency(&mut source)?;
 
     let none = restores(run, &source, "restore behind no deltas (baseline)", 0).await?;
     let mut generator = Generator::open(source.store_dir()).await?;
@@ -54,11 +58,12 @@ pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
     let extra = hour.median().zip(none.median()).map(|(hour, none)| hour - none);
 
     let mut commands = Commands { run, cluster: source, memory: Series::new("peak memory of each command", "MB") };
-    let [mut baseline, mut get, mut list, mut large, mut log] = [
+    let [mut baseline, mut get, mut list, mut large, mut uncached, mut log] = [
         "restore --into, etcd and a query (baseline)",
         "keys get --at",
         "keys list --at",
         "list, log, diff and usage of ten times the keys",
+        "keys log of one key over a day, with versitygw's listing time",
         "keys log of one key over a day",
     ]
     .map(|name| Series::new(name, "s"));
@@ -82,9 +87,10 @@ pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
 
     let since = format!("--revision={}", generator.revision);
     generator.append(writes(HOUR..25 * HOUR)).await?;
-    for _ in 0..runs {
+    cache_listings(&proxy);
+    for turn in 0..=runs {
         check_count(
-            &commands.keys(&["log", KEY, &since], &mut log).await?,
+            &commands.keys(&["log", KEY, &since], if turn == 0 { &mut uncached } else { &mut log }).await?,
             KEY,
             24 * HOUR * WRITES_PER_SECOND / CHANGED_KEYS,
         )?;
@@ -96,7 +102,7 @@ pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
         Verdict::at_most("an hour of deltas adds ≤ 2 s to a restore", extra, 2.0, "s"),
         Verdict::at_most("each command: ≤ 128 MB", commands.memory.worst(), 128.0, "MB"),
     ];
-    record.series = vec![log, baseline, get, list, large, none, hour, commands.memory];
+    record.series = vec![log, uncached, baseline, get, list, large, none, hour, commands.memory];
     commands.cluster.mark_passed()
 }
 
@@ -106,6 +112,18 @@ fn single_node(run: &Run, store: Store) -> Result<Supervised<'_>> {
 
 fn add_latency(cluster: &mut Supervised<'_>) -> Result<Proxy> {
     cluster.proxy_s3().inspect(|proxy| proxy.set_handler(|_| ProxyAction::Delay(LATENCY)))
+}
+
+/// The store must not change afterwards.
+fn cache_listings(proxy: &Proxy) {
+    let listings = Mutex::new(HashMap::new());
+    proxy.set_handler(move |request| match request.uri().query().filter(|query| query.contains("list-type")) {
+        Some(query) => {
+            let mut listings = listings.lock().unwrap_or_else(PoisonError::into_inner);
+            ProxyAction::DelayAndCache(LATENCY, Arc::clone(listings.entry(query.to_owned()).or_default()))
+        }
+        None => ProxyAction::Delay(LATENCY),
+    });
 }
 
 /// Returns the puts of each second.

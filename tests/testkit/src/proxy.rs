@@ -14,7 +14,7 @@ use hyper_util::rt::TokioIo;
 use std::fmt;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::thread::JoinHandle;
 use std::time::Duration;
 use tokio::net::{TcpListener, TcpStream};
@@ -31,6 +31,8 @@ pub enum ProxyAction {
     Pass,
     /// Forward the request after this delay.
     Delay(Duration),
+    /// Like `Delay`, but store a successful response's body, and respond with it instead of forwarding once it is stored.
+    DelayAndCache(Duration, Arc<OnceLock<Bytes>>),
     /// Strip `If-Match` and `If-None-Match`, to simulate a server that ignores them.
     StripConditions,
     /// Respond with this status and an empty body, without forwarding.
@@ -195,6 +197,12 @@ async fn handle_request(server: SocketAddr, action: ProxyAction, request: Reques
             return Ok(response.status(*status).body(full_body(Bytes::from_static(body.as_bytes())))?);
         }
         ProxyAction::Delay(pause) => tokio::time::sleep(*pause).await,
+        ProxyAction::DelayAndCache(pause, cache) => {
+            tokio::time::sleep(*pause).await;
+            if let Some(body) = cache.get() {
+                return Ok(Response::new(full_body(body.clone())));
+            }
+        }
         ProxyAction::StripConditions => {
             for condition in [header::IF_MATCH, header::IF_NONE_MATCH] {
                 head.headers.remove(condition);
@@ -220,6 +228,9 @@ async fn handle_request(server: SocketAddr, action: ProxyAction, request: Reques
     let body = match action {
         ProxyAction::DropResponse | ProxyAction::TruncateRequest => {
             return None.context("injected fault: response dropped");
+        }
+        ProxyAction::DelayAndCache(_, cache) if head.status.is_success() => {
+            full_body(cache.get_or_init(|| body).clone())
         }
         ProxyAction::TruncateResponse(bytes) => truncated_body(body.slice(..bytes.min(body.len()))),
         ProxyAction::Throttle(bytes_per_second) => throttled_body(body, bytes_per_second),
