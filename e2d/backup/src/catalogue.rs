@@ -142,6 +142,11 @@ pub async fn read(store: &Arc<dyn Store>, keys: &Keys) -> Result<Contents, Store
     Reader::new(store.clone(), keys.clone(), MAX_SNAPSHOTS).read().await
 }
 
+/// Like [`read`], but lists neither the deltas nor Go e2d's backups.
+pub async fn read_snapshots(store: &Arc<dyn Store>, keys: &Keys) -> Result<Contents, StoreError> {
+    Reader::new(store.clone(), keys.clone(), MAX_SNAPSHOTS).snapshots().await
+}
+
 /// Returns the newest restorable snapshot of an epoch, verified or not, and this lineage's newer damaged ones, newest
 /// first.
 ///

@@ -77,7 +77,7 @@ impl KeysArgs {
 }
 
 async fn open(site: &Site) -> Result<History, Failure> {
-    let catalog = Catalog::open(site).await?;
+    let catalog = Catalog::open_without_deltas(site).await?;
     let scratch = std::env::var("TMPDIR").ok().filter(|path| !path.is_empty());
     let scratch = scratch.map_or_else(|| scratch_dir(site), Into::into);
     let history = History::new(

@@ -124,6 +124,17 @@ impl Catalog {
     pub(in crate::cli) async fn open(site: &Site) -> Result<Self, Failure> {
         let (store, keys) = open(site)?;
         let contents = catalogue::read(&store, &keys).await.map_err(unreadable)?;
+        Self::with_contents(store, keys, contents).await
+    }
+
+    /// Like [`Self::open`], for a caller that lists the deltas itself.
+    pub(in crate::cli) async fn open_without_deltas(site: &Site) -> Result<Self, Failure> {
+        let (store, keys) = open(site)?;
+        let contents = catalogue::read_snapshots(&store, &keys).await.map_err(unreadable)?;
+        Self::with_contents(store, keys, contents).await
+    }
+
+    async fn with_contents(store: Arc<dyn Store>, keys: Keys, contents: Contents) -> Result<Self, Failure> {
         let lineage = match object::read_original_or_copy(&*store).await.map_err(unreadable)? {
             Some(found) => Lineage::decode(&found.bytes).map(|(lineage, _)| Some(lineage)),
             None => Ok(None),
