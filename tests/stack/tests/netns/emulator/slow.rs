@@ -92,10 +92,12 @@ fn the_balancer_uses_healthy_targets(account: &Account, url: &str) -> Result<()>
     drop(health);
     wait_for_only(&second.id)?;
 
-    // A draining target gets no request, although it is the only healthy one.
+    // A draining target gets no request, although it is the only healthy one. The group shrinks, because a replacement
+    // would get requests before its network is up.
     account.cloud.configure(|conditions| conditions.hook_timeout = None);
-    account.cloud.replace(std::slice::from_ref(&second))?;
-    assert!(!answers()?.contains(&second.id));
+    let shrink = [("InstanceId", second.id.as_str()), ("ShouldDecrementDesiredCapacity", "true")];
+    account.cloud.call("autoscaling:TerminateInstanceInAutoScalingGroup", &shrink)?;
+    assert_eq!(answers()?, [first.id.as_str(); 4]);
     assert_eq!(account.cloud.instance(&second.id)?.lifecycle.name(), "Terminating");
     Ok(())
 }
