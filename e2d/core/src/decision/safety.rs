@@ -67,6 +67,10 @@ pub const PRESENCE_TIMEOUT: Duration = Duration::from_secs(3);
 /// would show traffic.
 const REPLACEMENT_GRACE: Duration = Duration::from_millis(1_500);
 
+/// A new peer triggers a poll of etcd's traffic counters within this time. Traffic is dated by the poll that finds it,
+/// so what this poll finds may have been sent before the peer appeared.
+const FIRST_POLL: Duration = Duration::from_millis(500);
+
 /// Returns when the local etcd last received raft traffic from a member. The result is never earlier than when that
 /// etcd became the leader and its metrics were first polled.
 fn last_raft_traffic(world: &World, member: MemberId) -> Moment {
@@ -118,8 +122,8 @@ pub fn may_be_dead(world: &World, member: &Member) -> bool {
     let replaced = || {
         let (_, since) =
             gone::proof_and_time(world, node_of(world, member), &member.peer_url, stored_member(world, member.id))?;
-        let listened = world.now.since(since) >= REPLACEMENT_GRACE;
-        Some(listened && world.etcd.heard.get(&member.id).is_none_or(|heard| *heard < since))
+        let silent_since = world.etcd.heard.get(&member.id).map_or(since, |heard| since.max(*heard));
+        Some(silent_since.since(since) <= FIRST_POLL && world.now.since(silent_since) >= REPLACEMENT_GRACE)
     };
     !is_present(world, member) || replaced().unwrap_or(false)
 }

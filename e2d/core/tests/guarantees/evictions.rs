@@ -410,6 +410,13 @@ fn replacement_is_ignored_while_etcd_hears_the_old_member() {
     assert_eq!(removes(&world), None, "the replacement has only just appeared");
     since(&mut world, 3, 1);
     assert_eq!(removes(&world), None, "etcd still hears from the old member");
+    since(&mut world, 2, 2);
+    assert_eq!(removes(&world), Some(old), "only the poll that the replacement triggered found traffic");
+    world.peers.get_mut(&node(0x33)).unwrap().steady_since = ago(2) + Duration::from_millis(200);
+    world.etcd.heard.insert(old, ago(2) + Duration::from_millis(600));
+    assert_eq!(removes(&world), None, "the silence is measured from that poll");
+    since(&mut world, 60, 2);
+    assert_eq!(removes(&world), None, "an idle leader polls only every two seconds");
 }
 
 /// S13: a node that was invited and never joined does not block other nodes from joining.
