@@ -145,6 +145,7 @@ fn build_command(workspace: &Workspace, kind: Kind) -> Result<Command> {
             command = Command::new(workspace.root.join(path));
         }
         Kind::Tests => {
+            build_products()?;
             command = cargo();
             command.args(["xtask", "test", "--all", "--", "--no-capture"]);
         }

@@ -13,6 +13,7 @@ use crate::tally::Tally;
 use crate::workspace::{Workspace, is_ci};
 use crate::{build, out, package};
 use anyhow::{Result, ensure};
+use camino::Utf8PathBuf;
 use listing::Listing;
 use needs::Need;
 use std::io::IsTerminal;
@@ -125,7 +126,7 @@ fn provide(
             out::note(&format!("testing with Kubernetes {}", installed.version));
             tests.env("E2D_TEST_KUBERNETES", installed.name);
         }
-        Need::Packages => drop(package::assemble(workspace, &workspace.target.join("debug"))?),
+        Need::Packages => drop(package::assemble(workspace, &e2d_under_test(workspace).with_file_name(""))?),
     }
     Ok(())
 }
@@ -152,7 +153,12 @@ fn with_environment<'a>(workspace: &Workspace, command: &'a mut Command) -> &'a 
         // Long tests mostly wait for servers; the extra slot is for CPU-bound ones.
         .env("NEXTEST_TEST_THREADS", (2 * processors + 1).to_string())
         .env("E2D_TEST_PARTS", workspace.parts())
-        .env("E2D_TEST_BIN", workspace.target.join("debug/e2d"))
+        .env("E2D_TEST_BIN", e2d_under_test(workspace))
+}
+
+/// Returns `E2D_TEST_BIN`, or else the debug build. The tests take control-plane from the same directory.
+fn e2d_under_test(workspace: &Workspace) -> Utf8PathBuf {
+    std::env::var("E2D_TEST_BIN").map_or_else(|_| workspace.target.join("debug/e2d"), |path| workspace.root.join(path))
 }
 
 /// Runs a test runner and counts its results. A runner that fails without a failed test counts as one failure.

@@ -26,7 +26,7 @@ pub(super) enum Kind {
     Example(&'static str, &'static str),
     /// A script that drives a release build of control-plane.
     Script(&'static str),
-    /// End-to-end tests that print measurements of debug builds. The arguments are their names.
+    /// End-to-end tests that print measurements of release builds. The arguments are their names.
     Tests,
 }
 
