@@ -28,7 +28,8 @@ fn changes_the_cluster(action: &Action) -> bool {
         | Kind::LiftAlarm
         | Kind::Prune => true,
         _ => match action {
-            Action::Stop { why } => *why == StopReason::Differs,
+            Action::Upgrade(_) => true,
+            Action::Stop { why } => matches!(why, StopReason::Differs | StopReason::Hung | StopReason::Upgrade(_)),
             Action::WriteLineage { lineage, .. } => lineage.state == LineageState::Forming,
             Action::Remember(state) => match state.phase {
                 Phase::Abandoned => true,

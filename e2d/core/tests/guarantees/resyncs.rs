@@ -63,6 +63,8 @@ fn a_hung_etcd_is_restarted_with_a_growing_timeout() {
         assert_eq!(plan(&world).node, None);
         world.etcd.stalled = Duration::from_secs(seconds);
         assert_eq!(plan(&world).node, Some(Action::Stop { why: StopReason::Hung }));
+        let hold = Some(Hold { reason: "debugging".to_owned(), remaining: Duration::from_mins(1) });
+        assert_eq!(plan(&World { hold, ..world.clone() }).node, None, "a hold leaves the process for inspection");
         world.on_etcd_hung();
     }
     assert!(world.crashes.is_looping());
