@@ -124,6 +124,25 @@ pub(super) fn warn(path: &Utf8Path, warnings: &[String]) {
 
 /// Converts a cluster file error to a failure with exit code 78, because a retry cannot fix it.
 pub(super) fn cluster_file_failure(error: FileError) -> Failure {
-    Failure::with_hint(Exit::BadConfiguration, error, "`control-plane config schema` describes every field")
-        .reason(Code::InvalidClusterFile)
+    let hint = match error {
+        FileError::Read { .. } => {
+            "pass the path of your cluster file (see --help), or create one with `control-plane init`"
+        }
+        FileError::Form { .. } | FileError::Problems { .. } => "`control-plane config schema` describes every field",
+    };
+    Failure::with_hint(Exit::BadConfiguration, error, hint).reason(Code::InvalidClusterFile)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_missing_cluster_file_suggests_init() {
+        let Err(Failure::Other { exit, complaints }) = read_cluster_file("/nowhere/clusters.yaml".into()) else {
+            panic!()
+        };
+        assert_eq!(exit, Exit::BadConfiguration);
+        assert!(complaints[0].hint.as_deref().unwrap().contains("`control-plane init`"));
+    }
 }

@@ -330,6 +330,7 @@ fn failure(output: &Output, code: Code, action: &str, command: &str) -> Coded {
         report = report.replace(&format!("`e2d {verb}`"), &format!("`{command} {verb}`"));
     }
     let (cause, hint) = report.split_once("; hint: ").unwrap_or((&report, ""));
+    let cause = cause.strip_prefix(&format!("{code}: ")).unwrap_or(cause);
     let exits = [Exit::Usage, Exit::TryAgain, Exit::BadConfiguration];
     let exit = exits.into_iter().find(|exit| output.status.code() == Some(exit.code().into()));
     let error = code.error(format!("cannot {action}: {cause}")).exit(exit.unwrap_or(Exit::Failed));
@@ -354,6 +355,15 @@ mod tests {
         let message = "RestoreRefused: cannot restore: StoreUnreachable: cannot read; because: reset";
         assert_eq!((exit, complaints[0].error.to_string().as_str()), (Exit::TryAgain, message));
         assert_eq!(complaints[0].hint.as_deref(), Some("see `control-plane local status`"));
+    }
+
+    #[test]
+    fn a_shared_reason_code_is_printed_once() {
+        let stderr = "error: HistoryUnavailable: too old\n".into();
+        let output = Output { status: ExitStatus::from_raw(1 << 8), stdout: Vec::new(), stderr };
+        let error = failure(&output, Code::HistoryUnavailable, "browse", "control-plane");
+        let Failure::Other { complaints, .. } = crate::error::report(error.into()) else { panic!() };
+        assert_eq!(complaints[0].error.to_string(), "HistoryUnavailable: cannot browse: too old");
     }
 
     #[test]
