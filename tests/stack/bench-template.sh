@@ -1,5 +1,5 @@
 #!/bin/bash
-# Measures `template` on a file of 20 clusters. The baseline is `config check`, which only parses and validates it.
+# Measures `template` on a file of 20 clusters. The baseline is `config show`, which only parses and prints it.
 # Run it with `cargo xtask bench template`, which installs GNU time and passes the control-plane binary.
 set -euo pipefail
 binary=${1:?pass the path of the control-plane binary}
@@ -19,7 +19,7 @@ measure() {
 }
 
 for n in {1..20}; do
-  measure config check "$work/clusters.yaml"
+  measure config show "$work/clusters.yaml"
   measure template --file "$work/clusters.yaml" --cluster "c$n" --facts "$reference/facts.json"
 done
 for name in config template; do
