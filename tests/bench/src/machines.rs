@@ -7,7 +7,10 @@ use crate::interrupt;
 use anyhow::{Result, ensure};
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_testkit::{LogGate, Network, Process, Scratch, Signal, run_command, send_signal, wait_for};
+use rustix::event::{PollFd, PollFlags, Timespec, poll};
+use rustix::process::{Pid, PidfdFlags, pidfd_open};
 use std::collections::BTreeMap;
+use std::os::fd::OwnedFd;
 use std::os::unix::process::CommandExt;
 use std::process::Command;
 use std::time::{Duration, Instant};
@@ -135,6 +138,7 @@ impl<'a> Machines<'a> {
         for n in machines {
             children.extend(self.other_pids(*n)?);
         }
+        let pidfds: Vec<OwnedFd> = children.iter().copied().filter_map(open_pidfd).collect();
         let at = Instant::now();
         let killed = machines.iter().filter_map(|n| Some(self.running.get_mut(n)?.signal(Signal::KILL)));
         let killed: Vec<Result<()>> = killed.collect();
@@ -145,6 +149,15 @@ impl<'a> Machines<'a> {
                 let left = self.other_pids(*n)?;
                 kill(&left);
                 ensure!(left.is_empty(), "{left:?} are still running");
+                Ok(())
+            })?;
+        }
+        // A killed etcd leaves its namespace before it has unmapped its database. If the file were deleted meanwhile,
+        // its blocks would be freed during the next measurement.
+        for pidfd in &pidfds {
+            wait_for(Duration::from_secs(60), "a killed process to release its files", || {
+                let exited = poll(&mut [PollFd::new(pidfd, PollFlags::IN)], Some(&Timespec::default()))? > 0;
+                ensure!(exited, "one of its threads is still running");
                 Ok(())
             })?;
         }
@@ -170,6 +183,11 @@ impl<'a> Machines<'a> {
     pub(crate) fn mark_passed(&mut self) {
         self.passed = true;
     }
+}
+
+/// Returns a descriptor that becomes readable when the process's last thread has exited, or `None` if it is gone.
+fn open_pidfd(pid: u32) -> Option<OwnedFd> {
+    pidfd_open(Pid::from_raw(pid.try_into().ok()?)?, PidfdFlags::empty()).ok()
 }
 
 fn kill(pids: &[u32]) {
