@@ -16,19 +16,17 @@ impl Tally {
     /// * Nextest: `Summary [ 1.2s] 9/9 tests run: 7 passed (1 slow), 1 failed, 1 timed out, 2 skipped`.
     /// * Cargo: `test result: FAILED. 3 passed; 1 failed; 0 ignored; …`.
     ///
-    /// An indented cargo line is ignored, because it is the output of a test that nextest has already counted.
+    /// Nextest's summary replaces the cargo lines before it, which are the output of the tests that it counts.
+    /// Indented cargo lines are such output too.
     pub(crate) fn from_output(text: &str) -> Self {
         let mut tally = Self::default();
         for line in text.lines().map(without_colour) {
-            let counts =
-                if let Some((_, counts)) = line.split_once("run: ").filter(|(head, _)| head.contains("Summary")) {
-                    counts
-                } else if let Some(counts) = line.strip_prefix("test result: ") {
-                    counts.split_once(". ").map_or("", |(_, counts)| counts)
-                } else {
-                    continue;
-                };
-            tally += Self::from_counts(counts);
+            if let Some((_, counts)) = line.split_once("run: ").filter(|(head, _)| head.trim().starts_with("Summary")) {
+                tally = Self::from_counts(counts);
+            } else if let Some((_, counts)) = line.strip_prefix("test result: ").and_then(|rest| rest.split_once(". "))
+            {
+                tally += Self::from_counts(counts);
+            }
         }
         tally
     }
@@ -91,6 +89,15 @@ test result: FAILED. 0 passed; 2 failed; 0 ignored; 0 measured; 0 filtered out; 
     test result: FAILED. 0 passed; 1 failed; 0 ignored; 0 measured; 0 filtered out; finished in 0.00s
         PASS [   0.010s] e2d-core 1 passed";
         assert_eq!(Tally::from_output(text), Tally { passed: 11, failed: 5 });
+    }
+
+    #[test]
+    fn uncaptured_tests_are_counted_once() {
+        let text = "
+test result: ok. 1 passed; 0 failed; 0 ignored; 0 measured; 7 filtered out; finished in 0.00s
+test result: FAILED. 0 passed; 1 failed; 0 ignored; 0 measured; 7 filtered out; finished in 0.00s
+     Summary [   0.205s] 2 tests run: 1 passed, 1 failed, 6 skipped";
+        assert_eq!(Tally::from_output(text), Tally { passed: 1, failed: 1 });
     }
 
     #[test]
