@@ -155,7 +155,7 @@ impl<'a> Machines<'a> {
         // A killed etcd leaves its namespace before it has unmapped its database. If the file were deleted meanwhile,
         // its blocks would be freed during the next measurement.
         for pidfd in &pidfds {
-            wait_for(Duration::from_secs(60), "a killed process to release its files", || {
+            wait_for(Duration::from_mins(1), "a killed process to release its files", || {
                 let exited = poll(&mut [PollFd::new(pidfd, PollFlags::IN)], Some(&Timespec::default()))? > 0;
                 ensure!(exited, "one of its threads is still running");
                 Ok(())
