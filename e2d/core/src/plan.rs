@@ -34,6 +34,7 @@ pub mod snapshot;
 pub mod start_epoch;
 pub mod stop;
 pub mod stored_members;
+mod take_over;
 pub mod upgrade;
 
 pub use crate::decision::verdict::Verdict;
@@ -86,6 +87,7 @@ const MEMBERS: &[Decision] = &[
     ("record", stored_members::consider),
     ("upgrade", upgrade::halt),
     ("differ", divergence::consider),
+    ("take-over", take_over::consider),
     ("evict", evict::consider),
     ("upgrade", upgrade::prepare_join),
     ("resize", resize::cancel_join),

@@ -1,6 +1,7 @@
 //! The protocol's mechanisms, one per module. The planner builds on them, and the daemon and the simulator call some
 //! directly. `query` answers read-only questions, and `step` holds procedures that several decisions share.
 
+pub mod audit;
 pub mod cloud;
 pub mod divergence;
 pub mod growth;
@@ -15,6 +16,7 @@ pub mod recovery;
 pub mod replica;
 pub mod resize;
 pub mod retention;
+pub mod shutdown;
 pub mod startup_check;
 pub(crate) mod step;
 pub mod upgrade;

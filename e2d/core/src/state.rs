@@ -7,6 +7,7 @@ pub mod epoch_end;
 pub mod layout;
 pub mod lineage;
 pub mod local_state;
+pub mod node_details;
 pub mod node_state;
 pub mod rollout;
 pub(crate) mod source;

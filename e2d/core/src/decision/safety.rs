@@ -8,7 +8,7 @@ mod gone;
 
 pub(crate) use gone::{
     gone_since, has_majority_left, is_gone_by_address_only, is_gone_without_address, others_have_no_data, prove_empty,
-    prove_left,
+    prove_left, successor_kernel,
 };
 pub use gone::{prove_gone, suspect_instances};
 
@@ -90,18 +90,23 @@ pub(crate) fn time_without_raft_traffic(world: &World, member: MemberId) -> Dura
     world.now.since(last_raft_traffic(world, member))
 }
 
-/// How long the leader's e2d must be down before other nodes take over its backups.
-const UNSUPERVISED_TIMEOUT: Duration = Duration::from_mins(1);
+/// How long the leader's e2d must be down before other nodes take over its backups. A second writer is harmless.
+const UNSUPERVISED_TIMEOUT: Duration = Duration::from_secs(8);
 
-/// Returns the leader and its node if etcd still leads, but gossip has reported its e2d as dead for `UNSUPERVISED_TIMEOUT`. No
-/// node then manages the membership until an operator restarts that e2d or leadership moves.
+/// Returns the leader and its node if etcd still leads, but gossip has reported its e2d as dead for
+/// `UNSUPERVISED_TIMEOUT`. No node then manages the membership until that e2d is back or leadership moves.
 pub(crate) fn unsupervised_leader(world: &World) -> Option<(MemberId, NodeId)> {
+    leader_unsupervised_for(world, UNSUPERVISED_TIMEOUT)
+}
+
+/// Like [`unsupervised_leader`], with another timeout.
+pub(crate) fn leader_unsupervised_for(world: &World, timeout: Duration) -> Option<(MemberId, NodeId)> {
     let leader = world.status()?.leader.filter(|_| !world.leads())?;
     let node = node_of(world, world.members()?.iter().find(|member| member.id == leader)?)?;
     let peer = world.peers.get(&node);
     let since = peer.map_or(world.listening_since, |peer| peer.steady_since.max(world.listening_since));
     let is_down = peer.is_none_or(|peer| !peer.alive) && Some(node) != world.node();
-    (is_down && world.now.since(since) >= UNSUPERVISED_TIMEOUT).then_some((leader, node))
+    (is_down && world.now.since(since) >= timeout).then_some((leader, node))
 }
 
 /// Returns whether the local etcd receives raft traffic from a member, and the member's node does not report that it
@@ -185,6 +190,22 @@ pub fn prove_diverged(world: &World, members: &[Member], diverged: &Member) -> R
     let revision = world.etcd.accord.revision;
     let because = format!("its keyspace hash at revision {revision} differs from the majority's");
     Ok(Evidence { subject: Removable { member: diverged.id }, because })
+}
+
+/// Proves that a voter may be replaced because its node reports a full disk, and its etcd has sent no raft traffic for
+/// the failure timeout. All other members must be present (S5).
+pub(crate) fn prove_disk_full(world: &World, members: &[Member], full: &Member) -> Option<Evidence<Removable>> {
+    let node = node_of(world, full)?;
+    let reports_full_disk = world.live_peer_details().any(|(peer, details)| peer == node && details.is_disk_full);
+    let silence = time_without_raft_traffic(world, full.id);
+    let others_are_present = members.iter().all(|member| member.id == full.id || is_present(world, member));
+    if !reports_full_disk || silence < world.policy.replace_after || !others_are_present {
+        return None;
+    }
+
+    may_change(world, members, full.id, |member| member.id != full.id).ok()?;
+    let because = format!("node {node} reports a full disk, and sent no raft traffic for {} s", silence.as_secs());
+    Some(Evidence { subject: Removable { member: full.id }, because })
 }
 
 /// Proves that a member may be removed in a resize or drain. The remaining voters must have quorum, and the stored

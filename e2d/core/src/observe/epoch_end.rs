@@ -1,10 +1,12 @@
 //! Observations that decide whether an epoch may end, and which data the next epoch starts from.
 
 use super::StorePollError;
+use super::extension::Extension;
 use crate::base::id::{ClusterId, NodeId, Revision, SnapshotId};
 use crate::base::time::Moment;
+use crate::state::node_details::Fingerprint;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// An epoch's liveness record in the backup store. [`crate::protocol::liveness`] describes the protocol.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -17,6 +19,11 @@ pub struct LivenessRecord {
     pub shutdowns: BTreeSet<NodeId>,
     /// The highest revision at which a member stopped.
     pub shutdown_revision: Revision,
+    /// The highest revision that a stopping member found restorable. It reveals the loss of the last deltas.
+    pub restorable_revision: Revision,
+    /// The kernel boot ID under which each member last ran.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub kernel_boots: BTreeMap<NodeId, Fingerprint>,
 }
 
 /// One node's request that members prove they are still running, because new machines have taken their addresses.
@@ -40,6 +47,11 @@ impl LivenessRecord {
     #[must_use]
     pub fn has_shut_down(&self, node: NodeId, backed_up: Revision) -> bool {
         self.shutdowns.contains(&node) && backed_up <= self.shutdown_revision
+    }
+
+    /// Returns whether `node` last ran under the kernel with this boot ID.
+    pub(crate) fn ran_under(&self, node: NodeId, kernel_boot: Option<Fingerprint>) -> bool {
+        kernel_boot.is_some() && self.kernel_boots.get(&node).copied() == kernel_boot
     }
 
     #[must_use]
@@ -84,4 +96,6 @@ pub struct EpochEnd {
     pub(crate) disk_revision: Option<Revision>,
     /// Whether etcd had quorum, or may have had it, when this process learned of a newer epoch.
     pub(crate) had_quorum: bool,
+    /// Not specific to the end of an epoch, but this is the one field of `World` that can grow.
+    pub(crate) extension: Extension,
 }

@@ -1,7 +1,8 @@
 //! Bootstraps a new cluster, but only with proof that no data exists (S1, S2).
 //!
 //! The store must be readable and hold no lineage and no backups except an import. No reachable node may have data or
-//! know a lineage, and as many empty nodes as the cluster size must be available. One of them then claims epoch 1.
+//! know a lineage, or have data to restore in another store. As many empty nodes as the cluster size must be available.
+//! One of them then claims epoch 1.
 
 use crate::base::id::{Epoch, LineageId, NodeId, Nonce};
 use crate::decision::action::Action;
@@ -38,6 +39,9 @@ pub fn consider(world: &World) -> Verdict {
         Ok(origin) => origin,
         Err(reason) => return Verdict::Wait(reason),
     };
+    if import::bootstrap_veto(world).is_some() {
+        return Verdict::Wait(Reason::OldBackups);
+    }
     let initial_members = match candidates::for_bootstrap(world) {
         Candidates::Complete(initial_members) => initial_members,
         Candidates::Wait(reason) => return Verdict::Wait(reason),

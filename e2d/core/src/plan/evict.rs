@@ -1,12 +1,14 @@
 //! Removes a permanently lost member (S4, S5, S6, S12).
 //!
 //! Members are removed one at a time and only with proof (see [`safety::prove_dead`]). `learner` adds the replacement.
+//! A voter with a full disk is removed only if a spare can take its place.
 
 use crate::decision::action::Action;
 use crate::decision::reason::Reason;
 use crate::decision::safety;
 use crate::decision::verdict::Verdict;
 use crate::observe::{Member, World};
+use crate::protocol::query::roster;
 
 /// Removes one member that is proved dead, or reports the missing evidence. Only the leader's node removes members.
 #[must_use]
@@ -24,6 +26,11 @@ pub fn consider(world: &World) -> Verdict {
         // The `learner` decision removes learners that never start, after a timeout.
         if member.learner && !member.has_started() {
             continue;
+        }
+        if let Some(evidence) = safety::prove_disk_full(world, members, member)
+            && !roster::spares(world, members).is_empty()
+        {
+            return Verdict::Act(Action::Remove(evidence));
         }
         match safety::prove_dead(world, members, member) {
             Ok(evidence) => return Verdict::Act(Action::Remove(evidence)),

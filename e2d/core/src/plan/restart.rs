@@ -19,6 +19,9 @@ use crate::state::local_state::{PeerPosition, Phase, SavedClusterState, State};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+/// How long a start waits for replies to the startup check that it needs only for the initial corruption check.
+const REPLY_TIMEOUT: Duration = Duration::from_millis(250);
+
 /// Starts etcd on existing data once the startup check passes. While etcd runs, keeps the saved local and cluster state
 /// up to date.
 #[must_use]
@@ -60,6 +63,13 @@ pub fn consider(world: &World) -> Verdict {
     if let Some(verdict) = resync::before_start(world) {
         return verdict;
     }
+
+    let may_compare = health::others_serve(world, &membership) && !upgrade::is_mixed(world);
+    let compares = match other_voters(world) {
+        OtherVoters::Unconfirmed if may_compare => return Verdict::Wait(Reason::Settling),
+        OtherVoters::Serving => may_compare,
+        OtherVoters::Unconfirmed | OtherVoters::MayBeStarting => false,
+    };
     Verdict::Act(Action::Start(Box::new(Launch {
         name: world.name(),
         place: membership,
@@ -67,8 +77,35 @@ pub fn consider(world: &World) -> Verdict {
         members: vec![(world.name(), world.me.peer_url.clone())],
         token: String::new(),
         gate: if world.state.opened { Gate::Open } else { Gate::Gated },
-        compares: health::others_serve(world, &membership) && !upgrade::is_mixed(world),
+        compares,
     })))
+}
+
+/// Whether the other voters can answer etcd's initial corruption check. One that is starting too accepts the request
+/// but does not answer, which delays this member by 7 s.
+enum OtherVoters {
+    Serving,
+    /// Gossip shows all of them serving, but possibly from before a crash, and their own replies are still due.
+    Unconfirmed,
+    MayBeStarting,
+}
+
+fn other_voters(world: &World) -> OtherVoters {
+    let Some(check) = &world.interview else { return OtherVoters::MayBeStarting };
+    let others = || health::voters(world).filter_map(|voter| voter.node).filter(|node| Some(*node) != world.node());
+
+    let serves = |node| world.peer_states().any(|(peer, state)| peer == node && state.serves_clients());
+    let has_replied =
+        |node| check.answers.contains_key(&node) && world.peers.get(&node).is_some_and(|peer| peer.heard_at.is_some());
+    let all_serve = others().all(serves);
+
+    if all_serve && others().all(has_replied) {
+        OtherVoters::Serving
+    } else if all_serve && world.now.since(check.since) < REPLY_TIMEOUT {
+        OtherVoters::Unconfirmed
+    } else {
+        OtherVoters::MayBeStarting
+    }
 }
 
 /// Updates the local state while etcd runs. A joining node becomes a member once etcd responds.

@@ -9,7 +9,7 @@ use crate::base::id::Nonce;
 use crate::decision::action::Action;
 use crate::decision::reason::Reason;
 use crate::decision::verdict::Verdict;
-use crate::observe::World;
+use crate::observe::{Version, World};
 use crate::protocol::query::{member_list, nonces};
 use crate::state::lineage::{Lineage, LineageState};
 use std::time::Duration;
@@ -50,22 +50,32 @@ pub fn consider(world: &World) -> Verdict {
     Verdict::Act(Action::WriteLineage { replaces: Some(version.clone()), lineage: Box::new(lineage) })
 }
 
-/// Rewrites a lineage object that was deleted or rolled back while the cluster has quorum.
+/// Rewrites a lineage object that was deleted, truncated or rolled back while the cluster has quorum.
 fn rewrite(world: &World) -> Verdict {
-    let (Some(view), Some(known), Some(membership)) = (world.store_view(), world.lineage(), world.state.place) else {
-        return Verdict::Idle;
-    };
-    let mine = known.lineage == membership.lineage
-        && known.claim.nonce == membership.claim
-        && known.state == LineageState::Live;
-    let Some(members) = world.members().filter(|_| mine) else { return Verdict::Idle };
+    if let Some(truncated) = &world.extension().truncated_lineage
+        && !world.store_is_outdated
+    {
+        return replace(world, Some(truncated.clone()));
+    }
+    let (Some(view), Some(membership)) = (world.store_view(), world.state.place) else { return Verdict::Idle };
+
     // Never claim a store with another cluster's backups; the snapshot decision reports the conflict.
     if view.lineage.is_none() && view.foreign_snapshot(membership.lineage).is_some() {
         return Verdict::Idle;
     }
+    replace(world, view.lineage.as_ref().map(|(_, version)| version.clone()))
+}
+
+/// Writes this node's copy of the lineage object in place of the given version, if its epoch is live.
+fn replace(world: &World, replaces: Option<Version>) -> Verdict {
+    let (Some(known), Some(membership)) = (world.lineage(), world.state.place) else { return Verdict::Idle };
+    let mine = known.lineage == membership.lineage
+        && known.claim.nonce == membership.claim
+        && known.state == LineageState::Live;
+    let Some(members) = world.members().filter(|_| mine) else { return Verdict::Idle };
+
     let (nonce, _) = nonces(world);
     let lineage = Lineage { members: member_list::build(world, members), ..known.next(Nonce(nonce)) };
-    let replaces = view.lineage.as_ref().map(|(_, version)| version.clone());
     Verdict::Act(Action::WriteLineage { replaces, lineage: Box::new(lineage) })
 }
 

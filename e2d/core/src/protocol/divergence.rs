@@ -12,6 +12,7 @@ pub use report::HashReport;
 use crate::base::id::{MemberId, NodeId, Nonce, Revision};
 use crate::base::time::Moment;
 use crate::observe::{Gate, HashAgreement, World};
+use crate::protocol::query::backup;
 use comparison::Comparison;
 use std::time::Duration;
 
@@ -136,6 +137,9 @@ impl Detector {
             self.next_round_at = world.now + RECHECK_INTERVAL;
         }
         world.etcd.accord = self.comparison.agreement(own, &others, voters, world.etcd.accord.alarm);
+        if backup::sees_divergence(world) {
+            world.extension_mut().diverged_at = Some(world.now);
+        }
         counts
     }
 

@@ -11,6 +11,7 @@ use crate::protocol::query::challenge;
 use crate::protocol::startup_check::{StartupCheck, StartupReply};
 use crate::state::lineage::{Lineage, LineageState};
 use crate::state::local_state::{Identity, Phase, SavedClusterState, State};
+use crate::state::node_details::NodeDetails;
 use crate::state::node_state::NodeState;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -75,6 +76,24 @@ impl World {
         peer.word = Some(peer_state);
     }
 
+    /// Records the details that came with a peer's gossiped state.
+    pub fn observe_peer_details(&mut self, node: NodeId, details: NodeDetails) {
+        if !self.peers.contains_key(&node) {
+            return;
+        }
+        if details.sees_divergence {
+            self.extension_mut().diverged_at = Some(self.now);
+        }
+        self.extension_mut().peers.insert(node, details);
+    }
+
+    /// Records that e2d was asked to shut down.
+    pub fn on_stop_requested(&mut self) {
+        let now = self.now;
+        self.stopping = true;
+        self.extension_mut().stopping_since.get_or_insert(now);
+    }
+
     /// Records a peer's gossiped copy of the lineage object, unless a newer copy from that peer is known.
     pub fn observe_lineage_copy(&mut self, node: NodeId, copy: Lineage) {
         let known = self.copies.get(&node);
@@ -99,6 +118,7 @@ impl World {
     pub fn forget_peer(&mut self, node: NodeId) {
         self.peers.remove(&node);
         self.copies.remove(&node);
+        self.extension_mut().peers.remove(&node);
     }
 
     pub fn observe_data_dir(&mut self, data: DataDir) {
@@ -151,6 +171,7 @@ impl World {
     pub fn observe_store(&mut self, poll: Result<StoreView, StorePollError>) {
         let at = self.now;
         self.store_is_outdated = false;
+        self.extension_mut().truncated_lineage = None;
         match poll {
             Ok(value) => {
                 let shown = value.lineage.as_ref().map(|(lineage, _)| lineage.lineage);
@@ -240,7 +261,8 @@ impl World {
         self.copies.clear();
         (self.clone_at, self.listening_since) = (None, self.now);
         self.etcd = crate::observe::Etcd::default();
-        self.epoch_end = EpochEnd::default();
+        self.extension_mut().peers.clear();
+        self.epoch_end = EpochEnd { extension: std::mem::take(self.extension_mut()), ..EpochEnd::default() };
         self.interview = None;
         (self.raised, self.promised, self.launched) = (None, None, None);
     }
@@ -367,6 +389,9 @@ impl World {
     pub fn on_action_succeeded(&mut self, kind: Kind) {
         if kind != Kind::Start {
             self.failures.remove(&kind);
+        }
+        if kind == Kind::TransferLeadership {
+            self.extension_mut().leadership_moved_at = Some(self.now);
         }
         self.invalidate(kind);
     }

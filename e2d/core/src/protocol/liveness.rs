@@ -13,18 +13,20 @@ pub use crate::protocol::query::challenge::TIMEOUT;
 use crate::base::id::{ClusterId, Epoch, MemberId, NodeId, Revision};
 use crate::base::time::Moment;
 use crate::decision::reason::Reason;
+use crate::decision::safety;
 use crate::observe::{LivenessSeen, StorePollError, World};
 use crate::protocol::query::{challenge, membership};
 use crate::state::lineage::LineageState;
 use crate::state::local_state::Phase;
-use std::collections::BTreeSet;
+use crate::state::node_details::Fingerprint;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 /// How often a member polls the liveness record. Three polls fit into [`TIMEOUT`].
 const MEMBER_POLL_INTERVAL: Duration = Duration::from_secs(5);
 /// How often a challenging node polls the liveness record while its challenge is pending.
 const CHALLENGER_POLL_INTERVAL: Duration = Duration::from_secs(1);
-/// The maximum number of challenges, and of shutdowns, in the liveness record.
+/// The maximum number of challenges, of shutdowns and of boot IDs in the liveness record.
 const MAX_ENTRIES: usize = 64;
 
 /// This node's role in the challenge protocol for one epoch.
@@ -42,6 +44,10 @@ pub struct Duty {
     pub backed_up: Revision,
     /// How often to poll the liveness record.
     pub every: Duration,
+    /// The local kernel's boot ID, which a member records.
+    kernel_boot: Option<Fingerprint>,
+    /// For each suspect, the kernel boot ID of a node that has its address and machine ID.
+    successor_kernels: BTreeMap<NodeId, Fingerprint>,
 }
 
 /// Returns this node's role in the challenge protocol; `None` if it need not poll the liveness record.
@@ -54,8 +60,8 @@ pub fn duty(world: &World) -> Option<Duty> {
     let membership = world.state.place.filter(|membership| membership.claim == lineage.claim.nonce);
     let answers = world.state.phase != Phase::Abandoned
         && membership.is_some_and(|membership| membership::moved_from(world, &membership).is_none());
-    let suspects: BTreeSet<NodeId> =
-        challenge::suspects(world, lineage).into_iter().filter_map(|member| member.node).collect();
+    let replaced = challenge::suspects(world, lineage);
+    let suspects: BTreeSet<NodeId> = replaced.iter().filter_map(|member| member.node).collect();
     if !answers && suspects.is_empty() {
         return None;
     }
@@ -66,7 +72,21 @@ pub fn duty(world: &World) -> Option<Duty> {
     // Any change to the `Duty` triggers a poll, so a member's `Duty` must not change with every delta.
     let view = world.store.as_ref().filter(|_| !suspects.is_empty());
     let backed_up = view.and_then(|seen| challenge::backed_up(&seen.value, lineage)).unwrap_or_default();
-    Some(Duty { epoch: lineage.epoch, cluster, node: world.node()?, answers, suspects, backed_up, every })
+
+    let kernel_boot = world.extension().local.kernel_boot;
+    let successor_kernels =
+        replaced.iter().filter_map(|member| member.node.zip(safety::successor_kernel(world, member))).collect();
+    Some(Duty {
+        epoch: lineage.epoch,
+        cluster,
+        node: world.node()?,
+        answers,
+        suspects,
+        backed_up,
+        every,
+        kernel_boot,
+        successor_kernels,
+    })
 }
 
 /// Returns whether a request that declares these members `lost` has to wait for the result of a challenge.
@@ -86,8 +106,19 @@ impl Duty {
             for challenge in record.challenges.iter_mut().filter(|challenge| challenge.suspects.contains(&self.node)) {
                 challenge.answered.insert(self.node);
             }
+
+            // The current members add their boot IDs again at their next poll.
+            if record.kernel_boots.len() > MAX_ENTRIES {
+                record.kernel_boots.clear();
+            }
+            record.kernel_boots.extend(self.kernel_boot.map(|boot| (self.node, boot)));
         }
-        if !self.suspects.iter().all(|node| record.has_shut_down(*node, self.backed_up)) {
+
+        let is_known_stopped = |node: &NodeId| {
+            record.has_shut_down(*node, self.backed_up)
+                || record.ran_under(*node, self.successor_kernels.get(node).copied())
+        };
+        if !self.suspects.iter().all(is_known_stopped) {
             match record.challenges.iter_mut().find(|challenge| challenge.by == self.node) {
                 Some(own) => own.suspects.extend(&self.suspects),
                 None => record.challenges.push(Challenge {

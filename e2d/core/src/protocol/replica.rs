@@ -16,6 +16,8 @@ pub struct Duty {
     pub maintains: bool,
     lineage_seq: u64,
     latest_snapshot: SnapshotId,
+    /// An idle cluster can have several snapshots of the latest revision.
+    equal_snapshots: usize,
 }
 
 /// Returns the duty of the node that writes the backups. A paused cluster has no such node, so every member copies.
@@ -32,6 +34,13 @@ pub fn final_duty(world: &World) -> Option<Duty> {
     let (view, membership) = (world.last_store_view()?, world.state.place?);
     let (lineage, _) = view.lineage.as_ref().filter(|(lineage, _)| lineage.lineage == membership.lineage)?;
     let verified = view.archives.iter().filter(|snapshot| snapshot.verified && snapshot.is_usable_for(lineage));
-    let latest = verified.max_by_key(|snapshot| (snapshot.epoch, snapshot.revision, snapshot.index))?;
-    Some(Duty { node: world.node()?, maintains: false, lineage_seq: lineage.seq, latest_snapshot: latest.id })
+    let latest = verified.clone().max_by_key(|snapshot| (snapshot.epoch, snapshot.revision, snapshot.index))?;
+    let equal_snapshots = verified.filter(|snapshot| snapshot.revision == latest.revision).count();
+    Some(Duty {
+        node: world.node()?,
+        maintains: false,
+        lineage_seq: lineage.seq,
+        latest_snapshot: latest.id,
+        equal_snapshots,
+    })
 }

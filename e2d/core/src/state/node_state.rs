@@ -12,8 +12,7 @@ use crate::state::local_state::{Membership, Phase};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
-/// The first byte of an encoded node state. A later release can keep this version if it only appends fields to [`NodeState`]
-/// itself, and not to a nested type.
+/// The first byte of an encoded node state. New fields go into `NodeDetails`, which follows it and needs no new version.
 const VERSION: u8 = 1;
 /// Zero bytes appended before decoding. Must exceed the encoded size of the defaults of all fields that were ever
 /// appended.

@@ -12,7 +12,7 @@ use e2d_core::state::node_state::StoreState;
 use std::time::Duration;
 
 /// Returns a follower whose leader's e2d has been down for `seconds`, while that node's etcd is still the leader.
-fn follower_of_unsupervised_leader(seconds: u64) -> World {
+pub(crate) fn follower_of_unsupervised_leader(seconds: u64) -> World {
     let lineage = live_lineage(3);
     let mut world = worlds::leader(&lineage);
     world.archived = None;
@@ -27,12 +27,12 @@ fn follower_of_unsupervised_leader(seconds: u64) -> World {
 /// unmanaged.
 #[test]
 fn follower_takes_snapshots_while_the_leader_is_unsupervised() {
-    let plan = plan::plan(&follower_of_unsupervised_leader(61));
+    let plan = plan::plan(&follower_of_unsupervised_leader(9));
     assert_eq!(plan.backup, Some(Action::Archive), "{}", plan.report);
     assert!(plan.report.to_string().contains("(LeaderUnsupervised)"), "{}", plan.report);
-    let soon = plan::plan(&follower_of_unsupervised_leader(59));
+    let soon = plan::plan(&follower_of_unsupervised_leader(7));
     assert_eq!((soon.backup, soon.report.lines.len()), (None, 0), "{}", soon.report);
-    let mut second = follower_of_unsupervised_leader(61);
+    let mut second = follower_of_unsupervised_leader(9);
     second.identity.as_mut().unwrap().node = node(9);
     assert_eq!(plan::plan(&second).backup, None, "node 2 serves and has a lower ID, so it takes the snapshots");
 }

@@ -211,7 +211,7 @@ fn a_delta_after_the_recorded_shutdown_requires_a_challenge() {
 }
 
 #[test]
-fn matching_machine_ids_skip_the_challenge_unless_instance_ids_differ() {
+fn matching_machine_and_boot_ids_skip_the_challenge_unless_instance_ids_differ() {
     for (lineage, expected) in [(live_lineage(3), None), (on_instances(), PENDING)] {
         let mut challenger = Challenger::new(&lineage);
         challenger.world.me.machine = "machine1".to_owned();
@@ -220,6 +220,15 @@ fn matching_machine_ids_skip_the_challenge_unless_instance_ids_differ() {
             add_peer(&mut challenger.world, n, same, SECOND * 30);
         }
         assert_eq!(challenger.waits(), expected);
+
+        // One of the machines is only from the same image, and its member is alive.
+        challenger.record = crate::worlds::liveness_record();
+        challenger.record.kernel_boots.insert(node(2), crate::worlds::kernel_boot(9));
+        challenger.run(1);
+        assert_eq!(challenger.waits(), PENDING);
+        challenger.answer();
+        challenger.run(1);
+        assert_eq!(challenger.waits(), ALIVE);
     }
 }
 

@@ -21,6 +21,7 @@ mod environment;
 mod epoch_end;
 mod evictions;
 mod fencing;
+mod healing;
 mod imports;
 mod joins;
 mod lost_lineage;

@@ -12,6 +12,7 @@ use e2d_core::state::epoch_end::{AfterPause, EpochEndRequest};
 use e2d_core::state::layout::Layout;
 use e2d_core::state::lineage::{Claim, ClaimKind, FORMAT, InitialMember, Lineage, LineageState, Source, StoredMember};
 use e2d_core::state::local_state::{Identity, Membership, PeerPosition, Phase, SavedClusterState, State};
+use e2d_core::state::node_details::{Fingerprint, NodeDetails};
 use e2d_core::state::node_state::{
     DatabaseSize, EtcdState, Invitation, LineageSummary, NodeState, Progress, StoreState,
 };
@@ -205,6 +206,25 @@ pub(crate) fn add_peer(world: &mut World, n: usize, state: NodeState, steady: Du
         store_since: world.now - steady,
     };
     world.peers.insert(node, peer);
+    set_details(world, node, |details| details.kernel_boot = Some(kernel_boot(n)));
+}
+
+/// Returns the kernel boot ID of machine `n`, which has not rebooted since its member last ran.
+pub(crate) fn kernel_boot(n: usize) -> Fingerprint {
+    Fingerprint::of(&n.to_string())
+}
+
+pub(crate) fn set_details(world: &mut World, peer: NodeId, change: impl FnOnce(&mut NodeDetails)) {
+    let mut details = world.peer_details(peer).cloned().unwrap_or_default();
+    change(&mut details);
+    world.observe_peer_details(peer, details);
+}
+
+/// Returns the liveness record as the members leave it.
+pub(crate) fn liveness_record() -> LivenessRecord {
+    let mut record = LivenessRecord::default();
+    record.kernel_boots = (1..=5).map(|n| (node(n), kernel_boot(n))).collect();
+    record
 }
 
 /// Adds a [`replacement`] as a peer on each of `machines`.
@@ -229,6 +249,9 @@ pub(crate) fn store_view_mut(world: &mut World) -> &mut StoreView {
 }
 
 pub(crate) fn see_store(world: &mut World, lineage: Option<&Lineage>, snapshots: Vec<SnapshotInfo>) {
+    if let Some(lineage) = lineage {
+        world.observe_liveness(lineage.cluster_id(), ago(1), Ok(liveness_record()));
+    }
     let lineage = lineage.map(|lineage| (lineage.clone(), Version(format!("v{}", lineage.seq))));
     let value = StoreView { lineage, archives: snapshots, ..StoreView::default() };
     world.store = Some(Seen { value, at: ago(1) });
@@ -253,6 +276,7 @@ pub(crate) fn empty_node(size: usize, has_store: bool) -> World {
     };
     let identity = Identity { node: node(1), machine: me.machine.clone(), mounted: false, former: vec![] };
     let mut world = World::new(NOW, policy, me, Some(identity), State::default(), SavedClusterState::default());
+    world.local_details_mut().kernel_boot = Some(kernel_boot(1));
     for (n, byte) in (1..).zip(&mut world.entropy) {
         *byte = n;
     }

@@ -30,7 +30,9 @@ use e2d_core::base::time::Moment;
 use e2d_core::decision::action::Action;
 use e2d_core::observe::{ExitCause, Hold, Member, Policy, Process, Seen, SnapshotInfo, World};
 use e2d_core::plan::{self, Verdict};
+use e2d_core::protocol::liveness;
 use e2d_core::protocol::startup_check::{self, StartupRequest};
+use e2d_core::state::node_details::Fingerprint;
 use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::time::Duration;
@@ -208,7 +210,7 @@ impl Scenario {
     fn observe_all(&mut self) {
         etcd::elect(&mut self.clusters, &self.hosts);
         let all_hosts = self.hosts.clone();
-        let (now, stores, hold) = (self.now, &self.stores, &self.hold);
+        let (now, stores, hold) = (self.now, &mut self.stores, &self.hold);
         for host in self.hosts.values_mut() {
             let data = host.inspect();
             let Some(world) = &mut host.world else { continue };
@@ -223,6 +225,13 @@ impl Scenario {
                 world.observe_store(stores[host.store].poll(host.access, now));
             }
             see_peers(world, host.n, !host.gossip_cut, &all_hosts);
+            // A host keeps its kernel, so a restore on it needs no challenge.
+            world.local_details_mut().kernel_boot = Some(Fingerprint::of(&host.n.to_string()));
+            if let Some(duty) = liveness::duty(world) {
+                let record = &mut stores[host.store].liveness;
+                *record = duty.update(record).unwrap_or_else(|| record.clone());
+                world.observe_liveness(duty.cluster, now, Ok(record.clone()));
+            }
             exit_if_removed(&self.clusters, host);
             etcd::observe(&self.clusters, &all_hosts, host);
             if let (Some((id, _, index)), Some(_)) = (&mut host.disk.data, host.etcd) {
@@ -434,6 +443,8 @@ fn see_peers(world: &mut World, own: usize, can_gossip: bool, all_hosts: &BTreeM
         world.observe_peer(node, boot.unwrap_or_default(), host.addr(), alive, alive.then_some(world.now));
         if let Some(state) = host.gossiped.clone().filter(|_| alive) {
             world.observe_peer_state(node, state);
+            world
+                .observe_peer_details(node, host.world.as_ref().map(plan::node_state::own_details).unwrap_or_default());
         }
         if let Some(copy) = host.disk.recall.lineage.clone().filter(|_| alive) {
             world.observe_lineage_copy(node, copy);

@@ -3,6 +3,7 @@
 use e2d_core::base::id::Epoch;
 use e2d_core::base::time::Moment;
 use e2d_core::observe::{DrillInfo, SnapshotInfo, StorePollError, StoreView, Version};
+use e2d_core::protocol::liveness::LivenessRecord;
 use e2d_core::state::lineage::Lineage;
 
 /// How the store responds to a host.
@@ -17,6 +18,7 @@ pub(crate) enum Access {
 pub(crate) struct Store {
     pub(crate) lineage: Option<(Lineage, u64)>,
     pub(crate) snapshots: Vec<SnapshotInfo>,
+    pub(crate) liveness: LivenessRecord,
     /// The epoch and time of the last restore drill.
     pub(crate) drill: Option<(Epoch, Moment)>,
 }

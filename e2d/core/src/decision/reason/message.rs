@@ -89,7 +89,7 @@ impl fmt::Display for Reason {
             Self::LeaderUnattended { leader, node } => write!(
                 f,
                 "e2d on node {node} is unreachable, but its member {leader} is the leader; no member is replaced \
-                 until that e2d is back or leadership moves"
+                 until that e2d is back or another node takes over"
             ),
             Self::OtherLineageStored { ours, theirs } => write!(
                 f,
@@ -276,7 +276,8 @@ impl fmt::Display for Reason {
             Self::SnapshotDamaged { snapshot, wanted: (epoch, revision), left } => {
                 write!(
                     f,
-                    "snapshot {snapshot} is damaged, so revision {revision} of epoch {epoch} cannot be restored; "
+                    "snapshot {snapshot} is damaged or a later backup is missing, so revision {revision} of epoch \
+                     {epoch} cannot be restored; "
                 )?;
                 match left {
                     Some((from, reached)) if from == epoch => {

@@ -7,6 +7,7 @@ use crate::base::time::Moment;
 use crate::observe::{DataDir, Peer, World};
 use crate::state::lineage::{Lineage, StoredMember};
 use crate::state::local_state::Phase;
+use crate::state::node_details::Fingerprint;
 use crate::state::node_state::{NodeState, RunHistory};
 use std::collections::BTreeSet;
 use std::net::IpAddr;
@@ -82,25 +83,50 @@ pub(crate) fn is_gone_by_address_only(world: &World, member: &StoredMember) -> b
     prove_gone(world, member.node, &member.peer_url, Some(member)).is_some() && !is_gone_without_address(world, member)
 }
 
-/// Returns whether a member's node ID is retired, its instance is terminated, or its own machine now runs another disk.
+/// Returns whether a member's node ID is retired, its instance is terminated, or that instance now runs another disk.
 pub(crate) fn is_gone_without_address(world: &World, member: &StoredMember) -> bool {
     let Some(node) = member.node else { return false };
     let is_retired = world.identity.as_ref().is_some_and(|identity| identity.former.contains(&node))
         || world.peer_states().any(|(_, state)| state.former.contains(&node));
     let is_terminated = member.instance.as_ref().is_some_and(|instance| world.ended.contains_key(instance));
-    // Instances that were launched from one image can share a machine ID.
-    let is_same_machine = |machine: &str, instance: Option<&String>| match &member.instance {
-        Some(recorded) => instance == Some(recorded),
-        None => !machine.is_empty() && member.machine.as_deref() == Some(machine),
-    };
-    let me = &world.me;
-    let is_here = world.node() != Some(node)
-        && is_this_node_at(world, &member.peer_url, Some(member))
-        && is_same_machine(&me.machine, me.instance.as_ref());
-    let mut others = peers_at(world, &member.peer_url, Some(member)).filter(|(other, _)| *other != node);
-    let shares_machine =
-        |peer: &Peer| peer.word.as_ref().is_some_and(|state| is_same_machine(&state.machine, state.instance.as_ref()));
-    is_retired || is_terminated || is_here || others.any(|(_, peer)| shares_machine(peer))
+    let is_reused = member.instance.is_some()
+        && successors(world, member).any(|successor| successor.instance == member.instance.as_ref());
+    is_retired || is_terminated || is_reused
+}
+
+/// Returns the kernel boot ID of the node at a member's address, if it has the member's machine ID. Machines from one
+/// image can share a machine ID, so it is the same machine only if the member ran under that kernel too. On EC2, only
+/// the instance ID counts.
+pub(crate) fn successor_kernel(world: &World, member: &StoredMember) -> Option<Fingerprint> {
+    if member.instance.is_some() {
+        return None;
+    }
+    let machine = member.machine.as_deref().filter(|machine| !machine.is_empty())?;
+    successors(world, member).find(|successor| successor.machine == machine)?.kernel_boot
+}
+
+/// The machine of a node that has taken over a member's address.
+struct Successor<'a> {
+    machine: &'a str,
+    instance: Option<&'a String>,
+    kernel_boot: Option<Fingerprint>,
+}
+
+fn successors<'a>(world: &'a World, member: &'a StoredMember) -> impl Iterator<Item = Successor<'a>> {
+    let is_here = world.node() != member.node && is_this_node_at(world, &member.peer_url, Some(member));
+    let local = is_here.then(|| Successor {
+        machine: &world.me.machine,
+        instance: world.me.instance.as_ref(),
+        kernel_boot: world.extension().local.kernel_boot,
+    });
+
+    let others = peers_at(world, &member.peer_url, Some(member)).filter(|(node, _)| Some(*node) != member.node);
+    let peers = others.filter_map(|(node, peer)| {
+        let state = peer.word.as_ref()?;
+        let kernel_boot = world.peer_details(node).and_then(|details| details.kernel_boot);
+        Some(Successor { machine: &state.machine, instance: state.instance.as_ref(), kernel_boot })
+    });
+    local.into_iter().chain(peers)
 }
 
 /// Returns the member's instance ID and since when it is known to be terminated, provided that the member's node is

@@ -3,7 +3,7 @@
 use crate::base::id::{NodeId, Revision};
 use crate::decision::reason::Reason;
 use crate::decision::safety;
-use crate::observe::{Seen, SnapshotInfo, StoreView, World};
+use crate::observe::{BackupLoss, Seen, SnapshotInfo, StoreView, World};
 use crate::state::local_state::Membership;
 use crate::state::node_state::StoreState;
 use std::time::Duration;
@@ -14,6 +14,8 @@ const VISIBILITY_DELAY: Duration = Duration::from_mins(1);
 const AUTH_SNAPSHOT_GAP: Duration = Duration::from_secs(2);
 /// How long the leader's node may be unable to read the backup store before another node takes over the backups.
 const TAKEOVER_TIMEOUT: Duration = Duration::from_mins(1);
+/// The minimum time since the last snapshot before one that repairs the backups, in case the store keeps losing them.
+const REPAIR_SNAPSHOT_GAP: Duration = Duration::from_secs(5);
 /// A delta replay cost up to this never triggers an early snapshot. It adds a few seconds to a restore.
 const CHEAP_REPLAY_BYTES: u64 = 256 << 20;
 /// The most snapshots that replay cost can trigger in one snapshot interval.
@@ -49,7 +51,33 @@ pub(crate) fn is_snapshot_due(world: &World) -> bool {
         (None, None) => true,
         (None, Some(revision)) => status.revision > revision,
     };
-    due || has_delta_gap(world, newest.max(last.map(|last| last.value))) || has_auth_changed(world, view, &membership)
+    due || has_delta_gap(world, newest.max(last.map(|last| last.value)))
+        || has_auth_changed(world, view, &membership)
+        || needs_repair(world)
+}
+
+/// Returns what the last audit found missing from the current epoch's backups, while this node writes them.
+#[must_use]
+pub fn loss(world: &World) -> Option<BackupLoss> {
+    let loss = world.extension().backup_loss?;
+    let is_current = world.state.place?.cluster == loss.cluster;
+    (is_current && is_writer(world)).then_some(loss)
+}
+
+/// Returns whether this node knows of a current member whose data differs from the others'.
+pub(crate) fn sees_divergence(world: &World) -> bool {
+    let agreement = &world.etcd.accord;
+    let is_member = |id| world.members().is_none_or(|members| members.iter().any(|member| member.id == id));
+    agreement.is_split || agreement.strays.iter().copied().any(is_member)
+}
+
+/// Returns whether the store has lost backups since the last snapshot, or a diverged member may have written some.
+fn needs_repair(world: &World) -> bool {
+    let lost_at = loss(world).map(|loss| loss.at);
+    let diverged_at = if sees_divergence(world) { None } else { world.extension().diverged_at };
+    let Some(damaged_at) = lost_at.max(diverged_at) else { return false };
+
+    world.archived.is_none_or(|last| last.at <= damaged_at && world.now.since(last.at) >= REPAIR_SNAPSHOT_GAP)
 }
 
 /// Returns the time between snapshots, which is shorter once the deltas take longer to restore than the database.

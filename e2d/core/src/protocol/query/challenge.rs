@@ -45,11 +45,19 @@ pub(crate) fn confirm(world: &World, lineage: &Lineage, lost: &[MemberId]) -> Re
     let pending = |remaining| Err(Reason::ChallengePending { epoch: lineage.epoch, remaining });
     let is_fresh = |seen: &&LivenessSeen| world.now.since(seen.at) <= world.policy.observation_ttl;
     let Some(seen) = last_poll(world, lineage).filter(is_fresh) else { return pending(TIMEOUT) };
+    let is_same_machine = |member: &StoredMember| {
+        member.node.is_some_and(|node| seen.record.ran_under(node, safety::successor_kernel(world, member)))
+    };
+    if suspects.iter().all(|member| is_same_machine(member)) {
+        return Ok(None);
+    }
+
     let awaits_ec2 = world.policy.discovers
         && world.cloud.error.is_none()
         && instances().any(|(_, instance)| !world.cloud.unproved.contains_key(instance));
     let lookup_remaining = LOOKUP_TIMEOUT.saturating_sub(world.now.since(world.lineage_since));
     let backed_up = world.store.as_ref().and_then(|seen| backed_up(&seen.value, lineage)).unwrap_or_default();
+    suspects.retain(|member| !is_same_machine(member));
     suspects.retain(|member| member.node.is_none_or(|node| !seen.record.has_shut_down(node, backed_up)));
     if suspects.is_empty() {
         if awaits_ec2 && !lookup_remaining.is_zero() {

@@ -1,6 +1,6 @@
 //! The health of the local etcd and the other voters.
 
-use crate::base::id::MemberId;
+use crate::base::id::{MemberId, NodeId};
 use crate::decision::reason::Reason;
 use crate::decision::safety;
 use crate::observe::{Gate, Member, World};
@@ -53,6 +53,16 @@ pub(crate) fn other_voters(world: &World, fit: impl Fn(&NodeState) -> bool) -> u
     voters(world).filter(is_healthy).count()
 }
 
+/// Returns whether a peer's e2d is shutting down. One that has just left gossip may not have had time to say so.
+pub(crate) fn is_leaving(world: &World, node: NodeId) -> bool {
+    let has_announced = world.peer_details(node).is_some_and(|details| details.is_stopping);
+    let has_just_left = world
+        .peers
+        .get(&node)
+        .is_some_and(|peer| !peer.alive && world.now.since(peer.steady_since) <= safety::PRESENCE_TIMEOUT);
+    has_announced || has_just_left
+}
+
 /// Returns the voter best suited to take over from the local leader.
 pub(crate) fn transfer_target(world: &World, members: &[Member]) -> Option<MemberId> {
     let me = world.state.place.map(|membership| membership.member);
@@ -62,7 +72,8 @@ pub(crate) fn transfer_target(world: &World, members: &[Member]) -> Option<Membe
     // After a restore, gated members are about to restart, and one that has restarted may still be loading.
     let is_gated = world.runs() == Some(Gate::Gated);
     let stays = |member: &&Member| {
-        let is_stopping = state(member).is_some_and(|peer_state| peer_state.departure == Departure::Stopping);
+        let is_stopping = state(member).is_some_and(|peer_state| peer_state.departure == Departure::Stopping)
+            || member.node().is_some_and(|node| is_leaving(world, node));
         !is_stopping && (!is_gated || state(member).is_some_and(NodeState::serves_clients))
     };
     let fit = members.iter().filter(other).filter(stays).filter(|member| safety::is_present(world, member));

@@ -1,8 +1,9 @@
 //! Determines the initial data of a cluster whose backup store has no lineage object.
 
-use crate::base::id::Epoch;
+use crate::base::id::{Epoch, NodeId};
 use crate::decision::reason::Reason;
 use crate::observe::{OtherBackups, SnapshotInfo, StoreView, World};
+use crate::state::node_details::BootstrapVeto;
 
 #[derive(Clone, Copy)]
 pub(crate) enum Origin<'a> {
@@ -30,4 +31,15 @@ pub(crate) fn origin<'a>(world: &World, view: &'a StoreView) -> Result<Origin<'a
         (None, OtherBackups::Old) if world.policy.imports => Ok(Origin::Old),
         (None, _) => Err(Reason::OldBackups),
     }
+}
+
+/// Returns a node that objects to an empty cluster although the backup store is empty, and why (S2). This refines the
+/// wait [`Reason::OldBackups`].
+#[must_use]
+pub fn bootstrap_veto(world: &World) -> Option<(NodeId, BootstrapVeto)> {
+    if !matches!(origin(world, world.store_view()?), Ok(Origin::Nothing)) {
+        return None;
+    }
+    let own = world.node().zip(world.extension().local.bootstrap_veto);
+    own.or_else(|| world.live_peer_details().find_map(|(node, details)| Some((node, details.bootstrap_veto?))))
 }

@@ -3,10 +3,11 @@
 use crate::base::id::Nonce;
 use crate::decision::action::Kind;
 use crate::observe::{DataDir, ExitCause, Gate, OtherBackups, Process, World};
-use crate::protocol::query::{membership, store};
+use crate::protocol::query::{backup, membership, store};
 use crate::state::epoch_end::AfterPause;
 use crate::state::lineage::LineageState;
 use crate::state::local_state::Phase;
+use crate::state::node_details::NodeDetails;
 use crate::state::node_state::{
     DataFault, Departure, EtcdState, LineageSummary, LogTail, NodeState, Progress, RunHistory, StoreState,
 };
@@ -74,6 +75,17 @@ pub fn own_state(world: &World) -> NodeState {
         versions: Some(crate::protocol::upgrade::versions(world)),
         crashing: world.crashes.exits > 0 || world.crashes.hangs > 0,
         data_fault: data_fault(world),
+    }
+}
+
+/// Returns the details to gossip with [`own_state`].
+#[must_use]
+pub fn own_details(world: &World) -> NodeDetails {
+    NodeDetails {
+        is_stopping: world.stopping,
+        sees_divergence: backup::sees_divergence(world),
+        sees_backup_loss: backup::loss(world).is_some(),
+        ..world.extension().local.clone()
     }
 }
 

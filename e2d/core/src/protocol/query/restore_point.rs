@@ -1,7 +1,7 @@
 //! Selects the snapshot and revision to restore (S3, S9, S15).
 //!
-//! An older snapshot replaces a damaged one only if its deltas reach the same revision. Accepting data loss is the
-//! operator's decision.
+//! An older snapshot replaces a damaged one only if its deltas reach the same revision, and a gap in the deltas
+//! counts as damage. Accepting data loss is the operator's decision.
 
 use crate::base::id::{Epoch, Revision, SnapshotId};
 use crate::decision::action::Kind;
@@ -29,8 +29,24 @@ pub(crate) fn latest(world: &World, lineage: &Lineage) -> Result<(Source, Option
         return Err(data_loss(world, lineage, damaged.id, damaged.epoch, damaged.revision));
     }
     let Candidate { archive: snapshot, revision, warning, .. } = found.ok_or(Reason::NoArchive)?;
+
+    // A snapshot that is about to be verified may bridge a gap in the deltas.
+    let is_final = unverified(world, lineage).is_none();
+    if let Some(written) = last_written(world, lineage)
+        && is_final
+        && (lineage.epoch, written) > (snapshot.epoch, revision)
+    {
+        return Err(data_loss(world, lineage, snapshot.id, lineage.epoch, written));
+    }
+
     let bump = bump(world, lineage, snapshot.epoch, revision);
     Ok((Source { archive: snapshot.id, epoch: snapshot.epoch, revision, bump }, warning))
+}
+
+/// Returns the highest revision that the store shows the current epoch to have backed up, restorable or not.
+fn last_written(world: &World, lineage: &Lineage) -> Option<Revision> {
+    let (cluster, revision) = world.extension().last_written?;
+    (cluster == lineage.cluster_id() && revision > Revision(0)).then_some(revision)
 }
 
 /// Returns a snapshot that is newer than all verified ones and should be verified before the restore. Returns `None`
@@ -119,7 +135,7 @@ fn damaged<'a>(world: &'a World, lineage: &Lineage, found: Option<&Candidate<'_>
 }
 
 /// Returns the epoch and revision that the undamaged backups reach.
-fn furthest(world: &World, lineage: &Lineage) -> Option<(Epoch, Revision)> {
+pub(crate) fn furthest(world: &World, lineage: &Lineage) -> Option<(Epoch, Revision)> {
     newest(world, lineage).map(|found| (found.archive.epoch, found.revision))
 }
 

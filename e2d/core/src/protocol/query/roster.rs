@@ -46,7 +46,8 @@ pub(crate) fn spares<'a>(world: &'a World, members: &[Member]) -> Vec<(NodeId, &
         let stays = state.departure == Departure::Staying && !is_drained(world, *node, &state.former);
         let selected = state.versions.as_ref().and_then(|versions| versions.selected);
         let is_compatible = selected.is_none_or(|release| upgrade::check_join(world, release).is_ok());
-        state.is_empty() && informed && is_compatible && !taken && stays
+        let has_space = world.peer_details(*node).is_none_or(|details| !details.is_disk_full);
+        state.is_empty() && informed && is_compatible && !taken && stays && has_space
     };
     world.peer_states().filter(may_join).collect()
 }

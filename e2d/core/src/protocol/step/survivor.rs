@@ -40,7 +40,7 @@ pub(crate) fn covers_backups(world: &World, lineage: &Lineage, snapshot: &Snapsh
         Some(_) if last_delta <= reaches => Ok(false),
         Some(revision) => {
             let backups = Lineage { pinned: None, ..lineage.clone() };
-            let left = restore_point::latest(world, &backups).ok().map(|(source, _)| source.revision);
+            let left = restore_point::furthest(world, &backups).map(|(_, revision)| revision);
             Err(Verdict::Wait(Reason::BackupsConflict { snapshot: snapshot.id, revision, last_delta, left }))
         }
     }

@@ -1,0 +1,71 @@
+//! The extension point of [`World`], whose public fields are fixed by the released API. New observations go here.
+
+use super::{Version, World};
+use crate::base::id::{ClusterId, NodeId, Revision};
+use crate::base::time::Moment;
+use crate::state::node_details::NodeDetails;
+use std::collections::BTreeMap;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Extension {
+    /// The part of this node's details that the daemon observes. `node_state::own_details` derives the rest.
+    pub(crate) local: NodeDetails,
+    pub(crate) peers: BTreeMap<NodeId, NodeDetails>,
+    /// When e2d was asked to shut down.
+    pub(crate) stopping_since: Option<Moment>,
+    /// The highest revision in any of a cluster's backups at the last poll, whether or not it can be restored.
+    pub(crate) last_written: Option<(ClusterId, Revision)>,
+    /// The version of the lineage object, if the last poll found it truncated.
+    pub(crate) truncated_lineage: Option<Version>,
+    /// What the last audit of the backups found missing.
+    pub(crate) backup_loss: Option<BackupLoss>,
+    /// When this node or a peer last saw that the members' data differs.
+    pub(crate) diverged_at: Option<Moment>,
+    /// When the plan last moved leadership to or from this node.
+    pub(crate) leadership_moved_at: Option<Moment>,
+}
+
+/// Writes that were backed up, but that a restore would no longer get.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct BackupLoss {
+    pub cluster: ClusterId,
+    /// When the audit started.
+    pub at: Moment,
+    /// The revision that the backups should reach.
+    pub expected: Revision,
+    /// The revision that they reach; `None` if the epoch has no usable snapshot.
+    pub restorable: Option<Revision>,
+}
+
+impl World {
+    pub(crate) fn extension(&self) -> &Extension {
+        &self.epoch_end.extension
+    }
+
+    pub(crate) fn extension_mut(&mut self) -> &mut Extension {
+        &mut self.epoch_end.extension
+    }
+
+    #[must_use]
+    pub fn local_details(&self) -> &NodeDetails {
+        &self.extension().local
+    }
+
+    /// Returns this node's details, so that the daemon can record what it observes about its host and settings.
+    pub fn local_details_mut(&mut self) -> &mut NodeDetails {
+        &mut self.extension_mut().local
+    }
+
+    /// Returns the details that a peer's current or last process has published.
+    #[must_use]
+    pub fn peer_details(&self, node: NodeId) -> Option<&NodeDetails> {
+        self.peers.get(&node)?.word.as_ref()?;
+        self.extension().peers.get(&node)
+    }
+
+    /// Returns the details of each live peer.
+    pub fn live_peer_details(&self) -> impl Iterator<Item = (NodeId, &NodeDetails)> {
+        self.live_peers().filter_map(|(node, _)| Some((node, self.peer_details(node)?)))
+    }
+}

@@ -1,0 +1,53 @@
+//! What a member that shuts down has to back up (S26).
+
+use crate::base::id::Revision;
+use crate::base::quorum;
+use crate::observe::World;
+use crate::protocol::query::{backup, deltas, health};
+use crate::state::local_state::{Membership, Phase};
+
+/// Returns the membership whose writes must be restorable before e2d exits; `None` if this node has served none, its
+/// epoch has ended, or snapshots are turned off.
+#[must_use]
+pub fn duty(world: &World) -> Option<Membership> {
+    let membership = world.state.place?;
+    let takes_snapshots = world.policy.has_store && !world.policy.archive_interval.is_zero();
+    let has_served = world.state.opened && matches!(world.state.phase, Phase::Founding | Phase::Member);
+    let is_current = world.lineage()?.claim.nonce == membership.claim;
+    (takes_snapshots && has_served && is_current).then_some(membership)
+}
+
+/// Returns the last revision that this node knows to be restorable.
+#[must_use]
+pub fn backed_up(world: &World) -> Option<Revision> {
+    if let Some(loss) = backup::loss(world) {
+        return loss.restorable;
+    }
+    let view = &world.store.as_ref()?.value;
+    let listed = view.verified_snapshots(&world.state.place?).map(|snapshot| snapshot.reaches).max();
+    if deltas::are_restorable(world) { listed.max(world.upkeep.recorded) } else { listed }
+}
+
+/// Returns why the local database must not become a snapshot, if it may be corrupt.
+#[must_use]
+pub fn snapshot_obstacle(world: &World, contradicts_deltas: bool) -> Option<&'static str> {
+    let is_diverged = world.state.place.is_some_and(|own| world.etcd.accord.strays.contains(&own.member));
+    let leader_sees_divergence = world.live_peer_details().any(|(_, details)| details.sees_divergence);
+    if is_diverged || leader_sees_divergence || backup::suspension(world).is_some() {
+        return Some("the members' data differs");
+    }
+
+    // A sole voter's history is the cluster's, even after a rollback.
+    let has_other_voters = health::voters(world).count() > 1;
+    (contradicts_deltas && has_other_voters).then_some("this member's data differs from the stored deltas")
+}
+
+/// Returns whether the voters that are not known to be stopping have quorum.
+#[must_use]
+pub fn others_keep_quorum(world: &World) -> bool {
+    let serves = |node| world.peer_states().any(|(peer, state)| peer == node && state.serves_clients());
+    let staying = health::voters(world)
+        .filter_map(|voter| voter.node)
+        .filter(|node| serves(*node) && !health::is_leaving(world, *node));
+    quorum::reached(staying.count(), health::voters(world).count())
+}
