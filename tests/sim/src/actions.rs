@@ -95,6 +95,7 @@ pub fn begin(sim: &mut Sim, h: usize, track: Track, action: Action) {
     sim.update_digest(&[h as u8, action.kind() as u8]);
     invariants::hold::on_action_start(sim, h, &action);
     invariants::fencing::on_action_start(sim, h, &action);
+    invariants::restorable::on_action_start(sim, h, &action);
     crate::rehearsal::on_action_start(sim, h, &action);
     invariants::rolling_upgrade::on_action_start(sim, h, &action);
     if let Action::AddLearner { peer_url, .. } = &action {
@@ -227,8 +228,7 @@ fn apply_effect(sim: &mut Sim, running: &RunningAction) -> Outcome {
         Action::Stop { why } => {
             invariants::quorum_preserved::on_etcd_stop(sim, h, why);
             sim.terminate_etcd(h, ExitCause::Stopped);
-            sim.flush_final_delta(h);
-            crate::liveness::record_shutdown(sim, h);
+            crate::backups::back_up_last_writes(sim, h);
         }
         Action::Quarantine(_) => {
             let volume = &mut sim.hosts[h].volume;
@@ -240,7 +240,11 @@ fn apply_effect(sim: &mut Sim, running: &RunningAction) -> Outcome {
         Action::ReadBack { archive } => return Effect::read_back(sim, h, *archive),
         Action::CompareDeltas { snapshot, after, .. } => return Effect::compare(sim, h, *snapshot, *after),
         Action::Import => return Effect::import(sim, h),
-        Action::TransferLeadership { to } => return crate::resize::transfer_leadership(sim, h, *to),
+        Action::TransferLeadership { to } => {
+            let is_takeover = sim.hosts[h].running_member() == Some(*to);
+            let leader = if is_takeover { sim.leader_for(h).unwrap_or(h) } else { h };
+            return crate::resize::transfer_leadership(sim, leader, *to);
+        }
         Action::Prune => return prune::prune(sim, h),
         _ => {}
     }

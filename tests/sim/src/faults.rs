@@ -103,6 +103,10 @@ pub enum Fault {
     Ec2Outage(bool),
     /// The leader is cut off with writes that never commit. After this time, all other hosts lose their disks.
     StrandLeader(Duration),
+    /// The store loses one of the live epoch's last deltas.
+    LoseDelta,
+    /// The store loses the live epoch's latest snapshot.
+    LoseSnapshot,
 }
 
 pub fn inject(sim: &mut Sim, fault: Fault) {
@@ -114,11 +118,14 @@ pub fn inject(sim: &mut Sim, fault: Fault) {
         Fault::StartE2d(h) => sim.start_e2d(h),
         Fault::StopE2d(h) => {
             if let Some(process) = &mut sim.hosts[h].process {
-                process.world.stopping = true;
+                process.world.on_stop_requested();
             }
         }
         Fault::KillEtcd(h) => sim.terminate_etcd(h, ExitCause::Failed("killed".into())),
-        Fault::PowerOff(h) => sim.power_off(h),
+        Fault::PowerOff(h) => {
+            sim.hosts[h].reboots += 1;
+            sim.power_off(h);
+        }
         Fault::PowerOn(h) => sim.boot(h),
         Fault::Wipe(h) => wipe(sim, h),
         Fault::Replace(h) => {
@@ -162,6 +169,8 @@ pub fn inject(sim: &mut Sim, fault: Fault) {
         Fault::CorruptSnapshots => {
             sim.stores.iter_mut().flat_map(|store| &mut store.snapshots).for_each(|snapshot| snapshot.damaged = true);
         }
+        Fault::LoseDelta => crate::backups::lose_delta(sim),
+        Fault::LoseSnapshot => crate::backups::lose_snapshot(sim),
         Fault::Copy(h) => {
             sim.disk_images.insert(h, sim.hosts[h].volume.clone());
         }

@@ -2,6 +2,7 @@
 
 use e2d_core::base::id::{BootId, LineageId, NodeId, Nonce};
 use e2d_core::base::time::Moment;
+use e2d_core::state::node_details::NodeDetails;
 use e2d_core::state::node_state::NodeState;
 use e2d_gossip::{Engine, Event, Input, Keyring, Peer, PeerStatus, Send, Settings, SettingsError, State, Timing};
 use std::collections::BTreeMap;
@@ -27,7 +28,7 @@ pub struct Gossip {
     wake: Option<Moment>,
     delivered: BTreeMap<(NodeId, u8), (BootId, u64)>,
     /// The node state that was last published.
-    pub published_state: Option<NodeState>,
+    pub published_state: Option<(NodeState, NodeDetails)>,
     /// Identifies the lineage copy that was last published.
     pub published_lineage: Option<(LineageId, u64, Nonce)>,
 }

@@ -114,6 +114,8 @@ pub struct Process {
     pub duty: Option<Duty>,
     /// Numbers the polls of that record, so that a superseded one does nothing.
     pub liveness_polls: u64,
+    /// When the store was last audited, on this process's clock.
+    pub audited_at: Option<Moment>,
 }
 
 /// One round of startup check requests. A peer that has replied is not asked again until the next round.
@@ -179,6 +181,8 @@ pub struct Host {
     pub refused: Option<String>,
     /// How often the machine at this address was replaced.
     pub generation: u32,
+    /// How often the machine has lost power. Wiping its disk does not count.
+    pub reboots: u32,
     /// When it got a termination notice.
     pub terminating: Option<Moment>,
     /// Whether it has drained and shut down, and its replacement has not booted yet.
@@ -216,6 +220,7 @@ impl Host {
             process: None,
             refused: None,
             generation: 0,
+            reboots: 0,
             terminating: None,
             is_terminated: false,
             is_duplicate: false,

@@ -16,6 +16,7 @@ pub mod quarantine;
 pub mod quorum_preserved;
 pub mod raft_identity;
 pub mod resizing;
+pub mod restorable;
 pub mod revisions;
 pub mod rolling_upgrade;
 pub mod safe_retention;
@@ -43,6 +44,7 @@ pub fn check(sim: &mut Sim) {
     rolling_upgrade::check(sim);
     if sim.tick.is_multiple_of(5) {
         latest_data_wins::check(sim);
+        restorable::check(sim);
         through_raft::check(sim);
     }
 }

@@ -80,6 +80,8 @@ pub struct Ledger {
     pub evictions: u64,
     /// When the member on each host last failed. The key `None` stands for any link.
     pub last_failures: BTreeMap<Option<usize>, Moment>,
+    /// The last loss of an object in the store, until it is repaired.
+    pub backup_loss: Option<crate::invariants::restorable::Loss>,
     /// The requested sizes and drains.
     pub layouts: crate::invariants::resizing::Layouts,
 }

@@ -120,11 +120,19 @@ pub enum Mutant {
     StoreIgnoredAfterStart,
     /// Terminating members neither announce their notice nor take turns.
     TerminationSkipsTurns,
+    /// An upload counts as restorable for good.
+    BackupsNeverAudited,
+    /// A restore ends at a gap in the deltas without asking.
+    RestoreIgnoresGap,
+    /// A shutdown uploads at most a delta.
+    StopWithoutSnapshot,
+    /// A member's machine ID at its address is enough for a restore, without a challenge.
+    MachineIdIsProof,
 }
 
 impl Mutant {
     /// Every mutant, with the scenario that exposes it.
-    pub const ALL: [(Self, Scenario); 51] = [
+    pub const ALL: [(Self, Scenario); 55] = [
         (Self::UnconditionalWrite, Scenario::TwoHalves),
         (Self::RestoreWhenUnreachable, Scenario::PartitionedSpares),
         (Self::ConstantToken, Scenario::Straggler),
@@ -176,6 +184,10 @@ impl Mutant {
         (Self::FencingDiscardsWrites, Scenario::Rehearsal),
         (Self::StoreIgnoredAfterStart, Scenario::OldImage),
         (Self::TerminationSkipsTurns, Scenario::Terminations),
+        (Self::BackupsNeverAudited, Scenario::LostObjects),
+        (Self::RestoreIgnoresGap, Scenario::LostObjects),
+        (Self::StopWithoutSnapshot, Scenario::LostObjects),
+        (Self::MachineIdIsProof, Scenario::Rehearsal),
     ];
 
     /// Adjusts a setup to the scenario that exposes this mutant.

@@ -154,6 +154,12 @@ pub struct Disk {
 }
 
 impl Disk {
+    /// Returns the term of the last applied entry.
+    #[must_use]
+    pub fn applied_term(&self) -> u64 {
+        self.log.iter().take(self.applied.index).next_back().map_or(0, |entry| entry.term)
+    }
+
     /// Creates a member's data before its first start. With an empty configuration, the member joins as a learner;
     /// otherwise it is an initial member.
     #[must_use]

@@ -63,10 +63,10 @@ pub fn run_setup(setup: Setup, traced: bool) -> Outcome {
     while step < steps {
         // Restart any e2d that has exited, as an init system would.
         (0..sim.hosts.len()).for_each(|h| sim.boot(h));
-        let mut is_slow = false;
+        let mut is_slow = operator::accept_loss(&mut sim);
         if !matches!(scenario, Scenario::Ec2 | Scenario::Divergence | Scenario::Upgrade) {
             operator::operate(&mut sim, step);
-            is_slow = operator::quarantine(&mut sim, step);
+            is_slow |= operator::quarantine(&mut sim, step);
             crate::resize::operate(&mut sim, step);
         }
         let now = sim.queue.now();

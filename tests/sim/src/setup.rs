@@ -63,6 +63,12 @@ impl Setup {
         self.scenario == Scenario::Ec2 || (self.scenario == Scenario::Random && self.seed % 5 < 2)
     }
 
+    /// Returns whether all hosts come from one image, with one machine ID.
+    #[must_use]
+    pub fn shares_machine_ids(&self) -> bool {
+        self.seed % 11 < 4
+    }
+
     /// Returns whether the members compare their keyspace hashes.
     #[must_use]
     pub fn compares_hashes(&self) -> bool {

@@ -20,9 +20,10 @@ use crate::queue::Queue;
 use crate::raft::Keyspace;
 use crate::setup::{InitialData, Setup, StoreSharing};
 use crate::store::Store;
+use crate::store::StorePoll;
 use e2d_core::base::id::{BootId, Revision};
 use e2d_core::base::time::Moment;
-use e2d_core::observe::{StorePollError, StoreView};
+use e2d_core::observe::StorePollError;
 use e2d_core::protocol::startup_check::StartupReply;
 use e2d_gossip::{Keyring, Peer};
 use rand::{RngExt, SeedableRng};
@@ -48,7 +49,7 @@ pub enum Event {
     /// A process starts the store poll with this number.
     PollStore(usize, BootId, u64),
     /// The store poll with this number completes.
-    StorePolled(usize, BootId, u64, Box<Result<StoreView, StorePollError>>),
+    StorePolled(usize, BootId, u64, Box<Result<StorePoll, StorePollError>>),
     /// A process writes a delta.
     WriteDelta(usize, BootId),
     /// A numbered poll of the liveness record, which started at this moment, completes.

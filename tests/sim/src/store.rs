@@ -91,6 +91,14 @@ pub struct Store {
     pub go_backup: Option<Keyspace>,
 }
 
+/// The result of a successful poll.
+#[derive(Clone, Debug)]
+pub struct StorePoll {
+    pub view: StoreView,
+    /// The stored epoch's cluster, and the last revision in any of its deltas.
+    pub last_delta: Option<(ClusterId, Revision)>,
+}
+
 /// A conditional write failed because the object had changed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Conflict;
@@ -188,7 +196,9 @@ impl Store {
         (cluster, claim): (ClusterId, Nonce),
         now: Moment,
     ) -> SnapshotId {
-        let id = SnapshotId(Digest::of(format!("{seen:?}{:?}{:?}", keys.revision, keys.writes).as_bytes()));
+        // A snapshot that replaces a damaged one can have the same contents.
+        let damaged = self.snapshots.iter().filter(|snapshot| snapshot.damaged).count();
+        let id = SnapshotId(Digest::of(format!("{seen:?}{:?}{:?}{damaged}", keys.revision, keys.writes).as_bytes()));
         if self.snapshot(id).is_none() {
             let original = keys.clone();
             let seen = SnapshotInfo { id, ..seen };
@@ -236,6 +246,13 @@ impl Store {
             return own;
         }
         self.delta_chain(snapshot, Revision(i64::MAX), moment).last().map_or(own, |delta| delta.last)
+    }
+
+    /// Returns the last revision in any of a cluster's deltas at `moment`, even beyond a gap.
+    #[must_use]
+    pub fn last_delta(&self, cluster: ClusterId, moment: Moment) -> Revision {
+        let mut deltas = self.deltas.get(&cluster).into_iter().flatten();
+        deltas.rfind(|delta| delta.stored_at <= moment).map(|delta| delta.last).unwrap_or_default()
     }
 
     /// Applies a snapshot's deltas to `keys`, up to revision `wanted`.

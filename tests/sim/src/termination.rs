@@ -37,7 +37,8 @@ pub(crate) fn follow(sim: &mut Sim, h: usize) {
     let skips_turns = sim.setup.mutant == Some(Mutant::TerminationSkipsTurns);
     let waits = lifecycle::delay(world)
         .is_some_and(|delay| !skips_turns || !matches!(delay, Delay::Announcing | Delay::Turn(_)));
-    if !waits && !std::mem::replace(&mut world.stopping, true) {
+    if !waits && !world.stopping {
+        world.on_stop_requested();
         sim.note(|| format!("host{h} stops for its termination"));
         check_quorum(sim, h);
     }

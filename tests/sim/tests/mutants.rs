@@ -100,6 +100,10 @@ caught! {
     catches_fencing_that_discards_writes: FencingDiscardsWrites breaks S16, seed 2;
     catches_member_that_never_reads_the_store: StoreIgnoredAfterStart breaks S16, seed 0;
     catches_terminations_that_skip_their_turn: TerminationSkipsTurns breaks S4, seed 0;
+    catches_lost_backups_that_are_never_replaced: BackupsNeverAudited breaks S25, seed 0;
+    catches_restore_that_ignores_a_gap: RestoreIgnoresGap breaks S3, seed 2;
+    catches_graceful_stop_that_loses_writes: StopWithoutSnapshot breaks S26, seed 3;
+    catches_shared_machine_id_taken_for_the_same_machine: MachineIdIsProof breaks S1, seed 0;
 }
 
 #[test]

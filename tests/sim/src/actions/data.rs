@@ -77,7 +77,8 @@ impl Effect {
         if !host.access.is_available() {
             return failed("store unreachable");
         }
-        let local = unfenced.then_some(&disk.applied);
+        let is_shutting_down = process.world.stopping && host.etcd.is_none();
+        let local = (unfenced || is_shutting_down).then_some(&disk.applied);
         let Some(keys) = local.or_else(|| sim.serving(h)).map(|applied| applied.keys.clone()) else {
             return failed("etcd unavailable");
         };
@@ -88,7 +89,7 @@ impl Effect {
             epoch: newest.filter(|_| unfenced).unwrap_or(membership.epoch),
             revision: keys.revision,
             reaches: keys.revision,
-            term: disk.term,
+            term: if is_shutting_down { disk.applied_term() } else { disk.term },
             // Use this disk's own index, because a follower may lag behind the linearizable read.
             index: disk.applied.index as u64,
             node,
@@ -182,6 +183,14 @@ impl Effect {
     }
 }
 
+/// Stores and verifies a snapshot of the committed data of a member that has stopped etcd to shut down.
+pub(crate) fn snapshot_stopped(sim: &mut Sim, h: usize) {
+    if let Outcome::Snapshot(id) = Effect::take_snapshot(sim, h) {
+        let store = sim.hosts[h].store;
+        sim.stores[store].mark_verified(id);
+    }
+}
+
 fn try_restore(sim: &mut Sim, h: usize, source: &Source, launch: &Launch) -> Outcome {
     let failed = |why: &str| Outcome::Failed(why.into());
     let (mutant, store) = (sim.setup.mutant, sim.store(h));
@@ -198,6 +207,9 @@ fn try_restore(sim: &mut Sim, h: usize, source: &Source, launch: &Launch) -> Out
     }
     let now = sim.queue.now();
     let (id, mut keys) = (snapshot.seen.id, store.replay(snapshot, snapshot.keys.clone(), source.revision, now));
+    if mutant.is_none() && keys.revision < source.revision {
+        return failed("a delta is missing");
+    }
     if mutant != Some(Mutant::NoBump) {
         keys.revision.0 = keys.revision.0.saturating_add_unsigned(source.bump);
     }

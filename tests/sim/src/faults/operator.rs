@@ -3,8 +3,9 @@
 use super::Fault;
 use crate::sim::{Event, Sim};
 use e2d_core::base::id::MemberId;
+use e2d_core::decision::reason::Reason;
 use e2d_core::operator::{self, RequestKind, abandoned};
-use e2d_core::plan::Track;
+use e2d_core::plan::{Track, Verdict, plan};
 use e2d_core::state::epoch_end::AfterPause;
 use e2d_core::state::lineage::{LineageState, Source};
 use rand::Rng;
@@ -83,16 +84,41 @@ pub(crate) fn operate(sim: &mut Sim, step: usize) {
     }
 }
 
+/// Restores what is left if a node reports that backups are missing, as its status suggests. The report must be true.
+/// Returns whether there was one.
+pub(crate) fn accept_loss(sim: &mut Sim) -> bool {
+    let reports =
+        sim.hosts.iter().enumerate().filter_map(|(h, host)| Some((h, plan(&host.process.as_ref()?.world).report)));
+    let mut waits = reports.filter_map(|(h, report)| match report.lines.first()?.verdict {
+        Verdict::Wait(Reason::SnapshotDamaged { snapshot, left: Some((_, left)), .. }) => Some((h, snapshot, left)),
+        _ => None,
+    });
+    let Some((h, archive, left)) = waits.next() else { return false };
+
+    let store = sim.store(h);
+    if store.lineage().is_some_and(|lineage| store.last_delta(lineage.cluster_id(), sim.queue.now()) <= left) {
+        sim.breach("S13", &format!("host{h} asks to accept a loss, but no backup is later than revision {left}"));
+    }
+    sim.ledger.requested_snapshots.insert(archive);
+    submit_request(sim, h, RequestKind::Restore { archive, revision: Some(left) }, 1);
+    true
+}
+
 /// The step at which an operator first discards a fenced node's data. Until then, the node may rejoin automatically.
 const QUARANTINE_AFTER: usize = 10;
 
-/// Runs `e2d recover --quarantine` on each node whose status asks for it. Returns whether one accepted.
+/// Runs `e2d recover --quarantine` on each node whose status asks for it, which must not be one with data of the
+/// stored epoch. Returns whether one accepted.
 pub(crate) fn quarantine(sim: &mut Sim, step: usize) -> bool {
     let mut is_accepted = false;
     for h in (0..sim.hosts.len()).filter(|_| step >= QUARANTINE_AFTER && !sim.ledger.taken_over).collect::<Vec<_>>() {
         let Some(process) = &mut sim.hosts[h].process else { continue };
         let Ok(action) = abandoned::release(&process.world, OPERATOR) else { continue };
         if !std::mem::replace(&mut process.busy[Track::Node as usize], true) {
+            let own = sim.hosts[h].volume.data.as_ref().map(|disk| disk.cluster);
+            if sim.store(h).lineage().is_some_and(|stored| Some(stored.cluster_id()) == own) {
+                sim.breach("S6", &format!("host{h} asks the operator to discard data of the current epoch"));
+            }
             crate::actions::begin(sim, h, Track::Node, action);
             is_accepted = true;
         }

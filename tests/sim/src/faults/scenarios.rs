@@ -68,10 +68,12 @@ pub enum Scenario {
     Terminations,
     /// A single node's disk image from before a restore starts while the store is down.
     OldImage,
+    /// The store loses a delta or a snapshot, and later all disks are lost: see [`crate::backups`].
+    LostObjects,
 }
 
 /// Every scenario except `NoFaults`.
-pub const ALL: [Scenario; 25] = [
+pub const ALL: [Scenario; 26] = [
     Scenario::Random,
     Scenario::AllDisksLost,
     Scenario::PartitionedRestore,
@@ -97,6 +99,7 @@ pub const ALL: [Scenario; 25] = [
     Scenario::Rehearsal,
     Scenario::Terminations,
     Scenario::OldImage,
+    Scenario::LostObjects,
 ];
 
 impl Scenario {
@@ -114,6 +117,7 @@ impl Scenario {
             | Self::Outages
             | Self::OperatorRequests
             | Self::Upgrade
+            | Self::LostObjects
             | Self::Rehearsal => plain,
             Self::Ec2 => Setup { size: 3, hosts: 6, replace_after: Duration::from_mins(5), ..plain },
             Self::Divergence => Setup { size: setup.size.max(3), hosts: setup.hosts.max(3), ..plain },
@@ -188,6 +192,7 @@ impl Scenario {
                 drawn
             }
             Self::OldImage => old_image(sim),
+            Self::LostObjects => crate::backups::faults(sim),
             Self::Ec2 => crate::ec2::faults(sim),
             Self::Divergence => crate::divergence::faults(sim),
         };

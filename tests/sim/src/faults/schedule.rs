@@ -38,6 +38,11 @@ pub fn schedule(sim: &mut Sim, from: Duration, span: Duration) {
         let drawn = operator_requests(sim, at);
         enqueue(sim, drawn);
     }
+    if sim.setup.mutant.is_none() && sim.setup.seed % 13 < 4 {
+        let at = from + sim.millis(0, span.as_millis() as u64);
+        let loss = if sim.rng.random_bool(0.7) { Fault::LoseDelta } else { Fault::LoseSnapshot };
+        enqueue(sim, vec![(at, loss)]);
+    }
 }
 
 /// Picks cluster-wide operator requests, regardless of the other faults.

@@ -154,15 +154,14 @@ fn treat_unreachable_as_lost(world: &mut World) {
 
 /// Every host looks like the machine that was recorded at its address.
 fn forget_machines(world: &mut World) {
-    let machine = "any".to_owned();
-    let members = world.recall.lineage.iter_mut().flat_map(|lineage| &mut lineage.members);
-    members.for_each(|member| member.machine = Some(machine.clone()));
-    world
-        .peers
-        .values_mut()
-        .filter_map(|peer| peer.word.as_mut())
-        .for_each(|node_state| node_state.machine.clone_from(&machine));
-    world.me.machine = machine;
+    let instance = Some("any".to_owned());
+    for member in world.recall.lineage.iter_mut().flat_map(|lineage| &mut lineage.members) {
+        member.instance.clone_from(&instance);
+    }
+    for node_state in world.peers.values_mut().filter_map(|peer| peer.word.as_mut()) {
+        node_state.instance.clone_from(&instance);
+    }
+    world.me.instance = instance;
 }
 
 /// Makes the stored member list appear to match etcd's current one.

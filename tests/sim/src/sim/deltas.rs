@@ -40,6 +40,10 @@ impl Sim {
         let Some(recording) = world.and_then(e2d_core::plan::deltas::stream_to_flush) else { return };
         let cluster = recording.place.cluster;
         let Some(before) = self.store(h).latest_restorable(cluster, self.queue.now()) else { return };
+        // The daemon continues the chain that it knows, so it does not fill a gap before that.
+        if before.revision < recording.from {
+            return;
+        }
         if let Some(after) = self.keyspace_newer_than(h, &before) {
             self.store_delta(h, cluster, &before, &after);
         }
@@ -59,6 +63,7 @@ impl Sim {
 
     fn set_last_delta(&mut self, h: usize, cluster: ClusterId, keys: Keyspace) {
         if let Some(process) = &mut self.hosts[h].process {
+            process.world.upkeep.recorded = Some(keys.revision);
             process.last_delta = Some((cluster, keys));
         }
     }

@@ -3,10 +3,12 @@
 use super::{Event, HEARTBEAT_INTERVAL, Sim};
 use crate::host::StartupCheckRound;
 use crate::mutants::Mutant;
+use crate::store::StorePoll;
 use e2d_core::base::id::BootId;
 use e2d_core::decision::action::Kind;
-use e2d_core::observe::{ExitCause, Gate, Member, Process, Seen, Status, StorePollError, StoreView};
+use e2d_core::observe::{ExitCause, Gate, Member, Process, Seen, Status, StorePollError};
 use e2d_core::protocol::startup_check::{self, StartupRequest};
+use e2d_core::state::lineage::Lineage;
 use e2d_core::state::node_state::KvHash;
 use e2d_gossip::Input;
 use std::collections::BTreeSet;
@@ -31,6 +33,9 @@ impl Sim {
             }
             _ => self.store(h).poll(access, moment),
         };
+        let cluster = self.store(h).lineage_at(moment).map(Lineage::cluster_id);
+        let last_delta = cluster.map(|cluster| (cluster, self.store(h).last_delta(cluster, moment)));
+        let result = result.map(|view| StorePoll { view, last_delta });
         let delay = if access == crate::store::Access::Slow { self.millis(1_000, 8_000) } else { self.millis(3, 60) };
         self.queue.after(delay, Event::StorePolled(h, boot, count, Box::new(result)));
     }
@@ -49,7 +54,7 @@ impl Sim {
         h: usize,
         boot: BootId,
         count: u64,
-        result: Result<StoreView, StorePollError>,
+        result: Result<StorePoll, StorePollError>,
     ) {
         let Some(process) = &mut self.hosts[h].process else { return };
         if process.store_polls != count {
@@ -58,7 +63,12 @@ impl Sim {
         if result.is_ok() {
             process.completed_poll = count;
         }
-        process.world.observe_store(result);
+        if let Ok(StorePoll { last_delta: Some((cluster, revision)), .. }) = result
+            && self.setup.mutant != Some(Mutant::RestoreIgnoresGap)
+        {
+            process.world.observe_last_written(cluster, revision);
+        }
+        process.world.observe_store(result.map(|poll| poll.view));
         process.store_polls += 1;
         let next = process.store_polls;
         let every = e2d_core::plan::node_state::store_poll_interval(&process.world);
@@ -112,6 +122,7 @@ impl Sim {
                 });
             }
         }
+        crate::backups::audit(self, h);
         crate::divergence::poll(self, h);
         crate::upgrade::poll(self, h);
         self.send_startup_checks(h);

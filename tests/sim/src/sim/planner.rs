@@ -82,8 +82,9 @@ impl Sim {
     fn publish_state(&mut self, h: usize, node_state: NodeState) {
         let Some(process) = &mut self.hosts[h].process else { return };
         let Some(gossip) = &mut process.gossip else { return };
-        let body = (gossip.published_state.as_ref() != Some(&node_state)).then(|| node_state.encode());
-        gossip.published_state = Some(node_state);
+        let state = (node_state, e2d_core::plan::node_state::own_details(&process.world));
+        let body = (gossip.published_state.as_ref() != Some(&state)).then(|| state.1.encode_with(&state.0));
+        gossip.published_state = Some(state);
         let lineage = process.world.lineage();
         let copy = lineage.map(|lineage| (lineage.lineage, lineage.seq, lineage.nonce));
         let encoded = lineage.filter(|_| gossip.published_lineage != copy).map(|lineage| lineage.encode(""));

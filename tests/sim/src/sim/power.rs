@@ -5,10 +5,11 @@ use crate::divergence::Hashing;
 use crate::faults::scenarios::Scenario;
 use crate::gossip::Gossip;
 use crate::host::Process;
-use crate::mutants::MutantState;
+use crate::mutants::{Mutant, MutantState};
 use crate::setup::InitialData;
 use e2d_core::base::id::{BootId, Revision};
 use e2d_core::observe::{self, Hold, LocalNode, Policy, World};
+use e2d_core::state::node_details::Fingerprint;
 use e2d_gossip::{Input, Peer};
 use rand::{Rng, RngExt};
 use std::net::SocketAddr;
@@ -67,7 +68,8 @@ impl Sim {
         }
         let boot = BootId(self.rng.next_u64().max(1));
         let ahead = Duration::from_micros(self.rng.random_range(0..1_000_000_000_000));
-        let has_rare_snapshots = matches!(self.setup.scenario, Scenario::DisksLostAfterResume | Scenario::Survivor);
+        let has_rare_snapshots =
+            matches!(self.setup.scenario, Scenario::DisksLostAfterResume | Scenario::Survivor | Scenario::LostObjects);
         let policy = Policy {
             size: self.setup.size,
             has_store: self.setup.has_store,
@@ -88,13 +90,22 @@ impl Sim {
             boot,
             peer_url: host.peer_url.clone(),
             client_url: host.peer_url.replace("2380", "2379"),
-            machine: format!("machine{h}.{}", host.generation),
+            machine: if self.setup.shares_machine_ids() {
+                "template".to_owned()
+            } else {
+                format!("machine{h}.{}", host.generation)
+            },
             ..LocalNode::default()
         };
         let now = self.queue.now() + ahead;
         let volume = &host.volume;
         let (identity, state, saved) = (volume.identity.clone(), volume.state.clone(), volume.recall.clone());
         let mut world = World::new(now, policy, me, identity, state, saved);
+        let kernel_boot = match self.setup.mutant {
+            Some(Mutant::MachineIdIsProof) => world.me.machine.clone(),
+            _ => format!("{h}.{}.{}", host.generation, host.reboots),
+        };
+        world.local_details_mut().kernel_boot = Some(Fingerprint::of(&kernel_boot));
         if let Some(etcd) = &host.etcd {
             world.on_etcd_started(observe::Process::Running { gate: etcd.gate, since: now });
         }
@@ -116,6 +127,7 @@ impl Sim {
             hashing: Hashing::default(),
             duty: None,
             liveness_polls: 0,
+            audited_at: None,
         });
         self.note(|| format!("host{h} e2d starts, boot {boot}"));
         self.sync_hold(h);

@@ -10,6 +10,7 @@ use e2d_core::base::id::NodeId;
 use e2d_core::protocol::divergence::HashReport;
 use e2d_core::protocol::startup_check::{self, StartupReply, StartupRequest};
 use e2d_core::state::lineage::Lineage;
+use e2d_core::state::node_details::NodeDetails;
 use e2d_core::state::node_state::NodeState;
 use e2d_gossip::{Input, Peer, Send, State, Via};
 use rand::RngExt;
@@ -190,11 +191,13 @@ fn ingest_items(process: &mut Process) -> bool {
         world.peers.iter().map(|(node, peer)| Peer { node: *node, boot: peer.boot, addr: peer.addr }).collect();
     let mut changed = false;
     for peer in peers {
-        if let Some(state) = decode_update::<NodeState>(gossip, peer, NODE_STATE, |body| NodeState::decode(body).ok()) {
+        let decode = |body: &[u8]| Some((NodeState::decode(body).ok()?, NodeDetails::decode(body)));
+        if let Some((state, details)) = decode_update(gossip, peer, NODE_STATE, decode) {
             memo.record_node_state(peer.node, &state);
             let known = world.peers.get(&peer.node).and_then(|known| known.word.as_ref());
             changed |= known.is_none_or(|known| !equal_except_progress(known, &state));
             world.observe_peer_state(peer.node, state);
+            world.observe_peer_details(peer.node, details);
         }
         if let Some(report) = decode_update(gossip, peer, HASH, |body| HashReport::decode(body).ok()) {
             hashing.detector.receive(peer.node, report);

@@ -1,0 +1,107 @@
+//! Lost objects in the backup store, and models of the daemon's audit and of its last backup at a shutdown.
+
+use crate::actions::data::snapshot_stopped;
+use crate::faults::Fault;
+use crate::faults::schedule::Drawn;
+use crate::invariants;
+use crate::mutants::Mutant;
+use crate::sim::Sim;
+use e2d_core::protocol::{audit, shutdown};
+use rand::RngExt;
+use std::time::Duration;
+
+/// The daemon's interval on S3.
+const AUDIT_INTERVAL: Duration = Duration::from_mins(1);
+
+/// Returns the faults of the scenario. The seed selects what follows the loss.
+pub(crate) fn faults(sim: &mut Sim) -> Drawn {
+    let lost_at = sim.millis(35_000, 70_000);
+    let soon = lost_at + sim.millis(1_000, 4_000);
+    let loss = if sim.rng.random_bool(0.7) { Fault::LoseDelta } else { Fault::LoseSnapshot };
+    let on_all = |at, fault: fn(usize) -> Fault| (0..sim.setup.hosts).map(move |h| (at, fault(h)));
+
+    let mut drawn = vec![(lost_at, loss)];
+    match sim.setup.seed % 4 {
+        // The cluster has time to repair its backups, also under a new leader.
+        0 => drawn.extend(on_all(lost_at + Duration::from_secs(100), Fault::Wipe)),
+        1 => {
+            drawn.push((soon, Fault::FreezeLeader(Duration::from_secs(10))));
+            drawn.extend(on_all(lost_at + Duration::from_secs(130), Fault::Wipe));
+        }
+        // It has none, and crashes or stops.
+        2 => drawn.extend(on_all(soon, Fault::Wipe)),
+        _ => drawn.extend(on_all(soon, Fault::StopE2d).chain(on_all(soon + Duration::from_secs(5), Fault::Wipe))),
+    }
+    drawn
+}
+
+/// Deletes one of the current epoch's last three deltas.
+pub(crate) fn lose_delta(sim: &mut Sim) {
+    let Some(cluster) = invariants::restorable::before_loss(sim) else { return };
+    let from_end = sim.rng.random_range(1..=3);
+    let deltas = sim.stores[0].deltas.entry(cluster).or_default();
+    if let Some(index) = deltas.len().checked_sub(from_end) {
+        deltas.remove(index);
+    }
+}
+
+/// Hides the current epoch's latest snapshot from all listings and reads.
+pub(crate) fn lose_snapshot(sim: &mut Sim) {
+    let Some(cluster) = invariants::restorable::before_loss(sim) else { return };
+    if let Some(snapshot) = sim.stores[0].snapshots.iter_mut().rfind(|snapshot| snapshot.cluster == cluster) {
+        snapshot.damaged = true;
+    }
+}
+
+/// Audits the store if the process has that duty, and an audit is due.
+pub(crate) fn audit(sim: &mut Sim, h: usize) {
+    let now = sim.queue.now();
+    let host = &mut sim.hosts[h];
+    let Some(process) = &mut host.process else { return };
+    let Some(duty) = audit::duty(&process.world) else {
+        process.audited_at = None;
+        return;
+    };
+
+    let local_now = process.world.now;
+    let is_due =
+        process.audited_at.is_none_or(|at| local_now.since(at) >= AUDIT_INTERVAL || duty.snapshot_at >= Some(at));
+    if !is_due || !host.access.is_available() || sim.setup.mutant == Some(Mutant::BackupsNeverAudited) {
+        return;
+    }
+
+    let restorable = sim.stores[host.store].latest_restorable(duty.membership.cluster, now);
+    process.world.observe_audit(&duty, local_now, restorable.map(|keys| keys.revision));
+    process.audited_at = Some(local_now);
+    if audit::loss(&process.world).is_some() {
+        sim.note(|| format!("host{h} finds that backups are lost"));
+        sim.poll_store_now(h);
+    }
+}
+
+/// Backs up what the store lacks of a member that has stopped etcd to shut down.
+pub(crate) fn back_up_last_writes(sim: &mut Sim, h: usize) {
+    if !sim.hosts[h].process.as_ref().is_some_and(|process| process.world.stopping) {
+        return;
+    }
+    sim.flush_final_delta(h);
+    if needs_snapshot(sim, h) && sim.setup.mutant != Some(Mutant::StopWithoutSnapshot) {
+        snapshot_stopped(sim, h);
+    }
+    invariants::restorable::on_graceful_stop(sim, h);
+    crate::liveness::record_shutdown(sim, h);
+}
+
+fn needs_snapshot(sim: &Sim, h: usize) -> bool {
+    let host = &sim.hosts[h];
+    let (Some(process), Some(disk)) = (&host.process, &host.volume.data) else { return false };
+    let Some(membership) = shutdown::duty(&process.world) else { return false };
+
+    let is_current = match sim.store(h).lineage() {
+        Some(stored) => stored.claim.nonce == membership.claim,
+        None => process.world.store_showed == Some(membership.lineage),
+    };
+    let restorable = sim.store(h).latest_restorable(membership.cluster, sim.queue.now());
+    let is_behind = restorable.is_none_or(|keys| keys.revision < disk.applied.keys.revision);
+    is_current && is_behind && shutdown::snapshot_obstacle(&process.world, false).is_none()
+}
