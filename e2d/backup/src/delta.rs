@@ -25,6 +25,7 @@ mod write;
 pub use chain::Chain;
 pub use compare::{Compared, compare};
 pub use content::{DeltaError, read};
+pub(crate) use name::list_versions;
 pub use name::{DeltaName, Stream, all_deltas, key_locations, list, list_between, list_usable};
 pub(crate) use pack::list_packs;
 pub use pack::{Pack, Packs, Summary};

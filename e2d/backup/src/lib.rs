@@ -19,6 +19,7 @@ mod pipe;
 mod priority;
 mod rename;
 pub mod replica;
+pub mod restorable;
 pub mod retention;
 pub mod secrets;
 pub mod snapshot;

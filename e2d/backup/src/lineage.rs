@@ -32,3 +32,9 @@ pub async fn read_original_or_copy(store: &dyn Store) -> Result<Option<Object>, 
 pub async fn write(store: &dyn Store, bytes: &[u8], condition: Condition) -> Result<Version, StoreError> {
     store.put(&Key::trusted(KEY), bytes, condition).await
 }
+
+/// Returns whether a lineage object is empty or ends early. Other invalid content may be another program's.
+#[must_use]
+pub fn is_truncated(bytes: &[u8]) -> bool {
+    serde_json::from_slice::<serde::de::IgnoredAny>(bytes).is_err_and(|error| error.is_eof())
+}

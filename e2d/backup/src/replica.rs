@@ -12,27 +12,35 @@
 mod coverage;
 mod deltas;
 mod error;
+mod owner;
 mod plan;
 mod snapshots;
 
 pub use deltas::{DeltaCopier, Reach};
 pub use error::ReplicaError;
+pub use owner::has_backups;
 pub use plan::Plan;
 
 use crate::catalogue::{MAX_SNAPSHOTS, Reader};
 use crate::delta::RecentDeltas;
 use crate::keys::Keys;
+use crate::restorable::Auditor;
 use crate::retention::{PrunableBackups, Pruner};
-use crate::store::{Condition, Key, Object, Store, StoreError};
+use crate::snapshot::SnapshotName;
+use crate::store::{Condition, Key, Object, Store, StoreError, Version};
 use crate::{lineage, secrets};
 use camino::Utf8PathBuf;
 use e2d_core::base::id::{LineageId, NodeId, Nonce};
-use e2d_core::observe::OtherBackups;
 use e2d_core::protocol::retention::Rules;
 use e2d_core::state::lineage::Lineage;
+use e2d_core::state::node_details::Fingerprint;
 use jiff::Timestamp;
-use std::sync::Arc;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
+
+/// How often a snapshot is copied before a damaged copy is left in place. The source itself may be damaged.
+const MAX_COPY_ATTEMPTS: u32 = 2;
 
 /// A backup store and its master keys.
 #[derive(Clone, Debug)]
@@ -52,12 +60,56 @@ pub struct Route {
     pub scratch: Utf8PathBuf,
     /// Deltas that need not be downloaded from the source.
     pub recent: RecentDeltas,
+    /// Audits the replica.
+    auditor: Auditor,
+    /// Other URLs of the source.
+    aliases: Mutex<BTreeSet<Fingerprint>>,
 }
 
 impl Route {
     #[must_use]
     pub fn new(source: KeyedStore, replica: KeyedStore, keep: Rules, scratch: Utf8PathBuf) -> Arc<Self> {
-        Arc::new(Self { source, replica, keep, scratch, recent: RecentDeltas::default() })
+        let auditor = Auditor::new(replica.store.clone(), replica.keys.clone());
+        Arc::new(Self {
+            source,
+            replica,
+            keep,
+            scratch,
+            recent: RecentDeltas::default(),
+            auditor,
+            aliases: Mutex::default(),
+        })
+    }
+
+    /// Reads the replica's lineage object, and fails if it is another lineage's.
+    async fn marker(&self, expected: LineageId) -> Result<Marker, ReplicaError> {
+        let Some(object) = lineage::read_copy(&*self.replica.store).await? else { return Ok(Marker::default()) };
+        if lineage::is_truncated(&object.bytes) {
+            return Ok(Marker { lineage: None, version: Some(object.version) });
+        }
+
+        let stored = decode(&self.replica, &object)?;
+        if stored.lineage != expected {
+            let store = self.replica.store.describe();
+            return Err(ReplicaError::OtherLineage { store, found: stored.lineage, expected });
+        }
+        Ok(Marker { lineage: Some(stored), version: Some(object.version) })
+    }
+}
+
+/// The replica's copy of the lineage object.
+#[derive(Default)]
+struct Marker {
+    /// `None` if the object is missing or truncated.
+    lineage: Option<Lineage>,
+    /// `None` if the object is missing.
+    version: Option<Version>,
+}
+
+impl Marker {
+    /// Returns whether the plan's lineage object should replace this one.
+    fn is_outdated(&self, plan: &Plan) -> bool {
+        self.lineage.as_ref().is_none_or(|stored| plan.has_latest_snapshot() && plan.lineage.is_newer_than(stored))
     }
 }
 
@@ -69,13 +121,15 @@ pub struct Copier {
     source: Reader,
     /// Also caches the replica's catalogue.
     pruner: Pruner,
+    /// How often the copy of a snapshot has failed verification, or could not be replaced.
+    failed_copies: Mutex<BTreeMap<SnapshotName, u32>>,
 }
 
 impl Copier {
     #[must_use]
     pub fn new(route: Arc<Route>, node: NodeId) -> Self {
         let source = Reader::new(route.source.store.clone(), route.source.keys.clone(), MAX_SNAPSHOTS);
-        Self { route, node, source, pruner: Pruner::default() }
+        Self { route, node, source, pruner: Pruner::default(), failed_copies: Mutex::default() }
     }
 
     /// Checks that the replica can take this source's backups, and finds those that it lacks. Writes nothing.
@@ -97,39 +151,48 @@ impl Copier {
                 id => ReplicaError::OtherPrimary(url, id),
             });
         }
+
         let copied = self.pruner.snapshots(&replica.store, &replica.keys).await?;
-        let is_foreign = copied.archives.iter().any(|listed| listed.archive.manifest.lineage != lineage.lineage)
-            || (copied.archives.is_empty() && copied.others() != OtherBackups::Nothing);
-        match self.stored_lineage(lineage.lineage).await? {
-            None if is_foreign => return Err(ReplicaError::NotEmpty(url)),
-            Some((stored, _)) if stored.epoch > lineage.epoch => {
+        let contents = self.source.snapshots().await?;
+        match self.route.marker(lineage.lineage).await?.lineage {
+            None if owner::is_foreign(&*replica.store, &copied, &contents, &lineage).await? => {
+                return Err(ReplicaError::NotEmpty(url));
+            }
+            Some(stored) if stored.epoch > lineage.epoch => {
                 return Err(ReplicaError::LaterEpoch { store: url, found: stored.epoch, expected: lineage.epoch });
             }
             _ => {}
         }
-        let contents = self.source.snapshots().await?;
-        for (side, contents) in [(source, &contents), (replica, &copied)] {
-            if let Some(reason) = plan::newest_unreadable(contents) {
-                return Err(ReplicaError::Unreadable { store: side.store.describe(), reason: reason.to_owned() });
-            }
+        self.route.check_primary().await?;
+
+        if let Some(reason) = plan::newest_unreadable(&contents) {
+            return Err(ReplicaError::Unreadable { store: source.store.describe(), reason: reason.to_owned() });
         }
-        Ok(Plan::new((lineage, object.bytes), &contents, &copied, (keep, now), replica.keys.encrypts()))
+        let contents = plan::without_locked(contents, &copied, &lineage)
+            .map_err(|reason| ReplicaError::Unreadable { store: url, reason })?;
+
+        let failed = self.failed_copies();
+        let is_given_up = |name| failed.get(&name).is_some_and(|count| *count >= MAX_COPY_ATTEMPTS);
+        Ok(Plan::new((lineage, object.bytes), &contents, &copied, (keep, now), replica.keys.encrypts(), is_given_up))
     }
 
     /// Marks an empty store as this lineage's replica, which must precede any copy. Later it updates the replica's
     /// lineage object, but only once the replica has the snapshot that a restore by that object needs.
     pub async fn copy_lineage(&self, plan: &Plan) -> Result<(), ReplicaError> {
-        let condition = match self.stored_lineage(plan.lineage.lineage).await? {
-            None => Condition::Absent,
-            Some((stored, object)) if plan.has_latest_snapshot() && plan.lineage.is_newer_than(&stored) => {
-                Condition::Matches(object.version)
-            }
-            Some(_) => return Ok(()),
-        };
+        if !self.route.check_primary().await? {
+            self.route.record_primary().await?;
+        }
+
+        let marker = self.route.marker(plan.lineage.lineage).await?;
+        if !marker.is_outdated(plan) {
+            return Ok(());
+        }
+
+        let condition = marker.version.map_or(Condition::Absent, Condition::Matches);
         match self.route.replica.store.put(&Key::trusted(lineage::REPLICA_KEY), &plan.lineage_bytes, condition).await {
             Ok(_) => Ok(()),
-            Err(error @ StoreError::Conflict { .. }) => match self.stored_lineage(plan.lineage.lineage).await? {
-                Some((stored, _)) if !plan.lineage.is_newer_than(&stored) => Ok(()),
+            Err(error @ StoreError::Conflict { .. }) => match self.route.marker(plan.lineage.lineage).await?.lineage {
+                Some(stored) if !plan.lineage.is_newer_than(&stored) => Ok(()),
                 _ => Err(error.into()),
             },
             Err(error) => Err(error.into()),
@@ -139,7 +202,15 @@ impl Copier {
     /// Copies and verifies the plan's next snapshot, and updates the plan. Returns `false` if none is left.
     pub async fn copy_snapshot(&self, plan: &mut Plan) -> Result<bool, ReplicaError> {
         let Some(listed) = plan.missing.pop() else { return Ok(false) };
-        Box::pin(snapshots::copy(&self.route, &listed.archive, self.node)).await?;
+        let name = listed.archive.name();
+
+        let copied = Box::pin(snapshots::copy(&self.route, &listed.archive, self.node)).await;
+        if matches!(copied, Err(ReplicaError::Damaged(..))) {
+            *self.failed_copies().entry(name).or_default() += 1;
+        }
+        copied?;
+        self.failed_copies().remove(&name);
+
         if plan.mark_copied(&listed) {
             self.copy_lineage(plan).await?;
         }
@@ -165,23 +236,15 @@ impl Copier {
     ) -> Result<PrunableBackups, ReplicaError> {
         let Route { replica, keep, .. } = &*self.route;
         let contents = self.pruner.snapshots(&replica.store, &replica.keys).await?;
-        let Some((lineage, _)) = self.stored_lineage(plan.lineage.lineage).await? else {
+        let Some(lineage) = self.route.marker(plan.lineage.lineage).await?.lineage else {
             return Ok(PrunableBackups::default());
         };
         let now = self.pruner.retention_time(&contents, &lineage, now, interval);
         Ok(self.pruner.prune(&replica.store, &contents, &lineage, now, keep).await?)
     }
 
-    /// Reads the replica's lineage object, and fails if it is another lineage's.
-    async fn stored_lineage(&self, expected: LineageId) -> Result<Option<(Lineage, Object)>, ReplicaError> {
-        let replica = &self.route.replica;
-        let Some(object) = lineage::read_copy(&*replica.store).await? else { return Ok(None) };
-        match decode(replica, &object)? {
-            stored if stored.lineage == expected => Ok(Some((stored, object))),
-            stored => {
-                Err(ReplicaError::OtherLineage { store: replica.store.describe(), found: stored.lineage, expected })
-            }
-        }
+    fn failed_copies(&self) -> MutexGuard<'_, BTreeMap<SnapshotName, u32>> {
+        self.failed_copies.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

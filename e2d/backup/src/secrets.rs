@@ -7,7 +7,7 @@
 
 use crate::frames::{Decryptor, Encryptor};
 use crate::keys::{DataKey, KeyError, KeyLocation, Keys};
-use crate::store::{Disposition, Key, Store, StoreError, for_each_entry, put_once};
+use crate::store::{Disposition, Key, Store, StoreError, for_each_entry, put_once, put_or_repair};
 use e2d_core::base::id::{Epoch, Nonce};
 use jiff::Timestamp;
 use std::collections::BTreeMap;
@@ -116,15 +116,20 @@ pub(crate) async fn copy_newest(
     keys: &Keys,
 ) -> Result<(), SecretsError> {
     let Some(object) = list(source.0).await?.pop() else { return Ok(()) };
-    if replica.get(&object, MAX_BYTES).await?.is_some() {
-        return Ok(());
-    }
     let Some(found) = source.0.get(&object, MAX_BYTES).await? else { return Ok(()) };
     let location = key_location(object.as_str().trim_end_matches(OBJECT_SUFFIX));
+
+    if let Some(copy) = replica.get(&object, MAX_BYTES).await?
+        && let Ok(key) = keys.load_data_key(replica, &location).await
+        && decrypt(&key, &object, &copy.bytes).is_ok()
+    {
+        return Ok(());
+    }
+
     keys.import_data_key(replica, source, &location).await?;
     decrypt(&keys.load_data_key(replica, &location).await?, &object, &found.bytes)
         .map_err(|source| SecretsError::Damaged { object: object.to_string(), source })?;
-    Ok(put_once(replica, &object, &found.bytes).await?)
+    Ok(put_or_repair(replica, &object, &found.bytes, MAX_BYTES).await?)
 }
 
 /// Lists the backups, oldest first.

@@ -26,7 +26,7 @@ pub use directory::{DirectoryStore, RootPolicy};
 pub use error::{Disposition, StoreError};
 pub use key::{InvalidKeyError, Key, Prefix};
 pub use memory::{Fault, MemoryStore};
-pub(crate) use once::put_once;
+pub(crate) use once::{put_once, put_or_repair};
 pub(crate) use paginate::{for_each_entry, next_page};
 pub use retry::{with_backoff, with_retries};
 pub use rules::{RuleMode, RuleReport};

@@ -43,12 +43,19 @@ struct Bases {
 struct Cursor {
     bases: Bases,
     range: DeltaRange,
+    /// The last revision in the latest listing, which is beyond the range if there is a gap.
+    last: Revision,
     /// Number of deltas that a rescan would list.
     count: usize,
     scanned_at: Instant,
 }
 
 impl Deltas {
+    /// Returns the last revision of a tracked stream's deltas, whether or not the chain reaches it.
+    pub(super) fn last(&self, stream: Stream) -> Option<Revision> {
+        self.0.get(&stream).map(|cursor| cursor.last)
+    }
+
     /// Lists new deltas, and returns the range of revisions that each tracked stream covers.
     pub(super) async fn follow(
         &mut self,
@@ -102,6 +109,7 @@ impl Cursor {
         let mut cursor = Self {
             bases,
             range: DeltaRange { from, reaches: from, written_at: None },
+            last: Revision(0),
             count: 0,
             scanned_at: Instant::now(),
         };
@@ -110,6 +118,7 @@ impl Cursor {
     }
 
     fn advance(&mut self, names: Vec<DeltaName>) {
+        self.last = names.iter().map(|name| name.last).max().unwrap_or_default();
         let chain = Chain::find(names, self.range.reaches, Revision(i64::MAX));
         self.count += chain.segments.len();
         self.range.reaches = chain.reaches;

@@ -10,6 +10,26 @@ use crate::snapshot::{
 use crate::store::{Span, Store, StoreError};
 use std::error::Error;
 
+const KEY_MISSING: &str = "data key is missing from the backup store";
+const KEY_MALFORMED: &str = "cannot parse the data key";
+const DATA_MISSING: &str = "data object is missing";
+const SIZE_MISMATCH: &str = "snapshot size mismatch";
+
+impl DamagedSnapshot {
+    /// Returns whether an object is missing or truncated, as opposed to a whole snapshot that failed verification.
+    pub(crate) fn is_incomplete(&self) -> bool {
+        self.archive.is_none() || self.reason == DATA_MISSING || self.reason.starts_with(SIZE_MISMATCH)
+    }
+}
+
+impl UnreadableSnapshot {
+    /// Returns whether the snapshot's data key is gone or damaged, so that no master key could open it.
+    #[must_use]
+    pub fn has_lost_its_key(&self) -> bool {
+        [KEY_MISSING, KEY_MALFORMED].contains(&self.reason.as_str())
+    }
+}
+
 #[derive(Debug)]
 enum ReadResult<T> {
     Done(T),
@@ -132,7 +152,7 @@ impl Objects {
             return;
         }
         match &self.manifest.0 {
-            Some((_, ReadResult::Done(Ok(snapshot)))) => match self.encryption_problem(keys, snapshot) {
+            Some((_, ReadResult::Done(Ok(snapshot)))) => match self.encryption_problem(keys, snapshot, parts) {
                 Some(reason) => {
                     contents.unreadable.push(UnreadableSnapshot {
                         name,
@@ -154,21 +174,24 @@ impl Objects {
 
     /// Returns why a snapshot cannot be used with these keys. If encryption is on, an unencrypted snapshot is rejected,
     /// because anyone with access to the store could have written it.
-    fn encryption_problem(&self, keys: &Keys, snapshot: &StoredSnapshot) -> Option<String> {
+    fn encryption_problem(&self, keys: &Keys, snapshot: &StoredSnapshot, parts: &Parts) -> Option<String> {
         let Some(encryption) = &snapshot.manifest.encryption else {
             return keys.encrypts().then(|| "snapshot is not encrypted, but encryption is required".to_owned());
         };
         if !encryption.is_supported() {
             return Some(format!("unsupported encryption scheme {}", encryption.scheme));
         }
+        if parts.key.is_none() {
+            return Some(KEY_MISSING.to_owned());
+        }
         match &self.key.0 {
             Some((_, ReadResult::Done(Some(key)))) if keys.has(key.master_id()) => None,
             Some((_, ReadResult::Done(Some(key)))) => {
                 Some(format!("encrypted with master key {}, which is not configured", truncate_reason(key.master_id())))
             }
-            Some((_, ReadResult::Done(None))) => Some("cannot parse the data key".to_owned()),
+            Some((_, ReadResult::Done(None))) => Some(KEY_MALFORMED.to_owned()),
             Some((_, ReadResult::Unreadable(reason))) => Some(reason.clone()),
-            Some((_, ReadResult::Gone)) | None => Some("data key is missing from the backup store".to_owned()),
+            Some((_, ReadResult::Gone)) | None => Some(KEY_MISSING.to_owned()),
         }
     }
 
@@ -188,9 +211,9 @@ impl Objects {
             contents.damaged.push(DamagedSnapshot { name, archive: Some(Box::new(snapshot.clone())), reason });
         };
         match stored_bytes {
-            None => return damaged("data object is missing".to_owned()),
+            None => return damaged(DATA_MISSING.to_owned()),
             Some(size_bytes) if size_bytes != expected_bytes => {
-                return damaged(format!("snapshot size mismatch: found {size_bytes} bytes, expected {expected_bytes}"));
+                return damaged(format!("{SIZE_MISMATCH}: found {size_bytes} bytes, expected {expected_bytes}"));
             }
             Some(_) => {}
         }

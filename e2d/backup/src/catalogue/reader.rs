@@ -10,12 +10,13 @@ use super::deltas::Deltas;
 use super::list::{self, Parts, SnapshotListing};
 use super::objects::{Objects, PendingReads, chain};
 use super::{Contents, ListedSnapshot, UnreadableSnapshot};
-use crate::delta;
+use crate::delta::{self, Stream};
 use crate::keys::{KeyError, Keys};
 use crate::lineage;
+use crate::restorable;
 use crate::snapshot::{PREFIX, SnapshotName};
 use crate::store::{Entry, Prefix, Store, StoreError};
-use e2d_core::base::id::{Epoch, SnapshotId};
+use e2d_core::base::id::{Epoch, Revision, SnapshotId};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -61,8 +62,17 @@ impl Reader {
         Ok(contents)
     }
 
+    /// Returns the highest revision that a stream is known to have backed up, whether or not it can be restored.
+    /// `contents` is the result of the last [`Self::read`].
+    pub async fn last_written(&self, contents: &Contents, stream: Stream) -> Result<Revision, StoreError> {
+        match self.deltas.last(stream) {
+            Some(last_delta) => Ok(last_delta.max(restorable::last_recorded(&*self.store, contents, stream).await?)),
+            None => restorable::last_written(&*self.store, &self.keys, contents, stream, Revision(0)).await,
+        }
+    }
+
     /// Reads everything except Go e2d's backups and the reach of the deltas.
-    pub(crate) async fn snapshots(&mut self) -> Result<Contents, StoreError> {
+    pub async fn snapshots(&mut self) -> Result<Contents, StoreError> {
         let SnapshotListing { named, left_out, foreign } = list::snapshots(&*self.store, PREFIX, self.keep).await?;
         self.cache.retain(|name, _| named.contains_key(name));
         self.refresh_cache(&named).await?;

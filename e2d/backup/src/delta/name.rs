@@ -5,8 +5,9 @@
 
 use super::PREFIX;
 use crate::keys::{KeyLocation, Keys};
-use crate::store::{Key, Prefix, Store, StoreError, for_each_entry, next_page};
+use crate::store::{Key, Prefix, Stamp, Store, StoreError, for_each_entry, next_page};
 use e2d_core::base::id::{ClusterId, Epoch, Nonce, Revision};
+use e2d_core::state::lineage::Lineage;
 use jiff::Timestamp;
 use std::collections::BTreeMap;
 use std::fmt;
@@ -42,6 +43,12 @@ pub struct DeltaName {
 }
 
 impl Stream {
+    /// Returns the stream of a lineage's current epoch.
+    #[must_use]
+    pub fn of(lineage: &Lineage) -> Self {
+        Self { epoch: lineage.epoch, cluster: lineage.cluster_id() }
+    }
+
     pub(crate) fn prefix(self, root: &str) -> String {
         format!("{root}{:0DIGITS$}/{}/", self.epoch.0, self.cluster)
     }
@@ -52,7 +59,7 @@ impl Stream {
         Key::trusted(format!("{}{:0DIGITS$}~", self.prefix(root), revision.0))
     }
 
-    pub(super) fn key_location(self, writer: Nonce) -> KeyLocation {
+    pub(crate) fn key_location(self, writer: Nonce) -> KeyLocation {
         KeyLocation::new(Key::trusted(format!("{}{writer}.key", self.prefix(KEYS_PREFIX))), self.epoch)
     }
 
@@ -144,6 +151,22 @@ pub async fn list_between(
             return Ok(found);
         }
     }
+}
+
+/// Like [`list_usable`], with each object's stamp.
+pub(crate) async fn list_versions(
+    store: &dyn Store,
+    keys: &Keys,
+    stream: Stream,
+    beyond: Revision,
+) -> Result<BTreeMap<DeltaName, (u64, Stamp)>, StoreError> {
+    let mut found = BTreeMap::new();
+    for_each_entry(store, &stream.prefix(PREFIX), Some(stream.key_after(PREFIX, beyond)), |entry| {
+        let usable = DeltaName::parse(&entry.key).filter(|name| name.encrypted || !keys.encrypts());
+        found.extend(usable.map(|name| (name, (entry.size_bytes, entry.stamp))));
+    })
+    .await?;
+    Ok(found)
 }
 
 /// Lists the deltas of all streams.

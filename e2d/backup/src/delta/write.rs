@@ -30,6 +30,12 @@ pub struct EncodedDelta {
     summary: Option<Vec<u8>>,
 }
 
+impl EncodedDelta {
+    pub(crate) fn name_and_size(&self) -> (DeltaName, u64) {
+        (self.name, self.bytes.len() as u64)
+    }
+}
+
 /// A delta upload failed. The object may exist anyway, and is then complete.
 #[derive(Debug, thiserror::Error)]
 pub enum WriteError {
@@ -99,6 +105,10 @@ impl Writer {
             Some(_) => keys.load_data_key(&*self.store, &self.stream.key_location(self.nonce)).await.map(drop),
             None => Ok(()),
         }
+    }
+
+    pub(crate) fn has_written(&self, name: &DeltaName) -> bool {
+        name.writer == self.nonce
     }
 
     /// Adds an uploaded delta to a cache.

@@ -1,9 +1,10 @@
 //! Copies deltas, merging consecutive ones to save requests.
 
 use super::coverage::Coverage;
-use super::{Plan, ReplicaError, Route, nonce};
+use super::{Plan, ReplicaError, Route, nonce, snapshots};
 use crate::auth;
 use crate::delta::{self, Delta, DeltaError, DeltaName, DeltaReader, Packs, RevisionDigest, Stream, Writer};
+use crate::restorable::Depth;
 use e2d_core::base::id::{Epoch, Revision};
 use jiff::SignedDuration;
 use std::collections::BTreeMap;
@@ -32,9 +33,11 @@ pub struct DeltaCopier {
     /// The stream that the other fields belong to.
     stream: Option<Stream>,
     writer: Option<Writer>,
-    /// What the replica has after the revision `listed_after`.
+    /// The last revision that `writer` has uploaded.
+    written: Revision,
+    /// What the replica had at its last listing, and what was uploaded since.
     copied: Coverage,
-    listed_after: Option<Revision>,
+    depth: Depth,
     /// The end of the last complete copy. The next one continues there, even if the replica has a later snapshot.
     resume_after: Option<Revision>,
     uploaded: usize,
@@ -48,7 +51,8 @@ impl DeltaCopier {
             stream: None,
             writer: None,
             copied: Coverage::default(),
-            listed_after: None,
+            written: Revision(0),
+            depth: Depth::Full,
             resume_after: None,
             uploaded: 0,
         }
@@ -60,19 +64,29 @@ impl DeltaCopier {
         self.uploaded
     }
 
-    /// Makes the next copy list the replica again, to notice deleted objects.
-    pub fn forget_listing(&mut self) {
-        self.listed_after = None;
+    /// Creates a copier that does not download the replica's existing deltas to check them.
+    #[must_use]
+    pub fn quick(route: Arc<Route>) -> Self {
+        Self { depth: Depth::Quick, ..Self::new(route) }
     }
 
-    /// Copies the deltas that a restore of the latest revision needs. Returns `None` until the replica has a snapshot.
+    /// Does nothing, because every copy lists the replica.
+    #[doc(hidden)]
+    pub fn forget_listing(&mut self) {}
+
+    /// Copies the deltas that a restore of the latest revision needs, including those that the replica has lost. Returns
+    /// `None` until the replica has a snapshot. After [`ReplicaError::Incomplete`], a new plan repairs the replica.
     pub async fn copy_latest(&mut self, plan: &Plan) -> Result<Option<Reach>, ReplicaError> {
+        self.check_base(plan).await?;
+
         let Some(latest) = plan.source_base else { return Ok(None) };
         let base = plan.replica_base.filter(|base| base.stream == latest.stream);
         let start = base.unwrap_or(latest).revision;
         let resumed = self.resume_after.filter(|_| self.stream == Some(latest.stream));
         let after = resumed.map_or(start, |resumed| resumed.min(start));
-        self.list_replica(latest.stream, after).await?;
+        let (intact, _) = self.route.auditor.intact_deltas(latest.stream, after, self.depth).await?;
+        self.set_listing(latest.stream, &intact);
+
         let after = *self.resume_after.insert(self.copied.reach(after));
         let names = self.list_source(latest.stream, after).await?;
         let end = names.last_key_value().map_or(after, |(name, _)| name.last);
@@ -99,7 +113,9 @@ impl DeltaCopier {
             let mut names = self.list_source(stream, Revision(0)).await?;
             names.retain(|name, _| (stream, name.last) <= (latest.stream, latest.revision));
             let Some(first) = names.keys().map(|name| name.follows).min() else { continue };
-            self.list_replica(stream, first).await?;
+            let replica = &self.route.replica;
+            let listed = delta::list_usable(&*replica.store, &replica.keys, stream, first).await?;
+            self.set_listing(stream, &listed.into_keys().collect::<Vec<_>>());
             names.retain(|name, _| !self.copied.contains(name) && plan.keeps(name, &self.route.keep));
             self.copy(plan, names).await?;
         }
@@ -110,27 +126,31 @@ impl DeltaCopier {
         Ok(delta::list_usable(&*self.route.source.store, &self.route.source.keys, stream, after).await?)
     }
 
-    /// Switches to a stream, and lists the replica's deltas unless they are known.
-    async fn list_replica(&mut self, stream: Stream, after: Revision) -> Result<(), ReplicaError> {
+    /// Checks that the replica is still this source's, and has what a restore needs besides deltas.
+    async fn check_base(&self, plan: &Plan) -> Result<(), ReplicaError> {
+        let is_marked = !self.route.marker(plan.lineage.lineage).await?.is_outdated(plan);
+        if !is_marked || !self.route.check_primary().await? {
+            return Err(ReplicaError::Incomplete("its marker is missing, damaged or outdated".to_owned()));
+        }
+        match plan.replica_base {
+            Some(base) => snapshots::check_present(&self.route, base).await,
+            None => Ok(()),
+        }
+    }
+
+    /// Switches to a stream, of which the replica has these deltas.
+    fn set_listing(&mut self, stream: Stream, names: &[DeltaName]) {
         if self.stream.replace(stream) != Some(stream) {
-            (self.writer, self.listed_after, self.resume_after) = (None, None, None);
+            self.writer = None;
+            self.resume_after = None;
         }
-        if self.listed_after.is_some_and(|listed| listed <= after) {
-            return Ok(());
+        // The audit checks a writer's data key only along with its deltas.
+        self.writer.take_if(|writer| !names.iter().any(|name| writer.has_written(name)));
+
+        self.copied = Coverage::default();
+        for name in names {
+            self.copied.add(name);
         }
-        let replica = &self.route.replica;
-        let names = delta::list_usable(&*replica.store, &replica.keys, stream, after).await?;
-        let mut listed = Coverage::default();
-        for name in names.keys() {
-            listed.add(name);
-        }
-        // Deleted deltas are uploaded again by a new writer, since a name must not be encrypted twice with one key.
-        if let Some(writer) = self.writer.take().filter(|_| listed.reach(after) >= self.copied.reach(after)) {
-            writer.check_key(&replica.keys).await?;
-            self.writer = Some(writer);
-        }
-        (self.copied, self.listed_after) = (listed, Some(after));
-        Ok(())
     }
 
     /// Copies those of the deltas that add a revision. Returns the error of the last one that is unusable.
@@ -189,7 +209,10 @@ impl DeltaCopier {
     async fn upload(&mut self, Batch { last, delta, .. }: Batch) -> Result<(), ReplicaError> {
         let replica = &self.route.replica;
         // A failed or cancelled upload discards the writer: a retry may merge other deltas under the same name, which
-        // must not reuse the encryption key.
+        // must not reuse the encryption key. For the same reason, lost deltas are uploaded again by a new writer.
+        if last.last <= self.written {
+            self.writer = None;
+        }
         let writer = if let Some(writer) = self.writer.take() {
             writer
         } else {
@@ -202,7 +225,10 @@ impl DeltaCopier {
         let name = writer.put(&encoded).await?;
         writer.read_back(&encoded).await?;
         self.copied.add(&name);
-        (self.writer, self.uploaded) = (Some(writer), self.uploaded + 1);
+        self.route.auditor.on_uploaded(&encoded);
+        self.writer = Some(writer);
+        self.written = name.last;
+        self.uploaded += 1;
         Ok(())
     }
 }

@@ -18,6 +18,10 @@ pub enum ReplicaError {
     OtherLineage { store: String, found: LineageId, expected: LineageId },
     #[error("{store} has epoch {found}, but the primary has epoch {expected}; a copy of this cluster may write to it")]
     LaterEpoch { store: String, found: Epoch, expected: Epoch },
+    #[error("{store} is the replica of {primary}, not of {offered}")]
+    OtherSource { store: String, primary: String, offered: String },
+    #[error("the replica cannot be restored, because {0}")]
+    Incomplete(String),
     #[error("{0} is not a replica, and already contains backups")]
     NotEmpty(String),
     #[error("the backups are encrypted, but the replica {0} has no master key")]
@@ -58,6 +62,7 @@ impl ReplicaError {
                 | Self::OtherPrimary(..)
                 | Self::OtherLineage { .. }
                 | Self::LaterEpoch { .. }
+                | Self::OtherSource { .. }
                 | Self::NotEmpty(_)
                 | Self::NoKey(_)
                 | Self::UnencryptedSource(_)
@@ -74,7 +79,7 @@ impl ReplicaError {
             Self::ReadDelta(error) => error.disposition(),
             Self::WriteDelta(error) => error.disposition(),
             Self::Secrets(error) => error.disposition(),
-            Self::Deleted(_) | Self::Timeout(_) => Disposition::Retry,
+            Self::Deleted(_) | Self::Timeout(_) | Self::Incomplete(_) => Disposition::Retry,
             _ => Disposition::Wait,
         }
     }

@@ -5,6 +5,7 @@ use crate::catalogue::{Contents, DamagedSnapshot, ListedSnapshot};
 use crate::choice::{SelectionCriteria, Trust, choose};
 use crate::delta::{DeltaName, Stream};
 use crate::retention::retention_candidates;
+use crate::snapshot::SnapshotName;
 use e2d_core::base::id::{Revision, SnapshotId};
 use e2d_core::protocol::retention::{DeltaEntry, Rules, SnapshotEntry, expired_snapshots, is_delta_expired};
 use e2d_core::state::lineage::Lineage;
@@ -14,14 +15,20 @@ use std::collections::BTreeSet;
 /// The snapshot that a restore from one store would start with.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Base {
-    id: SnapshotId,
+    pub(super) id: SnapshotId,
+    pub(super) name: SnapshotName,
     pub(super) stream: Stream,
     pub(super) revision: Revision,
 }
 
 impl From<&ListedSnapshot> for Base {
     fn from(listed: &ListedSnapshot) -> Self {
-        Self { id: listed.archive.id, stream: listed.stream(), revision: listed.revision() }
+        Self {
+            id: listed.archive.id,
+            name: listed.archive.name(),
+            stream: listed.stream(),
+            revision: listed.revision(),
+        }
     }
 }
 
@@ -34,9 +41,11 @@ pub struct Plan {
     pub(super) missing: Vec<ListedSnapshot>,
     pub(super) source_base: Option<Base>,
     pub(super) replica_base: Option<Base>,
+    /// Whether the replica has verified the source's base. Its own base can be another snapshot of that revision.
+    has_latest: bool,
     /// The streams that the source has snapshots of.
     pub(super) streams: BTreeSet<Stream>,
-    /// The replica's copy of the latest snapshot, if it failed verification.
+    /// The replica's copy of the latest snapshot, if copying it again has not repaired it.
     damaged: Option<DamagedSnapshot>,
     /// The snapshots that the replica will have.
     kept: Vec<SnapshotEntry>,
@@ -50,14 +59,21 @@ impl Plan {
         replica: &Contents,
         (keep, now): (&Rules, Timestamp),
         encrypts: bool,
+        is_given_up: impl Fn(SnapshotName) -> bool,
     ) -> Self {
         let criteria = SelectionCriteria::of(&lineage, source, Trust::Verified);
         let [latest, copied] = [source, replica].map(|contents| choose(contents, &criteria).chosen);
-        let damaged = |listed: &ListedSnapshot| replica.damaged.iter().find(|bad| bad.name == listed.archive.name());
+
+        // A whole copy that failed verification probably has a corrupt source, so only the latest is tried again.
+        let damaged = |listed: &ListedSnapshot| {
+            let copy = replica.damaged.iter().find(|copy| copy.name == listed.archive.name())?;
+            let is_worth_retrying = (copy.is_incomplete() || Some(listed) == latest) && !is_given_up(copy.name);
+            (!is_worth_retrying).then_some(copy)
+        };
 
         // Copy nothing that the replica's own retention would delete again.
         let mut kept = retention_candidates(replica, &lineage);
-        kept.retain(|entry| entry.verified || entry.unusable);
+        kept.retain(|entry| entry.verified);
         let present: BTreeSet<SnapshotId> = kept.iter().map(|entry| entry.id).collect();
         let offered = retention_candidates(source, &lineage).into_iter();
         kept.extend(offered.filter(|entry| entry.verified && !present.contains(&entry.id)));
@@ -75,6 +91,7 @@ impl Plan {
             streams: own.map(ListedSnapshot::stream).collect(),
             source_base: latest.map(Base::from),
             replica_base: copied.map(Base::from),
+            has_latest: latest.is_some_and(|latest| present.contains(&latest.archive.id)),
             damaged: latest.and_then(damaged).cloned(),
             lineage,
             lineage_bytes,
@@ -100,10 +117,10 @@ impl Plan {
     pub fn has_latest_snapshot(&self) -> bool {
         let position = |base: Base| (base.stream, base.revision);
         let bases = self.source_base.zip(self.replica_base);
-        bases.is_some_and(|(source, replica)| source == replica || position(replica) > position(source))
+        bases.is_some_and(|(source, replica)| self.has_latest || position(replica) > position(source))
     }
 
-    /// Fails if the replica's copy of the latest snapshot is damaged. Only a new snapshot replaces it.
+    /// Fails if the replica's copy of the latest snapshot is damaged beyond repair. A new snapshot replaces it.
     pub fn check_damage(&self) -> Result<(), ReplicaError> {
         self.damaged.clone().map_or(Ok(()), |damaged| Err(ReplicaError::Damaged(damaged.name, damaged.reason)))
     }
@@ -112,7 +129,9 @@ impl Plan {
     pub(super) fn mark_copied(&mut self, listed: &ListedSnapshot) -> bool {
         let is_latest = self.source_base == Some(listed.into());
         if is_latest {
-            self.replica_base = self.source_base;
+            self.has_latest = true;
+            self.replica_base =
+                self.replica_base.into_iter().chain(self.source_base).max_by_key(|base| (base.stream, base.revision));
         }
         is_latest
     }
@@ -129,4 +148,21 @@ pub(super) fn newest_unreadable(contents: &Contents) -> Option<&str> {
     let newest = contents.unreadable.iter().max_by_key(|snapshot| snapshot.name)?;
     let is_newer = readable.is_none_or(|name| (newest.name.epoch, newest.name.revision) > (name.epoch, name.revision));
     is_newer.then_some(&newest.reason)
+}
+
+/// Removes the snapshots whose copies the replica's master keys cannot open. Those copies are never overwritten, because
+/// the configured key may be the wrong one. Fails with the reason if no other snapshot is as recent.
+pub(super) fn without_locked(mut source: Contents, replica: &Contents, lineage: &Lineage) -> Result<Contents, String> {
+    let criteria = SelectionCriteria::of(lineage, &source, Trust::Verified);
+    let latest = |contents: &Contents| choose(contents, &criteria).chosen.map(Base::from);
+    let locked = |name| replica.unreadable.iter().find(|copy| copy.name == name && !copy.has_lost_its_key());
+
+    let wanted = latest(&source);
+    source.archives.retain(|listed| locked(listed.archive.name()).is_none());
+
+    let position = |base: Base| (base.stream, base.revision);
+    match wanted.and_then(|wanted| locked(wanted.name)) {
+        Some(copy) if latest(&source).map(position) < wanted.map(position) => Err(copy.reason.clone()),
+        _ => Ok(source),
+    }
 }

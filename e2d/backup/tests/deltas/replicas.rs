@@ -4,8 +4,9 @@ use super::fixtures::{LINEAGE, metadata};
 use super::spy_store::SpyStore;
 use super::*;
 use e2d_backup::replica::{Copier, DeltaCopier, KeyedStore, Reach, ReplicaError, Route};
+use e2d_backup::restorable::{Auditor, Depth, find_gap};
 use e2d_backup::snapshot::{self, Compression, Part, SnapshotForm, StoredSnapshot};
-use e2d_backup::store::{Condition, DirectoryStore, RootPolicy};
+use e2d_backup::store::{Condition, DirectoryStore, Prefix, RootPolicy};
 use e2d_backup::{catalogue, lineage, secrets};
 use e2d_core::base::id::NodeId;
 use e2d_core::protocol::retention::Rules;
@@ -133,7 +134,6 @@ async fn a_snapshot_that_overtakes_the_deltas_leaves_no_gap() {
         let mut plan = copier.plan(NOW).await.unwrap();
         copier.copy_lineage(&plan).await.unwrap();
         assert!(copier.copy_snapshot(&mut plan).await.unwrap());
-        deltas.forget_listing();
         deltas.copy_latest(&plan).await.unwrap();
     }
     stores.assert_replays_to(15).await;
@@ -221,7 +221,7 @@ async fn only_the_retention_of_the_replica_deletes_from_it() {
 }
 
 #[tokio::test]
-async fn new_deltas_need_no_download_and_no_listing_of_the_replica() {
+async fn new_deltas_need_no_download_and_one_listing_of_the_replica() {
     let stores = Stores::new().await;
     stores.snapshot(0).await;
     stores.copy(NOW).await.unwrap();
@@ -235,7 +235,7 @@ async fn new_deltas_need_no_download_and_no_listing_of_the_replica() {
         writer.cache(&encoded, &stores.route.recent);
         assert_eq!(copier.copy_latest(&plan).await.unwrap().unwrap().revision, stores.at(offset));
     }
-    assert_eq!(stores.spy.lists.lock().unwrap().len(), 1);
+    assert_eq!(stores.spy.lists.lock().unwrap().len(), 5);
     stores.assert_replays_to(5).await;
 }
 
@@ -249,4 +249,107 @@ async fn the_latest_secrets_are_copied_under_the_key_of_the_replica() {
         stores.copy(NOW).await.unwrap();
         assert_eq!(secrets::newest(&*stores.spy, &keys(2)).await.unwrap().unwrap().secrets, saved);
     }
+}
+
+async fn all_keys(store: &dyn Store) -> Vec<Key> {
+    store.list(&Prefix::new("").unwrap(), None, 100).await.unwrap().entries.into_iter().map(|entry| entry.key).collect()
+}
+
+/// Deletes an object, or keeps its first half.
+async fn damage(store: &dyn Store, key: &Key, truncates: bool) {
+    let bytes = store.get(key, usize::MAX).await.unwrap().unwrap().bytes;
+    store.delete(key).await.unwrap();
+    if truncates {
+        store.put(key, &bytes[..bytes.len() / 2], Condition::Absent).await.unwrap();
+    }
+}
+
+/// S23, S25
+#[tokio::test]
+async fn each_lost_or_truncated_object_of_a_replica_is_noticed_and_replaced() {
+    // Four objects of the snapshot, a delta and its key, and the two markers.
+    const OBJECTS: usize = 8;
+    for (index, truncates) in (0..OBJECTS).flat_map(|index| [(index, false), (index, true)]) {
+        let stores = Stores::new().await;
+        let snapshot = stores.snapshot(0).await;
+        stores.deltas(&[0, 5, 10]).await;
+        stores.copy(NOW).await.unwrap();
+        let plan = Copier::new(stores.route.clone(), NodeId(2)).plan(NOW).await.unwrap();
+        let objects = all_keys(&*stores.spy).await;
+        assert_eq!(objects.len(), OBJECTS);
+
+        damage(&*stores.spy, &objects[index], truncates).await;
+        let reach = match DeltaCopier::new(stores.route.clone()).copy_latest(&plan).await {
+            Err(ReplicaError::Incomplete(_)) => stores.copy(NOW).await.unwrap(),
+            repaired => repaired.unwrap().unwrap(),
+        };
+
+        assert_eq!(reach.revision, stores.at(10), "{}", objects[index]);
+        assert_eq!(stores.copied_snapshots().await, [0], "{}", objects[index]);
+        assert!(!lineage::is_truncated(&lineage::read_copy(&*stores.spy).await.unwrap().unwrap().bytes));
+        let outcome = snapshot::read_back(&*stores.spy, &keys(2), &snapshot, &stores.route.scratch).await.unwrap();
+        assert!(matches!(outcome, snapshot::Outcome::Sound(_)));
+        stores.assert_replays_to(10).await;
+    }
+}
+
+/// S25
+#[tokio::test]
+async fn an_audit_notices_each_lost_or_truncated_object() {
+    // Four objects of the snapshot, the writer's key, and three deltas.
+    let expected = [None, None, None, None, Some(0), Some(0), Some(5), Some(10)];
+    for (index, truncates) in (0..expected.len()).flat_map(|index| [(index, false), (index, true)]) {
+        let stores = Stores::new().await;
+        stores.snapshot(0).await;
+        stores.deltas(&[0, 5, 10, 15]).await;
+        let KeyedStore { store, keys } = &stores.route.source;
+        let auditor = Auditor::new(store.clone(), keys.clone());
+        let mut reader = catalogue::Reader::new(store.clone(), keys.clone(), 9);
+        let mut audit = async || {
+            let snapshots = reader.snapshots().await.unwrap();
+            auditor.audit(&snapshots, LINEAGE, STREAM, Depth::Full).await.unwrap().revision
+        };
+        assert_eq!(audit().await, Some(stores.at(15)));
+
+        let mut objects = all_keys(&**store).await;
+        objects.retain(|key| key.as_str() != lineage::KEY);
+        damage(&**store, &objects[index], truncates).await;
+        assert_eq!(audit().await, expected[index].map(|offset| stores.at(offset)), "{}", objects[index]);
+    }
+}
+
+/// S3
+#[tokio::test]
+async fn a_gap_counts_until_a_delta_or_a_snapshot_bridges_it() {
+    let stores = Stores::new().await;
+    let KeyedStore { store, keys } = &stores.route.source;
+    let gap = async || {
+        let contents = catalogue::read(store, keys).await.unwrap();
+        let found = find_gap(&**store, keys, &contents, None, contents.archives.last().unwrap()).await.unwrap();
+        found.map(|gap| (gap.reaches, gap.written))
+    };
+    stores.snapshot(0).await;
+    store.delete(&stores.deltas(&[0, 5, 10, 15]).await[1].key()).await.unwrap();
+    assert_eq!(gap().await, Some((stores.at(5), stores.at(15))));
+
+    let bridge = stores.deltas(&[4, 11]).await[0];
+    assert_eq!(gap().await, None);
+
+    stores.snapshot(12).await;
+    store.delete(&bridge.key()).await.unwrap();
+    assert_eq!(gap().await, None);
+}
+
+#[tokio::test]
+async fn a_replica_with_only_its_own_deltas_left_is_refilled() {
+    let stores = Stores::new().await;
+    stores.snapshot(0).await;
+    stores.deltas(&[0, 5]).await;
+    stores.copy(NOW).await.unwrap();
+    for key in all_keys(&*stores.spy).await.iter().filter(|key| DeltaName::parse(key).is_none()) {
+        stores.spy.delete(key).await.unwrap();
+    }
+
+    assert_eq!(stores.copy(NOW).await.unwrap().revision, stores.at(5));
+    stores.assert_replays_to(5).await;
 }

@@ -221,20 +221,22 @@ async fn replace_and_delete_wait_for_the_store_lock() {
     setup.store.delete(&key("lineage")).await.unwrap();
 }
 
-/// An unreadable directory is never silently omitted. Root can read everything, so as root this tests nothing.
+/// An unreadable directory is never silently omitted.
 #[tokio::test]
 async fn unreadable_directory_fails_the_listing() {
+    // Root can read everything. The runtime's blocking threads start later, and inherit this thread's capabilities.
+    let mut capabilities = rustix::thread::capabilities(None).unwrap();
+    capabilities.effective = rustix::thread::CapabilitySet::empty();
+    rustix::thread::set_capabilities(None, capabilities).unwrap();
+
     let setup = fixture();
     setup.store.put(&key("archives/1/m"), b"x", Condition::Absent).await.unwrap();
     let dir = setup.root.join("archives/1");
     fs::set_permissions(&dir, fs::Permissions::from_mode(0o000)).unwrap();
-    let forbidden = fs::read_dir(&dir).is_err();
+
     let listed = setup.store.list(&Prefix::new("archives/").unwrap(), None, 9).await;
     fs::set_permissions(&dir, fs::Permissions::from_mode(0o700)).unwrap();
-    match listed {
-        Err(StoreError::Denied { .. }) => assert!(forbidden),
-        other => assert!(!forbidden, "{other:?}"),
-    }
+    assert!(matches!(listed, Err(StoreError::Denied { .. })), "{listed:?}");
 }
 
 /// A command run as root must not lock the daemon out. Only root can chown, so the test is skipped for other users.

@@ -1,0 +1,80 @@
+//! What can be restored from a store, computed from its contents with the selection and the chain that a restore uses.
+//!
+//! An [`Auditor`] finds the revision that a restore would reach. [`find_gap`] tells a restore that the store once had
+//! more. See `docs/design/adr/0031-backup-audit.md`.
+
+mod auditor;
+
+pub use auditor::{Audit, Auditor, Depth};
+
+use crate::catalogue::{Contents, ListedSnapshot};
+use crate::delta::{self, Chain, Stream};
+use crate::keys::Keys;
+use crate::liveness;
+use crate::store::{Store, StoreError};
+use e2d_core::base::id::Revision;
+use e2d_core::state::lineage::Lineage;
+
+/// Revisions that were backed up, but that a restore cannot reach.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("a backup is missing: revision {written} was backed up, but a restore reaches only revision {reaches}")]
+#[non_exhaustive]
+pub struct Gap {
+    pub reaches: Revision,
+    pub written: Revision,
+}
+
+/// Checks whether a restore from `latest`, the store's latest usable snapshot, would leave out later backups.
+pub async fn find_gap(
+    store: &dyn Store,
+    keys: &Keys,
+    contents: &Contents,
+    lineage: Option<&Lineage>,
+    latest: &ListedSnapshot,
+) -> Result<Option<Gap>, StoreError> {
+    let current = lineage.map_or(latest.stream(), Stream::of);
+    let is_current = current == latest.stream();
+    let mut reaches = contents.reachable_revision(latest);
+
+    let written = last_written(store, keys, contents, current, reaches).await?;
+
+    // A running cluster has written more since `contents` was read. This listing has all that the one above showed.
+    if written > reaches && is_current {
+        let names = delta::list_usable(store, keys, current, reaches).await?;
+        reaches = Chain::find(names.into_keys().collect(), reaches, written).reaches;
+    }
+    Ok((written > reaches).then_some(Gap { reaches, written }))
+}
+
+/// Returns the highest revision that a stream is known to have backed up, whether or not it can be restored. Deltas up
+/// to `after` are not listed.
+pub async fn last_written(
+    store: &dyn Store,
+    keys: &Keys,
+    contents: &Contents,
+    stream: Stream,
+    after: Revision,
+) -> Result<Revision, StoreError> {
+    let names = delta::list_usable(store, keys, stream, after).await?;
+    let last_delta = names.last_key_value().map_or(after, |(name, _)| name.last);
+    Ok(last_delta.max(last_recorded(store, contents, stream).await?))
+}
+
+/// Returns the highest revision for which there is evidence other than a delta: the record of a graceful shutdown, or
+/// the name of a snapshot whose manifest is damaged.
+pub(crate) async fn last_recorded(
+    store: &dyn Store,
+    contents: &Contents,
+    stream: Stream,
+) -> Result<Revision, StoreError> {
+    let at_shutdown = match liveness::update(store, stream, |_| None).await {
+        Ok(record) => record.restorable_revision,
+        // Credentials that only restore need no access to the liveness record.
+        Err(error) if error.is_object_specific() => Revision(0),
+        Err(error) => return Err(error),
+    };
+
+    let without_manifest = contents.damaged.iter().filter(|damaged| damaged.archive.is_none());
+    let names = without_manifest.map(|damaged| damaged.name).filter(|name| name.epoch == stream.epoch);
+    Ok(names.map(|name| name.revision).fold(at_shutdown, Revision::max))
+}

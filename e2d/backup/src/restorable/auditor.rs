@@ -1,0 +1,171 @@
+//! Checks that the objects of the latest restore point still exist, and are whole.
+//!
+//! A delta is downloaded only if this process neither uploaded it nor has read the listed version before. A snapshot's
+//! data is checked by its size. Corruption that changes neither a size nor a listing is left to restore drills.
+
+use crate::catalogue::Contents;
+use crate::choice::{SelectionCriteria, Trust, choose};
+use crate::delta::{self, Chain, DeltaError, DeltaName, DeltaReader, EncodedDelta, Packs, Stream};
+use crate::keys::{KeyError, KeyLocation, Keys};
+use crate::snapshot::MAX_MANIFEST_BYTES;
+use crate::store::{Key, Stamp, Store, Version};
+use e2d_core::base::id::{LineageId, Revision};
+use e2d_support::error::chain;
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+/// The number of data keys beyond which the cache of checked ones is emptied.
+const MAX_CHECKED_KEYS: usize = 1024;
+
+/// What a restore of one epoch would get.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Audit {
+    /// The restorable revision; `None` if the epoch has no verified snapshot.
+    pub revision: Option<Revision>,
+    /// Why a later backup that the store lists cannot be used.
+    pub damage: Option<String>,
+}
+
+/// How thoroughly deltas are checked.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Depth {
+    /// Reads every delta that this process has not checked yet.
+    Full,
+    /// Trusts the listing for the deltas that this process does not know.
+    Quick,
+}
+
+/// Audits one store, and remembers which objects were intact.
+pub struct Auditor {
+    store: Arc<dyn Store>,
+    keys: Keys,
+    checked: Mutex<Checked>,
+}
+
+#[derive(Default)]
+struct Checked {
+    /// The size of each intact delta, and its stamp once a listing has shown it.
+    deltas: BTreeMap<DeltaName, (u64, Option<Stamp>)>,
+    /// The version of each data key that could be unwrapped.
+    keys: BTreeMap<Key, Version>,
+}
+
+impl Auditor {
+    #[must_use]
+    pub fn new(store: Arc<dyn Store>, keys: Keys) -> Self {
+        Self { store, keys, checked: Mutex::default() }
+    }
+
+    /// Notes the size of a delta that this process has uploaded, which saves its download.
+    pub fn on_uploaded(&self, delta: &EncodedDelta) {
+        let (name, size_bytes) = delta.name_and_size();
+        self.checked().deltas.insert(name, (size_bytes, None));
+    }
+
+    /// Finds the revision that a restore of this stream's epoch would reach. `snapshots` must be a current listing.
+    pub async fn audit(
+        &self,
+        snapshots: &Contents,
+        lineage: LineageId,
+        stream: Stream,
+        depth: Depth,
+    ) -> Result<Audit, DeltaError> {
+        // No delta follows the final snapshot of a sealed disk, so none is named.
+        let named = Some(Vec::new());
+        let criteria =
+            SelectionCriteria { lineage, epoch: stream.epoch, bounds: Vec::new(), named, trust: Trust::Verified };
+        let choice = choose(snapshots, &criteria);
+        let skipped = choice.passed_over.first().map(|skipped| format!("snapshot {}: {}", skipped.name, skipped.why));
+        let Some(base) = choice.chosen.filter(|listed| listed.stream() == stream) else {
+            return Ok(Audit { revision: None, damage: skipped });
+        };
+
+        let (intact, unusable) = self.intact_deltas(stream, base.revision(), depth).await?;
+        let reaches = Chain::find(intact, base.revision(), Revision(i64::MAX)).reaches;
+        Ok(Audit { revision: Some(reaches), damage: unusable.map(|error| chain(&error)).or(skipped) })
+    }
+
+    /// Lists the readable deltas that extend past a revision, and returns the error of one that is not.
+    pub(crate) async fn intact_deltas(
+        &self,
+        stream: Stream,
+        after: Revision,
+        depth: Depth,
+    ) -> Result<(Vec<DeltaName>, Option<DeltaError>), DeltaError> {
+        let mut listed =
+            delta::list_versions(&*self.store, &self.keys, stream, after).await.map_err(DeltaError::List)?;
+        self.checked().deltas.retain(|name, _| name.stream == stream && name.last > after);
+
+        let mut unusable = None;
+        while let Err(error) = self.check_deltas(&listed, depth).await {
+            let count = listed.len();
+            listed.retain(|name, _| !error.rules_out(name));
+            if listed.len() == count {
+                return Err(error);
+            }
+            unusable.get_or_insert(error);
+        }
+        Ok((listed.into_keys().collect(), unusable))
+    }
+
+    /// Checks deltas and their data keys, up to the first that cannot be read.
+    async fn check_deltas(&self, listed: &BTreeMap<DeltaName, (u64, Stamp)>, depth: Depth) -> Result<(), DeltaError> {
+        let unchecked = self.unchecked(listed, depth);
+        let mut reader = DeltaReader::new(&self.store, &self.keys, &unchecked, Packs::Ignore).await;
+        while let Some((name, _)) = reader.next().await? {
+            let (size_bytes, stamp) = listed[&name];
+            self.checked().deltas.insert(name, (size_bytes, Some(stamp)));
+        }
+
+        let by_writer: BTreeMap<_, _> =
+            listed.keys().filter(|name| name.encrypted).map(|name| (name.writer, *name)).collect();
+        for (writer, name) in by_writer {
+            let checked = self.check_key(&name.stream.key_location(writer)).await;
+            checked.map_err(|source| DeltaError::Key { segment: name, source })?;
+        }
+        Ok(())
+    }
+
+    /// Returns the deltas that have to be read, with their sizes.
+    fn unchecked(&self, listed: &BTreeMap<DeltaName, (u64, Stamp)>, depth: Depth) -> Vec<(DeltaName, u64)> {
+        let mut checked = self.checked();
+        let mut unchecked = Vec::new();
+        for (name, &(size_bytes, stamp)) in listed {
+            let is_trusted = match checked.deltas.get_mut(name) {
+                Some((known_bytes, known_stamp)) => {
+                    *known_bytes == size_bytes && *known_stamp.get_or_insert(stamp) == stamp
+                }
+                None => depth == Depth::Quick,
+            };
+            if !is_trusted {
+                unchecked.push((*name, size_bytes));
+            }
+        }
+        unchecked
+    }
+
+    /// Checks that a data key exists. It is unwrapped only if it has changed, because that can be a KMS request.
+    pub(crate) async fn check_key(&self, location: &KeyLocation) -> Result<(), KeyError> {
+        let key = location.object();
+        let found = self.store.get(&key, MAX_MANIFEST_BYTES).await;
+        let found = found.map_err(|source| KeyError::Store { place: location.clone(), source })?;
+        let version = found.ok_or_else(|| KeyError::Missing { place: location.clone() })?.version;
+        if self.checked().keys.get(&key) == Some(&version) {
+            return Ok(());
+        }
+
+        self.keys.load_data_key(&*self.store, location).await?;
+        let mut checked = self.checked();
+        if checked.keys.len() >= MAX_CHECKED_KEYS {
+            checked.keys.clear();
+        }
+        checked.keys.insert(key, version);
+        Ok(())
+    }
+
+    fn checked(&self) -> MutexGuard<'_, Checked> {
+        self.checked.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
