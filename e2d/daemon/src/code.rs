@@ -60,6 +60,12 @@ pub(crate) enum Code {
     ReplicaRefused,
     ReplicaFailed,
     ReplicaLagging,
+    BackupsIncomplete,
+    BackupAuditFailed,
+    BackupSettingsDiffer,
+    BootstrapBlocked,
+    RestoreFromIgnored,
+    WritesNotBackedUp,
 }
 
 impl fmt::Display for Code {

@@ -8,7 +8,7 @@ use std::fmt::Display;
 use std::sync::{Mutex, PoisonError};
 
 /// Returns the reason codes of all conditions, which are the labels of `e2d_degraded`.
-pub(crate) fn reasons() -> [String; 11] {
+pub(crate) fn reasons() -> [String; 14] {
     [
         Code::EtcdCrashLoop.to_string(),
         Code::PeerCertificateRejected.to_string(),
@@ -21,6 +21,9 @@ pub(crate) fn reasons() -> [String; 11] {
         Code::ReplicaRefused.to_string(),
         Code::ReplicaFailed.to_string(),
         Code::ReplicaLagging.to_string(),
+        Code::BackupsIncomplete.to_string(),
+        Code::BackupAuditFailed.to_string(),
+        Code::BackupSettingsDiffer.to_string(),
     ]
 }
 

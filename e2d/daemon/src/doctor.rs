@@ -4,6 +4,7 @@ mod cluster;
 #[cfg(feature = "ec2")]
 mod ec2;
 mod host;
+mod restorable;
 mod secondary;
 mod store;
 
@@ -80,6 +81,7 @@ pub(crate) async fn run(config: &Config, status: &Result<StatusReply, AdminCallE
     host::fsync(&mut checks, &config.site.data_dir);
     Box::pin(store::run(&mut checks, config)).await;
     Box::pin(secondary::run(&mut checks, config)).await;
+    Box::pin(restorable::run(&mut checks, config, status.as_ref().ok())).await;
     #[cfg(feature = "ec2")]
     let discovered = Box::pin(ec2::run(&mut checks, config)).await;
     #[cfg(not(feature = "ec2"))]

@@ -8,6 +8,7 @@
 use crate::code::Code;
 use crate::restore::{Backup, RestoreBackupError, milliseconds, standalone_launch};
 use camino::{Utf8Path, Utf8PathBuf};
+use e2d_backup::delta::ReplayError;
 use e2d_backup::snapshot::{DrillResult, DrillTimings};
 use e2d_core::base::id::Revision;
 use e2d_etcd::client::{CallError, Client, Consistency, Kind, KvHash};
@@ -184,7 +185,9 @@ fn is_caused_by_backup(error: &DrillError) -> bool {
     let is_data_error = match error {
         DrillError::Restore(error) => match &**error {
             RestoreBackupError::Fetch(error) => return error.is_damage(),
-            RestoreBackupError::Replay(error) => return error.is_damage(),
+            RestoreBackupError::Replay(error) => {
+                return error.is_damage() || matches!(error, ReplayError::Gap { source: None, .. });
+            }
             RestoreBackupError::Restore(RestoreError::Io { source, .. }) => {
                 source.kind() == std::io::ErrorKind::InvalidData
             }

@@ -2,6 +2,8 @@
 //!
 //! The source store is only read. A damaged snapshot is not even marked there.
 
+pub(crate) mod origin;
+
 use crate::auth::{self, InspectError};
 use crate::config::{RestoreFrom, RestorePoint, Site};
 use crate::history::{History, HistoryError, restorable_snapshots};
@@ -12,10 +14,10 @@ use e2d_backup::choice::{SelectionCriteria, SkipReason, Trust, choose};
 use e2d_backup::database::{Database, DatabaseError};
 use e2d_backup::delta::{self, Chain, Packs, ReplayError};
 use e2d_backup::keys::Keys;
-use e2d_backup::lineage;
 use e2d_backup::replica::KeyedStore;
 use e2d_backup::snapshot::{self, Compression, FetchError, SnapshotForm, SnapshotMetadata, StoredSnapshot, WriteError};
 use e2d_backup::store::{Store, StoreError};
+use e2d_backup::{lineage, restorable};
 use e2d_core::base::id::{LineageId, Nonce, Revision};
 use e2d_core::observe::Policy;
 use e2d_core::state::auth::{AuthVeto, AuthView};
@@ -104,7 +106,7 @@ pub(crate) async fn select(
         return Err(RestoreFromError::Unreadable(url, unreadable.reason.clone()));
     }
     let wanted = match settings.point {
-        RestorePoint::Latest => latest(&contents, &lineage, &url)?,
+        RestorePoint::Latest => latest(&source, &contents, &lineage).await?,
         RestorePoint::Revision(revision) => revision,
         RestorePoint::At(time) => {
             let backups = (store.clone(), keys.clone());
@@ -136,28 +138,32 @@ pub(crate) async fn select(
     Ok(Selected { source, listed, revision: wanted, extra_bump, has_outdated_users })
 }
 
-/// Returns the latest restorable revision. Fails if a damaged or unreadable snapshot has a later one (S3).
-#[expect(clippy::result_large_err, reason = "called once for each import")]
-fn latest(contents: &Contents, lineage: &Lineage, url: &str) -> Result<Revision, RestoreFromError> {
+/// Returns the latest restorable revision. Fails if a damaged, unreadable or missing backup had a later one (S3).
+async fn latest(source: &KeyedStore, contents: &Contents, lineage: &Lineage) -> Result<Revision, RestoreFromError> {
+    let url = source.store.describe();
     if let Some(AfterPause::Restore(source)) = lineage.ending.as_ref().map(|request| request.next) {
         return Ok(source.revision);
     }
     let criteria = SelectionCriteria::of(lineage, contents, Trust::Verified);
     let choice = choose(contents, &criteria);
-    let listed = choice.chosen.ok_or_else(|| RestoreFromError::NoSnapshot(url.to_owned()))?;
+    let listed = choice.chosen.ok_or_else(|| RestoreFromError::NoSnapshot(url.clone()))?;
     // An epoch that has no snapshot yet is restored from the revision that it started with.
     let bound = criteria.bounds.iter().find(|(epoch, _)| *epoch == listed.stream().epoch);
     let reaches = bound.map_or_else(|| contents.reachable_revision(listed), |(_, last)| *last);
     for skipped in choice.passed_over.into_iter().filter(|skipped| skipped.name.revision > reaches) {
         match skipped.why {
-            SkipReason::Unreadable(reason) => return Err(RestoreFromError::Unreadable(url.to_owned(), reason)),
+            SkipReason::Unreadable(reason) => return Err(RestoreFromError::Unreadable(url, reason)),
             SkipReason::Damaged(_) | SkipReason::Failed(_) | SkipReason::Unread(_) => {
                 return Err(RestoreFromError::Gap { reaches, wanted: skipped.name.revision });
             }
             _ => {}
         }
     }
-    Ok(reaches)
+
+    match restorable::find_gap(&*source.store, &source.keys, contents, Some(lineage), listed).await? {
+        Some(gap) => Err(RestoreFromError::Gap { reaches, wanted: gap.written }),
+        None => Ok(reaches),
+    }
 }
 
 impl Selected {
@@ -190,6 +196,9 @@ impl Selected {
         let (lineage, nonce) = (LineageId(rand::random::<u128>().max(1)), Nonce(rand::random()));
         let metadata = SnapshotMetadata::of_import(&facts, lineage, nonce, Timestamp::now());
         let mut file = tokio::fs::File::from_std(file);
-        Ok(snapshot::write(store, keys, &metadata, SnapshotForm::Bare, Compression::default(), &mut file).await?)
+        let snapshot =
+            snapshot::write(store, keys, &metadata, SnapshotForm::Bare, Compression::default(), &mut file).await?;
+        origin::record(store, lineage, &source.store.describe()).await;
+        Ok(snapshot)
     }
 }

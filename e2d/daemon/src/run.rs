@@ -5,6 +5,7 @@
 //! that justifies an action is persisted before the action starts.
 
 mod apply;
+mod audit;
 mod auth_recorder;
 mod context;
 mod convert;

@@ -20,4 +20,5 @@ pub(crate) mod offline;
 mod remedy;
 pub(crate) mod render;
 pub(crate) mod text;
+pub(crate) mod waits;
 pub(crate) mod watch;

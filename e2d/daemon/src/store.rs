@@ -27,7 +27,7 @@ pub(crate) fn open_secondary(access: &StoreAccess) -> Result<KeyedStore, KeysErr
     Ok(KeyedStore { store, keys: master_keys(access)? })
 }
 
-fn connect(access: &StoreAccess) -> io::Result<Option<Arc<dyn Store>>> {
+pub(crate) fn connect(access: &StoreAccess) -> io::Result<Option<Arc<dyn Store>>> {
     Ok(match &access.url {
         StoreUrl::None => None,
         StoreUrl::Folder(dir) => {

@@ -274,7 +274,7 @@ impl SnapshotArgs {
             }
             match &self.verb {
                 SnapshotVerb::Copy(args) => return Box::pin(args.copy(&self.store.site, &site, self.output)).await,
-                SnapshotVerb::Rewrap => return rewrap::rewrap_all(site, self.output).await,
+                SnapshotVerb::Rewrap => return Box::pin(rewrap::rewrap_all(&self.store.site, site, self.output)).await,
                 SnapshotVerb::Prune { yes, dry_run } => return prune::prune(&site, *yes, *dry_run, self.output).await,
                 SnapshotVerb::Import { source, old_ca_key } => {
                     return import::import(&site, source.as_deref(), old_ca_key.as_deref(), self.output).await;

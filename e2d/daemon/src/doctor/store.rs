@@ -36,8 +36,10 @@ pub(super) async fn run(checks: &mut Checks, config: &Config) {
         Ok(contents) => contents,
         Err(error) => return checks.fail("snapshots", chain(&error), CONNECTIVITY_FIX),
     };
-    if let Some(unreadable) = contents.unreadable.last() {
+    if let Some(unreadable) = contents.unreadable.iter().rfind(|snapshot| !snapshot.has_lost_its_key()) {
         checks.fail("snapshots", format!("cannot open {}: {}", unreadable.name, unreadable.reason), KEY_FIX);
+    } else if let Some(keyless) = contents.unreadable.last() {
+        checks.warn("snapshots", format!("{} is damaged: {}", keyless.name, keyless.reason), "run `e2d snapshot save`");
     } else if let Some(damaged) = contents.damaged.last() {
         checks.warn("snapshots", format!("{} is damaged: {}", damaged.name, damaged.reason), "run `e2d snapshot save`");
     } else {

@@ -1,6 +1,7 @@
 //! Converts the published state to metric samples.
 
 use super::PublishedState;
+use crate::code::Code;
 use crate::degraded;
 use e2d_gossip::{Counters, Rejection};
 use jiff::Timestamp;
@@ -225,6 +226,10 @@ pub(crate) fn lag(published: &PublishedState, now: Timestamp) -> Option<Lag> {
         (true, Some(changes)) => (changes.through.0, Some(changes.complete_at.elapsed().as_secs_f64())),
         (true, None) => return None,
     };
+    // An audit may have found that a restore gets less than was uploaded.
+    let is_incomplete = status.degraded.iter().any(|condition| condition.reason == Code::BackupsIncomplete.to_string());
+    let reaches = if is_incomplete { reaches.min(store.reaches_revision) } else { reaches };
+
     let revisions = (status.revision - reaches).max(0);
     Some(Lag { revisions, seconds: if revisions == 0 { Some(0.0) } else { since } })
 }

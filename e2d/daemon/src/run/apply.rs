@@ -17,6 +17,7 @@ mod maintenance;
 mod prefetch;
 mod prune;
 mod restore;
+mod shutdown;
 mod snapshot;
 mod take_over;
 mod upgrade;
@@ -27,7 +28,7 @@ use super::event::{Event, Outcome};
 use crate::code::Code;
 use crate::disk::files;
 use e2d_backup::retention::Pruner;
-use e2d_core::base::id::Revision;
+use e2d_core::base::id::{MemberId, Revision};
 use e2d_core::decision::action::Action;
 use e2d_core::observe::{ExitCause, World};
 use e2d_core::plan::Track;
@@ -36,10 +37,11 @@ use e2d_etcd::client::{CallError, Client, MemberAddress};
 use e2d_etcd::datadir::quarantine;
 use e2d_etcd::socket;
 use e2d_support::error::chain;
-use std::sync::atomic::AtomicU64;
+use std::collections::BTreeSet;
+use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
-use tokio::sync::{Semaphore, mpsc};
+use tokio::sync::{Semaphore, mpsc, watch};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
@@ -57,6 +59,10 @@ pub(super) struct Executor {
     /// Held while the delta writer watches etcd, so that a stop can wait for the watch to close. An open watch delays
     /// etcd's shutdown by seconds.
     pub(super) watch_permit: Semaphore,
+    /// The voters that are shutting down, while this node is too.
+    pub(super) leaving_voters: watch::Sender<BTreeSet<MemberId>>,
+    /// Whether this process has tried to back up its last writes.
+    has_tried_final_backup: AtomicBool,
     /// Held during a snapshot. A snapshot would block a defragmentation, which in turn blocks all of etcd's clients.
     snapshot_lock: tokio::sync::Mutex<()>,
     /// Bytes downloaded by the current restore.
@@ -80,6 +86,8 @@ impl Executor {
             child: Mutex::new(None),
             cancel: CancellationToken::new(),
             watch_permit: Semaphore::new(1),
+            leaving_voters: watch::Sender::default(),
+            has_tried_final_backup: AtomicBool::new(false),
             snapshot_lock: tokio::sync::Mutex::new(()),
             fetched_bytes: AtomicU64::new(0),
             prefetch: Mutex::default(),
@@ -199,9 +207,7 @@ impl Executor {
             Action::AddLearner { peer_url, .. } => self.add_learner(peer_url, world.now).await,
             Action::Promote { member } => self.promote(*member, world.now).await,
             Action::Upgrade(step) => self.upgrade_step(*step, world.now).await,
-            Action::TransferLeadership { to } => {
-                self.move_leader(*to, world.now).await.map_or_else(Outcome::Failed, |()| Outcome::Done)
-            }
+            Action::TransferLeadership { to } => self.transfer_leadership(*to, world).await,
             Action::Disarm => self.disarm(world.now).await,
             Action::Compact { to } => self.compact(*to, world.now).await,
             Action::Defragment { member, url, heir } => self.defragment(*member, url, *heir, world).await,

@@ -15,7 +15,7 @@ use tokio::sync::watch;
 const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
 const RETRY_DELAY: Duration = Duration::from_secs(2);
 /// How soon a deleted or damaged record is written again.
-const REFRESH_INTERVAL: Duration = Duration::from_mins(10);
+const REFRESH_INTERVAL: Duration = Duration::from_mins(1);
 
 /// An auth state, and the cluster that it was seen in.
 pub(super) type Observed = (LineageId, Epoch, AuthState);

@@ -12,6 +12,7 @@ use crate::key_files::{self, Certificates};
 use crate::store;
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_backup::replica::{KeyedStore, Route};
+use e2d_backup::restorable::Auditor;
 use e2d_backup::store::{DirectoryStore, RootPolicy, Store};
 use e2d_core::base::code::Code as CoreCode;
 use e2d_core::base::id::BootId;
@@ -49,6 +50,8 @@ pub(crate) struct Context {
     pub(crate) store: Option<Arc<dyn Store>>,
     /// The backup encryption keys.
     pub(crate) backup_keys: e2d_backup::keys::Keys,
+    /// Audits the backup store, if there is one.
+    pub(super) auditor: Option<Arc<Auditor>>,
     pub(super) replica: Option<Arc<Replicator>>,
     /// This node's name and URLs.
     pub(crate) me: LocalNode,
@@ -112,6 +115,7 @@ impl Context {
             key_failure(Code::BackupKeyInvalid, error.into(), "check the backup encryption keys; nothing was changed")
         })?;
         let replica = replicator(&config, store.as_ref(), &backup_keys, &data_dir)?;
+        let auditor = store.clone().map(|store| Arc::new(Auditor::new(store, backup_keys.clone())));
         let etcd_session = etcd_session(&config, certificates.as_ref(), &data_dir).map_err(|error| {
             permanent_failure(Code::AuthCredentialsInvalid, error, "fix the etcd credentials; nothing was changed")
         })?;
@@ -126,6 +130,7 @@ impl Context {
             restore_unavailable,
             store,
             backup_keys,
+            auditor,
             replica,
             me,
             policy,
@@ -199,7 +204,11 @@ fn replicator(
     })?;
     let source = KeyedStore { store: store.clone(), keys: keys.clone() };
     let route = Route::new(source, replica, settings.keep.clone(), datadir::state_dir(data_dir));
-    Ok(Some(Replicator::new(route, settings.interval)))
+
+    let snapshots = &config.snapshots;
+    let backup_interval =
+        if snapshots.delta_interval.is_zero() { snapshots.interval } else { snapshots.delta_interval };
+    Ok(Some(Replicator::new(route, settings.interval, backup_interval)))
 }
 
 /// Loads the certificates, after reissuing any that are not yet valid.

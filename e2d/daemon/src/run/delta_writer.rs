@@ -15,6 +15,7 @@ use crate::code::Code;
 use e2d_backup::database::{Lease, Position, Record};
 use e2d_backup::delta::{self, Delta, EncodedDelta, RevisionDigest, Stream, WriteError, Writer};
 use e2d_backup::replica::Route;
+use e2d_backup::restorable::Auditor;
 use e2d_backup::store::{Disposition, Store};
 use e2d_core::base::id::{Digest, Nonce, Revision};
 use e2d_core::plan::deltas::DeltaStream;
@@ -135,6 +136,7 @@ struct Session {
     client: Client,
     changes: Changes,
     writer: Writer,
+    auditor: Option<Arc<Auditor>>,
     replica: Option<Arc<Route>>,
     recording: DeltaStream,
     /// The stored digest of the revision at which this session resumes.
@@ -195,6 +197,7 @@ impl Session {
         let joint = RevisionDigest::at(end.revision);
         let snapshots = &context.config.snapshots;
         Ok(Self {
+            auditor: context.auditor.clone(),
             replica: context.replica.as_ref().map(|replica| replica.route.clone()),
             client,
             changes,
@@ -321,6 +324,9 @@ impl Session {
         }
         if let Some(packed) = &self.packed {
             self.writer.put(packed).await.map_err(|error| self.classify(&error))?;
+            if let Some(auditor) = &self.auditor {
+                auditor.on_uploaded(packed);
+            }
             if let Some(replica) = &self.replica {
                 self.writer.cache(packed, &replica.recent);
             }

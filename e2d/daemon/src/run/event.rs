@@ -2,12 +2,14 @@
 
 use crate::admin::request::{Request, SnapshotReceipt};
 use crate::metrics::RecordedDrill;
+use e2d_backup::restorable::Audit;
 use e2d_core::base::id::{ClusterId, MemberId, NodeId, Revision};
 use e2d_core::base::time::Moment;
 use e2d_core::base::version::{Release, Server};
 use e2d_core::decision::action::Action;
-use e2d_core::observe::{DataDir, Defragmented, ExitCause, Gate, Member, Status, StorePollError, StoreView};
+use e2d_core::observe::{DataDir, Defragmented, ExitCause, Gate, Member, Status, StorePollError, StoreView, Version};
 use e2d_core::plan::Track;
+use e2d_core::protocol::audit;
 use e2d_core::protocol::cloud::Listing;
 use e2d_core::protocol::divergence::HashReport;
 use e2d_core::protocol::lifecycle::Readiness;
@@ -40,6 +42,12 @@ pub(super) enum Event {
         /// The sequence number of the latest poll request when this poll started.
         request_seq: u64,
         poll: Box<Result<StorePoll, StorePollError>>,
+    },
+    /// The backup store was audited, starting at `at`.
+    Audited {
+        duty: Box<audit::Duty>,
+        at: Moment,
+        result: Result<Audit, String>,
     },
     /// A cluster's liveness record was polled, starting at `at`.
     Liveness {
@@ -146,6 +154,12 @@ pub(super) struct StorePoll {
     pub(super) omitted_snapshots: u32,
     /// The key that signed the lineage object.
     pub(super) owner_key: OwnerKey,
+    /// The highest revision that the stored epoch is known to have backed up.
+    pub(super) last_written: Revision,
+    /// The version of a truncated lineage object, which `view` lacks.
+    pub(super) truncated_lineage: Option<Version>,
+    /// Whether the replica has backups. It is read only while the store is empty.
+    pub(super) replica_in_use: Option<Result<bool, String>>,
 }
 
 /// The gossip key that produced the lineage object's owner MAC.

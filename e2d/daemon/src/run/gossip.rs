@@ -10,11 +10,12 @@ use crate::code::Code;
 use bytes::Bytes;
 use e2d_core::base::id::{BootId, NodeId};
 use e2d_core::observe::World;
-use e2d_core::plan::Plan;
+use e2d_core::plan::{Plan, node_state};
 use e2d_core::protocol::divergence::HashReport;
 use e2d_core::protocol::hold::HoldRequest;
 use e2d_core::protocol::startup_check::{self, StartupReply, StartupRequest};
 use e2d_core::state::lineage::Lineage;
+use e2d_core::state::node_details::NodeDetails;
 use e2d_core::state::node_state::NodeState;
 use e2d_gossip::{
     Gossip, IncomingRequest, Keyring, PeerStatus, Settings, StartError, State, Timing, TransportSettings, View,
@@ -111,7 +112,7 @@ impl GossipHandle {
         hash: Option<&HashReport>,
     ) {
         let Some(session) = &mut self.session else { return };
-        let mut items = vec![(NODE_STATE, Bytes::from(plan.word.encode()))];
+        let mut items = vec![(NODE_STATE, Bytes::from(node_state::own_details(world).encode_with(&plan.word)))];
         if let Some(lineage) = world.lineage() {
             if session.encoded_lineage.as_ref().is_none_or(|(nonce, _)| *nonce != lineage.nonce) {
                 session.encoded_lineage = Some((lineage.nonce, lineage.encode("").into()));
@@ -226,7 +227,10 @@ pub(super) fn ingest(world: &mut World, view: &View, cache: &mut PayloadCache) -
             NODE_STATE if old && peer.is_some_and(|peer| peer.word.is_some()) => {}
             LINEAGE if old && world.copies.contains_key(&item.origin) => {}
             NODE_STATE if current => match NodeState::decode(&item.body) {
-                Ok(state) => world.observe_peer_state(item.origin, state),
+                Ok(state) => {
+                    world.observe_peer_state(item.origin, state);
+                    world.observe_peer_details(item.origin, NodeDetails::decode(&item.body));
+                }
                 Err(error) => tracing::debug!(%error, node = %item.origin, "failed to decode a peer's node state"),
             },
             LINEAGE => match Lineage::decode(&item.body) {

@@ -4,12 +4,12 @@
 
 use super::context::Context;
 use super::event::Event;
-use super::observe::disk;
 use super::observe::store::report_poll;
 use crate::code::Code;
 use crate::store::classify_error;
 use e2d_backup::delta::Stream;
 use e2d_backup::store::Store;
+use e2d_core::base::id::Revision;
 use e2d_core::observe::{StorePollError, World};
 use e2d_core::protocol::liveness::{self, Duty, LivenessRecord};
 use e2d_support::error::chain;
@@ -64,15 +64,24 @@ async fn poll(store: &dyn Store, duty: &Duty) -> Result<LivenessRecord, StorePol
     Ok(record)
 }
 
-/// Records that this member has stopped and stored its last delta, so that a restore need not challenge it.
-pub(super) async fn record_shutdown(context: &Context, world: &World) {
+/// Records that this member has stopped at `revision` and stored its last writes, so that a restore need not challenge
+/// it. A restore that falls short of `restorable` then needs an operator.
+pub(super) async fn record_shutdown(
+    context: &Context,
+    world: &World,
+    revision: Revision,
+    restorable: Option<Revision>,
+) {
     let (Some(store), Some(membership)) = (&context.store, world.state.place) else { return };
     if world.stored_lineage().is_none_or(|(stored, _)| stored.claim.nonce != membership.claim) {
         return;
     }
-    let Some(revision) = disk::read_revision(context).await else { return };
     let stream = Stream { epoch: membership.epoch, cluster: membership.cluster };
-    let change = |stored: &LivenessRecord| liveness::with_shutdown(world, revision, stored);
+    let change = |stored: &LivenessRecord| {
+        let mut record = liveness::with_shutdown(world, revision, stored).unwrap_or_else(|| stored.clone());
+        record.restorable_revision = record.restorable_revision.max(restorable.unwrap_or_default());
+        (record != *stored).then_some(record)
+    };
     let written = e2d_backup::liveness::update(&**store, stream, change);
     let error = match tokio::time::timeout(SHUTDOWN_TIMEOUT, written).await {
         Ok(Ok(_)) => return,

@@ -15,6 +15,7 @@ use super::context::Context;
 use super::delta_writer;
 use super::event::{Event, Lifecycle};
 use e2d_core::plan::deltas::DeltaStream;
+use e2d_core::protocol::audit;
 use e2d_core::protocol::lifecycle::Readiness;
 use e2d_core::protocol::liveness::Duty;
 use std::collections::BTreeSet;
@@ -31,6 +32,8 @@ pub(super) struct Observers {
     pub(super) etcd: watch::Sender<(Activity, u64)>,
     /// What the delta writer should record.
     pub(super) recording: watch::Sender<Option<DeltaStream>>,
+    /// What to audit in the backup store.
+    pub(super) audit: watch::Sender<Option<audit::Duty>>,
     /// The auth state to record in the backup store.
     pub(super) auth: watch::Sender<Option<auth_recorder::Observed>>,
     /// What to do with the epoch's liveness record.
@@ -68,6 +71,8 @@ pub(super) fn start(
     }
     let (changes, wanted) = watch::channel(None);
     tasks.spawn(delta_writer::run(context.clone(), executor.clone(), events.clone(), wanted));
+    let audit = watch::Sender::new(None);
+    tasks.spawn(super::audit::run(context.clone(), events.clone(), audit.subscribe()));
     let (auth, latest) = watch::channel(None);
     tasks.spawn(auth_recorder::run(context.clone(), latest));
     let (liveness, duty) = watch::channel(None);
@@ -79,5 +84,5 @@ pub(super) fn start(
     let lifecycle = watch::Sender::new(Lifecycle::Running(Readiness::Searching));
     #[cfg(feature = "ec2")]
     super::ec2::start(context, events, machines.subscribe(), lifecycle.subscribe(), tasks);
-    Observers { store, etcd, recording: changes, auth, liveness, machines, lifecycle }
+    Observers { store, etcd, recording: changes, audit, auth, liveness, machines, lifecycle }
 }

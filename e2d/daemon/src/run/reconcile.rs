@@ -1,5 +1,7 @@
 //! The reconcile loop: applies events to the world, plans, and dispatches actions.
 
+mod backups;
+mod details;
 mod etcd;
 mod hashes;
 mod holds;
@@ -22,6 +24,7 @@ use super::observe::{self, Observers};
 use crate::code::Code;
 use crate::disk::files::StateFiles;
 use crate::metrics::PublishedState;
+use backups::BackupHealth;
 use e2d_core::base::id::NodeId;
 use e2d_core::base::time::Moment;
 use e2d_core::decision::action::{Action, Kind, Refusal};
@@ -44,6 +47,8 @@ use tokio::sync::{mpsc, watch};
 const TICK: Duration = Duration::from_millis(250);
 /// As [`TICK`], while the cluster is idle.
 const IDLE_TICK: Duration = Duration::from_secs(1);
+/// As [`TICK`], during a shutdown.
+const STOPPING_TICK: Duration = Duration::from_millis(50);
 
 /// The maximum number of queued events handled between two plans.
 const EVENT_BATCH: usize = 64;
@@ -102,6 +107,7 @@ pub(super) struct Reconciler {
     requests: Requests,
     hashes: Hashes,
     forecast: Forecast,
+    backups: BackupHealth,
     /// Each peer's latest unanswered startup check.
     startup_checks: BTreeMap<NodeId, e2d_gossip::IncomingRequest>,
 }
@@ -131,6 +137,7 @@ impl Reconciler {
     ) -> Self {
         let StateFiles { identity, state, recall, hold } = files;
         let mut world = World::new(context.now(), context.policy.clone(), context.me.clone(), identity, state, recall);
+        *world.local_details_mut() = details::at_startup(&context);
         if let Some(child) = executor.child() {
             let gate = convert::gate(child.gate());
             world.on_etcd_started(Process::Running { gate, since: context.now() });
@@ -151,6 +158,7 @@ impl Reconciler {
             requests: Requests::default(),
             hashes: Hashes::default(),
             forecast: Forecast::default(),
+            backups: BackupHealth::default(),
             startup_checks: BTreeMap::new(),
             context,
         }
@@ -160,7 +168,13 @@ impl Reconciler {
     pub(super) async fn run(mut self, mut inbox: mpsc::Receiver<Event>) -> LoopExit {
         self.inspect_disk();
         loop {
-            let tick = if self.is_cluster_idle() { IDLE_TICK } else { TICK };
+            let tick = if self.world.stopping {
+                STOPPING_TICK
+            } else if self.is_cluster_idle() {
+                IDLE_TICK
+            } else {
+                TICK
+            };
             let event = tokio::time::timeout(tick, inbox.recv()).await;
             self.world.now = self.context.now();
             match event {
@@ -232,6 +246,7 @@ impl Reconciler {
                 }
                 self.on_store_poll(*poll);
             }
+            Event::Audited { duty, at, result } => self.on_audit(&duty, at, result),
             Event::Liveness { cluster, at, poll } => self.world.observe_liveness(cluster, at, poll),
             Event::DiskRevision(revision) => self.world.observe_disk_revision(revision),
             Event::Data(data) => self.world.observe_data_dir(data),
@@ -287,7 +302,7 @@ impl Reconciler {
 
     fn stop(&mut self) {
         tracing::info!("stopping");
-        self.world.stopping = true;
+        self.world.on_stop_requested();
         self.executor.cancel();
     }
 
@@ -315,8 +330,9 @@ impl Reconciler {
         self.executor.prefetch(&self.world);
         self.count_verdicts(&plan.report);
         self.track_backup_lag(plan.recording);
-        if let Some(replica) = &self.context.replica {
-            replica.assign(e2d_core::protocol::replica::duty(&self.world), &self.context.degraded);
+        self.supervise_backups();
+        if self.world.stopping {
+            self.executor.leaving_voters.send_replace(plan::stop::leaving_voters(&self.world));
         }
         self.update_degraded(&plan.report);
         self.publish(&plan.report);

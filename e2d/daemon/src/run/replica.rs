@@ -1,24 +1,32 @@
 //! Keeps the backup replica current. It only reads the primary store, so nothing else ever waits for it.
 //!
 //! One task compares the stores and copies snapshots. Another copies deltas, which a large snapshot must not delay.
+//! Each copy of deltas also audits the replica, and has the first task repair what it cannot.
+
+mod lag;
 
 use crate::code::Code;
 use crate::degraded::Degraded;
 use crate::proto;
 use e2d_backup::replica::{Copier, DeltaCopier, Plan, Reach, ReplicaError, Route};
 use e2d_backup::store::StoreError;
-use e2d_core::base::id::Epoch;
-use e2d_core::protocol::replica::Duty;
+use e2d_core::base::id::{Epoch, NodeId, Revision};
+use e2d_core::observe::World;
+use e2d_core::protocol::audit;
+use e2d_core::protocol::replica::{self, Duty};
 use e2d_support::error::chain;
 use jiff::Timestamp;
+use lag::Lag;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
-use tokio::sync::watch;
+use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, timeout, timeout_at};
 use tokio_util::task::TaskTracker;
 
 /// How often the stores are compared if the primary has no new snapshot.
 const COMPARE_INTERVAL: Duration = Duration::from_mins(15);
+/// Limits the request rate if a repair does not last.
+const REPAIR_DELAY: Duration = Duration::from_secs(1);
 const RETRY_INTERVAL: Duration = Duration::from_secs(30);
 /// How long to wait before pruning again with credentials that cannot delete.
 const DENIED_PRUNE_INTERVAL: Duration = Duration::from_hours(24);
@@ -30,6 +38,10 @@ const LAG_LIMIT: Duration = Duration::from_mins(5);
 pub(super) struct Replicator {
     pub(super) route: Arc<Route>,
     interval: Duration,
+    /// The lag beyond which the node is degraded.
+    lag_limit: Duration,
+    /// Signals that the replica has lost its marker or its snapshot.
+    needs_repair: Notify,
     duty: watch::Sender<Option<Duty>>,
     /// The last comparison; `None` while nothing may be written to the replica.
     plan: watch::Sender<Option<Arc<Plan>>>,
@@ -38,10 +50,15 @@ pub(super) struct Replicator {
 
 #[derive(Default)]
 struct Progress {
-    /// When the replica last had everything, or this node began to copy. `None` unless this node copies.
-    current_at: Option<Instant>,
+    /// `None` unless this node copies.
+    copying_since: Option<Instant>,
+    lag: Lag,
+    /// When the replica last had all writes, in Unix seconds, as this node gossips it.
+    current_at: Option<i64>,
     reach: Option<Reach>,
     lineage_seq: u64,
+    /// Whether the older deltas may have to be copied again.
+    has_lost_objects: bool,
     snapshot_error: Option<ReplicaError>,
     delta_error: Option<ReplicaError>,
 }
@@ -56,9 +73,24 @@ struct Session {
 }
 
 impl Replicator {
-    pub(super) fn new(route: Arc<Route>, interval: Duration) -> Arc<Self> {
-        let (duty, plan) = (watch::Sender::default(), watch::Sender::default());
-        Arc::new(Self { route, interval, duty, plan, progress: Mutex::default() })
+    /// `backup_interval` is how long a write normally takes to reach the primary store.
+    pub(super) fn new(route: Arc<Route>, interval: Duration, backup_interval: Duration) -> Arc<Self> {
+        // Without automatic backups, the replica has no deadline either.
+        let lag_limit =
+            if backup_interval.is_zero() { Duration::MAX } else { LAG_LIMIT.max(interval * 4) + backup_interval };
+        Arc::new(Self {
+            route,
+            interval,
+            lag_limit,
+            needs_repair: Notify::new(),
+            duty: watch::Sender::default(),
+            plan: watch::Sender::default(),
+            progress: Mutex::default(),
+        })
+    }
+
+    pub(super) fn url(&self) -> String {
+        self.route.replica.store.describe()
     }
 
     pub(super) fn start(self: &Arc<Self>, snapshot_interval: Duration, tasks: &TaskTracker) {
@@ -67,45 +99,76 @@ impl Replicator {
     }
 
     /// Starts or ends the copying, and updates the degraded conditions. A copy in progress is completed.
-    pub(super) fn assign(&self, duty: Option<Duty>, degraded: &Degraded) {
+    pub(super) fn assign(&self, world: &World, degraded: &Degraded) {
+        for url in world.live_peer_details().filter_map(|(_, details)| details.store_url) {
+            self.route.accept_primary(url);
+        }
+        let duty = replica::duty(world);
         self.duty.send_if_modified(|before| std::mem::replace(before, duty) != duty);
+
+        // A failed poll of the primary store ends the copying, but the replica keeps falling behind.
+        let is_responsible = duty.is_some() || audit::duty(world).is_some();
         let mut progress = self.progress();
-        progress.current_at = duty.map(|_| progress.current_at.unwrap_or_else(Instant::now));
+        progress.observe(world, is_responsible);
+
         let error = duty.and(progress.snapshot_error.as_ref().or(progress.delta_error.as_ref()));
         let message = |is_refusal| error.filter(|error| error.is_refusal() == is_refusal).map(|error| chain(error));
         degraded.set(Code::ReplicaRefused, message(true));
         degraded.set(Code::ReplicaFailed, message(false).map(|cause| format!("cannot update the replica: {cause}")));
-        let lag = progress.current_at.map(|at| at.elapsed()).filter(|lag| *lag > LAG_LIMIT.max(self.interval * 4));
-        degraded
-            .set(Code::ReplicaLagging, lag.map(|lag| format!("the replica is {} minutes behind", lag.as_secs() / 60)));
+
+        // The lag that a node inherits after an outage ends with its first copy.
+        let has_had_time = progress.copying_since.is_some_and(|since| since.elapsed() >= RETRY_INTERVAL);
+        let lag = progress.lag.get();
+        let is_lagging = has_had_time && lag > self.lag_limit;
+        degraded.set(
+            Code::ReplicaLagging,
+            is_lagging.then(|| format!("the replica is {} minutes behind", lag.as_secs() / 60)),
+        );
+    }
+
+    /// Returns when the replica last had all of etcd's writes, in Unix seconds; `None` unless this node copies.
+    pub(super) fn current_at(&self) -> Option<i64> {
+        self.progress().current_at
     }
 
     pub(super) fn status(&self) -> proto::Replica {
-        let (url, progress) = (self.route.replica.store.describe(), self.progress());
-        let Some(current_at) = progress.current_at else { return proto::Replica { url, ..proto::Replica::default() } };
+        let url = self.url();
+        let progress = self.progress();
+        if progress.copying_since.is_none() {
+            return proto::Replica { url, ..proto::Replica::default() };
+        }
+
         let (epoch, revision) = progress.reach.map_or((0, 0), |reach| (reach.epoch.0, reach.revision.0));
-        let lag_seconds = Some(current_at.elapsed().as_secs_f64());
+        let lag_seconds = Some(progress.lag.get().as_secs_f64());
         proto::Replica { url, lag_seconds, epoch, revision, lineage_seq: progress.lineage_seq }
     }
 
-    /// Copies the last backups before a shutdown, and logs a failure.
-    pub(super) async fn flush(&self, duty: Duty) {
-        let copy = async {
-            let mut copier = Copier::new(self.route.clone(), duty.node);
-            let mut plan = copier.plan(Timestamp::now()).await?;
-            copier.copy_lineage(&plan).await?;
-            DeltaCopier::new(self.route.clone()).copy_latest(&plan).await?;
-            if !plan.has_latest_snapshot() {
-                copier.copy_snapshot(&mut plan).await?;
-            }
-            plan.check_damage()
-        };
-        let error = match timeout(FLUSH_TIMEOUT, Box::pin(copy)).await {
-            Ok(Ok(())) => return tracing::info!("replica flushed"),
+    /// Copies the last backups before a shutdown, and logs whether the replica then has the `local` etcd's revision.
+    pub(super) async fn flush(&self, node: NodeId, local: Option<Revision>) {
+        let copied = timeout(FLUSH_TIMEOUT, Box::pin(self.copy_last_backups(node))).await;
+        let error = match copied {
+            Ok(Ok(revision)) => match local.filter(|local| *local > revision) {
+                None => return tracing::info!(%revision, "replica flushed"),
+                Some(local) => format!("it reaches revision {revision} of {local}, and the primary store has no more"),
+            },
             Ok(Err(error)) => chain(&error),
             Err(_) => format!("timed out after {} s", FLUSH_TIMEOUT.as_secs()),
         };
         tracing::warn!(error, reason = %Code::ReplicaFailed, "failed to flush the replica; run `e2d snapshot copy`");
+    }
+
+    /// Returns the revision that the replica then reaches.
+    async fn copy_last_backups(&self, node: NodeId) -> Result<Revision, ReplicaError> {
+        let mut copier = Copier::new(self.route.clone(), node);
+        let mut deltas = DeltaCopier::quick(self.route.clone());
+        let mut plan = copier.plan(Timestamp::now()).await?;
+        copier.copy_lineage(&plan).await?;
+
+        let mut reach = deltas.copy_latest(&plan).await?;
+        if !plan.has_latest_snapshot() && copier.copy_snapshot(&mut plan).await? {
+            reach = deltas.copy_latest(&plan).await?;
+        }
+        Ok(reach.map(|reach| reach.revision).unwrap_or_default())
     }
 
     fn progress(&self) -> MutexGuard<'_, Progress> {
@@ -130,9 +193,13 @@ impl Replicator {
                 if error.is_some() { (retry, LAG_LIMIT.min(retry * 2)) } else { (COMPARE_INTERVAL, first_retry) };
             if error.as_ref().is_some_and(ReplicaError::is_refusal) {
                 self.plan.send_replace(None);
+                self.progress().reach = None;
             }
             self.progress().snapshot_error = error;
-            let _ = timeout(wait, duties.changed()).await;
+            tokio::select! {
+                _ = timeout(wait, duties.changed()) => {}
+                () = self.needs_repair.notified() => tokio::time::sleep(REPAIR_DELAY).await,
+            }
         }
     }
 
@@ -159,6 +226,9 @@ impl Replicator {
 
     async fn backfill(&self, session: &mut Session, plan: &mut Plan) -> Result<(), ReplicaError> {
         while session.copier.copy_snapshot(plan).await? {}
+        if std::mem::take(&mut self.progress().has_lost_objects) {
+            session.history_epoch = None;
+        }
         if session.history_epoch != Some(plan.lineage().epoch) {
             DeltaCopier::new(self.route.clone()).copy_history(plan).await?;
             session.history_epoch = Some(plan.lineage().epoch);
@@ -182,21 +252,52 @@ impl Replicator {
             if is_last {
                 self.plan.send_if_modified(|plan| plan.take_if(|_| self.duty.borrow().is_none()).is_some());
             }
-            if timeout_at(started_at + self.interval, plans.changed()).await.is_ok() {
-                copier.forget_listing();
-            }
+            let _ = timeout_at(started_at + self.interval, plans.changed()).await;
         }
     }
 
     fn record(&self, started_at: Instant, copied: Result<Option<Reach>, ReplicaError>) {
         let mut progress = self.progress();
-        if let Ok(reach) = copied {
-            progress.reach = reach;
-            if reach.is_some_and(|reach| reach.is_current) {
-                progress.current_at = progress.current_at.map(|at| at.max(started_at));
+        match copied {
+            Ok(Some(reach)) => {
+                progress.lag.observe_copy(started_at, reach.revision, reach.is_current);
+                progress.current_at = None;
+                progress.reach = Some(reach);
+                progress.delta_error = None;
+            }
+            // A replica that has lost its snapshot stays reported until it has one again.
+            Ok(None) if progress.reach.take().is_some() => {
+                progress.delta_error = Some(ReplicaError::Incomplete("it has lost its snapshots".to_owned()));
+            }
+            Ok(None) => drop(progress.delta_error.take_if(|error| !matches!(error, ReplicaError::Incomplete(_)))),
+            Err(error) => {
+                if matches!(error, ReplicaError::Incomplete(_)) {
+                    progress.reach = None;
+                    progress.has_lost_objects = true;
+                    self.needs_repair.notify_one();
+                }
+                progress.delta_error = Some(error);
             }
         }
-        progress.delta_error = copied.err();
+    }
+}
+
+impl Progress {
+    /// Follows etcd's revision on the node that copies, and that node's lag on the others.
+    fn observe(&mut self, world: &World, is_responsible: bool) {
+        let now = Timestamp::now().as_second();
+        if is_responsible {
+            self.copying_since.get_or_insert_with(Instant::now);
+            self.lag.observe_etcd(world.status().map(|status| status.revision));
+            self.current_at.get_or_insert(now.saturating_sub_unsigned(self.lag.get().as_secs()));
+            return;
+        }
+
+        self.copying_since = None;
+        self.current_at = None;
+        if let Some(reported) = world.live_peer_details().filter_map(|(_, details)| details.replica_current_at).max() {
+            self.lag.inherit(Duration::from_secs(now.saturating_sub(reported).try_into().unwrap_or_default()));
+        }
     }
 }
 

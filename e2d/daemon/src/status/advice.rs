@@ -3,6 +3,7 @@
 //! Only advice that depends on run-time values is here. The rest is in `codes.toml`.
 
 use super::remedy::{self, Row};
+use super::waits::Blocked;
 use e2d_core::base::id::{Epoch, LineageId, NodeId};
 use e2d_core::base::quorum;
 use e2d_core::decision::reason::Reason;
@@ -13,12 +14,16 @@ use e2d_core::state::lineage::StoredMember;
 use std::collections::BTreeSet;
 
 /// Lists the advice for all current waits.
-pub(super) fn advice(world: &World, report: &Report) -> Vec<String> {
+pub(super) fn advice(world: &World, report: &Report, replica_url: &str) -> Vec<String> {
     let reasons = report.lines.iter().filter_map(|line| match &line.verdict {
         Verdict::Wait(reason) => Some(reason),
         _ => None,
     });
-    reasons.flat_map(|reason| remedies(world, reason)).collect()
+    let advise = |reason| match Blocked::behind(world, reason) {
+        Some(blocked) => vec![blocked.advice(replica_url)],
+        None => remedies(world, reason),
+    };
+    reasons.flat_map(advise).collect()
 }
 
 fn remedies(world: &World, reason: &Reason) -> Vec<String> {
@@ -48,7 +53,7 @@ fn remedies(world: &World, reason: &Reason) -> Vec<String> {
             let accept = left.map(|(_, revision)| {
                 format!("to accept the loss: `e2d restore --revision {revision} --cluster --yes`")
             });
-            let repair = "if you have an intact copy of the snapshot, such as an earlier S3 version, put it back and verify it with `e2d snapshot verify`";
+            let repair = "if you have an intact copy of the snapshot or delta, such as an earlier S3 version, put it back and verify it with `e2d snapshot verify`";
             one(repair).into_iter().chain(accept).collect()
         }
         Reason::DataUnreadable(_) if world.recall.last_members().len() == 1 => one(if world.policy.has_store {
@@ -66,8 +71,8 @@ fn remedies(world: &World, reason: &Reason) -> Vec<String> {
             });
             let lost = unreachable.map(|member| format!("--lost {}", member.member)).collect::<Vec<_>>().join(" ");
             vec![
-                "to rehearse a restore, copy the backup store to another prefix, and start empty nodes with that \
-                 --snapshot-url"
+                "to rehearse a restore, pass this backup store as --restore-from, and give the empty nodes their own \
+                 --snapshot-url and `--snapshot-replica-url none`"
                     .to_owned(),
                 format!(
                     "if this backup store is already a copy, or that cluster has been permanently shut down: `e2d \

@@ -16,7 +16,7 @@ pub(super) const FIX: &str = "free space on the data disk, or enlarge it; e2d th
 pub(super) const NEXT: &str = "df -h  # and df -i, for the data disk";
 
 /// Returns whether etcd is down because the data disk is full.
-pub(super) fn is_cause(reply: &StatusReply) -> bool {
+pub(crate) fn is_cause(reply: &StatusReply) -> bool {
     let crash_loop = reply.degraded.iter().filter(|condition| condition.reason == Run::EtcdCrashLoop.to_string());
     let local = [Core::EtcdStartFailed, Core::StateWriteFailed].map(|code| code.to_string());
     let failures = reply.failures.iter().filter(|failure| failure.retrying && local.contains(&failure.reason));

@@ -4,6 +4,7 @@ use super::advice::advice;
 use super::convert::{self, condition, remembered};
 use super::names::Names;
 use super::remedy::{self, Row};
+use super::waits::explain;
 use super::{backups, fix, full_disk, health};
 use crate::code::Code as Run;
 use crate::config::{Config, Security};
@@ -20,7 +21,7 @@ use e2d_core::decision::safety;
 use e2d_core::observe::{Gate, World};
 use e2d_core::operator;
 use e2d_core::plan::{Verdict, deltas};
-use e2d_core::protocol::{cloud, lifecycle, recovery, upgrade};
+use e2d_core::protocol::{audit, cloud, lifecycle, recovery, upgrade};
 use e2d_core::state::node_state::EtcdState;
 use jiff::Timestamp;
 use std::collections::BTreeSet;
@@ -55,6 +56,7 @@ pub(crate) fn collect(daemon: Daemon<'_>, world: &World, report: &Report, number
     let (waits, waiting) = waits(world, report).into_iter().unzip();
     let drill_failure = numbers.drilled.as_ref().and_then(|last| last.drill.failure_reason());
     let drill_advice = drill_failure.and_then(|_| remedy::of(&Run::BackupUnrestorable.to_string())).map(Row::step);
+    let advice = advice(world, report, daemon.replica.as_ref().map_or("", |replica| &replica.url));
     let mut reply = StatusReply {
         version: env!("CARGO_PKG_VERSION").to_owned(),
         commit: e2d_terminal::version::commit().to_owned(),
@@ -104,7 +106,7 @@ pub(crate) fn collect(daemon: Daemon<'_>, world: &World, report: &Report, number
         hold: world.hold.clone().map(Hold::from),
         client_url: world.me.client_url.clone(),
         client_files: client_files(daemon.config),
-        advice: advice(world, report).into_iter().chain(daemon.advice).chain(drill_advice).collect(),
+        advice: advice.into_iter().chain(daemon.advice).chain(drill_advice).collect(),
         down: false,
         age_seconds: 0,
         data: String::new(),
@@ -134,7 +136,10 @@ pub(crate) fn collect(daemon: Daemon<'_>, world: &World, report: &Report, number
 /// text and as a condition with a reason code.
 fn waits(world: &World, report: &Report) -> Vec<(String, Condition)> {
     let planned = report.lines.iter().filter_map(|line| match &line.verdict {
-        Verdict::Wait(reason) => Some((line.to_string(), condition(reason.code(), reason.to_string()))),
+        Verdict::Wait(reason) => {
+            let (code, message) = explain(world, reason);
+            Some((format!("{}: waiting ({code}): {message}", line.decision), condition(code, message)))
+        }
         _ => None,
     });
     let wait = |topic: &str, code: Code, message: String| (format!("{topic}: {message}"), condition(code, message));
@@ -294,6 +299,10 @@ fn store(url: String, world: &World, numbers: &Stats) -> Store {
     let not_recorded = Some(numbers.not_recorded.clone()).filter(|why| !why.is_empty()).or_else(broken);
     // Count the deltas that this node wrote since it last polled the store.
     let recorded = numbers.changes.map_or(0, |changes| changes.through.0);
+    let reaches_revision = match audit::loss(world) {
+        Some(loss) => loss.restorable.unwrap_or_default().0,
+        None => store.reaches_revision.max(recorded),
+    };
     Store {
         url,
         trouble: error.map(ToString::to_string).unwrap_or_default(),
@@ -303,7 +312,7 @@ fn store(url: String, world: &World, numbers: &Stats) -> Store {
         closed: view.map_or(0, |view| u32::try_from(view.closed.len()).unwrap_or(u32::MAX)),
         not_recorded: not_recorded.unwrap_or_default(),
         newest_age_seconds: numbers.verified_at.map(age),
-        reaches_revision: store.reaches_revision.max(recorded),
+        reaches_revision,
         drill: numbers.drilled.as_ref().map(|drilled| backups::drill_status(drilled, Timestamp::now())),
         ..store
     }

@@ -72,7 +72,9 @@ const RETENTION: [CrashPoint; 12] = [
 ];
 
 /// The crash points of a restore onto an empty disk.
-const RESTORE: [CrashPoint; 11] = [
+const RESTORE: [CrashPoint; 13] = [
+    Before("PUT liveness"),
+    After("PUT liveness"),
     Before("PUT lineage"),
     After("PUT lineage"),
     Before("GET archive.enc"),

@@ -55,7 +55,11 @@ fn another_clusters_store_is_refused_and_untouched() -> Result<()> {
     cluster.set_store_url(&url(&ours));
     cluster.start_all()?;
     ensure!(cluster.value(0, "kept")? == "yes");
-    cluster.finish(&base_log_gate().allow("LineageMismatch", "the store is another cluster's"))
+    cluster.finish(
+        &base_log_gate()
+            .allow("LineageMismatch", "the store is another cluster's")
+            .allow("WritesNotBackedUp", "the store is another cluster's"),
+    )
 }
 
 /// S19: an interrupted restore leaves no copy of the database behind.

@@ -7,7 +7,7 @@ use e2d_testkit::{EtcdVersion, LogGate, Proxy, ProxyAction, S3Server, Scratch, b
 use serde_json::Value;
 
 const RUNBOOK: &str = include_str!("../../../../docs/runbooks/region-loss.md");
-const FAST: [&str; 2] = ["--delta-interval=100ms", "--snapshot-replica-interval=1s"];
+pub(crate) const FAST: [&str; 2] = ["--delta-interval=100ms", "--snapshot-replica-interval=1s"];
 const SLOW_REPLICA: [&str; 2] = ["--delta-interval=100ms", "--snapshot-replica-interval=1h"];
 
 pub(crate) fn runbook_block(marker: &str) -> Result<&'static str> {
@@ -37,7 +37,7 @@ pub(crate) fn set_profile(cluster: &mut Cluster, endpoint: &str) -> Result<()> {
     Ok(())
 }
 
-fn wait_replicated(cluster: &Cluster, revision: i64) -> Result<Value> {
+pub(crate) fn wait_replicated(cluster: &Cluster, revision: i64) -> Result<Value> {
     let is_copied = |status: &Value| status["store"]["replica"]["revision"].as_i64() >= Some(revision);
     cluster.wait_status(cluster.leader()?, "the replica", is_copied)
 }
@@ -160,6 +160,8 @@ fn a_wrong_replica_is_refused_by_name() -> Result<()> {
     cluster.assert_exits(&[], 78, &["is a backup replica", "--restore-from"])?;
 
     cluster.set_store_url(&second);
+    cluster.start_all()?;
+    cluster.stop(0)?;
     set_key(&mut cluster, "E2D_SNAPSHOT_REPLICA_KEY_FILE", "replica")?;
     cluster.sh(0, "cp -r replica before")?;
     cluster.serve_with(&["--snapshot-replica-url", &replica])?;

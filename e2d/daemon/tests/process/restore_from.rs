@@ -110,7 +110,7 @@ fn a_rollback_without_a_later_snapshot_is_restored_to_its_revision() -> Result<(
     let wanted = put(&source, "k", "wanted")?;
     source.wait_backed_up(0, put(&source, "k", "mistake")?)?;
     source.sh(0, &format!("e2d snapshot save && e2d restore --cluster --revision {wanted} --yes"))?;
-    source.stop(0)?;
+    source.kill(0)?;
     source.sh(0, "rm -rf store/archives/*2")?;
 
     let mut copy = Cluster::new("clone-rollback", EtcdVersion::V3_6, 1)?;

@@ -59,6 +59,11 @@ impl RestoreArgs {
             }
             (_, _, None | Some(SnapshotRef::Newest)) => {
                 let listed = catalog.find_good(&SnapshotRef::Newest)?;
+                if let Some(gap) = catalog.gap_after(listed).await? {
+                    let hint =
+                        format!("put the missing backup back, or accept the loss with `--revision {}`", gap.reaches);
+                    return Err(Failure::failed_with_hint(gap, hint).reason(Code::RestorePointUnavailable));
+                }
                 Ok(Source { listed, revision: catalog.contents.reachable_revision(listed) })
             }
         }

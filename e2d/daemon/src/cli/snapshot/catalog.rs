@@ -11,6 +11,7 @@ use e2d_backup::catalogue::{self, Contents, DamagedSnapshot, ListedSnapshot};
 use e2d_backup::choice::{Choice, SelectionCriteria, Trust, choose};
 use e2d_backup::keys::Keys;
 use e2d_backup::lineage as object;
+use e2d_backup::restorable::{Gap, find_gap};
 use e2d_backup::snapshot::StoredSnapshot;
 use e2d_backup::store::{Disposition, Store, StoreError};
 use e2d_core::base::id::{Epoch, LineageId};
@@ -149,6 +150,11 @@ impl Catalog {
             Failure::failed_with_hint(error, "use the e2d version that wrote it, or a newer one")
                 .reason(CoreCode::StoreInvalid)
         })
+    }
+
+    /// Checks whether a restore from the latest usable snapshot would leave out later backups.
+    pub(in crate::cli) async fn gap_after(&self, latest: &ListedSnapshot) -> Result<Option<Gap>, Failure> {
+        find_gap(&*self.store, &self.keys, &self.contents, self.lineage()?, latest).await.map_err(unreadable)
     }
 
     /// Finds the etcd binaries for the version that the lineage object records, or else the default ones.

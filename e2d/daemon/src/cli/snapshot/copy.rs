@@ -35,6 +35,9 @@ pub struct CopyArgs {
     /// Copy only what this retention policy keeps [env: `E2D_SNAPSHOT_REPLICA_KEEP`]
     #[arg(long, value_name = "AGE/INTERVAL,...")]
     snapshot_replica_keep: Option<OsString>,
+    /// Make this backup store the replica's primary; the replica then refuses the previous one
+    #[arg(long)]
+    move_primary: bool,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -54,6 +57,10 @@ impl CopyArgs {
         })?;
         let url = replica.store.describe();
         let route = Route::new(KeyedStore { store, keys }, replica, settings.keep, scratch_dir(site));
+        if self.move_primary {
+            move_primary(&route).await.map_err(failed)?;
+        }
+
         let (snapshots, deltas, reach) = copy_all(route).await.map_err(failed)?;
         let Reach { epoch, revision, .. } = reach.ok_or_else(|| {
             Failure::failed_with_hint(CopyError::NoSnapshot, "run `e2d snapshot save`").reason(Code::NoVerifiedSnapshot)
@@ -84,6 +91,16 @@ impl CopyArgs {
     }
 }
 
+/// Changes the replica's primary store, unless the replica is also refused for its lineage or epoch.
+async fn move_primary(route: &Arc<Route>) -> Result<(), ReplicaError> {
+    let planned = Copier::new(route.clone(), NodeId(0)).plan(Timestamp::now()).await;
+    if let Err(ReplicaError::OtherSource { primary, offered, .. }) = planned {
+        route.record_primary().await?;
+        note(&format!("moved the replica's primary store from {primary} to {offered}"));
+    }
+    Ok(())
+}
+
 /// Returns the numbers of snapshots and deltas that were uploaded, and what the replica then holds.
 async fn copy_all(route: Arc<Route>) -> Result<(usize, usize, Option<Reach>), ReplicaError> {
     let (mut copier, mut deltas) = (Copier::new(route.clone(), NodeId(0)), DeltaCopier::new(route));
@@ -104,8 +121,17 @@ async fn copy_all(route: Arc<Route>) -> Result<(usize, usize, Option<Reach>), Re
 
 fn failed(error: ReplicaError) -> Failure {
     if error.is_refusal() {
-        let hint =
-            "nothing was copied; pass an empty store or this cluster's replica, and the master keys of both stores";
+        let hint = match error {
+            ReplicaError::OtherSource { .. } => {
+                "nothing was copied; add --move-primary only if the cluster has moved to this backup store for good"
+            }
+            ReplicaError::Unreadable { .. } => {
+                "nothing was copied; pass the master keys of both stores, or if one is lost, run `e2d snapshot save` first"
+            }
+            _ => {
+                "nothing was copied; pass an empty store or this cluster's replica, and the master keys of both stores"
+            }
+        };
         return Failure::with_hint(Exit::BadConfiguration, error, hint).reason(RunCode::ReplicaRefused);
     }
     let hint = match error {

@@ -61,7 +61,8 @@ pub(super) async fn verify(
     };
     let report = match (&outcome, reaches) {
         (Outcome::Sound(found), Some(reaches)) => {
-            let report = drill::restore(catalog, snapshot, reaches.max(found.revision), site).await?;
+            let target = drill_target(catalog, item, reaches).await?.max(found.revision);
+            let report = drill::restore(catalog, snapshot, target, site).await?;
             if let Some(identity) = identity.filter(|_| recorded) {
                 record_drill(catalog, snapshot, &report, identity.node).await;
             }
@@ -77,6 +78,15 @@ pub(super) async fn verify(
     };
     let hint = "choose another snapshot from `e2d snapshot list`, or take a new one with `e2d snapshot save`";
     Err(Failure::failed_with_hint(error, hint).reason(code))
+}
+
+/// Returns the revision that a drill has to reach. With deltas, that includes any beyond a gap, as in a real restore.
+async fn drill_target(catalog: &Catalog, item: Item<'_>, reaches: Revision) -> Result<Revision, Failure> {
+    let has_deltas = reaches > Revision(0);
+    match item {
+        Item::Good(listed) if has_deltas => Ok(catalog.gap_after(listed).await?.map_or(reaches, |gap| gap.written)),
+        _ => Ok(reaches),
+    }
 }
 
 /// Records the drill in the backup store. A pass without a comparison to the cluster is not recorded, so that the

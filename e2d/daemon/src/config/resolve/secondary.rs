@@ -4,7 +4,7 @@ use super::reader::{Read, Reader};
 use super::sections::values;
 use crate::config::key::{Decl, Key};
 use crate::config::store::StoreUrl;
-use crate::config::{BackupKeys, Replica, RestoreFrom, RestorePoint, Site, StoreAccess, keys};
+use crate::config::{BackupKeys, KeyKind, Replica, RestoreFrom, RestorePoint, Site, StoreAccess, keys};
 use camino::Utf8PathBuf;
 use e2d_aws::{AwsOptions, KmsArn};
 
@@ -37,12 +37,26 @@ static SOURCE: StoreKeys = StoreKeys {
     dependents: [&keys::RESTORE_AT.decl, &keys::RESTORE_REVISION.decl],
 };
 
+/// Applies the primary store's choice of the encrypting key, or of no encryption, to the replica's keys.
+fn follow_primary(replica: &mut BackupKeys, primary: &BackupKeys) {
+    let has_keys = primary.files.len() + primary.passphrases.len() + primary.kms.len() > 0;
+    let only_decrypts = has_keys && !primary.encrypts;
+    replica.encrypts &= !only_decrypts;
+
+    replica.by = primary.by.filter(|kind| match kind {
+        KeyKind::File => !replica.files.is_empty(),
+        KeyKind::Passphrase => !replica.passphrases.is_empty(),
+        KeyKind::Kms => !replica.kms.is_empty(),
+    });
+}
+
 impl Reader<'_> {
     pub(super) fn replica(&mut self, site: &Site) -> Read<Option<Replica>> {
         let (sse, keep) = (self.optional(&keys::SNAPSHOT_REPLICA_SSE), self.optional(&keys::SNAPSHOT_REPLICA_KEEP));
         let interval = self.one(&keys::SNAPSHOT_REPLICA_INTERVAL);
         let (sse, keep, (interval, _)) = (sse?.map(|(sse, _)| sse), keep?, interval?);
-        let Some(access) = self.store_access(&REPLICA, site)? else { return Ok(None) };
+        let Some(mut access) = self.store_access(&REPLICA, site)? else { return Ok(None) };
+        follow_primary(&mut access.keys, &site.archive_keys);
         match (site.archive_keys.encrypts, access.keys.encrypts) {
             (true, false) => self.reject(
                 &REPLICA.url.decl,

@@ -5,9 +5,9 @@ use crate::code::Code;
 use crate::drill::{ClusterHash, DrillDir, drill};
 use crate::restore::Backup;
 use crate::run::event::Outcome;
-use e2d_backup::catalogue;
 use e2d_backup::delta::Packs;
 use e2d_backup::snapshot::{Drill, DrillResult, record_drill};
+use e2d_backup::{catalogue, restorable};
 use e2d_core::base::id::{Nonce, SnapshotId};
 use e2d_core::observe::World;
 use e2d_support::error::chain;
@@ -38,7 +38,15 @@ impl Executor {
         let contents = catalogue::read(store, keys).await?;
         let listed = contents.find(id).ok_or("the snapshot is no longer in the backup store")?;
         // Use the latest backed-up revision, because the one at planning time may have been compacted since.
-        let (snapshot, revision) = (&listed.archive, contents.reachable_revision(listed));
+        let snapshot = &listed.archive;
+        let mut revision = contents.reachable_revision(listed);
+
+        // A real restore would have to reach the deltas beyond a gap, unless a later snapshot has them.
+        let is_latest = contents.archives.iter().all(|other| other.revision() <= listed.revision());
+        if is_latest && let Some(gap) = restorable::find_gap(&**store, keys, &contents, None, listed).await? {
+            revision = gap.written;
+        }
+
         let held = ClusterHash::fetch(&self.client().await?, revision).await?;
         let dir = DrillDir::new(&self.context.state_dir)?;
         let backup =

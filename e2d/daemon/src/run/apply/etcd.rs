@@ -4,13 +4,11 @@ use super::Executor;
 use crate::code::Code;
 use crate::run::convert;
 use crate::run::event::Outcome;
-use crate::run::liveness;
 use e2d_core::base::id::{MemberId, SnapshotId};
 use e2d_core::base::time::Moment;
 use e2d_core::decision::action::{Launch, StopReason};
 use e2d_core::observe::{Gate, World};
 use e2d_core::operator;
-use e2d_core::plan::deltas;
 use e2d_etcd::child::{self, PortGate};
 use e2d_etcd::client::{AlarmKind, CallError};
 use e2d_etcd::version::{EtcdVersion, Minor};
@@ -87,7 +85,7 @@ impl Executor {
         let successor = operator::choose_transfer_target(world).ok().filter(|_| !matches!(why, StopReason::Sealing(_)));
         let mut still_leads = false;
         if let Some(successor) = successor
-            && let Err(error) = self.move_leader(successor, world.now).await
+            && let Err(error) = self.hand_over(successor, world.now).await
         {
             tracing::warn!(
                 error,
@@ -107,14 +105,24 @@ impl Executor {
             child.stop(STOP_TIMEOUT).await;
         }
         // Upload the last writes now, because the disk may be lost before a final snapshot is taken.
-        if world.stopping || matches!(why, StopReason::Sealing(_)) {
-            let can_flush = deltas::stream_to_flush(world).is_some() || !world.policy.records_changes;
-            let is_flushed = self.upload_final_delta(world).await && can_flush;
-            if is_flushed && world.stopping {
-                liveness::record_shutdown(&self.context, world).await;
-            }
+        if world.stopping {
+            Box::pin(self.back_up_last_writes(world)).await;
+        } else if matches!(why, StopReason::Sealing(_)) {
+            self.upload_final_delta(world).await;
         }
         Outcome::Done
+    }
+
+    /// Transfers leadership before a stop. Abandons the transfer if the successor turns out to be stopping too.
+    async fn hand_over(&self, successor: MemberId, planned: Moment) -> Result<(), String> {
+        let mut leaving = self.leaving_voters.subscribe();
+        tokio::select! {
+            moved = self.move_leader(successor, planned) => moved,
+            _ = leaving.wait_for(|leaving| leaving.contains(&successor)) => {
+                tracing::info!(to = %successor, "leadership transfer abandoned, because that member is stopping too");
+                Ok(())
+            }
+        }
     }
 
     pub(in crate::run) async fn move_leader(&self, successor: MemberId, planned: Moment) -> Result<(), String> {

@@ -29,14 +29,23 @@ const UPLOAD_TIMEOUT: Duration = Duration::from_secs(20);
 /// Delay between attempts.
 const RETRY_DELAY: Duration = Duration::from_millis(250);
 
+/// How the upload of the final delta ended.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum FinalDelta {
+    /// The store has all that a delta can add.
+    Done,
+    /// The local history differs from the stored deltas.
+    Diverged,
+    /// The store did not respond.
+    Unreachable,
+}
+
 impl Executor {
     /// Uploads the revisions in the stopped etcd's database that follow the last delta.
-    ///
-    /// Returns `false` if changes may be missing from the store and a later call could still store them.
-    pub(in crate::run) async fn upload_final_delta(&self, world: &World) -> bool {
+    pub(super) async fn upload_final_delta(&self, world: &World) -> FinalDelta {
         auth_recorder::flush(&self.context, world).await;
-        let Some(recording) = deltas::stream_to_flush(world) else { return true };
-        let Some(store) = self.context.store.clone() else { return true };
+        let Some(recording) = deltas::stream_to_flush(world) else { return FinalDelta::Done };
+        let Some(store) = self.context.store.clone() else { return FinalDelta::Done };
         let flush = Flush {
             store,
             keys: self.context.backup_keys.clone(),
@@ -47,7 +56,7 @@ impl Executor {
         };
         // A learner can be stopped before etcd has created its database.
         if world.state.phase == Phase::Joining && !flush.database.exists() {
-            return true;
+            return FinalDelta::Done;
         }
         let outcome = flush.run().await;
         match &outcome {
@@ -59,7 +68,12 @@ impl Executor {
                 "failed to upload the final delta"
             ),
         }
-        !matches!(outcome, Err(FlushError::Store(_) | FlushError::Transient(_) | FlushError::Timeout))
+
+        match outcome {
+            Err(FlushError::Transient(_) | FlushError::Timeout) => FinalDelta::Unreachable,
+            Err(FlushError::Diverged(_)) => FinalDelta::Diverged,
+            _ => FinalDelta::Done,
+        }
     }
 }
 

@@ -69,9 +69,11 @@ impl Executor {
                     );
                 }
             }
-            (Err(RestoreBackupError::Replay(error @ ReplayError::Gap { reaches, .. })), _) if error.is_damage() => {
+            (Err(RestoreBackupError::Replay(error @ ReplayError::Gap { reaches, source, .. })), _)
+                if error.is_damage() || source.is_none() =>
+            {
                 let next = format!("`e2d restore --revision {reaches} --cluster --yes`");
-                return Err(format!("a delta is damaged: {}; to accept the loss: {next}", chain(error)));
+                return Err(format!("a delta is damaged or missing: {}; to accept the loss: {next}", chain(error)));
             }
             _ => {}
         }

@@ -9,6 +9,7 @@ use e2d_backup::snapshot::{self, Compression, Manifest, SnapshotForm, SnapshotMe
 use e2d_backup::store::Store;
 use e2d_core::base::code::Code as CoreCode;
 use e2d_core::base::id::{NodeId, Nonce, SnapshotId};
+use e2d_core::decision::action::Kind;
 use e2d_core::observe::World;
 use e2d_core::state::local_state::Membership;
 use e2d_etcd::client::{Client, Snapshot};
@@ -33,7 +34,12 @@ impl Executor {
     /// after two damaged snapshots in a row, since the database itself may be damaged.
     pub(super) async fn snapshot(&self, world: &World) -> Outcome {
         let _snapshot_lock = self.snapshot_lock.lock().await;
-        match self.try_snapshot(world).await {
+        // An open snapshot stream would delay etcd's shutdown, which takes its own snapshot if one is needed.
+        let taken = tokio::select! {
+            taken = Box::pin(self.try_snapshot(world)) => taken,
+            () = self.cancel.cancelled() => Err("this node is stopping".to_owned()),
+        };
+        match taken {
             Ok(receipt) => Outcome::SnapshotTaken(Box::new(receipt)),
             Err(error) => Outcome::Failed(error),
         }
@@ -62,7 +68,9 @@ impl Executor {
             }
             Some((_, Err(error))) => return Err(error.to_string()),
         }
-        if let Some(error) = damage_backoff(&damaged, world.policy.archive_interval) {
+        // Snapshots that were damaged after their verification say nothing about the database.
+        let has_failed = world.failures.contains_key(&Kind::Archive);
+        if has_failed && let Some(error) = damage_backoff(&damaged, world.policy.archive_interval) {
             return Err(error);
         }
         let statement = SnapshotMetadata {

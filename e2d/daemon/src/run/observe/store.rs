@@ -7,16 +7,18 @@ use super::pace;
 use crate::code::Code;
 use crate::config::store::StoreUrl;
 use crate::metrics::RecordedDrill;
+use crate::restore_from::origin;
 use crate::run::context::Context;
 use crate::run::convert::{damaged, unreadable};
 use crate::run::event::{Event, OwnerKey, StorePoll};
 use crate::status::backups::{drill_age, last_drill, restorable};
 use crate::store::{classify_error, snapshots};
 use e2d_backup::catalogue::{Contents, Reader};
-use e2d_backup::store::StoreError;
-use e2d_backup::{auth, lineage};
+use e2d_backup::delta::Stream;
+use e2d_backup::store::{Store, StoreError};
+use e2d_backup::{auth, lineage, replica};
 use e2d_core::base::code::Code as CoreCode;
-use e2d_core::base::id::{Digest, LineageId};
+use e2d_core::base::id::{Digest, Revision};
 use e2d_core::observe::{DrillInfo, OtherBackups, SnapshotInfo, StorePollError, StoreView, Version};
 use e2d_core::state::auth::{AuthRecord, AuthView};
 use e2d_core::state::lineage::Lineage;
@@ -31,6 +33,8 @@ use tokio::time::Instant;
 
 /// How long a poll may take before the store is reported as unreachable.
 const STORE_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long a poll of an empty store waits for the replica.
+const REPLICA_TIMEOUT: Duration = Duration::from_secs(5);
 /// The listing limit: seven months of hourly snapshots, or a few megabytes of manifests.
 const MAX_SNAPSHOTS: usize = 5000;
 /// Identifies the error for a replica that is configured as the primary store.
@@ -43,9 +47,17 @@ pub(in crate::run) async fn run(
 ) {
     let Some(store) = context.store.clone() else { return };
     let reader = Reader::new(store, context.backup_keys.clone(), MAX_SNAPSHOTS);
-    let has_credentials = context.config.site.etcd_auth.is_configured();
-    let (warnings, has_restore_source) = (Warnings::default(), context.config.cluster.restore_from.is_some());
-    let poller = Arc::new(Mutex::new(Poller { reader, warnings, listing: None, has_credentials, has_restore_source }));
+    let restore_source = context.config.cluster.restore_from.as_ref();
+    let poller = Arc::new(Mutex::new(Poller {
+        reader,
+        warnings: Warnings::default(),
+        listing: None,
+        has_credentials: context.config.site.etcd_auth.is_configured(),
+        has_restore_source: restore_source.is_some(),
+        unreported_restore_source: restore_source.and_then(origin::url),
+        replica: context.replica.as_ref().map(|replica| replica.route.replica.store.clone()),
+    }));
+
     let is_metered = matches!(context.config.site.store, StoreUrl::Bucket(_));
     let (mut previous, mut changed_at) = (None, Instant::now());
     loop {
@@ -98,6 +110,9 @@ struct Poller {
     listing: Option<Listing>,
     has_credentials: bool,
     has_restore_source: bool,
+    /// The URL of `--restore-from`, until the log has said that the store has a lineage.
+    unreported_restore_source: Option<String>,
+    replica: Option<Arc<dyn Store>>,
 }
 
 /// The last listing of the backups.
@@ -108,6 +123,8 @@ struct Listing {
     contents: Contents,
     auth: Option<AuthRecord>,
     is_replica: bool,
+    last_written: Revision,
+    replica_in_use: Option<Result<bool, String>>,
 }
 
 /// The non-fatal problems already logged, so that each poll does not repeat them.
@@ -154,8 +171,13 @@ async fn poll_once(poller: &mut Poller, keyring: &Keyring, ttl: Duration) -> Res
     let object = lineage::read(&**poller.reader.store()).await.map_err(|error| classify_error(&error))?;
     let version = object.as_ref().map(|object| object.version.clone());
     let mut signed_with = OwnerKey::Newest;
+    let mut truncated_lineage = None;
     let lineage = match object {
         None => None,
+        Some(object) if lineage::is_truncated(&object.bytes) => {
+            truncated_lineage = Some(Version(object.version.0));
+            None
+        }
         Some(object) => {
             let (lineage, owner) =
                 Lineage::decode(&object.bytes).map_err(|error| StorePollError::Malformed(chain(&error)))?;
@@ -163,12 +185,20 @@ async fn poll_once(poller: &mut Poller, keyring: &Keyring, ttl: Duration) -> Res
             Some((lineage, Version(object.version.0)))
         }
     };
-    let lineage_id = lineage.as_ref().map(|(lineage, _)| lineage.lineage);
+    let stored = lineage.as_ref().map(|(lineage, _)| lineage);
+    let lineage_id = stored.map(|lineage| lineage.lineage);
+    if let Some(stored) = stored
+        && let Some(source) = poller.unreported_restore_source.take()
+    {
+        origin::log(&**poller.reader.store(), stored, &source).await;
+    }
+
     let listing = match cached.filter(|cached| cached.version == version && cached.at.elapsed() < ttl) {
         Some(cached) => cached,
-        None => list(&mut poller.reader, version, lineage_id).await.map_err(|error| classify_error(&error))?,
+        None => list(poller, version, stored).await.map_err(|error| classify_error(&error))?,
     };
-    let Listing { contents, auth: record, is_replica, .. } = &*poller.listing.insert(listing);
+    let Listing { contents, auth: record, is_replica, last_written, replica_in_use, .. } =
+        &*poller.listing.insert(listing);
     if *is_replica {
         let store = poller.reader.store().describe();
         return Err(StorePollError::ForeignOwner(format!("{store} {IS_REPLICA}, which cannot be a primary store")));
@@ -206,23 +236,60 @@ async fn poll_once(poller: &mut Poller, keyring: &Keyring, ttl: Duration) -> Res
         ..StoreView::default()
     };
     let omitted = u32::try_from(contents.left_out).unwrap_or(u32::MAX);
-    Ok(StorePoll { view, verified_at, restorable, drilled, omitted_snapshots: omitted, owner_key: signed_with })
+    Ok(StorePoll {
+        view,
+        verified_at,
+        restorable,
+        drilled,
+        omitted_snapshots: omitted,
+        owner_key: signed_with,
+        last_written: *last_written,
+        truncated_lineage,
+        replica_in_use: replica_in_use.clone(),
+    })
 }
 
 /// Lists the backups, and reads the auth record of the stored lineage.
 async fn list(
-    reader: &mut Reader,
+    poller: &mut Poller,
     version: Option<e2d_backup::store::Version>,
-    lineage: Option<LineageId>,
+    lineage: Option<&Lineage>,
 ) -> Result<Listing, StoreError> {
     let at = Instant::now();
-    let contents = reader.read().await?;
-    let auth = match lineage {
-        Some(lineage) => auth::read(&**reader.store(), lineage).await?,
-        None => None,
+    let contents = poller.reader.read().await?;
+    let store = &**poller.reader.store();
+    let mut listing = Listing {
+        at,
+        version,
+        contents,
+        auth: None,
+        is_replica: false,
+        last_written: Revision(0),
+        replica_in_use: None,
     };
-    let is_replica = lineage.is_none() && lineage::read_copy(&**reader.store()).await?.is_some();
-    Ok(Listing { at, version, contents, auth, is_replica })
+
+    if let Some(lineage) = lineage {
+        listing.auth = auth::read(store, lineage.lineage).await?;
+        listing.last_written = poller.reader.last_written(&listing.contents, Stream::of(lineage)).await?;
+        return Ok(listing);
+    }
+
+    listing.is_replica = lineage::read_copy(store).await?.is_some();
+    let is_empty = listing.contents.archives.is_empty() && listing.contents.others() == OtherBackups::Nothing;
+    if let Some(replica) = &poller.replica
+        && is_empty
+        && !poller.has_restore_source
+    {
+        listing.replica_in_use = Some(is_in_use(&**replica).await);
+    }
+    Ok(listing)
+}
+
+async fn is_in_use(replica: &dyn Store) -> Result<bool, String> {
+    match tokio::time::timeout(REPLICA_TIMEOUT, replica::has_backups(replica)).await {
+        Ok(result) => result.map_err(|error| chain(&error)),
+        Err(_) => Err(format!("timed out after {} s", REPLICA_TIMEOUT.as_secs())),
+    }
 }
 
 /// Returns the owner MAC: a MAC of the lineage ID under the gossip key.

@@ -3,6 +3,7 @@
 use super::Reconciler;
 use crate::code::Code;
 use crate::journal::{Entry, Journal};
+use crate::status::waits::explain;
 use camino::Utf8Path;
 use e2d_core::base::code::Code as CoreCode;
 use e2d_core::decision::action::Kind;
@@ -67,8 +68,9 @@ impl Reconciler {
         tracing::debug!(plan = %report, "plan");
         for Line { decision, verdict } in &report.lines {
             if let Verdict::Wait(reason) = verdict {
-                tracing::info!(waits = format!("{decision}: {reason}"), reason = %reason.code(), "waiting");
-                self.record(decision, reason.to_string(), "waits".to_owned(), Some(reason.code().to_string()));
+                let (code, message) = explain(&self.world, reason);
+                tracing::info!(waits = format!("{decision}: {message}"), reason = %code, "waiting");
+                self.record(decision, message, "waits".to_owned(), Some(code));
             }
         }
     }

@@ -4,7 +4,7 @@ use super::Reconciler;
 use crate::code::Code;
 use crate::key_files::Certificates;
 use crate::metrics::{PublishedState, Stats};
-use crate::status::live;
+use crate::status::{full_disk, live};
 use e2d_core::base::code::Code as CoreCode;
 use e2d_core::base::time::Moment;
 use e2d_core::decision::action::{Action, Kind};
@@ -170,6 +170,9 @@ impl Reconciler {
             .chain(context.restore_unavailable.clone().filter(|_| !can_restore))
             .collect();
         advice.extend(context.degraded.messages(Code::LifecycleRuleDangerous));
+        if self.world.lineage().is_none() {
+            advice.extend(self.backups.replica_error.clone());
+        }
         let daemon = live::Daemon {
             config: &context.config,
             etcd_version: context.binaries.last_checked().version.to_string(),
@@ -179,9 +182,12 @@ impl Reconciler {
             certificates: context.certificates.as_ref().map(Certificates::expiries).unwrap_or_default(),
             advice,
         };
+        let status = live::collect(daemon, &self.world, report, &self.metrics.numbers);
+        self.world.local_details_mut().is_disk_full = full_disk::is_cause(&status);
+
         self.metrics.published.send_replace(Arc::new(PublishedState {
             at: Instant::now(),
-            status: live::collect(daemon, &self.world, report, &self.metrics.numbers),
+            status,
             numbers: self.metrics.numbers.clone(),
             verdicts: self.metrics.verdicts.clone(),
         }));

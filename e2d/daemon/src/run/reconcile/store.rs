@@ -6,10 +6,12 @@ use crate::metrics::DeltaCoverage;
 use crate::run::event::{DeltaProgress, OwnerKey, StorePoll};
 use crate::run::observe::store::foreign_owner_error;
 use e2d_core::base::id::Revision;
-use e2d_core::observe::{DataDir, StorePollError};
+use e2d_core::observe::{DataDir, StorePollError, StoreView, Version};
 use e2d_core::plan::deltas::{self, DeltaStream};
+use e2d_core::protocol::audit;
 use e2d_core::state::lineage::Lineage;
 use e2d_core::state::local_state::Phase;
+use e2d_core::state::node_details::BootstrapVeto;
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -38,6 +40,7 @@ impl Reconciler {
             }
         });
         match trusted {
+            Ok(StorePoll { truncated_lineage: Some(version), view, .. }) => self.on_truncated_lineage(version, &view),
             Ok(poll) => {
                 if (self.metrics.numbers.verified_at, self.metrics.numbers.left_out)
                     != (poll.verified_at, poll.omitted_snapshots)
@@ -49,6 +52,12 @@ impl Reconciler {
                 if self.metrics.numbers.drilled != poll.drilled {
                     self.numbers_mut().drilled = poll.drilled;
                 }
+                if let Some(in_use) = &poll.replica_in_use {
+                    self.on_replica_read(in_use);
+                }
+                if let Some((lineage, _)) = &poll.view.lineage {
+                    self.world.observe_last_written(lineage.cluster_id(), poll.last_written);
+                }
                 self.world.observe_store(Ok(poll.view));
             }
             Err(error) => {
@@ -56,6 +65,32 @@ impl Reconciler {
                 self.world.observe_store(Err(error));
             }
         }
+    }
+
+    /// Fails the poll. The leader may rewrite the object, unless the backups show that it was another epoch's.
+    fn on_truncated_lineage(&mut self, version: Version, view: &StoreView) {
+        self.numbers_mut().store_errors += 1;
+        let error = StorePollError::Malformed("cannot parse the lineage object: it is truncated".to_owned());
+        self.world.observe_store(Err(error));
+
+        let Some(own) = self.world.state.place else { return };
+        let has_later_epoch = view.archives.iter().any(|snapshot| snapshot.epoch > own.epoch);
+        let was_ours = self.world.store_showed == Some(own.lineage)
+            || view.archives.iter().any(|snapshot| snapshot.lineage == own.lineage);
+        if was_ours && !has_later_epoch && view.foreign_snapshot(own.lineage).is_none() {
+            self.world.observe_truncated_lineage(version);
+        }
+    }
+
+    /// Allows an empty bootstrap only if the replica is known to be empty too (S2).
+    fn on_replica_read(&mut self, in_use: &Result<bool, String>) {
+        self.world.local_details_mut().bootstrap_veto = match in_use {
+            Ok(false) => None,
+            Ok(true) => Some(BootstrapVeto::ReplicaInUse),
+            Err(_) => Some(BootstrapVeto::ReplicaUnread),
+        };
+        let error = in_use.as_ref().err().map(|error| format!("cannot read the replica: {error}"));
+        self.backups.replica_error = error;
     }
 
     /// Applies a progress report from the delta writer.
@@ -116,7 +151,9 @@ impl Reconciler {
         let Some(mut changes) = self.metrics.numbers.changes else { return };
         if recording.is_none() {
             self.numbers_mut().changes = None;
-        } else if self.world.status().is_some_and(|status| status.revision <= changes.through) {
+        } else if self.world.status().is_some_and(|status| status.revision <= changes.through)
+            && audit::loss(&self.world).is_none()
+        {
             changes.complete_at = Instant::now();
             self.numbers_mut().changes = Some(changes);
         }

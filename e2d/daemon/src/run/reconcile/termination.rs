@@ -3,36 +3,24 @@
 use super::{IDLE_TICK, LoopExit, Reconciler};
 use crate::code::Code;
 use crate::run::event::{Event, Lifecycle};
-use crate::run::observe::bucket_rules;
+use crate::run::observe::{bucket_rules, disk};
 use e2d_core::decision::report::Report;
 use e2d_core::observe::{ExitCause, Process, Seen};
-use e2d_core::plan::deltas;
-use e2d_core::protocol::lifecycle::{self, Delay};
-use e2d_core::protocol::replica;
+use e2d_core::protocol::lifecycle;
+use e2d_core::protocol::{replica, shutdown};
 use e2d_core::state::local_state::Phase;
 use std::time::Duration;
 use tokio::sync::mpsc;
 
 /// How long the termination hook delays an instance whose final delta cannot be uploaded.
 const FLUSH_TIMEOUT: Duration = Duration::from_mins(10);
-/// How long SIGTERM or SIGINT waits for the first snapshot of an epoch.
-const SIGNAL_GRACE: Duration = Duration::from_secs(20);
 
 impl Reconciler {
-    /// Handles SIGTERM and SIGINT. On EC2 the disk may be deleted with the instance, so if the epoch has no snapshot
-    /// yet, the node first waits for one as the base of its final delta.
+    /// Handles SIGTERM and SIGINT.
     pub(super) fn exit(&mut self) {
-        let world = &self.world;
-        if !self.service.exiting
-            && world.policy.discovers
-            && world.store_view().is_some()
-            && lifecycle::lacks_snapshot(world)
-        {
-            self.notice_termination("signal", SIGNAL_GRACE);
-        } else {
-            self.stop();
-        }
-        (self.service.exiting, self.service.reexec) = (true, false);
+        self.stop();
+        self.service.exiting = true;
+        self.service.reexec = false;
     }
 
     /// Records a termination notice. If there already is one, the earlier deadline applies.
@@ -48,18 +36,16 @@ impl Reconciler {
     pub(super) fn follow_lifecycle(&mut self) {
         let state = Lifecycle::Running(lifecycle::readiness(&self.world));
         self.observers.lifecycle.send_if_modified(|before| std::mem::replace(before, state) != state);
-        let waits =
-            lifecycle::delay(&self.world).is_some_and(|delay| !self.service.exiting || delay == Delay::FirstSnapshot);
-        if (self.world.terminating.is_some() || self.service.exiting) && !self.world.stopping && !waits {
+        if self.world.terminating.is_some() && !self.world.stopping && lifecycle::delay(&self.world).is_none() {
             self.stop();
         }
     }
 
     /// Uploads any changes that stopping etcd did not, including when etcd was already down. Returns `false` if a retry
     /// could help.
-    async fn flush(&self) -> bool {
-        let world = &self.world;
-        if world.state.phase != Phase::Member || !world.policy.has_store || !world.policy.records_changes {
+    async fn flush(&mut self) -> bool {
+        let world = self.world.clone();
+        if world.state.phase != Phase::Member || !world.policy.has_store {
             return true;
         }
         if matches!(world.etcd.process, Process::Exited { cause: ExitCause::Corrupt(_) | ExitCause::Crashed(_), .. }) {
@@ -69,17 +55,17 @@ impl Reconciler {
             );
             return true;
         }
-        if deltas::stream_to_flush(world).is_some() {
-            return self.executor.upload_final_delta(world).await;
+
+        // A snapshot can take longer than the watchdog allows.
+        let executor = self.executor.clone();
+        let mut backup = Box::pin(executor.back_up_last_writes(&world));
+        loop {
+            if let Ok(is_done) = tokio::time::timeout(IDLE_TICK, &mut backup).await {
+                return is_done;
+            }
+            self.world.now = self.context.now();
+            self.ping_watchdog();
         }
-        let is_reachable = world.store_view().is_some();
-        if is_reachable {
-            tracing::warn!(
-                reason = %Code::FinalDeltaSkipped,
-                "skipping the final delta: this epoch has no usable snapshot"
-            );
-        }
-        is_reachable
     }
 
     /// Releases the termination hook once the final delta is uploaded, and idles until the instance shuts down.
@@ -118,16 +104,27 @@ impl Reconciler {
             }
         }
         if *self.observers.lifecycle.borrow() != Lifecycle::Drained {
+            let was_already_down =
+                matches!(self.world.etcd.process, Process::Exited { .. }) && !self.executor.has_tried_final_backup();
+            if was_already_down {
+                self.flush().await;
+            }
             self.flush_replica().await;
         }
         LoopExit::Stopped
     }
 
     async fn flush_replica(&mut self) {
-        if let (Some(replica), Some(duty)) = (self.context.replica.clone(), replica::final_duty(&self.world)) {
-            self.world.now = self.context.now();
-            self.ping_watchdog();
-            replica.flush(duty).await;
+        let (Some(replica), Some(node)) = (self.context.replica.clone(), self.world.node()) else { return };
+        // The last poll of the store may have failed, or precede the only snapshot.
+        let has_backed_up = shutdown::duty(&self.world).is_some() && self.executor.has_tried_final_backup();
+        if !has_backed_up && replica::final_duty(&self.world).is_none() {
+            return;
         }
+
+        self.world.now = self.context.now();
+        self.ping_watchdog();
+        let local = if has_backed_up { disk::read_revision(&self.context).await } else { None };
+        replica.flush(node, local).await;
     }
 }

@@ -1,0 +1,55 @@
+//! Records which store a lineage was restored from, to tell a `--restore-from` that has done its work from one that
+//! came too late.
+
+use crate::code::Code;
+use crate::config::RestoreFrom;
+use e2d_backup::store::{Condition, Key, Store};
+use e2d_core::base::id::{Epoch, LineageId};
+use e2d_core::state::lineage::{ClaimKind, Lineage};
+use e2d_support::error::chain;
+
+const MAX_BYTES: usize = 4096;
+
+fn key(lineage: LineageId) -> Option<Key> {
+    Key::new(format!("restored-from/{lineage}")).ok()
+}
+
+pub(crate) fn url(settings: &RestoreFrom) -> Option<String> {
+    Some(crate::store::connect(&settings.access).ok()??.describe())
+}
+
+/// Records a new lineage's source. Only a warning depends on the record, so a failure does not fail the import.
+pub(super) async fn record(store: &dyn Store, lineage: LineageId, source: &str) {
+    let Some(key) = key(lineage) else { return };
+    if let Err(error) = store.put(&key, source.as_bytes(), Condition::Absent).await {
+        tracing::info!(error = chain(&error), "failed to record the source of --restore-from");
+    }
+}
+
+/// Returns whether the store shows that its lineage was not restored from `source`.
+pub(crate) async fn is_other(store: &dyn Store, lineage: &Lineage, source: &str) -> bool {
+    if let Some(key) = key(lineage.lineage)
+        && let Ok(Some(recorded)) = store.get(&key, MAX_BYTES).await
+    {
+        return recorded.bytes != source.as_bytes();
+    }
+
+    // Releases before 0.3.0 wrote no record.
+    let past = lineage.history.iter().map(|past| (past.epoch, past.kind));
+    let mut epochs = past.chain([(lineage.epoch, lineage.claim.kind)]);
+    epochs.any(|(epoch, kind)| epoch == Epoch(1) && matches!(kind, ClaimKind::Birth | ClaimKind::Adopt))
+}
+
+/// Logs that `--restore-from` has no effect on a store with this lineage.
+pub(crate) async fn log(store: &dyn Store, lineage: &Lineage, source: &str) {
+    if is_other(store, lineage, source).await {
+        tracing::warn!(
+            source,
+            lineage = %lineage.lineage,
+            reason = %Code::RestoreFromIgnored,
+            "ignoring --restore-from: the backup store has a cluster that did not come from that source; to restore it, use an empty --snapshot-url and empty data directories"
+        );
+    } else {
+        tracing::info!(source, "--restore-from has no further effect, because the backup store has a lineage");
+    }
+}

@@ -1,0 +1,165 @@
+//! Makes a stopped member's writes restorable before e2d exits, because its disk may be deleted next (S26).
+//!
+//! The final delta is usually enough. If an audit shows that it was not, as before an epoch's first snapshot or after a
+//! gap in the deltas, the stopped database is uploaded as a snapshot. It holds only committed writes. No member can know
+//! that it is not the last one, so each does this.
+
+use super::Executor;
+use super::final_delta::FinalDelta;
+use crate::code::Code;
+use crate::disk::DATABASE;
+use crate::run::audit::AuditedStore;
+use crate::run::liveness;
+use crate::run::observe::disk;
+use e2d_backup::database::Database;
+use e2d_backup::lineage;
+use e2d_backup::restorable::Depth;
+use e2d_backup::snapshot::{self, Compression, SnapshotForm, SnapshotMetadata};
+use e2d_backup::store::Store;
+use e2d_core::base::id::{Nonce, Revision};
+use e2d_core::observe::World;
+use e2d_core::protocol::shutdown;
+use e2d_core::state::lineage::Lineage;
+use e2d_core::state::local_state::Membership;
+use e2d_support::error::chain;
+use sd_notify::NotifyState;
+use std::error::Error;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+use tokio::time::timeout;
+
+/// How long a shutdown waits for a read of the store.
+const READ_TIMEOUT: Duration = Duration::from_secs(10);
+/// As [`READ_TIMEOUT`], if every write was already backed up.
+const RECHECK_TIMEOUT: Duration = Duration::from_secs(3);
+/// The time that systemd is asked to allow after the snapshot, for the replica.
+const EXIT_TIMEOUT: Duration = Duration::from_mins(1);
+
+type Cause = Box<dyn Error + Send + Sync>;
+
+impl Executor {
+    pub(in crate::run) fn has_tried_final_backup(&self) -> bool {
+        self.has_tried_final_backup.load(Ordering::Relaxed)
+    }
+
+    /// Backs up what the store lacks of the stopped database, or logs what that is. Returns `false` if a retry could
+    /// help.
+    pub(in crate::run) async fn back_up_last_writes(&self, world: &World) -> bool {
+        let is_retry = self.has_tried_final_backup.swap(true, Ordering::Relaxed);
+        let delta = self.upload_final_delta(world).await;
+
+        let Some(local) = disk::read_revision(&self.context).await else { return true };
+        let (Some(membership), Some(mut store)) = (shutdown::duty(world), AuditedStore::open(&self.context)) else {
+            if delta == FinalDelta::Done {
+                liveness::record_shutdown(&self.context, world, local, None).await;
+            }
+            return delta != FinalDelta::Unreachable;
+        };
+        let report = |restorable, error: &str| {
+            if !is_retry {
+                report_loss(world, restorable, local, error);
+            }
+        };
+
+        let known = shutdown::backed_up(world);
+        let was_backed_up = known >= Some(local);
+        let audit = match delta {
+            FinalDelta::Unreachable => Err("the backup store is unreachable".to_owned()),
+            _ if was_backed_up => store.audit(&membership, Depth::Quick, RECHECK_TIMEOUT).await,
+            _ => store.audit(&membership, Depth::Quick, READ_TIMEOUT).await,
+        };
+        let restorable = match audit {
+            Ok(audit) => audit.revision,
+            Err(error) if was_backed_up => {
+                tracing::info!(error, revision = %local, "all writes were backed up, but the store cannot be checked");
+                return true;
+            }
+            Err(error) => {
+                report(known, &error);
+                return false;
+            }
+        };
+
+        if restorable < Some(local) {
+            if let Some(obstacle) = shutdown::snapshot_obstacle(world, delta == FinalDelta::Diverged) {
+                report(restorable, obstacle);
+                return true;
+            }
+            if let Err(error) = Box::pin(self.snapshot_stopped(world, &membership)).await {
+                report(restorable, &chain(&*error));
+                return false;
+            }
+        }
+
+        liveness::record_shutdown(&self.context, world, local, Some(local)).await;
+        true
+    }
+
+    /// Uploads and verifies the stopped database, within a time that depends on its size.
+    async fn snapshot_stopped(&self, world: &World, membership: &Membership) -> Result<(), Cause> {
+        let store = self.context.store.clone().ok_or("no backup store is configured")?;
+        let store = store.to_the_last_byte().unwrap_or(store);
+        check_epoch(&*store, world, membership).await?;
+
+        let path = self.context.data_dir.join(DATABASE);
+        let size_bytes = path.metadata()?.len();
+        let limit = store.patience(size_bytes);
+        tracing::info!(size_bytes, "the backups lack the last writes; taking a snapshot of the stopped database");
+        let extension = u32::try_from((2 * limit + EXIT_TIMEOUT).as_micros()).unwrap_or(u32::MAX);
+        let _ = sd_notify::notify(&[NotifyState::ExtendTimeoutUsec(extension)]);
+
+        let metadata = self.describe_stopped(world, membership).await?;
+        let mut file = tokio::fs::File::open(path).await?;
+        let keys = &self.context.backup_keys;
+        let upload = snapshot::write(&*store, keys, &metadata, SnapshotForm::Bare, Compression::default(), &mut file);
+        let snapshot = timeout(limit, upload).await.map_err(|_| "uploading the snapshot timed out")??;
+
+        self.verify(&*store, &snapshot, metadata.node_id).await?;
+        Ok(())
+    }
+
+    async fn describe_stopped(&self, world: &World, membership: &Membership) -> Result<SnapshotMetadata, Cause> {
+        let file = fs_err::File::open(self.context.data_dir.join(DATABASE))?.into_file();
+        let facts = tokio::task::spawn_blocking(move || Database::open(file)?.facts()).await??;
+
+        Ok(SnapshotMetadata {
+            lineage: membership.lineage,
+            epoch: membership.epoch,
+            nonce: Nonce(rand::random()),
+            cluster_id: membership.cluster,
+            member_id: membership.member,
+            node_id: world.node().ok_or("this node has no ID yet")?,
+            etcd_version: self.context.binaries.last_checked().version.to_string(),
+            revision: facts.revision,
+            // etcd 3.4 does not store the term in its database.
+            raft_term: facts.raft_term.or(world.status().map(|status| status.term)).unwrap_or_default(),
+            raft_index: facts.raft_index,
+            sealed: false,
+            created_at: jiff::Timestamp::now(),
+        })
+    }
+}
+
+/// Checks that the store still belongs to this member's epoch (S16), or did before it lost its lineage object.
+async fn check_epoch(store: &dyn Store, world: &World, membership: &Membership) -> Result<(), Cause> {
+    let object =
+        timeout(READ_TIMEOUT, lineage::read(store)).await.map_err(|_| "reading the backup store timed out")??;
+    let is_current = match object.filter(|object| !lineage::is_truncated(&object.bytes)) {
+        Some(object) => Lineage::decode(&object.bytes)?.0.claim.nonce == membership.claim,
+        None => world.store_showed == Some(membership.lineage),
+    };
+    if is_current { Ok(()) } else { Err("the backup store does not belong to this node's epoch".into()) }
+}
+
+fn report_loss(world: &World, restorable: Option<Revision>, local: Revision, error: &str) {
+    let revisions = match restorable {
+        Some(Revision(last)) => format!("{} to {local}", last + 1),
+        None => format!("all of this epoch, up to {local}"),
+    };
+
+    if shutdown::others_keep_quorum(world) {
+        tracing::warn!(revisions, error, reason = %Code::WritesNotBackedUp, "stopping with writes that may be in no backup; the other members have them");
+    } else {
+        tracing::error!(revisions, error, reason = %Code::WritesNotBackedUp, "these revisions may be only on this disk; keep it, and start e2d again to back them up");
+    }
+}

@@ -1,0 +1,79 @@
+//! Audits the backup store while this node writes the backups, as [`e2d_core::protocol::audit`] decides.
+
+use super::context::Context;
+use super::event::Event;
+use crate::config::store::StoreUrl;
+use e2d_backup::catalogue::Reader;
+use e2d_backup::delta::Stream;
+use e2d_backup::restorable::{Audit, Auditor, Depth};
+use e2d_core::protocol::audit::Duty;
+use e2d_core::state::local_state::Membership;
+use e2d_support::error::chain;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::{mpsc, watch};
+use tokio::time::{Instant, timeout, timeout_at};
+
+/// The interval on S3, where each listing is charged.
+const MAX_INTERVAL: Duration = Duration::from_mins(1);
+/// The interval on a directory, and after a failed audit.
+const MIN_INTERVAL: Duration = Duration::from_secs(10);
+/// On a slow directory, the interval is this multiple of an audit's duration.
+const IDLE_FACTOR: u32 = 100;
+/// An audit that times out keeps its progress for the next.
+const TIMEOUT: Duration = Duration::from_mins(1);
+/// How many of the newest snapshots are searched for the one that a restore would use.
+const RECENT_SNAPSHOTS: usize = 32;
+
+/// Runs audits until the reconciler exits.
+pub(super) async fn run(context: Arc<Context>, events: mpsc::Sender<Event>, mut duties: watch::Receiver<Option<Duty>>) {
+    let Some(mut store) = AuditedStore::open(&context) else { return };
+    let is_metered = matches!(context.config.site.store, StoreUrl::Bucket(_));
+
+    while let Some(duty) = duties.wait_for(Option::is_some).await.ok().and_then(|duty| *duty) {
+        let at = context.now();
+        let started = Instant::now();
+        let result = store.audit(&duty.membership, Depth::Full, TIMEOUT).await;
+
+        let interval = match result {
+            Err(_) => MIN_INTERVAL,
+            Ok(_) if is_metered => MAX_INTERVAL,
+            Ok(_) => (started.elapsed() * IDLE_FACTOR).clamp(MIN_INTERVAL, MAX_INTERVAL),
+        };
+        if events.send(Event::Audited { duty: Box::new(duty), at, result }).await.is_err() {
+            return;
+        }
+
+        let is_urgent = |next: &Option<Duty>| next.is_none_or(|next| next.snapshot_at != duty.snapshot_at);
+        let _ = timeout_at(started + interval, duties.wait_for(is_urgent)).await;
+    }
+}
+
+/// The primary store, with a cache of its newest snapshots.
+pub(super) struct AuditedStore {
+    snapshots: Reader,
+    auditor: Arc<Auditor>,
+}
+
+impl AuditedStore {
+    pub(super) fn open(context: &Context) -> Option<Self> {
+        let snapshots = Reader::new(context.store.clone()?, context.backup_keys.clone(), RECENT_SNAPSHOTS);
+        Some(Self { snapshots, auditor: context.auditor.clone()? })
+    }
+
+    /// Finds what a restore of a member's epoch would get.
+    pub(super) async fn audit(
+        &mut self,
+        membership: &Membership,
+        depth: Depth,
+        limit: Duration,
+    ) -> Result<Audit, String> {
+        let stream = Stream { epoch: membership.epoch, cluster: membership.cluster };
+        let audit = async {
+            let snapshots = self.snapshots.snapshots().await.map_err(|error| chain(&error))?;
+            self.auditor.audit(&snapshots, membership.lineage, stream, depth).await.map_err(|error| chain(&error))
+        };
+        let timed_out = |_| Err(format!("reading the backup store timed out after {} s", limit.as_secs()));
+        timeout(limit, Box::pin(audit)).await.unwrap_or_else(timed_out)
+    }
+}

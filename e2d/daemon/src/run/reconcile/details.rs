@@ -1,0 +1,48 @@
+//! The details that this node gossips about its host and settings, and their comparison with those of its peers.
+
+use crate::run::context::Context;
+use e2d_core::observe::World;
+use e2d_core::state::node_details::{BootstrapVeto, Fingerprint, NodeDetails};
+
+const KERNEL_BOOT_ID: &str = "/proc/sys/kernel/random/boot_id";
+
+/// A setting's name in messages, and its value.
+type Setting = (&'static str, fn(&Context) -> String);
+
+/// The settings that decide what is backed up. Peers compare them by position, so only append to this list. Master keys
+/// are not among them, because they differ during a rotation.
+const BACKUP_SETTINGS: [Setting; 4] = [
+    ("--snapshot-replica-url", |context| context.replica.as_ref().map(|replica| replica.url()).unwrap_or_default()),
+    ("--snapshot-interval", |context| context.config.snapshots.interval.as_millis().to_string()),
+    ("--delta-interval", |context| context.config.snapshots.delta_interval.as_millis().to_string()),
+    ("backup encryption", |context| context.backup_keys.encrypts().to_string()),
+];
+
+pub(super) fn at_startup(context: &Context) -> NodeDetails {
+    let mut details = NodeDetails::default();
+    let boot_id = std::fs::read_to_string(KERNEL_BOOT_ID).ok().filter(|id| !id.trim().is_empty());
+    details.kernel_boot = boot_id.map(|id| Fingerprint::of(id.trim()));
+    details.store_url = context.store.as_ref().map(|store| Fingerprint::of(&store.describe()));
+    details.backup_settings = BACKUP_SETTINGS.iter().map(|(_, value)| Fingerprint::of(&value(context))).collect();
+
+    if context.config.cluster.restore_from.is_some() {
+        details.bootstrap_veto = Some(BootstrapVeto::RestoreFrom);
+    } else if context.replica.is_some() {
+        details.bootstrap_veto = Some(BootstrapVeto::ReplicaUnread);
+    }
+    details
+}
+
+/// Describes each peer whose backup settings differ from this node's.
+pub(super) fn differing_settings(world: &World) -> Vec<String> {
+    let own = &world.local_details().backup_settings;
+    let mut messages = Vec::new();
+    for (node, details) in world.live_peer_details() {
+        let pairs = BACKUP_SETTINGS.iter().zip(own.iter().zip(&details.backup_settings));
+        let names: Vec<&str> = pairs.filter(|(_, (own, theirs))| own != theirs).map(|((name, _), _)| *name).collect();
+        if !names.is_empty() {
+            messages.push(format!("node {node} differs from this node in {}", names.join(" and ")));
+        }
+    }
+    messages
+}

@@ -1,0 +1,60 @@
+//! Gives a wait its reason code and message, also where the core's released `Reason` is too coarse. Pure.
+
+use crate::code::Code;
+use e2d_core::base::id::NodeId;
+use e2d_core::decision::reason::Reason;
+use e2d_core::observe::World;
+use e2d_core::plan::import;
+use e2d_core::state::node_details::BootstrapVeto;
+
+/// A node's objection to an empty cluster (S2).
+pub(crate) struct Blocked {
+    /// `None` for the local node.
+    peer: Option<NodeId>,
+    veto: BootstrapVeto,
+}
+
+impl Blocked {
+    /// Returns the objection behind a wait, if there is one.
+    pub(crate) fn behind(world: &World, reason: &Reason) -> Option<Self> {
+        if *reason != Reason::OldBackups {
+            return None;
+        }
+        let (node, veto) = import::bootstrap_veto(world)?;
+        Some(Self { peer: (Some(node) != world.node()).then_some(node), veto })
+    }
+
+    fn message(&self) -> String {
+        let node = self.peer.map_or("this node".to_owned(), |node| format!("node {node}"));
+        let cause = match self.veto {
+            BootstrapVeto::RestoreFrom => format!("{node} has --restore-from"),
+            BootstrapVeto::ReplicaInUse => format!("the replica of {node} has a cluster's backups"),
+            _ => format!("{node} has not been able to read its replica"),
+        };
+        format!("the backup store is empty, but {cause}; refusing to bootstrap an empty cluster")
+    }
+
+    /// Returns the way forward. `replica` is the URL of the local node's replica.
+    pub(super) fn advice(&self, replica: &str) -> String {
+        match (self.veto, self.peer) {
+            (BootstrapVeto::RestoreFrom, _) => "start every node with the same --restore-from".to_owned(),
+            (_, Some(node)) => format!("run `e2d status` on node {node}"),
+            (BootstrapVeto::ReplicaInUse, None) => format!(
+                "to restore the replica, start every node with `--restore-from {replica} --snapshot-replica-url none`; \
+                 if it is encrypted, add its key as --restore-from-kms-key, --restore-from-key-file or \
+                 --restore-from-passphrase-file"
+            ),
+            (_, None) => {
+                format!("create {replica} or give e2d access to it; the bootstrap then continues if it is empty")
+            }
+        }
+    }
+}
+
+/// Returns the reason code and the message of a wait.
+pub(crate) fn explain(world: &World, reason: &Reason) -> (String, String) {
+    match Blocked::behind(world, reason) {
+        Some(blocked) => (Code::BootstrapBlocked.to_string(), blocked.message()),
+        None => (reason.code().to_string(), reason.to_string()),
+    }
+}
