@@ -108,11 +108,12 @@ impl Cluster {
         Ok(())
     }
 
-    /// Gives a machine a new `/etc/machine-id` from its next start. By default, all machines share the host's.
-    pub fn new_machine_id(&mut self, n: u8) -> Result<()> {
-        let file = self.dir.join(format!("machine-id{n}"));
-        fs_err::write(&file, fs_err::read_to_string("/proc/sys/kernel/random/uuid")?.replace('-', ""))?;
-        self.mount(n, &format!("{{ [ ! -e /etc/machine-id ] || mount --bind {file} /etc/machine-id; }}"), &[]);
+    /// Gives a machine its own kernel boot ID from its next start. It keeps the host's machine ID, like a VM from a
+    /// template.
+    pub fn new_boot_id(&mut self, n: u8) -> Result<()> {
+        let file = self.dir.join(format!("boot-id{n}"));
+        fs_err::write(&file, fs_err::read_to_string("/proc/sys/kernel/random/uuid")?)?;
+        self.mount(n, &format!("mount --bind {file} /proc/sys/kernel/random/boot_id"), &[]);
         Ok(())
     }
 

@@ -197,15 +197,39 @@ fn member_with_a_full_disk_resumes_when_space_is_freed() -> Result<()> {
     fs_err::remove_file(filler)?;
     cluster.wait_same_members(&members, "after disk space was freed")?;
     cluster.assert_no_loss("after a disk filled up")?;
+    cluster.finish(&full_disk_gate())
+}
+
+/// S4 S6: a waiting spare replaces a member whose disk stays full.
+#[test]
+fn spare_replaces_a_member_with_a_full_disk() -> Result<()> {
+    let mut cluster = Setup::new("full_disk_spare", 3).spares(1).health_check_timeout("10s").build()?;
+    cluster.mount_small(3, "n3", "400m", &[])?;
+    cluster.start_all()?;
+    cluster.wait_healthy("after bootstrap")?;
+    cluster.start(4)?;
+    cluster.wait_for_reason(4, "ClusterFull")?;
+    cluster.start_writing()?;
+
+    let filler = cluster.fill_disk(3, "n3/e2d")?;
+    cluster.write_bulk(80)?;
+    cluster.wait_status(4, "the spare to vote", |status| status["role"] == "follower" && status["serves"] == true)?;
+
+    fs_err::remove_file(filler)?;
+    cluster.wait_for_reason(3, "ClusterFull")?;
+    cluster.wait_serving("after the replacement")?;
+    cluster.finish(&full_disk_gate())
+}
+
+fn full_disk_gate() -> e2d_testkit::LogGate {
     let because = "the decision log is on the full disk";
-    let gate = log_gate()
+    log_gate()
         .allow("failed to write the decision log", because)
         .allow("EtcdCrashLoop", "etcd crash-loops on the full disk")
         .allow(
             "failed to update etcd process state file",
             "the file is on the full disk, and e2d finds etcd without it",
-        );
-    cluster.finish(&gate)
+        )
 }
 
 /// S3 S13 S21: a new disk is first too small for the database, and then too small for the restore tool's output. The

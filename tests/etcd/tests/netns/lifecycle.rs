@@ -3,7 +3,8 @@
 use crate::log_gate;
 use anyhow::{Result, ensure};
 use e2d_testkit::wait_for;
-use e2d_tests_etcd::{Setup, Store, WAIT_TIMEOUT};
+use e2d_tests_etcd::{Cluster, Setup, Store, WAIT_TIMEOUT};
+use std::time::Duration;
 
 /// S3 S17: etcd keeps running when its e2d is killed. The next e2d adopts the running server, and restarts it when it
 /// dies.
@@ -97,4 +98,66 @@ fn three_nodes_without_a_store() -> Result<()> {
     cluster.assert_single_cluster()?;
     cluster.assert_no_loss("without a store")?;
     cluster.finish(&log_gate())
+}
+
+/// Returns the lines in all logs of e2d and etcd that have both texts.
+fn logged(cluster: &Cluster, texts: [&str; 2]) -> Result<Vec<String>> {
+    let mut logs = String::new();
+    for n in cluster.all() {
+        logs += &cluster.log(n)?;
+        logs += &fs_err::read_to_string(cluster.data_dir(n).join("e2d/etcd.log"))?;
+    }
+    Ok(logs.lines().filter(|line| texts.iter().all(|text| line.contains(text))).map(str::to_owned).collect())
+}
+
+/// S26: all nodes stop at once under writes, again right after each restore. No leadership transfer times out.
+#[test]
+fn nodes_that_stop_together_lose_no_writes() -> Result<()> {
+    let (mut cluster, _) = Setup::new("stop_together", 3).snapshot_interval("1h").bootstrap()?;
+    for _ in 0..3 {
+        cluster.start_writing()?;
+        cluster.wait_serving("before the shutdown")?;
+        cluster.stop_all(Duration::ZERO)?;
+        assert_eq!(logged(&cluster, ["transfer", "timed out"])?, [""; 0]);
+
+        cluster.all().try_for_each(|n| cluster.wipe(n))?;
+        cluster.start_all()?;
+        cluster.wait_healthy("after the restore")?;
+        cluster.assert_no_loss("after a graceful shutdown")?;
+    }
+    cluster.finish(&log_gate())
+}
+
+#[test]
+fn members_that_restart_together_do_not_wait_for_each_others_hash() -> Result<()> {
+    let (mut cluster, members) = Setup::new("restart_together", 3).bootstrap()?;
+    for pair in [[1, 2], [2, 3], [3, 1]] {
+        cluster.wait_for_snapshot()?;
+        pair.into_iter().try_for_each(|n| cluster.power_off(n))?;
+        pair.into_iter().try_for_each(|n| cluster.start(n))?;
+        cluster.wait_same_members(&members, "after two members restarted")?;
+        assert_eq!(logged(&cluster, ["hash kv", "deadline exceeded"])?, [""; 0]);
+    }
+    cluster.finish(&log_gate())
+}
+
+#[test]
+fn follower_takes_over_from_a_leader_without_e2d_after_a_hold() -> Result<()> {
+    let (mut cluster, members) = Setup::new("take_over", 3).bootstrap()?;
+    let leader = cluster.leader()?;
+    let followers: Vec<u8> = cluster.all().filter(|n| *n != leader).collect();
+    let leader_id = cluster.status(leader)?["leader"].clone();
+    cluster.run_e2d(followers[0], &["hold", "--reason", "maintenance", "--for", "10m"])?;
+
+    cluster.e2d(leader)?.kill()?;
+    cluster.wait_for_reason(followers[0], "LeaderUnsupervised")?;
+    cluster.sleep(Duration::from_secs(16));
+    ensure!(cluster.status(followers[0])?["leader"] == leader_id, "leadership moved during a hold");
+
+    cluster.run_e2d(followers[0], &["release"])?;
+    cluster
+        .wait_status(followers[0], "a takeover", |status| status["serves"] == true && status["leader"] != leader_id)?;
+    cluster.start(leader)?;
+    cluster.wait_same_members(&members, "after the takeover")?;
+    cluster.finish(&log_gate().allow("HoldActive", "the test starts a hold"))
 }

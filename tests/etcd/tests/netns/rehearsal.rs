@@ -1,4 +1,4 @@
-//! A restore rehearsal in a duplicate network, with production's addresses and backup store (S1, S16).
+//! A restore rehearsal in a duplicate network, with production's addresses, machine ID and backup store (S1, S16).
 
 use crate::log_gate;
 use crate::steps::run_suggested_fix;
@@ -11,7 +11,7 @@ const ANSWERED: (&str, &str) = ("ChallengeAnswered", "the rehearsal challenges p
 
 fn machines(name: &str, size: u8) -> Result<Cluster> {
     let mut cluster = Setup::new(name, size).snapshot_interval("1h").build()?;
-    cluster.all().try_for_each(|n| cluster.new_machine_id(n))?;
+    cluster.all().try_for_each(|n| cluster.new_boot_id(n))?;
     Ok(cluster)
 }
 
@@ -64,7 +64,7 @@ fn idle_production_cluster_blocks_a_restore_rehearsal() -> Result<()> {
     production.wait_healthy("after its restart")?;
     production.assert_no_loss("during the rehearsal")?;
     ensure!(lineage(&production)? == before, "the lineage object changed");
-    rehearsal.wait_status_contains("copy the backup store to another prefix")?;
+    rehearsal.wait_status_contains("--restore-from")?;
     rehearsal.finish(&log_gate())?;
     production.finish(&log_gate().allow(ANSWERED.0, ANSWERED.1))
 }
