@@ -13,6 +13,7 @@ mod interrupt;
 mod leader_transfer;
 mod machines;
 mod member;
+mod outages;
 mod page;
 mod pause;
 mod plain;
@@ -51,7 +52,7 @@ struct Arguments {
     /// The e2d binary to measure.
     #[arg(long)]
     e2d: Utf8PathBuf,
-    /// The e2d of the previous release, for T13.
+    /// The e2d of the previous release, for T13 and T16.
     #[arg(long)]
     previous: Option<Utf8PathBuf>,
     /// The simulator, for the part of T3 that is simulated.
@@ -79,6 +80,7 @@ enum Name {
     T13,
     T14,
     T15,
+    T16,
 }
 
 #[expect(clippy::print_stderr, reason = "errors go to stderr")]
@@ -114,6 +116,7 @@ fn run(arguments: Arguments) -> Result<ExitCode> {
             Name::T13 => Box::pin(regression::measure(&run, record)).await,
             Name::T14 => Box::pin(history::measure(&run, record)).await,
             Name::T15 => Box::pin(replica::measure(&run, record)).await,
+            Name::T16 => Box::pin(outages::measure(&run, record)).await,
         })?;
         print_results(&record);
         all_passed &= record.passed();

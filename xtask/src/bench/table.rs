@@ -74,6 +74,11 @@ pub(super) const BENCHMARKS: &[Benchmark] = &[
         parts: &[Iproute2, Nftables, Etcd36, Versitygw],
         ..goal("replica", "T15", "lag and cost of a replica")
     },
+    goal(
+        "outages",
+        "T16",
+        "two members killed, all nodes stopped, the leader's e2d killed; --previous adds a baseline",
+    ),
     example("backup-throughput", "e2d-backup", "throughput", "writing and reading a snapshot, without etcd"),
     example("backup-polling", "e2d-backup", "polling", "polling a backup store, with and without the cache"),
     example("gossip-detection", "e2d-gossip", "detection", "failure detection in virtual time"),
