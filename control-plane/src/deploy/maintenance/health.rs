@@ -9,6 +9,8 @@ use std::collections::BTreeMap;
 const PEER_DOWN: [&str; 4] = ["MemberUnreachable", "MemberUnhealthy", "MemberUnsupervised", "MembersMissing"];
 /// e2d's reason codes for a member without quorum, before its automatic recovery can start.
 const NO_QUORUM: [&str; 2] = ["QuorumLost", "QuorumPending"];
+/// e2d's reason code for members with different backup settings. e2d reports it only if nothing else is wrong.
+const SETTINGS_DIFFER: &str = "BackupSettingsDiffer";
 
 /// Checks that a controller is a serving voter with a ready API server and Node.
 pub(crate) fn controller(world: &World, controller: &Controller) -> Result<(), Problem> {
@@ -195,6 +197,8 @@ pub(crate) fn e2d(controller: &Controller, expect_peer_down: bool) -> Result<(),
         Ok(Etcd { condition: Some((reason, _)), .. }) if expect_peer_down && PEER_DOWN.contains(&reason.as_str()) => {
             return Ok(());
         }
+        // A roll that changes the backup settings causes this condition, and only finishing the roll clears it.
+        Ok(Etcd { condition: Some((reason, _)), .. }) if reason == SETTINGS_DIFFER => return Ok(()),
         Ok(Etcd { condition: Some((reason, message)), .. }) => format!("{reason}: {message}"),
         Ok(_) => return Ok(()),
     };

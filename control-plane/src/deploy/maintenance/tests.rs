@@ -129,6 +129,16 @@ fn a_problem_that_appears_during_the_drain_prevents_the_termination() {
 }
 
 #[test]
+fn a_roll_continues_while_the_controllers_backup_settings_differ() {
+    let mut model = outdated(3);
+    for controller in &mut model.world.controllers {
+        controller.etcd.as_mut().unwrap().condition = Some(("BackupSettingsDiffer".into(), String::new()));
+    }
+
+    assert_eq!(super::health::cluster(&model.world, None), Ok(()));
+}
+
+#[test]
 fn a_pause_or_resume_killed_at_any_step_can_be_finished_or_reversed() {
     for size in [1, 3, 5] {
         for killed in [Model::new(size).killed_at_every_step(PAUSE), paused(size).killed_at_every_step(RESUME)].concat()

@@ -58,7 +58,10 @@ pub(crate) fn problems(reply: &StatusReply, now: Timestamp) -> Vec<Health> {
         let message = format!("automatic actions are suspended for {}: {}", duration(hold.seconds), hold.reason);
         health(DEGRADED, Core::HoldActive, message)
     }));
-    found.sort_by_key(|problem| problem.state != UNAVAILABLE);
+
+    // Settings differ during any rolling change, so callers may tolerate that problem. It must not hide another.
+    let settings_differ = Run::BackupSettingsDiffer.to_string();
+    found.sort_by_key(|problem| (problem.state != UNAVAILABLE, problem.reason == settings_differ));
     found
 }
 

@@ -189,3 +189,14 @@ fn node_that_cannot_serve_clients_is_unavailable() {
     ];
     check(UNAVAILABLE, &table);
 }
+
+#[test]
+fn differing_backup_settings_hide_no_other_problem() {
+    let mut reply = leader();
+    apply(&mut reply, "condition=BackupSettingsDiffer");
+    apply(&mut reply, "condition=ReplicaFailed");
+
+    let reasons: Vec<_> = problems(&reply, Timestamp::UNIX_EPOCH).into_iter().map(|problem| problem.reason).collect();
+
+    assert_eq!(reasons, ["ReplicaFailed", "BackupSettingsDiffer"]);
+}
