@@ -69,7 +69,9 @@ impl Challenger {
     }
 
     fn store_shows(&mut self, lineage: &Lineage) {
+        let observed = self.world.epoch_end.clone();
         know_lineage(&mut self.world, lineage, vec![snapshot(lineage, 20, node(1), true)]);
+        self.world.epoch_end = observed;
         self.run(1);
     }
 
@@ -165,7 +167,10 @@ fn an_answered_challenge_still_blocks_after_restart_shutdown_and_pause() {
 fn only_a_challenged_member_at_its_own_address_answers_a_challenge() {
     let mut challenger = Challenger::new(&live_lineage(3));
     challenger.run(1);
-    let answers = |world: &World| liveness::duty(world).and_then(|duty| duty.update(&challenger.record)).is_some();
+    let answers = |world: &World| {
+        let updated = liveness::duty(world).and_then(|duty| duty.update(&challenger.record));
+        updated.is_some_and(|updated| updated.challenges != challenger.record.challenges)
+    };
     assert!(answers(&member(2)));
     assert!(!answers(&member(4)), "a survivor does not refute the loss of the others");
     let mut copy = member(2);

@@ -220,10 +220,10 @@ pub(crate) fn set_details(world: &mut World, peer: NodeId, change: impl FnOnce(&
     world.observe_peer_details(peer, details);
 }
 
-/// Returns the liveness record as the members leave it.
+/// Returns the liveness record as the members leave it. Nodes `n` and `50 + n` ran on machine `n`.
 pub(crate) fn liveness_record() -> LivenessRecord {
     let mut record = LivenessRecord::default();
-    record.kernel_boots = (1..=5).map(|n| (node(n), kernel_boot(n))).collect();
+    record.kernel_boots = (1..=5).flat_map(|n| [(node(n), kernel_boot(n)), (node(50 + n), kernel_boot(n))]).collect();
     record
 }
 
