@@ -46,6 +46,10 @@ impl Count {
             Ok(Rewrapped::Done) => self.rewrapped += 1,
             Ok(Rewrapped::AsItWas) => self.as_before += 1,
             Ok(Rewrapped::InClear) => self.not_encrypted += 1,
+            // No master key can decrypt that backup any more, so it is no reason to keep the old one.
+            Err(error @ (KeyError::Missing { .. } | KeyError::Malformed { .. })) => {
+                note(&format!("{url}: skipped a damaged backup: {error}"));
+            }
             Err(error) => {
                 note(&format!("{url}: {}", chain(&error)));
                 self.failed += 1;
@@ -111,7 +115,8 @@ async fn rewrap_store(KeyedStore { store, keys }: &KeyedStore) -> Result<Option<
     let Some(master_key) = keys.primary_id() else { return Ok(None) };
     let url = store.describe();
 
-    let mut count = Count { master_key, failed: contents.unreadable.len(), ..Count::default() };
+    let failed = contents.unreadable.iter().filter(|unreadable| !unreadable.has_lost_its_key()).count();
+    let mut count = Count { master_key, failed, ..Count::default() };
     for unreadable in &contents.unreadable {
         note(&format!("{url}{}: {}", unreadable.name, unreadable.reason));
     }
