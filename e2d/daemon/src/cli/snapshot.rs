@@ -249,8 +249,8 @@ pub enum SnapshotVerb {
     },
     /// Rotate the backup master key by re-encrypting all data keys
     ///
-    /// List the new master key first, then the old ones. Backup data is not rewritten. After a successful run, the old
-    /// master keys are no longer needed.
+    /// List the new master key first, then the old ones. This covers the backup store and the configured replica.
+    /// Backup data is not rewritten. After a successful run, the old master keys are no longer needed.
     #[command(after_help = "Example:\n  e2d snapshot rewrap --snapshot-key-file new.key,old.key")]
     Rewrap,
     /// Copy the backups to a replica once

@@ -142,7 +142,7 @@ pub const ALL: &[Metric] = &[
     gauge(
         "e2d_replica_lag_seconds",
         &[],
-        "Time since the replica last had everything in the primary store, or since this node began to copy; reported by the node that copies",
+        "Time since the replica last had all of etcd's writes, or since this node began to copy; reported by the node that copies",
     ),
     gauge("e2d_replica_revision", &[], "Latest revision restorable from the replica; reported by the node that copies"),
     gauge("e2d_drill_age_seconds", &[], "Time since the last restore drill on any node; absent before the first"),

@@ -82,7 +82,7 @@ fn remedies(world: &World, reason: &Reason) -> Vec<String> {
         }
         Reason::FencedWithWrites { newer, .. } => vec![
             "to keep this data, continue as a separate cluster: on each of its nodes, stop e2d, move `e2d` out of the \
-             data directory, set --snapshot-url to an empty prefix, and start e2d"
+             data directory, set --snapshot-url and any --snapshot-replica-url to an empty prefix, and start e2d"
                 .to_owned(),
             format!("to keep epoch {newer} instead: `e2d recover --quarantine --yes --no-wait` on each of these nodes"),
         ],

@@ -30,7 +30,7 @@ table! {
         .detail(
             "Use another region, account, S3 server or disk. A slow or failing replica delays neither etcd nor the \
              primary backups, and deletions in the primary do not propagate. If backups are encrypted, the replica \
-             needs a master key too.",
+             needs a master key too. A new cluster does not bootstrap while the replica has backups or cannot be read.",
         )
         .allowed("file://DIR/, s3://BUCKET/PREFIX/ or none", "s3://backups-dr/prod/")
         .parse_with(store::parse);

@@ -253,7 +253,8 @@ table! {
         .detail(
             "This sets the RPO: if all nodes and disks are lost at once, writes since the last delta are lost. A \
              graceful shutdown loses none. Each interval with writes creates one object in the backup store. `0` \
-             disables deltas, which puts all writes since the last snapshot at risk.",
+             disables deltas, which puts all writes since the last snapshot at risk; a graceful shutdown then takes a \
+             snapshot.",
         )
         .allowed("0, or a duration from 100ms to 365d", "1s")
         .parse_with(delta_interval);
