@@ -5,6 +5,7 @@ use camino::Utf8Path;
 use e2d_testkit::{LogGate, Signal, blocks, longest_gap, run_command, wait_for};
 use e2d_tests_kube::{Laptop, print_measurement};
 use std::cell::Cell;
+use std::collections::BTreeSet;
 use std::io::{Read, Write};
 use std::process::Stdio;
 use std::time::{Duration, Instant};
@@ -112,7 +113,15 @@ fn the_api_survives_killed_frozen_and_partitioned_controllers() -> Result<()> {
     wait_for_write("the first write", Duration::ZERO)?;
     wait_for_recovery("undisturbed")?;
     for numbers in [&[1][..], &[2], &[3], &[1, 2]] {
+        let killed = component_pids(&laptop, numbers)?;
         laptop.signal(numbers, Signal::KILL)?;
+
+        // Until the supervisor notices, its status file shows the killed components as ready.
+        wait_for(TIMEOUT, "the status to drop the killed components", || {
+            let listed = component_pids(&laptop, numbers)?;
+            ensure!(listed.is_disjoint(&killed), "it lists {listed:?}");
+            Ok(())
+        })?;
         wait_for_write("a write after a controller was killed", Duration::ZERO)?;
         wait_for_recovery(&format!("{numbers:?} killed"))?;
     }
@@ -128,6 +137,13 @@ fn the_api_survives_killed_frozen_and_partitioned_controllers() -> Result<()> {
     wait_for_recovery("2 cut off")?;
     laptop.local(&["down"])?;
     laptop.passed(&LogGate::new().allow("LeadershipTransferFailed", "all members stop at once"))
+}
+
+fn component_pids(laptop: &Laptop, numbers: &[u8]) -> Result<BTreeSet<u32>> {
+    let controllers = laptop.status()?.controllers;
+    let selected = controllers.iter().filter(|controller| numbers.contains(&controller.number));
+    let components = selected.flat_map(|controller| &controller.programs);
+    Ok(components.filter_map(|component| component.pid).collect())
 }
 
 /// Sends a GET request to the first API server, and returns the response. The client is anonymous, or presents the
