@@ -29,6 +29,10 @@ impl Keyring {
         Self(keys.filter_map(|(name, key)| Some((name.into(), Base64::decode_vec(key).ok()?.into()))).collect())
     }
 
+    pub(super) fn has_one_key(&self) -> bool {
+        self.0.len() == 1
+    }
+
     /// Returns an unencrypted value as it is.
     pub(super) fn decrypt(&self, stored: &[u8]) -> Result<Vec<u8>> {
         let Some(name) = key_name(stored) else { return Ok(stored.into()) };

@@ -6,6 +6,7 @@
 mod allocators;
 mod api;
 mod apply;
+mod collector;
 mod observe;
 mod past;
 mod plan;
@@ -95,7 +96,7 @@ impl Undo {
     pub(crate) async fn run(&mut self, site: &impl Site) -> Result<()> {
         self.check()?;
         if self.plan.resets_garbage_collector {
-            api::evict_absent_owners(&self.cluster).await?;
+            collector::evict_absent_owners(&self.cluster).await?;
             // The garbage collector has also finished any cascading deletion by now.
             Box::pin(observe::refresh(site, &self.cluster, &self.request, &mut self.world)).await?;
             self.plan = plan::plan(&self.world, self.request.empty_volumes);

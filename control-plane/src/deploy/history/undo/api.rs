@@ -1,13 +1,11 @@
 //! An undo's requests to the running API server.
 
 use super::Cluster;
-use super::allocators::random_uid;
 use super::past::Values;
 use crate::code::Code;
 use crate::deploy::history::object::Object;
 use crate::deploy::history::protobuf::MAGIC;
 use crate::deploy::history::{Name, secretbox};
-use crate::deploy::poll::Poll;
 use crate::support::e2d_api::key_write::Operation;
 use crate::support::e2d_api::{KeyWrite, StoredKey};
 use crate::support::kube_client;
@@ -18,21 +16,17 @@ use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use ipnet::IpNet;
 use k8s_openapi::api::core::v1::Secret;
 use k8s_openapi::api::networking::v1::ServiceCIDR;
-use kube::api::{DeleteParams, ListParams, PostParams};
+use kube::api::{ListParams, PostParams};
 use kube::{Api, Client, ResourceExt as _};
 use serde_json::json;
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 /// The errors that the API server's update handler returns right after it has decoded the body.
 const AFTER_DECODING: [&str; 2] = ["does not match the name on the URL", "does not match the expected API version"];
 const CONCURRENCY: usize = 16;
 /// The namespace and the name prefix of temporary objects.
 const NAMESPACE: &str = "kube-system";
-const NAME_PREFIX: &str = "control-plane-undo-";
-/// The capacity of `absentOwnerCache` in kube-controller-manager's `garbagecollector/graph_builder.go`.
-const ABSENT_OWNER_CACHE_SIZE: usize = 500;
-const GARBAGE_COLLECTOR_TIMEOUT: Duration = Duration::from_mins(10);
+pub(super) const NAME_PREFIX: &str = "control-plane-undo-";
 
 /// Sets the `problem` of each built-in object that the API server cannot decode.
 pub(super) async fn check_decoding(
@@ -87,21 +81,21 @@ pub(super) async fn service_cidrs(api: &Client) -> Result<Vec<IpNet>> {
 
 /// Returns the name of the key with which the API server encrypts Secrets, by creating an empty one. The secret store
 /// does not show that, because it can be ahead of the running controllers.
-pub(super) async fn active_encryption_key(cluster: &Cluster) -> Result<String> {
+///
+/// `past_secret` is the stored value of a Secret that is being restored.
+pub(super) async fn active_encryption_key(cluster: &Cluster, past_secret: Vec<u8>) -> Result<String> {
     let secrets = Api::<Secret>::namespaced(cluster.api.clone(), NAMESPACE);
     let empty = serde_json::from_value(json!({"metadata": {"generateName": NAME_PREFIX}}))?;
     let stored = match secrets.create(&PostParams::default(), &empty).await {
-        Ok(created) => {
-            let stored = cluster.etcd.get(&temporary("secrets", created.name_any()).key()).await;
-            secrets
-                .delete(&created.name_any(), &DeleteParams::default())
-                .await
-                .map_err(failed("delete a temporary Secret"))?;
-            stored?.unwrap_or_default().value
-        }
-        // The deletion may have taken an admission webhook with it.
-        Err(error) => newest_secret(cluster).await?.ok_or(error).map_err(failed("create a temporary Secret"))?,
+        Ok(created) => take_temporary_secret(cluster, created.name_any()).await?,
+        // The deletion may have taken an admission webhook's server with it.
+        Err(error) => match newest_secret(cluster).await? {
+            Some(newest) => newest,
+            None if cluster.keyring.has_one_key() => past_secret,
+            None => return Err(failed("create a temporary Secret")(error)),
+        },
     };
+
     let key = secretbox::key_name(&stored).filter(|_| cluster.keyring.decrypt(&stored).is_ok());
     key.map(Into::into).with_context(|| {
         let error =
@@ -117,38 +111,23 @@ async fn newest_secret(cluster: &Cluster) -> Result<Option<Vec<u8>>> {
     Ok(newest.map(|(_, value)| value))
 }
 
-fn temporary(resource: &str, name: String) -> Name {
-    Name { resource: resource.into(), namespace: Some(NAMESPACE.into()), name }
-}
+/// Returns the Secret's stored value, and deletes it in etcd, where no webhook can object.
+async fn take_temporary_secret(cluster: &Cluster, name: String) -> Result<Vec<u8>> {
+    let name = Name { resource: "secrets".into(), namespace: Some(NAMESPACE.into()), name };
+    let stored = cluster.etcd.get(&name.key()).await?.unwrap_or_default();
 
-/// Makes the garbage collector forget which owners were deleted.
-///
-/// It caches their UIDs, assuming that a UID never returns, and would delete their restored dependents. An object with
-/// enough nonexistent owners displaces the whole cache, and its own deletion shows that this has happened.
-pub(super) async fn evict_absent_owners(cluster: &Cluster) -> Result<()> {
-    let owner =
-        |uid| json!({"apiVersion": "v1", "kind": "ConfigMap", "name": format!("{NAME_PREFIX}{uid}"), "uid": uid});
-    let owners = (0..ABSENT_OWNER_CACHE_SIZE).map(|_| random_uid().map(owner)).collect::<Result<Vec<_>>>()?;
-    let uid = random_uid()?;
-    let name = temporary("configmaps", format!("{NAME_PREFIX}{uid}"));
-    let metadata = json!({"name": name.name, "namespace": NAMESPACE, "uid": uid, "ownerReferences": owners});
-    let value = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata}).to_string().into();
-    cluster
-        .etcd
-        .write(vec![KeyWrite {
-            operation: Operation::Put.into(),
-            key: name.key().into(),
-            value,
-            ..KeyWrite::default()
-        }])
-        .await?;
-    let mut poll = Poll::new(Code::GarbageCollectorPending, GARBAGE_COLLECTOR_TIMEOUT);
-    while cluster.get(&name).await?.is_some() {
-        let waited = poll.wait("waiting for the garbage collector to forget the deleted owners").await;
-        waited
-            .map_err(|error| error.hint("check that kube-controller-manager is running, and run the command again"))?;
+    let delete = KeyWrite {
+        operation: Operation::Delete.into(),
+        key: name.key().into(),
+        expected_revision: stored.mod_revision,
+        ..KeyWrite::default()
+    };
+    let conflicts = cluster.etcd.write(vec![delete]).await?;
+    if !conflicts.is_empty() {
+        e2d_terminal::output::note(&format!("a temporary Secret was changed; remove it with `kubectl delete {name}`"));
     }
-    Ok(())
+
+    Ok(stored.value)
 }
 
 fn failed(action: &str) -> impl FnOnce(kube::Error) -> anyhow::Error {

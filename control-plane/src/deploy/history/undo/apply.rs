@@ -35,8 +35,12 @@ struct Writer<'a> {
 }
 
 pub(super) async fn apply(cluster: &Cluster, values: &Values, world: &World, plan: &Plan) -> Result<()> {
-    let has_secrets = plan.groups.iter().flatten().any(|name| name.resource == "secrets");
-    let encryption_key = if has_secrets { Some(api::active_encryption_key(cluster).await?) } else { None };
+    let secret = plan.groups.iter().flatten().find(|name| name.resource == "secrets");
+    let encryption_key = match secret {
+        Some(secret) => Some(api::active_encryption_key(cluster, values.get(secret)?).await?),
+        None => None,
+    };
+
     let mut writer = Writer { cluster, values, world, plan, encryption_key, confirmed: BTreeMap::new() };
     let (progress, total, mut done) = (Progress::start(), plan.groups.iter().flatten().count(), 0);
     for batch in batches(&plan.groups, |name| values.size(name)) {
