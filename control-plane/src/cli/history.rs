@@ -5,7 +5,7 @@ use super::local::default_directory;
 use super::target::TargetArgs;
 use crate::deploy::backups::{AwsSite, LocalSite, Selector, Site};
 use crate::deploy::history::browse::Browser;
-use crate::deploy::history::undo::{Request, Undo, Verdict};
+use crate::deploy::history::undo::{Commands, Request, Undo, Verdict};
 use crate::deploy::history::{self, Change, Name, Pattern};
 use crate::error::Reported;
 use crate::local::state_dir::StateDir;
@@ -32,6 +32,21 @@ pub(super) struct SiteArgs {
     /// State directory of the local control plane
     #[arg(long, value_name = "DIR", requires = "local")]
     state_dir: Option<Utf8PathBuf>,
+}
+
+impl SiteArgs {
+    /// Returns the flags that select the same cluster in another command.
+    fn flags(&self) -> Vec<String> {
+        if !self.local {
+            return self.target.flags();
+        }
+
+        let mut flags = vec!["--local".into()];
+        if let Some(directory) = &self.state_dir {
+            flags.extend(["--state-dir".into(), directory.to_string()]);
+        }
+        flags
+    }
 }
 
 /// A command that works on either kind of cluster.
@@ -242,6 +257,8 @@ impl SiteCommand for UndoArgs {
             skip_refused: self.skip_refused,
             empty_volumes: self.empty_volumes,
             existing_disks: self.disk_exists.clone(),
+            is_confirmed: self.yes,
+            commands: Commands { site_flags: self.site.flags() },
         };
         let mut undo = Box::pin(Undo::prepare(site, request)).await?;
         if self.point.at.is_some() {
@@ -250,15 +267,24 @@ impl SiteCommand for UndoArgs {
                 undo.revision
             ));
         }
+
         let outcome = if self.yes { undo.run(site).await } else { undo.check() };
         if self.output == Format::Json {
             let objects = undo.verdicts().iter().map(|(Name { resource, namespace, name }, verdict)| {
                 let (action, reason) = describe(verdict);
                 json!({"resource": resource, "namespace": namespace, "name": name, "action": action, "reason": reason})
             });
-            let report = json!({"revision": undo.revision, "applied": self.yes && outcome.is_ok(), "objects": objects.collect::<Vec<_>>()});
+            let report = json!({
+                "revision": undo.revision,
+                "uid": undo.lifetime.uid,
+                "created": undo.lifetime.created,
+                "deleted": undo.lifetime.deleted,
+                "applied": self.yes && outcome.is_ok(),
+                "objects": objects.collect::<Vec<_>>(),
+            });
             return print(&output::json(&report).map_err(Reported)?).and(outcome);
         }
+
         let mut table = Table::new(&["ACTION", "OBJECT", "REASON"]);
         let mut rows: Vec<_> = undo.verdicts().iter().collect();
         rows.sort_by_key(|(_, verdict)| (matches!(verdict, Verdict::Refuse(_)), !verdict.is_write()));
@@ -266,7 +292,8 @@ impl SiteCommand for UndoArgs {
             let (action, reason) = describe(verdict);
             table.row([action.into(), name.to_string(), reason.unwrap_or_default().into()]);
         }
-        print(&table.text()).and(outcome)?;
+        print(&format!("{}{}: {}\n", table.text(), undo.target(), undo.lifetime)).and(outcome)?;
+
         let (count, revision) = (undo.verdicts().values().filter(|verdict| verdict.is_write()).count(), undo.revision);
         let objects = format!("{count} {} from revision {revision}", if count == 1 { "object" } else { "objects" });
         print(&match (count, self.yes) {

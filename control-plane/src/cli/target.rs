@@ -14,11 +14,13 @@ use jiff::SignedDuration;
 use std::io::{self, IsTerminal as _, Write as _};
 use std::time::Duration;
 
+const DEFAULT_FILE: &str = "clusters.yaml";
+
 /// Selects a cluster.
 #[derive(Debug, Args)]
 pub(super) struct TargetArgs {
     /// Path to the cluster file
-    #[arg(long, value_name = "FILE", default_value = "clusters.yaml")]
+    #[arg(long, value_name = "FILE", default_value = DEFAULT_FILE)]
     file: Utf8PathBuf,
     /// Cluster name; required if the file defines several
     #[arg(long, value_name = "NAME")]
@@ -29,6 +31,18 @@ pub(super) struct TargetArgs {
 }
 
 impl TargetArgs {
+    /// Returns the flags that select the same cluster in another command.
+    pub(super) fn flags(&self) -> Vec<String> {
+        let mut flags = Vec::new();
+        if self.file != DEFAULT_FILE {
+            flags.extend(["--file".into(), self.file.to_string()]);
+        }
+        if let Some(cluster) = &self.cluster {
+            flags.extend(["--cluster".into(), cluster.clone()]);
+        }
+        flags
+    }
+
     /// Reads the cluster file and selects the cluster.
     pub(super) fn read(&self) -> Result<(ClusterFile, Cluster), Failure> {
         let file = read_cluster_file(&self.file)?;

@@ -4,6 +4,7 @@ use super::name::{CRDS, Name};
 use super::protobuf::{MAGIC, Message};
 use super::secretbox::Keyring;
 use anyhow::{Context as _, Result, ensure};
+use jiff::Timestamp;
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::net::IpAddr;
@@ -17,6 +18,7 @@ pub(super) struct Object {
     pub(super) api_version: String,
     pub(super) kind: String,
     pub(super) uid: String,
+    pub(super) created: Option<Timestamp>,
     /// The UIDs of its owners.
     pub(super) owners: Vec<String>,
     pub(super) is_terminating: bool,
@@ -93,11 +95,17 @@ fn from_protobuf(name: &Name, envelope: Message<'_>) -> Object {
         api_version: type_meta.get(1).text(),
         kind: type_meta.get(2).text(),
         uid: metadata.get(5).text(),
+        created: timestamp(metadata.get(8)),
         owners: metadata.all(13).map(|owner| owner.get(4).text()).collect(),
         is_terminating: metadata.has(9),
         details,
         ..Object::default()
     }
+}
+
+fn timestamp(time: Message<'_>) -> Option<Timestamp> {
+    let seconds = time.all(1).next()?.integer();
+    Timestamp::from_second(seconds.try_into().ok()?).ok()
 }
 
 fn service(spec: Message<'_>) -> Details {
@@ -137,6 +145,7 @@ fn from_json(name: &Name, plain: &[u8]) -> Result<Object> {
         api_version: text(&json["apiVersion"]),
         kind: text(&json["kind"]),
         uid: text(&json["metadata"]["uid"]),
+        created: text(&json["metadata"]["creationTimestamp"]).parse().ok(),
         owners: items("/metadata/ownerReferences").map(|owner| text(&owner["uid"])).collect(),
         is_terminating: !json["metadata"]["deletionTimestamp"].is_null(),
         details: if name.resource == CRDS { crd() } else { Details::None },

@@ -7,11 +7,16 @@ mod allocators;
 mod api;
 mod apply;
 mod collector;
+mod commands;
+mod deletions;
 mod observe;
 mod past;
 mod plan;
+mod point;
 
+pub(crate) use commands::Commands;
 pub(crate) use plan::Verdict;
+pub(crate) use point::Lifetime;
 
 use super::etcd::Etcd;
 use super::object::Object;
@@ -28,12 +33,15 @@ pub(crate) struct Request {
     pub(crate) target: Pattern,
     /// Ignored for a cluster-scoped object.
     pub(crate) namespace: String,
-    /// `None` selects the revision before the target's last deletion began.
+    /// `None` selects the revision before the target's deletion began.
     pub(crate) point: Option<Selector>,
     pub(crate) skip_refused: bool,
     pub(crate) empty_volumes: bool,
     /// The volumes whose disks the operator has confirmed to exist.
     pub(crate) existing_disks: Vec<String>,
+    /// Whether the operator has allowed changes.
+    pub(crate) is_confirmed: bool,
+    pub(crate) commands: Commands,
 }
 
 /// The connections to the running cluster.
@@ -55,6 +63,7 @@ impl Cluster {
 pub(crate) struct Undo {
     /// The revision that the objects come from.
     pub(crate) revision: i64,
+    pub(crate) lifetime: Lifetime,
     request: Request,
     cluster: Cluster,
     values: Values,
@@ -70,12 +79,25 @@ impl Undo {
         let e2d = site.connect().await?;
         let etcd = Etcd::connect(e2d.socket()?).await?;
         let cluster = Cluster { e2d, etcd, api: site.api().await?, keyring: Keyring::new(&site.secrets().await?) };
-        let revision = Box::pin(past::revision(&cluster, &request)).await?;
+        refuse_terminating(&cluster, &request).await?;
+
+        let (revision, mut deletion) = Box::pin(point::choose(&cluster, &request)).await?;
         let (mut world, values) = Box::pin(past::read(&cluster, &request, revision)).await?;
+
+        let target = &world.past[&world.target];
+        if deletion.is_none() {
+            deletion = Box::pin(point::deletion_after(&cluster, &world.target, &target.uid, revision)).await;
+        }
+        let lifetime = Lifetime::new(Some(target), deletion.as_ref());
+
         api::check_decoding(&cluster, &values, &mut world.past).await?;
         Box::pin(observe::refresh(site, &cluster, &request, &mut world)).await?;
         let plan = plan::plan(&world, request.empty_volumes);
-        Ok(Self { revision, request, cluster, values, world, plan })
+        Ok(Self { revision, lifetime, request, cluster, values, world, plan })
+    }
+
+    pub(crate) fn target(&self) -> &Name {
+        &self.world.target
     }
 
     /// Returns the plan for each object.
@@ -89,8 +111,11 @@ impl Undo {
         if count == 0 || self.request.skip_refused {
             return Ok(());
         }
+
         let message = format!("{count} of the objects cannot be restored safely, so nothing was restored");
-        Err(refused(message, "resolve the listed causes, or add --skip-refused to restore the other objects"))
+        let command = self.request.at_revision(self.target(), self.revision);
+        let hint = format!("resolve the listed causes and run {command}, or add --skip-refused to restore the rest");
+        Err(refused(message, &hint))
     }
 
     pub(crate) async fn run(&mut self, site: &impl Site) -> Result<()> {
@@ -104,6 +129,17 @@ impl Undo {
         }
         Box::pin(apply::apply(&self.cluster, &self.values, &self.world, &self.plan)).await
     }
+}
+
+async fn refuse_terminating(cluster: &Cluster, request: &Request) -> Result<()> {
+    for resource in ["namespaces", super::name::CRDS] {
+        let name = Name::global(resource, request.target.name.as_deref().unwrap_or_default());
+        if request.target.matches(&name) && cluster.get(&name).await?.is_some_and(|object| object.is_terminating) {
+            let hint = format!("wait until it is gone; `kubectl describe {name}` shows what blocks that");
+            return Err(refused(format!("{name} is still terminating"), &hint));
+        }
+    }
+    Ok(())
 }
 
 fn refused(message: String, hint: &str) -> anyhow::Error {

@@ -1,20 +1,14 @@
-//! Finds the moment before a deletion in the backups, and reads the objects that it took.
+//! Reads the objects that a deletion took from the backups.
 
 use super::plan::World;
 use super::{Cluster, Request, refused};
-use crate::deploy::backups::Selector;
-use crate::deploy::history::name::{CRDS, PREFIX};
+use crate::deploy::history::name::PREFIX;
 use crate::deploy::history::object::{Details, Object};
-use crate::deploy::history::{self, Change, Name, Row};
+use crate::deploy::history::{Name, Row};
 use anyhow::{Context as _, Result};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::os::unix::fs::FileExt as _;
-use std::time::{Duration, Instant};
-
-/// How long to wait for the backups to include a deletion that has just happened.
-const BACKUP_TIMEOUT: Duration = Duration::from_secs(15);
-const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// The stored values of past objects, in a temporary file that has no name.
 pub(super) struct Values {
@@ -45,7 +39,7 @@ impl Values {
 
 impl Request {
     /// Returns the target among `names`. As in kubectl, a built-in resource takes precedence over a custom one.
-    fn find<'a>(&self, names: impl Iterator<Item = &'a Name>, missing: &str) -> Result<Name> {
+    pub(super) fn find<'a>(&self, names: impl Iterator<Item = &'a Name>, missing: &str) -> Result<Name> {
         let (mut found, elsewhere): (Vec<&Name>, Vec<&Name>) = names
             .filter(|name| self.target.matches(name))
             .partition(|name| name.namespace.as_ref().is_none_or(|namespace| *namespace == self.namespace));
@@ -58,59 +52,13 @@ impl Request {
             ([], Some(other)) => {
                 (format!("in namespace {} {missing}", self.namespace), format!("did you mean `{other}`?"))
             }
-            ([], None) => (
-                missing.into(),
-                "if it is still terminating, wait; otherwise see `control-plane history --deleted`, and pass a time at \
-                 which it existed with --at".into(),
-            ),
+            ([], None) => {
+                let history = self.commands.list_deletions();
+                (missing.into(), format!("see {history}, and pass a time at which it existed with --at"))
+            }
         };
         Err(refused(format!("{} {problem}", self.target), &hint))
     }
-}
-
-/// Returns the requested revision, or else the last one before the target's latest deletion began.
-pub(super) async fn revision(cluster: &Cluster, request: &Request) -> Result<i64> {
-    for resource in ["namespaces", CRDS] {
-        let name = Name::global(resource, request.target.name.as_deref().unwrap_or_default());
-        if request.target.matches(&name) && cluster.get(&name).await?.is_some_and(|object| object.is_terminating) {
-            let hint = format!("wait until it is gone; `kubectl describe {name}` shows what blocks that");
-            return Err(refused(format!("{name} is still terminating"), &hint));
-        }
-    }
-    if let Some(point) = &request.point {
-        return cluster.e2d.revision(point).await;
-    }
-    let (current, started) = (Selector::Revision(cluster.etcd.revision().await?), Instant::now());
-    while let Err(error) = cluster.e2d.revision(&current).await {
-        if started.elapsed() > BACKUP_TIMEOUT {
-            return Err(error.context("the backups are not current, so the time of the deletion is unknown"));
-        }
-        tokio::time::sleep(POLL_INTERVAL).await;
-    }
-
-    let mut deleted = BTreeSet::new();
-    let collect = |change: Change| {
-        deleted.extend(change.name.filter(|name| request.target.matches(name)));
-        Ok(())
-    };
-    history::changes(&cluster.e2d, None, true, collect).await?;
-    let name = request.find(deleted.iter(), "has no completed deletion in the searched backups")?;
-
-    // A graceful deletion begins with the put that sets `deletionTimestamp`.
-    let (mut terminating_since, mut began) = (None, None);
-    let follow = |row: Row| {
-        match row.event.as_str() {
-            "delete" => began = terminating_since.take().or(Some(row.revision)),
-            "put" if Object::decode(&name, 0, &row.value()?, &cluster.keyring).is_terminating => {
-                terminating_since.get_or_insert(row.revision);
-            }
-            "put" => terminating_since = None,
-            _ => terminating_since = terminating_since.filter(|since| Some(*since) <= row.restored_revision),
-        }
-        Ok(())
-    };
-    cluster.e2d.keys(&["log", &name.key(), "--values"], follow).await?;
-    Ok(began.context("the deletion is no longer in the backups")? - 1)
 }
 
 /// Reads the target at a revision, with everything that its deletion removes and the volumes of its claims.
@@ -135,7 +83,9 @@ pub(super) async fn read(cluster: &Cluster, request: &Request, revision: i64) ->
             "cannot read the past {name}, so it is left out even if {target} owned it"
         ));
     }
-    Ok((select(all, target), values))
+
+    let world = World { commands: request.commands.clone(), ..select(all, target) };
+    Ok((world, values))
 }
 
 pub(super) fn select(mut all: BTreeMap<Name, Object>, target: Name) -> World {

@@ -4,8 +4,10 @@ mod order;
 #[cfg(test)]
 mod tests;
 
+use super::Commands;
 use super::allocators::{NodePorts, ip_name};
 use crate::deploy::history::Name;
+use crate::deploy::history::name::CRDS;
 use crate::deploy::history::object::{Details, Object};
 use ipnet::IpNet;
 use std::collections::BTreeMap;
@@ -23,6 +25,7 @@ pub(super) struct World {
     pub(super) service_cidrs: Vec<IpNet>,
     /// Whether the disk of a deleted volume exists, if that is known.
     pub(super) disks: BTreeMap<Name, bool>,
+    pub(super) commands: Commands,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -82,6 +85,15 @@ pub(super) fn plan(world: &World, empty_volumes: bool) -> Plan {
     Plan { groups: order::groups(world, &verdicts), verdicts, resets_garbage_collector }
 }
 
+fn name_conflict(name: &Name) -> String {
+    let remedy = match name.resource.as_str() {
+        "namespaces" | CRDS => "--skip-refused keeps it and restores the contents; deleting it deletes its own",
+        "persistentvolumeclaims" => "deleting that claim also deletes its disk, unless its volume is set to Retain",
+        _ => "to get the old one back, delete it",
+    };
+    format!("a newer object has its name; {remedy}")
+}
+
 /// Returns whether a controller creates this object in every new namespace.
 fn is_namespace_default(name: &Name) -> bool {
     matches!(
@@ -115,11 +127,12 @@ impl World {
             (Some(live), _) if live.uid == object.uid => Verdict::Exists,
             (Some(_), _) if is_namespace_default(name) => skip("its controller has recreated it"),
             (Some(_), Some(_)) => skip("an object with its name exists"),
-            (Some(_), None) => refuse("a newer object has its name"),
+            (Some(_), None) => Verdict::Refuse(name_conflict(name)),
             (None, Some(problem)) => refuse(problem),
             (None, None) => match &object.details {
                 Details::UnfinishedJob if *name != self.target => {
-                    skip("it had not finished, and would run again; to allow that, undo this Job by name")
+                    let command = self.commands.undo(name, &[]);
+                    skip(&format!("it had not finished, and would run again; to allow that, run {command}"))
                 }
                 Details::Volume { .. } if empty_volumes && self.lacks_disk(name) => {
                     skip("its disk is gone or unconfirmed")
@@ -191,7 +204,10 @@ impl World {
             (Some(Verdict::Skip(_)), _) => Verdict::Skip(format!("it belongs to {needed}, which is skipped")),
             (_, Some(live)) if live.is_terminating => Verdict::Refuse(format!("{needed} is still terminating")),
             (Some(_), _) => Verdict::Refuse(format!("it needs {needed}, which is refused")),
-            (None, _) => Verdict::Refuse(format!("{needed} was deleted too; undo that first")),
+            (None, _) => Verdict::Refuse(format!(
+                "{needed} was deleted too; undo that first: {}",
+                self.commands.undo(needed, &[])
+            )),
         };
         let is_skipped = |owner: &Name| matches!(verdicts.get(owner), Some(Verdict::Skip(_)));
         if !object.owners.is_empty() && self.owners_of(object).all(is_skipped) {
