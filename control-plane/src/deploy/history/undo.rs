@@ -89,6 +89,7 @@ impl Undo {
             deletion = Box::pin(point::deletion_after(&cluster, &world.target, &target.uid, revision)).await;
         }
         let lifetime = Lifetime::new(Some(target), deletion.as_ref());
+        world.is_just_before_deletion = deletion.is_some_and(|deletion| deletion.before == revision);
 
         api::check_decoding(&cluster, &values, &mut world.past).await?;
         Box::pin(observe::refresh(site, &cluster, &request, &mut world)).await?;
@@ -120,14 +121,27 @@ impl Undo {
 
     pub(crate) async fn run(&mut self, site: &impl Site) -> Result<()> {
         self.check()?;
-        if self.plan.resets_garbage_collector {
+
+        // A cascading deletion caches its owners again, so repeat the eviction while one makes progress.
+        while self.plan.resets_garbage_collector {
+            let uncollected = self.plan.uncollected_dependents;
             collector::evict_absent_owners(&self.cluster).await?;
-            // The garbage collector has also finished any cascading deletion by now.
+
             Box::pin(observe::refresh(site, &self.cluster, &self.request, &mut self.world)).await?;
             self.plan = plan::plan(&self.world, self.request.empty_volumes);
             self.check()?;
+            if self.plan.uncollected_dependents >= uncollected {
+                break;
+            }
         }
-        Box::pin(apply::apply(&self.cluster, &self.values, &self.world, &self.plan)).await
+
+        Box::pin(apply::apply(&self.cluster, &self.values, &self.world, &self.plan)).await?;
+
+        // The collector retries a dependent that it cannot delete, and may have cached its owner just before the write.
+        if self.plan.uncollected_dependents > 0 {
+            collector::evict_absent_owners(&self.cluster).await?;
+        }
+        Ok(())
     }
 }
 

@@ -1,6 +1,7 @@
 //! Decides which past objects are safe to restore, and in which order. Does no I/O.
 
 mod order;
+mod owners;
 #[cfg(test)]
 mod tests;
 
@@ -17,6 +18,8 @@ pub(super) struct World {
     pub(super) target: Name,
     /// The target and what its deletion removes, as they were.
     pub(super) past: BTreeMap<Name, Object>,
+    /// Whether `past` is from the last revision before the target's deletion.
+    pub(super) is_just_before_deletion: bool,
     /// The names of past owners, by UID.
     pub(super) owners: BTreeMap<String, Name>,
     /// Today's objects that have a past object's name, or that a past object refers to.
@@ -54,6 +57,8 @@ pub(super) struct Plan {
     pub(super) groups: Vec<Vec<Name>>,
     /// Whether the garbage collector must first forget that the owners were deleted.
     pub(super) resets_garbage_collector: bool,
+    /// How many dependents of the written objects it has yet to delete.
+    pub(super) uncollected_dependents: usize,
 }
 
 pub(super) fn plan(world: &World, empty_volumes: bool) -> Plan {
@@ -73,16 +78,20 @@ pub(super) fn plan(world: &World, empty_volumes: bool) -> Plan {
         }
         verdicts.extend(blocked);
     }
-    let is_written = |name: &Name| verdicts.get(name).is_some_and(Verdict::is_write);
-    let resets_garbage_collector = world.past.iter().any(|(name, object)| {
-        // The garbage collector checks an object's owners if it sees one of its dependents first. These kinds get
-        // dependents only from controllers that share its cache, so that cannot happen to them.
-        let is_safe =
-            ["replicasets", "controllerrevisions"].contains(&name.resource.as_str()) && object.owners.len() == 1;
-        let is_at_risk = verdicts[name] == Verdict::Exists || (is_written(name) && !is_safe);
-        is_at_risk && world.owners_of(object).any(is_written)
-    });
-    Plan { groups: order::groups(world, &verdicts), verdicts, resets_garbage_collector }
+
+    Plan {
+        groups: order::groups(world, &verdicts),
+        resets_garbage_collector: owners::may_be_cached(world, &verdicts),
+        uncollected_dependents: owners::uncollected_dependents(world, &verdicts),
+        verdicts,
+    }
+}
+
+fn is_workload(name: &Name) -> bool {
+    matches!(
+        name.resource.as_str(),
+        "cronjobs" | "daemonsets" | "deployments" | "jobs" | "replicasets" | "replicationcontrollers" | "statefulsets"
+    )
 }
 
 fn name_conflict(name: &Name) -> String {

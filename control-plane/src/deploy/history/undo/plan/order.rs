@@ -3,7 +3,7 @@
 //! An object is grouped with those that a controller would otherwise recreate with new UIDs: its dependents, or a
 //! namespace's default objects.
 
-use super::{Verdict, Verdicts, World, is_namespace_default};
+use super::{Verdict, Verdicts, World, is_namespace_default, is_workload};
 use crate::deploy::history::Name;
 use crate::deploy::history::name::CRDS;
 use crate::deploy::history::object::Details;
@@ -17,13 +17,7 @@ fn rank(name: &Name) -> u8 {
         "namespaces" => 1,
         // A token Secret without its service account is deleted.
         "serviceaccounts" => 2,
-        "cronjobs"
-        | "daemonsets"
-        | "deployments"
-        | "jobs"
-        | "replicasets"
-        | "replicationcontrollers"
-        | "statefulsets" => 5,
+        _ if is_workload(name) => 5,
         _ if name.crd().is_some() => 4,
         _ => 3,
     }

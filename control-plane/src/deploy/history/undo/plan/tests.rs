@@ -79,7 +79,7 @@ fn an_object_needs_its_namespace_and_an_owner() {
         assert_eq!(refused(&world), ["deployments", "replicasets"]);
         world.live.extend([object(needed, &[])]);
     }
-    assert!(refused(&world).is_empty() && !plan(&world, false).resets_garbage_collector);
+    assert!(refused(&world).is_empty() && plan(&world, false).resets_garbage_collector);
 }
 
 #[test]
@@ -126,4 +126,32 @@ fn a_stateful_set_does_not_start_without_its_claim() {
     let mut world = World { disks: BTreeMap::new(), ..shop("namespaces/shop") };
     world.past.extend([object("statefulsets/shop/db", &[]), object("statefulsets/shop/b", &[])]);
     assert_eq!(refused(&world), ["persistentvolumeclaims", "persistentvolumes", "statefulsets"]);
+}
+
+#[test]
+fn the_collector_is_reset_for_every_object_that_may_have_been_an_owner() {
+    let resets = |key: &str, has_pod: bool, is_just_before_deletion| {
+        let mut all = BTreeMap::from([object(key, &[])]);
+        if has_pod {
+            all.extend([object("pods/shop/web", &[key])]);
+        }
+        let live = [object("namespaces/shop", &[])].into();
+        plan(&World { is_just_before_deletion, live, ..select(all, name(key)) }, false).resets_garbage_collector
+    };
+
+    assert!(resets("configmaps/shop/web", true, true));
+    assert!(resets("configmaps/shop/web", false, false));
+    assert!(resets("replicasets/shop/web", false, true));
+    assert!(!resets("configmaps/shop/web", false, true));
+    assert!(!resets("clusterrolebindings/collector", false, false));
+}
+
+#[test]
+fn a_dependent_is_uncollected_until_it_terminates() {
+    let mut world = shop("namespaces/shop");
+    world.live.extend([object("pods/shop/web", &["replicasets/shop/web"])]);
+    assert_eq!(plan(&world, false).uncollected_dependents, 1);
+
+    world.live.get_mut(&name("pods/shop/web")).unwrap().is_terminating = true;
+    assert_eq!(plan(&world, false).uncollected_dependents, 0);
 }
