@@ -7,6 +7,8 @@ use std::str::FromStr;
 
 pub(super) const PREFIX: &str = "/registry/";
 pub(super) const CRDS: &str = "customresourcedefinitions.apiextensions.k8s.io";
+pub(super) const CLAIMS: &str = "persistentvolumeclaims";
+pub(super) const VOLUMES: &str = "persistentvolumes";
 pub(super) const API_SERVICES: &str = "apiservices.apiregistration.k8s.io";
 
 /// The resources that are stored under another name (`SpecialDefaultResourcePrefixes` in kube-apiserver).

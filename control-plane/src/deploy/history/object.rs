@@ -1,6 +1,6 @@
 //! Extracts what an undo must know from a stored object. Field numbers are those of Kubernetes' `generated.proto`.
 
-use super::name::{CRDS, Name};
+use super::name::{CLAIMS, CRDS, Name};
 use super::protobuf::{MAGIC, Message};
 use super::secretbox::Keyring;
 use anyhow::{Context as _, Result, ensure};
@@ -8,6 +8,7 @@ use jiff::Timestamp;
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::net::IpAddr;
+use std::ops::Range;
 
 pub(super) const EBS_DRIVER: &str = "ebs.csi.aws.com";
 
@@ -37,6 +38,7 @@ pub(super) enum Details {
         node_ports: BTreeSet<u64>,
         has_selector: bool,
     },
+    StatefulSet(ClaimTemplates),
     BoundClaim {
         volume: Name,
     },
@@ -51,6 +53,37 @@ pub(super) enum Details {
         kind: String,
         stored_versions: Vec<String>,
     },
+}
+
+/// What determines the names of a `StatefulSet`'s claims.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct ClaimTemplates {
+    pub(super) names: Vec<String>,
+    /// The ordinals of the set's replicas.
+    pub(super) ordinals: Range<u64>,
+}
+
+impl ClaimTemplates {
+    fn new(names: Vec<String>, start: u64, replicas: u64) -> Self {
+        Self { names, ordinals: start..start.saturating_add(replicas) }
+    }
+
+    /// Returns a claim's ordinal, if it is one of the set's claims.
+    pub(super) fn ordinal(&self, set: &Name, claim: &Name) -> Option<u64> {
+        let (template, ordinal) = split_claim_name(set, claim)?;
+        self.names.iter().any(|name| name == template).then_some(ordinal)
+    }
+}
+
+/// Returns the template and ordinal of a claim that has the name `TEMPLATE-SET-ORDINAL`.
+pub(super) fn split_claim_name<'a>(set: &Name, claim: &'a Name) -> Option<(&'a str, u64)> {
+    if claim.resource != CLAIMS || claim.namespace != set.namespace {
+        return None;
+    }
+
+    let (stem, ordinal) = claim.name.rsplit_once('-')?;
+    let template = stem.strip_suffix(&set.name)?.strip_suffix('-')?;
+    Some((template, ordinal.parse().ok()?))
 }
 
 impl Object {
@@ -79,6 +112,7 @@ fn from_protobuf(name: &Name, envelope: Message<'_>) -> Object {
         "persistentvolumeclaims" if !spec.get(3).0.is_empty() => {
             Details::BoundClaim { volume: Name::global("persistentvolumes", &spec.get(3).text()) }
         }
+        "statefulsets" => stateful_set(spec),
         "jobs" => {
             let is_final = |condition: Message<'_>| {
                 matches!((condition.get(1).0, condition.get(2).0), (b"Complete" | b"Failed", b"True"))
@@ -106,6 +140,13 @@ fn from_protobuf(name: &Name, envelope: Message<'_>) -> Object {
 fn timestamp(time: Message<'_>) -> Option<Timestamp> {
     let seconds = time.all(1).next()?.integer();
     Timestamp::from_second(seconds.try_into().ok()?).ok()
+}
+
+fn stateful_set(spec: Message<'_>) -> Details {
+    let names = spec.all(4).map(|template| template.get(1).get(1).text());
+    let start = spec.get(11).get(1).integer();
+    let replicas = spec.get(1).integer();
+    Details::StatefulSet(ClaimTemplates::new(names.collect(), start, replicas))
 }
 
 fn service(spec: Message<'_>) -> Details {
@@ -137,10 +178,21 @@ fn from_json(name: &Name, plain: &[u8]) -> Result<Object> {
     ensure!(!needs_details, "it is not stored as protobuf");
     let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
     let items = |path: &str| json.pointer(path).and_then(Value::as_array).into_iter().flatten();
-    let crd = || Details::Crd {
-        kind: text(&json["spec"]["names"]["kind"]),
-        stored_versions: items("/status/storedVersions").map(text).collect(),
+
+    let details = match name.resource.as_str() {
+        CRDS => Details::Crd {
+            kind: text(&json["spec"]["names"]["kind"]),
+            stored_versions: items("/status/storedVersions").map(text).collect(),
+        },
+        "statefulsets" => {
+            let names = items("/spec/volumeClaimTemplates").map(|template| text(&template["metadata"]["name"]));
+            let start = json["spec"]["ordinals"]["start"].as_u64().unwrap_or_default();
+            let replicas = json["spec"]["replicas"].as_u64().unwrap_or_default();
+            Details::StatefulSet(ClaimTemplates::new(names.collect(), start, replicas))
+        }
+        _ => Details::None,
     };
+
     Ok(Object {
         api_version: text(&json["apiVersion"]),
         kind: text(&json["kind"]),
@@ -148,7 +200,7 @@ fn from_json(name: &Name, plain: &[u8]) -> Result<Object> {
         created: text(&json["metadata"]["creationTimestamp"]).parse().ok(),
         owners: items("/metadata/ownerReferences").map(|owner| text(&owner["uid"])).collect(),
         is_terminating: !json["metadata"]["deletionTimestamp"].is_null(),
-        details: if name.resource == CRDS { crd() } else { Details::None },
+        details,
         ..Object::default()
     })
 }
@@ -163,4 +215,20 @@ pub(super) fn unbind_claim(stored: &[u8]) -> Result<Vec<u8>> {
     let spec = envelope.get(2).get(2).retain(|number, _| number != VOLUME_NAME);
     let body = Message(&Message::default().with(1, &metadata)).with(2, &spec);
     Ok([MAGIC, &envelope.with(2, &body)].concat())
+}
+
+/// Removes what a delete request adds to a stored object's metadata.
+pub(super) fn clear_deletion(stored: &[u8]) -> Result<Vec<u8>> {
+    const DELETION_TIMESTAMP: u32 = 9;
+    const DELETION_GRACE_PERIOD: u32 = 10;
+    const FINALIZERS: u32 = 14;
+
+    let envelope = Message(stored.strip_prefix(MAGIC).context("the object is not stored as protobuf")?);
+    let body = envelope.get(2);
+    let metadata = body.get(1).retain(|number, content| match number {
+        DELETION_TIMESTAMP | DELETION_GRACE_PERIOD => false,
+        FINALIZERS => !matches!(content.0, b"foregroundDeletion" | b"orphan"),
+        _ => true,
+    });
+    Ok([MAGIC, &envelope.with(2, &body.with(1, &metadata))].concat())
 }

@@ -13,6 +13,7 @@ mod observe;
 mod past;
 mod plan;
 mod point;
+mod storage;
 
 pub(crate) use commands::Commands;
 pub(crate) use plan::Verdict;

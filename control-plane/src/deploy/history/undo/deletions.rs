@@ -16,6 +16,8 @@ pub(super) struct Deletion {
     pub(super) time: Timestamp,
     /// The object's last state. The log lacks that of an object that had not changed for long.
     pub(super) object: Option<Object>,
+    /// The last stored value that the log has.
+    pub(super) value: Vec<u8>,
 }
 
 impl Deletion {
@@ -29,6 +31,11 @@ impl Deletion {
 pub(super) async fn of(cluster: &Cluster, name: &Name) -> Result<Vec<Deletion>> {
     let mut found = read(cluster, &["log", &name.key(), "--values"]).await?;
     Ok(found.remove(name).unwrap_or_default())
+}
+
+/// Returns the deletions of all claims and volumes, whose keys share a prefix.
+pub(super) async fn of_storage(cluster: &Cluster) -> Result<BTreeMap<Name, Vec<Deletion>>> {
+    read(cluster, &["log", "/registry/persistentvolume", "--prefix", "--values"]).await
 }
 
 async fn read(cluster: &Cluster, arguments: &[&str]) -> Result<BTreeMap<Name, Vec<Deletion>>> {
@@ -48,6 +55,7 @@ async fn read(cluster: &Cluster, arguments: &[&str]) -> Result<BTreeMap<Name, Ve
         } else {
             let value = row.value()?;
             log.put(&row, Object::decode(&name, row.revision, &value, &cluster.keyring));
+            log.value = value;
         }
         Ok(())
     };
@@ -63,6 +71,7 @@ struct KeyLog {
     /// The revision and time at which the current object began to terminate.
     began: Option<(i64, Timestamp)>,
     object: Option<Object>,
+    value: Vec<u8>,
 }
 
 impl KeyLog {
@@ -88,7 +97,12 @@ impl KeyLog {
 
     fn record(&mut self) {
         let Some((revision, time)) = self.began.take() else { return };
-        self.deletions.push(Deletion { before: revision - 1, time, object: self.object.take() });
+        self.deletions.push(Deletion {
+            before: revision - 1,
+            time,
+            object: self.object.take(),
+            value: std::mem::take(&mut self.value),
+        });
     }
 
     fn finish(mut self) -> Vec<Deletion> {

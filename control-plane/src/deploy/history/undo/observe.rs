@@ -51,7 +51,7 @@ fn ranges(world: &World) -> BTreeMap<String, (String, String)> {
                 needed.extend(["", "~"].map(|bound| Name::global(&name.resource, bound)));
                 needed.extend(claim.iter().map(|(claim, _)| claim.clone()));
             }
-            Details::None | Details::UnfinishedJob | Details::Crd { .. } => {}
+            Details::None | Details::StatefulSet(_) | Details::UnfinishedJob | Details::Crd { .. } => {}
         }
         for name in needed {
             let (first, last) = ranges.entry(name.key_prefix()).or_insert_with(|| (name.key(), name.key()));

@@ -1,8 +1,8 @@
 //! Reads the objects that a deletion took from the backups.
 
 use super::plan::World;
-use super::{Cluster, Request, refused};
-use crate::deploy::history::name::PREFIX;
+use super::{Cluster, Request, refused, storage};
+use crate::deploy::history::name::{CLAIMS, PREFIX, VOLUMES};
 use crate::deploy::history::object::{Details, Object};
 use crate::deploy::history::{Name, Row};
 use anyhow::{Context as _, Result};
@@ -19,7 +19,7 @@ pub(super) struct Values {
 }
 
 impl Values {
-    fn insert(&mut self, name: &Name, value: &[u8]) -> Result<()> {
+    pub(super) fn insert(&mut self, name: &Name, value: &[u8]) -> Result<()> {
         self.file.write_all_at(value, self.end).context("cannot write a temporary file; check TMPDIR")?;
         self.spans.insert(name.clone(), (self.end, value.len()));
         self.end += value.len() as u64;
@@ -61,7 +61,7 @@ impl Request {
     }
 }
 
-/// Reads the target at a revision, with everything that its deletion removes and the volumes of its claims.
+/// Reads the target at a revision, with everything that its deletion removes, and the claims and volumes of those.
 pub(super) async fn read(cluster: &Cluster, request: &Request, revision: i64) -> Result<(World, Values)> {
     let file = tempfile::tempfile().context("cannot create a temporary file; check TMPDIR")?;
     let (mut all, mut values) = (BTreeMap::new(), Values { file, end: 0, spans: BTreeMap::new() });
@@ -84,13 +84,18 @@ pub(super) async fn read(cluster: &Cluster, request: &Request, revision: i64) ->
         ));
     }
 
-    let world = World { commands: request.commands.clone(), ..select(all, target) };
+    let volumes = all.iter().filter(|(name, _)| name.resource == VOLUMES);
+    let volumes = volumes.map(|(name, object)| (name.clone(), object.clone())).collect();
+    let mut world = World { commands: request.commands.clone(), ..select(all, target) };
+    Box::pin(storage::complete(cluster, revision, &volumes, &mut world, &mut values)).await?;
     Ok((world, values))
 }
 
 pub(super) fn select(mut all: BTreeMap<Name, Object>, target: Name) -> World {
     let by_uid: BTreeMap<&String, &Name> = all.iter().map(|(name, object)| (&object.uid, name)).collect();
     let (mut owners, mut children) = (BTreeMap::new(), BTreeMap::<Name, Vec<&Name>>::new());
+    let claims: Vec<&Name> = all.keys().filter(|name| name.resource == CLAIMS).collect();
+
     for (name, object) in &all {
         let known = object.owners.iter().filter_map(|uid| Some((uid.clone(), (*by_uid.get(uid)?).clone())));
         owners.extend(known.clone());
@@ -100,12 +105,20 @@ pub(super) fn select(mut all: BTreeMap<Name, Object>, target: Name) -> World {
         if let Details::BoundClaim { volume } = &object.details {
             children.entry(name.clone()).or_default().push(volume);
         }
+        if let Details::StatefulSet(templates) = &object.details {
+            let own = claims.iter().filter(|claim| templates.ordinal(name, claim).is_some());
+            children.entry(name.clone()).or_default().extend(own);
+        }
     }
+
     let (mut selected, mut pending) = (BTreeSet::new(), vec![&target]);
     while let Some(name) = pending.pop() {
         selected.insert(name.clone());
         pending.extend(children.remove(name).unwrap_or_default());
     }
     all.retain(|name, _| selected.contains(name));
+
+    // A claim that is added later can name any of these as its owner.
+    owners.extend(all.iter().map(|(name, object)| (object.uid.clone(), name.clone())));
     World { target, past: all, owners, ..World::default() }
 }

@@ -8,8 +8,8 @@ mod tests;
 use super::Commands;
 use super::allocators::{NodePorts, ip_name};
 use crate::deploy::history::Name;
-use crate::deploy::history::name::CRDS;
-use crate::deploy::history::object::{Details, Object};
+use crate::deploy::history::name::{CLAIMS, CRDS};
+use crate::deploy::history::object::{ClaimTemplates, Details, Object};
 use ipnet::IpNet;
 use std::collections::BTreeMap;
 
@@ -97,7 +97,7 @@ fn is_workload(name: &Name) -> bool {
 fn name_conflict(name: &Name) -> String {
     let remedy = match name.resource.as_str() {
         "namespaces" | CRDS => "--skip-refused keeps it and restores the contents; deleting it deletes its own",
-        "persistentvolumeclaims" => "deleting that claim also deletes its disk, unless its volume is set to Retain",
+        CLAIMS => "--empty-volumes keeps it; deleting it deletes its disk, unless its volume is set to Retain",
         _ => "to get the old one back, delete it",
     };
     format!("a newer object has its name; {remedy}")
@@ -109,13 +109,6 @@ fn is_namespace_default(name: &Name) -> bool {
         (name.resource.as_str(), name.name.as_str()),
         ("serviceaccounts", "default") | ("configmaps", "kube-root-ca.crt")
     )
-}
-
-/// Returns whether a claim has the name `TEMPLATE-SET-ORDINAL` that a `StatefulSet` gives its claims.
-fn is_claim_of(claim: &Name, set: &Name) -> bool {
-    claim.resource == "persistentvolumeclaims"
-        && claim.namespace == set.namespace
-        && claim.name.trim_end_matches(char::is_numeric).ends_with(&format!("-{}-", set.name))
 }
 
 impl World {
@@ -136,6 +129,7 @@ impl World {
             (Some(live), _) if live.uid == object.uid => Verdict::Exists,
             (Some(_), _) if is_namespace_default(name) => skip("its controller has recreated it"),
             (Some(_), Some(_)) => skip("an object with its name exists"),
+            (Some(_), None) if empty_volumes && name.resource == CLAIMS => skip("a newer claim takes its place"),
             (Some(_), None) => Verdict::Refuse(name_conflict(name)),
             (None, Some(problem)) => refuse(problem),
             (None, None) => match &object.details {
@@ -252,16 +246,24 @@ impl World {
                     Some(_) => Some(Verdict::Skip(format!("{claim} no longer uses it"))),
                 }
             }
-            // Its controller would replace a missing claim with an empty one.
-            _ if name.resource == "statefulsets" => {
-                let mut refused = verdicts.iter().filter(|(_, verdict)| matches!(verdict, Verdict::Refuse(_)));
-                refused.find(|(claim, _)| is_claim_of(claim, name)).map(|(claim, _)| missing(claim))
+            Details::StatefulSet(templates) => {
+                let claim = self.missing_claim(name, templates, verdicts)?;
+                Some(Verdict::Refuse(format!("it would start without the data of {claim}, which is not restored")))
             }
             Details::BoundClaim { volume } if verdicts[name] == Verdict::Restore => {
                 self.binding_problem(&object.uid, volume, verdicts).map(Verdict::Refuse)
             }
             _ => None,
         }
+    }
+
+    fn missing_claim(&self, set: &Name, templates: &ClaimTemplates, verdicts: &Verdicts) -> Option<&Name> {
+        self.past.keys().find(|claim| {
+            let Some(ordinal) = templates.ordinal(set, claim) else { return false };
+            let is_refused = matches!(verdicts[*claim], Verdict::Refuse(_));
+            let would_be_created = templates.ordinals.contains(&ordinal) && self.outcome(claim, verdicts).is_none();
+            is_refused || would_be_created
+        })
     }
 
     fn binding_problem(&self, claim_uid: &str, volume: &Name, verdicts: &Verdicts) -> Option<String> {

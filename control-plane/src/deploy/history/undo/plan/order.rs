@@ -5,7 +5,7 @@
 
 use super::{Verdict, Verdicts, World, is_namespace_default, is_workload};
 use crate::deploy::history::Name;
-use crate::deploy::history::name::CRDS;
+use crate::deploy::history::name::{CLAIMS, CRDS};
 use crate::deploy::history::object::Details;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -21,6 +21,15 @@ fn rank(name: &Name) -> u8 {
         _ if name.crd().is_some() => 4,
         _ => 3,
     }
+}
+
+/// Returns the claims that must exist before a `StatefulSet`. Those that it owns follow it in its group instead.
+fn preceding_claims<'a>(world: &'a World, name: &Name) -> Vec<&'a Name> {
+    let set = &world.past[name];
+    let Details::StatefulSet(templates) = &set.details else { return Vec::new() };
+
+    let claims = world.past.iter().filter(|(claim, _)| templates.ordinal(name, claim).is_some());
+    claims.filter(|(_, object)| !object.owners.contains(&set.uid)).map(|(claim, _)| claim).collect()
 }
 
 pub(super) fn groups(world: &World, verdicts: &Verdicts) -> Vec<Vec<Name>> {
@@ -39,7 +48,9 @@ pub(super) fn groups(world: &World, verdicts: &Verdicts) -> Vec<Vec<Name>> {
         };
         let containers = name.containers().filter_map(|one| written(&one)).map(|one| (one, is_namespace_default(name)));
         let owners = world.owners_of(object).chain(claim).filter_map(written).map(|owner| (owner, rank(owner) > 1));
-        needs.insert(name, owners.chain(containers).collect());
+        let has_written_owner = world.owners_of(object).any(|owner| written(owner).is_some());
+        let claims = preceding_claims(world, name).into_iter().filter_map(written).map(|one| (one, has_written_owner));
+        needs.insert(name, claims.chain(owners).chain(containers).collect());
         for needed in needs[name].keys() {
             needed_by.entry(needed).or_default().push(name);
         }
@@ -54,8 +65,10 @@ pub(super) fn groups(world: &World, verdicts: &Verdicts) -> Vec<Vec<Name>> {
             needs.remove(name);
             group.push(name.clone());
             let mut followers = needed_by.remove(name).unwrap_or_default();
-            // If the group has to be split, the most recently changed dependents stay with their owner.
-            followers.sort_by_key(|follower| (Reverse(rank(follower)), world.past[*follower].revision));
+            // If the group has to be split, claims and then the most recently changed dependents stay with their owner.
+            followers.sort_by_key(|follower| {
+                (Reverse(rank(follower)), follower.resource == CLAIMS, world.past[*follower].revision)
+            });
             for follower in followers {
                 let Some(remaining) = needs.get_mut(follower) else { continue };
                 match (remaining.remove(name), remaining.is_empty()) {

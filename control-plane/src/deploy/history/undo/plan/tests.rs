@@ -16,6 +16,9 @@ fn object(key: &str, owners: &[&str]) -> (Name, Object) {
         CLAIM => Details::BoundClaim { volume: name(VOLUME) },
         VOLUME => volume(CLAIM, false),
         CRD => Details::Crd { kind: String::new(), stored_versions: vec!["v1".into()] },
+        _ if key.starts_with("statefulsets/") => {
+            Details::StatefulSet(ClaimTemplates { names: vec!["data".into()], ordinals: 0..1 })
+        }
         _ => Details::None,
     };
     let owners = owners.iter().map(ToString::to_string).collect();
@@ -154,4 +157,19 @@ fn a_dependent_is_uncollected_until_it_terminates() {
 
     world.live.get_mut(&name("pods/shop/web")).unwrap().is_terminating = true;
     assert_eq!(plan(&world, false).uncollected_dependents, 0);
+}
+
+#[test]
+fn a_stateful_set_is_written_after_its_own_claims_and_without_others() {
+    let owner = "configmaps/shop/release";
+    let set = "statefulsets/shop/db";
+    let mut all = BTreeMap::from([object(owner, &[]), object(set, &[owner]), object(CLAIM, &[]), object(VOLUME, &[])]);
+    for other in ["shop/data-other-db-0", "shop/data-db-copy", "other/data-db-0"] {
+        all.extend([object(&format!("{CLAIMS}/{other}"), &[])]);
+    }
+
+    let mut world = select(all, name(owner));
+    world.live.extend([object("namespaces/shop", &[])]);
+    world.disks.insert(name(VOLUME), true);
+    assert_eq!(plan(&world, false).groups.concat(), [owner, CLAIM, VOLUME, set].map(name));
 }

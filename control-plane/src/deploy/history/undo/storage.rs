@@ -1,0 +1,119 @@
+//! Adds the claims and volumes that an undo needs, but whose deletion began before its revision.
+//!
+//! `kubectl delete pv,pvc,statefulset` deletes in that order, and a claim or volume that is in use can be terminating
+//! for longer than the backups reach. Each is therefore taken from its last stored value, without the deletion.
+
+use super::deletions::{self, Deletion};
+use super::past::Values;
+use super::plan::World;
+use super::{Cluster, Lifetime};
+use crate::deploy::history::Name;
+use crate::deploy::history::name::{CLAIMS, VOLUMES};
+use crate::deploy::history::object::{ClaimTemplates, Details, Object, clear_deletion};
+use anyhow::Result;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The last deletion of each claim and volume that began before the undo's revision.
+type Earlier = BTreeMap<Name, Deletion>;
+
+/// `volumes` has all the volumes of that revision.
+pub(super) async fn complete(
+    cluster: &Cluster,
+    revision: i64,
+    volumes: &BTreeMap<Name, Object>,
+    world: &mut World,
+    values: &mut Values,
+) -> Result<()> {
+    let mut earlier = Earlier::new();
+    if stateful_sets(world).any(|(.., templates)| !templates.names.is_empty()) {
+        for (name, all) in deletions::of_storage(cluster).await? {
+            if let Some(last) = all.into_iter().rfind(|deletion| deletion.before < revision) {
+                earlier.insert(name, last);
+            }
+        }
+    }
+
+    if [CLAIMS, VOLUMES].contains(&world.target.resource.as_str()) {
+        revive(&world.target.clone(), None, world, values)?;
+    }
+    for claim in needed_claims(world, &earlier) {
+        if let Some(deletion) = earlier.get(&claim) {
+            report_replacement(world, &claim, deletion);
+        }
+        revive(&claim, earlier.get(&claim), world, values)?;
+    }
+    for volume in needed_volumes(world) {
+        if let Some(object) = volumes.get(&volume) {
+            world.past.insert(volume.clone(), object.clone());
+        }
+        revive(&volume, earlier.get(&volume), world, values)?;
+    }
+    Ok(())
+}
+
+fn stateful_sets(world: &World) -> impl Iterator<Item = (&Name, &Object, &ClaimTemplates)> {
+    world.past.iter().filter_map(|(name, object)| match &object.details {
+        Details::StatefulSet(templates) if !object.is_terminating => Some((name, object, templates)),
+        _ => None,
+    })
+}
+
+/// Returns the claims that the restored `StatefulSets` would replace with empty ones.
+fn needed_claims(world: &World, earlier: &Earlier) -> BTreeSet<Name> {
+    let mut needed = BTreeSet::new();
+    for (set, object, templates) in stateful_sets(world) {
+        let deleted_in_its_lifetime =
+            earlier.iter().filter(|(_, deletion)| Some(deletion.time) >= object.created).map(|(name, _)| name);
+        let is_stopped = templates.ordinals.is_empty();
+
+        for claim in world.past.keys().chain(deleted_in_its_lifetime) {
+            let Some(ordinal) = templates.ordinal(set, claim) else { continue };
+            if is_stopped || templates.ordinals.contains(&ordinal) {
+                needed.insert(claim.clone());
+            }
+        }
+    }
+    needed
+}
+
+fn needed_volumes(world: &World) -> Vec<Name> {
+    let volumes = world.past.values().filter_map(|object| match &object.details {
+        Details::BoundClaim { volume } if !object.is_terminating => Some(volume.clone()),
+        _ => None,
+    });
+    volumes.collect()
+}
+
+/// A `StatefulSet` that outlives its claim creates an empty one, so the data may be in the claim before it.
+fn report_replacement(world: &World, claim: &Name, deletion: &Deletion) {
+    let is_replaced = world.past.get(claim).is_some_and(|selected| deletion.uid() != Some(&selected.uid));
+    if is_replaced {
+        let lifetime = Lifetime::new(deletion.object.as_ref(), Some(deletion));
+        let command = world.commands.undo(&world.target, &["--revision", &deletion.before.to_string()]);
+        e2d_terminal::output::note(&format!(
+            "{claim} had replaced an older claim ({lifetime}); for that one, run {command}"
+        ));
+    }
+}
+
+/// Selects an object as it was before its deletion.
+fn revive(name: &Name, deletion: Option<&Deletion>, world: &mut World, values: &mut Values) -> Result<()> {
+    if let Some(deletion) = deletion
+        && !world.past.contains_key(name)
+    {
+        let object = deletion.object.clone().unwrap_or_else(|| {
+            let problem = format!("it was deleted earlier; undo that first: {}", world.commands.undo(name, &[]));
+            Object { problem: Some(problem), ..Object::default() }
+        });
+        values.insert(name, &deletion.value)?;
+        world.past.insert(name.clone(), object);
+    }
+
+    if let Some(object) = world.past.get_mut(name)
+        && object.is_terminating
+    {
+        values.insert(name, &clear_deletion(&values.get(name)?)?)?;
+        object.is_terminating = false;
+    }
+    Ok(())
+}
