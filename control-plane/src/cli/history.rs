@@ -206,8 +206,10 @@ impl SiteCommand for BrowseArgs {
 #[derive(Debug, Args)]
 #[command(
     after_help = "Restores a deleted object and everything that was deleted with it, with the same UIDs, by default \
-    from just before the deletion began. It writes to etcd directly, which bypasses admission, and never changes an \
-    object that exists. Without --yes, it only previews. To finish an interrupted undo, run it again.\n\n\
+    from just before the deletion began. It writes to etcd directly, which bypasses admission. Without --yes, it only \
+    previews. To finish an interrupted undo, run it again.\n\n\
+    It changes no object that exists, with one exception: if an unfinished deletion would destroy a disk, --yes first \
+    sets the volume's reclaim policy to Retain.\n\n\
     Examples:\n  control-plane undo namespace/shop\n  control-plane undo deployment/web -n shop --yes"
 )]
 pub struct UndoArgs {
@@ -222,7 +224,7 @@ pub struct UndoArgs {
     /// Restore the other objects even if some are refused
     #[arg(long)]
     skip_refused: bool,
-    /// Give a claim whose disk is gone or unconfirmed a new, empty volume
+    /// Give a claim whose disk is gone or unconfirmed a new, empty volume, and keep a newer claim of the same name
     #[arg(long)]
     empty_volumes: bool,
     /// Confirm that the disk of this deleted volume exists, if it is not on EBS; repeatable

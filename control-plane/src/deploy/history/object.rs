@@ -232,3 +232,13 @@ pub(super) fn clear_deletion(stored: &[u8]) -> Result<Vec<u8>> {
     });
     Ok([MAGIC, &envelope.with(2, &body.with(1, &metadata))].concat())
 }
+
+/// Sets a stored volume's reclaim policy to `Retain`.
+pub(super) fn retain_volume(stored: &[u8]) -> Result<Vec<u8>> {
+    const RECLAIM_POLICY: u32 = 5;
+
+    let envelope = Message(stored.strip_prefix(MAGIC).context("the volume is not stored as protobuf")?);
+    let body = envelope.get(2);
+    let spec = body.get(2).with(RECLAIM_POLICY, b"Retain");
+    Ok([MAGIC, &envelope.with(2, &body.with(2, &spec))].concat())
+}

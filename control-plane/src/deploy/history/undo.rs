@@ -1,7 +1,8 @@
 //! Puts deleted objects back into etcd, with their UIDs, while the cluster runs.
 //!
-//! `past` selects the objects from the backups, `observe` reads what the cluster has today, `plan` decides which objects
-//! are safe to restore and in which order, and `apply` writes them.
+//! `point` chooses a revision, `past` selects its objects from the backups, `observe` reads what the cluster has today,
+//! `plan` decides which objects are safe to restore and in which order, and `apply` writes them. `disks` acts first,
+//! because a deletion that is still under way can destroy data that no backup holds.
 
 mod allocators;
 mod api;
@@ -9,6 +10,7 @@ mod apply;
 mod collector;
 mod commands;
 mod deletions;
+mod disks;
 mod observe;
 mod past;
 mod plan;
@@ -20,14 +22,16 @@ pub(crate) use plan::Verdict;
 pub(crate) use point::Lifetime;
 
 use super::etcd::Etcd;
+use super::name::{CLAIMS, VOLUMES};
 use super::object::Object;
 use super::secretbox::Keyring;
 use super::{Name, Pattern};
 use crate::code::Code;
 use crate::deploy::backups::{E2dCli, Selector, Site};
 use anyhow::Result;
+use disks::Disks;
 use past::Values;
-use plan::{Plan, World};
+use plan::{Plan, World, risks};
 use std::collections::BTreeMap;
 
 pub(crate) struct Request {
@@ -45,6 +49,18 @@ pub(crate) struct Request {
     pub(crate) commands: Commands,
 }
 
+impl Request {
+    /// Returns the target, if it is of a kind whose claims can be found by name.
+    fn storage_target(&self) -> Option<Name> {
+        let name = self.target.name.as_deref()?;
+        let global = |resource| Name::global(resource, name);
+        let namespaced = |resource| Name { namespace: Some(self.namespace.clone()), ..global(resource) };
+
+        let candidates = [global("namespaces"), global(VOLUMES), namespaced(CLAIMS), namespaced("statefulsets")];
+        candidates.into_iter().find(|candidate| self.target.matches(candidate))
+    }
+}
+
 /// The connections to the running cluster.
 struct Cluster {
     /// Also keeps the forwarded socket of `etcd` open.
@@ -55,6 +71,12 @@ struct Cluster {
 }
 
 impl Cluster {
+    async fn connect(site: &impl Site) -> Result<Self> {
+        let e2d = site.connect().await?;
+        let etcd = Etcd::connect(e2d.socket()?).await?;
+        Ok(Self { e2d, etcd, api: site.api().await?, keyring: Keyring::new(&site.secrets().await?) })
+    }
+
     async fn get(&self, name: &Name) -> Result<Option<Object>> {
         let stored = self.etcd.get(&name.key()).await?;
         Ok(stored.map(|stored| Object::decode(name, stored.mod_revision, &stored.value, &self.keyring)))
@@ -67,23 +89,25 @@ pub(crate) struct Undo {
     pub(crate) lifetime: Lifetime,
     request: Request,
     cluster: Cluster,
+    disks: Disks,
     values: Values,
     world: World,
     plan: Plan,
 }
 
 impl Undo {
-    /// Plans the undo. Changes nothing.
+    /// Plans the undo. Changes nothing, except that a confirmed request retains the disks at risk.
     pub(crate) async fn prepare(site: &impl Site, request: Request) -> Result<Self> {
-        // During a roll, the API servers may differ in what they can decrypt and decode.
-        site.check_running().await?;
-        let e2d = site.connect().await?;
-        let etcd = Etcd::connect(e2d.socket()?).await?;
-        let cluster = Cluster { e2d, etcd, api: site.api().await?, keyring: Keyring::new(&site.secrets().await?) };
-        refuse_terminating(&cluster, &request).await?;
+        // During a roll, the API servers may differ in what they can decrypt and decode. The disks cannot wait for it.
+        let running = site.check_running().await;
+        let protected = Box::pin(connect_and_protect(site, &request)).await;
+        running?;
+        let (cluster, mut disks) = protected?;
 
         let (revision, mut deletion) = Box::pin(point::choose(&cluster, &request)).await?;
         let (mut world, values) = Box::pin(past::read(&cluster, &request, revision)).await?;
+        world.live = observe::live(&cluster, &world).await?;
+        Box::pin(disks.protect(&cluster, &request, risks::of_selection(&world))).await?;
 
         let target = &world.past[&world.target];
         if deletion.is_none() {
@@ -95,7 +119,7 @@ impl Undo {
         api::check_decoding(&cluster, &values, &mut world.past).await?;
         Box::pin(observe::refresh(site, &cluster, &request, &mut world)).await?;
         let plan = plan::plan(&world, request.empty_volumes);
-        Ok(Self { revision, lifetime, request, cluster, values, world, plan })
+        Ok(Self { revision, lifetime, request, cluster, disks, values, world, plan })
     }
 
     pub(crate) fn target(&self) -> &Name {
@@ -109,6 +133,8 @@ impl Undo {
 
     /// Fails if an object is refused, unless the operator has accepted that.
     pub(crate) fn check(&self) -> Result<()> {
+        refuse_terminating(self.target(), &self.world.live, &self.disks)?;
+
         let count = self.verdicts().values().filter(|verdict| matches!(verdict, Verdict::Refuse(_))).count();
         if count == 0 || self.request.skip_refused {
             return Ok(());
@@ -117,7 +143,7 @@ impl Undo {
         let message = format!("{count} of the objects cannot be restored safely, so nothing was restored");
         let command = self.request.at_revision(self.target(), self.revision);
         let hint = format!("resolve the listed causes and run {command}, or add --skip-refused to restore the rest");
-        Err(refused(message, &hint))
+        Err(refused(message, self.disks.next_step(&hint)))
     }
 
     pub(crate) async fn run(&mut self, site: &impl Site) -> Result<()> {
@@ -146,15 +172,33 @@ impl Undo {
     }
 }
 
-async fn refuse_terminating(cluster: &Cluster, request: &Request) -> Result<()> {
-    for resource in ["namespaces", super::name::CRDS] {
-        let name = Name::global(resource, request.target.name.as_deref().unwrap_or_default());
-        if request.target.matches(&name) && cluster.get(&name).await?.is_some_and(|object| object.is_terminating) {
-            let hint = format!("wait until it is gone; `kubectl describe {name}` shows what blocks that");
-            return Err(refused(format!("{name} is still terminating"), &hint));
-        }
+/// Protects the disks that can be found without the backups, which take a while to read.
+async fn connect_and_protect(site: &impl Site, request: &Request) -> Result<(Cluster, Disks)> {
+    let cluster = Cluster::connect(site).await?;
+    let target = request.storage_target();
+    let namespace = match &target {
+        Some(target) if target.resource == "namespaces" => target.clone(),
+        _ => Name::global("namespaces", &request.namespace),
+    };
+
+    let live = observe::storage(&cluster, &namespace).await?;
+    let mut disks = Disks::default();
+    disks.protect(&cluster, request, risks::by_name(&live, target.as_ref(), &namespace)).await?;
+
+    if let Some(target) = &target {
+        refuse_terminating(target, &live, &disks)?;
     }
-    Ok(())
+    Ok((cluster, disks))
+}
+
+fn refuse_terminating(target: &Name, live: &BTreeMap<Name, Object>, disks: &Disks) -> Result<()> {
+    let is_terminating = live.get(target).is_some_and(|object| object.is_terminating);
+    if !is_terminating {
+        return Ok(());
+    }
+
+    let hint = format!("{}; then run the command again", plan::how_to_finish(target));
+    Err(refused(format!("{target} is still terminating"), disks.next_step(&hint)))
 }
 
 fn refused(message: String, hint: &str) -> anyhow::Error {

@@ -5,22 +5,38 @@ use super::plan::World;
 use super::{Cluster, Request, api};
 use crate::deploy::backups::Site;
 use crate::deploy::history::Name;
+use crate::deploy::history::name::{CLAIMS, VOLUMES};
 use crate::deploy::history::object::{Details, EBS_DRIVER, Object};
 use crate::support::e2d_api::StoredKey;
 use anyhow::Result;
 use std::collections::BTreeMap;
 
-pub(super) async fn refresh(site: &impl Site, cluster: &Cluster, request: &Request, world: &mut World) -> Result<()> {
+/// Reads a Namespace, and all claims and volumes.
+pub(super) async fn storage(cluster: &Cluster, namespace: &Name) -> Result<BTreeMap<Name, Object>> {
+    let all = |resource| (Name::global(resource, "").key(), Name::global(resource, "~").key());
+    read(cluster, [(namespace.key(), namespace.key()), all(CLAIMS), all(VOLUMES)]).await
+}
+
+/// Reads [`World::live`].
+pub(super) async fn live(cluster: &Cluster, world: &World) -> Result<BTreeMap<Name, Object>> {
+    read(cluster, ranges(world).into_values()).await
+}
+
+async fn read(cluster: &Cluster, ranges: impl IntoIterator<Item = (String, String)>) -> Result<BTreeMap<Name, Object>> {
     let mut live = BTreeMap::new();
-    for (first, last) in ranges(world).values() {
+    for (first, last) in ranges {
         let collect = |stored: &StoredKey| {
             if let Some(name) = std::str::from_utf8(&stored.key).ok().and_then(Name::parse) {
                 live.insert(name.clone(), Object::decode(&name, stored.mod_revision, &stored.value, &cluster.keyring));
             }
         };
-        cluster.etcd.scan(first, last, collect).await?;
+        cluster.etcd.scan(&first, &last, collect).await?;
     }
-    world.live = live;
+    Ok(live)
+}
+
+pub(super) async fn refresh(site: &impl Site, cluster: &Cluster, request: &Request, world: &mut World) -> Result<()> {
+    world.live = live(cluster, world).await?;
     if world.past.keys().any(|name| name.resource == "services") {
         world.node_ports = NodePorts::read(&cluster.etcd).await?;
         world.service_cidrs = api::service_cidrs(&cluster.api).await?;

@@ -2,13 +2,14 @@
 
 mod order;
 mod owners;
+pub(super) mod risks;
 #[cfg(test)]
 mod tests;
 
 use super::Commands;
 use super::allocators::{NodePorts, ip_name};
 use crate::deploy::history::Name;
-use crate::deploy::history::name::{CLAIMS, CRDS};
+use crate::deploy::history::name::{CLAIMS, CRDS, VOLUMES};
 use crate::deploy::history::object::{ClaimTemplates, Details, Object};
 use ipnet::IpNet;
 use std::collections::BTreeMap;
@@ -94,6 +95,20 @@ fn is_workload(name: &Name) -> bool {
     )
 }
 
+/// Says how to let a deletion complete. This is safe only once the disks at risk are retained.
+pub(super) fn how_to_finish(name: &Name) -> String {
+    match name.resource.as_str() {
+        // A StatefulSet would answer the deletion of its Pod with a new, empty claim.
+        CLAIMS => format!(
+            "stop the Pods that `kubectl describe {name}` lists, by scaling their workload to 0 if they have one"
+        ),
+        VOLUMES => format!(
+            "it works as long as its claim exists; to restore it, delete and undo the claim that `kubectl get {name}` shows"
+        ),
+        _ => format!("wait until it is gone; `kubectl describe {name}` shows what blocks that"),
+    }
+}
+
 fn name_conflict(name: &Name) -> String {
     let remedy = match name.resource.as_str() {
         "namespaces" | CRDS => "--skip-refused keeps it and restores the contents; deleting it deletes its own",
@@ -125,7 +140,9 @@ impl World {
             }
             _ if self.is_generated(name, object) => skip("its controller recreates it"),
             _ if object.is_terminating => skip("its deletion began before that revision"),
-            (Some(live), _) if live.is_terminating => refuse("it is still terminating"),
+            (Some(live), _) if live.is_terminating => {
+                refuse(&format!("it is still terminating; {}", how_to_finish(name)))
+            }
             (Some(live), _) if live.uid == object.uid => Verdict::Exists,
             (Some(_), _) if is_namespace_default(name) => skip("its controller has recreated it"),
             (Some(_), Some(_)) => skip("an object with its name exists"),
@@ -268,8 +285,18 @@ impl World {
 
     fn binding_problem(&self, claim_uid: &str, volume: &Name, verdicts: &Verdicts) -> Option<String> {
         if self.lacks_disk(volume) {
-            return Some(format!("{volume} was deleted; --empty-volumes gives the claim a new, empty volume"));
+            let may_exist = self.past.contains_key(volume) && !self.disks.contains_key(volume);
+            let otherwise = "--empty-volumes gives the claim a new, empty volume";
+            return Some(if may_exist {
+                format!(
+                    "{volume} was deleted; if its disk exists, pass --disk-exists {}; if not, {otherwise}",
+                    volume.name
+                )
+            } else {
+                format!("{volume} was deleted; {otherwise}")
+            });
         }
+
         match (verdicts.get(volume), self.live.get(volume).map(|live| &live.details)) {
             (_, Some(Details::Volume { claim: Some((other, uid)), .. })) if uid.is_empty() => {
                 Some(format!("{volume} is reserved for a new {other}; remove its claimRef"))
@@ -278,7 +305,11 @@ impl World {
                 Some(format!("{volume} now belongs to {other}"))
             }
             (_, Some(Details::Volume { claim: Some(_), is_retained: false, .. })) => {
-                Some(format!("the disk of {volume} is being deleted, because its reclaim policy is not Retain"))
+                let patch = r#"{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}"#;
+                Some(format!(
+                    "the disk of {volume} is being deleted; run `kubectl patch {volume} -p '{patch}'` now, \
+                     and then check that the disk still exists"
+                ))
             }
             (Some(Verdict::Restore | Verdict::Exists), _) => None,
             _ => Some(format!("it needs {volume}, which cannot be restored")),

@@ -3,9 +3,10 @@
 use super::deletions::{self, Deletion};
 use super::{Cluster, Request, refused};
 use crate::deploy::backups::Selector;
+use crate::deploy::history::name::PREFIX;
 use crate::deploy::history::object::Object;
 use crate::deploy::history::{self, Change, Name, Row};
-use anyhow::{Context as _, Result};
+use anyhow::Result;
 use jiff::Timestamp;
 use std::collections::BTreeSet;
 use std::fmt;
@@ -51,15 +52,22 @@ pub(super) async fn choose(cluster: &Cluster, request: &Request) -> Result<(i64,
         return Ok((cluster.e2d.revision(point).await?, None));
     }
 
-    wait_for_backups(cluster).await?;
-    let name = find_deleted(cluster, request).await?;
+    let current = wait_for_backups(cluster).await?;
+    let name = match find_deleted(cluster, request).await {
+        Ok(name) => name,
+        Err(error) => find_terminating(cluster, request).await?.ok_or(error)?,
+    };
+
     let mut candidates = candidates(cluster, &name).await?;
     if candidates.len() > 1 {
         return Err(ambiguous(request, &name, &candidates));
     }
 
-    let deletion = candidates.pop().context("the deletion is no longer in the backups")?;
-    Ok((deletion.before, Some(deletion)))
+    match candidates.pop() {
+        Some(deletion) => Ok((deletion.before, Some(deletion))),
+        // It has been terminating for longer than the backups reach.
+        None => Ok((current, None)),
+    }
 }
 
 /// Returns an object's first deletion after a revision. An undo from that revision needs no later delta, so an
@@ -94,7 +102,21 @@ async fn find_deleted(cluster: &Cluster, request: &Request) -> Result<Name> {
     };
     history::changes(&cluster.e2d, None, true, collect).await?;
 
-    request.find(deleted.iter(), "has no completed deletion in the searched backups")
+    request.find(deleted.iter(), "has no deletion in the searched backups")
+}
+
+/// A terminating object cannot be restored yet, but the disks of its dependents can be saved.
+async fn find_terminating(cluster: &Cluster, request: &Request) -> Result<Option<Name>> {
+    let mut existing = Vec::new();
+    let collect = |row: Row| {
+        existing.extend(row.name().filter(|name| request.target.matches(name)));
+        Ok(())
+    };
+    cluster.e2d.keys(&["list", PREFIX], collect).await?;
+
+    let Ok(name) = request.find(existing.iter(), "does not exist") else { return Ok(None) };
+    let is_terminating = cluster.get(&name).await?.is_some_and(|object| object.is_terminating);
+    Ok(is_terminating.then_some(name))
 }
 
 /// Returns the last deletion of each object that has had this name, oldest first.

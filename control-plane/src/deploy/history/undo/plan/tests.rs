@@ -173,3 +173,27 @@ fn a_stateful_set_is_written_after_its_own_claims_and_without_others() {
     world.disks.insert(name(VOLUME), true);
     assert_eq!(plan(&world, false).groups.concat(), [owner, CLAIM, VOLUME, set].map(name));
 }
+
+#[test]
+fn a_disk_is_at_risk_once_any_level_of_its_claims_owners_is_going() {
+    let app = "example.com/apps/shop/db";
+    let set = "statefulsets/shop/db";
+    let all = BTreeMap::from([
+        object(CRD, &[]),
+        object(app, &[]),
+        object(set, &[app]),
+        object(CLAIM, &[set]),
+        object(VOLUME, &[]),
+    ]);
+    let intact = || World { live: all.clone(), ..select(all.clone(), name(CRD)) };
+    assert_eq!(risks::of_selection(&intact()), []);
+
+    for key in [CRD, app, set, CLAIM, VOLUME] {
+        let mut world = intact();
+        world.live.get_mut(&name(key)).unwrap().is_terminating = true;
+        assert_eq!(risks::of_selection(&world).len(), 1, "{key}");
+
+        world.live.get_mut(&name(VOLUME)).unwrap().details = volume(CLAIM, true);
+        assert_eq!(risks::of_selection(&world), [], "{key}");
+    }
+}

@@ -1,0 +1,100 @@
+//! Saves the disks of claims that are being deleted, by setting their volumes' reclaim policy to `Retain`.
+//!
+//! This is an undo's only change to an existing object. It goes to etcd, so that no webhook can delay it.
+
+use super::plan::risks::Risk;
+use super::{Cluster, Request};
+use crate::code::Code;
+use crate::deploy::history::object::{Details, Object, retain_volume};
+use crate::support::e2d_api::KeyWrite;
+use crate::support::e2d_api::key_write::Operation;
+use anyhow::Result;
+use e2d_terminal::output::note;
+use std::collections::BTreeSet;
+
+const MAX_ATTEMPTS: usize = 10;
+
+#[derive(Default)]
+pub(super) struct Disks {
+    /// The risks that a preview has reported.
+    reported: BTreeSet<Risk>,
+}
+
+impl Disks {
+    /// Retains the volumes, or in a preview reports them.
+    pub(super) async fn protect(&mut self, cluster: &Cluster, request: &Request, risks: Vec<Risk>) -> Result<()> {
+        if !request.is_confirmed {
+            self.report(risks);
+            return Ok(());
+        }
+
+        let mut missed = Vec::new();
+        for risk in &risks {
+            let Risk { volume, claim, .. } = risk;
+            if retain(cluster, risk).await? {
+                note(&format!("set the reclaim policy of {volume} to Retain, so that its disk outlives {claim}"));
+            } else {
+                missed.push(volume.to_string());
+            }
+        }
+        if missed.is_empty() {
+            return Ok(());
+        }
+
+        let message = format!("cannot retain {}: the volume or its claim changed meanwhile", missed.join(", "));
+        Err(Code::UndoIncomplete.error(message).hint("run the command again now").into())
+    }
+
+    /// Returns `hint`, unless there is something more urgent to do.
+    pub(super) fn next_step<'a>(&self, hint: &'a str) -> &'a str {
+        if self.reported.is_empty() {
+            hint
+        } else {
+            "do not wait: run the command again with --yes now, which sets the volumes at risk to Retain"
+        }
+    }
+
+    fn report(&mut self, risks: Vec<Risk>) {
+        for risk in risks {
+            if self.reported.insert(risk.clone()) {
+                let Risk { volume, claim, .. } = risk;
+                note(&format!(
+                    "the disk of {volume} is at risk: Kubernetes deletes it as soon as {claim} is gone; \
+                     --yes first sets its reclaim policy to Retain"
+                ));
+            }
+        }
+    }
+}
+
+/// Returns whether the volume was retained while its claim existed. Any later, its disk may already be gone.
+async fn retain(cluster: &Cluster, risk: &Risk) -> Result<bool> {
+    for _ in 0..MAX_ATTEMPTS {
+        let Some(claim) = cluster.get(&risk.claim).await? else { break };
+        let Some(stored) = cluster.etcd.get(&risk.volume.key()).await? else { break };
+
+        let volume = Object::decode(&risk.volume, stored.mod_revision, &stored.value, &cluster.keyring);
+        let is_bound = matches!(&volume.details, Details::Volume { claim: Some((_, uid)), .. } if *uid == claim.uid);
+        if !is_bound {
+            break;
+        }
+
+        let check = KeyWrite {
+            operation: Operation::Check.into(),
+            key: risk.claim.key().into(),
+            expected_revision: claim.revision,
+            ..KeyWrite::default()
+        };
+        let put = KeyWrite {
+            operation: Operation::Put.into(),
+            key: risk.volume.key().into(),
+            expected_revision: volume.revision,
+            value: retain_volume(&stored.value)?,
+            ..KeyWrite::default()
+        };
+        if cluster.etcd.write(vec![check, put]).await?.is_empty() {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
