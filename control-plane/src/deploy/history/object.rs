@@ -242,3 +242,10 @@ pub(super) fn retain_volume(stored: &[u8]) -> Result<Vec<u8>> {
     let spec = body.get(2).with(RECLAIM_POLICY, b"Retain");
     Ok([MAGIC, &envelope.with(2, &body.with(2, &spec))].concat())
 }
+
+/// Returns whether a stored volume has the phase in which a provisioner acts on its reclaim policy.
+pub(super) fn is_released(stored: &[u8]) -> bool {
+    let envelope = Message(stored.strip_prefix(MAGIC).unwrap_or_default());
+    let status = envelope.get(2).get(3);
+    status.get(1).0 == b"Released"
+}

@@ -139,6 +139,10 @@ impl World {
                 skip("Pods are not restored, and no controller recreates this one")
             }
             _ if self.is_generated(name, object) => skip("its controller recreates it"),
+            _ if object.is_terminating && name.resource == CLAIMS => {
+                let command = self.commands.undo(name, &[]);
+                skip(&format!("its deletion began before that revision; to restore it, run {command} afterwards"))
+            }
             _ if object.is_terminating => skip("its deletion began before that revision"),
             (Some(live), _) if live.is_terminating => {
                 refuse(&format!("it is still terminating; {}", how_to_finish(name)))

@@ -9,7 +9,7 @@ use super::plan::World;
 use super::{Cluster, Lifetime};
 use crate::deploy::history::Name;
 use crate::deploy::history::name::{CLAIMS, VOLUMES};
-use crate::deploy::history::object::{ClaimTemplates, Details, Object, clear_deletion};
+use crate::deploy::history::object::{ClaimTemplates, Details, Object, clear_deletion, is_released, retain_volume};
 use anyhow::Result;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -47,6 +47,20 @@ pub(super) async fn complete(
             world.past.insert(volume.clone(), object.clone());
         }
         revive(&volume, earlier.get(&volume), world, values)?;
+    }
+
+    retain_released(world, values)
+}
+
+/// A provisioner would delete the disk of a released volume before its claim could bind it again.
+fn retain_released(world: &mut World, values: &mut Values) -> Result<()> {
+    for (name, object) in &mut world.past {
+        let Details::Volume { is_retained, .. } = &mut object.details else { continue };
+        let stored = values.get(name)?;
+        if is_released(&stored) {
+            values.insert(name, &retain_volume(&stored)?)?;
+            *is_retained = true;
+        }
     }
     Ok(())
 }
