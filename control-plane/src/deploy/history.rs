@@ -8,6 +8,8 @@ mod etcd;
 mod name;
 mod object;
 mod protobuf;
+#[cfg(test)]
+mod samples;
 mod secretbox;
 pub(crate) mod undo;
 

@@ -1,5 +1,8 @@
 //! Extracts what an undo must know from a stored object. Field numbers are those of Kubernetes' `generated.proto`.
 
+#[cfg(test)]
+mod tests;
+
 use super::name::{CLAIMS, CRDS, Name};
 use super::protobuf::{MAGIC, Message};
 use super::secretbox::Keyring;

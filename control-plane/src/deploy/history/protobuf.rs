@@ -65,3 +65,34 @@ impl<'a> Message<'a> {
         })
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::deploy::history::samples::{body, stored};
+
+    #[test]
+    fn rewriting_a_field_reproduces_the_api_servers_bytes() {
+        for sample in ["service", "set", "volume-delete", "claim-bound", "ports-32767"] {
+            let stored = stored(sample);
+            let body = body(&stored);
+
+            for number in 1..=3 {
+                let without = body.retain(|other, _| other != number);
+                assert!(without.len() < body.0.len());
+                assert_eq!(Message(&without).with(number, body.get(number).0), body.0, "{sample}");
+            }
+        }
+    }
+
+    #[test]
+    fn a_truncated_field_is_not_read() {
+        let stored = stored("service");
+        let whole = body(&stored);
+
+        for length in 0..whole.0.len() {
+            let truncated = Message(&whole.0[..length]);
+            assert!(truncated.fields().all(|(number, content, _)| content.0 == whole.get(number).0), "{length}");
+        }
+    }
+}

@@ -24,8 +24,11 @@ pub(super) fn key_name(stored: &[u8]) -> Option<&str> {
 
 impl Keyring {
     pub(super) fn new(secrets: &SharedSecrets) -> Self {
-        let text = secrets.get(ENCRYPTION_KEYS);
-        let keys = parse_encryption_keys(&text).unwrap_or_default().into_iter();
+        Self::parse(&secrets.get(ENCRYPTION_KEYS))
+    }
+
+    pub(super) fn parse(text: &str) -> Self {
+        let keys = parse_encryption_keys(text).unwrap_or_default().into_iter();
         Self(keys.filter_map(|(name, key)| Some((name.into(), Base64::decode_vec(key).ok()?.into()))).collect())
     }
 
@@ -48,9 +51,13 @@ impl Keyring {
         Ok(plain)
     }
 
-    pub(super) fn encrypt(&self, name: &str, mut value: Vec<u8>) -> Result<Vec<u8>> {
+    pub(super) fn encrypt(&self, name: &str, value: Vec<u8>) -> Result<Vec<u8>> {
         let mut nonce = [0; 24];
         aws_lc_rs::rand::fill(&mut nonce).ok().context("the random number generator failed")?;
+        self.seal(name, nonce, value)
+    }
+
+    fn seal(&self, name: &str, nonce: [u8; 24], mut value: Vec<u8>) -> Result<Vec<u8>> {
         let (mut cipher, mac) = self.start(name, &nonce)?;
         cipher.apply_keystream(&mut value);
         Ok([PREFIX, name.as_bytes(), b":", &nonce, &mac.compute_unpadded(&value), &value].concat())
@@ -63,5 +70,42 @@ impl Keyring {
         let mut mac_key = Zeroizing::new([0; 32]);
         cipher.apply_keystream(&mut *mac_key);
         Ok((cipher, Poly1305::new((&*mac_key).into())))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::deploy::history::samples::{body, keyring, stored};
+
+    #[test]
+    fn a_secret_is_encrypted_as_the_api_server_does() {
+        let secret = stored("secret");
+        let plain = keyring().decrypt(&secret).unwrap();
+        let entry = body(&plain).get(2);
+        assert_eq!([entry.get(1).text(), entry.get(2).text()], ["password", "made-up"]);
+
+        let nonce = secret.strip_prefix(b"k8s:enc:secretbox:v1:key1:").unwrap().first_chunk().unwrap();
+        assert_eq!(keyring().seal("key1", *nonce, plain).unwrap(), secret);
+    }
+
+    #[test]
+    fn each_encryption_has_its_own_nonce() {
+        let encrypt = || keyring().encrypt("key1", b"plain".into()).unwrap();
+        assert_ne!(encrypt(), encrypt());
+        assert_eq!(keyring().decrypt(&encrypt()).unwrap(), b"plain");
+    }
+
+    #[test]
+    fn a_damaged_or_truncated_secret_is_rejected() {
+        let secret = stored("secret");
+        let keyring = keyring();
+
+        for index in PREFIX.len() + "key1:".len()..secret.len() {
+            let mut damaged = secret.clone();
+            damaged[index] ^= 1;
+            assert!(keyring.decrypt(&damaged).is_err(), "{index}");
+            assert!(keyring.decrypt(&secret[..index]).is_err(), "{index}");
+        }
     }
 }

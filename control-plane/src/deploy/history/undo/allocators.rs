@@ -24,15 +24,21 @@ pub(super) struct NodePorts {
 
 impl NodePorts {
     pub(super) async fn read(etcd: &Etcd) -> Result<Self> {
-        let decoded = etcd.get(NODE_PORTS_KEY).await?.and_then(|stored| {
-            let envelope = stored.value.strip_prefix(MAGIC)?;
-            let body = Message(envelope).get(2);
-            let (range, bitmap) = (body.get(2).text(), body.get(3).0.iter().rev().copied().collect());
-            let (first, last) = range.split_once('-')?;
-            let range = first.parse().ok()?..u64::from(last.parse::<u16>().ok()?) + 1;
-            Some(Self { revision: stored.mod_revision, range, bitmap, envelope: envelope.into() })
-        });
+        let stored = etcd.get(NODE_PORTS_KEY).await?;
+        let decoded = stored.and_then(|stored| Self::decode(stored.mod_revision, &stored.value));
         decoded.with_context(|| format!("cannot decode the allocated node ports in {NODE_PORTS_KEY}"))
+    }
+
+    fn decode(revision: i64, stored: &[u8]) -> Option<Self> {
+        let envelope = stored.strip_prefix(MAGIC)?;
+        let body = Message(envelope).get(2);
+
+        let range = body.get(2).text();
+        let (first, last) = range.split_once('-')?;
+        let range = first.parse().ok()?..u64::from(last.parse::<u16>().ok()?) + 1;
+
+        let bitmap = body.get(3).0.iter().rev().copied().collect();
+        Some(Self { revision, range, bitmap, envelope: envelope.into() })
     }
 
     pub(super) fn is_free(&self, port: u64) -> bool {
@@ -81,4 +87,56 @@ pub(super) fn random_uid() -> Result<String> {
     let mut bytes = [0; 16];
     aws_lc_rs::rand::fill(&mut bytes).ok().context("the random number generator failed")?;
     Ok([0..4, 4..6, 6..8, 8..10, 10..16].map(|range| hex::encode(&bytes[range])).join("-"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::deploy::history::object::Details;
+    use crate::deploy::history::samples::{body, decoded, stored};
+    use serde_json::Value;
+
+    #[test]
+    fn node_ports_are_allocated_as_the_api_server_does() {
+        let mut before = stored("ports-none");
+        for port in [30077, 30000, 32767] {
+            let mut ports = NodePorts::decode(1, &before).unwrap();
+            ports.allocate(port);
+
+            let after = stored(&format!("ports-{port}"));
+            assert_eq!(ports.encode(), after, "{port}");
+            before = after;
+        }
+
+        let ports = NodePorts::decode(1, &before).unwrap();
+        let unavailable: Vec<u64> = (29999..=32768).filter(|port| !ports.is_free(*port)).collect();
+        assert_eq!(unavailable, [29999, 30000, 30077, 32767, 32768]);
+    }
+
+    #[test]
+    fn a_cluster_ip_is_recorded_as_the_api_server_does() {
+        let Details::Service { addresses, node_ports, .. } = decoded("services", "service").details else {
+            panic!("the sample is not a Service");
+        };
+        assert_eq!(node_ports, [30077].into());
+
+        let service = Name::parse("/registry/services/specs/default/port-30077").unwrap();
+        let ours = ip_address(*addresses.first().unwrap(), &service).unwrap();
+        let ours: Value = serde_json::from_slice(&ours).unwrap();
+
+        let header = decoded("ipaddresses", "address");
+        assert_eq!(ours["apiVersion"], header.api_version);
+        assert_eq!(ours["kind"], header.kind);
+
+        let theirs = stored("address");
+        let metadata = body(&theirs).get(1);
+        let labels: Value = metadata.all(11).map(|label| (label.get(1).text(), label.get(2).text())).collect();
+        assert_eq!(ours["metadata"]["name"], metadata.get(1).text());
+        assert_eq!(ours["metadata"]["labels"], labels);
+
+        let parent = body(&theirs).get(2).get(1);
+        for (field, number) in [("group", 1), ("resource", 2), ("namespace", 3), ("name", 4)] {
+            assert_eq!(ours["spec"]["parentRef"][field].as_str().unwrap_or_default(), parent.get(number).text());
+        }
+    }
 }
