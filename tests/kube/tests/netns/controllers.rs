@@ -167,7 +167,7 @@ fn http_get(laptop: &Laptop, dir: &Utf8Path, request: &str, as_proxy: bool) -> R
 }
 
 /// S19: a Secret is encrypted in etcd, its value is not in the audit log, and anonymous clients can read only the
-/// health endpoint.
+/// health endpoint. After an undo of its deletion, it is encrypted again.
 #[test]
 fn secrets_are_encrypted_unlogged_and_need_authentication() -> Result<()> {
     let laptop = Laptop::new("secrets")?.unprivileged()?;
@@ -207,6 +207,11 @@ fn secrets_are_encrypted_unlogged_and_need_authentication() -> Result<()> {
         let response = http_get(&laptop, &dir, proxied, as_proxy)?;
         ensure!(response.starts_with(&format!("HTTP/1.0 {status}")), "{response}");
     }
+
+    crate::undo::a_secret_comes_back(&laptop, "quiet")?;
+    let restored = etcdctl.output()?.stdout;
+    ensure!(restored.starts_with(b"k8s:enc:secretbox:v1:key1:") && restored != value);
+
     laptop.local(&["down"])?;
     laptop.passed(&LogGate::new())
 }

@@ -1,5 +1,9 @@
 //! `history`, `browse` and `undo` on a real local control plane. It has no kubelet, so Pods are created but do not run.
 
+mod collector;
+mod remedies;
+mod volumes;
+
 use anyhow::{Context as _, Result, ensure};
 use e2d_testkit::{LogGate, wait_for, wait_for_text};
 use e2d_tests_kube::Laptop;
@@ -45,11 +49,19 @@ impl Shop {
         self.sh(&format!("control-plane undo --local --yes -n shop {arguments}"))
     }
 
-    /// Checks that an undo fails for this cause.
-    fn refuses(&self, object: &str, cause: &str) -> Result<()> {
+    /// Checks that an undo fails for this cause, and returns its output.
+    fn refuses(&self, object: &str, cause: &str) -> Result<String> {
         let output = self.sh(&format!("! control-plane undo --local --yes -n shop {object} 2>&1"))?;
         ensure!(output.contains("UndoRefused") && output.contains(cause), "{output}");
-        Ok(())
+        Ok(output)
+    }
+
+    fn field(&self, object: &str, path: &str) -> Result<String> {
+        self.sh(&format!("kubectl get -n shop {object} -o 'jsonpath={{{path}}}'"))
+    }
+
+    fn wait_until_gone(&self, objects: &str) -> Result<()> {
+        self.wait(&format!("found=$(kubectl get -n shop --ignore-not-found {objects}); echo \"[$found]\""), "[]")
     }
 
     /// Creates a widget, and returns an owner reference to it.
@@ -64,6 +76,23 @@ impl Shop {
         self.0.local(&["down"])?;
         self.0.passed(&LogGate::new())
     }
+}
+
+/// Returns the first command with this prefix that the output suggests.
+fn suggested<'a>(output: &'a str, prefix: &str) -> Result<&'a str> {
+    let mut quoted = output.split('`').skip(1).step_by(2);
+    quoted.find(|command| command.starts_with(prefix)).with_context(|| format!("no `{prefix}` in {output}"))
+}
+
+/// The default tier's undo, on another test's control plane. The API server must be able to read what was written.
+pub(crate) fn a_secret_comes_back(laptop: &Laptop, name: &str) -> Result<()> {
+    let read = || laptop.kubectl(&["get", "secret", name, "--output=jsonpath={.metadata.uid} {.data}"]);
+    let before = read()?;
+
+    laptop.kubectl(&["delete", "secret", name])?;
+    laptop.shell(&format!("control-plane undo --local --yes secret/{name}"))?;
+    assert_eq!(read()?, before);
+    Ok(())
 }
 
 #[test]
