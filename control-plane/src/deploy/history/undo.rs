@@ -167,6 +167,10 @@ impl Undo {
         // The collector retries a dependent that it cannot delete, and may have cached its owner just before the write.
         if self.plan.uncollected_dependents > 0 {
             collector::evict_absent_owners(&self.cluster).await?;
+            e2d_terminal::output::note(
+                "the garbage collector had failed to delete some dependents, and may still take their owner for \
+                 deleted; to rule that out, run `systemctl restart kube-controller-manager` on each controller",
+            );
         }
         Ok(())
     }

@@ -80,10 +80,11 @@ fn an_undo_completes_while_a_webhook_is_down() -> Result<()> {
     // The webhook keeps the collector from deleting the Pods, so it retries them throughout the undo.
     shop.sh("kubectl scale -n shop deployment/web --replicas=3")?;
     shop.wait("kubectl get -n shop pods -o name | wc -l", "3")?;
-    shop.with_dead_webhook("DELETE", || {
+    let output = shop.with_dead_webhook("DELETE", || {
         shop.sh("kubectl delete -n shop deployment/web")?;
-        shop.undo("deployment/web")
+        shop.undo("deployment/web 2>&1")
     })?;
+    ensure!(output.contains("restart kube-controller-manager"), "{output}");
     shop.survives_relabelling()?;
 
     let remaining = shop.sh("kubectl get -A secrets,validatingadmissionpolicybindings")?;
