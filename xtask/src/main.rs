@@ -3,6 +3,7 @@
 //! They need only Rust, and install or name anything else. Data goes to stdout, diagnostics to stderr. Exit codes: 0
 //! success, 1 failure, 2 usage.
 
+mod api;
 mod bench;
 mod build;
 mod check;
@@ -81,6 +82,8 @@ enum Task {
     Check,
     /// Applies clippy fixes, formats, and regenerates the reference pages.
     Fix,
+    /// Records the public Rust API of a release in tests/api.
+    Api(api::Options),
     /// Lists the pinned downloads and add-on images that have a newer release; requires Go.
     Outdated,
     /// Runs the simulator, for example with `--seeds 200` or `--seed 7`.
@@ -138,6 +141,7 @@ fn run(task: Task) -> Result<ExitCode> {
         Task::Test { all, select } => test::run(&workspace, all, &select),
         Task::Check => check::run(&workspace),
         Task::Fix => fix::run(&workspace),
+        Task::Api(options) => api::run(&workspace, &options),
         Task::Outdated => outdated::run(&workspace),
         Task::Sim { arguments } => sim::run(&workspace, &arguments),
         Task::Fuzz { target, seconds } => fuzz::run(&workspace, &target, seconds),

@@ -1,0 +1,70 @@
+//! Generates the guard of a small crate, and compiles it against changed versions of that crate.
+
+use super::*;
+use std::process::Command;
+
+const RELEASED: &str = "
+    #[derive(Clone)] pub struct Closed { pub r#type: u8 }
+    pub struct Tuple(pub u16);
+    pub struct Private { pub shown: u8, hidden: u8 }
+    #[non_exhaustive] pub struct Open { pub first: u8 }
+    pub enum Exhaustive { Unit, Named { field: u8 } }
+    #[non_exhaustive] pub enum Growing { First }
+    pub trait Port { fn required(&self); fn provided(&self) {} }
+    impl Closed { pub async fn method<T: Send>(&self, _: T, _: u32) {} }
+    mod unexported { pub struct Args { pub flag: bool } }
+    pub enum Verb { Run(Box<unexported::Args>) }
+    mod compat { pub use crate::Closed as Old; }
+    #[doc(hidden)] pub use compat::*;
+";
+
+/// Each break as a replacement in the source, with the compiler's error code.
+const BREAKS: [(&str, &str, &str); 12] = [
+    ("r#type: u8", "r#type: u8, pub added: u8", "E0027"),
+    ("pub u16", "pub u16, pub u16", "E0023"),
+    ("Unit,", "Unit, Added,", "E0004"),
+    ("field: u8", "field: u8, added: u8", "E0027"),
+    ("shown: u8", "shown: u64", "E0308"),
+    ("_: u32", "_: u64", "E0308"),
+    ("T: Send", "T: Send + Sync", "E0277"),
+    ("#[derive(Clone)]", "", "E0277"),
+    ("fn provided(&self) {}", "fn provided(&self);", "E0046"),
+    ("fn provided(&self) {}", "", "E0407"),
+    ("pub flag", "flag", "E0616"),
+    ("as Old", "as Other", "E0432"),
+];
+
+fn tool(name: &str, directory: &Utf8Path, arguments: &str) -> Result<String> {
+    let mut command = Command::new(name);
+    command.env("RUSTC_BOOTSTRAP", "1").args(["--edition=2024", "--crate-type=lib"]);
+    program::read(command.current_dir(directory).args(arguments.split(' ')))
+}
+
+#[test]
+fn the_guard_rejects_breaks_and_accepts_additions() -> Result<()> {
+    let temporary = tempfile::tempdir()?;
+    let directory = Utf8Path::from_path(temporary.path()).context("the path is not UTF-8")?;
+    fs_err::write(directory.join("sample.rs"), RELEASED)?;
+    tool("rustdoc", directory, &format!("{RUSTDOC_FLAGS} --out-dir . sample.rs"))?;
+
+    let crates = [read_crate(directory, "sample")?];
+    fs_err::write(directory.join("guard.rs"), guard::render(&Index::new(&crates)?, "abc1234")?)?;
+    let compile_against = |source: &str| {
+        fs_err::write(directory.join("sample.rs"), source).unwrap();
+        tool("rustc", directory, "--emit=metadata sample.rs").unwrap();
+        tool("rustc", directory, "--emit=metadata --extern sample=libsample.rmeta guard.rs")
+    };
+
+    let extended = RELEASED
+        .replace("hidden: u8", "hidden: u8, pub added: u8")
+        .replace("first: u8", "first: u8, pub added: u8")
+        .replace("First", "First, Added")
+        .replace("fn required", "fn added(&self) {} fn required");
+    compile_against(&extended)?;
+
+    for (before, after, code) in BREAKS {
+        let error = compile_against(&RELEASED.replace(before, after)).expect_err(before).to_string();
+        ensure!(error.contains(code), "{before} -> {after}: {error}");
+    }
+    Ok(())
+}
