@@ -1,5 +1,6 @@
-//! Names every public Rust path of each release, so that the workspace stops compiling if one is removed.
+//! Uses every public Rust item of each release, so that the workspace stops compiling if a change would break a caller.
 
 #![expect(unused_imports, unused_variables, reason = "naming a path or a field is the test")]
 
 pub mod release_6294357;
+pub mod release_8f091764;
