@@ -13,7 +13,8 @@ use std::process::Command;
 
 const FIXTURES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/netns/data");
 /// Each release's commit, and the etcd cluster ID in its fixture.
-const RELEASES: [(&str, u64); 2] = [("2bf9cee", 0x976d_3ce4_7114_8283), ("6294357", 0x4a4b_a96a_21bc_8ddb)];
+const RELEASES: [(&str, u64); 3] =
+    [("2bf9cee", 0x976d_3ce4_7114_8283), ("6294357", 0x4a4b_a96a_21bc_8ddb), ("8f091764", 0x1c73_9a3a_169c_a1ab)];
 /// The member has a loopback address, so only its own machine can prove that its disk is gone.
 const MACHINE_ID: &str = "0123456789abcdef0123456789abcdef";
 
@@ -25,14 +26,14 @@ fn unpack(test: &str, release: &str) -> Result<Machine> {
 }
 
 /// Runs a node on the fixture, checks its keys and that it can write and back up, and returns etcd's cluster ID.
-fn serve_expected_keys(machine: &Machine) -> Result<u64> {
+fn serve_expected_keys(machine: &Machine, flags: &[&str]) -> Result<u64> {
     let directory = machine.dir();
     // An overlay in the node's own mount namespace, because a container may have no /etc/machine-id to mount over.
     let setup =
         format!("mkdir etc; echo {MACHINE_ID} > etc/machine-id; mount -t overlay -o lowerdir=etc:/etc overlay /etc");
     let store = format!("--snapshot-url=file://{directory}/store/");
     let passphrase = format!("--snapshot-passphrase-file={directory}/passphrase");
-    let node = machine.run_with_mounts("node", &setup, &[&store, &passphrase])?;
+    let node = machine.run_with_mounts("node", &setup, &[&[store.as_str(), &passphrase], flags].concat())?;
     machine.wait_status("the node to serve", is_serving)?;
 
     let expected: Value = serde_json::from_slice(&fs_err::read(directory.join("expected.json"))?)?;
@@ -49,7 +50,7 @@ fn starts_on_a_released_data_directory() -> Result<()> {
     for (release, cluster_id) in RELEASES {
         let machine = unpack("data", release)?;
         ensure!(
-            serve_expected_keys(&machine)? == cluster_id,
+            serve_expected_keys(&machine, &[])? == cluster_id,
             "the node restored instead of using the data of {release}"
         );
         machine.passed(&log_gate())?;
@@ -63,12 +64,40 @@ fn restores_from_a_released_backup_store() -> Result<()> {
         let machine = unpack("store", release)?;
         fs_err::remove_dir_all(&machine.data)?;
         ensure!(
-            serve_expected_keys(&machine)? != cluster_id,
+            serve_expected_keys(&machine, &[])? != cluster_id,
             "the restored cluster reuses the cluster ID of {release}"
         );
         machine.passed(&log_gate())?;
     }
     Ok(())
+}
+
+#[test]
+fn restores_from_a_released_replica() -> Result<()> {
+    let machine = unpack("replica", "8f091764")?;
+    let directory = machine.dir();
+    fs_err::remove_dir_all(&machine.data)?;
+    fs_err::remove_dir_all(directory.join("store"))?;
+    fs_err::create_dir(directory.join("store"))?;
+
+    let source = format!("--restore-from=file://{directory}/replica/");
+    let passphrase = format!("--restore-from-passphrase-file={directory}/replica-passphrase");
+    serve_expected_keys(&machine, &[&source, &passphrase])?;
+    machine.passed(&log_gate())
+}
+
+#[test]
+fn keeps_copying_to_a_released_replica() -> Result<()> {
+    let machine = unpack("copy", "8f091764")?;
+    let replica = format!("file://{}/replica/", machine.dir());
+    let passphrase = machine.dir().join("replica-passphrase");
+
+    let flags = ["--snapshot-replica-url", &replica, "--snapshot-replica-passphrase-file", passphrase.as_str()];
+    serve_expected_keys(&machine, &flags)?;
+
+    let read = ["keys", "get", "after", "--snapshot-url", &replica, "--snapshot-passphrase-file", passphrase.as_str()];
+    ensure!(machine.cli_ok(&read)?.contains("upgrade"), "the replica lacks the new write");
+    machine.passed(&log_gate())
 }
 
 #[test]

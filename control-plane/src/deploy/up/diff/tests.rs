@@ -232,6 +232,16 @@ fn the_user_data_of_the_release_is_decoded() {
 }
 
 #[test]
+fn the_user_data_of_a_release_with_workers_is_decoded() {
+    let released = include_str!("../../../../../tests/cli/tests/netns/data/release-8f091764/template.json");
+    let edited = released.replace(r#"\"key_type\":\"rsa\""#, r#"\"key_type\":\"ecdsa\""#);
+
+    let changes = changes(&Template::parse(released).unwrap(), &Template::parse(&edited).unwrap(), &BTreeMap::new());
+    let names: Vec<&str> = changes.iter().map(|change| change.setting.as_str()).collect();
+    assert_eq!(names, ["key_type"]);
+}
+
+#[test]
 fn settings_without_a_name_are_listed_by_resource_and_path() {
     let edited = (RELEASED.replace(r#""HttpPutResponseHopLimit": 1"#, r#""HttpPutResponseHopLimit": 2"#))
         .replace(r#""platform""#, r#""a\rb""#)

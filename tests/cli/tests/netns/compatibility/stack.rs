@@ -1,28 +1,47 @@
-//! The cluster file and facts of release 6294357 still work, and updating its stack replaces nothing that holds state.
+//! The cluster files and facts of each release still work, and updating its stacks replaces nothing that holds state.
 
 use super::FIXTURES;
 use anyhow::{Context as _, Result, ensure};
 use e2d_testkit::{Parts, capture};
 use serde_json::{Value, json};
+use std::collections::BTreeSet;
 use std::process::Command;
 
 /// Resource types that must survive an update, with the properties whose change replaces them or alters their identity.
-const IDENTITIES: [(&str, &[&str]); 9] = [
+const IDENTITIES: [(&str, &[&str]); 18] = [
     ("AWS::AutoScaling::AutoScalingGroup", &["AutoScalingGroupName", "InstanceId", "AvailabilityZones"]),
+    ("AWS::CloudFront::Distribution", &[]),
+    ("AWS::EC2::EIP", &["Domain", "Address", "IpamPoolId", "NetworkBorderGroup", "TransferAddress"]),
+    ("AWS::EC2::EIPAssociation", &["AllocationId", "NetworkInterfaceId", "PrivateIpAddress", "InstanceId"]),
     ("AWS::EC2::LaunchTemplate", &["LaunchTemplateName"]),
     ("AWS::EC2::NetworkInterface", &["SubnetId", "PrivateIpAddress", "PrivateIpAddresses", "InterfaceType"]),
     ("AWS::EC2::SecurityGroup", &["GroupName", "GroupDescription", "VpcId"]),
+    ("AWS::ElasticLoadBalancingV2::LoadBalancer", &["Name", "Scheme", "Type"]),
+    ("AWS::ElasticLoadBalancingV2::TargetGroup", &["Name", "Port", "Protocol", "TargetType", "VpcId", "IpAddressType"]),
     ("AWS::IAM::InstanceProfile", &["InstanceProfileName", "Path"]),
+    ("AWS::IAM::OIDCProvider", &["Url"]),
     ("AWS::IAM::Role", &["RoleName", "Path"]),
+    ("AWS::KMS::Alias", &["AliasName", "TargetKeyId"]),
+    ("AWS::KMS::Key", &["KeySpec", "KeyUsage", "MultiRegion", "Origin"]),
     ("AWS::Route53::HostedZone", &["Name"]),
     ("AWS::Route53::RecordSet", &["HostedZoneId", "HostedZoneName", "Name", "Type", "SetIdentifier"]),
+    ("AWS::S3::Bucket", &["BucketName"]),
     ("AWS::SQS::Queue", &["QueueName", "FifoQueue"]),
 ];
 
+/// Each released template: its release, its file, and the arguments that print its successor.
+const TEMPLATES: [(&str, &str, &str); 5] = [
+    ("6294357", "template.json", "template --cluster tools --facts facts.json"),
+    ("8f091764", "template.json", "template --placeholders"),
+    ("8f091764", "template-backups.json", "template --placeholders --stack backups"),
+    ("8f091764", "template-issuer.json", "template --placeholders --stack issuer"),
+    ("8f091764", "template-key.json", "template --placeholders --stack key"),
+];
+
 /// Runs `control-plane` in the fixture's directory, and requires success without warnings.
-fn control_plane(arguments: &str) -> Result<String> {
+fn control_plane(release: &str, arguments: &str) -> Result<String> {
     let mut command = Command::new(Parts::e2d()?.with_file_name("control-plane"));
-    command.env_clear().current_dir(format!("{FIXTURES}/release-6294357"));
+    command.env_clear().current_dir(format!("{FIXTURES}/release-{release}"));
     let [stdout, stderr] = capture(command.args(arguments.split(' ')))?;
     ensure!(!stderr.contains("SuspiciousValue"), "{arguments}: {stderr}");
     Ok(stdout)
@@ -46,31 +65,50 @@ fn replacements(old: &Value, new: &Value) -> Vec<String> {
 
 #[test]
 fn a_released_cluster_file_and_facts_are_accepted() -> Result<()> {
-    ensure!(control_plane("config check --strict")? == "acme-aws-us-east-1-shop-prod, tools: valid\n");
-    let manifests = control_plane("addons render --cluster tools --facts facts.json")?;
+    ensure!(control_plane("6294357", "config check --strict")? == "acme-aws-us-east-1-shop-prod, tools: valid\n");
+    let manifests = control_plane("6294357", "addons render --cluster tools --facts facts.json")?;
     ensure!(manifests.contains("subnet-0a1b2c3d4e5f60001") && manifests.contains("k8s-node-tools-bootstrap"));
+
+    ensure!(control_plane("8f091764", "config check --strict")? == "tools: valid\n");
     Ok(())
 }
 
 #[test]
 fn updating_a_released_stack_replaces_no_interface_group_role_or_record() -> Result<()> {
-    let old: Value = serde_json::from_slice(&fs_err::read(format!("{FIXTURES}/release-6294357/template.json"))?)?;
-    let new: Value = serde_json::from_str(&control_plane("template --cluster tools --facts facts.json")?)?;
-    let replaced = replacements(&old, &new);
-    ensure!(replaced.is_empty(), "the update would replace or remove {replaced:?}");
-    for name in old["Outputs"].as_object().context("the released template has no outputs")?.keys() {
-        ensure!(new["Outputs"].get(name).is_some(), "output {name} is gone");
+    let mut covered = BTreeSet::new();
+    for (release, file, arguments) in TEMPLATES {
+        let old: Value = serde_json::from_slice(&fs_err::read(format!("{FIXTURES}/release-{release}/{file}"))?)?;
+        let new: Value = serde_json::from_str(&control_plane(release, arguments)?)?;
+
+        let replaced = replacements(&old, &new);
+        ensure!(replaced.is_empty(), "updating {file} of {release} would replace or remove {replaced:?}");
+        for name in old["Outputs"].as_object().context("the released template has no outputs")?.keys() {
+            ensure!(new["Outputs"].get(name).is_some(), "output {name} in {file} of {release} is gone");
+        }
+
+        covered.extend(ensure_changes_are_noticed(&old, &new)?);
     }
 
-    // The comparison notices a change to each protected type.
-    for (kind, identity) in IDENTITIES {
-        let resources = old["Resources"].as_object().context("the released template has no resources")?;
-        let (id, _) = resources.iter().find(|(_, resource)| resource["Type"] == kind).context(kind)?;
-        let mut changed = new.clone();
-        changed["Resources"][id]["Properties"][identity[0]] = json!("other");
-        ensure!(replacements(&old, &changed) == [format!("{id}.{}", identity[0])]);
-        changed["Resources"][id].take();
-        ensure!(replacements(&old, &changed) == [id.as_str()]);
-    }
+    ensure!(covered.len() == IDENTITIES.len(), "the released templates have only {covered:?}");
     Ok(())
+}
+
+/// Checks that the comparison notices a change to each protected type in `old`, and returns those types.
+fn ensure_changes_are_noticed(old: &Value, new: &Value) -> Result<Vec<&'static str>> {
+    let resources = old["Resources"].as_object().context("the released template has no resources")?;
+    let mut kinds = Vec::new();
+    for (kind, identity) in IDENTITIES {
+        let Some((id, _)) = resources.iter().find(|(_, resource)| resource["Type"] == kind) else { continue };
+        kinds.push(kind);
+
+        let mut changed = new.clone();
+        if let Some(property) = identity.first() {
+            changed["Resources"][id]["Properties"][property] = json!("other");
+            ensure!(replacements(old, &changed) == [format!("{id}.{property}")]);
+        }
+
+        changed["Resources"][id].take();
+        ensure!(replacements(old, &changed) == [id.as_str()]);
+    }
+    Ok(kinds)
 }
