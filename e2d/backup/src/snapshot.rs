@@ -17,6 +17,7 @@ mod encode;
 mod manifest;
 mod name;
 mod read;
+mod replayed;
 mod temp_file;
 mod write;
 
@@ -34,6 +35,7 @@ pub use manifest::{
 pub use name::{PREFIX, Part, SnapshotName};
 pub(crate) use read::fetch_to_temp;
 pub use read::{FetchError, Prefetched, fetch, fetch_for_restore, fetch_unnamed};
+pub use replayed::{Replayed, ReplayedError};
 pub(crate) use temp_file::TempFile;
 pub use temp_file::remove_stale_temp_files;
 pub use write::{SnapshotMetadata, WriteError, write};

@@ -4,7 +4,7 @@
 //! link in a directory, or a JSON object in a bucket. The earliest versions wrote a single `etcd.snapshot`.
 
 use crate::keys::Keys;
-use crate::snapshot::{FetchError, StoredSnapshot, fetch_to_temp};
+use crate::snapshot::{FetchError, Replayed, StoredSnapshot, fetch_to_temp};
 use crate::store::{Condition, DirectoryStore, Download, Key, RootPolicy, Span, Store, StoreError};
 use camino::{Utf8Path, Utf8PathBuf};
 use jiff::Timestamp;
@@ -139,6 +139,21 @@ impl LegacyStore {
         });
         let failed = |source| FetchError::File { path: scratch.to_owned(), source };
         let (_temp_file, file) = unpacked.await?.map_err(failed)?;
+        self.put_database(file, now).await
+    }
+
+    /// Like [`Self::put`], for a snapshot with its deltas that was downloaded into `scratch`.
+    pub async fn put_replayed(
+        &self,
+        mut database: Replayed,
+        scratch: &Utf8Path,
+        now: Timestamp,
+    ) -> Result<Key, PutError> {
+        let file = database.rewound().map_err(|source| FetchError::File { path: scratch.to_owned(), source })?;
+        self.put_database(file, now).await
+    }
+
+    async fn put_database(&self, file: std::fs::File, now: Timestamp) -> Result<Key, PutError> {
         let key = Key::trusted(format!("{BASE_NAME}.{}", now.as_second().max(0)));
         self.store.put_stream(&key, &mut tokio::fs::File::from_std(file)).await?;
         match &self.backend {
