@@ -1,6 +1,6 @@
 //! The command line: one module per command, with its arguments, help and output.
 //!
-//! [`parse`] turns arguments into a [`Command`], which `main` dispatches. Only data goes to stdout; logs, progress,
+//! [`execute`] runs a command line; new commands and flags go in `root`. Only data goes to stdout; logs, progress,
 //! errors and hints go to stderr. Colour never carries meaning, and `NO_COLOR` is honoured.
 
 mod cluster_request;
@@ -23,6 +23,7 @@ mod report;
 mod resize;
 mod restore;
 mod resume;
+mod root;
 mod rpc;
 mod run;
 mod site;
@@ -73,6 +74,7 @@ use crate::config::keys::VERBOSE;
 use crate::config::{DraftConfig, InvalidConfigError, RawConfig, Warning};
 use clap::{Parser, Subcommand};
 use exit::{ErrorReport, Exit, Failure};
+use root::Root;
 use std::ffi::OsString;
 use std::sync::Once;
 
@@ -152,8 +154,13 @@ pub enum Command {
     Generate(GenerateArgs),
 }
 
-/// Parses the arguments, starting with the binary's name. `--help` and `--version` return a `Failure` with exit code 0
-/// and their text for stdout.
+/// Parses the arguments, starting with the binary's name, and runs the command. `--help` and `--version` return a
+/// `Failure` with exit code 0 and their text for stdout.
+pub fn execute(arguments: impl IntoIterator<Item = OsString>) -> Result<(), Failure> {
+    Root::parse(arguments).map_err(Failure::Usage)?.execute()
+}
+
+/// Parses the arguments as [`execute`] does, but rejects the commands and flags that [`Cli`] cannot represent.
 pub fn parse(arguments: impl IntoIterator<Item = OsString>) -> Result<Cli, Failure> {
     Cli::try_parse_from(arguments).map_err(Failure::Usage)
 }

@@ -1,9 +1,9 @@
 //! `e2d completions`.
 
-use super::Cli;
+use super::Root;
 use super::exit::Failure;
 use super::output;
-use clap::{Args, CommandFactory as _};
+use clap::Args;
 use clap_complete::Shell;
 
 /// Arguments of `completions`.
@@ -19,7 +19,7 @@ impl CompletionsArgs {
     /// Prints the script.
     pub fn execute(&self) -> Result<(), Failure> {
         let mut script = Vec::new();
-        clap_complete::generate(self.shell, &mut Cli::command(), "e2d", &mut script);
+        clap_complete::generate(self.shell, &mut Root::command(), "e2d", &mut script);
         output::print(&String::from_utf8_lossy(&script))
     }
 }

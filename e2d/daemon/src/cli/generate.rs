@@ -3,12 +3,12 @@
 use super::code::{Code, RunCode, failure};
 use super::exit::{Exit, Failure};
 use super::output;
-use super::{Cli, RunArgs, run};
+use super::{Root, RunArgs, run};
 use crate::config::key::{Default, Shape, Sources, Support};
 use crate::config::{iam, keys, reference};
 use crate::metrics;
 use camino::Utf8PathBuf;
-use clap::{Args, CommandFactory as _, Subcommand};
+use clap::{Args, Subcommand};
 
 const IAM_HELP: &str = "Accepts the flags, environment variables and configuration file of `e2d run`. Works offline.\n\n\
     Example:\n  e2d generate iam-policy --peer-discovery aws-autoscaling-group --snapshot-url s3://backups/prod/";
@@ -82,7 +82,7 @@ impl GenerateArgs {
             GenerateVerb::Keys => output::print(&format!("{:#}\n", table())),
             GenerateVerb::Man { dir } => {
                 fs_err::create_dir_all(dir).map_err(failure(RunCode::LocalWriteFailed))?;
-                clap_mangen::generate_to(Cli::command(), dir).map_err(failure(RunCode::LocalWriteFailed))
+                clap_mangen::generate_to(Root::command(), dir).map_err(failure(RunCode::LocalWriteFailed))
             }
         }
     }
@@ -91,7 +91,7 @@ impl GenerateArgs {
 /// Returns `docs/reference/e2d.md`, which links to the configuration reference for the flags of `run`.
 fn command_reference() -> String {
     let link = "See the [configuration reference](configuration.md) for all flags.";
-    e2d_terminal::reference::markdown(Cli::command().mut_subcommands(|command| {
+    e2d_terminal::reference::markdown(Root::command().mut_subcommands(|command| {
         if command.get_name() == "run" { command.mut_args(run::hide_in_help).after_help(link) } else { command }
     }))
 }

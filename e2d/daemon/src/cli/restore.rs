@@ -2,11 +2,11 @@
 //!
 //! Both modes preview the state before and after, and the data that would be lost.
 
-mod auth;
+pub(super) mod auth;
 mod cluster;
 mod into;
 mod preview;
-mod source;
+pub(super) mod source;
 
 use super::exit::Failure;
 use super::output::Format;
@@ -86,13 +86,13 @@ impl RestoreArgs {
     }
 }
 
-fn revision(text: &str) -> Result<Revision, String> {
+pub(super) fn revision(text: &str) -> Result<Revision, String> {
     match text.parse::<i64>() {
         Ok(number) if number > 0 => Ok(Revision(number)),
         _ => Err("expected a positive integer".into()),
     }
 }
 
-fn point_in_time(text: &str) -> Result<Timestamp, String> {
+pub(super) fn point_in_time(text: &str) -> Result<Timestamp, String> {
     super::time::parse(text, Timestamp::now())
 }

@@ -15,6 +15,7 @@ mod verify;
 
 pub(super) use catalog::{Catalog, exit_of, open, short_id, store_failure};
 pub use copy::CopyArgs;
+pub(super) use export::ExportPoint;
 pub(super) use list::summary;
 pub use save_file::SaveFile;
 
@@ -209,7 +210,10 @@ pub enum SnapshotVerb {
     /// Export a snapshot for etcdutl or Go e2d
     ///
     /// A file path receives a plain etcd snapshot. A URL receives a backup that Go e2d can restore.
+    ///
+    /// Without --with-deltas, --revision or --at, the export lacks the changes made after the snapshot was taken.
     #[command(after_help = "Examples:\n  e2d snapshot export newest --to snapshot.db\n  \
+        e2d snapshot export --with-deltas --to latest.db\n  \
         e2d snapshot export newest --to s3://backups/go-e2d/")]
     Export {
         /// Snapshot ID or ID prefix, or `newest`
@@ -264,6 +268,10 @@ pub enum SnapshotVerb {
 impl SnapshotArgs {
     /// Runs the subcommand and prints its result.
     pub fn execute(&self) -> Result<(), Failure> {
+        self.execute_with(&ExportPoint::default())
+    }
+
+    pub(super) fn execute_with(&self, point: &ExportPoint) -> Result<(), Failure> {
         if matches!(self.verb, SnapshotVerb::Save) && self.save_file.0.is_none() {
             return save::save(&self.store.site, self.output);
         }
@@ -295,7 +303,9 @@ impl SnapshotArgs {
                     };
                     verify::verify(&catalog, item, &site, drill.then_some(reaches), self.output).await
                 }
-                SnapshotVerb::Export { archive, to } => export::export(&catalog, archive, to, &site, self.output).await,
+                SnapshotVerb::Export { archive, to } => {
+                    Box::pin(export::export(self, &site, &catalog, archive, point, to)).await
+                }
                 SnapshotVerb::List
                 | SnapshotVerb::Save
                 | SnapshotVerb::Rewrap

@@ -2,7 +2,6 @@
 
 use super::*;
 use crate::config::{ConfigError, RouteError};
-use clap::CommandFactory as _;
 use std::io;
 
 fn parse(arguments: &[&str]) -> Result<Cli, Failure> {
@@ -11,7 +10,7 @@ fn parse(arguments: &[&str]) -> Result<Cli, Failure> {
 
 #[test]
 fn clap_definition_is_valid() {
-    Cli::command().debug_assert();
+    Root::command().debug_assert();
 }
 
 #[test]
@@ -25,7 +24,7 @@ fn every_command_has_help_with_an_example() {
         assert!(command.get_about().is_some(), "{path}");
         command.get_subcommands().for_each(|subcommand| check(subcommand, &path));
     }
-    check(&Cli::command(), "");
+    check(&Root::command(), "");
 }
 
 #[test]
@@ -55,6 +54,21 @@ fn restore_takes_one_source_and_one_target() {
     assert!(restore(&["--revision", "0", "--into", "d"]).is_err());
     assert!(restore(&["--into", "d", "--lost", "8e9e05c52164694d"]).is_err());
     assert!(restore(&["--into", "d", "--yes", "--dry-run"]).is_err());
+}
+
+#[test]
+fn export_takes_one_restore_point() {
+    let words = |flags: &str| -> Vec<OsString> {
+        format!("e2d snapshot export --to out.db {flags}").split(' ').map(OsString::from).collect()
+    };
+
+    for flags in ["--with-deltas", "4f2a91 --with-deltas", "--revision 5", "--at 2026-11-22T03:00:00Z"] {
+        assert!(Root::parse(words(flags)).is_ok(), "{flags}");
+        assert!(super::parse(words(flags)).is_err(), "`Cli` would drop {flags}");
+    }
+    for flags in ["--revision 0", "--revision 5 --with-deltas", "--revision 5 --at 2026-11-22T03:00:00Z"] {
+        assert!(Root::parse(words(flags)).is_err(), "{flags}");
+    }
 }
 
 #[test]

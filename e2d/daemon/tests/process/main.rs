@@ -13,6 +13,7 @@ mod disks;
 mod drills;
 mod etcd_binaries;
 mod examples;
+mod exports;
 mod fixes;
 mod fixture;
 mod imports;

@@ -14,7 +14,7 @@ use e2d_core::state::auth::AuthVeto;
 struct AuthRollbackError(String, AuthVeto);
 
 /// Checks a snapshot, and warns about auth changes that it lacks. Returns whether the override was needed.
-pub(super) async fn check(
+pub(in crate::cli) async fn check(
     catalog: &Catalog,
     site: &Site,
     snapshot: &StoredSnapshot,

@@ -16,9 +16,9 @@ use std::collections::BTreeSet;
 
 /// A snapshot, and the revision to reach with its deltas.
 #[derive(Clone, Copy)]
-pub(super) struct Source<'a> {
-    pub(super) listed: &'a ListedSnapshot,
-    pub(super) revision: Revision,
+pub(in crate::cli) struct Source<'a> {
+    pub(in crate::cli) listed: &'a ListedSnapshot,
+    pub(in crate::cli) revision: Revision,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -37,9 +37,43 @@ enum SourceError {
     List(#[source] StoreError),
 }
 
+impl<'a> Source<'a> {
+    /// Selects a snapshot and every later delta of its epoch. Fails if one of them is missing.
+    pub(in crate::cli) async fn with_all_deltas(
+        catalog: &Catalog,
+        listed: &'a ListedSnapshot,
+    ) -> Result<Self, Failure> {
+        let names = deltas(catalog, listed.stream(), listed.revision()).await?;
+        let wanted = names.iter().map(|name| name.last).fold(listed.revision(), Revision::max);
+
+        let Chain { reaches, .. } = Chain::find(names, listed.revision(), wanted);
+        if reaches < wanted {
+            let error = SourceError::DeltasEnd { archive: short_id(&listed.archive), wanted, reaches };
+            let hint = format!("choose a later snapshot, or pass only `--revision {reaches}`");
+            return Err(Failure::failed_with_hint(error, hint).reason(Code::RestorePointUnavailable));
+        }
+
+        Ok(Self { listed, revision: wanted })
+    }
+}
+
 impl RestoreArgs {
-    /// Resolves `--revision`, `--at` or the snapshot argument. A snapshot ID is restored without deltas.
     pub(super) async fn source<'a>(&self, catalog: &'a Catalog) -> Result<Source<'a>, Failure> {
+        let selector = Selector { revision: self.revision, at: self.at, archive: self.archive.clone() };
+        selector.source(catalog).await
+    }
+}
+
+/// A restore point as the command line gives it. The first field that is set decides.
+pub(in crate::cli) struct Selector {
+    pub(in crate::cli) revision: Option<Revision>,
+    pub(in crate::cli) at: Option<Timestamp>,
+    pub(in crate::cli) archive: Option<SnapshotRef>,
+}
+
+impl Selector {
+    /// Resolves `--revision`, `--at` or the snapshot argument. A snapshot ID is restored without deltas.
+    pub(in crate::cli) async fn source<'a>(&self, catalog: &'a Catalog) -> Result<Source<'a>, Failure> {
         match (self.revision, self.at, &self.archive) {
             (Some(wanted), ..) => {
                 let listed = self.newest(catalog, |listed| listed.revision() <= wanted)?;

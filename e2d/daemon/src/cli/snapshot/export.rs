@@ -1,21 +1,45 @@
 //! `e2d snapshot export`.
+//!
+//! Unlike a restore, an export neither bumps the revision nor compacts the history.
 
 use super::catalog::{Catalog, exit_of, short_id};
-use super::{SnapshotRef, scratch_dir};
+use super::{SnapshotArgs, SnapshotRef, scratch_dir};
+use crate::cli::Root;
 use crate::cli::code::{Code, failure};
 use crate::cli::exit::{Exit, Failure};
-use crate::cli::output::{Format, json, print};
+use crate::cli::output::{Format, json, note, print};
+use crate::cli::restore::source::{Selector, Source};
+use crate::cli::restore::{self, auth};
 use crate::config::{Site, store};
+use crate::history::restorable_snapshots;
 use crate::legacy_backup;
 use camino::{Utf8Path, Utf8PathBuf};
+use clap::Args;
+use clap::error::ErrorKind;
+use e2d_backup::delta::ReplayError;
 use e2d_backup::legacy::PutError;
-use e2d_backup::snapshot::{self, FetchError, SnapshotForm};
+use e2d_backup::snapshot::{self, FetchError, Replayed, ReplayedError, SnapshotForm};
+use e2d_core::base::id::Revision;
 use jiff::Timestamp;
+
+#[derive(Debug, Default, Args)]
+#[group(multiple = false)]
+pub(in crate::cli) struct ExportPoint {
+    /// Include all the deltas after the snapshot
+    #[arg(long)]
+    with_deltas: bool,
+    /// Export this etcd revision, using a snapshot and deltas
+    #[arg(long, value_name = "NUMBER", value_parser = restore::revision)]
+    revision: Option<Revision>,
+    /// Export this point in time, such as '5 minutes ago' or 2026-11-22T03:00:00Z (RFC 3339)
+    #[arg(long, value_name = "TIME", value_parser = restore::point_in_time)]
+    at: Option<Timestamp>,
+}
 
 #[derive(Debug, thiserror::Error)]
 enum ExportError {
     #[error("cannot export snapshot {0}")]
-    Fetch(String, #[source] FetchError),
+    Fetch(String, #[source] ReplayedError),
     #[error("{0} already exists")]
     Exists(Utf8PathBuf),
     #[error("invalid destination {0:?}: {1}")]
@@ -24,66 +48,163 @@ enum ExportError {
     Put(String, #[source] PutError),
 }
 
-/// Exports a snapshot to a new file, or to a URL in Go e2d's format.
+impl ExportPoint {
+    fn is_explicit(&self) -> bool {
+        self.revision.is_some() || self.at.is_some()
+    }
+
+    async fn source<'a>(&self, catalog: &'a Catalog, snapshot: &SnapshotRef) -> Result<Source<'a>, Failure> {
+        let uses_deltas = self.with_deltas || self.is_explicit();
+        if !uses_deltas {
+            let listed = catalog.find_good(snapshot)?;
+            return Ok(Source { listed, revision: listed.revision() });
+        }
+
+        match snapshot {
+            SnapshotRef::Newest => {
+                let selector = Selector { revision: self.revision, at: self.at, archive: None };
+                selector.source(catalog).await
+            }
+            SnapshotRef::Prefix(_) if self.is_explicit() => {
+                let message = "--revision and --at choose the snapshot, and cannot be used with a snapshot ID";
+                Err(Failure::Usage(Root::command().error(ErrorKind::ArgumentConflict, message)))
+            }
+            SnapshotRef::Prefix(_) => Source::with_all_deltas(catalog, catalog.find_good(snapshot)?).await,
+        }
+    }
+}
+
+/// Exports a backup to a new file, or to a URL in Go e2d's format.
 pub(super) async fn export(
+    args: &SnapshotArgs,
+    site: &Site,
     catalog: &Catalog,
     snapshot: &SnapshotRef,
+    point: &ExportPoint,
     to: &Utf8Path,
-    site: &Site,
-    format: Format,
 ) -> Result<(), Failure> {
-    if to.as_str().contains("://") {
-        return to_url(catalog, &catalog.find_good(snapshot)?.archive, to.as_str(), site, format).await;
-    }
-    if to.symlink_metadata().is_ok() {
+    let is_url = to.as_str().contains("://");
+    if !is_url && to.symlink_metadata().is_ok() {
         let hint = "choose another file with --to; e2d does not overwrite files";
         return Err(Failure::failed_with_hint(ExportError::Exists(to.to_owned()), hint).reason(Code::DestinationExists));
     }
-    to_file(catalog, &catalog.find_good(snapshot)?.archive, to, format).await
-}
 
-async fn to_file(
-    catalog: &Catalog,
-    snapshot: &snapshot::StoredSnapshot,
-    to: &Utf8Path,
-    format: Format,
-) -> Result<(), Failure> {
-    let done = snapshot::fetch(&*catalog.store, &catalog.keys, snapshot, SnapshotForm::WithDigest, to).await;
-    done.map_err(|error| {
-        let exit = match &error {
-            FetchError::NoSpace { .. } | FetchError::File { .. } => Exit::Failed,
-            other => exit_of(other.disposition()),
-        };
-        let hint = "no file was written; check that the directory of --to exists and has free space";
-        Failure::with_hint(exit, ExportError::Fetch(short_id(snapshot), error), hint).reason(Code::ExportFailed)
-    })?;
-    let size_bytes = std::fs::metadata(to).map_err(failure(Code::ExportFailed))?.len();
-    print(&match format {
-        Format::Json => json(&serde_json::json!({
-            "id": snapshot.id, "file": to, "size_bytes": size_bytes, "revision": snapshot.manifest.revision,
-        }))?,
-        Format::Table => format!("{}  written to {to}, {size_bytes} bytes\n", short_id(snapshot)),
+    let source = point.source(catalog, snapshot).await?;
+    let stored = &source.listed.archive;
+    if needs_deltas(source) {
+        // Deltas have no users or roles. An export serves no clients, so outdated ones are only a warning.
+        let allow_rollback = true;
+        auth::check(catalog, site, stored, allow_rollback).await?;
+    }
+
+    let revision = source.revision;
+    let latest = latest_revision(catalog, source);
+    let mut report = serde_json::json!({
+        "id": stored.id, "revision": revision, "snapshot_revision": source.listed.revision(), "latest_revision": latest,
+    });
+    let destination = if is_url {
+        let object = to_url(catalog, source, to.as_str(), site).await?;
+        report["object"] = object.as_str().into();
+        format!("{object} in Go e2d's format")
+    } else {
+        to_file(catalog, source, to).await.map_err(|error| fetch_failure(source, error, directory_of(to)))?;
+        let size_bytes = std::fs::metadata(to).map_err(failure(Code::ExportFailed))?.len();
+        report["file"] = to.as_str().into();
+        report["size_bytes"] = size_bytes.into();
+        format!("{to}, {size_bytes} bytes")
+    };
+
+    if latest > revision && !point.is_explicit() {
+        let next = if is_url { to.to_string() } else { format!("{to}.latest") };
+        let command = format!("e2d snapshot export --with-deltas --to={}", shlex::try_quote(&next).unwrap_or_default());
+        note(&format!(
+            "warning: the export leaves out the changes after revision {revision}, and the backups reach revision \
+             {latest}; to include them, run `{}`",
+            args.store.append_to(&command)
+        ));
+    }
+
+    print(&match args.output {
+        Format::Json => json(&report)?,
+        Format::Table => format!("{}  written to {destination}, at revision {revision}\n", short_id(stored)),
     })
 }
 
-/// Writes a snapshot to a directory or bucket in Go e2d's format.
-async fn to_url(
-    catalog: &Catalog,
-    snapshot: &snapshot::StoredSnapshot,
-    to: &str,
-    site: &Site,
-    format: Format,
-) -> Result<(), Failure> {
+fn needs_deltas(source: Source<'_>) -> bool {
+    source.revision > source.listed.revision()
+}
+
+/// Returns the latest revision that the backups of the source's lineage reach.
+fn latest_revision(catalog: &Catalog, source: Source<'_>) -> Revision {
+    // An export by snapshot ID must work even if the lineage object is damaged.
+    let lineage = catalog.lineage().ok().flatten();
+    let snapshots = restorable_snapshots(&catalog.contents, source.listed.archive.manifest.lineage, lineage);
+
+    let candidates = snapshots.into_iter().chain([source.listed]);
+    candidates.map(|listed| catalog.contents.reachable_revision(listed)).fold(source.revision, Revision::max)
+}
+
+fn directory_of(file: &Utf8Path) -> &Utf8Path {
+    match file.parent() {
+        Some(parent) if !parent.as_str().is_empty() => parent,
+        _ => Utf8Path::new("."),
+    }
+}
+
+async fn to_file(catalog: &Catalog, source: Source<'_>, to: &Utf8Path) -> Result<(), ReplayedError> {
+    let stored = &source.listed.archive;
+    if !needs_deltas(source) {
+        return Ok(snapshot::fetch(&*catalog.store, &catalog.keys, stored, SnapshotForm::WithDigest, to).await?);
+    }
+
+    let database = Replayed::fetch(&catalog.store, &catalog.keys, stored, source.revision, directory_of(to)).await?;
+    database.publish(to.file_name().unwrap_or_default()).await
+}
+
+/// Writes a backup to a directory or bucket in Go e2d's format, and returns the name of the object.
+async fn to_url(catalog: &Catalog, source: Source<'_>, to: &str, site: &Site) -> Result<String, Failure> {
     let hint = "set --to to an existing directory (file://DIR/) or bucket (s3://BUCKET/PREFIX/)";
     let failed = |error| Failure::failed_with_hint(error, hint).reason(Code::ExportFailed);
     let url = store::parse(to).map_err(|fault| failed(ExportError::Destination(to.to_owned(), fault.reason)))?;
     let target = legacy_backup::open_store(&url, &site.aws)
         .map_err(|error| Failure::failed_with_hint(error, hint).reason(Code::ExportFailed))?;
-    let done = target.put((&*catalog.store, &catalog.keys), snapshot, &scratch_dir(site), Timestamp::now()).await;
-    let key = done.map_err(|error| failed(ExportError::Put(short_id(snapshot), error)))?;
-    let name = target.describe(&key);
-    print(&match format {
-        Format::Json => json(&serde_json::json!({ "id": snapshot.id, "object": name }))?,
-        Format::Table => format!("{}  written to {name} in Go e2d's format\n", short_id(snapshot)),
-    })
+
+    let stored = &source.listed.archive;
+    let scratch = scratch_dir(site);
+    let written = if needs_deltas(source) {
+        let database = Replayed::fetch(&catalog.store, &catalog.keys, stored, source.revision, &scratch).await;
+        let database = database.map_err(|error| fetch_failure(source, error, &scratch))?;
+        target.put_replayed(database, &scratch, Timestamp::now()).await
+    } else {
+        target.put((&*catalog.store, &catalog.keys), stored, &scratch, Timestamp::now()).await
+    };
+
+    let key = written.map_err(|error| failed(ExportError::Put(short_id(stored), error)))?;
+    Ok(target.describe(&key))
+}
+
+/// `directory` is where the database was being written.
+fn fetch_failure(source: Source<'_>, error: ReplayedError, directory: &Utf8Path) -> Failure {
+    let is_local = matches!(
+        error,
+        ReplayedError::Fetch(FetchError::NoSpace { .. } | FetchError::File { .. })
+            | ReplayedError::Replay(ReplayError::Database { .. })
+            | ReplayedError::File(_)
+    );
+    let exit = match &error {
+        ReplayedError::Fetch(error) if !is_local => exit_of(error.disposition()),
+        ReplayedError::Replay(error) if !is_local => exit_of(error.disposition()),
+        _ => Exit::Failed,
+    };
+
+    let advice = match &error {
+        ReplayedError::Replay(ReplayError::Gap { reaches, .. }) => {
+            format!("export what is intact with `--revision {reaches}`")
+        }
+        _ if is_local => format!("check that directory {directory} exists and has free space"),
+        _ => "check the backups with `e2d snapshot verify --drill`".to_owned(),
+    };
+
+    let error = ExportError::Fetch(short_id(&source.listed.archive), error);
+    Failure::with_hint(exit, error, format!("no file was written; {advice}")).reason(Code::ExportFailed)
 }

@@ -1,0 +1,91 @@
+//! The whole command line: the released [`Cli`], and what has been added to it.
+//!
+//! Callers can match [`Command`] and most argument types exhaustively, so those types cannot grow. A new command, or a
+//! new flag of such a type, is attached in [`Root::command`], read in [`Root::parse`] and passed on in
+//! [`Root::execute`]. An argument type with a private field can take new flags itself.
+
+use super::exit::Failure;
+use super::snapshot::ExportPoint;
+use super::{Cli, Command, RunArgs, log_warnings, logging};
+use crate::config;
+use clap::{ArgMatches, Args, CommandFactory as _, FromArgMatches};
+use std::ffi::OsString;
+
+const SNAPSHOT_EXPORT: &[&str] = &["snapshot", "export"];
+
+#[derive(Debug)]
+pub(super) struct Root {
+    released: Cli,
+    export: ExportPoint,
+}
+
+impl Root {
+    /// Returns the definition behind parsing, help, completions, man pages and the reference.
+    pub(super) fn command() -> clap::Command {
+        attach::<ExportPoint>(Cli::command(), SNAPSHOT_EXPORT)
+    }
+
+    pub(super) fn parse(arguments: impl IntoIterator<Item = OsString>) -> Result<Self, clap::Error> {
+        let matches = Self::command().try_get_matches_from(arguments)?;
+        Ok(Self { released: Cli::from_arg_matches(&matches)?, export: read(&matches, SNAPSHOT_EXPORT)? })
+    }
+
+    pub(super) fn execute(self) -> Result<(), Failure> {
+        match self.released.command {
+            Command::Run(args) => run_daemon(&args, self.released.verbose),
+            Command::Status(args) => args.execute(),
+            Command::Doctor(args) => args.execute(),
+            Command::Members(args) => args.execute(),
+            Command::Plan(args) => args.execute(),
+            Command::Why(args) => args.execute(),
+            Command::Ui(args) => args.execute(),
+            Command::Report(args) => args.execute(),
+            Command::Hold(args) => args.execute(),
+            Command::Release(args) => args.execute(),
+            Command::Resize(args) => args.execute(),
+            Command::Drain(args) => args.execute(),
+            Command::StepDown(args) => args.execute(),
+            Command::TakeOver(args) => args.execute(),
+            Command::Upgrade(args) => args.execute(),
+            Command::Defrag(args) => args.execute(),
+            Command::Env(args) => args.execute(),
+            Command::Snapshot(args) => args.execute_with(&self.export),
+            Command::Restore(args) => args.execute(),
+            Command::Keys(args) => args.execute(),
+            Command::Pause(args) => args.execute(),
+            Command::Resume(args) => args.execute(),
+            Command::Recover(args) => args.execute(),
+            Command::Version(args) => args.execute(),
+            Command::Completions(args) => args.execute(),
+            Command::Generate(args) => args.execute(),
+            Command::Pki(args) => args.execute(),
+        }
+    }
+}
+
+/// Adds the arguments of `A` to the subcommand at `path`. A doc comment on `A` would replace that command's description.
+fn attach<A: Args>(command: clap::Command, path: &[&str]) -> clap::Command {
+    let [name, rest @ ..] = path else { return A::augment_args(command) };
+
+    // `mut_subcommand` would move the command to the end of the reference.
+    command.mut_subcommands(|child| if child.get_name() == *name { attach::<A>(child, rest) } else { child })
+}
+
+/// Reads the arguments that were attached at `path`. Returns their default if another command was given.
+fn read<A: FromArgMatches + Default>(matches: &ArgMatches, path: &[&str]) -> Result<A, clap::Error> {
+    match path.iter().try_fold(matches, |parent, name| parent.subcommand_matches(name)) {
+        Some(matches) => A::from_arg_matches(matches),
+        None => Ok(A::default()),
+    }
+}
+
+fn run_daemon(args: &RunArgs, verbose: bool) -> Result<(), Failure> {
+    let given = args.raw_config(verbose, std::env::vars_os());
+    let given = given.read_file().map_err(config::InvalidConfigError::from)?;
+    let draft = config::parse(&given)?;
+
+    logging::start(draft.log());
+    log_warnings(&draft);
+
+    crate::run::run(draft.resolve_host(config::default_route_address)?)
+}
