@@ -9,7 +9,7 @@ use e2d::proto::key_write::Operation;
 use e2d::proto::keys_client::KeysClient;
 use e2d::proto::{KeyAccess, KeyWrite, WriteKeysRequest};
 use e2d_testkit::{EtcdVersion, PkiDir};
-use etcd_client::{DeleteOptions, GetOptions, PutOptions, Txn, TxnOp, WatchOptions};
+use etcd_client::{DeleteOptions, GetOptions, LockOptions, PutOptions, ResignOptions, Txn, TxnOp, WatchOptions};
 use serde_json::{Value, json};
 use tonic::{Code, Request};
 
@@ -91,6 +91,36 @@ async fn live_leases_are_kept_and_expired_ones_reported() -> Result<()> {
         let restored = client.get("-", Some(GetOptions::new().with_prefix())).await?;
         ensure!(restored.kvs().iter().map(etcd_client::KeyValue::lease).eq(expected));
     }
+    cluster.finish(&base_log_gate())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn released_locks_and_resigned_elections_stay_deleted() -> Result<()> {
+    let cluster = start("keys-locks")?;
+    let mut client = client(&cluster).await?;
+    let lease = client.lease_grant(3600, None).await?.id();
+    let mut election = client.campaign("/election", "me", lease).await?;
+    let lock = client.lock("/lock", Some(LockOptions::new().with_lease(lease))).await?;
+    client.put("/service", "up", Some(PutOptions::new().with_lease(lease))).await?;
+    let restore = format!("restore / --prefix --revision {}", backed_up(&cluster).await?);
+
+    client.resign(Some(ResignOptions::new().with_leader(election.take_leader().context("no leader")?))).await?;
+    client.unlock(lock.key()).await?;
+    client.delete("/service", None).await?;
+
+    let applied = keys(&cluster, &format!("{restore} --yes"))?;
+    assert_eq!(json!(columns(&applied["keys"], "action")), json!([["lock-released"], ["lock-released"], ["create"]]));
+    ensure_state(&cluster, "/service up")?;
+    ensure!(cluster.sh(0, &format!("e2d keys {restore}"))?.contains("--include-locks"));
+
+    let preview = keys(&cluster, &format!("{restore} --include-locks"))?;
+    cluster.sh(0, &command(&preview, "next")?)?;
+    assert_eq!(client.get(lock.key(), None).await?.count(), 1);
+
+    // Without its lease, a lock would be held forever.
+    client.lease_revoke(lease).await?;
+    keys(&cluster, &format!("{restore} --drop-expired-leases --yes"))?;
+    ensure_state(&cluster, "/service up")?;
     cluster.finish(&base_log_gate())
 }
 

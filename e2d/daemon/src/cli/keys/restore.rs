@@ -157,8 +157,11 @@ impl RestoreArgs {
                     continue;
                 }
             }
-            let is_lease_expired = !live.is_alive(put.as_ref().map_or(0, |put| put.lease)).await?;
-            let Some(action) = self.policy.action(difference, is_lease_expired) else { continue };
+
+            let lease = put.as_ref().map_or(0, |put| put.lease);
+            let is_lease_expired = !live.is_alive(lease).await?;
+            let is_lock = plan::is_named_after_lease(&key, lease);
+            let Some(action) = self.policy.action(difference, is_lease_expired, is_lock) else { continue };
             if action.is_write() {
                 self.check_not_kubernetes(&key)?;
             }
@@ -215,6 +218,7 @@ impl RestoreArgs {
                 (Action::KeepChanged, _) => "changed and kept (see --overwrite)",
                 (Action::KeepAdded, _) => "added and kept (see --prune)",
                 (Action::LeaseExpired, _) => "skipped for an expired lease (see --drop-expired-leases)",
+                (Action::LockReleased, _) => "skipped as a released lock (see --include-locks)",
                 (Action::Conflict, _) => "in conflict",
             };
             format!("{count} {text}")

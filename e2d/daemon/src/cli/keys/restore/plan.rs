@@ -18,6 +18,9 @@ pub(super) struct Policy {
     /// Restore a key whose lease has expired, without a lease; the key then never expires
     #[arg(long)]
     pub(super) drop_expired_leases: bool,
+    /// Restore a deleted key that is named after its lease, as locks are; it can block the lock's other clients
+    #[arg(long)]
+    pub(super) include_locks: bool,
 }
 
 /// How a key differs from its past state.
@@ -38,6 +41,7 @@ pub(super) enum Action {
     KeepAdded = 4,
     LeaseExpired = 5,
     Conflict = 6,
+    LockReleased = 7,
 }
 
 impl Action {
@@ -54,6 +58,7 @@ impl Action {
             Self::KeepAdded => "keep-added",
             Self::LeaseExpired => "lease-expired",
             Self::Conflict => "conflict",
+            Self::LockReleased => "lock-released",
         }
     }
 }
@@ -76,7 +81,7 @@ pub(super) struct Step {
 }
 
 impl Policy {
-    pub(super) fn action(self, difference: Difference, is_lease_expired: bool) -> Option<Action> {
+    pub(super) fn action(self, difference: Difference, is_lease_expired: bool, is_lock: bool) -> Option<Action> {
         Some(match difference {
             Difference::Deleted if self.no_create => return None,
             Difference::Added if self.prune => Action::Delete,
@@ -85,6 +90,8 @@ impl Policy {
             // Such a key is usually a lock or a registration, which must not outlive its owner.
             _ if is_lease_expired && !self.drop_expired_leases => Action::LeaseExpired,
             Difference::Changed => Action::Overwrite,
+            // The former holder would not release it again.
+            Difference::Deleted if is_lock && !self.include_locks => Action::LockReleased,
             Difference::Deleted => Action::Create,
         })
     }
@@ -92,15 +99,44 @@ impl Policy {
     /// Returns the policy that reverses the actions for which `is_planned` holds.
     pub(super) fn undoing(is_planned: impl Fn(Action) -> bool) -> Self {
         let (overwrite, prune) = (is_planned(Action::Overwrite), is_planned(Action::Create));
-        Self { overwrite, prune, no_create: !is_planned(Action::Delete), drop_expired_leases: false }
+        Self { overwrite, prune, no_create: !is_planned(Action::Delete), ..Self::default() }
     }
 
-    pub(super) fn flags(self) -> [(bool, &'static str); 4] {
+    pub(super) fn flags(self) -> [(bool, &'static str); 5] {
         [
             (self.overwrite, "--overwrite"),
             (self.prune, "--prune"),
             (self.no_create, "--no-create"),
             (self.drop_expired_leases, "--drop-expired-leases"),
+            (self.include_locks, "--include-locks"),
         ]
+    }
+}
+
+/// Returns whether the last segment of a key is the ID of its lease, as in etcd's locks and elections.
+///
+/// etcd writes the ID in hexadecimal. A client that builds the key itself may pad the ID, or write it in decimal.
+pub(super) fn is_named_after_lease(key: &[u8], lease: i64) -> bool {
+    let segment = key.rsplit(|byte| *byte == b'/').next().unwrap_or(key);
+    let Ok(segment) = str::from_utf8(segment) else { return false };
+
+    let spells_lease = |radix| i64::from_str_radix(segment, radix) == Ok(lease);
+    lease != 0 && (spells_lease(16) || spells_lease(10))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_last_segment_that_spells_the_lease_makes_a_lock() {
+        for key in [&b"/lock/1f4"[..], b"/lock/00000000000001f4", b"/lock/500", b"\xff/1f4"] {
+            assert!(is_named_after_lease(key, 500), "{key:?}");
+        }
+        for key in [&b"/lock/a1f4"[..], b"/1f4/data", b"/lock/", b"/lock/\xff"] {
+            assert!(!is_named_after_lease(key, 500), "{key:?}");
+        }
+        assert!(is_named_after_lease(b"/lock/-1f4", -500));
+        assert!(!is_named_after_lease(b"/shards/0", 0));
     }
 }
