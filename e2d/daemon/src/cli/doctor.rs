@@ -1,5 +1,7 @@
 //! `e2d doctor`.
 
+mod settings;
+
 use super::RunArgs;
 use super::code::Code;
 use super::exit::Failure;
@@ -14,6 +16,8 @@ use e2d_terminal::doctor::CheckReport;
 pub(super) const HELP: &str = "Accepts the flags, environment variables and configuration file of `e2d run`. Run it as \
     the daemon's user, before or after the first start. It writes and removes a probe object in the backup store and a \
     temporary file on the data disk. Exits with 1 if a check fails, or if this node's cluster is unavailable.\n\n\
+    If no backup store is set, it checks that of the running daemon. It warns if the daemon has another store or \
+    replica than these settings.\n\n\
     Example:\n  e2d doctor --config /etc/e2d/e2d.toml";
 
 /// Arguments of `doctor`.
@@ -33,10 +37,14 @@ struct ChecksFailedError(Vec<String>);
 impl DoctorArgs {
     /// Runs all checks and prints the results.
     pub fn execute(&self) -> Result<(), Failure> {
-        let config = self.run.draft()?.resolve_host(config::default_route_address)?;
+        let mut config = self.run.draft()?.resolve_host(config::default_route_address)?;
+        let is_store_named = self.run.is_store_named()?;
+
         until_interrupted(async {
             let status = rpc::try_status(&config.site.socket()).await;
-            let checks = Box::pin(doctor::run(&config, &status)).await;
+            let mut checks = settings::align(&mut config, is_store_named, status.as_ref().ok());
+            checks.extend(Box::pin(doctor::run(&config, &status)).await);
+
             print(&match self.output {
                 Format::Json => json(&serde_json::json!({ "checks": checks }))?,
                 Format::Table => checks.iter().map(text).collect(),

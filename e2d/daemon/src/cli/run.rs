@@ -26,6 +26,12 @@ impl RunArgs {
         RawConfig::new(self.flags.iter().cloned().chain(verbose), environment)
     }
 
+    /// Returns whether these flags, the environment or the configuration file set the backup store.
+    pub(super) fn is_store_named(&self) -> Result<bool, InvalidConfigError> {
+        let environment: Vec<_> = std::env::vars_os().collect();
+        super::site::is_store_named(&self.flags, &environment)
+    }
+
     /// Parses these flags, the environment and the configuration file.
     pub(super) fn draft(&self) -> Result<DraftConfig, InvalidConfigError> {
         let given = self.raw_config(false, std::env::vars_os()).read_file()?;

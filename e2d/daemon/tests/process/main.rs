@@ -10,6 +10,7 @@ mod damage;
 mod data_dirs;
 mod deltas;
 mod disks;
+mod doctor;
 mod drills;
 mod etcd_binaries;
 mod examples;

@@ -1,0 +1,47 @@
+//! `e2d doctor` with other settings than the daemon's.
+
+use crate::fixture::{Cluster, base_log_gate};
+use anyhow::{Context as _, Result, ensure};
+use e2d_testkit::EtcdVersion;
+use serde_json::Value;
+use std::collections::BTreeMap;
+
+/// Runs `doctor` without a store in its environment, and returns each check's status and detail by name.
+fn doctor(cluster: &Cluster, flags: &str) -> Result<BTreeMap<String, String>> {
+    let output = cluster.shell(0, &cluster.path(""), &format!("E2D_SNAPSHOT_URL= e2d doctor --output json {flags}"))?;
+    let report: Value = serde_json::from_slice(&output.stdout).with_context(|| format!("{output:?}"))?;
+
+    let mut checks = BTreeMap::new();
+    for check in report["checks"].as_array().context("no checks")? {
+        let [name, status, detail] =
+            ["name", "status", "detail"].map(|field| check[field].as_str().unwrap_or_default());
+        checks.insert(name.to_owned(), format!("{status} {detail}"));
+    }
+    Ok(checks)
+}
+
+#[test]
+fn doctor_checks_the_daemons_store_or_says_that_the_settings_differ() -> Result<()> {
+    let mut cluster = Cluster::new("doctor-settings", EtcdVersion::V3_6, 1)?;
+    let [store, replica, other] = ["store", "replica", "other"].map(|name| cluster.path(name).into_string());
+    fs_err::create_dir(&replica)?;
+    fs_err::create_dir(&other)?;
+    cluster.serve_with(&[format!("--snapshot-replica-url=file://{replica}/")])?;
+    cluster.wait_first_snapshot(0)?;
+    let reports = |check: &str, status: &str, path: &str| check.starts_with(status) && check.contains(path);
+
+    let unset = doctor(&cluster, "")?;
+    ensure!(reports(&unset["snapshots"], "ok 1 ", &store), "{unset:#?}");
+    ensure!(reports(&unset["replica settings"], "warn", &replica), "{unset:#?}");
+
+    let different = doctor(&cluster, "--snapshot-url file://other/")?;
+    ensure!(reports(&different["snapshots"], "ok 0 ", &other), "{different:#?}");
+    ensure!(reports(&different["store settings"], "warn", &store), "{different:#?}");
+
+    let same = doctor(&cluster, "--snapshot-url file://store --snapshot-replica-url file://./replica/")?;
+    ensure!(!same.contains_key("store settings") && !same.contains_key("replica settings"), "{same:#?}");
+
+    cluster.stop(0)?;
+    ensure!(doctor(&cluster, "")?["store settings"].starts_with("warn"));
+    cluster.finish(&base_log_gate())
+}
