@@ -204,6 +204,8 @@ fn member_with_a_full_disk_resumes_when_space_is_freed() -> Result<()> {
 #[test]
 fn spare_replaces_a_member_with_a_full_disk() -> Result<()> {
     let mut cluster = Setup::new("full_disk_spare", 3).spares(1).health_check_timeout("10s").build()?;
+    let shared_store = cluster.dir().join("store");
+    cluster.set_store_dir(&shared_store);
     cluster.mount_small(3, "n3", "400m", &[])?;
     cluster.start_all()?;
     cluster.wait_healthy("after bootstrap")?;
