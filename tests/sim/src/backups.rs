@@ -7,6 +7,7 @@ use crate::invariants;
 use crate::mutants::Mutant;
 use crate::sim::Sim;
 use e2d_core::protocol::{audit, shutdown};
+use e2d_core::state::local_state::Membership;
 use rand::RngExt;
 use std::time::Duration;
 
@@ -92,10 +93,20 @@ pub(crate) fn back_up_last_writes(sim: &mut Sim, h: usize) {
     crate::liveness::record_shutdown(sim, h);
 }
 
+/// Returns the membership whose writes a stopping process must back up.
+pub(crate) fn shutdown_duty(sim: &Sim, h: usize) -> Option<Membership> {
+    let world = &sim.hosts[h].process.as_ref()?.world;
+    if shutdown::is_adopting(world) {
+        shutdown::adopted_duty(world, sim.store(h).lineage()?)
+    } else {
+        shutdown::duty(world)
+    }
+}
+
 fn needs_snapshot(sim: &Sim, h: usize) -> bool {
     let host = &sim.hosts[h];
     let (Some(process), Some(disk)) = (&host.process, &host.volume.data) else { return false };
-    let Some(membership) = shutdown::duty(&process.world) else { return false };
+    let Some(membership) = shutdown_duty(sim, h) else { return false };
 
     let is_current = match sim.store(h).lineage() {
         Some(stored) => stored.claim.nonce == membership.claim,

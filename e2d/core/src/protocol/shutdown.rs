@@ -3,18 +3,36 @@
 use crate::base::id::Revision;
 use crate::base::quorum;
 use crate::observe::World;
+use crate::protocol::query::membership::lacks_lineage;
 use crate::protocol::query::{backup, deltas, health};
+use crate::state::lineage::Lineage;
 use crate::state::local_state::{Membership, Phase};
 
 /// Returns the membership whose writes must be restorable before e2d exits; `None` if this node has served none, its
 /// epoch has ended, or snapshots are turned off.
 #[must_use]
 pub fn duty(world: &World) -> Option<Membership> {
-    let membership = world.state.place?;
+    let membership = served_membership(world)?;
+    (world.lineage()?.claim.nonce == membership.claim).then_some(membership)
+}
+
+/// Returns whether this node has served adopted data, but has not recorded that cluster's lineage yet.
+#[must_use]
+pub fn is_adopting(world: &World) -> bool {
+    served_membership(world).is_some_and(|membership| lacks_lineage(&membership))
+}
+
+/// As [`duty`], for a node that [`is_adopting`]. Its leader may already have written the lineage object, `stored`.
+#[must_use]
+pub fn adopted_duty(world: &World, stored: &Lineage) -> Option<Membership> {
+    let membership = served_membership(world).filter(|membership| membership.cluster == stored.cluster_id())?;
+    Some(Membership { lineage: stored.lineage, epoch: stored.epoch, claim: stored.claim.nonce, ..membership })
+}
+
+fn served_membership(world: &World) -> Option<Membership> {
     let takes_snapshots = world.policy.has_store && !world.policy.archive_interval.is_zero();
     let has_served = world.state.opened && matches!(world.state.phase, Phase::Founding | Phase::Member);
-    let is_current = world.lineage()?.claim.nonce == membership.claim;
-    (takes_snapshots && has_served && is_current).then_some(membership)
+    world.state.place.filter(|_| takes_snapshots && has_served)
 }
 
 /// Returns the last revision that this node knows to be restorable.

@@ -71,13 +71,15 @@ impl Effect {
         let unfenced = sim.setup.mutant == Some(Mutant::UnfencedWriter);
         let host = &sim.hosts[h];
         let (Some(process), Some(disk)) = (&host.process, &host.volume.data) else { return failed("no data") };
-        let (Some(membership), Some(node)) = (process.world.state.place, process.world.node()) else {
+        let is_shutting_down = process.world.stopping && host.etcd.is_none();
+        let membership =
+            if is_shutting_down { crate::backups::shutdown_duty(sim, h) } else { process.world.state.place };
+        let (Some(membership), Some(node)) = (membership, process.world.node()) else {
             return failed("not a member");
         };
         if !host.access.is_available() {
             return failed("store unreachable");
         }
-        let is_shutting_down = process.world.stopping && host.etcd.is_none();
         let local = (unfenced || is_shutting_down).then_some(&disk.applied);
         let Some(keys) = local.or_else(|| sim.serving(h)).map(|applied| applied.keys.clone()) else {
             return failed("etcd unavailable");

@@ -49,16 +49,24 @@ impl Executor {
         let delta = self.upload_final_delta(world).await;
 
         let Some(local) = disk::read_revision(&self.context).await else { return true };
-        let (Some(membership), Some(mut store)) = (shutdown::duty(world), AuditedStore::open(&self.context)) else {
-            if delta == FinalDelta::Done {
-                liveness::record_shutdown(&self.context, world, local, None).await;
-            }
-            return delta != FinalDelta::Unreachable;
-        };
         let report = |restorable, error: &str| {
             if !is_retry {
                 report_loss(world, restorable, local, error);
             }
+        };
+
+        let duty = match self.shutdown_duty(world).await {
+            Ok(duty) => duty,
+            Err(error) => {
+                report(None, &chain(&*error));
+                return true;
+            }
+        };
+        let (Some(membership), Some(mut store)) = (duty, AuditedStore::open(&self.context)) else {
+            if delta == FinalDelta::Done {
+                liveness::record_shutdown(&self.context, world, local, None).await;
+            }
+            return delta != FinalDelta::Unreachable;
         };
 
         let known = shutdown::backed_up(world);
@@ -93,6 +101,16 @@ impl Executor {
 
         liveness::record_shutdown(&self.context, world, local, Some(local)).await;
         true
+    }
+
+    /// Returns the membership whose writes must be restorable. Fails for adopted data that cannot be backed up yet.
+    async fn shutdown_duty(&self, world: &World) -> Result<Option<Membership>, Cause> {
+        let Some(store) = self.context.store.as_deref().filter(|_| shutdown::is_adopting(world)) else {
+            return Ok(shutdown::duty(world));
+        };
+
+        let duty = read_lineage(store).await?.and_then(|stored| shutdown::adopted_duty(world, &stored));
+        Ok(Some(duty.ok_or("the backup store has no lineage object of the adopted cluster")?))
     }
 
     /// Uploads and verifies the stopped database, within a time that depends on its size.
@@ -142,13 +160,19 @@ impl Executor {
 
 /// Checks that the store still belongs to this member's epoch (S16), or did before it lost its lineage object.
 async fn check_epoch(store: &dyn Store, world: &World, membership: &Membership) -> Result<(), Cause> {
-    let object =
-        timeout(READ_TIMEOUT, lineage::read(store)).await.map_err(|_| "reading the backup store timed out")??;
-    let is_current = match object.filter(|object| !lineage::is_truncated(&object.bytes)) {
-        Some(object) => Lineage::decode(&object.bytes)?.0.claim.nonce == membership.claim,
+    let is_current = match read_lineage(store).await? {
+        Some(stored) => stored.claim.nonce == membership.claim,
         None => world.store_showed == Some(membership.lineage),
     };
     if is_current { Ok(()) } else { Err("the backup store does not belong to this node's epoch".into()) }
+}
+
+/// Returns `None` if the lineage object is missing or truncated.
+async fn read_lineage(store: &dyn Store) -> Result<Option<Lineage>, Cause> {
+    let object =
+        timeout(READ_TIMEOUT, lineage::read(store)).await.map_err(|_| "reading the backup store timed out")??;
+    let Some(object) = object.filter(|object| !lineage::is_truncated(&object.bytes)) else { return Ok(None) };
+    Ok(Some(Lineage::decode(&object.bytes)?.0))
 }
 
 fn report_loss(world: &World, restorable: Option<Revision>, local: Revision, error: &str) {
