@@ -137,7 +137,7 @@ async fn serve(config: Config, signals: signals::Signals) -> Result<AfterLoop, F
     tasks.spawn(renewal::watch_files(context.clone(), events.clone()));
     let gossip = gossip::GossipHandle::new(context.clone(), events.clone(), tasks.clone(), service);
     let reconciler = Reconciler::new(context, files, executor, observers, gossip, state_sender);
-    let result = reconciler.run(inbox).await;
+    let result = Box::pin(reconciler.run(inbox)).await;
     listeners.iter().for_each(JoinHandle::abort);
     tasks.close();
     match result {

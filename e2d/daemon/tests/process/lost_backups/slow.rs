@@ -162,6 +162,7 @@ impl Test {
         Ok(())
     }
 
+    #[expect(clippy::print_stderr, reason = "the output of a failed test must show the damage")]
     fn replace(&self, name: &str, key: &Key, bytes: Option<&[u8]>) -> Result<()> {
         eprintln!("{name}: {key} now has {:?} bytes", bytes.map(<[u8]>::len));
         let store = self.store(name)?;
