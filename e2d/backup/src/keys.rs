@@ -126,6 +126,11 @@ pub enum KeyError {
 }
 
 impl KeyError {
+    /// Returns whether the data key is unusable, as opposed to unreachable.
+    pub(crate) fn is_permanent(&self) -> bool {
+        !matches!(self, Self::Store { .. }) && self.disposition() != Disposition::Retry
+    }
+
     #[must_use]
     pub fn disposition(&self) -> Disposition {
         match self {

@@ -12,6 +12,7 @@
 mod coverage;
 mod deltas;
 mod error;
+mod extent;
 mod owner;
 mod plan;
 mod snapshots;

@@ -8,6 +8,7 @@ mod auditor;
 pub use auditor::{Audit, Auditor, Depth};
 
 use crate::catalogue::{Contents, ListedSnapshot};
+use crate::choice::{SelectionCriteria, Trust};
 use crate::delta::{self, Chain, Stream};
 use crate::keys::Keys;
 use crate::liveness;
@@ -24,7 +25,34 @@ pub struct Gap {
     pub written: Revision,
 }
 
-/// Checks whether a restore from `latest`, the store's latest usable snapshot, would leave out later backups.
+/// Returns the revision at which the lineage left this snapshot's epoch; `None` for the current epoch. Later deltas of
+/// that epoch hold writes that a restore has discarded.
+#[must_use]
+pub fn epoch_end(contents: &Contents, lineage: &Lineage, listed: &ListedSnapshot) -> Option<Revision> {
+    let bounds = SelectionCriteria::of(lineage, contents, Trust::Verified).bounds;
+    bounds.into_iter().find(|(epoch, _)| *epoch == listed.stream().epoch).map(|(_, last)| last)
+}
+
+/// Returns the revision that a restore from `latest`, the store's latest usable snapshot, is to reach.
+#[must_use]
+pub fn latest_revision(contents: &Contents, lineage: Option<&Lineage>, latest: &ListedSnapshot) -> Revision {
+    let end = lineage.and_then(|lineage| epoch_end(contents, lineage, latest));
+    end.unwrap_or_else(|| contents.reachable_revision(latest))
+}
+
+/// Returns a later snapshot than `latest` that lacks only its verification, and so may bridge a gap.
+#[must_use]
+pub fn unverified_after<'a>(contents: &'a Contents, latest: &ListedSnapshot) -> Option<&'a ListedSnapshot> {
+    let is_candidate = |listed: &&ListedSnapshot| {
+        let is_later =
+            listed.archive.manifest.lineage == latest.archive.manifest.lineage && listed.revision() > latest.revision();
+        let has_failed = listed.drill.as_ref().is_some_and(|drill| drill.failure_reason().is_some());
+        is_later && listed.verified.is_none() && !has_failed
+    };
+    contents.archives.iter().filter(is_candidate).max_by_key(|listed| listed.revision())
+}
+
+/// Checks whether a restore from `latest` would leave out later backups.
 pub async fn find_gap(
     store: &dyn Store,
     keys: &Keys,
@@ -34,9 +62,11 @@ pub async fn find_gap(
 ) -> Result<Option<Gap>, StoreError> {
     let current = lineage.map_or(latest.stream(), Stream::of);
     let is_current = current == latest.stream();
-    let mut reaches = contents.reachable_revision(latest);
+    let mut reaches = latest_revision(contents, lineage, latest);
 
     let written = last_written(store, keys, contents, current, reaches).await?;
+    let written =
+        written.max(lineage.and_then(|lineage| last_required_snapshot(contents, lineage)).unwrap_or_default());
 
     // A running cluster has written more since `contents` was read. This listing has all that the one above showed.
     if written > reaches && is_current {
@@ -44,6 +74,14 @@ pub async fn find_gap(
         reaches = Chain::find(names.into_keys().collect(), reaches, written).reaches;
     }
     Ok((written > reaches).then_some(Gap { reaches, written }))
+}
+
+/// Returns the highest revision of the current epoch's damaged snapshots, and of the final snapshot of its pause.
+fn last_required_snapshot(contents: &Contents, lineage: &Lineage) -> Option<Revision> {
+    let damaged = contents.damaged.iter().filter_map(|damaged| Some(&damaged.archive.as_ref()?.manifest));
+    let committed = damaged.filter(|manifest| manifest.cluster_id == lineage.cluster_id() && !manifest.sealed);
+    let pinned = lineage.pinned.filter(|pinned| pinned.epoch == lineage.epoch);
+    committed.map(|manifest| manifest.revision).chain(pinned.map(|pinned| pinned.revision)).max()
 }
 
 /// Returns the highest revision that a stream is known to have backed up, whether or not it can be restored. Deltas up

@@ -73,9 +73,7 @@ impl DeltaError {
     /// configured keys.
     #[must_use]
     pub fn is_unusable(&self) -> bool {
-        let is_permanent =
-            |source: &KeyError| !matches!(source, KeyError::Store { .. }) && source.disposition() != Disposition::Retry;
-        self.is_damage() || matches!(self, Self::Key { source, .. } if is_permanent(source))
+        self.is_damage() || matches!(self, Self::Key { source, .. } if source.is_permanent())
     }
 
     /// Returns whether this error shows that `name` is unusable: it is the delta that failed, or shares the data key

@@ -2,7 +2,7 @@
 
 use super::content::{download, encode};
 use super::{Delta, DeltaError, DeltaName, Pack, RecentDeltas, Stream, Summary};
-use crate::keys::{DataKey, KeyError, Keys};
+use crate::keys::{DataKey, KeyError, KeyLocation, Keys};
 use crate::store::{Disposition, Store, StoreError, put_once};
 use e2d_core::base::id::Nonce;
 use jiff::Timestamp;
@@ -101,10 +101,15 @@ impl Writer {
 
     /// Checks that the store has this writer's data key, and that `keys` can decrypt it.
     pub(crate) async fn check_key(&self, keys: &Keys) -> Result<(), KeyError> {
-        match self.key {
-            Some(_) => keys.load_data_key(&*self.store, &self.stream.key_location(self.nonce)).await.map(drop),
+        match self.key_location() {
+            Some(location) => keys.load_data_key(&*self.store, &location).await.map(drop),
             None => Ok(()),
         }
+    }
+
+    /// Returns `None` if encryption is off.
+    pub(crate) fn key_location(&self) -> Option<KeyLocation> {
+        self.key.is_some().then(|| self.stream.key_location(self.nonce))
     }
 
     pub(crate) fn has_written(&self, name: &DeltaName) -> bool {

@@ -5,7 +5,7 @@
 
 use crate::catalogue::Contents;
 use crate::choice::{SelectionCriteria, Trust, choose};
-use crate::delta::{self, Chain, DeltaError, DeltaName, DeltaReader, EncodedDelta, Packs, Stream};
+use crate::delta::{self, Chain, DeltaError, DeltaName, DeltaReader, EncodedDelta, Packs, Stream, Writer};
 use crate::keys::{KeyError, KeyLocation, Keys};
 use crate::snapshot::MAX_MANIFEST_BYTES;
 use crate::store::{Key, Stamp, Store, Version};
@@ -50,6 +50,8 @@ struct Checked {
     deltas: BTreeMap<DeltaName, (u64, Option<Stamp>)>,
     /// The version of each data key that could be unwrapped.
     keys: BTreeMap<Key, Version>,
+    /// The data key of this process's next deltas, until an audit finds it unusable.
+    writer_key: Option<KeyLocation>,
 }
 
 impl Auditor {
@@ -64,6 +66,17 @@ impl Auditor {
         self.checked().deltas.insert(name, (size_bytes, None));
     }
 
+    /// Makes every audit check this writer's data key, which must outlast the deltas that have used it so far.
+    pub fn watch_writer(&self, writer: &Writer) {
+        self.checked().writer_key = writer.key_location();
+    }
+
+    /// Returns whether the store has lost the watched writer's data key, so that its deltas cannot be restored.
+    #[must_use]
+    pub fn has_lost_key_of(&self, writer: &Writer) -> bool {
+        self.checked().writer_key != writer.key_location()
+    }
+
     /// Finds the revision that a restore of this stream's epoch would reach. `snapshots` must be a current listing.
     pub async fn audit(
         &self,
@@ -72,6 +85,8 @@ impl Auditor {
         stream: Stream,
         depth: Depth,
     ) -> Result<Audit, DeltaError> {
+        self.check_writer_key().await;
+
         // No delta follows the final snapshot of a sealed disk, so none is named.
         let named = Some(Vec::new());
         let criteria =
@@ -144,6 +159,13 @@ impl Auditor {
             }
         }
         unchecked
+    }
+
+    async fn check_writer_key(&self) {
+        let Some(location) = self.checked().writer_key.clone() else { return };
+        if self.check_key(&location).await.is_err_and(|error| error.is_permanent()) {
+            self.checked().writer_key.take_if(|watched| *watched == location);
+        }
     }
 
     /// Checks that a data key exists. It is unwrapped only if it has changed, because that can be a KMS request.
