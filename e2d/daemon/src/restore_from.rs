@@ -18,7 +18,7 @@ use e2d_backup::replica::KeyedStore;
 use e2d_backup::snapshot::{self, Compression, FetchError, SnapshotForm, SnapshotMetadata, StoredSnapshot, WriteError};
 use e2d_backup::store::{Store, StoreError};
 use e2d_backup::{lineage, restorable};
-use e2d_core::base::id::{LineageId, Nonce, Revision};
+use e2d_core::base::id::{LineageId, Nonce, Revision, SnapshotId};
 use e2d_core::observe::Policy;
 use e2d_core::state::auth::{AuthVeto, AuthView};
 use e2d_core::state::epoch_end::AfterPause;
@@ -41,6 +41,11 @@ pub(crate) enum RestoreFromError {
         "the backups reach only revision {reaches}, not {wanted}; to accept that, set --restore-revision {reaches}"
     )]
     Gap { reaches: Revision, wanted: Revision },
+    #[error(
+        "the latest snapshot is not verified; run `e2d snapshot verify {snapshot} --snapshot-url {url}` on this node \
+         with that store's key, or accept a loss with --restore-revision {reaches}"
+    )]
+    Unverified { url: String, snapshot: SnapshotId, reaches: Revision },
     #[error("the snapshot {0}; set {flag}", flag = match .0 {
         AuthVeto::Rollback => "--restore-allow-auth-rollback to accept that",
         AuthVeto::NoCredentials => "--etcd-password-file",
@@ -97,20 +102,24 @@ pub(crate) async fn select(
 ) -> Result<Selected, RestoreFromError> {
     let source = store::open_secondary(&settings.access)?;
     let (KeyedStore { store, keys }, url) = (&source, source.store.describe());
-    let object =
-        lineage::read_original_or_copy(&**store).await?.ok_or_else(|| RestoreFromError::NoLineage(url.clone()))?;
-    let (lineage, _) = Lineage::decode(&object.bytes)?;
+    let object = lineage::read_original_or_copy(&**store).await?.filter(|object| !lineage::is_truncated(&object.bytes));
+    let lineage = object.map(|object| Lineage::decode(&object.bytes)).transpose()?.map(|(lineage, _)| lineage);
     let contents = catalogue::read(store, keys).await?;
-    let usable = restorable_snapshots(&contents, lineage.lineage, Some(&lineage));
+    let criteria = match &lineage {
+        Some(lineage) => SelectionCriteria::of(lineage, &contents, Trust::Verified),
+        None => infer_criteria(&contents, &url)?,
+    };
+
+    let usable = restorable_snapshots(&contents, criteria.lineage, lineage.as_ref());
     if let Some(unreadable) = contents.unreadable.last().filter(|_| usable.is_empty()) {
         return Err(RestoreFromError::Unreadable(url, unreadable.reason.clone()));
     }
     let wanted = match settings.point {
-        RestorePoint::Latest => latest(&source, &contents, &lineage).await?,
+        RestorePoint::Latest => latest(&source, &contents, lineage.as_ref(), &criteria).await?,
         RestorePoint::Revision(revision) => revision,
         RestorePoint::At(time) => {
             let backups = (store.clone(), keys.clone());
-            let mut history = History::new(backups, &contents, Some(&lineage), &site.keep, scratch.to_owned())?;
+            let mut history = History::new(backups, &contents, lineage.as_ref(), &site.keep, scratch.to_owned())?;
             Box::pin(history.point_at(Some(time))).await?.revision
         }
     };
@@ -131,25 +140,47 @@ pub(crate) async fn select(
         return Err(RestoreFromError::Auth(veto));
     }
     let newest = usable.iter().map(|listed| contents.reachable_revision(listed)).max().unwrap_or(wanted);
-    let later_epochs = lineage.epoch.0.saturating_sub(listed.stream().epoch.0);
+    let later_epochs = criteria.epoch.0.saturating_sub(listed.stream().epoch.0);
     let undone = newest.0.saturating_sub(wanted.0).max(0).unsigned_abs();
     let extra_bump = Policy::default().bump.saturating_mul(later_epochs).saturating_add(undone);
     let has_outdated_users = auth::is_outdated(&view, &listed.archive);
     Ok(Selected { source, listed, revision: wanted, extra_bump, has_outdated_users })
 }
 
+/// Selects among the snapshots of a store that has lost its lineage object. They must all be of one lineage.
+#[expect(clippy::result_large_err, reason = "called once, after requests to a store")]
+fn infer_criteria(contents: &Contents, url: &str) -> Result<SelectionCriteria, RestoreFromError> {
+    let manifests = || contents.archives.iter().map(|listed| &listed.archive.manifest);
+    match (manifests().max_by_key(|manifest| manifest.epoch), contents.unreadable.last()) {
+        (Some(last), _) if manifests().all(|manifest| manifest.lineage == last.lineage) => Ok(SelectionCriteria {
+            lineage: last.lineage,
+            epoch: last.epoch,
+            bounds: Vec::new(),
+            named: None,
+            trust: Trust::Verified,
+        }),
+        (None, Some(unreadable)) => Err(RestoreFromError::Unreadable(url.to_owned(), unreadable.reason.clone())),
+        _ => Err(RestoreFromError::NoLineage(url.to_owned())),
+    }
+}
+
 /// Returns the latest restorable revision. Fails if a damaged, unreadable or missing backup had a later one (S3).
-async fn latest(source: &KeyedStore, contents: &Contents, lineage: &Lineage) -> Result<Revision, RestoreFromError> {
+async fn latest(
+    source: &KeyedStore,
+    contents: &Contents,
+    lineage: Option<&Lineage>,
+    criteria: &SelectionCriteria,
+) -> Result<Revision, RestoreFromError> {
     let url = source.store.describe();
-    if let Some(AfterPause::Restore(source)) = lineage.ending.as_ref().map(|request| request.next) {
+    if let Some(AfterPause::Restore(source)) =
+        lineage.and_then(|lineage| lineage.ending.as_ref()).map(|request| request.next)
+    {
         return Ok(source.revision);
     }
-    let criteria = SelectionCriteria::of(lineage, contents, Trust::Verified);
-    let choice = choose(contents, &criteria);
+
+    let choice = choose(contents, criteria);
     let listed = choice.chosen.ok_or_else(|| RestoreFromError::NoSnapshot(url.clone()))?;
-    // An epoch that has no snapshot yet is restored from the revision that it started with.
-    let bound = criteria.bounds.iter().find(|(epoch, _)| *epoch == listed.stream().epoch);
-    let reaches = bound.map_or_else(|| contents.reachable_revision(listed), |(_, last)| *last);
+    let reaches = restorable::latest_revision(contents, lineage, listed);
     for skipped in choice.passed_over.into_iter().filter(|skipped| skipped.name.revision > reaches) {
         match skipped.why {
             SkipReason::Unreadable(reason) => return Err(RestoreFromError::Unreadable(url, reason)),
@@ -160,9 +191,11 @@ async fn latest(source: &KeyedStore, contents: &Contents, lineage: &Lineage) -> 
         }
     }
 
-    match restorable::find_gap(&*source.store, &source.keys, contents, Some(lineage), listed).await? {
-        Some(gap) => Err(RestoreFromError::Gap { reaches, wanted: gap.written }),
-        None => Ok(reaches),
+    let gap = restorable::find_gap(&*source.store, &source.keys, contents, lineage, listed).await?;
+    match (gap, restorable::unverified_after(contents, listed)) {
+        (None, _) => Ok(reaches),
+        (Some(_), Some(later)) => Err(RestoreFromError::Unverified { url, snapshot: later.archive.id, reaches }),
+        (Some(gap), None) => Err(RestoreFromError::Gap { reaches, wanted: gap.written }),
     }
 }
 

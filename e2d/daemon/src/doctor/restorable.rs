@@ -9,52 +9,81 @@ use e2d_backup::choice::{SelectionCriteria, Trust, choose};
 use e2d_backup::delta::Stream;
 use e2d_backup::lineage;
 use e2d_backup::replica::KeyedStore;
-use e2d_backup::restorable::{Auditor, Depth, find_gap, last_written};
-use e2d_core::base::id::Revision;
+use e2d_backup::restorable::{Auditor, Depth, epoch_end, find_gap, last_written, latest_revision, unverified_after};
+use e2d_core::base::id::{Epoch, LineageId, Revision};
 use e2d_core::state::lineage::Lineage;
 use e2d_support::error::chain;
 use std::error::Error;
 
 const PRIMARY_FIX: &str = "a running cluster repairs this within a minute, or at once with `e2d snapshot save`; if it is stopped, keep its disks";
-const REPLICA_FIX: &str = "a running cluster repairs this at its next copy, or run `e2d snapshot copy`";
+const UNREADABLE_FIX: &str =
+    "check the store's master key and permissions; if its lineage object is truncated, delete that";
+const REPLICA_FIX: &str = "a running cluster repairs this at its next copy, or run `e2d snapshot copy`; if that is refused, take a new snapshot first";
+
+type Cause = Box<dyn Error + Send + Sync>;
 
 #[derive(Default)]
 struct Found {
+    url: String,
+    /// The lineage and epoch that the store's lineage object has.
+    epoch: Option<(LineageId, Epoch)>,
     restorable: Revision,
-    /// The highest revision that the store shows to have been backed up.
+    /// The highest revision that is known to have been backed up.
     written: Revision,
     damage: Option<String>,
 }
 
-/// `status` must be from before this call, so that the stores should have all that it reports.
-pub(super) async fn run(checks: &mut Checks, config: &Config, status: Option<&StatusReply>) {
-    check(checks, "restorable", &config.site.store_access(), status, PRIMARY_FIX).await;
-    if let Some(replica) = &config.cluster.replica {
-        check(checks, "replica restorable", &replica.access, status, REPLICA_FIX).await;
+impl Found {
+    /// A replica of an earlier epoch may have writes that a restore has discarded on purpose.
+    fn is_behind(&self, replica: &Self) -> bool {
+        let (Some((lineage, epoch)), Some((copied_lineage, copied_epoch))) = (self.epoch, replica.epoch) else {
+            return false;
+        };
+        lineage == copied_lineage && epoch <= copied_epoch && self.restorable < replica.restorable
     }
 }
 
-async fn check(checks: &mut Checks, name: &str, access: &StoreAccess, status: Option<&StatusReply>, fix: &str) {
-    // Other checks report a store that cannot be opened or read.
-    let Ok(side) = store::open_secondary(access) else { return };
-    let Ok(object) = lineage::read_original_or_copy(&*side.store).await else { return };
+/// `status` must be from before this call, so that the stores should have all that it reports.
+pub(super) async fn run(checks: &mut Checks, config: &Config, status: Option<&StatusReply>) {
+    // The replica is read first, so that the primary store should have all that it has.
+    let replica = match &config.cluster.replica {
+        Some(replica) => read(&replica.access).await,
+        None => None,
+    };
+    let mut primary = read(&config.site.store_access()).await;
+
+    let mut primary_fix = PRIMARY_FIX.to_owned();
+    if let (Some(Ok(primary)), Some(Ok(replica))) = (&mut primary, &replica)
+        && primary.is_behind(replica)
+    {
+        primary.written = primary.written.max(replica.restorable);
+        primary_fix = format!("{PRIMARY_FIX}, or restore the replica with --restore-from {}", replica.url);
+    }
+
+    for (name, found, fix) in [("restorable", primary, &*primary_fix), ("replica restorable", replica, REPLICA_FIX)] {
+        match found {
+            Some(Ok(found)) => report(checks, name, found, status, fix),
+            Some(Err(error)) => checks.fail(name, chain(&*error), UNREADABLE_FIX),
+            None => {}
+        }
+    }
+}
+
+/// Returns `None` if the store cannot be opened or read, which other checks report.
+async fn read(access: &StoreAccess) -> Option<Result<Found, Cause>> {
+    let side = store::open_secondary(access).ok()?;
+    let object = lineage::read_original_or_copy(&*side.store).await.ok()?;
 
     let found = match object {
         Some(object) => Box::pin(inspect(&side, &object.bytes)).await,
         None => Ok(Found { damage: Some("the lineage object is missing".to_owned()), ..Found::default() }),
     };
-    let Found { restorable, written, damage } = match found {
-        Ok(found) => found,
-        Err(error) => {
-            return checks.fail(
-                name,
-                chain(&*error),
-                "check the store's master key and permissions, and see `e2d status`",
-            );
-        }
-    };
+    Some(found.map(|found| Found { url: side.store.describe(), ..found }))
+}
 
-    let reported = status.and_then(|status| reported_revision(status, &side.store.describe()));
+fn report(checks: &mut Checks, name: &str, found: Found, status: Option<&StatusReply>, fix: &str) {
+    let Found { url, restorable, written, damage, .. } = found;
+    let reported = status.and_then(|status| reported_revision(status, &url));
     let expected = written.max(reported.unwrap_or_default());
     if restorable < expected {
         let reach = if restorable > Revision(0) { format!("only revision {restorable}") } else { "nothing".to_owned() };
@@ -76,16 +105,15 @@ fn reported_revision(status: &StatusReply, url: &str) -> Option<Revision> {
     store.replica.as_ref().filter(|replica| replica.url == url).map(|replica| Revision(replica.revision))
 }
 
-async fn inspect(
-    KeyedStore { store, keys }: &KeyedStore,
-    lineage: &[u8],
-) -> Result<Found, Box<dyn Error + Send + Sync>> {
+async fn inspect(KeyedStore { store, keys }: &KeyedStore, lineage: &[u8]) -> Result<Found, Cause> {
     let (lineage, _) = Lineage::decode(lineage)?;
+    let epoch = Some((lineage.lineage, lineage.epoch));
     let contents = catalogue::read(store, keys).await?;
     let criteria = SelectionCriteria::of(&lineage, &contents, Trust::Verified);
     let Some(latest) = choose(&contents, &criteria).chosen else {
         let damage = Some("there is no verified snapshot".to_owned());
         return Ok(Found {
+            epoch,
             written: last_written(&**store, keys, &contents, Stream::of(&lineage), Revision(0)).await?,
             damage,
             ..Found::default()
@@ -93,11 +121,16 @@ async fn inspect(
     };
 
     let gap = find_gap(&**store, keys, &contents, Some(&lineage), latest).await?;
-    let written = gap.map_or(contents.reachable_revision(latest), |gap| gap.written);
+    let written = gap.map_or(latest_revision(&contents, Some(&lineage), latest), |gap| gap.written);
 
     let auditor = Auditor::new(store.clone(), keys.clone());
     let audit = auditor.audit(&contents, lineage.lineage, latest.stream(), Depth::Full).await?;
     // The audit leaves out the final snapshot of a pause.
-    let restorable = latest.revision().max(audit.revision.unwrap_or_default());
-    Ok(Found { restorable, written, damage: audit.damage })
+    let intact = latest.revision().max(audit.revision.unwrap_or_default());
+    let restorable = epoch_end(&contents, &lineage, latest).map_or(intact, |end| intact.min(end));
+
+    let unverified = unverified_after(&contents, latest).map(|later| {
+        format!("a later snapshot is not verified; run `e2d snapshot verify {}` on a node", later.archive.id)
+    });
+    Ok(Found { epoch, restorable, written, damage: unverified.or(audit.damage), ..Found::default() })
 }

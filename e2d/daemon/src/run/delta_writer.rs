@@ -1,9 +1,9 @@
 //! Streams etcd's changes to the backup store as deltas, while the plan assigns that job to this node.
 //!
 //! Watch events are batched for `delta-interval` or up to `delta-size`, and uploaded as one delta. While uploads fail
-//! the watch is not read, so etcd's history is the buffer. The chain breaks if a compaction overtakes the writer, or if
-//! etcd's history differs from the stored deltas. The writer then starts a new chain at the current revision, and the
-//! plan takes a snapshot as its base.
+//! the watch is not read, so etcd's history is the buffer. The chain breaks if a compaction overtakes the writer, if
+//! etcd's history differs from the stored deltas, or if the store loses their data key. The writer then starts a new
+//! chain at the current revision, and the plan takes a snapshot as its base.
 //!
 //! Limitation: etcd before 3.4.34 and 3.5.16 can omit a delete from a watch that starts at the compacted revision, so a
 //! writer exactly one revision behind a compaction could miss it. This was observed with plain etcd, never in a delta.
@@ -194,6 +194,10 @@ impl Session {
         let client = executor.client().await?;
         let changes = client.follow(end.revision).await?;
         let writer = Writer::new(store.clone(), keys, stream, Nonce(rand::random())).await?;
+        if let Some(auditor) = &context.auditor {
+            auditor.watch_writer(&writer);
+        }
+
         let joint = RevisionDigest::at(end.revision);
         let snapshots = &context.config.snapshots;
         Ok(Self {
@@ -319,6 +323,13 @@ impl Session {
         if self.batch.records.is_empty() && self.packed.is_none() {
             return Ok(());
         }
+        if self.auditor.as_ref().is_some_and(|auditor| auditor.has_lost_key_of(&self.writer)) {
+            return Err(SessionEnd::Broken(
+                self.batch.follows,
+                "the deltas' data key is lost or unreadable".to_owned(),
+            ));
+        }
+
         if self.packed.is_none() {
             self.packed = Some(self.pack().await?);
         }

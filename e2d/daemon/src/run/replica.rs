@@ -168,7 +168,12 @@ impl Replicator {
         if !plan.has_latest_snapshot() && copier.copy_snapshot(&mut plan).await? {
             reach = deltas.copy_latest(&plan).await?;
         }
-        Ok(reach.map(|reach| reach.revision).unwrap_or_default())
+
+        let Some(reach) = reach else { return Ok(Revision(0)) };
+        if let Err(error) = self.route.record_shutdown(&plan, reach).await {
+            tracing::info!(error = chain(&error), "cannot record the shutdown in the replica");
+        }
+        Ok(reach.revision)
     }
 
     fn progress(&self) -> MutexGuard<'_, Progress> {

@@ -3,7 +3,7 @@
 //! Only advice that depends on run-time values is here. The rest is in `codes.toml`.
 
 use super::remedy::{self, Row};
-use super::waits::Blocked;
+use super::waits::{Blocked, replica_restore_flags};
 use e2d_core::base::id::{Epoch, LineageId, NodeId};
 use e2d_core::base::quorum;
 use e2d_core::decision::reason::Reason;
@@ -21,9 +21,21 @@ pub(super) fn advice(world: &World, report: &Report, replica_url: &str) -> Vec<S
     });
     let advise = |reason| match Blocked::behind(world, reason) {
         Some(blocked) => vec![blocked.advice(replica_url)],
-        None => remedies(world, reason),
+        None => replica_remedy(reason, replica_url).into_iter().chain(remedies(world, reason)).collect(),
     };
     reasons.flat_map(advise).collect()
+}
+
+/// Points to the replica before any advice that gives up writes.
+fn replica_remedy(reason: &Reason, url: &str) -> Option<String> {
+    let lacks_backups = matches!(reason, Reason::SnapshotDamaged { .. } | Reason::NoArchive);
+    (lacks_backups && !url.is_empty()).then(|| {
+        format!(
+            "the replica may have the missing backups: `e2d doctor` shows its revision. To restore it, start every \
+             node with a new data directory, an empty prefix as --snapshot-url, and {}",
+            replica_restore_flags(url)
+        )
+    })
 }
 
 fn remedies(world: &World, reason: &Reason) -> Vec<String> {

@@ -30,7 +30,7 @@ fn fix(reason: String, reply: &StatusReply) -> Option<Fix> {
     let command = match row.remedy {
         Remedy::Automatic | Remedy::NotInStatus => return None,
         Remedy::Manual => listed_command(row),
-        Remedy::Recover => reply.recovery.as_ref().map(recover),
+        Remedy::Recover => reply.recovery.as_ref().map(|recovery| recover(recovery, reply)),
         Remedy::RemoveMember => remove_member(reply),
     };
     Some(match command.filter(|_| !reply.down) {
@@ -51,9 +51,11 @@ fn remove_member(reply: &StatusReply) -> Option<(&'static str, String)> {
     Some(("if the member is permanently lost", format!("e2d members remove {} --yes", member.id)))
 }
 
-fn recover(Recovery { lost, revision }: &Recovery) -> (&'static str, String) {
+fn recover(Recovery { lost, revision }: &Recovery, reply: &StatusReply) -> (&'static str, String) {
+    let has_replica = reply.store.as_ref().is_some_and(|store| store.replica.is_some());
     let when = match (lost.is_empty(), revision) {
         (false, _) => "only if the --lost members are permanently lost; writes that only they have are discarded",
+        (true, Some(_)) if has_replica => "only if the replica has no more, to accept the loss of all later writes",
         (true, Some(_)) => "to accept the loss of all later writes",
         (true, None) => "to rebuild the cluster from the latest usable disk or backup; any later writes are lost",
     };

@@ -39,16 +39,22 @@ impl Blocked {
         match (self.veto, self.peer) {
             (BootstrapVeto::RestoreFrom, _) => "start every node with the same --restore-from".to_owned(),
             (_, Some(node)) => format!("run `e2d status` on node {node}"),
-            (BootstrapVeto::ReplicaInUse, None) => format!(
-                "to restore the replica, start every node with `--restore-from {replica} --snapshot-replica-url none`; \
-                 if it is encrypted, add its key as --restore-from-kms-key, --restore-from-key-file or \
-                 --restore-from-passphrase-file"
-            ),
+            (BootstrapVeto::ReplicaInUse, None) => {
+                format!("to restore the replica, start every node with {}", replica_restore_flags(replica))
+            }
             (_, None) => {
                 format!("create {replica} or give e2d access to it; the bootstrap then continues if it is empty")
             }
         }
     }
+}
+
+/// Describes the flags with which empty nodes restore their own replica.
+pub(super) fn replica_restore_flags(url: &str) -> String {
+    format!(
+        "`--restore-from {url} --snapshot-replica-url none`; if it is encrypted, add its key as \
+         --restore-from-kms-key, --restore-from-key-file or --restore-from-passphrase-file"
+    )
 }
 
 /// Returns the reason code and the message of a wait.

@@ -3,8 +3,8 @@
 mod slow;
 
 use crate::fixture::{Cluster, WAIT_TIMEOUT, base_log_gate};
-use crate::replicas::put;
-use anyhow::{Result, ensure};
+use crate::replicas::{put, set_key};
+use anyhow::{Result, bail, ensure};
 use e2d_testkit::{EtcdVersion, LogGate, wait_for_text};
 
 /// Starts a node whose revisions 2, 3 and 4 set the key `k` to their number, each in its own delta.
@@ -117,4 +117,70 @@ fn a_stop_that_cannot_back_up_names_the_revisions() -> Result<()> {
     let is_report = |line: &str| ["ERROR", "WritesNotBackedUp", "5 to 6"].iter().all(|part| line.contains(part));
     ensure!(log.lines().any(is_report), "{log}");
     cluster.finish(&allowing(&["WritesNotBackedUp", "FinalDeltaFailed"]))
+}
+
+#[test]
+fn deltas_get_a_new_data_key_when_theirs_is_lost() -> Result<()> {
+    let mut cluster = Cluster::new("lost-key", EtcdVersion::V3_6, 1)?;
+    set_key(&mut cluster, "E2D_SNAPSHOT_KEY_FILE", "primary")?;
+    cluster.serve_with(&["--delta-interval=100ms"])?;
+    cluster.wait_first_snapshot(0)?;
+    cluster.wait_backed_up(0, put(&cluster, "k", "2")?)?;
+
+    cluster.sh(0, "rm store/keys/*/*/*")?;
+    cluster.wait_status(0, "the repair", |status| status["store"]["newest_revision"] == 2)?;
+    for value in ["3", "4"] {
+        cluster.wait_backed_up(0, put(&cluster, "k", value)?)?;
+    }
+
+    assert_eq!(restored_value(&mut cluster)?, "4");
+    cluster.finish(&allowing(&["BackupsIncomplete", "DeltaChainBroken"]))
+}
+
+#[test]
+fn a_store_that_was_truncated_in_a_crash_heals() -> Result<()> {
+    let mut cluster = with_three_deltas("truncated-store")?;
+    cluster.kill(0)?;
+    cluster.sh(0, "find store -type f -exec truncate --size 0 {} +")?;
+
+    cluster.start_all()?;
+    cluster.wait_status(0, "the repair", |status| status["store"]["newest_revision"] == 4)?;
+
+    assert_eq!(restored_value(&mut cluster)?, "4");
+    cluster.finish(&allowing(&["StoreInvalid", "EpochUnconfirmed", "SnapshotUnreadable", "BackupsIncomplete"]))
+}
+
+#[test]
+fn hints_lead_to_an_unverified_snapshot_and_never_to_discarded_writes() -> Result<()> {
+    let mut cluster = with_three_deltas("gap-hints")?;
+    cluster.run_ok(0, &["restore", "--revision=3", "--cluster", "--yes"])?;
+    cluster.wait_status(0, "a snapshot", |status| status["store"]["newest_epoch"] == 2)?;
+    put(&cluster, "k", "later")?;
+    cluster.stop(0)?;
+    cluster.sh(0, "rm store/archives/*2/*.check")?;
+
+    let refusal = cluster.sh(0, "! e2d restore --into copy --yes 2>&1")?;
+    let refusal = refusal.split_whitespace().collect::<Vec<_>>().join(" ");
+    let commands: Vec<_> = refusal.split('`').skip(1).step_by(2).collect();
+    let [verify, "--revision 3"] = commands[..] else { bail!("{refusal}") };
+
+    cluster.sh(0, &format!("{verify} && e2d restore --into copy --yes"))?;
+    cluster.finish(&base_log_gate())
+}
+
+#[test]
+fn a_lost_final_snapshot_is_a_gap() -> Result<()> {
+    let mut cluster = Cluster::new("lost-final", EtcdVersion::V3_6, 1)?;
+    cluster.serve_with(&["--delta-interval=0"])?;
+    cluster.wait_first_snapshot(0)?;
+    let revision = put(&cluster, "k", "v")?;
+    cluster.run_ok(0, &["pause", "--yes"])?;
+    cluster.destroy(0)?;
+
+    for objects in [".db.zst", ""] {
+        cluster.sh(0, &format!("rm store/archives/*/{revision:020}-*{objects}"))?;
+        let refusal = cluster.sh(0, "! e2d doctor && ! e2d restore --into copy --yes 2>&1")?;
+        ensure!(refusal.contains("a backup is missing"), "{refusal}");
+    }
+    cluster.finish(&base_log_gate())
 }

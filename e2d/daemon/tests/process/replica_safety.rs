@@ -54,6 +54,42 @@ fn a_full_or_unreadable_replica_blocks_only_an_empty_bootstrap() -> Result<()> {
 }
 
 #[test]
+fn a_rolled_back_store_waits_and_its_advice_restores_the_replica() -> Result<()> {
+    let mut cluster = replicated("replica-ahead")?;
+    cluster.sh(0, "cp -a store earlier")?;
+    wait_replicated(&cluster, put(&cluster, "k", "second")?)?;
+    cluster.destroy(0)?;
+    cluster.sh(0, "rm -r store && mv earlier store")?;
+    ensure!(cluster.sh(0, "! e2d doctor")?.contains("--restore-from"));
+
+    cluster.start(0)?;
+    cluster.wait_health(0, "unavailable: SnapshotDamaged")?;
+    let status = cluster.status(0)?;
+    let flags = status["advice"][0].as_str().and_then(|advice| advice.split('`').nth(3)).context("no flags")?;
+
+    // The replica's marker is not needed either.
+    cluster.destroy(0)?;
+    cluster.sh(0, "rm -r store replica/replica && mkdir store")?;
+    cluster.serve_with(&flags.split(' ').collect::<Vec<_>>())?;
+    assert_eq!(cluster.value(0, "k")?, "second");
+    cluster.finish(&allowing(&["SnapshotDamaged"]))
+}
+
+#[test]
+fn a_replica_that_loses_its_last_delta_after_a_shutdown_shows_the_gap() -> Result<()> {
+    let mut cluster = replicated("replica-tail")?;
+    cluster.stop(0)?;
+    cluster.sh(0, "rm -r replica/segments")?;
+
+    let restore = "e2d restore --snapshot-url file://replica --into copy --yes";
+    let refusal = cluster.sh(0, &format!("! {restore} 2>&1"))?;
+    ensure!(refusal.contains("a backup is missing"), "{refusal}");
+
+    cluster.sh(0, &format!("! e2d doctor && e2d snapshot copy && {restore}"))?;
+    cluster.finish(&allowing(&[]))
+}
+
+#[test]
 fn nodes_with_other_backup_settings_are_reported() -> Result<()> {
     let mut cluster = Cluster::new("settings-differ", EtcdVersion::V3_6, 3)?;
     cluster.start_with(0, &["--restore-from", &url(&cluster, "source")])?;

@@ -9,6 +9,7 @@ use crate::history::clock::{self, Ambiguity, Backup, ClockStep};
 use crate::history::restorable_snapshots;
 use e2d_backup::catalogue::{Contents, ListedSnapshot};
 use e2d_backup::delta::{self, Chain, DeltaName, Stream};
+use e2d_backup::restorable;
 use e2d_backup::store::StoreError;
 use e2d_core::base::id::{Epoch, LineageId, Revision, SnapshotId};
 use jiff::Timestamp;
@@ -94,11 +95,19 @@ impl Selector {
             (_, _, None | Some(SnapshotRef::Newest)) => {
                 let listed = catalog.find_good(&SnapshotRef::Newest)?;
                 if let Some(gap) = catalog.gap_after(listed).await? {
-                    let hint =
-                        format!("put the missing backup back, or accept the loss with `--revision {}`", gap.reaches);
+                    let repair = match restorable::unverified_after(&catalog.contents, listed) {
+                        Some(later) => {
+                            format!("run `e2d snapshot verify {}` on a node and retry", short_id(&later.archive))
+                        }
+                        None => "put the missing backup back, use a replica that has it".to_owned(),
+                    };
+                    let hint = format!("{repair}, or accept the loss with `--revision {}`", gap.reaches);
                     return Err(Failure::failed_with_hint(gap, hint).reason(Code::RestorePointUnavailable));
                 }
-                Ok(Source { listed, revision: catalog.contents.reachable_revision(listed) })
+                Ok(Source {
+                    listed,
+                    revision: restorable::latest_revision(&catalog.contents, catalog.lineage()?, listed),
+                })
             }
         }
     }

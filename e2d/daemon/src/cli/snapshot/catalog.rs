@@ -147,8 +147,8 @@ impl Catalog {
     pub(in crate::cli) fn lineage(&self) -> Result<Option<&Lineage>, Failure> {
         self.lineage.as_ref().map(Option::as_ref).map_err(|error| {
             let error = CatalogError::Lineage { store: self.store.describe(), source: error.clone() };
-            Failure::failed_with_hint(error, "use the e2d version that wrote it, or a newer one")
-                .reason(CoreCode::StoreInvalid)
+            let hint = "use the e2d version that wrote it, or a newer one; if the object is truncated, delete it";
+            Failure::failed_with_hint(error, hint).reason(CoreCode::StoreInvalid)
         })
     }
 

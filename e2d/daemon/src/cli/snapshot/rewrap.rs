@@ -95,7 +95,7 @@ pub(super) async fn rewrap_all(node: &SiteArgs, site: Site, format: Format) -> R
 
     let failed = count.failed + count.replica.map_or(0, |replica| replica.failed);
     if failed > 0 {
-        let hint = "keep the old master keys, list them all after the new one, and retry";
+        let hint = "keep the old master keys, list them all after the new one, and retry; backups under a lost key cannot be rewrapped";
         return Err(Failure::failed_with_hint(RewrapError::Incomplete(failed), hint).reason(Code::RewrapIncomplete));
     }
     if replica.is_none()

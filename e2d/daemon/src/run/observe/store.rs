@@ -6,6 +6,7 @@
 use super::pace;
 use crate::code::Code;
 use crate::config::store::StoreUrl;
+use crate::disk::DATABASE;
 use crate::metrics::RecordedDrill;
 use crate::restore_from::origin;
 use crate::run::context::Context;
@@ -15,6 +16,7 @@ use crate::status::backups::{drill_age, last_drill, restorable};
 use crate::store::{classify_error, snapshots};
 use e2d_backup::catalogue::{Contents, Reader};
 use e2d_backup::delta::Stream;
+use e2d_backup::replica::Route;
 use e2d_backup::store::{Store, StoreError};
 use e2d_backup::{auth, lineage, replica};
 use e2d_core::base::code::Code as CoreCode;
@@ -33,7 +35,7 @@ use tokio::time::Instant;
 
 /// How long a poll may take before the store is reported as unreachable.
 const STORE_TIMEOUT: Duration = Duration::from_secs(10);
-/// How long a poll of an empty store waits for the replica.
+/// How long a poll waits for the replica.
 const REPLICA_TIMEOUT: Duration = Duration::from_secs(5);
 /// The listing limit: seven months of hourly snapshots, or a few megabytes of manifests.
 const MAX_SNAPSHOTS: usize = 5000;
@@ -55,7 +57,9 @@ pub(in crate::run) async fn run(
         has_credentials: context.config.site.etcd_auth.is_configured(),
         has_restore_source: restore_source.is_some(),
         unreported_restore_source: restore_source.and_then(origin::url),
-        replica: context.replica.as_ref().map(|replica| replica.route.replica.store.clone()),
+        replica: context.replica.as_ref().map(|replica| replica.route.clone()),
+        compares_replica: !context.data_dir.join(DATABASE).exists(),
+        replica_ahead: None,
     }));
 
     let is_metered = matches!(context.config.site.store, StoreUrl::Bucket(_));
@@ -112,7 +116,11 @@ struct Poller {
     has_restore_source: bool,
     /// The URL of `--restore-from`, until the log has said that the store has a lineage.
     unreported_restore_source: Option<String>,
-    replica: Option<Arc<dyn Store>>,
+    replica: Option<Arc<Route>>,
+    /// Whether the next listing is compared with the replica. A node that starts without data does that once.
+    compares_replica: bool,
+    /// What that comparison found beyond the backups of the stored stream.
+    replica_ahead: Option<(Stream, Revision)>,
 }
 
 /// The last listing of the backups.
@@ -270,19 +278,41 @@ async fn list(
 
     if let Some(lineage) = lineage {
         listing.auth = auth::read(store, lineage.lineage).await?;
-        listing.last_written = poller.reader.last_written(&listing.contents, Stream::of(lineage)).await?;
+        let in_primary = poller.reader.last_written(&listing.contents, Stream::of(lineage)).await?;
+        listing.last_written = include_replica(poller, lineage, in_primary).await;
         return Ok(listing);
     }
 
+    poller.compares_replica = false;
     listing.is_replica = lineage::read_copy(store).await?.is_some();
     let is_empty = listing.contents.archives.is_empty() && listing.contents.others() == OtherBackups::Nothing;
     if let Some(replica) = &poller.replica
         && is_empty
         && !poller.has_restore_source
     {
-        listing.replica_in_use = Some(is_in_use(&**replica).await);
+        listing.replica_in_use = Some(is_in_use(&*replica.replica.store).await);
     }
     Ok(listing)
+}
+
+/// Returns the highest revision that was backed up. Only the replica can show that the whole primary store was rolled
+/// back (S3). A replica that fails or is slow is ignored (S23).
+async fn include_replica(poller: &mut Poller, lineage: &Lineage, in_primary: Revision) -> Revision {
+    let stream = Stream::of(lineage);
+    if let Some(route) = &poller.replica
+        && std::mem::take(&mut poller.compares_replica)
+    {
+        match tokio::time::timeout(REPLICA_TIMEOUT, Box::pin(route.copied_beyond(lineage, in_primary))).await {
+            Ok(Ok(copied)) => poller.replica_ahead = copied.map(|revision| (stream, revision)),
+            Ok(Err(error)) => tracing::info!(error = chain(&error), "cannot compare the backups with the replica"),
+            Err(_) => tracing::info!("comparing the backups with the replica timed out"),
+        }
+    }
+
+    match poller.replica_ahead {
+        Some((compared, copied)) if compared == stream => in_primary.max(copied),
+        _ => in_primary,
+    }
 }
 
 async fn is_in_use(replica: &dyn Store) -> Result<bool, String> {

@@ -70,14 +70,18 @@ impl Reconciler {
     /// Fails the poll. The leader may rewrite the object, unless the backups show that it was another epoch's.
     fn on_truncated_lineage(&mut self, version: Version, view: &StoreView) {
         self.numbers_mut().store_errors += 1;
-        let error = StorePollError::Malformed("cannot parse the lineage object: it is truncated".to_owned());
+        let error = StorePollError::Malformed(
+            "cannot parse the lineage object: it is truncated; delete it unless a running cluster rewrites it"
+                .to_owned(),
+        );
         self.world.observe_store(Err(error));
 
         let Some(own) = self.world.state.place else { return };
         let has_later_epoch = view.archives.iter().any(|snapshot| snapshot.epoch > own.epoch);
         let was_ours = self.world.store_showed == Some(own.lineage)
             || view.archives.iter().any(|snapshot| snapshot.lineage == own.lineage);
-        if was_ours && !has_later_epoch && view.foreign_snapshot(own.lineage).is_none() {
+        let may_be_foreign = !was_ours && !view.closed.is_empty();
+        if !may_be_foreign && !has_later_epoch && view.foreign_snapshot(own.lineage).is_none() {
             self.world.observe_truncated_lineage(version);
         }
     }
