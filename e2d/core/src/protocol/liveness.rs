@@ -16,7 +16,7 @@ use crate::decision::reason::Reason;
 use crate::decision::safety;
 use crate::observe::{LivenessSeen, StorePollError, World};
 use crate::protocol::query::{challenge, membership};
-use crate::state::lineage::LineageState;
+use crate::state::lineage::{Lineage, LineageState};
 use crate::state::local_state::Phase;
 use crate::state::node_details::Fingerprint;
 use std::collections::{BTreeMap, BTreeSet};
@@ -54,7 +54,7 @@ pub struct Duty {
 #[must_use]
 pub fn duty(world: &World) -> Option<Duty> {
     let lineage = world.lineage().filter(|_| world.policy.has_store && !world.stopping)?;
-    if !matches!(lineage.state, LineageState::Live | LineageState::Pausing) {
+    if !can_be_challenged(lineage) {
         return None;
     }
     let membership = world.state.place.filter(|membership| membership.claim == lineage.claim.nonce);
@@ -92,8 +92,13 @@ pub fn duty(world: &World) -> Option<Duty> {
 /// Returns whether a request that declares these members `lost` has to wait for the result of a challenge.
 #[must_use]
 pub fn is_pending(world: &World, lost: &[MemberId]) -> bool {
-    let result = world.lineage().map(|lineage| challenge::confirm(world, lineage, lost));
+    let challenged = world.lineage().filter(|lineage| can_be_challenged(lineage));
+    let result = challenged.map(|lineage| challenge::confirm(world, lineage, lost));
     matches!(result, Some(Err(Reason::ChallengePending { .. })))
+}
+
+fn can_be_challenged(lineage: &Lineage) -> bool {
+    matches!(lineage.state, LineageState::Live | LineageState::Pausing)
 }
 
 impl Duty {

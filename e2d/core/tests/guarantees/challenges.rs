@@ -160,6 +160,7 @@ fn an_answered_challenge_still_blocks_after_restart_shutdown_and_pause() {
     assert_eq!(challenger.waits(), ALIVE);
     let mut unrefuted = Challenger::new(&paused);
     unrefuted.run(1);
+    assert!(!liveness::is_pending(&unrefuted.world, &[]), "a resume must not wait for a challenge that never starts");
     assert_eq!((unrefuted.waits(), unrefuted.record), (None, LivenessRecord::default()), "a pause needs no challenge");
 }
 
