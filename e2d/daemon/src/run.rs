@@ -102,7 +102,7 @@ async fn serve(config: Config, signals: signals::Signals) -> Result<AfterLoop, F
     let (events, mut inbox) = mpsc::channel(EVENT_QUEUE);
     let tasks = TaskTracker::new();
     // Signals that arrive during startup are queued for the reconciler.
-    tasks.spawn(signals::forward(signals, events.clone()));
+    tasks.spawn(signals::forward(signals.clone(), events.clone()));
     if let Some(after) = wait_for_disk(&config, &mut inbox).await {
         return Ok(after);
     }
@@ -137,7 +137,7 @@ async fn serve(config: Config, signals: signals::Signals) -> Result<AfterLoop, F
     tasks.spawn(renewal::watch_files(context.clone(), events.clone()));
     let gossip = gossip::GossipHandle::new(context.clone(), events.clone(), tasks.clone(), service);
     let reconciler = Reconciler::new(context, files, executor, observers, gossip, state_sender);
-    let result = Box::pin(reconciler.run(inbox)).await;
+    let result = Box::pin(reconciler.run(inbox, signals)).await;
     listeners.iter().for_each(JoinHandle::abort);
     tasks.close();
     match result {

@@ -21,6 +21,7 @@ use super::convert;
 use super::event::Event;
 use super::gossip::{self, GossipHandle};
 use super::observe::{self, Observers};
+use super::signals::Signals;
 use crate::code::Code;
 use crate::disk::files::StateFiles;
 use crate::metrics::PublishedState;
@@ -165,7 +166,7 @@ impl Reconciler {
     }
 
     /// Runs the loop until the process should exit or re-exec.
-    pub(super) async fn run(mut self, mut inbox: mpsc::Receiver<Event>) -> LoopExit {
+    pub(super) async fn run(mut self, mut inbox: mpsc::Receiver<Event>, signals: Signals) -> LoopExit {
         self.inspect_disk();
         loop {
             let tick = if self.world.stopping {
@@ -201,7 +202,7 @@ impl Reconciler {
                 while let Ok(event) = inbox.try_recv() {
                     self.on_event(event).await;
                 }
-                if !self.service.exiting {
+                if !self.service.exiting && !signals.has_received_stop() {
                     return LoopExit::Reexec;
                 }
             }

@@ -37,12 +37,16 @@ impl Signals {
         ALL.into_iter().zip(&self.0).filter(|(_, received)| received.load(Ordering::SeqCst)).map(|(signal, _)| signal)
     }
 
+    /// Returns whether a stop signal has arrived, even if it has not been forwarded yet.
+    pub(super) fn has_received_stop(&self) -> bool {
+        self.received().any(|signal| matches!(to_event(signal), Event::Stop))
+    }
+
     /// Blocks signals until after the re-exec, and re-raises an unhandled stop. A re-exec implies a reload.
     pub(super) fn block_for_reexec(&self) {
-        let kept = SigSet::from_iter(ALL).thread_block().and_then(|()| {
-            let stop = self.received().any(|signal| matches!(to_event(signal), Event::Stop));
-            if stop { raise(Signal::SIGTERM) } else { Ok(()) }
-        });
+        let kept = SigSet::from_iter(ALL)
+            .thread_block()
+            .and_then(|()| if self.has_received_stop() { raise(Signal::SIGTERM) } else { Ok(()) });
         if let Err(error) = kept {
             tracing::warn!(
                 %error,
