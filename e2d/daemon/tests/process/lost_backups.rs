@@ -67,6 +67,8 @@ fn no_restore_ends_at_a_gap_without_consent() -> Result<()> {
 
     cluster.start(0)?;
     cluster.wait_health(0, "unavailable: SnapshotDamaged")?;
+    // On a node, a drill can record its result.
+    cluster.sh(0, "! e2d snapshot verify --drill")?;
     cluster.run_fix(0, "e2d restore --revision 2")?;
     assert_eq!(cluster.value(0, "k")?, "2");
     cluster.finish(&allowing(&["SnapshotDamaged"]))
@@ -165,7 +167,7 @@ fn hints_lead_to_an_unverified_snapshot_and_never_to_discarded_writes() -> Resul
     let [verify, "--revision 3"] = commands[..] else { bail!("{refusal}") };
 
     cluster.sh(0, &format!("{verify} && e2d restore --into copy --yes"))?;
-    cluster.finish(&base_log_gate())
+    cluster.finish(&base_log_gate().allow("DataQuarantined", "a restore replaces the data"))
 }
 
 #[test]

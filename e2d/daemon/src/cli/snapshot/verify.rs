@@ -63,7 +63,10 @@ pub(super) async fn verify(
         (Outcome::Sound(found), Some(reaches)) => {
             let target = drill_target(catalog, item, reaches).await?.max(found.revision);
             let report = drill::restore(catalog, snapshot, target, site).await?;
-            if let Some(identity) = identity.filter(|_| recorded) {
+
+            // A recorded failure would rule the snapshot out, although it is the best one left before a gap.
+            let is_beyond_gap = target > reaches.max(found.revision);
+            if let Some(identity) = identity.filter(|_| recorded && !is_beyond_gap) {
                 record_drill(catalog, snapshot, &report, identity.node).await;
             }
             Some(report)

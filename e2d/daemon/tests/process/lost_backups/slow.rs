@@ -83,6 +83,11 @@ impl Test {
                 ensure!(claimed >= revision, "the {name} store has not healed: revision {claimed} of {revision}");
                 self.check_restore(name, claimed)?;
             }
+
+            // The damage must not affect later backups either, as a lost data key would.
+            let revision = self.write(3)?;
+            wait_replicated(&self.cluster, revision)?;
+            STORES.into_iter().try_for_each(|name| self.check_restore(name, revision))?;
         }
 
         let expected = [
