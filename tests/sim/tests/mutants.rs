@@ -52,13 +52,13 @@ caught! {
     catches_lineage_write_without_compare_and_swap: UnconditionalWrite breaks S2 | S13, seed 0;
     catches_restore_while_members_are_only_unreachable: RestoreWhenUnreachable breaks S3, seed 0;
     catches_cluster_token_reused_across_epochs: ConstantToken breaks S16, seed 0;
-    catches_serving_before_the_epoch_is_live: NoGate breaks S1 | S9, seed 455;
+    catches_serving_before_the_epoch_is_live: NoGate breaks S1 | S9, seed 14;
     catches_replacement_with_an_outdated_member_list: OutdatedMemberListIgnored breaks S3, seed 0;
     catches_member_id_reused_on_an_empty_disk: AddressIsIdentity breaks S11, seed 1;
     catches_unsealing_without_reading_the_store: UnsealAnyTime breaks S3, seed 20;
     catches_store_error_treated_as_no_store: EmptyOnStoreError breaks S2, seed 0;
     catches_write_timeout_treated_as_success: TimeoutIsSuccess breaks S13, seed 0;
-    catches_members_restoring_different_snapshots: EachRestoresLatestSnapshot breaks S7, seed 9;
+    catches_members_restoring_different_snapshots: EachRestoresLatestSnapshot breaks S7, seed 4;
     catches_bootstrap_vote_for_an_earlier_round: BootstrapVoteRoundIgnored breaks S1 | S13, seed 61;
     catches_disjoint_bootstrap_votes: DisjointBootstrapVotes breaks S1 | S13, seed 4;
     catches_empty_start_after_failed_restore: FailedRestoreStartsEmpty breaks S7, seed 1;
@@ -70,7 +70,7 @@ caught! {
     catches_restore_without_verification: NothingVerified breaks S15, seed 1;
     catches_backup_written_into_a_newer_epoch: UnfencedWriter breaks S16, seed 0;
     catches_keyspace_edit_that_bypasses_raft: EditsBypassRaft breaks S7 | S8, seed 1;
-    catches_restore_without_a_revision_bump: NoBump breaks S9, seed 1;
+    catches_restore_without_a_revision_bump: NoBump breaks S9, seed 0;
     catches_too_many_initial_members: AllVisibleNodesBootstrap breaks S13, seed 14;
     catches_stale_node_state_overriding_a_newer_one: StaleNodeState breaks S13, seed 1;
     catches_delayed_removal_of_the_wrong_member: LateEviction breaks S12, seed 12;
@@ -85,7 +85,7 @@ caught! {
     catches_concurrent_membership_changes: ManyChanges breaks S5, seed 0;
     catches_one_sealed_disk_counted_as_a_majority: OneDiskIsMajority breaks S3, seed 72;
     catches_final_snapshot_without_uncommitted_entries: CommittedEntriesOnly breaks S3, seed 7;
-    catches_restore_from_a_superseded_final_snapshot: SupersededSnapshotUsed breaks S3, seed 14;
+    catches_restore_from_a_superseded_final_snapshot: SupersededSnapshotUsed breaks S3, seed 2;
     catches_pruning_by_age_alone: PruneByAgeOnly breaks S14, seed 15;
     catches_unlisted_instance_treated_as_terminated: AbsenceIsDeath breaks S1 | S3, seed 0;
     catches_stopped_instance_treated_as_terminated: StoppedIsDeath breaks S3, seed 1;
@@ -100,9 +100,9 @@ caught! {
     catches_fencing_that_discards_writes: FencingDiscardsWrites breaks S16, seed 2;
     catches_member_that_never_reads_the_store: StoreIgnoredAfterStart breaks S16, seed 0;
     catches_terminations_that_skip_their_turn: TerminationSkipsTurns breaks S4, seed 0;
-    catches_lost_backups_that_are_never_replaced: BackupsNeverAudited breaks S25, seed 0;
+    catches_lost_backups_that_are_never_replaced: BackupsNeverAudited breaks S25, seed 32;
     catches_restore_that_ignores_a_gap: RestoreIgnoresGap breaks S3, seed 2;
-    catches_graceful_stop_that_loses_writes: StopWithoutSnapshot breaks S26, seed 3;
+    catches_graceful_stop_that_loses_writes: StopWithoutSnapshot breaks S26, seed 7;
     catches_shared_machine_id_taken_for_the_same_machine: MachineIdIsProof breaks S1, seed 0;
 }
 

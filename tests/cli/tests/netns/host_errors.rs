@@ -120,7 +120,9 @@ fn read_only_store_is_reported_and_the_node_keeps_serving() -> Result<()> {
     wait_for(WAIT_TIMEOUT, "a write", || machine.etcdctl(&[], "put a b"))?;
     wait_for_snapshot_failure(&machine)?;
     Machine::stop(node)?;
-    let gate = log_gate().allow("action failed", "the store rejects snapshots");
+    let gate = log_gate()
+        .allow("action failed", "the store rejects snapshots")
+        .allow("WritesNotBackedUp", "the store rejects the last writes");
     machine.passed(&gate.allow("FinalDeltaFailed", "the store rejects deltas"))
 }
 
@@ -139,7 +141,9 @@ fn full_store_is_reported_and_the_node_keeps_serving() -> Result<()> {
     wait_for_snapshot_failure(&machine)?;
     machine.etcdctl(&[], "put after full")?;
     Machine::stop(node)?;
-    let gate = log_gate().allow("action failed", "the store rejects snapshots");
+    let gate = log_gate()
+        .allow("action failed", "the store rejects snapshots")
+        .allow("WritesNotBackedUp", "the store rejects the last writes");
     machine.passed(&gate.allow("FinalDeltaFailed", "the store rejects deltas"))
 }
 
