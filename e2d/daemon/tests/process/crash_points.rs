@@ -71,10 +71,11 @@ const RETENTION: [CrashPoint; 12] = [
     After("DELETE segment"),
 ];
 
+/// The crash points of recording a new member's kernel boot ID, which a later restore reads.
+const FIRST_START: [CrashPoint; 2] = [Before("PUT liveness"), After("PUT liveness")];
+
 /// The crash points of a restore onto an empty disk.
-const RESTORE: [CrashPoint; 13] = [
-    Before("PUT liveness"),
-    After("PUT liveness"),
+const RESTORE: [CrashPoint; 11] = [
     Before("PUT lineage"),
     After("PUT lineage"),
     Before("GET archive.enc"),
@@ -295,7 +296,7 @@ impl Harness {
 
     /// Checks that every kind of write request that occurred has a crash point, then stops the node and checks its log.
     fn finish(self, gate: &LogGate) -> Result<()> {
-        let points = [&BACKUP[..], &RETENTION, &RESTORE, &PAUSE, &RESUME].concat();
+        let points = [&BACKUP[..], &RETENTION, &FIRST_START, &RESTORE, &PAUSE, &RESUME].concat();
         for kind in &*self.writes.lock().unwrap_or_else(PoisonError::into_inner) {
             let is_named = |point: &CrashPoint| matches!(point, Before(what) | After(what) if what == kind);
             ensure!(points.iter().any(is_named), "no crash point covers {kind}");
@@ -392,6 +393,12 @@ async fn crash_at_any_backup_step_loses_nothing() -> Result<()> {
 #[test]
 fn crash_at_any_restore_step_loses_nothing() -> Result<()> {
     let mut harness = Harness::new("restore_crashes", &["--delta-interval", "100ms"])?;
+    for point in FIRST_START {
+        harness.start()?;
+        harness.run_until(point, |_| Ok(()))?;
+        harness.crash()?;
+    }
+
     harness.start_unblocked()?;
     harness.cluster.wait_serving(0)?;
     harness.cluster.wait_first_snapshot(0)?;

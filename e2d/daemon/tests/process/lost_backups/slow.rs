@@ -20,7 +20,8 @@ const HEAL_TIMEOUT: Duration = Duration::from_mins(5);
 const ROUNDS: usize = 3;
 /// Enough deltas for a pack.
 const FIRST_DELTAS: usize = 260;
-const FLAGS: [&str; 1] = ["--delta-interval=100ms"];
+/// The audit must find the damage alone. A drill that found it would keep the nodes degraded until its retry.
+const FLAGS: [&str; 2] = ["--delta-interval=100ms", "--drill-interval=0"];
 const STORES: [&str; 2] = ["primary", "replica"];
 
 type Objects = BTreeMap<Key, Vec<u8>>;
