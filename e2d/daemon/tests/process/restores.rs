@@ -48,6 +48,9 @@ async fn restore_may_take_longer_than_a_minute() -> Result<()> {
     cluster.wait_serving(0)?;
     let last = Client::connect(&endpoints, None).await?.get("d", None).await?;
     ensure!(last.kvs().first().context("the key was not restored")?.value() == noise, "the restored value differs");
+
+    // The shutdown uploads and verifies the epoch's first snapshot.
+    proxy.set_handler(|_| ProxyAction::Pass);
     cluster.finish(&base_log_gate())
 }
 
