@@ -43,6 +43,7 @@ pub(crate) fn lose_delta(sim: &mut Sim) {
     let deltas = sim.stores[0].deltas.entry(cluster).or_default();
     if let Some(index) = deltas.len().checked_sub(from_end) {
         deltas.remove(index);
+        sim.ledger.lost_deltas.insert(cluster);
     }
 }
 

@@ -82,6 +82,8 @@ pub struct Ledger {
     pub last_failures: BTreeMap<Option<usize>, Moment>,
     /// The last loss of an object in the store, until it is repaired.
     pub backup_loss: Option<crate::invariants::restorable::Loss>,
+    /// The clusters of which the store has lost a delta.
+    pub lost_deltas: BTreeSet<ClusterId>,
     /// The requested sizes and drains.
     pub layouts: crate::invariants::resizing::Layouts,
 }

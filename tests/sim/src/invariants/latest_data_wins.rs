@@ -7,6 +7,7 @@ use crate::ledger;
 use crate::raft::Write;
 use crate::sim::Sim;
 use e2d_core::base::quorum;
+use e2d_core::state::epoch_end::AfterPause;
 use e2d_core::state::lineage::{Lineage, LineageState, Pinned, Source};
 use e2d_core::state::local_state::Phase;
 use std::collections::BTreeMap;
@@ -69,7 +70,20 @@ fn check_final_snapshot(sim: &mut Sim, lineage: &Lineage) {
     let disks = || sim.hosts.iter().filter(is_sealed).filter_map(|host| host.volume.data.as_ref());
     let holds = |write: &&u64| disks().any(|disk| disk.cluster == cluster && disk.holds(**write));
     let acked = sim.ledger.acked.get(&cluster).into_iter().flat_map(BTreeMap::keys);
-    let lost = acked.filter(|write| !kept.writes.contains_key(*write)).find(holds).copied();
+
+    // If the disk and the backups conflict, the operator's restore point is pinned. The disk's snapshot must exist.
+    let is_requested = lineage.ending.as_ref().is_some_and(|request| {
+        matches!(request.next, AfterPause::Restore(chosen) if (chosen.archive, chosen.revision) == (archive, revision))
+    });
+    let is_stored = |write: Write| {
+        let mut snapshots = sim.stores.iter().flat_map(|store| &store.snapshots);
+        snapshots.any(|snapshot| {
+            snapshot.seen.sealed && snapshot.cluster == cluster && snapshot.original.writes.contains_key(&write)
+        })
+    };
+    let is_kept = |write: Write| kept.writes.contains_key(&write) || (is_requested && is_stored(write));
+
+    let lost = acked.filter(|write| !is_kept(**write)).find(holds).copied();
     if let Some(write) = lost {
         sim.breach("S3", &format!("acknowledged write {write} is on a sealed disk but not in the final snapshot"));
     }
@@ -87,6 +101,12 @@ fn check_restore_has_no_gaps(sim: &mut Sim, lineage: &Lineage) {
         return;
     };
     let Some(restored) = sim.stores.iter().find_map(|store| store.expected_restore(&source)) else { return };
+
+    // No node can know of a delta that is lost after its listing. That restore fails, so it serves nothing.
+    if restored.revision < source.revision && sim.ledger.lost_deltas.contains(cluster) {
+        return;
+    }
+
     let acked = sim.ledger.acked.get(cluster).into_iter().flatten();
     let last =
         sim.stores.iter().find_map(|store| store.snapshot(source.archive)).filter(|snapshot| snapshot.seen.sealed);
