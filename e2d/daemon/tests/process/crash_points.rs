@@ -71,8 +71,8 @@ const RETENTION: [CrashPoint; 12] = [
     After("DELETE segment"),
 ];
 
-/// The crash points of recording a new member's kernel boot ID, which a later restore reads.
-const FIRST_START: [CrashPoint; 2] = [Before("PUT liveness"), After("PUT liveness")];
+/// The crash points of recording a member's kernel boot ID, which a later restore reads.
+const LIVENESS: [CrashPoint; 2] = [Before("PUT liveness"), After("PUT liveness")];
 
 /// The crash points of a restore onto an empty disk.
 const RESTORE: [CrashPoint; 11] = [
@@ -296,7 +296,7 @@ impl Harness {
 
     /// Checks that every kind of write request that occurred has a crash point, then stops the node and checks its log.
     fn finish(self, gate: &LogGate) -> Result<()> {
-        let points = [&BACKUP[..], &RETENTION, &FIRST_START, &RESTORE, &PAUSE, &RESUME].concat();
+        let points = [&BACKUP[..], &RETENTION, &LIVENESS, &RESTORE, &PAUSE, &RESUME].concat();
         for kind in &*self.writes.lock().unwrap_or_else(PoisonError::into_inner) {
             let is_named = |point: &CrashPoint| matches!(point, Before(what) | After(what) if what == kind);
             ensure!(points.iter().any(is_named), "no crash point covers {kind}");
@@ -393,12 +393,6 @@ async fn crash_at_any_backup_step_loses_nothing() -> Result<()> {
 #[test]
 fn crash_at_any_restore_step_loses_nothing() -> Result<()> {
     let mut harness = Harness::new("restore_crashes", &["--delta-interval", "100ms"])?;
-    for point in FIRST_START {
-        harness.start()?;
-        harness.run_until(point, |_| Ok(()))?;
-        harness.crash()?;
-    }
-
     harness.start_unblocked()?;
     harness.cluster.wait_serving(0)?;
     harness.cluster.wait_first_snapshot(0)?;
@@ -406,6 +400,14 @@ fn crash_at_any_restore_step_loses_nothing() -> Result<()> {
         harness.write_and_back_up()?;
     }
     harness.crash()?;
+
+    // Without its record, the member writes its boot ID again.
+    fs_err::remove_dir_all(harness.cluster.path("store/liveness"))?;
+    for point in LIVENESS {
+        harness.start()?;
+        harness.run_until(point, |_| Ok(()))?;
+        harness.crash()?;
+    }
     fs_err::remove_dir_all(harness.cluster.data_dir(0))?;
 
     for point in RESTORE {

@@ -220,7 +220,7 @@ fn spare_replaces_a_member_with_a_full_disk() -> Result<()> {
     fs_err::remove_file(filler)?;
     cluster.wait_for_reason(3, "ClusterFull")?;
     cluster.wait_serving("after the replacement")?;
-    cluster.finish(&full_disk_gate())
+    cluster.finish(&full_disk_gate().allow("LocalWriteFailed", "the spare asks the full node too"))
 }
 
 fn full_disk_gate() -> e2d_testkit::LogGate {

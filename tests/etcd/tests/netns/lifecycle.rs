@@ -69,7 +69,7 @@ fn intact_disks_need_neither_store_nor_dns() -> Result<()> {
     cluster.start(1)?;
     cluster.wait_same_members(&members, "after the machine restarted")?;
     cluster.assert_no_loss("without store and DNS")?;
-    cluster.finish(&log_gate())
+    cluster.finish(&log_gate().allow("WritesNotBackedUp", "the nodes stop without a store"))
 }
 
 /// S1 S2 S3 S10 S11: without a store, two of three nodes wait, and three bootstrap one cluster by vote. A lost disk is
