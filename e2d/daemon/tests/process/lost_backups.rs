@@ -167,7 +167,7 @@ fn hints_lead_to_an_unverified_snapshot_and_never_to_discarded_writes() -> Resul
     let [verify, "--revision 3"] = commands[..] else { bail!("{refusal}") };
 
     cluster.sh(0, &format!("{verify} && e2d restore --into copy --yes"))?;
-    cluster.finish(&base_log_gate().allow("DataQuarantined", "a restore replaces the data"))
+    cluster.finish(&base_log_gate().allow("quarantined etcd data", "a restore replaces the data"))
 }
 
 #[test]
