@@ -75,7 +75,7 @@ pub fn consider(world: &World) -> Verdict {
         .map(|(node, _)| node);
     let requested_backup = requested_source(lineage);
     let source =
-        requested_backup.or(lineage.claim.source).map(|source| restore_point::undamaged(world, lineage, source));
+        requested_backup.or(lineage.claim.source).map(|source| restore_point::restorable(world, lineage, source));
     let source = match source.transpose() {
         // This node restored its data before the snapshot was damaged, so it keeps the claim's source.
         _ if requested_backup.is_none() && matches!(world.data, Some(DataDir::Member(_))) => lineage.claim.source,

@@ -253,7 +253,7 @@ fn resume(world: &World, lineage: &Lineage, request: &EpochEndRequest, version: 
     let Some(pinned) = lineage.pinned else { return Verdict::Wait(Reason::NoArchive) };
     let Pinned { archive, epoch, revision } = pinned;
     let source = Source { archive, epoch, revision, bump: restore_point::bump(world, lineage, epoch, revision) };
-    let source = match restore_point::undamaged(world, lineage, source) {
+    let source = match restore_point::restorable(world, lineage, source) {
         Ok(source) => source,
         Err(reason) => return Verdict::Wait(reason),
     };

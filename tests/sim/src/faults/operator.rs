@@ -96,7 +96,14 @@ pub(crate) fn accept_loss(sim: &mut Sim) -> bool {
     let Some((h, archive, left)) = waits.next() else { return false };
 
     let store = sim.store(h);
-    if store.lineage().is_some_and(|lineage| store.last_delta(lineage.cluster_id(), sim.queue.now()) <= left) {
+    let is_false = store.lineage().is_some_and(|lineage| {
+        let claimed = lineage.claim.source.filter(|_| lineage.state == LineageState::Forming);
+        match claimed {
+            Some(source) => store.expected_restore(&source).is_some_and(|keys| keys.revision >= source.revision),
+            None => store.last_delta(lineage.cluster_id(), sim.queue.now()) <= left,
+        }
+    });
+    if is_false {
         sim.breach("S13", &format!("host{h} asks to accept a loss, but no backup is later than revision {left}"));
     }
     sim.ledger.requested_snapshots.insert(archive);

@@ -6,7 +6,7 @@
 use crate::base::id::{Epoch, Revision, SnapshotId};
 use crate::decision::action::Kind;
 use crate::decision::reason::Reason;
-use crate::observe::{DamagedSnapshot, SnapshotInfo, UnreadableSnapshot, World};
+use crate::observe::{DamagedSnapshot, SnapshotInfo, StoreView, UnreadableSnapshot, World};
 use crate::state::epoch_end::{AfterPause, EpochEndRequest};
 use crate::state::lineage::{Lineage, LineageState, Source, is_fenced};
 
@@ -69,26 +69,58 @@ pub fn bump(world: &World, lineage: &Lineage, taken_in: Epoch, ends: Revision) -
     world.policy.bump.saturating_mul(epochs).saturating_add(undone)
 }
 
-/// Returns `source` if it is not known to be damaged, else an equivalent source. Fails if every other snapshot would
-/// lose data.
+/// Like [`undamaged`], but also fails if a delta that `source` needs is missing.
+pub(crate) fn restorable(world: &World, lineage: &Lineage, source: Source) -> Result<Source, Reason> {
+    let source = undamaged(world, lineage, source)?;
+    let Some(view) = world.last_store_view() else { return Ok(source) };
+    let Some(reached) = gap_before(view, lineage, source) else { return Ok(source) };
+
+    equivalent(view, lineage, source).ok_or(Reason::SnapshotDamaged {
+        snapshot: source.archive,
+        wanted: (source.epoch, source.revision),
+        left: Some((source.epoch, reached)),
+    })
+}
+
+/// Returns `source` if its snapshot is not known to be damaged, else an equivalent source. Fails if every other
+/// snapshot would lose data.
 pub(crate) fn undamaged(world: &World, lineage: &Lineage, source: Source) -> Result<Source, Reason> {
     let Some(view) = world.last_store_view() else { return Ok(source) };
     if !view.damaged.iter().any(|damaged| damaged.id == source.archive) {
         return Ok(source);
     }
-    let is_equivalent = |snapshot: &&SnapshotInfo| {
+
+    equivalent(view, lineage, source)
+        .ok_or_else(|| data_loss(world, lineage, source.archive, source.epoch, source.revision))
+}
+
+/// Returns the same restore point, from a snapshot whose deltas reach it.
+fn equivalent(view: &StoreView, lineage: &Lineage, source: Source) -> Option<Source> {
+    let candidates = view.archives.iter().filter(|snapshot| {
         let covers = (snapshot.revision..=snapshot.reaches).contains(&source.revision);
         snapshot.is_usable_for(lineage) && snapshot.epoch == source.epoch && covers
-    };
-    match view
-        .archives
-        .iter()
-        .filter(is_equivalent)
-        .max_by_key(|snapshot| (snapshot.verified, snapshot.revision, snapshot.index))
-    {
-        Some(older) => Ok(Source { archive: older.id, ..source }),
-        None => Err(data_loss(world, lineage, source.archive, source.epoch, source.revision)),
+    });
+    let best = candidates.max_by_key(|snapshot| (snapshot.verified, snapshot.revision, snapshot.index))?;
+    Some(Source { archive: best.id, ..source })
+}
+
+/// Returns the revision at which the deltas end, if one has been lost since `source` was chosen.
+fn gap_before(view: &StoreView, lineage: &Lineage, source: Source) -> Option<Revision> {
+    // A listing from before this lineage object may lack deltas that its author saw.
+    let (listed_lineage, _) = view.lineage.as_ref()?;
+    if listed_lineage.nonce != lineage.nonce {
+        return None;
     }
+
+    // The store follows the deltas of the newest verified snapshot only.
+    let can_have_deltas =
+        |snapshot: &&SnapshotInfo| snapshot.lineage == lineage.lineage && snapshot.verified && !snapshot.sealed;
+    let mut bases = view.archives.iter().filter(can_have_deltas);
+    let newest = bases.clone().map(|snapshot| (snapshot.epoch, snapshot.revision)).max()?;
+    let base = bases.find(|snapshot| snapshot.id == source.archive)?;
+
+    let is_followed = (base.epoch, base.revision) == newest;
+    (is_followed && base.reaches < source.revision).then_some(base.reaches)
 }
 
 /// Returns why etcd's authentication state forbids restoring `source`, if it does.
@@ -161,37 +193,41 @@ struct Candidate<'a> {
 /// may have kept writing (S16). Other lineages never count.
 fn newest<'a>(world: &'a World, lineage: &Lineage) -> Option<Candidate<'a>> {
     let bounds = bounds(world, lineage);
-    let usable = |snapshot: &&SnapshotInfo| {
+    let is_usable = |snapshot: &&SnapshotInfo| {
         let fenced = snapshot.epoch < lineage.epoch && is_fenced(&bounds, snapshot.epoch, snapshot.revision);
         snapshot.is_usable_for(lineage) && snapshot.epoch <= lineage.epoch && !fenced
     };
-    let reach = |snapshot: &SnapshotInfo| {
-        let bound = bounds.iter().find(|(of, _)| *of == snapshot.epoch && snapshot.epoch < lineage.epoch);
-        // A snapshot that an epoch was restored from still reaches that restore point, although the store reports
-        // `reaches` only for recent snapshots.
-        let began = lineage.sources().any(|source| source.archive == snapshot.id);
-        bound.map_or(snapshot.reaches, |(_, last)| if began { *last } else { snapshot.reaches.min(*last) })
-    };
+    let usable = world.store_view()?.archives.iter().filter(is_usable);
+
     // Of two snapshots at one revision, the later one has the current users and storage version.
+    let reach = |snapshot: &SnapshotInfo| reach_within(&bounds, lineage, snapshot);
     let order = |snapshot: &&SnapshotInfo| (snapshot.epoch, reach(snapshot), snapshot.revision, snapshot.index);
-    let snapshots = || world.store_view().into_iter().flat_map(|view| &view.archives).filter(usable);
-    let newest = snapshots().max_by_key(order)?;
-    let found = |snapshot: &'a SnapshotInfo, warning, newer_unverified| {
-        Some(Candidate { archive: snapshot, revision: reach(snapshot), warning, unverified: newer_unverified })
+    let newest = usable.clone().max_by_key(order)?;
+
+    let Some(verified) = usable.filter(|snapshot| snapshot.verified).max_by_key(order) else {
+        let warning = "using an unverified snapshot, because this lineage has no verified one".to_owned();
+        return Some(Candidate { archive: newest, revision: reach(newest), warning: Some(warning), unverified: None });
     };
-    match snapshots().filter(|snapshot| snapshot.verified).max_by_key(order) {
-        None => found(
-            newest,
-            Some("using an unverified snapshot, because this lineage has no verified one".to_owned()),
-            None,
-        ),
-        Some(verified) if (verified.epoch, reach(verified)) < (newest.epoch, reach(newest)) => {
-            let SnapshotInfo { id, epoch, revision, .. } = newest;
-            let warning = format!(
-                "skipped newer snapshot {id} (epoch {epoch}, revision {revision}), which could not be verified"
-            );
-            found(verified, Some(warning), Some(*id))
-        }
-        Some(verified) => found(verified, None, None),
+
+    let mut candidate = Candidate { archive: verified, revision: reach(verified), warning: None, unverified: None };
+    let skips_newer = (verified.epoch, candidate.revision) < (newest.epoch, reach(newest));
+    if skips_newer {
+        let SnapshotInfo { id, epoch, revision, .. } = newest;
+        let warning =
+            format!("skipped newer snapshot {id} (epoch {epoch}, revision {revision}), which could not be verified");
+        candidate.warning = Some(warning);
+        candidate.unverified = Some(*id);
     }
+    Some(candidate)
+}
+
+/// Returns the last revision of the current epoch's history that `snapshot` and its deltas reach.
+fn reach_within(bounds: &[(Epoch, Revision)], lineage: &Lineage, snapshot: &SnapshotInfo) -> Revision {
+    let bound = bounds.iter().find(|(epoch, _)| *epoch == snapshot.epoch && *epoch < lineage.epoch);
+    let Some(&(_, last)) = bound else { return snapshot.reaches };
+
+    // A snapshot that an epoch was restored from still reaches that restore point, although the store reports
+    // `reaches` only for recent snapshots.
+    let was_restored = lineage.sources().any(|source| source.archive == snapshot.id);
+    if was_restored { last } else { snapshot.reaches.min(last) }
 }
