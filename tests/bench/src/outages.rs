@@ -20,24 +20,33 @@ const WRITE_INTERVAL: Duration = Duration::from_millis(20);
 #[derive(Clone, Copy)]
 enum Outage {
     TwoKilled,
-    AllStopped { has_watch: bool },
+    AllStopped(Clients),
     LeaderUnsupervised,
 }
 
+/// What the leader's clients do during a shutdown. etcd waits 7 s for a watch, and for a write that has no quorum left.
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Clients {
+    Finished,
+    Writing,
+    WritingAndWatching,
+}
+
 /// Each outage with its name, and its goal in seconds.
-const OUTAGES: [(Outage, &str, f64); 4] = [
+const OUTAGES: [(Outage, &str, f64); 5] = [
     (Outage::TwoKilled, "write gap with two members killed", 3.5),
-    (Outage::AllStopped { has_watch: false }, "all nodes stopped", 2.0),
-    (Outage::AllStopped { has_watch: true }, "all nodes stopped, with a watch", 9.0),
+    (Outage::AllStopped(Clients::Finished), "all nodes stopped", 2.0),
+    (Outage::AllStopped(Clients::Writing), "all nodes stopped, with writes in flight", 9.0),
+    (Outage::AllStopped(Clients::WritingAndWatching), "all nodes stopped, with a watch", 9.0),
     (Outage::LeaderUnsupervised, "backup gap with the leader's e2d killed", 15.0),
 ];
 
 pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
     record.what = "Three nodes with a directory store. Two of them are killed and restart after 1 s, until the first \
-        acknowledged write. All get SIGTERM under writes, until the last has exited, without and with a client's watch on \
-        the leader. The leader's e2d is killed, until the store has a later write."
+        acknowledged write. All get SIGTERM, until the last has exited: just after a client's last write, during its \
+        writes, and also with a watch on the leader. The leader's e2d is killed, until the store has a later write."
         .into();
-    record.goal = "median ≤ 3.5 s; ≤ 2 s, or 9 s with a watch; ≤ 15 s".into();
+    record.goal = "median ≤ 3.5 s; ≤ 2 s, or 9 s with an open request; ≤ 15 s".into();
     record.data_set = "initially empty".into();
     record.checked = "after each shutdown, empty disks restore every acknowledged write".into();
     if run.previous.is_some() {
@@ -74,7 +83,7 @@ async fn run_once(cluster: &mut Supervised<'_>, outage: Outage, turn: usize) -> 
 
     match outage {
         Outage::TwoKilled => kill_two(cluster, MEMBERS[turn % MEMBERS.len()]).await,
-        Outage::AllStopped { has_watch } => stop_all(cluster, leader, has_watch, turn).await,
+        Outage::AllStopped(clients) => stop_all(cluster, leader, clients, turn).await,
         Outage::LeaderUnsupervised => kill_supervisor(cluster, leader).await,
     }
 }
@@ -88,21 +97,28 @@ async fn kill_two(cluster: &mut Supervised<'_>, survivor: u8) -> Result<f64> {
     Ok(seconds_between(killed_at, member::first_write(&cluster.machines.addresses(&MEMBERS)).await?))
 }
 
-async fn stop_all(cluster: &mut Supervised<'_>, leader: u8, has_watch: bool, turn: usize) -> Result<f64> {
+async fn stop_all(cluster: &mut Supervised<'_>, leader: u8, clients: Clients, turn: usize) -> Result<f64> {
     let address = cluster.machines.address(leader);
-    let prefix = format!("bench/stop/{has_watch}/{turn}/");
+    let prefix = format!("bench/stop/{clients:?}/{turn}/");
     let mut watch = None;
-    if has_watch {
+    if clients == Clients::WritingAndWatching {
         let mut client = etcd_client::Client::connect([format!("http://{address}:2379")], None).await?;
         watch = Some(client.watch("unchanged", None).await?);
     }
     let writer = member::start_writer(&address, WRITE_INTERVAL, member::numbered(prefix.clone())).await?;
     sleep(SETTLE_TIME).await?;
 
-    let started = Instant::now();
-    cluster.stop_all()?;
-    let seconds = seconds_between(started, Instant::now());
-    let acks = writer.finish()?;
+    let mut time_shutdown = || -> Result<f64> {
+        let started = Instant::now();
+        cluster.stop_all()?;
+        Ok(seconds_between(started, Instant::now()))
+    };
+    let (acks, seconds) = if clients == Clients::Finished {
+        (writer.finish()?, time_shutdown()?)
+    } else {
+        let seconds = time_shutdown()?;
+        (writer.finish()?, seconds)
+    };
     drop(watch);
 
     MEMBERS.into_iter().try_for_each(|n| cluster.machines.wipe(n))?;
