@@ -59,6 +59,8 @@ pub(super) struct Executor {
     /// Held while the delta writer watches etcd, so that a stop can wait for the watch to close. An open watch delays
     /// etcd's shutdown by seconds.
     pub(super) watch_permit: Semaphore,
+    /// Ends the polling of etcd at shutdown. Without quorum, a poll would delay etcd's exit until it times out.
+    pub(super) stop_polling: CancellationToken,
     /// The voters that are shutting down, while this node is too.
     pub(super) leaving_voters: watch::Sender<BTreeSet<MemberId>>,
     /// Whether this process has tried to back up its last writes.
@@ -86,6 +88,7 @@ impl Executor {
             child: Mutex::new(None),
             cancel: CancellationToken::new(),
             watch_permit: Semaphore::new(1),
+            stop_polling: CancellationToken::new(),
             leaving_voters: watch::Sender::default(),
             has_tried_final_backup: AtomicBool::new(false),
             snapshot_lock: tokio::sync::Mutex::new(()),

@@ -65,7 +65,8 @@ pub(super) fn start(
     let (store, pace) = watch::channel((Duration::from_millis(500), 0));
     let (etcd, activity) = watch::channel((Activity::Active, 0));
     tasks.spawn(versions::run(context.clone(), executor.clone(), events.clone(), activity.clone()));
-    tasks.spawn(etcd::run(context.clone(), executor.clone(), events.clone(), activity));
+    let polling = etcd::run(context.clone(), executor.clone(), events.clone(), activity);
+    tasks.spawn(executor.stop_polling.clone().run_until_cancelled_owned(Box::pin(polling)));
     if context.store.is_some() {
         tasks.spawn(store::run(context.clone(), events.clone(), pace));
     }

@@ -97,6 +97,9 @@ impl Executor {
         }
         // The plan has already stopped the delta writer; wait for it to close its watch.
         let _closed = tokio::time::timeout(WATCH_CLOSE_TIMEOUT, self.watch_permit.acquire()).await;
+        if world.stopping {
+            self.stop_polling.cancel();
+        }
         if matches!(why, StopReason::Reopen | StopReason::Republish) && !still_leads {
             // Killing is safe: no client was served, and the WAL is durable. If all members stopped gracefully at once,
             // the leader would spend 7 s trying to transfer leadership.
