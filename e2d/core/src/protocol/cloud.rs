@@ -37,6 +37,8 @@ impl World {
         if self.now.since(self.cloud.listed_at) > MAX_QUERY_GAP {
             previous.clear();
         }
+
+        // Trust a listing only if it shows this node's own instance.
         let result = result.and_then(|listing| {
             let own = self.me.instance.as_ref().and_then(|own| listing.states.get(own));
             if own == Some(&InstanceState::Running) {
@@ -48,11 +50,14 @@ impl World {
         });
         self.cloud.error = result.as_ref().err().cloned();
         let Ok(listing) = result else { return };
+
+        // An instance in an unknown state still counts as running if it did before.
         let is_running = |id: &&String| {
-            let stays = |state: &InstanceState| state.is_unknown() && self.cloud.running.contains(*id);
-            listing.states.get(*id).is_some_and(|state| *state == InstanceState::Running || stays(state))
+            let still_counts = |state: &InstanceState| state.is_unknown() && self.cloud.running.contains(*id);
+            listing.states.get(*id).is_some_and(|state| *state == InstanceState::Running || still_counts(state))
         };
         self.cloud.running = listing.asked.iter().filter(is_running).cloned().collect();
+
         let mut terminated = Vec::new();
         for id in listing.asked {
             let unproved = match listing.states.get(&id) {
@@ -60,11 +65,13 @@ impl World {
                 Some(state) => Some(Unproved::Listed(state.clone())),
                 None => self.check_absence(&id, previous.get(&id)),
             };
-            match unproved {
-                Some(why) => drop(self.cloud.unproved.insert(id, why)),
-                None => terminated.push(id),
+            if let Some(why) = unproved {
+                self.cloud.unproved.insert(id, why);
+            } else {
+                terminated.push(id);
             }
         }
+
         self.cloud.listed_at = self.now;
         self.observe_terminated(terminated);
     }
@@ -112,13 +119,16 @@ pub fn waits(world: &World) -> Vec<(Code, String)> {
     world.lineage().into_iter().flat_map(|lineage| &lineage.members).filter_map(line).collect()
 }
 
+/// Explains why a member's instance `id` is not proved terminated, and what the operator can do.
 fn describe(world: &World, id: &str, member: &StoredMember) -> Option<(Code, String)> {
     if let Some(error) = &world.cloud.error {
         return Some((Code::InstanceLookupFailed, format!("cannot be checked: {error}")));
     }
+
     let has_quorum = world.serves() || world.peer_states().any(|(_, peer_state)| peer_state.serves());
     let command = if has_quorum { "members remove" } else { "recover --lost" };
     let next = format!("If it is permanently gone: `e2d {command} {}`", member.member);
+
     Some(match world.cloud.unproved.get(id)? {
         Unproved::Listed(InstanceState::Running) => (
             Code::InstanceUnreachable,

@@ -45,13 +45,19 @@ impl World {
             steady_since: now,
             store_since: now,
         });
-        if peer.boot != boot {
+
+        let has_restarted = peer.boot != boot;
+        if has_restarted {
             peer.word = None;
         }
-        if (peer.boot, peer.alive) != (boot, alive) {
-            (peer.steady_since, peer.store_since) = (now, now);
+        if has_restarted || peer.alive != alive {
+            peer.steady_since = now;
+            peer.store_since = now;
         }
-        (peer.boot, peer.addr, peer.alive) = (boot, addr, alive);
+
+        peer.boot = boot;
+        peer.addr = addr;
+        peer.alive = alive;
         peer.heard_at = peer.heard_at.max(heard_at);
     }
 
@@ -172,30 +178,48 @@ impl World {
         let at = self.now;
         self.store_is_outdated = false;
         self.extension_mut().truncated_lineage = None;
-        match poll {
-            Ok(value) => {
-                let shown = value.lineage.as_ref().map(|(lineage, _)| lineage.lineage);
-                if self.store_shows.as_ref().map(|shows| shows.value) != Some(shown) {
-                    self.store_shows = Some(Seen { value: shown, at });
-                }
-                self.store_showed = shown.or(self.store_showed);
-                let is_unpaused = |(lineage, _): &(Lineage, _)| lineage.state != LineageState::Paused;
-                self.store_showed_life |= value.lineage.as_ref().is_some_and(is_unpaused);
-                // If the backups reach a lower revision than before, deltas were lost, and later deltas follow a gap.
-                let backed_up_to = |view: &StoreView| {
-                    let membership = self.state.place.as_ref()?;
-                    let taken =
-                        view.archives.iter().filter(|snapshot| snapshot.is_from_epoch(membership) && !snapshot.sealed);
-                    taken.map(|snapshot| snapshot.reaches).max()
-                };
-                let previous_reach = self.store.as_ref().and_then(|seen| backed_up_to(&seen.value));
-                if backed_up_to(&value) < previous_reach {
-                    self.record_begins = self.record_begins.max(previous_reach);
-                }
-                self.note_backup_growth(&value);
-                (self.store, self.trouble) = (Some(Seen { value, at }), None);
+
+        let view = match poll {
+            Ok(view) => view,
+            Err(error) => {
+                self.trouble = Some(Seen { value: error, at });
+                return;
             }
-            Err(value) => self.trouble = Some(Seen { value, at }),
+        };
+
+        self.note_stored_lineage(&view);
+        self.note_lost_deltas(&view);
+        self.note_backup_growth(&view);
+
+        self.store = Some(Seen { value: view, at });
+        self.trouble = None;
+    }
+
+    /// Tracks which lineage the store shows and since when, and whether it has ever shown one that is not paused.
+    fn note_stored_lineage(&mut self, view: &StoreView) {
+        let stored = view.lineage.as_ref().map(|(lineage, _)| lineage);
+        let shown = stored.map(|lineage| lineage.lineage);
+
+        let has_changed = self.store_shows.as_ref().is_none_or(|previous| previous.value != shown);
+        if has_changed {
+            self.store_shows = Some(Seen { value: shown, at: self.now });
+        }
+
+        self.store_showed = shown.or(self.store_showed);
+        self.store_showed_life |= stored.is_some_and(|lineage| lineage.state != LineageState::Paused);
+    }
+
+    /// If the backups reach a lower revision than at the previous poll, deltas were lost, and later ones follow a gap.
+    fn note_lost_deltas(&mut self, view: &StoreView) {
+        let backed_up_to = |view: &StoreView| {
+            let membership = self.state.place.as_ref()?;
+            let taken = view.archives.iter().filter(|snapshot| snapshot.is_from_epoch(membership) && !snapshot.sealed);
+            taken.map(|snapshot| snapshot.reaches).max()
+        };
+
+        let previous_reach = self.store.as_ref().and_then(|seen| backed_up_to(&seen.value));
+        if backed_up_to(view) < previous_reach {
+            self.record_begins = self.record_begins.max(previous_reach);
         }
     }
 

@@ -103,23 +103,32 @@ pub fn unhealthy_instances(world: &World) -> Vec<&str> {
 /// Returns why this node should keep running despite its termination notice; `None` if it should stop now.
 #[must_use]
 pub fn delay(world: &World) -> Option<Delay> {
-    let notice = world.terminating.filter(|notice| world.now.since(notice.at) < notice.value)?;
+    let notice = world.terminating?;
     let elapsed = world.now.since(notice.at);
+    let is_past_deadline = elapsed >= notice.value;
+    if is_past_deadline {
+        return None;
+    }
+
     if world.lineage().is_none() && !world.serves() {
         return delay_during_adoption(world, elapsed);
     }
+
     let is_voter = |node: NodeId| health::voters(world).any(|member| member.node == Some(node));
-    let is_live = world.lineage().is_some_and(|lineage| lineage.state == LineageState::Live);
+
     // Quorum can also depend on a voter whose etcd is starting, restarting or cut off.
+    let is_live = world.lineage().is_some_and(|lineage| lineage.state == LineageState::Live);
     let has_member = matches!(world.state.phase, Phase::Founding | Phase::Joining | Phase::Member);
     let is_needed = is_needed_for_quorum(world);
     let may_serve_later = is_live && has_member && (is_needed || world.node().is_some_and(is_voter));
     if !is_serving_voter(world) && !may_serve_later {
         return None;
     }
+
     if lacks_snapshot(world) && elapsed < FIRST_SNAPSHOT_TIMEOUT {
         return Some(Delay::FirstSnapshot);
     }
+
     let has_successor = world.peer_states().any(|(node, peer_state)| {
         peer_state.departure == Departure::Staying
             && !is_voter(node)
@@ -133,30 +142,42 @@ pub fn delay(world: &World) -> Option<Delay> {
     if !has_reason_to_wait || health::expected_voters(world) == 1 {
         return None;
     }
+
     // A voter that has just reconnected may not have exchanged its current state with this node yet.
     let has_just_changed =
         world.live_peers().any(|(node, peer)| is_voter(node) && world.now.since(peer.steady_since) < ANNOUNCE_DELAY);
     if elapsed < ANNOUNCE_DELAY || has_just_changed {
         return Some(Delay::Announcing);
     }
+
+    // Terminating voters leave in the order of their node IDs.
     let is_earlier = |(node, peer_state): &(NodeId, &NodeState)| {
         Some(*node) < world.node() && is_voter(*node) && peer_state.departure == Departure::Queued
     };
     if let Some((node, _)) = world.peer_states().find(is_earlier) {
         return Some(Delay::Turn(node));
     }
+
+    if enough_voters_remain(world, has_successor) { None } else { Some(Delay::Replacement) }
+}
+
+/// Returns whether enough other voters are healthy for this one to stop: all of them if it has a successor.
+fn enough_voters_remain(world: &World, has_successor: bool) -> bool {
     // A member that was just removed still serves, and is still in the saved member list. If this node removed it,
     // etcd's list is unknown until the next poll.
     let is_listed = |peer_state: &NodeState| {
         let id = peer_state.place.map(|membership| membership.member);
-        world.members().map_or(!world.serves(), |members| members.iter().any(|member| Some(member.id) == id))
+        match world.members() {
+            Some(members) => members.iter().any(|member| Some(member.id) == id),
+            None => !world.serves(),
+        }
     };
     let remaining =
         health::other_voters(world, |peer_state| peer_state.departure != Departure::Stopping && is_listed(peer_state));
+
     // Without a replacement node the cluster may never return to full size, so a quorum is enough.
     let expected = health::expected_voters(world);
-    let may_stop = if has_successor { remaining + 1 >= expected } else { quorum::reached(remaining, expected) };
-    (!may_stop).then_some(Delay::Replacement)
+    if has_successor { remaining + 1 >= expected } else { quorum::reached(remaining, expected) }
 }
 
 /// Returns whether a voter that stays could regain quorum with this node, while this node's etcd does not serve.

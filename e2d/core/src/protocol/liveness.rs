@@ -53,29 +53,42 @@ pub struct Duty {
 /// Returns this node's role in the challenge protocol; `None` if it need not poll the liveness record.
 #[must_use]
 pub fn duty(world: &World) -> Option<Duty> {
-    let lineage = world.lineage().filter(|_| world.policy.has_store && !world.stopping)?;
-    if !can_be_challenged(lineage) {
+    let lineage = world.lineage()?;
+    if !world.policy.has_store || world.stopping || !can_be_challenged(lineage) {
         return None;
     }
+
+    // A member of this epoch answers challenges, unless it is retired or its disk may be a copy.
     let membership = world.state.place.filter(|membership| membership.claim == lineage.claim.nonce);
     let answers = world.state.phase != Phase::Abandoned
         && membership.is_some_and(|membership| membership::moved_from(world, &membership).is_none());
+
     let replaced = challenge::suspects(world, lineage);
     let suspects: BTreeSet<NodeId> = replaced.iter().filter_map(|member| member.node).collect();
-    if !answers && suspects.is_empty() {
+    let is_challenger = !suspects.is_empty();
+    if !answers && !is_challenger {
         return None;
     }
-    let every =
-        if !suspects.is_empty() && is_pending(world, &[]) { CHALLENGER_POLL_INTERVAL } else { MEMBER_POLL_INTERVAL };
+
+    let awaits_answers = is_challenger && is_pending(world, &[]);
+    let every = if awaits_answers { CHALLENGER_POLL_INTERVAL } else { MEMBER_POLL_INTERVAL };
+
     // Prefer the saved cluster ID, because deriving it from the lineage takes several hashes.
-    let cluster = membership.map_or_else(|| lineage.cluster_id(), |membership| membership.cluster);
+    let cluster = match membership {
+        Some(membership) => membership.cluster,
+        None => lineage.cluster_id(),
+    };
+
     // Any change to the `Duty` triggers a poll, so a member's `Duty` must not change with every delta.
-    let view = world.store.as_ref().filter(|_| !suspects.is_empty());
-    let backed_up = view.and_then(|seen| challenge::backed_up(&seen.value, lineage)).unwrap_or_default();
+    let backed_up = match &world.store {
+        Some(seen) if is_challenger => challenge::backed_up(&seen.value, lineage).unwrap_or_default(),
+        _ => Revision::default(),
+    };
 
     let kernel_boot = world.extension().local.kernel_boot;
     let successor_kernels =
         replaced.iter().filter_map(|member| member.node.zip(safety::successor_kernel(world, member))).collect();
+
     Some(Duty {
         epoch: lineage.epoch,
         cluster,
@@ -106,6 +119,7 @@ impl Duty {
     #[must_use]
     pub fn update(&self, stored: &LivenessRecord) -> Option<LivenessRecord> {
         let mut record = stored.clone();
+
         if self.answers {
             record.shutdowns.remove(&self.node);
             for challenge in record.challenges.iter_mut().filter(|challenge| challenge.suspects.contains(&self.node)) {
@@ -123,7 +137,8 @@ impl Duty {
             record.has_shut_down(*node, self.backed_up)
                 || record.ran_under(*node, self.successor_kernels.get(node).copied())
         };
-        if !self.suspects.iter().all(is_known_stopped) {
+        let needs_challenge = !self.suspects.iter().all(is_known_stopped);
+        if needs_challenge {
             match record.challenges.iter_mut().find(|challenge| challenge.by == self.node) {
                 Some(own) => own.suspects.extend(&self.suspects),
                 None => record.challenges.push(Challenge {
@@ -132,9 +147,12 @@ impl Duty {
                     answered: BTreeSet::new(),
                 }),
             }
-            record.challenges.drain(..record.challenges.len().saturating_sub(MAX_ENTRIES));
+
+            let excess = record.challenges.len().saturating_sub(MAX_ENTRIES);
+            record.challenges.drain(..excess);
         }
-        (record != *stored).then_some(record)
+
+        if record == *stored { None } else { Some(record) }
     }
 }
 

@@ -26,29 +26,40 @@ pub struct Recovery {
 #[must_use]
 pub fn suggest(world: &World, report: &Report) -> Option<Recovery> {
     let serves = world.serves() || world.peer_states().any(|(_, peer_state)| peer_state.serves());
-    let lineage = world.lineage().filter(|_| world.policy.has_store && !serves)?;
+    if serves || !world.policy.has_store {
+        return None;
+    }
+
+    let lineage = world.lineage()?;
     let Verdict::Wait(wait) = &report.lines.first()?.verdict else { return None };
     let is_live = lineage.state == LineageState::Live;
+
+    // Only an operator can declare these members lost.
     let unconfirmed = lineage.members.iter().filter(|member| loss::is_unconfirmed(world, lineage, member));
     let mut lost: Vec<MemberId> = unconfirmed.map(|member| member.member).collect();
+
     match wait {
-        Reason::BackupsConflict { left, .. } => {
-            return left.map(|left| Recovery { lost: vec![], revision: Some(left) });
+        Reason::BackupsConflict { left: restorable, .. } => {
+            return restorable.map(|revision| Recovery { lost: vec![], revision: Some(revision) });
         }
         Reason::FencedWithWrites { .. } | Reason::ChallengePending { .. } | Reason::ClusterAlive { .. } => return None,
-        Reason::SnapshotDamaged { left, .. } => {
-            lost.retain(|_| is_live);
-            return left.map(|(_, revision)| Recovery { lost, revision: Some(revision) });
+        Reason::SnapshotDamaged { left: restorable, .. } => {
+            if !is_live {
+                lost.clear();
+            }
+            return restorable.map(|(_, revision)| Recovery { lost, revision: Some(revision) });
         }
         // This node's own member must be declared lost too. Otherwise the epoch would resume on this disk, which would
         // again refuse to start.
         Reason::DiskWentBack { .. } | Reason::RemovedAndAlone(_) => {
-            lost.extend(world.node().and_then(|node| lineage.stored_member(node)).map(|own| own.member));
+            let own = world.node().and_then(|node| lineage.stored_member(node));
+            lost.extend(own.map(|own| own.member));
         }
         Reason::NotProvedGone(_) | Reason::ArchiveIsAhead { .. } => {}
         _ if is_live && lacks_quorum(world, lineage) => {}
         _ => return None,
     }
+
     // A plain recovery would cancel a pending restore, so the suggestion repeats that restore's revision.
     let revision = match lineage.ending.as_ref().map(|request| request.next) {
         Some(AfterPause::Restore(source)) if !is_live => Some(source.revision),

@@ -90,37 +90,62 @@ pub struct DeltaEntry {
 /// Returns the snapshots that may be deleted. All given snapshots must belong to one lineage.
 #[must_use]
 pub fn expired_snapshots(snapshots: &[SnapshotEntry], lineage: &Lineage, now: i64, rules: &Rules) -> Vec<SnapshotId> {
-    let floor = floor(snapshots);
-    let (needed, mut excess) = (references(lineage), excess_unverified(snapshots, lineage.epoch));
+    let mut excess = excess_unverified(snapshots, lineage.epoch);
+
+    // Until the current epoch has a snapshot to restore from, only its own excess snapshots expire.
     if !epoch_has_snapshot(snapshots, lineage) {
-        excess.retain(|id| snapshots.iter().any(|kept| kept.id == *id && kept.epoch == lineage.epoch));
+        excess.retain(|id| snapshots.iter().any(|snapshot| snapshot.id == *id && snapshot.epoch == lineage.epoch));
         return excess.into_iter().collect();
     }
-    let must_stay = |kept: &SnapshotEntry| {
-        let is_needed = needed.iter().any(|named| named.id == kept.id);
-        let is_newest = position(kept) >= floor && !excess.contains(&kept.id);
-        is_needed || is_newest || kept.epoch > lineage.epoch
+
+    let floor = floor(snapshots);
+    let referenced = references(lineage);
+    let must_stay = |snapshot: &SnapshotEntry| {
+        let is_referenced = referenced.iter().any(|reference| reference.id == snapshot.id);
+        let is_among_newest = position(snapshot) >= floor && !excess.contains(&snapshot.id);
+        is_referenced || is_among_newest || snapshot.epoch > lineage.epoch
     };
+
     // Keep one snapshot per tier and time bucket: a verified one if possible, then the newest.
     let mut best: BTreeMap<(usize, i64), (bool, i64, SnapshotId)> = BTreeMap::new();
-    let span = |kept: &SnapshotEntry| {
-        let (tier, step) = rules.steps.iter().enumerate().find(|(_, step)| age(now, kept.taken_at) <= step.age)?;
-        let every = i64::try_from(step.every.as_secs()).unwrap_or(i64::MAX);
-        Some((tier, if every == 0 { None } else { Some(kept.taken_at.div_euclid(every)) }))
-    };
-    for kept in snapshots.iter().filter(|kept| !kept.unusable) {
-        if let Some((tier, Some(span))) = span(kept) {
-            let rank = (kept.verified, kept.taken_at, kept.id);
-            best.entry((tier, span)).and_modify(|best| *best = (*best).max(rank)).or_insert(rank);
+    for snapshot in snapshots.iter().filter(|snapshot| !snapshot.unusable) {
+        if let Slot::KeepOne { tier, bucket } = slot(snapshot, now, rules) {
+            let rank = (snapshot.verified, snapshot.taken_at, snapshot.id);
+            let best_rank = best.entry((tier, bucket)).or_insert(rank);
+            *best_rank = rank.max(*best_rank);
         }
     }
-    let is_expired = |kept: &&SnapshotEntry| match span(kept) {
-        _ if excess.contains(&kept.id) => true,
-        None => true,
-        Some((_, None)) => false,
-        Some((tier, Some(span))) => best.get(&(tier, span)).is_none_or(|(.., id)| *id != kept.id),
+    let is_retained = |snapshot: &SnapshotEntry| match slot(snapshot, now, rules) {
+        Slot::KeepAll => true,
+        Slot::KeepOne { tier, bucket } => best.get(&(tier, bucket)).is_some_and(|(.., id)| *id == snapshot.id),
+        Slot::TooOld => false,
     };
-    snapshots.iter().filter(|kept| !must_stay(kept)).filter(is_expired).map(|kept| kept.id).collect()
+
+    snapshots
+        .iter()
+        .filter(|snapshot| !must_stay(snapshot))
+        .filter(|snapshot| excess.contains(&snapshot.id) || !is_retained(snapshot))
+        .map(|snapshot| snapshot.id)
+        .collect()
+}
+
+/// Where a snapshot's age puts it in the retention schedule.
+enum Slot {
+    KeepAll,
+    KeepOne { tier: usize, bucket: i64 },
+    TooOld,
+}
+
+fn slot(snapshot: &SnapshotEntry, now: i64, rules: &Rules) -> Slot {
+    let Some(tier) = rules.steps.iter().position(|step| age(now, snapshot.taken_at) <= step.age) else {
+        return Slot::TooOld;
+    };
+
+    let bucket_seconds = i64::try_from(rules.steps[tier].every.as_secs()).unwrap_or(i64::MAX);
+    if bucket_seconds == 0 {
+        return Slot::KeepAll;
+    }
+    Slot::KeepOne { tier, bucket: snapshot.taken_at.div_euclid(bucket_seconds) }
 }
 
 /// Returns whether a delta may be deleted: no snapshot that a restore could start from needs it, and it is too old for

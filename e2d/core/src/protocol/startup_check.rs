@@ -43,17 +43,19 @@ impl StartupCheck {
 #[must_use]
 pub fn answer_request(world: &World, request: &StartupRequest) -> (StartupReply, SavedClusterState) {
     let mut saved = world.recall.clone();
-    let heard = saved.heard.get(&request.node).copied();
-    saved.record_position(
-        request.node,
-        PeerPosition { start: request.start, boot: Some(request.boot), ..PeerPosition::default() },
-    );
-    let here = world.state.place.is_some_and(|membership| {
-        (membership.lineage, membership.epoch, membership.cluster)
-            == (request.place.lineage, request.place.epoch, request.place.cluster)
-    });
-    let serves = here && world.serves();
-    let listed = |id: MemberId| world.members().is_some_and(|members| members.iter().any(|member| member.id == id));
+    let previous_position = saved.heard.get(&request.node).copied();
+    let position = PeerPosition { start: request.start, boot: Some(request.boot), ..PeerPosition::default() };
+    saved.record_position(request.node, position);
+
+    let theirs = request.place;
+    let is_same_cluster = world
+        .state
+        .place
+        .is_some_and(|own| own.lineage == theirs.lineage && own.epoch == theirs.epoch && own.cluster == theirs.cluster);
+    let serves = is_same_cluster && world.serves();
+    let is_listed = |id: MemberId| world.members().is_some_and(|members| members.iter().any(|member| member.id == id));
+    let own_disk_has_moved = world.state.place.is_some_and(|own| membership::moved_from(world, &own).is_some());
+
     let reply = StartupReply {
         start: request.start,
         known: world.lineage().map(|lineage| LineageSummary {
@@ -62,11 +64,11 @@ pub fn answer_request(world: &World, request: &StartupRequest) -> (StartupReply,
             seq: lineage.seq,
             state: lineage.state,
         }),
-        removed: serves && is_current(world, request) && !listed(request.place.member),
-        serves: serves && commits_without(world, request.place.member),
-        heard,
-        away: world.state.place.is_some_and(|membership| membership::moved_from(world, &membership).is_some()),
-        index: if here { log_index(world) } else { 0 },
+        removed: serves && is_current(world, request) && !is_listed(theirs.member),
+        serves: serves && commits_without(world, theirs.member),
+        heard: previous_position,
+        away: own_disk_has_moved,
+        index: if is_same_cluster { log_index(world) } else { 0 },
     };
     (reply, saved)
 }
@@ -136,41 +138,58 @@ pub enum StartupOutcome {
 /// Evaluates the answers against the `term` and `index` of the local raft log.
 #[must_use]
 pub fn evaluate(world: &World, membership: &Membership, term: u64, index: u64, check: &StartupCheck) -> StartupOutcome {
-    let me = world.node();
     let answers = || check.answers.iter().filter(|(_, peer_reply)| peer_reply.start == check.start);
+
     // Conclusive outcomes are checked first, so that losing a reply cannot trigger a destructive one. A current
     // invitation overrides a reported removal, because it is newer than a member list without this member.
-    let is_offered = membership::received_invitation(world).is_some_and(|offer| offer.member == membership.member);
-    if let Some((responder, _)) = check.fresh(world).find(|(_, peer_reply)| peer_reply.removed && !is_offered) {
+    let is_invited =
+        membership::received_invitation(world).is_some_and(|invitation| invitation.member == membership.member);
+    if !is_invited && let Some((responder, _)) = check.fresh(world).find(|(_, peer_reply)| peer_reply.removed) {
         return StartupOutcome::Removed { witness: responder };
     }
+
     let can_resync = check.fresh(world).any(|(_, peer_reply)| peer_reply.serves);
     let rollback = answers().find_map(|(&responder, peer_reply)| {
         let heard = peer_reply.heard?;
         is_rolled_back(world.me.boot, check.start, (term, index), heard).then_some((responder, heard))
     });
-    if let Some((responder, heard)) = rollback.filter(|_| can_resync) {
-        return StartupOutcome::WentBack { witness: responder, heard, reseeded: can_resync };
+    if can_resync && let Some((responder, heard)) = rollback {
+        return StartupOutcome::WentBack { witness: responder, heard, reseeded: true };
     }
-    let newer = |known: &LineageSummary| known.lineage == membership.lineage && known.epoch > membership.epoch;
-    let newest = answers().find_map(|(&responder, peer_reply)| Some((responder, peer_reply.known.filter(newer)?)));
-    if let Some((responder, known)) = newest {
-        return StartupOutcome::NewerEpoch { witness: responder, known };
+
+    for (&responder, peer_reply) in answers() {
+        if let Some(known) = peer_reply.known
+            && known.lineage == membership.lineage
+            && known.epoch > membership.epoch
+        {
+            return StartupOutcome::NewerEpoch { witness: responder, known };
+        }
     }
+
     if let Some((responder, heard)) = rollback {
-        return StartupOutcome::WentBack { witness: responder, heard, reseeded: can_resync };
+        return StartupOutcome::WentBack { witness: responder, heard, reseeded: false };
     }
+
+    count_answers(world, membership, check)
+}
+
+/// Checks that enough voters have answered. An answer from a disk that has moved does not count.
+fn count_answers(world: &World, membership: &Membership, check: &StartupCheck) -> StartupOutcome {
     let KnownVoters { nodes, needed, .. } = membership::known_voters(world, membership);
-    let others = nodes.into_iter().filter(|node| Some(*node) != me);
-    let answer = |node: &NodeId| answers().find(|(responder, _)| *responder == node).map(|(_, reply)| reply.away);
-    let (unanswered, heard): (Vec<NodeId>, Vec<NodeId>) = others.partition(|node| answer(node).is_none());
-    let (away, heard): (Vec<NodeId>, Vec<NodeId>) = heard.into_iter().partition(|node| answer(node) == Some(true));
+
     // The local node counts as one reply.
-    if heard.len() + 1 >= needed {
-        StartupOutcome::Clear
-    } else {
-        StartupOutcome::Missing { silent: unanswered, away, needed }
+    let mut answered = 1;
+    let mut silent = Vec::new();
+    let mut away = Vec::new();
+    for node in nodes.into_iter().filter(|node| Some(*node) != world.node()) {
+        match check.answers.get(&node).filter(|reply| reply.start == check.start) {
+            None => silent.push(node),
+            Some(reply) if reply.away => away.push(node),
+            Some(_) => answered += 1,
+        }
     }
+
+    if answered >= needed { StartupOutcome::Clear } else { StartupOutcome::Missing { silent, away, needed } }
 }
 
 /// Returns whether a peer saw a later start counter or raft position on this node than its disk has now.

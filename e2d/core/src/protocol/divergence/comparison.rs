@@ -34,25 +34,35 @@ impl Comparison {
     /// differ from it. The majority is counted over all `voters`, including those without e2d.
     pub(super) fn compare(&mut self, own: MemberId, others: &[(MemberId, NodeId)], voters: usize) -> (u64, u64) {
         let Some(mine) = &self.mine else { return (0, 0) };
+        let round = mine.round;
+
         let received = others.iter().filter_map(|(member, node)| Some((*member, self.peers.get(node)?)));
         let comparable =
             received.filter(|(_, report)| report.is_comparable(mine)).map(|(member, report)| (member, report.hash));
         let hashes: Vec<(MemberId, u32)> = std::iter::once((own, mine.hash)).chain(comparable).collect();
-        let round = mine.round;
+
         let is_majority = |hash: u32| quorum::reached(hashes.iter().filter(|(_, held)| *held == hash).count(), voters);
         let Some(majority) = hashes.iter().map(|(_, hash)| *hash).find(|hash| is_majority(*hash)) else {
-            if hashes.len() == voters && self.last_split_round != round {
-                (self.split_rounds, self.last_split_round) = (self.split_rounds.saturating_add(1), round);
+            let all_reported = hashes.len() == voters;
+            if all_reported && self.last_split_round != round {
+                self.split_rounds = self.split_rounds.saturating_add(1);
+                self.last_split_round = round;
             }
             return (0, 0);
         };
         self.split_rounds = 0;
+
+        // Forget the mismatches of members that have left.
         self.mismatches.retain(|member, _| *member == own || others.iter().any(|(listed, _)| listed == member));
-        let (mut equal, mut different) = (0, 0);
+
+        let mut equal = 0;
+        let mut different = 0;
         for (member, hash) in &hashes {
-            if self.compared_in_round.insert(*member, round) == Some(round) {
+            let previous_round = self.compared_in_round.insert(*member, round);
+            if previous_round == Some(round) {
                 continue;
             }
+
             if *hash == majority {
                 equal += u64::from(*member != own);
                 self.mismatches.remove(member);
@@ -62,6 +72,7 @@ impl Comparison {
                 *count = count.saturating_add(1);
             }
         }
+
         (equal, different)
     }
 

@@ -23,37 +23,55 @@ const MAX_PER_INTERVAL: u32 = 12;
 
 /// Returns whether this node should take a snapshot now, unless backups are suspended.
 pub(crate) fn is_snapshot_due(world: &World) -> bool {
-    let (true, Some(membership)) = (is_writer(world), world.state.place) else { return false };
-    let (Some(view), Some(status)) = (world.store_view(), world.status()) else { return false };
-    // Only the store's current epoch may be backed up (S16).
-    let stored = view.lineage.as_ref().map(|(stored, _)| (stored.lineage, stored.claim.nonce));
-    if stored != Some((membership.lineage, membership.claim)) {
+    if !is_writer(world) {
         return false;
     }
+    let Some(membership) = world.state.place else { return false };
+    let Some(view) = world.store_view() else { return false };
+    let Some(status) = world.status() else { return false };
+
+    // Only the store's current epoch may be backed up (S16).
+    let stored_epoch = view.lineage.as_ref().map(|(stored, _)| (stored.lineage, stored.claim.nonce));
+    if stored_epoch != Some((membership.lineage, membership.claim)) {
+        return false;
+    }
+
     // Unverified snapshots do not count; the action verifies them first.
-    let newest = view.verified_snapshots(&membership).map(|snapshot| snapshot.revision).max();
+    let newest_verified = view.verified_snapshots(&membership).map(|snapshot| snapshot.revision).max();
     // This process's last snapshot counts while the store lists it or cannot list it yet, unless it failed
     // verification.
-    let is_of = |snapshot: &SnapshotInfo, last| {
-        snapshot.is_from_epoch(&membership) && snapshot.revision == last && !snapshot.sealed
-    };
-    let is_shown = |last| view.archives.iter().any(|snapshot| is_of(snapshot, last));
-    let is_young = |at| world.store.as_ref().is_none_or(|seen| seen.at.since(at) < VISIBILITY_DELAY);
-    // A poll from before the snapshot finished is inconclusive, even if it lists the snapshot as unverified.
-    let is_older = |at| world.store.as_ref().is_none_or(|seen| seen.at <= at);
-    let unseen = |last: &Seen<Revision>| is_older(last.at) || (is_young(last.at) && !is_shown(last.value));
-    let last = world.archived.as_ref().filter(|last| newest >= Some(last.value) || unseen(last));
-    let due = match (last, newest) {
+    let last_own = world
+        .archived
+        .as_ref()
+        .filter(|last| newest_verified >= Some(last.value) || awaits_listing(world, view, &membership, last));
+    let newest = newest_verified.max(last_own.map(|last| last.value));
+
+    let is_scheduled = match (last_own, newest_verified) {
         (Some(last), _) => {
-            let waited = world.now.since(last.at) >= snapshot_interval(world);
-            waited && status.revision > last.value
+            let interval_has_passed = world.now.since(last.at) >= snapshot_interval(world);
+            interval_has_passed && status.revision > last.value
         }
-        (None, None) => true,
         (None, Some(revision)) => status.revision > revision,
+        (None, None) => true,
     };
-    due || has_delta_gap(world, newest.max(last.map(|last| last.value)))
-        || has_auth_changed(world, view, &membership)
-        || needs_repair(world)
+
+    is_scheduled || has_delta_gap(world, newest) || has_auth_changed(world, view, &membership) || needs_repair(world)
+}
+
+/// Returns whether the last poll of the store may have come too early to show the snapshot that this process took.
+fn awaits_listing(world: &World, view: &StoreView, membership: &Membership, taken: &Seen<Revision>) -> bool {
+    let Some(poll) = &world.store else { return true };
+
+    // A poll from before the snapshot finished is inconclusive, even if it lists the snapshot as unverified.
+    if poll.at <= taken.at {
+        return true;
+    }
+
+    let is_recent = poll.at.since(taken.at) < VISIBILITY_DELAY;
+    let is_same_snapshot = |snapshot: &SnapshotInfo| {
+        snapshot.is_from_epoch(membership) && snapshot.revision == taken.value && !snapshot.sealed
+    };
+    is_recent && !view.archives.iter().any(is_same_snapshot)
 }
 
 /// Returns what the last audit found missing from the current epoch's backups, while this node writes them.

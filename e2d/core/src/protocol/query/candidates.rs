@@ -1,6 +1,6 @@
 //! Selects the initial members of a new epoch.
 
-use crate::base::id::{LineageId, NodeId};
+use crate::base::id::LineageId;
 use crate::base::quorum::majority;
 use crate::decision::reason::Reason;
 use crate::observe::{DataDir, World};
@@ -19,26 +19,22 @@ pub(crate) enum Candidates {
 
 /// Returns as many empty nodes as the cluster size, provided that no reachable node has data.
 pub(crate) fn for_bootstrap(world: &World) -> Candidates {
-    let unreported: Vec<NodeId> =
-        world.live_peers().filter(|(_, peer)| peer.word.is_none()).map(|(node, _)| node).collect();
-    if !unreported.is_empty() {
-        return Candidates::Wait(Reason::WordsMissing(unreported));
+    if let Err(reason) = loss::all_reported(world) {
+        return Candidates::Wait(reason);
     }
+
     // The caller has already checked this node's own lineage.
     let own_lineage = world.lineage().map(|lineage| lineage.lineage);
-    // Without a store, a lineage that a peer remembers may have ended with its disks.
-    let is_over = |id: LineageId| {
-        let copy = world.copies.values().find(|copy| copy.lineage == id).filter(|_| !world.policy.has_store);
-        copy.is_some_and(|copy| loss::all_gone(world, copy).is_ok())
-    };
-    let knows = |peer_state: &NodeState| {
-        let knows_other_lineage =
-            peer_state.known.is_some_and(|known| Some(known.lineage) != own_lineage && !is_over(known.lineage));
+    let knows_a_cluster = |peer_state: &NodeState| {
+        let knows_other_lineage = peer_state
+            .known
+            .is_some_and(|known| Some(known.lineage) != own_lineage && !has_ended(world, known.lineage));
         knows_other_lineage || peer_state.has_data || peer_state.phase != Phase::Empty || peer_state.place.is_some()
     };
-    if let Some((node, _)) = world.peer_states().find(|(_, peer_state)| knows(peer_state)) {
+    if let Some((node, _)) = world.peer_states().find(|(_, peer_state)| knows_a_cluster(peer_state)) {
         return Candidates::Wait(Reason::SomebodyHasData(node));
     }
+
     let chosen = choose(world, |peer_state| peer_state.phase == Phase::Empty);
     if chosen.len() < world.size() {
         return Candidates::Wait(Reason::NodesMissing { present: chosen.len(), needed: world.size() });
@@ -46,43 +42,58 @@ pub(crate) fn for_bootstrap(world: &World) -> Candidates {
     if let Some(reason) = zones::pending(world, &chosen) {
         return Candidates::Wait(reason);
     }
+
     Candidates::Complete(chosen)
+}
+
+/// Returns whether a lineage that a peer remembers has ended with its disks, which happens only without a backup store.
+fn has_ended(world: &World, lineage: LineageId) -> bool {
+    if world.policy.has_store {
+        return false;
+    }
+
+    let copy = world.copies.values().find(|copy| copy.lineage == lineage);
+    copy.is_some_and(|copy| loss::all_gone(world, copy).is_ok())
 }
 
 /// Chooses up to a full cluster of nodes that satisfy `wanted`, among the peers and this node, round-robin by zone and
 /// then by node ID. Nodes with the same view choose the same set.
 pub(crate) fn choose(world: &World, wanted: impl Fn(&NodeState) -> bool) -> Vec<InitialMember> {
-    let mut zones: BTreeMap<Option<String>, Vec<InitialMember>> = BTreeMap::new();
-    let own = node_state::own_state(world);
-    let me = world.node().map(|node| (node, &own));
-    let available = world
-        .peer_states()
-        .chain(me)
-        .filter(|(node, peer_state)| !roster::is_drained(world, *node, &peer_state.former));
-    for (node, peer_state) in available.filter(|(_, peer_state)| wanted(peer_state)) {
-        let initial_member =
-            InitialMember { node, name: peer_state.name.clone(), peer_url: peer_state.peer_url.clone() };
-        zones.entry(peer_state.zone.clone()).or_default().push(initial_member);
-    }
-    let mut queues: Vec<VecDeque<InitialMember>> = zones
-        .into_values()
-        .map(|mut zone| {
-            zone.sort_by_key(|initial_member| initial_member.node);
-            VecDeque::from(zone)
-        })
-        .collect();
+    let mut queues = queues_by_zone(world, wanted);
+
     let mut chosen: Vec<InitialMember> = Vec::new();
     while chosen.len() < world.size() && queues.iter().any(|queue| !queue.is_empty()) {
         for queue in &mut queues {
             let Some(initial_member) = queue.pop_front() else { continue };
-            let taken = chosen.iter().any(|other| other.peer_url == initial_member.peer_url);
-            if chosen.len() < world.size() && !taken {
+            let is_url_taken = chosen.iter().any(|other| other.peer_url == initial_member.peer_url);
+            if chosen.len() < world.size() && !is_url_taken {
                 chosen.push(initial_member);
             }
         }
     }
+
     chosen.sort_by_key(|initial_member| initial_member.node);
     chosen
+}
+
+/// Returns one queue per zone of the nodes that satisfy `wanted` and are not drained, each sorted by node ID.
+fn queues_by_zone(world: &World, wanted: impl Fn(&NodeState) -> bool) -> Vec<VecDeque<InitialMember>> {
+    let own = node_state::own_state(world);
+    let me = world.node().map(|node| (node, &own));
+
+    let mut zones: BTreeMap<Option<String>, Vec<InitialMember>> = BTreeMap::new();
+    for (node, state) in world.peer_states().chain(me) {
+        if roster::is_drained(world, node, &state.former) || !wanted(state) {
+            continue;
+        }
+        let initial_member = InitialMember { node, name: state.name.clone(), peer_url: state.peer_url.clone() };
+        zones.entry(state.zone.clone()).or_default().push(initial_member);
+    }
+
+    for zone in zones.values_mut() {
+        zone.sort_by_key(|initial_member| initial_member.node);
+    }
+    zones.into_values().map(VecDeque::from).collect()
 }
 
 /// Returns how many nodes a restore needs once it has stopped waiting for a full cluster. Members declared lost are not

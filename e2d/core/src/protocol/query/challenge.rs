@@ -2,6 +2,7 @@
 //! [`crate::protocol::liveness`].
 
 use crate::base::id::{MemberId, Revision};
+use crate::base::time::Moment;
 use crate::decision::reason::Reason;
 use crate::decision::safety;
 use crate::observe::{LivenessSeen, StoreView, World};
@@ -30,61 +31,95 @@ pub(crate) fn confirm(world: &World, lineage: &Lineage, lost: &[MemberId]) -> Re
     if let Some(reason) = refutation(world, lineage, lost) {
         return Err(reason);
     }
+
     let mut suspects = suspects(world, lineage);
     suspects.retain(|member| !lost.contains(&member.member));
     if suspects.is_empty() {
         return Ok(None);
     }
-    let instances = || suspects.iter().filter_map(|member| Some((member, member.instance.as_ref()?)));
-    if let Some((member, instance)) = instances().find(|(_, instance)| world.cloud.running.contains(*instance)) {
-        return Err(alive(lineage, format!("EC2 reports instance {instance} of {} as running", describe(member))));
+
+    for member in &suspects {
+        if let Some(instance) = &member.instance
+            && world.cloud.running.contains(instance)
+        {
+            let evidence = format!("EC2 reports instance {instance} of {} as running", describe(member));
+            return Err(alive(lineage, evidence));
+        }
     }
+    let ec2_wait = remaining_ec2_wait(world, &suspects);
+
+    // The remaining steps need a recent poll of the liveness record.
     if let Some(error) = &world.epoch_end.liveness_error {
         return Err(Reason::from(error));
     }
     let pending = |remaining| Err(Reason::ChallengePending { epoch: lineage.epoch, remaining });
     let is_fresh = |seen: &&LivenessSeen| world.now.since(seen.at) <= world.policy.observation_ttl;
     let Some(seen) = last_poll(world, lineage).filter(is_fresh) else { return pending(TIMEOUT) };
+
+    // A member that ran under the same kernel boot as its successor was on that machine, so it cannot be elsewhere.
     let is_same_machine = |member: &StoredMember| {
         member.node.is_some_and(|node| seen.record.ran_under(node, safety::successor_kernel(world, member)))
     };
-    if suspects.iter().all(|member| is_same_machine(member)) {
+    suspects.retain(|member| !is_same_machine(member));
+    if suspects.is_empty() {
         return Ok(None);
     }
 
-    let awaits_ec2 = world.policy.discovers
-        && world.cloud.error.is_none()
-        && instances().any(|(_, instance)| !world.cloud.unproved.contains_key(instance));
-    let lookup_remaining = LOOKUP_TIMEOUT.saturating_sub(world.now.since(world.lineage_since));
-    let backed_up = world.store.as_ref().and_then(|seen| backed_up(&seen.value, lineage)).unwrap_or_default();
-    suspects.retain(|member| !is_same_machine(member));
-    suspects.retain(|member| member.node.is_none_or(|node| !seen.record.has_shut_down(node, backed_up)));
+    // A member that recorded a graceful shutdown needs no challenge, but EC2 gets time to contradict the record.
+    let backed_up = world.store.as_ref().and_then(|poll| backed_up(&poll.value, lineage)).unwrap_or_default();
+    let has_shut_down =
+        |member: &StoredMember| member.node.is_some_and(|node| seen.record.has_shut_down(node, backed_up));
+    suspects.retain(|member| !has_shut_down(member));
     if suspects.is_empty() {
-        if awaits_ec2 && !lookup_remaining.is_zero() {
-            return pending(lookup_remaining);
+        if !ec2_wait.is_zero() {
+            return pending(ec2_wait);
         }
         return Ok(Some("the replaced members recorded a graceful shutdown".to_owned()));
     }
-    let own = world.node().and_then(|node| seen.record.challenge_by(node));
-    let is_named =
-        |member: &&StoredMember| member.node.zip(own).is_some_and(|(node, own)| own.suspects.contains(&node));
-    let Some(since) = seen.open_since.filter(|_| suspects.iter().all(is_named)) else { return pending(TIMEOUT) };
-    let since = seen.written_at.map_or(since, |written| written.max(since));
-    // Only a poll that started after the timeout shows that no answer came in time.
+
+    // The others must be challenged. Only a poll that started after the timeout shows that no answer came in time.
+    let Some(since) = challenged_since(world, seen, &suspects) else { return pending(TIMEOUT) };
     if seen.at.since(since) < TIMEOUT {
         return pending(TIMEOUT.saturating_sub(world.now.since(since)));
     }
     Ok(Some(format!("no replaced member answered a challenge in the backup store for {} s", TIMEOUT.as_secs())))
 }
 
+/// Returns how much longer to wait for EC2's first reply about the suspects' instances; zero if none is expected.
+fn remaining_ec2_wait(world: &World, suspects: &[&StoredMember]) -> Duration {
+    let can_query_ec2 = world.policy.discovers && world.cloud.error.is_none();
+    let mut instances = suspects.iter().filter_map(|member| member.instance.as_ref());
+    let awaits_reply = can_query_ec2 && instances.any(|instance| !world.cloud.unproved.contains_key(instance));
+
+    if awaits_reply { LOOKUP_TIMEOUT.saturating_sub(world.now.since(world.lineage_since)) } else { Duration::ZERO }
+}
+
+/// Returns when the timeout of this node's challenge started; `None` unless the challenge names all `suspects`.
+fn challenged_since(world: &World, seen: &LivenessSeen, suspects: &[&StoredMember]) -> Option<Moment> {
+    let challenge = seen.record.challenge_by(world.node()?)?;
+    let is_named = |member: &&StoredMember| member.node.is_some_and(|node| challenge.suspects.contains(&node));
+    if !suspects.iter().all(is_named) {
+        return None;
+    }
+
+    // Each new backup of the epoch restarts the timeout.
+    let opened_at = seen.open_since?;
+    Some(seen.written_at.map_or(opened_at, |written_at| written_at.max(opened_at)))
+}
+
 /// Returns the evidence that this node is in a copy of the cluster's network: an unreachable member has answered its
 /// challenge, or the epoch kept writing deltas. The evidence does not expire, or the copy would take over during the
 /// cluster's next outage.
 pub(crate) fn refutation(world: &World, lineage: &Lineage, lost: &[MemberId]) -> Option<Reason> {
+    let challenged = world.epoch_end.liveness.as_ref()?;
+    if has_quorum(world) {
+        return None;
+    }
+
     // A forming epoch still lists the members of the epoch that was challenged.
-    let challenged = world.epoch_end.liveness.as_ref().filter(|_| !has_quorum(world))?;
     let seen = if lineage.state == LineageState::Forming { challenged } else { last_poll(world, lineage)? };
     let own = seen.record.challenge_by(world.node()?)?;
+
     let is_open = |member: &&StoredMember| {
         member.node.is_some_and(|node| own.suspects.contains(&node))
             && !lost.contains(&member.member)
@@ -92,6 +127,7 @@ pub(crate) fn refutation(world: &World, lineage: &Lineage, lost: &[MemberId]) ->
             && !safety::is_gone_without_address(world, member)
     };
     let open: Vec<&StoredMember> = lineage.members.iter().filter(is_open).collect();
+
     let has_answered = |member: &&&StoredMember| member.node.is_some_and(|node| own.answered.contains(&node));
     match open.iter().find(has_answered) {
         Some(member) => Some(alive(lineage, format!("{} answered through the backup store", describe(member)))),

@@ -13,44 +13,65 @@ use crate::state::node_state::NodeState;
 /// data. Returns one line of evidence per member.
 pub(crate) fn all_gone(world: &World, lineage: &Lineage) -> Result<Vec<String>, Reason> {
     let own = node_state::own_state(world);
-    let sealed = |member: &StoredMember| {
-        let me = world.node().map(|node| (node, &own));
-        world.peer_states().chain(me).any(|(node, peer_state)| {
-            Some(node) == member.node && peer_state.phase == Phase::Sealed && peer_state.seal == Some(lineage.seq)
-        })
-    };
-    let lost = |member: &StoredMember| {
-        let request = lineage.ending.as_ref().filter(|request| request.lost.contains(&member.member))?;
-        Some(format!("declared lost by {}", request.by))
-    };
+
     let mut evidence = Vec::new();
-    let mut alive = Vec::new();
+    let mut unproved = Vec::new();
     if lineage.members.is_empty() {
-        alive.push("all members (the stored member list is empty)".to_owned());
+        unproved.push("all members (the stored member list is empty)".to_owned());
     }
     for member in &lineage.members {
-        if let Some(proof) = safety::prove_gone(world, member.node, &member.peer_url, Some(member)) {
-            evidence.push(format!("member {}: {proof}", member.member));
-        } else if sealed(member) {
-            evidence.push(format!("member {}: paused at seq {}", member.member, lineage.seq));
-        } else if let Some(proof) = safety::prove_empty(world, lineage, member) {
-            evidence.push(format!("member {}: {proof}", member.member));
-        } else if let Some(proof) = safety::prove_left(world, lineage, member).or_else(|| lost(member)) {
-            evidence.push(format!("member {}: {proof}", member.member));
-        } else {
-            let node = member.node.map_or_else(|| "not managed by e2d".to_owned(), |node| format!("node {node}"));
-            alive.push(format!("member {} ({node}, {})", member.member, member.peer_url));
+        match prove_member_gone(world, lineage, member, &own) {
+            Some(proof) => evidence.push(format!("member {}: {proof}", member.member)),
+            None => unproved.push(describe(member)),
         }
     }
-    let unsealed = world.peer_states().find(|(_, peer_state)| {
-        let sealed_now = peer_state.phase == Phase::Sealed && peer_state.seal == Some(lineage.seq);
-        peer_state.has_epoch_data(lineage.lineage, lineage.epoch) && !sealed_now
-    });
-    if let Some((node, _)) = unsealed {
-        return Err(Reason::EpochHasData(node));
+
+    // A node that the stored member list omits may hold data too.
+    for (node, peer_state) in world.peer_states() {
+        if peer_state.has_epoch_data(lineage.lineage, lineage.epoch) && !is_sealed(peer_state, lineage) {
+            return Err(Reason::EpochHasData(node));
+        }
     }
     all_reported(world)?;
-    if alive.is_empty() { Ok(evidence) } else { Err(Reason::NotProvedGone(alive)) }
+
+    if unproved.is_empty() { Ok(evidence) } else { Err(Reason::NotProvedGone(unproved)) }
+}
+
+/// Returns the first proof that a member no longer takes part in the epoch. `own` is this node's state.
+fn prove_member_gone(world: &World, lineage: &Lineage, member: &StoredMember, own: &NodeState) -> Option<String> {
+    if let Some(proof) = safety::prove_gone(world, member.node, &member.peer_url, Some(member)) {
+        return Some(proof);
+    }
+
+    let me = world.node().map(|node| (node, own));
+    let mut states = world.peer_states().chain(me);
+    if states.any(|(node, state)| Some(node) == member.node && is_sealed(state, lineage)) {
+        return Some(format!("paused at seq {}", lineage.seq));
+    }
+
+    if let Some(proof) = safety::prove_empty(world, lineage, member) {
+        return Some(proof);
+    }
+    if let Some(proof) = safety::prove_left(world, lineage, member) {
+        return Some(proof);
+    }
+
+    match &lineage.ending {
+        Some(request) if request.lost.contains(&member.member) => Some(format!("declared lost by {}", request.by)),
+        _ => None,
+    }
+}
+
+/// Returns whether a node is sealed for this version of the lineage object.
+fn is_sealed(state: &NodeState, lineage: &Lineage) -> bool {
+    state.phase == Phase::Sealed && state.seal == Some(lineage.seq)
+}
+
+fn describe(member: &StoredMember) -> String {
+    match member.node {
+        Some(node) => format!("member {} (node {node}, {})", member.member, member.peer_url),
+        None => format!("member {} (not managed by e2d, {})", member.member, member.peer_url),
+    }
 }
 
 /// Checks that every reachable node has published its state.
@@ -69,8 +90,8 @@ pub(crate) fn survives(world: &World, lineage: &Lineage, member: &StoredMember) 
 
 /// Returns whether this node was joining a cluster whose other members are all lost.
 pub(crate) fn is_joining_lost_cluster(world: &World) -> bool {
-    let lineage = world.lineage().filter(|_| world.state.phase == Phase::Joining && world.runs().is_none());
-    lineage.is_some_and(|lineage| safety::others_have_no_data(world, lineage))
+    let Some(lineage) = world.lineage() else { return false };
+    world.state.phase == Phase::Joining && world.runs().is_none() && safety::others_have_no_data(world, lineage)
 }
 
 /// Returns whether a member is unreachable and not proved lost, so that only an operator can declare it lost.

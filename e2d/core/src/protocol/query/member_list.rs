@@ -12,6 +12,7 @@ use crate::state::node_state::{EtcdState, NodeState, RunHistory};
 pub fn build(world: &World, members: &[Member]) -> Vec<StoredMember> {
     let stored = world.stored_lineage().map(|(stored, _)| stored);
     let known = || world.lineage().into_iter().chain(stored).flat_map(|lineage| &lineage.members);
+
     let to_stored = |member: &Member| {
         let before = known().find(|recorded| recorded.member == member.id);
         let added_for = world.sponsored.get(&member.id).map(|(node, _)| *node);
@@ -19,6 +20,7 @@ pub fn build(world: &World, members: &[Member]) -> Vec<StoredMember> {
         let own = node.is_some() && node == world.node();
         let reported = node.and_then(|node| world.peers.get(&node)).and_then(|peer| peer.word.as_ref());
         let machine = location(world, member, before, reported, own);
+
         StoredMember {
             node,
             member: member.id,
@@ -28,6 +30,7 @@ pub fn build(world: &World, members: &[Member]) -> Vec<StoredMember> {
             ..machine
         }
     };
+
     let mut to_stored: Vec<StoredMember> = members.iter().map(to_stored).collect();
     to_stored.sort_by_key(|recorded| recorded.member);
     to_stored
@@ -36,13 +39,23 @@ pub fn build(world: &World, members: &[Member]) -> Vec<StoredMember> {
 /// Without a backup store, returns the leader's next version of the lineage object if the member list has changed.
 #[must_use]
 pub(crate) fn storeless_update(world: &World) -> Option<Lineage> {
-    let (lineage, membership, members) = (world.lineage()?, world.state.place?, world.members()?);
-    let mine = lineage.lineage == membership.lineage && lineage.claim.nonce == membership.claim;
-    let is_maintainer = !world.policy.has_store && world.leads() && mine && lineage.state == LineageState::Live;
+    let lineage = world.lineage()?;
+    let membership = world.state.place?;
+    let members = world.members()?;
+
+    let is_own_epoch = lineage.lineage == membership.lineage && lineage.claim.nonce == membership.claim;
+    let is_maintainer = !world.policy.has_store && world.leads() && is_own_epoch && lineage.state == LineageState::Live;
+    if !is_maintainer {
+        return None;
+    }
+
     let list = build(world, members);
+    if is_same(&list, &lineage.members) {
+        return None;
+    }
+
     let (nonce, _) = nonces(world);
-    (is_maintainer && !is_same(&list, &lineage.members))
-        .then(|| Lineage { members: list, ..lineage.next(Nonce(nonce)) })
+    Some(Lineage { members: list, ..lineage.next(Nonce(nonce)) })
 }
 
 /// Returns a member's machine: as reported while its etcd runs, otherwise as stored. Keeping the stored value reveals a
@@ -55,29 +68,35 @@ fn location(
     own: bool,
 ) -> StoredMember {
     // A newly started e2d does not know its instance ID yet.
-    let named = |machine: &String| before.filter(|before| before.machine.as_ref() == Some(machine))?.instance.as_ref();
+    let stored_instance = |machine: &String| {
+        let same_machine = before.filter(|before| before.machine.as_ref() == Some(machine))?;
+        same_machine.instance.as_ref()
+    };
     let at = |peer_url: &String, instance: Option<&String>, machine: Option<&String>, mounted: bool| StoredMember {
         node: None,
         member: member.id,
         peer_url: peer_url.clone(),
-        instance: instance.or(machine.and_then(named)).cloned(),
+        instance: instance.or(machine.and_then(stored_instance)).cloned(),
         machine: machine.cloned(),
         launch: None,
         mounted,
         learner: false,
         started: false,
     };
+
     let me = &world.me;
     if own {
         return at(&me.peer_url, me.instance.as_ref(), Some(&me.machine), me.mounted);
     }
-    let is_there = |peer_state: &NodeState| {
+
+    let runs_member = |peer_state: &NodeState| {
         peer_state.etcd != EtcdState::Stopped
             && peer_state.place.is_some_and(|membership| membership.member == member.id)
     };
     let recorded = before.filter(|before| before.machine.is_some());
+
     match (reported, recorded) {
-        (Some(state), _) if is_there(state) => {
+        (Some(state), _) if runs_member(state) => {
             at(&state.peer_url, state.instance.as_ref(), Some(&state.machine), state.mounted)
         }
         (_, Some(recorded)) => recorded.clone(),

@@ -33,36 +33,54 @@ pub fn known_voters(world: &World, membership: &Membership) -> KnownVoters {
         let nodes: Vec<NodeId> = forming.claim.founders.iter().map(|initial_member| initial_member.node).collect();
         return KnownVoters { voters: nodes.len(), needed: quorum::majority(nodes.len()), nodes };
     }
-    let joins = world.state.phase == Phase::Joining;
-    if let Some(offer) = received_invitation(world).filter(|_| joins) {
-        let others = offer.members.iter().filter(|(_, url)| *url != world.me.peer_url).map(|(name, _)| name.as_str());
-        let others: BTreeSet<&str> = others.collect();
-        let nodes: Vec<NodeId> = others.iter().filter_map(|name| parse_node_suffix(name)).collect();
-        let voters = others.len() + 1;
-        return KnownVoters { voters, needed: quorum::majority(voters).min(1 + nodes.len()), nodes };
+
+    let is_joining = world.state.phase == Phase::Joining;
+    if is_joining && let Some(invitation) = received_invitation(world) {
+        return invited_voters(world, invitation);
     }
-    let listed = world.recall.members.as_slice();
-    let recorded = lineage.filter(|lineage| listed.is_empty() || lineage.version() > world.recall.listed);
-    let members = recorded.map_or(listed, |lineage| &lineage.members);
-    let listed: Vec<&StoredMember> = members.iter().filter(|member| !member.learner).collect();
-    let mut nodes: Vec<NodeId> = listed.iter().filter_map(|member| member.node).collect();
+
+    let saved = world.recall.members.as_slice();
+    let members = match lineage {
+        Some(lineage) if saved.is_empty() || lineage.version() > world.recall.listed => lineage.members.as_slice(),
+        _ => saved,
+    };
+
     if members.is_empty() {
         // A newly adopted cluster has at least this member. Otherwise assume the configured size.
         let voters = if lacks_lineage(membership) { 1 } else { world.size() };
-        return KnownVoters { nodes, voters, needed: quorum::majority(voters) };
+        return KnownVoters { nodes: vec![], voters, needed: quorum::majority(voters) };
     }
-    let voters = listed.len().max(1) + usize::from(joins);
+
+    let listed_voters: Vec<&StoredMember> = members.iter().filter(|member| !member.learner).collect();
+    let voters = listed_voters.len().max(1) + usize::from(is_joining);
+
     // Members without e2d cannot answer, and must not block an adoption.
-    let others = nodes.iter().filter(|node| Some(**node) != world.node()).count();
+    let mut nodes: Vec<NodeId> = listed_voters.iter().filter_map(|member| member.node).collect();
+    let managed_peers = nodes.iter().filter(|node| Some(**node) != world.node()).count();
+    let needed = quorum::majority(voters).min(1 + managed_peers);
+
     // A member may have come under e2d's management after the list was saved. Its answer counts, but is not required.
-    for member in listed.iter().filter(|member| member.node.is_none()) {
-        let is_member = |theirs: Membership| (theirs.cluster, theirs.member) == (membership.cluster, member.member);
+    for member in listed_voters.iter().filter(|member| member.node.is_none()) {
+        let is_member = |theirs: Membership| theirs.cluster == membership.cluster && theirs.member == member.member;
         let reported = world
             .peer_states()
             .find(|(node, peer_state)| peer_state.place.is_some_and(is_member) && !nodes.contains(node));
         nodes.extend(reported.map(|(node, _)| node));
     }
-    KnownVoters { nodes, voters, needed: quorum::majority(voters).min(1 + others) }
+
+    KnownVoters { nodes, voters, needed }
+}
+
+/// Returns the voters for a joining member: the others in its invitation, and itself.
+fn invited_voters(world: &World, invitation: &Invitation) -> KnownVoters {
+    // A member is listed once for each of its peer URLs.
+    let others = invitation.members.iter().filter(|(_, url)| *url != world.me.peer_url);
+    let names: BTreeSet<&str> = others.map(|(name, _)| name.as_str()).collect();
+
+    let nodes: Vec<NodeId> = names.iter().filter_map(|name| parse_node_suffix(name)).collect();
+    let voters = names.len() + 1;
+    let needed = quorum::majority(voters).min(1 + nodes.len());
+    KnownVoters { nodes, voters, needed }
 }
 
 /// Returns whether this member belongs to an adopted cluster that has no lineage yet.

@@ -16,9 +16,40 @@ use std::time::Duration;
 /// The maximum age of the last linearizable read while a peer waits to terminate: two idle polling intervals.
 const READ_AGE_DURING_TERMINATION: Duration = Duration::from_secs(4);
 
+/// Returns the state that this node gossips to its peers.
 #[must_use]
 pub fn own_state(world: &World) -> NodeState {
-    let status = world.status();
+    let known_lineage = world.lineage().map(|lineage| LineageSummary {
+        lineage: lineage.lineage,
+        epoch: lineage.epoch,
+        seq: lineage.seq,
+        state: lineage.state,
+    });
+
+    let etcd = match world.runs() {
+        None => EtcdState::Stopped,
+        Some(Gate::Gated) => EtcdState::Gated,
+        Some(Gate::Open) => EtcdState::Open,
+    };
+    let progress = world.status().map(|status| Progress {
+        term: status.term,
+        index: status.index,
+        revision: status.revision,
+        leads: world.leads(),
+        serves: reports_serving(world),
+    });
+
+    let run_history = match (world.state.opened, world.state.ran) {
+        (true, _) => RunHistory::Opened,
+        (false, true) => RunHistory::Ran,
+        (false, false) => RunHistory::NeverRan,
+    };
+    let departure = match world.terminating {
+        None => Departure::Staying,
+        Some(_) if world.stopping => Departure::Stopping,
+        Some(_) => Departure::Queued,
+    };
+
     NodeState {
         name: world.name(),
         peer_url: world.me.peer_url.clone(),
@@ -35,43 +66,20 @@ pub fn own_state(world: &World) -> NodeState {
         has_data: !matches!(world.data, Some(DataDir::Empty)),
         vow: world.state.vows.last().cloned(),
         bound: world.state.vows.iter().map(|vote| vote.founders.clone()).collect(),
-        known: world.lineage().map(|lineage| LineageSummary {
-            lineage: lineage.lineage,
-            epoch: lineage.epoch,
-            seq: lineage.seq,
-            state: lineage.state,
-        }),
+        known: known_lineage,
         store: store_status(world),
-        etcd: match world.runs() {
-            None => EtcdState::Stopped,
-            Some(Gate::Gated) => EtcdState::Gated,
-            Some(Gate::Open) => EtcdState::Open,
-        },
-        progress: status.map(|status| Progress {
-            term: status.term,
-            index: status.index,
-            revision: status.revision,
-            leads: world.leads(),
-            serves: reports_serving(world),
-        }),
+        etcd,
+        progress,
         hash: world.published_hash(),
         restored_bytes: world.restored_bytes,
         failed: failed_claim(world),
         invitation: membership::invitation(world),
-        past: match (world.state.opened, world.state.ran) {
-            (true, _) => RunHistory::Opened,
-            (false, true) => RunHistory::Ran,
-            (false, false) => RunHistory::NeverRan,
-        },
+        past: run_history,
         log: log(world),
         space: world.space(),
         archives: world.upkeep.archives,
         launch: world.me.launch.clone(),
-        departure: match world.terminating {
-            None => Departure::Staying,
-            Some(_) if world.stopping => Departure::Stopping,
-            Some(_) => Departure::Queued,
-        },
+        departure,
         versions: Some(crate::protocol::upgrade::versions(world)),
         crashing: world.crashes.exits > 0 || world.crashes.hangs > 0,
         data_fault: data_fault(world),
@@ -112,11 +120,17 @@ fn data_fault(world: &World) -> DataFault {
 }
 
 fn log(world: &World) -> Option<LogTail> {
-    match world.data.as_ref().filter(|_| world.state.phase == Phase::Sealed)? {
-        DataDir::Member(data) => {
-            let (voters, electors) = (data.voters.clone(), data.electors.clone());
-            Some(LogTail { term: data.last_term, index: data.index, voters, electors })
-        }
+    if world.state.phase != Phase::Sealed {
+        return None;
+    }
+
+    match world.data.as_ref()? {
+        DataDir::Member(data) => Some(LogTail {
+            term: data.last_term,
+            index: data.index,
+            voters: data.voters.clone(),
+            electors: data.electors.clone(),
+        }),
         DataDir::Unseen(_) => None,
         _ => Some(LogTail::default()),
     }

@@ -69,7 +69,11 @@ pub(crate) fn check_installed(world: &World, release: Release) -> Result<(), Con
 
 /// Describes a node on which the target version fails. Returns `None` during a rollback, which is never halted.
 pub(crate) fn failure(world: &World, target: &Target, rollout: &Rollout) -> Option<String> {
-    nodes(world).into_iter().filter(|_| !rollout.reverting).find_map(|(name, versions)| {
+    if rollout.reverting {
+        return None;
+    }
+
+    nodes(world).into_iter().find_map(|(name, versions)| {
         let (release, error) = versions?.failure.filter(|(release, _)| *release == target.version)?;
         Some(format!("etcd {release} failed on {name}: {error}"))
     })
@@ -83,6 +87,7 @@ pub(crate) fn voters(world: &World) -> Result<Vec<Voter>, Condition> {
     if members.len() < size {
         return Err(blocked(format!("the cluster has {} of {size} members", members.len())));
     }
+
     let agreement = &world.etcd.accord;
     if agreement.alarm && upgrade::is_mixed(world) {
         let next = "compare `etcdctl endpoint hashkv --cluster`, then run `etcdctl alarm disarm`";
@@ -91,34 +96,43 @@ pub(crate) fn voters(world: &World) -> Result<Vec<Voter>, Condition> {
     if agreement.alarm || agreement.is_split || !agreement.strays.is_empty() || !world.etcd.full.is_empty() {
         return Err(blocked("an etcd alarm is raised, or keyspace hashes differ".to_owned()));
     }
+
     let name = |member: &Member| if member.has_started() { member.name.clone() } else { member.id.to_string() };
     members.iter().map(|of| voter(world, of).map_err(|why| blocked(format!("{} {why}", name(of))))).collect()
 }
 
+/// Returns a member as a healthy voter, or why it is not one.
 fn voter(world: &World, member: &Member) -> Result<Voter, &'static str> {
     if member.learner {
         return Err("is still a learner");
     }
+
     let node = member.node().ok_or("is not managed by e2d")?;
-    let (state, since) = match world.etcd.process {
+    let (state, stable_since) = match world.etcd.process {
         Process::Running { since, .. } if Some(node) == world.node() => (node_state::own_state(world), since),
         _ => {
             let peer = world.peers.get(&node).filter(|peer| peer.alive).ok_or("is unreachable")?;
-            (peer.word.clone().ok_or("has not reported its state")?, peer.steady_since)
+            let state = peer.word.clone().ok_or("has not reported its state")?;
+            (state, peer.steady_since)
         }
     };
+
     // Only the leader sees the raft traffic of every member.
-    if !state.serves_clients() || (world.leads() && !safety::is_present(world, member)) {
+    let is_serving = state.serves_clients() && (!world.leads() || safety::is_present(world, member));
+    if !is_serving {
         return Err("is not serving");
     }
     if state.departure != Departure::Staying {
         return Err("is being terminated");
     }
-    if world.now.since(since) < SOAK_TIME {
+    if world.now.since(stable_since) < SOAK_TIME {
         return Err("has only just started");
     }
-    let server = state.versions.as_ref().and_then(|versions| versions.server).filter(|of| of.cluster.is_some());
-    Ok(Voter { node, server: server.ok_or("has not reported its etcd version")?, state })
+
+    match state.versions.as_ref().and_then(|versions| versions.server) {
+        Some(server) if server.cluster.is_some() => Ok(Voter { node, server, state }),
+        _ => Err("has not reported its etcd version"),
+    }
 }
 
 /// Returns the next stage, or what blocks it.
@@ -129,29 +143,45 @@ pub(crate) fn stage(world: &World, target: &Target, rollout: &Rollout) -> Result
     if let Some(hold) = &world.hold {
         return Err(Condition::new(Code::HoldActive, format!("a hold suspends the upgrade: {}", hold.reason)));
     }
+
     let voters = voters(world).map_err(|blocked| restarting(world, rollout).unwrap_or(blocked))?;
     let version = target.version;
     if voters.iter().all(|voter| voter.server.release == version) {
         return Ok(finish(world, target, rollout, &voters));
     }
+
     let is_newer = |minor: Option<u16>| minor > Some(version.minor);
-    if rollout.reverting && voters.iter().all(|voter| is_newer(voter.server.cluster)) {
+    let cluster_is_newer = voters.iter().all(|voter| is_newer(voter.server.cluster));
+    if rollout.reverting && cluster_is_newer {
         // The abort came too late: etcd has raised the cluster version.
         return Ok(Stage::Store(target.reversed(rollout)));
     }
+
     check_installed(world, version)?;
-    Ok(if target.snapshot.is_none() && !rollout.reverting {
-        let store = |snapshot| Stage::Store(Target { snapshot: Some(snapshot), ..target.clone() });
-        snapshot_since(world, rollout.start_index).map_or(Stage::Snapshot(rollout.start_index), store)
-    } else if let entries @ 1.. = entries_to_snapshot(world, version, rollout) {
-        Stage::AdvanceLog(entries)
-    } else if voters.iter().all(|voter| is_newer(voter.server.cluster)) {
-        Stage::Downgrade
-    } else if voters.iter().any(|voter| is_newer(voter.server.cluster.max(voter.server.storage))) {
-        Stage::Await(format!("waiting for etcd to convert its storage to 3.{}", version.minor))
-    } else {
-        next_turn(world, target, rollout, &voters)
-    })
+
+    let needs_snapshot = target.snapshot.is_none() && !rollout.reverting;
+    if needs_snapshot {
+        return Ok(match snapshot_since(world, rollout.start_index) {
+            Some(snapshot) => Stage::Store(Target { snapshot: Some(snapshot), ..target.clone() }),
+            None => Stage::Snapshot(rollout.start_index),
+        });
+    }
+
+    let entries = entries_to_snapshot(world, version, rollout);
+    if entries > 0 {
+        return Ok(Stage::AdvanceLog(entries));
+    }
+
+    // A downgrade lowers the cluster version and then every member's storage version, before any member restarts.
+    if cluster_is_newer {
+        return Ok(Stage::Downgrade);
+    }
+    let is_converting = voters.iter().any(|voter| is_newer(voter.server.cluster.max(voter.server.storage)));
+    if is_converting {
+        return Ok(Stage::Await(format!("waiting for etcd to convert its storage to 3.{}", version.minor)));
+    }
+
+    Ok(next_turn(world, target, rollout, &voters))
 }
 
 /// Returns the condition to report while the member whose turn it is restarts, and is therefore expected to be

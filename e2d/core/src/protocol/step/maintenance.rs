@@ -51,20 +51,18 @@ pub(crate) fn defragment(
     transfer_leadership: bool,
 ) -> Result<Action, Reason> {
     // A restore or pause is in progress.
-    if let Some(lineage) = world.lineage().filter(|lineage| lineage.state != LineageState::Live) {
+    if let Some(lineage) = world.lineage()
+        && lineage.state != LineageState::Live
+    {
         return Err(Reason::LineageStands { epoch: lineage.epoch, state: lineage.state });
     }
+
     let is_own = Some(member.id) == own_member(world);
-    let (rest, voters) = (members.len().saturating_sub(1), members.len());
-    // A single-member cluster has no other member to check.
-    if rest > 0 || !is_own {
-        if let Some((member, because)) = members.iter().find_map(|member| Some((member.id, blocker(world, member)?))) {
-            return Err(Reason::NotDefragmented { member, because });
-        }
-        if !quorum::reached(rest, voters) {
-            return Err(Reason::QuorumAtRisk { member: member.id, present: rest, voters });
-        }
+    let is_only_member = is_own && members.len() <= 1;
+    if !is_only_member {
+        check_quorum_without(world, members, member)?;
     }
+
     let (url, is_snapshotting) = if is_own {
         (world.me.client_url.clone(), world.upkeep.archives)
     } else {
@@ -74,8 +72,25 @@ pub(crate) fn defragment(
     if is_snapshotting {
         return Err(Reason::NotDefragmented { member: member.id, because: "is taking a snapshot".to_owned() });
     }
-    let heir = if is_own && transfer_leadership { health::transfer_target(world, members) } else { None };
-    Ok(Action::Defragment { member: member.id, url, heir })
+
+    let new_leader = if is_own && transfer_leadership { health::transfer_target(world, members) } else { None };
+    Ok(Action::Defragment { member: member.id, url, heir: new_leader })
+}
+
+/// Checks that all members are healthy, and that the others keep quorum while `target` defragments.
+fn check_quorum_without(world: &World, members: &[Member], target: &Member) -> Result<(), Reason> {
+    for member in members {
+        if let Some(because) = blocker(world, member) {
+            return Err(Reason::NotDefragmented { member: member.id, because });
+        }
+    }
+
+    let voters = members.len();
+    let remaining = voters.saturating_sub(1);
+    if !quorum::reached(remaining, voters) {
+        return Err(Reason::QuorumAtRisk { member: target.id, present: remaining, voters });
+    }
+    Ok(())
 }
 
 /// Returns how a member blocks defragmentation. A lagging member may receive a raft snapshot, which corrupts data in
@@ -84,10 +99,12 @@ fn blocker(world: &World, member: &Member) -> Option<String> {
     if member.learner {
         return Some("is still a learner".to_owned());
     }
+
     if Some(member.id) == own_member(world) {
         let led = world.now.since(world.etcd.listening_since.unwrap_or(world.now));
         return (led < MIN_STABLE_TIME).then(|| format!("has been leader for only {} s", led.as_secs()));
     }
+
     if !safety::is_present(world, member) {
         return Some("is unreachable".to_owned());
     }
@@ -95,11 +112,13 @@ fn blocker(world: &World, member: &Member) -> Option<String> {
     let Some(progress) = state.progress.filter(|progress| progress.serves && state.etcd == EtcdState::Open) else {
         return Some("is not serving".to_owned());
     };
+
     let since = member.node().and_then(|node| world.peers.get(&node)).map_or(world.now, |peer| peer.steady_since);
     let steady = world.now.since(since);
     if steady < MIN_STABLE_TIME {
         return Some(format!("has been serving for only {} s", steady.as_secs()));
     }
+
     let behind = world.status().map_or(u64::MAX, |status| status.index.saturating_sub(progress.index));
     (behind > health::MAX_LAG).then(|| format!("is {behind} raft entries behind"))
 }

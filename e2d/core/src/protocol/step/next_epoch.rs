@@ -22,20 +22,26 @@ pub(crate) fn claim(
     let Some(position) = founders.iter().position(|founder| Some(founder.node) == world.node()) else {
         return Verdict::Wait(Reason::NoSeat { members: founders.len() });
     };
-    let steady = world.live_peers().map(|(_, peer)| peer.steady_since).max().unwrap_or(world.listening_since);
-    let waited = world.now.since(steady.max(world.lineage_since));
-    let size = world.size();
-    let needed =
-        if waited >= world.policy.restore_patience { candidates::needed_for_restore(world, lineage) } else { size };
+
+    // Wait for a full cluster at first. Once nothing has changed for the restore timeout, fewer nodes are enough.
+    let peers_stable_since =
+        world.live_peers().map(|(_, peer)| peer.steady_since).max().unwrap_or(world.listening_since);
+    let waited = world.now.since(peers_stable_since.max(world.lineage_since));
+    let has_timed_out = waited >= world.policy.restore_patience;
+    let needed = if has_timed_out { candidates::needed_for_restore(world, lineage) } else { world.size() };
     if founders.len() < needed {
         return Verdict::Wait(Reason::NodesMissing { present: founders.len(), needed });
     }
     if let Some(reason) = zones::pending(world, &founders) {
         return Verdict::Wait(reason);
     }
+
+    // The initial members claim in turn, so that usually only the first one writes.
     if waited < stagger(position) {
         return Verdict::Wait(Reason::AnothersTurn(founders[0].node));
     }
+
+    // Check the backups before the claim commits the new epoch to them.
     if restore_point::requested(lineage).is_none()
         && let Some(snapshot) = restore_point::unverified(world, lineage)
     {
@@ -44,9 +50,10 @@ pub(crate) fn claim(
     if let Some(reason) = restore_point::auth_veto(world, source) {
         return Verdict::Wait(reason);
     }
-    let (nonce, random) = nonces(world);
+
+    let (write_nonce, claim_nonce) = nonces(world);
     let claim = Claim {
-        nonce: Nonce(random),
+        nonce: Nonce(claim_nonce),
         by: founders[position].node,
         kind: ClaimKind::Restore,
         founders,
@@ -54,6 +61,7 @@ pub(crate) fn claim(
         evidence,
         adopted: None,
     };
-    let next = lineage.next_epoch(Nonce(nonce), claim);
+
+    let next = lineage.next_epoch(Nonce(write_nonce), claim);
     Verdict::Act(Action::WriteLineage { replaces: replaces.cloned(), lineage: Box::new(next) })
 }

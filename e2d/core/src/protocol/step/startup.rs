@@ -5,7 +5,7 @@ use crate::base::quorum;
 use crate::decision::action::Action;
 use crate::decision::reason::Reason;
 use crate::decision::verdict::Verdict;
-use crate::observe::{DataDir, StartupCheck, World};
+use crate::observe::{DataDir, SnapshotInfo, StartupCheck, World};
 use crate::protocol::query::membership;
 use crate::protocol::query::membership::KnownVoters;
 use crate::protocol::startup_check;
@@ -21,30 +21,43 @@ const LATE_ANSWER_TIMEOUT: Duration = Duration::from_secs(1);
 /// starting etcd.
 pub(crate) fn check(world: &World) -> Result<(), Verdict> {
     let Some(own_membership) = world.state.place else { return Err(Verdict::Idle) };
+    let peer_check = current_check(world)?;
+    check_answers(world, &own_membership, peer_check)?;
+
+    let awaits_store = world.policy.has_store && world.store_view().is_none();
+    if awaits_store && world.now.since(peer_check.since) < world.policy.look_patience {
+        return Err(Verdict::Wait(Reason::StoreNotSeen));
+    }
+    Ok(())
+}
+
+/// Checks that enough peers have answered and that none objects. Retires this node's ID if its member was removed, or
+/// if its disk was rolled back and it can resync.
+fn check_answers(world: &World, own_membership: &Membership, peer_check: &StartupCheck) -> Result<(), Verdict> {
     let (term, index) = match &world.data {
         Some(DataDir::Member(data)) => (data.term, data.index),
         _ => (0, 0),
     };
     let wait = |reason| Err(Verdict::Wait(reason));
-    let peer_check = current_check(world)?;
-    match startup_check::evaluate(world, &own_membership, term, index, peer_check) {
+
+    match startup_check::evaluate(world, own_membership, term, index, peer_check) {
         StartupOutcome::Clear => {
-            let pending = pending_answers(world, &own_membership, peer_check);
-            if !pending.is_empty() {
-                let needed = membership::known_voters(world, &own_membership).needed;
-                return wait(Reason::AnswersMissing { silent: pending, away: vec![], needed });
+            let pending = pending_answers(world, own_membership, peer_check);
+            if pending.is_empty() {
+                return Ok(());
             }
+
+            let needed = membership::known_voters(world, own_membership).needed;
+            wait(Reason::AnswersMissing { silent: pending, away: vec![], needed })
         }
-        StartupOutcome::Missing { silent: pending, away, needed } => {
-            return wait(Reason::AnswersMissing { silent: pending, away, needed });
-        }
+        StartupOutcome::Missing { silent, away, needed } => wait(Reason::AnswersMissing { silent, away, needed }),
         StartupOutcome::NewerEpoch { witness, known } => {
-            return wait(Reason::NewerEpochKnown { witness, epoch: known.epoch, state: known.state });
+            wait(Reason::NewerEpochKnown { witness, epoch: known.epoch, state: known.state })
         }
         StartupOutcome::Removed { witness } => {
             let because =
                 format!("node {witness} has quorum and reports that member {} was removed", own_membership.member);
-            return Err(retire(world, because));
+            Err(retire(world, because))
         }
         StartupOutcome::WentBack { witness, heard, reseeded: true } => {
             let because = format!(
@@ -52,14 +65,10 @@ pub(crate) fn check(world: &World) -> Result<(), Verdict> {
                  {}, term {term}, index {index}",
                 heard.start, heard.term, heard.index, world.state.start
             );
-            return Err(retire(world, because));
+            Err(retire(world, because))
         }
-        StartupOutcome::WentBack { witness, .. } => return wait(Reason::DiskWentBack { witness }),
+        StartupOutcome::WentBack { witness, reseeded: false, .. } => wait(Reason::DiskWentBack { witness }),
     }
-    let store_wait_is_over = !world.policy.has_store
-        || world.store_view().is_some()
-        || world.now.since(peer_check.since) >= world.policy.look_patience;
-    if store_wait_is_over { Ok(()) } else { wait(Reason::StoreNotSeen) }
 }
 
 /// Returns the members whose answer to the startup check is still worth waiting for. A majority is enough, but any live
@@ -78,17 +87,18 @@ fn pending_answers(world: &World, own_membership: &Membership, peer_check: &Star
 /// which would make the original disk look rolled back.
 pub(crate) fn on_moved_disk(world: &World, own_membership: &Membership, home: &str) -> Verdict {
     // After this long, any quorum that a peer reports exists without this disk.
-    let apart = world.now.since(world.listening_since) >= world.policy.observation_ttl * 2;
-    let serves = world.peer_states().find(|(_, state)| {
-        let same = state.place.is_some_and(|theirs| theirs.cluster == own_membership.cluster);
-        same && state.serves()
+    let has_waited = world.now.since(world.listening_since) >= world.policy.observation_ttl * 2;
+    let serving_peer = world.peer_states().find(|(_, state)| {
+        let is_same_cluster = state.place.is_some_and(|theirs| theirs.cluster == own_membership.cluster);
+        is_same_cluster && state.serves()
     });
-    match serves.filter(|_| apart) {
-        Some((node, _)) => {
+
+    match serving_peer {
+        Some((node, _)) if has_waited => {
             let here = &world.me.peer_url;
             retire(world, format!("this disk belongs at {home}, not {here}; resyncing from node {node}"))
         }
-        None => Verdict::Wait(Reason::Elsewhere(home.to_owned())),
+        _ => Verdict::Wait(Reason::Elsewhere(home.to_owned())),
     }
 }
 
@@ -124,36 +134,54 @@ pub(crate) fn check_store(world: &World, index: u64) -> Result<(), Verdict> {
     };
     let snapshots =
         || view.archives.iter().filter(|snapshot| snapshot.is_from_epoch(&own_membership) && !snapshot.sealed);
-    let Some(snapshot) = snapshots().find(|snapshot| snapshot.node == me && snapshot.index > index) else {
-        let known = majority_index(world, &own_membership, index);
-        let missed = snapshots().find(|snapshot| known.is_some_and(|known| snapshot.index > known));
-        return missed.map_or(Ok(()), |missed| {
-            Err(Verdict::Wait(Reason::ArchiveIsAhead { archive: missed.id, further: missed.index, index }))
-        });
-    };
+
+    if let Some(own) = snapshots().find(|snapshot| snapshot.node == me && snapshot.index > index) {
+        return Err(on_own_snapshot_ahead(world, own, index));
+    }
+
+    if let Some(highest_index) = majority_index(world, &own_membership, index)
+        && let Some(ahead) = snapshots().find(|snapshot| snapshot.index > highest_index)
+    {
+        return Err(Verdict::Wait(Reason::ArchiveIsAhead { archive: ahead.id, further: ahead.index, index }));
+    }
+    Ok(())
+}
+
+/// Discards data that is older than this node's own snapshot only if there is a quorum to resync from.
+fn on_own_snapshot_ahead(world: &World, snapshot: &SnapshotInfo, index: u64) -> Verdict {
     let further = snapshot.index;
-    Err(match resync_source(world)? {
-        Some(node) => retire(
-            world,
-            format!(
+
+    match resync_source(world) {
+        Err(verdict) => verdict,
+        Ok(Some(node)) => {
+            let because = format!(
                 "disk rolled back: snapshot {} was taken at index {further}, but local data is at index {index}; \
                  resyncing from node {node}",
                 snapshot.id
-            ),
-        ),
-        None => Verdict::Wait(Reason::ArchiveIsAhead { archive: snapshot.id, further, index }),
-    })
+            );
+            retire(world, because)
+        }
+        Ok(None) => Verdict::Wait(Reason::ArchiveIsAhead { archive: snapshot.id, further, index }),
+    }
 }
 
 /// Returns the highest raft index among the majority that answered the startup check. Returns `None` if a peer has
 /// quorum, or if the check required less than a majority.
 fn majority_index(world: &World, own_membership: &Membership, index: u64) -> Option<u64> {
-    let peer_check = world.interview.as_ref().filter(|_| world.state.phase == Phase::Member)?;
+    if world.state.phase != Phase::Member {
+        return None;
+    }
+
+    let peer_check = world.interview.as_ref()?;
     let KnownVoters { nodes, voters, needed } = membership::known_voters(world, own_membership);
     let answers =
         || peer_check.answers.iter().filter(|(node, answer)| answer.start == peer_check.start && nodes.contains(node));
     let is_conclusive = needed == quorum::majority(voters) && !answers().any(|(_, answer)| answer.serves);
-    is_conclusive.then(|| answers().map(|(_, answer)| answer.index).fold(index, u64::max))
+    if !is_conclusive {
+        return None;
+    }
+
+    Some(answers().map(|(_, answer)| answer.index).fold(index, u64::max))
 }
 
 /// Discards unreadable data only if there is a quorum to resync from.

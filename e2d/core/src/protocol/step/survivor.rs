@@ -16,28 +16,37 @@ pub(crate) fn covers_backups(world: &World, lineage: &Lineage, snapshot: &Snapsh
     if !snapshot.sealed {
         return Ok(true);
     }
+
     let listed = world.store_view().into_iter().flat_map(|view| &view.archives);
-    let same_epoch = |other: &&SnapshotInfo| (other.lineage, other.epoch) == (snapshot.lineage, snapshot.epoch);
+    let same_epoch = |other: &&SnapshotInfo| other.lineage == snapshot.lineage && other.epoch == snapshot.epoch;
     let committed: Vec<&SnapshotInfo> = listed.filter(same_epoch).filter(|other| !other.sealed).collect();
+
     // A snapshot from a later term has every entry committed before that term, so any extra entries on the disk were
     // never committed.
     if committed.iter().any(|other| other.term > snapshot.term) {
         return Ok(false);
     }
+
     let verified = || committed.iter().filter(|other| other.verified);
-    let reaches = verified().map(|other| other.reaches).max().unwrap_or_default();
-    if reaches > snapshot.revision {
+    let restorable_revision = verified().map(|other| other.reaches).max().unwrap_or_default();
+    if restorable_revision > snapshot.revision {
         return Ok(false);
     }
-    // No snapshot is from a later term, so the disk agrees with each of them.
+
+    // No snapshot is from a later term, so the disk agrees with each of them. Only later deltas need comparing.
     let after = verified().map(|other| other.revision).max().unwrap_or_default();
-    let is_current = |found: &Comparison| found.snapshot == snapshot.id && found.last_delta.max(after) >= reaches;
-    let Some(Comparison { conflict, last_delta, .. }) = world.epoch_end.comparison.filter(is_current) else {
-        return Err(Verdict::Act(Action::CompareDeltas { snapshot: snapshot.id, after, listed: reaches }));
+    let is_current = |comparison: &Comparison| {
+        comparison.snapshot == snapshot.id && comparison.last_delta.max(after) >= restorable_revision
     };
+    let Some(Comparison { conflict, last_delta, .. }) = world.epoch_end.comparison.filter(is_current) else {
+        return Err(Verdict::Act(Action::CompareDeltas { snapshot: snapshot.id, after, listed: restorable_revision }));
+    };
+
     match conflict {
         None => Ok(true),
-        Some(_) if last_delta <= reaches => Ok(false),
+        // The disk conflicts with a delta, and the backups can restore every delta.
+        Some(_) if last_delta <= restorable_revision => Ok(false),
+        // Neither the disk nor the backups can restore every committed write, so an operator must decide.
         Some(revision) => {
             let backups = Lineage { pinned: None, ..lineage.clone() };
             let left = restore_point::furthest(world, &backups).map(|(_, revision)| revision);
