@@ -180,14 +180,18 @@ fn spawn_with(
     let prepare = |source| SpawnError::Prepare { home: home.clone(), source };
     datadir::create(data_dir).map_err(prepare)?;
     durable::private_dir(&home).map_err(prepare)?;
+
     let check_failed = |source| SpawnError::Unseen { data_dir: data_dir.clone(), source };
     if let Some(user) = user_of(data_dir).map_err(check_failed)? {
         return Err(SpawnError::InUse { data_dir: data_dir.clone(), user });
     }
+
     // A killed etcd leaves its socket files behind, and etcd 3.4 treats them as in use.
     for name in [socket::CLIENT, socket::CLIENT_TLS, socket::METRICS] {
         durable::remove(&home.join(name)).map_err(prepare)?;
     }
+
+    // Save the state file first, so that the next e2d finds etcd even if this one dies right after the spawn.
     let record = ProcessRecord {
         run: RunId::random().map_err(prepare)?,
         identity: None,
@@ -198,20 +202,24 @@ fn spawn_with(
     };
     let log = log::open(&home, record.run).map_err(prepare)?;
     record.save(&home).map_err(prepare)?;
-    let errors = log.try_clone().map_err(prepare)?;
+
+    let stderr = log.try_clone().map_err(prepare)?;
     let mut command = Command::new(&program.path);
-    command.args(args).current_dir(&home).process_group(0).stdin(Stdio::null()).stdout(log).stderr(errors);
+    command.args(args).current_dir(&home).process_group(0);
+    command.stdin(Stdio::null()).stdout(log).stderr(stderr);
     command.env_clear().env(RUN_VARIABLE, record.run.to_string());
     command.envs(INHERITED_VARIABLES.iter().filter_map(|name| std::env::var_os(name).map(|value| (*name, value))));
     if let Some(gate) = gate {
         gate.pass_to(&mut command);
     }
+
     // If the start fails, remove the state file so that it does not describe a nonexistent process.
     let remove_record = || ProcessRecord::remove(&home);
     let mut started = command.spawn().map_err(|source| {
         let _ = remove_record();
         SpawnError::Start { program: program.path.clone(), source }
     })?;
+
     Child::from_spawned(&started, record, &home).map_err(|source| {
         let _ = started.kill().and_then(|()| started.wait()).and_then(|_| remove_record());
         SpawnError::Watch { program: program.path.clone(), source }
@@ -229,11 +237,13 @@ pub fn find(data_dir: &Utf8Path) -> Result<Found, FindError> {
     let Some(mut record) = ProcessRecord::load(&home).map_err(record_error)? else {
         return Ok(Found::Nothing);
     };
+
     let mut status = None;
     if let Some((identity, pidfd)) = process_of(&record).map_err(record_error)? {
         if record.identity.is_none() {
             record.save_identity(identity, &home);
         }
+
         if !process::has_exited(&pidfd) {
             let pid = identity.pid();
             tracing::info!(pid, gate = ?record.gate, version = %record.version, "found running etcd process");
@@ -241,12 +251,16 @@ pub fn find(data_dir: &Utf8Path) -> Result<Found, FindError> {
             let child = watched.map_err(|source| FindError::Process { pid, source })?;
             return Ok(Found::Running(Box::new(child)));
         }
+
         status = process::reap(&pidfd);
     }
+
     let exit = explain_exit(&home, record.run, status).map_err(record_error)?;
     ProcessRecord::remove(&home).map_err(record_error)?;
+
     // No PID and no log output: the previous e2d died before it spawned etcd.
-    if record.identity.is_none() && exit.lines.is_empty() {
+    let never_started = record.identity.is_none() && exit.lines.is_empty();
+    if never_started {
         return Ok(Found::Nothing);
     }
     Ok(Found::Ended(exit))
@@ -357,11 +371,14 @@ impl Child {
                         Err(_) => std::future::pending().await,
                     }
                 }
+
                 // Free the ports for the next etcd.
                 let _ = self.take_port_gate().map(PortGate::open);
+
                 let status = process::reap(self.pidfd.get_ref());
                 let exit =
                     explain_exit(&self.home, self.record.run, status).unwrap_or_else(|_| exit::classify(status, ""));
+
                 if let Err(error) = ProcessRecord::remove(&self.home) {
                     tracing::warn!(
                         reason = %Code::EtcdPidFileError,
@@ -369,6 +386,7 @@ impl Child {
                         "failed to remove etcd process state file"
                     );
                 }
+
                 tracing::info!(pid = self.pid(), cause = ?exit.cause, "etcd exited");
                 exit
             })

@@ -172,29 +172,35 @@ pub fn detect_foreign(
     store: Option<&Utf8Path>,
 ) -> Result<Option<Contents>, InspectError> {
     let member = data_dir.join("member");
+
     // Check the owner first, because another user's directory may be unreadable.
     for path in [data_dir, &member] {
         if let Some(uid) = other_owner(path).map_err(failed(path))? {
             return Ok(Some(Contents::OtherOwner { path: path.to_owned(), uid }));
         }
     }
+
     let names = match names(data_dir) {
         Ok(names) => names,
         Err(e) if e.kind() == io::ErrorKind::NotFound => return Ok(None),
         Err(source) => return Err(failed(data_dir)(source)),
     };
+
     // `member/`, a WAL or a node identity file proves that this is a data directory, so other entries are ignored.
     // Without them, the path could be any directory.
     let identity = state_dir(data_dir).join("identity");
-    let is_ours = identity.try_exists().map_err(failed(&identity))?;
-    if is_ours || names.iter().any(|name| name == "member") || has_wal(data_dir, wal_dir)? {
+    let has_identity = identity.try_exists().map_err(failed(&identity))?;
+    let is_data_dir = has_identity || names.iter().any(|name| name == "member") || has_wal(data_dir, wal_dir)?;
+    if is_data_dir {
         return Ok(None);
     }
+
     let store_entry = store.and_then(|store| top_level_entry(data_dir, store));
     let is_known = |name: &String| matches!(name.as_str(), "e2d" | "lost+found") || store_entry.as_ref() == Some(name);
     let foreign: Vec<String> =
         names.into_iter().filter(|name| !is_known(name) && suggests_wrong_path(data_dir, name)).take(8).collect();
-    Ok((!foreign.is_empty()).then_some(Contents::Foreign { names: foreign }))
+
+    if foreign.is_empty() { Ok(None) } else { Ok(Some(Contents::Foreign { names: foreign })) }
 }
 
 /// Returns whether an entry shows that the path is a mistake: it marks a system directory or another database, or etcd's
@@ -248,9 +254,10 @@ pub(crate) fn read(data_dir: &Utf8Path, wal_dir: Option<&Utf8Path>) -> Result<Co
     let log = wal_path(data_dir, wal_dir);
     let wal_exists = has_wal(data_dir, wal_dir)?;
     if !wal_exists && !member.try_exists().map_err(failed(&member))? {
-        let is_there = data_dir.try_exists().map_err(failed(data_dir))?;
-        return Ok(if is_there { Contents::Empty } else { Contents::Absent });
+        let dir_exists = data_dir.try_exists().map_err(failed(data_dir))?;
+        return Ok(if dir_exists { Contents::Empty } else { Contents::Absent });
     }
+
     let database = member.join("snap/db");
     let database_bytes = match std::fs::metadata(&database) {
         Ok(metadata) => Some(metadata.len()),
@@ -258,6 +265,7 @@ pub(crate) fn read(data_dir: &Utf8Path, wal_dir: Option<&Utf8Path>) -> Result<Co
         Err(source) => return Err(failed(&database)(source)),
     };
     let snapshot = snapshot::newest(&member.join("snap")).map_err(failed(&member))?;
+
     if !wal_exists {
         return Ok(match (snapshot, database_bytes) {
             (Some(_), _) => {
@@ -268,6 +276,7 @@ pub(crate) fn read(data_dir: &Utf8Path, wal_dir: Option<&Utf8Path>) -> Result<Co
             (None, None) => Contents::Empty,
         });
     }
+
     let wal = match wal::read(&log) {
         Ok(wal) => wal,
         Err(WalError::Damaged { file, offset, what, ids }) => {
@@ -276,11 +285,14 @@ pub(crate) fn read(data_dir: &Utf8Path, wal_dir: Option<&Utf8Path>) -> Result<Co
         Err(WalError::Io { path, source }) => return Err(InspectError { path, source }),
         Err(WalError::Missing) => return Ok(Contents::Empty),
     };
+
     let ids = Some((wal.cluster, wal.member));
-    if database_bytes.is_none() && wal.snapshot.index > 0 {
+    let starts_at_snapshot = wal.snapshot.index > 0;
+    if starts_at_snapshot && database_bytes.is_none() {
         let what = "the WAL starts at a raft snapshot but the database is missing".to_owned();
         return Ok(Contents::Damaged(Damage { file: database, offset: 0, what, ids }));
     }
+
     Ok(Contents::Member(MemberData {
         cluster: wal.cluster,
         member: wal.member,

@@ -176,12 +176,14 @@ impl Launch {
     /// Returns the arguments for this etcd version in a fixed order, without the binary's name.
     pub fn args(&self, version: EtcdVersion) -> Result<Vec<String>, LaunchError> {
         self.check()?;
+
         let mut args = Args::default();
         args.put("name", &self.name);
         args.put("data-dir", &self.data_dir);
         if let Some(wal_dir) = &self.wal_dir {
             args.put("wal-dir", wal_dir);
         }
+
         args.put("listen-peer-urls", join(&self.peer.listen));
         args.put("initial-advertise-peer-urls", join(&self.peer.advertise));
         args.put("listen-client-urls", self.client_listeners());
@@ -190,6 +192,7 @@ impl Launch {
             .chain(self.metrics.iter().map(Url::to_string))
             .collect();
         args.put("listen-metrics-urls", metrics.join(","));
+
         self.membership(&mut args);
         if let Some(tls) = &self.client_tls {
             args.tls("", tls);
@@ -197,12 +200,15 @@ impl Launch {
         if let Some(tls) = &self.peer_tls {
             args.tls("peer-", tls);
         }
+
         self.consensus(&mut args);
         self.storage(version, &mut args);
         self.watch_progress(version, &mut args);
+
         args.put("logger", "zap");
         args.put("log-outputs", "stderr");
         args.put("log-level", "info");
+
         self.extra.append(version, &mut args.0)?;
         Ok(args.0)
     }
@@ -211,25 +217,30 @@ impl Launch {
         if self.name.is_empty() || self.name.contains(['=', ',']) {
             return Err(LaunchError::Name { name: self.name.clone() });
         }
-        let files = [&self.client_tls, &self.peer_tls].into_iter().flatten();
-        let files = files.flat_map(|tls| [&tls.certificate, &tls.key, &tls.authority]);
-        if let Some(path) = files.chain(&self.wal_dir).chain([&self.data_dir]).find(|path| !path.is_absolute()) {
+
+        let tls_settings = [&self.client_tls, &self.peer_tls].into_iter().flatten();
+        let tls_files = tls_settings.flat_map(|tls| [&tls.certificate, &tls.key, &tls.authority]);
+        let mut paths = tls_files.chain(&self.wal_dir).chain([&self.data_dir]);
+        if let Some(path) = paths.find(|path| !path.is_absolute()) {
             return Err(LaunchError::Relative { path: path.clone() });
         }
-        for (what, urls, tls) in
-            [("peer URLs", &self.peer, &self.peer_tls), ("client URLs", &self.client, &self.client_tls)]
-        {
+
+        let endpoints = [("peer URLs", &self.peer, &self.peer_tls), ("client URLs", &self.client, &self.client_tls)];
+        for (what, urls, tls) in endpoints {
             if urls.listen.is_empty() || urls.advertise.is_empty() {
                 return Err(LaunchError::NoUrl { what });
             }
             check_listeners(&urls.listen, tls.as_ref())?;
         }
         check_listeners(&self.metrics, self.client_tls.as_ref())?;
+
         let heartbeat = self.tuning.heartbeat.unwrap_or(Duration::from_millis(100));
         let election = self.tuning.election.unwrap_or(Duration::from_secs(1));
-        if heartbeat.is_zero() || election < heartbeat * 5 || election > Duration::from_secs(50) {
+        let is_valid_timing = !heartbeat.is_zero() && election >= heartbeat * 5 && election <= Duration::from_secs(50);
+        if !is_valid_timing {
             return Err(LaunchError::Election { heartbeat, election });
         }
+
         let (Start::Found { founders: listed, .. } | Start::Join { members: listed }) = &self.start else {
             return Ok(());
         };
@@ -238,8 +249,11 @@ impl Launch {
             urls.sort_unstable();
             urls
         };
+
         // A member that has never started has no name in etcd's member list, so the caller must fill in its own.
-        if listed.iter().any(|(name, urls)| *name == self.name && sorted(urls) == sorted(&self.peer.advertise)) {
+        let is_listed =
+            listed.iter().any(|(name, urls)| *name == self.name && sorted(urls) == sorted(&self.peer.advertise));
+        if is_listed {
             return Ok(());
         }
         Err(LaunchError::NotListed { name: self.name.clone() })
@@ -310,6 +324,7 @@ impl Launch {
             Gate::Open => args.put("quota-backend-bytes", self.tuning.quota_bytes),
         }
         args.put("snapshot-count", self.tuning.snapshot_entries);
+
         match self.tuning.compaction {
             // A retention of zero disables auto-compaction in either mode.
             Compaction::Off => args.put("auto-compaction-retention", 0),
@@ -322,6 +337,7 @@ impl Launch {
                 args.put("auto-compaction-retention", kept);
             }
         }
+
         match version.minor {
             Minor::V3_4 | Minor::V3_5 => {
                 args.put(extra::INITIAL_CORRUPT_CHECK, self.compares);
@@ -334,6 +350,7 @@ impl Launch {
             }
             Minor::V3_6 | Minor::V3_7 => args.put("feature-gates", self.extra.gates(self.compares)),
         }
+
         if self.tuning.skip_fsync && version.can_skip_fsync() {
             args.put("unsafe-no-fsync", "true");
         }

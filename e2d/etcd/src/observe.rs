@@ -123,7 +123,9 @@ struct Responses {
 /// Queries a running etcd concurrently. An etcd that does not serve clients yet accepts connections without responding,
 /// so the status request is abandoned soon after the metrics arrive.
 async fn query_etcd(client: &Client, data_dir: &Utf8Path, options: PollOptions) -> Responses {
-    let (status_client, quorum_client) = (client.with_timeout(STATUS_TIMEOUT), client.with_timeout(QUORUM_TIMEOUT));
+    let status_client = client.with_timeout(STATUS_TIMEOUT);
+    let quorum_client = client.with_timeout(QUORUM_TIMEOUT);
+
     let scraped = Notify::new();
     let metrics = async {
         let metrics = when(options.metrics, scrape::metrics(data_dir, STATUS_TIMEOUT)).await;
@@ -136,15 +138,19 @@ async fn query_etcd(client: &Client, data_dir: &Utf8Path, options: PollOptions) 
         scraped.notified().await;
         tokio::time::sleep(STATUS_GRACE_PERIOD).await;
     };
+
     let answers = async {
         let status = tokio::select! {
             status = status_client.status() => Some(status),
             () = too_late => None,
         };
+
         // An etcd that does not return its status will not return the member list either.
         let answered = status.as_ref().is_some_and(Result::is_ok);
-        (status, when(answered && options.members, quorum_client.members(Consistency::Linearizable)).await)
+        let members = when(answered && options.members, quorum_client.members(Consistency::Linearizable)).await;
+        (status, members)
     };
+
     // Boxed: together they would make every future that awaits this one larger than 32 KB.
     let (metrics, (status, members)) = tokio::join!(Box::pin(metrics), Box::pin(answers));
     Responses { status, members, metrics }

@@ -169,6 +169,7 @@ async fn version_of((name, install): BinarySpec, path: &Utf8Path, within: Durati
     let version_arg = if name == ETCD.0 { "--version" } else { "version" };
     let mut command = tokio::process::Command::new(path);
     command.arg(version_arg).env_clear().env("ETCDCTL_API", "3").stdin(Stdio::null()).kill_on_drop(true);
+
     let path = path.to_owned();
     let output = match tokio::time::timeout(within, command.output()).await {
         Ok(Ok(output)) => output,
@@ -179,18 +180,18 @@ async fn version_of((name, install): BinarySpec, path: &Utf8Path, within: Durati
     if let Some(source) = transient_failure(&output) {
         return Err(FindError::Unasked { path, source });
     }
+
     // The binary started but failed, for example because of a missing shared library.
     if !output.status.success()
         && let Some(cause) = crate::output::cause(&String::from_utf8_lossy(&output.stderr))
     {
-        return Err(FindError::Run { path, install, source: io::Error::other(format!("{cause} ({})", output.status)) });
+        let source = io::Error::other(format!("{cause} ({})", output.status));
+        return Err(FindError::Run { path, install, source });
     }
+
     let banner: Vec<u8> = output.stdout.into_iter().take(4096).collect();
-    EtcdVersion::from_banner(&String::from_utf8_lossy(&banner)).map_err(|source| FindError::Version {
-        path,
-        install,
-        source,
-    })
+    let version = EtcdVersion::from_banner(&String::from_utf8_lossy(&banner));
+    version.map_err(|source| FindError::Version { path, install, source })
 }
 
 /// Returns an error if the host rather than the binary caused a failure: the process was killed, or the Go runtime ran

@@ -132,34 +132,36 @@ async fn restore_with(
         let path = path.to_owned();
         move |source| RestoreError::Io { path, source }
     };
+
     if let Some(user) = child::user_of(data_dir).map_err(failed(data_dir))? {
         return Err(RestoreError::InUse { data_dir: data_dir.clone(), user });
     }
     if !can_restore_into(data_dir, launch.wal_dir.as_deref())? {
         return Err(RestoreError::NotEmpty { data_dir: data_dir.clone() });
     }
+
     datadir::create(data_dir).map_err(failed(data_dir))?;
     clear(launch).map_err(failed(data_dir))?;
     let scratch = Scratch::of(launch);
     durable::private_dir(&scratch.dir).map_err(failed(&scratch.dir))?;
+
     let tool_result = match skeleton {
         Some(skeleton) => scratch.run_tools_in_place(programs, launch, database, bump, skeleton).await,
         None => scratch.run_tools(programs, launch, database, bump).await,
     };
     let restored = match tool_result {
-        Ok(tool_result) => {
-            blocking(&scratch.dir, {
-                let launch = launch.clone();
-                move || install(&launch, &tool_result, expected)
-            })
-            .await
+        Ok(output) => {
+            let launch = launch.clone();
+            blocking(&scratch.dir, move || install(&launch, &output, expected)).await
         }
         Err(error) => Err(error),
     };
+
     // Remove the temporary copy of the database, whether or not the restore succeeded.
     let cleared = clear(launch).map_err(failed(&scratch.dir));
     let restored = restored?;
     cleared?;
+
     tracing::info!(%data_dir, cluster = %restored.cluster, member = %restored.member, "database restored");
     Ok(restored)
 }
@@ -244,19 +246,22 @@ impl Scratch {
         database: &Utf8Path,
         bump: u64,
     ) -> Result<ToolOutput, RestoreError> {
-        let length =
+        let metadata =
             fs_err::metadata(database).map_err(|source| RestoreError::Io { path: database.to_owned(), source })?;
         // A streamed snapshot ends in a 32-byte checksum; a bare database has only whole pages (etcdutl's
         // `hasChecksum`).
-        let has_digest = length.len() % 512 == 32;
-        let bumped = ToolOutput { dir: self.dir.join("raised"), wal: None };
-        let output = ToolOutput { dir: self.dir.join("made"), wal: self.wal.clone() };
-        let first = if programs.etcdctl.is_some() { &bumped } else { &output };
+        let has_digest = metadata.len() % 512 == 32;
+
         let mut options = Vec::new();
         if bump > 0 {
             options.extend([format!("--bump-revision={bump}"), "--mark-compacted".to_owned()]);
         }
-        run(&programs.etcdutl, launch, database, has_digest, first, &options).await?;
+
+        // For etcd 3.4, `etcdutl` bumps the revision, and `etcdctl` then restores that result in the 3.4 format.
+        let bumped = ToolOutput { dir: self.dir.join("raised"), wal: None };
+        let output = ToolOutput { dir: self.dir.join("made"), wal: self.wal.clone() };
+        let etcdutl_output = if programs.etcdctl.is_some() { &bumped } else { &output };
+        run(&programs.etcdutl, launch, database, has_digest, etcdutl_output, &options).await?;
         if let Some(etcdctl) = &programs.etcdctl {
             run(etcdctl, launch, &bumped.dir.join("member/snap/db"), false, &output, &[]).await?;
         }
@@ -266,21 +271,24 @@ impl Scratch {
 
 /// Verifies the restored IDs, fsyncs the data, and renames it into the data directory.
 fn install(launch: &Launch, output: &ToolOutput, expected: Restored) -> Result<Restored, RestoreError> {
-    let found = match datadir::inspect(&output.dir, output.wal.as_deref())? {
+    let mismatch = match datadir::inspect(&output.dir, output.wal.as_deref())? {
         Contents::Member(data) if data.cluster == expected.cluster && data.member == expected.member => None,
         Contents::Member(data) => Some(format!("member {} in cluster {}", data.member, data.cluster)),
         other => Some(format!("{other:?}")),
     };
-    if let Some(found) = found {
+    if let Some(found) = mismatch {
         return Err(RestoreError::Unexpected { expected, found });
     }
+
     let failed = |path: &Utf8Path| {
         let path = path.to_owned();
         move |source| RestoreError::Io { path, source }
     };
     durable::sync_tree(&output.dir).map_err(failed(&output.dir))?;
+
     // An interrupted start can leave directories that hold no data but would make the rename fail.
     quarantine::quarantine_data(&launch.data_dir, launch.wal_dir.as_deref(), "before-restore")?;
+
     // Move the WAL first. After a crash, a WAL without a database is detected as corrupt, whereas a database without a
     // WAL could be mistaken for a new member's.
     if let (Some(from), Some(to)) = (&output.wal, &launch.wal_dir) {
@@ -301,12 +309,14 @@ async fn run(
     options: &[String],
 ) -> Result<(), RestoreError> {
     let Start::Found { founders, token } = &launch.start else { return Err(RestoreError::NotFounding) };
-    let pairs = founders.iter().flat_map(|(name, urls)| urls.iter().map(move |url| format!("{name}={url}")));
+    let initial_cluster: Vec<String> =
+        founders.iter().flat_map(|(name, urls)| urls.iter().map(move |url| format!("{name}={url}"))).collect();
     let advertised: Vec<String> = launch.peer.advertise.iter().map(Url::to_string).collect();
+
     let mut command = Command::new(&program.path);
     command.args(["snapshot", "restore"]).arg(database);
     command.arg(format!("--name={}", launch.name));
-    command.arg(format!("--initial-cluster={}", pairs.collect::<Vec<_>>().join(",")));
+    command.arg(format!("--initial-cluster={}", initial_cluster.join(",")));
     command.arg(format!("--initial-cluster-token={token}"));
     command.arg(format!("--initial-advertise-peer-urls={}", advertised.join(",")));
     command.arg(format!("--data-dir={}", into.dir));
@@ -314,20 +324,27 @@ async fn run(
     if !has_digest {
         command.arg("--skip-hash-check");
     }
+
     command.args(options).env_clear().env("ETCDCTL_API", "3");
     command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::piped());
     tool::kill_on_parent_exit(&mut command);
-    let failed = |said| RestoreError::Tool { program: program.path.clone(), database: database.to_owned(), said };
+
     let mut tool = command.spawn().map_err(|source| RestoreError::Io { path: program.path.clone(), source })?;
     let cause = match tool.stderr.take() {
         Some(stderr) => output::cause(&read_stderr(stderr).await),
         None => None,
     };
     let status = tool.wait().await.map_err(|source| RestoreError::Io { path: program.path.clone(), source })?;
+
     if status.success() {
         return Ok(());
     }
-    Err(failed(cause.map_or_else(|| status.to_string(), |cause| format!("{cause} ({status})"))))
+
+    let said = match cause {
+        Some(cause) => format!("{cause} ({status})"),
+        None => status.to_string(),
+    };
+    Err(RestoreError::Tool { program: program.path.clone(), database: database.to_owned(), said })
 }
 
 /// Reads a tool's stderr to the end, and returns at most the last `MAX_STDERR` bytes that precede any Go stack dump.

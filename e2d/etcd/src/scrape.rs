@@ -144,6 +144,7 @@ async fn get_at(socket: &Utf8Path, path: &'static str, within: Duration) -> Resu
         let read_error = |what: &dyn std::fmt::Display| ScrapeError::Read { path, what: what.to_string() };
         let (mut sender, connection) =
             hyper::client::conn::http1::handshake(TokioIo::new(stream)).await.map_err(|e| read_error(&e))?;
+
         let request =
             Request::get(path).header("host", "etcd").body(Empty::<Bytes>::new()).map_err(|e| read_error(&e))?;
         let response = async {
@@ -153,6 +154,7 @@ async fn get_at(socket: &Utf8Path, path: &'static str, within: Duration) -> Resu
                 Limited::new(response.into_body(), MAX_RESPONSE_BYTES).collect().await.map_err(|e| read_error(&e))?;
             Ok((status, String::from_utf8_lossy(&body.to_bytes()).into_owned()))
         };
+
         // Drive the connection only while waiting for the response. It finishes earlier only if it broke, and the
         // response future then returns the error.
         tokio::pin!(response, connection);
@@ -161,6 +163,7 @@ async fn get_at(socket: &Utf8Path, path: &'static str, within: Duration) -> Resu
             _ = &mut connection => response.await,
         }
     };
+
     tokio::time::timeout(within, exchange).await.map_err(|_| ScrapeError::Timeout { path, within })?
 }
 
@@ -179,10 +182,12 @@ const METRIC_PREFIXES: [&str; 6] = [
 fn parse(text: &str) -> Metrics {
     let mut found = Metrics::default();
     let relevant = text.lines().filter(|line| METRIC_PREFIXES.iter().any(|name| line.starts_with(name)));
+
     for line in relevant {
         let Some((name, label, value)) = sample(line) else { continue };
         let is_set = Some(value > 0.5);
         let integer = value.max(0.0) as u64;
+
         match name {
             "etcd_server_has_leader" => found.has_leader = is_set,
             "etcd_debugging_auth_revision" => found.auth_revision = Some(integer),
@@ -209,6 +214,7 @@ fn parse(text: &str) -> Metrics {
             _ => {}
         }
     }
+
     found
 }
 

@@ -66,14 +66,18 @@ impl Scratch {
         }
         let log = fs_err::File::create(dir.join(LOG)).map_err(failed)?.into_parts().0;
         let (signer, token_flag) = token::Signer::create(dir).map_err(failed)?;
+
         let mut command = Command::new(&program.path);
         command.arg(format!("--data-dir={}", dir.join("data"))).args(arguments(program)).arg(token_flag);
-        command.current_dir(dir).env_clear().envs(["HTTP_PROXY", "HTTPS_PROXY"].map(|name| (name, UNREACHABLE_PROXY)));
+        command.current_dir(dir).env_clear();
+        command.envs(["HTTP_PROXY", "HTTPS_PROXY"].map(|name| (name, UNREACHABLE_PROXY)));
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(log);
         tool::kill_on_parent_exit(&mut command);
         let child = command.spawn().map_err(failed)?;
+
         let client = Client::new(MemberAddress::Unix(dir.join(socket::CLIENT)), None, None).await?;
         let mut scratch = Self { child, client, dir: dir.to_owned() };
+
         loop {
             if let Some(status) = scratch.child.try_wait().map_err(failed)? {
                 let program = program.path.clone();
@@ -81,17 +85,20 @@ impl Scratch {
                 let said = said.unwrap_or_else(|| "it logged no error".to_owned());
                 return Err(ScratchError::Ended { program, status, said });
             }
+
             match scratch.client.revision(Consistency::Linearizable).await {
                 Ok(_) => return Ok(scratch),
                 // etcd checks permissions after it has applied its whole log, so the auth revision is final.
                 Err(error) if error.kind == Kind::AuthRequired => {
                     let revision = scrape::auth_revision(&dir.join(socket::CLIENT), METRICS_TIMEOUT).await;
-                    let session = Session::new(Login::Token(signer.token(revision.ok_or(error)?)));
+                    let token = signer.token(revision.ok_or(error)?);
+                    let session = Session::new(Login::Token(token));
                     scratch.client = scratch.client.with_session(Some(session)).await?;
                     return Ok(scratch);
                 }
                 Err(_) => {}
             }
+
             tokio::time::sleep(POLL_INTERVAL).await;
         }
     }

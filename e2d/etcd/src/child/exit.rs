@@ -141,14 +141,16 @@ pub(super) fn classify(status: Option<Status>, tail: &str) -> Exit {
         Some(Status::Signal(signal)) => (None, Some(signal)),
         None => (None, None),
     };
+
     let fatal = lines.iter().position(|line| line.fatal);
-    let cause = if lines.iter().any(|line| line.text.contains(REMOVED_MESSAGE)) {
+    let has_logged = |message: &str| lines.iter().any(|line| line.text.contains(message));
+    let cause = if has_logged(REMOVED_MESSAGE) {
         Cause::RemovedFromCluster
     } else if signal.is_some_and(|signal| signal != TERM) {
         Cause::Killed
     } else if let Some(first) = fatal {
         cause_from_patterns(lines.get(first..).unwrap_or_default())
-    } else if signal == Some(TERM) || lines.iter().any(|line| line.text.contains(SHUTDOWN_MESSAGE)) {
+    } else if signal == Some(TERM) || has_logged(SHUTDOWN_MESSAGE) {
         // After a graceful shutdown, etcd kills itself with SIGTERM. As PID 1 it exits with code 0 instead.
         Cause::Stopped
     } else if status.is_none() {
@@ -156,6 +158,7 @@ pub(super) fn classify(status: Option<Status>, tail: &str) -> Exit {
     } else {
         Cause::Other
     };
+
     let error = explanation(&lines, fatal, cause).map(|line| line.text.clone());
     Exit { cause, code, signal, lines: relevant_lines(lines, fatal), error }
 }

@@ -100,20 +100,25 @@ pub(super) fn user_of(data_dir: &Utf8Path) -> io::Result<Option<User>> {
     let uses_data_dir = |pid| {
         let line = std::fs::read(format!("/proc/{pid}/cmdline")).unwrap_or_default();
         let args: Vec<&[u8]> = line.split(|&b| b == 0).collect();
-        let pair = args
+        let is_etcd = args.first().is_some_and(|binary| binary.ends_with(b"etcd"));
+
+        // etcd accepts `--data-dir DIR` and `--data-dir=DIR`, each with one dash or two.
+        let has_split_flag = args
             .windows(2)
             .any(|pair| matches!(pair[0], b"--data-dir" | b"-data-dir") && pair[1] == data_dir.as_str().as_bytes());
-        let is_etcd = args.first().is_some_and(|binary| binary.ends_with(b"etcd"));
-        is_etcd && (pair || args.iter().any(|arg| *arg == data_dir_flag || Some(*arg) == data_dir_flag.get(1..)))
+        let is_joined_flag = |arg: &&[u8]| *arg == data_dir_flag || Some(*arg) == data_dir_flag.get(1..);
+        is_etcd && (has_split_flag || args.iter().any(is_joined_flag))
     };
     if let Some(pid) = pids()?.find(|&pid| uses_data_dir(pid)) {
         return Ok(Some(User::Process(pid)));
     }
+
     let database = match fs_err::File::open(data_dir.join("member/snap/db")) {
         Ok(database) => database,
         Err(e) if e.kind() == io::ErrorKind::NotFound => return Ok(None),
         Err(e) => return Err(e),
     };
+
     // A shared lock, so that concurrent checks do not detect each other. Closing the file releases it.
     match database.file().try_lock_shared() {
         Ok(()) => Ok(None),

@@ -81,15 +81,19 @@ impl Changes {
             self.stream = Some(Box::pin(self.client.watch(self.from, self.fragments)).await?);
             return Ok(());
         };
+
         let call = self.client.read_call("watch");
         let message = match stream.message().await {
             Err(error) if !self.fragments && is_too_large(&error) => {
-                (self.stream, self.fragments) = (None, true);
+                // The next call reopens the watch with fragmented responses.
+                self.stream = None;
+                self.fragments = true;
                 return Ok(());
             }
             message => message.map_err(|error| call.failed(&error))?,
         };
         let Some(message) = message else { return Err(call.malformed("watch stream closed")) };
+
         if message.canceled() {
             let kind = if message.compact_revision() > 0 { Kind::Compacted } else { Kind::Other };
             let detail = Some(message.cancel_reason().chars().take(200).collect());
@@ -101,25 +105,37 @@ impl Changes {
                 detail,
             });
         }
-        let (is_fragment, message) = (message.0.fragment, message.0);
+
+        let message = message.0;
+        let is_fragment = message.fragment;
         for event in message.events {
             let Some(mut kv) = event.kv else { return Err(call.malformed("watch event has no key")) };
-            let (revision, lease) = (Revision(kv.mod_revision), kv.lease);
+            let revision = Revision(kv.mod_revision);
+            let lease = kv.lease;
+
             let deletion = event.r#type == EventType::Delete as i32;
             if deletion {
-                (kv.create_revision, kv.mod_revision, kv.version, kv.lease) = (0, 0, 0, 0);
+                kv.create_revision = 0;
+                kv.mod_revision = 0;
+                kv.version = 0;
+                kv.lease = 0;
                 kv.value.clear();
             }
-            if self.pending.first().is_some_and(|first| first.revision != revision) {
+
+            let starts_new_revision = self.pending.first().is_some_and(|first| first.revision != revision);
+            if starts_new_revision {
                 self.ready.push_back(std::mem::take(&mut self.pending));
             }
             self.pending.push(Change { revision, deletion, lease, record: kv.encode_to_vec() });
         }
+
         // A response ends on a revision boundary unless it is marked as a fragment.
         if !is_fragment && let Some(last) = self.pending.last() {
             self.from = self.from.max(Revision(last.revision.0 + 1));
             if self.fragments {
-                (self.stream, self.fragments) = (None, false);
+                // The oversized response is complete, so the next call reopens the watch without fragments.
+                self.stream = None;
+                self.fragments = false;
             }
             self.ready.push_back(std::mem::take(&mut self.pending));
         }

@@ -102,10 +102,15 @@ impl Client {
         if !self.is_rejected().await {
             return Ok(());
         }
+
+        // The lock allows one login at a time. A rejected login is not retried before `RETRY_DELAY`.
         let mut rejected = session.rejected.clone().lock_owned().await;
-        if let Some((_, error)) = rejected.as_ref().filter(|(at, _)| at.elapsed() < RETRY_DELAY) {
+        if let Some((rejected_at, error)) = rejected.as_ref()
+            && rejected_at.elapsed() < RETRY_DELAY
+        {
             return Err(error.clone());
         }
+
         let client = self.with_timeout(DEFAULT_TIMEOUT);
         // Log in on a separate task, because a login can outlast the caller's deadline.
         let login = tokio::spawn(async move {
@@ -120,6 +125,7 @@ impl Client {
                 other => other,
             }
         });
+
         login.await.unwrap_or_else(|error| Err(self.login_call().malformed(&error.to_string())))
     }
 

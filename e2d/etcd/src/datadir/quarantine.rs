@@ -65,6 +65,7 @@ pub fn quarantine_data(
         let path = path.to_owned();
         move |source| QuarantineError::Io { path, what: "quarantine", source }
     };
+
     let member = data_dir.join("member");
     let wal = wal_dir.filter(|wal| has_entries(wal));
     if !member.exists() && wal.is_none() {
@@ -73,10 +74,13 @@ pub fn quarantine_data(
     if let Some(user) = child::user_of(data_dir).map_err(failed(data_dir))? {
         return Err(QuarantineError::InUse { data_dir: data_dir.to_owned(), user });
     }
-    let number = 1 + list(data_dir, wal_dir).map_err(failed(data_dir))?.last().map_or(0, |newest| newest.number);
+
+    let entries = list(data_dir, wal_dir).map_err(failed(data_dir))?;
+    let number = entries.last().map_or(1, |newest| newest.number + 1);
     let name = format!("{number:06}-{}", sanitize(reason));
     let path = quarantine_dir(data_dir).join(&name);
     durable::private_dir(&path).map_err(failed(&path))?;
+
     let mut wal_path = None;
     if let Some(wal) = wal {
         let to = wal_quarantine_dir(wal).join(&name);
@@ -87,6 +91,7 @@ pub fn quarantine_data(
     if member.exists() {
         durable::rename(&member, &path.join("member")).map_err(failed(&member))?;
     }
+
     let reason_code = e2d_support::code::Code::DataQuarantined;
     tracing::warn!(from = %data_dir, to = %path, reason, %reason_code, "quarantined etcd data");
     Ok(Some(QuarantineEntry { number, reason: sanitize(reason), path, wal_path }))
@@ -123,19 +128,24 @@ pub fn prune(
         let path = path.to_owned();
         move |source| QuarantineError::Io { path, what: "delete quarantined data", source }
     };
+
     let mut kept = list(data_dir, wal_dir).map_err(failed(data_dir))?;
     let Some(newest) = kept.pop() else { return Ok(Vec::new()) };
     let mut deleted = Vec::new();
+
     // The newest entry counts toward the limit, but never expires.
     while !kept.is_empty() {
         let too_many = kept.len() + 1 > keep.count;
         let oldest = kept.remove(0);
         let modified =
             std::fs::metadata(&oldest.path).and_then(|found| found.modified()).map_err(failed(&oldest.path))?;
+
         // If the clock went backward, the entry's age is zero.
-        if !too_many && now.duration_since(modified).unwrap_or_default() <= keep.age {
+        let too_old = now.duration_since(modified).unwrap_or_default() > keep.age;
+        if !too_many && !too_old {
             break;
         }
+
         // Delete the WAL first. Entries are listed by their main directory, so an interrupted deletion is retried.
         for path in oldest.wal_path.iter().chain([&oldest.path]) {
             fs_err::remove_dir_all(path).map_err(failed(path))?;
@@ -143,6 +153,7 @@ pub fn prune(
         tracing::info!(path = %oldest.path, newest = newest.number, "deleted old quarantined data");
         deleted.push(oldest);
     }
+
     Ok(deleted)
 }
 

@@ -59,6 +59,8 @@ fn position(name: &str) -> Option<Position> {
 /// by metadata.
 fn voters(path: &Utf8Path) -> io::Result<Option<Vec<MemberId>>> {
     let mut file = io::BufReader::new(std::fs::File::open(path)?);
+
+    // 0x08 and 0x12 are the protobuf tags of the CRC and the payload.
     let crc = match (byte(&mut file)?, varint(&mut file)?) {
         (Some(0x08), Some(crc)) if crc != 0 => crc,
         _ => return Ok(None),
@@ -67,25 +69,35 @@ fn voters(path: &Utf8Path) -> io::Result<Option<Vec<MemberId>>> {
         (Some(0x12), Some(length)) if length != 0 => length,
         _ => return Ok(None),
     };
+
+    // Checksum the whole payload, but keep only its first and last bytes, which locate and hold the metadata.
     let mut buffer = vec![0; 1 << 16];
-    let (mut sum, mut read) = (0, 0);
-    let (mut start, mut end) = (Vec::new(), Vec::new());
+    let mut checksum = 0;
+    let mut read_bytes = 0;
+    let mut start = Vec::new();
+    let mut end = Vec::new();
     loop {
         let count = file.read(&mut buffer)?;
         if count == 0 {
             break;
         }
+
         let part = buffer.get(..count).unwrap_or_default();
+        checksum = crc32c::crc32c_append(checksum, part);
+        read_bytes += count as u64;
+
         if start.is_empty() {
             start.extend_from_slice(part.get(..16).unwrap_or(part));
         }
-        sum = crc32c::crc32c_append(sum, part);
-        read += count as u64;
         end.extend_from_slice(part);
         end.drain(..end.len().saturating_sub(TAIL_BYTES));
     }
-    let is_intact = read == length && u64::from(sum) == crc;
-    Ok(is_intact.then(|| metadata(&start, &end, length).unwrap_or_default()))
+
+    let is_intact = read_bytes == length && u64::from(checksum) == crc;
+    if !is_intact {
+        return Ok(None);
+    }
+    Ok(Some(metadata(&start, &end, length).unwrap_or_default()))
 }
 
 /// Parses the voters from the metadata, given the payload's first bytes, last bytes and total length. Returns `None` if

@@ -152,11 +152,13 @@ pub(super) fn read(dir: &Utf8Path) -> Result<Wal, WalError> {
     let mut crc = 0;
     let mut torn = None;
     let mut end = None;
+
     for (index, name) in names.iter().enumerate() {
         let is_last = index + 1 == names.len();
         let path = dir.join(name);
         let failed = |source| WalError::Io { path: path.clone(), source };
         let mut segment = Segment::open(&path, crc).map_err(failed)?;
+
         loop {
             let offset = segment.offset();
             let what = match segment.next(is_last).map_err(failed)? {
@@ -173,19 +175,26 @@ pub(super) fn read(dir: &Utf8Path) -> Result<Wal, WalError> {
             };
             return Err(WalError::Damaged { file: name.clone(), offset, what, ids: reader.ids });
         }
+
+        // The CRC chain continues in the next segment.
         crc = segment.crc();
         end = Some(End { file: name.clone(), offset: segment.offset(), crc });
     }
+
     let (Some((cluster, member)), Some(end)) = (reader.ids, end) else {
         let file = names.last().cloned().unwrap_or_default();
         let what = "metadata record is missing".to_owned();
         return Err(WalError::Damaged { file, offset: 0, what, ids: None });
     };
+
     // etcd ignores a snapshot record beyond the commit index.
     let snapshot = reader.snapshots.filter(|snapshot| snapshot.index <= reader.state.commit).unwrap_or_default();
     let last = if snapshot.index >= reader.last.index { snapshot } else { reader.last };
+
     let State { term, vote, commit } = reader.state;
-    let hard_state = HardState { term, vote: (vote != 0).then_some(MemberId(vote)), commit };
+    let vote = if vote == 0 { None } else { Some(MemberId(vote)) };
+    let hard_state = HardState { term, vote, commit };
+
     let Reader { cluster_version, changes, .. } = reader;
     Ok(Wal { cluster, member, last, snapshot, hard_state, cluster_version, changes, torn, end })
 }
@@ -267,12 +276,15 @@ impl Reader {
             segment::Kind::Entry => {
                 let entry = Entry::decode(data).map_err(|_| "invalid raft entry")?;
                 let newest = self.last.index.max(self.snapshots.map_or(0, |snapshot| snapshot.index));
-                if newest != 0 && entry.index > newest.saturating_add(1) {
+                let follows_gap = newest != 0 && entry.index > newest.saturating_add(1);
+                if follows_gap {
                     return Err("raft entries are missing");
                 }
+
                 // A repeated index overwrites uncommitted entries, so the last record wins.
                 self.last = Position { term: entry.term, index: entry.index };
                 while self.changes.pop_if(|change| change.index >= entry.index).is_some() {}
+
                 match entry.kind {
                     NORMAL => self.cluster_version = version_set_by(&entry.data).or(self.cluster_version),
                     CONF_CHANGE => self.changes.extend(voter_change(&entry)?),
@@ -285,6 +297,7 @@ impl Reader {
                 self.snapshots = self.snapshots.max(Some(Position { term: record.term, index: record.index }));
             }
         }
+
         Ok(())
     }
 }

@@ -117,19 +117,24 @@ impl Segment {
     fn frame(&mut self, length: u64) -> io::Result<Result<Option<Kind>, Fault>> {
         let (bytes, padding) = split(length);
         let body = bytes + padding;
-        if body > self.size - self.offset - FRAME {
+        let remaining_bytes = self.size - self.offset - FRAME;
+        if body > remaining_bytes {
             return Ok(Err(Fault::Torn));
         }
         if body > MAX_RECORD_BYTES {
             return Ok(Err(Fault::Damaged("record exceeds 128 MiB")));
         }
+
         let mut frame = vec![0; body as usize];
         self.file.read_exact(&mut frame)?;
+
+        // An invalid record with an all-zero sector is an interrupted write, not corruption.
         let torn_or =
             |what| if has_empty_sector(&frame, self.offset + FRAME) { Fault::Torn } else { Fault::Damaged(what) };
         let Some(Ok(record)) = frame.get(..bytes as usize).map(Record::decode) else {
             return Ok(Err(torn_or("record is not valid protobuf")));
         };
+
         let kind = match record.kind {
             1 => Some(Kind::Metadata),
             2 => Some(Kind::Entry),
@@ -138,6 +143,7 @@ impl Segment {
             5 => Some(Kind::Snapshot),
             _ => return Ok(Err(torn_or("unknown record type"))),
         };
+
         if kind.is_some() {
             let crc = crc32c::crc32c_append(self.crc, &record.data);
             if record.crc != crc {
@@ -151,6 +157,7 @@ impl Segment {
             }
             self.crc = record.crc;
         }
+
         self.record = record;
         self.offset += FRAME + body;
         Ok(Ok(kind))
@@ -161,27 +168,33 @@ impl Segment {
         if self.size - self.offset > MAX_TAIL_BYTES {
             return Ok(Step::Damaged("more than 1 GiB follows the last record"));
         }
+
         self.file.seek(SeekFrom::Start(self.offset))?;
         let mut rest = Vec::new();
         let mut lost_bytes = 0;
         let mut read = 0;
         let mut buffer = vec![0; 1 << 16];
         let zeros = buffer.clone();
+
         loop {
             let count = self.file.read(&mut buffer)?;
             let Some(chunk) = buffer.get(..count).filter(|chunk| !chunk.is_empty()) else { break };
+
             // Most of the tail is preallocated zeros, so compare whole chunks before scanning bytes.
-            let last = if zeros.starts_with(chunk) { None } else { chunk.iter().rposition(|&byte| byte != 0) };
-            if let Some(last) = last {
+            let last_nonzero = if zeros.starts_with(chunk) { None } else { chunk.iter().rposition(|&byte| byte != 0) };
+            if let Some(last) = last_nonzero {
                 lost_bytes = read + last as u64 + 1;
             }
+
             // Buffer the tail only up to its last nonzero chunk.
-            if lost_bytes <= MAX_RECORD_BYTES && lost_bytes > rest.len() as u64 {
+            let has_unbuffered_data = lost_bytes > rest.len() as u64;
+            if has_unbuffered_data && lost_bytes <= MAX_RECORD_BYTES {
                 rest.resize(read as usize, 0);
                 rest.extend_from_slice(chunk);
             }
             read += count as u64;
         }
+
         if lost_bytes == 0 {
             return Ok(Step::End);
         }
