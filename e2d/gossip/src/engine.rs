@@ -84,10 +84,12 @@ impl Engine {
         settings.check()?;
         let Settings { node, boot, addr, keys, timing } = settings;
         let timing = timing.clamped();
-        let mut rng = ChaCha8Rng::seed_from_u64(seed);
         let me = Identity { peer: Peer { node, boot, addr }, bump: 0 };
+
+        let mut rng = ChaCha8Rng::seed_from_u64(seed);
         let mut secret = [0; 32];
         rng.fill_bytes(&mut secret);
+
         let mut engine = Self {
             now,
             me,
@@ -115,6 +117,7 @@ impl Engine {
             sends: Vec::new(),
             events: Vec::new(),
         };
+
         engine.timers.set(now + SWEEP_INTERVAL, Timer::Sweep);
         engine.set_digest_timer();
         Ok(engine)

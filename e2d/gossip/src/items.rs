@@ -128,14 +128,26 @@ impl Items {
     ) -> MergeResult {
         let Version { bump, boot, counter } = head.version;
         let origin = self.origins.get(&head.origin);
-        if let Some(current) = origin.filter(|o| o.boot != boot && (o.bump, o.boot) > (bump, boot)) {
+        if let Some(current) = origin
+            && current.boot != boot
+            && (current.bump, current.boot) > (bump, boot)
+        {
             return MergeResult::Superseded(current.bump);
         }
-        if origin.is_none() && (gone_for >= DEAD_ITEM_TTL || self.origins.len() >= MAX_ORIGINS) {
+
+        let accepts_new_origin = gone_for < DEAD_ITEM_TTL && self.origins.len() < MAX_ORIGINS;
+        if origin.is_none() && !accepts_new_origin {
             return MergeResult::Rejected;
         }
+
+        // An item from a new process ends the node's previous process, whose items then no longer count.
         let ended = origin.map(|origin| origin.boot).filter(|current_boot| *current_boot != boot);
-        let known = origin.filter(|_| ended.is_none()).and_then(|origin| origin.topics.get(&head.topic));
+        let known = match origin {
+            Some(origin) if ended.is_none() => origin.topics.get(&head.topic),
+            _ => None,
+        };
+
+        // A relayed item is accepted once more when its publisher confirms it directly.
         let is_same_item = known.is_some_and(|entry| entry.version.counter == counter);
         let confirms = is_same_item && direct && known.is_some_and(|entry| !entry.direct);
         match known {
@@ -146,11 +158,15 @@ impl Items {
             _ if !self.has_capacity(&head, body.len(), ended.is_some()) => return MergeResult::Rejected,
             _ => {}
         }
-        let direct = direct || is_same_item && known.is_some_and(|entry| entry.direct);
+
+        let was_direct = is_same_item && known.is_some_and(|entry| entry.direct);
         let dropped_items = ended.is_some() && self.drop_items(head.origin);
         let drop_at = now + DEAD_ITEM_TTL.saturating_sub(gone_for);
-        self.put(head, Bytes::copy_from_slice(body), direct, Some(drop_at));
-        MergeResult::Accepted { notify: !is_same_item || confirms, ended: ended.filter(|_| dropped_items) }
+        self.put(head, Bytes::copy_from_slice(body), direct || was_direct, Some(drop_at));
+
+        let notify = !is_same_item || confirms;
+        let ended = if dropped_items { ended } else { None };
+        MergeResult::Accepted { notify, ended }
     }
 
     fn put(&mut self, head: Head, body: Bytes, direct: bool, drop_at: Option<Moment>) {

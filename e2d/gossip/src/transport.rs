@@ -112,6 +112,7 @@ impl Gossip {
         if settings.addr.port() == 0 {
             settings.addr.set_port(bound.port());
         }
+
         let mut seed = [0; 8];
         aws_lc_rs::rand::fill(&mut seed).map_err(|_| StartError::Random)?;
         let now = Moment::default() + epoch.elapsed();
@@ -121,15 +122,20 @@ impl Gossip {
         let (commands, commands_in) = mpsc::channel(MAX_COMMANDS);
         let (requests, incoming) = mpsc::channel(MAX_INCOMING);
         let (view_out, view) = watch::channel(Arc::new(View::of(&engine, now)));
-        let (tasks, stop) = (TaskTracker::new(), CancellationToken::new());
+
+        let tasks = TaskTracker::new();
+        let stop = CancellationToken::new();
         let frames = stream::accept(tcp, &tasks, &stop);
-        let run = EventLoop::new(engine, udp, epoch, requests, view_out, tasks.clone());
+        let event_loop = EventLoop::new(engine, udp, epoch, requests, view_out, tasks.clone());
+
+        // However the event loop ends, dropping the guard stops the TCP listener.
         let stop_after = stop.drop_guard();
         tasks.spawn(async move {
             let _stop_after = stop_after;
-            run.until_stopped(commands_in, frames).await;
+            event_loop.until_stopped(commands_in, frames).await;
         });
         tasks.close();
+
         tracing::info!(node = %me.node, boot = %me.boot, addr = %me.addr, "listening for gossip");
         Ok((Self { me, commands, view, tasks }, incoming))
     }

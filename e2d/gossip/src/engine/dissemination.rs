@@ -108,8 +108,9 @@ impl Engine {
     /// Merges a received item into the store, and returns whether it was accepted.
     fn merge_item(&mut self, from: Peer, item: &WireItem<'_>) -> bool {
         let Head { origin, topic, version } = item.head;
-        let direct = (from.node, from.boot) == (origin, version.boot);
+        let direct = from.node == origin && from.boot == version.boot;
         let gone_for = Duration::from_secs(item.gone_for_secs.into());
+
         match self.items.merge(item.head, item.body.0, direct, gone_for, self.now) {
             MergeResult::Accepted { notify: should_notify, ended } => {
                 self.events.extend(ended.map(|boot| Event::ItemsEnded { origin, boot }));
@@ -233,28 +234,34 @@ impl Engine {
 fn pack(items: &Items, keys: &[Key], hot: bool, now: Moment) -> Vec<Vec<u8>> {
     let wire_items: Vec<WireItem<'_>> = keys
         .iter()
-        .filter_map(|key| {
-            let entry = items.get(*key)?;
-            let gone_for_secs = items.gone_for(key.0, now).as_secs() as u16;
-            let head = Head { origin: key.0, topic: key.1, version: entry.version };
+        .filter_map(|&(origin, topic)| {
+            let entry = items.get((origin, topic))?;
+            let gone_for_secs = items.gone_for(origin, now).as_secs() as u16;
+            let head = Head { origin, topic, version: entry.version };
             Some(WireItem { head, gone_for_secs, body: Blob(&entry.body) })
         })
         .collect();
+
     let size = |item: &WireItem<'_>| item.body.0.len() + ITEM_OVERHEAD;
     let total: usize = wire_items.iter().map(size).sum();
-    let limit = if total > MAX_DATAGRAMS * MAX_DATAGRAM_PAYLOAD { MAX_FRAME_PAYLOAD } else { MAX_DATAGRAM_PAYLOAD };
+    let needs_tcp = total > MAX_DATAGRAMS * MAX_DATAGRAM_PAYLOAD;
+    let limit = if needs_tcp { MAX_FRAME_PAYLOAD } else { MAX_DATAGRAM_PAYLOAD };
+
     let mut payloads = Vec::new();
     let mut rest = wire_items.as_slice();
     while !rest.is_empty() && payloads.len() < MAX_FRAMES {
+        // The message tag and the `hot` flag, then the item count.
         let mut bytes = 2 + 3;
         let fitting = rest.iter().take_while(|item| {
             bytes += size(item);
             bytes <= limit
         });
+
         // An item that exceeds the limit gets a payload of its own.
-        let (now, later) = rest.split_at(fitting.count().max(1));
-        payloads.push(Message::Items(ItemBatch { hot, words: now.to_vec() }).encode());
+        let (batch, later) = rest.split_at(fitting.count().max(1));
+        payloads.push(Message::Items(ItemBatch { hot, words: batch.to_vec() }).encode());
         rest = later;
     }
+
     payloads
 }

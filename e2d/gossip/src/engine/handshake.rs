@@ -104,24 +104,32 @@ impl Engine {
     }
 
     pub(super) fn receive_hello_reply(&mut self, reply: &HelloReply) {
-        let at = reply.from.peer.addr;
-        match reply.echo.filter(|echo| self.challenges.is_fresh(*echo, self.now)) {
-            Some(echo) if echo.addr != at => self.follow_alias(echo.addr, at),
-            Some(_) => self.contacts.forget_alias(at),
+        // If the challenge went to another address than the peer advertises, that address is an alias.
+        let advertised = reply.from.peer.addr;
+        let fresh_echo = reply.echo.filter(|echo| self.challenges.is_fresh(*echo, self.now));
+        match fresh_echo {
+            Some(echo) if echo.addr != advertised => self.follow_alias(echo.addr, advertised),
+            Some(_) => self.contacts.forget_alias(advertised),
             None => {}
         }
+
         if let Some(bump) = reply.exceed {
             self.raise_bump_above(bump);
         }
+
+        // Answer the peer's own challenge, or tell it which bump (generation number) it must exceed.
         let from = reply.from;
         let must_exceed = self.bump_to_exceed(from);
         let needs_reply = reply.challenge.is_some() || must_exceed.is_some();
         if needs_reply && self.limiter.allow(self.now, (from.peer.addr, from.peer.boot)) {
             self.send_hello_reply(from, reply.challenge, None);
         }
+
+        // Send what was queued during the handshake.
         for payload in self.outbox.take(from.peer, self.now) {
             self.transmit(from.peer.addr, Some(from.peer.boot), &payload);
         }
+
         let is_known = self.peers.at(from.peer.addr).is_some_and(|row| row.is_live() && row.identity == from);
         if !is_known && must_exceed.is_none() {
             self.announce(from);

@@ -56,6 +56,8 @@ impl Engine {
             Some(false) => return Err(Rejection::Replayed),
             None => {}
         }
+
+        // The sender has no session, and only a `HelloReply` opens one. Buffer any other packet until then.
         let Ok(Message::HelloReply(reply)) = Message::decode(&payload) else {
             self.early.buffer(header.node, header.boot, header.counter, payload);
             if !self.early.is_about_to_confirm(header.node, header.boot, self.now) {
@@ -63,12 +65,14 @@ impl Engine {
             }
             return Err(Rejection::NoSession);
         };
+
         self.open_session(header, &reply)?;
         self.handle_fresh_packet(header, &payload)?;
+
+        // Handle the packets that arrived before the handshake completed.
         for (counter, payload) in self.early.take(header.node, header.boot, header.counter) {
-            if self.sessions.accept(header.node, header.boot, counter) == Some(true)
-                && let Err(reason) = self.handle_fresh_packet(header, &payload)
-            {
+            let is_fresh = self.sessions.accept(header.node, header.boot, counter) == Some(true);
+            if is_fresh && let Err(reason) = self.handle_fresh_packet(header, &payload) {
                 self.counters.reject(reason);
             }
         }

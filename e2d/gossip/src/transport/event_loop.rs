@@ -113,6 +113,7 @@ impl EventLoop {
                 command = commands.recv() => Step::Command(command),
                 () = tokio::time::sleep_until(self.next_timer()) => Step::Timer,
             };
+
             match step {
                 Step::Datagram(Ok((len, from))) => self.handle_datagram(from, &buffer[..len]).await,
                 Step::Datagram(Err(error)) => self.handle_receive_error(&error).await,
@@ -125,8 +126,10 @@ impl EventLoop {
                 Step::Command(None) => break,
                 Step::Timer => self.handle_timer(&mut buffer).await,
             }
+
             self.update_view();
         }
+
         self.is_view_stale = true;
         self.update_view();
         tracing::info!(addr = %self.engine.me().addr, "gossip stopped");
@@ -234,6 +237,7 @@ impl EventLoop {
 
     fn handle_event(&mut self, event: Event) {
         self.history.record(&event);
+
         match event {
             Event::Question { from, id, body } => {
                 if self.requests.try_send(IncomingRequest { from, id, body }).is_err() {
@@ -267,6 +271,8 @@ impl EventLoop {
             }
             Event::ItemsEnded { origin, boot } => tracing::debug!(%origin, %boot, "dropped a peer's gossip items"),
         }
+
+        // Requests and answers have returned above, because they do not change the view.
         self.is_view_stale = true;
     }
 
