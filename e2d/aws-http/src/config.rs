@@ -32,9 +32,11 @@ impl Settings {
         for problem in self.problems() {
             tracing::warn!(reason = %Code::AwsSettingInvalid, problem, "ignoring an invalid AWS setting");
         }
-        let retries = RetryConfig::standard()
-            .with_retry_mode(self.retry_mode().unwrap_or(RetryMode::Standard))
-            .with_max_attempts(self.count(MAX_ATTEMPTS).ok().flatten().unwrap_or(overrides.default_attempts));
+
+        let retry_mode = self.retry_mode().unwrap_or(RetryMode::Standard);
+        let max_attempts = self.count(MAX_ATTEMPTS).ok().flatten().unwrap_or(overrides.default_attempts);
+        let retries = RetryConfig::standard().with_retry_mode(retry_mode).with_max_attempts(max_attempts);
+
         let mut loader = aws_config::defaults(BehaviorVersion::latest())
             .profile_name(&self.profile)
             .http_client(self.http_client())
@@ -48,12 +50,15 @@ impl Settings {
         if std::io::stdin().is_terminal() {
             loader = loader.identity_cache(IdentityCache::lazy().load_timeout(INTERACTIVE_TIMEOUT).build());
         }
+
         let mut config = Box::pin(loader.load()).await.into_builder().service_config(self.clone());
         if self.is_isolated {
             // The loader has read `AWS_ENDPOINT_URL`. The profile's own endpoint comes from the service configuration.
             config.set_endpoint_url(overrides.endpoint);
         }
         let config = config.build();
+
+        // The credentials provider is added last, because it is built from the rest of the configuration.
         let provider = Box::pin(credentials::provider(self, &config)).await;
         config.into_builder().credentials_provider(provider).build()
     }

@@ -214,14 +214,20 @@ impl Store for S3Store {
             let after = after.map(|key| self.full_key(key.as_str()));
             let mut continuation_token: Option<String> = None;
             let max_keys = i32::try_from(limit.min(LIST_LIMIT)).unwrap_or(i32::MAX);
+
             loop {
                 let list = |s3: Client| {
-                    let list = s3.list_objects_v2().bucket(&self.bucket.name);
-                    let list = list.prefix(self.full_key(prefix.as_str())).set_start_after(after.clone());
-                    list.set_continuation_token(continuation_token.clone()).max_keys(max_keys).send()
+                    s3.list_objects_v2()
+                        .bucket(&self.bucket.name)
+                        .prefix(self.full_key(prefix.as_str()))
+                        .set_start_after(after.clone())
+                        .set_continuation_token(continuation_token.clone())
+                        .max_keys(max_keys)
+                        .send()
                 };
                 let listed =
                     self.send(list).await.map_err(|error| read_error(LIST, self.url(prefix.as_str()), error))?;
+
                 let entry = |object: &aws_sdk_s3::types::Object| {
                     let key = object.key.as_ref()?.strip_prefix(&self.bucket.prefix)?;
                     let size_bytes = object.size.unwrap_or_default().unsigned_abs();
@@ -230,12 +236,14 @@ impl Store for S3Store {
                 };
                 let entries: Vec<Entry> = listed.contents().iter().filter_map(entry).collect();
                 let more = listed.is_truncated.unwrap_or_default();
-                if !(more && entries.is_empty()) {
+                if !more || !entries.is_empty() {
                     return Ok(Page { entries, more });
                 }
+
                 // The page is empty or has no valid backup store keys, so fetch the next one.
                 let next = listed.next_continuation_token;
-                if next.is_none() || next == continuation_token {
+                let is_stuck = next.is_none() || next == continuation_token;
+                if is_stuck {
                     let source = "truncated S3 listing has no new continuation token".into();
                     return Err(StoreError::Malformed { object: self.url(prefix.as_str()), source });
                 }
@@ -262,6 +270,7 @@ impl Store for S3Store {
             let length = span.length_bytes.unwrap_or(UNBOUNDED_BYTES);
             // An HTTP range cannot be empty. For length 0, request one byte and read none of it.
             let last = first.saturating_add(length.max(1) - 1);
+
             let get = |s3: Client| {
                 let get = s3.get_object().bucket(&self.bucket.name).key(self.full_key(key.as_str()));
                 let get = if span == Span::ALL { get } else { get.range(format!("bytes={first}-{last}")) };
@@ -271,18 +280,22 @@ impl Store for S3Store {
                     Config::builder().response_checksum_validation(ResponseChecksumValidation::WhenRequired);
                 get.customize().config_override(unchecked).send()
             };
+
             let found = match self.send(get).await {
                 Ok(found) => found,
                 Err(error) if is_missing(&error) => return Ok(None),
+                // The range starts at or after the end of the object.
                 Err(error) if error.code() == Some("InvalidRange") => {
                     let size = self.size_bytes(key).await?;
                     return Ok(size.map(|size_bytes| Download { size_bytes, body: Box::new(tokio::io::empty()) }));
                 }
                 Err(error) => return Err(read_error(GET, self.url(key.as_str()), error)),
             };
-            let sent = found.content_length.unwrap_or_default().unsigned_abs();
-            let size_bytes = found.content_range.as_deref().and_then(total_bytes).unwrap_or(sent);
-            Ok(Some(Download { size_bytes, body: Box::new(found.body.into_async_read().take(length)) }))
+
+            let response_bytes = found.content_length.unwrap_or_default().unsigned_abs();
+            let size_bytes = found.content_range.as_deref().and_then(total_bytes).unwrap_or(response_bytes);
+            let body = Box::new(found.body.into_async_read().take(length));
+            Ok(Some(Download { size_bytes, body }))
         })
     }
 

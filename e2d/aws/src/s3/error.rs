@@ -73,6 +73,7 @@ where
         let source = error.into();
         return if never_sent { StoreError::Denied { object, source } } else { transient(object, source) };
     };
+
     let truncate = |text: Option<&str>| text.unwrap_or_default().chars().take(300).collect::<String>();
     let response = ErrorResponse { status, code: truncate(error.code()), message: truncate(error.message()) };
     let code = response.code.clone();
@@ -81,6 +82,7 @@ where
         (200..300, "") => format!("{response}, but the response body was incomplete or invalid").into(),
         _ => response.into(),
     };
+
     match (status, code.as_str()) {
         (412, _) | (404, "NoSuchKey") => StoreError::Conflict { object },
         (401 | 403, _) | (400, "ExpiredToken" | "InvalidToken") => StoreError::Denied { object, source },

@@ -23,7 +23,9 @@ const REQUIRED_PREFIXES: [&str; 6] = [lineage::KEY, snapshot::PREFIX, delta::PRE
 
 /// Reports the dangerous rules that remain after any update that `mode` allows.
 pub(super) async fn check(store: &S3Store, mode: RuleMode) -> RuleReport {
-    let (prefix, mut report) = (store.bucket.prefix(), RuleReport::default());
+    let prefix = store.bucket.prefix();
+    let mut report = RuleReport::default();
+
     let mut rules = match read(store).await {
         Ok(Some(found)) => found.rules.unwrap_or_default(),
         Ok(None) => return report,
@@ -33,9 +35,11 @@ pub(super) async fn check(store: &S3Store, mode: RuleMode) -> RuleReport {
             return report;
         }
     };
+
     let remove = |rules: &[LifecycleRule]| merge::without_go_rule(rules, prefix);
     let merge = |rules: &[LifecycleRule]| merge::with_cleanup_rules(remove(rules), prefix);
-    if mode == RuleMode::Manage && merge(&rules) != rules {
+    let needs_update = mode == RuleMode::Manage && merge(&rules) != rules;
+    if needs_update {
         let mut updated = update(store, &merge).await;
         if let Err(error) = &updated {
             let fix = "if they are managed elsewhere, set `--snapshot-lifecycle check`";
@@ -45,6 +49,7 @@ pub(super) async fn check(store: &S3Store, mode: RuleMode) -> RuleReport {
         }
         rules = updated.unwrap_or(rules);
     }
+
     report.dangers = rules.iter().filter_map(|rule| danger(rule, prefix)).collect();
     report
 }
@@ -155,9 +160,12 @@ fn danger(rule: &LifecycleRule, prefix: &str) -> Option<String> {
     let needs_tag = rule
         .filter()
         .is_some_and(|filter| filter.tag().is_some() || filter.and().is_some_and(|and| !and.tags().is_empty()));
-    if needs_tag || !REQUIRED_PREFIXES.iter().any(|needed| overlaps(rule, &format!("{prefix}{needed}"))) {
+    let covers_backups =
+        !needs_tag && REQUIRED_PREFIXES.iter().any(|needed| overlaps(rule, &format!("{prefix}{needed}")));
+    if !covers_backups {
         return None;
     }
+
     let expires = rule.expiration().and_then(|expiration| match (expiration.days, &expiration.date) {
         (Some(days @ 1..), _) => Some(format!("deletes objects after {days} days")),
         (_, Some(date)) => Some(format!("deletes objects from {date}")),
@@ -167,12 +175,15 @@ fn danger(rule: &LifecycleRule, prefix: &str) -> Option<String> {
     let cold_class =
         classes.find(|class| matches!(class, TransitionStorageClass::Glacier | TransitionStorageClass::DeepArchive));
     let effect = expires.or_else(|| cold_class.map(|class| format!("moves objects to {class}")))?;
+
     let fix = if is_go_rule(rule, prefix) {
         &format!("Go e2d created it: remove it, or allow {WRITE} and use `--snapshot-lifecycle manage`")
     } else {
         "Remove the rule or narrow its prefix"
     };
-    let (id, scope) = (rule.id().unwrap_or_default(), scope(rule));
+
+    let id = rule.id().unwrap_or_default();
+    let scope = scope(rule);
     Some(format!(
         "bucket lifecycle rule {id:?} {effect} (prefix {scope:?}), including backups that a restore needs. {fix}"
     ))

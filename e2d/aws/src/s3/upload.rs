@@ -181,11 +181,18 @@ impl Upload {
         source: &mut (dyn AsyncRead + Send + Unpin),
     ) -> Result<(Vec<CompletedPart>, u64), StoreError> {
         let failed = |source| StoreError::Source { object: self.target.object.clone(), source };
-        let (mut sending, mut sent) = (JoinSet::new(), Vec::new());
-        let (mut next, mut number, mut size_bytes) = (first, 0, 0);
+        let mut sending = JoinSet::new();
+        let mut sent = Vec::new();
+        let mut number = 0;
+        let mut size_bytes = 0;
+
+        let mut next = first;
         while !next.is_empty() {
-            (number, size_bytes) = (number + 1, size_bytes + next.len() as u64);
+            number += 1;
+            size_bytes += next.len() as u64;
             sending.spawn(self.target.clone().upload_part(number, next));
+
+            // Read the next part only while an upload slot is free, which bounds memory.
             let mut filling = pin!(read_part(source));
             next = loop {
                 let has_capacity = sending.len() < MAX_CONCURRENT_PARTS;
@@ -197,9 +204,11 @@ impl Upload {
                 }
             };
         }
+
         while let Some(part) = sending.join_next().await {
             sent.push(self.part_result(part)?);
         }
+
         sent.sort_by_key(|part| part.part_number);
         Ok((sent, size_bytes))
     }

@@ -24,6 +24,7 @@ pub(super) fn without_go_rule(rules: &[LifecycleRule], prefix: &str) -> Vec<Life
 pub(super) fn with_cleanup_rules(mut rules: Vec<LifecycleRule>, prefix: &str) -> Vec<LifecycleRule> {
     // S3 rejects a configuration that mixes `Filter` with the legacy top-level `Prefix`.
     let is_legacy = rules.iter().any(|rule| rule.filter.is_none());
+
     for directory in ["archives/", "keys/", "segments/"] {
         let scope = format!("{prefix}{directory}");
         let Some(mut ours) = cleanup_rule(&scope, is_legacy) else { continue };
@@ -31,8 +32,11 @@ pub(super) fn with_cleanup_rules(mut rules: Vec<LifecycleRule>, prefix: &str) ->
         if let Some(position) = position {
             ours = rules.remove(position);
         }
+
         for other in rules.iter().filter(|rule| overlaps(rule, &scope)) {
-            if other.noncurrent_version_expiration.is_some() || !other.noncurrent_version_transitions().is_empty() {
+            let handles_old_versions =
+                other.noncurrent_version_expiration.is_some() || !other.noncurrent_version_transitions().is_empty();
+            if handles_old_versions {
                 ours.noncurrent_version_expiration = None;
             }
             if other.abort_incomplete_multipart_upload.is_some() {
@@ -43,10 +47,12 @@ pub(super) fn with_cleanup_rules(mut rules: Vec<LifecycleRule>, prefix: &str) ->
                 ours.expiration = None;
             }
         }
+
         if has_action(&ours) {
             rules.insert(position.unwrap_or(rules.len()), ours);
         }
     }
+
     rules
 }
 
