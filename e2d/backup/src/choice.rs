@@ -147,6 +147,7 @@ pub fn choose<'a>(contents: &'a Contents, criteria: &SelectionCriteria) -> Choic
     ranked.sort_unstable_by_key(|&((epoch, revision, name), listed)| {
         std::cmp::Reverse((epoch, revision, listed.archive.manifest.raft_index, name))
     });
+
     let acceptable = || ranked.iter().filter(|(_, listed)| criteria.exclusion_reason(listed).is_none());
     let verified = acceptable().find(|(_, listed)| listed.verified.is_some());
     let chosen = match criteria.trust {
@@ -154,23 +155,27 @@ pub fn choose<'a>(contents: &'a Contents, criteria: &SelectionCriteria) -> Choic
         Trust::PreferVerified => verified.or_else(|| acceptable().next()),
     };
 
-    let listed =
-        ranked.iter().filter(|(_, listed)| chosen.is_none_or(|(_, chosen)| chosen != listed)).map(|(rank, listed)| {
-            let failed = || listed.drill.as_ref()?.failure_reason().map(|reason| SkipReason::Failed(reason.to_owned()));
-            let unverified =
-                || failed().or(listed.unread.clone().map(SkipReason::Unread)).unwrap_or(SkipReason::Unverified);
-            let why = criteria.exclusion_reason(listed).unwrap_or_else(unverified);
-            (*rank, SkippedSnapshot { name: rank.2, id: Some(listed.archive.id), why })
-        });
+    let not_chosen = ranked.iter().filter(|(_, listed)| chosen.is_none_or(|(_, chosen)| chosen != listed));
+    let listed = not_chosen.map(|(rank, listed)| {
+        let failed = || listed.drill.as_ref()?.failure_reason().map(|reason| SkipReason::Failed(reason.to_owned()));
+        let unverified =
+            || failed().or(listed.unread.clone().map(SkipReason::Unread)).unwrap_or(SkipReason::Unverified);
+        let why = criteria.exclusion_reason(listed).unwrap_or_else(unverified);
+        (*rank, SkippedSnapshot { name: rank.2, id: Some(listed.archive.id), why })
+    });
+
     let by_name =
         |name: SnapshotName, why| ((name.epoch, name.revision, name), SkippedSnapshot { name, id: None, why });
     let damaged = contents.damaged.iter().map(|bad| by_name(bad.name, SkipReason::Damaged(bad.reason.clone())));
     let unreadable =
         contents.unreadable.iter().map(|bad| by_name(bad.name, SkipReason::Unreadable(bad.reason.clone())));
     let incomplete = contents.incomplete.iter().map(|name| by_name(*name, SkipReason::Incomplete));
+
+    // Report only the snapshots that rank above the chosen one, newest first.
     let mut others: Vec<(Rank, SkippedSnapshot)> = listed.chain(damaged).chain(unreadable).chain(incomplete).collect();
     others.retain(|(rank, _)| chosen.is_none_or(|(chosen, _)| rank > chosen));
     others.sort_unstable_by_key(|(rank, _)| std::cmp::Reverse(*rank));
+
     Choice {
         chosen: chosen.map(|(_, listed)| *listed),
         passed_over: others.into_iter().map(|(_, passed_over)| passed_over).collect(),

@@ -277,10 +277,13 @@ impl Keys {
     ) -> Result<(DataKey, Version, usize), KeyError> {
         let failed = |source| KeyError::Store { place: location.clone(), source };
         let malformed = || KeyError::Malformed { place: location.clone() };
+
         let found = store.get(&location.object, MAX_MANIFEST_BYTES).await.map_err(failed)?;
         let found = found.ok_or_else(|| KeyError::Missing { place: location.clone() })?;
         let wrapped = WrappedKey::decode(&found.bytes).ok_or_else(malformed)?;
-        let (bytes, id) = (wrapped.bytes().ok_or_else(malformed)?, id.unwrap_or(wrapped.data_key_id));
+        let bytes = wrapped.bytes().ok_or_else(malformed)?;
+        let id = id.unwrap_or(wrapped.data_key_id);
+
         let name = wrapped.master_id();
         let mut error = KeyError::Unknown { place: location.clone(), master: name.to_owned() };
         // All passphrases have the same ID, so try every key that matches.
@@ -288,11 +291,13 @@ impl Keys {
             if !master.may_be(name) {
                 continue;
             }
+
             let source = match master.unwrap(&wrapped.wrapping, &bytes).await.map(DataKey::from) {
                 Ok(key) if key.id() == id => return Ok((key, found.version, at)),
                 Ok(_) => MasterKeyError::Unfit,
                 Err(source) => source,
             };
+
             // A key that could not be tried may be the right one, so a mismatch must not hide its error.
             let is_more_relevant = match source {
                 MasterKeyError::Unfit => master.id() == name && matches!(error, KeyError::Unknown { .. }),
@@ -304,6 +309,7 @@ impl Keys {
                 error = KeyError::Master { place: location.clone(), master: name.to_owned(), source };
             }
         }
+
         Err(error)
     }
 }

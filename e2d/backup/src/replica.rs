@@ -142,10 +142,12 @@ impl Copier {
             (false, true) => return Err(ReplicaError::UnencryptedSource(source.store.describe())),
             _ => {}
         }
+
         // Read the lineage object before the listing, which then has every snapshot that the object references.
         let object = lineage::read_original_or_copy(&*source.store).await?;
         let object = object.ok_or_else(|| ReplicaError::NoLineage(source.store.describe()))?;
         let lineage = decode(source, &object)?;
+
         if let Some(primary) = lineage::read(&*replica.store).await? {
             return Err(match decode(replica, &primary)?.lineage {
                 id if id == lineage.lineage => ReplicaError::SameStore(url),

@@ -76,44 +76,45 @@ async fn find_from(
     let now = now.as_second();
     let snapshots = retention_candidates(contents, lineage);
     let expired: BTreeSet<SnapshotId> = expired_snapshots(&snapshots, lineage, now, rules).into_iter().collect();
+
     // Keep a snapshot whose verification result is unreadable, because the snapshot may be intact.
-    let named = contents.archives.iter().filter(|listed| listed.unread.is_none()).map(|listed| &listed.archive);
+    let readable = contents.archives.iter().filter(|listed| listed.unread.is_none()).map(|listed| &listed.archive);
     let damaged = contents.damaged.iter().filter_map(|damaged| damaged.archive.as_deref());
-    let named = named.chain(damaged).filter(|snapshot| expired.contains(&snapshot.id));
+    let prunable = readable.chain(damaged).filter(|snapshot| expired.contains(&snapshot.id));
     let mut found =
-        PrunableBackups { archives: named.map(StoredSnapshot::name).collect(), ..PrunableBackups::default() };
+        PrunableBackups { archives: prunable.map(StoredSnapshot::name).collect(), ..PrunableBackups::default() };
     found.archives.sort_unstable();
 
     let past = lineage.history.iter().map(|past| Stream { epoch: past.epoch, cluster: past.cluster_id });
     let current = Stream { epoch: lineage.epoch, cluster: lineage.cluster_id() };
     let ours: BTreeSet<Stream> = past.chain([current]).collect();
+
     let recent = now.saturating_sub_unsigned(rules.keep_all_age().as_secs())..=now;
     let is_expired = |&DeltaName { stream, follows, last, written_at, .. }: &DeltaName| {
-        is_delta_expired(
-            &DeltaEntry { epoch: stream.epoch, follows, last, written_at },
-            &snapshots,
-            lineage,
-            now,
-            rules,
-        )
+        let delta = DeltaEntry { epoch: stream.epoch, follows, last, written_at };
+        is_delta_expired(&delta, &snapshots, lineage, now, rules)
     };
+
     let locations = key_locations(store).await?;
     cursors.retain(|stream, _| ours.contains(stream));
     for stream in ours.iter().copied() {
         let cursor = cursors.entry(stream).or_default();
         // A data key is deleted only after a fresh listing of its stream.
-        if stream == current || !cursor.is_empty || locations.iter().any(|(owner, _)| *owner == stream) {
+        let has_data_key = || locations.iter().any(|(owner, _)| *owner == stream);
+        if stream == current || !cursor.is_empty || has_data_key() {
             found.segments.extend(cursor.scan(store, stream, &recent, &is_expired).await?);
         }
     }
+
     // Keep the current stream's keys: a new writer may not have uploaded its first delta yet.
     let is_unused = |stream: &Stream| *stream != current && cursors.get(stream).is_some_and(|cursor| cursor.is_empty);
-    found.keys =
-        locations.into_iter().filter(|(stream, _)| is_unused(stream)).map(|(_, location)| location.object()).collect();
+    let unused_keys = locations.into_iter().filter(|(stream, _)| is_unused(stream));
+    found.keys = unused_keys.map(|(_, location)| location.object()).collect();
+
     let packs = list_packs(store, None).await?.into_iter().map(|(pack, _)| pack);
-    found.keys.extend(
-        packs.filter(|pack| ours.contains(&pack.range.stream) && is_expired(&pack.range)).map(|pack| pack.key()),
-    );
+    let expired_packs = packs.filter(|pack| ours.contains(&pack.range.stream) && is_expired(&pack.range));
+    found.keys.extend(expired_packs.map(|pack| pack.key()));
+
     found.remains = abandoned_uploads(contents, &snapshots, lineage);
     Ok(found)
 }

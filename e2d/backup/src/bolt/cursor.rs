@@ -104,13 +104,16 @@ impl Cursor {
     ) -> Result<bool, BoltError> {
         self.leaf = None;
         self.start(bolt, reached)?;
+
         while let Some(frame) = self.stack.last_mut() {
             if frame.next == frame.page.count {
                 self.stack.pop();
                 continue;
             }
+
             let index = frame.next;
             frame.next += 1;
+
             match frame.page.kind {
                 Kind::Leaf => {
                     let leaf = frame.page.leaf(index)?;
@@ -128,6 +131,7 @@ impl Cursor {
                 }
             }
         }
+
         Ok(false)
     }
 

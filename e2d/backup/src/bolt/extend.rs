@@ -59,11 +59,13 @@ impl<F: Read + Write + Seek> Extension<F> {
         let mut tail = Tail::default();
         let mut next = match self.root(bucket)? {
             Some(Bucket(Root::Page(root))) => root,
-            small => {
-                self.copy(&mut tail, small, &BTreeMap::new())?;
+            inline_or_missing => {
+                self.copy(&mut tail, inline_or_missing, &BTreeMap::new())?;
                 return Ok(tail);
             }
         };
+
+        // Descend to the rightmost leaf, and record the branches on the way.
         let mut reached = ReachedPages::new(self.bolt.meta());
         loop {
             let page = self.bolt.page(next)?;
@@ -71,6 +73,7 @@ impl<F: Read + Write + Seek> Extension<F> {
             if tail.spine.len() == MAX_DEPTH {
                 return Err(BoltError::Page { page: next, what: "the tree is too deep" });
             }
+
             match page.kind {
                 Kind::Branch => {
                     let children = self.children(&page)?;
@@ -248,26 +251,31 @@ impl<F: Read + Write + Seek> Extension<F> {
 /// Splits one level's children into branch pages. Each gets at least two children, unless there is only one in total.
 fn split(children: &[Child], page_bytes: usize) -> Vec<Range<usize>> {
     let mut parts = Vec::new();
-    let (mut start, mut filled) = (0, HEADER_BYTES);
+    let mut start = 0;
+    let mut filled = HEADER_BYTES;
     for (at, (key, _)) in children.iter().enumerate() {
         let size = ELEMENT_BYTES + key.len();
-        if at >= start + 2 && filled + size > page_bytes {
+        let has_two_children = at >= start + 2;
+        if has_two_children && filled + size > page_bytes {
             parts.push(start..at);
-            (start, filled) = (at, HEADER_BYTES);
+            start = at;
+            filled = HEADER_BYTES;
         }
         filled += size;
     }
-    if children.len() == start + 1
-        && let Some(before) = parts.last_mut()
-    {
+
+    let has_one_child_left = children.len() == start + 1;
+    if has_one_child_left && let Some(before) = parts.last_mut() {
         // Avoid a single child: take one from the previous branch, or join that branch, which may use overflow pages.
         if before.len() > 2 {
-            (before.end, start) = (before.end - 1, start - 1);
+            before.end -= 1;
+            start -= 1;
         } else {
             before.end = children.len();
             return parts;
         }
     }
+
     parts.push(start..children.len());
     parts
 }

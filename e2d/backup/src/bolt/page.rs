@@ -47,14 +47,17 @@ pub(super) struct Branch {
 impl Page {
     pub(super) fn read<R: Read + Seek>(file: &mut R, meta: &Meta, id: u64) -> Result<Self, BoltError> {
         let corrupt = |what| BoltError::Page { page: id, what };
-        if id < 2 || id >= meta.pages {
+        let is_meta_page = id < 2;
+        if is_meta_page || id >= meta.pages {
             return Err(corrupt("page is out of bounds"));
         }
-        let one = u64::from(meta.page_size_bytes);
-        let start = id * one;
-        let mut head = vec![0; one as usize];
+
+        let page_bytes = u64::from(meta.page_size_bytes);
+        let start = id * page_bytes;
+        let mut head = vec![0; page_bytes as usize];
         file.seek(SeekFrom::Start(start))?;
         file.read_exact(&mut head)?;
+
         let (own_id, kind, count, overflow) = header(&head).ok_or_else(|| corrupt("invalid page type"))?;
         if own_id != id {
             return Err(corrupt("page ID mismatch"));
@@ -63,11 +66,14 @@ impl Page {
         if id + length > meta.pages {
             return Err(corrupt("overflow pages extend past the end of the file"));
         }
-        let size_bytes = length * one;
+
+        let size_bytes = length * page_bytes;
         if overflow > 0 {
-            head.resize(size_bytes.min(HEAD_BYTES.max(one)) as usize, 0);
-            file.read_exact(&mut head[one as usize..])?;
+            let head_bytes = size_bytes.min(HEAD_BYTES.max(page_bytes));
+            head.resize(head_bytes as usize, 0);
+            file.read_exact(&mut head[page_bytes as usize..])?;
         }
+
         Self { id, kind, count, length, start, size_bytes, head }.checked()
     }
 

@@ -146,19 +146,18 @@ impl Objects {
     /// Adds the snapshot to `contents` as restorable, damaged, unreadable or incomplete.
     pub(super) fn classify_into(&self, contents: &mut Contents, keys: &Keys, name: SnapshotName, parts: &Parts) {
         if parts.manifest.is_none() {
-            if parts.data_bytes.is_some() || parts.key.is_some() {
+            let has_other_parts = parts.data_bytes.is_some() || parts.key.is_some();
+            if has_other_parts {
                 contents.incomplete.push(name);
             }
             return;
         }
+
         match &self.manifest.0 {
             Some((_, ReadResult::Done(Ok(snapshot)))) => match self.encryption_problem(keys, snapshot, parts) {
                 Some(reason) => {
-                    contents.unreadable.push(UnreadableSnapshot {
-                        name,
-                        lineage: Some(snapshot.manifest.lineage),
-                        reason,
-                    });
+                    let lineage = Some(snapshot.manifest.lineage);
+                    contents.unreadable.push(UnreadableSnapshot { name, lineage, reason });
                 }
                 None => self.classify_readable(contents, snapshot, parts),
             },
@@ -196,7 +195,8 @@ impl Objects {
     }
 
     fn classify_readable(&self, contents: &mut Contents, snapshot: &StoredSnapshot, parts: &Parts) {
-        let (name, expected_bytes) = (snapshot.name(), snapshot.manifest.stored.size_bytes);
+        let name = snapshot.name();
+        let expected_bytes = snapshot.manifest.stored.size_bytes;
         let stored_bytes = match (parts.data_bytes, &self.data_bytes) {
             (Some(size_bytes), _) => Some(size_bytes),
             (None, Some(ReadResult::Done(size_bytes))) => Some(*size_bytes),
@@ -207,6 +207,7 @@ impl Objects {
             }
             (None, Some(ReadResult::Gone) | None) => None,
         };
+
         let mut damaged = |reason| {
             contents.damaged.push(DamagedSnapshot { name, archive: Some(Box::new(snapshot.clone())), reason });
         };
@@ -217,23 +218,26 @@ impl Objects {
             }
             Some(_) => {}
         }
+
         let (check, unread) = match &self.check.0 {
             Some((_, ReadResult::Done(Some(check)))) if parts.check.is_some() => (Some(check), None),
             Some((_, ReadResult::Unreadable(reason))) if parts.check.is_some() => (None, Some(reason.clone())),
             _ => (None, None),
         };
+
         // Ignore a verification result that belongs to another snapshot, or that reports a lower revision than the
         // manifest's, which is impossible.
         let is_plausible = |check: &&Check| {
             let found = if let Outcome::Sound(found) = &check.outcome { Some(found.revision) } else { None };
             check.archive == snapshot.id && found.is_none_or(|found| found >= snapshot.manifest.revision)
         };
+
         match check.filter(is_plausible) {
             Some(Check { outcome: Outcome::Damaged { reason }, .. }) => damaged(reason.clone()),
             sound => {
                 let drill = sound.and_then(|check| check.drill.clone());
-                let verified =
-                    sound.filter(|_| drill.as_ref().is_none_or(|drill| drill.failure_reason().is_none())).cloned();
+                let has_failed_drill = drill.as_ref().is_some_and(|drill| drill.failure_reason().is_some());
+                let verified = if has_failed_drill { None } else { sound.cloned() };
                 contents.archives.push(ListedSnapshot { archive: snapshot.clone(), verified, drill, unread });
             }
         }

@@ -24,6 +24,7 @@ pub(super) async fn large_object_supports_range_reads(stores: Handles) -> Result
     let bytes = noise(3, SIZE);
     let size_bytes = expect_ok("put_stream", stores[0].put_stream(&key, &mut bytes.as_slice()).await)?;
     ensure(size_bytes == SIZE as u64, || format!("{SIZE} bytes were stored as {size_bytes}"))?;
+
     let part = |start: usize, length: usize| Span { start_bytes: start as u64, length_bytes: Some(length as u64) };
     let spans = [
         (Span::ALL, 0..SIZE),
@@ -41,6 +42,7 @@ pub(super) async fn large_object_supports_range_reads(stores: Handles) -> Result
         ensure(size == SIZE as u64, || format!("{span:?}: wrong object size {size}"))?;
         ensure(found == bytes[expected], || format!("{span:?}: content mismatch ({} bytes)", found.len()))?;
     }
+
     let listed = list_all(&stores[1], "archives/").await?;
     ensure(listed.len() == 1 && listed[0].size_bytes == SIZE as u64, || format!("listed as {listed:?}"))
 }

@@ -14,8 +14,10 @@ async fn race(stores: &Handles, key: &Key, condition: Condition) -> Result<Versi
     let barrier = Arc::new(Barrier::new(WRITERS));
     let mut writers = JoinSet::new();
     for n in 0..WRITERS {
-        let (store, key, condition, barrier) =
-            (stores[n % stores.len()].clone(), key.clone(), condition.clone(), barrier.clone());
+        let store = stores[n % stores.len()].clone();
+        let key = key.clone();
+        let condition = condition.clone();
+        let barrier = barrier.clone();
         writers.spawn(async move {
             barrier.wait().await;
             let bytes = format!("writer {n}").into_bytes();
@@ -23,6 +25,7 @@ async fn race(stores: &Handles, key: &Key, condition: Condition) -> Result<Versi
             (bytes, result)
         });
     }
+
     let mut winners = Vec::new();
     while let Some(writer) = writers.join_next().await {
         match writer.map_err(|error| Violation(error.to_string()))? {
@@ -30,6 +33,7 @@ async fn race(stores: &Handles, key: &Key, condition: Condition) -> Result<Versi
             (_, lost) => expect_conflict("losing writer", &lost)?,
         }
     }
+
     let found = get(&stores[0], key).await?;
     match (winners.as_slice(), found) {
         ([(bytes, version)], Some(found)) if found.bytes == *bytes && found.version == *version => Ok(version.clone()),

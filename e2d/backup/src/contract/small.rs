@@ -114,15 +114,17 @@ pub(super) async fn keys_with_special_characters_stay_distinct(stores: Handles) 
         &long,
         "1/2/3/4/5",
     ];
+
     for name in odd {
         create(&stores[0], &key(name)?, name.as_bytes()).await?;
     }
+
     for name in odd {
         let found = get(&stores[1], &key(name)?).await?;
-        ensure(found.is_some_and(|found| found.bytes == name.as_bytes()), || {
-            format!("{name:?} has the wrong content")
-        })?;
+        let is_intact = found.is_some_and(|found| found.bytes == name.as_bytes());
+        ensure(is_intact, || format!("{name:?} has the wrong content"))?;
     }
+
     let mut expected: Vec<&str> = odd.to_vec();
     expected.sort_unstable();
     let listed = list_all(&stores[0], "").await?;

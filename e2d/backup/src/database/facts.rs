@@ -224,6 +224,7 @@ impl<R: Read + Seek> Database<R> {
             }
             Ok(())
         })?;
+
         Ok(meta)
     }
 
@@ -266,28 +267,36 @@ pub(super) fn read<R: Read + Seek>(database: &mut Database<R>) -> Result<Facts, 
     let meta = database.meta(&mut reached)?;
     let members = database.members(&mut reached)?;
     let alarms = database.alarms(&mut reached)?;
-    let (mut leases, mut cluster_version) = (0, None);
+
+    let mut leases = 0;
     database.walk("lease", &mut reached, |_, _| {
         leases += 1;
         Ok(())
     })?;
+
     let auth = database.read_auth(&mut reached)?;
+
+    let mut cluster_version = None;
     database.walk("cluster", &mut reached, |key, value| {
         if key == b"clusterVersion" {
             cluster_version = Some(text(value)?);
         }
         Ok(())
     })?;
+
+    // These buckets are walked only to validate and count their pages.
     for bucket in ["members_removed", "authUsers", "authRoles"] {
         database.walk(bucket, &mut reached, |_, _| Ok(()))?;
     }
+
     let keyspace = keyspace(database, reached, &meta, Some(Tracker::new()))?;
     let revision = keyspace.last.max(meta.compact_revision).max(Revision(1));
     let keys = match keyspace.keys {
         Some(keys) => keys,
         None => latest::count(database, revision)?,
     };
-    let page = u64::from(database.bolt.meta().page_size_bytes);
+
+    let page_bytes = u64::from(database.bolt.meta().page_size_bytes);
     Ok(Facts {
         revision,
         compact_revision: meta.compact_revision,
@@ -304,8 +313,8 @@ pub(super) fn read<R: Read + Seek>(database: &mut Database<R>) -> Result<Facts, 
         leases,
         auth_enabled: auth.enabled,
         auth_revision: auth.revision,
-        size_bytes: database.bolt.meta().pages * page,
-        in_use_bytes: (keyspace.reached.count() + 2) * page,
+        size_bytes: database.bolt.meta().pages * page_bytes,
+        in_use_bytes: (keyspace.reached.count() + 2) * page_bytes,
     })
 }
 

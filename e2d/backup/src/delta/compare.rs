@@ -38,9 +38,11 @@ pub async fn compare(
     let failed = |source| ReplayError::Database { path: database.to_owned(), source };
     let path = database.to_owned();
     let mut history = in_thread(move || History::open(&path, after)).await.map_err(failed)?;
+
     let mut pending = list_usable(&**store, keys, stream, after).await.map_err(DeltaError::List)?;
     let last_delta = pending.keys().map(|name| name.last).max().unwrap_or(after);
     pending.retain(|name, _| name.last > history.after && name.follows < history.last);
+
     let read_bytes = AtomicU64::new(0);
     loop {
         let deltas = pending.iter().map(|(name, size)| (*name, *size)).collect();
@@ -50,9 +52,12 @@ pub async fn compare(
             tokio::join!(fetch(store, keys, deltas, super::Packs::Ignore, sender, &read_bytes), comparing);
         let conflict;
         (history, conflict) = compared.map_err(failed)?;
-        let Some(error) = fetched.err().filter(|_| conflict.is_none()) else {
-            return Ok(Compared { conflict, last_delta });
+
+        let error = match fetched {
+            Err(error) if conflict.is_none() => error,
+            _ => return Ok(Compared { conflict, last_delta }),
         };
+
         let Some(first) = pending.keys().copied().find(|name| error.rules_out(name)) else { return Err(error.into()) };
         tracing::warn!(reason = %Code::DeltaSkipped, %error, "cannot compare a delta; skipping it");
         // Deltas arrive in order, so the earlier ones have been compared.

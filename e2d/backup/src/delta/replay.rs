@@ -98,22 +98,30 @@ pub async fn replay_into(
     if from >= wanted {
         return Ok(from);
     }
+
     let mut sizes = list_between(&**store, keys, stream, from, wanted).await.map_err(DeltaError::List)?;
-    let (mut last_error, mut is_fully_listed) = (None, sizes.keys().all(|name| name.last <= wanted));
+    let mut is_fully_listed = sizes.keys().all(|name| name.last <= wanted);
+    let mut last_error = None;
     let mut ruled_out = Vec::new();
+
     loop {
         let Chain { segments: deltas, reaches } =
             Chain::find(sizes.keys().copied().collect(), replay.head.revision(), wanted);
-        if reaches < wanted && !std::mem::replace(&mut is_fully_listed, true) {
+        let has_gap = reaches < wanted;
+        if has_gap && !is_fully_listed {
             // A delta that closes the gap may end far beyond `wanted`.
             sizes = list_usable(&**store, keys, stream, from).await.map_err(DeltaError::List)?;
-            sizes
-                .retain(|name, _| !ruled_out.iter().chain(&last_error).any(|error: &DeltaError| error.rules_out(name)));
+            sizes.retain(|name, _| {
+                let mut errors = ruled_out.iter().chain(&last_error);
+                !errors.any(|error: &DeltaError| error.rules_out(name))
+            });
+            is_fully_listed = true;
             continue;
         }
-        if reaches < wanted {
+        if has_gap {
             return Err(ReplayError::Gap { from, reaches, wanted, source: last_error });
         }
+
         let deltas = deltas.into_iter().map(|name| (name, sizes[&name])).collect();
         let (sender, receiver) = mpsc::channel(CONCURRENCY);
         let adding = in_thread(move || replay.add_all(receiver));
@@ -121,14 +129,17 @@ pub async fn replay_into(
         let diverged;
         (replay, diverged) = added.map_err(failed)?;
         let Some(error) = diverged.or(fetched.err()) else { break };
-        let known = sizes.len();
+
+        // Try another chain only if the error rules out a delta.
+        let count_before = sizes.len();
         sizes.retain(|name, _| !error.rules_out(name));
-        if sizes.len() == known {
+        if sizes.len() == count_before {
             return Err(error.into());
         }
         tracing::warn!(reason = %Code::DeltaSkipped, %error, "skipping unusable delta; trying another delta chain");
         ruled_out.extend(last_error.replace(error));
     }
+
     in_thread(move || replay.finish()).await.map_err(failed)?;
     Ok(wanted)
 }

@@ -62,12 +62,17 @@ pub(super) fn decrypt(
     let claimed_bytes = read_size(source)?;
     let mut counter = [0; CIPHER_BLOCK_BYTES];
     source.read_exact(&mut counter).map_err(BackupImportError::Packed)?;
+
     let cipher = UnboundCipherKey::new(&AES_256, key.0.as_slice()).map_err(library)?;
     let context = DecryptionContext::Iv128(FixedLength::from(counter));
     let mut cipher = StreamingDecryptingKey::ctr(cipher, context).map_err(library)?;
     let mut tag = Hmac::new(key);
-    let (mut chunk, mut clear) = (vec![0; CHUNK_BYTES], vec![0; CHUNK_BYTES + CIPHER_BLOCK_BYTES]);
-    let (mut held, mut found_bytes, mut has_bolt_magic) = (0, 0, false);
+
+    let mut chunk = vec![0; CHUNK_BYTES];
+    let mut clear = vec![0; CHUNK_BYTES + CIPHER_BLOCK_BYTES];
+    let mut held = 0;
+    let mut found_bytes = 0;
+    let mut has_bolt_magic = false;
     loop {
         // Hold back the last 32 bytes, which may be the tag.
         let read = fill(source, &mut chunk[held..]).map_err(BackupImportError::Packed)?;
@@ -76,18 +81,23 @@ pub(super) fn decrypt(
         if read == 0 {
             break;
         }
+
         let update = cipher.update(&chunk[..body], &mut clear).map_err(library)?;
         let plain = update.written();
-        has_bolt_magic |= found_bytes == 0 && is_database(plain);
+        let is_first_chunk = found_bytes == 0;
+        has_bolt_magic |= is_first_chunk && is_database(plain);
         found_bytes += plain.len() as u64;
         tag.update(plain);
         then(plain)?;
+
         chunk.copy_within(body..end, 0);
         held = end - body;
     }
+
     if found_bytes != claimed_bytes || held != TAG_BYTES {
         return Err(BackupImportError::Size { claimed_bytes, found_bytes });
     }
+
     match verify_slices_are_equal(&tag.finish(), &chunk[..TAG_BYTES]) {
         Ok(()) => Ok(()),
         // The magic number only selects the error message: if it decrypted correctly, the key was right.

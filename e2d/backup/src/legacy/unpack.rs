@@ -85,9 +85,11 @@ impl Search<'_> {
         if depth > MAX_DEPTH {
             return Err(BackupImportError::TooDeep(MAX_DEPTH));
         }
+
         let mut head = Vec::new();
         (&mut *source).take(HEAD_BYTES).read_to_end(&mut head).map_err(BackupImportError::Packed)?;
         let mut whole = BufReader::with_capacity(CHUNK_BYTES, head.as_slice().chain(source));
+
         let mut decoder: Box<dyn Read + '_> = match Format::of(&head) {
             Format::Gzip => Box::new(MultiGzDecoder::new(whole)),
             Format::Zlib => Box::new(ZlibDecoder::new(whole)),
@@ -105,6 +107,7 @@ impl Search<'_> {
             }
             Format::Unknown => return Ok(()),
         };
+
         self.layer(&mut decoder, name, depth + 1)?;
         // The checksum of a compressed stream is at its end.
         io::copy(&mut decoder, &mut io::sink()).map(drop).map_err(BackupImportError::Packed)

@@ -82,8 +82,11 @@ impl DeltaCopier {
         let Some(latest) = plan.source_base else { return Ok(None) };
         let base = plan.replica_base.filter(|base| base.stream == latest.stream);
         let start = base.unwrap_or(latest).revision;
-        let resumed = self.resume_after.filter(|_| self.stream == Some(latest.stream));
-        let after = resumed.map_or(start, |resumed| resumed.min(start));
+        let is_same_stream = self.stream == Some(latest.stream);
+        let after = match self.resume_after {
+            Some(resumed) if is_same_stream => resumed.min(start),
+            _ => start,
+        };
         let (intact, _) = self.route.auditor.intact_deltas(latest.stream, after, self.depth).await?;
         self.set_listing(latest.stream, &intact);
 
@@ -94,11 +97,16 @@ impl DeltaCopier {
         for name in names.keys() {
             offered.add(name);
         }
+
         let unusable = self.copy(plan, names).await?;
         self.resume_after = Some(end);
-        if let Some(error) = unusable.filter(|_| self.copied.reach(latest.revision) < offered.reach(latest.revision)) {
+        // An unusable delta matters only if it leaves the replica behind the source.
+        if let Some(error) = unusable
+            && self.copied.reach(latest.revision) < offered.reach(latest.revision)
+        {
             return Err(error.into());
         }
+
         Ok(plan.replica_base.map(|replica| {
             let revision = base.map_or(replica.revision, |base| self.copied.reach(base.revision));
             let is_current = base.is_some() && revision >= offered.reach(latest.revision);
@@ -162,6 +170,7 @@ impl DeltaCopier {
         // The auth record is read after the listing and written first, so that no restore serves a protected write
         // without authentication.
         auth::copy(&*self.route.source.store, &*self.route.replica.store, plan.lineage.lineage).await?;
+
         let mut unusable = None;
         loop {
             let mut planned = self.copied.clone();
@@ -173,6 +182,7 @@ impl DeltaCopier {
                 }
             }
             let Some(error) = self.copy_in_order(&wanted).await? else { return Ok(unusable) };
+
             // Another writer may have stored the same revisions.
             let count = names.len();
             names.retain(|name, _| !error.rules_out(name));
@@ -210,7 +220,8 @@ impl DeltaCopier {
         let replica = &self.route.replica;
         // A failed or cancelled upload discards the writer: a retry may merge other deltas under the same name, which
         // must not reuse the encryption key. For the same reason, lost deltas are uploaded again by a new writer.
-        if last.last <= self.written {
+        let is_reupload = last.last <= self.written;
+        if is_reupload {
             self.writer = None;
         }
         let writer = if let Some(writer) = self.writer.take() {
@@ -220,10 +231,12 @@ impl DeltaCopier {
             writer.check_key(&replica.keys).await?;
             writer
         };
+
         // The writer rounds the time up, which has already happened once.
         let encoded = writer.pack(delta, last.timestamp() - SignedDuration::from_secs(1)).await?;
         let name = writer.put(&encoded).await?;
         writer.read_back(&encoded).await?;
+
         self.copied.add(&name);
         self.route.auditor.on_uploaded(&encoded);
         self.writer = Some(writer);

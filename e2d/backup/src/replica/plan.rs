@@ -62,13 +62,14 @@ impl Plan {
         is_given_up: impl Fn(SnapshotName) -> bool,
     ) -> Self {
         let criteria = SelectionCriteria::of(&lineage, source, Trust::Verified);
-        let [latest, copied] = [source, replica].map(|contents| choose(contents, &criteria).chosen);
+        let latest = choose(source, &criteria).chosen;
+        let copied = choose(replica, &criteria).chosen;
 
         // A whole copy that failed verification probably has a corrupt source, so only the latest is tried again.
         let damaged = |listed: &ListedSnapshot| {
             let copy = replica.damaged.iter().find(|copy| copy.name == listed.archive.name())?;
             let is_worth_retrying = (copy.is_incomplete() || Some(listed) == latest) && !is_given_up(copy.name);
-            (!is_worth_retrying).then_some(copy)
+            if is_worth_retrying { None } else { Some(copy) }
         };
 
         // Copy nothing that the replica's own retention would delete again.
@@ -86,6 +87,7 @@ impl Plan {
         };
         let mut missing: Vec<ListedSnapshot> = wanted.filter(can_copy).cloned().collect();
         missing.sort_by_key(|listed| (Some(listed) == latest, listed.archive.name()));
+
         let own = source.archives.iter().filter(|listed| listed.archive.manifest.lineage == lineage.lineage);
         Self {
             streams: own.map(ListedSnapshot::stream).collect(),

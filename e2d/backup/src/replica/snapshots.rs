@@ -32,9 +32,11 @@ pub(super) async fn copy(route: &Route, snapshot: &StoredSnapshot, node: NodeId)
 }
 
 async fn copy_objects(Route { source, replica, .. }: &Route, snapshot: &StoredSnapshot) -> Result<(), ReplicaError> {
-    let (name, is_encrypted) = (snapshot.name(), snapshot.manifest.encryption.is_some());
+    let name = snapshot.name();
+    let is_encrypted = snapshot.manifest.encryption.is_some();
     let manifest = source.store.get(&name.key(Part::Manifest), MAX_MANIFEST_BYTES).await?;
     let manifest = manifest.ok_or(ReplicaError::Deleted(name))?;
+
     auth::copy(&*source.store, &*replica.store, snapshot.manifest.lineage).await?;
     if is_encrypted {
         replica.keys.import_data_key(&*replica.store, (&*source.store, &source.keys), &name.into()).await?;
@@ -54,6 +56,7 @@ async fn copy_objects(Route { source, replica, .. }: &Route, snapshot: &StoredSn
                 error => error.into(),
             })?;
         }
+
         match replica.store.put_stream(&data, &mut *download.body).await {
             // After a conflict, another node has copied the same object.
             Ok(_) | Err(StoreError::Conflict { .. }) => {}

@@ -26,8 +26,10 @@ impl Cursor {
         is_expired: impl Fn(&DeltaName) -> bool,
     ) -> Result<Vec<DeltaName>, StoreError> {
         let prefix = Prefix::trusted(stream.prefix(PREFIX));
-        let (mut after, mut expired) = (self.after.clone(), Vec::new());
+        let mut after = self.after.clone();
+        let mut expired = Vec::new();
         self.is_empty = true;
+
         loop {
             let page = next_page(store, &prefix, &mut after).await?;
             let mut recent_count = 0;
@@ -42,7 +44,9 @@ impl Cursor {
                     recent_count += usize::from(recent.contains(&name.written_at));
                 }
             }
-            if !page.more || recent_count == page.entries.len() {
+
+            let is_page_recent = recent_count == page.entries.len();
+            if !page.more || is_page_recent {
                 return Ok(expired);
             }
         }

@@ -316,17 +316,21 @@ async fn update_check(
     let name = snapshot.name();
     let key = name.key(Part::Check);
     let failed = |source| CheckError::Record { archive: name, source };
+
     let mut attempts = 0;
     loop {
         let found = store.get(&key, MAX_CHECK_BYTES).await.map_err(failed)?;
-        let before = found.as_ref().and_then(|found| Check::decode(&found.bytes));
-        let Some(check) = next(before.filter(|before| before.archive == snapshot.id)) else { return Ok(None) };
+        let stored = found.as_ref().and_then(|found| Check::decode(&found.bytes));
+        let current = stored.filter(|stored| stored.archive == snapshot.id);
+        let Some(check) = next(current) else { return Ok(None) };
+
         let bytes = check.encode();
         let condition = match found {
             Some(found) if found.bytes == bytes => return Ok(Some(check)),
             Some(found) => Condition::Matches(found.version),
             None => Condition::Absent,
         };
+
         match store.put(&key, &bytes, condition).await {
             Ok(_) => return Ok(Some(check)),
             Err(error) if error.disposition() == Disposition::LookAgain && attempts < RETRIES => attempts += 1,

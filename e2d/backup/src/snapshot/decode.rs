@@ -83,10 +83,11 @@ pub(super) fn decode_with(
     let frame_key = match &manifest.encryption {
         None => None,
         Some(encryption) => {
-            let frames = key.filter(|_| encryption.is_supported()).and_then(DataKey::frame_key);
-            Some(frames.ok_or_else(|| DecodeError::Encrypted { scheme: encryption.scheme.clone() })?)
+            let frame_key = if encryption.is_supported() { key.and_then(DataKey::frame_key) } else { None };
+            Some(frame_key.ok_or_else(|| DecodeError::Encrypted { scheme: encryption.scheme.clone() })?)
         }
     };
+
     // One extra byte is enough to detect oversized data.
     let limit = manifest.stored.size_bytes.saturating_add(1);
     let mut source = Source { summed: Hashed::new(stored.take(limit)), failure: None };
@@ -94,15 +95,18 @@ pub(super) fn decode_with(
         None => decompress(&mut source, manifest.plain, checksums, plain),
         Some(key) => decompress(&mut Decryptor::new(key, &mut source), manifest.plain, checksums, plain),
     };
-    if matches!(decoded, Err(DecodeError::Plain(_))) {
+    let has_write_failed = matches!(decoded, Err(DecodeError::Plain(_)));
+    if has_write_failed {
         return decoded;
     }
+
     // Report a problem with the stored data first, since it would explain any error in the database.
     let drained = io::copy(&mut source, &mut io::sink());
     if let Some(failure) = source.failure {
         return Err(DecodeError::Stored(failure));
     }
     drained.map_err(DecodeError::Stored)?;
+
     let (Extent { size_bytes: found_bytes, sha256: found }, _) = source.summed.finish();
     let Extent { size_bytes: expected_bytes, sha256: expected } = manifest.stored;
     if found_bytes != expected_bytes {
@@ -111,6 +115,7 @@ pub(super) fn decode_with(
     if found != expected {
         return Err(DecodeError::StoredDigest { expected, found });
     }
+
     decoded
 }
 
@@ -122,7 +127,9 @@ fn decompress(
 ) -> Result<(), DecodeError> {
     let mut frame = zstd::Decoder::new(source).map_err(DecodeError::Compression)?.single_frame();
     frame.window_log_max(u32::from(MAX_WINDOW_LOG)).map_err(DecodeError::Compression)?;
-    let (mut plain, mut found_bytes) = (Hashed::new(plain), 0);
+
+    let mut plain = Hashed::new(plain);
+    let mut found_bytes = 0;
     let mut chunk = vec![0; CHUNK_BYTES];
     loop {
         let read = match frame.read(&mut chunk) {
@@ -131,21 +138,26 @@ fn decompress(
             Err(error) if error.kind() == io::ErrorKind::Interrupted => continue,
             Err(error) => return Err(DecodeError::Compression(error)),
         };
+
         found_bytes += read as u64;
         if found_bytes > expected.size_bytes {
             return Err(DecodeError::PlainSize { expected_bytes: expected.size_bytes, found_bytes });
         }
-        match checksums {
+
+        let written = match checksums {
             Checksums::Both => plain.write_all(&chunk[..read]),
             Checksums::StoredOnly => plain.inner_mut().write_all(&chunk[..read]),
-        }
-        .map_err(DecodeError::Plain)?;
+        };
+        written.map_err(DecodeError::Plain)?;
     }
+
     // The decoder reads ahead, so anything left in its buffer is trailing data.
     let mut rest = frame.finish();
-    if rest.read(&mut chunk[..1]).map_err(DecodeError::Compression)? > 0 {
+    let trailing_bytes = rest.read(&mut chunk[..1]).map_err(DecodeError::Compression)?;
+    if trailing_bytes > 0 {
         return Err(DecodeError::Trailing);
     }
+
     if found_bytes != expected.size_bytes {
         return Err(DecodeError::PlainSize { expected_bytes: expected.size_bytes, found_bytes });
     }
@@ -153,6 +165,7 @@ fn decompress(
     if checksums == Checksums::Both && found.sha256 != expected.sha256 {
         return Err(DecodeError::PlainDigest { expected: expected.sha256, found: found.sha256 });
     }
+
     Ok(())
 }
 

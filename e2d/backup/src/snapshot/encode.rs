@@ -76,24 +76,28 @@ pub fn encode<W: Write>(
     compression.validate().map_err(EncodeError::Compression)?;
     let stored = MaybeEncrypted::new(key, Hashed::new(sink)).map_err(EncodeError::Sink)?;
     let mut plain = Hashed::new(compressor(compression, stored).map_err(EncodeError::Sink)?);
+
     let mut chunk = vec![0; CHUNK_BYTES];
     let mut held = 0;
     loop {
         // Hold back the last 32 bytes, which may be the trailer.
         let read = fill(source, &mut chunk[held..]).map_err(EncodeError::Source)?;
-        let first = plain.size_bytes() == 0;
-        if first && !is_database(&chunk) {
+        let is_first_chunk = plain.size_bytes() == 0;
+        if is_first_chunk && !is_database(&chunk) {
             return Err(EncodeError::NotADatabase);
         }
+
         let end = held + read;
         if read == 0 || end <= DIGEST_BYTES {
             held = end;
             break;
         }
+
         plain.write_all(&chunk[..end - DIGEST_BYTES]).map_err(EncodeError::Sink)?;
         chunk.copy_within(end - DIGEST_BYTES..end, 0);
         held = DIGEST_BYTES;
     }
+
     let size_bytes = plain.size_bytes() + held as u64;
     if form == SnapshotForm::Bare {
         plain.write_all(&chunk[..held]).map_err(EncodeError::Sink)?;
@@ -101,15 +105,17 @@ pub fn encode<W: Write>(
     if plain.size_bytes() == 0 || !plain.size_bytes().is_multiple_of(PAGE_MULTIPLE) {
         return Err(EncodeError::Size { size_bytes, form });
     }
+
     let (extent, compressor) = plain.finish();
-    let expected: Option<[u8; DIGEST_BYTES]> = chunk[..held].try_into().ok();
-    match (form, expected.map(Digest)) {
+    let trailer: Option<[u8; DIGEST_BYTES]> = chunk[..held].try_into().ok();
+    match (form, trailer.map(Digest)) {
         (SnapshotForm::WithDigest, Some(expected)) if expected != extent.sha256 => {
             return Err(EncodeError::Digest { expected, found: extent.sha256 });
         }
         (SnapshotForm::WithDigest, None) => return Err(EncodeError::Size { size_bytes, form }),
         _ => {}
     }
+
     let stored = compressor.finish().and_then(MaybeEncrypted::finish).map_err(EncodeError::Sink)?;
     let (stored, sink) = stored.finish();
     Ok((Encoded { plain: extent, stored }, sink))

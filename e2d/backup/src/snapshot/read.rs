@@ -199,17 +199,21 @@ pub(super) async fn fetch_to_temp_with<T: Send + 'static>(
     then: impl FnOnce(TempFile) -> T + Send + 'static,
 ) -> Result<T, FetchError> {
     let key = keys.load_snapshot_key(store, snapshot).await.map_err(FetchError::Key)?;
+
     let (feed, stored) = pipe::into_thread();
-    let (manifest, dir) = (snapshot.manifest.clone(), dir.to_owned());
+    let manifest = snapshot.manifest.clone();
+    let dir = dir.to_owned();
     let unpack = move || unpack(stored, &manifest, key.as_ref(), (checksums, protects_etcd), &dir).map(then);
     let mut thread =
         tokio::task::spawn_blocking(move || if protects_etcd { at_low_priority(unpack) } else { unpack() });
+
     let downloaded = tokio::select! {
         // If the disk is full, fail without waiting for the rest of the download.
         unpacked = &mut thread => return flatten_join(snapshot, unpacked),
         downloaded = download(store, snapshot, feed, read_bytes) => downloaded,
     };
     let unpacked = flatten_join(snapshot, thread.await);
+
     // A failed download also fails the thread, so its error is the cause and takes precedence. If the thread fails
     // first, the download returns `Ok`.
     downloaded.and(unpacked)
@@ -235,6 +239,7 @@ fn unpack(
 ) -> Result<TempFile, FetchError> {
     let failed = |source| FetchError::File { path: dir.to_owned(), source };
     let mut temp_file = TempFile::new(dir).map_err(failed)?;
+
     let space = temp_file.space().map_err(failed)?;
     let reserved_bytes = if protects_etcd { space.reserved_bytes() } else { 0 };
     let needed_bytes = manifest.plain.size_bytes.saturating_add(OVERHEAD_BYTES.max(reserved_bytes));
@@ -242,16 +247,20 @@ fn unpack(
         let available_bytes = space.available_bytes;
         return Err(FetchError::NoSpace { path: dir.to_owned(), needed_bytes, available_bytes });
     }
+
     // A small copy for verification is deleted before it reaches the disk. The kernel would write a large one in
     // bursts that delay etcd's fsyncs.
-    let unflushed = (!protects_etcd || !page_cache::can_hold(manifest.plain.size_bytes)).then_some(0..0);
+    let stays_in_cache = protects_etcd && page_cache::can_hold(manifest.plain.size_bytes);
+    let unflushed = if stays_in_cache { None } else { Some(0..0) };
     let file = ReserveWriter { file: temp_file.file(), reserved_bytes, unflushed };
+
     let decoded = pipe::write_in_thread(file, |plain| decode_with(stored, manifest, key, checksums, plain));
     if let Err(source) = decoded.map_err(DecodeError::Plain).flatten() {
         // Measure again, because other processes also write to this disk.
         let available_bytes = temp_file.space().map_or(0, |space| space.available_bytes);
         return Err(classify_decode_error(manifest, dir, available_bytes, source));
     }
+
     temp_file.file().seek(io::SeekFrom::End(0)).map_err(failed)?;
     Ok(temp_file)
 }
@@ -310,9 +319,11 @@ async fn download(
     read_bytes: &AtomicU64,
 ) -> Result<(), FetchError> {
     let name = snapshot.name();
-    let key = name.key(if snapshot.manifest.encryption.is_some() { Part::EncryptedData } else { Part::Data });
+    let part = if snapshot.manifest.encryption.is_some() { Part::EncryptedData } else { Part::Data };
+    let key = name.key(part);
     let mut stalled_attempts = 0;
     read_bytes.store(0, Ordering::Relaxed);
+
     loop {
         let before = read_bytes.load(Ordering::Relaxed);
         let broken = match download_from(store, &key, read_bytes, &mut feed).await {
@@ -327,14 +338,17 @@ async fn download(
             }
             Err(failed) => failed,
         };
+
         let read_bytes = read_bytes.load(Ordering::Relaxed);
-        stalled_attempts = if read_bytes > before { 0 } else { stalled_attempts + 1 };
+        let made_progress = read_bytes > before;
+        stalled_attempts = if made_progress { 0 } else { stalled_attempts + 1 };
         if stalled_attempts == MAX_STALLED_ATTEMPTS {
             return Err(match broken {
                 DownloadError::Store(source) => FetchError::Store { archive: name, source },
                 DownloadError::Broken(source) => FetchError::Broken { archive: name, read_bytes, source },
             });
         }
+
         tracing::debug!(archive = %name, read_bytes, error = ?broken, "resuming interrupted snapshot download");
         tokio::time::sleep(Duration::from_secs(stalled_attempts.into())).await;
     }

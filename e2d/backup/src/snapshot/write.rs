@@ -85,12 +85,14 @@ pub async fn write(
     source: &mut (dyn AsyncRead + Send + Unpin),
 ) -> Result<StoredSnapshot, WriteError> {
     // Validate the metadata first, to avoid a wasted upload.
-    let page = super::Extent { size_bytes: 4096, sha256: Digest([0; 32]) };
-    let mut manifest = metadata.manifest(Encoded { plain: page, stored: page }, compression);
+    let placeholder = super::Extent { size_bytes: 4096, sha256: Digest([0; 32]) };
+    let mut manifest = metadata.manifest(Encoded { plain: placeholder, stored: placeholder }, compression);
     manifest.validate().map_err(WriteError::Statement)?;
+
     let key = keys.create_data_key(store, manifest.name().into()).await.map_err(WriteError::Key)?;
     manifest.encryption = key.as_ref().map(|key| Encryption::new(key.id()));
     let key = key.map(|key| key.bind_to(&manifest));
+
     let part = if key.is_some() { Part::EncryptedData } else { Part::Data };
     let uploaded = upload(store, &manifest.name().key(part), form, compression, key, source).await;
     if uploaded.is_err() && manifest.encryption.is_some() {
@@ -98,7 +100,9 @@ pub async fn write(
         let _ = store.delete(&manifest.name().key(Part::Key)).await;
     }
     let encoded = uploaded?;
-    (manifest.plain, manifest.stored) = (encoded.plain, encoded.stored);
+
+    manifest.plain = encoded.plain;
+    manifest.stored = encoded.stored;
     let bytes = manifest.encode();
     put_once(store, &manifest.name().key(Part::Manifest), &bytes).await.map_err(WriteError::Manifest)?;
     Ok(StoredSnapshot { id: SnapshotId(Digest::of(&bytes)), manifest })
@@ -168,6 +172,7 @@ async fn upload(
         Ok(encoded)
     };
     let mut thread = tokio::task::spawn_blocking(|| at_low_priority(encode));
+
     let mut encoding = Box::pin(async {
         let pumped = tokio::select! {
             // If the thread fails, return without waiting for a stalled snapshot stream.
@@ -180,6 +185,7 @@ async fn upload(
             Ok(()) | Err(PumpError::Reader) => encoded,
         }
     });
+
     let mut storing = store.put_stream(key, &mut stream);
     let (encoded, stored) = tokio::select! {
         stored = &mut storing => match stored {
@@ -190,6 +196,7 @@ async fn upload(
         },
         encoded = &mut encoding => (encoded, storing.await),
     };
+
     match (encoded, stored) {
         (Ok(encoded), Ok(_)) => Ok(encoded),
         (Ok(_), Err(error)) => Err(WriteError::Data(error)),

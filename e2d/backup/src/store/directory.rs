@@ -131,12 +131,14 @@ impl Store for DirectoryStore {
             staging::sweep(location)?;
             staging::create(location, &wanted, &mut reader, true)
         }));
+
         Box::pin(async move {
             let pumped = tokio::select! {
                 // If the write fails, return without waiting for a stalled source.
                 written = &mut written => return written,
                 pumped = writer.pump(source) => pumped,
             };
+
             let written = written.await;
             match pumped {
                 Err(PumpError::Source(source)) => {

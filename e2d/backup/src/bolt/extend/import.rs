@@ -27,21 +27,25 @@ impl<F: Read + Write + Seek> Extension<F> {
         from: &[u8],
     ) -> Result<(), BoltError> {
         self.buckets.retain(|name, _| name == log);
+
         let mut reached = ReachedPages::new(source.meta());
         let mut value = Vec::new();
         for (name, header) in source.bucket_values(&mut reached)? {
             let first = if name == log { from } else { &[] };
             let mut cursor = Cursor::seek(source, Bucket::parse(&header)?, &mut reached, first)?;
             let mut tail = self.begin_append(&name)?;
+
             while cursor.advance(source, &mut reached)? {
                 if cursor.is_bucket() {
                     return Err(BoltError::Page { page: source.meta.root, what: "unexpected nested bucket" });
                 }
-                if cursor.key() > tail.last.as_slice() {
+                let is_new = cursor.key() > tail.last.as_slice();
+                if is_new {
                     cursor.value(source, u64::MAX, &mut value)?;
                     self.push(&mut tail, cursor.key(), &value)?;
                 }
             }
+
             if self.buckets.contains_key(&name) {
                 self.attach(&name, tail)?;
             } else {
@@ -50,6 +54,7 @@ impl<F: Read + Write + Seek> Extension<F> {
                 self.buckets.insert(name, [&root.to_le_bytes()[..], &header[8..16]].concat());
             }
         }
+
         Ok(())
     }
 }

@@ -84,33 +84,41 @@ impl Walk<'_> {
         start: &str,
         done: Option<&str>,
     ) -> Result<(BTreeMap<String, Kind>, bool), DirectoryError> {
-        let (mut names, mut all) = (BTreeMap::<String, Kind>::new(), true);
+        let mut names = BTreeMap::<String, Kind>::new();
+        let mut is_complete = true;
         let after_name = self.after.strip_prefix(path).unwrap_or_default();
+
         for entry in Dir::read_from(dir)? {
             let entry = entry?;
             let Ok(name) = entry.file_name().to_str() else { continue };
+
             // Each page rereads the directory, which can hold a day of deltas, so reject most names cheaply.
             let is_before = entry.file_type() == FileType::RegularFile && name <= after_name;
-            let is_beyond = !all && names.last_key_value().is_some_and(|(last, _)| name > last.as_str());
+            let is_beyond = !is_complete && names.last_key_value().is_some_and(|(last, _)| name > last.as_str());
             if is_before || is_beyond || !name.starts_with(start) || Key::new(format!("{path}{name}")).is_err() {
                 continue;
             }
             if path.is_empty() && name == LOST_AND_FOUND {
                 continue;
             }
+
             let kind = kind(dir, name, entry.file_type())?;
             let name = if kind == Kind::Directory { format!("{name}/") } else { name.to_owned() };
             let key = format!("{path}{name}");
-            let relevant = key.as_str() > self.after || (kind == Kind::Directory && self.after.starts_with(&key));
-            if relevant && done.is_none_or(|done| name.as_str() > done) {
+            let follows_cursor = key.as_str() > self.after;
+            let contains_cursor = kind == Kind::Directory && self.after.starts_with(&key);
+            let is_pending = done.is_none_or(|done| name.as_str() > done);
+            if (follows_cursor || contains_cursor) && is_pending {
                 names.insert(name, kind);
             }
+
             if names.len() > self.remaining() {
                 names.pop_last();
-                all = false;
+                is_complete = false;
             }
         }
-        Ok((names, all))
+
+        Ok((names, is_complete))
     }
 
     fn visit_object(&mut self, dir: &OwnedFd, path: &str, name: &str) -> Result<(), DirectoryError> {

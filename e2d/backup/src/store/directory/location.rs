@@ -67,8 +67,9 @@ impl DirectoryError {
             Self::Unreachable(what) => StoreError::Unreachable { object, source: what.into() },
             Self::Malformed(what) => StoreError::Malformed { object, source: what.into() },
             Self::TooLarge { size_bytes, limit_bytes } => StoreError::TooLarge { object, size_bytes, limit_bytes },
-            Self::ReserveReached { available_bytes: left_bytes, reserved_bytes: kept_bytes } => {
-                let (available, reserved) = (left_bytes >> 20, kept_bytes >> 20);
+            Self::ReserveReached { available_bytes, reserved_bytes } => {
+                let available = available_bytes >> 20;
+                let reserved = reserved_bytes >> 20;
                 let why = format!(
                     "the write would leave {available} MiB free, but {reserved} MiB are reserved for etcd and other processes; \
                      free disk space or store backups elsewhere (--snapshot-url)"

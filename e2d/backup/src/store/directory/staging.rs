@@ -134,12 +134,15 @@ pub(super) fn sweep(location: &Location) -> Result<(), DirectoryError> {
         if !name.to_bytes().ends_with(SUFFIX.as_bytes()) {
             continue;
         }
+
         let flags = OFlags::RDWR | OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::CLOEXEC;
         let opened = rustix::fs::openat(&state, name, flags, Mode::empty()).map(File::from);
         let removed = opened.map_err(io::Error::from).and_then(|file| {
+            // A live writer holds the lock on its file.
             file.try_lock()?;
             Ok(rustix::fs::unlinkat(&state, name, AtFlags::empty())?)
         });
+
         match removed {
             Ok(()) => tracing::info!(name = ?name, "removed partial object left by an interrupted write"),
             Err(error) if matches!(error.kind(), io::ErrorKind::WouldBlock | io::ErrorKind::NotFound) => {}
@@ -153,5 +156,6 @@ pub(super) fn sweep(location: &Location) -> Result<(), DirectoryError> {
             }
         }
     }
+
     Ok(())
 }
