@@ -162,6 +162,7 @@ impl Ca {
         params.distinguished_name = leaf.subject.to_rcgen()?;
         params.is_ca = IsCa::ExplicitNoCa;
         params.use_authority_key_identifier_extension = self.certificate.subject_key_id.is_some();
+
         params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
         if key.is_rsa() {
             // Needed for RSA key exchange in the oldest TLS 1.2 cipher suites, which etcd still offers.
@@ -173,14 +174,17 @@ impl Ca {
         if leaf.usage.includes_client() {
             params.extended_key_usages.push(ExtendedKeyUsagePurpose::ClientAuth);
         }
+
         for host in &leaf.hosts {
             params.subject_alt_names.push(match host {
                 Host::Dns(name) => SanType::DnsName(name.as_str().try_into().map_err(failed)?),
                 Host::Ip(address) => SanType::IpAddress(*address),
             });
         }
+
         params.serial_number = Some(random_serial()?);
         validity.write_to(&mut params);
+
         let issuer = Issuer::from_params(&self.issuer, &self.key);
         let signed = params.signed_by(key, &issuer).map_err(failed)?;
         Ok(Certificate::parse(signed.der().clone())?)

@@ -78,6 +78,7 @@ impl Certificate {
             Ok(([], parsed)) if parsed.extensions_map().is_ok() => parsed,
             _ => return Err(CertificateError),
         };
+
         let (hosts, other_names) = alternative_names(&parsed);
         let certificate = Self {
             version: parsed.version().0.saturating_add(1),
@@ -108,6 +109,8 @@ impl Certificate {
             public_key_info: parsed.public_key().raw.to_vec(),
             der: CertificateDer::from(Vec::new()),
         };
+
+        // `parsed` borrows `der`, which can replace the empty placeholder only now.
         drop(parsed);
         Ok(Self { der, ..certificate })
     }

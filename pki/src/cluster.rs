@@ -170,10 +170,12 @@ impl Controller {
     pub fn leaves(&self) -> Vec<DesiredCertificate> {
         use ClusterCa::{Aggregation, Etcd, Kubernetes};
         use Component::{ApiServer, Authenticator, ControllerManager, E2d, Kubelet, Lifecycle, Monitoring, Scheduler};
+
         let Self { node, zone, .. } = self;
         let hosts: BTreeSet<Host> = self.hosts.union(&self.endpoints).cloned().collect();
         let api: BTreeSet<Host> = hosts.iter().cloned().chain(self.service_names()).collect();
         let in_zone = format!("thunder:zone:{zone}");
+
         let desired = |issuer, component, leaf: Leaf| DesiredCertificate {
             issuer,
             program: component,
@@ -190,8 +192,10 @@ impl Controller {
             let name = Name::new(user).with(Attribute::Organization, &in_zone);
             server(Kubernetes, component, stem, name, Usage::ServerAndClient, &BTreeSet::new())
         };
+
         let etcd = |name: &str| Name::new(name).with(Attribute::Organization, "etcd");
         let api_name = Name::new("kubernetes").with(Attribute::Organization, &format!("thunder:{zone}"));
+
         vec![
             // etcd's gRPC gateway uses the server certificate as a client certificate to dial etcd's own client port.
             server(Etcd, E2d, "etcd/pki/server", etcd("etcd server"), Usage::ServerAndClient, &hosts),

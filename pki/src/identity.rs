@@ -118,6 +118,7 @@ impl Identity {
     pub fn load(files: &IdentityFiles, now: Timestamp) -> Result<Self, IdentityError> {
         let paths = Paths { certificate: files.certificate.clone(), key: files.key.clone() };
         let pair = pair::read(&paths, pair::key_matches)?;
+
         let mut warnings = Vec::new();
         match Exposure::from_mode(pair.key.mode) {
             Exposure::World => return Err(IdentityError::Exposed { path: paths.key, mode: pair.key.mode }),
@@ -129,20 +130,25 @@ impl Identity {
         if pair.interrupted {
             warnings.push(Warning::Interrupted { path: paths.certificate.clone() });
         }
+
         let key_error = |source| IdentityError::Pem { path: files.key.clone(), source };
         let key = pem::private_key(&pair.key.bytes).map_err(key_error)?;
         let signing = rustls::crypto::aws_lc_rs::sign::any_supported_type(&key)
             .map_err(|_| IdentityError::Key(files.key.clone()))?;
+
         let (certificate, chain) = parse_own_certificate(&files.certificate, &pair.certificate.bytes, now)?;
-        if pair::public_key_info(&key).as_deref() != Some(certificate.public_key_info()) {
+        let key_matches = pair::public_key_info(&key).as_deref() == Some(certificate.public_key_info());
+        if !key_matches {
             return Err(IdentityError::Mismatch { certificate: paths.certificate, key: paths.key });
         }
+
         let roots = load_root_store(&files.authorities, now, &mut warnings)?;
         let tls = |source| IdentityError::Tls { path: files.certificate.clone(), source };
         let verifier_error =
             |error: rustls::client::VerifierBuilderError| tls(rustls::Error::General(error.to_string()));
         let server_verifier = WebPkiServerVerifier::builder_with_provider(Arc::clone(&roots), chain::provider());
         let client_verifier = WebPkiClientVerifier::builder_with_provider(roots, chain::provider());
+
         Ok(Self {
             server_verifier: server_verifier.build().map_err(verifier_error)?,
             client_verifier: client_verifier.build().map_err(verifier_error)?,
@@ -212,7 +218,8 @@ fn load_root_store(
     now: Timestamp,
     warnings: &mut Vec<Warning>,
 ) -> Result<Arc<RootCertStore>, IdentityError> {
-    let (mut valid, mut invalid) = (Vec::new(), Vec::new());
+    let mut valid = Vec::new();
+    let mut invalid = Vec::new();
     for path in files {
         let text = durable::read(path)?;
         let found =
@@ -224,17 +231,23 @@ fn load_root_store(
                 let subject = ca.subject.to_string();
                 return Err(IdentityError::NotAnAuthority { path: path.clone(), subject });
             }
-            let list = if ca.validity.is_valid_at(now) { &mut valid } else { &mut invalid };
-            list.push((path, ca));
+
+            if ca.validity.is_valid_at(now) {
+                valid.push((path, ca));
+            } else {
+                invalid.push((path, ca));
+            }
         }
     }
+
     if valid.is_empty() {
         let (path, ca) = invalid.first().ok_or(IdentityError::NoAuthority)?;
         check_dates(path, ca.validity, now)?;
     }
-    warnings.extend(
-        invalid.iter().map(|(path, ca)| Warning::AuthorityNotValid { path: (*path).clone(), validity: ca.validity }),
-    );
+    for (path, ca) in &invalid {
+        warnings.push(Warning::AuthorityNotValid { path: (*path).clone(), validity: ca.validity });
+    }
+
     let path = files.first().cloned().unwrap_or_default();
     chain::root_store(valid.iter().map(|(_, ca)| ca.der())).map_err(|source| IdentityError::Tls { path, source })
 }

@@ -135,6 +135,7 @@ fn parse_file(path: &Utf8Path) -> ParsedFile {
         holds_key: false,
         error: None,
     };
+
     let content = match durable::read(path) {
         Ok(content) => content,
         Err(error) => {
@@ -144,6 +145,7 @@ fn parse_file(path: &Utf8Path) -> ParsedFile {
         }
     };
     parsed.mode = Some(content.mode);
+
     parsed.holds_key = pem::has_private_key_marker(&content.bytes);
     if parsed.holds_key {
         match pem::private_key(&content.bytes) {
@@ -154,6 +156,7 @@ fn parse_file(path: &Utf8Path) -> ParsedFile {
             parsed.error = Some("private key is corrupt or of an unsupported type".into());
         }
     }
+
     match pem::certificates(&content.bytes) {
         Ok(chain) => {
             for der in chain {
@@ -166,6 +169,7 @@ fn parse_file(path: &Utf8Path) -> ParsedFile {
         Err(_) if parsed.holds_key => {}
         Err(error) => parsed.error = Some(error.to_string()),
     }
+
     parsed
 }
 
@@ -209,20 +213,24 @@ fn verdict(certificate: &Certificate, intermediates: &[Certificate], all: &[Pars
     if !certificate.validity.is_valid_at(now) {
         return Verdict::Expired;
     }
+
     if certificate.is_authority && certificate.is_self_issued() {
         return Verdict::Authority;
     }
     let Some(usage) = certificate.usage() else {
         return Verdict::Refused("key usage allows neither server nor client authentication".into());
     };
+
     let intermediate_ders: Vec<_> = intermediates.iter().map(|other| other.der().clone()).collect();
     let mut issuer_found = false;
     let mut rejection = None;
     for (path, ca) in ca_certificates(all) {
         let is_issuer_of = |leaf: &Certificate| leaf.has_issuer(ca);
-        if !is_issuer_of(certificate) && !intermediates.iter().any(is_issuer_of) {
+        let is_in_chain = is_issuer_of(certificate) || intermediates.iter().any(is_issuer_of);
+        if !is_in_chain {
             continue;
         }
+
         issuer_found = true;
         let accepted = chain::root_store([ca.der()])
             .and_then(|roots| chain::verify(certificate.der(), &intermediate_ders, &roots, usage, now));
@@ -232,6 +240,7 @@ fn verdict(certificate: &Certificate, intermediates: &[Certificate], all: &[Pars
             Err(error) => rejection = rejection.or_else(|| Some(Verdict::Refused(describe_error(certificate, &error)))),
         }
     }
+
     match rejection {
         Some(rejection) => rejection,
         None if issuer_found => Verdict::Refused("signature does not match the issuing CA".into()),

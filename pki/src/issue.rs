@@ -59,12 +59,14 @@ pub fn run(
     now: Timestamp,
 ) -> Result<Outcome, IssueError> {
     let failed = |source| IssueError::Folder { path: dir.into(), source };
+
     // Lock each certificate's own directory, because that is the only one that a renewal locks. Locking in sorted order
     // prevents deadlock.
     let paths: Vec<Utf8PathBuf> = desired.iter().map(|leaf| dir.join(&leaf.stem)).collect();
     let dirs: BTreeSet<&Utf8Path> = paths.iter().map(|path| durable::parent_dir(path)).collect();
     let lock = |dir: &&Utf8Path| std::fs::create_dir_all(dir).and_then(|()| durable::lock(dir));
     let _locks: Vec<_> = dirs.iter().map(lock).collect::<Result<_, _>>().map_err(failed)?;
+
     let mut done = Vec::new();
     // An interrupted renewal is completed in the first pass and evaluated in the second, so the third finds nothing to
     // do. If actions still remain, the plan is returned with them.
@@ -74,12 +76,14 @@ pub fn run(
         if next.actions.is_empty() {
             return Ok(Outcome { done, plan: next });
         }
+
         for action in next.actions {
             apply(dir, &action, ca, owner)
                 .map_err(|source| IssueError::Apply { action: Box::new(action.clone()), source })?;
             done.push(action);
         }
     }
+
     let observed = observe(dir, desired, ca.certificate());
     Ok(Outcome { done, plan: plan(desired, &observed, ca.certificate(), now) })
 }

@@ -54,6 +54,9 @@ impl Kubeconfig<'_> {
     #[must_use]
     pub fn to_yaml(&self) -> Zeroizing<String> {
         let Self { cluster, server, authority, user, credential } = self;
+        let cluster = quoted(cluster);
+        let user = quoted(user);
+
         // Large enough never to reallocate, which would leave a copy of the key in freed memory.
         let mut text = Zeroizing::new(String::with_capacity(64 * 1024));
         let mut line = |depth: usize, key: &str, value: &str| {
@@ -61,10 +64,11 @@ impl Kubeconfig<'_> {
             // Writing into a string cannot fail.
             let _ = writeln!(text, "{:1$}{key}:{space}{value}", "", 2 * depth);
         };
-        let (cluster, user) = (quoted(cluster), quoted(user));
+
         line(0, "apiVersion", "v1");
         line(0, "kind", "Config");
         line(0, "current-context", &cluster);
+
         line(0, "clusters", "");
         line(0, "- name", &cluster);
         line(1, "cluster", "");
@@ -73,11 +77,13 @@ impl Kubeconfig<'_> {
             CaBundle::File(path) => line(2, "certificate-authority", &quoted(path.as_str())),
             CaBundle::Inline(pem) => line(2, "certificate-authority-data", &base64::encode(pem.as_bytes())),
         }
+
         line(0, "contexts", "");
         line(0, "- name", &cluster);
         line(1, "context", "");
         line(2, "cluster", &cluster);
         line(2, "user", &user);
+
         line(0, "users", "");
         line(0, "- name", &user);
         line(1, "user", "");
@@ -102,6 +108,7 @@ impl Kubeconfig<'_> {
                 }
             }
         }
+
         text
     }
 }

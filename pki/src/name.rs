@@ -116,15 +116,19 @@ impl Name {
                 Attribute::CommonName => DnType::CommonName,
                 Attribute::Other(oid) => return Err(NameError::Unknown(oid.clone())),
             };
-            if value.is_empty() || value.chars().count() > MAX_ATTRIBUTE_LENGTH || value.chars().any(char::is_control) {
+
+            let has_valid_length = (1..=MAX_ATTRIBUTE_LENGTH).contains(&value.chars().count());
+            if !has_valid_length || value.chars().any(char::is_control) {
                 return Err(NameError::Value { attribute: attribute.to_string(), value: value.clone() });
             }
             if encoded.get(&kind).is_some() {
                 return Err(NameError::Twice(attribute.to_string()));
             }
+
             let wrong_country = || NameError::Country(value.clone());
             let value = if *attribute == Attribute::Country {
-                if value.len() != 2 || !value.bytes().all(|byte| byte.is_ascii_uppercase()) {
+                let is_country_code = value.len() == 2 && value.bytes().all(|byte| byte.is_ascii_uppercase());
+                if !is_country_code {
                     return Err(wrong_country());
                 }
                 DnValue::PrintableString(PrintableString::try_from(value.as_str()).map_err(|_| wrong_country())?)
@@ -133,6 +137,7 @@ impl Name {
             };
             encoded.push(kind, value);
         }
+
         Ok(encoded)
     }
 

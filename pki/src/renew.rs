@@ -72,11 +72,14 @@ pub fn find(paths: &[Utf8PathBuf]) -> Inventory {
                 continue;
             }
         };
+
         let key = certificate.with_extension("key");
         if !key.exists() {
             continue;
         }
-        if read_certificate(&certificate).is_ok_and(|first| first.is_authority) {
+
+        let is_ca = read_certificate(&certificate).is_ok_and(|first| first.is_authority);
+        if is_ca {
             match Issuer::load(&CaFiles { certificate, key }) {
                 Ok(issuer) => found.issuers.push(issuer),
                 Err(error) => found.unusable.push(error),
@@ -85,6 +88,7 @@ pub fn find(paths: &[Utf8PathBuf]) -> Inventory {
             found.leaves.push(certificate);
         }
     }
+
     found
 }
 
@@ -123,15 +127,18 @@ fn renew(path: &Utf8Path, issuers: &[Issuer], now: Timestamp) -> RenewalResult {
         Ok(certificate) => certificate,
         Err(why) => return RenewalResult::Left { why, is_due: true },
     };
+
     let warning_window = EXPIRY_WARNING_WINDOW.min(certificate.validity.lifetime() / 10);
     let not_before = certificate.validity.not_before;
     let skipped = |why| {
         if now < not_before {
             RenewalResult::Left { why: format!("not valid before {not_before}; {why}"), is_due: true }
         } else {
-            RenewalResult::Left { why, is_due: now + warning_window >= certificate.validity.not_after }
+            let expires_soon = now + warning_window >= certificate.validity.not_after;
+            RenewalResult::Left { why, is_due: expires_soon }
         }
     };
+
     if certificate.version != 3 {
         // Verifiers reject other versions, so the issuer cannot be determined.
         return skipped(format!("X.509 version {} cannot be renewed; issue a new certificate", certificate.version));
@@ -139,10 +146,12 @@ fn renew(path: &Utf8Path, issuers: &[Issuer], now: Timestamp) -> RenewalResult {
     let Some(issuer) = issuers.iter().find(|issuer| issuer.has_issued(&certificate)) else {
         return skipped(format!("no CA key found for issuer {}", certificate.issuer));
     };
+
     let stem = path.file_stem().unwrap_or_default();
     let Some(leaf) = Leaf::from_certificate(stem, &certificate) else {
         return skipped("certificate has fields that e2d cannot reissue".into());
     };
+
     match issue::run(durable::parent_dir(path), &[leaf], &issuer.ca, None, now) {
         Ok(outcome) => match outcome.plan.report.first() {
             Some((_, Verdict::Unknown(why))) => skipped(why.clone()),

@@ -75,17 +75,19 @@ struct Rotation<'a> {
 impl<'a> Rotation<'a> {
     fn load(files: &'a CaFiles) -> Result<Self, RotateError> {
         let staged_path = |path: &Utf8PathBuf| {
-            let name =
-                format!("{}-next.{}", path.file_stem().unwrap_or_default(), path.extension().unwrap_or_default());
-            path.with_file_name(name)
+            let stem = path.file_stem().unwrap_or_default();
+            let extension = path.extension().unwrap_or_default();
+            path.with_file_name(format!("{stem}-next.{extension}"))
         };
         let next_files = CaFiles { certificate: staged_path(&files.certificate), key: staged_path(&files.key) };
+
         let trusted = read_bundle(&files.certificate)?;
         let next = match read_bundle(&next_files.certificate) {
             Ok(next) => next.into_iter().next(),
             Err(RotateError::Read(ReadError::Missing(_))) => None,
             Err(error) => return Err(error),
         };
+
         let current = match Ca::load(files) {
             Ok(ca) => ca.certificate().clone(),
             // The CA key is lost, which is a reason to rotate. Identify the CA from the bundle.
@@ -105,6 +107,7 @@ impl<'a> Rotation<'a> {
             }
             Err(error) => return Err(error.into()),
         };
+
         Ok(Self { files, current, trusted, next_files, next })
     }
 

@@ -100,11 +100,14 @@ impl Ca {
         for path in [certificate, key] {
             create_parent_dir(path)?;
         }
+
         // Without the lock, two concurrent runs could leave the key of one CA and the certificate of another.
         let dir = durable::parent_dir(key);
         let failed = |source| SaveError::Write { path: dir.into(), source };
         let _lock = durable::lock(dir).map_err(failed)?;
-        let (found_key, found_certificate) = (exists(key)?, exists(certificate)?);
+
+        let found_key = exists(key)?;
+        let found_certificate = exists(certificate)?;
         match (found_key, found_certificate, existing) {
             (true, true, IfExists::Keep) => return Err(SaveError::Exists(key.into())),
             (false, true, IfExists::Keep) => {
@@ -120,6 +123,7 @@ impl Ca {
             }
             (_, _, IfExists::Replace) | (false, false, IfExists::Keep) => {}
         }
+
         let ca = Self::create(name, key_type, now)?;
         let text = ca.key_pem().map_err(CaError::Key)?;
         if existing == IfExists::Replace {
@@ -127,10 +131,13 @@ impl Ca {
                 rename_to_old(path)?;
             }
         }
+
         // Never overwrites, even if the key appeared after the check above.
         durable::create(key, text.as_bytes(), SECRET_MODE, owner).map_err(|error| save_error(key, error))?;
         ca.create_certificate(certificate, owner)?;
-        Ok((ca, if found_key || found_certificate { InitOutcome::Replaced } else { InitOutcome::Created }))
+
+        let outcome = if found_key || found_certificate { InitOutcome::Replaced } else { InitOutcome::Created };
+        Ok((ca, outcome))
     }
 
     fn create_certificate(&self, path: &Utf8Path, owner: Option<Owner>) -> Result<(), SaveError> {

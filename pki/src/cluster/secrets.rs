@@ -143,17 +143,20 @@ pub async fn create_missing(
     now: Timestamp,
 ) -> Result<Vec<String>, SecretsError> {
     let mut created = Vec::new();
+
     // In each pair, the second secret is created before the first. Read the later one first, so that a concurrent run
     // is not mistaken for a loss.
     let cas = ClusterCa::ALL.map(|cluster_ca| (secret_name(cluster_ca, "crt"), secret_name(cluster_ca, "key")));
     let [private, public] = SERVICE_ACCOUNT_KEY_FILES;
     let others = [(public.to_owned(), private.to_owned()), (GOSSIP_KEY.into(), ENCRYPTION_KEYS.into())];
     for (later, earlier) in cas.into_iter().chain(others) {
-        if store.read(&later).await?.is_some() && store.read(&earlier).await?.is_none() {
+        let is_lost = store.read(&later).await?.is_some() && store.read(&earlier).await?.is_none();
+        if is_lost {
             return Err(SecretsError::Lost(earlier));
         }
     }
     check_ca_pairs(store, &BTreeMap::new()).await?;
+
     for cluster_ca in ClusterCa::ALL {
         let key = get_or_create_key(store, &secret_name(cluster_ca, "key"), identity.key_type, &mut created).await?;
         let name = secret_name(cluster_ca, "crt");
@@ -163,10 +166,12 @@ pub async fn create_missing(
             create_if_absent(store, &name, ca.certificate_pem().as_bytes(), false, &mut created).await?;
         }
     }
+
     let signer = get_or_create_key(store, private, KeyType::Rsa2048, &mut created).await?;
     if store.read(public).await?.is_none() {
         create_if_absent(store, public, signer.public_pem().as_bytes(), false, &mut created).await?;
     }
+
     for (name, label) in [(ENCRYPTION_KEYS, "key1 "), (GOSSIP_KEY, "")] {
         if store.read(name).await?.is_none() {
             let mut bytes = Zeroizing::new([0; 32]);
@@ -176,6 +181,7 @@ pub async fn create_missing(
             create_if_absent(store, name, line.as_bytes(), true, &mut created).await?;
         }
     }
+
     Ok(created)
 }
 

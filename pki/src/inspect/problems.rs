@@ -32,6 +32,9 @@ pub fn problems(inspection: &Inspection, hosts: &BTreeSet<Host>, now: Timestamp)
 }
 
 fn file_problems(file: &FileReport, hosts: &BTreeSet<Host>, now: Timestamp) -> Vec<String> {
+    let is_unreadable = file.mode.is_none();
+    let is_named_as_certificate = matches!(file.path.extension(), Some("crt" | "cer" | "cert"));
+
     let mut messages = match &file.content {
         Content::Certificates { certificates } => {
             let mut messages: Vec<String> =
@@ -46,17 +49,15 @@ fn file_problems(file: &FileReport, hosts: &BTreeSet<Host>, now: Timestamp) -> V
         Content::UnusableKey { why } => vec![why.clone()],
         // Unrelated keys and text files also use `.key` and `.pem`, so report only unreadable files and those named as
         // certificates.
-        Content::Unknown { why }
-            if file.mode.is_none() || matches!(file.path.extension(), Some("crt" | "cer" | "cert")) =>
-        {
-            vec![why.clone()]
-        }
+        Content::Unknown { why } if is_unreadable || is_named_as_certificate => vec![why.clone()],
         Content::Unknown { .. } | Content::PrivateKey { .. } => vec![],
     };
+
     messages.extend(file.exposure.map(|exposure| match exposure {
         Exposure::World => "private key is world-accessible".into(),
         Exposure::Owner | Exposure::Group => "private key is group-accessible".into(),
     }));
+
     messages
 }
 

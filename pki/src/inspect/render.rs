@@ -58,10 +58,8 @@ fn rows(inspection: &Inspection, now: Timestamp) -> Vec<[String; 13]> {
                 let verdict = match certificates.as_slice() {
                     [] => "no matching certificate".into(),
                     paths => {
-                        format!(
-                            "matches {}",
-                            paths.iter().map(|path| base_name(path.as_str())).collect::<Vec<_>>().join(", ")
-                        )
+                        let names: Vec<_> = paths.iter().map(|path| base_name(path.as_str())).collect();
+                        format!("matches {}", names.join(", "))
                     }
                 };
                 rows.push(row(file, "private key", &verdict));
@@ -70,6 +68,7 @@ fn rows(inspection: &Inspection, now: Timestamp) -> Vec<[String; 13]> {
             Content::Unknown { why } => rows.push(row(file, "unknown", why)),
         }
     }
+
     rows
 }
 

@@ -25,6 +25,7 @@ fn walk_dir(root: &Utf8Path, dir: &Utf8Path, depth: usize, found: &mut Vec<Entry
         Err(error) => return found.push(Err((dir.into(), format!("cannot list directory: {error}")))),
     };
     entries.sort_by(|a, b| a.path().cmp(b.path()));
+
     for entry in entries {
         if found.len() >= MAX_FILES {
             if found.len() == MAX_FILES {
@@ -32,17 +33,18 @@ fn walk_dir(root: &Utf8Path, dir: &Utf8Path, depth: usize, found: &mut Vec<Entry
             }
             return;
         }
+
         let path = entry.path();
         let is_link = entry.file_type().is_ok_and(|kind| kind.is_symlink());
         if is_link && path.is_dir() && is_within(root, path) {
             continue;
         }
+
+        let has_known_extension = path.extension().is_some_and(|extension| EXTENSIONS.contains(&extension));
         match (path.is_dir(), depth) {
             (true, 0) => found.push(Err((path.into(), "directory is nested too deeply; skipped".into()))),
             (true, _) => walk_dir(root, path, depth - 1, found),
-            (false, _) if path.extension().is_some_and(|extension| EXTENSIONS.contains(&extension)) => {
-                found.push(Ok(path.into()));
-            }
+            (false, _) if has_known_extension => found.push(Ok(path.into())),
             (false, _) => {}
         }
     }

@@ -34,21 +34,31 @@ pub fn apply(dir: &Utf8Path, action: &Action, ca: &Ca, owner: Option<Owner>) -> 
             let paths = Paths::from_stem(dir, &leaf.stem);
             let kept = if leaf.keeps_key { reusable_key(&paths.key, because) } else { None };
             let is_kept = kept.is_some();
-            let key = kept.map_or_else(|| PrivateKey::generate(leaf.key_type), Ok)?;
+            let key = match kept {
+                Some(key) => key,
+                None => PrivateKey::generate(leaf.key_type)?,
+            };
+
             let certificate = ca.issue(leaf, &key, *validity)?;
-            let chain =
-                std::iter::once(certificate.der().clone()).chain(existing_intermediates(&paths.certificate, because));
+            let intermediates = existing_intermediates(&paths.certificate, because);
+            let chain = std::iter::once(certificate.der().clone()).chain(intermediates);
             let certificate: String = chain.map(|one| pem::encode("CERTIFICATE", &one).to_string()).collect();
+
             if is_kept {
                 let step = Step::Write { path: paths.certificate, bytes: certificate.as_bytes(), mode: PUBLIC_MODE };
                 return apply_step(&step, owner);
             }
+
             let key = key.to_pem()?;
             let previous = durable::owner_and_mode(&paths.key);
             // Keep a group-accessible mode, because an administrator set it deliberately.
-            let mode = previous.map(|(_, mode)| mode).filter(|mode| Exposure::from_mode(*mode) == Exposure::Group);
+            let mode = match previous {
+                Some((_, mode)) if Exposure::from_mode(mode) == Exposure::Group => mode,
+                _ => SECRET_MODE,
+            };
             let owner = owner.or(previous.map(|(owner, _)| owner));
-            let steps = pair::steps(&paths, key.as_bytes(), mode.unwrap_or(SECRET_MODE), certificate.as_bytes());
+
+            let steps = pair::steps(&paths, key.as_bytes(), mode, certificate.as_bytes());
             steps.iter().try_for_each(|step| apply_step(step, owner))
         }
     }

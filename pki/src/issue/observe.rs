@@ -54,6 +54,7 @@ fn observe_leaf(dir: &Utf8Path, leaf: &Leaf, ca: &Certificate) -> LeafState {
     if let Some(why) = irreplaceable_reason(&paths) {
         return LeafState::Hidden { why };
     }
+
     let pair = match pair::read(&paths, pair::key_matches) {
         Ok(pair) => pair,
         Err(ReadError::Missing(path)) => return LeafState::Missing { file: path.to_string() },
@@ -66,6 +67,7 @@ fn observe_leaf(dir: &Utf8Path, leaf: &Leaf, ca: &Certificate) -> LeafState {
     if pair.interrupted {
         return LeafState::Interrupted;
     }
+
     let damaged = |path: &Utf8Path, why: &dyn std::fmt::Display| LeafState::Damaged { why: format!("{path}: {why}") };
     if let Err(error) = pem::private_key(&pair.key.bytes) {
         return damaged(&paths.key, &error);
@@ -74,12 +76,14 @@ fn observe_leaf(dir: &Utf8Path, leaf: &Leaf, ca: &Certificate) -> LeafState {
         Ok(chain) => chain,
         Err(error) => return damaged(&paths.certificate, &error),
     };
+
     if !pair::key_matches(&pair.certificate.bytes, &pair.key.bytes) {
         return damaged(&paths.key, &format_args!("private key does not match {}", paths.certificate));
     }
     let Some(Ok(certificate)) = chain.into_iter().next().map(Certificate::parse) else {
         return damaged(&paths.certificate, &"invalid X.509 certificate");
     };
+
     let is_ours = was_issued_by(&certificate, ca);
     LeafState::Pair(Box::new(ExistingPair { certificate, is_ours, exposure: Exposure::from_mode(pair.key.mode) }))
 }

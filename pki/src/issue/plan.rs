@@ -135,12 +135,14 @@ fn check_pair(leaf: &Leaf, pair: &ExistingPair, new: Option<Validity>, now: Time
     if !pair.is_ours {
         return Err(Reason::OtherIssuer(certificate.issuer.to_string()));
     }
+
     if let Some(difference) = leaf.differs_from(certificate) {
         return Err(Reason::Differs(difference));
     }
     if pair.exposure == Exposure::World {
         return Err(Reason::Exposed);
     }
+
     let validity = certificate.validity;
     if now < validity.not_before {
         return Err(Reason::NotYetValid(validity.not_before));
@@ -148,10 +150,12 @@ fn check_pair(leaf: &Leaf, pair: &ExistingPair, new: Option<Validity>, now: Time
     if !validity.is_valid_at(now) {
         return Err(Reason::Expired(validity.not_after));
     }
+
     let due = renewal_time(validity, leaf.renew_in_last);
     if now < due {
         return Ok(Verdict::Good { due });
     }
+
     match new {
         // Without this case, every run would reissue the certificate until it and the CA expire.
         Some(new) if new.not_after <= validity.not_after => Ok(Verdict::AuthorityEnds(validity.not_after)),
