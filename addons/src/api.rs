@@ -53,22 +53,27 @@ impl Api {
             KubeconfigError::Parse(_) => Error::new(Code::AddonAccessDenied, "failed to parse the kubeconfig"),
             other => Error::new(Code::AddonAccessDenied, other),
         };
-        let file = connection
-            .kubeconfig
-            .as_ref()
-            .map_or_else(Kubeconfig::read, Kubeconfig::read_from)
-            .map_err(kubeconfig_error)?;
+
+        let file = match &connection.kubeconfig {
+            Some(path) => Kubeconfig::read_from(path),
+            None => Kubeconfig::read(),
+        };
+        let file = file.map_err(kubeconfig_error)?;
+
         // Pin the context, so that helm uses the same cluster even if the current context changes meanwhile.
         connection.context = connection.context.or_else(|| file.current_context.clone());
         if has_proxy(&file, connection.context.as_ref()).unwrap_or_default() {
             return Err(Error::new(Code::AddonAccessDenied, "proxy-url in the kubeconfig is not supported"));
         }
+
         let options = KubeConfigOptions { context: connection.context.clone(), ..KubeConfigOptions::default() };
         let mut config = Config::from_custom_kubeconfig(file, &options).await.map_err(kubeconfig_error)?;
         config.connect_timeout = Some(CONNECT_TIMEOUT);
         config.default_retry = false;
+
         let url = &config.cluster_url;
         let server = url.authority().and_then(|host| host.as_str().rsplit('@').next()).unwrap_or_default().to_owned();
+
         // Proxy support is not compiled in, and HTTPS_PROXY would make the client fail even for hosts in NO_PROXY.
         config.proxy_url = None;
         let client = Client::try_from(config).map_err(|error| classify(&server, error))?;

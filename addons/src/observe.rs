@@ -55,9 +55,11 @@ impl Spec {
     /// Renders the add-ons and reads the corresponding state of the cluster.
     pub async fn observe(&self, api: &Api, helm: &Helm, scope: Scope, conflicts: Conflicts) -> Result<Observed> {
         let at = Timestamp::now();
+
         // The offline render validates the input and determines which objects to read.
         let mut objects = self.render()?.objects;
-        let (secrets, parent) = (certificate::ADDONS.map(Certificate::secret), Inventory::default().parent());
+        let secrets = certificate::ADDONS.map(Certificate::secret);
+        let parent = Inventory::default().parent();
         objects.extend(secrets.iter().chain([&parent]).cloned());
         let live = by_id(concurrently(objects.iter().map(|object| api.get(object))).await?);
         let inventory = Inventory::parse(live.get(&parent.id), &self.input.cluster)?;
@@ -70,6 +72,7 @@ impl Spec {
             // Unlike those in the facts, these addresses can change, so kube-proxy has to resolve the endpoint's name.
             input.settings.api_host = input.settings.api_host.take().or_else(|| input.api_host.clone());
         }
+
         let mut desired = render_with(&spec, &certificates(&secrets, &live, at)?)?;
         for object in &mut desired.objects {
             object.body["metadata"]["labels"][PART_OF] = inventory::id().into();
@@ -78,6 +81,7 @@ impl Spec {
         let dry_runs = if scope.applies() { dry_run(api, &desired.objects, conflicts).await? } else { BTreeMap::new() };
         let members = members(api, &inventory).await?;
         let releases = release::list(api).await?;
+
         let mut stateless_releases = BTreeSet::new();
         for (id, release) in &releases {
             let is_candidate =
@@ -86,6 +90,7 @@ impl Spec {
                 stateless_releases.insert(id.clone());
             }
         }
+
         Ok(Observed { at, scope, conflicts, desired, inventory, live, dry_runs, members, releases, stateless_releases })
     }
 }

@@ -30,6 +30,7 @@ fn merge(target: &mut Value, patch: &Value) {
     if patch.is_object() && !target.is_object() {
         *target = json!({});
     }
+
     match (target, patch) {
         (Value::Object(fields), Value::Object(changes)) => {
             for (key, change) in changes {

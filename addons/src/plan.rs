@@ -150,23 +150,30 @@ pub fn plan(observed: &Observed) -> Result<Plan> {
         definitions: Vec::new(),
         conflicts: observed.conflicts,
     };
+
     if observed.scope.applies() {
         let objects = &observed.desired.objects;
         let inventory = observed.inventory.including(objects);
-        plan.inventory = (inventory != observed.inventory).then(|| inventory.parent());
+        if inventory != observed.inventory {
+            plan.inventory = Some(inventory.parent());
+        }
         plan.definitions = objects.iter().filter(|object| object.id.kind == crate::object::CRD).cloned().collect();
-        plan.changes
-            .extend(objects.iter().filter_map(|object| Some(Change::of(object, plan_object(observed, object)?))));
+
+        let changes = objects.iter().filter_map(|object| Some(Change::of(object, plan_object(observed, object)?)));
+        plan.changes.extend(changes);
         plan.unchanged = objects.len() - plan.changes.len();
+
         for chart in &observed.desired.charts {
             let actions = plan_chart(observed, chart).map_err(|error| error.at(chart::ADDON, &chart.id()))?;
             plan.unchanged += usize::from(actions.is_empty());
             plan.changes.extend(actions.into_iter().map(|action| Change::of_release(chart.id(), action)));
         }
     }
+
     if observed.scope.prunes() {
         plan.changes.extend(prune::changes(observed));
     }
+
     Ok(plan)
 }
 

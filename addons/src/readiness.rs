@@ -93,16 +93,20 @@ async fn check(api: &Api, object: &Object) -> Result<Readiness> {
 pub fn waiting_for(live: &Value) -> Option<String> {
     let count = |field: &str| live["status"][field].as_u64().unwrap_or_default();
     let rollout = |desired: u64, [total, updated, available]: [u64; 3]| {
-        if Some(count("observedGeneration")) < live["metadata"]["generation"].as_u64() {
+        let is_status_stale = Some(count("observedGeneration")) < live["metadata"]["generation"].as_u64();
+        if is_status_stale {
             Some("waiting for kube-controller-manager to start the rollout".into())
         } else if updated < desired {
             Some(format!("{updated}/{desired} Pods updated"))
         } else if total > updated {
             Some(format!("{}/{total} Pods still on the old version", total - updated))
+        } else if available < desired {
+            Some(format!("{available}/{desired} Pods available"))
         } else {
-            (available < desired).then(|| format!("{available}/{desired} Pods available"))
+            None
         }
     };
+
     match text(&live["kind"]) {
         _ if live["metadata"]["deletionTimestamp"].is_string() => Some("terminating".into()),
         "Deployment" => rollout(

@@ -50,6 +50,7 @@ pub(crate) fn render_with(Spec { input, features }: &Spec, certificates: &Certif
     if let Some(other) = input.facts.cluster.as_ref().filter(|name| **name != input.cluster) {
         return Err(Error::invalid(format!("the facts describe cluster {other:?}, not {:?}", input.cluster)));
     }
+
     let addons = catalog(&input.settings)?;
     let values = Values { input, features, addons: &addons, certificate: None };
     let mut objects = Vec::new();
@@ -57,6 +58,7 @@ pub(crate) fn render_with(Spec { input, features }: &Spec, certificates: &Certif
         let values = Values { certificate: certificates.get(addon.name), ..values };
         objects.extend(expand(addon, &values).map_err(|error| error.context(format!("add-on {}", addon.name)))?);
     }
+
     for change in &input.settings.patches {
         patch::apply(&mut objects, change)?;
     }
@@ -64,10 +66,12 @@ pub(crate) fn render_with(Spec { input, features }: &Spec, certificates: &Certif
         object.body["metadata"]["labels"][ADDON_LABEL] = object.addon.clone().into();
     }
     objects.sort_by_key(Object::phase);
+
     let charts = if values.is_enabled(chart::ADDON) { input.charts.clone() } else { Vec::new() };
     for chart in &charts {
         chart.validate().map_err(|error| error.at(chart::ADDON, &chart.id()))?;
     }
+
     let rendered = Rendered { objects, charts };
     let mut seen = BTreeSet::new();
     for (addon, id) in rendered.ids() {
@@ -76,6 +80,7 @@ pub(crate) fn render_with(Spec { input, features }: &Spec, certificates: &Certif
             return Err(Error::invalid("defined more than once").at(addon, &id));
         }
     }
+
     Ok(rendered)
 }
 

@@ -28,7 +28,10 @@ pub(crate) struct Values<'a> {
 
 impl Values<'_> {
     pub(crate) fn get(&self, name: &str) -> Result<Value> {
-        let (input, settings, features) = (self.input, &self.input.settings, self.features);
+        let input = self.input;
+        let settings = &input.settings;
+        let features = self.features;
+
         Ok(match name.split_once('.').unwrap_or((name, "")) {
             ("cluster", "") => syntax::label("name", &input.cluster)?.into(),
             ("tag_namespace", "") => syntax::domain("tag_namespace", &input.tag_namespace)?.into(),
@@ -38,9 +41,8 @@ impl Values<'_> {
             ("enabled", addon) => self.is_enabled(addon).into(),
             ("image", key) => {
                 let image = self.addons.iter().find_map(|addon| addon.images.get(key));
-                template::interpolate(image.ok_or_else(|| template::unknown_placeholder_error(name))?, &|name| {
-                    self.get(name)
-                })?
+                let image = image.ok_or_else(|| template::unknown_placeholder_error(name))?;
+                template::interpolate(image, &|name| self.get(name))?
             }
             ("facts", key) => aws::fact(input, key)?,
             ("pod_role", addon) if self.is_enabled("kube2iam") && !features.web_identity => {

@@ -29,30 +29,35 @@ pub(super) fn changes(observed: &Observed) -> Vec<Change> {
 
 fn plan_member(object: &Object, desired: &BTreeSet<Id>, deletes_data: bool) -> Vec<Action> {
     let metadata = &object.body["metadata"];
-    let Some(owned) = owned_fields(&object.body).filter(|_| metadata["deletionTimestamp"].is_null()) else {
-        return Vec::new();
+    let is_terminating = !metadata["deletionTimestamp"].is_null();
+    let owned = match owned_fields(&object.body) {
+        Some(owned) if !is_terminating => owned,
+        _ => return Vec::new(),
     };
+
     let is_namespace = object.id.kind == "Namespace";
     let reset = |labels| {
         let metadata = json!({"name": object.id.name, "uid": metadata["uid"], "labels": labels});
-        Action::Reset(Object::new(
-            &object.addon,
-            json!({"apiVersion": "v1", "kind": "Namespace", "metadata": metadata}),
-        ))
+        let body = json!({"apiVersion": "v1", "kind": "Namespace", "metadata": metadata});
+        Action::Reset(Object::new(&object.addon, body))
     };
     if is_namespace && is_system_namespace(&object.id.name) {
         // Removing the add-on labels drops the namespace from the inventory.
         return vec![reset(json!({}))];
     }
-    let reason = if desired.iter().any(|id| object.contains(id)) {
+
+    let is_in_use = desired.iter().any(|id| object.contains(id));
+    let reason = if is_in_use {
         Retention::InUse
     } else if object.id.may_hold_data() && !deletes_data {
         Retention::UserData
     } else {
         return vec![Action::Delete(object.clone())];
     };
+
     let mut actions = vec![Action::Keep { reason }];
-    if is_namespace && owned["f:metadata"]["f:annotations"].is_object() {
+    let owns_annotations = owned["f:metadata"]["f:annotations"].is_object();
+    if is_namespace && owns_annotations {
         actions.push(reset(json!({ADDON_LABEL: object.addon, PART_OF: inventory::id()})));
     }
     actions

@@ -13,7 +13,8 @@ const TOKEN_DIRECTORY: &str = "/var/run/secrets/eks.amazonaws.com/serviceaccount
 /// The `mapRoles` document of `aws-auth`.
 pub(super) fn map_roles(input: &Input) -> Result<String> {
     let facts = &input.facts;
-    let (mut mappings, mut seen) = (Vec::new(), BTreeSet::new());
+    let mut mappings = Vec::new();
+    let mut seen = BTreeSet::new();
     let mut map = |field: &str, arn: &str, prefix: &str, groups: &[&str]| {
         let arn = without_path(syntax::role_arn(field, arn)?);
         if !seen.insert(arn.to_lowercase()) {
@@ -22,6 +23,7 @@ pub(super) fn map_roles(input: &Input) -> Result<String> {
         mappings.push(json!({"rolearn": arn, "username": format!("{prefix}{{{{SessionName}}}}"), "groups": groups}));
         Ok(())
     };
+
     let bootstrap = facts.bootstrap_role_arn.as_ref().ok_or_else(|| missing_fact_error("bootstrap_role_arn"))?;
     map("bootstrap_role_arn", bootstrap, "system:node:", &["system:bootstrappers", "system:nodes"])?;
     if let Some(arn) = &facts.sso_admin_role_arn {
@@ -30,13 +32,16 @@ pub(super) fn map_roles(input: &Input) -> Result<String> {
     if let Some(arn) = &facts.admin_role_arn {
         map("admin_role_arn", arn, "iam-admin-", &["system:masters"])?;
     }
-    let (field, mut names) = ("addons.iam_roles", BTreeSet::new());
+
+    let field = "addons.iam_roles";
+    let mut names = BTreeSet::new();
     for role in &input.settings.iam_roles {
         let name = syntax::label(field, &role.name)?;
         // Two roles with one name would share a group, and so each other's permissions.
         syntax::require(names.insert(name), field, name, "unique")?;
         map(field, &role.arn, &format!("iam-{name}-"), &[&format!("iam:{name}")])?;
     }
+
     serde_saphyr::to_string(&mappings).map_err(Error::invalid)
 }
 
