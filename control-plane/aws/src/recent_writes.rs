@@ -43,13 +43,16 @@ impl RecentWrites {
     ) -> Result<Vec<Parameter>, AwsError> {
         let mut expected = self.writes().clone();
         expected.retain(|name, _| in_scope(name));
+
         let mut delay = FIRST_DELAY;
         loop {
             let found = Box::pin(read()).await?;
             let is_visible = |name: &str, write: &Write| {
                 found.iter().any(|one| one.name() == Some(name) && one.version >= write.version)
             };
-            match expected.iter().find(|(name, write)| !is_visible(name, write)) {
+
+            let missing = expected.iter().find(|(name, write)| !is_visible(name, write));
+            match missing {
                 None => return Ok(found),
                 Some((name, write)) if write.at.elapsed() >= PROPAGATION_TIMEOUT => {
                     let message =
@@ -58,6 +61,7 @@ impl RecentWrites {
                 }
                 Some(_) => {}
             }
+
             tokio::time::sleep(delay).await;
             delay = MAX_DELAY.min(delay * 2);
         }

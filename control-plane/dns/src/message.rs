@@ -68,17 +68,23 @@ fn encode_truncated(request: &MessageRequest, mut answer: Answer, transport: Tra
         Transport::Udp => request.edns.as_ref().map_or(0, Edns::max_payload).clamp(MIN_UDP_BYTES, MAX_UDP_BYTES),
         Transport::Tcp => u16::MAX,
     };
+
     let mut metadata = Metadata::response_from_request(&request.metadata);
     metadata.response_code = answer.code;
     metadata.authoritative = matches!(answer.code, ResponseCode::NoError | ResponseCode::NXDomain);
+
     // Query IDs are random, so this spreads clients over the records.
     let first = usize::from(metadata.id) % answer.records.len().max(1);
     answer.records.rotate_left(first);
+
     loop {
         let (written, bytes) = encode(request, metadata, &answer, limit)?;
-        if !written.truncation || metadata.truncation {
+        let fits = !written.truncation;
+        let is_already_truncated = metadata.truncation;
+        if fits || is_already_truncated {
             return Some(bytes);
         }
+
         if answer.additionals.is_empty() {
             // Dropping one more record leaves space for OPT. TCP has no fallback, so it gets a subset without TC.
             answer.records.truncate(usize::from(written.counts().answers).saturating_sub(1));

@@ -21,12 +21,15 @@ pub(crate) async fn serve<R>(
 where
     R: Future<Output = Option<Vec<u8>>> + Send + 'static,
 {
-    let (mut tasks, mut open) = (JoinSet::new(), VecDeque::<AbortHandle>::new());
+    let mut tasks = JoinSet::new();
+    let mut open = VecDeque::<AbortHandle>::new();
+
     loop {
         let Ok((mut stream, _)) = listener.accept().await else {
             tokio::time::sleep(ACCEPT_RETRY_DELAY).await;
             continue;
         };
+
         while tasks.try_join_next().is_some() {}
         open.retain(|task| !task.is_finished());
         if open.len() >= MAX_CONNECTIONS
@@ -34,6 +37,7 @@ where
         {
             oldest.abort();
         }
+
         let respond = respond.clone();
         open.push_back(tasks.spawn(async move {
             // Only the latency of pipelined queries depends on this.

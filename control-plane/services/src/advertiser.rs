@@ -28,23 +28,28 @@ pub async fn advertise(
 ) {
     let services = services.as_slice();
     let (sender, mut changes) = mpsc::channel(services.len());
-    let (mut checks, mut announcement) = (JoinSet::new(), Announcement::default());
+    let mut checks = JoinSet::new();
+    let mut announcement = Announcement::default();
     for (index, service) in services.iter().enumerate() {
         announcement.0.push(Instance { name: service.name.clone(), port: service.port, is_healthy: false });
         checks.spawn(monitor(index, service.clone(), pool.address().ip(), sender.clone()));
     }
-    let (mut stop, mut batch) = (pin!(stop), Vec::new());
+
+    let mut stop = pin!(stop);
+    let mut batch = Vec::new();
     loop {
         tokio::select! {
             () = &mut stop => break,
             _ = changes.recv_many(&mut batch, services.len()) => {}
         }
+
         for (index, result) in batch.drain(..) {
             announcement.0[index].is_healthy = result.is_ok();
             report(&services[index], result);
         }
         pool.announce(&announcement).await;
     }
+
     checks.shutdown().await;
     pool.announce(&Announcement::default()).await;
     tokio::time::sleep(LINGER).await;

@@ -51,6 +51,7 @@ async fn apply(action: Action, state: &mut State) -> Result<(), UnitError> {
                 ready_peer = %peer,
                 "kube-apiserver has no etcd; killing it so that its clients fail over. Next: `e2d status`"
             );
+
             // A graceful shutdown would wait for the requests that hang on etcd.
             systemd::kill("kube-apiserver").await?;
             state.stranded_since = None;
@@ -58,6 +59,7 @@ async fn apply(action: Action, state: &mut State) -> Result<(), UnitError> {
         Action::RestartStaleComponents(Epoch(epoch)) => {
             let units = STALE_AFTER_RESTORE.join(" and ");
             tracing::info!(reason = %Code::EtcdEpochChanged, epoch, units, "etcd serves a new epoch; restarting units");
+
             for unit in STALE_AFTER_RESTORE {
                 systemd::systemctl("try-restart", unit).await?;
             }
@@ -69,6 +71,7 @@ async fn apply(action: Action, state: &mut State) -> Result<(), UnitError> {
             state.epoch = Some(epoch);
         }
     }
+
     Ok(())
 }
 

@@ -35,10 +35,12 @@ const STOP_TIMEOUT: Duration = Duration::from_mins(2);
 
 /// Starts a control plane with `options`, or with its saved options, and waits until it is ready.
 pub fn up(dir: &StateDir, options: Option<&Options>) -> Result<()> {
-    match (options, dir.read::<Options>(OPTIONS_FILE)?) {
+    let has_files = || dir.0.read_dir().is_ok_and(|mut entries| entries.next().is_some());
+    let saved = dir.read::<Options>(OPTIONS_FILE)?;
+    match (options, saved) {
         (None, _) => drop(dir.options()?),
         // `down --delete` removes the whole directory.
-        (Some(_), None) if dir.0.read_dir().is_ok_and(|mut entries| entries.next().is_some()) => {
+        (Some(_), None) if has_files() => {
             let message = format!("{} contains other files; pass a new or empty directory as --state-dir", dir.0);
             bail!(Code::StateDirectoryNotEmpty.error(message))
         }
@@ -60,9 +62,11 @@ pub fn up(dir: &StateDir, options: Option<&Options>) -> Result<()> {
             dir.write(OPTIONS_FILE, options)?;
         }
     }
+
     for directory in [dir.secret_store(), dir.backups(), dir.0.join("logs")] {
         fs_err::create_dir_all(directory)?;
     }
+
     output::note(&format!("starting the control plane in {}", dir.0));
     dir.write(DESIRED_STATE_FILE, &DesiredState::Up)?;
     if is_running(dir)? {
@@ -73,6 +77,7 @@ pub fn up(dir: &StateDir, options: Option<&Options>) -> Result<()> {
         dir.write(STATUS_FILE, &ClusterStatus::default())?;
         start_supervisor(dir)?;
     }
+
     wait_until_ready(dir)?;
     write_kubeconfig(dir)?;
     output::note(&format!("control plane is ready; use it with: export KUBECONFIG={}", dir.kubeconfig()));
@@ -125,6 +130,7 @@ fn wait_until_ready(dir: &StateDir) -> Result<()> {
     let mut progress = Progress::start();
     // Earlier restarts do not count towards a crash loop.
     let previous: ClusterStatus = dir.read(STATUS_FILE)?.unwrap_or_default();
+
     loop {
         std::thread::sleep(POLL_INTERVAL);
         let status: ClusterStatus = dir.read(STATUS_FILE)?.unwrap_or_default();
@@ -132,11 +138,14 @@ fn wait_until_ready(dir: &StateDir) -> Result<()> {
         if is_running && status.is_ready() {
             return Ok(());
         }
-        if !is_running && progress.elapsed() > 10 * POLL_INTERVAL {
+
+        let had_time_to_start = progress.elapsed() > 10 * POLL_INTERVAL;
+        if !is_running && had_time_to_start {
             let log = fs_err::read_to_string(supervisor_log(dir))?;
             let cause = child_log::exit_cause(&log);
             bail!(Code::LocalSupervisorFailed.error(format!("the supervisor exited: {cause}")));
         }
+
         if let Some((number, program)) = crash_looping(&status, &previous) {
             let log = dir.log(number, program);
             let cause = crash::describe(&log)?;
@@ -144,6 +153,7 @@ fn wait_until_ready(dir: &StateDir) -> Result<()> {
                 "{program} on controller {number} is crash-looping and will be retried (see {log}): {cause}"
             )));
         }
+
         let waiting = format!("waiting for {}", pending(&status));
         if progress.elapsed() > READY_TIMEOUT {
             bail!(Code::ComponentNotReady.error(format!(

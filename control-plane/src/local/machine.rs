@@ -85,6 +85,7 @@ impl Machine {
             // boots.
             return self.terminate(running).await;
         }
+
         if running.units.is_empty() {
             self.boot(&Step::DISK).await?;
             for dir in ["var/log/kubernetes", "var/lib/etcd", "../../logs"] {
@@ -92,6 +93,8 @@ impl Machine {
             }
             running.units = self.units();
         }
+
+        // A unit starts only after all earlier ones have been ready.
         let mut may_start = true;
         for unit in &mut running.units {
             if may_start {
@@ -99,11 +102,13 @@ impl Machine {
             }
             may_start &= unit.was_ready();
         }
+
         self.restart_after_restore(running).await;
         if may_start && !running.has_rbac {
             self.boot(&[Step::Rights]).await?;
             running.has_rbac = true;
         }
+
         Ok(())
     }
 

@@ -42,8 +42,10 @@ pub(super) fn open(
 ) -> io::Result<JoinHandle<Result<(), NetworkError>>> {
     let listener = std::net::TcpListener::bind(("127.0.0.1", port))?;
     listener.set_nonblocking(true)?;
+
     std::thread::Builder::new().name("proxy".into()).spawn(move || {
         namespace.enter()?;
+
         if let Ok(runtime) = crate::support::runtime::new() {
             runtime.block_on(async {
                 let Ok(listener) = TcpListener::from_std(listener) else { return };
@@ -54,6 +56,7 @@ pub(super) fn open(
                         tokio::time::sleep(CONNECT_TIMEOUT).await;
                         continue;
                     };
+
                     sequence += 1;
                     tokio::spawn(forward(client, backends.all(), sequence));
                 }

@@ -35,6 +35,7 @@ pub fn run(dir: &StateDir) -> Result<()> {
     if lock.file().try_lock().is_err() {
         bail!(Code::LocalClusterAlreadyRunning.error(format!("another supervisor is running in {}", dir.0)));
     }
+
     let options = dir.options()?;
     let runtime = runtime::new()?;
     let (name, mut cluster) = load_cluster(&options)?;
@@ -44,23 +45,28 @@ pub fn run(dir: &StateDir) -> Result<()> {
         // There is no proxy in front of a single controller.
         cluster.api_port = options.port;
     }
+
     let store = DirectorySecretStore(dir.secret_store());
     let owner = secrets::ClusterIdentity { cluster: &name, environment: "local", key_type: cluster.key_type.into() };
     runtime.block_on(secrets::create_missing(&store, owner, Timestamp::now()))?;
     let secrets = runtime.block_on(SharedSecrets::read(&store))?;
+
     let binaries = find_binaries(&options.programs)?;
     let directories = options.programs.iter().map(|directory| directory.as_str().to_owned());
     let path = directories.chain(std::env::var("PATH")).collect::<Vec<_>>().join(":");
+
     let network = if options.controllers > 1 { Some(Network::new(options.controllers)?) } else { None };
     let addresses: Vec<IpAddr> = match &network {
         Some(network) => (1..=options.controllers).map(|number| network.node(number).address().into()).collect(),
         None => vec![own_address()?],
     };
+
     let backends = Backends::default();
     if let Some(network) = &network {
         proxy::open(options.port, network.node(Network::HUB).handle()?, backends.clone())
             .with_context(|| Code::LocalNetworkFailed.error(format!("cannot listen on port {}", options.port)))?;
     }
+
     let (requests, desired) = watch::channel(DesiredState::Up);
     let mut statuses = Vec::new();
     for (number, address) in (1..).zip(&addresses) {
@@ -93,9 +99,11 @@ pub fn run(dir: &StateDir) -> Result<()> {
             path: path.clone(),
             backends: backends.clone(),
         };
+
         let namespace = network.as_ref().map(|network| network.node(number).handle()).transpose()?;
         statuses.push(start(machine, namespace, desired.clone())?);
     }
+
     runtime.block_on(watch(dir, &requests, &statuses))
 }
 
@@ -110,8 +118,10 @@ async fn watch(
         if let Some(dead) = statuses.iter().position(|status| status.has_changed().is_err()) {
             bail!(Code::LocalSupervisorFailed.error(format!("the thread of controller {} exited", dead + 1)));
         }
+
         let desired = dir.read(DESIRED_STATE_FILE)?.unwrap_or(DesiredState::Up);
         requests.send_if_modified(|current| std::mem::replace(current, desired) != desired);
+
         let reports: Vec<Report> = statuses.iter().map(|status| status.borrow().clone()).collect();
         // A controller that is still booting has no components yet, but is about to start them.
         let is_applied = reports.iter().all(|report| report.applied == desired);
@@ -120,6 +130,8 @@ async fn watch(
         if previous.as_ref() != Some(&status) {
             dir.write(STATUS_FILE, &status)?;
         }
+
+        // A kill request is complete once the controller's components and disk are gone.
         for controller in status.controllers.iter().filter(|controller| controller.programs.is_empty()) {
             let kill_request = dir.kill_request(controller.number);
             if kill_request.exists() && !dir.disk(controller.number).exists() {
@@ -127,6 +139,7 @@ async fn watch(
             }
         }
         previous = Some(status);
+
         let is_converged = match desired {
             DesiredState::Up => false,
             DesiredState::Off => true,
@@ -135,6 +148,7 @@ async fn watch(
         if is_applied && is_stopped && is_converged {
             return Ok(());
         }
+
         tokio::time::sleep(POLL_INTERVAL).await;
     }
 }

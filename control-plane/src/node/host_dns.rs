@@ -78,9 +78,10 @@ pub(crate) async fn configure(domains: &[String], link_stub: bool) -> Result<()>
         let hint = "install iproute2 and start systemd-resolved, then run `systemctl restart kube-host-dns`";
         Code::HostDnsNotConfigured.error("cannot add the cluster domains to systemd-resolved").hint(hint)
     };
+
     let has_link = run(&format!("ip link show {LINK}")).await.is_ok();
     // Every kernel that runs Pods has veth, unlike the dummy driver.
-    let create = (!has_link).then(|| format!("ip link add {LINK} type veth peer name {PEER}"));
+    let create = if has_link { None } else { Some(format!("ip link add {LINK} type veth peer name {PEER}")) };
     let settings = [
         format!("ip address replace {LINK_ADDRESS} dev {LINK} scope global"),
         // Without multicast, LLMNR and mDNS skip the links.
@@ -93,9 +94,11 @@ pub(crate) async fn configure(domains: &[String], link_stub: bool) -> Result<()>
         // Last, so that the server never gets other names.
         format!("resolvectl dns {LINK} {RELAY}"),
     ];
+
     for line in create.into_iter().chain(settings) {
         run(&line).await.with_context(|| format!("`{line}` failed")).with_context(error)?;
     }
+
     let hint = format!("link {RESOLV_CONF} to {STUB_RESOLV_CONF}");
     use_stub(link_stub).context(Code::HostDnsNotConfigured.error("lookups bypass systemd-resolved").hint(hint))
 }

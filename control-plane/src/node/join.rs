@@ -70,15 +70,19 @@ impl Join<'_> {
             let difference = difference.map_err(|source| Cause::File { path: root.join(&file.path), source })?;
             self.apply(plan::file(&file, difference), changes).await?;
         }
-        if *root != "/" {
+
+        let is_host_root = *root == "/";
+        if !is_host_root {
             return Ok(());
         }
+
         self.apply(plan::hostname(&worker.machine.node, &observe::hostname()), changes).await?;
         for name in RESOLVERS {
             let unit = systemd::observe(name).await?;
             let age = observe::resolver_config_age(root, &worker.resolver_files());
             self.apply(plan::resolver(name, &unit, age), changes).await?;
         }
+
         if !self.is_dry_run {
             boot::check_containerd(&worker.cluster, root).await?;
         }
@@ -87,6 +91,7 @@ impl Join<'_> {
             let is_ready = probe::is_ready(&service.ready, &root.join(worker::CA)).await;
             self.apply(plan::service(&service, &unit, is_ready)?, changes).await?;
         }
+
         Ok(())
     }
 

@@ -107,6 +107,7 @@ impl Registrar {
         let name = Name::new("control-plane-boot").with(Attribute::Organization, MASTERS_GROUP);
         let leaf = Leaf::new("boot", name, Usage::Client).with_key_type(KeyType::EcdsaP256);
         let (certificate, key) = ca.issue_in_memory(&Leaf { life: CERTIFICATE_LIFETIME, ..leaf }, now)?;
+
         let text = Kubeconfig {
             cluster,
             server,
@@ -116,10 +117,13 @@ impl Registrar {
         }
         .to_yaml();
         let kubeconfig = kube::config::Kubeconfig::from_yaml(&text)?;
+
         let mut config = Config::from_custom_kubeconfig(kubeconfig, &KubeConfigOptions::default()).await?;
-        (config.connect_timeout, config.read_timeout) = (Some(REQUEST_TIMEOUT), Some(REQUEST_TIMEOUT));
+        config.connect_timeout = Some(REQUEST_TIMEOUT);
+        config.read_timeout = Some(REQUEST_TIMEOUT);
         // The server is on loopback, so ignore proxy variables.
         config.proxy_url = None;
+
         let client = Client::try_from(config).map_err(|source| api_error("client setup", source))?;
         Ok(Self(client))
     }

@@ -153,18 +153,22 @@ impl<'a> RestartLock<'a> {
         let client = Registrar::new(self.controller, self.root, now).await?.client();
         let leases: Api<Lease> = Api::namespaced(client, "kube-system");
         let failed = |source| api_error(&format!("Lease {LEASE}"), source);
+
         let found = leases.get_opt(LEASE).await.map_err(failed)?;
-        match found.as_ref().and_then(|lease| plan::holder_at(lease, now)) {
+        let current_holder = found.as_ref().and_then(|lease| plan::holder_at(lease, now));
+        match current_holder {
             Some(other) if other != self.controller.machine.node => return Ok(Some(other)),
             None if holder.is_none() => return Ok(None),
             _ => {}
         }
+
         let spec = LeaseSpec {
             holder_identity: holder.map(Into::into),
             lease_duration_seconds: Some(LEASE_SECONDS),
             renew_time: Some(MicroTime(now)),
             ..LeaseSpec::default()
         };
+
         // Both requests are conditional, so only one of several concurrent writers succeeds.
         let params = PostParams::default();
         let written = if let Some(lease) = found {
@@ -173,6 +177,7 @@ impl<'a> RestartLock<'a> {
             let metadata = ObjectMeta { name: Some(LEASE.into()), ..ObjectMeta::default() };
             leases.create(&params, &Lease { metadata, spec: Some(spec) }).await
         };
+
         match written {
             Ok(_) => Ok(None),
             Err(kube::Error::Api(status)) if status.is_conflict() || status.is_already_exists() => {

@@ -159,13 +159,17 @@ pub(crate) async fn observe(name: &str) -> Result<UnitState, UnitError> {
         show.args(["show", "--property=LoadState,UnitFileState,Job,ActiveState,MainPID,NRestarts,ExecStart"]);
         show.args(["--property=ExecMainStartTimestampMonotonic", name]);
         let output = String::from_utf8_lossy(&show.output().await?.stdout).into_owned();
+
         let property =
             |key: &str| output.lines().find_map(|line| line.strip_prefix(key)?.strip_prefix('=')).unwrap_or("");
         let number = |key: &str| property(key).parse::<u32>().unwrap_or(0);
+
         let forked = Duration::from_micros(property("ExecMainStartTimestampMonotonic").parse().unwrap_or(0));
         let now = Duration::try_from(clock_gettime(ClockId::Monotonic)).unwrap_or_default();
         let process = Process::read(number("MainPID"), now.saturating_sub(forked));
-        if !matches!(process, Ok(None)) || started.elapsed() > EXEC_TIMEOUT {
+
+        let is_before_exec = matches!(process, Ok(None));
+        if !is_before_exec || started.elapsed() > EXEC_TIMEOUT {
             return Ok(UnitState {
                 is_loaded: property("LoadState") == "loaded",
                 is_enabled: property("UnitFileState") == "enabled",
@@ -176,6 +180,7 @@ pub(crate) async fn observe(name: &str) -> Result<UnitState, UnitError> {
                 process: process.ok().flatten(),
             });
         }
+
         tokio::time::sleep(POLL_INTERVAL / 10).await;
     }
 }
@@ -215,6 +220,7 @@ pub(crate) async fn wait_until_ready(
 ) -> Result<(), UnitError> {
     let name = service.name;
     let mut progress = Progress::start();
+
     loop {
         progress.report(Code::ComponentNotReady, &format!("waiting for {name} to become ready"));
         let unit = observe(name).await?;
@@ -225,13 +231,16 @@ pub(crate) async fn wait_until_ready(
         {
             return if process.has_arguments(service) { Ok(()) } else { Err(UnitError::Deaf(name)) };
         }
+
         let has_failed = unit.active_state == "failed" && !unit.has_pending_job;
-        if has_failed || unit.restarts >= restarts + CRASH_LOOP_RESTARTS {
+        let is_crash_looping = || unit.restarts >= restarts + CRASH_LOOP_RESTARTS;
+        if has_failed || is_crash_looping() {
             return Err(UnitError::Hopeless { name, said: describe_failure(name, progress.elapsed()).await? });
         }
         if progress.elapsed() > READY_TIMEOUT {
             return Err(UnitError::Late(name));
         }
+
         tokio::time::sleep(POLL_INTERVAL).await;
     }
 }

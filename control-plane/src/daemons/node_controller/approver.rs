@@ -48,15 +48,21 @@ impl Approver<'_> {
         let listed = api.list(&ListParams::default()).await;
         let mut csrs = listed.context(Code::ApiRequestFailed.error("cannot list CSRs"))?.items;
         csrs.retain(|csr| is_pending(csr) && approval::is_in_scope(&csr.spec));
+
         let names: BTreeSet<String> = csrs.iter().map(ResourceExt::name_any).collect();
         self.deferred.retain(|name, _| names.contains(name));
-        csrs.retain(|csr| self.deferred.get(&csr.name_any()).is_none_or(|entry| entry.retry_at <= Instant::now()));
+
+        let is_due =
+            |csr: &Csr| self.deferred.get(&csr.name_any()).is_none_or(|entry| entry.retry_at <= Instant::now());
+        csrs.retain(is_due);
         if csrs.is_empty() {
             return Ok(());
         }
+
         let nodes = node::list(self.client).await?;
         let instances = self.instances(&csrs, &nodes).await;
         let world = World { reserved: self.reserved, nodes: &nodes, instances: instances.as_deref() };
+
         for csr in csrs {
             let name = csr.name_any();
             let outcome = match approval::review(&csr.spec, &world) {
@@ -68,6 +74,7 @@ impl Approver<'_> {
                 self.defer(&name, reason);
             }
         }
+
         Ok(())
     }
 

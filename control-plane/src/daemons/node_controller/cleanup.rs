@@ -43,14 +43,20 @@ pub(super) fn plan<'a>(
     now: Instant,
 ) -> Option<Plan<'a>> {
     let find = |id: &str| listed.iter().find(|instance| instance.id == id);
-    let own = find(own_id).filter(|own| own.state == InstanceState::Running)?.launch.as_ref()?;
-    let here = format!("{}/{}", own.account, own.region);
+    let own = find(own_id).filter(|own| own.state == InstanceState::Running)?;
+    let launch = own.launch.as_ref()?;
+    let here = format!("{}/{}", launch.account, launch.region);
+
     let mut plan = Plan::default();
     for node in nodes {
         let Some(id) = &node.instance else { continue };
         let state = find(id).map(|instance| &instance.state);
-        let Some(location) = state.map(|_| &here).or_else(|| history.locations.get(id)) else { continue };
+
+        // An instance that was never listed may be in another account or region, so its absence proves nothing.
+        let last_seen_in = if state.is_some() { Some(&here) } else { history.locations.get(id) };
+        let Some(location) = last_seen_in else { continue };
         plan.history.locations.insert(id.clone(), location.clone());
+
         match state {
             // A kubelet that still reports is alive, whichever instance it names.
             _ if node.is_ready => {}
@@ -65,5 +71,6 @@ pub(super) fn plan<'a>(
             _ => {}
         }
     }
+
     Some(plan)
 }

@@ -37,21 +37,25 @@ async fn sweep(
     let map_error = || Code::ApiRequestFailed.error(format!("cannot access ConfigMap kube-system/{CONFIG_MAP}"));
     let mut map = maps.get_opt(CONFIG_MAP).await.with_context(map_error)?.unwrap_or_default();
     let mut history = History { locations: map.data.take().unwrap_or_default(), absent_since };
+
     let nodes = node::list(client).await?;
     let mut ids = cleanup::query(&nodes, &history);
     if ids.is_empty() {
         return Ok(BTreeMap::new());
     }
+
     ids.push(own_id.into());
     let lookup = ec2.lookup(&ids).await.map_err(|error| Code::NodeInstanceLookupFailed.error(error.to_string()))?;
     if let Some(error) = lookup.unresolved.get(own_id) {
         return Err(Code::NodeInstanceLookupFailed.error(error.to_string()).into());
     }
+
     // During a zone outage, only the state `terminated` is evidence.
     let is_partial = !lookup.unresolved.is_empty();
     if is_partial {
         history.absent_since.clear();
     }
+
     let plan = cleanup::plan(&nodes, &lookup.found, own_id, &history, Instant::now()).ok_or_else(|| {
         let message = format!("EC2 does not list this instance, {own_id}, as running; check the account and region");
         Code::NodeInstanceLookupFailed.error(message)
@@ -59,14 +63,17 @@ async fn sweep(
     for (node, evidence) in &plan.delete {
         delete(client, node, evidence).await;
     }
+
     if plan.history.locations != history.locations {
-        (map.metadata.name, map.data) = (Some(CONFIG_MAP.into()), Some(plan.history.locations));
+        map.metadata.name = Some(CONFIG_MAP.into());
+        map.data = Some(plan.history.locations);
         let written = match map.metadata.resource_version {
             Some(_) => maps.replace(CONFIG_MAP, &PostParams::default(), &map).await,
             None => maps.create(&PostParams::default(), &map).await,
         };
         written.with_context(map_error)?;
     }
+
     Ok(if is_partial { BTreeMap::new() } else { plan.history.absent_since })
 }
 

@@ -21,32 +21,37 @@ const LABEL: &str = "app.kubernetes.io/name";
 const KUBE_PROXY: Ready = Ready::Http { port: 10256, path: "/healthz" };
 
 pub(super) async fn run(kubeconfig: &Utf8Path, own: usize, controllers: usize, liveness: watch::Sender<Liveness>) {
-    let (mut connection, mut progress) = (None, Progress::start());
+    let mut connection = None;
+    let mut progress = Progress::start();
+
     loop {
         let at = Instant::now();
-        let renewed = probe::is_ready(&KUBE_PROXY, Utf8Path::new("")).await;
+        let is_healthy = probe::is_ready(&KUBE_PROXY, Utf8Path::new("")).await;
+
         let exchange = async {
             // Reconnecting after an error also loads a renewed certificate.
             let leases = match connection.take() {
                 Some(leases) => leases,
                 None => Api::namespaced(kube_client::connect(kubeconfig).await?, "kube-system"),
             };
-            if renewed {
+            if is_healthy {
                 renew(&leases, own).await?;
             }
             let versions = versions(&leases, controllers).await?;
             connection = Some(leases);
             anyhow::Ok(versions)
         };
+
         match tokio::time::timeout(ROUND_TIMEOUT, exchange).await.context("no response").flatten() {
             Ok(versions) => {
-                liveness.send_modify(|liveness| liveness.record(Round { at, renewed, versions }));
-                if !renewed {
+                liveness.send_modify(|liveness| liveness.record(Round { at, renewed: is_healthy, versions }));
+                if !is_healthy {
                     progress.warn(Code::RouteTargetUnhealthy, "kube-proxy is not healthy at 127.0.0.1:10256");
                 }
             }
             Err(error) => progress.warn(Code::RouteTargetUnhealthy, &format!("local API server: {error:#}")),
         }
+
         tokio::time::sleep(ROUND_INTERVAL.saturating_sub(at.elapsed())).await;
     }
 }

@@ -60,10 +60,12 @@ pub(crate) async fn host_change(root: &Utf8Path, owners: &dyn Owners, change: &C
                 }
                 ServiceAction::Wait => None,
             };
+
             let ca = ClusterCa::Kubernetes.files(&root.join(CONFIG_DIR)).certificate;
             systemd::wait_until_ready(service, &ca, old_pid, *restarts).await?;
         }
         Change::IssueCertificate(..) | Change::Api(_) => {}
     }
+
     Ok(())
 }

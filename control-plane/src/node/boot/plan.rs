@@ -64,6 +64,7 @@ pub(super) fn resources(controller: &Controller, root: &Utf8Path, step: Step) ->
         Step::Certificates => {
             let mut leaves = controller.leaves();
             leaves.sort_by_key(|wanted| (wanted.issuer, wanted.program));
+
             for wanted in leaves {
                 let path = root.join(CONFIG_DIR).join(format!("{}.key", wanted.leaf.stem));
                 let owner = Resource::KeyOwner { path, program: wanted.program };
@@ -72,11 +73,15 @@ pub(super) fn resources(controller: &Controller, root: &Utf8Path, step: Step) ->
         }
         Step::Files => {
             resources.extend(controller.files().into_iter().chain(controller.resolver_files()).map(Resource::File));
-            if root == "/" {
+
+            let is_host_root = root == "/";
+            if is_host_root {
                 resources.push(Resource::Hostname);
                 resources.extend(RESOLVERS.map(Resource::Resolver));
                 // Before the components, so that an operator can log in to a controller that is stuck booting.
-                resources.extend(controller.cluster.session_manager.then_some(Resource::SessionManager));
+                if controller.cluster.session_manager {
+                    resources.push(Resource::SessionManager);
+                }
             }
         }
         Step::Programs => {
@@ -92,6 +97,7 @@ pub(super) fn resources(controller: &Controller, root: &Utf8Path, step: Step) ->
         Step::Rights => resources.push(Resource::Rbac),
         Step::Node => resources.push(Resource::NodeLabels),
     }
+
     resources
 }
 

@@ -24,6 +24,7 @@ impl Controller {
     pub(super) fn api_server(&self) -> Service {
         let extras = self.cluster.components.api_server();
         let public = |name: &str, text| File::public(format!("{CONFIG_DIR}/{name}"), text);
+
         let mut configuration = self.ca_files(&ClusterCa::ALL);
         configuration.extend([
             public(ADMISSION, self.admission()),
@@ -33,6 +34,7 @@ impl Controller {
             self.service_account_public_key(),
         ]);
         configuration.extend(self.webhook());
+
         // No automatic reload: new keys take effect by a rolling restart, so a bad key stops at one API server.
         configuration.push(File {
             path: format!("{CONFIG_DIR}/{ENCRYPTION}").into(),
@@ -40,6 +42,7 @@ impl Controller {
             private: Private::To(Component::ApiServer),
         });
         configuration.extend(extras.to_files(Private::To(Component::ApiServer)));
+
         Service {
             name: "kube-apiserver",
             binary: "kube-apiserver",
@@ -57,6 +60,7 @@ impl Controller {
         };
         let log = self.root.join("var/log/kubernetes/apiserver.audit.log");
         let [signing_key, verifying_key] = SERVICE_ACCOUNT_KEY_FILES;
+
         let flags = Flags::default()
             .set("advertise-address", self.machine.address)
             .set("secure-port", self.cluster.api_port)
@@ -77,12 +81,14 @@ impl Controller {
             .set("encryption-provider-config", self.path(ENCRYPTION))
             .set("etcd-servers", ETCD)
             .set("etcd-cafile", self.ca_path(ClusterCa::Etcd));
+
         let flags = pair(flags, ["etcd-certfile", "etcd-keyfile"], "pki/etcd-apiserver")
             .set("goaway-chance", "0.001")
             .set("kubelet-certificate-authority", self.ca_path(ClusterCa::Kubernetes))
             .set("kubelet-preferred-address-types", "InternalIP,InternalDNS,Hostname,ExternalIP");
         let flags = pair(flags, ["kubelet-client-certificate", "kubelet-client-key"], "pki/apiserver-kubelet-client")
             .set("profiling", false);
+
         let flags = pair(flags, ["proxy-client-cert-file", "proxy-client-key-file"], "pki/proxy")
             .set("requestheader-allowed-names", AGGREGATOR_NAME)
             .set("requestheader-client-ca-file", self.ca_path(ClusterCa::Aggregation))
@@ -98,20 +104,26 @@ impl Controller {
             .set("shutdown-send-retry-after", true)
             // Otherwise the shutdown waits a minute for watches, which never end on their own.
             .set("shutdown-watch-termination-grace-period", "5s");
+
         let flags = pair(flags, ["tls-cert-file", "tls-private-key-file"], "pki/apiserver")
             .set("tls-cipher-suites", CIPHER_SUITES.join(","))
             .set("tls-min-version", "VersionTLS12");
+
         let issuers = self.service_account_issuers();
         let mut flags = issuers.iter().fold(flags, |flags, issuer| flags.set("service-account-issuer", issuer));
         // The audiences default to all issuers. Custom ones must add to those, or existing tokens would be refused.
-        if flags::entries(&self.cluster.components.api_server.flags).any(|(name, _)| name == "api-audiences") {
+        let has_custom_audiences =
+            flags::entries(&self.cluster.components.api_server.flags).any(|(name, _)| name == "api-audiences");
+        if has_custom_audiences {
             flags = flags.set("api-audiences", issuers.join(","));
         }
+
         if self.cluster.enable_iam_authenticator {
             flags = flags
                 .set("authentication-token-webhook-config-file", self.path(WEBHOOK))
                 .set("authentication-token-webhook-version", "v1");
         }
+
         flags
     }
 

@@ -28,9 +28,11 @@ impl Controller {
             .set("partition", partition(&self.machine.region))
             .set("port", PORT)
             .set("state-dir", self.authenticator_state());
+
         let text = self.kubeconfig("aws-iam-authenticator", "pki/aws-iam-authenticator");
         let private = Private::To(Component::Authenticator);
         let kubeconfig = File { path: format!("{CONFIG_DIR}/{KUBECONFIG}").into(), text, private };
+
         self.cluster.enable_iam_authenticator.then(|| Service {
             name: "aws-iam-authenticator",
             binary: "aws-iam-authenticator",

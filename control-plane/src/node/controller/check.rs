@@ -19,14 +19,16 @@ impl Controller {
     pub fn problems(&self) -> Vec<String> {
         let Self { machine, cluster, controllers, .. } = self;
         let mut messages: Vec<String> = self.route_problems().collect();
+
         if !SIZES.contains(&controllers.len()) {
             messages.push(format!("--controllers must list 1, 3 or 5 addresses, got {}", controllers.len()));
         }
         if !controllers.contains(&machine.address) {
             messages.push(format!("this machine's address {} is not in --controllers", machine.address));
         }
-        if !is_domain(&machine.node) || NODE_PREFIX.len() + machine.node.len() > MAX_ATTRIBUTE_LENGTH {
-            let max_length = MAX_ATTRIBUTE_LENGTH - NODE_PREFIX.len();
+
+        let max_length = MAX_ATTRIBUTE_LENGTH - NODE_PREFIX.len();
+        if !is_domain(&machine.node) || machine.node.len() > max_length {
             messages.push(format!(
                 "node name {:?} must be a lowercase DNS name of at most {max_length} characters",
                 machine.node
@@ -37,10 +39,13 @@ impl Controller {
                 messages.push(format!("{field} {value:?} must be a label value: 1-63 letters, digits, '-', '_' or '.', alphanumeric at both ends"));
             }
         }
+
         if cluster.api_port == 0 || RESERVED_PORTS.contains(&cluster.api_port) {
             messages.push(format!("api_port {} is reserved; choose another port", cluster.api_port));
         }
-        if cluster.service_cidr.addr().is_ipv4() != machine.address.is_ipv4() {
+
+        let is_same_family = cluster.service_cidr.addr().is_ipv4() == machine.address.is_ipv4();
+        if !is_same_family {
             messages.push(format!(
                 "service_cidr {} and this machine's address {} must use the same IP family",
                 cluster.service_cidr, machine.address
@@ -50,6 +55,7 @@ impl Controller {
             messages
                 .push(format!("service_cidr {} must not contain controller address {address}", cluster.service_cidr));
         }
+
         messages
     }
 }

@@ -30,22 +30,23 @@ impl Controller {
             .set("root-ca-file", &ca)
             .set("service-account-private-key-file", self.path(service_account))
             .set("use-service-account-credentials", true);
+
         let text = self.kubeconfig("kube-controller-manager", STEM);
         let private = Private::To(Component::ControllerManager);
         let kubeconfig = File { path: format!("{CONFIG_DIR}/{KUBECONFIG}").into(), text, private };
+
         let extras = self.cluster.components.controller_manager();
+        let mut configuration = self.ca_files(&[ClusterCa::Kubernetes]);
+        configuration.extend([self.issuer(), self.service_account_public_key(), kubeconfig]);
+        configuration.extend(extras.to_files(private));
+
         Service {
             name: "kube-controller-manager",
             binary: "kube-controller-manager",
             program: Component::ControllerManager,
             arguments: extras.arguments(flags, &self.root),
             environment: [].into(),
-            configuration: self
-                .ca_files(&[ClusterCa::Kubernetes])
-                .into_iter()
-                .chain([self.issuer(), self.service_account_public_key(), kubeconfig])
-                .chain(extras.to_files(private))
-                .collect(),
+            configuration,
             ready: Ready::Https { port: PORT, path: "/healthz" },
         }
     }

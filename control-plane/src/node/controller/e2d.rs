@@ -26,6 +26,7 @@ impl Controller {
             ("E2D_PEER_CERT", file("etcd/pki/peer.crt")),
             ("E2D_PEER_KEY", file("etcd/pki/peer.key")),
         ]);
+
         environment.extend(self.e2d_on_aws());
         if let Some(backups) = &self.backups {
             environment.insert("E2D_SNAPSHOT_URL", backups.clone());
@@ -33,6 +34,7 @@ impl Controller {
         if let Some(days) = self.retention_days {
             environment.insert("E2D_SNAPSHOT_RETENTION_TIME", format!("{}h", 24 * days));
         }
+
         let environment = environment.into_iter().map(|(name, value)| (name.to_owned(), value));
         Service {
             name: "e2d",

@@ -149,6 +149,7 @@ impl Kubelet<'_> {
             CgroupDriver::Cgroupfs => "cgroupfs",
         };
         let is_systemd = self.cluster.cgroup_driver == CgroupDriver::Systemd;
+
         let mut config = json!({
             "apiVersion": "kubelet.config.k8s.io/v1beta1",
             "kind": "KubeletConfiguration",
@@ -178,6 +179,7 @@ impl Kubelet<'_> {
             "tlsCipherSuites": CIPHER_SUITES,
             "tlsMinVersion": "VersionTLS12",
         });
+
         if let Role::Worker { issued_kubeconfig, max_pods } = &self.role {
             if let Some(limit) = max_pods {
                 config["maxPods"] = json!(limit);
@@ -185,9 +187,11 @@ impl Kubelet<'_> {
             config["rotateCertificates"] = issued_kubeconfig.is_some().into();
             config["systemReserved"] = json!({"cpu": "100m", "memory": "256Mi"});
         }
+
         if let Some(instance) = &self.machine.instance {
             config["providerID"] = format!("aws:///{}/{}", self.machine.zone, instance.id).into();
         }
+
         if is_systemd {
             // The upstream servers: systemd's stub resolver would make CoreDNS forward to itself.
             config["resolvConf"] = "/run/systemd/resolve/resolv.conf".into();
@@ -195,11 +199,13 @@ impl Kubelet<'_> {
             config["shutdownGracePeriod"] = "30s".into();
             config["shutdownGracePeriodCriticalPods"] = "10s".into();
         }
+
         let custom = &self.cluster.components.kubelet;
         if !custom.feature_gates.is_empty() {
             config["featureGates"] = json!(custom.feature_gates);
         }
         extras::merge(&mut config, &custom.config);
+
         yaml(&config)
     }
 }

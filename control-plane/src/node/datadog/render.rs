@@ -48,6 +48,7 @@ pub(super) struct Configuration {
 pub(super) fn configuration(spec: &Spec, credentials: &Credentials) -> Configuration {
     let mut files = vec![private(CA, credentials.ca.clone())];
     let mut settings = settings(spec, credentials);
+
     let mut user = json!({});
     if let Some((certificate, key)) = &credentials.certificate {
         files.extend([private(CERTIFICATE, certificate.clone()), private(KEY, key.clone())]);
@@ -59,6 +60,7 @@ pub(super) fn configuration(spec: &Spec, credentials: &Credentials) -> Configura
         settings["kubelet_auth_token_path"] = TOKEN.into();
         user = json!({"tokenFile": TOKEN});
     }
+
     files.extend([document(KUBECONFIG, &kubeconfig(spec, &user)), document(MAIN, &settings)]);
     files.extend(checks(spec).iter().map(|(name, check)| check_file(name, check)));
 
@@ -100,11 +102,13 @@ fn settings(spec: &Spec, credentials: &Credentials) -> Value {
         "orchestrator_explorer": {"enabled": false},
         "remote_configuration": {"enabled": false},
     });
+
     if let Some((address, token)) = &credentials.cluster_agent {
         settings["cluster_agent"] =
             json!({"enabled": true, "url": format!("https://{address}"), "auth_token": **token});
         settings["extra_config_providers"] = json!(["clusterchecks"]);
     }
+
     settings
 }
 
@@ -116,6 +120,7 @@ fn hostname(Spec { machine, cluster, .. }: &Spec) -> String {
 fn checks(spec: &Spec) -> Vec<(&'static str, Value)> {
     let check = |instance: Value| json!({"init_config": {}, "instances": [instance]});
     let mut checks = vec![("kubelet", check(json!({"min_collection_interval": 20})))];
+
     if spec.is_controller() {
         let e2d = json!({
             "openmetrics_endpoint": "http://127.0.0.1:7982/metrics",
@@ -127,6 +132,7 @@ fn checks(spec: &Spec) -> Vec<(&'static str, Value)> {
         });
         // e2d relays etcd's metrics. The leader tag would need a client certificate, with full access to the data.
         let etcd = json!({"prometheus_url": "http://127.0.0.1:7982/metrics/etcd", "leader_tag": false});
+
         checks.extend([
             ("openmetrics", check(e2d)),
             ("etcd", check(etcd)),
@@ -135,6 +141,7 @@ fn checks(spec: &Spec) -> Vec<(&'static str, Value)> {
             ("kube_scheduler", check(component("https://127.0.0.1:10259"))),
         ]);
     }
+
     if spec.forwards_audit_logs() {
         let log = json!({
             "type": "file",
@@ -146,6 +153,7 @@ fn checks(spec: &Spec) -> Vec<(&'static str, Value)> {
         });
         checks.push(("kubernetes_audit", json!({"logs": [log]})));
     }
+
     checks
 }
 

@@ -45,27 +45,34 @@ impl Worker {
     pub(crate) fn problems(&self) -> Vec<String> {
         let Machine { node, address, zone, region, .. } = &self.machine;
         let mut problems = Vec::new();
+
         if !is_domain(node) || !(2..=63).contains(&node.len()) {
             problems.push(format!("node name {node:?} must be a lowercase DNS name of 2 to 63 characters"));
         }
         if is_controller_name(node) {
             problems.push(format!("node name {node:?} is reserved for controllers"));
         }
+
         if !is_label_part(zone) || !is_label_part(region) {
             problems.push(format!("zone {zone:?} and region {region:?} must be valid label values"));
         }
         if self.cluster.service_cidr.contains(address) {
             problems.push(format!("address {address} must not be in service_cidr {}", self.cluster.service_cidr));
         }
-        if matches!(self.credential, Credential::Role(_)) && !self.cluster.enable_iam_authenticator {
+
+        let uses_iam_role = matches!(self.credential, Credential::Role(_));
+        if uses_iam_role && !self.cluster.enable_iam_authenticator {
             problems.push("--role-arn requires enable_iam_authenticator".into());
         }
+
         // The API server would refuse to register the Node.
         for (index, Taint { key, effect, .. }) in self.taints.iter().enumerate() {
-            if self.taints[..index].iter().any(|other| other.key == *key && other.effect == *effect) {
+            let is_duplicate = self.taints[..index].iter().any(|other| other.key == *key && other.effect == *effect);
+            if is_duplicate {
                 problems.push(format!("--taint sets {key}:{effect} twice"));
             }
         }
+
         problems
     }
 

@@ -27,12 +27,14 @@ impl Node {
     pub(crate) fn parse(text: &str) -> Result<Self, String> {
         // This reports syntax errors and repeated keys, and bounds the depth and the expansion of aliases.
         super::parse::<IgnoredAny>(text)?;
+
         let mut anchors = BTreeMap::new();
         // The line, anchor and children of each unfinished collection.
         let mut open: Vec<(usize, usize, Vec<Self>)> = Vec::new();
         for event in Parser::new_from_str(text) {
             let (event, span) = event.map_err(|error| error.to_string())?;
             let line = span.start.line();
+
             let (anchor, node) = match event {
                 Event::Scalar(text, style, anchor, tag) => {
                     let tag =
@@ -59,15 +61,18 @@ impl Node {
                 }
                 _ => continue,
             };
+
             // The parser numbers anchors from 1.
             if anchor > 0 {
                 anchors.insert(anchor, node.clone());
             }
+
             match open.last_mut() {
                 Some((_, _, items)) => items.push(node),
                 None => return Ok(node),
             }
         }
+
         Ok(Self::new(1, Content::Scalar { text: String::new(), is_plain: true, tag: None }))
     }
 
@@ -98,6 +103,7 @@ impl Node {
 
     fn to_map(&self, warnings: &mut Vec<String>) -> Result<Map<String, Value>, String> {
         let Content::Mapping(entries) = &*self.content else { return Err(self.at(INVALID_MERGE)) };
+
         let mut map = Map::new();
         for (key, value) in entries {
             if key.is_merge_key() {
@@ -105,20 +111,25 @@ impl Node {
                 for source in value.merge_sources().into_iter().rev() {
                     merged.extend(source.to_map(warnings)?);
                 }
-                for name in merged.keys().filter(|name| map.get(*name).is_some_and(|own| *own != merged[*name])) {
+
+                let overridden = merged.keys().filter(|name| map.get(*name).is_some_and(|own| *own != merged[*name]));
+                for name in overridden {
                     let problem =
                         format!("`<<` overrides the earlier key `{name}`, as in kubectl and helm; put `<<` first");
                     warnings.push(key.at(&problem));
                 }
+
                 map.extend(merged);
                 continue;
             }
+
             let name = key.scalar()?.into_key().map_err(|problem| key.at(&problem))?;
             if let Some(text) = key.text().filter(|text| *text != name) {
                 warnings.push(key.at(&format!("the key `{text}` means `{name}`, as in kubectl and helm; quote it")));
             }
             map.insert(name, value.to_json(warnings)?);
         }
+
         Ok(map)
     }
 
