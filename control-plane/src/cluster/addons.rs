@@ -37,9 +37,12 @@ impl ClusterFile {
             custom.clone().unwrap_or_else(|| format!("{name}.{}", self.tag_namespace))
         };
         let peer = |peer: &PeerDomain| Peer { zone: domain(&peer.domain, &peer.sysenv), resolver: peer.resolver };
+
         let tags =
             [("sysenv", &self.environment()), ("team", &self.team), ("purpose", &self.purpose), ("phase", &self.phase)];
-        let defaults = DEFAULT_NAMESPACES.into_iter().filter(|_| cluster.install_default_namespaces);
+        let default_namespaces: &[&str] = if cluster.install_default_namespaces { &DEFAULT_NAMESPACES } else { &[] };
+        let namespaces = default_namespaces.iter().copied().map(String::from).chain(cluster.extra_namespaces.clone());
+
         Input {
             domain: domain(&cluster.cluster_domain, &name),
             cluster: name,
@@ -52,7 +55,7 @@ impl ClusterFile {
             tag_namespace: self.tag_namespace.clone(),
             tag_separator: self.tag_separator.clone(),
             tags: tags.into_iter().filter_map(|(key, value)| Some((key.into(), value.clone()?))).collect(),
-            namespaces: defaults.map(String::from).chain(cluster.extra_namespaces.clone()).collect(),
+            namespaces: namespaces.collect(),
             secrets: cluster.extra_secrets.iter().cloned().map(secret).collect(),
             charts: cluster.extra_helm_charts.iter().cloned().map(chart).collect(),
             termination_webhook_url: cluster.node_termination_webhook_url.clone(),

@@ -32,11 +32,12 @@ impl fmt::Display for Problem {
 /// Returns all validation errors, in file order.
 pub(super) fn problems(file: &ClusterFile) -> Vec<Problem> {
     let mut found = Vec::new();
-    let mut names = BTreeSet::new();
     if file.clusters.is_empty() {
         found.push(Problem { cluster: String::new(), what: "`clusters` is empty; define at least one cluster".into() });
     }
     found.extend(environment_problems(file).into_iter().map(|what| Problem { cluster: String::new(), what }));
+
+    let mut names = BTreeSet::new();
     for (index, cluster) in file.clusters.iter().enumerate() {
         let name = file.name(cluster).unwrap_or_else(|| format!("cluster {}", index + 1));
         let mut messages = cluster_problems(file, cluster);
@@ -44,17 +45,23 @@ pub(super) fn problems(file: &ClusterFile) -> Vec<Problem> {
         messages.extend(workers::problems(cluster));
         messages.extend(components::problems(cluster));
         messages.extend(cluster.datadog_problem());
-        if !names.insert(name.clone()) {
+
+        let is_duplicate = !names.insert(name.clone());
+        if is_duplicate {
             messages.push("duplicate cluster name".into());
         }
         for other in &file.clusters[..index] {
-            let (own, theirs) = (cluster.service_cidr, other.service_cidr);
-            if own.contains(&theirs) || theirs.contains(&own) {
+            let own = cluster.service_cidr;
+            let theirs = other.service_cidr;
+            let overlaps = own.contains(&theirs) || theirs.contains(&own);
+            if overlaps {
                 messages.push(format!("service_cidr {own} overlaps {theirs} of another cluster"));
             }
         }
+
         found.extend(messages.into_iter().map(|what| Problem { cluster: name.clone(), what }));
     }
+
     found
 }
 
@@ -84,6 +91,7 @@ fn cluster_problems(file: &ClusterFile, cluster: &Cluster) -> Vec<String> {
             ));
         }
     }
+
     match file.name(cluster) {
         None => {
             let ClusterFile { namespace, region, purpose, phase, .. } = file;
@@ -96,26 +104,31 @@ fn cluster_problems(file: &ClusterFile, cluster: &Cluster) -> Vec<String> {
         }
         Some(_) => {}
     }
+
     if let Some(mirror) = cluster.mirror().filter(|mirror| !is_url(mirror)) {
         messages.push(format!("docker_registry_cache {mirror:?} must be an http or https URL"));
     }
-    for (at, issuer) in cluster.service_account_issuers.iter().enumerate() {
+
+    for (index, issuer) in cluster.service_account_issuers.iter().enumerate() {
         if !is_url(issuer) && !is_plain_issuer(issuer) {
             messages.push(format!(
                 "service_account_issuers entry {issuer:?} must be an http or https URL, or a plain name"
             ));
         }
-        if cluster.service_account_issuers[..at].contains(issuer) {
+        if cluster.service_account_issuers[..index].contains(issuer) {
             messages.push(format!("service_account_issuers lists {issuer} twice"));
         }
     }
+
     if !cluster.addons.is_default() {
         messages.extend(addons::catalog(&cluster.addons).err().map(|error| error.to_string()));
     }
+
     let cidr = cluster.service_cidr;
     if cidr.trunc() != cidr {
         messages.push(format!("service_cidr {cidr} has host bits set; did you mean {}?", cidr.trunc()));
     }
+
     let host_bits = cidr.max_prefix_len() - cidr.prefix_len();
     if !HOST_BITS.contains(&host_bits) {
         let [smallest, largest] = [HOST_BITS.start(), HOST_BITS.end()].map(|bits| cidr.max_prefix_len() - bits);
@@ -124,6 +137,7 @@ fn cluster_problems(file: &ClusterFile, cluster: &Cluster) -> Vec<String> {
         let index = cluster.coredns_clusterip_index;
         messages.push(format!("coredns_clusterip_index {index} must be at least 2 and within {cidr}"));
     }
+
     messages
 }
 

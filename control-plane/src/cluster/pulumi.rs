@@ -19,23 +19,28 @@ pub(super) fn convert(tree: Value) -> Result<Option<Value>, String> {
     if let Some(key) = top.keys().find(|key| !PULUMI_KEYS.contains(&key.as_str())) {
         return Err(format!("unexpected top-level key `{key}`; move it under `config` as `{STACK_PREFIX}{key}`"));
     }
+
     let mut file = Map::new();
     for (key, value) in config {
         let value = parse_string_value(&key, value);
-        let renamed = RENAMED.into_iter().find_map(|(old, new)| (old == key).then_some(new));
         if let Some(path) = find_encrypted(&value, &key) {
             return Err(format!(
                 "`{path}` is encrypted by Pulumi; replace it with the output of `pulumi config get --path '{path}'`"
             ));
         }
+
+        let renamed = RENAMED.into_iter().find_map(|(old, new)| (old == key).then_some(new));
         match (renamed, key.strip_prefix(STACK_PREFIX)) {
-            (Some(name), _) | (None, Some(name)) => drop(file.insert(name.to_owned(), without_nulls(value))),
+            (Some(name), _) | (None, Some(name)) => {
+                file.insert(name.to_owned(), without_nulls(value));
+            }
             (None, None) if key == "thunder:provider" && value == "aws" => {}
             (None, None) => {
                 return Err(format!("unknown key `{key}` under `config`; expected the prefix `{STACK_PREFIX}`"));
             }
         }
     }
+
     Ok(Some(Value::Object(file)))
 }
 

@@ -59,6 +59,7 @@ impl ClusterFile {
     /// The validated stack configuration of one of the clusters.
     pub fn stack(&self, cluster: &Cluster) -> Result<Config, Error> {
         refuse_unsupported(cluster)?;
+
         let addons = self.addons(cluster, addons::Facts::default());
         let config = Config {
             names: self.names(cluster)?,
@@ -85,7 +86,9 @@ impl ClusterFile {
             agent_name_prefixes: cluster.agent_name_prefixes.clone(),
             datadog_path: self.datadog_secrets(cluster).and_then(|store| store.strip_prefix("ssm:").map(Into::into)),
         };
+
         config.check()?;
+        // Only validates the features.
         self.features(cluster, &config)?;
         Ok(config)
     }

@@ -75,11 +75,15 @@ impl Warnings {
             id.strip_prefix(prefix)
                 .is_some_and(|rest| !rest.is_empty() && rest.chars().all(|c| c.is_ascii_alphanumeric()))
         };
+
         for (field, id, prefix) in [("vpc_id", &file.vpc_id, "vpc-"), ("ami_id", &file.ami_id, "ami-")] {
-            if id.as_ref().is_some_and(|id| !is_id(id, prefix) && (field, id.as_str()) != ("vpc_id", "default")) {
+            let is_default_vpc = field == "vpc_id" && id.as_deref() == Some("default");
+            let is_malformed = id.as_ref().is_some_and(|id| !is_id(id, prefix));
+            if is_malformed && !is_default_vpc {
                 self.add(field, format!("is not an ID of the form {prefix}0123abcd"));
             }
         }
+
         for (field, ids) in [("subnet_ids", &file.subnet_ids), ("pod_subnet_ids", &file.pod_subnet_ids)] {
             for (index, id) in ids.iter().enumerate() {
                 if !is_id(id, "subnet-") {
@@ -89,9 +93,11 @@ impl Warnings {
                 }
             }
         }
+
         let owner = file.ami_owner.as_str();
         let is_account = owner.len() == 12 && owner.bytes().all(|byte| byte.is_ascii_digit());
-        if !is_account && !["self", "amazon", "aws-marketplace", "aws-backup-vault"].contains(&owner) {
+        let is_alias = ["self", "amazon", "aws-marketplace", "aws-backup-vault"].contains(&owner);
+        if !is_account && !is_alias {
             self.add("ami_owner", "is neither `self` nor a 12-digit AWS account ID");
         }
     }

@@ -70,9 +70,13 @@ pub(crate) async fn changes(
         revision => revision.argument(),
     });
     let mut arguments = vec!["log", name::PREFIX, "--prefix"];
-    arguments.extend(since.as_deref().into_iter().chain(only_deletions.then_some("--deleted")));
+    arguments.extend(since.as_deref());
+    if only_deletions {
+        arguments.push("--deleted");
+    }
+
     let convert = |row: Row| {
-        let (name, Row { time, revision, restored_revision, .. }) = (row.name(), &row);
+        let name = row.name();
         let event = match row.event.as_str() {
             "restore" => "restored",
             _ if name.is_none() => return Ok(()),
@@ -80,7 +84,10 @@ pub(crate) async fn changes(
             _ if row.version == 1 => "created",
             _ => "changed",
         };
-        each(Change { time: *time, revision: *revision, event, name, restored_revision: *restored_revision })
+        each(Change { time: row.time, revision: row.revision, event, name, restored_revision: row.restored_revision })
     };
-    e2d.keys(&arguments, convert).await.map(|output| repeat_notes(&output))
+
+    let output = e2d.keys(&arguments, convert).await?;
+    repeat_notes(&output);
+    Ok(())
 }

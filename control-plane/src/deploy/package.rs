@@ -121,6 +121,7 @@ fn archive(binaries: &[Binary], inner: impl Write) -> io::Result<(String, u64)> 
         header.set_mtime(1);
         builder.append_data(&mut header, path, Read::take(data, size))
     };
+
     for Binary { name, path, .. } in binaries {
         let mut file = fs_err::File::open(path)?;
         append(&format!("usr/bin/{name}"), 0o755, file.metadata()?.len(), &mut file)?;
@@ -129,6 +130,7 @@ fn archive(binaries: &[Binary], inner: impl Write) -> io::Result<(String, u64)> 
         let mode = if text.starts_with("#!") { 0o755 } else { 0o644 };
         append(path, mode, text.len() as u64, &mut text.as_bytes())?;
     }
+
     let mut output = builder.into_inner()?;
     output.flush()?;
     Ok((hex::encode(output.digest.finish()), output.size))

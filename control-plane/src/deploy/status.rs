@@ -75,22 +75,26 @@ struct AgentStatus {
 impl Status {
     pub(crate) fn new(summary: Summary, world: &World, record: &Record) -> Self {
         let is_paused = record.activity(&world.groups()) == Activity::Paused;
+        let is_stopped = is_paused && world.is_scaled_to_zero();
         let pause = record.pause.clone().unwrap_or_default();
+
         let mut problems: Vec<Problem> = unfinished(world, record).err().into_iter().collect();
-        if !(is_paused && world.is_scaled_to_zero()) {
+        if !is_stopped {
             problems.extend(controller_problems(world));
             problems.extend(world.controllers.iter().filter_map(|one| health::ec2(one).err()));
             problems.extend(features::problems(world));
         }
+
         let state = match record.pause.as_ref().map(|pause| pause.phase) {
             Some(Phase::Draining | Phase::Stopping) => "pausing",
             Some(Phase::Resuming) => "resuming",
-            _ if is_paused && world.is_scaled_to_zero() => "paused",
+            _ if is_stopped => "paused",
             _ if world.api_versions().is_empty() => "unavailable",
             _ if record.roll.is_some() => "rolling",
             _ if problems.is_empty() => "healthy",
             _ => "degraded",
         };
+
         let sizes = sizes_to_restore(world, &pause);
         let agents = world.agents.iter().filter(|group| !world.is_node_group(group)).map(|group| AgentStatus {
             name: group.name.clone(),
@@ -98,6 +102,7 @@ impl Status {
             instances: group.instances.len(),
             size_after_resume: sizes.get(&group.name).copied(),
         });
+
         Self {
             features: FeatureStatus::new(&summary.outputs, world, &sizes),
             summary,
@@ -107,7 +112,7 @@ impl Status {
             booting: !problems.is_empty() && problems.iter().all(|problem| problem.code == Code::ControllerBooting),
             controllers: world.controllers.iter().map(|controller| ControllerStatus::new(world, controller)).collect(),
             agent_groups: agents.collect(),
-            final_snapshot: pause.snapshot.filter(|_| is_paused),
+            final_snapshot: if is_paused { pause.snapshot } else { None },
             problems,
         }
     }
@@ -152,6 +157,7 @@ impl ControllerStatus {
             (_, EtcdState::Pausing) => "pausing",
             (_, EtcdState::Paused(_)) => "paused",
         };
+
         let e2d = controller.etcd.as_ref().ok();
         Self {
             zone: controller.zone.clone(),
@@ -194,23 +200,27 @@ impl fmt::Display for Status {
         writeln!(f, "Cluster:   {cluster} is {state}\nEndpoint:  {endpoint}")?;
         self.features.write_header(f)?;
         writeln!(f, "Stack:     {stack_status}")?;
+
         write!(f, "Version:   {}", version::describe(self.version, self.commit))?;
         let deployed: BTreeSet<String> = self.controllers.iter().filter_map(ControllerStatus::e2d_release).collect();
         if !deployed.is_empty() {
             write!(f, "; the controllers run e2d {}", deployed.into_iter().collect::<Vec<_>>().join(" and "))?;
         }
         writeln!(f)?;
+
         if let Some(holder) = locked_by {
             writeln!(f, "Locked by: {holder}")?;
         }
         if let Some(Snapshot { id, revision, .. }) = &self.final_snapshot {
             writeln!(f, "Snapshot:  {id} (revision {revision})")?;
         }
+
         let mut controllers = Table::new(&["ZONE", "ADDRESS", "INSTANCE", "ETCD", "API", "NODE", "CONFIG"]);
         for controller in &self.controllers {
             controllers.row(controller.row());
         }
         write!(f, "\n{}", controllers.text())?;
+
         self.features.write_node_groups(f)?;
         if !self.agent_groups.is_empty() {
             let mut agents = Table::new(&["AGENT GROUP", "INSTANCES", "SIZE", "AFTER RESUME"]);
@@ -220,13 +230,15 @@ impl fmt::Display for Status {
             }
             write!(f, "\n{}", agents.text())?;
         }
-        let mut printed = BTreeSet::new();
+
+        let mut printed_hints = BTreeSet::new();
         for Problem { code, message, hint, .. } in &self.problems {
             writeln!(f, "\n{code}: {message}")?;
-            if *code != Code::ControllerBooting && printed.insert(hint) {
+            if *code != Code::ControllerBooting && printed_hints.insert(hint) {
                 writeln!(f, "  hint: {hint}")?;
             }
         }
+
         let is_outdated = self.controllers.iter().any(|one| one.outdated) || self.features.has_outdated_workers();
         match self.state {
             "paused" => writeln!(f, "\nNext: control-plane resume"),

@@ -57,16 +57,19 @@ impl OidcProvider {
         // With an empty prefix, these rules keep the provider from issuing Kubernetes' own identities.
         let rule = |expression: String, what: &str| json!({"expression": expression, "message": format!("{what} must not start with {RESERVED_PREFIX}")});
         let mut rules = vec![rule(format!("!user.username.startsWith('{RESERVED_PREFIX}')"), "the username")];
+
         let claim = self.username_claim.as_deref().unwrap_or("sub");
         let mut authenticator = json!({
             "issuer": {"url": self.issuer_url, "audiences": [self.client_id]},
             "claimMappings": {"username": {"claim": claim, "prefix": self.username_prefix()}},
         });
+
         if let Some(claim) = &self.groups_claim {
             authenticator["claimMappings"]["groups"] = json!({"claim": claim, "prefix": self.groups_prefix()});
             let expression = format!("!has(user.groups) || user.groups.all(g, !g.startsWith('{RESERVED_PREFIX}'))");
             rules.push(rule(expression, "a group"));
         }
+
         if let Some(pem) = &self.certificate_authority {
             authenticator["issuer"]["certificateAuthority"] = json!(pem);
         }
@@ -75,6 +78,7 @@ impl OidcProvider {
             let required = required.map(|(claim, value)| json!({"claim": claim, "requiredValue": value}));
             authenticator["claimValidationRules"] = required.collect();
         }
+
         authenticator["userValidationRules"] = rules.into();
         authenticator
     }
@@ -83,7 +87,10 @@ impl OidcProvider {
     fn problems(&self, earlier: &[Self], cluster: &Cluster) -> Vec<(&'static str, &'static str)> {
         let url = &self.issuer_url;
         let is_https = url.starts_with("https://") && crate::cluster::check::is_url(url);
+        let is_bad_url = !is_https || url.contains(['@', '?', '#']);
+        let is_duplicate = earlier.iter().any(|other| other.issuer_url == *url);
         let is_empty = |claim: &Option<String>| claim.as_deref() == Some("");
+
         // Sharing a prefix lets one provider impersonate the users of another, so it must be explicit.
         let shares_default_prefix = earlier.iter().any(|other| {
             other.username_prefix() == self.username_prefix()
@@ -95,18 +102,17 @@ impl OidcProvider {
                 && other.username_prefix() != self.username_prefix()
                 && (other.groups_prefix.is_none() || self.groups_prefix.is_none())
         });
-        let is_bad_ca = |pem: &str| {
+
+        let has_reserved_groups = self.groups_prefix.as_ref().is_some_and(|prefix| prefix.starts_with(RESERVED_PREFIX));
+        let has_bad_ca = self.certificate_authority.as_deref().is_some_and(|pem| {
             has_private_key(pem) || CertificateDer::pem_slice_iter(pem.as_bytes()).flatten().next().is_none()
-        };
+        });
+
         let reserved = "must not start with `system:`";
         let checks = [
             (shares_default_groups, "groups_prefix", "defaults to that of another provider; set a different one"),
-            (
-                !is_https || url.contains(['@', '?', '#']),
-                "issuer_url",
-                "must be an https URL without credentials, query or fragment",
-            ),
-            (earlier.iter().any(|other| other.issuer_url == *url), "issuer_url", "is listed twice"),
+            (is_bad_url, "issuer_url", "must be an https URL without credentials, query or fragment"),
+            (is_duplicate, "issuer_url", "is listed twice"),
             (cluster.service_account_issuers.contains(url), "issuer_url", "must not be a service account issuer"),
             (self.client_id.is_empty(), "client_id", "must not be empty"),
             (is_empty(&self.username_claim), "username_claim", "must not be empty"),
@@ -114,18 +120,11 @@ impl OidcProvider {
             (self.username_prefix().starts_with(RESERVED_PREFIX), "username_prefix", reserved),
             (is_empty(&self.groups_claim), "groups_claim", "must not be empty"),
             (self.groups_prefix.is_some() && self.groups_claim.is_none(), "groups_prefix", "requires `groups_claim`"),
-            (
-                self.groups_prefix.as_ref().is_some_and(|prefix| prefix.starts_with(RESERVED_PREFIX)),
-                "groups_prefix",
-                reserved,
-            ),
+            (has_reserved_groups, "groups_prefix", reserved),
             (self.required_claims.contains_key(""), "required_claims", "must not have an empty claim name"),
-            (
-                self.certificate_authority.as_deref().is_some_and(is_bad_ca),
-                "certificate_authority",
-                "must hold PEM certificates, and no private key",
-            ),
+            (has_bad_ca, "certificate_authority", "must hold PEM certificates, and no private key"),
         ];
+
         checks.into_iter().filter(|(fails, ..)| *fails).map(|(_, field, problem)| (field, problem)).collect()
     }
 }

@@ -16,6 +16,7 @@ pub(super) fn next_steps(nodes: &[(&str, &str)], instances: &Instances, region: 
     };
     let reboot = |ids: &str| format!("\n      aws ec2 reboot-instances --region {region} --instance-ids {ids}");
     let mut steps = Vec::new();
+
     let controllers = unregistered(&instances.controllers);
     if !controllers.is_empty() {
         let commands: Vec<String> = controllers.iter().map(|id| reboot(id)).collect();
@@ -25,11 +26,13 @@ pub(super) fn next_steps(nodes: &[(&str, &str)], instances: &Instances, region: 
             commands.concat()
         ));
     }
+
     let workers = unregistered(&instances.workers);
     if !workers.is_empty() {
         let command = reboot(&workers.join(" "));
         steps.push(format!("Reboot the workers that have no Node, unless they are still starting:{command}"));
     }
+
     let is_running = |instance: &str| instances.controllers.iter().chain(&instances.workers).any(|id| id == instance);
     let stale: Vec<&str> = nodes.iter().filter(|(_, instance)| !is_running(instance)).map(|(name, _)| *name).collect();
     if !stale.is_empty() {
@@ -39,6 +42,7 @@ pub(super) fn next_steps(nodes: &[(&str, &str)], instances: &Instances, region: 
             stale.join(", ")
         ));
     }
+
     steps
 }
 

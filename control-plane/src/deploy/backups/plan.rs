@@ -114,14 +114,22 @@ pub(super) fn plan(
     lineage: &Lineage,
     now: Timestamp,
 ) -> Result<Plan, Refusal> {
-    if lineage.ending.as_ref().is_some_and(|request| request.next == AfterPause::Rest) {
+    let is_paused = lineage.ending.as_ref().is_some_and(|request| request.next == AfterPause::Rest);
+    if is_paused {
         return Err(Refusal::Paused);
     }
-    let start = || selector.map(|new| Plan::Start { selector: new.clone(), resolved: None }).ok_or(Refusal::NoPoint);
+
+    let start = || match selector {
+        Some(selector) => Ok(Plan::Start { selector: selector.clone(), resolved: None }),
+        None => Err(Refusal::NoPoint),
+    };
+
     // A different restore point replaces an unfinished restore, which may be stuck on an unusable backup.
-    let Some(record) = record.filter(|record| selector.is_none_or(|selector| *selector == record.selector)) else {
+    let is_same_restore = |record: &&Record| selector.is_none_or(|selector| *selector == record.selector);
+    let Some(record) = record.filter(is_same_restore) else {
         return start();
     };
+
     let is_recent = now.duration_since(record.confirmed_at) < RERUN_WINDOW;
     match record.stage(lineage) {
         Stage::NotRequested if is_recent => {

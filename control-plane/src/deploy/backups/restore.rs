@@ -98,7 +98,9 @@ impl<'a, S: Site> Restore<'a, S> {
     }
 
     async fn request(&self, selector: Selector, lineage: &Lineage, lock: Option<&Lock>) -> Result<Record> {
-        let (e2d, confirmed_at) = (self.site.connect().await?, Timestamp::now());
+        let e2d = self.site.connect().await?;
+        let confirmed_at = Timestamp::now();
+
         // e2d also saves a final snapshot, but no longer counts it as a backup once the new epoch is live.
         let undo = match e2d.save().await {
             Ok(id) => Selector::Snapshot(short_id(id)),
@@ -107,24 +109,31 @@ impl<'a, S: Site> Restore<'a, S> {
                 Selector::At(format!("{confirmed_at:.0}"))
             }
         };
-        let (point, epoch) = (self.point, lineage.epoch);
+
+        let point = self.point;
+        let epoch = lineage.epoch;
         let replaces = match lineage.ending.as_ref().map(|request| request.next) {
             Some(AfterPause::Restore(source)) if source.revision != point.revision => Some(source),
             _ => None,
         };
         let record = Record { selector, point, lineage: lineage.lineage, epoch, confirmed_at, undo, replaces };
+
         if let Some(lock) = lock {
             lock.renew().await?;
         }
         self.site.write_record(&serde_json::to_value(&record)?).await?;
         progress::line(&format!("restoring revision {}; {}", point.revision, undo_hint::<S>(&record)));
+
         let sent_at = Timestamp::now();
         let outcome = e2d.request_restore(&point.selector()).await;
         let returned_at = Timestamp::now();
+
+        // An error does not matter if the lineage object shows that the request took effect.
         let current = read_lineage(self.site).await?;
         if record.stage(&current) == Stage::NotRequested {
             outcome?;
         }
+
         // The API has accepted writes since the snapshot. A time also replays the deltas that hold them, but a time
         // in the new epoch would select the restored data.
         let undo_at = if current.epoch == epoch { returned_at } else { sent_at };
@@ -142,16 +151,20 @@ impl<'a, S: Site> Restore<'a, S> {
                 Ok(None) => break,
                 Err(cause) => format!("{cause:#}"),
             };
+
             if progress.elapsed() >= timeout {
-                let (command, undo) = (S::COMMAND, undo_hint::<S>(record));
+                let command = S::COMMAND;
+                let undo = undo_hint::<S>(record);
                 let hint = format!("see `{command} status`; `{command} restore` continues to wait; {undo}");
                 let error = Code::RestorePending.error(format!("timed out after {}s: {cause}", timeout.as_secs()));
                 bail!(error.hint(hint).exit(Exit::TryAgain));
             }
+
             progress.report(Code::RestorePending, &cause);
             tokio::time::sleep(POLL_INTERVAL).await;
         }
         drop(progress);
+
         self.site.write_record(&Value::Null).await?;
         let message =
             format!("the restore to revision {} was cancelled, or a later epoch has started", record.point.revision);

@@ -42,15 +42,18 @@ impl<'a> Proposal<'a> {
     async fn submit(&self, template: TemplateSource<'_>, is_new: bool) -> Result<Option<Vec<ResourceChange>>> {
         let Self { target, stack, name } = self;
         target.aws.create_change_set(stack, name, is_new, template).await?;
+
         let mut poll = Poll::new(Code::StackInProgress, TIMEOUT);
         let created = Instant::now();
         loop {
             let state = match target.aws.change_set(stack, name).await {
+                // A new change set may not be visible yet.
                 Err(error) if error.is("ChangeSetNotFound") && created.elapsed() < PROPAGATION_TIMEOUT => {
                     ChangeSet::Pending
                 }
                 state => state?,
             };
+
             match state {
                 ChangeSet::Pending => poll.wait(&format!("waiting for the change set of stack {stack}")).await?,
                 ChangeSet::Ready(changes) => return Ok(Some(changes)),

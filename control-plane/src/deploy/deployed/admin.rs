@@ -146,7 +146,9 @@ impl Admin {
                 probes.spawn(async move { (controller, address, Box::pin(probe).await) });
             }
         }
-        let (mut contact, mut reasons) = (Contact::None, Vec::new());
+
+        let mut contact = Contact::None;
+        let mut reasons = Vec::new();
         while let Some(Ok((controller, address, result))) = probes.join_next().await {
             match result {
                 Some(Ok(())) => return Ok(controller),
@@ -154,9 +156,11 @@ impl Admin {
                     contact = contact.max(failure.contact);
                     reasons.push(format!("{address}: {}", failure.reason));
                 }
+                // The probe was cancelled, because the other kind of address is the one that works.
                 None => {}
             }
         }
+
         reasons.sort();
         Err(NotReady { contact, reason: reasons.join("; ") })
     }

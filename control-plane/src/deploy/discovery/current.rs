@@ -33,11 +33,13 @@ impl Current {
         let mut current = Self::default();
         for (id, resource) in template["Resources"].as_object().into_iter().flatten() {
             let properties = &resource["Properties"];
+
             match resource["Type"].as_str().unwrap_or_default() {
                 // Only a controller launches with an existing ENI.
                 "AWS::EC2::LaunchTemplate" => {
                     let data = &properties["LaunchTemplateData"];
-                    if !data["NetworkInterfaces"][0]["NetworkInterfaceId"].is_null() {
+                    let is_controller = !data["NetworkInterfaces"][0]["NetworkInterfaceId"].is_null();
+                    if is_controller {
                         current.controller_type = text(&data["InstanceType"]);
                     }
                 }
@@ -52,11 +54,14 @@ impl Current {
                 }
                 "AWS::Route53::RecordSet" => {
                     current.hosted_zones.extend(text(&properties["HostedZoneId"]));
-                    current.aliases.extend(text(&properties["Name"]).filter(|_| properties["AliasTarget"].is_object()));
+                    if properties["AliasTarget"].is_object() {
+                        current.aliases.extend(text(&properties["Name"]));
+                    }
                 }
                 _ => {}
             }
         }
+
         current
     }
 

@@ -47,7 +47,9 @@ pub(crate) async fn find(
         None => Vec::new(),
     };
     let Debian { version, .. } = deployed.first().and_then(release).unwrap_or(RELEASES[0]);
-    let (baked, stock) = (format!("{}*", file.ami_name_prefix), format!("debian-{version}-{architecture}-*"));
+
+    let baked = format!("{}*", file.ami_name_prefix);
+    let stock = format!("debian-{version}-{architecture}-*");
     let mut searches = match &file.ami_id {
         Some(id) => vec![(None, "image-id", id)],
         None => vec![(Some(file.ami_owner.as_str()), "name", &baked)],
@@ -56,11 +58,14 @@ pub(crate) async fn find(
     if is_default && names.partition() == "aws" {
         searches.push((Some(DEBIAN_OWNER), "name", &stock));
     }
+
     let mut results = Vec::new();
     for &(owner, key, value) in &searches {
         results.push(aws.images(owner, &[(key, value), ("architecture", ec2_name(architecture))]).await?);
     }
-    let Some(image) = choose(&results, current.filter(|_| !update)) else {
+
+    let preferred = if update { None } else { current };
+    let Some(image) = choose(&results, preferred) else {
         let wanted: Vec<&str> = searches.iter().map(|(.., value)| value.as_str()).collect();
         let message = format!("no available {architecture} AMI in {} matches {}", names.region, wanted.join(" or "));
         let hint = "set `ami_id` to a Debian image for `instance_type`, or fix `ami_owner` and `ami_name_prefix`";

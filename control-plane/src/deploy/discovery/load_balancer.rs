@@ -22,16 +22,19 @@ pub(super) fn subnets(
     let is_public = settings.scheme == Scheme::InternetFacing;
     let is_current = |subnet: &Subnet| current.has_load_balancer_in(&subnet.id, settings.scheme);
     let is_usable = |subnet: &&Subnet| subnet.public || !is_public || is_current(subnet);
-    let (mut chosen, source) = if settings.subnet_ids.is_empty() {
+
+    let (mut chosen, shortage) = if settings.subnet_ids.is_empty() {
         let mut ranked: Vec<&Subnet> = placement.all.iter().filter(is_usable).collect();
         ranked.sort_by_key(|&subnet| {
             let is_tagged = is_public && placement.for_load_balancers.contains(&subnet.id);
-            (!is_current(subnet), !workers.contains(subnet), subnet.public != is_public, !is_tagged, &subnet.id)
+            let has_workers = workers.contains(subnet);
+            let matches_scheme = subnet.public == is_public;
+            // In order of importance. `false` sorts first.
+            (!is_current(subnet), !has_workers, !matches_scheme, !is_tagged, &subnet.id)
         });
-        (
-            one_per_zone(ranked, workers),
-            if is_public { "the VPC has no public subnet" } else { "the VPC has no subnet" },
-        )
+
+        let shortage = if is_public { "the VPC has no public subnet" } else { "the VPC has no subnet" };
+        (one_per_zone(ranked, workers), shortage)
     } else {
         let listed = listed(&settings.subnet_ids, placement)?;
         if let Some(subnet) = listed.iter().find(|subnet| !is_usable(subnet)) {
@@ -39,13 +42,15 @@ pub(super) fn subnets(
         }
         (listed, "no subnet is listed")
     };
+
     let is_served = |worker: &&Subnet| chosen.iter().any(|subnet| subnet.zone == worker.zone);
     if let Some(worker) = workers.iter().find(|worker| !is_served(worker)) {
-        return Err(unusable(&format!("{source} in {}, where workers run", worker.zone), is_public));
+        return Err(unusable(&format!("{shortage} in {}, where workers run", worker.zone), is_public));
     }
     if chosen.len() < MIN_ZONES {
-        return Err(unusable(&format!("{source} in a second availability zone"), is_public));
+        return Err(unusable(&format!("{shortage} in a second availability zone"), is_public));
     }
+
     chosen.sort_by_key(|&subnet| &subnet.zone);
     Ok(chosen.into_iter().cloned().collect())
 }

@@ -75,6 +75,7 @@ async fn find_security_groups(Target { aws, names, .. }: &Target, vpc: &str) -> 
 async fn find_vpc(target: &Target, current: Option<&Outputs>) -> Result<Vpc> {
     let Target { aws, file, names, account, .. } = target;
     let location = format!("in account {account}, {}", names.region);
+
     let id = match (&file.vpc_id, file.subnet_ids.first()) {
         (Some(id), _) if id == DEFAULT_VPC => {
             return aws.vpcs(&[("is-default", "true")]).await?.pop().ok_or_else(|| {
@@ -91,12 +92,15 @@ async fn find_vpc(target: &Target, current: Option<&Outputs>) -> Result<Vpc> {
         }
         (None, None) => current.map(|outputs| outputs.vpc_id.clone()),
     };
+
     let [service, environment] = ["service", "sysenv"].map(|name| format!("tag:{}", names.tag(name)));
     let filters = match &id {
         Some(id) => vec![("vpc-id", id.as_str())],
         None => vec![(service.as_str(), "VPC"), (environment.as_str(), names.environment.as_str())],
     };
-    let [vpc] = <[Vpc; 1]>::try_from(aws.vpcs(&filters).await?).map_err(|found| {
+
+    let found = aws.vpcs(&filters).await?;
+    let [vpc] = <[Vpc; 1]>::try_from(found).map_err(|found| {
         let filters: Vec<String> = filters.iter().map(|(name, value)| format!("{name}={value}")).collect();
         not_found(format!("expected one VPC with {} {location}; found {}", filters.join(" and "), found.len()))
     })?;

@@ -52,17 +52,22 @@ impl Layout<'_> {
         let mut subnets = std::mem::take(&mut self.subnets);
         subnets.sort_by_key(|one| (!self.in_use.contains(&one.id), self.is_public(one), one.id.clone()));
         self.subnets = subnets;
+
         let is_default = |subnet: &Subnet| self.role(subnet) == Some("private") || self.in_use.contains(&subnet.id);
         let controllers = self.select(subnet_ids, is_default)?;
         if controllers.is_empty() {
-            let (vpc, tag) = (self.vpc, self.names.tag("role"));
+            let vpc = self.vpc;
+            let tag = self.names.tag("role");
             return Err(not_found(format!("`subnet_ids` is not set, and no subnet of {vpc} is tagged {tag}=private")));
         }
+
+        // A zone without a Pod subnet uses its first controller subnet.
         let pods = self.select(pod_subnet_ids, |subnet| self.role(subnet) == Some("pods"))?;
         let mut pod_subnets = BTreeMap::new();
         for subnet in pods.iter().chain(&controllers) {
             pod_subnets.entry(subnet.zone.clone()).or_insert_with(|| subnet.id.clone());
         }
+
         let candidate = |subnet: &Subnet| Candidate {
             id: subnet.id.clone(),
             zone: subnet.zone.clone(),
@@ -72,8 +77,10 @@ impl Layout<'_> {
             .subnets
             .iter()
             .filter(|one| one.tags.contains_key(LOAD_BALANCER_TAG) || self.role(one) == Some("public"));
-        let isolated = controllers.iter().filter(|one| !self.table(one).is_some_and(|table| table.has_default_route));
+        let has_default_route = |subnet: &Subnet| self.table(subnet).is_some_and(|table| table.has_default_route);
+        let isolated = controllers.iter().filter(|subnet| !has_default_route(subnet));
         let tagged = self.subnets.iter().filter(|subnet| self.role(subnet).is_some());
+
         Ok(Placement {
             all: self.subnets.iter().map(candidate).collect(),
             for_load_balancers: for_load_balancers.map(|subnet| subnet.id.clone()).collect(),

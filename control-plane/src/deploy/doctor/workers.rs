@@ -18,21 +18,29 @@ pub(super) async fn node_groups(target: &Target, world: &World, record: &Record)
     let message = format!("`node_groups` has {in_file:?} in the cluster file, but {deployed:?} in AWS");
     require(in_file == deployed, message, "review `control-plane plan`, then run `control-plane up`")?;
     ensure!(!deployed.is_empty(), NO_NODE_GROUPS);
+
     // `pause` and `roll` change the size limits while they run.
     let has_own_limits = record.pause.is_none() && record.roll.is_none();
     for wanted in &target.cluster.node_groups {
         let Some(node_group) = world.node_groups.iter().find(|one| one.name == wanted.name) else { continue };
         let group = world.group_of(node_group)?;
-        let (name, size, min, max) = (&group.name, group.size, wanted.min_size.into(), wanted.max_size.into());
         health::scaling(group)?;
+
+        let name = &group.name;
+        let size = group.size;
+        let min = wanted.min_size.into();
+        let max = wanted.max_size.into();
+        let limits_match = (size.min, size.max) == (min, max);
         require(
-            !has_own_limits || (size.min, size.max) == (min, max),
+            !has_own_limits || limits_match,
             format!("group {name} has size {size}, but the cluster file has min {min}, max {max}"),
             "run `control-plane up`; if that changes nothing, the group was resized by hand",
         )?;
+
         let has_hook = target.aws.lifecycle_hooks(name).await?.iter().any(|hook| hook == WORKER_TERMINATION_HOOK);
         require(has_hook, format!("group {name} lacks the lifecycle hook {WORKER_TERMINATION_HOOK}"), REVERT)?;
     }
+
     let outdated: Vec<String> = world.workers().filter(|one| one.is_outdated).map(|one| one.to_string()).collect();
     let message = format!("these workers run an outdated launch template version: {}", summarize(&outdated));
     require(outdated.is_empty(), message, "run `control-plane roll`")

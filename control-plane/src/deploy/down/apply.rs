@@ -37,12 +37,14 @@ impl Teardown<'_> {
 
     async fn apply(&self, action: Action) -> Result<()> {
         let Target { aws, names, .. } = self.target;
+
         match action {
-            Action::FinalSnapshot => Box::pin(self.final_snapshot()).await.context(
-                Code::FinalSnapshotFailed.error("cannot take the final snapshot; nothing was deleted").hint(
-                    "check `control-plane status`, or pass --skip-final-snapshot to rely on the existing backups",
-                ),
-            ),
+            Action::FinalSnapshot => {
+                let message = "cannot take the final snapshot; nothing was deleted";
+                let hint =
+                    "check `control-plane status`, or pass --skip-final-snapshot to rely on the existing backups";
+                Box::pin(self.final_snapshot()).await.context(Code::FinalSnapshotFailed.error(message).hint(hint))
+            }
             Action::MarkStopping => {
                 self.lock()?.update(|record| mark_stopping(record, &self.observed.node_groups)).await
             }

@@ -15,19 +15,25 @@ const LOAD_BALANCER: &str = "AWS::ElasticLoadBalancingV2::LoadBalancer";
 pub(super) async fn observe(target: &Target, timeout: Duration) -> Result<Observed> {
     let Target { aws, names, account, .. } = target;
     let mut observed = Observed { bucket: target.bucket(), ..Observed::default() };
+
     for layer in Layer::ALL {
         observed.stacks[layer as usize] = StackClient::new(target, layer, timeout).wait_until_settled().await?;
     }
     observed.issuer = StackClient::new(target, Layer::Issuer, timeout).wait_until_settled().await?;
-    observed.has_bucket = observed.output(Layer::Backups, "Bucket") == Some(&observed.bucket)
-        && aws.bucket_exists(&observed.bucket, account).await?;
+
+    let stack_has_bucket = observed.output(Layer::Backups, "Bucket") == Some(&observed.bucket);
+    observed.has_bucket = stack_has_bucket && aws.bucket_exists(&observed.bucket, account).await?;
     if observed.has_bucket {
         observed.has_artifacts = aws.has_objects(&observed.bucket, &names.artifact_prefix()).await?;
         observed.record = target.operations().read().await?.record;
     }
+
     observed.published = outputs::disposable(target).await?;
     observed.releases = aws.parameters(&format!("{}/releases", names.secrets_path())).await?.into_keys().collect();
-    if !matches!(StackState::of(observed.stack(Layer::Controllers)), StackState::Absent | StackState::Draft) {
+
+    let has_resources =
+        !matches!(StackState::of(observed.stack(Layer::Controllers)), StackState::Absent | StackState::Draft);
+    if has_resources {
         let resources = aws.stack_resources(&names.stack()).await?;
         let (workers, others): (Vec<_>, Vec<_>) =
             resources.iter().cloned().partition(|one| is_node_group(&one.logical_id));
@@ -35,6 +41,7 @@ pub(super) async fn observe(target: &Target, timeout: Duration) -> Result<Observ
         observed.node_groups = aws.groups(&physical_ids(&workers, GROUP)).await?;
         observed.interfaces = unmanaged_interfaces(aws, &resources).await?;
     }
+
     Ok(observed)
 }
 

@@ -31,9 +31,11 @@ pub(super) fn describe(target: &Target, action: Action) -> String {
 pub(super) async fn remaining(target: &Target) -> Result<String> {
     let Target { aws, names, account, .. } = target;
     let mut lines = Vec::new();
+
     if let Some(issuer) = aws.stack(&Layer::Issuer.stack(names)).await? {
         lines.push(format!("Kept service account issuer: stack {}", issuer.name));
     }
+
     if aws.stack(&names.key_stack()).await?.is_some() {
         lines.push(format!("Kept backups: {}", names.backup_url(account)));
         lines.push(format!("Kept secrets: ssm:{}", names.secrets_path()));
@@ -43,6 +45,7 @@ pub(super) async fn remaining(target: &Target) -> Result<String> {
     } else if aws.stack(&names.backups_stack()).await?.is_some() {
         lines.push(format!("Kept shared bucket: {}", target.bucket()));
     }
+
     if let Some(replica) = &target.cluster.backup_replica {
         let url = names.replica(&replica.region).backup_url(account);
         lines.push(format!("Not deleted: replica {url}; `control-plane down --replica-only` deletes it."));
@@ -50,11 +53,14 @@ pub(super) async fn remaining(target: &Target) -> Result<String> {
     for group in aws.groups_tagged(&names.agent_tags()).await? {
         lines.push(format!("Not deleted: agent group {} (instances: {})", group.name, group.instances.len()));
     }
+
     // The `ebs-csi` add-on sets these tags.
     let [environment, role, group] = ["sysenv", "role", "group"].map(|name| format!("tag:{}", names.tag(name)));
-    for id in aws.volume_ids(&[(&environment, &names.environment), (&role, "volume"), (&group, &names.cluster)]).await?
-    {
+    let volumes =
+        aws.volume_ids(&[(&environment, &names.environment), (&role, "volume"), (&group, &names.cluster)]).await?;
+    for id in volumes {
         lines.push(format!("Not deleted: persistent volume {id}"));
     }
+
     Ok(lines.into_iter().map(|line| line + "\n").collect())
 }

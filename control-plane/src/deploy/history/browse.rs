@@ -47,9 +47,11 @@ pub(crate) struct Browser {
 impl Browser {
     pub(crate) async fn start(site: &impl Site, point: &Selector, bin_dirs: &[Utf8PathBuf]) -> Result<Self> {
         let bin_dirs = [bin_dirs, &site.bin_dirs()?].concat();
-        let (etcd, api_server) = (find(&bin_dirs, "etcd")?, find(&bin_dirs, "kube-apiserver")?);
+        let etcd = find(&bin_dirs, "etcd")?;
+        let api_server = find(&bin_dirs, "kube-apiserver")?;
         let e2d = site.e2d()?;
         let revision = e2d.revision(point).await?;
+
         let directory = tempfile::Builder::new()
             .prefix("control-plane-browse-")
             .permissions(Permissions::from_mode(0o700))
@@ -72,6 +74,7 @@ impl Browser {
         fs_err::write(&encryption, encryption_configuration(&site.secrets().await?.get(ENCRYPTION_KEYS)))?;
         browser.configure(port)?;
         browser.spawn("kube-apiserver", &api_server, &format!("{API_SERVER_FLAGS} --secure-port={port}"))?;
+
         let kubeconfig = browser.kubeconfig();
         let is_ready = async || {
             // An informer never syncs if one object is unreadable, such as a Secret whose key was retired.
@@ -79,6 +82,7 @@ impl Browser {
             Ok(kube_client::connect(&kubeconfig).await?.request_text(request).await?)
         };
         browser.wait("kube-apiserver", is_ready).await?;
+
         // If this process is killed, the directory remains, and must not hold the key to the Secrets.
         fs_err::remove_file(encryption)?;
         Ok(browser)

@@ -107,8 +107,12 @@ impl Object {
 }
 
 fn from_protobuf(name: &Name, envelope: Message<'_>) -> Object {
-    let (type_meta, body) = (envelope.get(1), envelope.get(2));
-    let (metadata, spec) = (body.get(1), body.get(2));
+    // The field numbers are those of Kubernetes' `generated.proto` files.
+    let type_meta = envelope.get(1);
+    let body = envelope.get(2);
+    let metadata = body.get(1);
+    let spec = body.get(2);
+
     let details = match name.resource.as_str() {
         "services" => service(spec),
         "persistentvolumes" => volume(spec),
@@ -120,14 +124,18 @@ fn from_protobuf(name: &Name, envelope: Message<'_>) -> Object {
             let is_final = |condition: Message<'_>| {
                 matches!((condition.get(1).0, condition.get(2).0), (b"Complete" | b"Failed", b"True"))
             };
-            if body.get(3).all(1).any(is_final) { Details::None } else { Details::UnfinishedJob }
+            let status = body.get(3);
+            let has_finished = status.all(1).any(is_final);
+            if has_finished { Details::None } else { Details::UnfinishedJob }
         }
         CRDS => {
-            let (names, status) = (spec.get(3), body.get(3));
+            let names = spec.get(3);
+            let status = body.get(3);
             Details::Crd { kind: names.get(4).text(), stored_versions: status.all(3).map(Message::text).collect() }
         }
         _ => Details::None,
     };
+
     Object {
         api_version: type_meta.get(1).text(),
         kind: type_meta.get(2).text(),
@@ -179,6 +187,7 @@ fn from_json(name: &Name, plain: &[u8]) -> Result<Object> {
     let json: Value = serde_json::from_slice(plain).ok().context("it is stored neither as protobuf nor as JSON")?;
     let needs_details = ["services", "persistentvolumes", "persistentvolumeclaims"].contains(&name.resource.as_str());
     ensure!(!needs_details, "it is not stored as protobuf");
+
     let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
     let items = |path: &str| json.pointer(path).and_then(Value::as_array).into_iter().flatten();
 

@@ -10,6 +10,7 @@ use std::time::Duration;
 pub(super) async fn apply(clients: &Clients, action: &Action, timeout: Duration) -> Result<()> {
     let Clients { deployed, admin, e2d, .. } = clients;
     let aws = &deployed.target.aws;
+
     match action {
         Action::Drain { nodes, removal } => drain::drain(&admin.client().await?, nodes, *removal, timeout).await?,
         Action::Uncordon(names) => {
@@ -24,6 +25,7 @@ pub(super) async fn apply(clients: &Clients, action: &Action, timeout: Duration)
                 nodes::delete(&client, name).await?;
             }
         }
+
         Action::Terminate(instance) => aws.terminate_and_decrement(instance).await?,
         Action::SetCapacity { group, desired } => aws.set_capacity(group, *desired).await?,
         Action::Resize { group, size } => aws.resize(group, *size).await?,
@@ -38,6 +40,7 @@ pub(super) async fn apply(clients: &Clients, action: &Action, timeout: Duration)
             let released = Box::pin(node_groups::release(&deployed.target, timeout)).await?;
             *clients.node_groups.lock().await = released;
         }
+
         Action::PauseEtcd { through, force, dry_run } => e2d.pause(*through, *force, *dry_run).await?,
         Action::ResumeEtcd { through } => e2d.resume(*through).await?,
     }

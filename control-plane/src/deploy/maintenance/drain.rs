@@ -21,9 +21,11 @@ pub(super) async fn drain(client: &Client, nodes: &[String], removal: Removal, t
     for node in nodes {
         nodes::set_cordon(client, node, true).await?;
     }
+
     let mut pods = list(client, nodes).await?;
     // A Pod that tolerates the cordon can be recreated on the same Node forever.
     let initial: BTreeSet<_> = pods.iter().map(Pod::uid).collect();
+
     let mut progress = Progress::start();
     while !pods.is_empty() {
         let mut left = Vec::new();
@@ -31,8 +33,10 @@ pub(super) async fn drain(client: &Client, nodes: &[String], removal: Removal, t
             let state = remove(client, pod, removal).await?;
             left.push(format!("{}/{} ({state})", pod.namespace().unwrap_or_default(), pod.name_any()));
         }
+
         let message = format!("waiting for Pod {}", summarize(&left));
-        if removal == Removal::Delete && progress.elapsed() >= timeout.min(DELETE_TIMEOUT) {
+        let may_leave_pods = removal == Removal::Delete && progress.elapsed() >= timeout.min(DELETE_TIMEOUT);
+        if may_leave_pods {
             output::note(&format!("{}: continuing without {message}", Code::DrainPending));
             break;
         }
@@ -43,11 +47,13 @@ pub(super) async fn drain(client: &Client, nodes: &[String], removal: Removal, t
                 "check `kubectl get pdb -A` and run `control-plane roll` again, if necessary with --disable-eviction";
             return Err(error.hint(hint).into());
         }
+
         progress.report(Code::DrainPending, &message);
         tokio::time::sleep(POLL_INTERVAL).await;
         pods = list(client, nodes).await?;
         pods.retain(|pod| initial.contains(&pod.uid()));
     }
+
     Ok(())
 }
 

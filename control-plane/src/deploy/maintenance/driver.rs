@@ -46,9 +46,11 @@ impl<'a> Driver<'a> {
     pub(super) async fn run(mut self, plan: impl Fn(&World, &Record, &[Action]) -> Plan) -> Result<()> {
         let mut progress = Progress::start();
         loop {
-            match Box::pin(self.step(&plan)).await.or_else(retry)? {
+            let outcome = Box::pin(self.step(&plan)).await.or_else(retry)?;
+            match outcome {
                 Outcome::Finished => return Ok(()),
                 Outcome::Advanced => {
+                    // The timeout applies to each step.
                     progress = Progress::start();
                     continue;
                 }
@@ -56,6 +58,7 @@ impl<'a> Driver<'a> {
                     let message = format!("checking that the cluster stays healthy for {}s", self.soak.as_secs());
                     progress.report(Code::RollSoaking, &message);
                 }
+
                 Outcome::Blocked(problem) if progress.elapsed() >= self.timeout => {
                     let message = format!("timed out after {}s: {}", self.timeout.as_secs(), problem.message);
                     return Err(Problem { message, ..problem }.into());
@@ -68,19 +71,26 @@ impl<'a> Driver<'a> {
                     progress.report_each(code, &format!("waiting for {} machines", machines.len()), shown);
                 }
             }
+
             tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 
     async fn step(&mut self, plan: &impl Fn(&World, &Record, &[Action]) -> Plan) -> Result<Outcome> {
-        let (healthy_since, observed) = (self.healthy_since.take(), Timestamp::now());
+        // Any outcome but `Soaking` restarts the soak period.
+        let healthy_since = self.healthy_since.take();
+        let observed_at = Timestamp::now();
         let world = self.clients.observe().await?;
-        if let Some(controller) = self.paused_through.take_if(|_| etcd::snapshot(&world).is_some()) {
+
+        if etcd::snapshot(&world).is_some()
+            && let Some(controller) = self.paused_through.take()
+        {
             if let Err(error) = self.clients.e2d.wait_for_replica(controller).await {
                 progress::line(&format!("warning: a backup replica may lack the final snapshot: {error:#}"));
             }
             return Ok(Outcome::Advanced);
         }
+
         let (record, outcome) = match plan(&world, &self.lock.record(), &self.applied) {
             Err(problem) => return Ok(Outcome::Blocked(problem)),
             Ok(Step::Refuse(problem)) => return Err(problem.into()),
@@ -88,7 +98,7 @@ impl<'a> Driver<'a> {
                 self.lock.update(|stored| *stored = record).await?;
                 return Err(problem.into());
             }
-            Ok(Step::Apply(action)) => return Box::pin(self.apply(action, observed)).await,
+            Ok(Step::Apply(action)) => return Box::pin(self.apply(action, observed_at)).await,
             Ok(Step::Soak(_)) if healthy_since.is_none_or(|since| since.elapsed() < self.soak) => {
                 self.healthy_since = healthy_since.or_else(|| Some(Instant::now()));
                 return Ok(Outcome::Soaking);
@@ -96,6 +106,7 @@ impl<'a> Driver<'a> {
             Ok(Step::Save(record) | Step::Soak(record)) => (record, Outcome::Advanced),
             Ok(Step::Finish(record)) => (record, Outcome::Finished),
         };
+
         self.lock.update(|stored| *stored = record).await?;
         Ok(outcome)
     }

@@ -173,25 +173,35 @@ fn rejected(status: &tonic::Status) -> anyhow::Error {
 }
 
 fn summarize(reply: &StatusReply) -> Etcd {
-    let (lineage, health) = (reply.lineage.clone().unwrap_or_default(), reply.health.clone().unwrap_or_default());
+    let lineage = reply.lineage.clone().unwrap_or_default();
+    let health = reply.health.clone().unwrap_or_default();
+
     let is_voter = matches!(reply.role.as_str(), "leader" | "follower");
+    let is_serving = is_voter && reply.serves && health.state != "unavailable";
     // A recovery, restore or resume passes through the same states, and only the request tells them apart.
     // Older daemons report it only as text.
     let is_pause = reply.pause.is_some() || lineage.ending.starts_with("paused by ");
     let state = match lineage.state.as_str() {
-        "live" if is_voter && reply.serves && health.state != "unavailable" => EtcdState::Serving,
+        "live" if is_serving => EtcdState::Serving,
         "pausing" if is_pause => EtcdState::Pausing,
         "paused" if is_pause => {
             EtcdState::Paused(Snapshot { lineage: lineage.id.clone(), id: lineage.archive, revision: lineage.revision })
         }
         _ => EtcdState::NotServing,
     };
+
+    let condition = if health.state == "healthy" { None } else { Some((health.reason, health.message)) };
+    let backup_problem = match &reply.store {
+        Some(store) => backup_problem(store),
+        None => Some("e2d has no backup store".into()),
+    };
+
     Etcd {
         is_leader: state == EtcdState::Serving && reply.role == "leader",
         state,
         lineage: lineage.id,
-        condition: (health.state != "healthy").then_some((health.reason, health.message)),
-        backup_problem: reply.store.as_ref().map_or_else(|| Some("e2d has no backup store".into()), backup_problem),
+        condition,
+        backup_problem,
         hold: reply.hold.as_ref().map(|hold| hold.reason.clone()),
         version: reply.version.clone(),
         commit: reply.commit.clone(),

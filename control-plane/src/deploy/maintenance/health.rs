@@ -22,12 +22,15 @@ pub(crate) fn controller(world: &World, controller: &Controller) -> Result<(), P
         let is_booting = controller.is_new && (!has_booted || controller.is_serving());
         Err(if is_booting { booting(problem, format!("{controller} is booting: {stage}")) } else { problem })
     };
+
     if controller.instance().is_none() {
         return Err(no_instance(controller));
     }
     if let Some(cause) = etcd_problem(controller) {
-        return fail(if controller.etcd.is_ok() { &cause } else { "waiting for e2d to respond" }, &cause);
+        let stage = if controller.etcd.is_ok() { cause.as_str() } else { "waiting for e2d to respond" };
+        return fail(stage, &cause);
     }
+
     let (stage, cause) = match (&controller.api, &world.nodes, node) {
         (Err(error), ..) => ("waiting for the API server", format!("the API server is not ready: {error}")),
         (_, Err(error), _) => ("waiting for the API server", format!("cannot list Nodes: {error}")),

@@ -86,12 +86,15 @@ impl Clients {
     }
 
     async fn describe_controllers(&self) -> Result<Vec<Controller>> {
-        let (aws, slots) = (&self.deployed.target.aws, &self.deployed.outputs.controllers);
+        let aws = &self.deployed.target.aws;
+        let slots = &self.deployed.outputs.controllers;
         let (names, ids): (Vec<_>, Vec<_>) =
             slots.iter().map(|slot| (slot.group.clone(), slot.network_interface_id.clone())).unzip();
+
         let groups = aws.groups(&names).await?;
         let instances: Vec<String> = groups.iter().filter_map(|group| Some(group.active()?.id.clone())).collect();
         let (interfaces, launches) = tokio::try_join!(aws.lookup_interfaces(&ids), aws.lookup_launches(&instances))?;
+
         let missing = |resource: &str| {
             Code::StackResourceMissing
                 .error(format!("{resource} of stack {} no longer exists", self.deployed.stack.name))
@@ -99,25 +102,29 @@ impl Clients {
         };
         let describe = |slot: &control_plane_stack::Controller| {
             let group = groups.iter().find(|group| group.name == slot.group).ok_or_else(|| missing(&slot.group))?;
+
+            // An ENI whose lookup failed gets a placeholder, so that it is not reported as deleted.
             let id = &slot.network_interface_id;
             let unknown = interfaces.unresolved.get(id).map(|_| Interface { id: id.clone(), ..Interface::default() });
             let interface = interfaces.found.iter().find(|interface| interface.id == *id).cloned().or(unknown);
             let failure = interfaces.unresolved.get(id).or_else(|| launches.unresolved.get(&group.active()?.id));
+
+            let instance = group.active();
+            let launch = launches.found.iter().find(|launch| instance.is_some_and(|one| one.id == launch.instance));
             Ok(Controller {
                 zone: slot.zone.clone(),
                 address: slot.address,
                 group: group.clone(),
                 interface: interface.ok_or_else(|| missing(id))?,
-                launch: (launches.found.iter())
-                    .find(|launch| group.active().is_some_and(|one| one.id == launch.instance))
-                    .cloned(),
-                is_new: group.active().is_some_and(|one| is_new(&launches, &one.id)),
+                launch: launch.cloned(),
+                is_new: instance.is_some_and(|one| is_new(&launches, &one.id)),
                 lookup_failure: failure.map(ToString::to_string),
                 launch_failure: None,
                 api: Err("no instance".into()),
                 etcd: Err("no instance".into()),
             })
         };
+
         slots.iter().map(describe).collect()
     }
 

@@ -61,16 +61,22 @@ impl FeatureStatus {
     pub(super) fn new(outputs: &FeatureOutputs, world: &World, sizes: &BTreeMap<String, Size>) -> Self {
         let node_group = |node_group: &NodeGroup| {
             let workers = world.workers_of(node_group);
+            let ready = match &world.nodes {
+                Ok(_) => Some(workers.iter().filter_map(Worker::ready_node).count()),
+                Err(_) => None,
+            };
+
             NodeGroupStatus {
                 name: node_group.name.clone(),
                 group: node_group.group.clone(),
                 size: world.group_of(node_group).map_or(Size::ZERO, |group| group.size),
                 workers: workers.len(),
-                ready: world.nodes.is_ok().then(|| workers.iter().filter_map(Worker::ready_node).count()),
+                ready,
                 outdated: workers.iter().filter(|worker| worker.is_outdated).count(),
                 size_after_resume: sizes.get(&node_group.group).copied(),
             }
         };
+
         let targets = health::targets(world).ok().flatten();
         Self {
             node_groups: world.node_groups.iter().map(node_group).collect(),

@@ -28,6 +28,7 @@ pub(super) async fn apply(request: &Request, desired: &Desired, lock: Option<&Lo
     let target = &request.target;
     let lock = || lock.context("the operation lock is not held");
     progress::line(&format!("==> {}", describe(request, action)));
+
     match *action {
         Action::DeleteFailedStack(layer) => request.stack(layer).delete().await,
         Action::ContinueRollback(layer) => request.stack(layer).continue_rollback().await,
@@ -41,29 +42,35 @@ pub(super) async fn apply(request: &Request, desired: &Desired, lock: Option<&Lo
             }
             Box::pin(request.stack(layer).update(desired.template(layer))).await
         }
+
         Action::ReencryptSecrets => Ok(target.secret_store().reencrypt().await.map(drop)?),
         Action::CreateSecrets(_) => create_secrets(target).await,
         Action::CreatePoolKey => Ok(pool_key::create(&target.secret_store()).await.map(drop)?),
         Action::ImportSecrets => Box::pin(origin::import_secrets(request)).await,
+
         Action::DeployReplica(layer) => {
             let replica = Box::pin(replica::deploy(request, layer)).await?;
             Box::pin(wait_until_visible(replica, layer)).await
         }
         Action::UpdateReplica => Box::pin(replica::update(request, &desired.features)).await,
         Action::DetachReplica => replica::detach(target).await,
+
         Action::DeployIssuer => {
             Box::pin(issuer::deploy(request)).await?;
             Box::pin(wait_until_visible(target, Layer::Issuer)).await
         }
         Action::PublishIssuerKeys => {
-            Box::pin(issuer::publish(target, &desired.features.issuer.as_ref().context("no issuer")?.host)).await
+            let host = &desired.features.issuer.as_ref().context("no issuer")?.host;
+            Box::pin(issuer::publish(target, host)).await
         }
+
         Action::RecordRelease => {
             let version = &request.config.kubernetes_version;
             releases::record(target, version, request.architecture, &desired.release).await
         }
         Action::UploadPackage => Box::pin(upload_package(request)).await,
         Action::UploadSettings => Box::pin(upload_settings(target, desired)).await,
+
         Action::ResetRecord => lock()?.update(Record::reset).await,
         Action::PublishOutputs => publish_outputs(target).await,
         Action::RemoveRoutes => Deployed::load(target).await?.remove_routes().await,

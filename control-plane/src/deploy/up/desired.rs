@@ -66,26 +66,31 @@ impl Request {
     pub(crate) async fn new(mut target: Target, options: Options) -> Result<Self> {
         let origin = Box::pin(origin::find(&target, options.restore_from.as_ref())).await?;
         let deployed = deployed_version(&target).await?;
+
         // Until the first deployment, the source's settings are those of the data.
-        let source = origin.as_ref().map(|origin| &origin.source).filter(|_| deployed.is_none());
+        let source = match &origin {
+            Some(origin) if deployed.is_none() => Some(&origin.source),
+            _ => None,
+        };
         let deployed = deployed.or_else(|| source.map(|source| source.kubernetes_version.clone()));
-        target
-            .cluster
-            .kubernetes_version
-            .get_or_insert_with(|| deployed.as_deref().unwrap_or(addons::KUBERNETES_VERSION).into());
+        let default_version = deployed.as_deref().unwrap_or(addons::KUBERNETES_VERSION);
+        target.cluster.kubernetes_version.get_or_insert_with(|| default_version.into());
+
         let config = target.file.stack(&target.cluster)?;
-        let signer = target.cluster.service_account_issuers.first().filter(|_| !target.cluster.workload_identity);
-        source.map_or(Ok(()), |source| origin::check_settings(source, &config, signer))?;
+        if let Some(source) = source {
+            let cluster = &target.cluster;
+            let signer = if cluster.workload_identity { None } else { cluster.service_account_issuers.first() };
+            origin::check_settings(source, &config, signer)?;
+        }
+
         let version = &config.kubernetes_version;
         let is_new_minor = deployed.is_none_or(|deployed| versions::minor(&deployed) != versions::minor(version));
         if versions::is_untested(version) && is_new_minor && !options.allow_untested_version {
-            let error = Code::VersionUntested
-                .error(format!("kubernetes_version {version} is newer than this release supports"));
-            return Err(error
-                .hint("upgrade control-plane, or pass --allow-untested-version")
-                .exit(Exit::BadConfiguration)
-                .into());
+            let message = format!("kubernetes_version {version} is newer than this release supports");
+            let hint = "upgrade control-plane, or pass --allow-untested-version";
+            return Err(Code::VersionUntested.error(message).hint(hint).exit(Exit::BadConfiguration).into());
         }
+
         let architecture = discovery::architecture(&target).await?;
         let package = Package::assemble(options.package.as_deref(), architecture).map_err(Reported)?;
         let replica = Box::pin(target.replica()).await;
@@ -112,6 +117,7 @@ impl Request {
         let release = Box::pin(releases::downloads(target, &self.config.kubernetes_version, *architecture)).await?;
         let mut config = self.config.clone();
         config.downloads.extend(release.downloads.clone());
+
         // The source's replica may have been deleted since, and its name reused for this cluster's own.
         let own = features.replica.as_ref().map(|names| names.backup_url(&target.account));
         let source = self.origin.as_ref().map(|origin| origin.source.replica_names());
@@ -119,12 +125,14 @@ impl Request {
         config.cluster_file =
             target.file.for_boot_in(&target.account, &target.cluster, &features, self.inherited_issuers());
         let config = &config;
+
         let network = Network::find(target, current).await?;
         let current_image = current.map(|outputs| outputs.image_id.as_str());
         let choice = discovery::image(target, *architecture, current_image, options.update_image).await?;
         if let Some(release) = choice.stock {
             package.check_stock_image(release).map_err(Reported)?;
         }
+
         let url = format!("s3://{}/{}", target.bucket(), self.package_key());
         let facts = Facts {
             account_id: target.account.clone(),
@@ -140,12 +148,15 @@ impl Request {
             image: Image { id: choice.image.id, root_device: choice.image.root_device, architecture: *architecture },
             package: Download { url, sha256: package.sha256.clone() },
         };
+
         let account = &target.account;
         Box::pin(discovery::features(target, &network, &worker_subnets(config, &facts)?, &mut features)).await?;
         let cluster = cluster_template_with(config, &facts, &features)?;
+
         let mut running = features.clone();
         running.is_paused = false;
-        let unpaused = features.is_paused.then(|| cluster_template_with(config, &facts, &running)).transpose()?;
+        let unpaused = if features.is_paused { Some(cluster_template_with(config, &facts, &running)?) } else { None };
+
         Ok(Desired {
             settings: cluster.settings().clone(),
             templates: [backups_template(config, account), key_template(config, account), cluster]

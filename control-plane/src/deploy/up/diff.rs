@@ -165,7 +165,9 @@ impl fmt::Display for Roll {
 impl Change {
     /// The text form, without indentation.
     pub(super) fn lines(&self) -> Vec<String> {
-        let (setting, Difference { old, new, removed, added }) = (&self.setting, &self.difference);
+        let setting = &self.setting;
+        let Difference { old, new, removed, added } = &self.difference;
+
         let mut head = match (old, new) {
             (Some(old), Some(new)) if old == new => format!("~ {setting}: {new}, with different content"),
             (Some(old), Some(new)) => format!("~ {setting}: {old} -> {new}"),
@@ -176,17 +178,18 @@ impl Change {
         if self.roll.is_needed() {
             head = format!("{head}  # needs a roll of {}", self.roll);
         }
-        let limit = if setting.ends_with(" ingress") { usize::MAX } else { MAX_LINES };
+
+        let is_security_group = setting.ends_with(" ingress");
+        let limit = if is_security_group { usize::MAX } else { MAX_LINES };
         let mut lines = vec![head];
         for (sign, all) in [('-', removed), ('+', added)] {
             lines.extend(all.iter().take(limit).map(|line| format!("    {sign} {line}")));
             if all.len() > limit {
-                lines.push(format!(
-                    "    {sign} {} more; `control-plane plan --output json` lists all",
-                    all.len() - limit
-                ));
+                let omitted = all.len() - limit;
+                lines.push(format!("    {sign} {omitted} more; `control-plane plan --output json` lists all"));
             }
         }
+
         lines.iter().map(|line| escape(line)).collect()
     }
 }

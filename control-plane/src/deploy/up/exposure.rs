@@ -53,6 +53,7 @@ pub(super) fn list(template: &Template, has_issuer: bool) -> Vec<Exposure> {
         has_public_address,
     };
     let mut list = Vec::new();
+
     if let Some(interface) = template.of_kind("AWS::EC2::NetworkInterface").next() {
         let has_address = template.of_kind("AWS::EC2::EIPAssociation").next().is_some();
         let controllers = interfaces(&interface.properties()["GroupSet"], has_address);
@@ -61,15 +62,17 @@ pub(super) fn list(template: &Template, has_issuer: bool) -> Vec<Exposure> {
         list.push(controllers.port("e2d admin API", E2D_ADMIN_PORT));
         list.push(controllers.port("SSH to controllers", SSH_PORT));
     }
+
     if let Some(balancer) = template.of_kind("AWS::ElasticLoadBalancingV2::LoadBalancer").next() {
-        let balancer =
-            interfaces(&balancer.properties()["SecurityGroups"], balancer.properties()["Scheme"] != "internal");
+        let is_public = balancer.properties()["Scheme"] != "internal";
+        let balancer = interfaces(&balancer.properties()["SecurityGroups"], is_public);
         for listener in template.of_kind("AWS::ElasticLoadBalancingV2::Listener") {
             let is_https = listener.properties()["Protocol"] == "HTTPS";
             let name = if is_https { "Load balancer (HTTPS)" } else { "Load balancer (HTTP)" };
             list.extend(listener.properties()["Port"].as_i64().map(|port| balancer.port(name, port)));
         }
     }
+
     // All node groups have the same subnets and security groups. Controllers use an existing interface instead.
     let mut specifications = (template.of_kind("AWS::EC2::LaunchTemplate"))
         .map(|resource| &resource.properties()["LaunchTemplateData"]["NetworkInterfaces"][0]);
@@ -78,13 +81,18 @@ pub(super) fn list(template: &Template, has_issuer: bool) -> Vec<Exposure> {
         list.push(workers.port("SSH to workers", SSH_PORT));
         list.push(workers.range("Node ports", format!("{}-{}", NODE_PORTS.0, NODE_PORTS.1), NODE_PORTS));
     }
-    list.push(interfaces(&"${PodSecurityGroup}".into(), false).range("Pods", "all".into(), ALL_PORTS));
-    list.extend(has_issuer.then(|| Exposure {
-        name: "Token issuer's public keys",
-        ports: "443".into(),
-        sources: vec!["0.0.0.0/0".into()],
-        internet: Internet::Open,
-    }));
+
+    let pods = interfaces(&"${PodSecurityGroup}".into(), false);
+    list.push(pods.range("Pods", "all".into(), ALL_PORTS));
+
+    if has_issuer {
+        list.push(Exposure {
+            name: "Token issuer's public keys",
+            ports: "443".into(),
+            sources: vec!["0.0.0.0/0".into()],
+            internet: Internet::Open,
+        });
+    }
     list
 }
 

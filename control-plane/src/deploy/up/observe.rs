@@ -32,11 +32,14 @@ impl Survey {
     /// Waits for stack operations in progress, then reads the account.
     pub(super) async fn take(request: &Request) -> Result<Self> {
         let Request { target, config, .. } = request;
-        let (bucket, start) = (target.bucket(), request.options.start);
-        let mut observed = Observed { bucket, start, ..Observed::default() };
+        let mut observed = Observed { bucket: target.bucket(), start: request.options.start, ..Observed::default() };
+
         let (deployed, deployed_templates) = Box::pin(stacks(request, &mut observed)).await?;
         let current = deployed.as_ref().map(|deployed| &deployed.outputs);
-        current.map_or(Ok(()), |current| compatibility::check_immutable(config, current))?;
+        if let Some(current) = current {
+            compatibility::check_immutable(config, current)?;
+        }
+
         Box::pin(bucket_contents(request, &mut observed)).await?;
         if request.options.check_version {
             Box::pin(compatibility::check_version(request, deployed.as_ref(), observed.has_backups)).await?;
@@ -44,9 +47,12 @@ impl Survey {
         if target.cluster.workload_identity {
             observed.issuer = Some(Box::pin(issuer::observe(request)).await?);
         }
-        if let Some(deployed) = deployed.as_ref().filter(|_| request.options.check_version) {
+        if let Some(deployed) = &deployed
+            && request.options.check_version
+        {
             Box::pin(compatibility::check_new_node_groups(request, deployed, &observed.groups)).await?;
         }
+
         let template = deployed_templates[Layer::Controllers as usize].as_deref().unwrap_or_default();
         let features = features(request, &observed, deployed.as_ref(), template)?;
         let desired = Box::pin(request.render(current, features)).await?;
@@ -55,20 +61,24 @@ impl Survey {
                 && template.as_ref().is_some_and(|template| desired.is_met_by(layer, template));
         }
         observed.lacks_release = !desired.release.is_recorded;
+
         let mut settings = Box::pin(stored_settings(target, template, &desired)).await?;
         observed.lacks_settings = desired.settings.iter().any(|(url, script)| settings.get(url) != Some(script));
         settings.extend(desired.settings.clone());
+
         Box::pin(secret_store(target, &mut observed)).await?;
         observed.replica = Box::pin(replica::observe(request, &desired.features)).await?;
-        observed.imports_secrets = request.origin.as_ref().filter(|_| !observed.has_backups).is_some_and(|origin| {
-            !origin.is_recorded
-                || !observed.missing_secrets.is_empty()
-                || (!observed.has_pool_key && deployed.is_none())
-        });
+        let lacks_secrets = !observed.missing_secrets.is_empty() || (!observed.has_pool_key && deployed.is_none());
+        observed.imports_secrets = match &request.origin {
+            Some(origin) if !observed.has_backups => !origin.is_recorded || lacks_secrets,
+            _ => false,
+        };
+
         if let Some(deployed) = &deployed {
             observed.is_published = outputs::unpublished(target, &deployed.outputs).await?.is_empty();
             observed.has_unwanted_routes = !config.clusterip_routes && has_routes(deployed, &desired).await?;
         }
+
         Ok(Self { desired, observed, deployed, deployed_templates, settings, warnings: Vec::new() })
     }
 
@@ -130,21 +140,21 @@ async fn stacks(request: &Request, observed: &mut Observed) -> Result<(Option<De
 fn features(request: &Request, observed: &Observed, deployed: Option<&Deployed>, template: &str) -> Result<Features> {
     let Request { target, config, .. } = request;
     let mut features = target.file.features(&target.cluster, config)?;
+
     let controllers = Controllers::of(&observed.groups);
     let host = observed.issuer.as_ref().map(|issuer| issuer.host.as_deref().unwrap_or(PLACEHOLDER_ISSUER));
-    features.issuer = staging::issuer(
-        host,
-        deployed.and_then(|deployed| deployed.features.issuer()),
-        controllers,
-        request.options.applies_addons,
-    );
+    let deployed_issuer = deployed.and_then(|deployed| deployed.features.issuer());
+    features.issuer = staging::issuer(host, deployed_issuer, controllers, request.options.applies_addons);
+
     features.is_paused = observed.record.pause.is_some() && observed.activity() == Activity::Paused;
     features.uploads_settings = true;
+
     if let Some(deployed) = deployed {
         let is_running =
             |name: &str| observed.node_groups.iter().any(|group| group.name == name && group.size != Size::ZERO);
         let running = deployed.features.node_groups.iter().filter(|(_, outputs)| is_running(&outputs.group));
         features.running_groups = running.map(|(name, _)| name.clone()).collect();
+
         let upgrade = Upgrade {
             deployed: &deployed.outputs.kubernetes_version,
             desired: &config.kubernetes_version,
@@ -153,6 +163,7 @@ fn features(request: &Request, observed: &Observed, deployed: Option<&Deployed>,
         };
         features.held_versions = upgrade.held_versions(&features.node_groups, &deployed.features)?;
     }
+
     Ok(features)
 }
 

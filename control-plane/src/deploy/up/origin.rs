@@ -30,32 +30,37 @@ fn refusal(message: String, hint: impl Into<String>) -> Coded {
 pub(super) async fn find(target: &Target, given: Option<&Names>) -> Result<Option<Origin>> {
     if let Some(source) = Description::read(&target.aws, &target.names.secrets_path(), ORIGIN).await? {
         let url = source.replica_names().backup_url(&target.account);
-        if given.is_some_and(|names| names.backup_url(&target.account) != url) {
+        let is_other_source = given.is_some_and(|names| names.backup_url(&target.account) != url);
+        if is_other_source {
             let message = format!("{} was already restored from {url}", target.describe());
-            return Err(refusal(
-                message,
-                "use another `sysenv`, or delete it with `control-plane down --delete-backups`",
-            )
-            .into());
+            let hint = "use another `sysenv`, or delete it with `control-plane down --delete-backups`";
+            return Err(refusal(message, hint).into());
         }
         return Ok(Some(Origin { source, is_recorded: true }));
     }
+
     let Some(names) = given else {
         let cluster = &target.cluster;
-        if cluster.has_e2d_setting("restore-") && !cluster.has_e2d_setting("restore-from") {
-            return Err(
-                refusal("`components.e2d` has a restore point".into(), "pass --restore-from, or remove it").into()
-            );
+        let lacks_restore_source = cluster.has_e2d_setting("restore-") && !cluster.has_e2d_setting("restore-from");
+        if lacks_restore_source {
+            let message = "`components.e2d` has a restore point".into();
+            return Err(refusal(message, "pass --restore-from, or remove it").into());
         }
         return Ok(None);
     };
+
     let replica = target.at(names.clone()).await;
     let source = Description::read(&replica.aws, &names.secrets_path(), DESCRIPTION).await?;
     let has_backups = replica::lineage(&replica, "replica").await?.is_some();
-    let source = source.filter(|_| has_backups).ok_or_else(|| {
-        let message = format!("account {} has no replica at {}", target.account, names.backup_url(&target.account));
-        refusal(message, "pass the unchanged cluster file of the lost cluster, and check AWS_PROFILE")
-    })?;
+    let source = match source {
+        Some(source) if has_backups => source,
+        _ => {
+            let message = format!("account {} has no replica at {}", target.account, names.backup_url(&target.account));
+            let hint = "pass the unchanged cluster file of the lost cluster, and check AWS_PROFILE";
+            return Err(refusal(message, hint).into());
+        }
+    };
+
     check_account(target, &replica, &source).await?;
     Ok(Some(Origin { source, is_recorded: false }))
 }
@@ -83,14 +88,19 @@ async fn check_account(target: &Target, replica: &Target, source: &Description) 
 pub(super) fn check_settings(source: &Description, config: &Config, signer: Option<&String>) -> Result<(), Coded> {
     let Description { environment, kubernetes_version: version, .. } = source;
     let is_moved = config.names.region != source.region;
+
     if is_moved && config.names.environment == *environment {
         let message = format!("the source is also in environment {environment}, so DNS names and tags would collide");
         return Err(refusal(message, "set another `sysenv` in the new cluster file"));
     }
-    if let Some(issuer) = signer.filter(|issuer| is_moved && source.issuers.contains(issuer)) {
+    if let Some(issuer) = signer
+        && is_moved
+        && source.issuers.contains(issuer)
+    {
         let message = format!("the new cluster would sign tokens as {issuer}, which the source's IAM roles trust");
         return Err(refusal(message, "remove it from `service_account_issuers`; its tokens are still accepted"));
     }
+
     let settings = [
         // The restored add-on inventory has the cluster's name.
         ("name", &source.cluster, config.names.cluster == source.cluster),
@@ -102,9 +112,11 @@ pub(super) fn check_settings(source: &Description, config: &Config, signer: Opti
         ),
         ("kubernetes_version", version, minor(&config.kubernetes_version) == minor(version)),
     ];
-    settings.into_iter().find(|(.., fits)| !fits).map_or(Ok(()), |(name, value, _)| {
-        Err(refusal(format!("the source's {name} is {value}"), "use the same value in the new cluster file"))
-    })
+
+    if let Some((name, value, _)) = settings.into_iter().find(|(.., fits)| !fits) {
+        return Err(refusal(format!("the source's {name} is {value}"), "use the same value in the new cluster file"));
+    }
+    Ok(())
 }
 
 /// Says what the restore leaves behind.

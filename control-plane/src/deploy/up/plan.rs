@@ -100,49 +100,80 @@ impl Action {
 pub(super) fn plan(observed: &Observed) -> Result<Vec<Action>, Coded> {
     check_storage(observed)?;
     check_cluster(observed)?;
+
     let Observed { missing_secrets, groups, record, .. } = observed;
     let [backups, key, controllers] = Layer::ALL.map(|layer| stack(observed, layer));
     let is_changing = !controllers.is_empty();
-    let mut reset = record.clone();
-    reset.reset();
-
     let mut actions = [backups, key].concat();
-    actions.extend(observed.has_foreign_key.then_some(Action::ReencryptSecrets));
+
+    if observed.has_foreign_key {
+        actions.push(Action::ReencryptSecrets);
+    }
     if observed.imports_secrets {
         actions.push(Action::ImportSecrets);
     } else {
-        actions.extend((!missing_secrets.is_empty()).then(|| Action::CreateSecrets(missing_secrets.clone())));
-        actions.extend((!observed.has_pool_key).then_some(Action::CreatePoolKey));
+        if !missing_secrets.is_empty() {
+            actions.push(Action::CreateSecrets(missing_secrets.clone()));
+        }
+        if !observed.has_pool_key {
+            actions.push(Action::CreatePoolKey);
+        }
     }
+
     // IAM reads the issuer's documents when the cluster's stack creates the OIDC provider.
     if let Some(issuer) = &observed.issuer {
-        actions.extend((!issuer.is_current).then_some(Action::DeployIssuer));
-        actions.extend((!issuer.is_published).then_some(Action::PublishIssuerKeys));
+        if !issuer.is_current {
+            actions.push(Action::DeployIssuer);
+        }
+        if !issuer.is_published {
+            actions.push(Action::PublishIssuerKeys);
+        }
     }
+
     match &observed.replica {
         replica::Observed::Off | replica::Observed::Unreachable(_) => {}
         replica::Observed::Removed => actions.push(Action::DetachReplica),
         replica::Observed::On { outdated_stacks, is_current } => {
             actions.extend(outdated_stacks.iter().copied().map(Action::DeployReplica));
             let has_new_secrets = !missing_secrets.is_empty() || !observed.has_pool_key;
-            actions.extend((!is_current || has_new_secrets).then_some(Action::UpdateReplica));
+            if !is_current || has_new_secrets {
+                actions.push(Action::UpdateReplica);
+            }
         }
     }
-    actions.extend(observed.lacks_release.then_some(Action::RecordRelease));
-    actions.extend((!observed.has_package).then_some(Action::UploadPackage));
-    actions.extend(observed.lacks_settings.then_some(Action::UploadSettings));
-    actions
-        .extend((!observed.state(Layer::Controllers).is_deployed() && reset != *record).then_some(Action::ResetRecord));
+
+    if observed.lacks_release {
+        actions.push(Action::RecordRelease);
+    }
+    if !observed.has_package {
+        actions.push(Action::UploadPackage);
+    }
+    if observed.lacks_settings {
+        actions.push(Action::UploadSettings);
+    }
+
+    let mut reset = record.clone();
+    reset.reset();
+    let has_stale_record = !observed.state(Layer::Controllers).is_deployed() && reset != *record;
+    if has_stale_record {
+        actions.push(Action::ResetRecord);
+    }
+
     actions.extend(controllers);
-    actions.extend((is_changing || !observed.is_published).then_some(Action::PublishOutputs));
+    if is_changing || !observed.is_published {
+        actions.push(Action::PublishOutputs);
+    }
+
     // Controllers that were launched with routing on would add the routes again.
     let is_rolled = !is_changing && !groups.iter().any(Group::is_outdated);
-    actions.extend((observed.has_unwanted_routes && is_rolled).then_some(Action::RemoveRoutes));
+    if observed.has_unwanted_routes && is_rolled {
+        actions.push(Action::RemoveRoutes);
+    }
+
+    let has_stopped_controller = groups.iter().any(|group| group.size.desired == 0);
     match observed.activity() {
         Activity::New if observed.start => actions.extend([Action::StartControllers, Action::MarkStarted]),
-        Activity::Running if observed.start && groups.iter().any(|group| group.size.desired == 0) => {
-            actions.push(Action::StartControllers);
-        }
+        Activity::Running if observed.start && has_stopped_controller => actions.push(Action::StartControllers),
         _ => {}
     }
     Ok(actions)

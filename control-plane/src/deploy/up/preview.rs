@@ -20,6 +20,7 @@ pub(crate) async fn detailed(request: &Request, format: Format) -> Result<String
     let survey = Survey::checked(request).await?;
     let Survey { desired, observed, .. } = &survey;
     let actions = plan(observed)?;
+
     let mut report = report(request, &survey, &actions);
     for (action, step) in actions.iter().zip(&mut report.actions) {
         match *action {
@@ -31,17 +32,21 @@ pub(crate) async fn detailed(request: &Request, format: Format) -> Result<String
             _ => {}
         }
     }
+
+    let has_running_controller = observed.groups.iter().any(|group| group.active().is_some());
+    let is_new_restore = request.origin.as_ref().is_some_and(|origin| !origin.is_recorded);
     if actions.is_empty() {
         report.next.push("No changes to AWS resources. `control-plane addons plan` checks the add-ons.".into());
         report.next.extend(next_steps(&observed.record, &observed.groups));
         report.next.extend(worker_steps(&observed.record, &observed.groups, &observed.node_groups));
-    } else if report.roll.is_needed() && observed.groups.iter().any(|group| group.active().is_some()) {
+    } else if report.roll.is_needed() && has_running_controller {
         report.next.push(format!("Next: `control-plane up`, then `control-plane roll` to replace {}", report.roll));
-    } else if request.origin.as_ref().is_some_and(|origin| !origin.is_recorded) {
+    } else if is_new_restore {
         report.next.push("Next: `control-plane up`, with the same --restore-from".into());
     } else {
         report.next.push("Next: `control-plane up`".into());
     }
+
     Ok(match format {
         Format::Json => serde_json::to_string_pretty(&report)? + "\n",
         Format::Table => report.text() + "\n",
@@ -85,7 +90,8 @@ pub(crate) fn worker_steps(record: &Record, controllers: &[Group], node_groups: 
 }
 
 fn report(request: &Request, survey: &Survey, actions: &[Action]) -> Report {
-    let (target, desired) = (&request.target, &survey.desired);
+    let target = &request.target;
+    let desired = &survey.desired;
     let mut report = Report {
         heading: heading(request, desired),
         cluster: target.name.clone(),
@@ -94,23 +100,26 @@ fn report(request: &Request, survey: &Survey, actions: &[Action]) -> Report {
         warnings: survey.warnings.clone(),
         ..Report::default()
     };
+
     for action in actions {
         let mut step = Step { action: name(action), description: describe(request, action), ..Step::default() };
         if let Action::UpdateStack(layer) = *action {
             let deployed = survey.deployed_templates[layer as usize].as_deref().unwrap_or_default();
             if let (Ok(old), Ok(new)) = (Template::parse(deployed), Template::parse(desired.template(layer))) {
-                (step.settings, step.resources) =
-                    (diff::changes(&old, &new, &survey.settings), diff::resources(&old, &new));
+                step.settings = diff::changes(&old, &new, &survey.settings);
+                step.resources = diff::resources(&old, &new);
             } else {
                 let stack = layer.stack(&target.names);
                 report.warnings.push(format!("cannot list the changed settings: stack {stack} has no JSON template"));
             }
         }
+
         for change in &step.settings {
             report.roll.extend(&change.roll);
         }
         report.actions.push(step);
     }
+
     if let Ok(template) = Template::parse(desired.template(Layer::Controllers)) {
         report.exposure = exposure::list(&template, target.cluster.workload_identity);
     }
@@ -119,21 +128,26 @@ fn report(request: &Request, survey: &Survey, actions: &[Action]) -> Report {
 
 fn heading(request: &Request, desired: &Desired) -> Vec<String> {
     let Desired { facts, image_name, subnets, isolated, features, .. } = desired;
-    let (config, zone) = (&request.config, facts.hosted_zone_id.as_deref().unwrap_or("private zone"));
+    let config = &request.config;
+
+    let zone = facts.hosted_zone_id.as_deref().unwrap_or("private zone");
     let controllers = format!("{} x {}, {} GiB", config.controller_count, config.instance_type, config.root_volume_gib);
     let mut rows = vec![
         ("Identity", request.target.caller_arn.clone()),
         ("API", format!("{} ({zone}), Kubernetes {}", config.endpoint, config.kubernetes_version)),
         ("Controllers", controllers),
     ];
+
     rows.extend(features.node_groups.iter().map(|group| ("Node group", describe_node_group(group))));
     rows.extend(features.load_balancer.iter().map(|settings| ("Load balancer", describe_load_balancer(settings))));
     for (label, names) in [("Replica", &features.replica), ("Restored from", &features.restore_source)] {
-        rows.extend(
-            names.iter().map(|names| (label, format!("{} ({})", names.backup_url(&facts.account_id), names.region))),
-        );
+        if let Some(names) = names {
+            rows.push((label, format!("{} ({})", names.backup_url(&facts.account_id), names.region)));
+        }
     }
-    rows.extend([("Image", format!("{} ({image_name})", facts.image.id)), ("VPC", facts.vpc_id.clone())]);
+
+    rows.push(("Image", format!("{} ({image_name})", facts.image.id)));
+    rows.push(("VPC", facts.vpc_id.clone()));
     for subnet in subnets {
         let remark = match (subnet.public, isolated.contains(&subnet.id)) {
             (true, _) => ", public: the controller gets an Elastic IP",
@@ -142,6 +156,7 @@ fn heading(request: &Request, desired: &Desired) -> Vec<String> {
         };
         rows.push(("Subnet", format!("{} ({}){remark}", subnet.id, subnet.zone)));
     }
+
     let rows = rows.into_iter().map(|(label, value)| format!("  {label:<15}{value}"));
     std::iter::once(format!("Plan for {}", request.target.describe())).chain(rows).collect()
 }
@@ -188,6 +203,7 @@ fn name(action: &Action) -> &'static str {
 pub(super) fn describe(request: &Request, action: &Action) -> String {
     let names = &request.target.names;
     let replica = request.replica.as_ref().map_or(names, |replica| &replica.names);
+
     match action {
         Action::ImportSecrets => format!("copy the source cluster's secrets to {}", names.secrets_path()),
         Action::DeployReplica(layer) => format!("deploy stack {} in {}", layer.stack(replica), replica.region),

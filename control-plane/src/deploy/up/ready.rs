@@ -49,8 +49,10 @@ struct Diagnosis<'a> {
 /// Waits for all controllers that run the current launch template, and for at least one. Returns a ready one's address.
 pub(crate) async fn wait_for_api(deployed: &Deployed, admin: &Admin, timeout: Duration) -> Result<IpAddr> {
     let mut poll = Poll::new(Code::ControllerBooting, timeout).at_least(Duration::from_secs(1));
-    let (controllers, access) = (&deployed.outputs.controllers, &deployed.target.cluster.api_access_cidrs);
+    let controllers = &deployed.outputs.controllers;
+    let access = &deployed.target.cluster.api_access_cidrs;
     let mut unreachable_since = Some(Instant::now());
+
     loop {
         let groups = deployed.groups().await?;
         let diagnoses = controllers.iter().map(|controller| {
@@ -58,22 +60,31 @@ pub(crate) async fn wait_for_api(deployed: &Deployed, admin: &Admin, timeout: Du
             diagnose(&deployed.target.aws, admin, controller, group)
         });
         let diagnoses = try_join_all(diagnoses).await?;
+
+        // A ready controller has no diagnosis.
         let ready = diagnoses.iter().position(Option::is_none).map(|index| controllers[index].address);
         let waiting: Vec<Diagnosis<'_>> = diagnoses.into_iter().flatten().collect();
-        if let Some(address) = ready.filter(|_| waiting.iter().all(|one| one.is_outdated)) {
+        let only_outdated_remain = waiting.iter().all(|one| one.is_outdated);
+        if let Some(address) = ready
+            && only_outdated_remain
+        {
             return Ok(address);
         }
-        if ready.is_some() || waiting.iter().any(|one| matches!(one.state, State::Booting | State::Unready)) {
+
+        let has_contact =
+            ready.is_some() || waiting.iter().any(|one| matches!(one.state, State::Booting | State::Unready));
+        if has_contact {
             unreachable_since = None;
         }
+
         let hint = waiting.iter().min_by_key(|one| one.is_outdated).map(|one| one.hint(access)).unwrap_or_default();
         let unreachable = |message: String| Code::ApiUnreachable.error(message).hint(&hint).exit(Exit::TryAgain);
-        if unreachable_since.is_some_and(|since| since.elapsed() >= MIN_UNREACHABLE_TIME)
-            && should_answer(deployed, &waiting).await
-        {
+        let stays_unreachable = unreachable_since.is_some_and(|since| since.elapsed() >= MIN_UNREACHABLE_TIME);
+        if stays_unreachable && should_answer(deployed, &waiting).await {
             let reasons: Vec<&str> = waiting.iter().map(|one| one.reason.as_str()).collect();
             return Err(unreachable(format!("this machine cannot reach any controller: {}", reasons.join("; "))).into());
         }
+
         let status = format!("waiting for {} of {} API servers", waiting.len(), controllers.len());
         let details: Vec<String> = waiting.iter().map(Diagnosis::status).collect();
         poll.wait_for_each(&status, &details).await.map_err(|error| unreachable(error.to_string()))?;
@@ -134,6 +145,7 @@ impl Diagnosis<'_> {
     /// The next step if the controller stays in this state. `access` is `api_access_cidrs`.
     fn hint(&self, access: &[IpNet]) -> String {
         let Self { controller, instance, reason, .. } = self;
+
         let step = match (&self.state, controller.public_address) {
             (State::Missing(_), _) => return health::activities(&controller.group),
             (State::Unreachable, None) => {
@@ -154,6 +166,7 @@ impl Diagnosis<'_> {
             }
             _ => "the instance is reachable, so check its outbound access and `control-plane status`",
         };
+
         format!(
             "{step}. The last probe reported {reason}. The boot log is in \
              `aws ec2 get-console-output --latest --output text --instance-id {instance}`"

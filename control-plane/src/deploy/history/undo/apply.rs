@@ -95,18 +95,20 @@ impl Writer<'_> {
     }
 
     async fn transaction(&mut self, batch: &[&Name]) -> Result<Vec<KeyWrite>> {
-        let (mut writes, mut ports) = (BTreeMap::new(), Vec::new());
+        // The operation, expected revision and value, by key. Revision 0 requires that the key does not exist.
+        let mut writes = BTreeMap::new();
+        let mut ports = Vec::new();
         for name in batch {
             writes.insert(name.key(), (Operation::Put, 0, self.value(name)?));
+
             let mut needed: Vec<Name> = name.containers().collect();
             match &self.world.past[*name].details {
                 Details::Service { addresses, node_ports, .. } => {
                     ports.extend(node_ports);
                     for address in addresses.iter().copied() {
-                        writes.insert(
-                            allocators::ip_name(address).key(),
-                            (Operation::Put, 0, allocators::ip_address(address, name)?),
-                        );
+                        let key = allocators::ip_name(address).key();
+                        let value = allocators::ip_address(address, name)?;
+                        writes.insert(key, (Operation::Put, 0, value));
                     }
                 }
                 Details::BoundClaim { volume } if self.plan.verdicts[*name] == Verdict::Restore => {
@@ -114,10 +116,14 @@ impl Writer<'_> {
                 }
                 _ => {}
             }
+
+            // The transaction must fail if a dependency outside the batch changes first.
             for needed in needed.iter().filter(|needed| !batch.contains(needed)) {
-                writes.insert(needed.key(), (Operation::Check, self.confirm(needed).await?, Vec::new()));
+                let revision = self.confirm(needed).await?;
+                writes.insert(needed.key(), (Operation::Check, revision, Vec::new()));
             }
         }
+
         if !ports.is_empty() {
             let mut allocated = NodePorts::read(&self.cluster.etcd).await?;
             for port in ports {
@@ -128,6 +134,7 @@ impl Writer<'_> {
             }
             writes.insert(NODE_PORTS_KEY.into(), (Operation::Put, allocated.revision, allocated.encode()));
         }
+
         let write = |(key, (operation, expected_revision, value)): (String, (Operation, _, _))| KeyWrite {
             operation: operation.into(),
             key: key.into(),

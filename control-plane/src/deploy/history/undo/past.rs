@@ -64,7 +64,9 @@ impl Request {
 /// Reads the target at a revision, with everything that its deletion removes, and the claims and volumes of those.
 pub(super) async fn read(cluster: &Cluster, request: &Request, revision: i64) -> Result<(World, Values)> {
     let file = tempfile::tempfile().context("cannot create a temporary file; check TMPDIR")?;
-    let (mut all, mut values) = (BTreeMap::new(), Values { file, end: 0, spans: BTreeMap::new() });
+    let mut values = Values { file, end: 0, spans: BTreeMap::new() };
+    let mut all = BTreeMap::new();
+
     let collect = |row: Row| {
         // Events expire with their etcd lease, and are never restored.
         if let Some(name) = row.name().filter(|name| name.resource != "events") {
@@ -75,6 +77,7 @@ pub(super) async fn read(cluster: &Cluster, request: &Request, revision: i64) ->
         Ok(())
     };
     cluster.e2d.keys(&["list", PREFIX, "--values", &format!("--revision={revision}")], collect).await?;
+
     let target = request.find(all.keys(), &format!("did not exist at revision {revision}"))?;
     let is_unreadable =
         |(name, object): &(&Name, &Object)| name.namespace == target.namespace && object.problem.is_some();
@@ -93,7 +96,8 @@ pub(super) async fn read(cluster: &Cluster, request: &Request, revision: i64) ->
 
 pub(super) fn select(mut all: BTreeMap<Name, Object>, target: Name) -> World {
     let by_uid: BTreeMap<&String, &Name> = all.iter().map(|(name, object)| (&object.uid, name)).collect();
-    let (mut owners, mut children) = (BTreeMap::new(), BTreeMap::<Name, Vec<&Name>>::new());
+    let mut owners = BTreeMap::new();
+    let mut children = BTreeMap::<Name, Vec<&Name>>::new();
     let claims: Vec<&Name> = all.keys().filter(|name| name.resource == CLAIMS).collect();
 
     for (name, object) in &all {
@@ -111,7 +115,8 @@ pub(super) fn select(mut all: BTreeMap<Name, Object>, target: Name) -> World {
         }
     }
 
-    let (mut selected, mut pending) = (BTreeSet::new(), vec![&target]);
+    let mut selected = BTreeSet::new();
+    let mut pending = vec![&target];
     while let Some(name) = pending.pop() {
         selected.insert(name.clone());
         pending.extend(children.remove(name).unwrap_or_default());

@@ -133,7 +133,9 @@ impl World {
 
     /// Judges an object without regard to the others that are being restored.
     fn judge(&self, name: &Name, object: &Object, empty_volumes: bool) -> Verdict {
-        let (skip, refuse) = (|why: &str| Verdict::Skip(why.into()), |why: &str| Verdict::Refuse(why.into()));
+        let skip = |why: &str| Verdict::Skip(why.into());
+        let refuse = |why: &str| Verdict::Refuse(why.into());
+
         match (self.live.get(name), &object.problem) {
             _ if name.resource == "pods" && object.owners.is_empty() => {
                 skip("Pods are not restored, and no controller recreates this one")
@@ -144,6 +146,8 @@ impl World {
                 skip(&format!("its deletion began before that revision; to restore it, run {command} afterwards"))
             }
             _ if object.is_terminating => skip("its deletion began before that revision"),
+
+            // An object with this name exists now.
             (Some(live), _) if live.is_terminating => {
                 refuse(&format!("it is still terminating; {}", how_to_finish(name)))
             }
@@ -152,6 +156,8 @@ impl World {
             (Some(_), Some(_)) => skip("an object with its name exists"),
             (Some(_), None) if empty_volumes && name.resource == CLAIMS => skip("a newer claim takes its place"),
             (Some(_), None) => Verdict::Refuse(name_conflict(name)),
+
+            // The name is free.
             (None, Some(problem)) => refuse(problem),
             (None, None) => match &object.details {
                 Details::UnfinishedJob if *name != self.target => {
@@ -162,7 +168,10 @@ impl World {
                     skip("its disk is gone or unconfirmed")
                 }
                 Details::BoundClaim { volume } if empty_volumes && self.lacks_disk(volume) => Verdict::RestoreUnbound,
-                details => self.unavailable_resource(name, details).map_or(Verdict::Restore, Verdict::Refuse),
+                details => match self.unavailable_resource(name, details) {
+                    Some(why) => Verdict::Refuse(why),
+                    None => Verdict::Restore,
+                },
             },
         }
     }
@@ -196,18 +205,23 @@ impl World {
                         return Some(format!("its cluster IP {address} is in no Service CIDR"));
                     }
                 }
+
                 let port = node_ports.iter().find(|port| !self.node_ports.is_free(**port))?;
                 let cause = if self.node_ports.range.contains(port) { "taken" } else { "outside the allowed range" };
                 Some(format!("its node port {port} is {cause}"))
             }
+
             Details::Volume { disk, .. } => match self.disks.get(name) {
                 None => Some(format!("its disk may be gone; if it exists, pass --disk-exists {}", name.name)),
                 Some(false) => Some("its disk is gone".into()),
-                Some(true) => self.live.iter().find_map(|(other, object)| {
-                    let is_same =
-                        matches!(&object.details, Details::Volume { disk: used @ Some(_), .. } if used == disk);
-                    is_same.then(|| format!("{other} now uses its disk"))
-                }),
+                Some(true) => {
+                    let uses_disk = |object: &Object| match &object.details {
+                        Details::Volume { disk: used @ Some(_), .. } => used == disk,
+                        _ => false,
+                    };
+                    let (other, _) = self.live.iter().find(|(_, object)| uses_disk(object))?;
+                    Some(format!("{other} now uses its disk"))
+                }
             },
             _ => None,
         }
@@ -233,12 +247,17 @@ impl World {
                 self.commands.undo(needed, &[])
             )),
         };
+
         let is_skipped = |owner: &Name| matches!(verdicts.get(owner), Some(Verdict::Skip(_)));
-        if !object.owners.is_empty() && self.owners_of(object).all(is_skipped) {
-            return Some(
-                self.owners_of(object).next().map_or(Verdict::Skip("its owner was already deleted".into()), missing),
-            );
+        let is_owned = !object.owners.is_empty();
+        if is_owned && self.owners_of(object).all(is_skipped) {
+            return Some(match self.owners_of(object).next() {
+                Some(owner) => missing(owner),
+                None => Verdict::Skip("its owner was already deleted".into()),
+            });
         }
+
+        // Its namespace and CRD must exist.
         for container in name.containers() {
             let Some(found) = self.outcome(&container, verdicts) else { return Some(missing(&container)) };
             let version = object.api_version.rsplit('/').next().unwrap_or_default();
@@ -251,13 +270,16 @@ impl World {
                 )));
             }
         }
+
+        // The garbage collector deletes an object whose owners are all gone.
         let will_exist =
             |name: &Name, uid: &String| self.outcome(name, verdicts).is_some_and(|found| found.uid == *uid);
-        let has_owner =
+        let will_have_owner =
             object.owners.iter().any(|uid| self.owners.get(uid).is_some_and(|owner| will_exist(owner, uid)));
-        if !object.owners.is_empty() && !has_owner {
+        if is_owned && !will_have_owner {
             return self.owners_of(object).find(|owner| !is_skipped(owner)).map(missing);
         }
+
         match &object.details {
             // Without a claim that names it, the volume would be released, and its disk deleted.
             Details::Volume { claim: Some((claim, uid)), is_retained: false, .. } => {

@@ -25,7 +25,8 @@ pub(super) async fn complete(
     values: &mut Values,
 ) -> Result<()> {
     let mut earlier = Earlier::new();
-    if stateful_sets(world).any(|(.., templates)| !templates.names.is_empty()) {
+    let has_claim_templates = stateful_sets(world).any(|(.., templates)| !templates.names.is_empty());
+    if has_claim_templates {
         for (name, all) in deletions::of_storage(cluster).await? {
             if let Some(last) = all.into_iter().rfind(|deletion| deletion.before < revision) {
                 earlier.insert(name, last);

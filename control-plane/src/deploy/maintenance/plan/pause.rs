@@ -12,21 +12,26 @@ pub(in crate::deploy::maintenance) fn next(world: &World, record: &Record, appli
     if let Err(problem) = preconditions(world, record) {
         return Ok(Step::Refuse(problem));
     }
+
     // Resuming replaces every instance, which completes a roll.
-    let with = |pause| Record { started: true, pause: Some(pause), roll: None };
-    let save = |pause| Ok(Step::Save(with(pause)));
+    let record_with = |pause| Record { started: true, pause: Some(pause), roll: None };
+    let save = |pause| Ok(Step::Save(record_with(pause)));
+
     let Some(pause) = record.pause.as_ref().filter(|pause| is_current(world, pause)) else {
         // Find out whether e2d would refuse before any workload is stopped.
         let is_checked = applied.iter().any(|action| matches!(action, Action::PauseEtcd { .. }));
-        if !is_checked && !world.is_scaled_to_zero() && etcd::pausing(world).is_none() {
+        let needs_dry_run = !is_checked && !world.is_scaled_to_zero() && etcd::pausing(world).is_none();
+        if needs_dry_run {
             return etcd::pause(world, force, true);
         }
         return save(begin_pause(world, record.pause.clone().unwrap_or_default()));
     };
+
     if pause.phase == Phase::Draining {
         if let Some(step) = agents::stop(world, applied)? {
             return Ok(step);
         }
+
         let snapshot = match etcd::snapshot(world) {
             Some(snapshot) => Some(snapshot.clone()),
             None if world.is_scaled_to_zero() => pause.snapshot.clone(),
@@ -34,6 +39,8 @@ pub(in crate::deploy::maintenance) fn next(world: &World, record: &Record, appli
         };
         return save(Pause { phase: Phase::Stopping, snapshot, ..pause.clone() });
     }
+
+    // The workers are stopped and etcd is paused, so the controllers can stop.
     let groups = world.groups();
     if let Some(step) = groups.iter().find_map(capacity::unprotect) {
         return Ok(step);
@@ -41,8 +48,9 @@ pub(in crate::deploy::maintenance) fn next(world: &World, record: &Record, appli
     if let Some(group) = groups.iter().find(|group| group.size.desired > 0) {
         return Ok(Step::Apply(Action::SetCapacity { group: group.name.clone(), desired: 0 }));
     }
+
     groups.iter().try_for_each(capacity::require_empty)?;
-    Ok(Step::Finish(with(Pause { phase: Phase::Paused, ..pause.clone() })))
+    Ok(Step::Finish(record_with(Pause { phase: Phase::Paused, ..pause.clone() })))
 }
 
 fn preconditions(world: &World, record: &Record) -> Result<(), Problem> {

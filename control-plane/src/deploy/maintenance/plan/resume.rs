@@ -10,24 +10,33 @@ use crate::deploy::operation::{Pause, Phase, Record};
 
 pub(in crate::deploy::maintenance) fn next(world: &World, record: &Record, force: bool) -> Plan {
     let pause = record.pause.clone().unwrap_or_default();
-    if let (Err(problem), false) = (preconditions(world, &pause), force) {
+    if let Err(problem) = preconditions(world, &pause)
+        && !force
+    {
         return Ok(Step::Refuse(problem));
     }
+
     let sizes = agents::sizes_to_restore(world, &pause);
-    if record.pause.is_some() && (pause.phase != Phase::Resuming || pause.agents != sizes) {
+    let is_recorded = pause.phase == Phase::Resuming && pause.agents == sizes;
+    if record.pause.is_some() && !is_recorded {
         let pause = Pause { phase: Phase::Resuming, agents: sizes, ..pause };
         return Ok(Step::Save(Record { pause: Some(pause), ..record.clone() }));
     }
+
+    // Controllers whose ENI is free start first.
     let stopped = world.controllers.iter().filter(|controller| controller.group.size.desired == 0);
     if let Some(controller) = stopped.min_by_key(|controller| !controller.interface.available) {
         return capacity::launch(controller);
     }
+
     // New controllers resume automatically, but those that took part in the pause do not.
     if let Some(controller) = etcd::pausing(world) {
         return Ok(Step::Apply(Action::ResumeEtcd { through: controller.address }));
     }
+
     // Workloads need not wait for a zone that has no capacity.
-    if world.nodes.is_ok() && world.controllers.iter().any(Controller::is_serving) {
+    let is_api_serving = world.nodes.is_ok() && world.controllers.iter().any(Controller::is_serving);
+    if is_api_serving {
         if let Some((group, size)) = sizes.into_iter().next() {
             return Ok(Step::Apply(Action::Resize { group, size }));
         }
@@ -39,12 +48,13 @@ pub(in crate::deploy::maintenance) fn next(world: &World, record: &Record, force
             return Ok(Step::Save(Record { started: true, pause: None, ..record.clone() }));
         }
     }
-    Problem::of_machines(
-        world.controllers.iter().filter_map(|controller| health::controller(world, controller).err()),
-    )?;
+
+    let unhealthy = world.controllers.iter().filter_map(|controller| health::controller(world, controller).err());
+    Problem::of_machines(unhealthy)?;
     world.node_groups.iter().try_for_each(|node_group| health::capacity(world, node_group))?;
     health::targets(world)?;
     Problem::of_machines(world.workers().filter_map(|worker| health::worker(world, &worker).err()))?;
+
     Ok(Step::Finish(Record { started: true, ..record.clone() }))
 }
 

@@ -89,50 +89,63 @@ pub(in crate::deploy::maintenance) fn next(
         let hint = "run `control-plane resume`, which launches controllers with the current configuration";
         return Ok(Step::Refuse(Problem::new(Code::ClusterPaused, "the cluster is paused", hint)));
     }
+
     let roll =
         Roll { forced: forced(world, record, options), current: None, ..record.roll.clone().unwrap_or_default() };
-    let with = |current| Record { roll: Some(Roll { current, ..roll.clone() }), ..record.clone() };
+    let record_with = |current| Record { roll: Some(Roll { current, ..roll.clone() }), ..record.clone() };
+
+    // The workers follow once no controller is left to replace.
     let Some(controller) = roll_order(world, record, options).into_iter().next() else {
         let step = workers::next(world, record, &roll, applied, options)?;
-        return Ok(
-            step.unwrap_or_else(|| Step::Finish(Record { roll: remainder(world, roll.clone()), ..record.clone() }))
-        );
+        let finish = || Step::Finish(Record { roll: remainder(world, roll.clone()), ..record.clone() });
+        return Ok(step.unwrap_or_else(finish));
     };
-    let select = |is_retry| {
-        let (group, instance) = (controller.group.name.clone(), controller.instance().unwrap_or_default().to_owned());
-        Ok(Step::Save(with(Some(Replacement { group, instance, is_retry }))))
+
+    let begin_replacement = |is_retry| {
+        let group = controller.group.name.clone();
+        let instance = controller.instance().unwrap_or_default().to_owned();
+        Ok(Step::Save(record_with(Some(Replacement { group, instance, is_retry }))))
     };
     let current = record.replacement().filter(|current| current.group == controller.group.name);
     let is_terminated = current.is_some_and(|current| controller.instance() != Some(&current.instance));
+
     let allowed = skew::check(world, &world.target_version).and_then(|()| health::scaling(&controller.group));
-    if let (Err(problem), false) = (allowed, is_terminated) {
+    if let Err(problem) = allowed
+        && !is_terminated
+    {
         return Ok(Step::Refuse(problem));
     }
     if !is_terminated {
         // During a zone outage, a replacement may not launch, or the cluster may lose another controller.
         world.controllers.iter().try_for_each(health::ec2)?;
     }
+
     let Some(current) = current else {
         check_removable(world, controller)?;
-        return select(false);
+        return begin_replacement(false);
     };
+
+    // Terminating the old instance also scales its group to 0.
     if controller.group.size.desired == 0 {
         return capacity::launch(controller);
     }
     if !is_terminated {
         return retire(world, controller, current, applied, options);
     }
+
     // The operator has changed the configuration since this replacement was launched.
     if controller.group.is_outdated() {
-        return select(true);
+        return begin_replacement(true);
     }
+
     health::controller(world, controller).map_err(with_recovery_hint)?;
     let replaced = world.replaced_nodes();
     if !replaced.is_empty() {
         return Ok(Step::Apply(Action::DeleteNodes(replaced)));
     }
+
     health::cluster(world, None)?;
-    Ok(Step::Soak(with(None)))
+    Ok(Step::Soak(record_with(None)))
 }
 
 /// Checks that the cluster stays healthy without `controller`.
@@ -150,18 +163,20 @@ fn retire(
 ) -> Plan {
     let terminate = Ok(Step::Apply(Action::Terminate(current.instance.clone())));
     let is_sole = world.controllers.len() == 1;
+
     if is_sole && *controller.state() != EtcdState::Serving {
         // If a failed replacement never served, the previous final snapshot is still complete. If it did serve, its
         // termination hook stores the last delta.
         let has_failed = current.is_retry && controller.api.is_err() && etcd::pausing(world).is_none();
-        return if has_failed || etcd::snapshot(world).is_some() {
-            terminate
-        } else {
-            etcd::pause(world, false, false)
-        };
+        let may_terminate = has_failed || etcd::snapshot(world).is_some();
+        return if may_terminate { terminate } else { etcd::pause(world, false, false) };
     }
+
     check_removable(world, controller)?;
-    if let Some(node) = world.node_of(controller).filter(|node| node.is_ready && controller.is_serving()) {
+    if let Some(node) = world.node_of(controller)
+        && node.is_ready
+        && controller.is_serving()
+    {
         // Pods that need a controller have nowhere to go if there is only one.
         let removal = if options.disable_eviction || is_sole { Removal::Delete } else { Removal::Evict };
         let drain = Action::drain(node, removal);
@@ -169,6 +184,8 @@ fn retire(
             return Ok(Step::Apply(drain));
         }
     }
+
+    // A sole controller's data survives only in the backups, so it first pauses for a final snapshot.
     if is_sole { etcd::pause(world, false, false) } else { terminate }
 }
 

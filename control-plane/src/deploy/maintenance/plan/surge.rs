@@ -50,22 +50,29 @@ impl Replacing<'_> {
             self.check_cluster()?;
             return Ok(Next::Save(Surge { desired, max, ..Surge::default() }));
         };
+
         if let Some(id) = &surge.instance {
             if !surge.is_terminated && self.applied.contains(&Action::Terminate(id.clone())) {
                 return Ok(Next::Save(Surge { is_terminated: true, ..surge.clone() }));
             }
+
             // If the worker is gone but the group has not shrunk, as after a Spot interruption, choose another.
             let has_left = self.instance(id).is_none_or(GroupInstance::is_terminating);
-            if surge.is_terminated || (has_left && desired <= surge.desired) {
+            let has_shrunk = desired <= surge.desired;
+            if surge.is_terminated || (has_left && has_shrunk) {
                 return self.clean_up(surge, id);
             }
         }
+
         let workers = self.world.workers_of(self.node_group);
-        if desired > surge.desired.max(min) {
+        let has_grown = desired > surge.desired.max(min);
+        if has_grown {
             return self.retire(surge, &workers);
         }
+
         let is_resized = (desired, max) != (surge.desired, surge.max);
-        if is_resized || surge.is_abandoned || !workers.iter().any(|worker| is_due(worker, self.forced)) {
+        let has_due_worker = || workers.iter().any(|worker| is_due(worker, self.forced));
+        if is_resized || surge.is_abandoned || !has_due_worker() {
             return Ok(self.end(surge));
         }
         Ok(Next::Apply(self.grow(&workers)))
@@ -101,32 +108,46 @@ impl Replacing<'_> {
     fn retire(&self, surge: &Surge, workers: &[Worker<'_>]) -> Result<Next, Problem> {
         self.check_cluster()?;
         health::launched(self.world, self.node_group, surge.desired + 1).map_err(with_recovery_hint)?;
+
         let Some(chosen) = self.choose(surge, workers) else { return Ok(self.end(surge)) };
         let id = &chosen.instance.id;
         let others = || workers.iter().filter(|worker| worker.instance.id != *id);
-        let current = others().filter(|worker| !is_due(worker, self.forced));
-        Problem::of_machines(current.filter_map(|worker| health::worker(self.world, worker).err()))
-            .map_err(with_recovery_hint)?;
+
+        let up_to_date = others().filter(|worker| !is_due(worker, self.forced));
+        let unhealthy = up_to_date.filter_map(|worker| health::worker(self.world, worker).err());
+        Problem::of_machines(unhealthy).map_err(with_recovery_hint)?;
+
         if is_last_for_volumes(chosen, surge, workers) {
             return Ok(if is_due(chosen, self.forced) { self.grow_further(surge) } else { self.end(surge) });
         }
+
         // The termination handler cordons a Spot worker two minutes before it is gone.
         let is_cordoned = |worker: &Worker<'_>| worker.node.is_some_and(|node| node.is_cordoned);
-        if chosen.ready_node().is_some() && surge.desired > 0 && others().all(is_cordoned) {
+        let needs_schedulable_worker = chosen.ready_node().is_some() && surge.desired > 0;
+        if needs_schedulable_worker && others().all(is_cordoned) {
             let message = format!("cannot drain {chosen}: all other workers of the group are cordoned");
             return Err(Problem::new(Code::WorkerNotReady, message, "see `kubectl get nodes`, and uncordon one"));
         }
-        if surge.instance.as_ref() != Some(id) {
+
+        let is_choice_recorded = surge.instance.as_ref() == Some(id);
+        if !is_choice_recorded {
             let mut surge = Surge { instance: Some(id.clone()), ..surge.clone() };
-            surge.volume_zones.extend(chosen.zone().filter(|_| has_volumes(chosen)).cloned());
+            if let Some(zone) = chosen.zone()
+                && has_volumes(chosen)
+            {
+                surge.volume_zones.insert(zone.clone());
+            }
             return Ok(Next::Save(surge));
         }
+
         // From the drain on, this is the worker that a scale-in should take.
         let unprotect = Action::Unprotect { group: self.group.name.clone(), instances: vec![id.clone()] };
         if chosen.instance.protected && !self.applied.contains(&unprotect) {
             return Ok(Next::Apply(unprotect));
         }
-        Ok(Next::Apply(self.drain(chosen.node).unwrap_or_else(|| Action::Terminate(id.clone()))))
+
+        let action = self.drain(chosen.node).unwrap_or_else(|| Action::Terminate(id.clone()));
+        Ok(Next::Apply(action))
     }
 
     /// Starts another surge, in the hope that its worker is launched in the zone of the volumes.

@@ -26,20 +26,25 @@ pub(super) fn next(
     if selected().any(|node_group| node_group.is_held) {
         return release(world, record, roll).map(Some);
     }
+
     for node_group in selected() {
-        let launches = world.group_of(node_group)?.template_version.as_ref();
-        if applied.contains(&Action::ReleaseNodeGroups) && launches != Some(&node_group.template_version) {
+        let version_in_use = world.group_of(node_group)?.template_version.as_ref();
+        let uses_new_version = version_in_use == Some(&node_group.template_version);
+        if applied.contains(&Action::ReleaseNodeGroups) && !uses_new_version {
             let message = format!("waiting for group {} to use its new launch template version", node_group.group);
             return Err(Problem::new(Code::StackInProgress, message, "run `control-plane roll` again"));
         }
     }
+
     let is_started = |node_group: &&NodeGroup| roll.surges.contains_key(&node_group.group);
     let is_due = |group: &&NodeGroup| world.workers_of(group).iter().any(|one| surge::is_due(one, &roll.forced));
     let Some(node_group) = selected().find(is_started).or_else(|| selected().find(is_due)) else { return Ok(None) };
+
     let group = world.group_of(node_group)?;
     if let Err(problem) = skew::new_workers(world).and_then(|()| health::scaling(group)) {
         return Ok(Some(Step::Refuse(problem)));
     }
+
     let removal = if options.disable_eviction { Removal::Delete } else { Removal::Evict };
     let replacing = Replacing { world, node_group, group, forced: &roll.forced, applied, removal };
     let mut roll = roll.clone();
@@ -52,6 +57,7 @@ pub(super) fn next(
             roll.surges.remove(&group.name)
         }
     };
+
     let record = Record { roll: Some(roll), ..record.clone() };
     Ok(Some(match failure {
         Some(problem) => Step::Abort(record, problem),

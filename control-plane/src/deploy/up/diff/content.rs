@@ -107,10 +107,12 @@ pub(super) fn flatten(path: &str, value: &Value, into: &mut Vec<(String, Content
 }
 
 fn flatten_list(path: &str, list: &[Value], into: &mut Vec<(String, Content)>) {
+    // The field that identifies the items, if all of them have it.
     let key = ITEM_KEYS.into_iter().find(|key| list.iter().all(|item| item[key].is_string()));
     if list.is_empty() {
         return;
     }
+
     if path.ends_with(".Statement") {
         into.push((path.into(), Content::Lines(list.iter().flat_map(permissions).collect())));
     } else if path == "audit_rules" {
@@ -119,18 +121,26 @@ fn flatten_list(path: &str, list: &[Value], into: &mut Vec<(String, Content)>) {
         into.push((path.into(), Content::List(values)));
     } else {
         for (index, item) in list.iter().enumerate() {
-            let path = format!("{path}[{}]", key.map_or_else(|| index.to_string(), |key| text(&item[key])));
+            let label = match key {
+                Some(key) => text(&item[key]),
+                None => index.to_string(),
+            };
+            let path = format!("{path}[{label}]");
+
             let mut item = item.clone();
             if let (Some(object), Some(key)) = (item.as_object_mut(), key) {
                 object.remove(key);
             }
-            if key == Some("Key") && item["Value"].is_string() {
+
+            let is_tag = key == Some("Key") && item["Value"].is_string();
+            if is_tag {
                 let value = text(&item["Value"]);
                 item = match &item["PropagateAtLaunch"] {
                     Value::Null | Value::Bool(false) => value.into(),
                     other => format!("{value} (PropagateAtLaunch: {other})").into(),
                 };
             }
+
             flatten(&path, &item, into);
         }
     }

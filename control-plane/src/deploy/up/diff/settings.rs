@@ -60,6 +60,7 @@ pub(super) fn read(template: &Template, scripts: &BTreeMap<String, String>) -> S
         let own = of_resource(template, &resource, scripts);
         settings.extend(own.into_iter().map(|(path, setting)| ((resource.id.to_owned(), path), setting)));
     }
+
     let mut rules = BTreeMap::<String, Vec<String>>::new();
     for rule in template.rules() {
         rules.entry(rule.group.clone()).or_default().push(rule.to_string());
@@ -68,15 +69,18 @@ pub(super) fn read(template: &Template, scripts: &BTreeMap<String, String>) -> S
         let setting = Setting::new(Content::Lines(lines)).outline(format!("{group} ingress"));
         settings.insert((group, "SecurityGroupIngress".into()), setting);
     }
+
     if let Some(domains) = domains(template) {
         let setting = Setting::new(domains).outline("load_balancer.domains");
         settings.insert(("LoadBalancer".into(), "Domains".into()), setting);
     }
+
     // An output with a reference only repeats a resource.
     for (key, value) in template.outputs().filter(|(key, value)| !is_node_group(key) && !value.contains("${")) {
         let name = OUTPUTS.iter().find(|(output, _)| output == key).map(|(_, name)| (*name).to_owned());
         settings.insert(("Outputs".into(), key.clone()), Setting { name, ..Setting::new(Content::Value(value)) });
     }
+
     let description = Setting::new(Content::Value(text(&template.0["Description"])));
     settings.insert(("Stack".into(), "Description".into()), description);
     settings
@@ -96,12 +100,15 @@ fn of_resource(
     resource: &Resource<'_>,
     scripts: &BTreeMap<String, String>,
 ) -> Vec<(String, Setting)> {
-    let (group, roll) = (template.node_group(resource.id), machines(template, resource));
+    let group = template.node_group(resource.id);
+    let roll = machines(template, resource);
+
     let mut attributes = resource.body.as_object().cloned().unwrap_or_default();
     let mut properties = attributes.remove("Properties").unwrap_or_default();
     let script = properties.pointer_mut("/LaunchTemplateData/UserData").map(Value::take);
     // `Template::rules` reads these.
     properties.pointer_mut("/SecurityGroupIngress").map(Value::take);
+
     // During a pause, a node group's sizes are 0, and those of the cluster file are in its metadata.
     if is_node_group(resource.id)
         && let (Some(properties), Some(Value::Object(sizes))) =
@@ -110,6 +117,7 @@ fn of_resource(
         properties.extend(sizes);
         properties.insert("Paused".into(), true.into());
     }
+
     let mut values = Vec::new();
     flatten("", &properties, &mut values);
     // `Type` is an attribute of every resource, and also a property of some.
@@ -127,7 +135,9 @@ fn of_resource(
         };
         settings.push((path, setting));
     }
-    for (name, content) in script.map(|script| user_data::decode(&text(&script), scripts)).unwrap_or_default() {
+
+    let boot_settings = script.map(|script| user_data::decode(&text(&script), scripts)).unwrap_or_default();
+    for (name, content) in boot_settings {
         let setting = Setting { roll: roll.clone(), ..Setting::new(content) };
         settings.push((format!("UserData.{name}"), name_in_user_data(&name, setting, group.as_deref())));
     }
@@ -153,21 +163,26 @@ fn name(kind: &str, path: &str, setting: Setting) -> Setting {
 fn name_in_node_group(path: &str, mut setting: Setting, group: &str) -> Setting {
     let field = |field: &str| format!("node_groups[{group}].{field}");
     let value = if let Content::Value(value) = &setting.content { value.clone() } else { String::new() };
+
     if let Some(tag) = path.strip_prefix(AUTOSCALER_TAG) {
-        return setting.following(field(match tag.split('/').next() {
+        let source = match tag.split('/').next() {
             Some("label") => "labels",
             Some("taint") => "taints",
             _ => "rootfs_size_gb",
-        }));
+        };
+        return setting.following(field(source));
     }
-    match path.rsplit('.').next().unwrap_or(path) {
+
+    let property = path.rsplit('.').next().unwrap_or(path);
+    match property {
         "MinSize" => setting.outline(field("min_size")),
         "MaxSize" => setting.outline(field("max_size")),
         "Overrides" => setting.outline(field("instance_types")),
         "VolumeSize" => setting.outline(field("rootfs_size_gb")),
         "InstanceType" => setting.following(field("instance_types")),
         "OnDemandPercentageAboveBaseCapacity" => {
-            setting.content = Content::Value((value != "100").to_string());
+            let is_spot = value != "100";
+            setting.content = Content::Value(is_spot.to_string());
             setting.outline(field("spot"))
         }
         "CapacityRebalance" | "SpotAllocationStrategy" => setting.following(field("spot")),
@@ -175,7 +190,10 @@ fn name_in_node_group(path: &str, mut setting: Setting, group: &str) -> Setting 
         "Paused" => setting.named(format!("node_groups[{group}] stays at 0 until `resume`")),
         "Version" => {
             let is_latest = value.ends_with(".LatestVersionNumber}");
-            setting.roll.node_groups.extend(is_latest.then(|| group.to_owned()));
+            if is_latest {
+                setting.roll.node_groups.insert(group.to_owned());
+            }
+
             let version =
                 if is_latest { "latest".into() } else { format!("{value}, until the controllers are upgraded") };
             setting.content = Content::Value(version);

@@ -71,27 +71,34 @@ fn worker_type(world: &World, group: &Fleet, name: &str) -> Option<Finding> {
     let finding = |code, problem: String, hint: &str| {
         Finding::warning(code, format!("{}: {name} {problem}", group.type_field), hint).fatal_if(is_new)
     };
+
     let Some(size) = world.types.get(name) else {
         let hint = "choose one from `aws ec2 describe-instance-type-offerings`";
         return Some(finding(Code::InstanceTypeUnavailable, format!("is not available in {}", world.region), hint));
     };
-    if !size.architectures.iter().any(|one| one == world.architecture) {
+
+    let has_same_architecture = size.architectures.iter().any(|one| one == world.architecture);
+    if !has_same_architecture {
         let problem = format!("is {}, and the controllers are {}", size.architectures.join(" or "), world.architecture);
         let hint = "use one CPU architecture for all instance types, because all machines share an image";
-        return Some(
-            finding(Code::InstanceTypeUnavailable, problem, hint).fatal_if(is_new || world.has_new_controller_type()),
-        );
+        let is_fatal = is_new || world.has_new_controller_type();
+        return Some(finding(Code::InstanceTypeUnavailable, problem, hint).fatal_if(is_fatal));
     }
-    let (pods, hint) = (pod_addresses(size) + HOST_NETWORK_PODS, "use t3.medium or larger");
+
+    let pods = pod_addresses(size) + HOST_NETWORK_PODS;
+    let hint = "use t3.medium or larger";
     if size.memory_mib <= WORKER_TOO_SMALL_MIB {
         let problem = format!("has {} MiB of memory, too little to run workloads besides the add-ons", size.memory_mib);
         return Some(finding(Code::InstanceTypeTooSmall, problem, hint));
     }
-    (pods < WORKER_TIGHT_PODS).then(|| {
+
+    if pods < WORKER_TIGHT_PODS {
         let problem =
             format!("is limited to {pods} Pods by its ENIs, and the add-ons alone run {WORKER_PODS} on every worker");
-        finding(Code::InstanceTypeTooSmall, problem, hint).fatal_if(is_new && pods <= WORKER_PODS)
-    })
+        let is_fatal = is_new && pods <= WORKER_PODS;
+        return Some(finding(Code::InstanceTypeTooSmall, problem, hint).fatal_if(is_fatal));
+    }
+    None
 }
 
 /// Reports the zones of a fleet that offer none of its instance types.

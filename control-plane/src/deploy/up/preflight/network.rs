@@ -98,24 +98,30 @@ fn demands(world: &World) -> BTreeMap<&str, Demand> {
         demand.min += min;
         demand.usual += usual.max(min);
     };
+
     // Fleets with the same subnets are added up first, or each group of one worker would count in every zone.
     let mut totals: Vec<(&[Subnet], u32, u32)> = Vec::new();
     for fleet in world.fleets() {
-        let full = fleet.added * world.size(fleet).map_or(0, |size| size.addresses_per_interface);
-        match totals.iter_mut().find(|total| total.0 == fleet.subnets.as_slice()) {
-            Some(total) => (total.1, total.2) = (total.1 + fleet.added, total.2 + full),
-            None => totals.push((fleet.subnets.as_slice(), fleet.added, full)),
+        let addresses = fleet.added * world.size(fleet).map_or(0, |size| size.addresses_per_interface);
+        match totals.iter_mut().find(|(subnets, ..)| *subnets == fleet.subnets.as_slice()) {
+            Some((_, total_nodes, total_addresses)) => {
+                *total_nodes += fleet.added;
+                *total_addresses += addresses;
+            }
+            None => totals.push((fleet.subnets.as_slice(), fleet.added, addresses)),
         }
     }
-    for (subnets, nodes, full) in totals {
+
+    for (subnets, nodes, addresses) in totals {
         let per_zone = |total: u32| total.div_ceil(subnets.len() as u32);
         for subnet in subnets {
             add(subnet.id.as_str(), "subnet_ids", per_zone(nodes), 0);
             if let Some(pods) = world.pod_subnets.get(&subnet.zone) {
-                add(pods.id.as_str(), "pod_subnet_ids", per_zone(nodes) * MIN_POD_ADDRESSES, per_zone(full));
+                add(pods.id.as_str(), "pod_subnet_ids", per_zone(nodes) * MIN_POD_ADDRESSES, per_zone(addresses));
             }
         }
     }
+
     for id in &world.new_load_balancer_subnets {
         add(id.as_str(), "load_balancer.subnet_ids", LOAD_BALANCER_ADDRESSES, 0);
     }

@@ -22,12 +22,13 @@ pub(super) async fn observe(
     architecture: Architecture,
     deployed: Option<&Deployed>,
 ) -> Result<World> {
-    let (aws, names) = (&target.aws, discovery::instance_types(&target.cluster));
+    let aws = &target.aws;
+    let type_names = discovery::instance_types(&target.cluster);
     let lookups = async {
         let vpc = &facts.vpc_id;
         anyhow::Ok(tokio::try_join!(
-            aws.instance_types(&names),
-            aws.offerings(&names),
+            aws.instance_types(&type_names),
+            aws.offerings(&type_names),
             aws.free_addresses(vpc),
             aws.dns_servers(vpc)
         )?)
@@ -37,15 +38,18 @@ pub(super) async fn observe(
         Box::pin(Network::find(target, deployed.map(|deployed| &deployed.outputs))),
         Box::pin(deployment(deployed)),
     )?;
+
     let workers = worker_subnets(config, facts)?;
     let node_group = |group: &NodeGroup| {
-        let name = deployed.and_then(|deployed| deployed.features.node_groups.get(&group.name));
-        let existing = groups.iter().find(|existing| name.is_some_and(|name| name.group == existing.name));
+        let outputs = deployed.and_then(|deployed| deployed.features.node_groups.get(&group.name));
+        let existing = groups.iter().find(|existing| outputs.is_some_and(|outputs| outputs.group == existing.name));
         anyhow::Ok(worker_fleet(group, &group.subnets(&target.names, &workers)?, existing, features.is_paused))
     };
+
     let placement = &network.placement;
     let pod_subnet = |zone: &String| Some((zone.clone(), placement.pod_subnet(zone)?.clone()));
     let is_new = |id: &String| features.load_balancer.iter().all(|one| !current.has_load_balancer_in(id, one.scheme));
+
     let mut world = World {
         region: target.names.region.clone(),
         architecture: discovery::ec2_name(architecture),
@@ -70,6 +74,7 @@ pub(super) async fn observe(
         has_peers: !config.peered_cidrs.is_empty() || !facts.prefix_lists.is_empty(),
         usage: BTreeMap::new(),
     };
+
     // Only a new controller type or a node group can increase the cluster's use of a quota.
     if world.has_new_controller_type() || !world.node_groups.is_empty() {
         world.usage = Box::pin(usage(target, &world, &groups)).await;

@@ -23,30 +23,40 @@ fn elastic_ips(world: &World, usage: Usage) -> Option<Finding> {
 }
 
 fn vcpus(world: &World, quota: Quota, usage: Usage) -> Option<Finding> {
-    let vcpus = |fleet: &Fleet| world.size(fleet).filter(|_| fleet.quota() == Some(quota)).map_or(0, |size| size.vcpus);
+    let vcpus = |fleet: &Fleet| match world.size(fleet) {
+        Some(size) if fleet.quota() == Some(quota) => size.vcpus,
+        _ => 0,
+    };
+
     let growing = world.fleets().filter(|fleet| fleet.added * vcpus(fleet) > 0);
     let fields: Vec<&str> = growing.map(|fleet| fleet.size_field.as_str()).collect();
     let added = world.fleets().map(|fleet| fleet.added * vcpus(fleet)).sum();
-    shortage(world, quota, usage, added, &fields.join(", "), "use fewer or smaller instances").or_else(|| {
-        let full: u32 = world.fleets().map(|fleet| fleet.max * vcpus(fleet)).sum();
-        // `roll` launches a worker before it drains another. A controller is terminated first.
-        let extra = world.node_groups.iter().filter(|group| group.max > 0).map(vcpus).max().unwrap_or_default();
-        let needed = usage.others + full + extra;
-        (needed > usage.limit).then(|| {
-            let subject = match (extra, usage.others + full > usage.limit) {
-                (0, _) => "instance_type: the controllers need",
-                (_, true) => "node_groups: at `max_size` and during a roll, the cluster needs",
-                (_, false) => "node_groups: with a roll's extra worker at `max_size`, the cluster needs",
-            };
-            let Usage { limit, others, .. } = usage;
-            let message = format!(
-                "{subject} {} {}, but the quota is {limit}, and other instances use {others}",
-                full + extra,
-                quota.unit
-            );
-            Finding::warning(Code::QuotaExceeded, message, increase(world, quota, needed))
-        })
-    })
+    if let Some(finding) = shortage(world, quota, usage, added, &fields.join(", "), "use fewer or smaller instances") {
+        return Some(finding);
+    }
+
+    // This run fits into the quota, but the cluster may outgrow it.
+    let full: u32 = world.fleets().map(|fleet| fleet.max * vcpus(fleet)).sum();
+    // `roll` launches a worker before it drains another. A controller is terminated first.
+    let extra = world.node_groups.iter().filter(|group| group.max > 0).map(vcpus).max().unwrap_or_default();
+    let needed = usage.others + full + extra;
+    if needed <= usage.limit {
+        return None;
+    }
+
+    let exceeds_without_roll = usage.others + full > usage.limit;
+    let subject = match (extra, exceeds_without_roll) {
+        (0, _) => "instance_type: the controllers need",
+        (_, true) => "node_groups: at `max_size` and during a roll, the cluster needs",
+        (_, false) => "node_groups: with a roll's extra worker at `max_size`, the cluster needs",
+    };
+    let Usage { limit, others, .. } = usage;
+    let message = format!(
+        "{subject} {} {}, but the quota is {limit}, and other instances use {others}",
+        full + extra,
+        quota.unit
+    );
+    Some(Finding::warning(Code::QuotaExceeded, message, increase(world, quota, needed)))
 }
 
 /// Refuses a run of `up` that adds more than the quota has left.

@@ -77,8 +77,9 @@ async fn describe_waits(
             pending.push((format!("Auto Scaling does not list node group {name}"), activities(&outputs.group)));
             continue;
         };
+
         for wait in waits(group, outputs, nodes) {
-            pending.push(match wait {
+            let (status, hint) = match wait {
                 Wait::Launch(count) => {
                     let cause = deployed.target.aws.launch_failure(&group.name).await?;
                     let cause = cause.map(|cause| format!(" ({cause})")).unwrap_or_default();
@@ -95,9 +96,11 @@ async fn describe_waits(
                     format!("{id} of node group {name} has joined, but is not Ready"),
                     "see `kubectl describe nodes` and `control-plane addons status`".into(),
                 ),
-            });
+            };
+            pending.push((status, hint));
         }
     }
+
     Ok(pending)
 }
 

@@ -35,6 +35,7 @@ fn preceding_claims<'a>(world: &'a World, name: &Name) -> Vec<&'a Name> {
 pub(super) fn groups(world: &World, verdicts: &Verdicts) -> Vec<Vec<Name>> {
     let written =
         |name: &Name| verdicts.get_key_value(name).filter(|(_, verdict)| verdict.is_write()).map(|(name, _)| name);
+
     // The objects that must be written before each one, and whether it joins their group.
     let mut needs: BTreeMap<&Name, BTreeMap<&Name, bool>> = BTreeMap::new();
     let mut needed_by: BTreeMap<&Name, Vec<&Name>> = BTreeMap::new();
@@ -46,39 +47,48 @@ pub(super) fn groups(world: &World, verdicts: &Verdicts) -> Vec<Vec<Name>> {
             }
             _ => None,
         };
+
         let containers = name.containers().filter_map(|one| written(&one)).map(|one| (one, is_namespace_default(name)));
         let owners = world.owners_of(object).chain(claim).filter_map(written).map(|owner| (owner, rank(owner) > 1));
         let has_written_owner = world.owners_of(object).any(|owner| written(owner).is_some());
         let claims = preceding_claims(world, name).into_iter().filter_map(written).map(|one| (one, has_written_owner));
+
         needs.insert(name, claims.chain(owners).chain(containers).collect());
         for needed in needs[name].keys() {
             needed_by.entry(needed).or_default().push(name);
         }
     }
+
     let mut ready: BTreeSet<(u8, &Name)> =
         needs.iter().filter(|(_, all)| all.is_empty()).map(|(name, _)| (rank(name), *name)).collect();
     let mut groups = Vec::new();
     // If nothing is ready, the remaining objects own each other in a cycle.
     while let Some((_, first)) = ready.pop_first().or_else(|| needs.keys().map(|name| (rank(name), *name)).min()) {
-        let (mut group, mut pending) = (Vec::new(), vec![first]);
+        let mut group = Vec::new();
+        let mut pending = vec![first];
         while let Some(name) = pending.pop() {
             needs.remove(name);
             group.push(name.clone());
+
             let mut followers = needed_by.remove(name).unwrap_or_default();
             // If the group has to be split, claims and then the most recently changed dependents stay with their owner.
             followers.sort_by_key(|follower| {
                 (Reverse(rank(follower)), follower.resource == CLAIMS, world.past[*follower].revision)
             });
+
             for follower in followers {
                 let Some(remaining) = needs.get_mut(follower) else { continue };
-                match (remaining.remove(name), remaining.is_empty()) {
-                    (Some(true), true) => pending.push(follower),
-                    (_, true) => drop(ready.insert((rank(follower), follower))),
-                    (_, false) => {}
+                let joins_group = remaining.remove(name) == Some(true);
+                let is_ready = remaining.is_empty();
+                if is_ready && joins_group {
+                    pending.push(follower);
+                } else if is_ready {
+                    ready.insert((rank(follower), follower));
                 }
             }
         }
         groups.push(group);
     }
+
     groups
 }
