@@ -64,21 +64,28 @@ impl Features {
                 require(false, "node_groups: name", &group.name, &expected)?;
             }
         }
+
         if self.load_balancer.is_some() && self.node_groups.is_empty() {
             return Err(Error::Invalid("load_balancer forwards to workers, so it requires node_groups".into()));
         }
-        self.load_balancer.iter().try_for_each(|settings| load_balancer(settings, &config.names))?;
+        if let Some(settings) = &self.load_balancer {
+            load_balancer(settings, &config.names)?;
+        }
         ids("load_balancer subnet", "subnet-", self.load_balancer_subnets.iter().map(|subnet| &subnet.id))?;
+
         if let Some(replica) = &self.replica {
-            let (field, names) = ("backup_replica.region", &config.names);
+            let field = "backup_replica.region";
+            let names = &config.names;
             region(field, &replica.region)?;
             let is_valid = replica.region != names.region && replica.partition() == names.partition();
             require(is_valid, field, &replica.region, &format!("another region in the partition of {}", names.region))?;
         }
+
         ids("hosted zone", "", self.domain_zones.values())?;
-        self.issuer
-            .iter()
-            .try_for_each(|issuer| require(is_dns_name(&issuer.host), "issuer", &issuer.host, "a DNS name"))
+        if let Some(issuer) = &self.issuer {
+            require(is_dns_name(&issuer.host), "issuer", &issuer.host, "a DNS name")?;
+        }
+        Ok(())
     }
 }
 
@@ -86,24 +93,26 @@ fn node_group(group: &NodeGroup, config: &Config) -> Result<(), Error> {
     let NodeGroup { name, instance_types, min_size, max_size, labels, taints, .. } = group;
     let expected = format!("1-{MAX_GROUP_NAME} characters of a-z, 0-9 and '-', alphanumeric at both ends");
     require(is_dns_label(name) && name.len() <= MAX_GROUP_NAME, "node_groups: name", name, &expected)?;
+
     let field = |field: &str| format!("node_groups[{name}].{field}");
     count(&field("instance_types"), instance_types.len(), 1, MAX_INSTANCE_TYPES)?;
     instance_types.iter().try_for_each(|kind| instance_type(&field("instance_types"), kind))?;
     distinct(&field("instance_types"), instance_types)?;
-    require(
-        min_size <= max_size,
-        &field("max_size"),
-        &max_size.to_string(),
-        &format!("at least min_size, {min_size}"),
-    )?;
+
+    let expected = format!("at least min_size, {min_size}");
+    require(min_size <= max_size, &field("max_size"), &max_size.to_string(), &expected)?;
     volume_size(&field("rootfs_size_gb"), group.rootfs_size_gb)?;
+
     // The cluster file checks the Kubernetes syntax. This keeps any other caller's text out of the command line.
-    let pairs = labels.iter().map(|(key, value)| (field("labels"), format!("{key}={value}")));
-    for (field, text) in pairs.chain(taints.iter().map(|taint| (field("taints"), taint.clone()))) {
+    let labels = labels.iter().map(|(key, value)| (field("labels"), format!("{key}={value}")));
+    let taints = taints.iter().map(|taint| (field("taints"), taint.clone()));
+    for (field, text) in labels.chain(taints) {
         require(is_word(&text, "-_./=:"), &field, &text, "in Kubernetes label syntax")?;
     }
+
     let prefix = format!("{WORKER_SERVICE}-{name}-");
-    if config.agent_name_prefixes.iter().any(|allowed| prefix.starts_with(allowed)) {
+    let is_admitted = config.agent_name_prefixes.iter().any(|allowed| prefix.starts_with(allowed));
+    if is_admitted {
         return Ok(());
     }
     Err(Error::Invalid(format!("agent_name_prefixes must admit {prefix}INSTANCE, the workers of node_groups[{name}]")))
@@ -118,20 +127,18 @@ fn load_balancer(settings: &LoadBalancer, names: &Names) -> Result<(), Error> {
         require(is_dns_name(name) && name.contains('.'), field, domain, expected)?;
     }
     distinct(field, domains)?;
+
     if let Some(arn) = certificate_arn {
         let prefix = format!("arn:{}:acm:{}:", names.partition(), names.region);
         let is_valid = arn.starts_with(&prefix) && arn.contains(":certificate/") && is_word(arn, ":/-");
-        require(
-            is_valid,
-            "load_balancer.certificate_arn",
-            arn,
-            &format!("of the form {prefix}ACCOUNT:certificate/ID"),
-        )?;
+        let expected = format!("of the form {prefix}ACCOUNT:certificate/ID");
+        require(is_valid, "load_balancer.certificate_arn", arn, &expected)?;
     } else if let Some(first) = domains.first() {
         count(field, domains.len(), 1, MAX_DOMAINS)?;
         let expected = format!("at most {MAX_COMMON_NAME} characters, or not the first, which is the common name");
         require(first.len() <= MAX_COMMON_NAME, field, first, &expected)?;
     }
+
     ipv4("load_balancer.access_cidrs", &settings.access_cidrs)?;
     ids("load_balancer.subnet_ids", "subnet-", &settings.subnet_ids)
 }

@@ -20,12 +20,14 @@ const NO_CACHING: &str = "4135ea2d-6df8-44a3-9df3-4b5a84be39ad";
 #[must_use]
 pub fn issuer_template(names: &Names, account_id: &str) -> Template {
     let description = format!("Service account issuer of cluster {} in {}", names.cluster, names.environment);
-    let (mut template, name) = (Template::new(description), names.issuer_bucket(account_id));
+    let mut template = Template::new(description);
+    let name = names.issuer_bucket(account_id);
     let bucket = template.add("Bucket", "AWS::S3::Bucket", private_bucket(&name, names.tags("issuer")));
 
     let signing = json!({"Name": name, "OriginAccessControlOriginType": "s3", "SigningBehavior": "always", "SigningProtocol": "sigv4"});
     let properties = json!({"OriginAccessControlConfig": signing});
     let access = template.add("OriginAccess", "AWS::CloudFront::OriginAccessControl", properties);
+
     let properties = json!({
         "DistributionConfig": {
             "Enabled": true,
@@ -56,6 +58,7 @@ pub fn issuer_template(names: &Names, account_id: &str) -> Template {
         "AWS::S3::BucketPolicy",
         json!({"Bucket": bucket.reference(), "PolicyDocument": policy}),
     );
+
     template.output("Bucket", bucket.reference());
     template.output("Host", distribution.attribute("DomainName"));
     template

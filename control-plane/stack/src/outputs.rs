@@ -87,6 +87,7 @@ impl Outputs {
         let text = |key: &str| get::<String>(outputs, key);
         let roles = ADDON_ROLES.iter().map(|role| Ok((role.addon.to_owned(), text(&format!("{}Arn", role.id))?)));
         let suffixes = outputs.keys().filter_map(|key| key.strip_prefix("Zone"));
+
         Ok(Self {
             name: text("Name")?,
             endpoint: text("Endpoint")?,

@@ -39,10 +39,12 @@ pub fn cluster_template_with(config: &Config, facts: &Facts, features: &Features
     let (controller_role, profile) = instance_roles::add_controller(&mut stack, &subnets)?;
     let provider = oidc_provider::add(&mut stack);
     addon_roles::add(&mut stack, &queue, &controller_role, provider.as_ref())?;
+
     let security = security_groups::add(&mut stack)?;
     let interfaces: Vec<_> =
         subnets.iter().map(|subnet| interfaces::add(&mut stack, subnet, &security.groups)).collect();
     let user_data = first_boot::controller(&mut stack, &interfaces)?;
+
     // While the stack is deleted, draining workers need the API and each other.
     let mut dependencies = vec![security.worker_peer_rule];
     for interface in &interfaces {

@@ -11,6 +11,7 @@ use std::collections::BTreeMap;
 pub fn backups_template(config: &Config, account_id: &str) -> Template {
     let names = &config.names;
     let mut template = Template::new(format!("etcd backups of environment {}", names.environment));
+
     let name = names.bucket(account_id);
     let mut properties = private_bucket(&name, names.tags_in_group("bucket", &name));
     properties["VersioningConfiguration"] = json!({"Status": "Enabled"});
@@ -28,11 +29,13 @@ pub fn backups_template(config: &Config, account_id: &str) -> Template {
         "NoncurrentVersionExpiration": {"NoncurrentDays": 1},
     }]});
     let bucket = template.add_retained("Bucket", "AWS::S3::Bucket", properties);
+
     let arn = names.bucket_arn(account_id);
     let everything = deny(&["s3:*"]).principal("*".into()).on(format!("{arn}/*")).on(arn);
     let policy = document(&[everything.when("Bool", "aws:SecureTransport", "false")]);
     let properties = json!({"Bucket": bucket.reference(), "PolicyDocument": policy});
     template.add_retained("BucketPolicy", "AWS::S3::BucketPolicy", properties);
+
     template.output("Bucket", bucket.reference());
     template
 }

@@ -109,10 +109,14 @@ fn termination_handler(stack: &Builder<'_>, queue: &Resource) -> Vec<Statement> 
 /// passes as `--extra-tags`. Other volumes are off limits: a controller's root volume contains the CA keys.
 fn ebs_csi(stack: &Builder<'_>) -> Vec<Statement> {
     let Builder { names, facts, .. } = stack;
-    let (volumes, snapshots) = (stack.arn("ec2", "volume/*"), names.arn("ec2", "", "snapshot/*"));
-    let (volumes, snapshots) = (volumes.as_str(), snapshots.as_str());
-    let (cluster_tag, environment_tag) = (names.tag("group"), names.tag("sysenv"));
-    let new = |actions: &[&'static str]| {
+    let volume_arns = stack.arn("ec2", "volume/*");
+    let snapshot_arns = names.arn("ec2", "", "snapshot/*");
+    let volumes = volume_arns.as_str();
+    let snapshots = snapshot_arns.as_str();
+    let cluster_tag = names.tag("group");
+    let environment_tag = names.tag("sysenv");
+
+    let create_tagged = |actions: &[&'static str]| {
         allow(actions).setting_tag(EBS_CSI_TAG, "true").setting_tag(&cluster_tag, &names.cluster)
     };
     let creations = ["CopyVolumes", "CreateSnapshot", "CreateVolume"];
@@ -128,11 +132,11 @@ fn ebs_csi(stack: &Builder<'_>) -> Vec<Statement> {
             "ec2:DescribeVolumesModifications",
         ])
         .on("*"),
-        new(&["ec2:CopyVolumes", "ec2:CreateVolume"]).on(volumes),
+        create_tagged(&["ec2:CopyVolumes", "ec2:CreateVolume"]).on(volumes),
         // The driver learns a zone's IOPS limit from a dry run with only this tag. If that is denied, it caps IOPS at
         // its built-in limits.
         allow(&["ec2:CreateVolume"]).setting_tag("CSIVolumeName", "IopsLimitDryRun").on(volumes),
-        new(&["ec2:CreateSnapshot"]).on(snapshots),
+        create_tagged(&["ec2:CreateSnapshot"]).on(snapshots),
         allow(&["ec2:CreateTags"]).on(volumes).on(snapshots).when("StringEquals", "ec2:CreateAction", creations),
     ];
     let nodes = [names.controller_tags(), names.agent_tags()];
@@ -159,6 +163,7 @@ fn ebs_csi(stack: &Builder<'_>) -> Vec<Statement> {
             .when("Null", "aws:TagKeys", "false")
             .when("ForAllValues:StringNotEquals", "aws:TagKeys", ownership_tags),
     ];
+
     for change in changes {
         let change = change.tagged([(EBS_CSI_TAG.into(), "true".into())]);
         let created_here = change.clone().tagged([(cluster_tag.clone(), names.cluster.clone())]);

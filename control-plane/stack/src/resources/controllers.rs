@@ -57,13 +57,16 @@ pub(super) fn add_group(
         }],
         "Tags": group_tags(stack.tags(zone)),
     });
+
     let group =
         stack.template.add(&format!("Group{}", interface.suffix), "AWS::AutoScaling::AutoScalingGroup", properties);
     // W3010 warns about literal zones, but the zone must be the ENI's.
     stack.template.set(&group, "Metadata", json!({"cfn-lint": {"config": {"ignore_checks": ["W3010"]}}}));
+
     // While the stack is deleted, a draining controller must still reach its peers and S3.
     let dependencies: Vec<_> = interface.association.iter().chain([peer_rule]).collect();
     stack.template.set(&group, "DependsOn", json!(dependencies));
+
     stack.template.output(&format!("LaunchTemplate{}", interface.suffix), launch_template.reference());
     stack.template.output(&format!("Group{}", interface.suffix), group.reference());
     group

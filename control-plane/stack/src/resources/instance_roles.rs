@@ -110,11 +110,13 @@ fn vpc_cni(stack: &Builder<'_>, instance_tags: BTreeMap<String, String>) -> Vec<
     let [interfaces, groups, subnets] =
         ["network-interface/*", "security-group/*", "subnet/*"].map(|resource| stack.arn("ec2", resource));
     let vpc = stack.arn("ec2", &format!("vpc/{}", facts.vpc_id));
+
     let in_vpc = |actions: &[&'static str]| allow(actions).when("ArnEqualsIfExists", "ec2:Vpc", &vpc);
     // Environments that share a VPC may have clusters of the same name.
     let in_environment = |actions: &[&'static str]| {
         in_vpc(actions).on(interfaces.as_str()).tagged_if_present(&names.tag("sysenv"), &names.environment)
     };
+
     let mut permissions = vec![
         allow(&["ec2:CreateNetworkInterface"]).on(interfaces.as_str()).setting_tag(CNI_CLUSTER_TAG, &names.cluster),
         allow(&["ec2:CreateTags"]).on(interfaces.as_str()).when(
@@ -127,6 +129,7 @@ fn vpc_cni(stack: &Builder<'_>, instance_tags: BTreeMap<String, String>) -> Vec<
         // The CNI exits unless it can tag its node's primary ENI, which IAM cannot tell from any other untagged ENI.
         in_environment(&["ec2:CreateTags"]).tagged_if_present(CNI_CLUSTER_TAG, &names.cluster),
     ];
+
     let attach = ["ec2:AttachNetworkInterface", "ec2:DetachNetworkInterface", "ec2:ModifyNetworkInterfaceAttribute"];
     permissions.extend(allow_on_instances(&attach, names, &facts.account_id, &[instance_tags]));
     permissions

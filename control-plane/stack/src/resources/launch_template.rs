@@ -22,6 +22,7 @@ pub(super) fn add(stack: &mut Builder<'_>, id: &str, machine: Machine<'_>) -> Re
     let metadata_tags = if is_word(&stack.names.tag_prefix, "+-=._:@") { "enabled" } else { "disabled" };
     let volume =
         json!({"VolumeType": "gp3", "VolumeSize": root_volume_gib, "Encrypted": true, "DeleteOnTermination": true});
+
     let mut data = json!({
         "ImageId": image.id,
         "InstanceType": instance_type,
@@ -41,6 +42,7 @@ pub(super) fn add(stack: &mut Builder<'_>, id: &str, machine: Machine<'_>) -> Re
     if let Some(key_pair) = &stack.config.key_pair {
         data["KeyName"] = json!(key_pair);
     }
+
     let properties = json!({
         "LaunchTemplateData": data,
         "TagSpecifications": [{"ResourceType": "launch-template", "Tags": tags}],

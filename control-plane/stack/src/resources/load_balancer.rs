@@ -13,11 +13,13 @@ const TLS_POLICY: &str = "ELBSecurityPolicy-TLS13-1-2-Res-2021-06";
 pub(super) fn add(stack: &mut Builder<'_>, worker_subnets: &[Subnet]) -> Result<Option<Resource>, Error> {
     let features = stack.features;
     let Some(settings) = &features.load_balancer else { return Ok(None) };
+
     let subnets =
         if features.load_balancer_subnets.is_empty() { worker_subnets } else { &features.load_balancer_subnets };
     if subnets.len() < 2 {
         return Err(Error::Invalid("load_balancer needs subnets in at least two availability zones".into()));
     }
+
     let certificate = certificate(stack, settings)?;
     let security_group = security_groups::add_load_balancer(stack, settings, certificate.is_some())?;
     let properties = json!({
@@ -37,6 +39,7 @@ pub(super) fn add(stack: &mut Builder<'_>, worker_subnets: &[Subnet]) -> Result<
         let properties = json!({"HostedZoneId": zone, "Name": format!("{domain}."), "Type": "A", "AliasTarget": alias});
         stack.template.add(&format!("IngressRecord{}", hash(domain, 12)), "AWS::Route53::RecordSet", properties);
     }
+
     let domain = settings.domains.iter().find(|domain| !domain.starts_with('*')).or(settings.domains.first());
     let (protocol, host) = match (certificate, domain) {
         (Some(_), Some(domain)) => ("https://", json!(domain)),
@@ -51,31 +54,42 @@ pub(super) fn add(stack: &mut Builder<'_>, worker_subnets: &[Subnet]) -> Result<
 
 /// Returns the ARN of the given certificate, or else of a new one if the domains can be validated through Route 53.
 fn certificate(stack: &mut Builder<'_>, settings: &LoadBalancer) -> Result<Option<Value>, Error> {
-    let (domains, zones) = (&settings.domains, &stack.features.domain_zones);
-    let (None, Some((first, others))) =
-        (&settings.certificate_arn, domains.split_first().filter(|_| !zones.is_empty()))
-    else {
-        return Ok(settings.certificate_arn.as_ref().map(|arn| json!(arn)));
-    };
+    if let Some(arn) = &settings.certificate_arn {
+        return Ok(Some(json!(arn)));
+    }
+
+    let domains = &settings.domains;
+    let zones = &stack.features.domain_zones;
+    let Some((first, others)) = domains.split_first() else { return Ok(None) };
+    if zones.is_empty() {
+        return Ok(None);
+    }
+
     if let Some(domain) = domains.iter().find(|domain| !zones.contains_key(*domain)) {
         return Err(Error::Invalid(format!(
             "load_balancer.domains: {domain} is in no public hosted zone of this account, so its certificate cannot be \
              validated; remove it, or set load_balancer.certificate_arn"
         )));
     }
+
     // A wildcard has the same validation record as its parent, and CloudFormation cannot create a record twice.
     let is_covered = |domain: &str| domain.strip_prefix("*.").is_some_and(|parent| zones.contains_key(parent));
     let validations = zones.iter().filter(|(domain, _)| !is_covered(domain));
+    let validations: Value =
+        validations.map(|(domain, zone)| json!({"DomainName": domain, "HostedZoneId": zone})).collect();
+
     let mut properties = json!({
         "DomainName": first,
         "ValidationMethod": "DNS",
-        "DomainValidationOptions": validations.map(|(domain, zone)| json!({"DomainName": domain, "HostedZoneId": zone})).collect::<Value>(),
+        "DomainValidationOptions": validations,
         "Tags": stack.tags("ingress"),
     });
     if !others.is_empty() {
         properties["SubjectAlternativeNames"] = json!(others);
     }
-    Ok(Some(stack.template.add("Certificate", "AWS::CertificateManager::Certificate", properties).reference()))
+
+    let certificate = stack.template.add("Certificate", "AWS::CertificateManager::Certificate", properties);
+    Ok(Some(certificate.reference()))
 }
 
 /// Traefik fails its health check as soon as it is told to stop, and then accepts requests for only 30 seconds.

@@ -46,19 +46,25 @@ pub(crate) fn id_suffix(name: &str) -> String {
 /// no `UpdatePolicy`, because `roll` replaces the workers.
 pub(super) fn add(stack: &mut Builder<'_>, group: &NodeGroup, shared: &Shared) -> Result<(), Error> {
     let launch_template = add_launch_template(stack, group, shared)?;
-    let held = stack.features.held_versions.get(&group.name);
-    let version = held.map_or_else(|| launch_template.attribute("LatestVersionNumber"), |held| json!(held));
+    let version = match stack.features.held_versions.get(&group.name) {
+        Some(held) => json!(held),
+        None => launch_template.attribute("LatestVersionNumber"),
+    };
     let distribution = if group.spot {
         json!({"OnDemandPercentageAboveBaseCapacity": 0, "SpotAllocationStrategy": "price-capacity-optimized"})
     } else {
         json!({"OnDemandPercentageAboveBaseCapacity": 100})
     };
+
+    // During a pause, the group's sizes are 0, and those of the cluster file go into its metadata.
     let sizes = [group.min_size, group.max_size].map(|size| size.to_string());
     let is_paused = stack.features.is_paused && !stack.features.running_groups.contains(&group.name);
     let [min, max] = if is_paused { ["0".into(), "0".into()] } else { sizes.clone() };
+
+    let subnets = group.subnets(stack.names, &shared.subnets)?;
     let mut properties = json!({
         "AutoScalingGroupName": stack.names.node_group(&group.name),
-        "VPCZoneIdentifier": group.subnets(stack.names, &shared.subnets)?.iter().map(|subnet| &subnet.id).collect::<Vec<_>>(),
+        "VPCZoneIdentifier": subnets.iter().map(|subnet| &subnet.id).collect::<Vec<_>>(),
         "MinSize": min,
         "MaxSize": max,
         "HealthCheckType": "EC2",
@@ -83,12 +89,14 @@ pub(super) fn add(stack: &mut Builder<'_>, group: &NodeGroup, shared: &Shared) -
     if let Some(target_group) = &shared.target_group {
         properties["TargetGroupARNs"] = json!([target_group.reference()]);
     }
+
     let id = format!("{ID_PREFIX}{}", id_suffix(&group.name));
     let resource = stack.template.add(&id, "AWS::AutoScaling::AutoScalingGroup", properties);
     stack.template.set(&resource, "DependsOn", json!(shared.dependencies));
     if is_paused {
         stack.template.set(&resource, "Metadata", json!({"MinSize": sizes[0], "MaxSize": sizes[1]}));
     }
+
     stack.template.output(&id, json!({"Fn::Join": [" ", [group.name, resource.reference(), version]]}));
     Ok(())
 }

@@ -55,7 +55,8 @@ enum Source<'a> {
 }
 
 pub(super) fn add(stack: &mut Builder<'_>) -> Result<Security, Error> {
-    let (config, facts) = (stack.config, stack.facts);
+    let config = stack.config;
+    let facts = stack.facts;
     let lists: BTreeSet<&str> = facts.prefix_lists.iter().map(String::as_str).collect();
     let lists: Vec<_> = lists.into_iter().map(Source::PrefixList).collect();
     let vpc = cidrs(&[&facts.vpc_cidrs]);
