@@ -139,7 +139,7 @@ pub(crate) fn unfinished(world: &World, record: &Record) -> Result<(), Problem> 
         Some(pause) if pause.phase == Phase::Resuming => (Code::ClusterPaused, "a resume has not finished", "resume"),
         Some(pause) if pause.phase != Phase::Paused => (Code::ClusterPaused, "a pause has not finished", "pause"),
         Some(pause) if !world.is_scaled_to_zero() && !sizes_to_restore(world, pause).is_empty() => {
-            (Code::ClusterPaused, "the controllers were started, but the agent groups are still paused", "resume")
+            (Code::ClusterPaused, "the controllers were started, but the node groups are still paused", "resume")
         }
         _ => return Ok(()),
     };
@@ -223,7 +223,7 @@ impl fmt::Display for Status {
 
         self.features.write_node_groups(f)?;
         if !self.agent_groups.is_empty() {
-            let mut agents = Table::new(&["AGENT GROUP", "INSTANCES", "SIZE", "AFTER RESUME"]);
+            let mut agents = Table::new(&["OTHER NODE GROUP", "INSTANCES", "SIZE", "AFTER RESUME"]);
             for AgentStatus { name, size, instances, size_after_resume } in &self.agent_groups {
                 let recorded = size_after_resume.map(|size| size.to_string()).unwrap_or_default();
                 agents.row([name.clone(), instances.to_string(), size.to_string(), recorded]);

@@ -167,7 +167,7 @@ impl Names {
         self.selector(&[("service", SERVICE), ("group", &self.cluster), ("createdby", CREATED_BY)])
     }
 
-    /// The tags that select the cluster's worker groups.
+    /// The tags that select the cluster's node groups.
     #[must_use]
     pub fn agent_tags(&self) -> BTreeMap<String, String> {
         self.selector(&[("service", WORKER_SERVICE), ("role", &self.cluster)])

@@ -159,7 +159,7 @@ fn check_interfaces(Observed { groups, node_groups, interfaces, .. }: &Observed)
     }
     let message = format!("the cluster's security groups are still used by {}", Vec::from_iter(users).join(", "));
     Err(Code::SecurityGroupInUse.error(message).hint(
-        "remove these first; `control-plane pause` drains the agent groups and scales them to 0. Nothing was deleted",
+        "remove these first; `control-plane pause` drains the node groups and scales them to 0. Nothing was deleted",
     ))
 }
 

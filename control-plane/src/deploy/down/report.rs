@@ -51,7 +51,7 @@ pub(super) async fn remaining(target: &Target) -> Result<String> {
         lines.push(format!("Not deleted: replica {url}; `control-plane down --replica-only` deletes it."));
     }
     for group in aws.groups_tagged(&names.agent_tags()).await? {
-        lines.push(format!("Not deleted: agent group {} (instances: {})", group.name, group.instances.len()));
+        lines.push(format!("Not deleted: node group {} (instances: {})", group.name, group.instances.len()));
     }
 
     // The `ebs-csi` add-on sets these tags.

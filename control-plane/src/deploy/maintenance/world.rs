@@ -182,7 +182,7 @@ impl World {
         })
     }
 
-    /// Returns whether an agent group belongs to the stack.
+    /// Returns whether a node group belongs to the stack.
     pub(crate) fn is_node_group(&self, group: &Group) -> bool {
         self.node_groups.iter().any(|node_group| node_group.group == group.name)
     }

@@ -17,9 +17,9 @@ pub(crate) struct Record {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Pause {
     pub(crate) phase: Phase,
-    /// Sizes to restore, by agent group.
+    /// Sizes to restore, by node group.
     pub(crate) agents: BTreeMap<String, Size>,
-    /// The agent groups that belong to the stack.
+    /// The node groups that belong to the stack.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub(crate) node_groups: BTreeSet<String>,
     /// API server versions before the pause, by zone.
@@ -117,7 +117,7 @@ impl Record {
         self.roll.as_ref()?.current.as_ref()
     }
 
-    /// Forgets a deleted stack. Agent groups outside the stack outlive it, so their sizes are kept for `resume`.
+    /// Forgets a deleted stack. Node groups outside the stack outlive it, so their sizes are kept for `resume`.
     pub(crate) fn reset(&mut self) {
         let Pause { mut agents, node_groups, .. } = self.pause.take().unwrap_or_default();
         agents.retain(|group, _| !node_groups.contains(group));

@@ -70,7 +70,7 @@ pub(crate) fn next_steps(record: &Record, groups: &[Group]) -> Vec<String> {
         Activity::Rolling => Some("A roll is unfinished, so no group was scaled. Next: `control-plane roll`"),
         Activity::Running => (record.pause.as_ref())
             .filter(|pause| !pause.agents.is_empty())
-            .map(|_| "An earlier pause scaled the worker groups to 0. Next: `control-plane resume`"),
+            .map(|_| "An earlier pause scaled the node groups to 0. Next: `control-plane resume`"),
     };
     let (outdated, all) = (groups.iter().filter(|group| group.is_outdated()).count(), groups.len());
     let roll = (outdated > 0 && record.activity(groups) == Activity::Running)

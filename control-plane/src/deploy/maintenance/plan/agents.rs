@@ -1,4 +1,4 @@
-//! Stops the agent groups for a pause, and decides which sizes to restore afterwards.
+//! Stops the node groups for a pause, and decides which sizes to restore afterwards.
 
 use super::capacity;
 use crate::deploy::maintenance::step::{Action, Removal, Step};

@@ -1,4 +1,4 @@
-//! Plans a resume: starts the controllers, restores the agent groups' sizes, and waits for the workers of the node
+//! Plans a resume: starts the controllers, restores the node groups' sizes, and waits for the workers of the stack's
 //! groups. Also cancels an unfinished pause.
 
 use super::{agents, capacity, etcd};

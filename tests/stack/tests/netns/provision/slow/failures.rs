@@ -35,7 +35,7 @@ fn each_failure_names_its_cause_and_a_rerun_recovers() -> Result<()> {
     account.cloud.call_json("ssm:PutParameter", &restored)?;
     assert!(account.succeed(UP)?.stderr.contains("==> re-encrypt"));
     assert_eq!(parameters(&account, "pki/")?, secrets);
-    assert_eq!(capacities(&account)?, ["0", "1", "1", "1"], "the agent group, then the controllers");
+    assert_eq!(capacities(&account)?, ["0", "1", "1", "1"], "the node group, then the controllers");
     assert_up_to_date(&account)?;
     finish(account)
 }
@@ -100,7 +100,7 @@ fn failed_deletion(account: &Account) -> Result<()> {
     assert_error(&account.run(DOWN)?, 1, &["StackDeleteFailed", "ControllerRole"]);
     fail_resource(account, None);
     let report = account.succeed(DOWN)?.stdout;
-    assert!(["Kept backups: s3://", "agent group web", &volume].iter().all(|text| report.contains(text)), "{report}");
+    assert!(["Kept backups: s3://", "node group web", &volume].iter().all(|text| report.contains(text)), "{report}");
     assert!(!format!("{:?}", cloud.call("ec2:DescribeRouteTables", &[])?).contains(SERVICE_CIDR));
     assert!(!format!("{:?}", cloud.call("ec2:DescribeNetworkInterfaces", &[])?).contains(&pod_interface));
     Ok(())
