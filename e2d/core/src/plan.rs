@@ -152,27 +152,30 @@ impl Plan {
 pub fn plan(world: &World) -> Plan {
     let mut lines = Vec::new();
     let node = run_track(world, NODE, &mut lines);
+
     // Only a member with no local work pending acts on the cluster.
     let is_open_member = world.state.phase == Phase::Member && world.runs() == Some(Gate::Open);
-    let acts = is_open_member && lines.is_empty();
+    let acts_on_cluster = is_open_member && lines.is_empty();
+
     // A busy node saves its peers' progress every few seconds. Restarting the delta writer each time would cost a
     // LIST request and a new data key.
     let saves_progress = matches!(lines[..], [Line { decision: "restart", verdict: Verdict::Act(Action::Recall(_)) }]);
-    let mut cluster_track = |decisions| if acts { run_track(world, decisions, &mut lines) } else { None };
+    let may_write_deltas = acts_on_cluster || (is_open_member && saves_progress);
+
+    let mut cluster_track = |decisions| if acts_on_cluster { run_track(world, decisions, &mut lines) } else { None };
     let members = cluster_track(MEMBERS);
     let backup = cluster_track(BACKUP).or_else(|| cluster_track(PRUNE));
     let drill = cluster_track(DRILL);
-    let recording = if acts || (is_open_member && saves_progress) { deltas::stream_to_write(world) } else { None };
-    let report = Report { lines };
+
     Plan {
         node,
         members,
         backup,
         drill,
-        recording,
+        recording: if may_write_deltas { deltas::stream_to_write(world) } else { None },
         word: node_state::own_state(world),
         look_every: node_state::store_poll_interval(world),
-        report,
+        report: Report { lines },
     }
 }
 
@@ -205,6 +208,7 @@ fn apply_hold_and_backoff(world: &World, action: Action) -> Verdict {
     {
         return Verdict::Wait(Reason::Held(hold.reason.clone()));
     }
+
     if let Some(failure) = world.failures.get(&action.kind()) {
         let delay = backoff(action.kind(), failure.count);
         let elapsed = world.now.since(failure.at);
@@ -215,6 +219,7 @@ fn apply_hold_and_backoff(world: &World, action: Action) -> Verdict {
             });
         }
     }
+
     Verdict::Act(action)
 }
 

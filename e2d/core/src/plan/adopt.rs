@@ -5,7 +5,7 @@
 
 pub use crate::protocol::query::membership::lacks_lineage;
 
-use crate::base::id::{ClusterId, Digest, Epoch, LineageId, Nonce};
+use crate::base::id::{ClusterId, Digest, Epoch, LineageId, NodeId, Nonce};
 use crate::decision::action::Action;
 use crate::decision::reason::Reason;
 use crate::decision::verdict::Verdict;
@@ -28,27 +28,44 @@ pub fn consider(world: &World) -> Verdict {
     if let Some(lineage) = world.lineage() {
         return join_lineage(world, &membership, lineage);
     }
-    let (true, Some(members)) = (world.leads(), world.members()) else { return Verdict::Idle };
-    if !world.policy.has_store {
-        // Every leader derives the same lineage ID, once all member names include a node ID.
-        if members.iter().any(|member| member.node().is_none()) {
-            return Verdict::Idle;
-        }
-        let (lineage, claim) = derive_lineage_id(membership.cluster);
-        let lineage = live_lineage(world, &membership, members, lineage, (claim, claim));
-        return Verdict::Act(Action::Recall(Box::new(SavedClusterState {
-            lineage: Some(lineage),
-            ..world.recall.clone()
-        })));
+
+    if !world.leads() {
+        return Verdict::Idle;
     }
+    let Some(members) = world.members() else { return Verdict::Idle };
+
+    if world.policy.has_store {
+        create_stored_lineage(world, &membership, members)
+    } else {
+        create_local_lineage(world, &membership, members)
+    }
+}
+
+/// Writes the first lineage object to the backup store, unless that already has a lineage object or snapshots.
+fn create_stored_lineage(world: &World, membership: &Membership, members: &[Member]) -> Verdict {
     let Some(view) = world.store_view() else { return Verdict::Idle };
-    if view.lineage.is_some() || !view.archives.is_empty() {
+    let is_store_in_use = view.lineage.is_some() || !view.archives.is_empty();
+    if is_store_in_use {
         return Verdict::Wait(Reason::BackupsWithoutLineage);
     }
+
     let (nonce, claim) = nonces(world);
-    let lineage = LineageId(nonce ^ claim.rotate_left(64) | 1);
-    let lineage = live_lineage(world, &membership, members, lineage, (Nonce(nonce), Nonce(claim)));
+    let id = LineageId(nonce ^ claim.rotate_left(64) | 1);
+    let lineage = live_lineage(world, membership, members, id, Nonce(nonce), Nonce(claim));
     Verdict::Act(Action::WriteLineage { replaces: None, lineage: Box::new(lineage) })
+}
+
+/// Saves the first lineage object of a cluster without a backup store to the local disk.
+fn create_local_lineage(world: &World, membership: &Membership, members: &[Member]) -> Verdict {
+    // Every leader derives the same lineage ID, once all member names include a node ID.
+    if members.iter().any(|member| member.node().is_none()) {
+        return Verdict::Idle;
+    }
+
+    let (id, claim) = derive_lineage_id(membership.cluster);
+    let lineage = live_lineage(world, membership, members, id, claim, claim);
+    let saved = SavedClusterState { lineage: Some(lineage), ..world.recall.clone() };
+    Verdict::Act(Action::Recall(Box::new(saved)))
 }
 
 /// Builds the first lineage object of an adopted cluster.
@@ -57,9 +74,19 @@ fn live_lineage(
     membership: &Membership,
     members: &[Member],
     lineage: LineageId,
-    nonces: (Nonce, Nonce),
+    nonce: Nonce,
+    claim_nonce: Nonce,
 ) -> Lineage {
-    let (nonce, claim) = nonces;
+    let claim = Claim {
+        nonce: claim_nonce,
+        by: world.node().unwrap_or(NodeId(0)),
+        kind: ClaimKind::Adopt,
+        founders: vec![],
+        source: None,
+        evidence: vec!["adopted a running etcd cluster".to_owned()],
+        adopted: Some(membership.cluster),
+    };
+
     Lineage {
         format: FORMAT,
         lineage,
@@ -67,15 +94,7 @@ fn live_lineage(
         nonce,
         epoch: Epoch(1),
         state: LineageState::Live,
-        claim: Claim {
-            nonce: claim,
-            by: world.node().unwrap_or(crate::base::id::NodeId(0)),
-            kind: ClaimKind::Adopt,
-            founders: vec![],
-            source: None,
-            evidence: vec!["adopted a running etcd cluster".to_owned()],
-            adopted: Some(membership.cluster),
-        },
+        claim,
         members: member_list::build(world, members),
         ending: None,
         pinned: None,
@@ -98,10 +117,12 @@ fn adopt_data(world: &World) -> Verdict {
     if world.state.phase != Phase::Empty {
         return Verdict::Idle;
     }
+
     let has_former_ids = world.identity.as_ref().is_some_and(|identity| !identity.former.is_empty());
     if has_former_ids || world.state.start > 0 {
         return Verdict::Wait(Reason::UnexpectedData);
     }
+
     let membership = Membership {
         lineage: LineageId(0),
         epoch: Epoch(0),

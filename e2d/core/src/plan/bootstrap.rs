@@ -8,13 +8,13 @@ use crate::base::id::{Epoch, LineageId, NodeId, Nonce};
 use crate::decision::action::Action;
 use crate::decision::reason::Reason;
 use crate::decision::verdict::Verdict;
-use crate::observe::{DataDir, World};
+use crate::observe::{DataDir, SnapshotInfo, World};
 use crate::protocol::query::candidates::Candidates;
 use crate::protocol::query::import::Origin;
 use crate::protocol::query::{candidates, import, nonces, restore_point, store};
 use crate::protocol::step::stagger;
 use crate::state::layout::Layout;
-use crate::state::lineage::{Claim, ClaimKind, FORMAT, Lineage, LineageState, Source};
+use crate::state::lineage::{Claim, ClaimKind, FORMAT, InitialMember, Lineage, LineageState, Source};
 use crate::state::local_state::Phase;
 use crate::state::node_state::StoreState;
 
@@ -22,89 +22,121 @@ use crate::state::node_state::StoreState;
 /// configured.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
-    let empty = world.state.phase == Phase::Empty && world.data == Some(DataDir::Empty) && world.runs().is_none();
-    if !world.policy.has_store || !empty {
+    let is_empty = world.state.phase == Phase::Empty && world.data == Some(DataDir::Empty) && world.runs().is_none();
+    if !world.policy.has_store || !is_empty {
         return Verdict::Idle;
     }
-    if let Some(lineage) = world.lineage() {
-        let vanished = world.store_view().is_some_and(|view| view.lineage.is_none());
-        return Verdict::Wait(if vanished {
-            Reason::LineageVanished
-        } else {
-            Reason::LineageStands { epoch: lineage.epoch, state: lineage.state }
-        });
+
+    match claim_first_epoch(world) {
+        Ok(action) => Verdict::Act(action),
+        Err(reason) => Verdict::Wait(reason),
     }
-    let Some(view) = world.store_view() else { return Verdict::Wait(store::wait_reason(world)) };
-    let origin = match import::origin(world, view) {
-        Ok(origin) => origin,
-        Err(reason) => return Verdict::Wait(reason),
-    };
-    if import::bootstrap_veto(world).is_some() {
-        return Verdict::Wait(Reason::OldBackups);
-    }
+}
+
+/// Plans the claim of epoch 1, or the import that must precede it. The error is the reason to wait.
+fn claim_first_epoch(world: &World) -> Result<Action, Reason> {
+    let origin = check_no_cluster_exists(world)?;
     let initial_members = match candidates::for_bootstrap(world) {
         Candidates::Complete(initial_members) => initial_members,
-        Candidates::Wait(reason) => return Verdict::Wait(reason),
+        Candidates::Wait(reason) => return Err(reason),
     };
-    let me = world.node();
-    let shown = if matches!(origin, Origin::Nothing) { StoreState::Absent } else { StoreState::ArchivesOnly };
-    let sees_same_store = |node: NodeId| {
-        Some(node) == me || world.peer_states().any(|(id, peer_state)| id == node && peer_state.store == shown)
-    };
-    let eligible: Vec<NodeId> = initial_members
-        .iter()
-        .map(|initial_member| initial_member.node)
-        .filter(|node| sees_same_store(*node))
-        .collect();
-    let Some(position) = eligible.iter().position(|node| Some(*node) == me) else {
-        return Verdict::Wait(Reason::NoSeat { members: initial_members.len() });
-    };
-    let steady = world
-        .live_peers()
-        .map(|(_, peer)| peer.steady_since.max(peer.store_since))
-        .max()
-        .unwrap_or(world.listening_since);
-    if world.now.since(steady) < stagger(position) {
-        return Verdict::Wait(Reason::AnothersTurn(eligible[0]));
-    }
-    let (nonce, random) = nonces(world);
-    let (kind, id, source, evidence) = match origin {
-        Origin::Nothing => (
-            ClaimKind::Birth,
-            LineageId((nonce ^ random.rotate_left(64)).max(1)),
-            None,
-            "the backup store is empty and no reachable node has data".to_owned(),
-        ),
-        Origin::Imported(snapshot) => (
-            ClaimKind::Import,
-            snapshot.lineage,
-            Some(Source {
-                archive: snapshot.id,
-                epoch: snapshot.epoch,
-                revision: snapshot.revision,
-                bump: world.policy.bump,
-            }),
-            format!("snapshot {} was imported at an operator's request", snapshot.id),
-        ),
+    let me = check_turn(world, origin, &initial_members)?;
+
+    let imported = match origin {
+        Origin::Nothing => None,
+        Origin::Imported(snapshot) => Some(snapshot),
         // An import in progress is invisible to peers, so only the first node imports.
-        Origin::Old if Some(initial_members[0].node) != me => {
-            return Verdict::Wait(Reason::AnothersTurn(initial_members[0].node));
-        }
-        Origin::Old => return Verdict::Act(Action::Import),
+        Origin::Old if initial_members[0].node == me => return Ok(Action::Import),
+        Origin::Old => return Err(Reason::AnothersTurn(initial_members[0].node)),
     };
-    if let Some(reason) = source.and_then(|source| restore_point::auth_veto(world, source)) {
-        return Verdict::Wait(reason);
+
+    let lineage = first_lineage(world, me, initial_members, imported);
+    if let Some(source) = lineage.claim.source
+        && let Some(veto) = restore_point::auth_veto(world, source)
+    {
+        return Err(veto);
     }
+
+    Ok(Action::WriteLineage { replaces: None, lineage: Box::new(lineage) })
+}
+
+/// Checks that no lineage is known and that no backups forbid a bootstrap. Returns what the cluster starts from.
+fn check_no_cluster_exists(world: &World) -> Result<Origin<'_>, Reason> {
+    if let Some(lineage) = world.lineage() {
+        let is_missing_from_store = world.store_view().is_some_and(|view| view.lineage.is_none());
+        if is_missing_from_store {
+            return Err(Reason::LineageVanished);
+        }
+        return Err(Reason::LineageStands { epoch: lineage.epoch, state: lineage.state });
+    }
+
+    let Some(view) = world.store_view() else { return Err(store::wait_reason(world)) };
+    let origin = import::origin(world, view)?;
+    if import::bootstrap_veto(world).is_some() {
+        return Err(Reason::OldBackups);
+    }
+    Ok(origin)
+}
+
+/// Returns this node's ID once it may claim. The initial members that see the same store contents claim in turn.
+fn check_turn(world: &World, origin: Origin<'_>, initial_members: &[InitialMember]) -> Result<NodeId, Reason> {
+    let me = world.node();
+    let own_store = match origin {
+        Origin::Nothing => StoreState::Absent,
+        Origin::Imported(_) | Origin::Old => StoreState::ArchivesOnly,
+    };
+    let sees_same_store = |node: &NodeId| {
+        Some(*node) == me || world.peer_states().any(|(id, peer_state)| id == *node && peer_state.store == own_store)
+    };
+
+    let eligible: Vec<NodeId> = initial_members.iter().map(|member| member.node).filter(sees_same_store).collect();
+    let Some(position) = eligible.iter().position(|node| Some(*node) == me) else {
+        return Err(Reason::NoSeat { members: initial_members.len() });
+    };
+
+    let peer_changes = world.live_peers().map(|(_, peer)| peer.steady_since.max(peer.store_since));
+    let last_change = peer_changes.max().unwrap_or(world.listening_since);
+    if world.now.since(last_change) < stagger(position) {
+        return Err(Reason::AnothersTurn(eligible[0]));
+    }
+    Ok(eligible[position])
+}
+
+/// Builds the lineage object that claims epoch 1, for an empty cluster or one that restores the `imported` snapshot.
+fn first_lineage(
+    world: &World,
+    me: NodeId,
+    initial_members: Vec<InitialMember>,
+    imported: Option<&SnapshotInfo>,
+) -> Lineage {
+    let (nonce, random) = nonces(world);
+    let id = match imported {
+        Some(snapshot) => snapshot.lineage,
+        None => LineageId((nonce ^ random.rotate_left(64)).max(1)),
+    };
+
+    let kind = if imported.is_some() { ClaimKind::Import } else { ClaimKind::Birth };
+    let source = imported.map(|snapshot| Source {
+        archive: snapshot.id,
+        epoch: snapshot.epoch,
+        revision: snapshot.revision,
+        bump: world.policy.bump,
+    });
+    let evidence = match imported {
+        Some(snapshot) => format!("snapshot {} was imported at an operator's request", snapshot.id),
+        None => "the backup store is empty and no reachable node has data".to_owned(),
+    };
     let claim = Claim {
         nonce: Nonce(random),
-        by: eligible[position],
+        by: me,
         kind,
         founders: initial_members,
         source,
         evidence: vec![evidence],
         adopted: None,
     };
-    let lineage = Lineage {
+
+    Lineage {
         format: FORMAT,
         lineage: id,
         seq: 1,
@@ -118,6 +150,5 @@ pub fn consider(world: &World) -> Verdict {
         history: vec![],
         layout: Layout::default(),
         etcd: None,
-    };
-    Verdict::Act(Action::WriteLineage { replaces: None, lineage: Box::new(lineage) })
+    }
 }

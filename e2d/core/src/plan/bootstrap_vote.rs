@@ -24,8 +24,11 @@ use std::collections::{BTreeMap, BTreeSet};
 /// store.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
-    let idle = world.policy.has_store || world.state.phase != Phase::Empty;
-    let (false, Some(me)) = (idle, world.node()) else { return Verdict::Idle };
+    if world.policy.has_store || world.state.phase != Phase::Empty {
+        return Verdict::Idle;
+    }
+    let Some(me) = world.node() else { return Verdict::Idle };
+
     if let Some(lineage) = world.lineage()
         && let Err(reason) = loss::all_gone(world, lineage)
     {
@@ -34,44 +37,61 @@ pub fn consider(world: &World) -> Verdict {
     if world.data != Some(DataDir::Empty) {
         return Verdict::Idle;
     }
+
     // A unanimous proposal is final, whichever other nodes are present.
     if let Some(vote) = world.state.vows.last()
-        && vote.founders.iter().all(|node| *node == me || vote_of(world, *node) == Some(vote))
+        && missing_votes(world, vote, me).is_empty()
     {
         return bootstrap(world, vote);
     }
-    let initial_members = match candidates::for_bootstrap(world) {
-        Candidates::Complete(initial_members) => {
-            initial_members.into_iter().map(|initial_member| initial_member.node).collect()
-        }
-        Candidates::Wait(reason) => return Verdict::Wait(reason),
+
+    match choose_vote(world, me) {
+        Ok(vote) => cast_vote(world, me, vote),
+        Err(reason) => Verdict::Wait(reason),
+    }
+}
+
+/// Chooses this node's vote. The initial member with the lowest node ID proposes, and the others copy its vote.
+fn choose_vote(world: &World, me: NodeId) -> Result<BootstrapVote, Reason> {
+    let preferred = match candidates::for_bootstrap(world) {
+        Candidates::Complete(members) => members.into_iter().map(|member| member.node).collect(),
+        Candidates::Wait(reason) => return Err(reason),
     };
-    let Some(set) = compatible_set(world, me, initial_members) else { return Verdict::Wait(Reason::VowsConflict) };
-    let proposer = set.first().copied().unwrap_or(me);
-    let highest =
-        world.peer_states().filter_map(|(_, peer_state)| peer_state.vow.as_ref()).chain(world.state.vows.last());
-    let highest = highest.map(|vote| vote.round).max().unwrap_or(0);
-    let vote = if proposer == me {
-        match world.state.vows.last() {
-            // This node's vote stands unless a peer voted differently in the same or a later round, which calls for a
-            // higher round.
-            Some(last) if last.founders == set && !is_overtaken(world, last) => {
-                return Verdict::Wait(Reason::FoundersMissing(missing_votes(world, last, me)));
-            }
-            _ => BootstrapVote { round: highest.saturating_add(1), founders: set },
-        }
-    } else {
-        match vote_of(world, proposer) {
-            Some(vote) if vote.founders.contains(&me) => vote.clone(),
-            _ => return Verdict::Wait(Reason::AnothersTurn(proposer)),
-        }
-    };
+    let initial_members = compatible_set(world, me, preferred).ok_or(Reason::VowsConflict)?;
+
+    let proposer = initial_members.first().copied().unwrap_or(me);
+    if proposer != me {
+        return match vote_of(world, proposer) {
+            Some(vote) if vote.founders.contains(&me) => Ok(vote.clone()),
+            _ => Err(Reason::AnothersTurn(proposer)),
+        };
+    }
+
+    // This node's vote stands unless a peer voted differently in the same or a later round, which calls for a higher
+    // round.
+    let own_vote = world.state.vows.last();
+    if let Some(vote) = own_vote
+        && vote.founders == initial_members
+        && !is_overtaken(world, vote)
+    {
+        return Err(Reason::FoundersMissing(missing_votes(world, vote, me)));
+    }
+
+    let peer_votes = world.peer_states().filter_map(|(_, peer_state)| peer_state.vow.as_ref());
+    let highest_round = peer_votes.chain(own_vote).map(|vote| vote.round).max().unwrap_or(0);
+    Ok(BootstrapVote { round: highest_round.saturating_add(1), founders: initial_members })
+}
+
+/// Saves a vote to disk, unless it is already cast or conflicts with this node's earlier votes.
+fn cast_vote(world: &World, me: NodeId, vote: BootstrapVote) -> Verdict {
     if world.state.vows.last() == Some(&vote) {
         return Verdict::Wait(Reason::FoundersMissing(missing_votes(world, &vote, me)));
     }
     if !vote.may_follow(&world.state.vows) {
-        return Verdict::Wait(Reason::FoundersMissing(vote.founders.into_iter().filter(|node| *node != me).collect()));
+        let others = vote.founders.into_iter().filter(|node| *node != me).collect();
+        return Verdict::Wait(Reason::FoundersMissing(others));
     }
+
     let mut votes = world.state.vows.clone();
     // An earlier vote for the same set adds no constraint.
     votes.retain(|earlier| earlier.founders != vote.founders);
@@ -87,16 +107,19 @@ const MAX_CANDIDATES: usize = 10;
 fn compatible_set(world: &World, me: NodeId, chosen: BTreeSet<NodeId>) -> Option<BTreeSet<NodeId>> {
     let own = node_state::own_state(world);
     let reachable: BTreeMap<NodeId, &NodeState> = world.peer_states().chain([(me, &own)]).collect();
-    let fits = |set: &BTreeSet<NodeId>| {
-        let shares = |bound: &BTreeSet<NodeId>| set.intersection(bound).count() >= majority(bound.len());
-        set.iter().all(|node| reachable.get(node).is_some_and(|peer_state| peer_state.bound.iter().all(shares)))
+    let is_compatible = |set: &BTreeSet<NodeId>| {
+        let has_majority_of = |earlier: &BTreeSet<NodeId>| set.intersection(earlier).count() >= majority(earlier.len());
+        set.iter().all(|node| reachable.get(node).is_some_and(|state| state.bound.iter().all(has_majority_of)))
     };
+
     let mut votes: Vec<&BootstrapVote> = reachable.values().filter_map(|peer_state| peer_state.vow.as_ref()).collect();
     votes.sort_by_key(|vote| (Reverse(vote.round), &vote.founders));
-    let votes = votes.into_iter().map(|vote| vote.founders.clone());
+    let voted_sets = votes.into_iter().map(|vote| vote.founders.clone());
+
     let size = world.policy.size;
     let searched: Vec<NodeId> = reachable.keys().copied().take(MAX_CANDIDATES).collect();
-    votes.chain([chosen]).chain(subsets(&searched, size)).find(|set| set.len() == size && fits(set))
+    let mut sets = voted_sets.chain([chosen]).chain(subsets(&searched, size));
+    sets.find(|set| set.len() == size && is_compatible(set))
 }
 
 /// Returns all subsets of `size` nodes, in order.
@@ -130,60 +153,69 @@ fn missing_votes(world: &World, vote: &BootstrapVote, me: NodeId) -> Vec<NodeId>
 
 /// Derives the lineage from a unanimous vote, so that every initial member persists the same one.
 fn bootstrap(world: &World, vote: &BootstrapVote) -> Verdict {
-    let (lineage, claim) = vote.bootstrap_ids();
     let mut initial_members = Vec::new();
-    for node in &vote.founders {
-        if Some(*node) == world.node() {
-            initial_members.push(InitialMember {
-                node: *node,
-                name: world.name(),
-                peer_url: world.me.peer_url.clone(),
-            });
-        } else if let Some((_, peer_state)) = world.peer_states().find(|(id, _)| id == node) {
-            initial_members.push(InitialMember {
-                node: *node,
-                name: peer_state.name.clone(),
-                peer_url: peer_state.peer_url.clone(),
-            });
-        } else {
-            return Verdict::Wait(Reason::FoundersMissing(vec![*node]));
+    for &node in &vote.founders {
+        match reachable_initial_member(world, node) {
+            Some(member) => initial_members.push(member),
+            None => return Verdict::Wait(Reason::FoundersMissing(vec![node])),
         }
     }
-    let token = raft_id::token(lineage, Epoch(1), claim);
-    let members = initial_members.iter().map(|initial_member| StoredMember {
-        node: Some(initial_member.node),
-        member: raft_id::initial_member_id(&[&initial_member.peer_url], &token),
-        peer_url: initial_member.peer_url.clone(),
+
+    let lineage = voted_lineage(vote, initial_members);
+    let saved = SavedClusterState { lineage: Some(lineage), ..world.recall.clone() };
+    Verdict::Act(Action::Recall(Box::new(saved)))
+}
+
+fn reachable_initial_member(world: &World, node: NodeId) -> Option<InitialMember> {
+    if Some(node) == world.node() {
+        return Some(InitialMember { node, name: world.name(), peer_url: world.me.peer_url.clone() });
+    }
+
+    let (_, peer_state) = world.peer_states().find(|(id, _)| *id == node)?;
+    Some(InitialMember { node, name: peer_state.name.clone(), peer_url: peer_state.peer_url.clone() })
+}
+
+/// Builds the live lineage object of epoch 1, with IDs that are derived from the vote.
+fn voted_lineage(vote: &BootstrapVote, initial_members: Vec<InitialMember>) -> Lineage {
+    let (id, nonce) = vote.bootstrap_ids();
+    let token = raft_id::token(id, Epoch(1), nonce);
+
+    let to_stored = |member: &InitialMember| StoredMember {
+        node: Some(member.node),
+        member: raft_id::initial_member_id(&[&member.peer_url], &token),
+        peer_url: member.peer_url.clone(),
         instance: None,
         launch: None,
         machine: None,
         mounted: false,
         learner: false,
         started: false,
-    });
-    let lineage = Lineage {
+    };
+    let members = initial_members.iter().map(to_stored).collect();
+
+    let claim = Claim {
+        nonce,
+        by: vote.founders.first().copied().unwrap_or(NodeId(0)),
+        kind: ClaimKind::Birth,
+        founders: initial_members,
+        source: None,
+        evidence: vec![format!("all initial members voted in round {}", vote.round)],
+        adopted: None,
+    };
+
+    Lineage {
         format: FORMAT,
-        lineage,
+        lineage: id,
         seq: 1,
-        nonce: claim,
+        nonce,
         epoch: Epoch(1),
         state: LineageState::Live,
-        members: members.collect(),
-        claim: Claim {
-            nonce: claim,
-            by: vote.founders.first().copied().unwrap_or(NodeId(0)),
-            kind: ClaimKind::Birth,
-            founders: initial_members,
-            source: None,
-            evidence: vec![format!("all initial members voted in round {}", vote.round)],
-            adopted: None,
-        },
+        members,
+        claim,
         ending: None,
         pinned: None,
         history: vec![],
         layout: Layout::default(),
         etcd: None,
-    };
-    let saved = SavedClusterState { lineage: Some(lineage), ..world.recall.clone() };
-    Verdict::Act(Action::Recall(Box::new(saved)))
+    }
 }

@@ -3,28 +3,31 @@
 //! A forming epoch has served no client, so its initial members need not be proved lost. The new initial members must
 //! never have served clients, and no reachable node may have become a member.
 
-use crate::base::id::Nonce;
+use crate::base::id::{NodeId, Nonce};
 use crate::base::time::Moment;
 use crate::decision::action::{Action, Kind};
 use crate::decision::reason::Reason;
 use crate::decision::verdict::Verdict;
 use crate::observe::{DataDir, Process, World};
-use crate::protocol::query::{candidates, health, node_state, nonces, restore_point, store};
+use crate::protocol::query::{candidates, health, loss, node_state, nonces, restore_point, store};
 use crate::protocol::step::stagger;
 use crate::state::epoch_end::AfterPause;
-use crate::state::lineage::{Claim, ClaimKind, Lineage, LineageState, Source};
+use crate::state::lineage::{Claim, ClaimKind, InitialMember, Lineage, LineageState, Source};
 use crate::state::node_state::{EtcdState, NodeState};
 use std::time::Duration;
 
 /// Returns when any initial member last made progress. Becoming unreachable is a change of state, but not progress.
 fn last_progress(world: &World, lineage: &Lineage) -> Moment {
-    let others = world.live_peers().filter(|(node, _)| lineage.initial_member(*node).is_some());
-    let others = others.map(|(_, peer)| peer.steady_since).max().unwrap_or(world.lineage_since);
-    let started = match world.etcd.process {
+    let peers = world.live_peers().filter(|(node, _)| lineage.initial_member(*node).is_some());
+    let peer_progress = peers.map(|(_, peer)| peer.steady_since).max().unwrap_or(world.lineage_since);
+
+    let etcd_started = match world.etcd.process {
         Process::Running { since, .. } => Some(since),
         Process::Absent | Process::Exited { .. } => None,
     };
-    others.max(world.lineage_since).max(world.progressed_at.max(started).unwrap_or_default())
+    let own_progress = world.progressed_at.max(etcd_started).unwrap_or_default();
+
+    peer_progress.max(world.lineage_since).max(own_progress)
 }
 
 /// Returns whether an initial member is restoring, loading or hashing its data.
@@ -61,6 +64,43 @@ pub(crate) fn requested_source(lineage: &Lineage) -> Option<Source> {
     })
 }
 
+/// What this node observes of the bootstrap or restore that the current claim started.
+struct Attempt {
+    /// The time since any initial member made progress.
+    idle: Duration,
+    timeout: Duration,
+    /// A peer that reports repeated failures under this claim.
+    failing_peer: Option<NodeId>,
+    /// The backup that a new claim would restore; `None` for a bootstrap.
+    next_source: Option<Source>,
+    /// Whether `next_source` differs from the current claim's backup.
+    has_new_source: bool,
+}
+
+impl Attempt {
+    fn observe(world: &World, lineage: &Lineage) -> Result<Self, Reason> {
+        let next_source = choose_source(world, lineage)?;
+        if let Some(source) = next_source
+            && let Some(veto) = restore_point::auth_veto(world, source)
+        {
+            return Err(veto);
+        }
+
+        let failing_peer = world.peer_states().find(|(_, state)| state.failed == Some(lineage.claim.nonce));
+        Ok(Self {
+            idle: world.now.since(last_progress(world, lineage)),
+            timeout: stall_timeout(world, lineage),
+            failing_peer: failing_peer.map(|(node, _)| node),
+            next_source,
+            has_new_source: next_source != lineage.claim.source,
+        })
+    }
+
+    fn has_failed(&self) -> bool {
+        self.failing_peer.is_some() || self.has_new_source
+    }
+}
+
 /// Claims the next epoch if the forming one has stalled or keeps failing, or must restore a different backup.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
@@ -68,96 +108,133 @@ pub fn consider(world: &World) -> Verdict {
     if lineage.state != LineageState::Forming || !candidates::is_eligible(world) {
         return Verdict::Idle;
     }
-    let idle = world.now.since(last_progress(world, lineage));
-    let failing = world
-        .peer_states()
-        .find(|(_, peer_state)| peer_state.failed == Some(lineage.claim.nonce))
-        .map(|(node, _)| node);
-    let requested_backup = requested_source(lineage);
-    let source =
-        requested_backup.or(lineage.claim.source).map(|source| restore_point::restorable(world, lineage, source));
-    let source = match source.transpose() {
-        // This node restored its data before the snapshot was damaged, so it keeps the claim's source.
-        _ if requested_backup.is_none() && matches!(world.data, Some(DataDir::Member(_))) => lineage.claim.source,
-        Ok(source) => source,
+
+    let attempt = match Attempt::observe(world, lineage) {
+        Ok(attempt) => attempt,
         Err(reason) => return Verdict::Wait(reason),
     };
-    if let Some(reason) = source.and_then(|source| restore_point::auth_veto(world, source)) {
+    let is_initial_member = world.node().is_some_and(|me| lineage.initial_member(me).is_some());
+
+    let may_still_succeed = attempt.idle < attempt.timeout && !attempt.has_failed();
+    if may_still_succeed {
+        if is_initial_member {
+            return Verdict::Idle;
+        }
+        let remaining = attempt.timeout.saturating_sub(attempt.idle);
+        return Verdict::Wait(Reason::ClaimUnderWay { epoch: lineage.epoch, patience: remaining });
+    }
+
+    if let Err(reason) = check_no_peer_has_data(world, lineage) {
         return Verdict::Wait(reason);
     }
-    let has_new_source = source != lineage.claim.source;
-    let failed = failing.is_some() || has_new_source;
-    let timeout = stall_timeout(world, lineage);
-    let is_initial_member = world.node().is_some_and(|me| lineage.initial_member(me).is_some());
-    if idle < timeout && !failed {
-        return if is_initial_member {
-            Verdict::Idle
-        } else {
-            Verdict::Wait(Reason::ClaimUnderWay { epoch: lineage.epoch, patience: timeout.saturating_sub(idle) })
-        };
-    }
-    if let Some((node, _)) =
-        world.peer_states().find(|(_, peer_state)| peer_state.has_epoch_data(lineage.lineage, lineage.epoch))
-    {
-        return Verdict::Wait(Reason::EpochHasData(node));
-    }
-    let unreported: Vec<_> = world.live_peers().filter(|(_, peer)| peer.word.is_none()).map(|(node, _)| node).collect();
-    if !unreported.is_empty() {
-        return Verdict::Wait(Reason::WordsMissing(unreported));
-    }
-    let is_bootstrap = lineage.claim.kind == ClaimKind::Birth;
-    let needed = if is_bootstrap { world.size() } else { candidates::needed_for_restore(world, lineage) };
-    // A failing node is left out if enough others remain, and joins later.
-    let healthy = candidates::choose(world, |peer_state| {
-        peer_state.is_available() && peer_state.failed != Some(lineage.claim.nonce)
-    });
-    let initial_members = if healthy.len() >= needed && !has_new_source {
-        healthy
-    } else {
-        candidates::choose(world, NodeState::is_available)
+    let initial_members = match choose_initial_members(world, lineage, &attempt) {
+        Ok(initial_members) => initial_members,
+        Err(reason) => return Verdict::Wait(reason),
     };
-    if initial_members.len() < needed {
-        return Verdict::Wait(Reason::NodesMissing { present: initial_members.len(), needed });
-    }
+
     // The same nodes would fail on the same backup in a new epoch, so they keep retrying in this one.
-    let is_retrying = failing.is_some() || world.failures.contains_key(&Kind::Restore);
-    if is_retrying && is_initial_member && !has_new_source && initial_members == lineage.claim.founders {
+    let is_retrying = attempt.failing_peer.is_some() || world.failures.contains_key(&Kind::Restore);
+    let changes_nothing = !attempt.has_new_source && initial_members == lineage.claim.founders;
+    if is_retrying && is_initial_member && changes_nothing {
         return Verdict::Idle;
     }
-    let Some((stored, version)) = world.stored_lineage() else {
-        return Verdict::Wait(store::wait_reason(world));
-    };
+
+    replace_claim(world, lineage, &attempt, initial_members)
+}
+
+/// Chooses the backup for a new claim: the operator's or else the current one, or its substitute if it is damaged.
+fn choose_source(world: &World, lineage: &Lineage) -> Result<Option<Source>, Reason> {
+    let requested = requested_source(lineage);
+
+    // A node that has already restored its data keeps the claim's source, even if the snapshot was damaged since.
+    let has_data = matches!(world.data, Some(DataDir::Member(_)));
+    if requested.is_none() && has_data {
+        return Ok(lineage.claim.source);
+    }
+
+    let Some(source) = requested.or(lineage.claim.source) else { return Ok(None) };
+    restore_point::restorable(world, lineage, source).map(Some)
+}
+
+/// Checks that every reachable peer has reported its state, and that none has data of the forming epoch.
+fn check_no_peer_has_data(world: &World, lineage: &Lineage) -> Result<(), Reason> {
+    let peer_with_data = world.peer_states().find(|(_, state)| state.has_epoch_data(lineage.lineage, lineage.epoch));
+    if let Some((node, _)) = peer_with_data {
+        return Err(Reason::EpochHasData(node));
+    }
+    loss::all_reported(world)
+}
+
+fn choose_initial_members(world: &World, lineage: &Lineage, attempt: &Attempt) -> Result<Vec<InitialMember>, Reason> {
+    let is_bootstrap = lineage.claim.kind == ClaimKind::Birth;
+    let needed = if is_bootstrap { world.size() } else { candidates::needed_for_restore(world, lineage) };
+
+    // A failing node is left out if enough others remain, and joins later.
+    let healthy = candidates::choose(world, |state| state.is_available() && state.failed != Some(lineage.claim.nonce));
+    if healthy.len() >= needed && !attempt.has_new_source {
+        return Ok(healthy);
+    }
+
+    let available = candidates::choose(world, NodeState::is_available);
+    if available.len() < needed {
+        return Err(Reason::NodesMissing { present: available.len(), needed });
+    }
+    Ok(available)
+}
+
+/// Writes the claim of the next epoch, once the store shows the current one and it is this node's turn.
+fn replace_claim(world: &World, lineage: &Lineage, attempt: &Attempt, initial_members: Vec<InitialMember>) -> Verdict {
+    let Some((stored, version)) = world.stored_lineage() else { return Verdict::Wait(store::wait_reason(world)) };
     if stored.nonce != lineage.nonce {
         return Verdict::Wait(Reason::ClaimNotInStore);
     }
-    let Some(position) = initial_members.iter().position(|initial_member| Some(initial_member.node) == world.node())
-    else {
+
+    let Some(position) = initial_members.iter().position(|member| Some(member.node) == world.node()) else {
         return Verdict::Wait(Reason::NoSeat { members: initial_members.len() });
     };
-    if idle < timeout + stagger(position) && !(failed && position == 0) {
+
+    // Candidates claim in turn. After a failure, the first one need not wait for the timeout.
+    let turn_has_come = attempt.idle >= attempt.timeout + stagger(position);
+    let may_claim_early = attempt.has_failed() && position == 0;
+    if !turn_has_come && !may_claim_early {
         return Verdict::Wait(Reason::AnothersTurn(initial_members[0].node));
     }
+
     let (nonce, random) = nonces(world);
     let claim = Claim {
         nonce: Nonce(random),
         by: initial_members[position].node,
         founders: initial_members,
-        source,
-        evidence: vec![match failing {
-            _ if requested_backup.is_some() => lineage.ending.as_ref().map(ToString::to_string).unwrap_or_default(),
-            _ if has_new_source => {
-                "the snapshot is damaged; an older one and its deltas reach the same revision".to_owned()
-            }
-            Some(node) => format!("node {node} repeatedly failed to restore (attempt {})", lineage.claim.nonce),
-            None => format!("attempt {} made no progress for {} s", lineage.claim.nonce, idle.as_secs()),
-        }],
+        source: attempt.next_source,
+        evidence: vec![describe_failure(lineage, attempt)],
         ..lineage.claim.clone()
     };
     let mut next = lineage.next_epoch(Nonce(nonce), claim);
-    if let (Some(AfterPause::Restore(requested)), Some(source)) =
-        (next.ending.as_mut().map(|request| &mut request.next), source)
+
+    // A restore request that named another backup than the claim would be taken for a new request.
+    if let Some(request) = &mut next.ending
+        && let AfterPause::Restore(requested) = &mut request.next
+        && let Some(source) = attempt.next_source
     {
         *requested = source;
     }
+
     Verdict::Act(Action::WriteLineage { replaces: Some(version.clone()), lineage: Box::new(next) })
+}
+
+/// Describes why the current claim is replaced, as the new claim's evidence.
+fn describe_failure(lineage: &Lineage, attempt: &Attempt) -> String {
+    if let Some(request) = &lineage.ending
+        && requested_source(lineage).is_some()
+    {
+        return request.to_string();
+    }
+    if attempt.has_new_source {
+        return "the snapshot is damaged; an older one and its deltas reach the same revision".to_owned();
+    }
+
+    match attempt.failing_peer {
+        Some(node) => format!("node {node} repeatedly failed to restore (attempt {})", lineage.claim.nonce),
+        None => format!("attempt {} made no progress for {} s", lineage.claim.nonce, attempt.idle.as_secs()),
+    }
 }

@@ -22,57 +22,68 @@ use std::net::IpAddr;
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let Some(other) = world.clone_at else { return check_duplicate_member(world) };
-    let home = membership::expected_peer_url(world);
-    let is_at_expected_url = home == Some(world.me.peer_url.as_str());
-    if is_at_expected_url {
+
+    let expected_url = membership::expected_peer_url(world);
+    let is_original = expected_url == Some(world.me.peer_url.as_str());
+    if is_original {
         return Verdict::Idle;
     }
     if world.runs().is_some() {
         return Verdict::Act(Action::Stop { why: StopReason::Cloned(other) });
     }
-    let because = match home {
-        Some(home) => format!(
+
+    if let Some(home) = expected_url {
+        let because = format!(
             "the machine at {other} is running a copy of this disk, which belongs at {home}, not {}",
             world.me.peer_url
-        ),
-        None if world.state.phase == Phase::Empty && world.data == Some(DataDir::Empty) => {
-            format!("the machine at {other} is running a copy of this empty disk")
-        }
-        None => {
-            return match world.state.place.filter(|membership| is_unlisted(world, membership)) {
-                Some(membership) => startup::on_removed(world, &membership),
-                // Neither copy can be identified as the original.
-                None => Verdict::Wait(Reason::Cloned(other.to_string())),
-            };
-        }
-    };
-    retire(world, because)
+        );
+        return retire(world, because);
+    }
+
+    let is_empty = world.state.phase == Phase::Empty && world.data == Some(DataDir::Empty);
+    if is_empty {
+        return retire(world, format!("the machine at {other} is running a copy of this empty disk"));
+    }
+
+    match world.state.place {
+        Some(membership) if is_unlisted(world, &membership) => startup::on_removed(world, &membership),
+        // Neither copy can be identified as the original.
+        _ => Verdict::Wait(Reason::Cloned(other.to_string())),
+    }
 }
 
 /// Handles a peer with a different node ID and the same member ID. A copy whose etcd is running continues, and a
 /// stopped one waits for an operator. If both run, the one that is not at the listed address stops.
 fn check_duplicate_member(world: &World) -> Verdict {
     let Some(membership) = world.state.place else { return Verdict::Idle };
-    let here = safety::host(&world.me.peer_url);
+    let own_host = safety::host(&world.me.peer_url);
+
+    let is_same_member =
+        |theirs: Membership| theirs.cluster == membership.cluster && theirs.member == membership.member;
     let duplicate = world.live_peers().find(|(_, peer)| {
         let reported = peer.word.as_ref().and_then(|peer_state| peer_state.place);
-        let same =
-            reported.is_some_and(|theirs| (theirs.cluster, theirs.member) == (membership.cluster, membership.member));
-        same && here != Some(peer.addr.ip().to_string().as_str())
+        reported.is_some_and(is_same_member) && own_host != Some(peer.addr.ip().to_string().as_str())
     });
     let Some((_, duplicate)) = duplicate else { return Verdict::Idle };
+
     if world.runs().is_none() {
         return Verdict::Wait(Reason::Cloned(duplicate.addr.to_string()));
     }
-    let runs = duplicate.word.as_ref().is_some_and(|peer_state| peer_state.etcd != EtcdState::Stopped);
-    let listed = world.members().into_iter().flatten().find(|member| member.id == membership.member);
-    let listed = listed.and_then(|member| safety::host(&member.peer_url)?.parse::<IpAddr>().ok());
-    let is_moved = listed.is_some_and(|listed| here.and_then(|host| host.parse().ok()) != Some(listed));
-    if runs && is_moved {
+
+    let duplicate_runs = duplicate.word.as_ref().is_some_and(|peer_state| peer_state.etcd != EtcdState::Stopped);
+    if duplicate_runs && is_listed_elsewhere(world, &membership) {
         Verdict::Act(Action::Stop { why: StopReason::Cloned(duplicate.addr) })
     } else {
         Verdict::Idle
     }
+}
+
+/// Returns whether etcd lists this member at an IP address that is not this node's.
+fn is_listed_elsewhere(world: &World, membership: &Membership) -> bool {
+    let ip_of = |url: &str| safety::host(url)?.parse::<IpAddr>().ok();
+    let listed = world.members().into_iter().flatten().find(|member| member.id == membership.member);
+    let Some(listed_ip) = listed.and_then(|member| ip_of(&member.peer_url)) else { return false };
+    ip_of(&world.me.peer_url) != Some(listed_ip)
 }
 
 /// Returns whether the member list is known and has neither this member nor this node.

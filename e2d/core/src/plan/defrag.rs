@@ -27,29 +27,41 @@ const SINGLE_MEMBER_FACTOR: u64 = 10;
 /// Defragments the next member that is due, followers first. Runs only on the leader.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
-    let (true, Some(members)) = (world.leads(), world.members()) else { return Verdict::Idle };
+    if !world.leads() {
+        return Verdict::Idle;
+    }
+    let Some(members) = world.members() else { return Verdict::Idle };
     let Some(next) = maintenance::followers_first(world, members).find(|member| is_due(world, members, member)) else {
         return Verdict::Idle;
     };
+
     let slow = world.upkeep.defragmented.iter().find(|(_, last)| last.value.took > SLOW_THRESHOLD);
     let is_quiet = world.etcd.written_at.is_some_and(|at| world.now.since(at) >= QUIET_PERIOD);
-    if let Some((member, last)) = slow.filter(|_| !is_quiet) {
+    if !is_quiet && let Some((member, last)) = slow {
         return Verdict::Wait(Reason::DefragWasSlow { member: *member, took: last.value.took });
     }
-    maintenance::defragment(world, members, next, true).map_or_else(Verdict::Wait, Verdict::Act)
+
+    match maintenance::defragment(world, members, next, true) {
+        Ok(action) => Verdict::Act(action),
+        Err(reason) => Verdict::Wait(reason),
+    }
 }
 
 /// Returns whether a member should be defragmented: over half of its database file is free and the gain is large, or
 /// fragmentation has brought the file near the quota.
 fn is_due(world: &World, members: &[Member], member: &Member) -> bool {
-    let enough = world.policy.defrag_gain_bytes;
+    let min_gain = world.policy.defrag_gain_bytes;
+    let is_disabled = min_gain == 0;
     let last = world.upkeep.defragmented.get(&member.id);
-    if enough == 0 || last.is_some_and(|last| world.now.since(last.at) < MIN_INTERVAL) {
+    let ran_recently = last.is_some_and(|last| world.now.since(last.at) < MIN_INTERVAL);
+    if is_disabled || ran_recently {
         return false;
     }
-    let enough = if members.len() == 1 { enough.saturating_mul(SINGLE_MEMBER_FACTOR) } else { enough };
-    maintenance::database_size(world, member).is_some_and(|space| {
-        let gain = space.reclaimable_bytes();
-        (gain >= enough && gain > space.used_bytes) || (space.is_near_quota() && gain >= space.quota_bytes / 10)
-    })
+
+    let Some(space) = maintenance::database_size(world, member) else { return false };
+    let gain = space.reclaimable_bytes();
+    let min_gain = if members.len() == 1 { min_gain.saturating_mul(SINGLE_MEMBER_FACTOR) } else { min_gain };
+
+    let is_large_gain = gain >= min_gain && gain > space.used_bytes;
+    is_large_gain || (space.is_near_quota() && gain >= space.quota_bytes / 10)
 }

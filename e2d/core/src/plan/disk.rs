@@ -32,46 +32,74 @@ pub fn consider(world: &World) -> Verdict {
         DataDir::Empty | DataDir::Member(_) | DataDir::Unreadable(_) | DataDir::Unlogged(_) | DataDir::NewerData(_) => {
         }
     }
+
     let Some(identity) = &world.identity else {
         return Verdict::Act(Action::Identify(new_identity(world, vec![])));
     };
-    let empty = *data == DataDir::Empty;
-    let running = world.runs().is_some();
+    if world.state.phase == Phase::Abandoned {
+        return replace_retired_id(world, identity, data);
+    }
+
+    if let Some(because) = detect_data_loss(world, identity.node, data) {
+        return retire(world, because);
+    }
+    check_data_mismatch(world)
+}
+
+/// Takes the next step after the node ID was retired: stops etcd, quarantines its data, then creates a new ID.
+fn replace_retired_id(world: &World, identity: &Identity, data: &DataDir) -> Verdict {
+    if world.runs().is_some() {
+        return Verdict::Act(Action::Stop { why: StopReason::Abandoned });
+    }
+
+    if *data != DataDir::Empty {
+        return match safety::prove_obsolete(world) {
+            Some(evidence) => Verdict::Act(Action::Quarantine(evidence)),
+            None => Verdict::Idle,
+        };
+    }
+
+    // Announce the retired ID only from the member's own address. A copy that announced it would get the original
+    // removed.
+    let mut former = identity.former.clone();
+    let is_at_own_address = membership::expected_peer_url(world) == Some(world.me.peer_url.as_str());
+    if is_at_own_address {
+        former.push(identity.node);
+    }
+
+    let excess = former.len().saturating_sub(MAX_FORMER_IDS);
+    former.drain(..excess);
+    Verdict::Act(Action::Identify(new_identity(world, former)))
+}
+
+/// Returns why the node ID must be retired, if its data is missing or its disk was rolled back.
+fn detect_data_loss(world: &World, me: NodeId, data: &DataDir) -> Option<String> {
+    let is_empty = *data == DataDir::Empty;
+    let is_stopped = world.runs().is_none();
+    let has_run = world.state.ran;
+
     match world.state.phase {
-        Phase::Abandoned if running => Verdict::Act(Action::Stop { why: StopReason::Abandoned }),
-        Phase::Abandoned if !empty => {
-            safety::prove_obsolete(world).map_or(Verdict::Idle, |evidence| Verdict::Act(Action::Quarantine(evidence)))
-        }
-        Phase::Abandoned => {
-            let mut former = identity.former.clone();
-            // Announce the retired ID only from the member's own address. A copy that announced it would get the
-            // original removed.
-            if membership::expected_peer_url(world) == Some(world.me.peer_url.as_str()) {
-                former.push(identity.node);
-            }
-            former.drain(..former.len().saturating_sub(MAX_FORMER_IDS));
-            Verdict::Act(Action::Identify(new_identity(world, former)))
-        }
         // etcd may have voted under this identity, and those votes are lost with its data.
-        Phase::Member | Phase::Sealed if empty && !running => retire(world, describe_missing(world, "the data")),
+        Phase::Member | Phase::Sealed if is_empty && is_stopped => Some(describe_missing(world, "the data")),
+
         // A joining or initial member may have voted too, unless this process is about to start etcd for the first
         // time.
-        Phase::Joining | Phase::Founding if empty && !running && world.state.ran && !about_to_start(world) => {
-            retire(world, describe_missing(world, "the raft log"))
+        Phase::Joining | Phase::Founding if is_empty && is_stopped && has_run && !about_to_start(world) => {
+            Some(describe_missing(world, "the raft log"))
         }
+
         // The disk was rolled back to a state from before the node joined.
-        Phase::Empty if empty && was_a_member(world, identity.node) => retire(
-            world,
-            "disk rolled back: it is empty, but the member list shows that this member has run".to_owned(),
-        ),
+        Phase::Empty if is_empty && was_a_member(world, me) => {
+            Some("disk rolled back: it is empty, but the member list shows that this member has run".to_owned())
+        }
+
         // The disk was rolled back to a state from before etcd first ran on the restored data. A bootstrap is excluded,
         // because it marks its members as started in advance.
-        Phase::Founding
-            if !running && !world.state.ran && is_restored_epoch(world) && was_a_member(world, identity.node) =>
-        {
-            retire(world, "disk rolled back: it has no record of a start, but the member list shows one".to_owned())
+        Phase::Founding if is_stopped && !has_run && is_restored_epoch(world) && was_a_member(world, me) => {
+            Some("disk rolled back: it has no record of a start, but the member list shows one".to_owned())
         }
-        Phase::Member | Phase::Joining | Phase::Sealed | Phase::Founding | Phase::Empty => check_data_mismatch(world),
+
+        Phase::Member | Phase::Joining | Phase::Sealed | Phase::Founding | Phase::Empty | Phase::Abandoned => None,
     }
 }
 
@@ -94,12 +122,12 @@ fn was_a_member(world: &World, me: NodeId) -> bool {
 
 /// Refuses data that belongs to a different member than the local state records.
 fn check_data_mismatch(world: &World) -> Verdict {
-    let (Some(DataDir::Member(data)), Some(membership)) = (&world.data, world.state.place) else {
-        return Verdict::Idle;
-    };
+    let Some(DataDir::Member(data)) = &world.data else { return Verdict::Idle };
+    let Some(membership) = world.state.place else { return Verdict::Idle };
     if (data.cluster, data.member) == (membership.cluster, membership.member) {
         return Verdict::Idle;
     }
+
     let why = Refusal::DataMismatch(format!(
         "found member {} of cluster {}, expected member {} of cluster {}",
         data.member, data.cluster, membership.member, membership.cluster

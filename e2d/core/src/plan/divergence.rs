@@ -20,33 +20,39 @@ fn leader_agreement(world: &World) -> Option<&HashAgreement> {
 /// quorum.
 #[must_use]
 pub fn stop_diverged_leader(world: &World) -> Verdict {
-    let (Some(agreement), Some(membership), Some(members)) =
-        (leader_agreement(world), world.state.place, world.members())
-    else {
+    let Some(agreement) = leader_agreement(world) else { return Verdict::Idle };
+    let Some(membership) = world.state.place else { return Verdict::Idle };
+    let Some(members) = world.members() else { return Verdict::Idle };
+
+    let me = membership.member;
+    let has_diverged = agreement.strays.contains(&me);
+    if !has_diverged {
         return Verdict::Idle;
-    };
-    let keeps_quorum =
-        || safety::may_change(world, members, membership.member, |member| member.id != membership.member).is_ok();
-    match agreement.strays.contains(&membership.member) {
-        false => Verdict::Idle,
-        true if keeps_quorum() && !lifecycle::is_any_voter_terminating(world) => {
-            Verdict::Act(Action::Stop { why: StopReason::Differs })
-        }
-        // Waiting blocks membership changes, which would copy the diverged data to a learner.
-        true => Verdict::Wait(Reason::MembersDiffer),
     }
+
+    let others_keep_quorum = safety::may_change(world, members, me, |member| member.id != me).is_ok();
+    if others_keep_quorum && !lifecycle::is_any_voter_terminating(world) {
+        return Verdict::Act(Action::Stop { why: StopReason::Differs });
+    }
+
+    // Waiting blocks membership changes, which would copy the diverged data to a learner.
+    Verdict::Wait(Reason::MembersDiffer)
 }
 
 /// Removes a diverged follower, or disarms the CORRUPT alarm once all hashes match. A removal that would be unsafe does
 /// not block later decisions.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
-    let (Some(agreement), Some(members)) = (leader_agreement(world), world.members()) else { return Verdict::Idle };
-    let may_remove = !lifecycle::is_any_voter_terminating(world);
-    let mut diverged = members.iter().filter(|member| may_remove && agreement.strays.contains(&member.id));
-    match diverged.find_map(|suspect| safety::prove_diverged(world, members, suspect).ok()) {
-        Some(evidence) => Verdict::Act(Action::Remove(evidence)),
-        None if agreement.alarm && agreement.is_whole => Verdict::Act(Action::Disarm),
-        None => Verdict::Idle,
+    let Some(agreement) = leader_agreement(world) else { return Verdict::Idle };
+    let Some(members) = world.members() else { return Verdict::Idle };
+
+    if !lifecycle::is_any_voter_terminating(world) {
+        for diverged in members.iter().filter(|member| agreement.strays.contains(&member.id)) {
+            if let Ok(evidence) = safety::prove_diverged(world, members, diverged) {
+                return Verdict::Act(Action::Remove(evidence));
+            }
+        }
     }
+
+    if agreement.alarm && agreement.is_whole { Verdict::Act(Action::Disarm) } else { Verdict::Idle }
 }

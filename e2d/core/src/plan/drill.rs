@@ -29,32 +29,33 @@ const RESERVE_BYTES: u64 = 1 << 30;
 /// space.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
-    let (Some(membership), Some(members), Some(view)) = (world.state.place, world.members(), world.store_view()) else {
-        return Verdict::Idle;
-    };
-    let Some(newest) = view
-        .verified_snapshots(&membership)
-        .max_by_key(|snapshot| (snapshot.revision, snapshot.index))
-        .filter(|_| is_due(world, &membership, view))
-    else {
-        return Verdict::Idle;
-    };
-    if !is_drill_runner(world, members) || backup::is_snapshot_due(world) || backup::suspension(world).is_some() {
+    let Some(membership) = world.state.place else { return Verdict::Idle };
+    let Some(members) = world.members() else { return Verdict::Idle };
+    let Some(view) = world.store_view() else { return Verdict::Idle };
+
+    let newest = view.verified_snapshots(&membership).max_by_key(|snapshot| (snapshot.revision, snapshot.index));
+    let Some(newest) = newest else { return Verdict::Idle };
+    if !is_due(world, &membership, view) || !is_drill_runner(world, members) {
         return Verdict::Idle;
     }
+    if backup::is_snapshot_due(world) || backup::suspension(world).is_some() {
+        return Verdict::Idle;
+    }
+
     if members.len() < world.size() {
         return Verdict::Wait(Reason::NodesMissing { present: members.len(), needed: world.size() });
     }
     if let Some(down) = members.iter().find(|member| member.id != membership.member && is_down(world, member)) {
         return Verdict::Wait(Reason::NoDrillWithout(down.id));
     }
-    match (required_disk_bytes(newest.size_bytes), world.free_bytes) {
-        (_, None) => Verdict::Idle,
-        (needed_bytes, Some(free_bytes)) if free_bytes < needed_bytes => {
-            Verdict::Wait(Reason::NoRoomToRestore { needed_bytes, free_bytes })
-        }
-        _ => Verdict::Act(Action::Drill { archive: newest.id }),
+
+    let Some(free_bytes) = world.free_bytes else { return Verdict::Idle };
+    let needed_bytes = required_disk_bytes(newest.size_bytes);
+    if free_bytes < needed_bytes {
+        return Verdict::Wait(Reason::NoRoomToRestore { needed_bytes, free_bytes });
     }
+
+    Verdict::Act(Action::Drill { archive: newest.id })
 }
 
 /// Returns the free disk space that a drill needs: the database and its deltas, or three copies with etcd 3.4.
@@ -67,12 +68,15 @@ pub fn required_disk_bytes(database_bytes: u64) -> u64 {
 fn is_due(world: &World, membership: &Membership, view: &StoreView) -> bool {
     let interval = world.policy.drill_interval;
     let Process::Running { since, .. } = world.etcd.process else { return false };
+    let just_started = world.now.since(since) < interval.min(MIN_UPTIME);
+    if interval.is_zero() || just_started {
+        return false;
+    }
+
+    let Some(last) = view.drill.filter(|last| last.epoch == membership.epoch) else { return true };
     let poll_age = world.store.as_ref().map_or(Duration::ZERO, |seen| world.now.since(seen.at));
-    let is_expired = view.drill.filter(|last| last.epoch == membership.epoch).is_none_or(|last| {
-        let next_after = if last.passed { interval } else { interval.min(RETRY_INTERVAL) };
-        last.ago.saturating_add(poll_age) >= next_after
-    });
-    !interval.is_zero() && is_expired && world.now.since(since) >= interval.min(MIN_UPTIME)
+    let next_after = if last.passed { interval } else { interval.min(RETRY_INTERVAL) };
+    last.ago.saturating_add(poll_age) >= next_after
 }
 
 /// Returns whether this node runs the drill: it is the serving follower with the lowest node ID, or the only member.

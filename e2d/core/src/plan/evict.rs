@@ -19,19 +19,24 @@ pub fn consider(world: &World) -> Verdict {
             None => Verdict::Idle,
         };
     }
-    let (Some(members), Some(membership)) = (world.members(), world.state.place) else { return Verdict::Idle };
-    let suspect = |member: &&Member| member.id != membership.member && safety::may_be_dead(world, member);
+
+    let Some(members) = world.members() else { return Verdict::Idle };
+    let Some(membership) = world.state.place else { return Verdict::Idle };
+    let is_suspect = |member: &&Member| member.id != membership.member && safety::may_be_dead(world, member);
+
     let mut waiting = Verdict::Idle;
-    for member in members.iter().filter(suspect) {
+    for member in members.iter().filter(is_suspect) {
         // The `learner` decision removes learners that never start, after a timeout.
         if member.learner && !member.has_started() {
             continue;
         }
+
         if let Some(evidence) = safety::prove_disk_full(world, members, member)
             && !roster::spares(world, members).is_empty()
         {
             return Verdict::Act(Action::Remove(evidence));
         }
+
         match safety::prove_dead(world, members, member) {
             Ok(evidence) => return Verdict::Act(Action::Remove(evidence)),
             // The `learner` decision also removes stalled learners.

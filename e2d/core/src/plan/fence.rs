@@ -13,7 +13,6 @@ use crate::protocol::query::membership;
 use crate::protocol::step::retire;
 use crate::state::lineage::{Lineage, LineageState};
 use crate::state::local_state::{Membership, Phase, State};
-use crate::state::node_state::NodeState;
 
 /// Stops etcd if a newer epoch or a conflicting claim is known, and retires the node ID once the local data is no
 /// longer needed.
@@ -26,43 +25,60 @@ pub fn consider(world: &World) -> Verdict {
     let Some(lineage) = world.lineage().filter(|lineage| lineage.lineage == membership.lineage) else {
         return Verdict::Idle;
     };
-    let is_newer = lineage.epoch > membership.epoch;
-    let conflicts = lineage.epoch == membership.epoch && lineage.claim.nonce != membership.claim;
-    if !is_newer && !conflicts {
-        return if safety::has_majority_left(world, lineage) {
-            retire(world, "a majority of the members has bootstrapped another cluster".to_owned())
-        } else {
-            Verdict::Idle
-        };
+
+    let is_superseded = lineage.epoch > membership.epoch;
+    let claims_conflict = lineage.epoch == membership.epoch && lineage.claim.nonce != membership.claim;
+    if !is_superseded && !claims_conflict {
+        if safety::has_majority_left(world, lineage) {
+            return retire(world, "a majority of the members has bootstrapped another cluster".to_owned());
+        }
+        return Verdict::Idle;
     }
+
+    if world.runs().is_some() {
+        return Verdict::Act(Action::Stop { why: StopReason::Fenced { ours: membership.epoch, known: lineage.epoch } });
+    }
+
     // An initial member that never served either joins the new claim (`start_epoch`), or replaces that claim if it
     // stalls (`claim`).
     let is_named = world.node().is_some_and(|me| lineage.initial_member(me).is_some());
     let never_served = world.state.phase == Phase::Founding && !world.state.opened;
-    let may_rejoin_claim = never_served && lineage.state == LineageState::Forming && (is_named || is_newer);
-    if world.runs().is_some() {
-        return Verdict::Act(Action::Stop { why: StopReason::Fenced { ours: membership.epoch, known: lineage.epoch } });
+    let may_rejoin_claim = never_served && lineage.state == LineageState::Forming && (is_named || is_superseded);
+    if may_rejoin_claim {
+        return Verdict::Idle;
     }
-    let unsaved = unsaved_writes(world, lineage, &membership).filter(|_| is_newer);
-    if unsaved.is_some() && world.epoch_end.had_quorum && world.state.because.is_none() {
-        let because = Some(format!("fenced by epoch {} while epoch {} had quorum", lineage.epoch, membership.epoch));
+
+    if claims_conflict {
+        return Verdict::Wait(Reason::ClaimsConflict(membership.epoch));
+    }
+    keep_or_retire(world, lineage, &membership)
+}
+
+/// Keeps the data of a superseded epoch while it may be needed, and then retires the node ID. etcd is already stopped.
+fn keep_or_retire(world: &World, lineage: &Lineage, membership: &Membership) -> Verdict {
+    let ours = membership.epoch;
+    let newer = lineage.epoch;
+    let unsaved = unsaved_writes(world, lineage, membership);
+
+    // Record on disk that the fenced cluster still had quorum, so that its writes are also kept after a restart.
+    let is_kept_for_operator = world.state.because.is_some();
+    if unsaved.is_some() && world.epoch_end.had_quorum && !is_kept_for_operator {
+        let because = Some(format!("fenced by epoch {newer} while epoch {ours} had quorum"));
         return Verdict::Act(Action::Remember(Box::new(State { because, ..world.state.clone() })));
     }
-    let is_newer_member = |peer_state: &NodeState| peer_state.has_epoch_data(lineage.lineage, lineage.epoch);
-    let is_kept =
-        world.state.because.is_some() || !world.peer_states().any(|(_, peer_state)| is_newer_member(peer_state));
-    match lineage.state {
-        _ if may_rejoin_claim => Verdict::Idle,
-        _ if conflicts => Verdict::Wait(Reason::ClaimsConflict(membership.epoch)),
-        LineageState::Forming => Verdict::Wait(Reason::NewerEpochForms(lineage.epoch)),
-        LineageState::Live | LineageState::Pausing | LineageState::Paused => {
-            if let Some(reason) = unsaved.filter(|_| is_kept) {
-                return Verdict::Wait(reason);
-            }
-            let (ours, newer) = (membership.epoch, lineage.epoch);
-            retire(world, format!("local data is from epoch {ours}, but epoch {newer} is {}", lineage.state))
+
+    if lineage.state == LineageState::Forming {
+        return Verdict::Wait(Reason::NewerEpochForms(newer));
+    }
+
+    if let Some(reason) = unsaved {
+        let reaches_newer_epoch = world.peer_states().any(|(_, state)| state.has_epoch_data(lineage.lineage, newer));
+        if is_kept_for_operator || !reaches_newer_epoch {
+            return Verdict::Wait(reason);
         }
     }
+
+    retire(world, format!("local data is from epoch {ours}, but epoch {newer} is {}", lineage.state))
 }
 
 /// Returns the reason to keep the local data, if it has or may have writes that the newer epoch lacks.
@@ -80,10 +96,13 @@ fn unsaved_writes(world: &World, lineage: &Lineage, membership: &Membership) -> 
 fn other_lineage(world: &World) -> Option<Verdict> {
     let membership = world.state.place?;
     let (stored, _) = world.stored_lineage()?;
+
     let differs = stored.lineage != membership.lineage && !membership::lacks_lineage(&membership);
-    let idle = world.runs().is_none() && matches!(world.state.phase, Phase::Member | Phase::Sealed);
-    (differs && idle).then(|| {
-        let (disk, store) = (membership.lineage.to_string(), stored.lineage.to_string());
-        Verdict::Act(Action::Refuse { why: Refusal::OtherLineage { disk, store } })
-    })
+    let is_stopped_member = world.runs().is_none() && matches!(world.state.phase, Phase::Member | Phase::Sealed);
+    if !differs || !is_stopped_member {
+        return None;
+    }
+
+    let why = Refusal::OtherLineage { disk: membership.lineage.to_string(), store: stored.lineage.to_string() };
+    Some(Verdict::Act(Action::Refuse { why }))
 }

@@ -10,6 +10,13 @@ use crate::state::local_state::Phase;
 /// Blocks an empty node if the running cluster has answered its challenge through the backup store.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
-    let Some(lineage) = world.lineage().filter(|_| world.state.phase == Phase::Empty) else { return Verdict::Idle };
-    challenge::refutation(world, lineage, challenge::declared_lost(lineage)).map_or(Verdict::Idle, Verdict::Wait)
+    if world.state.phase != Phase::Empty {
+        return Verdict::Idle;
+    }
+    let Some(lineage) = world.lineage() else { return Verdict::Idle };
+
+    match challenge::refutation(world, lineage, challenge::declared_lost(lineage)) {
+        Some(reason) => Verdict::Wait(reason),
+        None => Verdict::Idle,
+    }
 }

@@ -9,45 +9,61 @@ use crate::decision::verdict::Verdict;
 use crate::observe::{DataDir, Gate, World};
 use crate::protocol::query::{health, loss, membership};
 use crate::protocol::step::{retire, startup};
-use crate::state::lineage::LineageState;
+use crate::state::lineage::{Lineage, LineageState};
 use crate::state::local_state::{Membership, Phase, State};
+use crate::state::node_state::Invitation;
 
 /// Starts etcd as a learner once the leader has invited this empty node.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
-    let never_ran = match world.state.phase {
-        Phase::Empty => true,
-        Phase::Joining => world.data == Some(DataDir::Empty) && world.state.start == 0,
-        _ => false,
-    };
-    let started_joining = world.state.phase == Phase::Joining && world.data == Some(DataDir::Empty);
-    if !never_ran && !started_joining {
+    let is_joining_without_data = world.state.phase == Phase::Joining && world.data == Some(DataDir::Empty);
+    if world.state.phase != Phase::Empty && !is_joining_without_data {
         return Verdict::Idle;
     }
     let Some(lineage) = world.lineage().filter(|lineage| lineage.state == LineageState::Live) else {
         return Verdict::Idle;
     };
-    let epoch_answers = world
-        .peer_states()
-        .any(|(_, peer_state)| peer_state.has_epoch_data(lineage.lineage, lineage.epoch) && peer_state.serves());
-    let Some(invitation) = membership::received_invitation(world) else {
-        return match world.state.place {
-            Some(_) if started_joining && loss::is_joining_lost_cluster(world) => {
-                retire(world, "all other members were lost before this node finished joining".to_owned())
-            }
-            Some(_) if !epoch_answers && world.runs().is_none() => Verdict::Wait(Reason::NoInvitation),
-            _ if !epoch_answers => Verdict::Idle,
-            Some(membership) if started_joining && world.runs().is_none() => {
-                startup::on_lost_invitation(world, &membership)
-            }
-            _ => wait_for_slot(world),
-        };
-    };
-    if (invitation.epoch, invitation.claim) != (lineage.epoch, lineage.claim.nonce)
-        || invitation.cluster != lineage.cluster_id()
-    {
+
+    let Some(invitation) = membership::received_invitation(world) else { return without_invitation(world, lineage) };
+    let is_for_live_epoch = invitation.epoch == lineage.epoch
+        && invitation.claim == lineage.claim.nonce
+        && invitation.cluster == lineage.cluster_id();
+    if !is_for_live_epoch {
         return Verdict::Wait(Reason::NoInvitation);
     }
+
+    accept_invitation(world, lineage, invitation)
+}
+
+/// Handles a node without data that has not been invited yet, or whose invitation is no longer published.
+fn without_invitation(world: &World, lineage: &Lineage) -> Verdict {
+    let is_epoch_serving =
+        world.peer_states().any(|(_, state)| state.has_epoch_data(lineage.lineage, lineage.epoch) && state.serves());
+
+    if let Some(membership) = world.state.place {
+        let is_joining = world.state.phase == Phase::Joining;
+        if is_joining && loss::is_joining_lost_cluster(world) {
+            return retire(world, "all other members were lost before this node finished joining".to_owned());
+        }
+
+        let is_stopped = world.runs().is_none();
+        if is_stopped && !is_epoch_serving {
+            return Verdict::Wait(Reason::NoInvitation);
+        }
+        if is_stopped && is_joining {
+            return startup::on_lost_invitation(world, &membership);
+        }
+    }
+
+    if is_epoch_serving { wait_for_slot(world) } else { Verdict::Idle }
+}
+
+/// Saves the offered membership to disk, and then starts etcd once the startup check passes.
+fn accept_invitation(world: &World, lineage: &Lineage, invitation: &Invitation) -> Verdict {
+    if world.runs().is_some() {
+        return Verdict::Wait(Reason::Settling);
+    }
+
     let membership = Membership {
         lineage: lineage.lineage,
         epoch: lineage.epoch,
@@ -65,16 +81,15 @@ pub fn consider(world: &World) -> Verdict {
         seal: None,
         ..world.state.clone()
     };
-    if world.runs().is_some() {
-        return Verdict::Wait(Reason::Settling);
-    }
     if world.state != state {
         return Verdict::Act(Action::Remember(Box::new(state)));
     }
+
     // Only peers can detect a disk that was rolled back to before its first start.
     if let Err(verdict) = startup::check(world) {
         return verdict;
     }
+
     Verdict::Act(Action::Start(Box::new(Launch {
         name: world.name(),
         place: membership,

@@ -14,25 +14,33 @@ use crate::observe::{Member, World};
 use crate::protocol::query::{health, roster, zones};
 use crate::state::local_state::Phase;
 use crate::state::node_state::NodeState;
+use std::time::Duration;
 
 /// Promotes the current learner, or removes it if it is stuck. If there is none and a member slot is free, adds a spare
 /// node as a learner.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
-    let (true, Some(members)) = (world.leads(), world.members()) else { return Verdict::Idle };
+    if !world.leads() {
+        return Verdict::Idle;
+    }
+    let Some(members) = world.members() else { return Verdict::Idle };
+
     if let Some(learner) = members.iter().find(|member| member.learner) {
         return if learner.has_started() { promote(world, members, learner) } else { unstarted(world, learner) };
     }
+
     let Some((node, reported)) = candidate(world, members) else { return Verdict::Idle };
     if roster::occupied(world, members) >= world.size() {
         return Verdict::Idle;
     }
+
     if let Some(absent) = members.iter().find(|member| !safety::is_present(world, member)) {
         return Verdict::Wait(Reason::AnotherUnhealthy(absent.id));
     }
     if let Some(reason) = roster::settling(world, members) {
         return Verdict::Wait(reason);
     }
+
     Verdict::Act(Action::AddLearner { node, peer_url: reported.peer_url.clone() })
 }
 
@@ -47,53 +55,91 @@ fn candidate<'a>(world: &'a World, members: &[Member]) -> Option<(NodeId, &'a No
 
 /// Waits for a learner that has not started, or removes it if its node was replaced or it timed out.
 fn unstarted(world: &World, learner: &Member) -> Verdict {
-    let sponsored = world.sponsored.get(&learner.id);
-    let recorded = world.lineage().and_then(|l| l.members.iter().find(|r| r.member == learner.id)).and_then(|r| r.node);
-    let is_joining = |peer_state: &NodeState| {
-        peer_state.phase == Phase::Joining && peer_state.place.is_some_and(|p| p.member == learner.id)
+    let node = invited_node(world, learner);
+    if let Some(because) = start_failure(world, learner, node)
+        && let Some(evidence) = safety::prove_unstarted(learner, because)
+    {
+        return Verdict::Act(Action::Remove(evidence));
+    }
+    Verdict::Wait(Reason::LearnerNotStarted { member: learner.id, node })
+}
+
+/// Returns the node that a learner was added for, according to this leader, the stored member list, or gossip.
+fn invited_node(world: &World, learner: &Member) -> Option<NodeId> {
+    if let Some((node, _)) = world.sponsored.get(&learner.id) {
+        return Some(*node);
+    }
+
+    if let Some(lineage) = world.lineage()
+        && let Some(stored) = lineage.members.iter().find(|stored| stored.member == learner.id)
+        && let Some(node) = stored.node
+    {
+        return Some(node);
+    }
+
+    let is_joining = |state: &NodeState| {
+        state.phase == Phase::Joining && state.place.is_some_and(|membership| membership.member == learner.id)
     };
-    let joining = || world.peer_states().find(|(_, peer_state)| is_joining(peer_state)).map(|(node, _)| node);
-    let node = sponsored.map(|(node, _)| *node).or(recorded).or_else(joining);
-    let whose = node.map_or_else(|| "an unknown node".to_owned(), |node| format!("node {node}"));
+    world.peer_states().find(|(_, state)| is_joining(state)).map(|(node, _)| node)
+}
+
+/// Returns why the learner that was added for `node` is no longer expected to start.
+fn start_failure(world: &World, learner: &Member, node: Option<NodeId>) -> Option<String> {
+    let whose = match node {
+        Some(node) => format!("node {node}"),
+        None => "an unknown node".to_owned(),
+    };
+
+    let at_learner_url = world.peer_states().find(|(_, peer_state)| peer_state.peer_url == learner.peer_url);
+    if let Some((other, reported)) = at_learner_url
+        && Some(other) != node
+        && reported.is_empty()
+    {
+        return Some(format!("node {other} replaced {whose} at {}", learner.peer_url));
+    }
+
+    // A learner that sends raft traffic is running, even without a name: publishing the name needs quorum.
+    let waited = time_since_added(world, learner);
+    if waited > world.policy.learner_patience && !safety::is_present(world, learner) {
+        return Some(format!("{whose} did not start etcd within {} s", waited.as_secs()));
+    }
+    None
+}
+
+fn time_since_added(world: &World, learner: &Member) -> Duration {
+    if let Some((_, added_at)) = world.sponsored.get(&learner.id) {
+        return world.now.since(*added_at);
+    }
+
     // A new leader does not know when the learner was added.
     let led_since = world.etcd.listening_since.unwrap_or(world.now);
-    let since = sponsored.map_or(world.lineage_since.max(world.listening_since).max(led_since), |(_, at)| *at);
-    let waited = world.now.since(since);
-    let at_learner_url = world.peer_states().find(|(_, peer_state)| peer_state.peer_url == learner.peer_url);
-    let because = match at_learner_url {
-        Some((other, reported)) if Some(other) != node && reported.is_empty() => {
-            Some(format!("node {other} replaced {whose} at {}", learner.peer_url))
-        }
-        // A learner that sends raft traffic is running, even without a name: publishing the name needs quorum.
-        _ if waited > world.policy.learner_patience && !safety::is_present(world, learner) => {
-            Some(format!("{whose} did not start etcd within {} s", waited.as_secs()))
-        }
-        _ => None,
-    };
-    match because.and_then(|because| safety::prove_unstarted(learner, because)) {
-        Some(evidence) => Verdict::Act(Action::Remove(evidence)),
-        None => Verdict::Wait(Reason::LearnerNotStarted { member: learner.id, node }),
-    }
+    world.now.since(world.lineage_since.max(world.listening_since).max(led_since))
 }
 
 fn promote(world: &World, members: &[Member], learner: &Member) -> Verdict {
-    let progress = learner.node().and_then(|node| {
-        let (_, reported) = world.peer_states().find(|(id, _)| *id == node)?;
-        reported.progress
-    });
-    let behind = world.status().zip(progress).map(|(own, progress)| own.index.saturating_sub(progress.index));
     // Gossiped progress may be stale, so the learner must also be reachable by raft.
-    if behind.is_none_or(|behind| behind > health::MAX_LAG) || !safety::is_present(world, learner) {
+    let behind = entries_behind(world, learner);
+    let has_caught_up = behind.is_some_and(|behind| behind <= health::MAX_LAG);
+    if !has_caught_up || !safety::is_present(world, learner) {
         return stalled(world, learner, behind);
     }
-    let unhealthy = |m: &&Member| m.id != learner.id && !m.learner && !safety::is_present(world, m);
-    if let Some(absent) = members.iter().find(unhealthy) {
+
+    let mut voters = members.iter().filter(|member| member.id != learner.id && !member.learner);
+    if let Some(absent) = voters.find(|voter| !safety::is_present(world, voter)) {
         return Verdict::Wait(Reason::AnotherUnhealthy(absent.id));
     }
+
     match safety::may_change(world, members, learner.id, |_| true) {
         Ok(()) => Verdict::Act(Action::Promote { member: learner.id }),
         Err(reason) => Verdict::Wait(reason),
     }
+}
+
+/// Returns how far the learner's gossiped raft index is behind the local one.
+fn entries_behind(world: &World, learner: &Member) -> Option<u64> {
+    let node = learner.node()?;
+    let (_, reported) = world.peer_states().find(|(id, _)| *id == node)?;
+    Some(world.status()?.index.saturating_sub(reported.progress?.index))
 }
 
 fn stalled(world: &World, learner: &Member, behind: Option<u64>) -> Verdict {
@@ -101,6 +147,7 @@ fn stalled(world: &World, learner: &Member, behind: Option<u64>) -> Verdict {
         Some(behind) => Reason::CatchingUp { member: learner.id, behind },
         None => Reason::ProgressUnknown(learner.id),
     };
+
     let silence = safety::time_without_raft_traffic(world, learner.id);
     if silence > world.policy.learner_patience && !safety::is_present(world, learner) {
         let because = format!("no raft traffic for {} s, and {reason}", silence.as_secs());

@@ -3,7 +3,7 @@
 //! The object is reconstructed from the nodes' copies or from the snapshots. The loss cannot be verified, so a running
 //! cluster first gets time to rewrite its object.
 
-use crate::base::id::{ClusterId, Epoch, LineageId, Nonce};
+use crate::base::id::{ClusterId, Epoch, LineageId, NodeId, Nonce};
 use crate::decision::action::Action;
 use crate::decision::reason::Reason;
 use crate::decision::verdict::Verdict;
@@ -12,8 +12,8 @@ use crate::protocol::query::store::LostLineage;
 use crate::protocol::query::{candidates, loss, restore_point, store};
 use crate::protocol::step::{next_epoch, survivor};
 use crate::state::layout::Layout;
-use crate::state::lineage::{Claim, ClaimKind, FORMAT, Lineage, LineageState, Source};
-use crate::state::node_state::{NodeState, StoreState};
+use crate::state::lineage::{Claim, ClaimKind, FORMAT, Lineage, LineageState};
+use crate::state::node_state::StoreState;
 
 /// The number of epochs to skip. Stalled claims may have used many epoch numbers, and their leftovers must not look
 /// newer than the restored cluster.
@@ -27,40 +27,65 @@ pub fn consider(world: &World) -> Verdict {
     if !candidates::is_eligible(world) || world.runs().is_some() {
         return Verdict::Idle;
     }
+
     let remaining = store::REWRITE_TIMEOUT.saturating_sub(world.now.since(since));
     if !remaining.is_zero() {
         return Verdict::Wait(Reason::MayBeRewritten { remaining });
     }
-    if let Some((node, _)) = world.peer_states().find(|(_, peer_state)| !peer_state.is_available()) {
-        return Verdict::Wait(Reason::SomebodyHasData(node));
+    if let Err(reason) = check_peers(world) {
+        return Verdict::Wait(reason);
     }
-    let theirs =
-        |peer_state: &NodeState| if let StoreState::Lineage(theirs) = peer_state.store { Some(theirs) } else { None };
-    if let Some((node, theirs)) = world.peer_states().find_map(|(node, peer_state)| Some((node, theirs(peer_state)?))) {
-        return Verdict::Wait(Reason::StoreNotShared { node, theirs });
-    }
+
     let Some(mut past) = reconstruct(world, view, id) else { return Verdict::Wait(Reason::NothingToFollow(id)) };
-    let pinned = past.pinned.and_then(|pinned| view.archives.iter().find(|listed| listed.id == pinned.archive));
-    match pinned.map(|snapshot| survivor::covers_backups(world, &past, snapshot)) {
-        Some(Err(verdict)) => return verdict,
-        Some(Ok(false)) => past.pinned = None,
-        Some(Ok(true)) | None => {}
+
+    // The snapshot stays pinned only if it has the writes of the other backups.
+    if let Some(pinned) = past.pinned
+        && let Some(snapshot) = view.archives.iter().find(|listed| listed.id == pinned.archive)
+    {
+        match survivor::covers_backups(world, &past, snapshot) {
+            Ok(true) => {}
+            Ok(false) => past.pinned = None,
+            Err(verdict) => return verdict,
+        }
     }
-    let found = loss::all_reported(world).and_then(|()| restore_point::latest(world, &past));
-    let (source, warning) = match found {
+
+    if let Err(reason) = loss::all_reported(world) {
+        return Verdict::Wait(reason);
+    }
+    claim_from_latest_backup(world, &past)
+}
+
+/// Checks that no peer has data, or sees a lineage object in its own backup store.
+fn check_peers(world: &World) -> Result<(), Reason> {
+    if let Some((node, _)) = world.peer_states().find(|(_, peer_state)| !peer_state.is_available()) {
+        return Err(Reason::SomebodyHasData(node));
+    }
+
+    for (node, peer_state) in world.peer_states() {
+        if let StoreState::Lineage(theirs) = peer_state.store {
+            return Err(Reason::StoreNotShared { node, theirs });
+        }
+    }
+    Ok(())
+}
+
+/// Claims an epoch after `past`, skipping [`SKIPPED_EPOCHS`] epochs and their revision bumps.
+fn claim_from_latest_backup(world: &World, past: &Lineage) -> Verdict {
+    let (mut source, warning) = match restore_point::latest(world, past) {
         Ok(found) => found,
         Err(reason) => return Verdict::Wait(reason),
     };
-    let bump = source.bump.saturating_add(world.policy.bump.saturating_mul(SKIPPED_EPOCHS));
-    let declaration = "--lineage declares the lineage object and all disks lost";
-    let evidence = std::iter::once(declaration.to_owned()).chain(warning).collect();
-    match next_epoch::claim(world, &past, None, Source { bump, ..source }, evidence) {
-        Verdict::Act(Action::WriteLineage { replaces, mut lineage }) => {
-            lineage.epoch = Epoch(lineage.epoch.0.saturating_add(SKIPPED_EPOCHS));
-            Verdict::Act(Action::WriteLineage { replaces, lineage })
-        }
-        verdict => verdict,
+    let skipped_revisions = world.policy.bump.saturating_mul(SKIPPED_EPOCHS);
+    source.bump = source.bump.saturating_add(skipped_revisions);
+
+    let mut evidence = vec!["--lineage declares the lineage object and all disks lost".to_owned()];
+    evidence.extend(warning);
+
+    let mut verdict = next_epoch::claim(world, past, None, source, evidence);
+    if let Verdict::Act(Action::WriteLineage { lineage, .. }) = &mut verdict {
+        lineage.epoch = Epoch(lineage.epoch.0.saturating_add(SKIPPED_EPOCHS));
     }
+    verdict
 }
 
 /// Reconstructs the lost lineage object from this node's saved copy, or else from the newest snapshot.
@@ -69,34 +94,48 @@ fn reconstruct(world: &World, view: &StoreView, id: LineageId) -> Option<Lineage
     // Uncommitted entries that only a sealed disk had were discarded if a snapshot from a later term exists.
     let newest =
         ours.max_by_key(|snapshot| (snapshot.epoch, snapshot.term, snapshot.reaches, !snapshot.sealed, snapshot.index));
-    let unreadable = view.closed.iter().filter(|unreadable| unreadable.lineage.is_none_or(|of| of == id));
-    let epochs = newest.map(|newest| newest.epoch).into_iter().chain(unreadable.map(|unreadable| unreadable.epoch));
-    let epoch = epochs.chain(world.lineage().map(|known| known.epoch)).max()?;
-    let known = world.lineage().filter(|known| known.epoch == epoch).cloned();
-    let synthesize = || Lineage {
+
+    let unreadable = view.closed.iter().filter(|snapshot| snapshot.lineage.is_none_or(|lineage| lineage == id));
+    let unreadable_epochs = unreadable.map(|snapshot| snapshot.epoch);
+    let snapshot_epoch = newest.map(|snapshot| snapshot.epoch);
+    let saved_epoch = world.lineage().map(|saved| saved.epoch);
+    let epoch = unreadable_epochs.chain(snapshot_epoch).chain(saved_epoch).max()?;
+
+    let base = match world.lineage() {
+        Some(saved) if saved.epoch == epoch => saved.clone(),
+        _ => synthesize(id, epoch, newest.map(|snapshot| snapshot.node).unwrap_or_default()),
+    };
+
+    // A sealed disk's final snapshot is usable only if the lineage object pins it.
+    let pinned = newest.map(survivor::pin);
+    Some(Lineage { ending: None, pinned, ..base })
+}
+
+/// Builds a lineage object without members, for an epoch that is known only from its snapshots.
+fn synthesize(id: LineageId, epoch: Epoch, by: NodeId) -> Lineage {
+    let claim = Claim {
+        nonce: Nonce(0),
+        by,
+        kind: ClaimKind::Adopt,
+        founders: vec![],
+        source: None,
+        evidence: vec![],
+        adopted: Some(ClusterId(0)),
+    };
+
+    Lineage {
         format: FORMAT,
         lineage: id,
         seq: 1,
         nonce: Nonce(0),
         epoch,
         state: LineageState::Live,
-        claim: Claim {
-            nonce: Nonce(0),
-            by: newest.map(|newest| newest.node).unwrap_or_default(),
-            kind: ClaimKind::Adopt,
-            founders: vec![],
-            source: None,
-            evidence: vec![],
-            adopted: Some(ClusterId(0)),
-        },
+        claim,
         members: vec![],
         ending: None,
         pinned: None,
         history: vec![],
         layout: Layout::default(),
         etcd: None,
-    };
-    // A sealed disk's final snapshot is usable only if the lineage object pins it.
-    let pinned = newest.map(survivor::pin);
-    Some(Lineage { epoch, ending: None, pinned, ..known.unwrap_or_else(synthesize) })
+    }
 }

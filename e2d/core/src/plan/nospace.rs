@@ -22,47 +22,75 @@ const RETRY_INTERVAL: Duration = Duration::from_mins(1);
 /// Takes the next step of a NOSPACE recovery on the leader: compact, defragment or disarm the alarm.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
-    let (true, Some(members), Some(status)) = (world.leads(), world.members(), world.status()) else {
+    let alarmed = &world.etcd.full;
+    if !world.leads() || alarmed.is_empty() {
         return Verdict::Idle;
+    }
+    let Some(members) = world.members() else { return Verdict::Idle };
+    let Some(status) = world.status() else { return Verdict::Idle };
+
+    let near_quota = match members_near_quota(world, members) {
+        Ok(near_quota) => near_quota,
+        Err(reason) => return Verdict::Wait(reason),
     };
-    let full = &world.etcd.full;
-    if full.is_empty() {
-        return Verdict::Idle;
-    }
-    let mut near_quota: Vec<(&Member, DatabaseSize)> = Vec::new();
-    for member in maintenance::followers_first(world, members) {
-        let Some(space) = maintenance::database_size(world, member) else {
-            let because = "has not reported its database size".to_owned();
-            return Verdict::Wait(Reason::NotDefragmented { member: member.id, because });
-        };
-        near_quota.extend(space.is_near_quota().then_some((member, space)));
-    }
     let is_near_quota = |id: &MemberId| near_quota.iter().any(|(member, _)| member.id == *id);
-    let below: Vec<MemberId> = full.iter().copied().filter(|id| !is_near_quota(id)).collect();
-    let disarm = Verdict::Act(Action::LiftAlarm { members: below.clone() });
-    let Some((largest, space)) = near_quota.iter().max_by_key(|(_, space)| space.file_bytes) else { return disarm };
+    let recovered: Vec<MemberId> = alarmed.iter().copied().filter(|id| !is_near_quota(id)).collect();
+    let Some((largest, space)) = near_quota.iter().max_by_key(|(_, space)| space.file_bytes) else {
+        return Verdict::Act(Action::LiftAlarm { members: recovered });
+    };
 
     let head = status.revision;
     let Some(compacted) = &world.upkeep.compacted else {
-        let kept = if head.0 > 2 * KEPT_REVISIONS { Revision(head.0 - KEPT_REVISIONS) } else { head };
-        // The first compaction keeps revisions that are not backed up yet.
-        return Verdict::Act(Action::Compact { to: world.upkeep.recorded.map_or(kept, |recorded| kept.min(recorded)) });
+        return Verdict::Act(Action::Compact { to: first_compaction_target(world, head) });
     };
-    if world.now.since(compacted.at) < COMPACTION_DELAY {
+    let since_compaction = world.now.since(compacted.at);
+    if since_compaction < COMPACTION_DELAY {
         return Verdict::Wait(Reason::SpaceIsFreed);
     }
+
     if let Some((next, _)) = near_quota.iter().find(|(member, space)| is_due(world, member.id, *space)) {
         // No leadership transfer: writes fail anyway, and a new leader would start over.
-        return maintenance::defragment(world, members, next, false).map_or_else(Verdict::Wait, Verdict::Act);
+        return match maintenance::defragment(world, members, next, false) {
+            Ok(action) => Verdict::Act(action),
+            Err(reason) => Verdict::Wait(reason),
+        };
     }
-    if !below.is_empty() {
-        return disarm;
+    if !recovered.is_empty() {
+        return Verdict::Act(Action::LiftAlarm { members: recovered });
     }
-    let more = head.0 - compacted.value.0;
-    if more >= KEPT_REVISIONS || (more > 0 && world.now.since(compacted.at) >= RETRY_INTERVAL) {
+
+    // Still near the quota, so the remaining history is compacted too.
+    let remaining_revisions = head.0 - compacted.value.0;
+    let is_retry_due = remaining_revisions > 0 && since_compaction >= RETRY_INTERVAL;
+    if remaining_revisions >= KEPT_REVISIONS || is_retry_due {
         return Verdict::Act(Action::Compact { to: head });
     }
+
     Verdict::Wait(Reason::QuotaUsedUp { member: largest.id, space: *space })
+}
+
+/// Returns the members whose database is near its quota, followers first. Fails unless all have reported their size.
+fn members_near_quota<'a>(world: &'a World, members: &'a [Member]) -> Result<Vec<(&'a Member, DatabaseSize)>, Reason> {
+    let mut near_quota = Vec::new();
+    for member in maintenance::followers_first(world, members) {
+        let Some(space) = maintenance::database_size(world, member) else {
+            let because = "has not reported its database size".to_owned();
+            return Err(Reason::NotDefragmented { member: member.id, because });
+        };
+        if space.is_near_quota() {
+            near_quota.push((member, space));
+        }
+    }
+    Ok(near_quota)
+}
+
+/// Returns the revision of the first compaction, which keeps recent revisions and those that are not backed up yet.
+fn first_compaction_target(world: &World, head: Revision) -> Revision {
+    let target = if head.0 > 2 * KEPT_REVISIONS { Revision(head.0 - KEPT_REVISIONS) } else { head };
+    match world.upkeep.recorded {
+        Some(backed_up) => target.min(backed_up),
+        None => target,
+    }
 }
 
 /// Returns whether a member has not been defragmented since the compaction, or could again reclaim a tenth of its

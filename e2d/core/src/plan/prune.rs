@@ -10,14 +10,17 @@ use crate::protocol::query::backup;
 /// Prunes expired backups once per interval, if this node writes the backups of the store's current epoch.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
-    let interval = world.policy.prune_interval;
     // The first run is one interval after startup.
-    let due = !interval.is_zero() && world.now.since(world.pruned_at.unwrap_or(world.listening_since)) >= interval;
-    let (true, Some(membership), Some(view)) = (due && backup::is_writer(world), world.state.place, world.store_view())
-    else {
+    let interval = world.policy.prune_interval;
+    let last_run = world.pruned_at.unwrap_or(world.listening_since);
+    let is_due = !interval.is_zero() && world.now.since(last_run) >= interval;
+    if !is_due || !backup::is_writer(world) {
         return Verdict::Idle;
-    };
-    let stored = view.lineage.as_ref().map(|(stored, _)| (stored.lineage, stored.claim.nonce));
-    let may_prune = stored == Some((membership.lineage, membership.claim)) && backup::suspension(world).is_none();
-    if may_prune { Verdict::Act(Action::Prune) } else { Verdict::Idle }
+    }
+
+    let Some(membership) = world.state.place else { return Verdict::Idle };
+    let Some((stored, _)) = world.stored_lineage() else { return Verdict::Idle };
+
+    let is_own_epoch = stored.lineage == membership.lineage && stored.claim.nonce == membership.claim;
+    if is_own_epoch && backup::suspension(world).is_none() { Verdict::Act(Action::Prune) } else { Verdict::Idle }
 }

@@ -34,19 +34,25 @@ pub fn cancel_join(world: &World) -> Verdict {
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let Some((layout, members)) = requested(world) else { return Verdict::Idle };
-    let (floor, named) = match &layout.pending {
-        Some(pending) => (pending.voters, pending.leaving.as_slice()),
-        None => (world.size(), [].as_slice()),
-    };
+    let pending = layout.pending.as_ref();
+
+    // While voters are missing, `learner` adds them and nothing is removed.
     let occupied = roster::occupied(world, members);
-    let leaving = roster::leaving(world, members, occupied.min(world.size()), named);
-    if occupied < floor && layout.pending.is_some() && roster::spares(world, members).is_empty() {
-        let next = "start an empty node, or revert with `e2d resize` or `e2d drain --undo`";
-        return Verdict::Wait(Reason::Resizing(format!("no spare node is reachable; {next}")));
-    }
-    if occupied < floor || (leaving.is_empty() && layout.pending.is_none()) {
+    let min_voters = pending.map_or(world.size(), |pending| pending.voters);
+    if occupied < min_voters {
+        if pending.is_some() && roster::spares(world, members).is_empty() {
+            let next = "start an empty node, or revert with `e2d resize` or `e2d drain --undo`";
+            return Verdict::Wait(Reason::Resizing(format!("no spare node is reachable; {next}")));
+        }
         return Verdict::Idle;
     }
+
+    let named = pending.map(|pending| pending.leaving.as_slice()).unwrap_or_default();
+    let leaving = roster::leaving(world, members, occupied.min(world.size()), named);
+    if leaving.is_empty() && pending.is_none() {
+        return Verdict::Idle;
+    }
+
     if let Some(problem) = roster::degradation(world, members) {
         return Verdict::Wait(Reason::Resizing(problem));
     }
@@ -55,18 +61,25 @@ pub fn consider(world: &World) -> Verdict {
     if !roster::is_list_stored(world, members) {
         return Verdict::Wait(Reason::ListTooOld);
     }
+
     if let Some(next) = leaving.first() {
         return remove_or_transfer(world, members, next, &leaving);
     }
-    let mut finished = stored.next(Nonce(nonces(world).0));
+
+    let (nonce, _) = nonces(world);
+    let mut finished = stored.next(Nonce(nonce));
     finished.layout.pending = None;
     Verdict::Act(Action::WriteLineage { replaces: Some(version.clone()), lineage: Box::new(finished) })
 }
 
 /// Returns the layout and the members, if this node leads a cluster whose size an operator has set.
 fn requested(world: &World) -> Option<(&Layout, &[Member])> {
-    let acts = world.lineage()?.state == LineageState::Live && world.leads();
-    world.layout().filter(|layout| acts && layout.size.is_some()).zip(world.members())
+    let layout = world.layout()?;
+    let leads_live_epoch = world.lineage()?.state == LineageState::Live && world.leads();
+    if !leads_live_epoch || layout.size.is_none() {
+        return None;
+    }
+    Some((layout, world.members()?))
 }
 
 fn remove_or_transfer(world: &World, members: &[Member], next: &Member, leaving: &[Member]) -> Verdict {
@@ -76,9 +89,11 @@ fn remove_or_transfer(world: &World, members: &[Member], next: &Member, leaving:
     if !roster::all_heard_after(world, members, world.lineage_since) {
         return Verdict::Wait(Reason::Resizing(format!("checking all members before member {} is removed", next.id)));
     }
+
     if !roster::is_own(world, next) {
         return remove(world, members, next);
     }
+
     let staying: Vec<Member> = members.iter().filter(|member| !leaving.contains(member)).cloned().collect();
     match health::transfer_target(world, &staying) {
         Some(to) => Verdict::Act(Action::TransferLeadership { to }),
@@ -92,6 +107,9 @@ fn remove(world: &World, members: &[Member], member: &Member) -> Verdict {
     } else {
         format!("the requested size is {}, and the cluster has {} members", world.size(), members.len())
     };
-    safety::prove_surplus(world, members, member, because)
-        .map_or_else(Verdict::Wait, |evidence| Verdict::Act(Action::Remove(evidence)))
+
+    match safety::prove_surplus(world, members, member, because) {
+        Ok(evidence) => Verdict::Act(Action::Remove(evidence)),
+        Err(reason) => Verdict::Wait(reason),
+    }
 }

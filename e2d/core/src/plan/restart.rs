@@ -15,12 +15,15 @@ use crate::protocol::query::{health, loss, member_list};
 use crate::protocol::step::{republish, resync, retire, startup};
 use crate::protocol::upgrade;
 use crate::state::lineage::{Lineage, StoredMember};
-use crate::state::local_state::{PeerPosition, Phase, SavedClusterState, State};
+use crate::state::local_state::{Membership, PeerPosition, Phase, SavedClusterState, State};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// How long a start waits for replies to the startup check that it needs only for the initial corruption check.
 const REPLY_TIMEOUT: Duration = Duration::from_millis(250);
+
+/// How often the peers' raft indexes are saved if nothing else has changed.
+const PROGRESS_SAVE_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Starts etcd on existing data once the startup check passes. While etcd runs, keeps the saved local and cluster state
 /// up to date.
@@ -30,46 +33,61 @@ pub fn consider(world: &World) -> Verdict {
     if !matches!(world.state.phase, Phase::Member | Phase::Founding | Phase::Joining) {
         return Verdict::Idle;
     }
+
     if world.runs().is_some() {
         return republish::consider(world)
             .or_else(|| resync::while_running(world))
             .unwrap_or_else(|| while_running(world));
     }
+
+    match check_start(world, &membership) {
+        Ok(()) => start(world, membership),
+        Err(verdict) => verdict,
+    }
+}
+
+/// Checks that etcd may start on the local data: it is readable, etcd has not rejected it, and neither the peers nor
+/// the backup store show that it is stale. `Err` is the verdict that replaces the start.
+fn check_start(world: &World, membership: &Membership) -> Result<(), Verdict> {
     let data = match &world.data {
         Some(DataDir::Member(data)) => data,
         // The member never took part in raft, so retiring its node ID loses nothing.
         Some(DataDir::Unlogged(_)) if loss::is_joining_lost_cluster(world) => {
-            return retire(world, "all other members were lost before this node finished joining".to_owned());
+            return Err(retire(world, "all other members were lost before this node finished joining".to_owned()));
         }
-        Some(DataDir::Unreadable(what) | DataDir::Unlogged(what)) => return startup::on_damaged_data(world, what),
-        _ => return Verdict::Idle,
+        Some(DataDir::Unreadable(what) | DataDir::Unlogged(what)) => return Err(startup::on_damaged_data(world, what)),
+        _ => return Err(Verdict::Idle),
     };
+
     if let Process::Exited { cause, .. } = &world.etcd.process {
         match cause {
             ExitCause::NewerData(what) => {
-                return Verdict::Act(Action::Refuse { why: Refusal::NewerData(what.clone()) });
+                return Err(Verdict::Act(Action::Refuse { why: Refusal::NewerData(what.clone()) }));
             }
-            ExitCause::Corrupt(what) => return startup::on_damaged_data(world, what),
-            ExitCause::Removed => return startup::on_removed(world, &membership),
+            ExitCause::Corrupt(what) => return Err(startup::on_damaged_data(world, what)),
+            ExitCause::Removed => return Err(startup::on_removed(world, membership)),
             ExitCause::Stopped | ExitCause::Failed(_) | ExitCause::Crashed(_) => {}
         }
     }
-    if let Err(verdict) = startup::check(world) {
-        return verdict;
-    }
-    if let Err(verdict) = startup::check_store(world, data.index) {
-        return verdict;
-    }
-    if let Some(verdict) = resync::before_start(world) {
-        return verdict;
-    }
 
+    startup::check(world)?;
+    startup::check_store(world, data.index)?;
+
+    match resync::before_start(world) {
+        Some(verdict) => Err(verdict),
+        None => Ok(()),
+    }
+}
+
+/// Starts etcd, with its initial corruption check if the other voters can answer it.
+fn start(world: &World, membership: Membership) -> Verdict {
     let may_compare = health::others_serve(world, &membership) && !upgrade::is_mixed(world);
     let compares = match other_voters(world) {
         OtherVoters::Unconfirmed if may_compare => return Verdict::Wait(Reason::Settling),
         OtherVoters::Serving => may_compare,
         OtherVoters::Unconfirmed | OtherVoters::MayBeStarting => false,
     };
+
     Verdict::Act(Action::Start(Box::new(Launch {
         name: world.name(),
         place: membership,
@@ -110,66 +128,95 @@ fn other_voters(world: &World) -> OtherVoters {
 
 /// Updates the local state while etcd runs. A joining node becomes a member once etcd responds.
 fn while_running(world: &World) -> Verdict {
-    if world.status().is_none() {
-        return Verdict::Wait(health::no_status_reason(world));
-    }
+    let Some(status) = world.status() else { return Verdict::Wait(health::no_status_reason(world)) };
+
     if world.state.phase == Phase::Joining {
         let home = Some(world.me.peer_url.clone());
         let state = State { phase: Phase::Member, opened: true, home, ..world.state.clone() };
         return Verdict::Act(Action::Remember(Box::new(state)));
     }
-    if world.state.phase == Phase::Member && world.state.home.as_ref() != Some(&world.me.peer_url) {
+
+    let is_peer_url_saved = world.state.home.as_ref() == Some(&world.me.peer_url);
+    if world.state.phase == Phase::Member && !is_peer_url_saved {
         let home = Some(world.me.peer_url.clone());
         return Verdict::Act(Action::Remember(Box::new(State { home, ..world.state.clone() })));
     }
+
     if let Some(saved) = cluster_state_to_save(world) {
         return Verdict::Act(Action::Recall(Box::new(saved)));
     }
-    match world.status() {
-        _ if world.serves() => Verdict::Idle,
-        Some(status) if status.learner => Verdict::Wait(Reason::StillLearner),
-        _ => Verdict::Wait(health::no_read_reason(world)),
+
+    if world.serves() {
+        Verdict::Idle
+    } else if status.learner {
+        Verdict::Wait(Reason::StillLearner)
+    } else {
+        Verdict::Wait(health::no_read_reason(world))
     }
 }
 
 /// Returns the member list, gossip addresses and peer progress if they are due to be persisted.
 fn cluster_state_to_save(world: &World) -> Option<SavedClusterState> {
-    let mut saved = world.recall.clone();
+    let on_disk = &world.recall;
+    let mut next = on_disk.clone();
     if let Some(members) = world.members() {
-        saved.members = member_list::build(world, members);
+        next.members = member_list::build(world, members);
     }
-    let kept = member_list::storeless_update(world);
-    let mut due = saved.members != world.recall.members || kept.is_some() || is_stored_list_outdated(world, &saved);
-    if due {
-        saved.lineage = kept.or(saved.lineage);
-        saved.listed = saved.lineage.as_ref().map(Lineage::version).unwrap_or_default();
+
+    let updated_lineage = member_list::storeless_update(world);
+    let members_changed =
+        next.members != on_disk.members || updated_lineage.is_some() || is_stored_list_outdated(world, &next);
+    if members_changed {
+        next.lineage = updated_lineage.or(next.lineage);
+        next.listed = next.lineage.as_ref().map(Lineage::version).unwrap_or_default();
     }
+
+    record_peers(world, &mut next);
+    next.etcd = upgrade::proven(world);
+
+    let is_due = members_changed
+        || next.addresses != on_disk.addresses
+        || next.etcd != on_disk.etcd
+        || is_progress_due(world, &next);
+    if !is_due {
+        return None;
+    }
+
+    // Forget former members. A joining node may not be listed yet, so its progress is kept while gossip knows it.
+    let listed: Vec<NodeId> = next.members.iter().filter_map(|member| member.node).collect();
+    next.heard.retain(|node, _| listed.contains(node) || world.peers.contains_key(node));
+    next.addresses.retain(|node, _| listed.contains(node));
+    Some(next)
+}
+
+/// Records the gossip address and raft position of each reachable member that reports its progress.
+fn record_peers(world: &World, saved: &mut SavedClusterState) {
     for (node, peer) in world.live_peers() {
         let Some(reported) = &peer.word else { continue };
         let Some(progress) = reported.progress else { continue };
-        if !saved.members.iter().any(|member| member.node == Some(node)) {
+        let is_member = saved.members.iter().any(|member| member.node == Some(node));
+        if !is_member {
             continue;
         }
+
         saved.addresses.insert(node, peer.addr.to_string());
-        let heard =
+        let position =
             PeerPosition { start: reported.start, boot: Some(peer.boot), term: progress.term, index: progress.index };
-        saved.record_position(node, heard);
+        saved.record_position(node, position);
     }
-    due |= saved.addresses != world.recall.addresses;
-    saved.etcd = upgrade::proven(world);
-    due |= saved.etcd != world.recall.etcd;
-    let starts = |r: &SavedClusterState| r.heard.values().map(|h| (h.start, h.term)).collect::<Vec<_>>();
-    due |= starts(&saved) != starts(&world.recall);
-    let since = world.recalled_at.map_or(Duration::MAX, |at| world.now.since(at));
-    due |= saved.heard != world.recall.heard && since >= Duration::from_secs(10);
-    if !due {
-        return None;
+}
+
+/// Returns whether the peers' positions must be saved: at once after a start or a new term, otherwise periodically.
+fn is_progress_due(world: &World, next: &SavedClusterState) -> bool {
+    let starts_and_terms = |state: &SavedClusterState| -> Vec<_> {
+        state.heard.values().map(|position| (position.start, position.term)).collect()
+    };
+    if starts_and_terms(next) != starts_and_terms(&world.recall) {
+        return true;
     }
-    let kept: Vec<Option<NodeId>> = saved.members.iter().map(|member| member.node).collect();
-    // A joining node may not be listed yet.
-    saved.heard.retain(|node, _| kept.contains(&Some(*node)) || world.peers.contains_key(node));
-    saved.addresses.retain(|node, _| kept.contains(&Some(*node)));
-    Some(saved)
+
+    let saved_recently = world.recalled_at.is_some_and(|at| world.now.since(at) < PROGRESS_SAVE_INTERVAL);
+    next.heard != world.recall.heard && !saved_recently
 }
 
 /// Returns whether the next startup check would prefer the stored member list, although etcd has since reported other

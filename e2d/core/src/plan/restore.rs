@@ -10,10 +10,10 @@ pub use crate::protocol::query::restore_point::bump;
 
 use crate::decision::reason::Reason;
 use crate::decision::verdict::Verdict;
-use crate::observe::{DataDir, World};
+use crate::observe::{DataDir, Version, World};
 use crate::protocol::query::{challenge, loss, restore_point, store};
 use crate::protocol::step::next_epoch;
-use crate::state::lineage::LineageState;
+use crate::state::lineage::{Lineage, LineageState, Source};
 use crate::state::local_state::Phase;
 use crate::state::node_state::LineageSummary;
 
@@ -22,37 +22,51 @@ use crate::state::node_state::LineageSummary;
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let Some(lineage) = world.lineage() else { return Verdict::Idle };
-    let empty = world.state.phase == Phase::Empty && world.data == Some(DataDir::Empty) && world.runs().is_none();
-    let requested = restore_point::requested(lineage);
-    if !empty || (lineage.state != LineageState::Live && requested.is_none()) || !world.policy.has_store {
+    let is_empty = world.state.phase == Phase::Empty && world.data == Some(DataDir::Empty) && world.runs().is_none();
+    let may_need_restore = lineage.state == LineageState::Live || restore_point::requested(lineage).is_some();
+    if !is_empty || !may_need_restore || !world.policy.has_store {
         return Verdict::Idle;
     }
-    let Some((stored, version)) = world.stored_lineage() else {
-        let vanished = world.store_view().is_some_and(|view| view.lineage.is_none());
-        let reason = if vanished { Reason::LineageVanished } else { store::wait_reason(world) };
-        return Verdict::Wait(reason);
-    };
-    if stored.nonce != lineage.nonce {
-        return Verdict::Wait(Reason::StoreLags { stored: stored.seq, known: lineage.seq });
-    }
-    let newer =
-        |known: &LineageSummary| known.lineage == lineage.lineage && (known.epoch, known.seq) > lineage.version();
-    if let Some(known) = world.peer_states().filter_map(|(_, peer_state)| peer_state.known).find(newer) {
-        return Verdict::Wait(Reason::StoreLags { stored: stored.seq, known: known.seq });
-    }
-    let proved = match requested {
-        Some((source, request)) => {
-            loss::all_reported(world).map(|()| (source, vec![format!("epoch {} is paused: {request}", lineage.epoch)]))
-        }
-        None => loss::all_gone(world, lineage).and_then(|gone| {
-            let (source, warning) = restore_point::latest(world, lineage)?;
-            let unanswered = challenge::confirm(world, lineage, &[])?;
-            Ok((source, gone.into_iter().chain(unanswered).chain(warning).collect()))
-        }),
-    };
-    let (source, evidence) = match proved {
-        Ok(proved) => proved,
+
+    let version = match current_version(world, lineage) {
+        Ok(version) => version,
         Err(reason) => return Verdict::Wait(reason),
     };
-    next_epoch::claim(world, lineage, Some(version), source, evidence)
+
+    match prove_epoch_ended(world, lineage) {
+        Ok((source, evidence)) => next_epoch::claim(world, lineage, Some(version), source, evidence),
+        Err(reason) => Verdict::Wait(reason),
+    }
+}
+
+/// Returns the version of the stored lineage object, provided that it is `lineage` and no peer knows a newer one.
+fn current_version<'a>(world: &'a World, lineage: &Lineage) -> Result<&'a Version, Reason> {
+    let Some(view) = world.store_view() else { return Err(store::wait_reason(world)) };
+    let Some((stored, version)) = &view.lineage else { return Err(Reason::LineageVanished) };
+    if stored.nonce != lineage.nonce {
+        return Err(Reason::StoreLags { stored: stored.seq, known: lineage.seq });
+    }
+
+    let is_newer =
+        |known: &LineageSummary| known.lineage == lineage.lineage && (known.epoch, known.seq) > lineage.version();
+    if let Some(known) = world.peer_states().filter_map(|(_, peer_state)| peer_state.known).find(is_newer) {
+        return Err(Reason::StoreLags { stored: stored.seq, known: known.seq });
+    }
+    Ok(version)
+}
+
+/// Returns the backup to restore, and the evidence that the epoch has ended.
+fn prove_epoch_ended(world: &World, lineage: &Lineage) -> Result<(Source, Vec<String>), Reason> {
+    if let Some((source, request)) = restore_point::requested(lineage) {
+        loss::all_reported(world)?;
+        return Ok((source, vec![format!("epoch {} is paused: {request}", lineage.epoch)]));
+    }
+
+    let mut evidence = loss::all_gone(world, lineage)?;
+    let (source, warning) = restore_point::latest(world, lineage)?;
+    let unanswered_challenge = challenge::confirm(world, lineage, &[])?;
+
+    evidence.extend(unanswered_challenge);
+    evidence.extend(warning);
+    Ok((source, evidence))
 }

@@ -19,41 +19,62 @@ pub fn consider(world: &World) -> Verdict {
 /// Returns the copy of the lineage object, from the backup store or a peer, that supersedes the one saved on disk.
 fn newest(world: &World) -> Option<&Lineage> {
     let stored = world.stored_lineage().map(|(lineage, _)| lineage);
-    let seen = world.copies.values().chain(stored);
-    let order = |copy: &&Lineage| (copy.version(), copy.nonce);
-    if let Some(known) = world.lineage() {
-        // An older e2d relays the lineage object without the fields that it does not know, so the store's full copy
-        // replaces it.
-        if let Some(stored) = stored.filter(|stored| stored.nonce == known.nonce && is_stripped(known, stored)) {
-            return Some(stored);
-        }
-        // An empty node follows the lineage in its backup store rather than a different one that it saved earlier.
-        if let Some(stored) = stored.filter(|stored| stored.lineage != known.lineage && is_unbound(world)) {
-            return Some(stored);
-        }
-        // An empty node follows the lineage of the bootstrap that it voted for, if that bootstrap succeeded.
-        if let Some(own) = voted_lineage(world).filter(|own| own.lineage != known.lineage && is_unbound(world)) {
-            return Some(own);
-        }
-        // Without a backup store, a lineage ends with its disks, and another lineage may have been bootstrapped since.
-        if !world.policy.has_store && is_unbound(world) && loss::all_gone(world, known).is_ok() {
-            let served = |copy: &&Lineage| copy.lineage != known.lineage && is_served(world, copy.lineage);
-            return world.copies.values().filter(served).max_by_key(order);
-        }
-        // If the saved copy is of a different lineage than this member's, any copy of the member's own lineage replaces
-        // it.
-        let bound = world.state.place.map(|membership| membership.lineage).filter(|bound| *bound != LineageId(0));
-        return match bound.filter(|bound| *bound != known.lineage) {
-            Some(bound) => seen.filter(|copy| copy.lineage == bound).max_by_key(order),
-            None => seen.filter(|copy| copy.is_newer_than(known)).max_by_key(order),
-        };
+    let Some(saved) = world.lineage() else {
+        return stored.or_else(|| voted_lineage(world)).or_else(|| latest(world.copies.values()));
+    };
+
+    // An older e2d relays the lineage object without the fields that it does not know, so the store's full copy
+    // replaces it.
+    if let Some(stored) = stored
+        && stored.nonce == saved.nonce
+        && is_stripped(saved, stored)
+    {
+        return Some(stored);
     }
-    stored.or_else(|| voted_lineage(world)).or_else(|| world.copies.values().max_by_key(order))
+
+    if is_unbound(world) {
+        let is_other_lineage = |copy: &&Lineage| copy.lineage != saved.lineage;
+
+        // An empty node follows the lineage in its backup store rather than a different one that it saved earlier.
+        if let Some(stored) = stored.filter(is_other_lineage) {
+            return Some(stored);
+        }
+
+        // An empty node follows the lineage of the bootstrap that it voted for, if that bootstrap succeeded.
+        if let Some(voted) = voted_lineage(world).filter(is_other_lineage) {
+            return Some(voted);
+        }
+
+        // Without a backup store, a lineage ends with its disks, and another lineage may have been bootstrapped since.
+        if !world.policy.has_store && loss::all_gone(world, saved).is_ok() {
+            let others = world.copies.values().filter(is_other_lineage);
+            return latest(others.filter(|copy| is_served(world, copy.lineage)));
+        }
+    }
+
+    // If the saved copy is of a different lineage than this member's, any copy of the member's own lineage replaces it.
+    let copies = world.copies.values().chain(stored);
+    if let Some(membership) = world.state.place
+        && membership.lineage != LineageId(0)
+        && membership.lineage != saved.lineage
+    {
+        return latest(copies.filter(|copy| copy.lineage == membership.lineage));
+    }
+
+    latest(copies.filter(|copy| copy.is_newer_than(saved)))
+}
+
+fn latest<'a>(copies: impl Iterator<Item = &'a Lineage>) -> Option<&'a Lineage> {
+    copies.max_by_key(|copy| (copy.version(), copy.nonce))
 }
 
 /// Returns the lineage that resulted from this node's last bootstrap vote.
 fn voted_lineage(world: &World) -> Option<&Lineage> {
-    let voted = world.state.vows.last().filter(|_| !world.policy.has_store)?.bootstrap_ids();
+    if world.policy.has_store {
+        return None;
+    }
+
+    let voted = world.state.vows.last()?.bootstrap_ids();
     world.copies.values().find(|copy| (copy.lineage, copy.claim.nonce) == voted)
 }
 

@@ -5,6 +5,7 @@
 //! continue. An empty node also refuses a store that another cluster owns (S14); a node with data starts without the
 //! store (S17).
 
+use crate::base::id::LineageId;
 use crate::decision::action::{Action, Refusal};
 use crate::decision::reason::Reason;
 use crate::decision::verdict::Verdict;
@@ -25,33 +26,39 @@ pub fn consider(world: &World) -> Verdict {
     {
         return Verdict::Act(Action::Refuse { why: Refusal::ForeignStore(what.clone()) });
     }
+
     let Some(view) = store::view_before_start(world) else { return Verdict::Idle };
-    let ours = store::lineage_in(view);
-    let refuse_or_wait = |is_sure: bool, reason: Reason| {
-        let refusal = Action::Refuse { why: Refusal::StoreNotShared(reason.to_string()) };
-        if is_sure { Verdict::Act(refusal) } else { Verdict::Wait(reason) }
-    };
-    let confirmed = |ours| world.peer_states().any(|(_, peer_state)| peer_state.store == StoreState::Lineage(ours));
-    if let Some(ours) = ours.filter(|ours| !confirmed(*ours)) {
-        let missing =
-            |peer: &Peer| peer.word.as_ref().is_some_and(|peer_state| peer_state.store == StoreState::Differs(ours));
-        // A peer's report remains valid after it exits.
-        let reporters: Vec<_> = world.peers.iter().filter(|(_, peer)| missing(peer)).collect();
-        // This node exits last, because the others depend on its published state.
-        let is_over = |peer: &Peer| !peer.alive || world.now.since(peer.store_since) >= ANNOUNCE_DELAY * 2;
-        if let Some((node, _)) = reporters.first() {
-            return refuse_or_wait(
-                reporters.iter().all(|(_, peer)| is_over(peer)),
-                Reason::StoreNotSharedBy { node: **node, ours },
-            );
-        }
+    if let Some(ours) = store::lineage_in(view)
+        && let Some(verdict) = check_peers_see(world, ours)
+    {
+        return verdict;
     }
-    match store::disagreement(world) {
-        None => Verdict::Idle,
-        Some((node, theirs, since)) => {
-            let is_sure =
-                since >= store::settle_time(world, theirs) + ANNOUNCE_DELAY && !store::is_lineage_deleted(world);
-            refuse_or_wait(is_sure, Reason::StoreNotShared { node, theirs })
-        }
+
+    let Some((node, theirs, elapsed)) = store::disagreement(world) else { return Verdict::Idle };
+    let reason = Reason::StoreNotShared { node, theirs };
+    let is_announced = elapsed >= store::settle_time(world, theirs) + ANNOUNCE_DELAY;
+    if is_announced && !store::is_lineage_deleted(world) { refuse(&reason) } else { Verdict::Wait(reason) }
+}
+
+/// Returns a wait or refusal if a peer reports that its store lacks the lineage `ours`, and no peer confirms it.
+fn check_peers_see(world: &World, ours: LineageId) -> Option<Verdict> {
+    let is_confirmed = world.peer_states().any(|(_, state)| state.store == StoreState::Lineage(ours));
+    if is_confirmed {
+        return None;
     }
+
+    // A peer's report remains valid after it exits.
+    let lacks_ours = |peer: &Peer| peer.word.as_ref().is_some_and(|state| state.store == StoreState::Differs(ours));
+    let reporters: Vec<_> = world.peers.iter().filter(|(_, peer)| lacks_ours(peer)).collect();
+    let (node, _) = reporters.first()?;
+    let reason = Reason::StoreNotSharedBy { node: **node, ours };
+
+    // This node exits last, because the others depend on its published state.
+    let had_time_to_exit = |peer: &Peer| !peer.alive || world.now.since(peer.store_since) >= ANNOUNCE_DELAY * 2;
+    let may_exit = reporters.iter().all(|(_, peer)| had_time_to_exit(peer));
+    Some(if may_exit { refuse(&reason) } else { Verdict::Wait(reason) })
+}
+
+fn refuse(reason: &Reason) -> Verdict {
+    Verdict::Act(Action::Refuse { why: Refusal::StoreNotShared(reason.to_string()) })
 }

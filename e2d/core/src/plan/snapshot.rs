@@ -18,16 +18,20 @@ pub fn consider(world: &World) -> Verdict {
     if let Some(reason) = backup::suspension(world) {
         return Verdict::Wait(reason);
     }
-    let (true, Some(membership)) = (backup::is_writer(world), world.state.place) else { return Verdict::Idle };
-    let (Some(view), Some(_)) = (world.store_view(), world.status()) else { return Verdict::Idle };
-    match &view.lineage {
-        _ if backup::is_snapshot_due(world) => Verdict::Act(Action::Archive),
-        Some((stored, _)) if (stored.lineage, stored.claim.nonce) == (membership.lineage, membership.claim) => {
-            Verdict::Idle
-        }
-        Some((stored, _)) => on_other_lineage(world, &membership, stored),
-        None => on_missing_lineage(view, &membership),
+
+    if !backup::is_writer(world) || world.status().is_none() {
+        return Verdict::Idle;
     }
+    let Some(membership) = world.state.place else { return Verdict::Idle };
+    let Some(view) = world.store_view() else { return Verdict::Idle };
+
+    if backup::is_snapshot_due(world) {
+        return Verdict::Act(Action::Archive);
+    }
+
+    let Some((stored, _)) = &view.lineage else { return on_missing_lineage(view, &membership) };
+    let is_own_epoch = stored.lineage == membership.lineage && stored.claim.nonce == membership.claim;
+    if is_own_epoch { Verdict::Idle } else { on_other_lineage(world, &membership, stored) }
 }
 
 /// Handles a store without a lineage object, which may hold another cluster's snapshots.

@@ -18,7 +18,7 @@ use crate::protocol::step::{retire, stagger, startup};
 use crate::state::bootstrap_vote::BootstrapVote;
 use crate::state::lineage::{ClaimKind, InitialMember, Lineage, LineageState, StoredMember};
 use crate::state::local_state::{Membership, Phase, State};
-use crate::state::node_state::EtcdState;
+use crate::state::node_state::{EtcdState, KvHash};
 use std::time::Duration;
 
 /// How long to wait for slower initial members once a majority is ready.
@@ -30,69 +30,74 @@ const MAX_READ_AGE: Duration = Duration::from_secs(2);
 /// Takes the next step of a bootstrap or restore on a node that the current claim names as an initial member.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
-    let (Some(me), Some(lineage)) = (world.node(), world.lineage()) else { return Verdict::Idle };
+    let Some(me) = world.node() else { return Verdict::Idle };
+    let Some(lineage) = world.lineage() else { return Verdict::Idle };
     let Some(initial_member) = lineage.initial_member(me) else { return Verdict::Idle };
+
     // The claim may name another machine with a copy of this disk.
     let is_named_host = safety::host(&initial_member.peer_url) == safety::host(&world.me.peer_url);
-    let committed = world.state.place.is_some_and(|membership| membership.claim == lineage.claim.nonce);
-    if !is_named_host && matches!(world.state.phase, Phase::Empty | Phase::Founding) {
-        return match world.state.place.filter(|_| committed && lineage.state == LineageState::Live) {
-            Some(membership) => startup::on_moved_disk(world, &membership, &initial_member.peer_url),
-            // The member may have been replaced since.
-            None if lineage.state == LineageState::Live && lineage.stored_member(me).is_none() => Verdict::Idle,
-            None => Verdict::Wait(Reason::Elsewhere(initial_member.peer_url.clone())),
+    let is_new_member = matches!(world.state.phase, Phase::Empty | Phase::Founding);
+    if is_new_member && !is_named_host {
+        return on_other_host(world, lineage, initial_member);
+    }
+
+    let is_live = lineage.state == LineageState::Live;
+    let has_committed = world.state.place.is_some_and(|membership| membership.claim == lineage.claim.nonce);
+    if has_committed {
+        return match world.state.phase {
+            Phase::Founding => advance(world, lineage, initial_member),
+            Phase::Member if is_live => open::consider(world, lineage),
+            _ => Verdict::Idle,
         };
     }
-    match (world.state.phase, lineage.state) {
-        (Phase::Empty | Phase::Founding, LineageState::Forming) if !committed => {
-            commit_to_claim(world, lineage, initial_member)
-        }
-        // This node is late for a restore, but still in the member list. A bootstrap cannot get here, because it waits
-        // for all its members.
-        (Phase::Empty | Phase::Founding, LineageState::Live)
-            if !committed && lineage.stored_member(me).is_some_and(|member| !member.started) =>
+
+    // A node that is late for a restore may still commit while it is in the member list. A bootstrap waits for all its
+    // members.
+    let is_late = is_live && lineage.stored_member(me).is_some_and(|member| !member.started);
+    let may_commit = is_new_member && (lineage.state == LineageState::Forming || is_late);
+    if may_commit { commit_to_claim(world, lineage, initial_member) } else { Verdict::Idle }
+}
+
+/// Handles a claim that names this node's disk at another machine's address.
+fn on_other_host(world: &World, lineage: &Lineage, initial_member: &InitialMember) -> Verdict {
+    if lineage.state == LineageState::Live {
+        if let Some(membership) = world.state.place
+            && membership.claim == lineage.claim.nonce
         {
-            commit_to_claim(world, lineage, initial_member)
+            return startup::on_moved_disk(world, &membership, &initial_member.peer_url);
         }
-        (Phase::Founding, _) if committed => advance(world, lineage, initial_member),
-        (Phase::Member, LineageState::Live) if committed => open::consider(world, lineage),
-        _ => Verdict::Idle,
+
+        let was_removed = lineage.stored_member(initial_member.node).is_none();
+        if was_removed {
+            return Verdict::Idle;
+        }
     }
+
+    Verdict::Wait(Reason::Elsewhere(initial_member.peer_url.clone()))
 }
 
 /// Durably commits to the claim, once this node has read it from the store.
 fn commit_to_claim(world: &World, lineage: &Lineage, initial_member: &InitialMember) -> Verdict {
-    if world.policy.has_store
-        && let Some(wait) = wait_for_stored_claim(world, lineage)
-    {
-        return wait;
+    if let Err(reason) = check_claim(world, lineage) {
+        return Verdict::Wait(reason);
     }
-    // A node that has since voted for another set would count in two majorities.
-    if !world.policy.has_store
-        && lineage.claim.kind == ClaimKind::Birth
-        && world.state.vows.last().map(BootstrapVote::bootstrap_ids) != Some((lineage.lineage, lineage.claim.nonce))
-    {
-        return Verdict::Wait(Reason::VowedToOthers);
-    }
+
+    // An earlier claim may have left a running etcd and its data behind.
     if world.runs().is_some() {
         let ours = world.state.place.map_or(lineage.epoch, |membership| membership.epoch);
         return Verdict::Act(Action::Stop { why: StopReason::Fenced { ours, known: lineage.epoch } });
     }
-    if let Some(DataDir::Member(_) | DataDir::Unreadable(_) | DataDir::Unlogged(_)) = world.data {
-        return safety::prove_never_served(world)
-            .map_or(Verdict::Wait(Reason::UnexpectedData), |evidence| Verdict::Act(Action::Quarantine(evidence)));
+    let has_data = matches!(world.data, Some(DataDir::Member(_) | DataDir::Unreadable(_) | DataDir::Unlogged(_)));
+    if has_data {
+        return match safety::prove_never_served(world) {
+            Some(evidence) => Verdict::Act(Action::Quarantine(evidence)),
+            None => Verdict::Wait(Reason::UnexpectedData),
+        };
     }
-    let membership = Membership {
-        lineage: lineage.lineage,
-        epoch: lineage.epoch,
-        claim: lineage.claim.nonce,
-        cluster: lineage.cluster_id(),
-        member: lineage.initial_member_id(initial_member),
-        archive: lineage.claim.source.map(|source| source.archive),
-    };
+
     let state = State {
         phase: Phase::Founding,
-        place: Some(membership),
+        place: Some(membership_of(lineage, initial_member)),
         ran: false,
         opened: false,
         seal: None,
@@ -101,49 +106,73 @@ fn commit_to_claim(world: &World, lineage: &Lineage, initial_member: &InitialMem
     Verdict::Act(Action::Remember(Box::new(state)))
 }
 
-/// Returns a wait until this node's own poll of the backup store shows the claim (see `shared_store`).
-fn wait_for_stored_claim(world: &World, lineage: &Lineage) -> Option<Verdict> {
-    if world.store_view().is_none() {
-        return Some(Verdict::Wait(store::wait_reason(world)));
+fn membership_of(lineage: &Lineage, initial_member: &InitialMember) -> Membership {
+    Membership {
+        lineage: lineage.lineage,
+        epoch: lineage.epoch,
+        claim: lineage.claim.nonce,
+        cluster: lineage.cluster_id(),
+        member: lineage.initial_member_id(initial_member),
+        archive: lineage.claim.source.map(|source| source.archive),
     }
-    let stored = world.stored_lineage().is_some_and(|(stored, _)| stored.claim.nonce == lineage.claim.nonce);
-    (!stored).then_some(Verdict::Wait(Reason::ClaimNotInStore))
+}
+
+/// Checks that this node's own poll of the backup store shows the claim (see `shared_store`). Without a store, a
+/// bootstrap must match this node's last vote.
+fn check_claim(world: &World, lineage: &Lineage) -> Result<(), Reason> {
+    if world.policy.has_store {
+        let Some(view) = world.store_view() else { return Err(store::wait_reason(world)) };
+        let is_stored = view.lineage.as_ref().is_some_and(|(stored, _)| stored.claim.nonce == lineage.claim.nonce);
+        return if is_stored { Ok(()) } else { Err(Reason::ClaimNotInStore) };
+    }
+
+    // A node that has since voted for another set would count in two majorities.
+    if lineage.claim.kind == ClaimKind::Birth {
+        let last_vote = world.state.vows.last().map(BootstrapVote::bootstrap_ids);
+        if last_vote != Some((lineage.lineage, lineage.claim.nonce)) {
+            return Err(Reason::VowedToOthers);
+        }
+    }
+    Ok(())
 }
 
 /// Advances an initial member that has committed to the claim: restores its data, starts etcd, and marks the epoch
 /// live.
 fn advance(world: &World, lineage: &Lineage, initial_member: &InitialMember) -> Verdict {
     let is_bootstrap = lineage.claim.kind == ClaimKind::Birth;
-    let live = lineage.state == LineageState::Live;
+    let is_live = lineage.state == LineageState::Live;
+    let is_stopped = world.runs().is_none();
     let has_data = matches!(world.data, Some(DataDir::Member(_)));
-    if let (None, Some(DataDir::Unreadable(what) | DataDir::Unlogged(what))) = (world.runs(), &world.data) {
+
+    if is_stopped && let Some(DataDir::Unreadable(what) | DataDir::Unlogged(what)) = &world.data {
         return on_unreadable_data(world, lineage, what);
     }
-    if live && world.runs().is_none() && has_no_data_anywhere(world, lineage) {
+    if is_live && is_stopped && has_no_data_anywhere(world, lineage) {
         return retire(world, "this initial member never started, and no other member has data".to_owned());
     }
+
     // A removed member must not restore: the claim's snapshot may be pruned or damaged by now.
     let member = lineage.initial_member_id(initial_member);
-    if live && !world.state.ran && !has_data && lineage.members.iter().all(|listed| listed.member != member) {
+    let was_removed = is_live && lineage.members.iter().all(|listed| listed.member != member);
+    if was_removed && !world.state.ran && !has_data {
         return retire(world, format!("initial member {member} was removed from the cluster before it started"));
     }
+
     match world.runs() {
         Some(Gate::Open) => became_member(world),
-        Some(Gate::Gated) if live => open::consider(world, lineage),
+        Some(Gate::Gated) if is_live => open::consider(world, lineage),
         Some(Gate::Gated) => go_live_if_hashes_match(world, lineage),
-        None if is_bootstrap && !live => go_live_if_all_committed(world, lineage),
-        None if !is_bootstrap && !has_data => Verdict::Act(Action::Restore {
-            source: match lineage.claim.source {
-                Some(source) => source,
-                None => return Verdict::Idle,
-            },
-            launch: Box::new(launch(world, lineage, initial_member, Gate::Gated)),
-        }),
-        None => {
-            let gate = if live { Gate::Open } else { Gate::Gated };
-            start(world, lineage, initial_member, gate)
-        }
+        None if is_bootstrap && !is_live => go_live_if_all_committed(world, lineage),
+        None if !is_bootstrap && !has_data => restore(world, lineage, initial_member),
+        None if is_live => start(world, lineage, initial_member, Gate::Open),
+        None => start(world, lineage, initial_member, Gate::Gated),
     }
+}
+
+fn restore(world: &World, lineage: &Lineage, initial_member: &InitialMember) -> Verdict {
+    let Some(source) = lineage.claim.source else { return Verdict::Idle };
+    let launch = Box::new(launch(world, lineage, initial_member, Gate::Gated));
+    Verdict::Act(Action::Restore { source, launch })
 }
 
 /// Returns whether this node never ran in the epoch and no other member has data.
@@ -154,24 +183,33 @@ fn has_no_data_anywhere(world: &World, lineage: &Lineage) -> bool {
 /// Handles unreadable restored data. It is restored again if etcd never ran on it. Otherwise the node retires its ID
 /// (S11), which needs a quorum to resync from if clients may have been served.
 fn on_unreadable_data(world: &World, lineage: &Lineage, what: &str) -> Verdict {
-    match (world.state.opened, world.state.ran) {
-        (false, false) => safety::prove_never_served(world)
-            .map_or(Verdict::Idle, |evidence| Verdict::Act(Action::Quarantine(evidence))),
-        (false, true) if is_unserved(world, lineage) => {
-            retire(world, format!("restored data became unreadable after etcd started: {what}"))
-        }
-        _ => startup::on_damaged_data(world, what),
+    let never_ran = !world.state.opened && !world.state.ran;
+    if never_ran {
+        return match safety::prove_never_served(world) {
+            Some(evidence) => Verdict::Act(Action::Quarantine(evidence)),
+            None => Verdict::Idle,
+        };
     }
+
+    if is_unserved(world, lineage) {
+        return retire(world, format!("restored data became unreadable after etcd started: {what}"));
+    }
+    startup::on_damaged_data(world, what)
 }
 
 /// Returns whether no client can have been served: the epoch is still forming, or has only this member.
 fn is_unserved(world: &World, lineage: &Lineage) -> bool {
-    let claim = lineage.claim.nonce;
+    if world.state.opened {
+        return false;
+    }
+    if lineage.claim.founders.len() == 1 {
+        return true;
+    }
+
     // The epoch can go live at any moment, so an older read proves nothing.
     let is_recent = world.store.as_ref().is_some_and(|seen| world.now.since(seen.at) <= MAX_READ_AGE);
-    let mut stored = world.stored_lineage().into_iter().filter(|_| is_recent).map(|(stored, _)| stored);
-    let forms = stored.any(|stored| stored.state == LineageState::Forming && stored.claim.nonce == claim);
-    !world.state.opened && (forms || lineage.claim.founders.len() == 1)
+    let Some((stored, _)) = world.stored_lineage() else { return false };
+    is_recent && stored.state == LineageState::Forming && stored.claim.nonce == lineage.claim.nonce
 }
 
 /// Starts etcd after the startup check (S11). The check is skipped for a bootstrap that this process committed to,
@@ -184,43 +222,45 @@ fn start(world: &World, lineage: &Lineage, initial_member: &InitialMember, gate:
         Process::Exited { cause: ExitCause::Corrupt(what), .. } => return on_unreadable_data(world, lineage, what),
         Process::Exited { .. } | Process::Absent | Process::Running { .. } => {}
     }
-    let fresh = world.promised == Some(lineage.claim.nonce) && lineage.claim.kind == ClaimKind::Birth;
-    if !fresh {
-        match startup::check(world) {
-            Ok(()) => {}
-            Err(Verdict::Wait(Reason::DiskWentBack { witness })) if is_unserved(world, lineage) => {
-                return retire(world, format!("local data is older than node {witness} last saw in this epoch"));
-            }
-            Err(verdict) => return verdict,
-        }
-    }
-    // Only the store reveals a disk that was rolled back to before its first start.
-    let restores = lineage.claim.kind != ClaimKind::Birth;
-    if restores && !world.state.ran && world.policy.has_store && world.store_view().is_none() {
-        return Verdict::Wait(store::wait_reason(world));
-    }
-    let index = if let Some(DataDir::Member(data)) = &world.data { data.index } else { 0 };
-    if !fresh && let Err(verdict) = startup::check_store(world, index) {
+
+    let is_fresh_bootstrap = world.promised == Some(lineage.claim.nonce) && lineage.claim.kind == ClaimKind::Birth;
+    if !is_fresh_bootstrap && let Err(verdict) = check_not_stale(world, lineage) {
         return verdict;
     }
+
+    // The disk records the start, and whether clients are let in, before etcd runs.
     let opened = world.state.opened || gate == Gate::Open;
-    if world.state.start == 0 || !world.state.ran || opened != world.state.opened {
+    let is_start_recorded = world.state.start > 0 && world.state.ran && world.state.opened == opened;
+    if !is_start_recorded {
         let state = State { start: world.state.start.max(1), ran: true, opened, ..world.state.clone() };
         return Verdict::Act(Action::Remember(Box::new(state)));
     }
+
     Verdict::Act(Action::Start(Box::new(launch(world, lineage, initial_member, gate))))
 }
 
+/// Checks the local disk against the peers and the backup store. `Err` is the verdict that replaces the start.
+fn check_not_stale(world: &World, lineage: &Lineage) -> Result<(), Verdict> {
+    match startup::check(world) {
+        Ok(()) => {}
+        Err(Verdict::Wait(Reason::DiskWentBack { witness })) if is_unserved(world, lineage) => {
+            return Err(retire(world, format!("local data is older than node {witness} last saw in this epoch")));
+        }
+        Err(verdict) => return Err(verdict),
+    }
+
+    // Only the store reveals a disk that was rolled back to before its first start.
+    let is_first_start_of_restore = lineage.claim.kind != ClaimKind::Birth && !world.state.ran;
+    if is_first_start_of_restore && world.policy.has_store && world.store_view().is_none() {
+        return Err(Verdict::Wait(store::wait_reason(world)));
+    }
+
+    let index = if let Some(DataDir::Member(data)) = &world.data { data.index } else { 0 };
+    startup::check_store(world, index)
+}
+
 fn launch(world: &World, lineage: &Lineage, initial_member: &InitialMember, gate: Gate) -> Launch {
-    let member = lineage.initial_member_id(initial_member);
-    let membership = Membership {
-        lineage: lineage.lineage,
-        epoch: lineage.epoch,
-        claim: lineage.claim.nonce,
-        cluster: lineage.cluster_id(),
-        member,
-        archive: lineage.claim.source.map(|source| source.archive),
-    };
+    let membership = membership_of(lineage, initial_member);
     Launch {
         name: world.name(),
         place: membership,
@@ -244,20 +284,16 @@ fn became_member(world: &World) -> Verdict {
 
 /// Bootstrap: marks the epoch live once all initial members have committed.
 fn go_live_if_all_committed(world: &World, lineage: &Lineage) -> Verdict {
-    let me = world.node();
-    let missing: Vec<NodeId> = lineage
-        .claim
-        .founders
-        .iter()
-        .map(|initial_member| initial_member.node)
-        .filter(|node| Some(*node) != me)
-        .filter(|node| {
-            !world.peer_states().any(|(id, peer_state)| id == *node && peer_state.is_committed_to(lineage.claim.nonce))
-        })
-        .collect();
+    let has_committed = |node: NodeId| {
+        Some(node) == world.node()
+            || world.peer_states().any(|(id, state)| id == node && state.is_committed_to(lineage.claim.nonce))
+    };
+    let initial_nodes = lineage.claim.founders.iter().map(|member| member.node);
+    let missing: Vec<NodeId> = initial_nodes.filter(|node| !has_committed(*node)).collect();
     if !missing.is_empty() {
         return Verdict::Wait(Reason::FoundersMissing(missing));
     }
+
     write_live(world, lineage)
 }
 
@@ -266,51 +302,55 @@ fn go_live_if_hashes_match(world: &World, lineage: &Lineage) -> Verdict {
     if !world.serves() {
         return Verdict::Wait(health::no_read_reason(world));
     }
-    let Some(snapshot) = lineage.claim.source.map(|source| source.archive) else { return Verdict::Idle };
+
+    // The leader writes the restore marker before the hashes are compared.
+    let Some(source) = lineage.claim.source else { return Verdict::Idle };
     match world.etcd.marked {
-        Some(false) if world.leads() => return Verdict::Act(Action::MarkRestored { archive: snapshot }),
+        Some(false) if world.leads() => return Verdict::Act(Action::MarkRestored { archive: source.archive }),
         None | Some(false) => return Verdict::Wait(Reason::Settling),
         Some(true) => {}
     }
-    let Some(own) = world.etcd.hash else { return Verdict::Wait(Reason::Settling) };
-    let initial_members = lineage.claim.founders.len();
-    let (mut present, mut lags) = (1, false);
-    for (node, peer_state) in world.peer_states() {
-        let runs = lineage.initial_member(node).is_some()
-            && peer_state.is_committed_to(lineage.claim.nonce)
-            && peer_state.etcd == EtcdState::Gated;
-        if !runs {
-            continue;
-        }
-        match peer_state.hash {
-            Some(hash) if hash == own => present += 1,
-            Some(hash) if (hash.revision, hash.compacted) == (own.revision, own.compacted) => {
-                return Verdict::Wait(Reason::HashesDiffer);
-            }
-            _ => lags = true,
+
+    let Some(own_hash) = world.etcd.hash else { return Verdict::Wait(Reason::Settling) };
+    match check_hashes(world, lineage, own_hash) {
+        Ok(()) => write_live(world, lineage),
+        Err(reason) => Verdict::Wait(reason),
+    }
+}
+
+/// Checks that a majority of the initial members has this node's keyspace hash, and that no gated one contradicts it.
+fn check_hashes(world: &World, lineage: &Lineage, own: KvHash) -> Result<(), Reason> {
+    let gated_peers = world.peer_states().filter(|(node, state)| {
+        lineage.initial_member(*node).is_some()
+            && state.is_committed_to(lineage.claim.nonce)
+            && state.etcd == EtcdState::Gated
+    });
+    let is_comparable = |hash: KvHash| hash.revision == own.revision && hash.compacted == own.compacted;
+
+    // The count includes this node.
+    let mut matching = 1;
+    let mut has_straggler = false;
+    for (_, state) in gated_peers {
+        match state.hash {
+            Some(hash) if hash == own => matching += 1,
+            Some(hash) if is_comparable(hash) => return Err(Reason::HashesDiffer),
+            _ => has_straggler = true,
         }
     }
+
     // A lagging or partitioned member delays the others only briefly.
-    if lags && world.now.since(latest_change(world, lineage)) < STRAGGLER_TIMEOUT {
-        return Verdict::Wait(Reason::Settling);
+    if has_straggler && world.now.since(latest_change(world, lineage)) < STRAGGLER_TIMEOUT {
+        return Err(Reason::Settling);
     }
-    if !quorum::reached(present, initial_members) {
-        return Verdict::Wait(Reason::GatedMissing { present, needed: quorum::majority(initial_members) });
+
+    let initial_members = lineage.claim.founders.len();
+    if !quorum::reached(matching, initial_members) {
+        return Err(Reason::GatedMissing { present: matching, needed: quorum::majority(initial_members) });
     }
-    write_live(world, lineage)
+    Ok(())
 }
 
 fn write_live(world: &World, lineage: &Lineage) -> Verdict {
-    let position =
-        lineage.claim.founders.iter().position(|initial_member| Some(initial_member.node) == world.node()).unwrap_or(0);
-    let (nonce, _) = nonces(world);
-    let live = Lineage {
-        state: LineageState::Live,
-        members: initial_member_list(world, lineage),
-        ending: None,
-        pinned: None,
-        ..lineage.next(Nonce(nonce))
-    };
     if !world.policy.has_store {
         return Verdict::Idle;
     }
@@ -318,10 +358,17 @@ fn write_live(world: &World, lineage: &Lineage) -> Verdict {
     if stored.nonce != lineage.nonce {
         return Verdict::Wait(Reason::ClaimNotInStore);
     }
-    let steady = latest_change(world, lineage);
-    if world.now.since(steady) < stagger(position) {
-        return Verdict::Wait(Reason::AnothersTurn(lineage.claim.founders[0].node));
+
+    let initial_members = &lineage.claim.founders;
+    let position = initial_members.iter().position(|member| Some(member.node) == world.node()).unwrap_or(0);
+    let turn_has_come = world.now.since(latest_change(world, lineage)) >= stagger(position);
+    if !turn_has_come {
+        return Verdict::Wait(Reason::AnothersTurn(initial_members[0].node));
     }
+
+    let (nonce, _) = nonces(world);
+    let members = initial_members.iter().map(|member| to_stored_member(world, lineage, member)).collect();
+    let live = Lineage { state: LineageState::Live, members, ending: None, pinned: None, ..lineage.next(Nonce(nonce)) };
     Verdict::Act(Action::WriteLineage { replaces: Some(version.clone()), lineage: Box::new(live) })
 }
 
@@ -332,34 +379,40 @@ fn latest_change(world: &World, lineage: &Lineage) -> crate::base::time::Moment 
     initial_members.map(|peer| peer.steady_since).max().unwrap_or(world.lineage_since).max(world.lineage_since)
 }
 
-fn initial_member_list(world: &World, lineage: &Lineage) -> Vec<StoredMember> {
+/// Builds an initial member's entry in the stored member list, with what is known about its machine.
+fn to_stored_member(world: &World, lineage: &Lineage, initial_member: &InitialMember) -> StoredMember {
+    // A bootstrap marks its members as started in advance.
     let is_bootstrap = lineage.claim.kind == ClaimKind::Birth;
-    let of = |initial_member: &InitialMember| {
-        let reported = world.peers.get(&initial_member.node).and_then(|peer| peer.word.as_ref());
-        let own = Some(initial_member.node) == world.node();
-        StoredMember {
-            node: Some(initial_member.node),
-            member: lineage.initial_member_id(initial_member),
-            peer_url: initial_member.peer_url.clone(),
-            instance: if own {
-                world.me.instance.clone()
-            } else {
-                reported.and_then(|peer_state| peer_state.instance.clone())
-            },
-            launch: if own {
-                world.me.launch.clone()
-            } else {
-                reported.and_then(|peer_state| peer_state.launch.clone())
-            },
-            machine: if own {
-                Some(world.me.machine.clone())
-            } else {
-                reported.map(|peer_state| peer_state.machine.clone())
-            },
-            mounted: if own { world.me.mounted } else { reported.is_some_and(|peer_state| peer_state.mounted) },
-            learner: false,
-            started: is_bootstrap || own || reported.is_some_and(|peer_state| peer_state.etcd != EtcdState::Stopped),
-        }
+    let base = StoredMember {
+        node: Some(initial_member.node),
+        member: lineage.initial_member_id(initial_member),
+        peer_url: initial_member.peer_url.clone(),
+        instance: None,
+        launch: None,
+        machine: None,
+        mounted: false,
+        learner: false,
+        started: is_bootstrap,
     };
-    lineage.claim.founders.iter().map(of).collect()
+
+    if Some(initial_member.node) == world.node() {
+        return StoredMember {
+            instance: world.me.instance.clone(),
+            launch: world.me.launch.clone(),
+            machine: Some(world.me.machine.clone()),
+            mounted: world.me.mounted,
+            started: true,
+            ..base
+        };
+    }
+
+    let Some(reported) = world.peers.get(&initial_member.node).and_then(|peer| peer.word.as_ref()) else { return base };
+    StoredMember {
+        instance: reported.instance.clone(),
+        launch: reported.launch.clone(),
+        machine: Some(reported.machine.clone()),
+        mounted: reported.mounted,
+        started: is_bootstrap || reported.etcd != EtcdState::Stopped,
+        ..base
+    }
 }

@@ -44,5 +44,8 @@ fn awaits_followers(world: &World) -> bool {
 
     let waited = world.now.since(since);
     let mut running = world.peer_states().filter(|(_, state)| state.etcd != EtcdState::Stopped);
-    running.any(|(node, _)| waited < if health::is_leaving(world, node) { FOLLOWER_TIMEOUT } else { ANNOUNCE_DELAY })
+    running.any(|(node, _)| {
+        let timeout = if health::is_leaving(world, node) { FOLLOWER_TIMEOUT } else { ANNOUNCE_DELAY };
+        waited < timeout
+    })
 }

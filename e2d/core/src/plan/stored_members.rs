@@ -24,27 +24,35 @@ pub fn consider(world: &World) -> Verdict {
     if !world.leads() || !world.policy.has_store {
         return Verdict::Idle;
     }
-    let (Some(members), Some(membership)) = (world.members(), world.state.place) else { return Verdict::Idle };
+    let Some(members) = world.members() else { return Verdict::Idle };
+    let Some(membership) = world.state.place else { return Verdict::Idle };
+
     let Some((stored, version)) = world.stored_lineage() else { return rewrite(world) };
-    if world.lineage().is_some_and(|known| known.is_newer_than(stored)) {
+    let store_polled_at = world.store.as_ref().map(|seen| seen.at);
+    let is_store_behind = world.lineage().is_some_and(|known| known.is_newer_than(stored));
+    if is_store_behind {
         // Just after another node's write, this node's last poll is merely stale, so the object is not rewritten yet.
-        let polled_at = world.store.as_ref().map_or(world.lineage_since, |seen| seen.at);
-        return if polled_at.since(world.lineage_since) >= VISIBILITY_DELAY { rewrite(world) } else { Verdict::Idle };
+        let is_rolled_back = store_polled_at.is_some_and(|at| at.since(world.lineage_since) >= VISIBILITY_DELAY);
+        return if is_rolled_back { rewrite(world) } else { Verdict::Idle };
     }
-    let mine = stored.lineage == membership.lineage && stored.claim.nonce == membership.claim;
-    if !mine || stored.state != LineageState::Live {
+
+    let is_own_epoch = stored.lineage == membership.lineage && stored.claim.nonce == membership.claim;
+    if !is_own_epoch || stored.state != LineageState::Live {
         return Verdict::Idle;
     }
+
     let current = member_list::build(world, members);
-    let former_mark = world.store_view().is_some_and(|view| view.former_mark);
-    if member_list::is_same(&current, &stored.members) && !former_mark {
+    let is_mark_outdated = world.store_view().is_some_and(|view| view.former_mark);
+    if member_list::is_same(&current, &stored.members) && !is_mark_outdated {
         return Verdict::Idle;
     }
-    let listed_at = world.etcd.members.as_ref().map(|seen| seen.at);
-    let stored_at = world.store.as_ref().map(|seen| seen.at);
-    if listed_at < stored_at {
+
+    // A list that was read before the stored object could overwrite a newer one.
+    let members_polled_at = world.etcd.members.as_ref().map(|seen| seen.at);
+    if members_polled_at < store_polled_at {
         return Verdict::Wait(Reason::ListTooOld);
     }
+
     let (nonce, _) = nonces(world);
     let lineage = Lineage { members: current, ..stored.next(Nonce(nonce)) };
     Verdict::Act(Action::WriteLineage { replaces: Some(version.clone()), lineage: Box::new(lineage) })
@@ -57,7 +65,9 @@ fn rewrite(world: &World) -> Verdict {
     {
         return replace(world, Some(truncated.clone()));
     }
-    let (Some(view), Some(membership)) = (world.store_view(), world.state.place) else { return Verdict::Idle };
+
+    let Some(view) = world.store_view() else { return Verdict::Idle };
+    let Some(membership) = world.state.place else { return Verdict::Idle };
 
     // Never claim a store with another cluster's backups; the snapshot decision reports the conflict.
     if view.lineage.is_none() && view.foreign_snapshot(membership.lineage).is_some() {
@@ -68,11 +78,14 @@ fn rewrite(world: &World) -> Verdict {
 
 /// Writes this node's copy of the lineage object in place of the given version, if its epoch is live.
 fn replace(world: &World, replaces: Option<Version>) -> Verdict {
-    let (Some(known), Some(membership)) = (world.lineage(), world.state.place) else { return Verdict::Idle };
-    let mine = known.lineage == membership.lineage
-        && known.claim.nonce == membership.claim
-        && known.state == LineageState::Live;
-    let Some(members) = world.members().filter(|_| mine) else { return Verdict::Idle };
+    let Some(known) = world.lineage() else { return Verdict::Idle };
+    let Some(membership) = world.state.place else { return Verdict::Idle };
+    let Some(members) = world.members() else { return Verdict::Idle };
+
+    let is_own_epoch = known.lineage == membership.lineage && known.claim.nonce == membership.claim;
+    if !is_own_epoch || known.state != LineageState::Live {
+        return Verdict::Idle;
+    }
 
     let (nonce, _) = nonces(world);
     let lineage = Lineage { members: member_list::build(world, members), ..known.next(Nonce(nonce)) };

@@ -15,7 +15,8 @@ const MINORITY_INTERVAL: Duration = Duration::from_mins(10);
 
 /// Moves leadership to the local member, if it is the serving voter with the lowest node ID.
 pub(super) fn consider(world: &World) -> Verdict {
-    let (Some(members), Some(membership)) = (world.members(), world.state.place) else { return Verdict::Idle };
+    let Some(members) = world.members() else { return Verdict::Idle };
+    let Some(membership) = world.state.place else { return Verdict::Idle };
     if safety::leader_unsupervised_for(world, TIMEOUT).is_none() {
         return Verdict::Idle;
     }

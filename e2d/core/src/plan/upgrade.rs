@@ -29,15 +29,25 @@ const MAX_NOOP_BATCH: u64 = 2_600;
 pub fn consider_local(world: &World) -> Verdict {
     let Some(selected) = upgrade::select(world) else { return Verdict::Idle };
     if world.runs().is_none() {
-        let wait = |why| Verdict::Wait(Reason::Upgrade(Condition::new(Code::EtcdVersionIncompatible, why)));
-        return check_start(world, selected).map_or_else(wait, |()| Verdict::Idle);
+        return match check_start(world, selected) {
+            Ok(()) => Verdict::Idle,
+            Err(why) => Verdict::Wait(Reason::Upgrade(Condition::new(Code::EtcdVersionIncompatible, why))),
+        };
     }
+
     let Some((target, rollout)) = rollout::current(world) else { return Verdict::Idle };
-    let restarts = rollout.turn == world.node()
-        && selected == target.version
-        && upgrade::own_server(world).is_some_and(|of| of.release != selected && of.storage <= Some(selected.minor))
-        && matches!(rollout::stage(world, target, rollout), Ok(Stage::Await(_)));
-    if restarts { Verdict::Act(Action::Stop { why: StopReason::Upgrade(selected) }) } else { Verdict::Idle }
+    let Some(running) = upgrade::own_server(world) else { return Verdict::Idle };
+    let is_own_turn = rollout.turn == world.node();
+    let needs_restart = selected == target.version && running.release != selected;
+    let is_storage_compatible = running.storage <= Some(selected.minor);
+    if !is_own_turn || !needs_restart || !is_storage_compatible {
+        return Verdict::Idle;
+    }
+
+    match rollout::stage(world, target, rollout) {
+        Ok(Stage::Await(_)) => Verdict::Act(Action::Stop { why: StopReason::Upgrade(selected) }),
+        _ => Verdict::Idle,
+    }
 }
 
 fn check_start(world: &World, selected: Release) -> Result<(), String> {
@@ -61,38 +71,43 @@ fn check_start(world: &World, selected: Release) -> Result<(), String> {
 /// Halts the rollout if the target version has failed on a node.
 #[must_use]
 pub fn halt(world: &World) -> Verdict {
-    let halt = || {
-        let (target, rollout) = rollout::current(world).filter(|(_, rollout)| rollout.halted.is_none())?;
-        let halted = Some(rollout::failure(world, target, rollout)?);
-        store(world, target.with(Rollout { halted, ..rollout.clone() }))
-    };
-    halt().map_or(Verdict::Idle, Verdict::Act)
+    let Some((target, rollout)) = rollout::current(world) else { return Verdict::Idle };
+    if rollout.halted.is_some() {
+        return Verdict::Idle;
+    }
+
+    let Some(failure) = rollout::failure(world, target, rollout) else { return Verdict::Idle };
+    let halted = target.with(Rollout { halted: Some(failure), ..rollout.clone() });
+    store(world, halted).map_or(Verdict::Idle, Verdict::Act)
 }
 
 /// Prepares etcd so that a new member can join: ends downgrade mode, or advances the raft log to force a raft snapshot.
 #[must_use]
 pub fn prepare_join(world: &World) -> Verdict {
-    let (Some(members), Some(status)) = (world.members(), world.status()) else {
-        return Verdict::Idle;
-    };
+    let Some(members) = world.members() else { return Verdict::Idle };
+    let Some(status) = world.status() else { return Verdict::Idle };
     let has_vacancy = members.len() < world.size();
-    if let Some((target, _)) =
-        rollout::current(world).filter(|_| upgrade::own_server(world).is_some_and(|own| own.downgrading))
-    {
+
+    let is_downgrading = upgrade::own_server(world).is_some_and(|own| own.downgrading);
+    if is_downgrading && let Some((target, _)) = rollout::current(world) {
         // One member on the older release keeps the cluster version down without downgrade mode.
-        let is_needless = upgrade::servers(world).any(|other| other.release.minor == target.version.minor);
-        if is_needless || has_vacancy || members.iter().any(|member| member.learner) {
+        let has_older_member = upgrade::servers(world).any(|other| other.release.minor == target.version.minor);
+        let has_learner = members.iter().any(|member| member.learner);
+        if has_older_member || has_vacancy || has_learner {
             return Verdict::Act(Action::Upgrade(Step::EndDowngrade));
         }
     }
+
     // Until the first raft snapshot, a new member replays the whole log, whose v2 entries crash etcd 3.7.
-    let mut selected = world.peer_states().filter_map(|(_, peer_state)| peer_state.versions.as_ref()?.selected);
-    let is_due =
-        world.leads() && has_vacancy && upgrade::cluster_version(world) == Some(6) && selected.any(|of| of.minor == 7);
-    match SNAPSHOT_ENTRIES.saturating_sub(status.index) {
-        entries @ 1.. if is_due => Verdict::Act(advance_log(entries)),
-        _ => Verdict::Idle,
+    let entries_until_snapshot = SNAPSHOT_ENTRIES.saturating_sub(status.index);
+    if !world.leads() || !has_vacancy || entries_until_snapshot == 0 {
+        return Verdict::Idle;
     }
+
+    let mut peer_releases = world.peer_states().filter_map(|(_, state)| state.versions.as_ref()?.selected);
+    let joiner_may_crash =
+        upgrade::cluster_version(world) == Some(6) && peer_releases.any(|release| release.minor == 7);
+    if joiner_may_crash { Verdict::Act(advance_log(entries_until_snapshot)) } else { Verdict::Idle }
 }
 
 /// Takes the rollout's next step on the leader. Followers only report that step as a wait.
@@ -101,6 +116,7 @@ pub fn consider(world: &World) -> Verdict {
     let Some((target, rollout)) = rollout::current(world) else {
         return follow_members(world).map_or(Verdict::Idle, Verdict::Act);
     };
+
     let stage = rollout::stage(world, target, rollout);
     let action = match &stage {
         Ok(Stage::AdvanceLog(entries)) => Some(advance_log(*entries)),
@@ -108,8 +124,11 @@ pub fn consider(world: &World) -> Verdict {
         Ok(Stage::Store(next)) => store(world, next.clone()),
         Ok(Stage::Snapshot(_) | Stage::Await(_)) | Err(_) => None,
     };
-    let wait = || Verdict::Wait(Reason::Upgrade(rollout::describe(world, target, stage)));
-    action.filter(|_| world.leads()).map_or_else(wait, Verdict::Act)
+
+    match action {
+        Some(action) if world.leads() => Verdict::Act(action),
+        _ => Verdict::Wait(Reason::Upgrade(rollout::describe(world, target, stage))),
+    }
 }
 
 /// Takes the snapshot that a rollout needs before its first restart or after its last.
@@ -128,12 +147,21 @@ pub fn snapshot(world: &World) -> Verdict {
 /// machine image.
 fn follow_members(world: &World) -> Option<Action> {
     let target = world.lineage()?.etcd.as_deref()?;
-    let version = upgrade::own_server(world).filter(|own| own.cluster == Some(own.release.minor))?.release;
-    let has_moved =
-        version != target.version && rollout::voters(world).ok()?.iter().all(|voter| voter.server.release == version);
+    let own = upgrade::own_server(world)?;
+    let version = own.release;
+    let is_cluster_version = own.cluster == Some(version.minor);
+    if !is_cluster_version || version == target.version {
+        return None;
+    }
+
+    let voters = rollout::voters(world).ok()?;
+    let all_have_moved = voters.iter().all(|voter| voter.server.release == version);
     // A member that joined just as a rollout ended may still run the previous version.
-    (has_moved && upgrade::select(world) == Some(version))
-        .then(|| store(world, Target { version, ..target.clone() }))?
+    if !all_have_moved || upgrade::select(world) != Some(version) {
+        return None;
+    }
+
+    store(world, Target { version, ..target.clone() })
 }
 
 fn advance_log(entries: u64) -> Action {
@@ -143,8 +171,13 @@ fn advance_log(entries: u64) -> Action {
 /// Plans the leader's write of `target` to the lineage object, provided that the stored object is the one that `target`
 /// was derived from.
 fn store(world: &World, target: Target) -> Option<Action> {
-    let (stored, version) = world.stored_lineage().filter(|(stored, _)| Some(stored) == world.lineage())?;
-    let lineage = Box::new(Lineage { etcd: Some(Box::new(target)), ..stored.next(Nonce(nonces(world).0)) });
-    let is_allowed = world.leads() && stored.state == LineageState::Live;
-    is_allowed.then(|| Action::WriteLineage { replaces: Some(version.clone()), lineage })
+    let (stored, version) = world.stored_lineage()?;
+    let is_current = Some(stored) == world.lineage();
+    if !is_current || !world.leads() || stored.state != LineageState::Live {
+        return None;
+    }
+
+    let (nonce, _) = nonces(world);
+    let lineage = Lineage { etcd: Some(Box::new(target)), ..stored.next(Nonce(nonce)) };
+    Some(Action::WriteLineage { replaces: Some(version.clone()), lineage: Box::new(lineage) })
 }
