@@ -78,10 +78,16 @@ fn last_raft_traffic(world: &World, member: MemberId) -> Moment {
         Process::Running { since, .. } => since,
         Process::Absent | Process::Exited { .. } => world.now,
     };
+
     // A recently added member can only have been unreachable since it was added.
     let added = world.sponsored.get(&member).map_or(running_since, |(_, at)| *at);
     let listening = world.etcd.listening_since.unwrap_or(world.now);
-    world.etcd.heard.get(&member).copied().unwrap_or(running_since).max(running_since).max(added).max(listening)
+    let watched_since = running_since.max(added).max(listening);
+
+    match world.etcd.heard.get(&member) {
+        Some(&heard_at) => heard_at.max(watched_since),
+        None => watched_since,
+    }
 }
 
 /// Returns how long a member has sent no raft traffic. Only the time since the member was added, and since the local
@@ -101,12 +107,17 @@ pub(crate) fn unsupervised_leader(world: &World) -> Option<(MemberId, NodeId)> {
 
 /// Like [`unsupervised_leader`], with another timeout.
 pub(crate) fn leader_unsupervised_for(world: &World, timeout: Duration) -> Option<(MemberId, NodeId)> {
-    let leader = world.status()?.leader.filter(|_| !world.leads())?;
-    let node = node_of(world, world.members()?.iter().find(|member| member.id == leader)?)?;
+    if world.leads() {
+        return None;
+    }
+    let leader = world.status()?.leader?;
+    let listed = world.members()?.iter().find(|member| member.id == leader)?;
+    let node = node_of(world, listed)?;
+
     let peer = world.peers.get(&node);
-    let since = peer.map_or(world.listening_since, |peer| peer.steady_since.max(world.listening_since));
     let is_down = peer.is_none_or(|peer| !peer.alive) && Some(node) != world.node();
-    (is_down && world.now.since(since) >= timeout).then_some((leader, node))
+    let since = peer.map_or(world.listening_since, |peer| peer.steady_since.max(world.listening_since));
+    if is_down && world.now.since(since) >= timeout { Some((leader, node)) } else { None }
 }
 
 /// Returns whether the local etcd receives raft traffic from a member, and the member's node does not report that it
@@ -124,13 +135,16 @@ pub fn is_present(world: &World, member: &Member) -> bool {
 /// it.
 #[must_use]
 pub fn may_be_dead(world: &World, member: &Member) -> bool {
-    let replaced = || {
-        let (_, since) =
-            gone::proof_and_time(world, node_of(world, member), &member.peer_url, stored_member(world, member.id))?;
-        let silent_since = world.etcd.heard.get(&member.id).map_or(since, |heard| since.max(*heard));
-        Some(silent_since.since(since) <= FIRST_POLL && world.now.since(silent_since) >= REPLACEMENT_GRACE)
-    };
-    !is_present(world, member) || replaced().unwrap_or(false)
+    if !is_present(world, member) {
+        return true;
+    }
+
+    let proof = gone::proof_and_time(world, node_of(world, member), &member.peer_url, stored_member(world, member.id));
+    let Some((_, replaced_at)) = proof else { return false };
+
+    let silent_since = world.etcd.heard.get(&member.id).map_or(replaced_at, |heard| replaced_at.max(*heard));
+    let is_silent_since_replaced = silent_since.since(replaced_at) <= FIRST_POLL;
+    is_silent_since_replaced && world.now.since(silent_since) >= REPLACEMENT_GRACE
 }
 
 /// Returns the host of a URL, without port or IPv6 brackets.
@@ -165,21 +179,26 @@ pub fn prove_declared_lost(
     gone: &Member,
     by: &str,
 ) -> Result<Evidence<Removable>, Reason> {
-    let own = world.state.place.is_some_and(|membership| membership.member == gone.id);
-    let present = is_present(world, gone);
-    let node = node_of(world, gone);
-    let reached = node.and_then(|node| world.peers.get(&node)).is_some_and(|peer| peer.alive);
-    if own || (present && reached) {
+    let is_local = world.state.place.is_some_and(|membership| membership.member == gone.id);
+    let alive_in_raft = is_present(world, gone);
+    let peer = node_of(world, gone).and_then(|node| world.peers.get(&node));
+    let alive_in_gossip = peer.is_some_and(|peer| peer.alive);
+    if is_local || (alive_in_raft && alive_in_gossip) {
         return Err(Reason::Alive(gone.id));
     }
-    let absent = |member: &&Member| member.id != gone.id && !is_present(world, member);
-    if present && let Some(other) = members.iter().find(absent) {
+
+    // A member that still takes part in raft is removed only while all others do too.
+    let is_other_absent = |member: &&Member| member.id != gone.id && !is_present(world, member);
+    if alive_in_raft && let Some(other) = members.iter().find(is_other_absent) {
         return Err(Reason::AnotherUnhealthy(other.id));
     }
     may_change(world, members, gone.id, |member| member.id != gone.id)?;
-    let heard = world.etcd.heard.get(&gone.id).map(|&at| world.now.since(at).as_secs());
-    let etcd = heard.map_or("no raft traffic seen".to_owned(), |seconds| format!("last raft traffic {seconds} s ago"));
-    let gossip = if reached { "reachable by gossip" } else { "unreachable by gossip" };
+
+    let etcd = match world.etcd.heard.get(&gone.id) {
+        Some(&at) => format!("last raft traffic {} s ago", world.now.since(at).as_secs()),
+        None => "no raft traffic seen".to_owned(),
+    };
+    let gossip = if alive_in_gossip { "reachable by gossip" } else { "unreachable by gossip" };
     Ok(Evidence { subject: Removable { member: gone.id }, because: format!("requested by {by}; {etcd}, {gossip}") })
 }
 
@@ -242,51 +261,77 @@ fn stored_member(world: &World, member: MemberId) -> Option<&StoredMember> {
     world.lineage()?.members.iter().find(|recorded| recorded.member == member)
 }
 
+/// Proves that a member has timed out in raft, and that its node has timed out in gossip or reports an empty disk.
 fn prove_unreachable(world: &World, members: &[Member], member: &Member) -> Result<String, Reason> {
-    let missing = |missing: String| Err(Reason::DeathNotProved { member: member.id, missing });
+    let not_proved = |missing: String| Reason::DeathNotProved { member: member.id, missing };
+    check_peer_metrics(world, members).map_err(not_proved)?;
+
     let timeout = world.policy.replace_after;
-    // Linearizable reads succeed, so a majority is reachable. If the peer metrics do not show a majority, they were not
-    // read correctly, and missing traffic proves nothing.
-    let voters: Vec<&Member> = members.iter().filter(|member| !member.learner).collect();
-    let heard = voters.iter().filter(|voter| is_present(world, voter)).count();
-    if !quorum::reached(heard, voters.len()) {
-        if world.etcd.listening_since.is_some_and(|since| world.now.since(since) <= PRESENCE_TIMEOUT) {
-            return missing("peer traffic has not been measured yet, which is normal just after an election".into());
+    let raft_silence = time_without_raft_traffic(world, member.id);
+    if raft_silence < timeout {
+        let missing = format!("no raft traffic for {} s (timeout {} s)", raft_silence.as_secs(), timeout.as_secs());
+        return Err(not_proved(missing));
+    }
+
+    let Some(node) = node_of(world, member) else {
+        return Err(not_proved("it is not managed by e2d, so gossip cannot confirm the failure".to_owned()));
+    };
+
+    // A reachable node that reports an empty disk is no evidence that its member is alive.
+    if let Some(peer) = world.peers.get(&node)
+        && peer.alive
+    {
+        let reports_empty_disk = peer.word.as_ref().is_some_and(NodeState::is_empty);
+        if !reports_empty_disk {
+            return Err(not_proved("its node is still reachable by gossip".to_owned()));
         }
-        return missing(format!(
-            "etcd's peer metrics are unreliable: they show {heard} of {} voters, but reads have quorum",
-            voters.len()
+        return Ok(format!(
+            "node {node} reports an empty disk, and sent no raft traffic for {} s",
+            raft_silence.as_secs()
         ));
     }
-    let etcd = time_without_raft_traffic(world, member.id);
-    if etcd < timeout {
-        return missing(format!("no raft traffic for {} s (timeout {} s)", etcd.as_secs(), timeout.as_secs()));
+
+    let gossip_silence = time_without_gossip(world, node);
+    if gossip_silence < timeout {
+        let missing = format!("no gossip traffic for {} s (timeout {} s)", gossip_silence.as_secs(), timeout.as_secs());
+        return Err(not_proved(missing));
     }
-    let Some(node) = node_of(world, member) else {
-        return missing("it is not managed by e2d, so gossip cannot confirm the failure".to_owned());
-    };
-    let peer = world.peers.get(&node);
-    // A reachable node that reports an empty disk is no evidence that its member is alive.
-    if let Some(peer) = peer.filter(|peer| peer.alive) {
-        return if peer.word.as_ref().is_some_and(NodeState::is_empty) {
-            Ok(format!("node {node} reports an empty disk, and sent no raft traffic for {} s", etcd.as_secs()))
-        } else {
-            missing("its node is still reachable by gossip".to_owned())
-        };
-    }
-    // Count from when gossip declared the peer dead. Until then other nodes could reach it, however old its last direct
-    // packet is.
-    let last = peer.map(|peer| peer.heard_at.map_or(peer.steady_since, |at| at.max(peer.steady_since)));
-    let gossip = world.now.since(last.map_or(world.listening_since, |at| at.max(world.listening_since)));
-    if gossip < timeout {
-        return missing(format!("no gossip traffic for {} s (timeout {} s)", gossip.as_secs(), timeout.as_secs()));
-    }
+
     Ok(format!(
         "no gossip traffic for {} s and no raft traffic for {} s (timeout {} s)",
-        gossip.as_secs(),
-        etcd.as_secs(),
+        gossip_silence.as_secs(),
+        raft_silence.as_secs(),
         timeout.as_secs()
     ))
+}
+
+/// Checks that etcd's peer metrics show a majority of the voters. Linearizable reads succeed, so a majority is
+/// reachable. Metrics that show less were not read correctly, and missing traffic then proves nothing.
+fn check_peer_metrics(world: &World, members: &[Member]) -> Result<(), String> {
+    let voters: Vec<&Member> = members.iter().filter(|member| !member.learner).collect();
+    let heard = voters.iter().filter(|voter| is_present(world, voter)).count();
+    if quorum::reached(heard, voters.len()) {
+        return Ok(());
+    }
+
+    let just_began_polling = world.etcd.listening_since.is_some_and(|since| world.now.since(since) <= PRESENCE_TIMEOUT);
+    if just_began_polling {
+        return Err("peer traffic has not been measured yet, which is normal just after an election".into());
+    }
+    Err(format!(
+        "etcd's peer metrics are unreliable: they show {heard} of {} voters, but reads have quorum",
+        voters.len()
+    ))
+}
+
+/// Returns how long a dead or unknown peer has been silent while this node was listening.
+fn time_without_gossip(world: &World, node: NodeId) -> Duration {
+    let Some(peer) = world.peers.get(&node) else { return world.now.since(world.listening_since) };
+
+    // Count from when gossip declared the peer dead. Until then other nodes could reach it, however old its last direct
+    // packet is.
+    let last_seen = peer.heard_at.map_or(peer.steady_since, |at| at.max(peer.steady_since));
+    world.now.since(last_seen.max(world.listening_since))
 }
 
 /// Checks a membership change after which the voters are those that satisfy `stays`. A majority of them must be present
@@ -297,15 +342,17 @@ pub fn may_change(
     changed: MemberId,
     stays: impl Fn(&Member) -> bool,
 ) -> Result<(), Reason> {
-    let after: Vec<&Member> = members.iter().filter(|m| (!m.learner || m.id == changed) && stays(m)).collect();
-    let present = after.iter().filter(|member| is_present(world, member)).count();
-    if !quorum::reached(present, after.len()) {
-        return Err(Reason::QuorumAtRisk { member: changed, present, voters: after.len() });
+    let votes_afterwards = |member: &&Member| (!member.learner || member.id == changed) && stays(member);
+    let voters: Vec<&Member> = members.iter().filter(votes_afterwards).collect();
+
+    let present = voters.iter().filter(|voter| is_present(world, voter)).count();
+    if !quorum::reached(present, voters.len()) {
+        return Err(Reason::QuorumAtRisk { member: changed, present, voters: voters.len() });
     }
+
     if world.policy.has_store {
-        let stored = world.lineage().map(|lineage| lineage.members.as_slice()).unwrap_or_default();
-        let outside = after.iter().filter(|m| !stored.iter().any(|r| r.member == m.id)).count();
-        if !quorum::stored_list_covers(outside, after.len()) {
+        let unlisted = voters.iter().filter(|voter| stored_member(world, voter.id).is_none()).count();
+        if !quorum::stored_list_covers(unlisted, voters.len()) {
             return Err(Reason::RecordLags { member: changed });
         }
     }
@@ -316,11 +363,14 @@ pub fn may_change(
 /// reason.
 #[must_use]
 pub fn prove_obsolete(world: &World) -> Option<Evidence<Obsolete>> {
-    let identity = world.identity.as_ref()?;
+    let node = world.node()?;
     let is_retired = world.state.phase == Phase::Abandoned;
-    let node = identity.node;
+    if !is_retired {
+        return None;
+    }
+
     let why = world.state.because.as_deref().unwrap_or("no reason recorded");
-    is_retired.then(|| Evidence { subject: Obsolete { node }, because: format!("node ID {node} was retired: {why}") })
+    Some(Evidence { subject: Obsolete { node }, because: format!("node ID {node} was retired: {why}") })
 }
 
 /// Proves that data left by an earlier, failed bootstrap or restore may be quarantined, because etcd never served
@@ -329,10 +379,12 @@ pub fn prove_obsolete(world: &World) -> Option<Evidence<Obsolete>> {
 pub fn prove_never_served(world: &World) -> Option<Evidence<Obsolete>> {
     let node = world.node()?;
     let never_served = world.state.phase == Phase::Founding && !world.state.opened;
-    never_served.then(|| Evidence {
-        subject: Obsolete { node },
-        because: "left over from an abandoned restore that never served clients".to_owned(),
-    })
+    if !never_served {
+        return None;
+    }
+
+    let because = "left over from an abandoned restore that never served clients".to_owned();
+    Some(Evidence { subject: Obsolete { node }, because })
 }
 
 #[cfg(test)]

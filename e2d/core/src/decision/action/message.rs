@@ -94,6 +94,7 @@ fn describe_state(f: &mut fmt::Formatter<'_>, state: &State) -> fmt::Result {
         (Phase::Member, _) => "member",
         (Phase::Sealed, _) => "paused member",
     };
+
     write!(f, "save node state: {role}")?;
     if let Some(membership) = state.place.filter(|membership| membership.epoch != Epoch(0)) {
         write!(f, " of epoch {}", membership.epoch)?;
@@ -103,6 +104,7 @@ fn describe_state(f: &mut fmt::Formatter<'_>, state: &State) -> fmt::Result {
 
 fn describe_lineage_write(f: &mut fmt::Formatter<'_>, lineage: &Lineage) -> fmt::Result {
     let Lineage { epoch, state, seq, claim, members, .. } = lineage;
+
     if *state == LineageState::Forming {
         let operation = match claim.kind {
             ClaimKind::Birth => "bootstrap",
@@ -117,12 +119,14 @@ fn describe_lineage_write(f: &mut fmt::Formatter<'_>, lineage: &Lineage) -> fmt:
             claim.evidence.join("; ")
         );
     }
+
     if let Some(request) = &lineage.ending {
         return write!(f, "update the lineage object: epoch {epoch} is {state} (seq {seq}); {request}");
     }
     if let Some(target) = lineage.etcd.as_ref().filter(|target| target.rollout.is_some()) {
         return write!(f, "update the lineage object: epoch {epoch} is {state} (seq {seq}); {target}");
     }
+
     write!(
         f,
         "update the lineage object: epoch {epoch} is {state} (seq {seq}) with members {}",

@@ -42,6 +42,7 @@ pub(super) fn proof_and_time(
     let node = node?;
     // etcd's member list may use a different URL for the machine than e2d does.
     let peer_url = stored.map_or(listed_url, |stored| &stored.peer_url);
+
     let is_own_former_id = world.identity.as_ref().is_some_and(|identity| identity.former.contains(&node));
     if is_own_former_id {
         return Some((format!("this node retired its former ID {node}"), world.listening_since));
@@ -50,6 +51,7 @@ pub(super) fn proof_and_time(
         let since = world.peers.get(&successor).map_or(world.now, |peer| peer.steady_since);
         return Some((format!("node {successor} retired its former ID {node}"), since));
     }
+
     let replaced = prove_replaced(world, node, peer_url, stored);
     let Some((machine, since)) = terminated_instance(world, node, stored) else { return replaced };
     let since = replaced.map_or(since, |(_, earlier)| since.min(earlier));
@@ -68,10 +70,12 @@ fn prove_replaced(
     if launches.is_some_and(|(recorded, own)| !recorded.shares_region(own)) {
         return None;
     }
+
     if is_this_node_at(world, peer_url, stored) && world.node().is_some_and(|me| me != node) {
         let proof = format!("this node replaced node {node} at {peer_url}");
         return Some((proof, world.listening_since));
     }
+
     let (successor, peer) = peers_at(world, peer_url, stored).find(|(id, _)| *id != node)?;
     Some((format!("node {successor} replaced node {node} at {peer_url}"), peer.steady_since))
 }
@@ -206,11 +210,18 @@ fn is_same_address(peer_url: &str, stored: Option<&StoredMember>, machine: &str)
 /// cluster does not count, because the member is still running in it.
 #[must_use]
 pub(crate) fn prove_left(world: &World, lineage: &Lineage, member: &StoredMember) -> Option<String> {
+    if world.policy.has_store {
+        return None;
+    }
     let (node, state) = world.peer_states().find(|(node, _)| Some(*node) == member.node)?;
-    let membership = state.place.filter(|_| !world.policy.has_store)?;
+    let membership = state.place?;
+
     let is_other_lineage = membership.lineage != LineageId(0) && membership.lineage != lineage.lineage;
     let is_other_cluster = is_other_lineage && membership.cluster != lineage.cluster_id();
-    is_other_cluster.then(|| format!("node {node} reports that it belongs to lineage {}", membership.lineage))
+    if !is_other_cluster {
+        return None;
+    }
+    Some(format!("node {node} reports that it belongs to lineage {}", membership.lineage))
 }
 
 /// Returns whether a majority of the voters has left the lineage, so that the rest can never reach quorum.
@@ -224,12 +235,14 @@ pub(crate) fn has_majority_left(world: &World, lineage: &Lineage) -> bool {
 /// Returns whether only this node can have data of the epoch: each other member is gone, has left, or never ran in it.
 #[must_use]
 pub(crate) fn others_have_no_data(world: &World, lineage: &Lineage) -> bool {
-    let has_no_data = |member: &&StoredMember| {
-        let gone = || prove_gone(world, member.node, &member.peer_url, Some(*member));
-        prove_left(world, lineage, member).or_else(gone).or_else(|| prove_empty(world, lineage, member)).is_some()
+    let has_no_data = |member: &StoredMember| {
+        prove_left(world, lineage, member).is_some()
+            || prove_gone(world, member.node, &member.peer_url, Some(member)).is_some()
+            || prove_empty(world, lineage, member).is_some()
     };
+
     let mut others = lineage.members.iter().filter(|member| member.node != world.node()).peekable();
-    others.peek().is_some() && others.all(|member| has_no_data(&member))
+    others.peek().is_some() && others.all(has_no_data)
 }
 
 /// How long a stored member must have reported an empty disk before a restore relies on that.
@@ -242,18 +255,33 @@ const MIN_EMPTY_TIME: Duration = Duration::from_secs(10);
 /// as started instead retires its node ID when it finds its disk empty.
 #[must_use]
 pub(crate) fn prove_empty(world: &World, lineage: &Lineage, member: &StoredMember) -> Option<String> {
-    let node = member.node.filter(|_| !member.started)?;
-    let since = if world.node() == Some(node) {
+    if member.started {
+        return None;
+    }
+    let node = member.node?;
+
+    let since = empty_since(world, lineage, member, node)?;
+    let empty_for = world.now.since(since.max(world.listening_since));
+    if empty_for < MIN_EMPTY_TIME {
+        return None;
+    }
+    Some(format!("node {node} has reported for {} s that it never ran in this epoch", empty_for.as_secs()))
+}
+
+/// Returns since when a member's node has been at the member's address without data of the epoch.
+fn empty_since(world: &World, lineage: &Lineage, member: &StoredMember, node: NodeId) -> Option<Moment> {
+    if world.node() == Some(node) {
         let has_voted = world.state.vows.last().is_some_and(|vote| vote.bootstrap_ids().0 == lineage.lineage);
-        let empty = world.state.phase == Phase::Empty && world.data == Some(DataDir::Empty) && !has_voted;
-        (empty && is_this_node_at(world, &member.peer_url, Some(member))).then_some(world.listening_since)?
-    } else {
-        let (_, peer) = peers_at(world, &member.peer_url, Some(member)).find(|(id, _)| *id == node)?;
-        peer.word.as_ref().is_some_and(|state| reports_no_data(state, lineage)).then_some(peer.steady_since)?
-    };
-    let steady = world.now.since(since.max(world.listening_since));
-    let proof = || format!("node {node} has reported for {} s that it never ran in this epoch", steady.as_secs());
-    (steady >= MIN_EMPTY_TIME).then(proof)
+        let is_empty = world.state.phase == Phase::Empty && world.data == Some(DataDir::Empty) && !has_voted;
+        if !is_empty || !is_this_node_at(world, &member.peer_url, Some(member)) {
+            return None;
+        }
+        return Some(world.listening_since);
+    }
+
+    let (_, peer) = peers_at(world, &member.peer_url, Some(member)).find(|(id, _)| *id == node)?;
+    let state = peer.word.as_ref()?;
+    if reports_no_data(state, lineage) { Some(peer.steady_since) } else { None }
 }
 
 /// Returns whether a node reports an empty disk and no bootstrap vote for this lineage, or that it is an initial member
