@@ -12,12 +12,12 @@ use crate::base::id::{Epoch, MemberId, Nonce, Revision, SnapshotId};
 use crate::decision::action::Action;
 use crate::decision::reason::Reason;
 use crate::decision::safety::{self, Evidence, Removable};
-use crate::observe::{DataDir, Gate, Member, Version, World};
+use crate::observe::{DataDir, Gate, Member, StoreView, Version, World};
 use crate::protocol::query::{challenge, health, loss, member_list, membership, nonces, restore_point, store};
 use crate::protocol::step::maintenance;
 use crate::state::auth::AuthVeto;
 use crate::state::epoch_end::{AfterPause, EpochEndRequest, MAX_REQUESTER_CHARS};
-use crate::state::lineage::{Lineage, LineageState, Source, StoredMember};
+use crate::state::lineage::{Lineage, LineageState, Source};
 use crate::state::local_state::Phase;
 use crate::state::rollout::Condition;
 use std::time::Duration;
@@ -118,11 +118,11 @@ fn require_leader(world: &World) -> Result<&[Member], RequestRefusedError> {
     if world.runs() == Some(Gate::Gated) {
         return Err(RequestRefusedError::Unsafe(Reason::Settling));
     }
-    let members = world.members();
-    if let Some(members) = members.filter(|_| world.leads()) {
-        return Ok(members);
+
+    match world.members() {
+        Some(members) if world.leads() => Ok(members),
+        _ => Err(RequestRefusedError::NotLeading { leader: leader(world) }),
     }
-    Err(RequestRefusedError::NotLeading { leader: leader(world) })
 }
 
 /// Returns the leader's ID and name according to the local etcd.
@@ -153,8 +153,10 @@ pub fn check_snapshot(world: &World) -> Result<(), RequestRefusedError> {
         return Err(RequestRefusedError::NoStore);
     }
     require_leader(world)?;
+
     let error = world.trouble.as_ref().map(|seen| Reason::from(&seen.value));
     let view = world.store_view().ok_or_else(|| RequestRefusedError::Unsafe(error.unwrap_or(Reason::StoreNotSeen)))?;
+
     let ours = world.state.place.map(|membership| (membership.lineage, membership.claim));
     let stored = view.lineage.as_ref().map(|(stored, _)| (stored.lineage, stored.claim.nonce));
     if stored.is_some() && stored == ours { Ok(()) } else { Err(RequestRefusedError::NotCurrent) }
@@ -191,171 +193,256 @@ pub fn request_epoch_end(
         return Err(RequestRefusedError::NoStore);
     }
     let (stored, version) = current_lineage(world, kind)?;
-    let membership = world
-        .state
-        .place
-        .filter(|membership| world.state.phase != Phase::Empty && !membership::lacks_lineage(membership));
-    if membership.is_some_and(|membership| membership.lineage != stored.lineage) {
-        return Err(RequestRefusedError::NotCurrent);
+    check_lineage_is_current(world, stored)?;
+
+    let lost = all_declared_lost(stored, lost)?;
+    let has_quorum = world.serves() || world.peer_states().any(|(_, peer_state)| peer_state.serves());
+    let next = step_after_pause(world, stored, kind, has_quorum)?;
+
+    if !has_quorum {
+        check_unreachable_members(world, stored, version, &lost)?;
     }
-    let is_old = world.store.as_ref().is_none_or(|seen| world.now.since(seen.at) > MAX_READ_AGE);
-    if is_old || world.lineage().is_some_and(|known| known.is_newer_than(stored)) {
-        return Err(RequestRefusedError::NotLooked);
-    }
-    if let Some(unknown) = lost.iter().find(|id| !stored.members.iter().any(|member| member.member == **id)) {
-        return Err(RequestRefusedError::NoMember(*unknown));
-    }
-    let (epoch, state) = (stored.epoch, stored.state);
-    let serves = world.serves() || world.peer_states().any(|(_, peer_state)| peer_state.serves());
-    let next = match (state, kind) {
-        (LineageState::Live, RequestKind::Pause) if !serves => return Err(RequestRefusedError::NoQuorum),
-        (LineageState::Live | LineageState::Pausing, RequestKind::Pause) => AfterPause::Rest,
-        (LineageState::Live, RequestKind::Recover) if serves => return Err(RequestRefusedError::Serves),
-        (LineageState::Live, RequestKind::Recover)
-        | (LineageState::Pausing | LineageState::Paused, RequestKind::Resume | RequestKind::Recover) => {
-            AfterPause::GoOn
-        }
-        (_, RequestKind::Restore { archive, revision }) => {
-            AfterPause::Restore(restore_source(world, stored, archive, revision)?)
-        }
-        (_, RequestKind::Pause | RequestKind::Resume | RequestKind::Recover) => {
-            return Err(RequestRefusedError::Stands { epoch, state });
-        }
-    };
-    let mut lost = [challenge::declared_lost(stored), lost].concat();
-    lost.sort_unstable();
-    lost.dedup();
-    // A node that reaches no member of a pausing epoch may be in a copy of its network.
-    let is_isolated =
-        state == LineageState::Pausing && !stored.members.iter().any(|member| loss::survives(world, stored, member));
-    if (state == LineageState::Live || is_isolated) && !serves {
-        let is_missing = |member: &&StoredMember| {
-            // A member declared lost stops as soon as it reads the lineage object.
-            let is_declared = version.is_some() && lost.contains(&member.member);
-            !is_declared && loss::is_unconfirmed(world, stored, member)
-        };
-        let missing = stored.members.iter().filter(is_missing);
-        let missing: Vec<String> = missing.map(|member| format!("{} at {}", member.member, member.peer_url)).collect();
-        if !missing.is_empty() {
-            return Err(if version.is_some() {
-                RequestRefusedError::Missing(missing)
-            } else {
-                RequestRefusedError::Unreached(missing)
-            });
-        }
-    }
+
     // If this node is in an isolated copy of the cluster's network, the request would stop or change the real cluster.
-    if matches!(state, LineageState::Live | LineageState::Pausing) {
+    if matches!(stored.state, LineageState::Live | LineageState::Pausing) {
         challenge::confirm(world, stored, &lost).map_err(RequestRefusedError::Unsafe)?;
     } else if let Some(reason) = challenge::refutation(world, stored, &lost) {
         return Err(RequestRefusedError::Unsafe(reason));
     }
-    let listed = world
-        .members()
-        .filter(|_| state == LineageState::Live && world.lineage().is_some_and(|known| known.nonce == stored.nonce));
-    let (nonce, _) = nonces(world);
-    let lineage = Lineage {
-        state: if state == LineageState::Live { LineageState::Pausing } else { state },
-        members: listed.map_or_else(|| stored.members.clone(), |members| member_list::build(world, members)),
-        ending: Some(EpochEndRequest {
-            next,
-            lost,
-            by: by.chars().take(MAX_REQUESTER_CHARS).collect(),
-            automatic: false,
-        }),
-        ..stored.next(Nonce(nonce))
-    };
+
+    let by = by.chars().take(MAX_REQUESTER_CHARS).collect();
+    let lineage = with_request(world, stored, EpochEndRequest { next, lost, by, automatic: false });
     Ok(Action::WriteLineage { replaces: version.cloned(), lineage: Box::new(lineage) })
+}
+
+/// Checks that `stored` is of this member's lineage, was read recently, and is not older than the saved copy.
+fn check_lineage_is_current(world: &World, stored: &Lineage) -> Result<(), RequestRefusedError> {
+    if let Some(membership) = world.state.place {
+        let has_lineage = world.state.phase != Phase::Empty && !membership::lacks_lineage(&membership);
+        if has_lineage && membership.lineage != stored.lineage {
+            return Err(RequestRefusedError::NotCurrent);
+        }
+    }
+
+    let knows_newer_copy = world.lineage().is_some_and(|known| known.is_newer_than(stored));
+    if is_store_poll_stale(world) || knows_newer_copy {
+        return Err(RequestRefusedError::NotLooked);
+    }
+    Ok(())
+}
+
+fn is_store_poll_stale(world: &World) -> bool {
+    world.store.as_ref().is_none_or(|seen| world.now.since(seen.at) > MAX_READ_AGE)
+}
+
+/// Merges `lost`, which must be stored members, with those that an earlier request declared lost.
+fn all_declared_lost(stored: &Lineage, lost: &[MemberId]) -> Result<Vec<MemberId>, RequestRefusedError> {
+    let is_member = |id: MemberId| stored.members.iter().any(|member| member.member == id);
+    if let Some(unknown) = lost.iter().find(|id| !is_member(**id)) {
+        return Err(RequestRefusedError::NoMember(*unknown));
+    }
+
+    let mut all = [challenge::declared_lost(stored), lost].concat();
+    all.sort_unstable();
+    all.dedup();
+    Ok(all)
+}
+
+/// Returns what the cluster does once it has paused, or refuses a request that the epoch's state does not allow.
+fn step_after_pause(
+    world: &World,
+    stored: &Lineage,
+    kind: RequestKind,
+    has_quorum: bool,
+) -> Result<AfterPause, RequestRefusedError> {
+    use LineageState::{Live, Paused, Pausing};
+
+    match (kind, stored.state) {
+        (RequestKind::Pause, Live) if !has_quorum => Err(RequestRefusedError::NoQuorum),
+        (RequestKind::Pause, Live | Pausing) => Ok(AfterPause::Rest),
+
+        (RequestKind::Recover, Live) if has_quorum => Err(RequestRefusedError::Serves),
+        (RequestKind::Recover, Live | Pausing | Paused) | (RequestKind::Resume, Pausing | Paused) => {
+            Ok(AfterPause::GoOn)
+        }
+
+        (RequestKind::Restore { archive, revision }, _) => {
+            restore_source(world, stored, archive, revision).map(AfterPause::Restore)
+        }
+
+        (RequestKind::Pause | RequestKind::Resume | RequestKind::Recover, state) => {
+            Err(RequestRefusedError::Stands { epoch: stored.epoch, state })
+        }
+    }
+}
+
+/// Checks, for a cluster without quorum, that each unreachable member is proved or declared lost. `version` is `None`
+/// if the store has no lineage object.
+fn check_unreachable_members(
+    world: &World,
+    stored: &Lineage,
+    version: Option<&Version>,
+    lost: &[MemberId],
+) -> Result<(), RequestRefusedError> {
+    // A node that reaches no member of a pausing epoch may be in a copy of its network.
+    let is_isolated = stored.state == LineageState::Pausing
+        && !stored.members.iter().any(|member| loss::survives(world, stored, member));
+    if stored.state != LineageState::Live && !is_isolated {
+        return Ok(());
+    }
+
+    // A member declared lost stops as soon as it reads the lineage object.
+    let can_fence = version.is_some();
+    let mut missing = Vec::new();
+    for member in &stored.members {
+        let will_be_fenced = can_fence && lost.contains(&member.member);
+        if !will_be_fenced && loss::is_unconfirmed(world, stored, member) {
+            missing.push(format!("{} at {}", member.member, member.peer_url));
+        }
+    }
+
+    if missing.is_empty() {
+        Ok(())
+    } else if can_fence {
+        Err(RequestRefusedError::Missing(missing))
+    } else {
+        Err(RequestRefusedError::Unreached(missing))
+    }
+}
+
+/// Builds the lineage object that carries `request`. A live epoch starts pausing, with etcd's latest member list.
+fn with_request(world: &World, stored: &Lineage, request: EpochEndRequest) -> Lineage {
+    let is_live = stored.state == LineageState::Live;
+    let state = if is_live { LineageState::Pausing } else { stored.state };
+
+    let matches_saved_copy = world.lineage().is_some_and(|known| known.nonce == stored.nonce);
+    let members = match world.members() {
+        Some(members) if is_live && matches_saved_copy => member_list::build(world, members),
+        _ => stored.members.clone(),
+    };
+
+    let (nonce, _) = nonces(world);
+    Lineage { state, members, ending: Some(request), ..stored.next(Nonce(nonce)) }
 }
 
 /// Returns the lineage object that a request modifies, and the version to replace.
 fn current_lineage(world: &World, kind: RequestKind) -> Result<(&Lineage, Option<&Version>), RequestRefusedError> {
-    let stored = world.stored_lineage().map(|(stored, version)| (stored, Some(version)));
-    match lineage_to_rewrite(world, kind) {
-        Some(known) => Ok((known, stored.and_then(|(_, version)| version))),
-        None => stored.ok_or_else(|| RequestRefusedError::Unsafe(store::wait_reason(world))),
+    let stored = world.stored_lineage();
+    if let Some(known) = lineage_to_rewrite(world, kind) {
+        return Ok((known, stored.map(|(_, version)| version)));
+    }
+
+    match stored {
+        Some((lineage, version)) => Ok((lineage, Some(version))),
+        None => Err(RequestRefusedError::Unsafe(store::wait_reason(world))),
     }
 }
 
 /// Returns the local copy of a lineage object that is missing or outdated in the store. While the cluster is paused or
 /// has no quorum, only an operator request rewrites it.
 fn lineage_to_rewrite(world: &World, kind: RequestKind) -> Option<&Lineage> {
-    let known = world.lineage().filter(|known| match kind {
+    let known = world.lineage()?;
+    let request_may_rewrite = match kind {
         RequestKind::Resume => matches!(known.state, LineageState::Pausing | LineageState::Paused),
         RequestKind::Recover => known.state == LineageState::Live,
         RequestKind::Pause | RequestKind::Restore { .. } => false,
-    })?;
+    };
+    if !request_may_rewrite {
+        return None;
+    }
+
+    // If the read is merely stale, the conditional write fails.
     let view = world.store_view()?;
     let is_lost = match &view.lineage {
         Some((stored, _)) => known.is_newer_than(stored),
         None => view.foreign_snapshot(known.lineage).is_none(),
     };
-    // A stored snapshot past this position shows that the cluster continued without this node.
-    let kept = known.pinned.map_or((known.epoch, Revision(i64::MAX)), |pinned| (pinned.epoch, pinned.revision));
-    let ours = view.archives.iter().filter(|snapshot| snapshot.lineage == known.lineage && !snapshot.sealed);
-    let unreadable = view.closed.iter().map(|snapshot| (snapshot.epoch, snapshot.revision));
-    let is_superseded =
-        ours.map(|snapshot| (snapshot.epoch, snapshot.revision)).chain(unreadable).any(|stored| stored > kept);
+    if !is_lost || has_cluster_continued(view, known) {
+        return None;
+    }
+
     // A pause that this node missed may have saved newer data.
-    let log = match &world.data {
+    if kind == RequestKind::Recover && has_newer_final_snapshot(world, view, known) {
+        return None;
+    }
+    Some(known)
+}
+
+/// Returns whether a snapshot past the pinned revision, or of a later epoch, shows that the cluster continued without
+/// this node.
+fn has_cluster_continued(view: &StoreView, known: &Lineage) -> bool {
+    let known_end = match known.pinned {
+        Some(pinned) => (pinned.epoch, pinned.revision),
+        None => (known.epoch, Revision(i64::MAX)),
+    };
+
+    let ours = view.archives.iter().filter(|snapshot| snapshot.lineage == known.lineage && !snapshot.sealed);
+    let readable = ours.map(|snapshot| (snapshot.epoch, snapshot.revision));
+    let unreadable = view.closed.iter().map(|snapshot| (snapshot.epoch, snapshot.revision));
+    readable.chain(unreadable).any(|position| position > known_end)
+}
+
+/// Returns whether the store has a final snapshot that is ahead of the local raft log.
+fn has_newer_final_snapshot(world: &World, view: &StoreView, known: &Lineage) -> bool {
+    let log_end = match &world.data {
         Some(DataDir::Member(data)) => (known.epoch, data.last_term, data.index),
         _ => (known.epoch, 0, 0),
     };
+
     let mut sealed = view.archives.iter().filter(|snapshot| snapshot.lineage == known.lineage && snapshot.sealed);
-    let was_paused =
-        kind == RequestKind::Recover && sealed.any(|snapshot| (snapshot.epoch, snapshot.term, snapshot.index) > log);
-    // If the read is merely stale, the conditional write fails.
-    (is_lost && !is_superseded && !was_paused).then_some(known)
+    sealed.any(|snapshot| (snapshot.epoch, snapshot.term, snapshot.index) > log_end)
 }
 
+/// Returns the restore point for a requested snapshot, provided that it is in the store and the cluster can restore it.
 fn restore_source(
     world: &World,
     stored: &Lineage,
     snapshot: SnapshotId,
     revision: Option<Revision>,
 ) -> Result<Source, RequestRefusedError> {
-    let snapshots = world.store_view().into_iter().flat_map(|view| &view.archives);
-    let found = snapshots.filter(|seen| seen.lineage == stored.lineage).find(|seen| seen.id == snapshot);
+    let view = world.store_view().ok_or(RequestRefusedError::NoArchive(snapshot))?;
+    let found = view.archives.iter().find(|listed| listed.lineage == stored.lineage && listed.id == snapshot);
     let found = found.ok_or(RequestRefusedError::NoArchive(snapshot))?;
+
     // Without this check, the cluster would stop for a restore that cannot run. The caller handles the other auth veto,
     // which an operator can override.
-    if let Some(veto @ AuthVeto::NoCredentials) =
-        world.store_view().and_then(|view| view.auth.veto(snapshot, found.epoch))
-    {
+    if let Some(veto @ AuthVeto::NoCredentials) = view.auth.veto(snapshot, found.epoch) {
         return Err(RequestRefusedError::Unsafe(Reason::SnapshotAuth(snapshot, veto)));
     }
-    let running = stored.etcd.as_ref().map(|target| target.for_restore().version).filter(|_| world.serves());
-    if let Some((minor, running)) = found.etcd_minor.zip(running).filter(|(minor, of)| *minor > of.minor) {
+
+    let cluster_release = stored.etcd.as_ref().map(|target| target.for_restore().version);
+    if world.serves()
+        && let Some(running) = cluster_release
+        && let Some(minor) = found.etcd_minor
+        && minor > running.minor
+    {
         let message = format!(
             "snapshot {snapshot} was taken by etcd 3.{minor}, and etcd {running} cannot restore it; \
              run `e2d upgrade 3.{minor} --yes` first"
         );
-        return Err(RequestRefusedError::Unsafe(Reason::Upgrade(Condition::new(
-            Code::EtcdVersionIncompatible,
-            message,
-        ))));
+        let condition = Condition::new(Code::EtcdVersionIncompatible, message);
+        return Err(RequestRefusedError::Unsafe(Reason::Upgrade(condition)));
     }
+
     // The caller has checked that deltas reach an explicit revision.
     let revision = revision.unwrap_or(found.reaches).max(found.revision);
-    Ok(Source {
-        archive: snapshot,
-        epoch: found.epoch,
-        revision,
-        bump: restore_point::bump(world, stored, found.epoch, revision),
-    })
+    let bump = restore_point::bump(world, stored, found.epoch, revision);
+    Ok(Source { archive: snapshot, epoch: found.epoch, revision, bump })
 }
 
 /// Chooses the voter to transfer leadership to: the reachable one with the highest raft index.
 pub fn choose_transfer_target(world: &World) -> Result<MemberId, RequestRefusedError> {
     // Unlike `require_leader`, this accepts a gated leader, which also transfers leadership when it stops.
-    let Some(members) = world.members().filter(|_| world.leads()) else {
-        return Err(RequestRefusedError::NotLeading { leader: leader(world) });
+    let members = match world.members() {
+        Some(members) if world.leads() => members,
+        _ => return Err(RequestRefusedError::NotLeading { leader: leader(world) }),
     };
+
     let me = world.state.place.map(|membership| membership.member);
-    let has_others = members.iter().any(|member| Some(member.id) != me && !member.learner);
-    health::transfer_target(world, members).ok_or(if has_others {
-        RequestRefusedError::HeirsAway
-    } else {
-        RequestRefusedError::NoHeir
-    })
+    let has_other_voters = members.iter().any(|member| Some(member.id) != me && !member.learner);
+    match health::transfer_target(world, members) {
+        Some(target) => Ok(target),
+        None if has_other_voters => Err(RequestRefusedError::HeirsAway),
+        None => Err(RequestRefusedError::NoHeir),
+    }
 }

@@ -3,7 +3,7 @@
 //!
 //! That data may have writes that the backups lack, so only an operator may discard it.
 
-use super::{MAX_READ_AGE, RequestRefusedError};
+use super::{RequestRefusedError, is_store_poll_stale};
 use crate::base::id::Epoch;
 use crate::base::quorum;
 use crate::decision::action::Action;
@@ -13,7 +13,7 @@ use crate::observe::World;
 use crate::plan::{claim, fence};
 use crate::protocol::query::{candidates, restore_point, store};
 use crate::state::epoch_end::MAX_REQUESTER_CHARS;
-use crate::state::lineage::Source;
+use crate::state::lineage::{Lineage, Source};
 use crate::state::local_state::{Phase, State};
 use crate::state::node_state::NodeState;
 use std::fmt;
@@ -60,21 +60,28 @@ impl AbandonedRestore {
 #[must_use]
 pub fn find(world: &World) -> Option<AbandonedRestore> {
     let Verdict::Wait(Reason::NewerEpochForms(epoch)) = fence::consider(world) else { return None };
-    let (lineage, membership) = (world.lineage()?, world.state.place?);
+    let lineage = world.lineage()?;
+    let membership = world.state.place?;
     let source = claim::requested_source(lineage).or(lineage.claim.source)?;
+
     let can_restore = |peer: &NodeState| peer.is_available() || peer.has_epoch_data(lineage.lineage, epoch);
     let initial_members =
         world.peer_states().filter(|(node, peer)| lineage.initial_member(*node).is_some() && can_restore(peer));
-    if quorum::reached(initial_members.count(), lineage.claim.founders.len())
-        || world.live_peers().any(|(_, peer)| peer.word.is_none())
-        || !claim::is_stalled(world, lineage)
-        || world.state.phase == Phase::Abandoned
-    {
+    let others_can_finish = quorum::reached(initial_members.count(), lineage.claim.founders.len());
+    let awaits_peer_state = world.live_peers().any(|(_, peer)| peer.word.is_none());
+    let is_retired = world.state.phase == Phase::Abandoned;
+    if others_can_finish || awaits_peer_state || !claim::is_stalled(world, lineage) || is_retired {
         return None;
     }
+
     let available = candidates::choose(world, can_restore).len();
     let needed = candidates::needed_for_restore(world, lineage);
-    (available < needed).then_some(AbandonedRestore { epoch, source, own_epoch: membership.epoch, available, needed })
+    let others_can_retry = available >= needed;
+    if others_can_retry {
+        return None;
+    }
+
+    Some(AbandonedRestore { epoch, source, own_epoch: membership.epoch, available, needed })
 }
 
 /// Describes the data that [`release`] would discard; `None` if it does not apply.
@@ -96,22 +103,30 @@ pub fn release(world: &World, by: &str) -> Result<Action, RequestRefusedError> {
     if let Verdict::Wait(Reason::FencedWithWrites { ours, newer, .. }) = fence::consider(world) {
         return Ok(retire(world, &format!("local data is from epoch {ours}, but epoch {newer} is live"), by));
     }
+
     let AbandonedRestore { epoch, source, own_epoch, .. } = find(world).ok_or(RequestRefusedError::NotAbandoned)?;
     let (lineage, _) = world.stored_lineage().ok_or_else(|| RequestRefusedError::Unsafe(store::wait_reason(world)))?;
-    if lineage.epoch != epoch || world.store.as_ref().is_none_or(|seen| world.now.since(seen.at) > MAX_READ_AGE) {
+    if lineage.epoch != epoch || is_store_poll_stale(world) {
         return Err(RequestRefusedError::NotLooked);
     }
+
+    check_restorable(world, lineage, source)?;
+    Ok(retire(world, &format!("local data of epoch {own_epoch} blocks the restore into epoch {epoch}"), by))
+}
+
+fn check_restorable(world: &World, lineage: &Lineage, source: Source) -> Result<(), RequestRefusedError> {
     let source = restore_point::undamaged(world, lineage, source).map_err(RequestRefusedError::Unsafe)?;
     let mut snapshots = world.store_view().into_iter().flat_map(|view| &view.archives);
     let snapshot =
         snapshots.find(|seen| seen.id == source.archive).ok_or(RequestRefusedError::NoArchive(source.archive))?;
+
     if !snapshot.verified || snapshot.reaches < source.revision {
         return Err(RequestRefusedError::Unrestorable { snapshot: source.archive, revision: source.revision });
     }
     if let Some(veto) = restore_point::auth_veto(world, source) {
         return Err(RequestRefusedError::Unsafe(veto));
     }
-    Ok(retire(world, &format!("local data of epoch {own_epoch} blocks the restore into epoch {epoch}"), by))
+    Ok(())
 }
 
 fn retire(world: &World, why: &str, by: &str) -> Action {

@@ -35,6 +35,7 @@ pub fn request(world: &World, change: &Change, by: &str) -> Result<(Preview, Opt
     if !world.policy.has_store {
         return Err(RequestRefusedError::NoStore);
     }
+
     let (stored, version) =
         world.stored_lineage().ok_or_else(|| RequestRefusedError::Unsafe(store::wait_reason(world)))?;
     match world.lineage() {
@@ -42,6 +43,7 @@ pub fn request(world: &World, change: &Change, by: &str) -> Result<(Preview, Opt
         Some(known) if known.nonce == stored.nonce => {}
         _ => return Err(RequestRefusedError::NotLooked),
     }
+
     let by = by.chars().take(MAX_REQUESTER_CHARS).collect();
     let mut next = stored.next(Nonce(nonces(world).0));
     let preview = match change {
@@ -49,8 +51,12 @@ pub fn request(world: &World, change: &Change, by: &str) -> Result<(Preview, Opt
         Change::Drain(node) => drain(world, &mut next, node, by)?,
         Change::Undrain(node) => undrain(world, &mut next.layout, node)?,
     };
-    let is_new = next.layout != stored.layout;
-    Ok((preview, is_new.then(|| Action::WriteLineage { replaces: Some(version.clone()), lineage: Box::new(next) })))
+
+    if next.layout == stored.layout {
+        return Ok((preview, None));
+    }
+    let write = Action::WriteLineage { replaces: Some(version.clone()), lineage: Box::new(next) };
+    Ok((preview, Some(write)))
 }
 
 fn resize(world: &World, lineage: &mut Lineage, size: usize, by: String) -> Result<Preview, RequestRefusedError> {
@@ -58,10 +64,13 @@ fn resize(world: &World, lineage: &mut Lineage, size: usize, by: String) -> Resu
         return Err(ResizeError::InvalidSize(size).into());
     }
     let members = stored_members(world, lineage)?;
+
     match &lineage.layout.pending {
+        // The request repeats the unfinished resize.
         Some(pending) if pending.from.is_some() && pending.voters == size => {
             return Ok(preview(world, members, pending));
         }
+        // The request reverts it, which skips the health checks.
         Some(pending) if pending.from == Some(size) => {}
         None if size == world.size() && size == members.len() => return Ok(Preview::default()),
         _ => {
@@ -69,40 +78,63 @@ fn resize(world: &World, lineage: &mut Lineage, size: usize, by: String) -> Resu
             check_spares(world, members, size.saturating_sub(members.len()))?;
         }
     }
+
     let leaving = roster::leaving(world, members, size, &[]).iter().map(|member| member.id).collect();
     lineage.layout.size = Some(size);
     let pending = Pending { by, from: Some(world.size()), voters: size, leaving };
     Ok(preview(world, members, lineage.layout.pending.insert(pending)))
 }
 
+/// Records in `lineage` that the node `given` is drained, and that its member, if it has one, must be removed.
 fn drain(world: &World, lineage: &mut Lineage, given: &str, by: String) -> Result<Preview, RequestRefusedError> {
     let members = stored_members(world, lineage)?;
     let (node, former) = find_node(world, given)?;
-    if let drained @ Some(_) = lineage.layout.drained_as(node, &former) {
-        let pending = lineage.layout.pending.as_ref().filter(|_| drained == draining(&lineage.layout));
-        return Ok(Preview { drained, ..pending.map(|pending| preview(world, members, pending)).unwrap_or_default() });
+
+    // A repeated request only reports what is left to do.
+    if let Some(drained) = lineage.layout.drained_as(node, &former) {
+        let is_unfinished = draining(&lineage.layout) == Some(drained);
+        let remaining = match &lineage.layout.pending {
+            Some(pending) if is_unfinished => preview(world, members, pending),
+            _ => Preview::default(),
+        };
+        return Ok(Preview { drained: Some(drained), ..remaining });
     }
+
     check_cluster(world, lineage, members)?;
     let size = world.size();
     if members.len() != size {
         return Err(ResizeError::Blocked(format!("the cluster has {} of {size} voting members", members.len())).into());
     }
-    let layout = &mut lineage.layout;
+
     // Stores the size, so that every later leader replaces the member up to the same size, whatever its own
     // `--required-cluster-size` is.
+    let layout = &mut lineage.layout;
     layout.size = Some(size);
-    layout.drained.push(node);
-    if layout.drained.len() > MAX_DRAINED {
-        let is_up = |id: &NodeId| world.peer_states().any(|(node, state)| node == *id || state.former.contains(id));
-        layout.drained.remove(layout.drained.iter().take(MAX_DRAINED).position(|id| !is_up(id)).unwrap_or(0));
-    }
+    record_drained(world, layout, node);
+
     let Some(member) = members.iter().find(|member| member.node() == Some(node)) else {
         return Ok(Preview { drained: Some(node), ..Preview::default() });
     };
-    check_spares(world, members, usize::from(size == 1))?;
-    let voters = size - usize::from(spares(world, members).is_empty());
+
+    // A single member needs a replacement. A larger cluster without a spare continues with one voter fewer.
+    let needed_spares = usize::from(size == 1);
+    check_spares(world, members, needed_spares)?;
+    let voters = if spares(world, members).is_empty() { size - 1 } else { size };
+
     let pending = layout.pending.insert(Pending { by, from: None, voters, leaving: vec![member.id] });
     Ok(Preview { drained: Some(node), ..preview(world, members, pending) })
+}
+
+/// Adds a node to the drained list. A full list drops its oldest unreachable node, or else its oldest.
+fn record_drained(world: &World, layout: &mut Layout, node: NodeId) {
+    layout.drained.push(node);
+    if layout.drained.len() <= MAX_DRAINED {
+        return;
+    }
+
+    let is_reachable = |id: &NodeId| world.peer_states().any(|(peer, state)| peer == *id || state.former.contains(id));
+    let oldest_unreachable = layout.drained.iter().take(MAX_DRAINED).position(|id| !is_reachable(id));
+    layout.drained.remove(oldest_unreachable.unwrap_or(0));
 }
 
 /// Undoes a drain. This needs no leader, because a restore may be waiting for the drained node.
@@ -111,6 +143,7 @@ fn undrain(world: &World, layout: &mut Layout, given: &str) -> Result<Preview, R
         Some(id) => (id, Vec::new()),
         None => find_node(world, given)?,
     };
+
     let drained = layout.drained_as(node, &former);
     if drained.is_some() && drained == draining(layout) {
         layout.pending = None;
@@ -121,7 +154,8 @@ fn undrain(world: &World, layout: &mut Layout, given: &str) -> Result<Preview, R
 
 /// Returns the node whose drain is unfinished.
 fn draining(layout: &Layout) -> Option<NodeId> {
-    layout.pending.as_ref().filter(|pending| pending.from.is_none()).and(layout.drained.last().copied())
+    let is_drain = layout.pending.as_ref()?.from.is_none();
+    if is_drain { layout.drained.last().copied() } else { None }
 }
 
 fn stored_members<'a>(world: &'a World, lineage: &Lineage) -> Result<&'a [Member], RequestRefusedError> {
@@ -149,7 +183,10 @@ fn check_cluster(world: &World, lineage: &Lineage, members: &[Member]) -> Result
     if let Some((_, old)) = world.peer_states().find(|(_, state)| state.versions.is_none()) {
         return Err(ResizeError::PeerTooOld(old.name.clone()).into());
     }
-    roster::degradation(world, members).map_or(Ok(()), |problem| Err(ResizeError::Blocked(problem).into()))
+    if let Some(problem) = roster::degradation(world, members) {
+        return Err(ResizeError::Blocked(problem).into());
+    }
+    Ok(())
 }
 
 fn check_spares(world: &World, members: &[Member], needed: usize) -> Result<(), ResizeError> {
@@ -157,6 +194,7 @@ fn check_spares(world: &World, members: &[Member], needed: usize) -> Result<(), 
     if found < needed {
         return Err(ResizeError::TooFewSpares { found, needed });
     }
+
     // An adopted member may be listed under a DNS name that is still correct.
     let is_address = |host: &str| host == "localhost" || host.parse::<IpAddr>().is_ok();
     let is_stale = |url: &str| url != world.me.peer_url && safety::host(url).is_some_and(is_address);
@@ -195,10 +233,12 @@ fn find_node(world: &World, given: &str) -> Result<(NodeId, Vec<NodeId>), Resize
             || id.is_some_and(|id| id == *node || state.former.contains(&id))
             || state.place.is_some_and(|membership| given.parse().ok() == Some(membership.member))
     };
+
     let own = node_state::own_state(world);
     let nodes = || world.peer_states().chain(world.node().map(|node| (node, &own)));
     // Gossip lists a retired ID for a few more seconds.
     let is_current = |(node, _): &(NodeId, &NodeState)| !nodes().any(|(_, state)| state.former.contains(node));
+
     let found: Vec<_> = nodes().filter(is_meant).filter(is_current).collect();
     match found[..] {
         [(node, state)] => Ok((node, state.former.clone())),

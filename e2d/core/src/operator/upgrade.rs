@@ -37,12 +37,8 @@ pub struct Overview {
 #[must_use]
 pub fn overview(world: &World, planned: Option<&Lineage>) -> Overview {
     let lineage = planned.or(world.lineage());
-    let condition = match lineage.filter(|of| upgrade::in_progress(of) && planned.is_none()) {
-        Some(Lineage { state: LineageState::Live, .. }) => rollout::current(world)
-            .map(|(target, current)| rollout::describe(world, target, rollout::stage(world, target, current))),
-        Some(Lineage { epoch, state, .. }) => Some(Condition::new(state.code(), format!("epoch {epoch} is {state}"))),
-        None => None,
-    };
+    let condition = if planned.is_some() { None } else { rollout_condition(world) };
+
     Overview {
         seq: lineage.map_or(0, |lineage| lineage.seq),
         target: lineage.and_then(|lineage| lineage.etcd.clone()),
@@ -51,11 +47,24 @@ pub fn overview(world: &World, planned: Option<&Lineage>) -> Overview {
     }
 }
 
+/// Returns what the unfinished rollout is doing or waiting for.
+fn rollout_condition(world: &World) -> Option<Condition> {
+    let Lineage { epoch, state, .. } = world.lineage().filter(|lineage| upgrade::in_progress(lineage))?;
+    if *state != LineageState::Live {
+        return Some(Condition::new(state.code(), format!("epoch {epoch} is {state}")));
+    }
+
+    let (target, current) = rollout::current(world)?;
+    let stage = rollout::stage(world, target, current);
+    Some(rollout::describe(world, target, stage))
+}
+
 /// Plans the lineage write that starts, resumes or aborts an upgrade. Repeating a request is harmless.
 pub fn request(world: &World, change: Change) -> Result<Action, RequestRefusedError> {
     if !world.policy.has_store {
         return Err(RequestRefusedError::NoStore);
     }
+
     let (stored, version) =
         world.stored_lineage().ok_or_else(|| RequestRefusedError::Unsafe(store::wait_reason(world)))?;
     match world.lineage() {
@@ -66,6 +75,7 @@ pub fn request(world: &World, change: Change) -> Result<Action, RequestRefusedEr
     if stored.state != LineageState::Live {
         return Err(RequestRefusedError::Stands { epoch: stored.epoch, state: stored.state });
     }
+
     let target = match (change, rollout::current(world)) {
         (Change::To(requested), None) => start(world, stored, requested),
         (Change::To(requested), Some((target, current))) => resume(world, target, current, requested),
@@ -73,39 +83,54 @@ pub fn request(world: &World, change: Change) -> Result<Action, RequestRefusedEr
         (Change::Abort, None) => Err(unsupported("no upgrade is in progress; to go back, run `e2d upgrade VERSION`")),
     };
     let target = target.map_err(|condition| RequestRefusedError::Unsafe(Reason::Upgrade(condition)))?;
+
     let lineage = Lineage { etcd: Some(Box::new(target)), ..stored.next(Nonce(nonces(world).0)) };
     Ok(Action::WriteLineage { replaces: Some(version.clone()), lineage: Box::new(lineage) })
 }
 
 fn start(world: &World, stored: &Lineage, requested: Requested) -> Result<Target, Condition> {
     if crate::protocol::resize::in_progress(stored) {
-        return Err(Condition::new(
-            Code::ResizeInProgress,
-            "a resize or drain is in progress; retry when it has finished",
-        ));
+        let message = "a resize or drain is in progress; retry when it has finished";
+        return Err(Condition::new(Code::ResizeInProgress, message));
     }
     if let Some(hold) = &world.hold {
         return Err(Condition::new(Code::HoldActive, format!("a hold is active ({}); run `e2d release`", hold.reason)));
     }
+
     let version = resolve(world, requested)?;
     let voters = rollout::voters(world)?;
     for voter in &voters {
-        upgrade::check_step(voter.server, version).map_err(unsupported)?;
-        let is_behind = voter.server.cluster.is_some_and(|cluster| version.minor.saturating_sub(cluster) > 1);
-        if voter.state.crashing || is_behind {
-            let why =
-                if is_behind { "has not raised its cluster version yet" } else { "crashed in the last 10 minutes" };
-            return Err(Condition::new(Code::UpgradeBlocked, format!("etcd on {} {why}", voter.state.name)));
-        }
+        check_voter(voter, version)?;
     }
+
+    // The rollout starts from the latest release that it replaces, preferring one of another minor version.
     let (done, pending): (Vec<_>, Vec<_>) = voters.iter().partition(|voter| voter.server.release == version);
-    let releases = pending.iter().map(|voter| voter.server.release);
-    let Some(from) = releases.max_by_key(|release| (release.minor != version.minor, *release)) else {
-        return Ok(Target { version, snapshot: stored.etcd.as_ref().and_then(|of| of.snapshot), rollout: None });
+    let old_releases = pending.iter().map(|voter| voter.server.release);
+    let Some(from) = old_releases.max_by_key(|release| (release.minor != version.minor, *release)) else {
+        // Every voter already runs the version.
+        let snapshot = stored.etcd.as_ref().and_then(|target| target.snapshot);
+        return Ok(Target { version, snapshot, rollout: None });
     };
+
     let start_index = voters.iter().filter_map(|voter| Some(voter.state.progress?.index)).max().unwrap_or_default();
     let switched = done.iter().map(|voter| voter.node).collect();
-    Ok(Target { version, snapshot: None, rollout: Some(Rollout { from, start_index, switched, ..Rollout::default() }) })
+    let rollout = Rollout { from, start_index, switched, ..Rollout::default() };
+    Ok(Target { version, snapshot: None, rollout: Some(rollout) })
+}
+
+/// Checks that a voter can move to `version` now.
+fn check_voter(voter: &rollout::Voter, version: Release) -> Result<(), Condition> {
+    upgrade::check_step(voter.server, version).map_err(unsupported)?;
+
+    let blocked = |why: &str| Condition::new(Code::UpgradeBlocked, format!("etcd on {} {why}", voter.state.name));
+    let is_behind = voter.server.cluster.is_some_and(|cluster| version.minor.saturating_sub(cluster) > 1);
+    if is_behind {
+        return Err(blocked("has not raised its cluster version yet"));
+    }
+    if voter.state.crashing {
+        return Err(blocked("crashed in the last 10 minutes"));
+    }
+    Ok(())
 }
 
 /// Chooses the latest matching release that is installed on any node, and checks that every node can run it.
@@ -115,12 +140,15 @@ fn resolve(world: &World, requested: Requested) -> Result<Release, Condition> {
         let message = format!("etcd {requested} is not installed; unpack it in --etcd-versions-dir on every node");
         Condition::new(Code::EtcdVersionMissing, message)
     })?;
-    rollout::check_installed(world, version).map(|()| version)
+
+    rollout::check_installed(world, version)?;
+    Ok(version)
 }
 
 fn resume(world: &World, target: &Target, current: &Rollout, requested: Requested) -> Result<Target, Condition> {
     // Once the cluster version has risen, another patch release is the only way past a release that fails.
-    if current.halted.is_some() || rollout::failure(world, target, current).is_some() {
+    let has_failed = current.halted.is_some() || rollout::failure(world, target, current).is_some();
+    if has_failed {
         let is_other_patch = |version: Release| {
             version.minor == target.version.minor && ![target.version, current.from].contains(&version)
         };
@@ -132,10 +160,12 @@ fn resume(world: &World, target: &Target, current: &Rollout, requested: Requeste
             _ => {}
         }
     }
+
     if !requested.matches(target.version) {
         let message = format!("the cluster is {target}; let it finish, or run `e2d upgrade --abort --yes`");
         return Err(Condition::new(Code::UpgradeInProgress, message));
     }
+
     match rollout::failure(world, target, current) {
         Some(failure) => Err(Condition::new(Code::UpgradeHalted, failure)),
         None => Ok(target.with(Rollout { halted: None, ..current.clone() })),
