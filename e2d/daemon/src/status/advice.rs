@@ -45,59 +45,43 @@ fn remedies(world: &World, reason: &Reason) -> Vec<String> {
             away.iter().filter_map(|node| reattach(world, *node)).chain(quorum_advice(world, away)).collect()
         }
         Reason::NoQuorum | Reason::AnswersMissing { .. } | Reason::NotProvedGone(_) => quorum_advice(world, &[]),
-        Reason::BackupsWithoutLineage | Reason::NothingToFollow(_) => {
-            let follow = lineages(world).into_iter().map(|id| {
-                format!("if lineage {id} in the backup store is this cluster's and all its disks are lost, start all nodes with \
-             `--lineage {id}`")
-            });
-            follow
-                .chain(one("to use another backup store, set --snapshot-url; a new cluster needs an empty one"))
-                .collect()
-        }
+
+        Reason::BackupsWithoutLineage | Reason::NothingToFollow(_) => orphaned_backups_advice(world),
         Reason::LineageVanished => {
-            let back = "start a node that still has its disk; it rewrites the lineage object automatically, or on `e2d \
-             recover` or `e2d resume`";
-            let id = world.lineage().map(|lineage| lineage.lineage);
-            let follow = id.map(|id| format!("if all disks are lost, start all nodes with `--lineage {id}`"));
-            one(back).into_iter().chain(follow).collect()
+            let mut lines = one("start a node that still has its disk; it rewrites the lineage object automatically, \
+                or on `e2d recover` or `e2d resume`");
+            if let Some(known) = world.lineage() {
+                lines.push(format!("if all disks are lost, start all nodes with `--lineage {}`", known.lineage));
+            }
+            lines
         }
+
         Reason::SnapshotDamaged { left, .. } => {
-            let accept = left.map(|(_, revision)| {
-                format!("to accept the loss: `e2d restore --revision {revision} --cluster --yes`")
-            });
-            let repair = "if you have an intact copy of the snapshot or delta, such as an earlier S3 version, put it back and verify it with `e2d snapshot verify`";
-            one(repair).into_iter().chain(accept).collect()
+            let mut lines = one("if you have an intact copy of the snapshot or delta, such as an earlier S3 version, \
+                put it back and verify it with `e2d snapshot verify`");
+            if let Some((_, revision)) = left {
+                lines.push(format!("to accept the loss: `e2d restore --revision {revision} --cluster --yes`"));
+            }
+            lines
         }
         Reason::DataUnreadable(_) if world.recall.last_members().len() == 1 => one(if world.policy.has_store {
             "run `e2d recover --yes` to quarantine the damaged data and restore the latest backup"
         } else {
             "there is no other member and no backup store; move the data directory away to start an empty cluster"
         }),
+
         Reason::EpochHasData(node) => vec![format!(
             "check the status of node {node}; its data can be older than the backups only if it was removed, \
              partitioned or still catching up, in which case move its data directory away"
         )],
-        Reason::ClusterAlive { .. } => {
-            let unreachable = world.lineage().into_iter().flat_map(|lineage| &lineage.members).filter(|member| {
-                member.node != world.node() && !world.live_peers().any(|(node, _)| Some(node) == member.node)
-            });
-            let lost = unreachable.map(|member| format!("--lost {}", member.member)).collect::<Vec<_>>().join(" ");
-            vec![
-                "to rehearse a restore, pass this backup store as --restore-from, and give the empty nodes their own \
-                 --snapshot-url and `--snapshot-replica-url none`"
-                    .to_owned(),
-                format!(
-                    "if this backup store is already a copy, or that cluster has been permanently shut down: `e2d \
-                     recover {lost} --yes`"
-                ),
-            ]
-        }
+        Reason::ClusterAlive { .. } => cluster_alive_advice(world),
         Reason::FencedWithWrites { newer, .. } => vec![
             "to keep this data, continue as a separate cluster: on each of its nodes, stop e2d, move `e2d` out of the \
              data directory, set --snapshot-url and any --snapshot-replica-url to an empty prefix, and start e2d"
                 .to_owned(),
             format!("to keep epoch {newer} instead: `e2d recover --quarantine --yes --no-wait` on each of these nodes"),
         ],
+
         // With `--lineage`, there is no lineage object that could hold a restore request.
         Reason::BackupsConflict { snapshot, .. } if world.stored_lineage().is_none() => {
             vec![format!("to keep the backups up to the gap, move snapshot {snapshot} out of the backup store")]
@@ -109,10 +93,42 @@ fn remedies(world: &World, reason: &Reason) -> Vec<String> {
             let disk = format!("to keep the surviving disk: `e2d restore {snapshot} --cluster --yes`");
             backups.into_iter().chain([disk]).collect()
         }
+
         // Its message has the next step. The advice of its code, to start the other members, would not help.
         Reason::ArchiveIsAhead { .. } => Vec::new(),
         _ => remedy::of(&reason.code().to_string()).filter(|row| row.advice).map(Row::step).into_iter().collect(),
     }
+}
+
+fn orphaned_backups_advice(world: &World) -> Vec<String> {
+    let mut lines = Vec::new();
+    for id in lineages(world) {
+        lines.push(format!(
+            "if lineage {id} in the backup store is this cluster's and all its disks are lost, start all nodes with \
+             `--lineage {id}`"
+        ));
+    }
+    lines.push("to use another backup store, set --snapshot-url; a new cluster needs an empty one".to_owned());
+    lines
+}
+
+fn cluster_alive_advice(world: &World) -> Vec<String> {
+    let is_reachable = |member: &StoredMember| {
+        member.node == world.node() || world.live_peers().any(|(node, _)| Some(node) == member.node)
+    };
+    let members = world.lineage().into_iter().flat_map(|lineage| &lineage.members);
+    let unreachable = members.filter(|member| !is_reachable(member));
+    let lost = unreachable.map(|member| format!("--lost {}", member.member)).collect::<Vec<_>>().join(" ");
+
+    vec![
+        "to rehearse a restore, pass this backup store as --restore-from, and give the empty nodes their own \
+         --snapshot-url and `--snapshot-replica-url none`"
+            .to_owned(),
+        format!(
+            "if this backup store is already a copy, or that cluster has been permanently shut down: `e2d recover \
+             {lost} --yes`"
+        ),
+    ]
 }
 
 /// Lists the lineages that have snapshots in the store, excluding imports.
@@ -135,10 +151,11 @@ fn quorum_advice(world: &World, moved: &[NodeId]) -> Vec<String> {
     let Some(lineage) = world.lineage() else { return Vec::new() };
     let is_moved = |member: &&StoredMember| member.node.is_some_and(|node| moved.contains(&node));
     let is_reachable = |member: &&StoredMember| {
-        let own = member.node.is_some() && member.node == world.node();
-        let alive = || member.node.and_then(|node| world.peers.get(&node)).is_some_and(|peer| peer.alive);
-        own || alive() && !is_moved(member)
+        let is_local = member.node.is_some() && member.node == world.node();
+        let is_alive = || member.node.and_then(|node| world.peers.get(&node)).is_some_and(|peer| peer.alive);
+        is_local || (is_alive() && !is_moved(member))
     };
+
     let total = lineage.members.len();
     let present = lineage.members.iter().filter(is_reachable).count();
     let lost: Vec<&StoredMember> =
@@ -146,6 +163,7 @@ fn quorum_advice(world: &World, moved: &[NodeId]) -> Vec<String> {
     if lost.is_empty() || quorum::reached(present, total) {
         return Vec::new();
     }
+
     let named = lost.iter().map(|member| {
         let node = member.node.map_or_else(|| "not managed by e2d".to_owned(), |node| format!("node {node}"));
         format!("member {} ({node}, {})", member.member, member.peer_url)
@@ -156,6 +174,7 @@ fn quorum_advice(world: &World, moved: &[NodeId]) -> Vec<String> {
         format!("{present} of {total} members are reachable; unreachable: {}", named.join(", ")),
         format!("restart at least {needed} of those nodes with their disks to regain quorum without data loss"),
     ];
+
     if !world.policy.has_store {
         lines.push(
             "if their disks are permanently lost, restart all nodes with a backup store (--snapshot-url), then run \
@@ -164,14 +183,15 @@ fn quorum_advice(world: &World, moved: &[NodeId]) -> Vec<String> {
         );
         return lines;
     }
+
     let newest = world.store_view().and_then(|view| {
         let verified = view.archives.iter().filter(|archive| archive.verified && archive.is_usable_for(lineage));
         verified.map(|archive| (archive.epoch, archive.reaches)).max()
     });
-    let backups = newest.map_or_else(
-        || "this node knows of no verified snapshot".to_owned(),
-        |(epoch, revision)| format!("the backups reach revision {revision} of epoch {epoch}"),
-    );
+    let backups = match newest {
+        Some((epoch, revision)) => format!("the backups reach revision {revision} of epoch {epoch}"),
+        None => "this node knows of no verified snapshot".to_owned(),
+    };
     lines.push(format!(
         "if their disks are permanently lost, `e2d recover` rebuilds the cluster from the latest surviving \
              data; {backups}"

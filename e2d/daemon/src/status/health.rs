@@ -42,6 +42,7 @@ pub(crate) fn problems(reply: &StatusReply, now: Timestamp) -> Vec<Health> {
     let mut found: Vec<Health> = daemon(reply).into_iter().chain(alarms(reply)).chain(outage(reply)).collect();
     let harmful = reply.waiting.iter().filter(|wait| remedy::of(&wait.reason).is_some_and(|row| row.degrades));
     found.extend(harmful.map(|wait| from_condition(DEGRADED, wait, reply)));
+
     // A rejected certificate comes before the unhealthy member that it explains.
     let (rejected, degraded): (Vec<_>, Vec<_>) =
         reply.degraded.iter().partition(|condition| has_code(condition, &[Run::PeerCertificateRejected]));
@@ -49,10 +50,13 @@ pub(crate) fn problems(reply: &StatusReply, now: Timestamp) -> Vec<Health> {
     found.extend(membership(reply));
     found.extend(reply.store.iter().flat_map(backups));
     found.extend(degraded.into_iter().map(|condition| from_condition(DEGRADED, condition, reply)));
-    for failure in reply.failures.iter().filter(|failure| failure.retrying && failure.count >= PERSISTENT_FAILURES) {
+
+    let persistent = reply.failures.iter().filter(|failure| failure.retrying && failure.count >= PERSISTENT_FAILURES);
+    for failure in persistent {
         let message = format!("{} consecutive failures; last error: {}", failure.count, failure.message);
         found.push(health(DEGRADED, &failure.reason, message));
     }
+
     found.extend(certificates::problems(&reply.certificates, now));
     found.extend(reply.hold.iter().map(|hold| {
         let message = format!("automatic actions are suspended for {}: {}", duration(hold.seconds), hold.reason);
@@ -145,32 +149,37 @@ fn outage(reply: &StatusReply) -> Option<Health> {
     if reply.serves && reply.etcd == "open" {
         return None;
     }
+
     if is_spare(reply) {
+        if serving_peers(reply) > 0 {
+            return None;
+        }
         let message = "this node is a spare, and no reachable member is serving";
-        let lost = || with_next(health(UNAVAILABLE, Core::QuorumLost, message), "e2d status  # on a member");
-        return (serving_peers(reply) == 0).then(lost);
+        return Some(with_next(health(UNAVAILABLE, Core::QuorumLost, message), "e2d status  # on a member"));
     }
+
     let degraded = |code: Run| reply.degraded.iter().find(|condition| has_code(condition, &[code]));
     // A joining member that its peers reject crash-loops.
-    let rejected = degraded(Run::PeerCertificateRejected).filter(|_| !full_disk::is_cause(reply));
+    let rejected = if full_disk::is_cause(reply) { None } else { degraded(Run::PeerCertificateRejected) };
     if let Some(cause) = rejected.or(degraded(Run::EtcdCrashLoop)).or(reply.waiting.first()) {
         return Some(from_condition(UNAVAILABLE, cause, reply));
     }
+
     // There is no wait with a reason code: an action is in progress, or the daemon predates reason codes.
-    if reply.acts.is_empty() && reply.lineage.as_ref().is_some_and(|lineage| lineage.state == "paused") {
+    let is_paused = reply.lineage.as_ref().is_some_and(|lineage| lineage.state == "paused");
+    if is_paused && reply.acts.is_empty() {
         return Some(health(UNAVAILABLE, Core::Paused, "the cluster is paused"));
     }
+
     let state = match reply.etcd.as_str() {
         "open" => "etcd fails linearizable reads",
         "gated" => "etcd is closed to clients",
         _ => "etcd is not running",
     };
-    let detail = reply
-        .waits
-        .first()
-        .or(reply.acts.first())
-        .map(|line| format!("; {}", super::label::line(line)))
-        .unwrap_or_default();
+    let detail = match reply.waits.first().or(reply.acts.first()) {
+        Some(line) => format!("; {}", super::label::line(line)),
+        None => String::new(),
+    };
     Some(health(UNAVAILABLE, Code::EtcdNotServing, format!("{state}{detail}")))
 }
 
@@ -187,6 +196,7 @@ fn membership(reply: &StatusReply) -> Vec<Health> {
         let message = format!("member {} ({}) {what}", member.id, member.peer_url);
         Some(health(DEGRADED, code, Names::of(reply).apply(&message)))
     };
+
     let (mut found, count) = if is_spare(reply) {
         (Vec::new(), serving_peers(reply))
     } else if reply.serves && reply.etcd == "open" {
@@ -194,8 +204,10 @@ fn membership(reply: &StatusReply) -> Vec<Health> {
     } else {
         return Vec::new();
     };
+
     let wanted = reply.members_wanted as usize;
-    if (1..wanted).contains(&count) {
+    let lacks_voters = (1..wanted).contains(&count);
+    if lacks_voters {
         let is_drained = reply.waiting.iter().any(|wait| has_code(wait, &[Core::NodeDrained]));
         let is_joining = !is_drained && (is_spare(reply) || reply.members.len() > count);
         let step = if is_joining { "a replacement is pending" } else { "start a replacement node" };

@@ -43,20 +43,27 @@ impl PublishedState {
         let now = Timestamp::now();
         let mut reply = StatusReply { age_seconds: self.at.elapsed().as_secs(), ..self.status.clone() };
         if let (Some(store), Some(lag)) = (&mut reply.store, metrics::lag(self, now)) {
-            (store.lag_revisions, store.lag_seconds) = (Some(lag.revisions), lag.seconds);
+            store.lag_revisions = Some(lag.revisions);
+            store.lag_seconds = lag.seconds;
         }
         StatusReply { health: Some(health::assess(&reply, now)), fixes: fix::list(&reply, now), ..reply }
     }
 }
 
 /// Builds the status that the reconciler publishes after each plan.
-pub(crate) fn collect(daemon: Daemon<'_>, world: &World, report: &Report, numbers: &Stats) -> StatusReply {
+pub(crate) fn collect(daemon: Daemon<'_>, world: &World, report: &Report, metrics: &Stats) -> StatusReply {
     let status = world.status();
     let actions = report.lines.iter().filter(|line| matches!(line.verdict, Verdict::Act(_)));
     let (waits, waiting) = waits(world, report).into_iter().unzip();
-    let drill_failure = numbers.drilled.as_ref().and_then(|last| last.drill.failure_reason());
-    let drill_advice = drill_failure.and_then(|_| remedy::of(&Run::BackupUnrestorable.to_string())).map(Row::step);
-    let advice = advice(world, report, daemon.replica.as_ref().map_or("", |replica| &replica.url));
+    let leader = if world.serves() { status.and_then(|status| status.leader) } else { None };
+
+    let mut advice = advice(world, report, daemon.replica.as_ref().map_or("", |replica| &replica.url));
+    advice.extend(daemon.advice);
+    let has_drill_failed = metrics.drilled.as_ref().is_some_and(|last| last.drill.failure_reason().is_some());
+    if has_drill_failed {
+        advice.extend(remedy::of(&Run::BackupUnrestorable.to_string()).map(Row::step));
+    }
+
     let mut reply = StatusReply {
         version: env!("CARGO_PKG_VERSION").to_owned(),
         commit: e2d_terminal::version::commit().to_owned(),
@@ -77,9 +84,9 @@ pub(crate) fn collect(daemon: Daemon<'_>, world: &World, report: &Report, number
         revision: status.map_or(0, |status| status.revision.0),
         lineage: world.lineage().map(convert::lineage),
         pause: world.lineage().and_then(convert::pause),
-        members: members(world, &numbers.in_doubt),
+        members: members(world, &metrics.in_doubt),
         peers: peers(world),
-        store: daemon.store_url.map(|url| Store { replica: daemon.replica, ..store(url, world, numbers) }),
+        store: daemon.store_url.map(|url| Store { replica: daemon.replica, ..store(url, world, metrics) }),
         acts: actions.map(ToString::to_string).collect(),
         waits,
         waiting,
@@ -93,11 +100,7 @@ pub(crate) fn collect(daemon: Daemon<'_>, world: &World, report: &Report, number
         resize: world.layout().and_then(|layout| layout.pending.as_ref()).map(ToString::to_string).unwrap_or_default(),
         drained: world.layout().into_iter().flat_map(|layout| &layout.drained).map(ToString::to_string).collect(),
         members_wanted: u32::try_from(world.size()).unwrap_or(u32::MAX),
-        leader: status
-            .filter(|_| world.serves())
-            .and_then(|status| status.leader)
-            .map(|id| id.to_string())
-            .unwrap_or_default(),
+        leader: leader.map(|id| id.to_string()).unwrap_or_default(),
         degraded: daemon.degraded,
         instance: world.me.instance.clone().unwrap_or_default(),
         zone: world.me.zone.clone().unwrap_or_default(),
@@ -106,7 +109,7 @@ pub(crate) fn collect(daemon: Daemon<'_>, world: &World, report: &Report, number
         hold: world.hold.clone().map(Hold::from),
         client_url: world.me.client_url.clone(),
         client_files: client_files(daemon.config),
-        advice: advice.into_iter().chain(daemon.advice).chain(drill_advice).collect(),
+        advice,
         down: false,
         age_seconds: 0,
         data: String::new(),
@@ -115,13 +118,15 @@ pub(crate) fn collect(daemon: Daemon<'_>, world: &World, report: &Report, number
             bytes: space.file_bytes,
             used_bytes: space.used_bytes,
             quota_bytes: space.quota_bytes,
-            full_in_seconds: numbers.full_in.map(|left| left.as_secs()),
+            full_in_seconds: metrics.full_in.map(|left| left.as_secs()),
         }),
     };
+
     if full_disk::is_cause(&reply) {
         let data_dir = &daemon.config.site.data_dir;
         reply.advice.insert(0, full_disk::advice(camino::absolute_utf8(data_dir).as_ref().unwrap_or(data_dir)));
     }
+
     if !reply.waits.is_empty() || !reply.degraded.is_empty() {
         let names = Names::of(&reply).with(world.lineage());
         let conditions = reply.waiting.iter_mut().chain(&mut reply.degraded).map(|condition| &mut condition.message);
@@ -143,30 +148,44 @@ fn waits(world: &World, report: &Report) -> Vec<(String, Condition)> {
         _ => None,
     });
     let wait = |topic: &str, code: Code, message: String| (format!("{topic}: {message}"), condition(code, message));
+
     if world.terminating.is_some() && world.stopping {
         let message = "this instance is being terminated".to_owned();
         return planned.chain([wait("termination", Code::ShuttingDown, message)]).collect();
     }
-    let unhealthy = lifecycle::unhealthy_instances(world).into_iter().map(|id| {
+
+    // The first wait is reported as the cause of an outage.
+    let mut waits = Vec::new();
+    if let Some(why) = operator::abandoned::find(world) {
+        waits.push((format!("restore: {why}"), condition(super::code::Code::RestoreAbandoned, why.to_string())));
+    }
+    waits.extend(planned);
+
+    waits.extend(cloud::waits(world).into_iter().map(|(code, message)| wait("ec2", code, message)));
+    for id in lifecycle::unhealthy_instances(world) {
         let remedy = "fix it, or terminate the instance";
-        (Code::MemberUnhealthy, format!("etcd on instance {id} is not serving, which blocks launch hooks; {remedy}"))
-    });
-    let ec2 = cloud::waits(world).into_iter().chain(unhealthy).map(|(code, message)| wait("ec2", code, message));
-    let own = lifecycle::delay(world).map(|delay| wait("termination", delay.code(), delay.to_string()));
-    let halted = halted_upgrade(world).map(|message| wait("upgrade", Code::UpgradeHalted, message));
-    let abandoned = operator::abandoned::find(world)
-        .map(|why| (format!("restore: {why}"), condition(super::code::Code::RestoreAbandoned, why.to_string())));
-    let stuck = (world.etcd.accord.alarm && world.status().is_some() && upgrade::is_mixed(world)).then(|| {
+        let message = format!("etcd on instance {id} is not serving, which blocks launch hooks; {remedy}");
+        waits.push(wait("ec2", Code::MemberUnhealthy, message));
+    }
+    if let Some(delay) = lifecycle::delay(world) {
+        waits.push(wait("termination", delay.code(), delay.to_string()));
+    }
+
+    if let Some(message) = halted_upgrade(world) {
+        waits.push(wait("upgrade", Code::UpgradeHalted, message));
+    }
+    let has_corrupt_alarm = world.etcd.accord.alarm && world.status().is_some();
+    if has_corrupt_alarm && upgrade::is_mixed(world) {
         let why = "e2d cannot disarm the CORRUPT alarm: keyspace hashes of different etcd releases are not comparable";
-        (format!("alarm: {why}"), condition(super::code::Code::CorruptAlarmStuck, why.to_owned()))
-    });
-    let unconfirmed = is_epoch_unconfirmed(world).then(|| {
+        waits.push((format!("alarm: {why}"), condition(super::code::Code::CorruptAlarmStuck, why.to_owned())));
+    }
+
+    if is_epoch_unconfirmed(world) {
         let why = "etcd started without a reply from the backup store; if this disk is an old image, a later restore \
                    has superseded its data, and etcd stops once the store responds";
-        wait("fence", Code::EpochUnconfirmed, why.to_owned())
-    });
-    // The first wait is reported as the cause of an outage.
-    abandoned.into_iter().chain(planned).chain(ec2).chain(own).chain(halted).chain(stuck).chain(unconfirmed).collect()
+        waits.push(wait("fence", Code::EpochUnconfirmed, why.to_owned()));
+    }
+    waits
 }
 
 /// Returns whether a sole voter serves although neither a peer nor the store has confirmed its epoch.
@@ -261,20 +280,20 @@ fn peers(world: &World) -> Vec<Peer> {
         let reported = peer.word.as_ref();
         let client_url = reported.map(|state| state.client_url.clone()).unwrap_or_default();
         let progress = reported.and_then(|state| state.progress).unwrap_or_default();
+        let etcd = match reported.map(|state| &state.etcd) {
+            Some(EtcdState::Stopped) => "stopped",
+            Some(EtcdState::Gated) => "gated",
+            Some(EtcdState::Open) => "open",
+            None => "",
+        };
+
         Peer {
             node: node.to_string(),
             address: peer.addr.to_string(),
             alive: peer.alive,
             name: reported.map(|state| state.name.clone()).unwrap_or_default(),
             phase: reported.map(|state| lower(&state.phase)).unwrap_or_default(),
-            etcd: reported
-                .map(|state| match state.etcd {
-                    EtcdState::Stopped => "stopped",
-                    EtcdState::Gated => "gated",
-                    EtcdState::Open => "open",
-                })
-                .unwrap_or_default()
-                .to_owned(),
+            etcd: etcd.to_owned(),
             client_url,
             term: progress.term,
             index: progress.index,
@@ -284,36 +303,43 @@ fn peers(world: &World) -> Vec<Peer> {
             accepts_relay: reported.map(|state| state.versions.is_some()),
         }
     };
+
     world.peers.iter().map(convert).collect()
 }
 
-fn store(url: String, world: &World, numbers: &Stats) -> Store {
+fn store(url: String, world: &World, metrics: &Stats) -> Store {
     let error = world.trouble.as_ref().map(|seen| &seen.value);
     let view = world.store.as_ref().map(|seen| &seen.value);
     let snapshots = view.map(|view| view.archives.as_slice()).unwrap_or_default();
     // Clock skew can make the age negative.
     let age = |taken| u64::try_from(Timestamp::now().duration_since(taken).as_secs()).unwrap_or_default();
     let store = backups::summary(snapshots, world.lineage());
+
     let is_broken = deltas::stream_to_write(world).is_some() && !deltas::are_restorable(world);
-    let broken = || is_broken.then(|| "the delta chain is broken until the next snapshot".to_owned());
-    let not_recorded = Some(numbers.not_recorded.clone()).filter(|why| !why.is_empty()).or_else(broken);
+    let not_recorded = if is_broken && metrics.not_recorded.is_empty() {
+        "the delta chain is broken until the next snapshot".to_owned()
+    } else {
+        metrics.not_recorded.clone()
+    };
+
     // Count the deltas that this node wrote since it last polled the store.
-    let recorded = numbers.changes.map_or(0, |changes| changes.through.0);
+    let recorded = metrics.changes.map_or(0, |changes| changes.through.0);
     let reaches_revision = match audit::loss(world) {
         Some(loss) => loss.restorable.unwrap_or_default().0,
         None => store.reaches_revision.max(recorded),
     };
+
     Store {
         url,
         trouble: error.map(ToString::to_string).unwrap_or_default(),
         reason: error.map(|error| error.code().to_string()).unwrap_or_default(),
-        left_out: numbers.left_out,
-        restorable: numbers.restorable,
+        left_out: metrics.left_out,
+        restorable: metrics.restorable,
         closed: view.map_or(0, |view| u32::try_from(view.closed.len()).unwrap_or(u32::MAX)),
-        not_recorded: not_recorded.unwrap_or_default(),
-        newest_age_seconds: numbers.verified_at.map(age),
+        not_recorded,
+        newest_age_seconds: metrics.verified_at.map(age),
         reaches_revision,
-        drill: numbers.drilled.as_ref().map(|drilled| backups::drill_status(drilled, Timestamp::now())),
+        drill: metrics.drilled.as_ref().map(|drilled| backups::drill_status(drilled, Timestamp::now())),
         ..store
     }
 }

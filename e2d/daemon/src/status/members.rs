@@ -35,10 +35,12 @@ impl State {
         if member.name == reply.name {
             return if reply.serves && reply.etcd == "open" { Self::Up } else { Self::NotServing };
         }
+
         // During a migration, members that do not run under e2d have no node ID in their name.
         let node = member.name.rsplit_once('-').map(|(_, id)| id);
         let node = node.filter(|id| id.len() == 16 && id.parse::<NodeId>().is_ok());
         let peer = reply.peers.iter().find(|peer| peer.alive && node == Some(peer.node.as_str()));
+
         match (peer, member.present) {
             // A new leader has not counted any Raft traffic yet, so the peer's own report takes precedence.
             (Some(peer), present) if is_serving(peer) && peer.serves.or(present) != Some(false) => Self::Up,

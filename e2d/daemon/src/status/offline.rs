@@ -41,9 +41,11 @@ pub(crate) async fn collect(site: &Site, is_store_known: bool, cause: Code) -> O
     if !data_dir.exists() && unmounted.is_none() {
         return None;
     }
+
     let url = if is_store_known { site.store.clone() } else { StoreUrl::None };
     let (store, stored) = read_store(&Site { store: url.clone(), ..site.clone() }).await.unzip();
     let mut reply = tokio::task::spawn_blocking(move || read_disk(&data_dir, &url)).await.ok()?;
+
     let cause = match (unmounted, cause) {
         // A daemon that waits for its disk has no socket, and an empty mount point reveals nothing about the data.
         (Some(missing), _) => {
@@ -60,6 +62,7 @@ pub(crate) async fn collect(site: &Site, is_store_known: bool, cause: Code) -> O
         let message = "this node's backup store is unknown; pass --config FILE or set E2D_SNAPSHOT_URL";
         reply.waiting.push(condition(Code::StoreUnknown, message));
     }
+
     // `read_disk` has already reported an unreadable file.
     let recall = disk::recall(&site.data_dir).unwrap_or_default();
     let (recorded, source) = members(&recall, stored.flatten().as_ref());
@@ -80,6 +83,7 @@ fn read_disk(data_dir: &Utf8Path, store: &StoreUrl) -> StatusReply {
             ("stopped", Some(condition(Core::DataDirInaccessible, message)))
         }
     };
+
     let mut reply = StatusReply {
         version: env!("CARGO_PKG_VERSION").to_owned(),
         commit: e2d_terminal::version::commit().to_owned(),
@@ -90,6 +94,7 @@ fn read_disk(data_dir: &Utf8Path, store: &StoreUrl) -> StatusReply {
         waiting: problem.into_iter().collect(),
         ..StatusReply::default()
     };
+
     let StateFiles { identity, state, recall, hold } = match files::load(&datadir::state_dir(data_dir)) {
         Ok(files) => files,
         Err(error) => {
@@ -97,16 +102,17 @@ fn read_disk(data_dir: &Utf8Path, store: &StoreUrl) -> StatusReply {
             return reply;
         }
     };
-    let mut standing = HoldState::default();
+    let mut hold_state = HoldState::default();
     if let Some(hold) = hold {
-        standing.merge(hold, Moment::default());
+        hold_state.merge(hold, Moment::default());
     }
+
     StatusReply {
         node: identity.map(|identity| identity.node.to_string()).unwrap_or_default(),
         phase: format!("{:?}", state.phase).to_lowercase(),
         lineage: recall.lineage.as_ref().map(convert::lineage),
         pause: recall.lineage.as_ref().and_then(convert::pause),
-        hold: standing.hold(Moment::default()).map(Into::into),
+        hold: hold_state.hold(Moment::default()).map(Into::into),
         ..reply
     }
 }
@@ -137,6 +143,7 @@ fn describe_data(data_dir: &Utf8Path, store: &StoreUrl) -> String {
 async fn read_store(site: &Site) -> Option<(Store, Option<Lineage>)> {
     let store = crate::store::open(site).ok()??;
     let keys = crate::store::keys(site).unwrap_or_default();
+
     let mut stored = None;
     let read = async {
         if let Some(object) = lineage::read(&*store).await.map_err(|error| classify_error(&error))? {
@@ -146,6 +153,7 @@ async fn read_store(site: &Site) -> Option<(Store, Option<Lineage>)> {
     };
     let timed_out = |_| Err(StorePollError::Unreachable(format!("timed out after {} s", STORE_TIMEOUT.as_secs())));
     let contents = tokio::time::timeout(STORE_TIMEOUT, read).await.unwrap_or_else(timed_out);
+
     let url = store.describe();
     let summary = match contents {
         Err(error) => Store { url, trouble: error.to_string(), reason: error.code().to_string(), ..Store::default() },

@@ -153,8 +153,10 @@ impl Lines {
             self.add("disk", &reply.data);
             return;
         }
+
         self.add("node", &format!("{name} ({phase})"));
         self.version(reply);
+
         let state = match (reply.etcd.as_str(), reply.serves) {
             ("open", true) => "serving",
             ("open", false) => "running, not serving",
@@ -165,6 +167,7 @@ impl Lines {
         if *term > 0 {
             self.add("raft", &format!("term {term}, index {index}, revision {revision}"));
         }
+
         if let Some(Database { bytes, used_bytes, quota_bytes, full_in_seconds }) = reply.database {
             let (size, used) = (BinaryBytes(bytes), BinaryBytes(used_bytes));
             let quota = if quota_bytes > 0 { format!(" of {} quota", BinaryBytes(quota_bytes)) } else { String::new() };
@@ -197,6 +200,7 @@ impl Lines {
         if !store.trouble.is_empty() {
             detail(format!("error: {}", store.trouble));
         }
+
         // A store that could not be listed is not an empty one.
         if store.trouble.is_empty() || *archives > 0 {
             detail(format!("{verified} of {archives} snapshots verified"));
@@ -207,6 +211,7 @@ impl Lines {
         if *left_out > 0 {
             detail(format!("{left_out} older snapshots exceed the listing limit and are ignored; delete some"));
         }
+
         if *newest_epoch > 0 {
             let age = store.newest_age_seconds.map(|age| format!(", taken {} ago", duration(age))).unwrap_or_default();
             detail(format!("latest snapshot: revision {newest_revision} of epoch {newest_epoch}{age}"));
@@ -223,6 +228,7 @@ impl Lines {
         if let Some(Lineage { id, epoch, state, .. }) = &store.lineage {
             detail(format!("lineage {id} epoch {epoch} {state}"));
         }
+
         if let Some(Replica { url, lag_seconds, epoch, revision, .. }) = &store.replica {
             self.add("replica", url);
             let detail = match lag_seconds {
@@ -232,6 +238,7 @@ impl Lines {
             };
             self.add("", &detail);
         }
+
         if let Some(drill) = &store.drill {
             self.drill(drill);
         }
